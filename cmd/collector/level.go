@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/internal/cli"
-	"github.com/logbraid/logbraid/internal/logfiles"
 	"github.com/logbraid/logbraid/internal/natsconn"
+	"github.com/logbraid/logbraid/internal/overview"
 	"github.com/logbraid/logbraid/internal/settings"
 	"github.com/logbraid/logbraid/internal/status"
 	"github.com/logbraid/logbraid/internal/wire"
@@ -58,47 +58,25 @@ takes the change back by itself; "reset" ends it now. Both stand in the log.`,
 		if fs.Changed("nats-url") {
 			return levelOverNATS(ctx, s.Consumer, change, c.OutOrStdout(), c.ErrOrStderr())
 		}
-		began := time.Now()
-		if err := (status.Target{Dir: s.Dir}).ChangeLevels(ctx, change); err != nil || change.Levels == "reset" {
+		answers, err := overview.ChangeLevels(c.Context(), s.Dir, change, func(change collector.LevelChange) error {
+			return status.Target{Dir: s.Dir}.ChangeLevels(ctx, change)
+		})
+		for _, r := range answers {
+			err = cmp.Or(err, showAnswer(c.OutOrStdout(), r))
+		}
+		if err != nil || change.Levels == "reset" {
 			return err
 		}
-		return showAnswers(c, s.Dir, change.ID, began)
+		return answered(len(answers))
 	}
 	return c
-}
-
-// answerTime is how long workers have to say that they log at other levels now.
-const answerTime = 2 * time.Second
-
-// showAnswers shows which workers have taken a change. They say so in the log.
-func showAnswers(c *cobra.Command, dir, id string, since time.Time) error {
-	path, err := logfiles.Find(dir)
-	if err != nil {
-		return fmt.Errorf("the workers were told; who has taken it cannot be shown: %w", err)
-	}
-	ctx, cancel := context.WithTimeout(c.Context(), answerTime)
-	defer cancel()
-	q := logfiles.Query{Since: since.Add(-time.Minute), Filter: record.Filter{Loggers: []string{wire.OwnLogger}}, Fields: map[string]string{"change": id}}
-	n := 0
-	err = logfiles.Follow(ctx, path, q, func(f logfiles.Found) error {
-		r, err := record.Parse(f.Line)
-		if err != nil {
-			return err
-		}
-		n++
-		return showAnswer(c.OutOrStdout(), r)
-	}, func() error { return nil })
-	if err != nil && !errors.Is(err, context.DeadlineExceeded) {
-		return err
-	}
-	return answered(n)
 }
 
 func showAnswer(w io.Writer, r record.Record) error {
 	levels, _ := r.Str("levels")
 	seconds, _ := r.Float("for")
 	until := r.Time.Local().Add(time.Duration(seconds * float64(time.Second)))
-	_, err := fmt.Fprintf(w, "%s/%s logs %s until %s\n", status.Printable(r.App), status.Printable(r.Worker), levels, until.Format(time.TimeOnly))
+	_, err := fmt.Fprintf(w, "%s/%s logs %s until %s\n", status.Printable(r.App), status.Printable(r.Worker), status.Printable(levels), until.Format(time.TimeOnly))
 	return err
 }
 
@@ -112,7 +90,7 @@ func answered(workers int) error {
 // levelOverNATS asks the collectors behind a NATS server for a change, and shows which workers have taken it.
 func levelOverNATS(ctx context.Context, cfg consumer.Config, change collector.LevelChange, stdout, stderr io.Writer) error {
 	cfg.NATS.Name = "logbraid level"
-	cfg.Filter.Loggers, cfg.Fields = []string{wire.OwnLogger}, map[string]string{"change": change.ID}
+	cfg.Filter.Loggers, cfg.Fields = []string{wire.OwnLogger}, map[string]string{"change": change.ID, "msg": "level changed"}
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	answers, err := consumer.Start(ctx, cfg) // before a worker can answer
 	if err != nil {
@@ -154,7 +132,7 @@ func levelOverNATS(ctx context.Context, cfg consumer.Config, change collector.Le
 	if change.Levels == "reset" {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, overview.AnswerTime)
 	defer cancel()
 	n := 0
 	for r, err := range answers.Records(ctx) {

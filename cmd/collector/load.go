@@ -12,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/settings"
 	"github.com/logbraid/logbraid/internal/version"
 	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // program is what "collector run" reads.
@@ -21,6 +22,7 @@ type program struct {
 	Diagnostics  slog.Level    `envconfig:"LOGBRAID_DIAGNOSTICS"`
 	HTTP         string        `envconfig:"LOGBRAID_HTTP"`
 	Alert        string        `envconfig:"LOGBRAID_ALERT"`
+	AlertLevel   record.Level  `envconfig:"LOGBRAID_ALERT_LEVEL"`
 }
 
 // loadProgram reads flags and environment. The error lists everything that is wrong; what could be read is

@@ -40,7 +40,8 @@ func newLogsCommand() *cobra.Command {
 		Short: "Show the log: what was written, and what is being written",
 		Long: `Logs reads the JSON files of a log directory, rotated and compressed ones too. It
 needs no running collector, and does not slow one down. FILE is one of several
-JSON logs, such as logs/orders.jsonl; without it, app.jsonl is read.
+JSON logs, such as logs/orders.jsonl; without it, app.jsonl is read. If a file is
+deleted before it is read, logs says so on standard error.
 
 With --nats-url it shows records from any machine, while they are logged. Records
 that did not reach it, it counts on standard error. In stream delivery --since
@@ -61,7 +62,7 @@ shows older ones first, as far as the stream still has them.`,
 	fs.BoolVar(&l.json, "json", false, "write the records as they are")
 	cli.AddSettings(fs, &l.logsSettings)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		out := newRecordOutput(c.OutOrStdout(), l.json)
+		out := newRecordOutput(c.OutOrStdout(), c.ErrOrStderr(), l.json)
 		return untilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
 			err := l.show(ctx, fs, args, out, c.ErrOrStderr())
 			return errors.Join(err, out.flush())
@@ -98,6 +99,9 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, args []string, 
 	}
 	if missing != nil {
 		return missing
+	}
+	if q.Last == 0 && fs.Changed("tail") {
+		q.Last = -1
 	}
 	if !l.follow {
 		return logfiles.Read(ctx, path, q, out.found)

@@ -18,16 +18,19 @@ import (
 
 // A recordOutput writes records for people, or as they are.
 type recordOutput struct {
-	w     *bufio.Writer
-	json  bool
-	color bool
-	text  []byte // of one record
+	w        *bufio.Writer
+	stderr   io.Writer
+	terminal bool
+	json     bool
+	color    bool
+	text     []byte // of one record
 }
 
-func newRecordOutput(w io.Writer, json bool) *recordOutput {
-	o := &recordOutput{w: bufio.NewWriterSize(w, 64<<10), json: json}
+func newRecordOutput(w, stderr io.Writer, json bool) *recordOutput {
+	o := &recordOutput{w: bufio.NewWriterSize(w, 64<<10), stderr: stderr, json: json}
 	if f, ok := w.(*os.File); ok {
-		o.color = os.Getenv("NO_COLOR") == "" && term.IsTerminal(int(f.Fd()))
+		o.terminal = term.IsTerminal(int(f.Fd()))
+		o.color = o.terminal && os.Getenv("NO_COLOR") == ""
 	}
 	return o
 }
@@ -41,6 +44,10 @@ func (o *recordOutput) flush() error {
 
 // found writes what a query has found, as grep does: with a line between records that do not follow each other.
 func (o *recordOutput) found(f logfiles.Found) error {
+	if f.Missed != "" {
+		defer fmt.Fprintln(o.stderr, "collector:", f.Missed)
+		return o.flush()
+	}
 	if f.Apart && !o.json {
 		o.w.WriteString("--\n")
 	}
@@ -59,13 +66,16 @@ func (o *recordOutput) record(line []byte, grep *regexp.Regexp) error {
 		o.text = append(append(o.text[:0], line...), '\n')
 	} else {
 		options := record.TextOptions{Color: o.color, Stack: true}
-		if tail, ok := jsonline.ScanTail(line); ok && o.color {
+		if o.color {
+			tail, _ := jsonline.ScanTail(line)
 			options.Worker = workerColor(tail.App, tail.Worker)
 		}
 		o.text = record.AppendText(o.text[:0], line, options)
 	}
-	_, err := o.w.Write(o.text)
-	return err
+	if _, err := o.w.Write(o.text); err != nil || !o.terminal {
+		return err
+	}
+	return o.flush() // the search for the next one may take long
 }
 
 // workerColors leave out those that mean a level.

@@ -268,7 +268,7 @@ func TestLogsUsage(t *testing.T) {
 // On a terminal every worker has its colour, always the same.
 func TestWorkerColors(t *testing.T) {
 	var shown bytes.Buffer
-	o := newRecordOutput(&shown, false)
+	o := newRecordOutput(&shown, os.Stderr, false)
 	o.color = true
 	for i := range 4 {
 		worker := fmt.Sprint("w", i%2)
@@ -316,7 +316,10 @@ func TestLogsAndErrorsOfRunningMaster(t *testing.T) {
 		}
 	}
 
+	live := startProgram(t, dir, nil, "errors", "--follow", "--grep", "worker died")
+	harness.Until(t, "the empty list", func() bool { return strings.Contains(live.Stdout(), "nothing went wrong") })
 	w.Kill()
+	harness.Until(t, "the new group", func() bool { return strings.Contains(live.Stdout(), "worker died") })
 	harness.Until(t, "the death in the list", func() bool {
 		_, stdout, _ := runProgram(t, dir, nil, "errors", "--job", "last")
 		return strings.Contains(stdout, "worker died")
@@ -328,5 +331,38 @@ func TestLogsAndErrorsOfRunningMaster(t *testing.T) {
 	}
 	if code, stdout, stderr := runProgram(t, dir, nil, "errors", groups[0].ID); code != 0 || !strings.Contains(stdout, "worker died pid=") {
 		t.Errorf("exit code %d\n%s%s", code, stdout, stderr)
+	}
+}
+
+// A reader gets each record once and in order while files are rotated and compressed, and the master is killed.
+func TestLogsFollowOverKills(t *testing.T) {
+	dir := t.TempDir()
+	logs := filepath.Join(dir, "logs")
+	spec := harness.MasterSpec{Dir: logs, Handlers: []string{"json://" + logs + "/app.jsonl?rotate=256KiB&compress=zstd"}}
+	m := harness.StartMaster(t, spec)
+	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true}, m.WorkerEnv("w1"))
+	const each, kills = 5000, 3
+	w.Log(each)
+	harness.Until(t, "the first records", func() bool {
+		_, stdout, _ := runProgram(t, dir, nil, "logs", "--worker", "w1", "--tail", "1", "--json")
+		return strings.Contains(stdout, fmt.Sprintf(`"seq":%d}`, each))
+	})
+	p := startProgram(t, dir, nil, "logs", "--follow", "--tail", "1", "--worker", "w1", "--json")
+	harness.Until(t, "the newest record", func() bool { return p.Stdout() != "" })
+	for range kills {
+		w.Log(each)
+		m.Kill()
+		m = harness.StartMaster(t, spec)
+	}
+	harness.Until(t, "the last record", func() bool { return strings.Contains(p.Stdout(), fmt.Sprintf(`"seq":%d}`, each+kills*each)) })
+	seq := each
+	for line := range strings.Lines(p.Stdout()) {
+		if !strings.Contains(line, fmt.Sprintf(`"seq":%d}`, seq)) {
+			t.Fatalf("in place of seq %d: %s", seq, line)
+		}
+		seq++
+	}
+	if p.Stderr() != "" {
+		t.Error(p.Stderr())
 	}
 }

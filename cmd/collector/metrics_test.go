@@ -40,6 +40,9 @@ func TestMetricsReference(t *testing.T) {
 
 func TestMetricsForAlerts(t *testing.T) {
 	metrics := scrape(t)
+	if !strings.Contains(metrics, "\ngo_goroutines ") {
+		t.Error("the metrics of Go are missing")
+	}
 	for _, want := range []string{"records_lost_total 2", "buffer_full_ratio 0.5", "stream_unreadable 1", "disk_free_bytes [1-9]"} {
 		if !regexp.MustCompile("(?m)^logbraid_" + want).MatchString(metrics) {
 			t.Errorf("%s is missing in\n%s", want, metrics)

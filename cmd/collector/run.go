@@ -90,8 +90,9 @@ func (p *program) run(ctx context.Context, stdout, stderr io.Writer) error {
 		return err
 	}
 	running.Store(c)
+	closeAlert := func() {}
 	if p.Alert != "" {
-		defer alert.Start(p.Config.Dir, p.Alert, log).Close()
+		closeAlert = alert.Start(alert.Config{To: p.Alert, Level: p.AlertLevel, Stats: c.Stats, Diagnostics: log}).Close
 	}
 	if l, err := status.Listen(p.Config.Dir); err != nil {
 		log.Warn("collector stats and healthcheck will not find this collector", "error", err)
@@ -114,7 +115,9 @@ func (p *program) run(ctx context.Context, stdout, stderr io.Writer) error {
 	go func() {
 		ctx, cancel := progress.Context(context.WithoutCancel(ctx), max(p.CloseTimeout, 1), func() uint64 { return c.Stats().Commits })
 		defer cancel()
-		closed <- c.Close(ctx)
+		err := c.Close(ctx)
+		closeAlert()
+		closed <- err
 	}()
 	for {
 		select {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	tea "charm.land/bubbletea/v2"
 	"github.com/charmbracelet/x/ansi"
@@ -19,6 +20,7 @@ import (
 	"github.com/logbraid/logbraid/internal/overview"
 	"github.com/logbraid/logbraid/internal/settings"
 	"github.com/logbraid/logbraid/internal/status"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 func newTopCommand() *cobra.Command {
@@ -30,8 +32,8 @@ works for every collector of this machine and for every program that is a master
 name its log directory.
 
 Keys: r, e, n sort the workers by records/s, errors, name; / finds workers; up and
-down choose one, enter shows its log. There e goes to the error before, and
-escape back. q ends it.`,
+down choose one, enter shows its log. There e goes to the error before, n to the
+next, f to the live log, and escape back. q ends it.`,
 		Example: `  collector top
   collector top --dir /var/log/etl`,
 		Args: cobra.NoArgs,
@@ -54,19 +56,23 @@ escape back. q ends it.`,
 }
 
 func top(ctx context.Context, dir string) error {
-	target := status.Target{Dir: dir}
-	if _, err := target.Stats(ctx); err != nil {
+	ask := func() (status.Report, error) {
+		ctx, cancel := context.WithTimeout(ctx, askTimeout)
+		defer cancel()
+		return status.Target{Dir: dir}.Stats(ctx)
+	}
+	if _, err := ask(); err != nil {
 		return err
 	}
-	watch := overview.Start(dir, func() (status.Report, bool) {
-		r, err := target.Stats(ctx)
-		if errors.Is(err, status.ErrNotRunning) {
-			r.Stalled = "the collector has ended"
-		}
-		return r, true
+	watch := overview.Start(dir, time.Now().Add(-overview.Slots*overview.Slot), func() (status.Report, bool) {
+		r, err := ask()
+		return r, err == nil
 	})
 	defer watch.Close()
-	_, err := tea.NewProgram(&topScreen{watch: watch, dir: dir, order: "r", now: watch.View()}, tea.WithContext(ctx)).Run()
+	s := &topScreen{watch: watch, dir: dir, order: "n", now: overview.View{OK: true, Verdict: "Reading the log ..."}}
+	program := tea.NewProgram(s, tea.WithContext(ctx))
+	s.redraw = func() { program.Send(struct{}{}) }
+	_, err := program.Run()
 	if errors.Is(err, tea.ErrInterrupted) {
 		return nil
 	}
@@ -77,32 +83,34 @@ func top(ctx context.Context, dir string) error {
 type topScreen struct {
 	watch         *overview.Watch
 	dir           string
+	redraw        func() // any goroutine may call it
 	now           overview.View
 	width, height int
 
 	order  string // of the workers: the key that chose it
 	filter string
-	typing bool // the filter
-	chosen int  // worker
+	typing bool   // the filter
+	chosen string // app/worker; "": the first
 
 	log *workerLog // nil: the overview
 }
 
-type tick time.Time
-
-func nextTick() tea.Cmd { return tea.Tick(time.Second, func(t time.Time) tea.Msg { return tick(t) }) }
+// look gets the next view in the background: a collector that hangs must not block the keys.
+func (s *topScreen) look(after time.Duration) tea.Cmd {
+	return tea.Tick(after, func(time.Time) tea.Msg { return s.watch.View() })
+}
 
 // Init implements tea.Model.
-func (s *topScreen) Init() tea.Cmd { return nextTick() }
+func (s *topScreen) Init() tea.Cmd { return s.look(200 * time.Millisecond) }
 
 // Update implements tea.Model.
 func (s *topScreen) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	switch msg := msg.(type) {
 	case tea.WindowSizeMsg:
 		s.width, s.height = msg.Width, msg.Height
-	case tick:
-		s.now = s.watch.View()
-		return s, nextTick()
+	case overview.View:
+		s.now = msg
+		return s, s.look(time.Second)
 	case tea.KeyPressMsg:
 		return s, s.key(msg.String(), msg.Text)
 	}
@@ -121,7 +129,7 @@ func (s *topScreen) key(key, text string) tea.Cmd {
 			s.log.close()
 			s.log = nil
 		} else {
-			s.log.key(key, s.height-2)
+			s.log.key(key, s.page())
 		}
 	case s.typing:
 		switch key {
@@ -130,7 +138,8 @@ func (s *topScreen) key(key, text string) tea.Cmd {
 		case "esc":
 			s.typing, s.filter = false, ""
 		case "backspace":
-			s.filter = s.filter[:max(0, len(s.filter)-1)]
+			_, n := utf8.DecodeLastRuneInString(s.filter)
+			s.filter = s.filter[:len(s.filter)-n]
 		default:
 			s.filter += text
 		}
@@ -139,23 +148,32 @@ func (s *topScreen) key(key, text string) tea.Cmd {
 	case key == "/":
 		s.typing, s.filter = true, ""
 	case key == "up", key == "k":
-		s.chosen--
+		s.move(-1)
 	case key == "down", key == "j":
-		s.chosen++
+		s.move(1)
 	case key == "enter":
-		if workers := s.workers(); len(workers) > 0 {
-			s.log = openWorkerLog(s.dir, workers[s.chosen])
+		if workers, chosen := s.workers(); len(workers) > 0 {
+			s.log = openWorkerLog(s.dir, workers[chosen], s.redraw)
 		}
 	}
-	s.chosen = max(0, min(s.chosen, len(s.workers())-1))
 	return nil
 }
 
+// page is how many lines of a log the screen has room for.
+func (s *topScreen) page() int { return max(1, s.height-2) }
+
+func (s *topScreen) move(down int) {
+	if workers, chosen := s.workers(); len(workers) > 0 {
+		s.chosen = fullName(workers[max(0, min(chosen+down, len(workers)-1))])
+	}
+}
+
+func fullName(w overview.Worker) string { return w.App + "/" + w.Name }
+
 // workers are those that the filter lets pass, in order.
-func (s *topScreen) workers() []overview.Worker {
-	var list []overview.Worker
+func (s *topScreen) workers() (list []overview.Worker, chosen int) {
 	for _, w := range s.now.Workers {
-		if strings.Contains(w.App+"/"+w.Name, s.filter) {
+		if strings.Contains(fullName(w), s.filter) {
 			list = append(list, w)
 		}
 	}
@@ -168,7 +186,7 @@ func (s *topScreen) workers() []overview.Worker {
 		}
 		return 0
 	})
-	return list
+	return list, max(0, slices.IndexFunc(list, func(w overview.Worker) bool { return fullName(w) == s.chosen }))
 }
 
 const (
@@ -177,78 +195,87 @@ const (
 
 // View implements tea.Model.
 func (s *topScreen) View() tea.View {
-	var lines []string
+	lines, keys := s.overview()
 	if s.log != nil {
-		lines = s.log.lines(s.width, s.height)
-	} else {
-		lines = s.overview()
+		lines, keys = s.log.lines(s.page())
 	}
-	v := tea.NewView(strings.Join(lines, "\n"))
+	screen := make([]string, max(1, s.height))
+	copy(screen, lines)
+	screen[len(screen)-1] = quiet + keys
+	for i, line := range screen {
+		screen[i] = ansi.Truncate(line, s.width, "…") + plain
+	}
+	v := tea.NewView(strings.Join(screen, "\n"))
 	v.AltScreen = true
 	return v
 }
 
-func (s *topScreen) overview() []string {
+func (s *topScreen) overview() (lines []string, keys string) {
 	v := s.now
+	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	color := green
 	if !v.OK {
 		color = red
 	}
-	lines := []string{
-		fmt.Sprintf("%s●%s %s%s%s  %.0f records/s · %d written · %d dropped · %d lost · running for %s",
-			color, plain, bold, v.Verdict, plain, v.Rate, v.Written, v.Dropped, v.Lost, v.Now.Sub(v.Started).Round(time.Second)),
-		"  " + status.Delay(v.Half, v.Most),
-		"",
-		quiet + "records/s  " + plain + bars(v.Chart, s.width-34, 0) + quiet + "  last " + (time.Duration(overview.Slots*v.Slot) * time.Second).String() + plain,
-		quiet + "errors     " + plain + red + bars(v.Chart, s.width-34, 3) + plain,
-		"",
+	add("%s●%s %s%s", color, plain, bold, status.Printable(v.Verdict))
+	if !v.Started.IsZero() {
+		add("  %s written · %s dropped · %s lost · running for %s", cli.Count(v.Written), cli.Count(v.Dropped), cli.Count(v.Lost), v.Now.Sub(v.Started).Round(time.Second))
+		add("  %s", status.Delay(v.Half, v.Most))
 	}
-	room := max(4, s.height-len(lines)-3)
-	groups := v.Groups[:min(len(v.Groups), room/2)]
-	workers := s.workers()
-	rows := max(1, room-len(groups)-2)
-	first := max(0, min(s.chosen-rows/2, len(workers)-rows))
-	lines = append(lines, fmt.Sprintf("%s%-30s %10s %8s  %s%s", quiet, "worker", "records/s", "errors", "seen", plain))
-	for i := first; i < min(len(workers), first+rows); i++ {
-		w := workers[i]
+	if v.Missed != "" {
+		add("  %s%s", yellow, status.Printable(v.Missed))
+	}
+	add("")
+	width := max(1, min(s.width-18, overview.Slots))
+	add("%slevel  records/s  last %s", quiet, time.Duration(width*v.Slot)*time.Second)
+	for i, level := range slices.Backward([]string{quiet + "debug", "info ", yellow + "warn ", red + "error"}) {
+		add("%s %10s  %s", level, rate(v.Rates[i]), bars(v.Chart[overview.Slots-width:], i))
+	}
+	add("")
+
+	room := max(2, s.height-len(lines)-4)
+	workers, chosen := s.workers()
+	rows := min(len(workers), room-min(len(v.Groups), room/2))
+	first := max(0, min(chosen-rows/2, len(workers)-rows))
+	const row = "%s%-26.26s %10s %8s %8s %8s  %s"
+	add(row, quiet, fmt.Sprintf("workers: %d", len(workers)), "records/s", "errors", "dropped", "lost", "seen")
+	for i, w := range workers[first : first+rows] {
 		mark := ""
-		if i == s.chosen {
+		if first+i == chosen {
 			mark = reverse
 		}
-		lines = append(lines, fmt.Sprintf("%s%-30.30s %10.0f %8d  %s%s", mark, status.Printable(w.App+"/"+w.Name), w.Rate, w.Errors, since(w.Seen, v.Now), plain))
+		add(row, mark, status.Printable(fullName(w)), rate(w.Rate), cli.Count(w.Errors), cli.Count(w.Dropped), cli.Count(w.Lost), since(w.Seen, v.Now))
 	}
-	lines = append(lines, "", quiet+fmt.Sprintf("%6s  what went wrong, the newest first", "")+plain)
-	for _, g := range groups {
+	add("")
+	add("%swhat went wrong: %d, the newest first", quiet, v.AllGroups)
+	for _, g := range v.Groups {
 		color := red
-		if g.Level.String() == "warn" {
+		if g.Level == record.Warn {
 			color = yellow
 		}
-		lines = append(lines, ansi.Truncate(fmt.Sprintf("%s%6d%s  %s %s(%s)", color, g.Count, plain, status.Printable(g.What()), quiet, since(g.Last, v.Now)), s.width, "…")+plain)
+		add("%s%7s%s  %s %s(%s)", color, cli.Count(g.Count), plain, g.What(), quiet, since(g.Last, v.Now))
 	}
-	for len(lines) < s.height-1 {
-		lines = append(lines, "")
-	}
-	keys := "r e n: sort by records, errors, name   /: find   enter: its log   q: end"
 	if s.typing || s.filter != "" {
-		keys = "/" + s.filter
+		return lines, "/" + s.filter
 	}
-	return append(lines[:max(0, min(len(lines), s.height-1))], quiet+keys+plain)
+	return lines, "r e n: sort by records, errors, name   /: find   enter: its log   q: end"
 }
 
-// bars draws the records of a quarter of an hour as one line, those of a level and above.
-func bars(chart [overview.Slots]overview.Levels, width, level int) string {
-	const steps = "▁▂▃▄▅▆▇█"
-	width = max(10, min(width, len(chart)))
-	sums := make([]uint64, width)
-	var highest uint64
-	for i := range sums {
-		for _, levels := range chart[i*len(chart)/width : (i+1)*len(chart)/width] {
-			for _, n := range levels[level:] {
-				sums[i] += n
-			}
-		}
-		highest = max(highest, sums[i])
+func rate(perSecond float64) string {
+	if 0 < perSecond && perSecond < 10 {
+		return fmt.Sprintf("%.1f", perSecond)
 	}
+	return cli.Count(uint64(perSecond + 0.5))
+}
+
+// bars draws the records of one level as a line.
+func bars(chart []overview.Levels, level int) string {
+	const steps = "▁▂▃▄▅▆▇█"
+	var sums []uint64
+	for _, levels := range chart {
+		sums = append(sums, levels[level])
+	}
+	highest := slices.Max(sums)
 	var b strings.Builder
 	for _, n := range sums {
 		if n == 0 {

@@ -1,73 +1,43 @@
 package main
 
 import (
-	"bytes"
+	"cmp"
 	"context"
-	"fmt"
+	"errors"
+	"io"
+	"slices"
 	"strings"
 	"sync"
 
-	"github.com/charmbracelet/x/ansi"
-
-	"github.com/logbraid/logbraid/internal/jsonline"
 	"github.com/logbraid/logbraid/internal/logfiles"
 	"github.com/logbraid/logbraid/internal/overview"
 	"github.com/logbraid/logbraid/internal/status"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// maxLogLines is how far top looks back in a worker's log.
-const maxLogLines = 5000
+const (
+	maxLogLines = 1000 // that top keeps of a worker's live log
+	aroundError = 100  // records on each side of an error
+)
 
-// A workerLog is the newest part of a worker's log, which goes on until close.
+// A workerLog shows a worker's log until close: its end as it grows, or what stands around one of its errors.
 type workerLog struct {
-	name string
-	end  context.CancelFunc
+	dir    string
+	worker record.Filter
+	redraw func()
+	close  context.CancelFunc // ends what is being read
 
 	mu    sync.Mutex
 	text  []string
-	bad   []bool // the lines that begin an error
-	above int    // lines between the last one shown and the newest
-	err   error
+	below int          // lines under the last one shown
+	at    logfiles.Ref // the error; zero: none
+	state string       // for the title
 }
 
-func openWorkerLog(dir string, w overview.Worker) *workerLog {
-	ctx, end := context.WithCancel(context.Background())
-	l := &workerLog{name: w.App + "/" + w.Name, end: end}
-	q := logfiles.Query{Filter: record.Filter{Apps: []string{w.App}, Workers: []string{w.Name}}, Last: maxLogLines / 5, Light: true}
-	go func() {
-		path, err := logfiles.Find(dir)
-		if err == nil {
-			err = logfiles.Follow(ctx, path, q, l.add, func() error { return nil })
-		}
-		l.mu.Lock()
-		l.err = err
-		l.mu.Unlock()
-	}()
+func openWorkerLog(dir string, w overview.Worker, redraw func()) *workerLog {
+	l := &workerLog{dir: dir, worker: record.Filter{Apps: []string{w.App}, Workers: []string{w.Name}}, redraw: redraw, close: func() {}}
+	l.key("end", 0)
 	return l
-}
-
-func (l *workerLog) close() { l.end() }
-
-func (l *workerLog) add(f logfiles.Found) error {
-	if f.Line == nil {
-		return nil
-	}
-	text := record.AppendText(nil, f.Line, record.TextOptions{Color: true, Stack: true})
-	head, _ := jsonline.ScanHead(f.Line)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for i, line := range strings.Split(string(bytes.TrimSuffix(text, []byte("\n"))), "\n") {
-		l.text = append(l.text, line)
-		l.bad = append(l.bad, i == 0 && record.Level(head.Level) >= record.Error)
-		if l.above > 0 {
-			l.above++ // what is being read stays where it is
-		}
-	}
-	if more := len(l.text) - maxLogLines; more > 1000 {
-		l.text, l.bad = append([]string(nil), l.text[more:]...), append([]bool(nil), l.bad[more:]...)
-	}
-	return nil
 }
 
 // key moves in the log; page is how many lines are on the screen.
@@ -75,44 +45,107 @@ func (l *workerLog) key(key string, page int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch key {
-	case "up", "k":
-		l.above++
-	case "down", "j":
-		l.above--
-	case "pgup":
-		l.above += page
-	case "pgdown", "space":
-		l.above -= page
-	case "end":
-		l.above = 0
-	case "e": // the error above becomes the last line but one
-		for i := len(l.text) - l.above - 3; i >= 0; i-- {
-			if l.bad[i] {
-				l.above = max(0, len(l.text)-i-2)
-				break
-			}
+	case "end", "f":
+		l.text, l.below, l.at = nil, 0, logfiles.Ref{}
+		l.readLocked("live", l.follow)
+	case "e", "n":
+		from := l.at
+		l.readLocked("searching ...", func(ctx context.Context, path string) error { return l.jump(ctx, path, from, key == "n", page) })
+	default:
+		up := map[string]int{"up": 1, "k": 1, "down": -1, "j": -1, "pgup": page, "pgdown": -page, "space": -page}[key]
+		if l.below = max(0, min(l.below+up, len(l.text)-page)); l.below > 0 && l.state == "live" {
+			l.close() // so that the lines stay where they are
+			l.state = "paused"
 		}
 	}
-	l.above = max(0, min(l.above, len(l.text)-page))
 }
 
-func (l *workerLog) lines(width, height int) []string {
+// readLocked ends what is being read, and calls read in the background.
+func (l *workerLog) readLocked(state string, read func(ctx context.Context, path string) error) {
+	l.close()
+	ctx, cancel := context.WithCancel(context.Background())
+	l.close, l.state = cancel, state
+	go func() {
+		defer l.redraw()
+		path, err := logfiles.Find(l.dir)
+		if err == nil {
+			err = read(ctx, path)
+		}
+		if err != nil {
+			_ = l.change(ctx, func() { l.state = status.Printable(err.Error()) })
+		}
+	}()
+}
+
+// change calls do under the lock, unless a key has asked for something else meanwhile.
+func (l *workerLog) change(ctx context.Context, do func()) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	title := bold + status.Printable(l.name) + plain
-	if l.above > 0 {
-		title += quiet + fmt.Sprintf("  %d newer lines below", l.above) + plain
+	if ctx.Err() == nil {
+		do()
 	}
-	if l.err != nil && l.err != context.Canceled {
-		title += red + "  " + l.err.Error() + plain
+	return ctx.Err()
+}
+
+func (l *workerLog) follow(ctx context.Context, path string) error {
+	return logfiles.Follow(ctx, path, logfiles.Query{Filter: l.worker, Last: maxLogLines, Light: true}, func(f logfiles.Found) error {
+		return l.change(ctx, func() {
+			l.text = append(l.text, screenLines(f)...)
+			l.text = l.text[max(0, len(l.text)-maxLogLines):]
+		})
+	}, func() error { l.redraw(); return nil })
+}
+
+// jump searches the files for the error before another one, or for the next, and shows it in the middle of the screen.
+func (l *workerLog) jump(ctx context.Context, path string, from logfiles.Ref, next bool, page int) error {
+	q, none := logfiles.Query{Filter: l.worker, Until: from.Time, Last: 1}, "no earlier error"
+	if next {
+		q, none = logfiles.Query{Filter: l.worker, Since: from.Time.Add(1)}, "no later error"
 	}
-	lines := []string{title}
-	end := max(0, len(l.text)-l.above)
-	for _, line := range l.text[max(0, end-height+2):end] {
-		lines = append(lines, ansi.Truncate(line, width, "…")+plain)
+	q.Level = record.Error
+	var at logfiles.Ref
+	err := logfiles.Read(ctx, path, q, func(f logfiles.Found) error {
+		r, err := record.Parse(f.Line)
+		if err != nil {
+			return nil
+		}
+		at = logfiles.Ref{Time: r.Time, Run: r.Run, Seq: r.Seq}
+		return io.EOF
+	})
+	if err != io.EOF {
+		return cmp.Or(err, errors.New(none))
 	}
-	for len(lines) < height-1 {
-		lines = append(lines, "")
+	var text []string
+	marked := 0
+	err = logfiles.Around(ctx, path, at, aroundError, func(f logfiles.Found) error {
+		lines := screenLines(f)
+		if f.Match {
+			marked, lines[0] = len(text), red+"> "+plain+lines[0]
+		}
+		text = append(text, lines...)
+		return nil
+	})
+	if err != nil {
+		return err
 	}
-	return append(lines, quiet+"e: the error before   up, down, page up, page down, end   escape: back   q: end"+plain)
+	return l.change(ctx, func() {
+		l.text, l.below, l.at, l.state = text, max(0, len(text)-max(page, marked+page/2)), at, "around an error"
+	})
+}
+
+func screenLines(f logfiles.Found) []string {
+	if f.Missed != "" {
+		return []string{quiet + "-- " + f.Missed + " --"}
+	}
+	text := record.AppendText(nil, f.Line, record.TextOptions{Color: true, Stack: true})
+	return strings.Split(string(text[:len(text)-1]), "\n")
+}
+
+// lines returns a title and a page of the log, and which keys there are.
+func (l *workerLog) lines(page int) (lines []string, keys string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	title := bold + status.Printable(l.worker.Apps[0]+"/"+l.worker.Workers[0]) + plain + "  " + quiet + l.state
+	end := len(l.text) - l.below
+	return slices.Concat([]string{title}, l.text[max(0, end-page):end]), "e: error before   n: next error   up, down   f: live   escape: back   q: end"
 }

@@ -3,15 +3,20 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
-	"sync"
+	"regexp"
 	"testing"
+	"time"
 
-	"github.com/creack/pty"
+	"github.com/charmbracelet/x/ansi"
 
+	"github.com/logbraid/logbraid/internal/overview"
+	"github.com/logbraid/logbraid/internal/status"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/tests/harness"
 )
 
@@ -27,47 +32,62 @@ func TestTop(t *testing.T) {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), exe, "top", "--dir", dir)
-	cmd.Env = append(os.Environ(), asProgram+"=1", "TERM=xterm-256color")
-	terminal, err := pty.StartWithSize(cmd, &pty.Winsize{Rows: 40, Cols: 130})
+	cmd.Env = append(os.Environ(), asProgram+"=1")
+	terminal := harness.OnTerminal(t, cmd)
+	terminal.Shows("arriving")
+	terminal.Press("/w1\r")
+	terminal.Shows("etl/w1")
+	terminal.Press("\r")
+	terminal.Shows("etl.load")
+	terminal.Press("q")
+	if err := cmd.Wait(); err != nil {
+		t.Error(err)
+	}
+}
+
+// What the keys do, with errors that are much older than the live log.
+func TestTopKeys(t *testing.T) {
+	dir, began := t.TempDir(), time.Now()
+	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, App: "etl", Handlers: []string{"json://" + dir + "/app.jsonl"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer terminal.Close()
-	var mu sync.Mutex
-	var screen strings.Builder
-	go func() {
-		b := make([]byte, 4096)
-		for {
-			n, err := terminal.Read(b)
-			mu.Lock()
-			screen.Write(b[:n])
-			mu.Unlock()
-			if err != nil {
-				return
-			}
-		}
-	}()
-	shows := func(text string) {
-		t.Helper()
-		harness.Until(t, "the screen to show "+text, func() bool {
-			mu.Lock()
-			defer mu.Unlock()
-			return strings.Contains(screen.String(), text)
-		})
-	}
-	press := func(key string) {
-		t.Helper()
-		if _, err := terminal.WriteString(key); err != nil {
+	for name, errs := range map[string][]string{"w1": {"another's"}, "w2": {"first fault", "second fault"}} {
+		p, err := m.Publisher(name)
+		if err != nil {
 			t.Fatal(err)
 		}
+		for _, msg := range errs {
+			p.Logger("").Error(msg)
+			for i := range 2 * maxLogLines {
+				p.Logger("").Info(fmt.Sprint("row ", i))
+			}
+		}
 	}
-	shows("Every record is arriving")
-	press("/w1\r")
-	shows("etl/w1")
-	press("\r")
-	shows("etl.load")
-	press("q")
-	if err := cmd.Wait(); err != nil {
-		t.Error(err)
+	if err := m.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	losses := collector.Totals{Dropped: 7, Lost: 3}
+	watch := overview.Start(dir, began, func() (status.Report, bool) {
+		return status.NewReport(collector.Stats{Connected: true, Totals: losses, Runs: []collector.RunStats{{App: "etl", Worker: "w2", Totals: losses}}}), true
+	})
+	defer watch.Close()
+	s := &topScreen{dir: dir, width: 80, height: 24, redraw: func() {}}
+	for _, step := range [][2]string{
+		{"n", `(?s)3 records were lost.*etl/w1.*etl/w2 +\S+ +2 +7 +3 `},
+		{"e", `(?s)etl/w2.*etl/w1`},
+		{"enter", `\[w2\] row 1999`},
+		{"up", `paused`},
+		{"e", `row 1999\n> .*second fault\n.*row 0`},
+		{"e", `> .*first fault`},
+		{"e", `no earlier error`},
+		{"n", `> .*second fault`},
+		{"esc", `what went wrong: 3`},
+	} {
+		s.key(step[0], "")
+		harness.Until(t, "the screen to match "+step[1], func() bool {
+			s.now = watch.View()
+			return regexp.MustCompile(step[1]).MatchString(ansi.Strip(s.View().Content))
+		})
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/logbraid/logbraid/cmd/embedded/search"
 	"github.com/logbraid/logbraid/internal/cli"
+	"github.com/logbraid/logbraid/internal/overview"
 	"github.com/logbraid/logbraid/tests/harness"
 )
 
@@ -33,6 +35,12 @@ func TestSearch(t *testing.T) {
 	}
 	if s.Trials != 24 || s.Best == nil || s.Killed == 0 || s.Accepted == 0 || s.Written != s.Accepted {
 		t.Errorf("summary: %s", stdout)
+	}
+	if !slices.ContainsFunc(s.Wrong, func(g overview.Group) bool { return g.Text == "worker killed" }) {
+		t.Errorf("the death is not among what went wrong: %s", stdout)
+	}
+	if !strings.Contains(stderr, "http://127.0.0.1:") || strings.Contains(stderr, "\x1b") || strings.Contains(stderr, "so far") {
+		t.Errorf("a pipe is to get the address of the page, and no progress: %q", stderr)
 	}
 	all := readLog(t, dir) // fails if a record is missing, stands twice or is out of order
 	_, logs := harness.Logs(filepath.Join(dir, "logs"))

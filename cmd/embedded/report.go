@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"strings"
@@ -9,10 +8,8 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/cli"
-	"github.com/logbraid/logbraid/internal/logfiles"
 	"github.com/logbraid/logbraid/internal/overview"
 	"github.com/logbraid/logbraid/pkg/collector"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // report is what a session came to. Accepted comes from the workers (their own
@@ -27,7 +24,7 @@ type report struct {
 	Total       row                      `json:"total"`
 	Handlers    []collector.HandlerStats `json:"handlers"` // the collector's own records are among theirs
 	Problems    []string                 `json:"problems,omitempty"`
-	Errors      []overview.Group         `json:"errors,omitempty"` // what went wrong since this start, the newest last
+	Errors      []overview.Group         `json:"errors,omitempty"` // what went wrong since this start, the newest first
 	Accounted   bool                     `json:"accounted"`
 	Interrupted bool                     `json:"interrupted,omitempty"`
 	Exit        int                      `json:"exit"`
@@ -47,19 +44,6 @@ type row struct {
 
 // mostErrors is how many groups the table shows.
 const mostErrors = 8
-
-// findErrors reads from the log what went wrong. Without a JSON log there is nothing to read.
-func (r *report) findErrors(since time.Time) error {
-	path, err := logfiles.Find(r.Directory)
-	if err != nil {
-		return nil
-	}
-	groups := overview.NewGroups(record.Warn)
-	q := logfiles.Query{Since: since, Filter: record.Filter{Level: record.Warn}}
-	err = logfiles.Read(context.Background(), path, q, func(f logfiles.Found) error { groups.Add(f.Line); return nil })
-	r.Errors, _ = groups.List()
-	return err
-}
 
 // missing is how many accepted records nobody knows anything of; less than 0 if there are too many.
 func (r row) missing() int64 { return int64(r.Accepted - r.Written - r.Dropped - r.Undelivered) }
@@ -122,7 +106,7 @@ func (r *report) write(out io.Writer) error {
 	_ = t.Flush()
 	if n := len(r.Errors); n > 0 {
 		b.WriteByte('\n')
-		_ = overview.WriteGroups(&b, r.Errors[max(0, n-mostErrors):], 0, time.Now())
+		_ = overview.WriteGroups(&b, r.Errors[:min(n, mostErrors)], n-mostErrors, time.Now())
 		b.WriteByte('\n')
 	}
 	for _, p := range r.Problems {

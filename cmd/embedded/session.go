@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -14,6 +15,8 @@ import (
 
 	"github.com/logbraid/logbraid/internal/child"
 	"github.com/logbraid/logbraid/internal/cli"
+	"github.com/logbraid/logbraid/internal/overview"
+	"github.com/logbraid/logbraid/internal/status"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
@@ -76,6 +79,9 @@ func (o *options) run(ctx context.Context, stdout, stderr io.Writer) error {
 	}
 	s.before = s.master.Stats().Collector.Written
 	fmt.Fprintf(s.stderr, "embedded: %d x %s; the log is in %s\n", s.Workers, s.command[0], s.Config.Dir)
+	if url := s.master.PageURL(); url != "" {
+		fmt.Fprintln(s.stderr, "embedded: watch it in a browser:", url)
+	}
 
 	if err := s.startAll(path); err != nil {
 		s.signal(os.Kill)
@@ -91,7 +97,11 @@ func (o *options) run(ctx context.Context, stdout, stderr io.Writer) error {
 func (s *session) seeThrough(ctx context.Context, signals <-chan os.Signal) error {
 	closing, abandon := context.WithCancel(ctx)
 	defer abandon()
-	defer s.stderr.Watch(s.progress)()
+	if s.stderr.Terminal() {
+		watch := overview.Start(s.Config.Dir, s.began, status.Of(s.master.Collector()))
+		defer watch.Close()
+		defer s.stderr.Watch(func() string { return s.progress(watch.View()) })()
+	}
 	closed := make(chan error, 1)
 	go func() {
 		s.awaitAll()
@@ -127,10 +137,10 @@ func (s *session) seeThrough(ctx context.Context, signals <-chan os.Signal) erro
 }
 
 // progress is what a terminal shows meanwhile.
-func (s *session) progress() string {
+func (s *session) progress(v overview.View) string {
 	stats := s.master.Stats()
-	return fmt.Sprintf("embedded: %.0f s, %s in the log, %s on their way", time.Since(s.began).Seconds(),
-		records(stats.Collector.Written-s.before), cli.Count(stats.Buffered))
+	return fmt.Sprintf("embedded: %.0f s, %s in the log, %s on their way\n  %s", time.Since(s.began).Seconds(),
+		records(stats.Collector.Written-s.before), cli.Count(stats.Buffered), strings.Join(v.Progress(), "\n  "))
 }
 
 // startAll starts the workers. What the command prints is logged by a publisher of the master's, under the same worker's
@@ -271,7 +281,8 @@ func (s *session) report(closeErr error) *report {
 		r.Problems = append(r.Problems, closeErr.Error())
 	}
 	r.finish(time.Since(s.began))
-	if err := r.findErrors(s.began); err != nil {
+	var err error
+	if r.Errors, err = overview.WentWrong(context.Background(), r.Directory, s.began); err != nil {
 		r.Problems = append(r.Problems, err.Error())
 	}
 	return r

@@ -227,3 +227,15 @@ func TestStandardInput(t *testing.T) {
 		t.Errorf("%d lines came through, want 2", n)
 	}
 }
+
+func TestProgressOnTerminal(t *testing.T) {
+	cmd := exec.CommandContext(t.Context(), self(t), "-n", "2", "--http", "0", "--", "sh", "-c", "echo ERROR: disk full; exec sleep 600")
+	cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), asProgram...)
+	terminal := harness.OnTerminal(t, cmd)
+	for _, text := range []string{"http://127.0.0.1:", "workers: 2   records/s: ", "errors so far: 2", "newest: ERROR stdout[w"} {
+		terminal.Shows(text)
+	}
+	terminal.Press("\x03")
+	terminal.Shows("every accepted record is in the log")
+	_ = cmd.Wait() // with the code of the signal
+}

@@ -1,237 +1,182 @@
-// Package alert tells people what went wrong in a log: each kind of error once, and again when it comes back after an hour of
+// Package alert tells people what went wrong in a log: each group once, and again when it comes back after an hour of
 // silence. It reads the log's files, so it cannot hold up the writer.
 //
-// What was told stands in .logbraid/alerts.json, so that a new start does not tell it again, and tells what came while nobody
-// read.
+// .logbraid/alerts.json holds the groups and the place up to which they count the log. A new start goes on from there.
 package alert
 
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"io/fs"
+	"io"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/logdir"
 	"github.com/logbraid/logbraid/internal/logfiles"
 	"github.com/logbraid/logbraid/internal/overview"
+	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 const (
-	// gather is how long records are counted before they are told, and between how long two messages are at least.
-	gather  = 10 * time.Second
-	between = time.Minute
+	gather   = 10 * time.Second // how long a new group is counted before it is told
+	between  = time.Minute      // two messages, at least
+	maxRetry = 5 * time.Minute  // the longest time between two attempts
+	sendTime = 10 * time.Second // for one attempt
 
-	// silence is how long a kind of error must not have come to count as new again.
-	silence = time.Hour
-
-	// maxRetry is the longest time between two attempts to deliver a message.
-	maxRetry = 5 * time.Minute
-
-	maxTold = 10  // kinds of errors in a message
-	maxKept = 300 // kinds that are remembered, and as many that wait to be told
+	readTime   = 50 * time.Millisecond // of each second; in a flood the alerts come late, and the writer is not slowed
+	lastChance = 5 * time.Second       // how long Close reads, and then how long it sends
 )
 
-// An Alert reads along from Start to Close.
+// Config says who is told of what.
+type Config struct {
+	To          string       // a URL or a shell command
+	Level       record.Level // this one and above; zero: warn
+	Stats       func() collector.Stats
+	Diagnostics *slog.Logger
+}
+
+// An Alert reads along from Start to Close. Its goroutine owns the fields, then Close.
 type Alert struct {
+	Config
 	dir  string
 	send func(ctx context.Context, text string) error
-	log  *slog.Logger
-	end  context.CancelFunc
+	end  chan struct{}
 	done chan struct{}
 
-	// Of the goroutine alone.
-	groups  *overview.Groups
-	told    map[string]overview.Group // by ID, as they were last seen
-	through time.Time
-	pending map[string]*news
-	next    time.Time     // before it nothing is sent
-	retry   time.Duration // after the next failure
+	tail   *logfiles.Tail // nil: there is no log yet
+	file   string         // that tail reads, below dir
+	groups *overview.Groups
+	saved  time.Time
+	due    time.Time     // when the next message leaves; zero: there is nothing to tell
+	quiet  time.Time     // before it nothing is sent
+	retry  time.Duration // after the next failure
+	said   string        // the last trouble with reading
 }
 
-// state is what a new start must know.
-type state struct {
-	Through time.Time        `json:"through"` // the time up to which the log was read
-	Told    []overview.Group `json:"told"`
-}
+// Start reads the log of a running collector.
+func Start(cfg Config) *Alert { return start(cfg, sender(cfg.To)) }
 
-// news is a kind of error that is to be told.
-type news struct {
-	overview.Group
-	since time.Time // by our clock
-	first time.Time // of the first record
-	count int
-}
-
-// Start reads the log of a directory, and sends what is new to a URL or a command.
-func Start(dir, to string, log *slog.Logger) *Alert { return start(dir, sender(to), log) }
-
-func start(dir string, send func(ctx context.Context, text string) error, log *slog.Logger) *Alert {
-	ctx, end := context.WithCancel(context.Background())
+func start(cfg Config, send func(ctx context.Context, text string) error) *Alert {
+	cfg.Level = cmp.Or(cfg.Level, record.Warn)
 	a := &Alert{
-		dir: dir, send: send, log: log, end: end, done: make(chan struct{}), retry: gather,
-		groups: overview.NewGroups(record.Error), told: map[string]overview.Group{}, pending: map[string]*news{},
+		Config: cfg, dir: cfg.Stats().Dir, send: send, end: make(chan struct{}), done: make(chan struct{}),
+		groups: overview.NewGroups(cfg.Level), retry: gather,
 	}
-	go func() {
-		defer close(a.done)
-		a.run(ctx)
-	}()
+	go a.run()
 	return a
 }
 
-// Close ends the reading. What was not told is told by the next start.
+// Close tells what is left: a job often ends right after its error. Call it after the collector's Close. What cannot be
+// sent now is told by the next start.
 func (a *Alert) Close() {
-	a.end()
+	close(a.end)
 	<-a.done
-	a.save(time.Now())
+	a.trouble(a.read(lastChance))
+	if a.tail != nil {
+		a.tell(lastChance)
+		a.tail.Close()
+	}
 }
 
-func (a *Alert) run(ctx context.Context) {
-	a.load()
-	for ctx.Err() == nil {
-		path, err := logfiles.Find(a.dir)
-		if err == nil {
-			q := logfiles.Query{Since: a.through, Filter: record.Filter{Level: record.Error}}
-			err = logfiles.Follow(ctx, path, q, func(f logfiles.Found) error { a.see(f.Line, time.Now()); return nil },
-				func() error { a.tell(ctx, time.Now()); return nil })
-		}
-		if ctx.Err() == nil && !errors.Is(err, logfiles.ErrNoLog) {
-			a.log.Warn("cannot read the log for alerts", "error", err)
-		}
+func (a *Alert) run() {
+	defer close(a.done)
+	_ = a.read(readTime) // notes where the log stands; it may not be there yet
+	for {
 		select {
-		case <-ctx.Done():
+		case <-a.end:
+			return
 		case <-time.After(time.Second):
 		}
+		a.trouble(a.read(readTime))
+		switch now := time.Now(); {
+		case a.due.IsZero() && len(a.news()) > 0:
+			a.due = now.Add(gather)
+		case !a.due.IsZero() && !now.Before(a.due) && !now.Before(a.quiet):
+			a.tell(sendTime)
+		case a.tail != nil && now.Sub(a.saved) > time.Minute: // so that there is little to read again after a crash
+			a.save("")
+		}
 	}
 }
 
-// see counts an error.
-func (a *Alert) see(line []byte, now time.Time) {
-	g := a.groups.Add(line)
-	if g == nil {
-		return
+func (a *Alert) trouble(err error) {
+	if err != nil && err.Error() != a.said {
+		a.said = err.Error()
+		a.Diagnostics.Warn("cannot read the log for alerts", "error", err)
 	}
-	before, told := a.told[g.ID]
-	n := a.pending[g.ID]
-	switch {
-	case n != nil:
-	case told && g.Last.Sub(before.Last) < silence,
-		!told && g.Count > 1: // several kinds turned out to be one
-		a.told[g.ID] = *g
-		return
-	case len(a.pending) >= maxKept:
-		return // it is told when the others are, if it comes again
-	default:
-		n = &news{since: now, first: g.Last}
-		a.pending[g.ID] = n
-	}
-	n.Group = *g
-	n.Workers = slices.Clone(g.Workers)
-	n.count++
 }
 
-// tell sends what is new, if it is time to.
-func (a *Alert) tell(ctx context.Context, now time.Time) {
-	var list []*news
-	for _, n := range a.pending {
-		list = append(list, n)
+// read counts the records that are committed, as far as it gets in the time.
+func (a *Alert) read(limit time.Duration) error {
+	if a.tail == nil {
+		path, err := logfiles.Find(a.dir)
+		if err != nil {
+			return err
+		}
+		a.file = filepath.Base(path)
 	}
-	slices.SortFunc(list, func(a, b *news) int { return cmp.Or(a.since.Compare(b.since), a.first.Compare(b.first)) })
-	if len(list) == 0 || now.Before(a.next) || now.Sub(list[0].since) < gather {
-		return
+	handlers := a.Stats().Handlers
+	i := slices.IndexFunc(handlers, func(h collector.HandlerStats) bool { return h.File == a.file })
+	if i < 0 {
+		return errors.New("no handler writes " + a.file)
 	}
-	list = list[:min(len(list), maxTold)]
-	sending, cancel := context.WithTimeout(ctx, 10*time.Second)
+	committed := logdir.Place{Generation: handlers[i].Generation, Offset: handlers[i].Size}
+	if a.tail == nil {
+		if committed.Generation == 0 {
+			return nil
+		}
+		a.load(committed, int64(handlers[i].Bytes))
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
-	if err := a.send(sending, message(list, now)); err != nil {
-		if ctx.Err() == nil {
-			a.log.Warn("could not send an alert; it will be tried again", "error", err, "in", a.retry)
+	for {
+		line, err := a.tail.Next(ctx, committed)
+		if a.tail.Missed > 0 {
+			a.Diagnostics.Warn("log files were deleted before they were read for alerts", "files", a.tail.Missed)
+			a.tail.Missed = 0
 		}
-		a.next = now.Add(a.retry)
-		a.retry = min(2*a.retry, maxRetry)
-		return
+		if err == io.EOF || errors.Is(err, context.DeadlineExceeded) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		a.groups.Add(line)
 	}
-	a.next, a.retry = now.Add(between), gather
-	for _, n := range list {
-		a.told[n.ID] = n.Group
-		delete(a.pending, n.ID)
-	}
-	a.save(now)
 }
 
-// message says what is new, for people.
-func message(list []*news, now time.Time) string {
-	var b strings.Builder
-	for i, n := range list {
-		if i > 0 {
-			b.WriteByte('\n')
-		}
-		_, said, _ := strings.Cut(n.Example, " ") // without its time
-		if n.count > 1 {
-			fmt.Fprintf(&b, "%d times in %s on %s: ", n.count, max(time.Second, now.Sub(n.since).Round(time.Second)), strings.Join(n.Workers, ", "))
-		}
-		b.WriteString(strings.ToValidUTF8(said[:min(len(said), 300)], ""))
-	}
-	return b.String()
+// news returns the groups that are not told yet: the most severe first, then in the order in which they came.
+func (a *Alert) news() []*overview.Group {
+	list := slices.DeleteFunc(a.groups.All(), func(g *overview.Group) bool { return g.Told || g.Level < a.Level })
+	slices.SortStableFunc(list, func(a, b *overview.Group) int { return cmp.Or(cmp.Compare(b.Level, a.Level), a.First.Compare(b.First)) })
+	return list
 }
 
-func (a *Alert) path() string { return filepath.Join(a.dir, ".logbraid", "alerts.json") }
-
-// load reads what was told. Without it, only what comes from now on is told.
-func (a *Alert) load() {
-	a.through = time.Now()
-	text, err := os.ReadFile(a.path())
-	if errors.Is(err, fs.ErrNotExist) {
-		a.save(a.through)
+// tell sends one message, if there is something to tell. It notes that first: after a crash the message must not come twice.
+func (a *Alert) tell(limit time.Duration) {
+	defer a.save("")
+	a.due = time.Time{}
+	text, told := message(a.news())
+	if len(told) == 0 {
 		return
 	}
-	var s state
+	for _, g := range told {
+		g.Told = true
+	}
+	a.save(text)
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	defer cancel()
+	err := a.send(ctx, text)
 	if err == nil {
-		err = json.Unmarshal(text, &s)
-	}
-	if err != nil {
-		a.log.Warn("cannot read which alerts were sent; only what is new from now on will be", "error", err)
+		a.quiet, a.retry = time.Now().Add(between), gather
 		return
 	}
-	a.through = s.Through
-	for _, g := range s.Told {
-		a.groups.Restore(g)
-		a.told[g.ID] = g
+	for _, g := range told {
+		g.Told = false
 	}
-}
-
-// save writes down what was told. What is pending is read again by a new start.
-func (a *Alert) save(now time.Time) {
-	s := state{Through: now}
-	for _, n := range a.pending {
-		if n.first.Before(s.Through) {
-			s.Through = n.first
-		}
-	}
-	for _, g := range a.told {
-		g.Example = ""
-		s.Told = append(s.Told, g)
-	}
-	slices.SortFunc(s.Told, func(a, b overview.Group) int { return b.Last.Compare(a.Last) })
-	for _, g := range s.Told[min(len(s.Told), maxKept):] {
-		delete(a.told, g.ID)
-	}
-	s.Told = s.Told[:min(len(s.Told), maxKept)]
-	text, err := json.Marshal(s)
-	if err == nil {
-		temporary := a.path() + ".tmp"
-		if err = os.WriteFile(temporary, text, 0o600); err == nil {
-			err = os.Rename(temporary, a.path())
-		}
-	}
-	if err != nil {
-		a.log.Warn("cannot note which alerts were sent; a new start may send them again", "error", err)
-	}
+	a.Diagnostics.Warn("could not send an alert; it will be tried again", "error", err)
+	a.due, a.retry = time.Now().Add(a.retry), min(2*a.retry, maxRetry)
 }

@@ -18,18 +18,22 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // A log takes records at the time that it is; sent are the messages.
 type log struct {
-	t   *testing.T
-	dir string
-	seq uint64
+	t    *testing.T
+	dir  string
+	seq  uint64
+	late time.Duration // how old records are when they arrive
 
-	mu   sync.Mutex
-	sent []string
-	fail int // so many messages more cannot be sent
+	mu           sync.Mutex
+	sent         []string
+	file         collector.HandlerStats
+	whileSending []byte // what alerts.json held
+	fail         int    // so many messages more cannot be sent
 }
 
 func newLog(t *testing.T) *log {
@@ -37,12 +41,18 @@ func newLog(t *testing.T) *log {
 	if err := os.Mkdir(filepath.Join(dir, ".logbraid"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	l := &log{t: t, dir: dir}
+	l := &log{t: t, dir: dir, file: collector.HandlerStats{File: "app.jsonl", Generation: 1}}
 	return l
 }
 
 func (l *log) start() *Alert {
-	return start(l.dir, func(_ context.Context, text string) error {
+	l.file.Bytes = 0
+	stats := func() collector.Stats {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		return collector.Stats{Dir: l.dir, Handlers: []collector.HandlerStats{l.file}}
+	}
+	return start(Config{Stats: stats, Diagnostics: slog.New(slog.DiscardHandler)}, func(_ context.Context, text string) error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if l.fail > 0 {
@@ -50,8 +60,9 @@ func (l *log) start() *Alert {
 			return errors.New("not now")
 		}
 		l.sent = append(l.sent, text)
+		l.whileSending, _ = os.ReadFile(filepath.Join(l.dir, ".logbraid", "alerts.json"))
 		return nil
-	}, slog.New(slog.DiscardHandler))
+	})
 }
 
 func (l *log) error(format string, args ...any) {
@@ -59,7 +70,7 @@ func (l *log) error(format string, args ...any) {
 	l.seq++
 	line := wire.GetLine()
 	defer line.Free()
-	line.Start(time.Now(), record.Error, "orders", fmt.Sprintf(format, args...))
+	line.Start(time.Now().Add(-l.late), record.Error, "orders", fmt.Sprintf(format, args...))
 	id := record.Identity{App: "shop", Worker: fmt.Sprint("w", l.seq%2), Run: fmt.Sprint("RUN000000", l.seq%2)}
 	text := wire.AppendEnd(wire.AppendTail(bytes.Clone(line.Finish(1<<16)), id), l.seq)
 	f, err := os.OpenFile(filepath.Join(l.dir, "app.jsonl"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
@@ -70,6 +81,16 @@ func (l *log) error(format string, args ...any) {
 	if err != nil {
 		l.t.Fatal(err)
 	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.file.Size += int64(len(text))
+	l.file.Bytes += uint64(len(text))
+}
+
+func (l *log) failNext(messages int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.fail = messages
 }
 
 // want are texts, one in each message since the last call.
@@ -97,22 +118,22 @@ func TestToldOnce(t *testing.T) {
 		time.Sleep(time.Second)
 		for i := range 47 {
 			l.error("timeout after %d ms", i)
+			time.Sleep(100 * time.Millisecond)
 		}
 		time.Sleep(15 * time.Second)
-		l.want("47 times in 10s on w0, w1: ERROR orders[w1] timeout after 46 ms")
+		l.want("shop: 47 times in 5 seconds on w0, w1: ERROR orders[w1] timeout after 46 ms")
 		l.error("timeout after 5 ms")
 		time.Sleep(2 * time.Minute)
 		l.want()
 
-		l.mu.Lock()
-		l.fail = 3
-		l.mu.Unlock()
+		l.failNext(3)
 		l.error("disk full")
 		time.Sleep(5 * time.Minute)
 		l.want("ERROR orders[w1] disk full")
 
 		l.error("told by the next start")
 		time.Sleep(time.Second)
+		l.failNext(1)
 		a.Close()
 		l.want()
 		l.error("while nobody read")
@@ -120,17 +141,63 @@ func TestToldOnce(t *testing.T) {
 		a = l.start()
 		l.error("timeout after 6 ms")
 		time.Sleep(time.Minute)
-		l.want("told by the next start\nERROR orders[w1] while nobody read")
+		l.want("told by the next start\nshop: ERROR orders[w1] while nobody read")
 
 		time.Sleep(2 * time.Hour)
 		l.error("timeout after 7 ms")
 		time.Sleep(time.Minute)
-		l.want("timeout after 7 ms")
+		l.want("shop: ERROR orders[w1] timeout after 7 ms")
 		a.Close()
 		a = l.start()
 		time.Sleep(time.Minute)
 		l.want()
 		a.Close()
+	})
+}
+
+// The place in the log decides what is new, not a clock. And a crash while a message is on its way does not repeat it.
+func TestNewStart(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		l.error("before there were alerts")
+		a := l.start()
+		l.error("the end of the job")
+		a.Close()
+		l.want("the end of the job")
+		if bytes.Contains(l.whileSending, []byte("before there")) {
+			t.Error("the first start tells of earlier ones")
+		}
+		if err := os.WriteFile(a.path(), l.whileSending, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		l.start().Close()
+		l.want()
+
+		a, l.late = l.start(), 24*time.Hour
+		l.error("last words of a worker that died yesterday")
+		a.Close()
+		l.want("last words")
+	})
+}
+
+// Many new groups make one message a minute, which Discord takes whole. Each is in one of them.
+func TestManyGroups(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		a := l.start()
+		for c := 'g'; c <= 'z'; c++ {
+			l.error("fault%s", strings.Repeat(string(c), 200))
+		}
+		time.Sleep(100 * time.Second)
+		l.mu.Lock()
+		if len(l.sent) != 2 || len(l.sent[0]) > 2000 || !strings.Contains(l.sent[0], "and 12 more") {
+			t.Errorf("%q", l.sent)
+		}
+		l.mu.Unlock()
+		a.Close()
+		if n := strings.Count(strings.Join(l.sent, ""), "fault"); n != 20 {
+			t.Errorf("%d of 20 are told", n)
+		}
 	})
 }
 
@@ -149,6 +216,10 @@ func TestSend(t *testing.T) {
 	}
 	if err := sender(s.URL)(t.Context(), "refuse"); err == nil {
 		t.Error("a webhook that refuses is taken for one that has it")
+	}
+	s.Close()
+	if err := sender(s.URL+"/secret")(t.Context(), ""); err == nil || strings.Contains(err.Error(), "secret") {
+		t.Errorf("a webhook that is away: %v", err)
 	}
 	path := filepath.Join(t.TempDir(), "got")
 	if err := sender("cat > "+path)(t.Context(), "a\nb"); err != nil {

@@ -32,6 +32,9 @@ func NewLive(out io.Writer) *Live {
 	return l
 }
 
+// Terminal reports whether anything of Show can be seen.
+func (l *Live) Terminal() bool { return l.terminal }
+
 // Fd is the terminal's, for those who ask whether it is one.
 func (l *Live) Fd() uintptr { return l.fd }
 
@@ -82,7 +85,7 @@ func (l *Live) Watch(text func() string) (stop func()) {
 		defer tick.Stop()
 		for n := 0; ; n++ {
 			if n > 1 {
-				l.Show(text())
+				l.Show(strings.Split(text(), "\n")...)
 			}
 			select {
 			case <-done:

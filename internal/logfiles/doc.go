@@ -4,8 +4,11 @@
 //	find.go    which files belong to one log
 //	lines.go   the lines of one file, compressed or not
 //	query.go   which records are asked for
+//	sieve.go   most lines are sorted out before they are parsed
 //	start.go   where they begin, found without reading what stands before
-//	read.go    from there through all files, and on into what is still written
+//	read.go    from there through all files
+//	follow.go  and on into what is still written
+//	pace.go    how a reader leaves the processors to the writer
 //	show.go    a record that is asked for, with those around it
 //	tail.go    for the collector's own readers: what is committed, from a place that outlives the process
 package logfiles

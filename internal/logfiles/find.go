@@ -28,7 +28,7 @@ func Find(dir string) (string, error) {
 		if base, _, rotated := logdir.ParseRotated(name); rotated {
 			name = base
 		}
-		if filepath.Ext(name) == ".jsonl" && !slices.Contains(names, name) {
+		if filepath.Ext(name) == ".jsonl" && name != "rejected.jsonl" && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
@@ -51,31 +51,63 @@ type part struct {
 }
 
 // openParts returns the files of a log, oldest first. The last is the one that is being written, which is open, unless there
-// is none. The caller closes it.
+// is none. The caller calls closeParts.
 func openParts(path string) ([]part, error) {
-	active, err := os.Open(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("open the log: %w", err)
+	for {
+		active, err := os.Open(path)
+		if ignoreGone(err) != nil {
+			return nil, fmt.Errorf("open the log: %w", err)
+		}
+		all, err := listRotated(path)
+		if active == nil {
+			return all, err
+		}
+		if err == nil && sameFile(path, active) {
+			return append(all, part{path: path, file: active}), nil
+		}
+		active.Close() // it was rotated meanwhile, and may be in the list
+		if err != nil {
+			return nil, err
+		}
 	}
+}
+
+func closeParts(all []part) {
+	if n := len(all); n > 0 && all[n-1].file != nil {
+		all[n-1].file.Close()
+	}
+}
+
+func listRotated(path string) ([]part, error) {
 	dir, name := filepath.Split(path)
 	entries, err := os.ReadDir(filepath.Clean(dir))
-	if err != nil {
+	if ignoreGone(err) != nil {
 		return nil, fmt.Errorf("list the log files: %w", err)
 	}
 	var all []part
 	for _, e := range entries {
-		base, generation, ok := logdir.ParseRotated(e.Name())
-		if ok && base == name && !sameFile(dir+e.Name(), active) { // it may have been rotated a moment ago
+		if base, generation, ok := logdir.ParseRotated(e.Name()); ok && base == name {
 			all = append(all, part{path: dir + e.Name(), generation: generation})
 		}
 	}
 	slices.SortFunc(all, func(a, b part) int { return cmp.Compare(a.generation, b.generation) })
 	// While a file is being compressed it may be there twice.
-	all = slices.CompactFunc(all, func(a, b part) bool { return a.generation == b.generation })
-	if active != nil {
-		all = append(all, part{path: path, file: active})
+	return slices.CompactFunc(all, func(a, b part) bool { return a.generation == b.generation }), nil
+}
+
+// newestRotated returns the highest generation; 0 if no file is rotated.
+func newestRotated(all []part) (generation uint64) {
+	for _, p := range all {
+		generation = max(generation, p.generation)
 	}
-	return all, nil
+	return generation
+}
+
+func ignoreGone(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
 }
 
 func sameFile(path string, open *os.File) bool {
@@ -105,7 +137,30 @@ func (p part) handle() (f *os.File, done func(), err error) {
 	return nil, nil, fmt.Errorf("open the log: %w", err)
 }
 
-// packed reports whether the file is compressed, so that it can only be read from its beginning.
+// packed reports whether the file is compressed by now, so that it can only be read from its beginning.
 func (p part) packed() bool {
-	return strings.HasSuffix(p.path, ".gz") || strings.HasSuffix(p.path, ".zst")
+	if strings.HasSuffix(p.path, ".gz") || strings.HasSuffix(p.path, ".zst") {
+		return true
+	}
+	return p.file == nil && p.size() == 0
+}
+
+// size is that of the file; 0 if it is gone.
+func (p part) size() int64 {
+	info, err := p.file.Stat()
+	if p.file == nil {
+		info, err = os.Stat(p.path)
+	}
+	if err != nil {
+		return 0
+	}
+	return info.Size()
+}
+
+// text is about how many bytes of text the file has.
+func (p part) text() int64 {
+	if p.packed() {
+		return 10 * p.size()
+	}
+	return p.size()
 }

@@ -24,6 +24,9 @@ type lines struct {
 	read   int
 }
 
+// endSize is enough of a line's end for its run and seq.
+const endSize = 64
+
 // lines opens a file at an offset of its text, at which a line begins.
 func (p part) lines(offset int64) (*lines, error) {
 	f, done, err := p.handle()
@@ -36,7 +39,9 @@ func (p part) lines(offset int64) (*lines, error) {
 		l.close()
 		return nil, err
 	}
-	if first[0] == '{' || first[0] == 0 { // not compressed; it may have been when it was listed
+	if first[0] != 0x1f && first[0] != 0x28 { // neither gzip nor zstd
+		l.end = make([]byte, min(offset, endSize))
+		_, _ = f.ReadAt(l.end, offset-int64(len(l.end))) // if the file is shorter, asItWas says so
 		l.again()
 		return l, nil
 	}
@@ -55,6 +60,9 @@ func (p part) lines(offset int64) (*lines, error) {
 
 // again goes on behind the last whole line: the file, which is not compressed, may have grown.
 func (l *lines) again() { l.in.Reset(io.NewSectionReader(l.file, l.offset, math.MaxInt64-l.offset)) }
+
+// jump has again go on at an offset.
+func (l *lines) jump(offset int64) { l.offset, l.end = offset, l.end[:0] }
 
 // next returns the next line, without its newline and valid until the next call. io.EOF means that there is no whole line
 // any more.
@@ -76,7 +84,7 @@ func (l *lines) next(ctx context.Context) ([]byte, error) {
 		return nil, err
 	}
 	l.offset += int64(len(line))
-	l.end = append(l.end[:0], line[max(0, len(line)-64):]...)
+	l.end = append(l.end[:0], line[max(0, len(line)-endSize):]...)
 	return line[:len(line)-1], nil
 }
 

@@ -62,6 +62,10 @@ func writeLog(t *testing.T) string {
 // shown collects the numbers of records: 7 for a match, -7 for one around it.
 func shown(list *[]int) func(Found) error {
 	return func(f Found) error {
+		if f.Line == nil {
+			*list = append(*list, missed)
+			return nil
+		}
 		r, err := record.Parse(f.Line)
 		n, _ := r.Int("n")
 		if !f.Match {
@@ -85,22 +89,24 @@ func TestRead(t *testing.T) {
 		q    Query
 		want []int
 	}{
-		"all":              {Query{}, upTo(1, 30)},
-		"newest":           {Query{Last: 3}, upTo(28, 30)},
-		"newest of two":    {Query{Last: 15}, upTo(16, 30)},
-		"more than all":    {Query{Last: 100}, upTo(1, 30)},
-		"newest warnings":  {Query{Last: 2, Filter: record.Filter{Level: record.Warn}}, []int{20, 30}},
-		"since":            {Query{Since: noon.Add(19 * time.Second)}, upTo(19, 30)},
-		"between":          {Query{Since: noon.Add(5 * time.Second), Until: noon.Add(12 * time.Second)}, upTo(5, 11)},
-		"newest until":     {Query{Last: 2, Until: noon.Add(12 * time.Second)}, upTo(10, 11)},
-		"grep":             {Query{Grep: regexp.MustCompile(`skipped n=[12]0$`)}, []int{10, 20}},
-		"grep in any case": {Query{Grep: regexp.MustCompile(`(?i)SKIPPED`)}, []int{10, 20, 30}},
-		"around":           {Query{Grep: regexp.MustCompile(`n=(10|12)$`), Around: 2}, []int{-8, -9, 10, -11, 12, -13, -14}},
-		"field":            {Query{Fields: map[string]string{"n": "7"}}, []int{7}},
-		"another logger":   {Query{Filter: record.Filter{Loggers: []string{"web"}}}, nil},
-		"another worker":   {Query{Filter: record.Filter{Workers: []string{"w2"}}}, nil},
-		"run":              {Query{Run: "RUN0000w1", Last: 1}, []int{30}},
-		"no start found":   {Query{LastJob: true}, upTo(1, 30)},
+		"all":               {Query{}, upTo(1, 30)},
+		"newest":            {Query{Last: 3}, upTo(28, 30)},
+		"newest of two":     {Query{Last: 15}, upTo(16, 30)},
+		"none":              {Query{Last: -1}, nil},
+		"around the newest": {Query{Last: 1, Around: 1, Fields: map[string]string{"n": "21"}}, []int{-20, 21, -22}},
+		"more than all":     {Query{Last: 100}, upTo(1, 30)},
+		"newest warnings":   {Query{Last: 2, Filter: record.Filter{Level: record.Warn}}, []int{20, 30}},
+		"since":             {Query{Since: noon.Add(19 * time.Second)}, upTo(19, 30)},
+		"between":           {Query{Since: noon.Add(5 * time.Second), Until: noon.Add(12 * time.Second)}, upTo(5, 11)},
+		"newest until":      {Query{Last: 2, Until: noon.Add(12 * time.Second)}, upTo(10, 11)},
+		"grep":              {Query{Grep: regexp.MustCompile(`skipped n=[12]0$`)}, []int{10, 20}},
+		"grep in any case":  {Query{Grep: regexp.MustCompile(`(?i)SKIPPED`)}, []int{10, 20, 30}},
+		"around":            {Query{Grep: regexp.MustCompile(`n=(10|12)$`), Around: 2}, []int{-8, -9, 10, -11, 12, -13, -14}},
+		"field":             {Query{Fields: map[string]string{"n": "7"}}, []int{7}},
+		"another logger":    {Query{Filter: record.Filter{Loggers: []string{"web"}}}, nil},
+		"another worker":    {Query{Filter: record.Filter{Workers: []string{"w2"}}}, nil},
+		"run":               {Query{Run: "RUN0000w1", Last: 1}, []int{30}},
+		"no start found":    {Query{LastJob: true}, upTo(1, 30)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got []int
@@ -237,7 +243,7 @@ func TestFind(t *testing.T) {
 		want  string
 	}{
 		{[]string{"app.log", "app.jsonl", "orders.jsonl"}, "app.jsonl"},
-		{[]string{"app.log", "all.jsonl.000003.gz"}, "all.jsonl"},
+		{[]string{"app.log", "all.jsonl.000003.gz", "rejected.jsonl"}, "all.jsonl"},
 		{[]string{"a.jsonl", "b.jsonl"}, ""},
 		{[]string{"app.log"}, ""},
 	} {
@@ -254,24 +260,31 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// A record that an expression matches must have one of its words in its JSON, or it would not be found.
-func FuzzWords(f *testing.F) {
+// The sieve must let pass each record that an expression matches, or that has a field.
+func FuzzSieve(f *testing.F) {
 	f.Add(`timeout|refused`, "connect: timeout after 5 s")
 	f.Add(`(bell|x1bell)+ x`, "\x1bell x")
-	f.Add(`eff`, "\u202eff")
-	f.Add(`12345(6|7)`, "\x7f12345")
-	f.Add(`200b`, "a\u200bc")
+	f.Add(`\\u202eff`, "\u202eff")
+	f.Add(`12345(6|7)`, "\x7f123456")
 	f.Add(`a.*[bc]long{2,}`, "a blongg")
+	f.Add(`(?i)01.000000z info .*ÄRGER n=1`, "ärger")
+	f.Add(`INFO .*BTC-USD "缺少"`, `BTC-USD "缺少"`)
+	f.Add(`x`, `: "x`)
 	f.Fuzz(func(t *testing.T, expression, msg string) {
+		l := []byte(strings.TrimSuffix(line("w1", 1, record.Info, msg), "\n"))
+		r, _ := record.Parse(l)
+		if s := newSieve(Query{Fields: map[string]string{"msg": r.Msg, "n": "1.0"}}); !s.passes(l) {
+			t.Errorf("the fields of %s are not found", l)
+		}
 		re, err := regexp.Compile(expression)
-		if err != nil {
+		if err != nil || strings.ContainsAny(msg, "\u017f\u212a") { // these count as s and k in another case
 			return
 		}
-		l := []byte(strings.TrimSuffix(line("w1", 1, record.Info, msg), "\n"))
-		text := record.AppendText(nil, l, record.TextOptions{})
-		m := newMatcher(Query{Grep: re})
-		if re.Match(bytes.TrimSuffix(text, []byte("\n"))) && !containsAny(l, m.words) && sameAsText(l) {
-			t.Errorf("%q matches %s, which has none of %q", expression, text, m.words)
+		// An escape in the text, such as \u202e, is found only together with its backslash.
+		if text := r.String(); re.MatchString(text) && (!strings.Contains(text, `\`) || strings.Contains(expression, `\\`)) {
+			if s := newSieve(Query{Grep: re}); !s.passes(l) {
+				t.Errorf("%q matches %s, which lacks %q", expression, text, s.words)
+			}
 		}
 	})
 }

@@ -2,10 +2,7 @@ package logfiles
 
 import (
 	"bytes"
-	"encoding/binary"
 	"regexp"
-	"regexp/syntax"
-	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/jsonline"
@@ -17,27 +14,28 @@ type Query struct {
 	Since, Until time.Time // by the clocks of the workers; zero: no limit
 	record.Filter
 	Run    string
-	Seq    uint64            // one record of a run; 0: any
 	Fields map[string]string // keys and the values that they must have, as record.Record.Has compares them
 	Grep   *regexp.Regexp    // matches the record as one line of text
 
 	LastJob bool // begin at the last start of the collector
-	Last    int  // only the newest ones, so many; 0: all
+	Last    int  // only the newest ones, so many; 0: all, -1: none
 	// Around is how many records before and after each match are shown as well: records of the time, the run, the apps and
 	// the workers that are asked for, whatever they say.
 	Around int
 
 	// Light has Follow take at most about a twentieth of a processor. It leaves out what is written faster than it can read, and
-	// says how much.
+	// says so. For the Last records it searches only the newest part of a large log.
 	Light bool
+
+	seq uint64 // of the record that Around looks for
 }
 
 // A matcher answers for one line after another. Most lines are sorted out by their first bytes, or by what stands at their
 // end; few are parsed.
 type matcher struct {
 	Query
-	since, until []byte   // as they would stand in a line
-	words        []string // a line that Grep matches has one of them; none: any line may match
+	since, until []byte // as they would stand in a line
+	sieve        sieve
 	byWorker     bool
 	whatever     bool // nothing is asked of what a record says
 
@@ -49,19 +47,14 @@ type matcher struct {
 }
 
 func newMatcher(q Query) *matcher {
-	m := &matcher{Query: q, byWorker: q.Run != "" || len(q.Apps)+len(q.Workers) > 0}
+	m := &matcher{Query: q, sieve: newSieve(q), byWorker: q.Run != "" || len(q.Apps)+len(q.Workers) > 0}
 	if !q.Since.IsZero() {
 		m.since = appendTime(q.Since)
 	}
 	if !q.Until.IsZero() {
 		m.until = appendTime(q.Until)
 	}
-	if q.Grep != nil {
-		if tree, err := syntax.Parse(q.Grep.String(), syntax.Perl); err == nil {
-			m.words = words(tree.Simplify())
-		}
-	}
-	m.whatever = q.Level <= record.Trace && len(q.Loggers)+len(q.Fields) == 0 && q.Seq == 0 && q.Grep == nil
+	m.whatever = q.Level <= record.Trace && len(q.Loggers)+len(q.Fields) == 0 && q.seq == 0 && q.Grep == nil
 	m.loggerPasses, m.workerPasses = q.MatchLogger(""), q.MatchIdentity("", "")
 	return m
 }
@@ -96,6 +89,9 @@ func (m *matcher) wanted(line []byte) bool {
 	if m.whatever {
 		return line[len(line)-1] == '}'
 	}
+	if !m.sieve.passes(line) {
+		return false
+	}
 	head, ok := jsonline.ScanHead(line)
 	if !ok || record.Level(head.Level) < m.Level {
 		return false
@@ -107,16 +103,12 @@ func (m *matcher) wanted(line []byte) bool {
 	if !m.loggerPasses {
 		return false
 	}
-	if m.Seq > 0 {
-		if tail, ok := jsonline.ScanTail(line); !ok || tail.Seq != m.Seq {
-			return false
-		}
+	if m.seq > 0 {
+		tail, _ := jsonline.ScanTail(line)
+		return tail.Seq == m.seq
 	}
 	if len(m.Fields) > 0 {
-		r, err := record.Parse(line)
-		if err != nil {
-			return false
-		}
+		r := record.Record{Line: line}
 		for key, want := range m.Fields {
 			if !r.Has(key, want) {
 				return false
@@ -125,9 +117,6 @@ func (m *matcher) wanted(line []byte) bool {
 	}
 	if m.Grep == nil {
 		return true
-	}
-	if !containsAny(line, m.words) && sameAsText(line) {
-		return false
 	}
 	m.text = record.AppendText(m.text[:0], line, record.TextOptions{})
 	return m.Grep.Match(bytes.TrimSuffix(m.text, []byte("\n")))
@@ -143,68 +132,4 @@ func (m *matcher) matchWorker(line []byte) bool {
 		m.workerPasses = m.MatchIdentity(m.app, m.worker)
 	}
 	return m.workerPasses
-}
-
-func containsAny(line []byte, words []string) bool {
-	for _, w := range words {
-		if bytes.Contains(line, jsonline.Bytes(w)) {
-			return true
-		}
-	}
-	return len(words) == 0
-}
-
-// sameAsText reports that no character of a line is escaped in its text and not in its JSON, or in another way.
-func sameAsText(line []byte) bool {
-	var bits uint64
-	rest := line
-	for ; len(rest) >= 32; rest = rest[32:] {
-		bits |= binary.NativeEndian.Uint64(rest) | binary.NativeEndian.Uint64(rest[8:]) | binary.NativeEndian.Uint64(rest[16:]) | binary.NativeEndian.Uint64(rest[24:])
-	}
-	for _, c := range rest {
-		bits |= uint64(c)
-	}
-	return bits&0x8080808080808080 == 0 && !bytes.Contains(line, []byte(`\u`))
-}
-
-// words returns texts of which at least one stands in the JSON of every record that the expression matches, if sameAsText;
-// none when there are no such texts. Only digits and lower-case letters count: levels have capitals in the text alone.
-func words(re *syntax.Regexp) []string {
-	switch re.Op {
-	case syntax.OpLiteral:
-		if re.Flags&syntax.FoldCase != 0 {
-			return nil
-		}
-		longest := ""
-		for _, w := range strings.FieldsFunc(string(re.Rune), func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') }) {
-			if len(w) > len(longest) {
-				longest = w
-			}
-		}
-		if len(longest) < 2 {
-			return nil
-		}
-		return []string{longest}
-	case syntax.OpCapture, syntax.OpPlus:
-		return words(re.Sub[0])
-	case syntax.OpConcat:
-		var best []string
-		for _, sub := range re.Sub {
-			if w := words(sub); w != nil && (best == nil || len(w) < len(best) || len(w) == len(best) && len(w[0]) > len(best[0])) {
-				best = w
-			}
-		}
-		return best
-	case syntax.OpAlternate:
-		var all []string
-		for _, sub := range re.Sub {
-			w := words(sub)
-			if w == nil {
-				return nil
-			}
-			all = append(all, w...)
-		}
-		return all
-	}
-	return nil
 }

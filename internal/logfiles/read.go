@@ -1,25 +1,40 @@
 package logfiles
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"time"
 )
 
 // Read calls show for the records of the log at path that are asked for, oldest first, and returns when there are no more.
 func Read(ctx context.Context, path string, q Query, show func(Found) error) error {
 	r := &reader{path: path, show: newShower(q, show)}
-	defer r.close()
-	return r.files(ctx, &q)
+	return r.first(ctx, q)
 }
 
-// Around calls show for one record of a run, and for up to n records before and after it. at is the record's time.
-func Around(ctx context.Context, path string, at time.Time, run string, seq uint64, n int, show func(Found) error) error {
-	behind := -1
-	err := Read(ctx, path, Query{Since: at.Add(-time.Minute), Run: run, Seq: seq, Around: n}, func(f Found) error {
+// A Ref names one record.
+type Ref struct {
+	Time time.Time
+	Run  string
+	Seq  uint64
+}
+
+// near is how many bytes of the log Around reads on each side of its record.
+const near = 64 << 20
+
+// Around calls show for one record, and for up to n records of its run before and after it.
+func Around(ctx context.Context, path string, ref Ref, n int, show func(Found) error) error {
+	r, behind := &reader{path: path}, -1
+	r.show = newShower(Query{Run: ref.Run, Around: n, seq: ref.Seq}, func(f Found) error {
+		if f.Missed != "" {
+			return nil
+		}
+		if f.Match {
+			r.limit = r.read + near // the run may have ended
+		}
 		if f.Match || behind >= 0 {
 			behind++
 		}
@@ -28,168 +43,143 @@ func Around(ctx context.Context, path string, at time.Time, run string, seq uint
 		}
 		return errEnough
 	})
-	if errors.Is(err, errEnough) {
-		return nil
-	}
-	return err
-}
-
-var errEnough = errors.New("there is nothing more to look for")
-
-// Follow reads as Read does, and goes on with what is written from then on, over rotations and new starts of the collector:
-// nothing is left out and nothing comes twice. It calls idle whenever there is nothing to show. It ends with ctx's error, or one
-// of the disk, show or idle.
-func Follow(ctx context.Context, path string, q Query, show func(Found) error, idle func() error) error {
-	r := &reader{path: path, show: newShower(q, show), idle: idle}
-	r.show.seen = newSeen()
-	defer r.close()
-	err := r.files(ctx, &q)
-	for err == nil {
-		if err = r.pause(ctx, pollEvery); err == nil {
-			err = r.files(ctx, nil)
-		}
-	}
-	return err
-}
-
-// pollEvery is how often Follow looks whether the log has grown.
-const pollEvery = 100 * time.Millisecond
-
-func (r *reader) pause(ctx context.Context, d time.Duration) error {
-	if err := r.idle(); err != nil {
+	if err := r.first(ctx, Query{Since: ref.Time, seq: ref.Seq}); !errors.Is(err, errEnough) {
 		return err
-	}
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
-}
-
-// A reader goes through the files of a log.
-type reader struct {
-	path string
-	show *shower
-	idle func() error // of Follow
-
-	newest uint64   // generation of the newest rotated file that was read
-	active *os.File // the one that was being written when it was read
-}
-
-func (r *reader) close() {
-	if r.active != nil {
-		r.active.Close()
-	}
-}
-
-// files reads those that were not read yet: at first from where q begins, later, with a nil q, the new ones. Follow
-// stays at the one that is being written until that is rotated.
-func (r *reader) files(ctx context.Context, q *Query) error {
-	all, err := openParts(r.path)
-	if err != nil {
-		return err
-	}
-	if len(all) == 0 && r.idle == nil {
-		return fmt.Errorf("%w: %s", ErrNoLog, r.path)
-	}
-	var from position
-	if q != nil {
-		if from, err = start(ctx, all, *q); err != nil {
-			return err
-		}
-		r.show.skip = from.skip
-	}
-	for i, p := range all {
-		if i < from.part || p.file == nil && p.generation <= r.newest {
-			continue
-		}
-		if p.file != nil {
-			r.close()
-			r.active = p.file
-		} else if r.newest = p.generation; sameFile(p.path, r.active) {
-			continue
-		}
-		offset := int64(0)
-		if i == from.part {
-			offset = from.offset
-		}
-		l, err := p.lines(offset)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue // the oldest file was deleted a moment ago
-		} else if err != nil {
-			return err
-		}
-		if r.idle != nil && p.file != nil {
-			err = r.toRename(ctx, l)
-		} else {
-			err = r.show.toEnd(ctx, l)
-		}
-		l.close()
-		if err != nil {
-			return err
-		}
 	}
 	return nil
 }
 
-// toRename reads the file that is being written until it has another name, and then to its end.
-//
-// A collector that was killed in the middle of a commit cuts off what it had written of it at its next start, and writes it
-// again. Then the file is read again from begin; what was seen is not shown twice.
-func (r *reader) toRename(ctx context.Context, l *lines) error {
-	begin := l.offset
-	for {
-		renamed := !sameFile(r.path, l.file) // asked first: what was written until then is read below
-		info, err := l.file.Stat()
+var errEnough = errors.New("there is nothing more to look for")
+
+// A reader goes through the files of a log.
+type reader struct {
+	path  string
+	show  *shower
+	read  int64 // bytes
+	limit int64 // it ends when it has read so many; 0: no limit
+
+	rotated uint64 // generation of the newest rotated file that it has passed
+	unnamed uint64 // files that it has read since, and whose generations it does not know
+
+	// Of Follow.
+	idle func() error
+	head []byte // first line of the file that was being written when it was read
+	turn turn
+}
+
+// first reads the files that are there now, from where q begins.
+func (r *reader) first(ctx context.Context, q Query) error {
+	all, err := openParts(r.path)
+	if err != nil {
+		return err
+	}
+	defer closeParts(all)
+	if len(all) == 0 {
+		if r.idle == nil {
+			return fmt.Errorf("%w: %s", ErrNoLog, r.path)
+		}
+		return nil
+	}
+	from, err := start(ctx, all, q)
+	if err != nil {
+		return err
+	}
+	if from.gaveUp {
+		if err := r.show.missed(`older records were not searched; "collector logs" searches all`); err != nil {
+			return err
+		}
+	}
+	r.show.skip = from.skip
+	r.beginTurn()
+	if p := all[from.part]; p.file == nil {
+		r.rotated = p.generation - 1
+	} else if from.part > 0 {
+		r.rotated = all[from.part-1].generation
+	}
+	return r.parts(ctx, all[from.part:], from.offset)
+}
+
+// parts reads files one after another, the first from an offset.
+func (r *reader) parts(ctx context.Context, all []part, offset int64) error {
+	for i, p := range all {
+		if p.file == nil {
+			if p.generation > r.rotated+r.unnamed+1 {
+				if err := r.show.missed(deleted); err != nil {
+					return err
+				}
+			}
+			r.rotated, r.unnamed = p.generation, 0
+		}
+		var err error
+		if r.show.Light && p.file == nil && tooMuch(all[i:], offset) {
+			err = r.show.missed(tooFast)
+		} else {
+			err = r.part(ctx, p, offset)
+		}
 		if err != nil {
 			return err
 		}
-		if !l.asItWas() {
-			if l.offset = begin; info.Size() < begin {
-				l.offset = 0
-			}
-		}
-		start := time.Now()
-		if r.show.Light {
-			if err := r.catchUp(l, info.Size()); err != nil {
-				return err
-			}
-		}
-		l.again()
-		end := info.Size()
-		if r.show.Light && !renamed {
-			end = min(end, l.offset+piece)
-		}
-		if err := r.show.to(ctx, l, end); err != nil || renamed {
-			return err
-		}
-		wait := pollEvery
-		if r.show.Light {
-			wait = max(wait, min(19*time.Since(start), time.Second)) // longer ones are waits for a processor
-		}
-		if err := r.pause(ctx, wait); err != nil {
+		offset = 0
+	}
+	return nil
+}
+
+// What a reader says where it has left something out.
+const (
+	deleted = "records are missing here: a log file was deleted before it was read"
+	tooFast = "records are left out here: there are too many to read along"
+)
+
+func (r *reader) part(ctx context.Context, p part, offset int64) error {
+	l, err := p.lines(offset)
+	if errors.Is(err, fs.ErrNotExist) {
+		return r.show.missed(deleted)
+	} else if err != nil {
+		return err
+	}
+	defer l.close()
+	if r.idle != nil && p.file != nil {
+		return r.growing(ctx, p, l)
+	}
+	for {
+		if atEnd, err := r.some(ctx, l); err != nil || atEnd {
 			return err
 		}
 	}
 }
 
-// A reader that is Light reads a piece at a time, and leaves out what is further behind than maxBehind.
-const (
-	piece     = 16 << 20
-	maxBehind = 256 << 20
-)
+// some shows the next lines of a file: up to its end, or the end of Follow's turn.
+func (r *reader) some(ctx context.Context, l *lines) (atEnd bool, err error) {
+	for {
+		if r.limit > 0 && r.read > r.limit {
+			return false, errEnough
+		}
+		for end := l.offset + 64<<10; l.offset < end; { // the clock is too slow to ask for each line
+			line, err := l.next(ctx)
+			if err != nil {
+				return true, ignoreEnd(err)
+			}
+			r.read += int64(len(line)) + 1
+			if err := r.show.line(line); err != nil {
+				return false, err
+			}
+		}
+		if r.idle != nil && r.turn.over() {
+			return false, r.nextTurn(ctx)
+		}
+	}
+}
 
-// catchUp leaves out what is more than maxBehind from the end.
-func (r *reader) catchUp(l *lines, end int64) error {
-	if end-l.offset <= maxBehind {
-		return nil
-	}
-	next, _, err := timeBehind(l.file, end-maxBehind)
+// firstLine returns the first line of a file; nil if it has none, or is gone.
+func (p part) firstLine(ctx context.Context) ([]byte, error) {
+	l, err := p.lines(0)
 	if err != nil {
-		return err
+		return nil, ignoreGone(err)
 	}
-	skipped := next - l.offset
-	l.offset, l.end = next, l.end[:0]
-	return r.show.show(Found{Skipped: skipped})
+	defer l.close()
+	line, err := l.next(ctx)
+	if err != nil {
+		return nil, ignoreEnd(err)
+	}
+	return bytes.Clone(line), nil
 }

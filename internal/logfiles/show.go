@@ -2,8 +2,6 @@ package logfiles
 
 import (
 	"bytes"
-	"context"
-	"math"
 
 	"github.com/logbraid/logbraid/internal/jsonline"
 )
@@ -14,8 +12,8 @@ type Found struct {
 	Match bool   // false: it only stands around a match
 	Apart bool   // records lie between this one and the one shown before it; of a Query with Around
 
-	// Skipped is how many bytes of the log were left out here; of a Query that is Light. There is no Line then.
-	Skipped int64
+	// Missed says, in words for people, that records were left out here. There is no Line then.
+	Missed string
 }
 
 // A shower goes through lines and shows those that are asked for, with those around them.
@@ -35,28 +33,11 @@ func newShower(q Query, show func(Found) error) *shower {
 	return &shower{matcher: newMatcher(q), show: show}
 }
 
-func (s *shower) toEnd(ctx context.Context, l *lines) error { return s.to(ctx, l, math.MaxInt64) }
-
-// to shows the lines up to an offset, or the end.
-func (s *shower) to(ctx context.Context, l *lines, end int64) error {
-	for l.offset < end {
-		line, err := l.next(ctx)
-		if err != nil {
-			return ignoreEnd(err)
-		}
-		if s.seen != nil && !s.seen.add(line) {
-			continue
-		}
-		if err := s.line(line); err != nil {
-			return err
-		}
-	}
-	return nil
-}
+func (s *shower) missed(what string) error { return s.show(Found{Missed: what}) }
 
 func (s *shower) line(line []byte) error {
 	if s.Around == 0 {
-		if !s.match(line) {
+		if !s.match(line) || !s.seen.add(line) {
 			return nil
 		}
 		if s.skip > 0 {
@@ -65,7 +46,7 @@ func (s *shower) line(line []byte) error {
 		}
 		return s.show(Found{Line: line, Match: true})
 	}
-	if !s.inRange(line) {
+	if !s.inRange(line) || !s.seen.add(line) {
 		return nil
 	}
 	match := s.wanted(line)
@@ -115,7 +96,7 @@ const maxSeen = 100_000
 
 // add reports whether a line is new.
 func (s *seen) add(line []byte) bool {
-	if !s.tail.Scan(line) {
+	if s == nil || !s.tail.Scan(line) {
 		return true
 	}
 	last := s.runs[string(s.tail.Run)]

@@ -16,19 +16,23 @@ type position struct {
 	part   int   // of the log's parts
 	offset int64 // in its text, at the beginning of a line
 	skip   int   // how many matches from there on are not asked for
+	gaveUp bool  // there may be matches before it
 }
 
 // start finds where the records begin that are asked for, without reading much of what stands before them.
 func start(ctx context.Context, all []part, q Query) (position, error) {
 	var from position
 	var err error
-	if !q.Since.IsZero() && len(all) > 0 {
+	if !q.Since.IsZero() {
 		from, err = byTime(ctx, all, appendTime(q.Since))
+	}
+	if q.seq > 0 {
+		from.offset = all[from.part].lineBehind(from.offset - near)
 	}
 	if q.LastJob && err == nil {
 		from, err = lastStart(ctx, all, from)
 	}
-	if q.Last > 0 && err == nil {
+	if q.Last != 0 && err == nil {
 		from, err = fromEnd(ctx, all, from, q)
 	}
 	return from, err
@@ -36,60 +40,52 @@ func start(ctx context.Context, all []part, q Query) (position, error) {
 
 // byTime finds a position before the first record that is not older than since. Records are in the order in which they were
 // committed, so only about in that of their times: a worker that was cut off delivers old ones late. So byTime looks at the
-// times in many places, the oldest first, and goes one step back from the first that is late enough.
+// times in many places, the oldest first, and goes two places back from the first that is late enough.
 func byTime(ctx context.Context, all []part, since []byte) (position, error) {
-	at := position{part: len(all) - 1}
-	for ; at.part > 0; at.part-- {
-		if t, err := all[at.part].firstTime(ctx); err != nil {
-			return at, err
-		} else if t != nil && bytes.Compare(t, since) < 0 {
-			break
-		}
-	}
-	p := all[at.part]
-	if p.packed() {
-		return at, nil
-	}
-	f, done, err := p.handle()
-	if err != nil {
-		return at, err
-	}
-	defer done()
-	info, err := f.Stat()
-	if err != nil {
-		return at, err
-	}
-	step := max(1<<20, info.Size()/1000)
-	before := int64(0)
-	for offset := step; offset < info.Size(); offset += step {
-		begin, t, err := timeBehind(f, offset)
+	late := 0 // the first file that begins late enough
+	for ; late < len(all); late++ {
+		line, err := all[late].firstLine(ctx)
 		if err != nil {
-			return at, err
+			return position{}, err
 		}
-		if t != nil && bytes.Compare(t, since) >= 0 {
+		if head, ok := jsonline.ScanHead(line); ok && bytes.Compare(head.Time, since) >= 0 {
 			break
 		}
-		at.offset, before = before, begin
+	}
+	at := position{part: max(0, late-2)}
+	before := at
+	for i := at.part; i < late; i++ {
+		at, before = before, position{part: i}
+		if all[i].packed() {
+			continue
+		}
+		f, done, err := all[i].handle()
+		if err != nil {
+			return at, ignoreGone(err)
+		}
+		defer done()
+		size := all[i].size()
+		step := max(1<<20, size/1000)
+		for offset := step; offset < size; offset += step {
+			begin, t, err := timeBehind(f, offset)
+			if err != nil || bytes.Compare(t, since) >= 0 {
+				return at, err
+			}
+			at, before = before, position{part: i, offset: begin}
+		}
 	}
 	return at, nil
 }
 
-// firstTime returns the time of a file's first record; nil when it has none.
-func (p part) firstTime(ctx context.Context) ([]byte, error) {
-	l, err := p.lines(0)
+// lineBehind returns where the first line behind an offset begins; 0 for an offset before the file.
+func (p part) lineBehind(offset int64) int64 {
+	f, done, err := p.handle()
 	if err != nil {
-		return nil, err
+		return 0 // whoever reads there meets the error
 	}
-	defer l.close()
-	for {
-		line, err := l.next(ctx)
-		if err != nil {
-			return nil, ignoreEnd(err)
-		}
-		if head, ok := jsonline.ScanHead(line); ok {
-			return bytes.Clone(head.Time), nil
-		}
-	}
+	defer done()
+	begin, _, _ := timeBehind(f, offset) // fails before the file
+	return begin
 }
 
 // timeBehind returns the time of the first line that begins behind an offset, and where it begins; the file's end if none does.
@@ -130,23 +126,29 @@ func lastStart(ctx context.Context, all []part, from position) (position, error)
 
 // fromEnd finds where the newest q.Last records begin that match; from, if there are fewer behind it.
 func fromEnd(ctx context.Context, all []part, from position, q Query) (position, error) {
-	found, m, matches := from, newMatcher(q), 0
+	found, m, matches, read := from, newMatcher(q), 0, int64(0)
+	want := max(0, q.Last)
 	err := backwards(ctx, all, from, func(line []byte, _ position) {
-		if m.match(line) {
+		if read += int64(len(line)); m.match(line) {
 			matches++
 		}
 	}, func(begin position) bool {
-		if matches < q.Last {
-			return false
-		}
 		found = begin
-		found.skip = matches - q.Last
-		return true
+		found.skip = max(0, matches-want)
+		if matches >= want {
+			return matches >= want+q.Around || read > near // with the records before the first match
+		}
+		if begin.offset == 0 && begin.part > from.part && all[begin.part-1].packed() {
+			found.gaveUp = q.Light && read+all[begin.part-1].text() > maxBehind/2
+		} else {
+			found.gaveUp = q.Light && read > maxBehind/2 && begin != from
+		}
+		return found.gaveUp
 	})
 	return found, err
 }
 
-// backwards reads pieces of the log, the newest first and each larger than the one behind it. see is called for each line, in
+// backwards reads pieces of the log, the newest first; the first ones are small. see is called for each line, in
 // the order of the file, and enough behind each piece, with its beginning. It ends when enough says so, or from is reached.
 func backwards(ctx context.Context, all []part, from position, see func(line []byte, at position), enough func(begin position) bool) error {
 	size := int64(64 << 10)
@@ -162,7 +164,7 @@ func backwards(ctx context.Context, all []part, from position, see func(line []b
 				if begin, end, err = all[i].piece(first, end, size); err != nil {
 					return err
 				}
-				size *= 2
+				size = min(2*size, maxBehind/8)
 			}
 			if err := all[i].each(ctx, begin, end, func(line []byte, offset int64) { see(line, position{part: i, offset: offset}) }); err != nil {
 				return err
@@ -205,7 +207,7 @@ func (p part) piece(first, end, size int64) (int64, int64, error) {
 func (p part) each(ctx context.Context, begin, end int64, see func(line []byte, offset int64)) error {
 	l, err := p.lines(begin)
 	if err != nil {
-		return err
+		return ignoreGone(err)
 	}
 	defer l.close()
 	for end < 0 || l.offset < end {

@@ -16,6 +16,9 @@ const (
 	Slots = 90
 	Slot  = 10 * time.Second
 
+	// rateSeconds is over how many seconds a rate is taken.
+	rateSeconds = 5
+
 	// maxWorkers bounds the memory where each job has a name of its own. When there are more, the one that was silent for
 	// longest goes.
 	maxWorkers = 500
@@ -33,6 +36,7 @@ type Activity struct {
 	// The last answers: records that follow each other are mostly of one slot and one worker.
 	at     [len("2006-01-02T15:04:05")]byte
 	second int64
+	levels *Levels
 	who    *worker
 	tail   jsonline.TailScanner
 }
@@ -42,16 +46,21 @@ type Worker struct {
 	App    string    `json:"app"`
 	Name   string    `json:"name"`
 	Run    string    `json:"run"`  // the newest
-	Rate   float64   `json:"rate"` // records per second, over the last whole slot
+	Rate   float64   `json:"rate"` // records per second
 	Errors uint64    `json:"errors"`
 	Seen   time.Time `json:"seen"`
+
+	// As the collector counts them.
+	Dropped uint64 `json:"dropped"`
+	Lost    uint64 `json:"lost"`
+	Buffer  int    `json:"buffer"` // percent that are in use
 }
 
 type worker struct {
 	Worker
-	seen        [jsonline.TimeLen]byte
-	slot        int64
-	now, before uint64 // records of this slot and the one before
+	seen   [jsonline.TimeLen]byte
+	first  int64                              // second of its first record
+	recent [8]struct{ second, records int64 } // each at its second modulo 8
 }
 
 // NewActivity returns one that has seen nothing.
@@ -74,14 +83,13 @@ func (a *Activity) Add(line []byte) record.Level {
 		}
 		copy(a.at[:], at)
 		a.second = t.Unix()
+		if a.levels = a.seconds[a.second]; a.levels == nil {
+			a.levels = &Levels{}
+			a.seconds[a.second] = a.levels
+			a.forget()
+		}
 	}
-	levels := a.seconds[a.second]
-	if levels == nil {
-		levels = &Levels{}
-		a.seconds[a.second] = levels
-		a.forget()
-	}
-	levels[min(max(level, record.Debug), record.Error)-record.Debug]++
+	a.levels[min(max(level, record.Debug), record.Error)-record.Debug]++
 
 	w := a.who
 	if w == nil || w.Run != string(tail.Run) {
@@ -89,13 +97,11 @@ func (a *Activity) Add(line []byte) record.Level {
 		w.Run, a.who = string(tail.Run), w
 	}
 	copy(w.seen[:], at)
-	if slot := a.second / int64(Slot/time.Second); slot > w.slot {
-		if w.before = w.now; slot > w.slot+1 {
-			w.before = 0
-		}
-		w.slot, w.now = slot, 0
+	if r := &w.recent[uint64(a.second)%uint64(len(w.recent))]; r.second == a.second {
+		r.records++
+	} else {
+		r.second, r.records = a.second, 1
 	}
-	w.now++
 	if level >= record.Error {
 		w.Errors++
 	}
@@ -127,7 +133,7 @@ func (a *Activity) worker(app, name string) *worker {
 			}
 			delete(a.workers, silent)
 		}
-		w = &worker{Worker: Worker{App: app, Name: name}}
+		w = &worker{Worker: Worker{App: app, Name: name}, first: a.second}
 		a.workers[key] = w
 	}
 	return w
@@ -148,21 +154,36 @@ func (a *Activity) Chart(now time.Time, seconds int) (slots [Slots]Levels) {
 	return slots
 }
 
+// counted returns the second before which all records are counted by now: they are read a moment after the log call.
+func counted(now time.Time) int64 { return now.Add(-300 * time.Millisecond).Unix() }
+
+// Rates returns the records per second of each level.
+func (a *Activity) Rates(now time.Time) (rates [len(Levels{})]float64) {
+	for s := range int64(rateSeconds) {
+		if levels := a.seconds[counted(now)-1-s]; levels != nil {
+			for i, n := range levels {
+				rates[i] += float64(n) / rateSeconds
+			}
+		}
+	}
+	return rates
+}
+
 // Workers returns the workers by name.
 func (a *Activity) Workers(now time.Time) []Worker {
 	list := make([]Worker, 0, len(a.workers))
-	current := now.UnixNano() / int64(Slot)
+	end := counted(now)
 	for _, w := range a.workers {
 		if w.App == wire.OwnLogger {
 			continue // the collector
 		}
 		one := w.Worker
 		one.Seen, _ = time.Parse(time.RFC3339Nano, string(w.seen[:]))
-		switch current - w.slot {
-		case 0:
-			one.Rate = float64(w.before) / Slot.Seconds()
-		case 1:
-			one.Rate = float64(w.now) / Slot.Seconds()
+		seconds := min(rateSeconds, end-w.first)
+		for _, r := range w.recent {
+			if end-seconds <= r.second && r.second < end {
+				one.Rate += float64(r.records) / float64(seconds)
+			}
 		}
 		list = append(list, one)
 	}

@@ -30,6 +30,9 @@ func TestActivity(t *testing.T) {
 		now.Sub(workers[1].Seen) != 0 {
 		t.Errorf("%+v", workers)
 	}
+	if rates := a.Rates(now); rates != [4]float64{0, 990, 0, 10} {
+		t.Errorf("rates: %v", rates)
+	}
 	if late := a.Workers(now.Add(time.Minute)); late[0].Rate != 0 {
 		t.Errorf("a minute later: %+v", late)
 	}

@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -37,6 +38,9 @@ func TestFold(t *testing.T) {
 		"java.lang.NullPointerException: x509 read/write":                     "java.lang.NullPointerException: x# read/write",
 		"price is -4 %, 85% of BTC-USD\nmore":                                 "price is # %, #% of BTC-USD",
 		"  spaces\t here ":                                                    "spaces here",
+		`KeyError('a b') name="c \" d" in data/x.csv`:                         "KeyError(#) name=# in #",
+		"commit abc123, deadbeef, 12ab34":                                     "commit #, #, #",
+		"第12行有3个错误":                                                           "第#行有#个错误",
 		"((":                                                                  "((",
 		`a "quote that does not end`:                                          `a "quote that does not end`,
 		"":                                                                    "",
@@ -59,115 +63,46 @@ func line(worker int, seq uint64, level record.Level, logger, msg string, err er
 	return text[:len(text)-1]
 }
 
-// A day of a pool of jobs, with thirty faults in it, each of which says something else each time. Each fault must come out as
-// one group, and hardly anything besides.
-func TestPlantedFaults(t *testing.T) {
-	names := strings.Fields("alice bob carol dave erin frank grace heidi ivan judy kim leo mallory nina olivia peggy")
-	random := rand.New(rand.NewPCG(1, 2))
-	n := func(max int) int { return random.IntN(max) }
-	name := func() string { return names[n(len(names))] }
-	faults := []func() (logger, msg string, err error){
-		func() (string, string, error) {
-			return "orders", fmt.Sprintf("connect to exchange: timeout after %d ms", n(9000)), nil
-		},
-		func() (string, string, error) {
-			return "orders", fmt.Sprintf("connect to exchange: refused by 10.0.%d.%d:443", n(255), n(255)), nil
-		},
-		func() (string, string, error) {
-			return "orders", "order refused", fmt.Errorf("not enough cash: %d.%02d missing", n(999), n(99))
-		},
-		func() (string, string, error) {
-			return "orders", "order refused", fmt.Errorf("market closed until %02d:%02d", n(24), n(60))
-		},
-		func() (string, string, error) {
-			return "prices", fmt.Sprintf("price is %d s old, using the last one", n(60)), nil
-		},
-		func() (string, string, error) { return "prices", fmt.Sprintf("no price for %s today", name()), nil },
-		func() (string, string, error) {
-			return "search", fmt.Sprintf("trial %d: no convergence after %d steps", n(1e6), n(1000)), nil
-		},
-		func() (string, string, error) {
-			return "search", fmt.Sprintf("trial %d failed", n(1e6)), fmt.Errorf("matrix %dx%d is singular", n(9), n(9))
-		},
-		func() (string, string, error) {
-			return "search", fmt.Sprintf("trial %d failed", n(1e6)), fmt.Errorf("out of memory: %d MiB asked", n(9999))
-		},
-		func() (string, string, error) {
-			return "db", "query failed", fmt.Errorf(`pq: duplicate key value violates unique constraint "orders_%d"`, n(99))
-		},
-		func() (string, string, error) {
-			return "db", "query failed", fmt.Errorf("pq: deadlock detected, process %d waits for %d", n(9999), n(9999))
-		},
-		func() (string, string, error) {
-			return "db", "query failed", fmt.Errorf("context deadline exceeded after %v", time.Duration(n(1e9)))
-		},
-		func() (string, string, error) { return "db", fmt.Sprintf("slow query: %d ms", n(9999)), nil },
-		func() (string, string, error) { return "http", fmt.Sprintf("GET /users/%d/cart: 500", n(1e6)), nil },
-		func() (string, string, error) {
-			return "http", fmt.Sprintf("POST /orders/%x: 502 Bad Gateway", n(1e9)), nil
-		},
-		func() (string, string, error) {
-			return "http", fmt.Sprintf("token of user %s has expired", name()), nil
-		},
-		func() (string, string, error) {
-			return "http", fmt.Sprintf("certificate of %s.example.com expires in %d days", name(), n(30)), nil
-		},
-		func() (string, string, error) {
-			return "etl", fmt.Sprintf("row %d skipped: no date in %q", n(1e6), name()), nil
-		},
-		func() (string, string, error) {
-			return "etl", fmt.Sprintf("row %d skipped: too many columns (%d)", n(1e6), n(99)), nil
-		},
-		func() (string, string, error) {
-			return "etl", fmt.Sprintf("cannot read /data/in/%s-%d.csv", name(), n(99)), fmt.Errorf("permission denied")
-		},
-		func() (string, string, error) {
-			return "etl", fmt.Sprintf("cannot read /data/in/%s-%d.csv", name(), n(99)), fmt.Errorf("unexpected end of file")
-		},
-		func() (string, string, error) { return "etl.load", fmt.Sprintf("retry %d of %d", n(9), 9), nil },
-		func() (string, string, error) {
-			return "etl.load", fmt.Sprintf("batch %x is late by %v", n(1e9), time.Duration(n(1e12))), nil
-		},
-		func() (string, string, error) {
-			return "cache", fmt.Sprintf("evicted %d entries, %d%% full", n(9999), n(100)), nil
-		},
-		func() (string, string, error) { return "cache", fmt.Sprintf("key=%s:%d not found", name(), n(99)), nil },
-		func() (string, string, error) {
-			return "mail", fmt.Sprintf("cannot deliver to %s@example.com", name()), nil
-		},
-		func() (string, string, error) { return "mail", fmt.Sprintf("queue has %d messages", n(99999)), nil },
-		func() (string, string, error) {
-			return "", fmt.Sprintf("panic: runtime error: index out of range [%d] with length %d", n(99), n(99)), nil
-		},
-		func() (string, string, error) {
-			return "", "panic: runtime error: invalid memory address or nil pointer dereference", nil
-		},
-		func() (string, string, error) { return "logbraid", "worker killed", nil },
+// count returns how many groups the errors make.
+func count(errs ...string) int {
+	g := NewGroups(record.Warn)
+	for i, text := range errs {
+		g.Add(line(1, uint64(i+1), record.Error, "a", "job failed", errors.New(text)))
 	}
-	records := 1_000_000
-	if testing.Short() {
-		records = 100_000
-	}
-	g, count := NewGroups(record.Warn), 0
-	info := line(1, 1, record.Info, "etl", "row loaded", nil)
-	for seq := range uint64(records) {
-		if n(100) > 0 {
-			g.Add(info)
-			continue
-		}
-		logger, msg, err := faults[n(len(faults))]()
-		if g.Add(line(n(8), seq+1, record.Error, logger, msg, err)) != nil {
-			count++
+	return len(g.All())
+}
+
+func TestWhatIsOneGroup(t *testing.T) {
+	var types, pairs []string
+	names := strings.Fields("Key Value Type Index Name Import Memory Timeout Runtime Lookup")
+	for _, a := range names {
+		types = append(types, a+"Error: 'x'")
+		for _, b := range names {
+			pairs = append(pairs, "no way from "+a+" to "+b)
 		}
 	}
-	list, forgotten := g.List()
-	var sum uint64
-	for _, group := range list {
-		sum += group.Count
-		t.Logf("%6d %s %s: %s", group.Count, group.ID, group.Logger, group.Text)
+	if n := count(types...); n != len(types) {
+		t.Errorf("%d types of errors make %d groups", len(types), n)
 	}
-	if len(list) < len(faults) || len(list) > len(faults)*11/10 || forgotten > 0 || int(sum) != count {
-		t.Errorf("%d groups of %d faults; %d of %d records, %d forgotten", len(list), len(faults), sum, count, forgotten)
+	if n := count(pairs...); n != 1 {
+		t.Errorf("a message with two names makes %d groups", n)
+	}
+	if count("137", "timeout") != 2 {
+		t.Error("a new error hides in a group that has a number in its place")
+	}
+}
+
+func TestErrorType(t *testing.T) {
+	for fields, want := range map[string]string{
+		`"msg":"Error: no"`:                                       "",
+		`"error":"java.io.IOException: no"`:                       "IOException",
+		`"error_type":"*fs.PathError"`:                            "*fs.PathError",
+		`"error":{"type":"Refused"}`:                              "Refused",
+		`"stack":"Traceback:\n  raise OtherError\nKeyError: 1\n"`: "KeyError",
+	} {
+		if r, err := record.Parse([]byte("{" + fields + "}")); err != nil || errorType(&r) != want {
+			t.Errorf("%s: %q, %v", fields, errorType(&r), err)
+		}
 	}
 }
 
@@ -184,16 +119,16 @@ func TestMessageNewEachTime(t *testing.T) {
 	}
 	for seq := range uint64(20_000) {
 		g.Add(line(1, seq+1, record.Warn, "a", strings.Join([]string{word(), word(), word()}, " "), nil))
-		if seq%100 == 0 {
+		if seq%10_000 == 0 {
 			g.Add(line(1, seq+1, record.Error, "b", "the one that matters", nil))
 		}
 	}
 	list, forgotten := g.List()
-	if len(list) > maxGroups || len(g.byText) > 10*maxGroups || forgotten == 0 {
-		t.Errorf("%d groups, %d texts, %d forgotten", len(list), len(g.byText), forgotten)
+	if len(list) > maxGroups || len(g.known) > 10*maxGroups || forgotten == 0 {
+		t.Errorf("%d groups, %d texts, %d forgotten", len(list), len(g.known), forgotten)
 	}
 	for _, group := range list {
-		if group.Logger == "b" && group.Count == 200 {
+		if group.Logger == "b" && group.Count == 2 {
 			return
 		}
 	}

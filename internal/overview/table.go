@@ -3,16 +3,14 @@ package overview
 import (
 	"fmt"
 	"io"
-	"slices"
-	"strings"
 	"text/tabwriter"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/status"
 )
 
-// WriteGroups writes groups as a table for people.
-func WriteGroups(w io.Writer, list []Group, forgotten int, now time.Time) error {
+// WriteGroups writes groups as a table for people. more is how many the list lacks.
+func WriteGroups(w io.Writer, list []Group, more int, now time.Time) error {
 	if len(list) == 0 {
 		_, err := fmt.Fprintln(w, "nothing went wrong")
 		return err
@@ -20,26 +18,27 @@ func WriteGroups(w io.Writer, list []Group, forgotten int, now time.Time) error 
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "COUNT\tFIRST\tLAST\tWORKERS\tID\tWHAT")
 	for _, g := range list {
-		workers := slices.Sorted(slices.Values(g.Workers))
-		if len(workers) > 3 {
-			workers = append(workers[:3], "...")
-		}
-		fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\n", g.Count, localTime(g.First, now), localTime(g.Last, now),
-			status.Printable(strings.Join(workers, ",")), g.ID, status.Printable(g.What()))
+		fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\n", g.Count, localTime(g.First, now), localTime(g.Last, now), g.Who(), g.ID, g.What())
 	}
-	if forgotten > 0 {
-		fmt.Fprintf(t, "and %d more, long ago\n", forgotten)
+	if more > 0 {
+		fmt.Fprintf(t, "and %d more\n", more)
 	}
 	return t.Flush()
 }
 
-// What says what a group is about, as a record's text does.
-func (g *Group) What() string {
-	text := strings.ToUpper(g.Level.String())
-	if g.Logger != "" {
-		text += " " + g.Logger
+// Progress says how a job goes, in one line, and the newest error in another.
+func (v View) Progress() []string {
+	lines := []string{fmt.Sprintf("workers: %d   records/s: %.0f   errors so far: %d", v.Active, v.Rate, v.Errors)}
+	if v.Missed != "" {
+		lines[0] += " or more"
 	}
-	return text + " " + g.Text
+	if !v.OK {
+		lines[0] += "   " + status.Printable(v.Verdict)
+	}
+	if v.Newest != "" {
+		lines = append(lines, "newest: "+v.Newest)
+	}
+	return lines
 }
 
 // localTime shows a time as briefly as it can be understood now.

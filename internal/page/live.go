@@ -5,13 +5,16 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"net/url"
 	"regexp"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/logfiles"
+	"github.com/logbraid/logbraid/internal/overview"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -45,13 +48,43 @@ func (e *events) send(v any) error {
 const (
 	// maxLines is how many records an event has: more than a person reads in the time between two.
 	maxLines = 100
-	backlog  = 100 // records that are shown at first
+	// maxLive is how many bytes the live log shows of a record's text, fields and stack. Around it, they are whole.
+	maxLive = 2000
 )
+
+// A line is a record in the words of "collector logs". So it cannot pass for two, or turn its text around, and long numbers
+// keep their digits.
+type line struct {
+	Time   time.Time `json:"time"`
+	Level  string    `json:"level"`
+	Text   string    `json:"text"`
+	Fields string    `json:"fields"`
+	Stack  string    `json:"stack"`
+	Run    string    `json:"run"`
+	Seq    uint64    `json:"seq,string"`
+}
+
+// In a record's text with colours, time and level end with reset, and each key stands between faint and reset.
+const faint, reset = "\x1b[2m", "\x1b[0m"
+
+var noColors = strings.NewReplacer(faint, "", reset, "")
+
+func newLine(raw []byte, most int) line {
+	r, _ := record.Parse(raw) // what is no record says so in its text
+	parts := strings.SplitN(string(record.AppendText(nil, raw, record.TextOptions{Color: true, Stack: true})), reset+" ", 3)
+	text, stack, _ := strings.Cut(parts[len(parts)-1], "\n")
+	text, fields, _ := strings.Cut(text, faint)
+	return line{
+		Time: r.Time, Level: r.Level.String(), Run: r.Run, Seq: r.Seq,
+		Text: overview.Clip(text, most), Fields: overview.Clip(noColors.Replace(fields), most), Stack: overview.Clip(stack, most),
+	}
+}
 
 // lines is an event of the live log.
 type lines struct {
-	Records []json.RawMessage `json:"records"`
-	Skipped int               `json:"skipped"` // records that were too many to show, or -1: part of the log was not read
+	Missed  string `json:"missed"`  // says that part of the log was not read
+	Skipped int    `json:"skipped"` // records before these that were too many to show
+	Records []line `json:"records"`
 }
 
 func (p *Page) serveLive(w http.ResponseWriter, r *http.Request) {
@@ -64,28 +97,35 @@ func (p *Page) serveLive(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	q.Last, q.Light = backlog, true
+	q.Last, q.Light = maxLines, true
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	defer context.AfterFunc(p.ctx, cancel)()
-	s, next := newEvents(w), lines{}
+	s := newEvents(w)
+	var newest [maxLines][]byte // record n is at n modulo maxLines
+	n, missed, sent := 0, "", time.Time{}
 	_ = logfiles.Follow(ctx, path, q, func(f logfiles.Found) error { // ends with the browser's connection
-		switch {
-		case f.Skipped > 0:
-			next.Skipped = -1
-		case len(next.Records) < maxLines:
-			next.Records = append(next.Records, append(json.RawMessage(nil), f.Line...))
-		case next.Skipped >= 0:
-			next.Skipped++
-		}
-		return nil
-	}, func() error {
-		if len(next.Records) == 0 && next.Skipped == 0 {
+		if f.Missed != "" {
+			missed = f.Missed
 			return nil
 		}
-		err := s.send(next)
-		next = lines{}
-		return err
+		newest[n%maxLines] = append(newest[n%maxLines][:0], f.Line...)
+		n++
+		return nil
+	}, func() error {
+		pause := 250 * time.Millisecond
+		if n == 0 && missed == "" {
+			pause = 15 * time.Second // proxies close a connection that is silent for long
+		}
+		if time.Since(sent) < pause {
+			return nil
+		}
+		event := lines{Missed: missed, Skipped: max(0, n-maxLines), Records: []line{}}
+		for i := event.Skipped; i < n; i++ {
+			event.Records = append(event.Records, newLine(newest[i%maxLines], maxLive))
+		}
+		n, missed, sent = 0, "", time.Now()
+		return s.send(event)
 	})
 }
 
@@ -103,7 +143,7 @@ func query(v url.Values) (logfiles.Query, error) {
 		q.Loggers, bad[2] = record.ParsePatterns(logger)
 	}
 	if text := v.Get("text"); text != "" {
-		q.Grep = regexp.MustCompile("(?i)" + regexp.QuoteMeta(text))
+		q.Grep = regexp.MustCompile("(?i)" + regexp.QuoteMeta(strings.ToValidUTF8(text, "")))
 	}
 	return q, errors.Join(bad[:]...)
 }
@@ -118,9 +158,15 @@ func (p *Page) serveAround(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	found := []json.RawMessage{}
-	err = logfiles.Around(r.Context(), path, at, v.Get("run"), seq, 10, func(f logfiles.Found) error {
-		found = append(found, append(json.RawMessage(nil), f.Line...))
+	select {
+	case p.searching <- struct{}{}:
+		defer func() { <-p.searching }()
+	case <-r.Context().Done():
+		return
+	}
+	found := []line{}
+	err = logfiles.Around(r.Context(), path, logfiles.Ref{Time: at, Run: v.Get("run"), Seq: seq}, 10, func(f logfiles.Found) error {
+		found = append(found, newLine(f.Line, math.MaxInt))
 		return nil
 	})
 	if err != nil {

@@ -30,12 +30,14 @@ type Page struct {
 	watch *overview.Watch
 	ctx   context.Context // ends with Close
 	end   context.CancelFunc
+
+	searching chan struct{} // has room for one search around a record
 }
 
 // Start begins to read the log of a directory. report gives the collector's numbers, and false as long as there are none.
 func Start(dir string, report func() (status.Report, bool)) *Page {
 	ctx, end := context.WithCancel(context.Background())
-	return &Page{dir: dir, watch: overview.Start(dir, report), ctx: ctx, end: end}
+	return &Page{dir: dir, watch: overview.Start(dir, time.Now().Add(-overview.Slots*overview.Slot), report), ctx: ctx, end: end, searching: make(chan struct{}, 1)}
 }
 
 // Close ends the reading, and what is being sent to browsers.
@@ -60,7 +62,7 @@ func (p *Page) Handler(token string) http.Handler {
 		h.Set("Cache-Control", "no-cache")
 		if token == "" && !localName(r.Host) {
 			// Another site's name that leads here would let that site read the log.
-			http.Error(w, "open this page as http://127.0.0.1 or http://localhost", http.StatusForbidden)
+			http.Error(w, "open this page as http://127.0.0.1 or http://localhost; a proxy must send one of them as Host", http.StatusForbidden)
 			return
 		}
 		if token != "" && !admit(w, r, token) {

@@ -19,6 +19,8 @@ function draw(name, attributes, text) {
 }
 
 const count = n => Math.round(n).toLocaleString("en")
+const rate = n => n > 0 && n < 10 ? n.toFixed(1) : count(n)
+const clock = time => new Date(time).toTimeString().slice(0, 8)
 
 function size(bytes) {
   const units = ["B", "kB", "MB", "GB", "TB"]
@@ -28,7 +30,7 @@ function size(bytes) {
 }
 
 function span(seconds) {
-  if (seconds < 60) return Math.max(0, Math.round(seconds)) + " s"
+  if (seconds < 100) return Math.max(0, Math.round(seconds)) + " s"
   if (seconds < 3600) return Math.round(seconds / 60) + " min"
   if (seconds < 172800) return Math.floor(seconds / 3600) + " h " + Math.floor(seconds % 3600 / 60) + " min"
   return Math.round(seconds / 86400) + " days"
@@ -45,33 +47,70 @@ const kind = level => ({trace: "debug", debug: "debug", info: "info", warn: "war
 
 // Everything but the live log, once a second.
 
-new EventSource("view").onmessage = message => show(JSON.parse(message.data))
+let view, heard = Date.now()
+
+function watch() {
+  view?.close()
+  view = new EventSource("view")
+  view.onmessage = message => {
+    heard = Date.now()
+    show(JSON.parse(message.data))
+  }
+}
+
+// A page that hears nothing must not go on saying that all is well. A browser gives up after an error of a proxy; we don't.
+setInterval(() => {
+  if (document.hidden) return
+  if (Date.now() - heard > 4000) {
+    document.body.className = "stale"
+    verdict(false, `No answer since ${clock(heard)}: the program has ended, or cannot be reached`)
+  }
+  if (view.readyState === EventSource.CLOSED) watch()
+  if (!paused && source.readyState === EventSource.CLOSED) listen()
+}, 2000)
+
+// A tab that nobody sees costs the writer nothing.
+document.onvisibilitychange = () => {
+  if (document.hidden) { view.close(); source.close(); return }
+  if (!document.body.className) heard = Date.now()
+  watch()
+  if (!paused) listen()
+}
+
+function verdict(ok, text) {
+  $("verdict").className = ok ? "good" : "bad"
+  if ($("verdict").textContent !== text) $("verdict").textContent = text
+}
 
 function show(v) {
-  const now = Date.parse(v.now)
-  $("verdict").className = v.ok ? "good" : "bad"
-  if ($("verdict").textContent !== v.verdict) $("verdict").textContent = v.verdict
-  const active = v.workers.filter(w => now - Date.parse(w.seen) < 60000)
-  const numbers = [[count(active.length), " workers"], [count(v.rate), " records/s"], [count(v.written), " written"],
-    ...v.most ? [[delay(v.half), ` from call to file (99 %: ${delay(v.most)})`]] : [],
-    [count(v.dropped), " dropped"], [count(v.lost), " lost"], ["running for ", span((now - Date.parse(v.started)) / 1000)]]
-  $("numbers").replaceChildren(...numbers.flatMap(([a, b], i) => {
-    const strong = i < numbers.length - 1 ? [make("b", "", a), b] : [a, make("b", "", b)]
-    return i ? [" · ", ...strong] : strong
-  }))
+  const now = Date.parse(v.now), b = text => make("b", "", text)
+  document.body.className = ""
+  verdict(v.ok, v.verdict)
+  const numbers = Date.parse(v.started) < 0 ? [] : [
+    [b(count(v.active)), v.active === 1 ? " worker" : " workers"], [b(rate(v.rate)), " records/s"], [b(count(v.written)), " written"],
+    ...v.most ? [[b(delay(v.half)), ` from call to file (99 %: ${delay(v.most)})`]] : [],
+    [b(count(v.dropped)), " dropped"], [b(count(v.lost)), " lost"], ["running for ", b(span((now - Date.parse(v.started)) / 1000))]]
+  $("numbers").replaceChildren(...numbers.flatMap((parts, i) => [i ? " · " : "", make("span", "", ...parts)]))
+  $("missed").textContent = v.missed
   $("span").textContent = v.slot === 1 ? "last 90 seconds" : "last 15 minutes"
   chart(v.chart, v.slot)
+  $("groups-note").textContent = v.all_groups > v.groups.length ? `the newest ${v.groups.length} of ${count(v.all_groups)} groups`
+    : v.groups.length ? "the newest first" : v.missed ? "" : "nothing"
   showGroups(v.groups, now)
-  $("workers-note").textContent = v.workers.length > 100 ? "the 100 that logged last" : ""
-  const newest = [...v.workers].sort((a, b) => Date.parse(b.seen) - Date.parse(a.seen)).slice(0, 100)
-  $("workers").replaceChildren(...v.workers.filter(w => newest.includes(w)).map(w => make("tr", "",
-    make("td", "", make("b", "", w.name), " ", make("small", "", w.app)), make("td", "", count(w.rate)),
-    make("td", w.errors ? "error" : "", count(w.errors)), make("td", "", ago(w.seen, now)))))
-  $("free").textContent = v.free ? size(v.free) + " free on the disk" : ""
-  $("files").replaceChildren(...v.files.map(f => make("p", "", make("b", "", f.name),
+  showWorkers(v.workers, now)
+  $("free").textContent = [v.free && size(v.free) + " free on the disk", v.files.length > 50 && `the largest 50 of ${v.files.length}`].filter(Boolean).join(", ")
+  $("files").replaceChildren(...v.files.slice(0, 50).map(f => make("p", "", b(f.name),
     make("small", "", size(f.size) + (f.rotated ? `, and ${f.rotated} rotated: ${size(f.total)} in all` : "")))))
-  $("groups-note").textContent = v.unread ? "the log cannot be read: " + v.unread
-    : v.skipped ? size(v.skipped) + " of the log were written too fast to be looked at" : v.groups.length ? "the newest first" : "nothing"
+}
+
+function showWorkers(workers, now) {
+  $("workers-note").textContent = workers.length > 100 ? "the 100 that logged last" : ""
+  $("table").className = workers.some(w => w.dropped || w.lost) ? "losses" : ""
+  const newest = [...workers].sort((a, b) => Date.parse(b.seen) - Date.parse(a.seen)).slice(0, 100)
+  const bad = (n, className = "") => make("td", className + (n ? " error" : ""), count(n))
+  $("workers").replaceChildren(...workers.filter(w => newest.includes(w)).map(w => make("tr", "",
+    make("td", "", make("b", "", w.name), " ", make("small", "", w.app)), make("td", "", rate(w.rate)),
+    bad(w.errors), bad(w.dropped, "loss"), bad(w.lost, "loss"), make("td", "", w.buffer + " %"), make("td", "", ago(w.seen, now)))))
 }
 
 // chart draws a bar for each slot, its levels one upon the other.
@@ -102,21 +141,22 @@ function chart(slots, seconds) {
   $("chart").replaceChildren(svg)
 }
 
-// nice returns the next of 1, 2, 5, 10, 20, ...
+// nice returns the next round number that has a round half.
 function nice(n) {
   const power = 10 ** Math.floor(Math.log10(n))
-  return [1, 2, 5, 10].find(f => f * power >= n) * power
+  return [1, 2, 3, 4, 6, 8, 10].find(f => f * power >= n) * power
 }
 
 const short = n => n >= 1e6 ? n / 1e6 + "M" : n >= 1000 ? n / 1000 + "k" : String(n)
 
 function showGroups(groups, now) {
+  if ($("around").open || $("groups").matches(":active")) return // a button that is replaced loses its focus and its click
   const focused = document.activeElement.dataset && document.activeElement.dataset.group
-  $("groups").replaceChildren(...groups.slice(0, 12).map(g => {
+  $("groups").replaceChildren(...groups.map(g => {
     const text = make("p", "", ...g.text.split("#").flatMap((part, i) => i ? [make("b", "", "#"), part] : [part]))
-    if (now - Date.parse(g.first) < 300000) text.prepend(make("span", "new", "NEW"))
-    const workers = g.workers.length > 3 ? g.workers.length + " workers" : g.workers.join(", ")
-    const when = g.count > 1 ? `${ago(g.first, now)} to ${ago(g.last, now)}` : ago(g.last, now)
+    if (now - Date.parse(g.since) < 300000) text.prepend(make("span", "new", Date.parse(g.since) - Date.parse(g.first) >= 3600000 ? "BACK" : "NEW"))
+    const workers = g.workers.length > 3 ? g.workers.length + (g.workers.length < 50 ? " workers" : "+ workers") : g.workers.sort().join(", ")
+    const when = [...new Set([ago(g.first, now), ago(g.last, now)])].join(" to ")
     const bars = draw("svg", {viewBox: "0 0 100 24", height: 24, "aria-hidden": "true"})
     const highest = Math.max(1, ...g.bars)
     const since = Math.floor((now - Date.parse(g.last)) / 30000) // the last bar is that of the last record
@@ -126,89 +166,113 @@ function showGroups(groups, now) {
       if (n && i >= 0) bars.append(draw("rect", {x: i * 100 / g.bars.length, y: 24 - h, width: 70 / g.bars.length, height: h}))
     })
     const b = make("button", "group " + kind(g.level), make("strong", "", count(g.count)),
-      make("div", "", text, make("small", "", [g.logger, workers, when].filter(Boolean).join(" · "))), bars)
+      make("div", "", text, make("small", "", [g.logger, g.type, workers, when].filter(Boolean).join(" · "))), bars)
     b.dataset.group = g.id
     b.title = g.example
-    b.onclick = () => around(g.run, g.seq, g.last)
+    b.onclick = () => around({run: g.run, seq: String(g.seq), time: g.last})
     return b
   }))
-  if (focused) document.querySelector(`[data-group="${CSS.escape(focused)}"]`)?.focus()
+  if (focused) document.querySelector(`[data-group="${CSS.escape(focused)}"]`)?.focus({preventScroll: true})
 }
 
-// The live log. The filters stand in the page's address, so that it can be shared.
+// The live log. The filters and the record that is open stand in the page's address, so that it can be shared.
 
 const filters = $("filters"), live = $("live")
-let source, paused = false, skipped = 0
+const keep = 500 // lines
+let source, paused = false, opened // the record in the dialog
 
-for (const [key, value] of new URLSearchParams(location.hash.slice(1))) if (filters.elements[key]) filters.elements[key].value = value
+const given = () => [...new FormData(filters)].filter(([, value]) => value)
+
+function writeAddress() {
+  const all = new URLSearchParams([...given(), ...Object.entries(opened || {})])
+  history.replaceState(null, "", location.pathname + location.search + (all.size ? "#" + all : ""))
+}
+
+function readAddress() {
+  const all = new URLSearchParams(location.hash.slice(1))
+  for (const e of filters.elements) if (e.name) e.value = all.get(e.name) || ""
+  pause(false)
+  if (all.has("seq")) around(Object.fromEntries(all))
+}
 
 function listen() {
   source?.close()
-  live.replaceChildren()
-  skipped = 0
-  const given = new URLSearchParams([...new FormData(filters)].filter(([, value]) => value))
-  history.replaceState(null, "", given.size ? "#" + given : location.pathname)
-  source = new EventSource("live?" + given)
+  source = new EventSource("live?" + new URLSearchParams(given()))
+  source.onopen = () => { // each connection begins with the newest records
+    live.replaceChildren()
+    $("live-note").textContent = "click a line, or choose it with the arrow keys, to see what stands around it"
+  }
   source.onmessage = message => add(JSON.parse(message.data))
-  source.onerror = () => { $("live-note").textContent = source.readyState === EventSource.CLOSED ? "no log yet, or a filter is wrong" : "connecting again ..." }
-  note()
+  source.onerror = () => { $("live-note").textContent = source.readyState === EventSource.CLOSED ? "no log to read, or a filter is wrong" : "connecting again ..." }
 }
 
-const keep = 1000 // lines
+function pause(on) {
+  paused = on
+  $("pause").textContent = on ? "Go on" : "Pause"
+  $("pause").setAttribute("aria-pressed", on)
+  if (!on) return listen()
+  source.close()
+  $("live-note").textContent = "paused"
+}
 
 function add(message) {
-  if (paused) { skipped += message.records.length; return note() }
   const atEnd = live.scrollTop + live.clientHeight > live.scrollHeight - 30
-  const lines = message.records.map(r => line(r))
-  if (message.skipped) {
-    lines.push(make("div", "note", message.skipped < 0 ? "-- part of the log was left out: it is written faster than this page reads --"
-      : `-- ${count(message.skipped)} more records: too many to show; set a filter --`))
-  }
-  live.append(...lines)
+  if (message.missed) live.append(make("div", "note", `-- ${message.missed} --`))
+  if (message.skipped) live.append(make("div", "note", `-- ${count(message.skipped)} records are left out: too many to show; set a filter --`))
+  live.append(...message.records.map(r => line(r)))
   while (live.childElementCount > keep) live.firstElementChild.remove()
   if (atEnd) live.scrollTop = live.scrollHeight
-  note()
+  if (message.missed || message.skipped) $("live-note").textContent = "some records are left out; the lines with -- say where"
 }
-
-function note() {
-  $("live-note").textContent = paused ? `paused${skipped ? `, ${count(skipped)} records since` : ""}` : "click a line to see what stands around it"
-}
-
-const ours = new Set(["time", "level", "logger", "msg", "error", "stack", "caller", "app", "worker", "run", "seq"])
 
 function line(r, here) {
-  const text = value => typeof value === "string" ? value : JSON.stringify(value)
-  const fields = Object.keys(r).filter(key => !ours.has(key)).map(key => `${key}=${text(r[key])}`)
-  if (r.error) fields.push("error=" + text(r.error))
-  const time = make("time", "", new Date(r.time).toLocaleTimeString("en-GB") + r.time.slice(19, 23))
+  const time = make("time", "", clock(r.time) + new Date(r.time).toISOString().slice(-5, -1))
   time.title = r.time
-  const e = make("div", here ? "line here" : "line", time, " ", make("b", kind(r.level), r.level.toUpperCase()), ` ${r.logger || ""}[${r.worker}] `.trimStart(),
-    r.msg, " ", make("span", "fields", fields.join(" ")))
+  const e = make("div", here ? "line here" : "line", time, " ", make("b", kind(r.level), r.level.toUpperCase()), " ", r.text, make("span", "fields", r.fields))
   if (r.stack) e.append(make("span", "stack", r.stack))
-  e.onclick = () => { if (!String(getSelection())) around(r.run, r.seq, r.time) }
+  e.tabIndex = -1
+  e.onclick = () => { if (!String(getSelection())) around(r) }
   return e
 }
 
-async function around(run, seq, time) {
-  const answer = await fetch("around?" + new URLSearchParams({run, seq, time}))
-  const log = $("around-log")
-  if (!answer.ok) log.replaceChildren(make("p", "note", await answer.text()))
-  else {
-    const records = await answer.json()
-    log.replaceChildren(...records.map(r => line(r, r.run === run && r.seq === seq)))
-    if (!records.length) log.append(make("p", "note", "This record is no longer in the log files."))
-  }
+// choose moves through the lines of a log with the arrow keys; enter opens one.
+function choose(event) {
+  const lines = [...event.currentTarget.querySelectorAll(".line")], at = lines.indexOf(document.activeElement)
+  const step = {ArrowUp: -1, ArrowDown: 1}[event.key]
+  if (!step && event.key !== "Enter") return
+  event.preventDefault()
+  if (!step) return lines[at]?.click()
+  if (event.currentTarget === live) pause(true)
+  lines[at < 0 ? lines.length - 1 : at + step]?.focus()
+}
+
+async function around({run, seq, time}) {
+  const asked = opened = {run, seq, time}, log = $("around-log")
+  writeAddress()
+  log.replaceChildren(make("p", "note", "Searching ..."))
   if (!$("around").open) $("around").showModal()
-  log.querySelector(".here")?.scrollIntoView({block: "center"})
+  log.focus() // not the button: the key that has opened the dialog would close it
+  let lines
+  try {
+    const answer = await fetch("around?" + new URLSearchParams(asked))
+    if (!answer.ok) throw new Error(await answer.text())
+    lines = (await answer.json()).map(r => line(r, r.seq === seq))
+    if (!lines.length) lines = [make("p", "note", "This record is no longer in the log files.")]
+  } catch (error) {
+    lines = [make("p", "note", `The log cannot be read (${error.message.trim()}). "collector logs" reads it without the program.`)]
+  }
+  if (asked !== opened) return
+  log.replaceChildren(...lines)
+  log.querySelector(".here")?.focus()
 }
 
 let typing
-filters.oninput = () => { clearTimeout(typing); typing = setTimeout(listen, 300) }
+filters.oninput = () => { clearTimeout(typing); typing = setTimeout(() => { writeAddress(); pause(false) }, 300) }
 filters.onsubmit = event => event.preventDefault()
-$("pause").onclick = () => {
-  paused = !paused
-  $("pause").textContent = paused ? "Go on" : "Pause"
-  $("pause").setAttribute("aria-pressed", paused)
-  if (paused) { skipped = 0; note() } else listen()
-}
-listen()
+$("pause").onclick = () => pause(!paused)
+$("around").onclose = () => { if (!$("around").open) { opened = undefined; writeAddress() } }
+live.onkeydown = $("around-log").onkeydown = choose
+live.onmousedown = () => pause(true) // or the line is gone before the click ends
+onhashchange = readAddress
+watch()
+readAddress()

@@ -73,11 +73,11 @@ func TestWhoMaySeeThePage(t *testing.T) {
 func TestLiveAndAround(t *testing.T) {
 	s := newPage(t, "")
 	line, err := bufio.NewReader(get(t, s.URL+"/live?level=error&worker=w*&text=%3CB", nil).Body).ReadString('\n')
-	if err != nil || !strings.HasPrefix(line, `data: {"records":[{"time"`) || strings.Contains(line, "<b>") {
+	if err != nil || !strings.Contains(line, `"text":"etl[w1] \u003cb\u003e"`) || strings.Contains(line, "<b>") {
 		t.Errorf("%v: %s", err, line)
 	}
 	around, err := bufio.NewReader(get(t, s.URL+"/around?run=RUN0000001&seq=1&time=2026-11-21T10:00:00Z", nil).Body).ReadString('\n')
-	if err != nil || !strings.Contains(around, `"seq":1}]`) {
+	if err != nil || !strings.Contains(around, `"seq":"1"}]`) {
 		t.Errorf("%v: %s", err, around)
 	}
 	if a := get(t, s.URL+"/live?level=loud", nil); a.StatusCode != http.StatusBadRequest {

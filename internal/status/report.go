@@ -25,6 +25,11 @@ func NewReport(s collector.Stats) Report {
 	return r
 }
 
+// Of returns what reports on a collector of this process.
+func Of(c *collector.Collector) func() (r Report, ready bool) {
+	return func() (Report, bool) { return NewReport(c.Stats()), true }
+}
+
 // Health is nil when the collector can do its work.
 func (r Report) Health() error {
 	switch {
@@ -78,6 +83,9 @@ func (r Report) Workers() []collector.RunStats {
 		w.Lost += run.Lost
 		w.Excess += run.Excess
 		w.Ended = w.Ended && run.Ended
+		if !run.Ended {
+			w.Full = max(w.Full, run.Full)
+		}
 	}
 	return workers
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// Mux answers GET /stats with the report, and with 200 or 503 GET /livez (is the process to go on, or to be started again?)
+// Mux answers GET /stats and /metrics with the report, and with 200 or 503 GET /livez (is the process to go on, or to be started again?)
 // and GET /readyz (can it do its work?). ready is false as long as there is nothing to report about.
 func Mux(report func() (r Report, ready bool)) *http.ServeMux {
 	mux := http.NewServeMux()
@@ -25,6 +25,12 @@ func Mux(report func() (r Report, ready bool)) *http.ServeMux {
 		}
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(r) // fails only when the client has gone
+	})
+	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
+		if r, ready := report(); ready {
+			r.writeMetrics(w)
+		}
 	})
 	probe := func(path string, check func(Report) error, starting error) {
 		mux.HandleFunc("GET "+path, func(w http.ResponseWriter, _ *http.Request) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"syscall"
 
@@ -37,7 +38,10 @@ type fileHandler struct {
 	last  place
 	file  *logdir.File // of last, since records of one logger come in rows
 
-	records, bytes, failed, opened atomic.Uint64 // failed: records that the format failed for, and files that cannot be used
+	failed, opened atomic.Uint64 // failed: records that the format failed for, and files that cannot be used
+
+	mu   sync.Mutex
+	done HandlerStats // what is committed
 }
 
 // place is what the path of a record's file follows from.
@@ -64,6 +68,7 @@ func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[str
 	var err error
 	if !handlerurl.HasPlaceholders(h.Place) {
 		f.only, err = f.open(h.Place)
+		f.done.File = h.Place
 	}
 	return f, err
 }
@@ -182,12 +187,22 @@ func ownFault(err error) bool {
 }
 
 func (h *fileHandler) committed(g *group) {
-	h.records.Add(uint64(g.parts[h.index].records))
-	h.bytes.Add(uint64(g.parts[h.index].bytes))
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.done.Records += uint64(g.parts[h.index].records)
+	h.done.Bytes += uint64(g.parts[h.index].bytes)
+	if h.only != nil {
+		at := h.only.Committed()
+		h.done.Generation, h.done.Size = at.Generation, at.Offset
+	}
 }
 
 func (h *fileHandler) stats() HandlerStats {
-	return HandlerStats{Records: h.records.Load(), Bytes: h.bytes.Load(), Errors: h.failed.Load(), Files: int(h.opened.Load())}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	s := h.done
+	s.Errors, s.Files = h.failed.Load(), int(h.opened.Load())
+	return s
 }
 
 // close leaves the files open: they belong to the log directory.

@@ -39,7 +39,8 @@ type levelChanges struct {
 
 type levelChange struct {
 	wire.LevelChange
-	end time.Time
+	end   time.Time
+	reset bool // it is repeated with 0 seconds, for workers that were away at the reset
 }
 
 // ChangeLevels has the workers that match log at other levels, within a second, and as before when the time is over. Each of
@@ -49,9 +50,10 @@ func (c *Collector) ChangeLevels(change LevelChange) (id string, err error) {
 	if change.Levels == "reset" {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		l.inForce = nil
-		l.tellLocked()
-		return "", nil
+		for i := range l.inForce {
+			l.inForce[i].reset = true
+		}
+		return "", l.conn.Publish(l.subject, []byte("[]"))
 	}
 	levels, err := wire.ParseLevels(change.Levels)
 	if len(levels) == 0 && err == nil {
@@ -70,7 +72,7 @@ func (c *Collector) ChangeLevels(change LevelChange) (id string, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	id = cmp.Or(change.ID, wire.NewRun())
-	l.inForce = append(l.inForce, levelChange{wire.LevelChange{ID: id, Levels: change.Levels, Apps: change.Apps, Workers: change.Workers}, time.Now().Add(change.For)})
+	l.inForce = append(l.inForce, levelChange{wire.LevelChange{ID: id, Levels: change.Levels, Apps: change.Apps, Workers: change.Workers}, time.Now().Add(change.For), false})
 	l.tellLocked()
 	return id, nil
 }
@@ -80,7 +82,9 @@ func (l *levelChanges) tellLocked() {
 	changes := make([]wire.LevelChange, len(l.inForce))
 	for i, c := range l.inForce {
 		changes[i] = c.LevelChange
-		changes[i].Seconds = c.end.Sub(now).Seconds()
+		if !c.reset {
+			changes[i].Seconds = c.end.Sub(now).Seconds()
+		}
 	}
 	text, err := json.Marshal(changes)
 	if err == nil {

@@ -108,6 +108,11 @@ type HandlerStats struct {
 	Errors  uint64 `json:"errors"`  // failed writes to a console, failed calls of a user handler, records that a file's format failed for, files that cannot be used, failed requests
 	Files   int    `json:"files"`   // files that it has written to
 
+	// Of a handler with one file:
+	File       string `json:"file,omitempty"`       // below the log directory
+	Size       int64  `json:"size,omitempty"`       // bytes of it that are committed
+	Generation uint64 `json:"generation,omitempty"` // the number that it gets when it is rotated
+
 	// Of otlp handlers:
 	Missed uint64  `json:"missed,omitempty"` // log files that were deleted before they were sent
 	Behind float64 `json:"behind,omitempty"` // seconds since the other system had all of the log

@@ -27,6 +27,7 @@ const lookEvery = 10 * time.Millisecond
 //  3. The collector writes what has arrived, in stream delivery everything that
 //     the stream holds by then, commits, acknowledges, and gives up the lock.
 //  4. The server stops.
+//  5. Config.Alert is told what is left to tell. That has some seconds, whatever ctx says.
 //
 // ctx ends the waiting, not the order. Without a deadline the waiting
 // ends when nothing was acknowledged for Config.CloseTimeout. What could not be delivered by then
@@ -73,9 +74,6 @@ func (m *Master) close(ctx context.Context) error {
 		cause = context.Cause(writing)
 	}
 	errs = append(errs, m.undelivered(cause))
-	if m.alert != nil {
-		m.alert.Close()
-	}
 	if m.page != nil {
 		_ = m.page.Close()
 	}
@@ -83,6 +81,9 @@ func (m *Master) close(ctx context.Context) error {
 		_ = m.status.Close()
 	}
 	m.server.stop()
+	if m.alert != nil {
+		m.alert.Close()
+	}
 	return errors.Join(errs...)
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/problem"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // DefaultCloseTimeout is what a zero Config.CloseTimeout means.
@@ -65,13 +66,16 @@ type Config struct {
 	// "none" or "s2", which takes less room in a stream; "" leaves it to the worker, and is none otherwise.
 	BatchCompression string `envconfig:"LOGBRAID_BATCH_COMPRESSION"`
 
-	// HTTP is where the status page is served, such as 127.0.0.1:9464; a port alone is on this machine only. Elsewhere
+	// HTTP is where the status page and /metrics are served, such as 127.0.0.1:9464; a port alone is on this machine only. Elsewhere
 	// the page asks for a token; see [Master.PageURL]. "": there is no page.
 	HTTP string `envconfig:"LOGBRAID_HTTP"`
 
-	// Alert is a webhook (of Slack, Mattermost, Discord and their like) or a shell command that is told of each new kind
-	// of error, once. "": nobody is told.
+	// Alert is a webhook (of Slack, Mattermost, Discord and their like) or a shell command that is told of each new group
+	// of warnings or errors, once. "": nobody is told.
 	Alert string `envconfig:"LOGBRAID_ALERT"`
+
+	// AlertLevel is the least level that Alert is told of. Zero: warn.
+	AlertLevel record.Level `envconfig:"LOGBRAID_ALERT_LEVEL"`
 
 	// CloseTimeout is how long a Close whose context has no deadline waits without an acknowledgement; 0 means 10 s,
 	// less than 0 means for ever.

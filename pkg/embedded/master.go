@@ -13,11 +13,13 @@ import (
 	"github.com/logbraid/logbraid/internal/alert"
 	"github.com/logbraid/logbraid/internal/filesystem"
 	"github.com/logbraid/logbraid/internal/natsconn"
+	"github.com/logbraid/logbraid/internal/overview"
 	"github.com/logbraid/logbraid/internal/page"
 	"github.com/logbraid/logbraid/internal/status"
 	"github.com/logbraid/logbraid/internal/wire"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // A Master runs from Start to Close. Its methods may be called by any goroutine.
@@ -113,7 +115,7 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 	if _, err = m.auth.issueAs(reader); err != nil {
 		return nil, fmt.Errorf("start master: %w", err)
 	}
-	report := func() (status.Report, bool) { return status.NewReport(m.collector.Stats()), true }
+	report := status.Of(m.collector)
 	if l, err := status.Listen(dir); err != nil {
 		cfg.Diagnostics.Warn("collector stats will not find this master", "error", err)
 	} else {
@@ -128,7 +130,7 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 		}
 	}
 	if cfg.Alert != "" {
-		m.alert = alert.Start(dir, cfg.Alert, cfg.Diagnostics)
+		m.alert = alert.Start(alert.Config{To: cfg.Alert, Level: cfg.AlertLevel, Stats: m.collector.Stats, Diagnostics: cfg.Diagnostics})
 	}
 	m.leftovers.start()
 	watching, unwatch := context.WithCancel(context.Background())
@@ -173,7 +175,20 @@ func (m *Master) inProcess(name string) natsconn.Config {
 // in; see [Master.WorkerEnv] and [Master.ReaderEnv].
 func (m *Master) URL() string { return m.server.url() }
 
-// Collector is the collector, for ChangeLevels. Closing it is for Close.
+// ChangeLevels has running workers log at other levels for a while, as "collector level" does. It waits two seconds for
+// their answers, and returns those who have taken the change. It returns at once from a "reset", with nobody.
+func (m *Master) ChangeLevels(ctx context.Context, change collector.LevelChange) (workers []record.Identity, err error) {
+	answers, err := overview.ChangeLevels(ctx, m.collector.Stats().Dir, change, func(change collector.LevelChange) error {
+		_, err := m.collector.ChangeLevels(change)
+		return err
+	})
+	for _, r := range answers {
+		workers = append(workers, r.Identity)
+	}
+	return workers, err
+}
+
+// Collector is the collector. Closing it is for Close.
 func (m *Master) Collector() *collector.Collector { return m.collector }
 
 // WorkerEnv is all that a worker of this name needs in its environment, for

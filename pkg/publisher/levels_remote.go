@@ -58,8 +58,12 @@ func (r *remoteLevels) apply(changes []wire.LevelChange, now time.Time) {
 		inForce = slices.Clone(r.inForce)
 	}
 	for _, c := range changes {
+		if c.Seconds <= 0 {
+			inForce = slices.DeleteFunc(inForce, func(old remoteChange) bool { return old.ID == c.ID })
+			continue
+		}
 		levels, err := wire.ParseLevels(c.Levels)
-		if err != nil || c.Seconds <= 0 || !(record.Filter{Apps: c.Apps, Workers: c.Workers}).MatchIdentity(id.App, id.Worker) {
+		if err != nil || !(record.Filter{Apps: c.Apps, Workers: c.Workers}).MatchIdentity(id.App, id.Worker) {
 			continue
 		}
 		i := slices.IndexFunc(inForce, func(old remoteChange) bool { return old.ID == c.ID })
@@ -103,12 +107,12 @@ func (r *remoteLevels) replaceLocked(inForce []remoteChange, now time.Time) {
 	}
 	r.p.levels.lend(lent)
 	r.p.logrus.follow()
-	log := r.p.Logger(wire.OwnLogger)
+	log := r.p.Logger(wire.OwnLogger) // whatever the levels are now: these records are the answers
 	for _, c := range begun {
-		log.Log(record.Warn, "level changed", slog.String("change", c.ID), slog.String("levels", c.Levels), slog.Duration("for", c.end.Sub(now).Round(time.Second)))
+		log.log(record.Warn, "level changed", []slog.Attr{slog.String("change", c.ID), slog.String("levels", c.Levels), slog.Duration("for", c.end.Sub(now).Round(time.Second))})
 	}
 	for _, c := range ended {
-		log.Log(record.Warn, "level changed back", slog.String("change", c.ID), slog.String("levels", c.Levels))
+		log.log(record.Warn, "level changed back", []slog.Attr{slog.String("change", c.ID), slog.String("levels", c.Levels)})
 	}
 }
 

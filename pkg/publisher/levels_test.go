@@ -190,6 +190,8 @@ func TestLevelsOfSeveralCollectors(t *testing.T) {
 	r.apply([]wire.LevelChange{one}, now.Add(-2000*time.Second))
 	r.look()
 	holds(false, true)
+	r.apply([]wire.LevelChange{one, {ID: other.ID}}, now) // the other was reset while this worker was away
+	holds(true, false)
 	r.apply([]wire.LevelChange{}, now)
 	holds(false, false)
 }

@@ -20,6 +20,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/overview"
+	"github.com/logbraid/logbraid/internal/status"
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
 
@@ -57,6 +59,10 @@ func (j Job) Run(ctx context.Context, screen io.Writer) (*Summary, error) {
 	if url := master.PageURL(); url != "" {
 		fmt.Fprintln(screen, "watch it in a browser:", url)
 	}
+	if p.screen.Terminal() {
+		p.screen.watch = overview.Start(j.Log.Dir, began, status.Of(master.Collector()))
+		defer p.screen.watch.Close()
+	}
 	err = p.run(ctx)
 	s := &Summary{Seconds: time.Since(began).Seconds(), Workers: j.Workers, Dir: j.Log.Dir, Killed: p.killed, Trials: p.done, Best: p.best}
 	// Close returns when everything that was accepted is in the files.
@@ -66,5 +72,6 @@ func (j Job) Run(ctx context.Context, screen io.Writer) (*Summary, error) {
 	if err := s.readLog(filepath.Join(j.Log.Dir, "app.jsonl"), p.accepted); err != nil {
 		return nil, fmt.Errorf("read the log: %w", err)
 	}
-	return s, nil
+	s.Wrong, err = overview.WentWrong(context.Background(), j.Log.Dir, began)
+	return s, err
 }

@@ -7,22 +7,22 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/cli"
+	"github.com/logbraid/logbraid/internal/overview"
 )
 
 // A Summary is what came of a search. All but the best trial was read from the log.
 type Summary struct {
-	Trials  int            `json:"trials"`
-	Seconds float64        `json:"seconds"`
-	Workers int            `json:"workers"`
-	Killed  int            `json:"killed,omitempty"` // process id of the worker that was killed on purpose
-	Best    *result        `json:"best,omitempty"`
-	Wrong   map[string]int `json:"wrong"` // what went wrong, and how often
+	Trials  int              `json:"trials"`
+	Seconds float64          `json:"seconds"`
+	Workers int              `json:"workers"`
+	Killed  int              `json:"killed,omitempty"` // process id of the worker that was killed on purpose
+	Best    *result          `json:"best,omitempty"`
+	Wrong   []overview.Group `json:"wrong"` // what went wrong
 	// Accepted says how many records the workers' log calls have taken, Written how many of these are in the
 	// log, and LastWords how many the killed worker had logged but not sent.
 	Accepted  uint64 `json:"accepted"`
@@ -42,13 +42,12 @@ func (s *Summary) readLog(path string, accepted map[string]uint64) error {
 		return err
 	}
 	defer f.Close()
-	s.Wrong = map[string]int{}
 	last := map[string]uint64{} // by run, the seq of its last record
 	records := json.NewDecoder(bufio.NewReaderSize(f, 1<<20))
 	for {
 		var r struct {
-			Error, Run string
-			Seq        uint64
+			Run string
+			Seq uint64
 			// In the record of a death: whose it was, how many records it had logged, and how many of them were sent for it.
 			DeadRun   string `json:"dead_run"`
 			LastSeq   uint64 `json:"last_seq"`
@@ -71,9 +70,6 @@ func (s *Summary) readLog(path string, accepted map[string]uint64) error {
 		}
 		last[r.Run] = r.Seq
 		s.Written++
-		if r.Error != "" {
-			s.Wrong[r.Error]++
-		}
 	}
 	for _, n := range accepted {
 		s.Accepted += n
@@ -94,8 +90,10 @@ func (s *Summary) Write(out io.Writer) error {
 		proof = fmt.Sprintf("%d of them twice or out of order: THIS IS WRONG", s.Disorder)
 	}
 	wrong := []string{}
-	for _, what := range slices.Sorted(maps.Keys(s.Wrong)) {
-		wrong = append(wrong, fmt.Sprintf("%d x %s", s.Wrong[what], what))
+	for _, g := range slices.SortedFunc(slices.Values(s.Wrong), func(a, b overview.Group) int {
+		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(b.Level, a.Level))
+	}) {
+		wrong = append(wrong, fmt.Sprintf("%2d x %s", g.Count, g.What()))
 	}
 	_, err := fmt.Fprintf(out, `%d trials in %.1f s on %d workers%s
   best         %v
@@ -104,7 +102,7 @@ func (s *Summary) Write(out io.Writer) error {
   look at it   %[9]s/app.log   %[9]s/orders.jsonl   %[9]s/trades.jsonl
 `, s.Trials, s.Seconds, s.Workers, killed,
 		s.Best,
-		cmp.Or(strings.Join(wrong, ", "), "nothing"),
+		cmp.Or(strings.Join(wrong, "\n               "), "nothing"),
 		cli.Count(s.Accepted), cli.Count(s.Written), s.Dir, proof, lastWords)
 	return err
 }

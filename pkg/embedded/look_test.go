@@ -1,0 +1,75 @@
+//go:build unix
+
+package embedded
+
+import (
+	"io"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A worker answers also when the new level is above that of its answer.
+func TestChangeLevels(t *testing.T) {
+	for _, delivery := range []string{"direct", "stream"} {
+		t.Run(delivery, func(t *testing.T) {
+			cfg := testConfig(t.TempDir())
+			cfg.Delivery = delivery
+			m := start(t, cfg)
+			w1, other := remote(t, m, "w1"), remote(t, m, "other")
+			ctx := bounded(t)
+			var workers []record.Identity
+			for len(workers) == 0 { // on a busy machine the answer may come too late
+				var err error
+				if workers, err = m.ChangeLevels(ctx, collector.LevelChange{Levels: "error", Workers: []string{"w*"}, For: time.Hour}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if len(workers) != 1 || workers[0] != w1.Identity() || w1.Logger("a").Enabled(record.Warn) || !other.Logger("a").Enabled(record.Warn) {
+				t.Errorf("answers of %v; only w1 is to log less", workers)
+			}
+			if _, err := m.ChangeLevels(ctx, collector.LevelChange{Levels: "loud", For: time.Hour}); err == nil {
+				t.Error("an unknown level is taken")
+			}
+		})
+	}
+}
+
+// A job that ends right after its error tells of it, and the next one does not again.
+func TestAlertOfShortJobs(t *testing.T) {
+	cfg, told := testConfig(t.TempDir()), filepath.Join(t.TempDir(), "told")
+	cfg.Alert, cfg.AlertLevel = "cat >> "+told, record.Error
+	for _, msg := range []string{"row 1 is bad", "row 2 is bad", "disk full"} {
+		m := start(t, cfg)
+		p, err := m.Publisher("w1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.Logger("load").Warn("slow")
+		p.Logger("load").Error(msg)
+		if err := m.Close(bounded(t)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, want := string(readFile(t, told)), cfg.App+": ERROR load[w1] row 1 is bad\n"+cfg.App+": ERROR load[w1] disk full\n"; got != want {
+		t.Errorf("told %q, want %q", got, want)
+	}
+}
+
+func TestMetricsBesideThePage(t *testing.T) {
+	cfg := testConfig(t.TempDir())
+	cfg.HTTP = "127.0.0.1:0"
+	answer, err := http.Get(start(t, cfg).PageURL() + "metrics")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer answer.Body.Close()
+	if text, _ := io.ReadAll(answer.Body); !strings.Contains(string(text), "\nlogbraid_connected 1\n") {
+		t.Errorf("%s: %s", answer.Status, text)
+	}
+}
