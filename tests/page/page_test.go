@@ -1,33 +1,30 @@
 // Package page tests the status page in a real browser, beside a real master and its workers. It is a module of its own, so
 // that nobody else needs the browser's driver.
 //
-//	go test .                      needs Chromium (Debian: chromium)
-//	go test . -write ../../docs    also writes the pictures of the page that the docs show
+//	go test .                                 needs Chromium (Debian: chromium)
+//	go test . -timeout 0 -write ../../docs    also writes the pictures of the page that the docs show
 package page
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
-	"os"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
-)
-
-var (
-	write = flag.String("write", "", "directory for the pictures")
-	busy  = flag.Duration("busy", 3*time.Second, "how long the workers log before each picture")
 )
 
 // hostile is what a record could say to become part of the page.
@@ -137,79 +134,95 @@ func TestPage(t *testing.T) {
 	b.until(`document.querySelector("#around").textContent.includes("order placed")`)
 	b.do(chromedp.Click(chromedp.CSS("#around button")), chromedp.Click(chromedp.CSS(".group")))
 	b.until(`document.querySelector("#around").open && document.querySelector("#around .here")`)
+	b.until(`!document.querySelector("body img, body script")`)
 	if title := b.text("title"); title != "logbraid" {
 		t.Errorf("a record has changed the page: %s", title)
 	}
 }
 
-// TestPictures writes the pictures for the docs: a job pool on a busy day.
-func TestPictures(t *testing.T) {
-	if *write == "" {
-		t.Skip("writes pictures with -write DIRECTORY")
-	}
-	b := open(t)
-	ctx := t.Context()
-	dir := filepath.Join(t.TempDir(), "logs")
-	m, err := embedded.Start(ctx, embedded.Config{Dir: dir, App: "search", HTTP: "127.0.0.1:0", Handlers: []string{
-		"json://" + dir + "/app.jsonl", "file://" + dir + "/app.log", "json://" + dir + "/orders.jsonl?logger=orders"}})
+// start starts a master with a page, and returns the logger of a worker.
+func start(t *testing.T, dir, address string) (*embedded.Master, *slog.Logger) {
+	t.Helper()
+	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, HTTP: address, Handlers: []string{"json://" + dir + "/app.jsonl", "file://" + dir + "/by/{worker}.log"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer m.Close(context.WithoutCancel(ctx))
-	work, stop := context.WithCancel(ctx)
-	defer stop()
-	for i := range 8 {
-		p, err := m.Publisher(fmt.Sprint("w", i+1))
-		if err != nil {
-			t.Fatal(err)
-		}
-		go trials(work, slog.New(p.SlogHandler()), i)
+	t.Cleanup(func() { m.Close(context.Background()) })
+	p, err := m.Publisher("w1")
+	if err != nil {
+		t.Fatal(err)
 	}
-	for _, picture := range []struct {
-		name          string
-		width, height int64
-		dark          bool
-	}{{"page-light", 1280, 1100, false}, {"page-dark", 1280, 1100, true}, {"page-narrow", 420, 900, false}} {
-		scheme := "light"
-		if picture.dark {
-			scheme = "dark"
-		}
-		media := emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}}
-		b.do(chromedp.EmulateViewport(picture.width, picture.height), chromedp.Navigate(m.PageURL()))
-		if _, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, media); err != nil {
-			t.Fatal(err)
-		}
-		b.until(`document.querySelectorAll("#live .line").length > 50 && document.querySelectorAll(".group").length >= 4`)
-		b.do(chromedp.Sleep(*busy))
-		png, err := chromedp.Run(b.ctx, chromedp.CaptureScreenshot())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(*write, picture.name+".png"), png, 0o644); err != nil {
-			t.Fatal(err)
-		}
+	return m, slog.New(p.SlogHandler())
+}
+
+func (b tab) shows(selector, text string) {
+	b.t.Helper()
+	b.until(fmt.Sprintf(`document.querySelector(%q)?.textContent.includes(%q)`, selector, text))
+}
+
+// A log in which nothing went wrong, behind a proxy. The page says when the master is gone, and goes on with the next one.
+func TestBehindProxyOverRestart(t *testing.T) {
+	dir := t.TempDir()
+	m, log := start(t, dir, "127.0.0.1:0")
+	var master atomic.Pointer[embedded.Master]
+	master.Store(m)
+	proxy := httptest.NewServer(http.StripPrefix("/some/where", &httputil.ReverseProxy{
+		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, 0),
+		Rewrite: func(r *httputil.ProxyRequest) {
+			to, _ := url.Parse(master.Load().PageURL())
+			r.SetURL(to)
+		},
+	}))
+	t.Cleanup(proxy.Close) // after the browser
+	b := open(t)
+	log.Info("first\njob\u202e", "id", int64(9007199254740993))
+	b.do(chromedp.Navigate(proxy.URL + "/some/where/"))
+	b.shows("#workers", "w1")
+	b.shows("#groups-note", "nothing")
+	b.shows("#files", "by/w1.log")
+	b.shows("#live", `first\njob\u202e id=9007199254740993`)
+
+	if err := m.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	b.shows("#verdict.bad", "No answer since")
+	m, log = start(t, dir, "127.0.0.1:0")
+	master.Store(m)
+	log.Info("second job")
+	b.shows("#verdict.good", "Every record is arriving")
+	b.shows("#live", "second job")
+	if live := b.text("#live"); strings.Count(live, "id=9007") != 1 {
+		t.Errorf("a record does not stand there once:\n%s", live)
 	}
 }
 
-// trials logs what a worker of a parameter search does, some hundred records a second.
-func trials(ctx context.Context, log *slog.Logger, worker int) {
-	r := rand.New(rand.NewPCG(1, uint64(worker)))
-	for trial := worker; ctx.Err() == nil; trial += 8 {
-		log.Info("trial begins", "logger", "search", "trial", trial, "fast", 3+r.IntN(20), "slow", 30+r.IntN(70))
-		for range 40 {
-			log.Debug("price", "logger", "prices", "symbol", "BTC-USD", "price", 64000+r.IntN(999))
-			log.Info("order placed", "logger", "orders", "trial", trial, "symbol", "BTC-USD", "price", 64000+r.IntN(999))
-			time.Sleep(time.Duration(r.IntN(8)) * time.Millisecond)
-		}
-		switch r.IntN(12) {
-		case 0:
-			log.Error(fmt.Sprintf("connect to exchange: timeout after %d ms", 1000+r.IntN(9000)), "logger", "orders", "trial", trial)
-		case 1, 2:
-			log.Warn(fmt.Sprintf("price is %d s old, using the last one", 2+r.IntN(60)), "logger", "prices")
-		case 3:
-			log.Error(fmt.Sprintf("trial %d: no convergence after %d steps", trial, 100+r.IntN(900)), "logger", "search")
-		case 4:
-			log.Warn(fmt.Sprintf("retry %d of 5", 1+r.IntN(5)), "logger", "orders", "trial", trial)
-		}
+// Keys alone lead to what stands around a record, and the address leads another person there.
+func TestKeyboardAndLink(t *testing.T) {
+	b := open(t)
+	m, log := start(t, t.TempDir(), "127.0.0.1:0")
+	for _, msg := range []string{"row one", "between", "row two"} {
+		log.Info(msg)
 	}
+	b.do(chromedp.EmulateViewport(360, 700), chromedp.Navigate(m.PageURL()+"#text=ROW"))
+	b.shows("#live", "row two")
+	b.shows("#workers", "w1")
+	b.until(`document.documentElement.scrollWidth <= 360`)
+	b.do(chromedp.Focus(chromedp.CSS("#pause")), chromedp.KeyEvent(kb.Tab+kb.ArrowUp+kb.ArrowUp+kb.Enter))
+	b.shows("#around .here", "row one")
+	link, err := chromedp.Run(b.ctx, chromedp.Evaluate[string]("location.href"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	log.Info("row three")
+
+	other := open(t)
+	other.do(chromedp.Navigate(link))
+	other.shows("#around .here", "row one")
+	other.shows("#around", "between")
+	other.shows("#live", "row three")
+	if strings.Contains(other.text("#live"), "between") || strings.Contains(b.text("#live"), "row three") {
+		t.Error("the link has lost its filter, or the first page has not paused")
+	}
+	b.do(chromedp.KeyEvent(kb.Escape), chromedp.Focus(chromedp.CSS("#pause")), chromedp.KeyEvent(kb.Enter))
+	b.shows("#live", "row three")
 }
