@@ -56,6 +56,7 @@ type setting struct {
 	Dir      string   `json:"dir"`
 	Workers  int      `json:"workers"`
 	HTTP     string   `json:"http"` // where the status page is served
+	Alert    string   `json:"alert"`
 
 	File    string   `json:"-"` // that has every record; "" is app.jsonl
 	Loggers []string `json:"-"` // of each worker's records, in turns; none: etl.load
@@ -130,7 +131,7 @@ func master() error {
 	if err := json.Unmarshal([]byte(os.Getenv("BENCH_SETTING")), &s); err != nil {
 		return err
 	}
-	m, err := embedded.Start(context.Background(), embedded.Config{Dir: s.Dir, App: "bench", Handlers: s.Handlers, FSync: s.FSync, Delivery: s.Delivery, HTTP: s.HTTP})
+	m, err := embedded.Start(context.Background(), embedded.Config{Dir: s.Dir, App: "bench", Handlers: s.Handlers, FSync: s.FSync, Delivery: s.Delivery, HTTP: s.HTTP, Alert: s.Alert})
 	if err != nil {
 		return err
 	}

@@ -38,6 +38,7 @@ func measures() []Measure {
 		{"latency", "from the log call to the line in the file, at 100 records/s", latency},
 		{"pace", "CPU of all processes at 1,000 records/s", paced},
 		{"readers", "what the open status page and \"collector logs -f\" cost the writer", readers},
+		{"search", "\"collector logs\" beside grep, zcat and tail, on 5 GB", search},
 		{"outage", "what it costs the writer that an otlp handler catches up", outage},
 		{"files", "300 active files and 3", files},
 	}

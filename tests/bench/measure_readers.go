@@ -14,18 +14,21 @@ import (
 )
 
 // readers compares a log that nobody looks at with one beside which the status page is open and "collector logs -f" runs: at
-// 100,000 records/s, then at full speed, where the readers are niced.
+// 100,000 records/s, then at full speed, where the readers are niced. One record in a thousand is a warning, and goes into the groups
+// of the page and of the alerts.
 func readers(ctx context.Context, b *Bench) ([]Bar, error) {
-	collector := filepath.Join(b.Dir, "collector")
-	if text, err := output(ctx, "../..", "build", "-o", collector, "./cmd/collector"); err != nil || text != "" {
-		return nil, fmt.Errorf("build the collector: %w: %s", err, text)
+	collector, err := b.collector(ctx)
+	if err != nil {
+		return nil, err
 	}
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
+	handlers, warnings := []string{"json://DIR/app.jsonl"}, []string{"BENCH_WARNINGS=1"}
+	alone := Contestant{Name: "alone", Run: logbraid(setting{Handlers: handlers, Env: warnings})}
 	read := func(nice string) Contestant {
-		return Contestant{Name: "readers", Run: logbraid(setting{Handlers: []string{"json://DIR/app.jsonl"}, HTTP: "127.0.0.1:0", Look: func(dir, page string) (stop func(), err error) {
+		return Contestant{Name: "readers", Run: logbraid(setting{Handlers: handlers, Env: warnings, Alert: "cat", HTTP: "127.0.0.1:0", Look: func(dir, page string) (stop func(), err error) {
 			cmd := exec.Command("nice", "-n", nice, self)
 			cmd.Env = append(os.Environ(), "BENCH_ROLE=readers", "BENCH_PAGE="+page, "BENCH_COLLECTOR="+collector, "BENCH_DIR="+dir)
 			cmd.Stderr = os.Stderr
@@ -51,7 +54,7 @@ func readers(ctx context.Context, b *Bench) ([]Bar, error) {
 	load := Load{Workers: 4, Records: 100_000, Pace: 40 * time.Microsecond}
 	var delays, cpus, rates [2][]float64 // without readers, with them
 	for n := range b.Rounds + 1 {
-		for i, c := range []Contestant{ours()[0], read("0")} {
+		for i, c := range []Contestant{alone, read("0")} {
 			seen, f, err := b.watched(ctx, c, load)
 			if err != nil {
 				return nil, err
@@ -62,7 +65,7 @@ func readers(ctx context.Context, b *Bench) ([]Bar, error) {
 				delays[i], cpus[i] = append(delays[i], 1e3*delay.Seconds()), append(cpus[i], cpu.Seconds())
 			}
 		}
-		for i, c := range []Contestant{ours()[0], read("19")} {
+		for i, c := range []Contestant{alone, read("19")} {
 			f, err := b.once(ctx, c)
 			if err != nil {
 				return nil, err
@@ -78,7 +81,7 @@ func readers(ctx context.Context, b *Bench) ([]Bar, error) {
 		for n := range figures[0] {
 			ratios = append(ratios, figures[1][n]/figures[0][n])
 		}
-		return Bar{What: what + ", page and logs -f open, against none", Got: median(ratios), Limit: limit, AtMost: limit > 1,
+		return Bar{What: what + ", with page, logs -f and alerts, against none", Got: median(ratios), Limit: limit, AtMost: limit > 1,
 			Detail: fmt.Sprintf(format, median(figures[1]), median(figures[0]))}
 	}
 	return []Bar{
@@ -86,6 +89,15 @@ func readers(ctx context.Context, b *Bench) ([]Bar, error) {
 		bar("CPU of the master at 100,000 records/s", 1.25, cpus, "%.2f s and %.2f s in 4 s"),
 		bar("records/s when saturated, readers niced", 0.9, rates, "%.2f M/s and %.2f M/s"),
 	}, nil
+}
+
+// collector builds that command.
+func (b *Bench) collector(ctx context.Context) (path string, err error) {
+	path = filepath.Join(b.Dir, "collector")
+	if text, err := output(ctx, "../..", "build", "-o", path, "./cmd/collector"); err != nil {
+		return "", fmt.Errorf("build the collector: %w: %s", err, text)
+	}
+	return path, nil
 }
 
 // look takes what the status page sends to an open tab, and what "collector logs -f" shows. It says when all of them have begun:

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/pkg/record"
+
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/bench/job"
 )
@@ -45,8 +47,13 @@ func (w worker) withPublisher(work func(log logger) error) error {
 			named = append(named, pub.Logger(name))
 		}
 	}
+	warnings := os.Getenv("BENCH_WARNINGS") != ""
 	if err := work(func(msg string, i int) {
-		named[i%len(named)].Info(msg, slog.Int("rows", i), slog.String("table", "orders"), slog.Float64("took", 0.25))
+		level := record.Info
+		if warnings && i%1000 == 0 {
+			level = record.Warn
+		}
+		named[i%len(named)].Log(level, msg, slog.Int("rows", i), slog.String("table", "orders"), slog.Float64("took", 0.25))
 	}); err != nil {
 		return err
 	}
