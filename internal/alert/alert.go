@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/logdir"
@@ -75,9 +76,12 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 func (a *Alert) Close() {
 	close(a.end)
 	<-a.done
-	a.trouble(a.read(lastChance))
+	err, more := a.read(lastChance), ""
+	if a.trouble(err); errors.Is(err, context.DeadlineExceeded) {
+		more = `the end of the log was too long to read; see "collector errors"`
+	}
 	if a.tail != nil {
-		a.tell(lastChance)
+		a.tell(lastChance, more)
 		a.tail.Close()
 	}
 }
@@ -96,7 +100,7 @@ func (a *Alert) run() {
 		case a.due.IsZero() && len(a.news()) > 0:
 			a.due = now.Add(gather)
 		case !a.due.IsZero() && !now.Before(a.due) && !now.Before(a.quiet):
-			a.tell(sendTime)
+			a.tell(sendTime, "")
 		case a.tail != nil && now.Sub(a.saved) > time.Minute: // so that there is little to read again after a crash
 			a.save("")
 		}
@@ -104,7 +108,7 @@ func (a *Alert) run() {
 }
 
 func (a *Alert) trouble(err error) {
-	if err != nil && err.Error() != a.said {
+	if err != nil && !errors.Is(err, context.DeadlineExceeded) && err.Error() != a.said {
 		a.said = err.Error()
 		a.Diagnostics.Warn("cannot read the log for alerts", "error", err)
 	}
@@ -124,12 +128,12 @@ func (a *Alert) read(limit time.Duration) error {
 	if i < 0 {
 		return errors.New("no handler writes " + a.file)
 	}
-	committed := logdir.Place{Generation: handlers[i].Generation, Offset: handlers[i].Size}
+	committed := logdir.Place(handlers[i].To)
 	if a.tail == nil {
 		if committed.Generation == 0 {
 			return nil
 		}
-		a.load(committed, int64(handlers[i].Bytes))
+		a.load(logdir.Place(handlers[i].From))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
@@ -139,7 +143,7 @@ func (a *Alert) read(limit time.Duration) error {
 			a.Diagnostics.Warn("log files were deleted before they were read for alerts", "files", a.tail.Missed)
 			a.tail.Missed = 0
 		}
-		if err == io.EOF || errors.Is(err, context.DeadlineExceeded) {
+		if err == io.EOF {
 			return nil
 		} else if err != nil {
 			return err
@@ -148,19 +152,31 @@ func (a *Alert) read(limit time.Duration) error {
 	}
 }
 
-// news returns the groups that are not told yet: the most severe first, then in the order in which they came.
-func (a *Alert) news() []*overview.Group {
-	list := slices.DeleteFunc(a.groups.All(), func(g *overview.Group) bool { return g.Told || g.Level < a.Level })
-	slices.SortStableFunc(list, func(a, b *overview.Group) int { return cmp.Or(cmp.Compare(b.Level, a.Level), a.First.Compare(b.First)) })
-	return list
+// maxAlike is how many new groups of a kind get a line each. More are taken for one message that is new each time.
+const maxAlike = 10
+
+// news returns the groups that are not told yet, a list for each line: the most severe first, then as they came.
+func (a *Alert) news() (lines [][]*overview.Group) {
+	for _, alike := range a.groups.ByKind() {
+		alike = slices.DeleteFunc(alike, func(g *overview.Group) bool { return g.Told || g.Level < a.Level })
+		if len(alike) > maxAlike {
+			lines = append(lines, alike)
+		} else {
+			lines = slices.AppendSeq(lines, slices.Chunk(alike, 1))
+		}
+	}
+	slices.SortFunc(lines, func(a, b []*overview.Group) int {
+		return cmp.Or(cmp.Compare(b[0].Level, a[0].Level), a[0].First.Compare(b[0].First), cmp.Compare(a[0].ID, b[0].ID))
+	})
+	return lines
 }
 
 // tell sends one message, if there is something to tell. It notes that first: after a crash the message must not come twice.
-func (a *Alert) tell(limit time.Duration) {
+func (a *Alert) tell(limit time.Duration, lastLine string) {
 	defer a.save("")
 	a.due = time.Time{}
 	text, told := message(a.news())
-	if len(told) == 0 {
+	if text = strings.TrimSpace(text + "\n" + lastLine); text == "" {
 		return
 	}
 	for _, g := range told {

@@ -41,12 +41,12 @@ func newLog(t *testing.T) *log {
 	if err := os.Mkdir(filepath.Join(dir, ".logbraid"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	l := &log{t: t, dir: dir, file: collector.HandlerStats{File: "app.jsonl", Generation: 1}}
+	l := &log{t: t, dir: dir, file: collector.HandlerStats{File: "app.jsonl", To: collector.Place{Generation: 1}}}
 	return l
 }
 
 func (l *log) start() *Alert {
-	l.file.Bytes = 0
+	l.file.From = l.file.To
 	stats := func() collector.Stats {
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -83,8 +83,7 @@ func (l *log) error(format string, args ...any) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.file.Size += int64(len(text))
-	l.file.Bytes += uint64(len(text))
+	l.file.To.Offset += int64(len(text))
 }
 
 func (l *log) failNext(messages int) {
@@ -185,8 +184,8 @@ func TestManyGroups(t *testing.T) {
 	l := newLog(t)
 	synctest.Test(t, func(t *testing.T) {
 		a := l.start()
-		for c := 'g'; c <= 'z'; c++ {
-			l.error("fault%s", strings.Repeat(string(c), 200))
+		for i := range 20 {
+			l.error("fault%s%s", strings.Repeat("zz", 100-i), strings.Repeat(" z", i))
 		}
 		time.Sleep(100 * time.Second)
 		l.mu.Lock()
@@ -198,6 +197,26 @@ func TestManyGroups(t *testing.T) {
 		if n := strings.Count(strings.Join(l.sent, ""), "fault"); n != 20 {
 			t.Errorf("%d of 20 are told", n)
 		}
+	})
+}
+
+// Neither a message that is new each time nor one that was told before hides a new error.
+func TestNothingHidesNews(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		a := l.start()
+		for i := range 100 {
+			l.error("no account for %[1]s %[1]s", strings.Repeat("z", i+1))
+		}
+		time.Sleep(time.Second)
+		l.error("cannot reach cache")
+		time.Sleep(3 * time.Hour)
+		l.want("(and 99 more groups of this logger)\nshop: ERROR orders[w1] cannot reach cache")
+		for _, name := range strings.Fields("postgres kafka redis vault mail ldap storage") {
+			l.error("cannot reach %s", name)
+		}
+		a.Close()
+		l.want("cannot reach storage")
 	})
 }
 

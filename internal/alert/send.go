@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,25 +17,29 @@ import (
 )
 
 const (
-	maxMessage = 1900 // bytes; Discord takes 2,000 characters
+	maxMessage = 1850 // bytes; Discord takes 2,000 characters
 	maxLine    = 400
 )
 
 // message says what is new, for people. It returns the groups that have found room in it.
-func message(news []*overview.Group) (string, []*overview.Group) {
+func message(news [][]*overview.Group) (string, []*overview.Group) {
 	var b strings.Builder
-	for i, g := range news {
+	for i, alike := range news {
+		g := alike[0]
 		_, line, _ := strings.Cut(g.Example, " ") // without its time
 		if g.Count > 1 {
 			line = fmt.Sprintf("%d times in %s on %s: %s", g.Count, inWords(g.Last.Sub(g.First)), g.Who(), line)
 		}
 		line = overview.Clip(status.Printable(g.App)+": "+line, maxLine)
+		if len(alike) > 1 {
+			line += fmt.Sprintf(" (and %d more groups of this logger)", len(alike)-1)
+		}
 		if b.Len()+len(line) > maxMessage {
-			return b.String() + fmt.Sprintf(`and %d more; "collector errors" lists them`, len(news)-i), news[:i]
+			return b.String() + fmt.Sprintf(`and %d more; "collector errors" lists them`, len(news)-i), slices.Concat(news[:i]...)
 		}
 		b.WriteString(line + "\n")
 	}
-	return strings.TrimSuffix(b.String(), "\n"), news
+	return strings.TrimSuffix(b.String(), "\n"), slices.Concat(news...)
 }
 
 func inWords(d time.Duration) string {

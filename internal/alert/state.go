@@ -30,8 +30,8 @@ type state struct {
 
 func (a *Alert) path() string { return filepath.Join(a.dir, ".logbraid", "alerts.json") }
 
-// load goes on where the last start has ended. Without its state it begins with the bytes that this start has written.
-func (a *Alert) load(committed logdir.Place, written int64) {
+// load goes on where the last start has ended. Without its state it begins where this start has begun to write.
+func (a *Alert) load(began logdir.Place) {
 	var s state
 	text, err := os.ReadFile(a.path())
 	if err == nil {
@@ -53,7 +53,6 @@ func (a *Alert) load(committed logdir.Place, written int64) {
 	for _, g := range append(s.Groups, s.Told...) {
 		a.groups.Put(&g)
 	}
-	began := logdir.Place{Generation: committed.Generation, Offset: max(0, committed.Offset-written)}
 	if s.File != a.file {
 		s.Place = began
 	} else if s.Place.Generation == began.Generation {

@@ -80,9 +80,13 @@ func closeParts(all []part) {
 
 func listRotated(path string) ([]part, error) {
 	dir, name := filepath.Split(path)
-	entries, err := os.ReadDir(filepath.Clean(dir))
-	if ignoreGone(err) != nil {
-		return nil, fmt.Errorf("list the log files: %w", err)
+	var entries []fs.DirEntry
+	for range 2 { // one listing can miss both names of a file that is being compressed
+		more, err := os.ReadDir(filepath.Clean(dir))
+		if ignoreGone(err) != nil {
+			return nil, fmt.Errorf("list the log files: %w", err)
+		}
+		entries = append(entries, more...)
 	}
 	var all []part
 	for _, e := range entries {
@@ -91,7 +95,6 @@ func listRotated(path string) ([]part, error) {
 		}
 	}
 	slices.SortFunc(all, func(a, b part) int { return cmp.Compare(a.generation, b.generation) })
-	// While a file is being compressed it may be there twice.
 	return slices.CompactFunc(all, func(a, b part) bool { return a.generation == b.generation }), nil
 }
 

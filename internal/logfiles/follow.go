@@ -53,7 +53,7 @@ const maxCut = 16 << 20
 // growing reads the file that is being written, until the writer has gone on to another.
 //
 // A collector that was killed in the middle of a commit cuts that off at its next start, and writes the records again, perhaps in
-// another order. Then the file is read again from begin, and what was seen is not shown twice.
+// another order. Then the end of the file is read again, and what was seen is not shown twice.
 func (r *reader) growing(ctx context.Context, p part, l *lines) error {
 	r.head = nil
 	r.unnamed++
@@ -68,9 +68,10 @@ func (r *reader) growing(ctx context.Context, p part, l *lines) error {
 			}
 			if cut && !bytes.Equal(before, r.head) {
 				begin = 0 // somebody has emptied the file
-			}
-			if cut {
-				l.jump(min(begin, p.size()))
+				l.jump(0)
+			} else if cut {
+				size := p.size()
+				l.jump(max(min(begin, size), p.lineBehind(min(l.offset, size)-maxCut)))
 			}
 		}
 		if size := p.size(); r.show.Light && size-l.offset > maxBehind {
@@ -97,7 +98,10 @@ func (r *reader) writerLeft(f *os.File) bool {
 	if sameFile(r.path, f) {
 		return false
 	}
-	all, _ := openParts(r.path) // asked again in a moment
+	all, err := openParts(r.path)
+	if err == nil && len(all) == 0 {
+		r.rotated = 0 // the directory was emptied
+	}
 	defer closeParts(all)
 	n := newestRotated(all)
 	return n > 0 && n != r.rotated || slices.ContainsFunc(all, func(p part) bool { return p.file != nil && p.size() > 0 })

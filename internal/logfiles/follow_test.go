@@ -180,7 +180,7 @@ func TestFollowCutBeforeItsBeginning(t *testing.T) {
 func TestFollowNewDirectory(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		l.write(1)
-		l.rotate(7)
+		l.rotate(1)
 		l.write(2)
 		l.follow(Query{})
 		l.must(os.RemoveAll(filepath.Dir(l.path)))

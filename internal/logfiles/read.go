@@ -126,7 +126,7 @@ func (r *reader) parts(ctx context.Context, all []part, offset int64) error {
 
 // What a reader says where it has left something out.
 const (
-	deleted = "records are missing here: a log file was deleted before it was read"
+	deleted = "records may be missing here: a log file was deleted"
 	tooFast = "records are left out here: there are too many to read along"
 )
 

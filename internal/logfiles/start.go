@@ -26,6 +26,13 @@ func start(ctx context.Context, all []part, q Query) (position, error) {
 	if !q.Since.IsZero() {
 		from, err = byTime(ctx, all, appendTime(q.Since))
 	}
+	// A Light reader would skip a large old file, and say that it has missed something.
+	for q.Light && from.part < len(all)-1 {
+		if info, err := os.Stat(all[from.part].path); err != nil || !info.ModTime().Before(q.Since) {
+			break
+		}
+		from = position{part: from.part + 1}
+	}
 	if q.seq > 0 {
 		from.offset = all[from.part].lineBehind(from.offset - near)
 	}

@@ -120,7 +120,6 @@ func (g *Group) join(other *Group) {
 		g.Last, g.Example, g.Run, g.Seq = other.Last, other.Example, other.Run, other.Seq
 	}
 	g.Count += other.Count
-	g.Told = g.Told || other.Told
 	g.Workers, g.Runs = newest(g.Workers, other.Workers, maxNames), newest(g.Runs, other.Runs, maxRuns)
 }
 

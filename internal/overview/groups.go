@@ -110,9 +110,11 @@ func (g *Groups) find(k kind, words []string) *Group {
 				}
 			}
 		}
+		group.Told = true
 		for _, other := range slices.Clone(g.byKind[k]) {
 			if _, n := difference(words, other.words); n == 0 {
 				group.join(other)
+				group.Told = group.Told && other.Told
 				g.forget(other)
 			}
 		}
@@ -169,11 +171,17 @@ func (g *Groups) makeRoom() {
 	g.forgotten++
 }
 
-// All returns the groups themselves, the newest first. They are valid until the next Add.
-func (g *Groups) All() (all []*Group) {
+// ByKind returns the groups themselves, in lists of those with one app, logger, level, type and number of words.
+func (g *Groups) ByKind() (lists [][]*Group) {
 	for _, groups := range g.byKind {
-		all = append(all, groups...)
+		lists = append(lists, slices.Clone(groups))
 	}
+	return lists
+}
+
+// All returns the groups themselves, the newest first. They are valid until the next Add.
+func (g *Groups) All() []*Group {
+	all := slices.Concat(g.ByKind()...)
 	slices.SortFunc(all, func(a, b *Group) int { return cmp.Or(b.Last.Compare(a.Last), cmp.Compare(a.ID, b.ID)) })
 	return all
 }

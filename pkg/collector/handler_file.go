@@ -192,8 +192,10 @@ func (h *fileHandler) committed(g *group) {
 	h.done.Records += uint64(g.parts[h.index].records)
 	h.done.Bytes += uint64(g.parts[h.index].bytes)
 	if h.only != nil {
-		at := h.only.Committed()
-		h.done.Generation, h.done.Size = at.Generation, at.Offset
+		h.done.To = Place(h.only.Committed())
+		if h.done.From.Generation == 0 { // a commit goes into one file
+			h.done.From = Place{h.done.To.Generation, h.done.To.Offset - int64(h.done.Bytes)}
+		}
 	}
 }
 

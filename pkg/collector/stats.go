@@ -109,13 +109,19 @@ type HandlerStats struct {
 	Files   int    `json:"files"`   // files that it has written to
 
 	// Of a handler with one file:
-	File       string `json:"file,omitempty"`       // below the log directory
-	Size       int64  `json:"size,omitempty"`       // bytes of it that are committed
-	Generation uint64 `json:"generation,omitempty"` // the number that it gets when it is rotated
+	File string `json:"file,omitempty"` // below the log directory
+	From Place  `json:"from,omitzero"`  // where this start has begun to write
+	To   Place  `json:"to,omitzero"`    // how far it has committed
 
 	// Of otlp handlers:
 	Missed uint64  `json:"missed,omitempty"` // log files that were deleted before they were sent
 	Behind float64 `json:"behind,omitempty"` // seconds since the other system had all of the log
+}
+
+// A Place is in a log file, or in one of those that were rotated.
+type Place struct {
+	Generation uint64 `json:"generation"` // the number that the file has or gets when it is rotated
+	Offset     int64  `json:"offset"`
 }
 
 // DelaySteps are the bounds by which [Delays] counts.

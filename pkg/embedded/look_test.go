@@ -44,6 +44,7 @@ func TestChangeLevels(t *testing.T) {
 func TestAlertOfShortJobs(t *testing.T) {
 	cfg, told := testConfig(t.TempDir()), filepath.Join(t.TempDir(), "told")
 	cfg.Alert, cfg.AlertLevel = "cat >> "+told, record.Error
+	cfg.Handlers = []string{"json://" + cfg.Dir + "/app.jsonl?rotate=64KiB"}
 	for _, msg := range []string{"row 1 is bad", "row 2 is bad", "disk full"} {
 		m := start(t, cfg)
 		p, err := m.Publisher("w1")
@@ -52,6 +53,9 @@ func TestAlertOfShortJobs(t *testing.T) {
 		}
 		p.Logger("load").Warn("slow")
 		p.Logger("load").Error(msg)
+		for range 5000 {
+			p.Logger("load").Info("so that the error is in a rotated file")
+		}
 		if err := m.Close(bounded(t)); err != nil {
 			t.Fatal(err)
 		}
