@@ -33,7 +33,7 @@ func newLevelCommand() *cobra.Command {
 shows which of them have taken it. It works for every collector of this machine and
 for every program that is a master; with --nats-url also from elsewhere, for a user that may
 publish to PREFIX-change-levels and read the log. When the time is over each worker
-takes the change back by itself; "reset" ends it now. Both stand in the log.`,
+takes the change back by itself; "reset" ends all changes now. Both stand in the log.`,
 		Example: `  collector level debug --for 1m
   collector level etl.load=debug,etl.sql=info --worker 'w*'
   collector level reset
@@ -55,6 +55,9 @@ takes the change back by itself; "reset" ends it now. Both stand in the log.`,
 		ctx, cancel := context.WithTimeout(c.Context(), askTimeout)
 		defer cancel()
 		change.Levels, change.ID = args[0], wire.NewRun()
+		if err := change.Validate(); err != nil {
+			return &cli.Exit{Code: cli.Usage, Err: err}
+		}
 		if fs.Changed("nats-url") {
 			return levelOverNATS(ctx, s.Consumer, change, c.OutOrStdout(), c.ErrOrStderr())
 		}
@@ -82,7 +85,8 @@ func showAnswer(w io.Writer, r record.Record) error {
 
 func answered(workers int) error {
 	if workers == 0 {
-		return errors.New("no worker has answered: none runs that matches, or their user may not subscribe to PREFIX-levels")
+		return errors.New("no worker has answered: none runs that matches, or their user may not subscribe to PREFIX-levels. " +
+			`The change holds for workers that come later; "collector level reset" ends it`)
 	}
 	return nil
 }

@@ -39,8 +39,8 @@ func TestLevel(t *testing.T) {
 		t.Errorf("%v: %s after %s", err, back, changed)
 	}
 
-	for _, args := range [][]string{{"level", "etl=loud"}, {"level", "debug", "--for", "25h"}, {"level", "debug", "--worker", "a,,b"}} {
-		if code, _, stderr := runProgram(t, t.TempDir(), nil, append(args, "--dir", dir)...); code == 0 || !strings.Contains(stderr, "change levels") {
+	for _, args := range [][]string{{"level", "etl=loud"}, {"level", "reset", "-w", "w1"}, {"level", "debug", "--for", "25h"}, {"level", "debug", "--worker", "a,,b"}} {
+		if code, _, stderr := runProgram(t, t.TempDir(), nil, append(args, "--dir", dir)...); code != 2 || !strings.Contains(stderr, "change levels") {
 			t.Errorf("%v: exit code %d, %s", args, code, stderr)
 		}
 	}

@@ -103,7 +103,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, args []string, 
 	if q.Last == 0 && fs.Changed("tail") {
 		q.Last = -1
 	}
-	if !l.follow {
+	if !l.follow || !q.Until.IsZero() && q.Until.Before(time.Now()) {
 		return logfiles.Read(ctx, path, q, out.found)
 	}
 	if q.Last == 0 && q.Since.IsZero() && !q.LastJob {

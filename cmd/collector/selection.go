@@ -2,6 +2,7 @@ package main
 
 import (
 	"regexp"
+	"strconv"
 	"strings"
 	"time"
 
@@ -20,7 +21,7 @@ type selection struct {
 
 func (s *selection) addFlags(fs *pflag.FlagSet) {
 	fs.StringVarP(&s.level, "level", "l", "", "this `level` and above")
-	fs.StringVar(&s.since, "since", "", "from a `time` on, or from so long ago: 15m, 10:30, 2026-11-22")
+	fs.StringVar(&s.since, "since", "", "from a `time` on, or from so long ago: 15m, 2d, 10:30, 2026-11-22")
 	fs.StringVar(&s.until, "until", "", "before a `time`, or up to so long ago")
 	fs.StringVar(&s.job, "job", "", "`last` shows only what came since the collector or the master was last started")
 	fs.StringArrayVar(&s.loggers, "logger", nil, "loggers, as `patterns`: etl.*, !etl.sql")
@@ -28,7 +29,7 @@ func (s *selection) addFlags(fs *pflag.FlagSet) {
 	fs.StringArrayVarP(&s.workers, "worker", "w", nil, "workers, as `patterns`")
 	fs.StringVar(&s.run, "run", "", "one run of a worker, by its `id`")
 	fs.StringArrayVar(&s.fields, "where", nil, "records with this field, as `KEY=VALUE`")
-	fs.StringVarP(&s.grep, "grep", "e", "", "records whose text matches this regular `expression`")
+	fs.StringVarP(&s.grep, "grep", "e", "", "records whose line of text matches this regular `expression`")
 }
 
 // query reads what was given, and adds to l what is wrong with it.
@@ -81,6 +82,9 @@ func (s *selection) query(l *problem.List, now time.Time) logfiles.Query {
 			l.Add(t.flag, t.given, "is neither a duration nor a time", "15m, 10:30, or '2026-11-22 10:00'")
 		}
 	}
+	if !q.Until.IsZero() && q.Until.Before(q.Since) {
+		l.Add("--until", s.until, "is before --since", "--since 1h --until 10m")
+	}
 	if s.job != "" && s.job != "last" {
 		l.Add("--job", s.job, "is not known", "last")
 	}
@@ -92,6 +96,9 @@ func (s *selection) query(l *problem.List, now time.Time) logfiles.Query {
 func parseTime(text string, now time.Time) (time.Time, bool) {
 	if d, err := time.ParseDuration(text); err == nil && d >= 0 {
 		return now.Add(-d), true
+	}
+	if days, err := strconv.ParseUint(strings.TrimSuffix(text, "d"), 10, 16); err == nil && strings.HasSuffix(text, "d") {
+		return now.AddDate(0, 0, -int(days)), true
 	}
 	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", time.DateTime, "2006-01-02 15:04", time.DateOnly} {
 		if t, err := time.ParseInLocation(layout, text, time.Local); err == nil {

@@ -145,8 +145,8 @@ func (s *topScreen) key(key, text string) tea.Cmd {
 		}
 	case key == "r", key == "e", key == "n":
 		s.order = key
-	case key == "/":
-		s.typing, s.filter = true, ""
+	case key == "/", key == "esc":
+		s.typing, s.filter = key == "/", ""
 	case key == "up", key == "k":
 		s.move(-1)
 	case key == "down", key == "j":
@@ -220,18 +220,22 @@ func (s *topScreen) overview() (lines []string, keys string) {
 	add("%s●%s %s%s", color, plain, bold, status.Printable(v.Verdict))
 	if !v.Started.IsZero() {
 		add("  %s written · %s dropped · %s lost · running for %s", cli.Count(v.Written), cli.Count(v.Dropped), cli.Count(v.Lost), v.Now.Sub(v.Started).Round(time.Second))
-		add("  %s", status.Delay(v.Half, v.Most))
+	}
+	if v.Most > 0 {
+		add("  %v from call to file (99 %%: %v)", v.Half, v.Most)
 	}
 	if v.Missed != "" {
 		add("  %s%s", yellow, status.Printable(v.Missed))
 	}
 	add("")
-	width := max(1, min(s.width-18, overview.Slots))
-	add("%slevel  records/s  last %s", quiet, time.Duration(width*v.Slot)*time.Second)
-	for i, level := range slices.Backward([]string{quiet + "debug", "info ", yellow + "warn ", red + "error"}) {
-		add("%s %10s  %s", level, rate(v.Rates[i]), bars(v.Chart[overview.Slots-width:], i))
+	if s.height >= 18 { // in a low window the workers come first
+		width := max(1, min(s.width-18, overview.Slots))
+		add("%slevel  records/s  last %s", quiet, time.Duration(width*v.Slot)*time.Second)
+		for i, level := range slices.Backward([]string{quiet + "debug", "info ", yellow + "warn ", red + "error"}) {
+			add("%s %10s  %s", level, rate(v.Rates[i]), bars(v.Chart[overview.Slots-width:], i))
+		}
+		add("")
 	}
-	add("")
 
 	room := max(2, s.height-len(lines)-4)
 	workers, chosen := s.workers()
@@ -253,7 +257,7 @@ func (s *topScreen) overview() (lines []string, keys string) {
 		if g.Level == record.Warn {
 			color = yellow
 		}
-		add("%s%7s%s  %s %s(%s)", color, cli.Count(g.Count), plain, g.What(), quiet, since(g.Last, v.Now))
+		add("%s%7s%s  %s %s(first %s, last %s)", color, cli.Count(g.Count), plain, g.What(), quiet, since(g.Since, v.Now), since(g.Last, v.Now))
 	}
 	if s.typing || s.filter != "" {
 		return lines, "/" + s.filter

@@ -121,7 +121,8 @@ func (a *Alert) read(limit time.Duration) error {
 		if err != nil {
 			return err
 		}
-		a.file = filepath.Base(path)
+		path, _ = filepath.Rel(a.dir, path) // it is below dir
+		a.file = filepath.ToSlash(path)
 	}
 	handlers := a.Stats().Handlers
 	i := slices.IndexFunc(handlers, func(h collector.HandlerStats) bool { return h.File == a.file })

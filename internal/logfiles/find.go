@@ -16,8 +16,30 @@ import (
 // ErrNoLog comes from Find when a directory has no JSON log.
 var ErrNoLog = errors.New("no JSON log")
 
-// Find returns the path of the log that a directory holds: the file app.jsonl, or the only JSON file that there is.
+// noteName is the file that names a directory's log, where that is not app.jsonl.
+const noteName = ".logbraid/log-name"
+
+// Note tells Find which JSON file below dir gets the records of all workers and loggers; "": none does.
+func Note(dir, name string) error {
+	if name == "app.jsonl" {
+		name = ""
+	}
+	if noted(dir) == name {
+		return nil
+	}
+	return os.WriteFile(filepath.Join(dir, noteName), []byte(name), 0o644)
+}
+
+func noted(dir string) string {
+	name, _ := os.ReadFile(filepath.Join(dir, noteName)) // most directories have none
+	return string(name)
+}
+
+// Find returns the path of the log that a directory holds: the one that its collector has noted, or app.jsonl, or the only JSON file.
 func Find(dir string) (string, error) {
+	if name := noted(dir); filepath.IsLocal(name) {
+		return filepath.Join(dir, name), nil
+	}
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("find the log: %w", err)
@@ -40,7 +62,8 @@ func Find(dir string) (string, error) {
 	case len(names) == 0:
 		return "", fmt.Errorf("%w in %s; --dir names another directory", ErrNoLog, dir)
 	}
-	return "", fmt.Errorf("%s has several JSON logs; name one: %s", dir, strings.Join(names, ", "))
+	return "", fmt.Errorf("%s has several JSON logs, and none with all records: add the handler json://%[1]s/app.jsonl, or name one to \"collector logs\": %s",
+		dir, strings.Join(names, ", "))
 }
 
 // A part is one file of a log.

@@ -251,3 +251,15 @@ func TestLightLeavesOut(t *testing.T) {
 		l.want(missed, missed, 5)
 	})
 }
+
+func TestCompressedFileCutOff(t *testing.T) {
+	withLog(t, func(l *liveLog) {
+		l.write(1)
+		l.rotate(1)
+		l.compress(1)
+		l.must(os.Truncate(l.name(1)+".gz", 40))
+		l.write(2)
+		l.follow(Query{})
+		l.want(missed, 2)
+	})
+}

@@ -5,7 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
+	"path/filepath"
+	"strings"
 	"time"
 )
 
@@ -79,6 +82,9 @@ func (r *reader) first(ctx context.Context, q Query) error {
 			return fmt.Errorf("%w: %s", ErrNoLog, r.path)
 		}
 		return nil
+	}
+	if line, _ := all[len(all)-1].firstLine(ctx); len(line) > 0 && line[0] != '{' && !strings.Contains(filepath.Base(r.path), ".json") {
+		return fmt.Errorf("%w: %s is text", ErrNoLog, r.path)
 	}
 	from, err := start(ctx, all, q)
 	if err != nil {
@@ -156,7 +162,9 @@ func (r *reader) some(ctx context.Context, l *lines) (atEnd bool, err error) {
 		}
 		for end := l.offset + 64<<10; l.offset < end; { // the clock is too slow to ask for each line
 			line, err := l.next(ctx)
-			if err != nil {
+			if errors.Is(err, io.ErrUnexpectedEOF) {
+				return true, r.show.missed("records are missing here: " + l.file.Name() + " is cut off")
+			} else if err != nil {
 				return true, ignoreEnd(err)
 			}
 			r.read += int64(len(line)) + 1

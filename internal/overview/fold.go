@@ -25,7 +25,11 @@ func wordsOf(r *record.Record) []string {
 		}
 		text = fold(text, r.Error)
 	}
-	return withoutHead(strings.Split(string(text), " "))
+	words := withoutHead(strings.Split(string(text), " "))
+	if len(words) == 1 && words[0] == variable && strings.Contains(r.Msg, `"`) { // the quotes hold the message, not a value
+		return wordsOf(&record.Record{Msg: strings.ReplaceAll(r.Msg, `"`, "")})
+	}
+	return words
 }
 
 // errorType returns what a field says of the error's type, or else a name such as KeyError that the record has.

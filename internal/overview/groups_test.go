@@ -87,6 +87,9 @@ func TestWhatIsOneGroup(t *testing.T) {
 	if n := count(pairs...); n != 1 {
 		t.Errorf("a message with two names makes %d groups", n)
 	}
+	if words := wordsOf(&record.Record{Msg: `ERROR "disk 2 full"`}); strings.Join(words, " ") != "disk # full" {
+		t.Errorf("a message in quotes: %q", words)
+	}
 	if count("137", "timeout") != 2 {
 		t.Error("a new error hides in a group that has a number in its place")
 	}

@@ -109,7 +109,7 @@ function showWorkers(workers, now) {
   const newest = [...workers].sort((a, b) => Date.parse(b.seen) - Date.parse(a.seen)).slice(0, 100)
   const bad = (n, className = "") => make("td", className + (n ? " error" : ""), count(n))
   $("workers").replaceChildren(...workers.filter(w => newest.includes(w)).map(w => make("tr", "",
-    make("td", "", make("b", "", w.name), " ", make("small", "", w.app)), make("td", "", rate(w.rate)),
+    make("td", "", make("b", "", make("bdi", "", w.name)), " ", make("small", "", w.app)), make("td", "", rate(w.rate)),
     bad(w.errors), bad(w.dropped, "loss"), bad(w.lost, "loss"), make("td", "", w.buffer + " %"), make("td", "", ago(w.seen, now)))))
 }
 
@@ -166,7 +166,7 @@ function showGroups(groups, now) {
       if (n && i >= 0) bars.append(draw("rect", {x: i * 100 / g.bars.length, y: 24 - h, width: 70 / g.bars.length, height: h}))
     })
     const b = make("button", "group " + kind(g.level), make("strong", "", count(g.count)),
-      make("div", "", text, make("small", "", [g.logger, g.type, workers, when].filter(Boolean).join(" · "))), bars)
+      make("div", "", text, make("small", "", ...[g.logger, g.type, workers].filter(Boolean).flatMap(name => [make("bdi", "", name), " · "]), when)), bars)
     b.dataset.group = g.id
     b.title = g.example
     b.onclick = () => around({run: g.run, seq: String(g.seq), time: g.last})

@@ -31,7 +31,7 @@ func (r Report) WriteTable(w io.Writer) error {
 	if err := WriteRuns(w, r.Runs, r.Totals); err != nil {
 		return err
 	}
-	fmt.Fprintln(w, "\n"+Delay(r.Delays.Within(0.5), r.Delays.Within(0.99)))
+	fmt.Fprintln(w, "\n"+delay(r.Delays.Within(0.5), r.Delays.Within(0.99)))
 
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "\nrecords\tbytes\tskipped\terrors\tfiles\t  handler")
@@ -50,8 +50,8 @@ func (r Report) WriteTable(w io.Writer) error {
 	return err
 }
 
-// Delay says how long records take, given the time in which half of them are in the file, and 99 %; 0 when there are none.
-func Delay(half, most time.Duration) string {
+// delay says how long records take, given the time in which half of them are in the file, and 99 %; 0 when there are none.
+func delay(half, most time.Duration) string {
 	if most == 0 {
 		return "no worker has logged yet"
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/logfiles"
 	"github.com/logbraid/logbraid/internal/natsconn"
 	"github.com/logbraid/logbraid/internal/source"
 	"github.com/logbraid/logbraid/internal/wire"
@@ -75,6 +76,9 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	}
 	if w.source, err = w.newSource(p, c.conn); err != nil {
 		return nil, err
+	}
+	if err := logfiles.Note(p.dir, p.wholeLog()); err != nil {
+		w.notes.log.Warn("collector logs and the status page may not find the log", "error", err)
 	}
 	at, runs := w.dir.Position(), len(w.table.runs)-1 // all but the collector's own
 	w.health.turn()

@@ -19,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/settings"
 	"github.com/logbraid/logbraid/internal/source"
 	"github.com/logbraid/logbraid/pkg/natsserver"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Config says what to collect and where to put it. The zero value works.
@@ -240,4 +241,14 @@ func (p *plan) planStream(l *problem.List) {
 	} else if p.keep.Bytes > s.MaxBytes/2 {
 		l.Add(settingStream+"_KEEP", s.Keep, "more than half of "+settingStream+"_MAX_BYTES: there must be room for what is new", "512MiB")
 	}
+}
+
+// wholeLog returns the JSON file that gets the records of all workers and loggers, from the lowest level on; "" if there is none.
+func (p *plan) wholeLog() string {
+	for level := record.Trace; level <= record.Panic; level++ {
+		if i := p.logFor(handlerurl.Spec{Filter: record.Filter{Level: level}}); i >= 0 {
+			return p.handlers[i].Place
+		}
+	}
+	return ""
 }

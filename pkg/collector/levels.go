@@ -24,6 +24,31 @@ type LevelChange struct {
 	Workers []string      `json:"workers"`
 }
 
+// Validate says what is wrong with a change.
+func (change LevelChange) Validate() error {
+	if change.Levels == "reset" {
+		if len(change.Apps)+len(change.Workers) > 0 {
+			return errors.New("change levels: reset ends all changes, so it takes no apps or workers")
+		}
+		return nil
+	}
+	levels, err := wire.ParseLevels(change.Levels)
+	if len(levels) == 0 && err == nil {
+		err = errors.New("there is no level in it, such as etl.load=debug")
+	}
+	for _, pattern := range slices.Concat(change.Apps, change.Workers) {
+		_, bad := record.ParsePatterns(pattern)
+		err = errors.Join(err, bad)
+	}
+	if change.For <= 0 || change.For > 24*time.Hour {
+		err = errors.Join(err, errors.New("the time must be more than 0, and at most 24 hours"))
+	}
+	if err != nil {
+		return fmt.Errorf("change levels: %w", err)
+	}
+	return nil
+}
+
 // repeatLevels is how often workers are told what is in force: those that connect later learn of it, too.
 const repeatLevels = time.Second
 
@@ -46,6 +71,9 @@ type levelChange struct {
 // ChangeLevels has the workers that match log at other levels, within a second, and as before when the time is over. Each of
 // them says so in the log, in a record "level changed" with the id that is returned in its field "change".
 func (c *Collector) ChangeLevels(change LevelChange) (id string, err error) {
+	if err := change.Validate(); err != nil {
+		return "", err
+	}
 	l := &c.levels
 	if change.Levels == "reset" {
 		l.mu.Lock()
@@ -54,20 +82,6 @@ func (c *Collector) ChangeLevels(change LevelChange) (id string, err error) {
 			l.inForce[i].reset = true
 		}
 		return "", l.conn.Publish(l.subject, []byte("[]"))
-	}
-	levels, err := wire.ParseLevels(change.Levels)
-	if len(levels) == 0 && err == nil {
-		err = errors.New("there is no level in it, such as etl.load=debug")
-	}
-	for _, pattern := range slices.Concat(change.Apps, change.Workers) {
-		_, bad := record.ParsePatterns(pattern)
-		err = errors.Join(err, bad)
-	}
-	if change.For <= 0 || change.For > 24*time.Hour {
-		err = errors.Join(err, errors.New("the time is to be between 0 and 24 hours"))
-	}
-	if err != nil {
-		return "", fmt.Errorf("change levels: %w", err)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/wire"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -40,11 +43,39 @@ func TestChangeLevels(t *testing.T) {
 	}
 }
 
+// A worker that was away at a reset hears of it later.
+func TestResetIsRepeated(t *testing.T) {
+	m := start(t, testConfig(t.TempDir()))
+	for _, levels := range []string{"debug", "reset"} {
+		if _, err := m.Collector().ChangeLevels(collector.LevelChange{ID: "first", Levels: levels, For: time.Hour}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	nc, err := nats.Connect("", nats.InProcessServer(m.server))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer nc.Close()
+	sub, err := nc.SubscribeSync(wire.LevelsSubject("logs"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for ctx := bounded(t); ; {
+		msg, err := sub.NextMsgWithContext(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if string(msg.Data) == `[{"id":"first","levels":"debug","seconds":0}]` {
+			return
+		}
+	}
+}
+
 // A job that ends right after its error tells of it, and the next one does not again.
 func TestAlertOfShortJobs(t *testing.T) {
 	cfg, told := testConfig(t.TempDir()), filepath.Join(t.TempDir(), "told")
 	cfg.Alert, cfg.AlertLevel = "cat >> "+told, record.Error
-	cfg.Handlers = []string{"json://" + cfg.Dir + "/app.jsonl?rotate=64KiB"}
+	cfg.Handlers = []string{"json://" + cfg.Dir + "/{worker}.jsonl", "json://" + cfg.Dir + "/all/log.jsonl?rotate=64KiB"}
 	for _, msg := range []string{"row 1 is bad", "row 2 is bad", "disk full"} {
 		m := start(t, cfg)
 		p, err := m.Publisher("w1")

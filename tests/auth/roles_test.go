@@ -208,11 +208,11 @@ func TestRolesEndToEnd(t *testing.T) {
 		env          []string
 		levels, want string
 	}{
-		{user("operator", operatorPassword), "x=debug", "etl/w1 logs x=debug until "},
+		{user("operator", operatorPassword), "x=debug --worker w1", "etl/w1 logs x=debug until "},
 		{user("analyst", analystPassword), "reset", `does not permit this user to publish to "logs-change-levels"`},
 		{user("operator", operatorPassword), "reset", ""},
 	} {
-		level := harness.Start(t, harness.Command{Name: "level", Args: []string{harness.Program(t, "collector"), "level", tt.levels, "--worker", "w1", "--nats-url", server.URL}, Env: tt.env})
+		level := harness.Start(t, harness.Command{Name: "level", Args: append([]string{harness.Program(t, "collector"), "level", "--nats-url", server.URL}, strings.Fields(tt.levels)...), Env: tt.env})
 		if level.Wait(); !strings.Contains(level.Output(), tt.want) {
 			t.Errorf("level %s, %s:\n%s", tt.levels, tt.env[0], level.Output())
 		}

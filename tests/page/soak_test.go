@@ -46,7 +46,7 @@ func TestSoak(t *testing.T) {
 	for began := time.Now(); time.Since(began) < *soak; {
 		b.do(chromedp.Sleep(*soak / 30))
 		last = b.memory()
-		t.Logf("%s: %s, %s", time.Since(began).Round(time.Second), last, b.text("#numbers"))
+		t.Logf("%s: %s, %s %s", time.Since(began).Round(time.Second), last, b.text("#numbers"), b.text("#missed"))
 		if first == (memory{}) && time.Since(began) > *soak/5 { // everything has its size by then
 			first = last
 		}
@@ -54,6 +54,15 @@ func TestSoak(t *testing.T) {
 	if last.browser > 2*first.browser || last.nodes > 2*first.nodes || last.master > 2*first.master {
 		t.Errorf("grown from %s to %s", first, last)
 	}
+	p, err := m.Publisher("last")
+	if err != nil {
+		t.Fatal(err)
+	}
+	stop()
+	b.until(`document.querySelector("#numbers").textContent.includes("· 0 records/s")`)
+	p.Logger("").Error("the page still follows")
+	b.shows("#live", "the page still follows")
+	b.shows("#groups", "the page still follows")
 	if !strings.Contains(b.text("#verdict"), "Every record is arriving") {
 		t.Error(b.text("#verdict"))
 	}
@@ -63,8 +72,8 @@ func TestSoak(t *testing.T) {
 func steady(ctx context.Context, log *slog.Logger, rate int) {
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
-	for n := 0; ctx.Err() == nil; <-tick.C {
-		for range rate / 100 {
+	for n, began := 0, time.Now(); ctx.Err() == nil; <-tick.C {
+		for due := int(time.Since(began).Seconds() * float64(rate)); n < due; {
 			if n++; n%1000 == 0 {
 				log.Warn(fmt.Sprintf("price is %d s old", n%60), "logger", "prices")
 			} else {
@@ -74,11 +83,11 @@ func steady(ctx context.Context, log *slog.Logger, rate int) {
 	}
 }
 
-// memory is what the page and the master, which is this process, take, in MB.
+// memory is what the page takes in kB, and the master, which is this process, in MB.
 type memory struct{ browser, nodes, master int }
 
 func (m memory) String() string {
-	return fmt.Sprintf("page %d MB and %d elements, master %d MB", m.browser, m.nodes, m.master)
+	return fmt.Sprintf("page %d kB and %d elements, master %d MB", m.browser, m.nodes, m.master)
 }
 
 func (b tab) memory() memory {
@@ -86,7 +95,7 @@ func (b tab) memory() memory {
 	if _, err := chromedp.Call(b.ctx, heapprofiler.CollectGarbage, cdp.Empty{}); err != nil {
 		b.t.Fatal(err)
 	}
-	heap, err := chromedp.Run(b.ctx, chromedp.Evaluate[float64]("performance.memory.usedJSHeapSize / 1e6"))
+	heap, err := chromedp.Run(b.ctx, chromedp.Evaluate[float64]("performance.memory.usedJSHeapSize / 1e3"))
 	if err != nil {
 		b.t.Fatal(err)
 	}

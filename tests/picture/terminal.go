@@ -22,7 +22,7 @@ func (t terminal) tmux(args ...string) (string, error) {
 
 // start starts a program. When it has ended its window stays.
 func (t terminal) start(window, command string) error {
-	_, err := t.tmux("new-session", "-d", "-s", window, "-x", fmt.Sprint(columns), "-y", "20", command, ";", "set", "remain-on-exit", "on", ";", "set", "remain-on-exit-format", "")
+	_, err := t.tmux("new-session", "-d", "-s", window, "-x", fmt.Sprint(columns), "-y", "24", command, ";", "set", "remain-on-exit", "on", ";", "set", "remain-on-exit-format", "")
 	return err
 }
 
