@@ -165,7 +165,7 @@ function showGroups(groups, now) {
       const h = n && 3 + 21 * n / highest
       if (n && i >= 0) bars.append(draw("rect", {x: i * 100 / g.bars.length, y: 24 - h, width: 70 / g.bars.length, height: h}))
     })
-    const b = make("button", "group " + kind(g.level), make("strong", "", count(g.count)),
+    const b = make("button", "group " + kind(g.level), make("strong", "", g.count < 10000 ? count(g.count) : g.count.toLocaleString("en", {notation: "compact"})),
       make("div", "", text, make("small", "", ...[g.logger, g.type, workers].filter(Boolean).flatMap(name => [make("bdi", "", name), " · "]), when)), bars)
     b.dataset.group = g.id
     b.title = g.example
