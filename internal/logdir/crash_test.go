@@ -233,3 +233,27 @@ func TestPowerCut(t *testing.T) {
 		})
 	}
 }
+
+// I7: after a failed sync the kernel never writes those bytes, although they can still be read. Recovery must write them again,
+// or a later power cut takes records that were synced since.
+func TestPowerCutAfterFailedSync(t *testing.T) {
+	d, disk := newDriver(t), newDisk()
+	if err := errors.Join(d.open(disk.mount(), Policy(0)), d.commit(), d.commit()); err != nil {
+		t.Fatal(err)
+	}
+	d.mount.set(func(_ int, op, name string) outcome {
+		if op == "sync" && strings.HasSuffix(name, "all.jsonl") {
+			return outcome{err: syscall.EIO}
+		}
+		return outcome{}
+	})
+	if d.dir.fail(d.dir.syncAll()) == nil {
+		t.Fatal("no sync has failed")
+	}
+	d.mount.set(nil)
+	if err := errors.Join(d.recover(), d.commit(), d.dir.Close()); err != nil {
+		t.Fatal(err)
+	}
+	disk.losePower(rand.New(rand.NewPCG(1, 2)))
+	d.verifyEnd(0, Policy(0))
+}

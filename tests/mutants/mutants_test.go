@@ -35,7 +35,7 @@ var mutants = []mutant{
 	{"recovery leaves what was not committed", "internal/logdir", "recovery.settle", skip("Truncate"), "TestEveryCallIsTheLast"},
 	{"a commit counts without all of its bytes", "internal/logdir", "Dir.holds", begin("if true { return true, nil }"), "TestPowerCut"},
 	{"files are not synced before an answer", "internal/logdir", "Dir.syncFiles", begin("if true { return nil }"), "TestPowerCut"},
-	{"what a failed sync was for is not written again", "internal/logdir", "rewrite", begin("if true { return nil }"), "TestModel"},
+	{"what a failed sync was for is not written again", "internal/logdir", "rewrite", begin("if true { return nil }"), "TestPowerCutAfterFailedSync"},
 	{"two collectors on one directory", "internal/filesystem", "OS.Lock", never("ok"), "TestLocked"},
 	{"records are released when sent, not when acknowledged", "internal/delivery", "delivery.publish", begin("d.ring.Release(d.out.batch.Last)"), "pkg/publisher TestCloseWithDeadline|TestDrainWithDeadline"},
 	{"a full stream's refusal counts as an acknowledgement", "internal/delivery", "Sender.readStored", never("Error"), "pkg/publisher TestStreamIsFull"},
