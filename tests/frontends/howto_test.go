@@ -17,6 +17,7 @@ var packages = map[string]string{
 	"context": "context", "errors": "errors", "exec": "os/exec", "fmt": "fmt", "io": "io", "log": "log", "os": "os",
 	"slog": "log/slog", "time": "time", "debug": "runtime/debug",
 	"logrus": "github.com/sirupsen/logrus", "zap": "go.uber.org/zap", "zapcore": "go.uber.org/zap/zapcore", "zerolog": "github.com/rs/zerolog",
+	"collector": "github.com/logbraid/logbraid/pkg/collector",
 	"consumer":  "github.com/logbraid/logbraid/pkg/consumer",
 	"embedded":  "github.com/logbraid/logbraid/pkg/embedded",
 	"publisher": "github.com/logbraid/logbraid/pkg/publisher",
@@ -26,7 +27,13 @@ var packages = map[string]string{
 // around is what a fragment can refer to.
 const around = `package fragments
 
-import "context"
+import (
+	"context"
+
+	"github.com/logbraid/logbraid/pkg/embedded"
+)
+
+var m *embedded.Master
 
 func traceID(context.Context) string { return "" }
 `
