@@ -1,5 +1,5 @@
 // Package logfiles reads a log from its JSON files: the rotated and compressed ones first, then the one that is being
-// written, and on as it grows. It never writes, so it can neither slow nor hurt the writer, and needs no running program.
+// written, and on as it grows. It changes no log file and takes no lock, and it needs no running program.
 //
 //	find.go    which files belong to one log
 //	lines.go   the lines of one file, compressed or not
