@@ -76,11 +76,8 @@ func (d *Dir) start(ctx context.Context) (err error) {
 		return err
 	}
 	s := d.h.base
-	if s.partial = s.partial || d.opts.Shared; s.partial {
-		for id, r := range s.runs {
-			r.Rebuilt = true
-			s.runs[id] = r
-		}
+	if s.shared = s.shared || d.opts.Shared; s.shared {
+		s.doubtRuns()
 	}
 	return d.renewJournal()
 }
@@ -256,7 +253,7 @@ func (d *Dir) takeOver() error {
 
 // Partial reports whether there may be runs that have begun and are not in the table: another log has their beginning, or this one had no journal,
 // or a damaged or old one.
-func (d *Dir) Partial() bool { return d.fresh || d.h.base.partial }
+func (d *Dir) Partial() bool { return d.fresh || d.h.base.shared || d.h.base.rebuilt }
 
 // Runs is the table of the last sync, after Open and Recover that of the last commit, by run id. It is to be read only, and until the
 // next Commit.

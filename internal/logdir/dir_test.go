@@ -239,6 +239,13 @@ func TestRebuild(t *testing.T) {
 			s.told(c.want...)
 			s.write("a", 6, "0.jsonl")
 			s.holds("0.jsonl", "a", 1, 3, 5, 6)
+
+			// Run a has gone on, so a gap in it is a loss again. Nothing has come of b, or of runs whose files were deleted.
+			s.must(s.Close())
+			s.open()
+			if runs := s.Runs(); runs["a"].Rebuilt || !runs["b"].Rebuilt || !s.Partial() {
+				t.Error("at the next start: ", runs, s.Partial())
+			}
 		})
 	}
 }

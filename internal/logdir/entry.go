@@ -43,9 +43,10 @@ type entry struct {
 	Runs     []RunState  `json:"runs,omitempty"`
 	Files    []fileState `json:"files,omitempty"`
 	Position *Position   `json:"source,omitempty"`
-	// Partial: there have been other logs, or the table of runs was made anew. So at each start nothing is known of what has become of the runs
-	// since they were last heard of here.
-	Partial bool `json:"partial,omitempty"`
+	// Shared: other logs have got a part of the records. So at each start any run may have gone on in one of them.
+	Shared bool `json:"partial,omitempty"`
+	// Rebuilt: the table of runs was once made from the log files. It lacks the runs whose files were deleted before that.
+	Rebuilt bool `json:"rebuilt,omitempty"`
 }
 
 // Run is what the collector knows of one run.
@@ -140,7 +141,8 @@ type state struct {
 	runs     map[string]Run
 	files    map[string]fileState // by path
 	position Position
-	partial  bool
+	shared   bool
+	rebuilt  bool
 }
 
 func newState() *state { return &state{runs: map[string]Run{}, files: map[string]fileState{}} }
@@ -162,12 +164,20 @@ func (s *state) apply(e *entry) {
 	if e.Position != nil {
 		s.position = *e.Position
 	}
-	s.partial = s.partial || e.Partial
+	s.shared, s.rebuilt = s.shared || e.Shared, s.rebuilt || e.Rebuilt
+}
+
+// doubtRuns notes that each run may have come further than the table says.
+func (s *state) doubtRuns() {
+	for id, r := range s.runs {
+		r.Rebuilt = true
+		s.runs[id] = r
+	}
 }
 
 // entry is the whole state as one.
 func (s *state) entry() *entry {
-	e := &entry{Partial: s.partial}
+	e := &entry{Shared: s.shared, Rebuilt: s.rebuilt}
 	if s.position != (Position{}) {
 		e.Position = &s.position
 	}

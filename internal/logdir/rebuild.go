@@ -37,14 +37,15 @@ func (d *Dir) rebuild(ctx context.Context) error {
 		if !known || run.Last < seq {
 			run.Last, run.Ended = seq, false
 		}
-		run.Rebuilt, run.Seen = true, d.opts.Clock().Unix()
+		run.Seen = d.opts.Clock().Unix()
 		s.runs[id] = run
 	}
 	d.h.later, s.files = nil, map[string]fileState{}
 	if d.fresh = !damaged && files == 0; d.fresh {
 		return nil
 	}
-	s.partial = true
+	s.rebuilt = true
+	s.doubtRuns()
 	e := Event{Kind: Rebuilt, Path: d.path, Detail: fmt.Sprintf("%d runs found in %d files", len(last), files)}
 	if damaged {
 		kept, err := d.putAside(journalName)
