@@ -85,8 +85,9 @@ func (s *Stream) place(ctx context.Context, info *jetstream.StreamInfo) (from ui
 		s.reading++
 		s.at = Position{Stream: f.name, Created: f.created, Seq: from - 1}
 		s.done = s.at
+		s.gap = s.gap || s.watched
 	}
-	s.placed, reading = true, s.reading
+	s.placed, s.watched, reading = true, true, s.reading
 	s.mu.Unlock()
 	if reason != "" {
 		fields := []any{"stream", f.name, "reason", reason, "first", f.first, "last", f.last, "log_at", at.Seq}

@@ -105,6 +105,7 @@ func (s *Stream) read(ctx context.Context) error {
 	}
 	defer messages.Stop()
 	s.setTrouble(nil)
+	filtered := c.CachedInfo().Config.FilterSubject != ""
 	for number := uint64(1); ; number++ {
 		s.queue.awaitRoom(queueBytes, ctx.Done())
 		m, err := messages.Next(jetstream.NextContext(ctx))
@@ -118,9 +119,14 @@ func (s *Stream) read(ctx context.Context) error {
 		if meta.Sequence.Consumer != number {
 			return errMissing
 		}
+		// The server skips what is purged without a word. Where a log begins midway, another collector may just have purged it.
+		if meta.Sequence.Stream != from && !filtered && (number > 1 || !s.midway) {
+			s.gap = true
+		}
+		from = meta.Sequence.Stream + 1
 		next := NewMessage(m.Subject(), m.Headers(), m.Data())
 		next.At = Position{Stream: s.Name, Created: info.Created, Seq: meta.Sequence.Stream, Time: meta.Timestamp.UTC()}
-		next.reading, next.Midway = reading, s.midway
+		next.reading, next.Midway, next.AfterGap = reading, s.midway, s.gap
 		if !s.deliver(next) {
 			return errRewound
 		}

@@ -76,9 +76,10 @@ type Message struct {
 
 	ServerAnswer bool // is the server's answer to a request that named one of the log's subjects for it, and no record
 
-	At      Position // in the stream; zero in direct delivery
-	Midway  bool     // the log began with a stream from which messages had been deleted: another log may have the run's first records
-	reading int      // see Stream
+	At       Position // in the stream; zero in direct delivery
+	Midway   bool     // the log began with a stream from which messages had been deleted: another log may have the run's first records
+	AfterGap bool     // messages have left the stream unread since the collector started
+	reading  int      // see Stream
 }
 
 // NewMessage is a message as it comes from NATS.

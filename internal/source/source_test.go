@@ -159,6 +159,41 @@ func TestStreamMadeAnewBeforeItIsRead(t *testing.T) {
 	}
 }
 
+// Messages that are purged before they are read leave a gap, and those behind it say so.
+func TestPurgedBeforeItIsRead(t *testing.T) {
+	_, nc := connect(t)
+	s, err := NewStream(nc, StreamOptions{
+		Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), MaxBytes: 1 << 30, Synced: func() Position { return Position{} },
+		Report: func(string, ...any) {}, Diagnostics: slog.New(slog.DiscardHandler),
+	}, NewQueue(1<<30))
+	if err != nil {
+		t.Fatal(err)
+	}
+	js := s.js
+	st, err := js.CreateStream(t.Context(), s.config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.js = beforeReading{js, sync.OnceFunc(func() {
+		for range 3 {
+			if _, err := js.Publish(t.Context(), "logs.etl.w1", nil); err != nil {
+				t.Error(err)
+			}
+		}
+		if err := st.Purge(t.Context(), jetstream.WithPurgeKeep(1)); err != nil {
+			t.Error(err)
+		}
+	})}
+	if err := s.Start(t.Context(), Position{}); err != nil {
+		t.Fatal(err)
+	}
+	until(t, "the third message is read", func() bool { return s.queue.Stats().Messages > 0 })
+	_ = s.Stop(t.Context())
+	if got := s.queue.Take(nil, 1<<30)[0]; got.At.Seq != 3 || !got.AfterGap {
+		t.Errorf("%+v", got)
+	}
+}
+
 // Without JetStream there is nothing left of stream delivery.
 func TestDirectWithoutJetStream(t *testing.T) {
 	s := natsserver.Start(t, nil)
@@ -228,7 +263,7 @@ func TestServerThatIsCutOff(t *testing.T) {
 	}
 	until(t, "the sixth message is read", func() bool { return s.queue.Stats().Messages > 0 })
 	_ = s.Stop(t.Context())
-	if got := s.queue.Take(nil, 1<<30); len(got) != 1 || got[0].At.Seq != 6 {
+	if got := s.queue.Take(nil, 1<<30); len(got) != 1 || got[0].At.Seq != 6 || got[0].AfterGap {
 		t.Errorf("%d messages, the first %+v", len(got), got[0])
 	}
 }

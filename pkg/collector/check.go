@@ -43,8 +43,8 @@ func (w *writer) check(m *source.Message) (b wire.Batch, r *run, lines []byte, e
 		if unbound {
 			found.now, found.done = r.now, r.done
 		} else {
-			// Its beginning may be in another log, or forgotten.
-			found.now.rebuilt = w.dir.Partial() || m.Midway || w.table.crowded(m.Subject)
+			// Its beginning may be in another log, or forgotten. After a gap in the stream, it was more likely in that gap.
+			found.now.rebuilt = (w.dir.Partial() || m.Midway) && !m.AfterGap || w.table.crowded(m.Subject)
 			found.done = found.now // so that its first batch is a change, which goes into the journal
 		}
 		r = found
@@ -118,8 +118,8 @@ func (w *writer) admit(g *group, m *source.Message) error {
 			w.crowded = r.subject
 		}
 	}
-	if v.lost > 0 {
-		if err := w.writeGap(g, r, b, v.lost); err != nil {
+	if v.lost > 0 || v.unknown {
+		if err := w.writeGap(g, r, b, v); err != nil {
 			return err
 		}
 	}

@@ -42,11 +42,12 @@ const (
 
 // verdict is the answer to one batch.
 type verdict struct {
-	action action
-	after  uint64   // write: lines up to this seq are written already
-	lost   uint64   // write: so many records before the batch are missing for ever; a gap record tells
-	next   progress // write: the run's progress once the batch is committed; else: unchanged
-	err    error    // reject: why
+	action  action
+	after   uint64   // write: lines up to this seq are written already
+	lost    uint64   // write: so many records before the batch are missing for ever; a gap record tells
+	unknown bool     // write: records before the batch are missing, but may have been written elsewhere; a gap record tells
+	next    progress // write: the run's progress once the batch is committed; else: unchanged
+	err     error    // reject: why
 }
 
 var (
@@ -99,6 +100,7 @@ func judge(p progress, b wire.Batch, linesAfter func(seq uint64) int) verdict {
 	switch {
 	case p.rebuilt: // what is missing may have been written, where the log files do not show it
 		next.excess, next.lost = 0, min(p.lost, b.Last-b.Dropped)
+		v.unknown = !overlaps && b.First > p.last+1 && missing+p.dropped > b.Dropped
 	case reported >= missing:
 		next.excess += reported - missing
 	default:

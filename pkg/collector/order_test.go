@@ -71,7 +71,9 @@ func TestJudge(t *testing.T) {
 		{"rebuilt: the publisher knows what was dropped", progress{last: 10, rebuilt: true}, batch{First: 11, Last: 12, Count: 2, Dropped: 4, Oldest: 11}, 0,
 			verdict{action: write, after: 10, next: at(12, 4, 0, 0)}},
 		{"rebuilt: what the files do not show is not lost", progress{last: 10, rebuilt: true}, batch{First: 15, Last: 15, Count: 1, Dropped: 1, Oldest: 15}, 0,
-			verdict{action: write, after: 10, next: at(15, 1, 0, 0)}},
+			verdict{action: write, after: 10, unknown: true, next: at(15, 1, 0, 0)}},
+		{"rebuilt: all that is missing was dropped", progress{last: 10, rebuilt: true}, batch{First: 15, Last: 15, Count: 1, Dropped: 4, Oldest: 15}, 0,
+			verdict{action: write, after: 10, next: at(15, 4, 0, 0)}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			c.b.Run = "r"

@@ -43,11 +43,16 @@ func (w *writer) writeOwn(g *group, body []byte, r *run) error {
 	return w.router.route(g, w.line, 1, r)
 }
 
-// writeGap tells in the log that records of a run are missing for ever.
-func (w *writer) writeGap(g *group, r *run, b wire.Batch, lost uint64) error {
+// writeGap tells in the log that records of a run are missing.
+func (w *writer) writeGap(g *group, r *run, b wire.Batch, v verdict) error {
 	w.counts.Own++
+	if v.unknown {
+		return w.writeOwn(g, ownBody(record.Info, "records not seen here; another log may have them",
+			"of_app", r.id.App, "of_worker", r.id.Worker, "of_run", r.id.Run, "first", r.now.last+1, "last", b.First-1,
+		), w.self)
+	}
 	return w.writeOwn(g, ownBody(record.Error, wire.MsgLost,
-		"lost_app", r.id.App, "lost_worker", r.id.Worker, "lost_run", r.id.Run, "count", lost,
+		"lost_app", r.id.App, "lost_worker", r.id.Worker, "lost_run", r.id.Run, "count", v.lost,
 		"first", r.now.last+1, "last", b.First-1, // somewhere in first to last; drops may lie between
 	), w.self)
 }

@@ -182,6 +182,35 @@ func TestStreamGivesNumbersTwice(t *testing.T) {
 	}
 }
 
+// A new log gets a run from its middle on. If the stream was deleted while the collector ran, the beginning is lost. If not, an
+// earlier log may have it. Either way the log says so.
+func TestNewLogLacksBeginningOfRun(t *testing.T) {
+	for _, deleted := range []bool{false, true} {
+		t.Run(fmt.Sprint("deleted=", deleted), func(t *testing.T) {
+			r := newStreamRig(t)
+			c := r.collector()
+			lost, want := uint64(0), `"first":1,"last":20,`
+			if deleted {
+				if err := r.js.DeleteStream(t.Context(), "LOGS"); err != nil {
+					t.Fatal(err)
+				}
+				lost, want = 20, `"count":20,`+want
+			}
+			p := r.publisher(t, "etl", "w1")
+			p.log(30, record.Info, "l", "a")
+			r.batch(p, 21, 30)
+			r.written(c, p, 10)
+			closeNow(t, c)
+			if got := c.Stats().Lost; got != lost {
+				t.Errorf("%d lost, want %d", got, lost)
+			}
+			if text := r.read(); strings.Count(text, want) != 1 || strings.Contains(text, "not as the log left it") != deleted {
+				t.Errorf("want %s once, and a word on the stream if it was deleted:\n%s", want, text)
+			}
+		})
+	}
+}
+
 // A commit that fails takes the reading back to the checkpoint.
 func TestStreamRewinds(t *testing.T) {
 	r := newStreamRig(t)
