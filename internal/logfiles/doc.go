@@ -5,6 +5,7 @@
 //	lines.go   the lines of one file, compressed or not
 //	query.go   which records are asked for
 //	sieve.go   most lines are sorted out before they are parsed
+//	dfa.go     a regular expression, matched fast
 //	start.go   where they begin, found without reading what stands before
 //	read.go    from there through all files
 //	follow.go  and on into what is still written

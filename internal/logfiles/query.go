@@ -36,6 +36,7 @@ type matcher struct {
 	Query
 	since, until []byte // as they would stand in a line
 	sieve        sieve
+	grep         *dfa
 	byWorker     bool
 	whatever     bool // nothing is asked of what a record says
 
@@ -48,6 +49,9 @@ type matcher struct {
 
 func newMatcher(q Query) *matcher {
 	m := &matcher{Query: q, sieve: newSieve(q), byWorker: q.Run != "" || len(q.Apps)+len(q.Workers) > 0}
+	if q.Grep != nil {
+		m.grep = newDFA(q.Grep)
+	}
 	if !q.Since.IsZero() {
 		m.since = appendTime(q.Since)
 	}
@@ -119,7 +123,7 @@ func (m *matcher) wanted(line []byte) bool {
 		return true
 	}
 	m.text = record.AppendText(m.text[:0], line, record.TextOptions{})
-	return m.Grep.Match(bytes.TrimSuffix(m.text, []byte("\n")))
+	return m.grep.match(bytes.TrimSuffix(m.text, []byte("\n")))
 }
 
 func (m *matcher) matchWorker(line []byte) bool {

@@ -27,6 +27,7 @@ func search(ctx context.Context, b *Bench) ([]Bar, error) {
 		return nil, err
 	}
 	const late = "$(tail -n 1000 app.jsonl | head -n 1 | cut -c 10-39)"
+	const address = `'([0-9]+\.){3}[0-9]+'`
 	var bars []Bar
 	for _, c := range []struct {
 		what, ours, theirs string
@@ -35,6 +36,8 @@ func search(ctx context.Context, b *Bench) ([]Bar, error) {
 		{"--grep timeout, against grep", "--grep timeout", "grep timeout app.jsonl", false},
 		{"--grep of a number, against grep", "--grep '#1234567;'", "grep '#1234567;' app.jsonl", false},
 		{"--grep of two words in any case, against grep -iE", "--grep '(?i)TIMEOUT|refused'", "grep -iE 'TIMEOUT|refused' app.jsonl", false},
+		{"--grep without a word, against grep -E", "--grep '[0-9]{22}'", "grep -E '[0-9]{22}' app.jsonl", false},
+		{"--grep of any IP address, against grep -E", "--grep " + address, "grep -E " + address + " app.jsonl", false},
 		{"--where trial=17, against grep", "--where trial=17", `grep '"trial":17,' app.jsonl`, false},
 		{"--level warn, against grep", "--level warn", `grep '"level":"warn"' app.jsonl`, false},
 		{"--grep timeout in gzip files, against zcat and grep", "--grep timeout gz.jsonl", "zcat -f gz.jsonl.* gz.jsonl | grep timeout", false},
@@ -88,7 +91,8 @@ func largeLog(ctx context.Context, dir string) (err error) {
 	for i := 0; i%10_000 != 0 || m.Stats().Collector.Bytes < 5e9 && ctx.Err() == nil; i++ {
 		log.Info(string(job.Message(nil, 1, i)), slog.Int("trial", i/1000), slog.Int("rows", i), slog.String("table", "orders"))
 		if i%10_000 == 0 {
-			log.Warn("connect to exchange: timeout", slog.Int("attempt", i))
+			log.Warn("connect to exchange: timeout", slog.Int("attempt", i),
+				slog.String("peer", "10.0.0.17"), slog.String("order", fmt.Sprintf("%022d", i)))
 		}
 	}
 	for ; ctx.Err() == nil; time.Sleep(time.Second) {
