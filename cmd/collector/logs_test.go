@@ -366,3 +366,15 @@ func TestLogsFollowOverKills(t *testing.T) {
 		t.Error(p.Stderr())
 	}
 }
+
+func TestParseTime(t *testing.T) {
+	now := time.Date(2026, 12, 10, 12, 0, 0, 0, time.Local)
+	for text, want := range map[string]string{
+		"15m": "2026-12-10 11:45:00", "2d": "2026-12-08 12:00:00", "2026-11-22": "2026-11-22 00:00:00",
+		"10:30": "2026-12-10 10:30:00", "13:00": "2026-12-09 13:00:00", "2": "", "-1h": "",
+	} {
+		if got, ok := parseTime(text, now); ok != (want != "") || ok && got.Format(time.DateTime) != want {
+			t.Errorf("%s: %v, %v; want %q", text, got, ok, want)
+		}
+	}
+}

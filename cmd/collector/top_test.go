@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -89,5 +91,13 @@ func TestTopKeys(t *testing.T) {
 			s.now = watch.View()
 			return regexp.MustCompile(step[1]).MatchString(ansi.Strip(s.View().Content))
 		})
+		for s.height = range 24 { // each screen fits a small window
+			s.width = 1 + 3*s.height
+			lines := strings.Split(s.View().Content, "\n")
+			if len(lines) > max(1, s.height) || slices.ContainsFunc(lines, func(l string) bool { return ansi.StringWidth(l) > s.width }) {
+				t.Errorf("after %s, in %d by %d: %q", step[0], s.width, s.height, lines)
+			}
+		}
+		s.width, s.height = 80, 24
 	}
 }

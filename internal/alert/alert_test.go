@@ -179,6 +179,25 @@ func TestNewStart(t *testing.T) {
 	})
 }
 
+// What the last version has told is not told again.
+func TestStateOfLastVersion(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		old := fmt.Appendf(nil, `{"through":%q,"told":[{"app":"shop","logger":"orders","level":"error","text":"disk full","count":1,"last":%[1]q}]}`,
+			time.Now().Format(time.RFC3339))
+		if err := os.WriteFile(filepath.Join(l.dir, ".logbraid", "alerts.json"), old, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		a := l.start()
+		l.error("disk full")
+		time.Sleep(time.Minute)
+		l.want()
+		l.error("something new")
+		a.Close()
+		l.want("something new")
+	})
+}
+
 // Many new groups make one message a minute, which Discord takes whole. Each is in one of them.
 func TestManyGroups(t *testing.T) {
 	l := newLog(t)
