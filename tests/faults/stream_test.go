@@ -155,6 +155,7 @@ func TestStreamChangedUnderLoad(t *testing.T) {
 				}
 				w1.WaitLogged()
 				w2.WaitLogged()
+				w1.Log(1)  // all the others may have been stored before
 				w1.Flush() // there is a stream again
 			}
 			r.Finish(w1, w2)
@@ -180,17 +181,17 @@ func TestStreamStoreDeleted(t *testing.T) {
 		w1.BeginLog(3000)
 		w2.BeginLog(3000)
 		harness.Until(t, "a part of the load", func() bool { return r.Logged()-before > 10_000 })
-		// The server writes into it meanwhile, so once is not enough.
-		harness.Until(t, "the store to be gone and the master to notice", func() bool {
-			if again() == seen {
-				if err := os.RemoveAll(path); err != nil {
-					t.Logf("once more: %v", err)
-				}
-			}
-			return again() > seen
-		})
+		// In one step: the server writes into it meanwhile, and the next server's store must not be hit.
+		gone := filepath.Join(t.TempDir(), "gone")
+		if err := os.Rename(path, gone); err != nil {
+			t.Fatal(err)
+		}
+		harness.Until(t, "the store to be gone", func() bool { return os.RemoveAll(gone) == nil })
+		harness.Until(t, "the master to notice", func() bool { return again() > seen })
 		w1.WaitLogged()
 		w2.WaitLogged()
+		w1.Log(1)
+		w1.Flush() // there is a stream again
 	}
 	r.Finish(w1, w2)
 	r.CheckLossIsTold()
