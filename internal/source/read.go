@@ -71,6 +71,7 @@ func (s *Stream) read(ctx context.Context) error {
 	defer interrupt()
 	s.mu.Lock()
 	s.interrupt = interrupt
+	joins := s.at.Stream == ""
 	s.mu.Unlock()
 	if !s.nc.IsConnected() {
 		return nats.ErrDisconnected
@@ -119,8 +120,8 @@ func (s *Stream) read(ctx context.Context) error {
 		if meta.Sequence.Consumer != number {
 			return errMissing
 		}
-		// The server skips what is purged without a word. Where a log begins midway, another collector may just have purged it.
-		if meta.Sequence.Stream != from && !filtered && (number > 1 || !s.midway) {
+		// The server skips what is purged without a word. Another collector may purge what it has while a new log joins.
+		if meta.Sequence.Stream != from && !filtered && !joins {
 			s.gap = true
 		}
 		from = meta.Sequence.Stream + 1

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,6 +44,7 @@ type Stream struct {
 	// reading goes up when the position changes other than by reading on: the writer went back, or the stream is not the
 	// one that was read before. Messages carry the reading that they are of.
 	reading   int
+	began     Position           // at the start
 	at        Position           // of the last message in the queue, or before it
 	done      Position           // of the last message committed
 	placed    bool               // at and done are known to be of the stream as it is now
@@ -127,7 +129,7 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 func (s *Stream) startAt(at Position) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.at, s.done = at, at
+	s.began, s.at, s.done = at, at, at
 }
 
 // open waits until the stream is there, with the settings that it should have.
@@ -227,6 +229,7 @@ func (s *Stream) Rewind(_ []Message, at Position) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.reading++
+	at = cmp.Or(at, s.began) // a new log has no position before its first commit
 	s.at, s.done, s.placed = at, at, false
 	s.queue.clear()
 	if s.interrupt != nil {
