@@ -11,11 +11,12 @@ import (
 // A dfa matches a regular expression as grep does, with one table lookup for each character. It fills its tables while it
 // reads (a lazy DFA). Package regexp has none, and takes ten times as long for an expression such as [0-9]{22}.
 type dfa struct {
-	re     *regexp.Regexp // takes over when the tables are full
-	prog   *syntax.Prog
-	start  *state
-	states map[string]*state
-	room   int // bytes that the tables may still take, about
+	re      *regexp.Regexp // takes over when the tables are full
+	prog    *syntax.Prog
+	anchors bool // prog has ^, $ or \b, so the character before matters
+	start   *state
+	states  map[string]*state
+	room    int // bytes that the tables may still take, about
 }
 
 // A state is where the search stands between two characters.
@@ -41,6 +42,7 @@ func newDFA(re *regexp.Regexp) *dfa {
 	}
 	if err == nil {
 		d.room = 2 << 20
+		d.anchors = slices.ContainsFunc(d.prog.Inst, func(inst syntax.Inst) bool { return inst.Op == syntax.InstEmptyWidth })
 	}
 	d.start = d.state(nil, edge, false)
 	return d
@@ -50,8 +52,11 @@ func newDFA(re *regexp.Regexp) *dfa {
 func (d *dfa) match(text []byte) bool {
 	s := d.start
 	for i := 0; d.room > 0; {
-		for ; i < len(text) && text[i] < utf8.RuneSelf && s.ascii[text[i]] != nil; i++ {
-			s = s.ascii[text[i]]
+		for i < len(text) && text[i] < utf8.RuneSelf && s.ascii[text[i]] != nil {
+			s, i = s.ascii[text[i]], i+1
+			for i < len(text) && text[i] < utf8.RuneSelf && s.ascii[text[i]] == s {
+				i++ // most characters change nothing, and then no lookup waits for the one before
+			}
 		}
 		if s.matched { // it leads nowhere, so the loop has stopped there
 			return true
@@ -107,7 +112,7 @@ func (d *dfa) step(s *state, r rune) *state {
 			}
 		}
 	}
-	if syntax.IsWordChar(r) {
+	if !d.anchors || syntax.IsWordChar(r) {
 		r = 'a'
 	} else if r != '\n' {
 		r = ' '
