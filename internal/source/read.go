@@ -120,7 +120,7 @@ func (s *Stream) read(ctx context.Context) error {
 		if meta.Sequence.Consumer != number {
 			return errMissing
 		}
-		// The server skips what is purged without a word. Another collector may purge what it has while a new log joins.
+		// The server skips purged messages silently. For a new log that is no gap: another collector may have written them.
 		if meta.Sequence.Stream != from && !filtered && !joins {
 			s.gap = true
 		}

@@ -36,7 +36,7 @@ type Stream struct {
 
 	// Owned by run.
 	midway  bool      // see Message
-	watched bool      // the position was true at some time since the start: what changes the stream from then on is a gap
+	watched bool      // we have found our place in the stream once; losing it after that is a gap
 	gap     bool      // see Message.AfterGap
 	doubted time.Time // since when a cluster's stream seems to be another than before; zero: it does not
 
@@ -117,7 +117,7 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 	if err := s.open(ctx); err != nil {
 		return err
 	}
-	// A log is at the beginning of a stream that never had a message. So place notices if it is deleted before one is read.
+	// Remember an unused stream now. Then place notices if it is deleted before we read the first message.
 	if at.Stream == "" && s.info.State.LastSeq == 0 {
 		s.startAt(Position{Stream: s.Name, Created: s.info.Created})
 		s.watched = true
