@@ -16,11 +16,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/logbraid/logbraid/internal/cli"
-	"github.com/logbraid/logbraid/internal/delivery"
-	"github.com/logbraid/logbraid/internal/problem"
-	"github.com/logbraid/logbraid/internal/settings"
-	"github.com/logbraid/logbraid/internal/status"
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
 func newDrainCommand() *cobra.Command {
@@ -45,7 +45,7 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 	}
 	asJSON := addJSONFlag(c.Flags())
 	atEnd := c.Flags().Bool("at-end", false, "drain when told to end (SIGTERM), not now; a second signal interrupts")
-	cli.AddSettings(c.Flags(), new(delivery.DrainConfig))
+	cli.AddSettings(c.Flags(), new(sender.DrainConfig))
 	c.RunE = func(c *cobra.Command, args []string) error {
 		cfg, err := loadDrain(c.Flags(), args[0])
 		if err != nil {
@@ -67,7 +67,7 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 			}
 			return "drain: waiting for the NATS server and the collector"
 		})
-		report, err := delivery.Drain(ctx, cfg)
+		report, err := sender.Drain(ctx, cfg)
 		watched()
 		if shown := showDrain(c.OutOrStdout(), report, *asJSON); shown != nil {
 			return shown
@@ -77,8 +77,8 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 	return c
 }
 
-func loadDrain(fs *pflag.FlagSet, dir string) (delivery.DrainConfig, error) {
-	cfg := delivery.DrainConfig{Dir: dir}
+func loadDrain(fs *pflag.FlagSet, dir string) (sender.DrainConfig, error) {
+	cfg := sender.DrainConfig{Dir: dir}
 	loaded := settings.Load(settings.Source{Flag: cli.Given(fs)}, &cfg)
 	cfg.NATS.Name = "logbraid drain"
 	// A master keeps its workers' buffers here.
@@ -99,7 +99,7 @@ func isDir(path string) bool {
 
 // drained turns the outcome into the program's. Damage counts for more than
 // whatever else went wrong.
-func drained(ctx context.Context, r delivery.Report, err error) error {
+func drained(ctx context.Context, r sender.Report, err error) error {
 	damaged := len(r.Unreadable)
 	for _, run := range r.Runs {
 		if run.Damage != "" {
@@ -115,7 +115,7 @@ func drained(ctx context.Context, r delivery.Report, err error) error {
 	return err
 }
 
-func showDrain(w io.Writer, r delivery.Report, asJSON bool) error {
+func showDrain(w io.Writer, r sender.Report, asJSON bool) error {
 	if asJSON {
 		return cli.WriteJSON(w, r)
 	}

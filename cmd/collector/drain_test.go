@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/delivery"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/tests/harness"
 )
 
@@ -59,7 +59,7 @@ func TestDrain(t *testing.T) {
 	}
 	atEnd.Signal(syscall.SIGTERM)
 	code := atEnd.Wait()
-	var report delivery.Report
+	var report sender.Report
 	if err := json.Unmarshal([]byte(atEnd.Stdout()), &report); code != 0 || err != nil || len(report.Runs) != 1 {
 		t.Fatalf("exit code %d, %v:\n%s", code, err, atEnd.Output())
 	}

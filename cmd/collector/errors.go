@@ -13,12 +13,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/logbraid/logbraid/internal/cli"
-	"github.com/logbraid/logbraid/internal/logfiles"
-	"github.com/logbraid/logbraid/internal/overview"
-	"github.com/logbraid/logbraid/internal/problem"
-	"github.com/logbraid/logbraid/internal/settings"
-	"github.com/logbraid/logbraid/internal/status"
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/query/overview"
+	"github.com/logbraid/logbraid/internal/store/reader"
+	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -78,14 +78,14 @@ func (e *errorsFlags) show(ctx context.Context, fs *pflag.FlagSet, args []string
 	if err := loaded.Check(wrong.Err()); err != nil {
 		return err
 	}
-	path, err := logfiles.Find(e.Dir)
+	path, err := reader.Find(e.Dir)
 	if err != nil {
 		return err
 	}
 	q.Level = cmp.Or(q.Level, record.Warn)
 	groups := overview.NewGroups(q.Level)
 	listed := false
-	count := func(f logfiles.Found) error {
+	count := func(f reader.Found) error {
 		if f.Missed != "" {
 			return out.found(f)
 		}
@@ -96,7 +96,7 @@ func (e *errorsFlags) show(ctx context.Context, fs *pflag.FlagSet, args []string
 		return nil
 	}
 	if e.follow {
-		return logfiles.Follow(ctx, path, q, count, func() (err error) {
+		return reader.Follow(ctx, path, q, count, func() (err error) {
 			if !listed {
 				listed, err = true, e.list(out.w, groups)
 				for _, g := range groups.All() {
@@ -106,7 +106,7 @@ func (e *errorsFlags) show(ctx context.Context, fs *pflag.FlagSet, args []string
 			return cmp.Or(err, out.flush())
 		})
 	}
-	if err := logfiles.Read(ctx, path, q, count); err != nil {
+	if err := reader.Read(ctx, path, q, count); err != nil {
 		return err
 	}
 	if len(args) == 0 {
@@ -121,7 +121,7 @@ func (e *errorsFlags) show(ctx context.Context, fs *pflag.FlagSet, args []string
 			fmt.Fprintf(out.w, "\napp: %s\nworkers: %s\nnewest runs: %s\n\n",
 				status.Printable(g.App), status.Printable(strings.Join(g.Workers, " ")), status.Printable(strings.Join(g.Runs, " ")))
 		}
-		return logfiles.Around(ctx, path, g.Ref(), 5, out.found)
+		return reader.Around(ctx, path, g.Ref(), 5, out.found)
 	}
 	return fmt.Errorf("no group %s among these records; \"collector errors\" lists them", args[0])
 }

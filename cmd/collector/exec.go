@@ -18,10 +18,10 @@ import (
 	"github.com/spf13/pflag"
 	"golang.org/x/term"
 
-	"github.com/logbraid/logbraid/internal/child"
-	"github.com/logbraid/logbraid/internal/cli"
-	"github.com/logbraid/logbraid/internal/natsconn"
-	"github.com/logbraid/logbraid/internal/settings"
+	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/worker/process"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
@@ -119,9 +119,9 @@ func (e *wrapped) setenv(name, value string) {
 //	                                  ──stderr──> Lines ─┴─> publisher
 func (e *wrapped) run(ctx context.Context, stderr io.Writer) error {
 	signals := make(chan os.Signal, 16)
-	child.NotifyAll(signals)
+	process.NotifyAll(signals)
 	// For good: one more signal behind the end must not turn the child's exit code into a death.
-	child.SurvivePipe()
+	process.SurvivePipe()
 
 	log := slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	e.cfg.Diagnostics = log
@@ -151,22 +151,22 @@ func (e *wrapped) run(ctx context.Context, stderr io.Writer) error {
 	var ended atomic.Bool
 	go func() {
 		for sig := range signals {
-			if ended.Load() && child.Stops(sig) {
+			if ended.Load() && process.Stops(sig) {
 				abandon()
 			} else if err := c.Signal(sig); err != nil {
-				log.Error("pass on signal", "signal", child.SignalName(sig), "error", err)
+				log.Error("pass on signal", "signal", process.SignalName(sig), "error", err)
 			}
 		}
 	}()
 	st, err := c.Wait()
 	ended.Store(true)
 	if c.Left() {
-		pub.Logger("exec").Warn(child.LeftBehind, slog.String("command", e.command[0]))
+		pub.Logger("exec").Warn(process.LeftBehind, slog.String("command", e.command[0]))
 	}
 	if err != nil {
 		return errors.Join(err, e.finish(closing, pub))
 	}
-	code := child.ExitCode(st)
+	code := process.ExitCode(st)
 	if code != 0 {
 		pub.Logger("exec").Error("command failed",
 			slog.String("command", e.command[0]), slog.Int("pid", st.Pid()), slog.Int("exit_code", code), slog.String("state", st.String()))
@@ -180,8 +180,8 @@ func (e *wrapped) run(ctx context.Context, stderr io.Writer) error {
 	return nil
 }
 
-func (e *wrapped) start(pub *publisher.Publisher) (*child.Child, error) {
-	spec := child.Spec{Name: e.command[0], Path: e.path, Args: e.command, Env: slices.Clip(e.environ), TTY: e.tty}
+func (e *wrapped) start(pub *publisher.Publisher) (*process.Child, error) {
+	spec := process.Spec{Name: e.command[0], Path: e.path, Args: e.command, Env: slices.Clip(e.environ), TTY: e.tty}
 	cli.LogOutput(&spec, pub, e.plain)
 	// A terminal is not given away: the command is not in its foreground process group.
 	if !term.IsTerminal(int(os.Stdin.Fd())) {

@@ -14,10 +14,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/logbraid/logbraid/internal/cli"
-	"github.com/logbraid/logbraid/internal/logfiles"
-	"github.com/logbraid/logbraid/internal/problem"
-	"github.com/logbraid/logbraid/internal/settings"
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/store/reader"
+	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
 
@@ -84,9 +84,9 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, args []string, 
 	if len(args) > 0 {
 		path = args[0]
 	} else {
-		path, missing = logfiles.Find(l.Dir)
+		path, missing = reader.Find(l.Dir)
 	}
-	if fs.Changed("nats-url") || errors.Is(missing, logfiles.ErrNoLog) && l.Consumer.NATS.URL != "" && !fs.Changed("dir") {
+	if fs.Changed("nats-url") || errors.Is(missing, reader.ErrNoLog) && l.Consumer.NATS.URL != "" && !fs.Changed("dir") {
 		l.overNATS(&wrong, q)
 		if err := loaded.Check(wrong.Err(), l.Consumer.Validate()); err != nil {
 			return err
@@ -104,12 +104,12 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, args []string, 
 		q.Last = -1
 	}
 	if !l.follow || !q.Until.IsZero() && q.Until.Before(time.Now()) {
-		return logfiles.Read(ctx, path, q, out.found)
+		return reader.Read(ctx, path, q, out.found)
 	}
 	if q.Last == 0 && q.Since.IsZero() && !q.LastJob {
 		q.Last = 10
 	}
-	return logfiles.Follow(ctx, path, q, out.found, out.flush)
+	return reader.Follow(ctx, path, q, out.found, out.flush)
 }
 
 // untilInterrupted calls do until it returns, or the program is interrupted, or nobody reads its output any more. The last two

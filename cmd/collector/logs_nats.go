@@ -7,13 +7,13 @@ import (
 	"io"
 	"regexp"
 
-	"github.com/logbraid/logbraid/internal/logfiles"
-	"github.com/logbraid/logbraid/internal/problem"
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
 
 // overNATS has the consumer ask for what the query says, and adds to wrong what only the log files can answer.
-func (l *logsFlags) overNATS(wrong *problem.List, q logfiles.Query) {
+func (l *logsFlags) overNATS(wrong *problem.List, q reader.Query) {
 	c := &l.Consumer
 	c.NATS.Name = "logbraid logs"
 	c.Filter, c.Fields = q.Filter, q.Fields

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/logbraid/logbraid/internal/jsonline"
-	"github.com/logbraid/logbraid/internal/logfiles"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -43,7 +43,7 @@ func (o *recordOutput) flush() error {
 }
 
 // found writes what a query has found, as grep does: with a line between records that do not follow each other.
-func (o *recordOutput) found(f logfiles.Found) error {
+func (o *recordOutput) found(f reader.Found) error {
 	if f.Missed != "" {
 		defer fmt.Fprintln(o.stderr, "collector:", f.Missed)
 		return o.flush()

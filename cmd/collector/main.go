@@ -20,7 +20,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/logbraid/logbraid/internal/cli"
+	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
 //go:generate go test . -run Reference -update

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/cmdref"
-	"github.com/logbraid/logbraid/internal/status"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/ui/cmdref"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 

@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/cmdref"
+	"github.com/logbraid/logbraid/internal/ui/cmdref"
 )
 
 func TestCommandReferenceIsCurrent(t *testing.T) {

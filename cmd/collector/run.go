@@ -16,12 +16,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/logbraid/logbraid/internal/alert"
-	"github.com/logbraid/logbraid/internal/cli"
-	"github.com/logbraid/logbraid/internal/page"
-	"github.com/logbraid/logbraid/internal/progress"
-	"github.com/logbraid/logbraid/internal/source"
-	"github.com/logbraid/logbraid/internal/status"
+	"github.com/logbraid/logbraid/internal/admin/progress"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/handler/alert"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/ui/page"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/logbraid/logbraid/internal/logfiles"
-	"github.com/logbraid/logbraid/internal/problem"
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -33,8 +33,8 @@ func (s *selection) addFlags(fs *pflag.FlagSet) {
 }
 
 // query reads what was given, and adds to l what is wrong with it.
-func (s *selection) query(l *problem.List, now time.Time) logfiles.Query {
-	q := logfiles.Query{Run: s.run}
+func (s *selection) query(l *problem.List, now time.Time) reader.Query {
+	q := reader.Query{Run: s.run}
 	var bad error
 	if s.level != "" {
 		if q.Level, bad = record.ParseLevel(s.level); bad != nil {

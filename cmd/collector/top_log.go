@@ -9,9 +9,9 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/logbraid/logbraid/internal/logfiles"
-	"github.com/logbraid/logbraid/internal/overview"
-	"github.com/logbraid/logbraid/internal/status"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/query/overview"
+	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -29,9 +29,9 @@ type workerLog struct {
 
 	mu    sync.Mutex
 	text  []string
-	below int          // lines under the last one shown
-	at    logfiles.Ref // the error; zero: none
-	state string       // for the title
+	below int        // lines under the last one shown
+	at    reader.Ref // the error; zero: none
+	state string     // for the title
 }
 
 func openWorkerLog(dir string, w overview.Worker, redraw func()) *workerLog {
@@ -46,7 +46,7 @@ func (l *workerLog) key(key string, page int) {
 	defer l.mu.Unlock()
 	switch key {
 	case "end", "f":
-		l.text, l.below, l.at = nil, 0, logfiles.Ref{}
+		l.text, l.below, l.at = nil, 0, reader.Ref{}
 		l.readLocked("live", l.follow)
 	case "e", "n":
 		from := l.at
@@ -67,7 +67,7 @@ func (l *workerLog) readLocked(state string, read func(ctx context.Context, path
 	l.close, l.state = cancel, state
 	go func() {
 		defer l.redraw()
-		path, err := logfiles.Find(l.dir)
+		path, err := reader.Find(l.dir)
 		if err == nil {
 			err = read(ctx, path)
 		}
@@ -88,7 +88,7 @@ func (l *workerLog) change(ctx context.Context, do func()) error {
 }
 
 func (l *workerLog) follow(ctx context.Context, path string) error {
-	return logfiles.Follow(ctx, path, logfiles.Query{Filter: l.worker, Last: maxLogLines, Light: true}, func(f logfiles.Found) error {
+	return reader.Follow(ctx, path, reader.Query{Filter: l.worker, Last: maxLogLines, Light: true}, func(f reader.Found) error {
 		return l.change(ctx, func() {
 			l.text = append(l.text, screenLines(f)...)
 			l.text = l.text[max(0, len(l.text)-maxLogLines):]
@@ -97,19 +97,19 @@ func (l *workerLog) follow(ctx context.Context, path string) error {
 }
 
 // jump searches the files for the error before another one, or for the next, and shows it in the middle of the screen.
-func (l *workerLog) jump(ctx context.Context, path string, from logfiles.Ref, next bool, page int) error {
-	q, none := logfiles.Query{Filter: l.worker, Until: from.Time, Last: 1}, "no earlier error"
+func (l *workerLog) jump(ctx context.Context, path string, from reader.Ref, next bool, page int) error {
+	q, none := reader.Query{Filter: l.worker, Until: from.Time, Last: 1}, "no earlier error"
 	if next {
-		q, none = logfiles.Query{Filter: l.worker, Since: from.Time.Add(1)}, "no later error"
+		q, none = reader.Query{Filter: l.worker, Since: from.Time.Add(1)}, "no later error"
 	}
 	q.Level = record.Error
-	var at logfiles.Ref
-	err := logfiles.Read(ctx, path, q, func(f logfiles.Found) error {
+	var at reader.Ref
+	err := reader.Read(ctx, path, q, func(f reader.Found) error {
 		r, err := record.Parse(f.Line)
 		if err != nil {
 			return nil
 		}
-		at = logfiles.Ref{Time: r.Time, Run: r.Run, Seq: r.Seq}
+		at = reader.Ref{Time: r.Time, Run: r.Run, Seq: r.Seq}
 		return io.EOF
 	})
 	if err != io.EOF {
@@ -117,7 +117,7 @@ func (l *workerLog) jump(ctx context.Context, path string, from logfiles.Ref, ne
 	}
 	var text []string
 	marked := 0
-	err = logfiles.Around(ctx, path, at, aroundError, func(f logfiles.Found) error {
+	err = reader.Around(ctx, path, at, aroundError, func(f reader.Found) error {
 		lines := screenLines(f)
 		if f.Match {
 			marked, lines[0] = len(text), red+"> "+plain+lines[0]
@@ -133,7 +133,7 @@ func (l *workerLog) jump(ctx context.Context, path string, from logfiles.Ref, ne
 	})
 }
 
-func screenLines(f logfiles.Found) []string {
+func screenLines(f reader.Found) []string {
 	if f.Missed != "" {
 		return []string{quiet + "-- " + f.Missed + " --"}
 	}

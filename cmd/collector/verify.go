@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/logbraid/logbraid/internal/cli"
-	"github.com/logbraid/logbraid/internal/logfiles"
-	"github.com/logbraid/logbraid/internal/verify"
+	"github.com/logbraid/logbraid/internal/store/reader"
+	"github.com/logbraid/logbraid/internal/store/verify"
+	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
 func newVerifyCommand() *cobra.Command {
@@ -89,7 +89,7 @@ func filesOf(paths []string) (files []string, err error) {
 			files = append(files, path)
 			continue
 		}
-		log, err := logfiles.Find(path)
+		log, err := reader.Find(path)
 		if err != nil {
 			return nil, err
 		}

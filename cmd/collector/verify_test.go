@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/cli"
-	"github.com/logbraid/logbraid/internal/verify"
+	"github.com/logbraid/logbraid/internal/store/verify"
+	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
 func TestVerify(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/cmd/embedded/search"
-	"github.com/logbraid/logbraid/internal/child"
-	"github.com/logbraid/logbraid/internal/cli"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/worker/process"
 )
 
 // search runs the example. The first signal lets the trials end that have begun; the next ends the program at once.
@@ -22,7 +22,7 @@ func (o *options) search(ctx context.Context, stdout, stderr io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("find this program: %w", err)
 	}
-	ctx, stop := signal.NotifyContext(ctx, child.StopSignals...)
+	ctx, stop := signal.NotifyContext(ctx, process.StopSignals...)
 	defer stop()
 	context.AfterFunc(ctx, stop)
 	job := search.Job{
@@ -45,7 +45,7 @@ func (o *options) search(ctx context.Context, stdout, stderr io.Writer) error {
 	case !s.OK():
 		return &cli.Exit{Code: cli.Loss}
 	case ctx.Err() != nil:
-		return &cli.Exit{Code: child.SignalCode(os.Interrupt)}
+		return &cli.Exit{Code: process.SignalCode(os.Interrupt)}
 	}
 	return nil
 }

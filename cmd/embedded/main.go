@@ -26,7 +26,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/cmd/embedded/search"
-	"github.com/logbraid/logbraid/internal/cli"
+	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
 //go:generate go test . -run TestCommandReference -update

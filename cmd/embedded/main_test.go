@@ -17,8 +17,8 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/cmd/embedded/search"
-	"github.com/logbraid/logbraid/internal/cli"
-	"github.com/logbraid/logbraid/internal/overview"
+	"github.com/logbraid/logbraid/internal/query/overview"
+	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/tests/harness"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/cli"
+	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 

@@ -13,10 +13,10 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/logbraid/logbraid/internal/child"
-	"github.com/logbraid/logbraid/internal/cli"
-	"github.com/logbraid/logbraid/internal/overview"
-	"github.com/logbraid/logbraid/internal/status"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/query/overview"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/worker/process"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
@@ -52,7 +52,7 @@ type session struct {
 // they have ended.
 type member struct {
 	name  string
-	child *child.Child
+	child *process.Child
 	pub   *publisher.Publisher // what the master logs for it
 	state *os.ProcessState
 	took  time.Duration // of its life
@@ -66,9 +66,9 @@ func (o *options) run(ctx context.Context, stdout, stderr io.Writer) error {
 		return err
 	}
 	signals := make(chan os.Signal, 16)
-	child.NotifyAll(signals)
+	process.NotifyAll(signals)
 	// For good: one more signal behind the end must not turn the exit code into a death.
-	child.SurvivePipe()
+	process.SurvivePipe()
 
 	s := &session{options: o, stderr: cli.NewLive(stderr), began: time.Now()}
 	s.log = slog.New(slog.NewTextHandler(s.stderr, &slog.HandlerOptions{Level: o.Diagnostics}))
@@ -119,11 +119,11 @@ func (s *session) seeThrough(ctx context.Context, signals <-chan os.Signal) erro
 			s.signal(os.Kill)
 		case sig := <-signals:
 			switch {
-			case !child.Stops(sig):
+			case !process.Stops(sig):
 				s.signal(sig)
 			case s.sig == nil:
 				s.sig, at = sig, time.Now()
-				fmt.Fprintf(s.stderr, "embedded: %s: waiting for the workers and their records (again: quit at once)\n", child.SignalName(sig))
+				fmt.Fprintf(s.stderr, "embedded: %s: waiting for the workers and their records (again: quit at once)\n", process.SignalName(sig))
 				s.signal(sig)
 			case time.Since(at) < samePress || s.quit:
 			default:
@@ -152,7 +152,7 @@ func (s *session) startAll(path string) error {
 		if m.pub, err = s.master.Publisher(m.name); err != nil {
 			return err
 		}
-		spec := child.Spec{Name: m.name, Path: path, Args: s.command, Env: append(os.Environ(), s.master.WorkerEnv(m.name)...), TTY: s.tty}
+		spec := process.Spec{Name: m.name, Path: path, Args: s.command, Env: append(os.Environ(), s.master.WorkerEnv(m.name)...), TTY: s.tty}
 		if s.Config.CloseTimeout != 0 {
 			spec.Env = append(spec.Env, "LOGBRAID_CLOSE_TIMEOUT="+s.Config.CloseTimeout.String())
 		}
@@ -174,7 +174,7 @@ func (s *session) startAll(path string) error {
 func (s *session) signal(sig os.Signal) {
 	for _, m := range s.members {
 		if err := m.child.Signal(sig); err != nil {
-			s.log.Error("signal worker", "worker", m.name, "signal", child.SignalName(sig), "error", err)
+			s.log.Error("signal worker", "worker", m.name, "signal", process.SignalName(sig), "error", err)
 		}
 	}
 }
@@ -194,10 +194,10 @@ func (s *session) await(m *member) {
 		s.log.Error("await worker", "worker", m.name, "error", err)
 	}
 	if m.child.Left() {
-		m.pub.Logger("embedded").Warn(child.LeftBehind)
+		m.pub.Logger("embedded").Warn(process.LeftBehind)
 	}
 	m.state, m.took = st, time.Since(m.child.Began)
-	if code := child.ExitCode(st); code != 0 {
+	if code := process.ExitCode(st); code != 0 {
 		s.mu.Lock()
 		if s.first == 0 {
 			s.first = code
@@ -213,7 +213,7 @@ func (s *session) tell(stdout io.Writer, closeErr error) error {
 	r.Interrupted = s.sig != nil
 	switch {
 	case s.quit && s.sig != nil:
-		r.Exit = child.SignalCode(s.sig)
+		r.Exit = process.SignalCode(s.sig)
 	case s.first != 0:
 		r.Exit = s.first
 	default:

@@ -7,9 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/filesystem"
-	"github.com/logbraid/logbraid/internal/source"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/filesystem"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -25,7 +26,7 @@ func benchBatch(b *testing.B) (*publisher, wire.Batch, []byte) {
 		if seq%10 == 0 {
 			level = record.Warn
 		}
-		l := wire.GetLine()
+		l := encode.GetLine()
 		l.Start(time.Date(2026, 11, 21, 10, 0, 0, 123456789, time.UTC), level, fmt.Sprint("etl.load", seq/4%8), strings.Repeat("m", 80))
 		l.Int("rows", int64(seq))
 		l.Str("file", "orders.csv")

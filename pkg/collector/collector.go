@@ -12,10 +12,10 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/logbraid/logbraid/internal/logfiles"
-	"github.com/logbraid/logbraid/internal/natsconn"
-	"github.com/logbraid/logbraid/internal/source"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -36,7 +36,7 @@ type Collector struct {
 // is ready: everything published from then on is taken. It waits for a server that is not there yet until
 // ctx ends; after Start, ctx has no meaning any more.
 //
-// Problems with settings are a problem.List (see internal/problem); a log directory that another
+// Problems with settings are a problem.List (see internal/admin/problem); a log directory that another
 // collector uses is a filesystem.ErrLocked. After an error nothing is left running and no lock held.
 func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	p, err := cfg.plan()
@@ -77,7 +77,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if w.source, err = w.newSource(p, c.conn); err != nil {
 		return nil, err
 	}
-	if err := logfiles.Note(p.dir, p.wholeLog()); err != nil {
+	if err := reader.Note(p.dir, p.wholeLog()); err != nil {
 		w.notes.log.Warn("collector logs and the status page may not find the log", "error", err)
 	}
 	at, runs := w.dir.Position(), len(w.table.runs)-1 // all but the collector's own

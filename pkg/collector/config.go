@@ -11,13 +11,13 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/logbraid/logbraid/internal/filesystem"
-	"github.com/logbraid/logbraid/internal/handlerurl"
-	"github.com/logbraid/logbraid/internal/logdir"
-	"github.com/logbraid/logbraid/internal/natsconn"
-	"github.com/logbraid/logbraid/internal/problem"
-	"github.com/logbraid/logbraid/internal/settings"
-	"github.com/logbraid/logbraid/internal/source"
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
+	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/record"
 )

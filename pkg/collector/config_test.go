@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/natsconn"
-	"github.com/logbraid/logbraid/internal/problem"
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 )
 
 // All that is wrong is told at once, and nothing is left behind.

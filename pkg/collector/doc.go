@@ -1,7 +1,7 @@
 // Package collector writes the log: it takes the batches that publishers send, checks them, brings them into
 // order, writes them to files and consoles, and acknowledges them.
 //
-//	internal/source            messages from a NATS subscription or a JetStream stream, in a bounded queue
+//	internal/broker/source            messages from a NATS subscription or a JetStream stream, in a bounded queue
 //	  |
 //	  v                        the writer: one goroutine that owns all files
 //	writer.go    step          take what waits as one group
@@ -12,7 +12,7 @@
 //	handler_*.go take          append to a file's buffer
 //	  |
 //	  v
-//	internal/logdir Commit     one line in the journal, one write per file; rotation, fsync by policy
+//	internal/store/logdir Commit     one line in the journal, one write per file; rotation, fsync by policy
 //	  |
 //	  v
 //	writer.go    committed     only now: numbers, console, user handlers, acknowledgements

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/jsonline"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 

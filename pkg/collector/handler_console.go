@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/logbraid/logbraid/internal/handlerurl"
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/handlerurl"
-	"github.com/logbraid/logbraid/internal/logdir"
-	"github.com/logbraid/logbraid/internal/otlp"
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
+	"github.com/logbraid/logbraid/internal/handler/otlp"
+	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 

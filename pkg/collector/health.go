@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/source"
+	"github.com/logbraid/logbraid/internal/broker/source"
 )
 
 // health is how commits fare. The writer tells, any goroutine may ask.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/jsonline"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/tests/long"
 )
 

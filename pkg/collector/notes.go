@@ -7,8 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/logdir"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -100,7 +101,7 @@ func (n *notes) event(e logdir.Event) {
 }
 
 func ownBody(level record.Level, msg string, fields ...any) note {
-	l := wire.GetLine()
+	l := encode.GetLine()
 	defer l.Free()
 	l.Start(time.Now(), level, wire.OwnLogger, msg)
 	for i := 0; i < len(fields); i += 2 {

@@ -3,7 +3,7 @@ package collector
 import (
 	"errors"
 
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 // This file decides what the collector does with a batch, given what it has of the run. It is pure

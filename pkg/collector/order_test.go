@@ -3,7 +3,7 @@ package collector
 import (
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 func TestJudge(t *testing.T) {

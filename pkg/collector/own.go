@@ -4,9 +4,10 @@ import (
 	"bytes"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/lines"
-	"github.com/logbraid/logbraid/internal/source"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/parse"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -73,9 +74,9 @@ func (w *writer) adopt(g *group, m *source.Message) error {
 		r = w.newRun(wire.ForeignIdentity(w.prefix, m.Subject))
 		w.strangers[m.Subject] = r
 	}
-	l := wire.GetLine()
+	l := encode.GetLine()
 	defer l.Free()
-	lines.Adopt(l, bytes.TrimRight(m.Data, "\r\n"), lines.Defaults{Time: time.Now(), Level: record.Info, Foreign: true})
+	parse.Adopt(l, bytes.TrimRight(m.Data, "\r\n"), parse.Defaults{Time: time.Now(), Level: record.Info, Foreign: true})
 	w.counts.Foreign++
 	return w.writeOwn(g, l.Finish(maxRecord), r)
 }

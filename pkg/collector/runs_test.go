@@ -3,7 +3,7 @@ package collector
 import (
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/logdir"
+	"github.com/logbraid/logbraid/internal/store/logdir"
 )
 
 // A run that the checkpoint forgets leaves its numbers behind, and nothing else.

@@ -8,8 +8,9 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/logbraid/logbraid/internal/natsconn"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/natsserver"
 )
@@ -108,7 +109,7 @@ func (p *publisher) log(n int, level record.Level, logger, msg string) {
 }
 
 func makeLine(id record.Identity, seq uint64, level record.Level, logger, msg string) []byte {
-	l := wire.GetLine()
+	l := encode.GetLine()
 	defer l.Free()
 	l.Start(time.Date(2026, 11, 21, 10, 0, 0, int(seq), time.UTC), level, logger, msg)
 	line := append([]byte(nil), l.Finish(maxRecord)...)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/nats-io/nats.go/micro"
 
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 // serve makes the collector a NATS service, which answers with its numbers and changes levels. There may be several: each

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/jsonline"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
 // Stats is a consistent picture of the collector as of its last commit. "collector stats --json" shows it; its JSON

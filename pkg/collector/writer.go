@@ -6,9 +6,9 @@ import (
 	"errors"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/logdir"
-	"github.com/logbraid/logbraid/internal/source"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/natsconn"
-	"github.com/logbraid/logbraid/internal/problem"
-	"github.com/logbraid/logbraid/internal/settings"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/record"
 )

@@ -1,7 +1,7 @@
 package consumer
 
 import (
-	"github.com/logbraid/logbraid/internal/jsonline"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 

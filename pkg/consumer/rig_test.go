@@ -11,8 +11,9 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 
-	"github.com/logbraid/logbraid/internal/natsconn"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/natsserver"
 )
@@ -53,7 +54,7 @@ func newSender(t testing.TB, s *server.Server, worker string) *sender {
 
 // line is one record: the seq is also its field n.
 func (s *sender) line(seq uint64) []byte {
-	l := wire.GetLine()
+	l := encode.GetLine()
 	defer l.Free()
 	level := record.Info
 	if seq%5 == 0 {

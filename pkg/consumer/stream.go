@@ -10,7 +10,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/logbraid/logbraid/internal/natsconn"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 )
 
 // stream reads what a stream holds. The reader pulls, so a slow one reads later and loses nothing, as long as the

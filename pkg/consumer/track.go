@@ -7,10 +7,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/compress"
-	"github.com/logbraid/logbraid/internal/jsonline"
-	"github.com/logbraid/logbraid/internal/lines"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/compress"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/parse"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -205,9 +206,9 @@ func (t *tracker) foreign(m message) {
 	if !t.filter.MatchIdentity(app, worker) {
 		return
 	}
-	l := wire.GetLine()
+	l := encode.GetLine()
 	defer l.Free()
-	lines.Adopt(l, bytes.TrimRight(m.data, "\r\n"), lines.Defaults{Time: m.at, Level: record.Info, Foreign: true})
+	parse.Adopt(l, bytes.TrimRight(m.data, "\r\n"), parse.Defaults{Time: m.at, Level: record.Info, Foreign: true})
 	line := append([]byte(nil), l.Finish(maxRecord)...)
 	line = jsonline.AppendString(append(line, `,"app":`...), app)
 	line = jsonline.AppendString(append(line, `,"worker":`...), worker)

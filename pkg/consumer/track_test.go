@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/jsonline"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 

@@ -7,8 +7,8 @@ import (
 	"maps"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/progress"
-	"github.com/logbraid/logbraid/internal/ring"
+	"github.com/logbraid/logbraid/internal/admin/progress"
+	"github.com/logbraid/logbraid/internal/worker/ring"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"

@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/encode"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -98,7 +98,7 @@ const ownLogger = "logbraid"
 
 // death is the record that says how a worker ended. Its own run is not the dead one: that is over, and its seqs are its own.
 func (w worker) death() (record.Level, string, []slog.Attr) {
-	fields, _ := wire.ParseFields(w.fields) // the worker has checked them
+	fields, _ := encode.ParseFields(w.fields) // the worker has checked them
 	fields = append(fields, slog.Int("pid", w.pid))
 	if w.run != "" {
 		fields = append(fields, slog.String("dead_run", w.run))

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/ring"
+	"github.com/logbraid/logbraid/internal/worker/ring"
 )
 
 // How workers may end, and what the log says about it.

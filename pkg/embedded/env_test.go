@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/problem"
+	"github.com/logbraid/logbraid/internal/admin/problem"
 )
 
 func TestConfigFromEnv(t *testing.T) {

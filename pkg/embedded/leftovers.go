@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/delivery"
-	"github.com/logbraid/logbraid/internal/ring"
+	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -30,7 +30,7 @@ const (
 // (deaths.go):
 //
 //	meet: a worker connects ------> run, pid --+
-//	buffer files --delivery.Drain--> collector |
+//	buffer files --sender.Drain--> collector |
 //	     run, pid, closed or not --------------+--> a record, when all is known or exitWait is over
 //	Exited: pid, exit status or signal --------+
 type leftovers struct {
@@ -138,9 +138,9 @@ func (l *leftovers) scan(ctx context.Context) {
 	}
 
 	// Under the prefix that is read now, whatever it was when they lived.
-	report, err := delivery.Drain(ctx, delivery.DrainConfig{
+	report, err := sender.Drain(ctx, sender.DrainConfig{
 		Dir: l.m.state.buffer(), Progress: &l.delivered,
-		Target: delivery.Target{
+		Target: sender.Target{
 			NATS: l.m.inProcess("dead workers"), Prefix: l.m.cfg.Prefix, Stream: l.m.cfg.Stream.Name,
 			BatchCompression: l.m.cfg.BatchCompression, Diagnostics: l.m.cfg.Diagnostics,
 		},

@@ -13,10 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/problem"
-	"github.com/logbraid/logbraid/internal/ring"
-	"github.com/logbraid/logbraid/internal/status"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/ring"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -180,7 +181,7 @@ func TestCloseTellsWhatIsUndelivered(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 7 {
-		line := wire.GetLine()
+		line := encode.GetLine()
 		line.Start(time.Now(), record.Info, "work", "stuck")
 		if _, err := r.Append(line.Finish(1000), 100); err != nil {
 			t.Fatal(err)
@@ -246,7 +247,7 @@ func TestCloseWaitsAsLongAsRecordsArrive(t *testing.T) {
 	}
 	const records = 12
 	for range records {
-		line := wire.GetLine()
+		line := encode.GetLine()
 		line.Start(time.Now(), record.Info, "work", "slow")
 		if _, err := r.Append(line.Finish(1000), 100); err != nil {
 			t.Fatal(err)

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/natsconn"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/freeport"
 )

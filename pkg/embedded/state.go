@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/natsconn"
-	"github.com/logbraid/logbraid/internal/ring"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/worker/ring"
 )
 
 // Layout of a master's state, under DIR/.logbraid. The collector keeps its lock

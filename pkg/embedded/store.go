@@ -10,7 +10,7 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
-	"github.com/logbraid/logbraid/internal/disk"
+	"github.com/logbraid/logbraid/internal/store/filesystem"
 )
 
 const (
@@ -43,7 +43,7 @@ func (m *Master) watchStore(ctx context.Context) {
 		if problem == "" {
 			continue
 		}
-		if free, err := disk.Free(m.state.store()); err == nil && free < minFree {
+		if free, err := filesystem.Free(m.state.store()); err == nil && free < minFree {
 			continue
 		}
 		if err := m.server.restart(); err != nil {

@@ -7,8 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/ring"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/ring"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -57,7 +58,7 @@ func discarding(tb testing.TB, dir string) *Publisher {
 const benchMessage = "a message of about eighty characters, as in the other benchmarks of the project"
 
 func emitOne(p *Publisher, now time.Time) {
-	l := wire.GetLine()
+	l := encode.GetLine()
 	l.Start(now, record.Info, "etl.load", benchMessage)
 	l.Int("rows", 120)
 	l.Str("table", "orders")

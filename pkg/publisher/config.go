@@ -11,11 +11,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/delivery"
-	"github.com/logbraid/logbraid/internal/natsconn"
-	"github.com/logbraid/logbraid/internal/problem"
-	"github.com/logbraid/logbraid/internal/settings"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 )
 
@@ -138,11 +139,11 @@ func (c Config) withDefaults() Config {
 	c.App = cmp.Or(c.App, programName())
 	c.Worker = cmp.Or(c.Worker, hostName())
 	c.Prefix = cmp.Or(c.Prefix, "logs")
-	c.Stream = cmp.Or(c.Stream, delivery.DefaultStream)
+	c.Stream = cmp.Or(c.Stream, sender.DefaultStream)
 	c.Buffer = cmp.Or(c.Buffer, defaultBuffer)
 	c.Overflow = cmp.Or(c.Overflow, overflowBlock)
 	c.BlockTimeout = cmp.Or(c.BlockTimeout, defaultTimeout)
-	c.Batch = cmp.Or(c.Batch, delivery.DefaultBatch)
+	c.Batch = cmp.Or(c.Batch, sender.DefaultBatch)
 	c.BatchCompression = cmp.Or(c.BatchCompression, "none")
 	c.MaxRecord = cmp.Or(c.MaxRecord, max(minMaxRecord, min(defaultMaxRecord, c.Buffer/2)))
 	c.CloseTimeout = cmp.Or(c.CloseTimeout, defaultTimeout)
@@ -177,7 +178,7 @@ func (c Config) problems() problem.List {
 	if _, err := wire.ParseLevels(c.Levels); err != nil {
 		l.Add("LOGBRAID_LEVELS", c.Levels, strings.ReplaceAll(err.Error(), "\n", "; "), "info,etl.load=debug")
 	}
-	if _, err := wire.ParseFields(c.Fields); err != nil {
+	if _, err := encode.ParseFields(c.Fields); err != nil {
 		l.Add("LOGBRAID_FIELDS", c.Fields, err.Error(), "trial=17 fold=3")
 	}
 	if len(c.Fields) > maxFields {
@@ -189,7 +190,7 @@ func (c Config) problems() problem.List {
 		}
 	}
 	size("LOGBRAID_BUFFER", c.Buffer, minBuffer, maxBuffer, "16MiB")
-	size("LOGBRAID_BATCH", c.Batch, delivery.MinBatch, maxBatch, "1MiB")
+	size("LOGBRAID_BATCH", c.Batch, sender.MinBatch, maxBatch, "1MiB")
 	size("LOGBRAID_MAX_RECORD", c.MaxRecord, minMaxRecord, maxBatch, "256KiB")
 	if c.Buffer >= minBuffer && c.MaxRecord > c.Buffer/2 {
 		l.Add("LOGBRAID_MAX_RECORD", settings.Size(c.MaxRecord).String(), "more than half of LOGBRAID_BUFFER", "256KiB")

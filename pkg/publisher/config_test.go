@@ -11,9 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/problem"
-	"github.com/logbraid/logbraid/internal/settings"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -151,7 +152,7 @@ func TestLongNames(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	line := wire.GetLine()
+	line := encode.GetLine()
 	line.Start(time.Now(), record.Info, "x", strings.Repeat("m", 20<<10))
 	body := line.Finish(p.maxLine)
 	if n := len(wire.AppendEnd(wire.AppendTail(bytes.Clone(body), p.id), 1<<62)); n > 8<<10 {

@@ -6,7 +6,7 @@ import (
 	"runtime/debug"
 	"sync/atomic"
 
-	"github.com/logbraid/logbraid/internal/delivery"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
 // The runtime has one crash output per process: the first publisher's.
@@ -19,7 +19,7 @@ func (p *Publisher) watchCrash() bool {
 	if p.ring.Path() == "" || p.cfg.NoCrashOutput || !crashTaken.CompareAndSwap(false, true) {
 		return false
 	}
-	f, err := os.OpenFile(delivery.CrashPath(p.ring.Path()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	f, err := os.OpenFile(sender.CrashPath(p.ring.Path()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err == nil {
 		err = errors.Join(debug.SetCrashOutput(f, debug.CrashOptions{}), f.Close()) // it keeps a duplicate
 	}
@@ -33,7 +33,7 @@ func (p *Publisher) watchCrash() bool {
 // unwatchCrash gives the crash output back. The file is empty: we live.
 func (p *Publisher) unwatchCrash() {
 	p.complain("unset crash output", debug.SetCrashOutput(nil, debug.CrashOptions{}))
-	path := delivery.CrashPath(p.ring.Path())
+	path := sender.CrashPath(p.ring.Path())
 	if st, err := os.Stat(path); err == nil && st.Size() == 0 {
 		p.complain("remove crash output", os.Remove(path))
 	}

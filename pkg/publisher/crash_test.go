@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 

@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/delivery"
-	"github.com/logbraid/logbraid/internal/natsconn"
-	"github.com/logbraid/logbraid/internal/ring"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -34,7 +34,7 @@ func noFiles(t testing.TB, dir string) {
 	}
 }
 
-func drain(t testing.TB, dir string, b *natsServer) delivery.Report {
+func drain(t testing.TB, dir string, b *natsServer) sender.Report {
 	t.Helper()
 	report, err := tryDrain(t, dir, b)
 	if err != nil {
@@ -43,9 +43,9 @@ func drain(t testing.TB, dir string, b *natsServer) delivery.Report {
 	return report
 }
 
-func tryDrain(t testing.TB, dir string, b *natsServer) (delivery.Report, error) {
+func tryDrain(t testing.TB, dir string, b *natsServer) (sender.Report, error) {
 	t.Helper()
-	return delivery.Drain(within(t, limit), delivery.DrainConfig{Dir: dir, Target: delivery.Target{NATS: natsconn.Config{URL: b.url()}}})
+	return sender.Drain(within(t, limit), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
 }
 
 // only returns the one run that the collector knows.
@@ -190,7 +190,7 @@ func TestDrainers(t *testing.T) {
 }
 
 func TestDrainRefusesSettings(t *testing.T) {
-	if _, err := delivery.Drain(t.Context(), delivery.DrainConfig{Dir: t.TempDir(), Target: delivery.Target{BatchCompression: "gzip"}}); err == nil || !strings.Contains(err.Error(), "LOGBRAID_BATCH_COMPRESSION") {
+	if _, err := sender.Drain(t.Context(), sender.DrainConfig{Dir: t.TempDir(), Target: sender.Target{BatchCompression: "gzip"}}); err == nil || !strings.Contains(err.Error(), "LOGBRAID_BATCH_COMPRESSION") {
 		t.Errorf("drain with gzip: %v", err)
 	}
 }
@@ -201,8 +201,8 @@ func TestDrainWithDeadline(t *testing.T) {
 	dir := t.TempDir()
 	w := start(t, "log and exit", dir, b.url())
 	w.wait()
-	_, err := delivery.Drain(within(t, 100*time.Millisecond), delivery.DrainConfig{Dir: dir, Target: delivery.Target{NATS: natsconn.Config{URL: b.url()}}})
-	var kept *delivery.KeptError
+	_, err := sender.Drain(within(t, 100*time.Millisecond), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
+	var kept *sender.KeptError
 	if !errors.As(err, &kept) || kept.Records != 10 || !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatalf("drain without a collector: %v", err)
 	}
@@ -221,16 +221,16 @@ func TestUndeliverableBufferBlocksNoOther(t *testing.T) {
 	leftover(t, dir, lost, "gone", 1)
 	leftover(t, dir, fine, "logs", 1)
 	c := collect(t, b, nil)
-	cfg := delivery.DrainConfig{Dir: dir, Target: delivery.Target{NATS: natsconn.Config{URL: b.url()}}, Turn: 20 * time.Millisecond}
+	cfg := sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}, Turn: 20 * time.Millisecond}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() {
-		_, err := delivery.Drain(ctx, cfg)
+		_, err := sender.Drain(ctx, cfg)
 		done <- err
 	}()
 	c.await("the second buffer", func() bool { r := c.runs[fine.Run]; return r != nil && r.ended })
 	cancel()
-	var kept *delivery.KeptError
+	var kept *sender.KeptError
 	if err := <-done; !errors.As(err, &kept) || kept.Records != 1 || !strings.Contains(kept.Path, lost.Run) {
 		t.Errorf("%v", err)
 	}

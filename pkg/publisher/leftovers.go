@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/delivery"
-	"github.com/logbraid/logbraid/internal/natsconn"
-	"github.com/logbraid/logbraid/internal/progress"
+	"github.com/logbraid/logbraid/internal/admin/progress"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
 // leftovers delivers what dead workers have left in the buffer directory, beside the publisher's own
@@ -29,24 +29,24 @@ type leftovers struct {
 // of every run.
 const leftoversPatience = 2 * time.Second
 
-func (l *leftovers) start(cfg Config, to delivery.Target) {
+func (l *leftovers) start(cfg Config, to sender.Target) {
 	l.patience, l.diag, l.done = cmp.Or(cfg.drain, leftoversPatience), cfg.Diagnostics, make(chan struct{})
 	ctx, cancel := context.WithCancel(context.Background())
 	l.stop = cancel
 	go func() {
 		defer close(l.done)
 		if cfg.BufferDir != "" && !natsconn.HasMaster(cfg.NATS) {
-			l.deliver(ctx, delivery.DrainConfig{Dir: cfg.BufferDir, Target: to, Progress: &l.progress})
+			l.deliver(ctx, sender.DrainConfig{Dir: cfg.BufferDir, Target: to, Progress: &l.progress})
 		}
 	}()
 }
 
-func (l *leftovers) deliver(ctx context.Context, cfg delivery.DrainConfig) {
-	report, err := delivery.Drain(ctx, cfg)
+func (l *leftovers) deliver(ctx context.Context, cfg sender.DrainConfig) {
+	report, err := sender.Drain(ctx, cfg)
 	for _, run := range report.Runs {
 		l.diag.Info("delivered what a dead worker had left", "worker", run.Worker, "run", run.Run, "records", run.Sent, "crash", run.Crash)
 	}
-	var kept *delivery.KeptError
+	var kept *sender.KeptError
 	switch {
 	case errors.As(err, &kept) && ctx.Err() != nil:
 		l.diag.Warn("what a dead worker had left is kept for the next start", "records", kept.Records, "file", kept.Path)

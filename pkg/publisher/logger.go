@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/encode"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -20,7 +20,7 @@ import (
 type Logger struct {
 	pub    *Publisher
 	name   string
-	prefix *wire.Prefix
+	prefix *encode.Prefix
 	levels levelCache
 }
 
@@ -47,7 +47,7 @@ func (p *Publisher) Logger(name string) *Logger {
 // With returns a logger whose records all have attrs, which are encoded here, once.
 func (l *Logger) With(attrs ...slog.Attr) *Logger {
 	attrs = slices.Clone(attrs)
-	prefix := wire.NewPrefix(l.prefix, func(line *wire.Line) { line.Attrs(attrs) })
+	prefix := encode.NewPrefix(l.prefix, func(line *encode.Line) { line.Attrs(attrs) })
 	return &Logger{pub: l.pub, name: l.name, prefix: prefix}
 }
 
@@ -95,7 +95,7 @@ func (l *Logger) Log(level record.Level, msg string, attrs ...slog.Attr) {
 
 // log is the hot path. Levels have been checked. The caller's caller is where the program logs.
 func (l *Logger) log(level record.Level, msg string, attrs []slog.Attr) {
-	line := wire.GetLine()
+	line := encode.GetLine()
 	line.Start(l.pub.clock.now(), level, l.name, msg)
 	line.Prefix(l.prefix)
 	line.Attrs(attrs)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/encode"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -209,7 +209,7 @@ func (h *logrusHook) Fire(e *logrus.Entry) error {
 
 func (h *logrusHook) log(e *logrus.Entry) {
 	name, named := e.Data[loggerKey].(string)
-	line := wire.GetLine()
+	line := encode.GetLine()
 	line.Start(e.Time, fromLogrus(e.Level), name, e.Message)
 	line.Prefix(h.pub.fields)
 	appendData(line, e.Data, named)
@@ -221,7 +221,7 @@ func (h *logrusHook) log(e *logrus.Entry) {
 }
 
 // appendData adds the fields in the order of their keys, as logrus's formatters do.
-func appendData(line *wire.Line, data logrus.Fields, named bool) {
+func appendData(line *encode.Line, data logrus.Fields, named bool) {
 	var room [16]string
 	keys := room[:0]
 	for k := range data {

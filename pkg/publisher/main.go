@@ -12,7 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -96,7 +97,7 @@ func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int)
 
 // logPanic makes a record of a panic that goes on. The caller is the function that has recovered it.
 func (p *Publisher) logPanic(v any) {
-	line := wire.GetLine()
+	line := encode.GetLine()
 	line.Start(time.Now(), record.Fatal, "", fmt.Sprintf("panic: %v", v))
 	line.Prefix(p.fields)
 	line.Stack(string(debug.Stack()))

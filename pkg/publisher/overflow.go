@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/ring"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/worker/ring"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -208,7 +208,7 @@ func (o *overflow) report() {
 		if !over && now.Sub(o.reportedAt) < reportEvery {
 			return
 		}
-		if err := o.ring.Report(now, func(line *wire.Line) { appendDrops(line, stats, o.told) }); err != nil {
+		if err := o.ring.Report(now, func(line *encode.Line) { appendDrops(line, stats, o.told) }); err != nil {
 			return // no room yet
 		}
 		o.told, o.reportedAt = stats, now
@@ -220,7 +220,7 @@ func (o *overflow) report() {
 }
 
 // appendDrops adds how many were dropped at which level and why, since before.
-func appendDrops(line *wire.Line, now, before ring.Stats) {
+func appendDrops(line *encode.Line, now, before ring.Stats) {
 	var levels, reasons [len(now.Dropped)]uint64
 	for level, of := range now.Dropped {
 		for reason, n := range of {

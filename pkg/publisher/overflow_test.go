@@ -10,8 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/ring"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/ring"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -33,7 +34,7 @@ func newHarness(t *testing.T, mode string) *harness {
 }
 
 func (h *harness) log(level record.Level) error {
-	l := wire.GetLine()
+	l := encode.GetLine()
 	defer l.Free()
 	l.Start(time.Now(), level, "test", "m")
 	l.Str("pad", strings.Repeat("x", 800))
@@ -45,7 +46,7 @@ func (h *harness) fill() {
 	h.t.Helper()
 	for _, size := range []int{800, 1} {
 		for {
-			l := wire.GetLine()
+			l := encode.GetLine()
 			l.Start(time.Now(), record.Warn, "test", "m")
 			l.Str("pad", strings.Repeat("x", size))
 			_, err := h.ring.Append(l.Finish(4<<10), 100)

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/delivery"
-	"github.com/logbraid/logbraid/internal/natsconn"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
@@ -107,7 +107,7 @@ func crashWith(f func()) func(cfg publisher.Config) error {
 func drainOnce(cfg publisher.Config) error {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
-	_, err := delivery.Drain(ctx, delivery.DrainConfig{Dir: cfg.BufferDir, Target: delivery.Target{NATS: cfg.NATS}})
+	_, err := sender.Drain(ctx, sender.DrainConfig{Dir: cfg.BufferDir, Target: sender.Target{NATS: cfg.NATS}})
 	return err
 }
 

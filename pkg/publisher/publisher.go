@@ -56,17 +56,18 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/logbraid/logbraid/internal/delivery"
-	"github.com/logbraid/logbraid/internal/natsconn"
-	"github.com/logbraid/logbraid/internal/progress"
-	"github.com/logbraid/logbraid/internal/ring"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/admin/progress"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // The way of a record through this package:
 //
-//	slog.go, logrus.go, logger.go, writer.go  a log call becomes a wire.Line
+//	slog.go, logrus.go, logger.go, writer.go  a log call becomes a encode.Line
 //	publisher.go  emit takes it
 //	overflow.go   it goes into the buffer, waits for room, or is dropped
 //	sender.go     one goroutine sends what the buffer holds
@@ -84,7 +85,7 @@ type Publisher struct {
 	levels levelSet
 	remote remoteLevels
 	logrus logrusState
-	fields *wire.Prefix // Config.Fields
+	fields *encode.Prefix // Config.Fields
 
 	console *console // single-process mode; the rest is then nil
 
@@ -99,7 +100,7 @@ type Publisher struct {
 	mute    atomic.Bool // an outage has lasted as long as a dying process waits: the next need not wait
 
 	// The goroutine that sends (sender.go).
-	sender *delivery.Sender
+	sender *sender.Sender
 	state  atomic.Int32 // working, idle or pacing
 	wake   chan struct{}
 	full   int  // bytes in the buffer that make a message worth sending at once
@@ -141,11 +142,11 @@ func New(cfg Config) (*Publisher, error) {
 		finished: make(chan struct{}),
 	}
 	p.levels.set(levels)
-	if fields, _ := wire.ParseFields(cfg.Fields); len(fields) > 0 { // they were checked above
-		p.fields = wire.NewPrefix(nil, func(l *wire.Line) { l.Attrs(fields) })
+	if fields, _ := encode.ParseFields(cfg.Fields); len(fields) > 0 { // they were checked above
+		p.fields = encode.NewPrefix(nil, func(l *encode.Line) { l.Attrs(fields) })
 	}
-	if tail := len(wire.AppendTail(nil, p.id)) + wire.EndLen; tail > wire.TailRoom {
-		p.maxLine -= tail - wire.TailRoom
+	if tail := len(wire.AppendTail(nil, p.id)) + wire.EndLen; tail > encode.TailRoom {
+		p.maxLine -= tail - encode.TailRoom
 	}
 	if !cfg.NATS.Configured() {
 		p.console = newConsole(cfg, p.id)
@@ -166,7 +167,7 @@ func (p *Publisher) start() (err error) {
 	p.over = newOverflow(p.ring, p.cfg, p.hurry)
 	to := p.target()
 	p.remote.p = p
-	link, err := delivery.Connect(to, natsconn.Hooks{
+	link, err := sender.Connect(to, natsconn.Hooks{
 		Connected:    func(nc *nats.Conn) { p.up.Store(true); p.remote.listen(nc) },
 		Disconnected: func(*nats.Conn, error) { p.up.Store(false) },
 	})
@@ -183,8 +184,8 @@ func (p *Publisher) start() (err error) {
 	return nil
 }
 
-func (p *Publisher) target() delivery.Target {
-	return delivery.Target{
+func (p *Publisher) target() sender.Target {
+	return sender.Target{
 		NATS: p.cfg.NATS, Prefix: p.cfg.Prefix, Stream: p.cfg.Stream,
 		BatchCompression: p.cfg.BatchCompression, Diagnostics: p.cfg.Diagnostics,
 	}
@@ -210,7 +211,7 @@ func (p *Publisher) Identity() record.Identity { return p.id }
 
 // emit takes a record: the one way in, for all front ends. It frees line. It
 // never waits for the network; in a full buffer it waits as Overflow says.
-func (p *Publisher) emit(line *wire.Line) {
+func (p *Publisher) emit(line *encode.Line) {
 	if p.cfg.ReplaceAttr != nil {
 		line = replacer(p.cfg.ReplaceAttr).record(line)
 	}
@@ -231,7 +232,7 @@ func (p *Publisher) emit(line *wire.Line) {
 
 // submit emits a record of a library that ends the process behind one of level fatal or panic: that
 // is delivered first.
-func (p *Publisher) submit(line *wire.Line) {
+func (p *Publisher) submit(line *encode.Line) {
 	level := line.Level()
 	p.emit(line)
 	if level >= record.Fatal {

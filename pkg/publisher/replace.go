@@ -7,8 +7,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/logbraid/logbraid/internal/jsonline"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -17,9 +18,9 @@ import (
 type replacer func(groups []string, a slog.Attr) slog.Attr
 
 // record returns a line with what becomes of l, and frees l.
-func (f replacer) record(l *wire.Line) *wire.Line {
+func (f replacer) record(l *encode.Line) *encode.Line {
 	defer l.Free()
-	out := wire.GetLine()
+	out := encode.GetLine()
 	r, err := record.Parse(append(l.Finish(math.MaxInt), '}'))
 	if err != nil { // cannot be; but a record that f has not seen must not get out
 		out.Start(r.Time, l.Level(), wire.OwnLogger, "record withheld: it cannot be read for ReplaceAttr")
@@ -58,7 +59,7 @@ func (f replacer) object(groups []string, value []byte) []byte {
 	for k, v := range jsonline.Fields(value) {
 		if a, ok := f.attr(groups, string(jsonline.Unescape(k)), v); ok {
 			out = append(jsonline.AppendString(out, a.Key), ':')
-			out = append(wire.AppendValue(out, a.Value.Any()), ',')
+			out = append(encode.AppendValue(out, a.Value.Any()), ',')
 		}
 	}
 	return append(bytes.TrimSuffix(out, []byte{','}), '}')
@@ -71,7 +72,7 @@ func (f replacer) list(groups []string, key string, value []byte) []byte {
 	out := []byte{'['}
 	for _, v := range elements {
 		if a, ok := f.attr(groups, key, v); ok {
-			out = append(wire.AppendValue(out, a.Value.Any()), ',')
+			out = append(encode.AppendValue(out, a.Value.Any()), ',')
 		}
 	}
 	return append(bytes.TrimSuffix(out, []byte{','}), ']')

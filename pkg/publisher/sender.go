@@ -3,7 +3,7 @@ package publisher
 import (
 	"time"
 
-	"github.com/logbraid/logbraid/internal/delivery"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
 // interval is the least time between two messages, unless the second is full or a caller waits for it.
@@ -23,7 +23,7 @@ const (
 //	emit ── put ──> buffer ─┐        ┌── publish ──> server ──> collector
 //	  └── wake, if it rests ┴─ send ─┤
 //	                                 └── answer: release, admit blocked calls, end flushes
-func (p *Publisher) send(link *delivery.Link) {
+func (p *Publisher) send(link *sender.Link) {
 	defer close(p.done)
 	defer link.Close()
 	due := time.NewTimer(0) // the next message

@@ -6,7 +6,7 @@ import (
 	"runtime"
 	"slices"
 
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/encode"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -26,7 +26,7 @@ func (p *Publisher) SlogHandler() slog.Handler { return &slogHandler{pub: p, pre
 type slogHandler struct {
 	pub    *Publisher
 	name   string
-	prefix *wire.Prefix
+	prefix *encode.Prefix
 	groups int // open in prefix
 	levels levelCache
 }
@@ -61,7 +61,7 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 	if r.Time.IsZero() {
 		r.Time = h.pub.clock.now()
 	}
-	line := wire.GetLine()
+	line := encode.GetLine()
 	name, named := h.encode(line, &r, h.name)
 	if named {
 		// The name stands before the attributes, one of which it was: once more, from the start.
@@ -81,7 +81,7 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 }
 
 // addContext adds what Config.ContextAttrs finds in a call's context.
-func (p *Publisher) addContext(line *wire.Line, ctx context.Context) {
+func (p *Publisher) addContext(line *encode.Line, ctx context.Context) {
 	if p.cfg.ContextAttrs != nil && ctx != nil {
 		line.Attrs(p.cfg.ContextAttrs(ctx))
 	}
@@ -89,7 +89,7 @@ func (p *Publisher) addContext(line *wire.Line, ctx context.Context) {
 
 // encode starts line with what r says, and returns the name that r gives its logger, if it does:
 // the last one counts.
-func (h *slogHandler) encode(line *wire.Line, r *slog.Record, logger string) (name string, named bool) {
+func (h *slogHandler) encode(line *encode.Line, r *slog.Record, logger string) (name string, named bool) {
 	line.Start(r.Time, fromSlog(r.Level), logger, r.Message)
 	line.Prefix(h.prefix)
 	r.Attrs(func(a slog.Attr) bool {
@@ -123,7 +123,7 @@ func (h *slogHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 		})
 	}
 	if len(attrs) > 0 {
-		d.prefix = wire.NewPrefix(h.prefix, func(l *wire.Line) { l.Attrs(attrs) })
+		d.prefix = encode.NewPrefix(h.prefix, func(l *encode.Line) { l.Attrs(attrs) })
 	}
 	return d
 }
@@ -134,6 +134,6 @@ func (h *slogHandler) WithGroup(name string) slog.Handler {
 	}
 	d := h.derive()
 	d.groups++
-	d.prefix = wire.NewPrefix(h.prefix, func(l *wire.Line) { l.OpenGroup(name) })
+	d.prefix = encode.NewPrefix(h.prefix, func(l *encode.Line) { l.OpenGroup(name) })
 	return d
 }

@@ -16,10 +16,11 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/logbraid/logbraid/internal/delivery"
-	"github.com/logbraid/logbraid/internal/natsconn"
-	"github.com/logbraid/logbraid/internal/ring"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/freeport"
@@ -206,13 +207,13 @@ func TestStreamDrainCutsElsewhere(t *testing.T) {
 	defer nc.Close()
 	m := &nats.Msg{Subject: wire.Subject("logs", "etl", "w1"), Data: payload, Header: nats.Header{
 		wire.HeaderName: {string(batch.AppendHeader(nil))},
-		"Nats-Msg-Id":   {delivery.MessageID(p.secret, batch)},
+		"Nats-Msg-Id":   {sender.MessageID(p.secret, batch)},
 	}}
 	if _, err := nc.RequestMsg(m, limit); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 { // the drainer is killed before it removes the file, and comes again
-		report, err := delivery.Drain(within(t, limit), delivery.DrainConfig{Dir: dir, Target: delivery.Target{NATS: natsconn.Config{URL: b.url()}}})
+		report, err := sender.Drain(within(t, limit), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
 		if err != nil || len(report.Runs) != 1 || report.Runs[0].Sent != 10 {
 			t.Fatalf("%+v, %v", report, err)
 		}
@@ -277,7 +278,7 @@ func TestStreamLateAnswerOfAnotherBuffer(t *testing.T) {
 	if err := nc.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := delivery.Drain(within(t, limit), delivery.DrainConfig{Dir: dir, Target: delivery.Target{NATS: natsconn.Config{URL: b.url()}}}); err != nil {
+	if _, err := sender.Drain(within(t, limit), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}}); err != nil {
 		t.Fatal(err)
 	}
 	<-done
@@ -311,7 +312,7 @@ func leftover(t testing.TB, dir string, id record.Identity, prefix string, n int
 	}
 	g.secret = r.Info().Secret
 	for i := range n {
-		l := wire.GetLine()
+		l := encode.GetLine()
 		l.Start(time.Unix(1_800_000_000, 0), record.Info, "l", fmt.Sprint(i))
 		body := bytes.Clone(l.Finish(4096))
 		l.Free()

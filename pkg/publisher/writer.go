@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/lines"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/parse"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -43,12 +43,12 @@ type Writer struct {
 	p     *Publisher
 	o     LineOptions
 	mu    sync.Mutex
-	split lines.Splitter // guarded by mu
+	split parse.Splitter // guarded by mu
 }
 
 // Writer returns a writer whose lines become records.
 func (p *Publisher) Writer(o LineOptions) *Writer {
-	return &Writer{p: p, o: o, split: lines.Splitter{Max: p.cfg.MaxRecord}}
+	return &Writer{p: p, o: o, split: parse.Splitter{Max: p.cfg.MaxRecord}}
 }
 
 // Write never fails, and takes all of b, until the publisher is closed; then it returns
@@ -64,7 +64,7 @@ func (w *Writer) Write(b []byte) (int, error) {
 	if w.split.Idle() && len(b) > 0 && b[len(b)-1] == '\n' {
 		// Whole lines, as every logging library writes them: nothing to keep, so no lock.
 		w.mu.Unlock()
-		split := lines.Splitter{Max: w.p.cfg.MaxRecord}
+		split := parse.Splitter{Max: w.p.cfg.MaxRecord}
 		split.Feed(b, w.line)
 		return len(b), nil
 	}
@@ -77,14 +77,14 @@ func (w *Writer) line(text []byte, part int) {
 	if len(bytes.TrimSpace(text)) == 0 {
 		return
 	}
-	l := wire.GetLine()
+	l := encode.GetLine()
 	if part > 0 || w.o.Plain {
 		l.Start(w.p.clock.now(), w.o.Level, w.o.Logger, string(text))
 		if part > 0 {
 			l.Int("part", int64(part))
 		}
 	} else {
-		lines.Adopt(l, text, lines.Defaults{Time: w.p.clock.now(), Level: w.o.Level, Logger: w.o.Logger})
+		parse.Adopt(l, text, parse.Defaults{Time: w.p.clock.now(), Level: w.o.Level, Logger: w.o.Logger})
 	}
 	if w.p.admitLine(l, w.o.Attrs) {
 		w.p.submit(l)
@@ -93,7 +93,7 @@ func (w *Writer) line(text []byte, part int) {
 
 // admitLine adds what a line of text does not have, and reports whether its level lets it through;
 // otherwise it frees l.
-func (p *Publisher) admitLine(l *wire.Line, attrs []slog.Attr) bool {
+func (p *Publisher) admitLine(l *encode.Line, attrs []slog.Attr) bool {
 	if len(p.levels.table().names) > 0 && !p.levels.admits(string(l.Logger()), l.Level()) {
 		l.Free()
 		return false
@@ -134,14 +134,14 @@ func (w *Writer) Close() error { return w.Sync() }
 // r, ctx's cause when ctx ends first, or r's error; what was read by then has become records. When
 // ctx ends, one Read may still be waiting in r, and what it gets is lost: close r.
 func (p *Publisher) Lines(ctx context.Context, r io.Reader, o LineOptions) error {
-	return lines.Read(ctx, r, lines.Options{
+	return parse.Read(ctx, r, parse.Options{
 		Logger:    o.Logger,
 		Level:     o.Level,
 		Plain:     o.Plain,
 		MaxRecord: p.cfg.MaxRecord,
 		TraceWait: o.traceWait,
 		Now:       p.clock.now,
-	}, func(l *wire.Line) {
+	}, func(l *encode.Line) {
 		if p.admitLine(l, o.Attrs) {
 			p.emit(l)
 		}

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/jsonline"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
 // A Level is the severity of a record. Levels are ordered: Trace < Debug < ... < Panic.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/jsonline"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
 // A Record is one record of the log. What it lacks is zero.

@@ -4,7 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -15,8 +16,8 @@ var (
 )
 
 // line returns a whole line of testID.
-func line(seq uint64, build func(l *wire.Line)) []byte {
-	l := wire.GetLine()
+func line(seq uint64, build func(l *encode.Line)) []byte {
+	l := encode.GetLine()
 	defer l.Free()
 	l.Start(testTime, record.Info, "etl.load", "row loaded")
 	if build != nil {
@@ -40,7 +41,7 @@ var raceDetector bool
 
 // benchLine is the record of the project's own measurements: about 250 bytes, 80 of them the
 // message, three fields.
-func benchLine(l *wire.Line, now time.Time) {
+func benchLine(l *encode.Line, now time.Time) {
 	l.Start(now, record.Info, "etl.load", "loaded a block of rows from the staging table into the warehouse, without retries")
 	l.Int("rows", 120)
 	l.Str("table", "orders")

@@ -6,7 +6,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/logbraid/logbraid/internal/jsonline"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
 // appendWord appends a name or a value: as it is if that leaves no doubt where it ends, in

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/jsonline"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
 // TextOptions say how [AppendText] shows a record. The zero value gives one plain line.

@@ -10,7 +10,8 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -18,11 +19,11 @@ func TestText(t *testing.T) {
 	const head = "2026-11-21T10:00:00.123456Z INFO  etl.load[w3] row loaded"
 	for _, c := range []struct {
 		name  string
-		build func(l *wire.Line)
+		build func(l *encode.Line)
 		want  string
 	}{
-		{"plain", func(l *wire.Line) { l.Int("rows", 120) }, head + " rows=120\n"},
-		{"values", func(l *wire.Line) {
+		{"plain", func(l *encode.Line) { l.Int("rows", 120) }, head + " rows=120\n"},
+		{"values", func(l *encode.Line) {
 			l.Str("bare", "a/b-c:d,e")
 			l.Str("greek", "αβγ")
 			l.Str("empty", "")
@@ -33,7 +34,7 @@ func TestText(t *testing.T) {
 			l.Any("nil", nil)
 			l.Str("a b", "key")
 		}, head + ` bare=a/b-c:d,e greek=αβγ empty="" spaces="a b" equals="a=b" quote="a\"b\\c" list=[1,"x y","\u202e"] nil=null "a b"=key` + "\n"},
-		{"error, stack, caller", func(l *wire.Line) {
+		{"error, stack, caller", func(l *encode.Line) {
 			l.Err(errors.New("no such file"))
 			l.Stack("main.main\n\t/x.go:1\r\nend\n")
 			l.Caller("a/b.go", 3)
@@ -64,7 +65,7 @@ func TestTextForgesNothing(t *testing.T) {
 		"%n %s ${jndi:ldap://x}":               "%n %s ${jndi:ldap://x}",
 		"\x9b2J":                               "\ufffd2J",
 	} {
-		l := wire.GetLine()
+		l := encode.GetLine()
 		l.Start(testTime, record.Info, "x", in)
 		b := wire.AppendEnd(append(append([]byte(nil), l.Finish(1<<20)...), testTail...), 1)
 		if got, want := string(record.AppendText(nil, b, record.TextOptions{})), "2026-11-21T10:00:00.123456Z INFO  x[w3] "+want+"\n"; got != want {
@@ -80,7 +81,7 @@ func TestTextForgesNothing(t *testing.T) {
 		l.Free()
 	}
 	// A name cannot pass for a name with a worker behind it.
-	l := wire.GetLine()
+	l := encode.GetLine()
 	defer l.Free()
 	l.Start(testTime, record.Info, "etl[w4] fine", "x")
 	got := string(record.AppendText(nil, wire.AppendEnd(append(append([]byte(nil), l.Finish(1<<20)...), testTail...), 1), record.TextOptions{}))
@@ -128,7 +129,7 @@ func checkShown(t *testing.T, text []byte) {
 }
 
 func TestTextColor(t *testing.T) {
-	got := string(record.AppendText(nil, line(1, func(l *wire.Line) { l.Int("rows", 120) }), record.TextOptions{Color: true}))
+	got := string(record.AppendText(nil, line(1, func(l *encode.Line) { l.Int("rows", 120) }), record.TextOptions{Color: true}))
 	const want = "\x1b[2m2026-11-21T10:00:00.123456Z\x1b[0m \x1b[32mINFO \x1b[0m etl.load[w3] row loaded \x1b[2mrows=\x1b[0m120\n"
 	if got != want {
 		t.Errorf("\n got %q\nwant %q", got, want)
@@ -136,7 +137,7 @@ func TestTextColor(t *testing.T) {
 }
 
 func TestTextStack(t *testing.T) {
-	got := string(record.AppendText(nil, line(1, func(l *wire.Line) { l.Stack("goroutine 1:\nmain.main\n\t\t/x.go\x1b:1\r\n\n") }), record.TextOptions{Stack: true}))
+	got := string(record.AppendText(nil, line(1, func(l *encode.Line) { l.Stack("goroutine 1:\nmain.main\n\t\t/x.go\x1b:1\r\n\n") }), record.TextOptions{Stack: true}))
 	const want = "2026-11-21T10:00:00.123456Z INFO  etl.load[w3] row loaded\n    goroutine 1:\n    main.main\n            /x.go\\x1b:1\n"
 	if got != want {
 		t.Errorf("\n got %s\nwant %s", got, want)
@@ -164,7 +165,7 @@ func TestTextAllocatesNothing(t *testing.T) {
 	if raceDetector {
 		t.Skip("sync.Pool drops items at random under the race detector")
 	}
-	b := line(1, func(l *wire.Line) { l.Int("rows", 120); l.Str("table", "orders"); l.Float("seconds", 0.125) })
+	b := line(1, func(l *encode.Line) { l.Int("rows", 120); l.Str("table", "orders"); l.Float("seconds", 0.125) })
 	buf := make([]byte, 0, 1024)
 	if n := testing.AllocsPerRun(1000, func() { buf = record.AppendText(buf[:0], b, record.TextOptions{Color: true}) }); n != 0 {
 		t.Errorf("%v allocations", n)
@@ -204,7 +205,7 @@ func TestTextOfPlainFields(t *testing.T) {
 }
 
 func BenchmarkText(b *testing.B) {
-	l := line(7, func(l *wire.Line) { benchLine(l, time.Now()) })
+	l := line(7, func(l *encode.Line) { benchLine(l, time.Now()) })
 	var buf []byte
 	b.SetBytes(int64(len(l)))
 	b.ReportAllocs()
@@ -218,7 +219,7 @@ func FuzzText(f *testing.F) {
 		f.Add([]byte(s))
 		f.Add([]byte(`{"time":"` + s + `","level":"` + s + `","logger":"` + s + `","msg":"` + s + `","worker":"` + s + `","` + s + `":"` + s + `","stack":"` + s + `"}`))
 		f.Add(bytes.Replace(line(7, nil), []byte("row loaded"), []byte(s), 1))
-		f.Add(line(7, func(l *wire.Line) { l.Str(s, s); l.Stack(s) }))
+		f.Add(line(7, func(l *encode.Line) { l.Str(s, s); l.Stack(s) }))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) { checkText(t, b) })
 }

@@ -30,7 +30,7 @@ type kind struct {
 
 // A password, and a certificate: wrong at first, then put right; then rotated at the server, and after that at the clients. Collector
 // and worker say what is wrong, try on, and take up the new files by themselves; nothing that was logged meanwhile is lost. (Tokens and nkeys are
-// tested in internal/natsconn.)
+// tested in internal/broker/natsconn.)
 func TestCredentials(t *testing.T) {
 	t.Parallel()
 	for _, make := range []func(*testing.T) kind{password, clientCertificate} {

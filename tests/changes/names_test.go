@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/ring"
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/ring"
 	"github.com/logbraid/logbraid/tests/checker"
 	"github.com/logbraid/logbraid/tests/harness"
 )

@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/logdir"
+	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/checker"

@@ -10,7 +10,8 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/logbraid/logbraid/internal/wire"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/harness"
 )
@@ -97,7 +98,7 @@ func TestRecordsInAnothersName(t *testing.T) {
 // tinyRuns publishes so many runs of a worker, each with one record.
 func tinyRuns(t *testing.T, nc *nats.Conn, worker string, n int) {
 	t.Helper()
-	l := wire.GetLine()
+	l := encode.GetLine()
 	defer l.Free()
 	l.Start(time.Now(), record.Info, "", "tiny")
 	body := l.Finish(1 << 10)

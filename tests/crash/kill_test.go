@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/delivery"
-	"github.com/logbraid/logbraid/internal/natsconn"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/tests/harness"
 	"github.com/logbraid/logbraid/tests/long"
 )
@@ -151,7 +151,7 @@ func (r *run) finish() {
 	if r.Master == nil { // which would do it by itself
 		ctx, cancel := context.WithTimeout(context.Background(), harness.Guard)
 		defer cancel()
-		report, err := delivery.Drain(ctx, delivery.DrainConfig{Dir: r.Buffers, Target: delivery.Target{NATS: natsconn.Config{URL: r.Server.URL}}})
+		report, err := sender.Drain(ctx, sender.DrainConfig{Dir: r.Buffers, Target: sender.Target{NATS: natsconn.Config{URL: r.Server.URL}}})
 		if err != nil || report.InUse > 0 || len(report.Unreadable) > 0 {
 			r.T.Errorf("drain: %v: %+v", err, report)
 		}

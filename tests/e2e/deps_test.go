@@ -23,17 +23,17 @@ func goList(t *testing.T, args ...string) []string {
 func TestForbiddenImports(t *testing.T) {
 	const ours = "github.com/logbraid/logbraid/"
 	forbidden := map[string][]string{
-		"internal/jsonline": {"github.com/", "golang.org/x/"},
-		"pkg/record":        {"github.com/nats-io/", "github.com/sirupsen/", "github.com/klauspost/", "golang.org/x/", ours + "internal/wire"},
-		"internal/wire":     {"github.com/nats-io/", "github.com/sirupsen/", "github.com/klauspost/", "golang.org/x/", ours + "pkg/publisher", ours + "pkg/collector"},
-		"pkg/publisher":     {"github.com/nats-io/nats-server", "github.com/spf13/cobra", "github.com/prometheus/", ours + "pkg/collector", ours + "pkg/consumer", ours + "pkg/embedded", ours + "internal/otlp", "google.golang.org/"},
-		"pkg/collector":     {"github.com/nats-io/nats-server", "github.com/spf13/cobra", "github.com/prometheus/", "google.golang.org/grpc", ours + "pkg/publisher", ours + "pkg/consumer", ours + "pkg/embedded"},
+		"internal/format/jsonline": {"github.com/", "golang.org/x/"},
+		"pkg/record":               {"github.com/nats-io/", "github.com/sirupsen/", "github.com/klauspost/", "golang.org/x/", ours + "internal/format/wire"},
+		"internal/format/wire":     {"github.com/nats-io/", "github.com/sirupsen/", "github.com/klauspost/", "golang.org/x/", ours + "pkg/publisher", ours + "pkg/collector"},
+		"pkg/publisher":            {"github.com/nats-io/nats-server", "github.com/spf13/cobra", "github.com/prometheus/", ours + "pkg/collector", ours + "pkg/consumer", ours + "pkg/embedded", ours + "internal/handler/otlp", "google.golang.org/"},
+		"pkg/collector":            {"github.com/nats-io/nats-server", "github.com/spf13/cobra", "github.com/prometheus/", "google.golang.org/grpc", ours + "pkg/publisher", ours + "pkg/consumer", ours + "pkg/embedded"},
 		"pkg/consumer": {"github.com/nats-io/nats-server", "github.com/spf13/cobra", "github.com/prometheus/", "github.com/sirupsen/", "github.com/klauspost/compress/zstd",
-			ours + "pkg/publisher", ours + "pkg/collector", ours + "pkg/embedded", ours + "internal/ring", ours + "internal/logdir"},
-		"pkg/embedded":    {"github.com/spf13/cobra", "github.com/prometheus/", ours + "cmd/"},
-		"tests/checker":   {ours + "pkg/", ours + "internal/"},
-		"internal/ring":   {"github.com/nats-io/", "github.com/sirupsen/"},
-		"internal/logdir": {"github.com/nats-io/", "github.com/sirupsen/"},
+			ours + "pkg/publisher", ours + "pkg/collector", ours + "pkg/embedded", ours + "internal/worker/ring", ours + "internal/store/logdir"},
+		"pkg/embedded":          {"github.com/spf13/cobra", "github.com/prometheus/", ours + "cmd/"},
+		"tests/checker":         {ours + "pkg/", ours + "internal/"},
+		"internal/worker/ring":  {"github.com/nats-io/", "github.com/sirupsen/"},
+		"internal/store/logdir": {"github.com/nats-io/", "github.com/sirupsen/"},
 	}
 	for pkg, prefixes := range forbidden {
 		deps := goList(t, "-deps", "./"+pkg)

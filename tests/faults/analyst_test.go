@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/natsconn"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/tests/harness"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/verify"
+	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/tests/checker"
 )
 

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/natsconn"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/cli"
-	"github.com/logbraid/logbraid/internal/overview"
+	"github.com/logbraid/logbraid/internal/query/overview"
+	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
 // A screen shows how the job goes: on a terminal some lines that are drawn again and again, elsewhere only

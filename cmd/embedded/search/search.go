@@ -20,8 +20,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/overview"
-	"github.com/logbraid/logbraid/internal/status"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/query/overview"
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
 

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/cli"
-	"github.com/logbraid/logbraid/internal/overview"
+	"github.com/logbraid/logbraid/internal/query/overview"
+	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
 // A Summary is what came of a search. All but the best trial was read from the log.

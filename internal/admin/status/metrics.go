@@ -1,0 +1,145 @@
+package status
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/pkg/collector"
+)
+
+// A metric is read from the collector's numbers when Prometheus asks; there is no second copy of them. None has a label for
+// workers: names come and go, and a time series for each would stay. collector stats has them.
+type metric struct {
+	name, help string // a counter's name ends in _total
+	value      func(Report) float64
+}
+
+func counter(name, help string, value func(Report) uint64) metric {
+	return metric{name + "_total", help, func(r Report) float64 { return float64(value(r)) }}
+}
+
+func gauge(name, help string, value func(Report) float64) metric { return metric{name, help, value} }
+
+// ofStream is 0 in direct delivery.
+func ofStream(name, help string, value func(*collector.StreamStats) uint64) metric {
+	return gauge("stream_"+name, help, func(r Report) float64 {
+		if r.Stream == nil {
+			return 0
+		}
+		return float64(value(r.Stream))
+	})
+}
+
+func one(set bool) float64 {
+	if set {
+		return 1
+	}
+	return 0
+}
+
+// sinceStart makes a counter that begins at zero with the process, as Prometheus expects, of a total that earlier starts count in.
+// It is never negative, although lost records may still be found.
+func sinceStart(now, before uint64) uint64 { return now - min(now, before) }
+
+// free is NaN where it is not known: no alert comes of that.
+func free(r Report) float64 {
+	n, err := filesystem.Free(r.Dir)
+	if err != nil {
+		return math.NaN()
+	}
+	return float64(n)
+}
+
+func fullest(r Report) float64 {
+	most := 0
+	for _, run := range r.Runs {
+		most = max(most, run.Full)
+	}
+	return float64(most) / 100
+}
+
+var metrics = []metric{
+	counter("records_logged", "Records that workers gave a number to, as far as they have told.", func(r Report) uint64 { return sinceStart(r.Totals.Logged, r.Before.Logged) }),
+	counter("records_written", "Records written into the log.", func(r Report) uint64 { return sinceStart(r.Totals.Written, r.Before.Written) }),
+	counter("records_dropped", "Records that workers say they dropped: their buffers were full.", func(r Report) uint64 { return sinceStart(r.Totals.Dropped, r.Before.Dropped) }),
+	counter("records_lost", "Records that nobody can send any more.", func(r Report) uint64 { return sinceStart(r.Totals.Lost, r.Before.Lost) }),
+	counter("records_excess", "Records that workers say they dropped, but that are in the log.", func(r Report) uint64 { return sinceStart(r.Totals.Excess, r.Before.Excess) }),
+	counter("records_duplicate", "Records that came again and were not written.", func(r Report) uint64 { return r.Duplicates }),
+	counter("records_foreign", "Records written that came without logbraid's header.", func(r Report) uint64 { return r.Foreign }),
+	counter("records_own", "Records of the collector's own.", func(r Report) uint64 { return r.Own }),
+	counter("batches", "Batches committed.", func(r Report) uint64 { return r.Batches }),
+	counter("batch_bytes", "Bytes in committed batches.", func(r Report) uint64 { return r.Bytes }),
+	counter("batches_wanted", "Batches refused because older records must come first.", func(r Report) uint64 { return r.Wanted }),
+	counter("commits", "Commits.", func(r Report) uint64 { return r.Commits }),
+	counter("commit_failures", "Commits that failed and were taken back.", func(r Report) uint64 { return r.Failures }),
+	counter("messages_rejected", "Messages that did not hold together, kept in rejected.jsonl.", func(r Report) uint64 { return r.Rejected }),
+	counter("messages_discarded", "Messages discarded because too much was waiting.", func(r Report) uint64 { return r.Discarded }),
+	counter("messages_foreign_lost", "Foreign messages discarded, which nobody sends again.", func(r Report) uint64 { return r.ForeignLost }),
+	gauge("queue_messages", "Messages that wait to be committed.", func(r Report) float64 { return float64(r.Queued) }),
+	gauge("queue_bytes", "Bytes that wait to be committed.", func(r Report) float64 { return float64(r.QueuedBytes) }),
+	gauge("runs", "Runs of workers that are remembered.", func(r Report) float64 { return float64(len(r.Runs)) }),
+	gauge("connected", "1 while connected to NATS.", func(r Report) float64 { return one(r.Connected) }),
+	gauge("stalled", "1 while nothing can be committed.", func(r Report) float64 { return one(r.Stalled != "") }),
+	gauge("disk_free_bytes", "Room on the disk of the log directory.", free),
+	gauge("buffer_full_ratio", "How full the fullest buffer of a worker was when it sent last: 0 to 1. With 1 it drops records.", fullest),
+	ofStream("unreadable", "1 while the stream cannot be read.", func(s *collector.StreamStats) uint64 { return uint64(one(s.Trouble != "")) }),
+	ofStream("pending_messages", "Messages in the stream that are not in the log yet.", func(s *collector.StreamStats) uint64 { return s.Pending }),
+	ofStream("pending_bytes", "About how many bytes these are.", func(s *collector.StreamStats) uint64 { return s.PendingBytes }),
+	ofStream("bytes", "Bytes in the stream, with what is kept for analysts.", func(s *collector.StreamStats) uint64 { return s.Bytes }),
+	ofStream("max_bytes", "Room in the stream; 0: no bound.", func(s *collector.StreamStats) uint64 { return s.MaxBytes }),
+	gauge("start_time_seconds", "When the collector started, in seconds since 1970.", func(r Report) float64 { return float64(r.Started.UnixNano()) / 1e9 }),
+}
+
+var perHandler = []struct {
+	name, help string
+	value      func(collector.HandlerStats) float64
+}{
+	{"records_total", "Records written or handled.", func(h collector.HandlerStats) float64 { return float64(h.Records) }},
+	{"bytes_total", "Bytes written.", func(h collector.HandlerStats) float64 { return float64(h.Bytes) }},
+	{"skipped_total", "Records left out because too many were waiting.", func(h collector.HandlerStats) float64 { return float64(h.Skipped) }},
+	{"errors_total", "Failures of this handler.", func(h collector.HandlerStats) float64 { return float64(h.Errors) }},
+	{"missed_files_total", "Log files that were deleted before an otlp handler had sent them.", func(h collector.HandlerStats) float64 { return float64(h.Missed) }},
+	{"behind_seconds", "Seconds since an otlp handler had sent all of the log.", func(h collector.HandlerStats) float64 { return h.Behind }},
+	{"files", "Files that it has written to.", func(h collector.HandlerStats) float64 { return float64(h.Files) }},
+}
+
+const delayHelp = "From the log call to the file. The records of a batch count with its oldest one's delay. Clocks of other machines differ: a negative delay counts as 0."
+
+var label = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
+
+// writeMetrics writes Prometheus's text format, without its library: a program that is a master is not to link that.
+func (r Report) writeMetrics(w io.Writer) {
+	head := func(name, help, kind string) {
+		if strings.HasSuffix(name, "_total") {
+			kind = "counter"
+		}
+		fmt.Fprintf(w, "# HELP logbraid_%s %s\n# TYPE logbraid_%[1]s %[3]s\n", name, help, kind)
+	}
+	for _, m := range metrics {
+		head(m.name, m.help, "gauge")
+		fmt.Fprintf(w, "logbraid_%s %v\n", m.name, m.value(r))
+	}
+	for _, m := range perHandler {
+		head("handler_"+m.name, m.help, "gauge")
+		seen := make(map[string]bool) // the same URL given twice would be the same series
+		for _, h := range r.Handlers {
+			if !seen[h.Name] {
+				fmt.Fprintf(w, "logbraid_handler_%s{handler=\"%s\"} %v\n", m.name, label.Replace(h.Name), m.value(h))
+			}
+			seen[h.Name] = true
+		}
+	}
+	head("delay_seconds", delayHelp, "histogram")
+	var sum uint64 // each bucket counts the smaller ones, too
+	for i, n := range r.Delays.Records {
+		bound := collector.DelaySteps[i].Seconds()
+		if sum += n; i == len(r.Delays.Records)-1 {
+			bound = math.Inf(1)
+		}
+		fmt.Fprintf(w, "logbraid_delay_seconds_bucket{le=\"%v\"} %d\n", bound, sum)
+	}
+	fmt.Fprintf(w, "logbraid_delay_seconds_sum %v\nlogbraid_delay_seconds_count %d\n", r.Delays.Seconds, sum)
+}

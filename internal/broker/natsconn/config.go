@@ -1,0 +1,140 @@
+package natsconn
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/pkg/natsserver"
+)
+
+// Config is what users set; config reads it.
+type Config = natsserver.Config
+
+type config struct{ Config }
+
+// DefaultURL is where collectors and readers look for a server when none is set.
+const DefaultURL = "nats://127.0.0.1:4222"
+
+// Problems finds everything that is wrong with the configuration: addresses
+// that do not parse, credentials that contradict each other, files that cannot
+// be read or do not hold what they should. It never connects. The settings are
+// named by their variables. No value of a credential is ever part of a problem.
+func Problems(of Config) problem.List {
+	c := config{of}
+	var l problem.List
+	c.checkAddress(&l)
+	c.checkCredentials(&l)
+	c.checkTLS(&l)
+	if c.Inbox != "" && !validInbox(c.Inbox) {
+		l.Add("LOGBRAID_NATS_INBOX", c.Inbox, "not a subject prefix: no spaces, wildcards or empty tokens", "_INBOX_w3")
+	}
+	return l
+}
+
+func (c config) checkAddress(l *problem.List) {
+	const example = "nats://127.0.0.1:4222"
+	if c.InProcess != nil {
+		return
+	}
+	if c.URL != "" {
+		if _, err := parseServers(c.URL); err != nil {
+			l.Add("LOGBRAID_NATS_URL", Redact(c.URL), err.Error(), example)
+		}
+	}
+	if c.URLFile != "" {
+		// A file that is not there yet is no problem while URL says where to
+		// begin: the master may be about to write it.
+		if _, err := readServers(c.URLFile); err != nil && (c.URL == "" || !os.IsNotExist(err)) {
+			l.Add("LOGBRAID_NATS_URL_FILE", c.URLFile, reason(err), "a file that holds "+example)
+		}
+	}
+}
+
+func (c config) checkCredentials(l *problem.List) {
+	// More than one way to say who we are is a contradiction that the server
+	// would resolve in its own way, so it is refused here.
+	var ways []string
+	for _, w := range []struct {
+		name string
+		set  bool
+	}{
+		{"LOGBRAID_NATS_CREDS", c.Creds != ""},
+		{"LOGBRAID_NATS_NKEY", c.NKey != ""},
+		{"LOGBRAID_NATS_TOKEN", c.Token != ""},
+		{"LOGBRAID_NATS_TOKEN_FILE", c.TokenFile != ""},
+		{"LOGBRAID_NATS_USER", c.User != ""},
+		{"LOGBRAID_NATS_URL", c.urlCarriesCredentials()},
+	} {
+		if w.set {
+			ways = append(ways, w.name)
+		}
+	}
+	if len(ways) > 1 {
+		l.Add(ways[0], "", "more than one credential is set ("+strings.Join(ways, ", ")+"): keep one", "")
+	}
+	switch {
+	case c.User == "" && (c.Password != "" || c.PasswordFile != ""):
+		l.Add("LOGBRAID_NATS_USER", "", "not set, but a password is", "collector")
+	case c.Password != "" && c.PasswordFile != "":
+		l.Add("LOGBRAID_NATS_PASSWORD", "", "set together with LOGBRAID_NATS_PASSWORD_FILE: keep one", "")
+	case c.User != "" && c.Password == "" && c.PasswordFile == "":
+		l.Add("LOGBRAID_NATS_PASSWORD", "", "not set, but LOGBRAID_NATS_USER is", "")
+	}
+	c.checkFile(l, "LOGBRAID_NATS_TOKEN_FILE", c.TokenFile, func(p string) error { _, err := readSecret(p); return err })
+	c.checkFile(l, "LOGBRAID_NATS_PASSWORD_FILE", c.PasswordFile, func(p string) error { _, err := readSecret(p); return err })
+	c.checkFile(l, "LOGBRAID_NATS_CREDS", c.Creds, checkCreds)
+	c.checkFile(l, "LOGBRAID_NATS_NKEY", c.NKey, func(p string) error { _, err := publicKey(p); return err })
+}
+
+func (c config) checkTLS(l *problem.List) {
+	switch {
+	case c.Cert != "" && c.Key == "":
+		l.Add("LOGBRAID_NATS_KEY", "", "not set, but LOGBRAID_NATS_CERT is", "/run/secrets/client-key.pem")
+	case c.Cert == "" && c.Key != "":
+		l.Add("LOGBRAID_NATS_CERT", "", "not set, but LOGBRAID_NATS_KEY is", "/run/secrets/client.pem")
+	case c.Cert != "":
+		c.checkFile(l, "LOGBRAID_NATS_CERT", c.Cert, func(p string) error {
+			_, err := tls.LoadX509KeyPair(p, c.Key)
+			return err
+		})
+	}
+	c.checkFile(l, "LOGBRAID_NATS_CA", c.CA, func(p string) error {
+		pem, err := os.ReadFile(p)
+		if err != nil {
+			return err
+		}
+		if !x509.NewCertPool().AppendCertsFromPEM(pem) {
+			return fmt.Errorf("holds no certificate in PEM form")
+		}
+		return nil
+	})
+}
+
+func (c config) checkFile(l *problem.List, setting, path string, check func(string) error) {
+	if path == "" {
+		return
+	}
+	if err := check(path); err != nil {
+		l.Add(setting, path, reason(err), "")
+	}
+}
+
+// urlCarriesCredentials is about the settings only; a URL file may come to
+// carry credentials later, and then they are used.
+func (c config) urlCarriesCredentials() bool {
+	if c.InProcess != nil {
+		return false
+	}
+	s, err := c.servers()
+	return err == nil && s.user != nil
+}
+
+// validInbox holds for a prefix to which ".<id>" can be appended.
+func validInbox(s string) bool {
+	return !strings.ContainsAny(s, " \t\r\n*>") && !slices.Contains(strings.Split(s, "."), "")
+}

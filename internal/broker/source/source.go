@@ -1,0 +1,171 @@
+// Package source takes the publishers' messages from NATS and puts them into the collector's queue, in the order in
+// which each publisher sent them.
+//
+//	source.go  what a source does, and what a message is
+//	queue.go   the messages that wait for the writer
+//	direct.go  direct delivery: a subscription
+//	claim.go   of one collector alone
+//	stream.go  stream delivery: a JetStream stream
+//	read.go    reading it from the collector's own position
+//	place.go   is it still the stream that the log files know?
+//	free.go    deleting from it what the log files hold
+//	marks.go   several collectors on one stream
+//	finish.go  from stream delivery to direct delivery
+//	config.go  the settings of the stream
+package source
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/format/compress"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/logdir"
+)
+
+// Position is a place in a stream, as the collector's journal keeps it.
+type Position = logdir.Position
+
+// A Source delivers messages into the collector's queue.
+//
+// The order of calls: Start once; then, for each group of messages that the writer took from the queue, either
+// Committed, when its commit has succeeded, or Rewind, when it has failed. Stop comes last.
+type Source interface {
+	// Start begins delivery, of a stream behind the position given, and returns when everything published from
+	// then on will arrive. It waits for the server until ctx ends. The writer runs already: what a stream holds is
+	// written before direct delivery begins.
+	Start(ctx context.Context, at Position) error
+
+	// Committed tells that everything in these messages is in the files and in the journal, in the order of
+	// the groups. The answers are sent now. One call at a time; it must not block for long and keeps nothing.
+	Committed(messages []Message, answers []Answer)
+
+	// Rewind tells that these messages, the oldest first, were not committed. The source sees to it that each
+	// comes again; those of a stream from behind the position of the last successful commit. It is called by the
+	// writer, when no commit is under way.
+	Rewind(messages []Message, at Position)
+
+	// Stop ends delivery. When it returns without an error, everything that had arrived is in the queue.
+	Stop(ctx context.Context) error
+
+	// Flush returns when the answers given to Committed have left this process.
+	Flush(ctx context.Context) error
+
+	// CatchUp returns when everything is committed that the stream held when it was called; in direct delivery at
+	// once: what is not committed, its publisher holds.
+	CatchUp(ctx context.Context) error
+
+	// Stats are the numbers of the stream; nil in direct delivery. Any goroutine may call it.
+	Stats() *Stats
+}
+
+// A Message is what a source delivers. Data belongs to the collector.
+type Message struct {
+	Subject string
+	Reply   string // where to answer; "": no publisher waits for one
+	Header  string // the Logbraid header's value
+	Batch   bool   // has that header; without it, it is foreign
+	Data    []byte
+	Decoded int // bytes that Data is to be decoded to, as it says; 0: it is not compressed
+
+	ServerAnswer bool // is the server's answer to a request that named one of the log's subjects for it, and no record
+
+	At       Position // in the stream; zero in direct delivery
+	Midway   bool     // the log began with a stream from which messages had been deleted: another log may have the run's first records
+	AfterGap bool     // messages have left the stream unread since the collector started
+	reading  int      // see Stream
+}
+
+// NewMessage is a message as it comes from NATS.
+func NewMessage(subject string, headers nats.Header, data []byte) Message {
+	values := headers[wire.HeaderName]
+	m := Message{
+		Subject: subject,
+		Header:  strings.Join(values, "\n"), // two headers read like none that is valid
+		Batch:   len(values) > 0,
+		Data:    data,
+	}
+	m.ServerAnswer = !m.Batch && isAnswer(headers, data)
+	if strings.Contains(m.Header, " enc=") {
+		m.Decoded, _ = compress.Size(data) // what cannot be decoded is rejected later
+	}
+	return m
+}
+
+// isAnswer recognizes what JetStream answers. The server sends it to whatever subject a request names, also to one that the user who asks may
+// not publish to: it would be written as a record of the worker whose subject that is.
+func isAnswer(headers nats.Header, data []byte) bool {
+	if headers["Status"] != nil || headers["Nats-Stream"] != nil || bytes.HasPrefix(data, []byte(`{"type":"io.nats.jetstream.api.`)) {
+		return true
+	}
+	if !bytes.HasPrefix(data, []byte(`{"stream":`)) && !bytes.HasPrefix(data, []byte(`{"error":`)) {
+		return false
+	}
+	var ack struct {
+		Error     json.RawMessage
+		Stream    *string
+		Seq       *uint64
+		Domain    string
+		Duplicate bool
+	}
+	d := json.NewDecoder(bytes.NewReader(data))
+	d.DisallowUnknownFields() // a record has more
+	return d.Decode(&ack) == nil && ack.Stream != nil && (ack.Seq != nil || ack.Error != nil)
+}
+
+// Stored reports whether the message stands in a stream.
+func (m *Message) Stored() bool { return m.At.Seq != 0 }
+
+// Resent reports whether the message comes again until it is committed: because its publisher waits for the
+// answer, or because the stream holds it.
+func (m *Message) Resent() bool { return m.Stored() || m.Batch && m.Reply != "" }
+
+// size is about what the message takes in memory.
+func (m *Message) size() int {
+	const itself = 384 // the struct, nats.go's message and its headers
+	return itself + len(m.Subject) + len(m.Reply) + len(m.Header) + cap(m.Data)
+}
+
+// An Answer goes to a publisher once its batch is committed.
+type Answer struct {
+	To   string
+	Text []byte
+}
+
+// untilReady calls try until it succeeds: once a second, and when the connection changes. It gives up when ctx ends,
+// the connection is closed for good, the user may not use the subject, or try refuses a stream: waiting changes none
+// of these.
+func untilReady(ctx context.Context, nc *nats.Conn, subject string, try func(context.Context) error) error {
+	changed := nc.StatusChanged(nats.CONNECTED, nats.CLOSED)
+	defer nc.RemoveStatusListener(changed)
+	for {
+		err := nats.ErrDisconnected
+		if nc.IsConnected() {
+			if err = try(ctx); err == nil {
+				return nil
+			}
+		}
+		var refused *RefusedError
+		switch last := nc.LastError(); {
+		case errors.As(err, &refused):
+			return err
+		case errors.Is(last, nats.ErrPermissionViolation) && strings.Contains(last.Error(), subject):
+			return last
+		case nc.IsClosed():
+			return errors.Join(nats.ErrConnectionClosed, last)
+		case ctx.Err() != nil:
+			return errors.Join(ctx.Err(), err, last)
+		}
+		select {
+		case <-changed:
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+		}
+	}
+}

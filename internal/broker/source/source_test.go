@@ -1,0 +1,270 @@
+package source
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/tests/natsserver"
+)
+
+// hangs is after how long a test believes that something will never happen; no slow machine may reach it.
+const hangs = 2 * time.Minute
+
+// connect gives a NATS server in this process and a connection to it.
+func connect(t *testing.T) (*server.Server, *nats.Conn) {
+	t.Helper()
+	s := natsserver.Start(t, func(o *server.Options) { o.JetStream, o.StoreDir = true, t.TempDir() })
+	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(hangs), nats.MaxReconnects(-1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(nc.Close)
+	return s, nc
+}
+
+func until(t *testing.T, what string, ok func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(hangs); !ok(); time.Sleep(time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("never: %s", what)
+		}
+	}
+}
+
+// What was published before Stop is in the queue after it.
+func TestStopTakesWhatHasArrived(t *testing.T) {
+	_, nc := connect(t)
+	d := NewDirect(nc, "logs", NewQueue(1<<30))
+	if err := d.Start(t.Context(), Position{}); err != nil {
+		t.Fatal(err)
+	}
+	const n = 5000
+	d.queue.mu.Lock() // nothing gets any further than the subscription
+	for i := range n {
+		if err := nc.Publish("logs.etl.x", fmt.Append(nil, i)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	stopped := make(chan error, 1)
+	go func() { stopped <- d.Stop(t.Context()) }()
+	until(t, "it unsubscribes", func() bool { return !d.subs[0].IsValid() || d.subs[0].IsDraining() })
+	d.queue.mu.Unlock()
+	if err := <-stopped; err != nil {
+		t.Fatal(err)
+	}
+	if s := d.queue.Stats(); s.Messages != n || s.Foreign != n {
+		t.Errorf("%+v", s)
+	}
+}
+
+// A server that goes while the last answers are flushed holds nothing up: no publisher waits for them any more.
+func TestFlushEndsWithTheConnection(t *testing.T) {
+	s, nc := connect(t)
+	d := NewDirect(nc, "logs", NewQueue(1<<30))
+	go s.Shutdown()
+	ctx, cancel := context.WithTimeout(t.Context(), hangs)
+	defer cancel()
+	for nc.IsConnected() {
+		if err := d.Flush(ctx); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := d.Flush(ctx); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// A publisher chooses where its answers go, and must not reach further through the collector than by itself.
+func TestAnswersGoToInboxesOnly(t *testing.T) {
+	d := &Direct{prefix: "logs"}
+	for reply, want := range map[string]string{
+		"_INBOX.x.y": "_INBOX.x.y", "_INBOX_w3.1": "_INBOX_w3.1", "logsx.y": "logsx.y",
+		"logs.etl.w2": "", "$JS.API.STREAM.DELETE.LOGS": "", "$SYS.REQ.SERVER.PING": "", "": "",
+	} {
+		if got := d.replyTo(&nats.Msg{Reply: reply}); got != want {
+			t.Errorf("%q: %q, want %q", reply, got, want)
+		}
+	}
+}
+
+// beforeReading lets a test do something right before a consumer is made that reads.
+type beforeReading struct {
+	jetstream.JetStream
+	do func()
+}
+
+func (b beforeReading) CreateConsumer(ctx context.Context, stream string, cfg jetstream.ConsumerConfig) (jetstream.Consumer, error) {
+	if !cfg.HeadersOnly {
+		b.do()
+	}
+	return b.JetStream.CreateConsumer(ctx, stream, cfg)
+}
+
+// A stream that is made anew after it was found is not read from where the log files left the old one.
+func TestStreamMadeAnewBeforeItIsRead(t *testing.T) {
+	_, nc := connect(t)
+	var reported []string
+	s, err := NewStream(nc, StreamOptions{
+		Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), MaxBytes: 1 << 30, Synced: func() Position { return Position{} },
+		Report:      func(_ string, fields ...any) { reported = append(reported, fmt.Sprint(fields...)) },
+		Diagnostics: slog.New(slog.DiscardHandler),
+	}, NewQueue(1<<30))
+	if err != nil {
+		t.Fatal(err)
+	}
+	js := s.js
+	fill := func(n int) *jetstream.StreamInfo {
+		for i := range n {
+			if _, err := js.Publish(t.Context(), "logs.etl.w1", fmt.Append(nil, i)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		st, err := js.Stream(t.Context(), "LOGS")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return st.CachedInfo()
+	}
+	if _, err := js.CreateStream(t.Context(), s.config); err != nil {
+		t.Fatal(err)
+	}
+	known := fill(3)
+	var once sync.Once
+	s.js = beforeReading{js, func() {
+		once.Do(func() {
+			if err := js.DeleteStream(t.Context(), "LOGS"); err != nil {
+				t.Error(err)
+			}
+			until(t, "there is a new stream", func() bool { _, err := js.CreateStream(t.Context(), s.config); return err == nil })
+			fill(8)
+		})
+	}}
+	if err := s.Start(t.Context(), Position{Stream: "LOGS", Created: known.Created, Seq: 3, Time: known.State.LastTime}); err != nil {
+		t.Fatal(err)
+	}
+	until(t, "all of the new stream is read", func() bool { return s.queue.Stats().Messages >= 8 })
+	_ = s.Stop(t.Context())
+	if got := s.queue.Take(nil, 1<<30); len(got) != 8 || string(got[0].Data) != "0" || got[0].At.Seq != 1 {
+		t.Errorf("%d messages, the first %+v", len(got), got[0])
+	}
+	if len(reported) != 1 {
+		t.Errorf("reported: %q", reported)
+	}
+}
+
+// Messages that are purged before they are read leave a gap, and those behind it say so.
+func TestPurgedBeforeItIsRead(t *testing.T) {
+	_, nc := connect(t)
+	s, err := NewStream(nc, StreamOptions{
+		Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), MaxBytes: 1 << 30, Synced: func() Position { return Position{} },
+		Report: func(string, ...any) {}, Diagnostics: slog.New(slog.DiscardHandler),
+	}, NewQueue(1<<30))
+	if err != nil {
+		t.Fatal(err)
+	}
+	js := s.js
+	st, err := js.CreateStream(t.Context(), s.config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.js = beforeReading{js, sync.OnceFunc(func() {
+		for range 3 {
+			if _, err := js.Publish(t.Context(), "logs.etl.w1", nil); err != nil {
+				t.Error(err)
+			}
+		}
+		if err := st.Purge(t.Context(), jetstream.WithPurgeKeep(1)); err != nil {
+			t.Error(err)
+		}
+	})}
+	if err := s.Start(t.Context(), Position{}); err != nil {
+		t.Fatal(err)
+	}
+	until(t, "the third message is read", func() bool { return s.queue.Stats().Messages > 0 })
+	_ = s.Stop(t.Context())
+	if got := s.queue.Take(nil, 1<<30)[0]; got.At.Seq != 3 || !got.AfterGap {
+		t.Errorf("%+v", got)
+	}
+}
+
+// Without JetStream there is nothing left of stream delivery.
+func TestDirectWithoutJetStream(t *testing.T) {
+	s := natsserver.Start(t, nil)
+	nc, err := nats.Connect(s.ClientURL())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(nc.Close)
+	q := NewQueue(1 << 20)
+	rest, err := NewStream(nc, StreamOptions{Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), Diagnostics: slog.New(slog.DiscardHandler)}, q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := NewDirect(nc, "logs", q).After(rest).Start(t.Context(), Position{}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// cutOff answers like a server that is cut off from its cluster, and then like one that is not.
+type cutOff struct {
+	jetstream.JetStream
+	times int
+}
+
+func (c *cutOff) Stream(ctx context.Context, name string) (jetstream.Stream, error) {
+	st, err := c.JetStream.Stream(ctx, name)
+	if err == nil {
+		info := st.CachedInfo()
+		info.Cluster = &jetstream.ClusterInfo{Replicas: []*jetstream.PeerInfo{{Name: "n1"}}}
+		if c.times--; c.times >= 0 {
+			info.State.LastSeq = 1
+		}
+	}
+	return st, err
+}
+
+// A stream of a cluster is not taken for another one because one server knows less of it for a while.
+func TestServerThatIsCutOff(t *testing.T) {
+	_, nc := connect(t)
+	s, err := NewStream(nc, StreamOptions{
+		Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), MaxBytes: 1 << 30, Synced: func() Position { return Position{} },
+		Report:      func(msg string, fields ...any) { t.Errorf("%s: %v", msg, fields) },
+		Diagnostics: slog.New(slog.DiscardHandler),
+	}, NewQueue(1<<30))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.js.CreateStream(t.Context(), s.config); err != nil {
+		t.Fatal(err)
+	}
+	for range 5 {
+		if _, err := s.js.Publish(t.Context(), "logs.etl.w1", nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	st, err := s.js.Stream(t.Context(), "LOGS")
+	if err != nil {
+		t.Fatal(err)
+	}
+	known := st.CachedInfo()
+	if _, err := s.js.Publish(t.Context(), "logs.etl.w1", nil); err != nil {
+		t.Fatal(err)
+	}
+	s.js = &cutOff{s.js, 5}
+	if err := s.Start(t.Context(), Position{Stream: "LOGS", Created: known.Created, Seq: 5, Time: known.State.LastTime}); err != nil {
+		t.Fatal(err)
+	}
+	until(t, "the sixth message is read", func() bool { return s.queue.Stats().Messages > 0 })
+	_ = s.Stop(t.Context())
+	if got := s.queue.Take(nil, 1<<30); len(got) != 1 || got[0].At.Seq != 6 || got[0].AfterGap {
+		t.Errorf("%d messages, the first %+v", len(got), got[0])
+	}
+}

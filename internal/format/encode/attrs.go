@@ -1,0 +1,90 @@
+package encode
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"strconv"
+	"strings"
+)
+
+// Attrs adds attributes to the record by slog's rules: a LogValuer is asked for its value, an empty
+// Attr is ignored, the fields of a group without a key stand where the group would. An "error" of
+// nil is left out, so that a call need not ask whether there was one.
+func (l *Line) Attrs(attrs []slog.Attr) {
+	for i := range attrs {
+		l.Attr(attrs[i].Key, &attrs[i].Value)
+	}
+}
+
+// Attr adds one attribute. v is a pointer so that it is not copied for each.
+func (l *Line) Attr(key string, v *slog.Value) {
+	switch v.Kind() {
+	case slog.KindString:
+		l.Str(key, v.String())
+	case slog.KindInt64:
+		l.Int(key, v.Int64())
+	case slog.KindUint64:
+		l.Uint(key, v.Uint64())
+	case slog.KindFloat64:
+		l.Float(key, v.Float64())
+	case slog.KindBool:
+		l.Bool(key, v.Bool())
+	case slog.KindDuration:
+		l.Duration(key, v.Duration())
+	case slog.KindTime:
+		l.Time(key, v.Time())
+	case slog.KindGroup:
+		if key != "" {
+			l.OpenGroup(key)
+		}
+		l.Attrs(v.Group())
+		if key != "" {
+			l.CloseGroup()
+		}
+	case slog.KindLogValuer:
+		resolved := v.Resolve()
+		l.Attr(key, &resolved)
+	default:
+		if x := v.Any(); x != nil || key != "" && key != "error" {
+			l.Any(key, x)
+		}
+	}
+}
+
+// ParseFields reads constant fields, as in "trial=17 note=\"second try\"".
+func ParseFields(text string) ([]slog.Attr, error) {
+	var attrs []slog.Attr
+	for text = strings.TrimSpace(text); text != ""; text = strings.TrimSpace(text) {
+		key, rest, ok := strings.Cut(text, "=")
+		if !ok || key == "" || strings.ContainsAny(key, " \t\n\"") {
+			return nil, fmt.Errorf("%q is not KEY=VALUE", text)
+		}
+		if !strings.HasPrefix(rest, `"`) {
+			end := strings.IndexAny(rest+" ", " \t\n")
+			attrs, text = append(attrs, plainField(key, rest[:end])), rest[end:]
+			continue
+		}
+		quoted, err := strconv.QuotedPrefix(rest)
+		if err != nil {
+			return nil, errors.New("a quote is not closed")
+		}
+		value, _ := strconv.Unquote(quoted) // QuotedPrefix has checked it
+		attrs, text = append(attrs, slog.String(key, value)), rest[len(quoted):]
+	}
+	return attrs, nil
+}
+
+// plainField is a field whose value stands without quotes.
+func plainField(key, value string) slog.Attr {
+	if n, err := strconv.ParseInt(value, 10, 64); err == nil && strconv.FormatInt(n, 10) == value {
+		return slog.Int64(key, n)
+	}
+	if f, err := strconv.ParseFloat(value, 64); err == nil && strconv.FormatFloat(f, 'g', -1, 64) == value {
+		return slog.Float64(key, f)
+	}
+	if value == "true" || value == "false" {
+		return slog.Bool(key, value == "true")
+	}
+	return slog.String(key, value)
+}

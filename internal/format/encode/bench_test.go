@@ -1,0 +1,73 @@
+package encode
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// benchLine is the record of the project's own measurements: about 250 bytes, 80 of them the
+// message, three fields.
+func benchLine(l *Line, now time.Time) {
+	l.Start(now, record.Info, "etl.load", "loaded a block of rows from the staging table into the warehouse, without retries")
+	l.Int("rows", 120)
+	l.Str("table", "orders")
+	l.Float("seconds", 0.125)
+}
+
+func BenchmarkLine(b *testing.B) {
+	now := time.Now()
+	tail := wire.AppendTail(nil, testID)
+	var buf []byte
+	b.ReportAllocs()
+	for b.Loop() {
+		l := GetLine()
+		benchLine(l, now)
+		buf = append(buf[:0], l.Finish(256<<10)...)
+		buf = append(buf, tail...)
+		buf = wire.AppendEnd(buf, 4211)
+		l.Free()
+	}
+	b.SetBytes(int64(len(buf)))
+}
+
+func BenchmarkAppendString(b *testing.B) {
+	for name, s := range map[string]string{
+		"ascii80":  strings.Repeat("row load", 10),
+		"ascii9":   "row loade",
+		"quotes80": strings.Repeat(`"a" = 'b`, 10),
+		"greek80":  strings.Repeat("αβγδ", 10),
+	} {
+		b.Run(name, func(b *testing.B) {
+			var buf []byte
+			b.SetBytes(int64(len(s)))
+			for b.Loop() {
+				buf = jsonline.AppendString(buf[:0], s)
+			}
+		})
+	}
+}
+
+func BenchmarkScanHead(b *testing.B) {
+	l := line(7, func(l *Line) { benchLine(l, time.Now()) })
+	b.SetBytes(int64(len(l)))
+	for b.Loop() {
+		jsonline.ScanHead(l)
+	}
+}
+
+func BenchmarkValid(b *testing.B) {
+	l := line(7, func(l *Line) { benchLine(l, time.Now()) })
+	l = l[:len(l)-1]
+	b.SetBytes(int64(len(l)))
+	b.ReportAllocs()
+	for b.Loop() {
+		if err := jsonline.Valid(l); err != nil {
+			b.Fatal(err)
+		}
+	}
+}

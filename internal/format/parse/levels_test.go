@@ -1,0 +1,59 @@
+package parse
+
+import (
+	"cmp"
+	"os"
+	"strings"
+	"testing"
+)
+
+// Libraries and programs printed these lines themselves, most of them before there were any rules. Each
+// stands behind its true level; \u241b is the escape character.
+func TestLevelsOfRealPrograms(t *testing.T) {
+	text, err := os.ReadFile("testdata/levels.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	format := ""
+	formats, all, right := 0, 0, 0
+	for line := range strings.Lines(string(text)) {
+		line = strings.TrimSuffix(line, "\n")
+		if name, ok := strings.CutPrefix(line, "= "); ok {
+			format = name
+			formats++
+			continue
+		}
+		want, line, _ := strings.Cut(line, "\t")
+		got := cmp.Or(levelOf(strings.ReplaceAll(line, "\u241b", "\x1b")), "info")
+		if all++; got == want {
+			right++
+		} else {
+			t.Logf("%s: %s, want %s: %s", format, got, want, line)
+		}
+	}
+	if formats < 60 || right*100 < all*97 {
+		t.Errorf("%d of %d levels are right, in %d formats", right, all, formats)
+	}
+}
+
+func TestHarmlessWordsAreNoLevels(t *testing.T) {
+	text, err := os.ReadFile("testdata/harmless.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(text)) {
+		switch got := levelOf(strings.TrimSuffix(line, "\n")); got {
+		case "warn", "error", "fatal", "panic":
+			t.Errorf("%s: %s", got, line)
+		}
+	}
+}
+
+func levelOf(line string) string {
+	if strings.HasPrefix(line, "{") {
+		_, rest, _ := strings.Cut(adopt(line), `"level":"`)
+		level, _, _ := strings.Cut(rest, `"`)
+		return level
+	}
+	return readHead(withoutColours([]byte(line))).level.String()
+}

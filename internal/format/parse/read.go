@@ -1,0 +1,186 @@
+package parse
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// Options say what [Read] makes of lines that do not say it themselves.
+type Options struct {
+	Logger    string
+	Level     record.Level     // zero: info
+	Plain     bool             // every line is a record with the line as its message, whatever it says
+	MaxRecord int              // bytes of a record, beyond which a line becomes several
+	TraceWait time.Duration    // how long an unfinished stack trace waits for its next line; zero: 300 ms
+	Now       func() time.Time // nil: time.Now
+}
+
+const defaultTraceWait = 300 * time.Millisecond
+
+// Read reads what a program prints until r ends, and gives emit a record for each line, or for several
+// lines that belong together. The Line is emit's, to finish and to free. While emit waits, r is not read.
+//
+// Read returns nil at the end of r, ctx's cause when ctx ends first, or r's error; what was read by
+// then has become records. When ctx ends, one Read may still be waiting in r, and what it gets is
+// lost: close r.
+func Read(ctx context.Context, r io.Reader, o Options, emit func(*encode.Line)) error {
+	s := newSink(o, emit)
+	defer s.end()
+
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	stop := make(chan struct{})
+	defer close(stop)
+	chunks := readChunks(r, stop)
+	for {
+		timer.Stop()
+		if s.joiner.open() {
+			timer.Reset(s.joiner.due().Sub(s.o.Now()))
+		}
+		select {
+		case c := <-chunks:
+			s.feed(c.bytes)
+			if c.err != nil {
+				return readError(c.err)
+			}
+		case <-timer.C:
+			s.joiner.close()
+		case <-ctx.Done():
+			select {
+			case c := <-chunks:
+				s.feed(c.bytes)
+			default:
+			}
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// readError returns nil for the ways in which a pipe ends.
+func readError(err error) error {
+	if err == io.EOF || errors.Is(err, os.ErrClosed) || errors.Is(err, io.ErrClosedPipe) {
+		return nil
+	}
+	return fmt.Errorf("read lines: %w", err)
+}
+
+// A chunk is what one Read gave.
+type chunk struct {
+	bytes []byte
+	err   error
+}
+
+// readChunks reads r in a goroutine of its own, because a Read cannot wait for a timer as well. It reads into
+// one buffer while the other is looked at: who takes a chunk is done with the one before. The goroutine ends
+// with r, or once stop is closed and its Read returns.
+func readChunks(r io.Reader, stop <-chan struct{}) <-chan chunk {
+	chunks := make(chan chunk)
+	go func() {
+		now, next := make([]byte, 64<<10), make([]byte, 64<<10)
+		for {
+			n, err := r.Read(now)
+			select {
+			case chunks <- chunk{now[:n], err}:
+			case <-stop:
+				return
+			}
+			if err != nil {
+				return
+			}
+			now, next = next, now
+		}
+	}()
+	return chunks
+}
+
+// A sink makes records of bytes:
+//
+//	bytes -> splitter -> lines -> joiner -> blocks -> records
+type sink struct {
+	o        Options
+	emit     func(*encode.Line)
+	splitter Splitter
+	joiner   joiner
+	now      time.Time    // when the bytes at hand came
+	level    record.Level // of the line whose parts are coming
+}
+
+func newSink(o Options, emit func(*encode.Line)) *sink {
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	if o.TraceWait <= 0 {
+		o.TraceWait = defaultTraceWait
+	}
+	s := &sink{o: o, emit: emit, splitter: Splitter{Max: o.MaxRecord, Terminal: !o.Plain}}
+	s.joiner = joiner{max: o.MaxRecord / 2, wait: o.TraceWait, give: s.block}
+	return s
+}
+
+func (s *sink) feed(b []byte) {
+	s.now = s.o.Now()
+	s.splitter.Feed(b, s.line)
+}
+
+// end gives out what waits for more.
+func (s *sink) end() {
+	s.splitter.Rest(s.line)
+	s.joiner.flush()
+}
+
+// line takes a line from the splitter, or part number part of an endless one.
+func (s *sink) line(line []byte, part int) {
+	if !s.o.Plain {
+		line = withoutColours(line)
+		if part == 0 {
+			s.joiner.add(line, s.now)
+			return
+		}
+	}
+	s.joiner.flush()
+	if part == 1 && !s.o.Plain {
+		s.level = levelOfStart(line)
+	}
+	if blank(line) {
+		return
+	}
+	level := s.o.Level
+	if part > 0 {
+		level = cmp.Or(s.level, level)
+	}
+	l := encode.GetLine()
+	l.Start(s.now, level, s.o.Logger, textOf(validText(line)))
+	if part > 0 {
+		l.Int("part", int64(part))
+	}
+	s.emit(l)
+}
+
+// levelOfStart returns the level of a line of which only the beginning is there.
+func levelOfStart(line []byte) record.Level {
+	if hasPrefix(line, "{") {
+		return levelOfObject(line)
+	}
+	return readHead(line).level
+}
+
+// block takes the lines of one record from the joiner.
+func (s *sink) block(b *block) {
+	l := encode.GetLine()
+	d := Defaults{Time: b.at, Level: s.o.Level, Logger: s.o.Logger}
+	if len(b.rest) > 0 || !d.unwrap(l, b.message) {
+		d.startBlock(l, b)
+	}
+	if b.part > 0 {
+		l.Int("part", int64(b.part))
+	}
+	s.emit(l)
+}

@@ -1,0 +1,82 @@
+package parse
+
+import (
+	"bytes"
+	"cmp"
+
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const pythonTrace = "Traceback (most recent call last):"
+
+// startBlock begins the record of a block. Its message is the first line, and the others are the stack. A
+// trace whose first line says nothing, such as Python's "Traceback", has what happened as its message, and
+// the whole of it in the stack.
+func (d Defaults) startBlock(l *encode.Line, b *block) {
+	h, message, stack := b.head, b.message, bytes.TrimLeft(b.rest, "\n")
+	if !b.trace {
+		d.start(l, h, message)
+		l.Stack(textOf(validText(stack)))
+		return
+	}
+	said := b.said()
+	if bytes.HasPrefix(message, said) {
+		said = message
+	}
+	if h.level == 0 && !h.timed && !bytes.Equal(said, message) {
+		if b.part <= 1 {
+			stack = append(append(bytes.Clone(message), '\n'), stack...)
+		}
+		message, h.level = said, max(readHead(said).level, record.Error)
+	}
+	h.level = cmp.Or(h.level, record.Error)
+	d.start(l, h, message)
+	l.Str("error", textOf(validText(said)))
+	l.Stack(textOf(validText(stack)))
+}
+
+// said returns the line of a trace that says what happened: the last exception of a chain of Python's,
+// which is the one that got away, and the first of any other language's, which names its causes later.
+func (b *block) said() []byte {
+	text := append(bytes.Clone(b.message), b.rest...)
+	if i := bytes.Index(text, []byte("+ Exception Group Traceback")); i >= 0 {
+		for line := range bytes.SplitSeq(text[i:], []byte("\n")) {
+			if rest, ok := bytes.CutPrefix(bytes.TrimLeft(line, " "), []byte("| ")); ok && !blank(rest) && rest[0] != ' ' {
+				return rest
+			}
+		}
+	}
+	if i := bytes.LastIndex(text, []byte(pythonTrace)); i >= 0 {
+		if said := saidByPython(text[i:]); said != nil {
+			return said
+		}
+		return b.message
+	}
+	for line := range bytes.SplitSeq(text, []byte("\n")) {
+		if len(line) > 0 && (isThrown(line) && line[0] != '/' || hasPrefix(line, "fatal error: ") || hasPrefix(line, "WARNING: DATA RACE")) {
+			return bytes.TrimPrefix(line, []byte("Next "))
+		}
+	}
+	return b.message
+}
+
+// saidByPython returns what a traceback ends with: the exception and its message, which may have more
+// than one line. It returns nil for any other text.
+func saidByPython(stack []byte) []byte {
+	if !hasPrefix(stack, pythonTrace) {
+		return nil
+	}
+	stack = bytes.TrimRight(stack, "\n")
+	rest := stack[max(0, bytes.LastIndex(stack, []byte("\n  File "))+1):]
+	for {
+		line, after, more := bytes.Cut(rest, []byte("\n"))
+		switch {
+		case !hasPrefix(line, "  ") && !hasPrefix(line, "Traceback"):
+			return rest
+		case !more:
+			return nil // the trace broke off
+		}
+		rest = after
+	}
+}

@@ -1,0 +1,166 @@
+package wire
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// HeaderName is the NATS header that carries a [Batch].
+const HeaderName = "Logbraid"
+
+// A Batch says what a message carries: consecutive records of one run. On the wire it is the
+// header "Logbraid", its version first:
+//
+//	1 run=4fK9xQ2LmP first=4211 last=4330 count=118 dropped=2 oldest=4211 crc=1a2b3c4d
+//
+//	field       meaning
+//	first last  seq of the first and the last line of the payload
+//	count       lines in the payload; fewer than last-first+1 where the publisher dropped records
+//	            in between. The seqs of the lines strictly increase
+//	dropped     how many seqs up to last the publisher has dropped in this run, in all
+//	oldest      the oldest seq that the publisher still holds, and so can send again
+//	crc         CRC-32C (Castagnoli) of the lines, 8 lower-case hex digits
+//	full=37     percent of the publisher's buffer that are in use. Absent: less than one
+//	enc=s2      the payload is an S2 block of the lines. Absent: it is the lines themselves
+//	end=1       the run is over: no payload, count=0, first=last+1, last is the last seq that was
+//	            ever given in this run. Absent otherwise
+//
+// Every field but full, enc and end is required, and none may come twice. Unknown fields are let pass, so
+// that publishers of later versions can add some; a change of meaning gets a new version.
+type Batch struct {
+	Run     string
+	First   uint64
+	Last    uint64
+	Count   int
+	Dropped uint64
+	Oldest  uint64
+	CRC     uint32
+	Full    int
+	Enc     string // how the payload is encoded: "" or [S2]
+	End     bool
+}
+
+// S2 is the encoding of a payload that is one block in the format of github.com/klauspost/compress/s2.
+const S2 = "s2"
+
+const (
+	wireVersion = "1"
+	maxSeq      = 1<<63 - 1 // leaves room for sums
+	maxHeader   = 512
+)
+
+// AppendHeader appends the header's value.
+func (b Batch) AppendHeader(dst []byte) []byte {
+	dst = fmt.Appendf(dst, "%s run=%s first=%d last=%d count=%d dropped=%d oldest=%d crc=%08x",
+		wireVersion, b.Run, b.First, b.Last, b.Count, b.Dropped, b.Oldest, b.CRC)
+	if b.Full > 0 {
+		dst = fmt.Appendf(dst, " full=%d", b.Full)
+	}
+	if b.Enc != "" {
+		dst = append(append(dst, " enc="...), b.Enc...)
+	}
+	if b.End {
+		dst = append(dst, " end=1"...)
+	}
+	return dst
+}
+
+// ParseBatch reads a header's value. It refuses numbers that contradict each other, so that
+// arithmetic on what it returns cannot overflow or go below zero.
+func ParseBatch(header string) (Batch, error) {
+	b, err := parseBatch(header)
+	if err != nil {
+		return Batch{}, fmt.Errorf("parse header: %w", err)
+	}
+	return b, nil
+}
+
+func parseBatch(header string) (b Batch, err error) {
+	if len(header) > maxHeader {
+		return b, fmt.Errorf("longer than %d bytes", maxHeader)
+	}
+	version, rest, _ := strings.Cut(header, " ")
+	if version != wireVersion {
+		return b, fmt.Errorf("version %q is not %q", jsonline.Clip(version, 16), wireVersion)
+	}
+	values := make(map[string]string, 8)
+	for item := range strings.SplitSeq(rest, " ") {
+		key, value, ok := strings.Cut(item, "=")
+		if _, twice := values[key]; twice || !ok || key == "" {
+			return b, fmt.Errorf("%q is not key=value, or comes twice", jsonline.Clip(item, 64))
+		}
+		values[key] = value
+	}
+	number := func(key string) uint64 {
+		n, bad := parseSeq(values[key])
+		if bad != nil {
+			err = fmt.Errorf("%s: %w", key, bad)
+		}
+		return n
+	}
+	b = Batch{
+		Run: values["run"], First: number("first"), Last: number("last"), Count: int(min(number("count"), 1<<31-1)),
+		Dropped: number("dropped"), Oldest: number("oldest"), Enc: values["enc"], End: values["end"] == "1",
+	}
+	_, encoded := values["enc"]
+	_, ended := values["end"]
+	full, _ := strconv.ParseUint(values["full"], 10, 7) // nothing hangs on it
+	b.Full = int(min(full, 100))
+	crc, bad := strconv.ParseUint(values["crc"], 16, 32)
+	b.CRC = uint32(crc)
+	switch {
+	case err != nil:
+		return b, err
+	case !validRun(b.Run):
+		return b, errors.New("run: not a run")
+	case bad != nil || fmt.Sprintf("%08x", crc) != values["crc"]:
+		return b, errors.New("crc: not 8 lower-case hex digits")
+	case encoded && b.Enc != S2:
+		return b, errors.New("enc: not s2")
+	case ended && !b.End:
+		return b, errors.New("end: not 1")
+	}
+	return b, b.consistent()
+}
+
+// consistent checks the numbers against each other.
+func (b Batch) consistent() error {
+	if b.End {
+		switch {
+		case b.Count != 0 || b.First != b.Last+1 || b.Enc != "":
+			return errors.New("an end has count=0, first=last+1 and no encoding")
+		case b.Dropped > b.Last:
+			return errors.New("more dropped than there were")
+		}
+		return nil
+	}
+	if b.First == 0 || b.Last < b.First {
+		return errors.New("first and last are not a range")
+	}
+	span := b.Last - b.First + 1
+	count := uint64(b.Count)
+	switch {
+	case count == 0 || count > span:
+		return errors.New("count does not fit first and last")
+	case b.Dropped < span-count:
+		return errors.New("fewer dropped than are missing between first and last")
+	case b.Dropped > b.Last-count:
+		return errors.New("more dropped than there were")
+	case b.Oldest == 0 || b.Oldest > b.First:
+		return errors.New("oldest is not in 1 to first")
+	}
+	return nil
+}
+
+// parseSeq wants a number as AppendHeader writes it, so that one meaning has one form.
+func parseSeq(s string) (uint64, error) {
+	n, err := strconv.ParseUint(s, 10, 63)
+	if err != nil || len(s) > 1 && s[0] == '0' || n == maxSeq {
+		return 0, errors.New("not a number")
+	}
+	return n, nil
+}

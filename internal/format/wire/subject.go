@@ -1,0 +1,93 @@
+package wire
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+func tokenByte(c byte) bool {
+	return '0' <= c && c <= '9' || 'A' <= c && c <= 'Z' || 'a' <= c && c <= 'z' || c == '-' || c == '_'
+}
+
+// Token makes s safe as one token of a NATS subject. Letters, digits, '-' and '_' stand for
+// themselves, every other byte becomes %XX, and the empty string is a lone '%'.
+// [Untoken] reverses it.
+func Token(s string) string {
+	if s == "" {
+		return "%"
+	}
+	var b strings.Builder
+	for i := range len(s) {
+		if c := s[i]; tokenByte(c) {
+			b.WriteByte(c)
+		} else {
+			fmt.Fprintf(&b, "%%%02X", c)
+		}
+	}
+	return b.String()
+}
+
+// Untoken reverses [Token]. It accepts only what Token makes: if two tokens meant one name, a
+// worker could speak for another under a subject that the server lets it use.
+func Untoken(s string) (string, error) {
+	name, err := url.PathUnescape(s)
+	if s == "%" {
+		name, err = "", nil
+	}
+	if err != nil || Token(name) != s {
+		return "", fmt.Errorf("decode token: %q is not as a name is written there", jsonline.Clip(s, 64))
+	}
+	return name, nil
+}
+
+// Subject returns the subject that a worker publishes to: prefix.app.worker, the names as tokens.
+func Subject(prefix, app, worker string) string {
+	return prefix + "." + Token(app) + "." + Token(worker)
+}
+
+// ParseSubject takes a subject made by [Subject] apart.
+func ParseSubject(prefix, subject string) (app, worker string, err error) {
+	rest, ok := strings.CutPrefix(subject, prefix+".")
+	if !ok {
+		return "", "", fmt.Errorf("parse subject: %q is not under %q", jsonline.Clip(subject, 128), prefix)
+	}
+	a, w, ok := strings.Cut(rest, ".")
+	if !ok || strings.Contains(w, ".") {
+		return "", "", fmt.Errorf("parse subject: %q is not %s.APP.WORKER", jsonline.Clip(subject, 128), prefix)
+	}
+	if app, err = Untoken(a); err != nil {
+		return "", "", fmt.Errorf("parse subject: app: %w", err)
+	}
+	if worker, err = Untoken(w); err != nil {
+		return "", "", fmt.Errorf("parse subject: worker: %w", err)
+	}
+	return app, worker, nil
+}
+
+// Rebase returns a batch's subject as it is under a prefix. Its last two tokens are the app and the worker. What stands before them was the
+// prefix when the batch was stored, or when a worker that still lives was started.
+func Rebase(prefix, subject string) string {
+	at := strings.LastIndexByte(subject, '.')
+	if at = strings.LastIndexByte(subject[:max(at, 0)], '.'); at < 0 || subject[:at] == prefix {
+		return subject
+	}
+	return prefix + subject[at:]
+}
+
+// ForeignIdentity makes the best of the subject of a foreign message: nats pub logs.etl.my:host is a fair use.
+func ForeignIdentity(prefix, subject string) (app, worker string) {
+	if !strings.HasPrefix(subject, prefix+".") {
+		subject = Rebase(prefix, subject)
+	}
+	if app, worker, err := ParseSubject(prefix, subject); err == nil {
+		return app, worker
+	}
+	app, worker, _ = strings.Cut(strings.TrimPrefix(subject, prefix+"."), ".")
+	if name, err := Untoken(app); err == nil {
+		app = name
+	}
+	return app, worker
+}

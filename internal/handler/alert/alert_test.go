@@ -1,0 +1,273 @@
+package alert
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A log takes records at the time that it is; sent are the messages.
+type log struct {
+	t    *testing.T
+	dir  string
+	seq  uint64
+	late time.Duration // how old records are when they arrive
+
+	mu           sync.Mutex
+	sent         []string
+	file         collector.HandlerStats
+	whileSending []byte // what alerts.json held
+	fail         int    // so many messages more cannot be sent
+}
+
+func newLog(t *testing.T) *log {
+	dir := t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, ".logbraid"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	l := &log{t: t, dir: dir, file: collector.HandlerStats{File: "app.jsonl", To: collector.Place{Generation: 1}}}
+	return l
+}
+
+func (l *log) start() *Alert {
+	l.file.From = l.file.To
+	stats := func() collector.Stats {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		return collector.Stats{Dir: l.dir, Handlers: []collector.HandlerStats{l.file}}
+	}
+	return start(Config{Stats: stats, Diagnostics: slog.New(slog.DiscardHandler)}, func(_ context.Context, text string) error {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if l.fail > 0 {
+			l.fail--
+			return errors.New("not now")
+		}
+		l.sent = append(l.sent, text)
+		l.whileSending, _ = os.ReadFile(filepath.Join(l.dir, ".logbraid", "alerts.json"))
+		return nil
+	})
+}
+
+func (l *log) error(format string, args ...any) {
+	l.t.Helper()
+	l.seq++
+	line := encode.GetLine()
+	defer line.Free()
+	line.Start(time.Now().Add(-l.late), record.Error, "orders", fmt.Sprintf(format, args...))
+	id := record.Identity{App: "shop", Worker: fmt.Sprint("w", l.seq%2), Run: fmt.Sprint("RUN000000", l.seq%2)}
+	text := wire.AppendEnd(wire.AppendTail(bytes.Clone(line.Finish(1<<16)), id), l.seq)
+	f, err := os.OpenFile(filepath.Join(l.dir, "app.jsonl"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	if err == nil {
+		_, err = f.Write(text)
+		f.Close()
+	}
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.file.To.Offset += int64(len(text))
+}
+
+func (l *log) failNext(messages int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.fail = messages
+}
+
+// want are texts, one in each message since the last call.
+func (l *log) want(texts ...string) {
+	l.t.Helper()
+	l.mu.Lock()
+	sent := l.sent
+	l.sent = nil
+	l.mu.Unlock()
+	if len(sent) != len(texts) {
+		l.t.Fatalf("sent %q, want %q", sent, texts)
+	}
+	for i, text := range texts {
+		if !strings.Contains(sent[i], text) {
+			l.t.Errorf("sent %q, want %q", sent[i], text)
+		}
+	}
+}
+
+// Each kind of error is told once, with how often it came, over failures to send it and new starts, and again after an hour of silence.
+func TestToldOnce(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		a := l.start()
+		time.Sleep(time.Second)
+		for i := range 47 {
+			l.error("timeout after %d ms", i)
+			time.Sleep(100 * time.Millisecond)
+		}
+		time.Sleep(15 * time.Second)
+		l.want("shop: 47 times in 5 seconds on w0, w1: ERROR orders[w1] timeout after 46 ms")
+		l.error("timeout after 5 ms")
+		time.Sleep(2 * time.Minute)
+		l.want()
+
+		l.failNext(3)
+		l.error("disk full")
+		time.Sleep(5 * time.Minute)
+		l.want("ERROR orders[w1] disk full")
+
+		l.error("told by the next start")
+		time.Sleep(time.Second)
+		l.failNext(1)
+		a.Close()
+		l.want()
+		l.error("while nobody read")
+		time.Sleep(time.Minute)
+		a = l.start()
+		l.error("timeout after 6 ms")
+		time.Sleep(time.Minute)
+		l.want("told by the next start\nshop: ERROR orders[w1] while nobody read")
+
+		time.Sleep(2 * time.Hour)
+		l.error("timeout after 7 ms")
+		time.Sleep(time.Minute)
+		l.want("shop: ERROR orders[w1] timeout after 7 ms")
+		a.Close()
+		a = l.start()
+		time.Sleep(time.Minute)
+		l.want()
+		a.Close()
+	})
+}
+
+// The place in the log decides what is new, not a clock. And a crash while a message is on its way does not repeat it.
+func TestNewStart(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		l.error("before there were alerts")
+		a := l.start()
+		l.error("the end of the job")
+		a.Close()
+		l.want("the end of the job")
+		if bytes.Contains(l.whileSending, []byte("before there")) {
+			t.Error("the first start tells of earlier ones")
+		}
+		if err := os.WriteFile(a.path(), l.whileSending, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		l.start().Close()
+		l.want()
+
+		a, l.late = l.start(), 24*time.Hour
+		l.error("last words of a worker that died yesterday")
+		a.Close()
+		l.want("last words")
+	})
+}
+
+// What the last version has told is not told again.
+func TestStateOfLastVersion(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		old := fmt.Appendf(nil, `{"through":%q,"told":[{"app":"shop","logger":"orders","level":"error","text":"disk full","count":1,"last":%[1]q}]}`,
+			time.Now().Format(time.RFC3339))
+		if err := os.WriteFile(filepath.Join(l.dir, ".logbraid", "alerts.json"), old, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		a := l.start()
+		l.error("disk full")
+		time.Sleep(time.Minute)
+		l.want()
+		l.error("something new")
+		a.Close()
+		l.want("something new")
+	})
+}
+
+// Many new groups make one message a minute, which Discord takes whole. Each is in one of them.
+func TestManyGroups(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		a := l.start()
+		for i := range 20 {
+			l.error("fault%s%s", strings.Repeat("zz", 100-i), strings.Repeat(" z", i))
+		}
+		time.Sleep(100 * time.Second)
+		l.mu.Lock()
+		if len(l.sent) != 2 || len(l.sent[0]) > 2000 || !strings.Contains(l.sent[0], "and 12 more") {
+			t.Errorf("%q", l.sent)
+		}
+		l.mu.Unlock()
+		a.Close()
+		if n := strings.Count(strings.Join(l.sent, ""), "fault"); n != 20 {
+			t.Errorf("%d of 20 are told", n)
+		}
+	})
+}
+
+// Neither a message that is new each time nor one that was told before hides a new error.
+func TestNothingHidesNews(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		a := l.start()
+		for i := range 100 {
+			l.error("no account for %[1]s %[1]s", strings.Repeat("z", i+1))
+		}
+		time.Sleep(time.Second)
+		l.error("cannot reach cache")
+		time.Sleep(3 * time.Hour)
+		l.want("(and 99 more groups of this logger)\nshop: ERROR orders[w1] cannot reach cache")
+		for _, name := range strings.Fields("postgres kafka redis vault mail ldap storage") {
+			l.error("cannot reach %s", name)
+		}
+		a.Close()
+		l.want("cannot reach storage")
+	})
+}
+
+func TestSend(t *testing.T) {
+	var body []byte
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ = io.ReadAll(r.Body)
+		if strings.Contains(string(body), "refuse") {
+			w.WriteHeader(http.StatusTeapot)
+		}
+	}))
+	defer s.Close()
+	if err := sender(s.URL)(t.Context(), "<!channel> & more"); err != nil ||
+		string(body) != `{"allowed_mentions":{"parse":[]},"content":"\u003c!channel\u003e \u0026 more","text":"\u0026lt;!channel\u0026gt; \u0026amp; more"}` {
+		t.Errorf("%v: %s", err, body)
+	}
+	if err := sender(s.URL)(t.Context(), "refuse"); err == nil {
+		t.Error("a webhook that refuses is taken for one that has it")
+	}
+	s.Close()
+	if err := sender(s.URL+"/secret")(t.Context(), ""); err == nil || strings.Contains(err.Error(), "secret") {
+		t.Errorf("a webhook that is away: %v", err)
+	}
+	path := filepath.Join(t.TempDir(), "got")
+	if err := sender("cat > "+path)(t.Context(), "a\nb"); err != nil {
+		t.Fatal(err)
+	}
+	if text, _ := os.ReadFile(path); string(text) != "a\nb\n" {
+		t.Errorf("%q", text)
+	}
+	if err := sender("echo no; exit 3")(t.Context(), ""); err == nil || !strings.Contains(err.Error(), "no") {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,184 @@
+package handlerurl
+
+import (
+	"cmp"
+	"net/http"
+	"os"
+	"path/filepath"
+	"reflect"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+func TestParse(t *testing.T) {
+	for url, want := range map[string]Spec{
+		"console://stderr?level=warn&color=always": {Kind: Console, Place: "stderr", Format: "text", Color: "always", Filter: record.Filter{Level: record.Warn}},
+		"console://stdout?format=json":             {Kind: Console, Place: "stdout", Format: "json", Color: "auto"},
+		"console:":                                 {Kind: Console, Place: "stderr", Format: "text", Color: "auto"},
+		"json://logs/app.jsonl":                    {Kind: JSON, Place: "logs/app.jsonl", Format: "json", Color: "auto"},
+		"json:///var/log/etl/app.jsonl":            {Kind: JSON, Place: "/var/log/etl/app.jsonl", Format: "json", Color: "auto"},
+		"json:app.jsonl":                           {Kind: JSON, Place: "app.jsonl", Format: "json", Color: "auto"},
+		"JSON://Logs/{logger}.jsonl":               {Kind: JSON, Place: "Logs/{logger}.jsonl", Format: "json", Color: "auto"},
+		"file://{app}/{worker}.log?format=mine":    {Kind: File, Place: "{app}/{worker}.log", Format: "mine", Color: "auto"},
+		"otlp://h:4318?level=warn":                 {Kind: OTLP, Place: "http://h:4318/v1/logs", Format: "text", Color: "auto", Filter: record.Filter{Level: record.Warn}},
+		"OTLPS://h/v1?header=api-key:a%20b&header=X-Org:%201": {
+			Kind: OTLP, Place: "https://h/v1", Format: "text", Color: "auto", URL: "OTLPS://h/v1?header=xxxxx&header=xxxxx",
+			Header: http.Header{"Api-Key": {"a b"}, "X-Org": {"1"}},
+		},
+		"otlp://me:pa%40ss@h/": {
+			Kind: OTLP, Place: "http://h/v1/logs", Format: "text", Color: "auto", URL: "otlp://xxxxx@h/",
+			Header: http.Header{"Authorization": {"Basic bWU6cGFAc3M="}},
+		},
+		"file://a%20b%3fc.log": {Kind: File, Place: "a b?c.log", Format: "text", Color: "auto"},
+		"file:///l/app.log?level=INFO&rotate=100MiB&every=24h&keep=7&max_age=30d&max_total=10GiB&compress=zstd": {
+			Kind: File, Place: "/l/app.log", Format: "text", Color: "auto", Filter: record.Filter{Level: record.Info},
+			Files: logdir.FileOptions{Rotate: 100 << 20, Every: 24 * time.Hour, Keep: 7, MaxAge: 30 * 24 * time.Hour, MaxTotal: 10 << 30, Compress: logdir.Zstd},
+		},
+		"json://x.jsonl?logger=trades.*,orders&logger=!trades.test&app=etl&worker=w1,w2&level=&compress=none": {
+			Kind: JSON, Place: "x.jsonl", Format: "json", Color: "auto",
+			Filter: record.Filter{Loggers: []string{"trades.*", "orders", "!trades.test"}, Apps: []string{"etl"}, Workers: []string{"w1", "w2"}},
+		},
+	} {
+		want.URL = cmp.Or(want.URL, url)
+		if got, err := Parse(url); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("Parse(%q)\n got %+v, %v\nwant %+v", url, got, err, want)
+		}
+	}
+}
+
+func TestParseProblems(t *testing.T) {
+	for url, want := range map[string]string{
+		"":                             "known kind",
+		"app.log":                      "known kind",
+		"syslog://localhost":           "known kind",
+		"file://":                      "names no file",
+		"file:///var/log/":             "directory",
+		"file:///var/log/..":           "directory",
+		"file://a%00b":                 "NUL",
+		"file://a%zz":                  "invalid URL escape",
+		"json://app.jsonl.000001":      "rotated files",
+		"json://app.jsonl.gz":          "rotated files",
+		"json://{logger}":              "suffix",
+		"json://{logger}.":             "suffix",
+		"json://{loger}.jsonl":         "brace",
+		"json://{logger.jsonl":         "brace",
+		"json://logger}.jsonl":         "brace",
+		"json://{app}-{logger}.jsonl":  "two placeholders",
+		"otlp://":                      "names no server",
+		"otlp:///v1/logs":              "names no server",
+		"otlp://h?rotate=1MiB":         "no meaning",
+		"otlp://h?header=secret":       "a colon",
+		"console://tty":                "neither stdout nor stderr",
+		"console://stderr?rotate=1MiB": "no meaning",
+		"file://a.log?color=always":    "no meaning",
+		"file://a.log?colour=always":   `option "colour" is not one of`,
+		"file://a.log?level=loud":      "not a level",
+		"file://a.log?rotate=many":     "not a size",
+		"file://a.log?every=0s":        "duration",
+		"file://a.log?every=daily":     "duration",
+		"file://a.log?max_age=-1d":     "duration",
+		"file://a.log?keep=-1":         "number of files",
+		"file://a.log?compress=zip":    "none, gzip or zstd",
+		"file://a.log?logger=a,,b":     "empty pattern",
+		"file://a.log?logger=!":        "empty pattern",
+		"file://a.log?level=%zz":       "options",
+		"json://" + strings.Repeat("x", 80) + "{app}.jsonl": "leaves no room",
+	} {
+		_, err := Parse(url)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Parse(%q): %v, want %q", url, err, want)
+			continue
+		}
+		for _, p := range problem.In(err) {
+			if p.Example == "" || p.Setting != Setting {
+				t.Errorf("Parse(%q): problem without an example or a setting: %+v", url, p)
+			}
+		}
+	}
+}
+
+func TestExamplesAreValid(t *testing.T) {
+	for kind, example := range Examples {
+		if s, err := Parse(example); err != nil || s.Kind != kind {
+			t.Errorf("%s: %+v, %v", example, s, err)
+		}
+	}
+	for name, o := range options {
+		if _, err := Parse(strings.Split(Examples[o.kinds[0]], "?")[0] + "?" + o.example); err != nil || !strings.HasPrefix(o.example, name+"=") {
+			t.Errorf("%s: %v", o.example, err)
+		}
+	}
+}
+
+// The page about handlers names every option, with the example that problems give.
+func TestHandlersPage(t *testing.T) {
+	text, err := os.ReadFile("../../../docs/handlers.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, o := range options {
+		if !strings.Contains(string(text), "| `"+name+"` | `"+o.example+"` |") {
+			t.Errorf("docs/handlers.md has no row for %s with %s", name, o.example)
+		}
+	}
+	if n := strings.Count(string(text), "\n| `"); n != len(options)+len(Examples) {
+		t.Errorf("docs/handlers.md has %d rows for %d options and %d kinds", n, len(options), len(Examples))
+	}
+	for url := range strings.Lines(strings.Split(string(text), "```")[1]) {
+		if url = strings.TrimSpace(url); url != "" {
+			if _, err := Parse(url); err != nil {
+				t.Error(err)
+			}
+		}
+	}
+}
+
+func TestBelow(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("paths with slashes")
+	}
+	cwd, err := filepath.Abs(".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ dir, path, want string }{
+		{cwd + "/logs", "logs/app.jsonl", "app.jsonl"},
+		{cwd + "/logs", "./logs/../logs/a/b.jsonl", "a/b.jsonl"},
+		{cwd + "/logs", "other/app.jsonl", ""},
+		{"/var/log/etl", "/var/log/etl/x.log", "x.log"},
+		{"/var/log/etl", "/var/log/etl2/x.log", ""},
+		{"/var/log/etl", "/var/log/etl/../x.log", ""},
+	} {
+		if got, err := Below(c.dir, c.path); (err != nil) != (c.want == "") || got != c.want {
+			t.Errorf("Below(%q, %q) = %q, %v, want %q", c.dir, c.path, got, err, c.want)
+		}
+	}
+}
+
+func FuzzParse(f *testing.F) {
+	for _, example := range Examples {
+		f.Add(example)
+	}
+	f.Add("file://logs/{logger}/{app}.log?rotate=1MiB&every=1d&max_age=2w&logger=a.**,!b&worker=w?")
+	f.Add("json:///a%2fb.jsonl?level=%57ARN&keep=999999999999")
+	f.Fuzz(func(t *testing.T, url string) {
+		h, err := Parse(url)
+		if err != nil {
+			if problem.In(err) == nil {
+				t.Fatalf("%q: an error that is no problem: %v", url, err)
+			}
+			return
+		}
+		if again, err := Parse(url); err != nil || !reflect.DeepEqual(h, again) {
+			t.Fatalf("%q reads differently the second time", url)
+		}
+		h.Filter.MatchIdentity("app", "worker")
+		h.Filter.MatchLogger("a.b.c")
+	})
+}

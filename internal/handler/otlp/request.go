@@ -1,0 +1,228 @@
+package otlp
+
+import (
+	"encoding/hex"
+	"math"
+	"strconv"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// A request is an ExportLogsServiceRequest (opentelemetry-proto: collector/logs/v1, logs/v1, common/v1) that grows by a record at
+// a time. Records of one worker that follow each other share a resource, and those of one logger a scope.
+//
+// It is written by hand: the module of the messages' own package requires gRPC.
+type request struct {
+	b       []byte
+	records int
+	now     uint64 // when the request was begun
+
+	app, worker, logger string
+	resource, scope     int // where the last ones begin; 0: there is none
+}
+
+// The numbers of the fields, by message.
+const (
+	requestResource = 1
+
+	resourceResource = 1 // whose only field is attributes, 1
+	resourceScope    = 2
+
+	scopeScope  = 1 // whose first field is its name, 1
+	scopeRecord = 2
+
+	recordTime         = 1
+	recordSeverity     = 2
+	recordSeverityText = 3
+	recordBody         = 5
+	recordAttribute    = 6
+	recordTraceID      = 9
+	recordSpanID       = 10
+	recordObserved     = 11
+
+	keyValueKey   = 1
+	keyValueValue = 2
+
+	valueString = 1
+	valueBool   = 2
+	valueInt    = 3
+	valueDouble = 4
+	valueArray  = 5 // whose only field is values, 1
+	valueObject = 6 // likewise
+)
+
+// severities are the levels as the data model numbers them.
+var severities = [len(jsonline.LevelNames)]uint64{0, 1, 5, 9, 13, 17, 21, 22}
+
+// names are those that the semantic conventions have for keys of ours.
+var names = map[string]string{
+	"error": "exception.message", "stack": "exception.stacktrace", "host": "host.name", "pid": "process.pid",
+}
+
+func (r *request) reset() {
+	*r = request{b: r.b[:0], now: uint64(time.Now().UnixNano())}
+}
+
+// add appends a record, given as a line of the log.
+func (r *request) add(line []byte) {
+	head, ok := jsonline.ScanHead(line)
+	tail, ends := jsonline.ScanTail(line)
+	if !ok || !ends {
+		return // not one of ours
+	}
+	if r.resource == 0 || string(tail.App) != r.app || string(tail.Worker) != r.worker {
+		r.finish()
+		r.app, r.worker = string(tail.App), string(tail.Worker)
+		r.resource = r.open(requestResource)
+		at := r.open(resourceResource)
+		r.attribute(1, "service.name", tail.App)
+		r.attribute(1, "service.instance.id", tail.Worker)
+		r.close(at)
+	}
+	if r.scope == 0 || string(head.Logger) != r.logger {
+		r.finishScope()
+		r.logger = string(head.Logger)
+		r.scope = r.open(resourceScope)
+		at := r.open(scopeScope)
+		r.bytes(1, head.Logger)
+		r.close(at)
+	}
+	r.records++
+	at := r.open(scopeRecord)
+	var t time.Time
+	_ = t.UnmarshalText(head.Time)
+	r.fixed(recordTime, uint64(t.UnixNano()))
+	r.fixed(recordObserved, r.now)
+	r.varint(recordSeverity, severities[head.Level])
+	r.bytes(recordSeverityText, jsonline.Bytes(jsonline.LevelNames[head.Level]))
+	for key, value := range jsonline.Fields(line) {
+		switch string(key) {
+		case "time", "level", "logger", "app", "worker", "run", "seq":
+		case "msg":
+			r.value(recordBody, value)
+		case "trace_id":
+			r.id(recordTraceID, 16, key, value)
+		case "span_id":
+			r.id(recordSpanID, 8, key, value)
+		default:
+			r.field(recordAttribute, key, value)
+		}
+	}
+	uid := append(append([]byte(nil), tail.Run...), '-')
+	r.attribute(recordAttribute, "log.record.uid", strconv.AppendUint(uid, tail.Seq, 10))
+	r.close(at)
+}
+
+// finish ends the last resource. More may be added.
+func (r *request) finish() {
+	r.finishScope()
+	if r.resource > 0 {
+		r.close(r.resource)
+		r.resource = 0
+	}
+}
+
+func (r *request) finishScope() {
+	if r.scope > 0 {
+		r.close(r.scope)
+		r.scope = 0
+	}
+}
+
+// open begins a message. Its length comes before it, but is not known yet: close moves the message behind it.
+func (r *request) open(field protowire.Number) (at int) {
+	r.b = protowire.AppendTag(r.b, field, protowire.BytesType)
+	return len(r.b)
+}
+
+func (r *request) close(at int) {
+	length := uint64(len(r.b) - at)
+	r.b = protowire.AppendVarint(r.b, length) // for the room
+	copy(r.b[at+protowire.SizeVarint(length):], r.b[at:])
+	protowire.AppendVarint(r.b[:at], length)
+}
+
+func (r *request) bytes(field protowire.Number, b []byte) {
+	r.b = protowire.AppendBytes(protowire.AppendTag(r.b, field, protowire.BytesType), b)
+}
+
+func (r *request) varint(field protowire.Number, n uint64) {
+	r.b = protowire.AppendVarint(protowire.AppendTag(r.b, field, protowire.VarintType), n)
+}
+
+func (r *request) fixed(field protowire.Number, n uint64) {
+	r.b = protowire.AppendFixed64(protowire.AppendTag(r.b, field, protowire.Fixed64Type), n)
+}
+
+// id appends the id of a trace or a span. What is none stays an attribute.
+func (r *request) id(field protowire.Number, size int, key, value []byte) {
+	var id [16]byte
+	if len(value) == 2*size+2 && value[0] == '"' {
+		if _, err := hex.Decode(id[:], value[1:len(value)-1]); err == nil {
+			r.bytes(field, id[:size])
+			return
+		}
+	}
+	r.field(recordAttribute, key, value)
+}
+
+func (r *request) attribute(field protowire.Number, key string, text []byte) {
+	at := r.open(field)
+	r.bytes(keyValueKey, jsonline.Bytes(key))
+	value := r.open(keyValueValue)
+	r.bytes(valueString, text)
+	r.close(value)
+	r.close(at)
+}
+
+// field appends a key, given as in JSON but for its quotes, and its JSON value.
+func (r *request) field(field protowire.Number, key, value []byte) {
+	at := r.open(field)
+	if name := names[string(key)]; name != "" && field == recordAttribute {
+		key = jsonline.Bytes(name)
+	}
+	r.bytes(keyValueKey, jsonline.Unescape(key))
+	r.value(keyValueValue, value)
+	r.close(at)
+}
+
+// value appends an AnyValue.
+func (r *request) value(field protowire.Number, v []byte) {
+	at := r.open(field)
+	switch v[0] {
+	case '"':
+		r.bytes(valueString, jsonline.Unescape(v[1:len(v)-1]))
+	case 't':
+		r.varint(valueBool, 1)
+	case 'f':
+		r.varint(valueBool, 0)
+	case 'n': // null is a value with nothing in it
+	case '{':
+		object := r.open(valueObject)
+		for key, value := range jsonline.Fields(v) {
+			r.field(1, key, value)
+		}
+		r.close(object)
+	case '[':
+		array := r.open(valueArray)
+		for i := jsonline.SkipSpace(v, 1); v[i] != ']'; {
+			end, _ := jsonline.ScanValue(v, i, jsonline.MaxDepth)
+			r.value(1, v[i:end])
+			if i = jsonline.SkipSpace(v, end); v[i] == ',' {
+				i = jsonline.SkipSpace(v, i+1)
+			}
+		}
+		r.close(array)
+	default:
+		if n, err := strconv.ParseInt(string(v), 10, 64); err == nil {
+			r.varint(valueInt, uint64(n))
+		} else {
+			f, _ := strconv.ParseFloat(string(v), 64)
+			r.fixed(valueDouble, math.Float64bits(f))
+		}
+	}
+	r.close(at)
+}

@@ -1,0 +1,200 @@
+package overview
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const (
+	// Slots is how many bars a chart has. Each stands for a second or, in a log that is older, for Slot: a quarter of an hour in
+	// all.
+	Slots = 90
+	Slot  = 10 * time.Second
+
+	// rateSeconds is over how many seconds a rate is taken.
+	rateSeconds = 5
+
+	// maxWorkers bounds the memory where each job has a name of its own. When there are more, the one that was silent for
+	// longest goes.
+	maxWorkers = 500
+)
+
+// Levels are numbers of records: debug and below, info, warn, error and above.
+type Levels [4]uint64
+
+// Activity counts the records of the last quarter of an hour, by level and by worker, each at the time that its worker's clock
+// said. It is not for concurrent use.
+type Activity struct {
+	seconds map[int64]*Levels // counted from 1970
+	workers map[string]*worker
+
+	// The last answers: records that follow each other are mostly of one slot and one worker.
+	at     [len("2006-01-02T15:04:05")]byte
+	second int64
+	levels *Levels
+	who    *worker
+	tail   jsonline.TailScanner
+}
+
+// A Worker is what one name of a worker has logged, over all its runs.
+type Worker struct {
+	App    string    `json:"app"`
+	Name   string    `json:"name"`
+	Run    string    `json:"run"`  // the newest
+	Rate   float64   `json:"rate"` // records per second
+	Errors uint64    `json:"errors"`
+	Seen   time.Time `json:"seen"`
+
+	// As the collector counts them.
+	Dropped uint64 `json:"dropped"`
+	Lost    uint64 `json:"lost"`
+	Buffer  int    `json:"buffer"` // percent that are in use
+}
+
+type worker struct {
+	Worker
+	seen   [jsonline.TimeLen]byte
+	first  int64                              // second of its first record
+	recent [8]struct{ second, records int64 } // each at its second modulo 8
+}
+
+// NewActivity returns one that has seen nothing.
+func NewActivity() *Activity {
+	return &Activity{seconds: map[int64]*Levels{}, workers: map[string]*worker{}}
+}
+
+// Add counts a line of the log, given without its newline, and returns its level; 0 if it is no record.
+func (a *Activity) Add(line []byte) record.Level {
+	severity, _ := jsonline.ScanLevel(line)
+	if severity == 0 || !a.tail.Scan(line) {
+		return 0
+	}
+	at, level := line[len(jsonline.HeadOpen):][:jsonline.TimeLen], record.Level(severity)
+	tail := &a.tail
+	if string(a.at[:]) != string(at[:len(a.at)]) {
+		t, err := time.Parse(time.RFC3339Nano, string(at))
+		if err != nil {
+			return 0
+		}
+		copy(a.at[:], at)
+		a.second = t.Unix()
+		if a.levels = a.seconds[a.second]; a.levels == nil {
+			a.levels = &Levels{}
+			a.seconds[a.second] = a.levels
+			a.forget()
+		}
+	}
+	a.levels[min(max(level, record.Debug), record.Error)-record.Debug]++
+
+	w := a.who
+	if w == nil || w.Run != string(tail.Run) {
+		w = a.worker(string(tail.App), string(tail.Worker))
+		w.Run, a.who = string(tail.Run), w
+	}
+	copy(w.seen[:], at)
+	if r := &w.recent[uint64(a.second)%uint64(len(w.recent))]; r.second == a.second {
+		r.records++
+	} else {
+		r.second, r.records = a.second, 1
+	}
+	if level >= record.Error {
+		w.Errors++
+	}
+	return level
+}
+
+// forget takes away the oldest second when there are too many. A clock that is far ahead can take away no more than it adds.
+func (a *Activity) forget() {
+	if len(a.seconds) <= 2*Slots*int(Slot/time.Second) {
+		return
+	}
+	oldest := a.second
+	for n := range a.seconds {
+		oldest = min(oldest, n)
+	}
+	delete(a.seconds, oldest)
+}
+
+func (a *Activity) worker(app, name string) *worker {
+	key := app + "\x00" + name
+	w := a.workers[key]
+	if w == nil {
+		if len(a.workers) >= maxWorkers {
+			var silent string
+			for k, other := range a.workers {
+				if silent == "" || string(other.seen[:]) < string(a.workers[silent].seen[:]) {
+					silent = k
+				}
+			}
+			delete(a.workers, silent)
+		}
+		w = &worker{Worker: Worker{App: app, Name: name}, first: a.second}
+		a.workers[key] = w
+	}
+	return w
+}
+
+// Chart returns the numbers up to now, oldest first, each over a number of seconds.
+func (a *Activity) Chart(now time.Time, seconds int) (slots [Slots]Levels) {
+	end := (now.Unix()/int64(seconds) + 1) * int64(seconds)
+	for i := range slots {
+		for s := range seconds {
+			if l := a.seconds[end-int64((Slots-i)*seconds-s)]; l != nil {
+				for level, n := range l {
+					slots[i][level] += n
+				}
+			}
+		}
+	}
+	return slots
+}
+
+// counted returns the second before which all records are counted by now: they are read a moment after the log call.
+func counted(now time.Time) int64 { return now.Add(-300 * time.Millisecond).Unix() }
+
+// Rates returns the records per second of each level.
+func (a *Activity) Rates(now time.Time) (rates [len(Levels{})]float64) {
+	for s := range int64(rateSeconds) {
+		if levels := a.seconds[counted(now)-1-s]; levels != nil {
+			for i, n := range levels {
+				rates[i] += float64(n) / rateSeconds
+			}
+		}
+	}
+	return rates
+}
+
+// Workers returns the workers by name.
+func (a *Activity) Workers(now time.Time) []Worker {
+	list := make([]Worker, 0, len(a.workers))
+	end := counted(now)
+	for _, w := range a.workers {
+		if w.App == wire.OwnLogger {
+			continue // the collector
+		}
+		one := w.Worker
+		one.Seen, _ = time.Parse(time.RFC3339Nano, string(w.seen[:]))
+		seconds := min(rateSeconds, end-w.first)
+		for _, r := range w.recent {
+			if end-seconds <= r.second && r.second < end {
+				one.Rate += float64(r.records) / float64(seconds)
+			}
+		}
+		list = append(list, one)
+	}
+	slices.SortFunc(list, func(a, b Worker) int { return cmp.Or(cmp.Compare(a.App, b.App), natural(a.Name, b.Name)) })
+	return list
+}
+
+// natural puts w2 before w10.
+func natural(a, b string) int {
+	if len(a) != len(b) && len(a) > 0 && len(b) > 0 && a[0] == b[0] {
+		return cmp.Compare(len(a), len(b))
+	}
+	return cmp.Compare(a, b)
+}

@@ -1,0 +1,135 @@
+package overview
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/store/reader"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A Group is records that say the same thing: of one app, logger, level and type of error, and with the same words but for values.
+type Group struct {
+	ID     string       `json:"id"` // the same in each reading of a log
+	App    string       `json:"app"`
+	Logger string       `json:"logger"`
+	Level  record.Level `json:"level"`
+	Type   string       `json:"type,omitempty"` // of the error, such as KeyError
+	Text   string       `json:"text"`           // message and error, with # for a value and * for a word that varies
+
+	Count   uint64    `json:"count"`
+	First   time.Time `json:"first"`
+	Since   time.Time `json:"since"` // First, or when it came back after an hour of silence
+	Last    time.Time `json:"last"`
+	Workers []string  `json:"workers"` // the newest, at most 50
+	Runs    []string  `json:"runs"`    // the newest, at most 8
+
+	// Example is the newest record of the group as text, without its stack. Run and Seq find it in the log.
+	Example string `json:"example"`
+	Run     string `json:"run"`
+	Seq     uint64 `json:"seq"`
+
+	// Told is set by who has told people of the group. If it then comes back after silence, it counts from 0 and is not Told.
+	Told bool `json:"told,omitempty"`
+
+	// Bars are the numbers of the last quarter of an hour before Last, in half minutes, oldest first.
+	Bars   [30]uint32 `json:"bars"`
+	newest int64      // number of the last bar, counted from 1970
+
+	words []string // of Text
+	gone  bool     // forgotten, or one with others
+}
+
+const (
+	silence    = time.Hour
+	maxNames   = 50
+	maxRuns    = 8
+	maxExample = 1000 // bytes
+)
+
+// What says what a group is about, as a record's text does. It can do nothing to a terminal.
+func (g *Group) What() string {
+	text := strings.TrimSpace(strings.ToUpper(g.Level.String())+" "+g.Logger) + " " + g.Text
+	if !strings.Contains(g.Text, g.Type) {
+		text += " (" + g.Type + ")"
+	}
+	return status.Printable(text)
+}
+
+// Who names the workers, or says how many they are.
+func (g *Group) Who() string {
+	switch n := len(g.Workers); {
+	case n >= maxNames:
+		return fmt.Sprintf("%d+ workers", n)
+	case n > 3:
+		return fmt.Sprintf("%d workers", n)
+	}
+	return status.Printable(strings.Join(slices.SortedFunc(slices.Values(g.Workers), natural), ", "))
+}
+
+// Ref finds the example in the log.
+func (g *Group) Ref() reader.Ref { return reader.Ref{Time: g.Last, Run: g.Run, Seq: g.Seq} }
+
+func (g *Group) add(r *record.Record) {
+	if r.Time.Sub(g.Last) >= silence {
+		if g.Since = r.Time; g.Told {
+			g.Told, g.Count, g.Workers, g.Runs = false, 0, nil, nil
+		}
+	}
+	text, _, _ := strings.Cut(string(record.AppendText(nil, r.Line, record.TextOptions{Stack: true})), "\n") // without the stack
+	g.join(&Group{
+		Count: 1, First: r.Time, Since: g.Since, Last: r.Time, Workers: []string{r.Worker}, Runs: []string{r.Run},
+		Example: Clip(text, maxExample), Run: r.Run, Seq: r.Seq, Bars: [30]uint32{29: 1}, newest: r.Time.Unix() / 30,
+	})
+}
+
+// Clip returns a copy of a text that has at most n bytes.
+func Clip(text string, n int) string {
+	if len(text) <= n {
+		return strings.Clone(text)
+	}
+	return strings.ToValidUTF8(text[:n-3], "") + "..."
+}
+
+// moveBars makes a later bar the last one.
+func (g *Group) moveBars(newest int64) {
+	if by := newest - g.newest; by > 0 {
+		var moved [len(g.Bars)]uint32
+		if by < int64(len(g.Bars)) {
+			copy(moved[:], g.Bars[by:])
+		}
+		g.Bars, g.newest = moved, newest
+	}
+}
+
+// join adds what another group has.
+func (g *Group) join(other *Group) {
+	g.moveBars(other.newest)
+	for i := range other.Bars {
+		if at := i - int(g.newest-other.newest); at >= 0 {
+			g.Bars[at] += other.Bars[i]
+		}
+	}
+	if g.Count == 0 || other.First.Before(g.First) {
+		g.First, g.Since = other.First, other.Since
+	}
+	if !other.Last.Before(g.Last) {
+		g.Last, g.Example, g.Run, g.Seq = other.Last, other.Example, other.Run, other.Seq
+	}
+	g.Count += other.Count
+	g.Workers, g.Runs = newest(g.Workers, other.Workers, maxNames), newest(g.Runs, other.Runs, maxRuns)
+}
+
+// newest puts names at the end of a list that has each once.
+func newest(list, names []string, most int) []string {
+	for _, name := range names {
+		if len(list) > 0 && list[len(list)-1] == name {
+			continue
+		}
+		list = append(slices.DeleteFunc(list, func(s string) bool { return s == name }), name)
+	}
+	return list[max(0, len(list)-most):]
+}

@@ -1,0 +1,14 @@
+//go:build linux || darwin
+
+package filesystem
+
+import "golang.org/x/sys/unix"
+
+// Free returns the bytes that are left on a directory's disk for users other than root.
+func Free(dir string) (uint64, error) {
+	var st unix.Statfs_t
+	if err := unix.Statfs(dir, &st); err != nil {
+		return 0, err
+	}
+	return st.Bavail * uint64(st.Bsize), nil
+}

@@ -1,0 +1,86 @@
+package logdir
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"strconv"
+
+	"github.com/logbraid/logbraid/internal/store/filesystem"
+)
+
+// keepAside copies a part of a file into NAME.damaged-N, on the disk when it returns, so that nothing that is cut off
+// is ever thrown away.
+func (d *Dir) keepAside(name string, h filesystem.Handle, from, to int64, why string) error {
+	kept, err := d.freeName(name)
+	if err != nil {
+		return err
+	}
+	out, err := d.root.Open(kept, os.O_RDWR|os.O_CREATE|os.O_EXCL)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(struct{ io.Writer }{out}, io.NewSectionReader(h, from, to-from))
+	if err == nil {
+		err = out.Sync()
+	}
+	err = errors.Join(err, out.Close())
+	if err == nil {
+		err = d.root.Sync(path.Dir(kept))
+	}
+	if err != nil {
+		_ = d.root.Remove(kept)
+		return fmt.Errorf("keep the end of %s aside: %w", name, err)
+	}
+	d.opts.Report(Event{Kind: KeptAside, Path: d.join(name), Kept: d.join(kept), Expected: from, Found: to, Detail: why})
+	return nil
+}
+
+// putAside renames a file, and returns its new name.
+func (d *Dir) putAside(name string) (kept string, err error) {
+	if kept, err = d.freeName(name); err == nil {
+		err = d.root.Rename(name, kept)
+	}
+	if err != nil {
+		return "", fmt.Errorf("put %s aside: %w", name, err)
+	}
+	return kept, nil
+}
+
+// freeName is a name for something of a file that is kept aside.
+func (d *Dir) freeName(name string) (string, error) {
+	for n := 1; ; n++ {
+		kept := name + "." + damagedMark + strconv.Itoa(n)
+		_, err := d.root.Lstat(kept)
+		if errors.Is(err, fs.ErrNotExist) {
+			return kept, nil
+		}
+		if err != nil {
+			return "", fmt.Errorf("keep %s aside: %w", name, err)
+		}
+	}
+}
+
+// lastLine is the offset behind the last newline before size, 0 if there is none.
+func lastLine(h filesystem.Handle, size int64) (int64, error) {
+	buf := make([]byte, min(size, 64<<10))
+	for end := size; end > 0; {
+		begin := max(0, end-int64(len(buf)))
+		p := buf[:end-begin]
+		if n, err := h.ReadAt(p, begin); n < len(p) {
+			if err == nil || err == io.EOF {
+				err = io.ErrUnexpectedEOF
+			}
+			return 0, err
+		}
+		if i := bytes.LastIndexByte(p, '\n'); i >= 0 {
+			return begin + int64(i) + 1, nil
+		}
+		end = begin
+	}
+	return 0, nil
+}

@@ -1,0 +1,299 @@
+package logdir
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/store/filesystem"
+)
+
+// Dir owns a log directory and all log files below it. One goroutine, the writer, calls its methods; Synced may be called
+// by any.
+//
+// After an error of Commit, Check or Rotate nothing is committed any more until Recover has succeeded.
+type Dir struct {
+	opts Options // complete
+	path string  // absolute
+
+	root   filesystem.Root
+	id     filesystem.FileID
+	link   bool // path was a symbolic link at the start: that is how it was set up, and no attack
+	lock   io.Closer
+	lockID filesystem.FileID
+
+	journal *journal
+	// h is what the journal says: everything up to the last sync, and the commits since.
+	h        *history
+	last     uint64   // the entry of the last commit that has succeeded; 0 before the first journal
+	position Position // of the last commit
+
+	files    map[string]*File // by path
+	open     int              // files with a handle
+	touched  []*File          // appended to since the last Commit
+	kept     int              // bytes of the buffers of all files that are not touched
+	keeper   *keeper
+	swept    time.Time // when rotated files were last looked after
+	failed   error     // why nothing is committed until Recover; ErrClosed after Close
+	dirty    []*File   // written since the last sync began
+	unsynced int64     // so many bytes
+	since    time.Time // when the first commit since then was made; zero: there is none
+	syncing  *syncing  // a sync under way; nil: none
+	synced   atomic.Pointer[Position]
+	fresh    bool // there was no log
+}
+
+// Open locks the directory at path, which is made where it is missing, and recovers what is in it. Damage does not keep it from
+// starting: it is reported, and what is cut off is kept aside. ctx ends the reading of all log files after the journal was lost, which can
+// take minutes.
+//
+// Errors are filesystem.ErrLocked, the context's, or say what cannot be read or made.
+func Open(ctx context.Context, path string, o Options) (*Dir, error) {
+	o = o.complete()
+	absolute, err := filepath.Abs(path)
+	if err != nil {
+		return nil, fmt.Errorf("open log directory: %w", err)
+	}
+	d := &Dir{opts: o, path: absolute, files: map[string]*File{}, swept: o.Clock()}
+	if err := d.start(ctx); err != nil {
+		d.release()
+		return nil, fmt.Errorf("open log directory %s: %w", path, err)
+	}
+	d.keeper = newKeeper(d)
+	return d, nil
+}
+
+func (d *Dir) start(ctx context.Context) (err error) {
+	if err := d.acquire(); err != nil {
+		return err
+	}
+	if err := d.restore(ctx); err != nil {
+		return err
+	}
+	s := d.h.base
+	if s.shared = s.shared || d.opts.Shared; s.shared {
+		s.doubtRuns()
+	}
+	return d.renewJournal()
+}
+
+// restore brings runs and files to the last commit, or makes the table of runs anew.
+func (d *Dir) restore(ctx context.Context) (err error) {
+	if d.h, err = readJournal(d.root); err != nil {
+		return err
+	}
+	if d.h.damage == nil {
+		r, err := d.look(d.h)
+		if err != nil {
+			return err
+		}
+		if d.h.damage = r.older(); d.h.damage == nil {
+			// With FSYNC=always the last commit may be one whose sync failed before the process died. Whoever sends it again is
+			// answered at once, so it has to get to the disk now.
+			return r.apply(d.opts.Sync == Always)
+		}
+		for _, e := range d.h.later[:r.n] {
+			d.h.base.apply(e)
+		}
+	}
+	return d.rebuild(ctx)
+}
+
+func (d *Dir) acquire() (err error) {
+	system := d.opts.FS
+	if d.root, err = system.Open(d.path); err != nil {
+		return err
+	}
+	if d.opts.Sync == Never {
+		d.root = lazy{d.root}
+	}
+	info, err := system.Stat(d.path)
+	if err != nil {
+		return err
+	}
+	d.id, d.link = info.ID, info.Mode&fs.ModeSymlink != 0
+	if err := d.root.Mkdir(stateDir); err != nil {
+		return err
+	}
+	if d.lock, err = system.Lock(filepath.Join(d.path, filepath.FromSlash(lockName))); err != nil {
+		return err
+	}
+	// The lock was taken by path. Is it the one in the directory that is open?
+	if info, err = d.root.Lstat(lockName); err != nil {
+		return err
+	}
+	d.lockID = info.ID
+	return d.held()
+}
+
+// held is nil while path leads to the directory that is open, and the lock in it is the one that we hold.
+func (d *Dir) held() error {
+	if info, err := d.opts.FS.Stat(d.path); err != nil || info.ID != d.id {
+		return fmt.Errorf("%w: %s is gone or another", ErrLost, d.path)
+	}
+	if info, err := d.root.Lstat(lockName); err != nil || info.ID != d.lockID {
+		return fmt.Errorf("%w: its lock file was removed", ErrLost)
+	}
+	return nil
+}
+
+// release lets go of the directory and its lock.
+func (d *Dir) release() {
+	if d.journal != nil {
+		_ = d.journal.h.Close()
+	}
+	if d.lock != nil {
+		_ = d.lock.Close()
+	}
+	if d.root != nil {
+		_ = d.root.Close()
+	}
+	d.journal, d.lock, d.root = nil, nil, nil
+}
+
+// renewJournal begins a new journal with everything that is known, all of which is on the disk.
+func (d *Dir) renewJournal() error {
+	s := d.h.base
+	d.forgetRuns(s)
+	j, err := newJournal(d.root, d.opts.FS.Boot(d.path), s, d.opts.Clock())
+	if err != nil {
+		return err
+	}
+	if d.journal != nil {
+		_ = d.journal.h.Close()
+	}
+	d.journal, d.last, d.position = j, j.n, s.position
+	d.h = &history{base: s, synced: j.n, boot: d.opts.FS.Boot(d.path)}
+	position := s.position // a copy: what s says changes with each sync
+	d.synced.Store(&position)
+	return nil
+}
+
+// Recover brings everything back to the last successful commit, through new descriptors, after an error. What is committed and
+// was not known to be on the disk is written again, and synced. The caller then replaces what it knows of the runs by Runs.
+// An error means that the directory is out of reach still: call Recover again later.
+func (d *Dir) Recover() error {
+	if d.failed == ErrClosed {
+		return ErrClosed
+	}
+	d.Discard()
+	if d.failed == nil {
+		return d.fail(d.syncAll()) // so that Runs is up to date
+	}
+	if err := d.recover(); err != nil {
+		return fmt.Errorf("recover log directory: %w", err)
+	}
+	return nil
+}
+
+func (d *Dir) recover() error {
+	d.letGo()
+	if d.root == nil || d.held() != nil {
+		if err := d.takeOver(); err != nil {
+			return err
+		}
+	}
+	r, err := d.look(d.h)
+	if err != nil {
+		return err
+	}
+	if err := r.apply(true); err != nil {
+		return err
+	}
+	if err := d.renewJournal(); err != nil {
+		return err
+	}
+	for _, f := range d.files {
+		f.restore()
+	}
+	d.failed = nil
+	return nil
+}
+
+// letGo closes all files, without asking what became of what was written.
+func (d *Dir) letGo() {
+	if d.syncing != nil {
+		<-d.syncing.done
+		d.syncing = nil
+	}
+	for _, f := range d.files {
+		if f.h != nil {
+			_ = f.h.Close()
+			f.h = nil
+		}
+	}
+	d.takeDirty()
+	d.open, d.unsynced, d.since = 0, 0, time.Time{}
+}
+
+// takeOver opens and locks the directory that path leads to now. What is known of the runs stays, whatever is in it.
+func (d *Dir) takeOver() error {
+	if info, err := d.opts.FS.Stat(d.path); err == nil && info.Mode&fs.ModeSymlink != 0 && !d.link {
+		return fmt.Errorf("%w: %s was replaced by a symbolic link, which is not followed before a restart", ErrLost, d.path)
+	}
+	if d.root != nil {
+		d.opts.Report(Event{Kind: DirectoryLost, Path: d.path, Detail: "what is at its path now is used instead"})
+	}
+	d.release()
+	if err := d.acquire(); err != nil {
+		d.release()
+		return err
+	}
+	if _, err := d.root.Lstat(journalName); err != nil {
+		return nil
+	}
+	_, err := d.putAside(journalName)
+	return err
+}
+
+// Partial reports whether there may be runs that have begun and are not in the table: another log has their beginning, or this one had no journal,
+// or a damaged or old one.
+func (d *Dir) Partial() bool { return d.fresh || d.h.base.shared || d.h.base.rebuilt }
+
+// Runs is the table of the last sync, after Open and Recover that of the last commit, by run id. It is to be read only, and until the
+// next Commit.
+func (d *Dir) Runs() map[string]Run { return d.h.base.runs }
+
+// Position is the position of the last commit.
+func (d *Dir) Position() Position { return d.position }
+
+// Synced is the position up to which everything is on the disk as far as the policy asks for it: no crash and no power cut takes
+// Position back behind it. So it is how far a stream may be purged, if it is still the same stream. Any goroutine may call it.
+func (d *Dir) Synced() Position { return *d.synced.Load() }
+
+// fail notes that nothing is committed until Recover.
+func (d *Dir) fail(err error) error {
+	if err != nil && d.failed == nil {
+		d.failed = err
+	}
+	return err
+}
+
+// join is the full path of a name, for people.
+func (d *Dir) join(name string) string { return filepath.Join(d.path, filepath.FromSlash(name)) }
+
+// Close discards what is not committed, forces to the disk what the policy has not yet, and releases the lock. A second call does
+// nothing.
+func (d *Dir) Close() error {
+	if d.failed == ErrClosed {
+		return nil
+	}
+	d.Discard()
+	var err error
+	if d.failed == nil {
+		err = errors.Join(d.syncAll(), d.tellSynced(d.opts.Clock()))
+	}
+	d.failed = ErrClosed
+	d.keeper.close()
+	d.letGo()
+	d.release()
+	if err != nil {
+		return fmt.Errorf("close log directory: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,214 @@
+package logdir
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+
+	"github.com/logbraid/logbraid/internal/store/filesystem"
+)
+
+// File is one log file: what is written now, under its name, and the generations that were rotated. It belongs to the writer.
+type File struct {
+	dir  *Dir
+	path string
+	opts FileOptions
+
+	// st is the generation that is being written, up to the last commit. known: the journal has it, and nothing that somebody else
+	// did to the file since the last look stands against it.
+	st    fileState
+	known bool
+
+	h     filesystem.Handle // nil: not open
+	dirty bool              // written since the last sync began: it is in dir.dirty
+	lines []byte            // appended since the last commit
+}
+
+// File gives the log file at path, relative to the directory, with slashes. It and the directories above it are made where they are missing. Asking
+// again for the same path gives the same File, with the options of the first time.
+//
+// What stands in a file that the journal does not know is kept: it is written behind its last whole line.
+func (d *Dir) File(name string, o FileOptions) (*File, error) {
+	if d.failed == ErrClosed {
+		return nil, ErrClosed
+	}
+	if f := d.files[name]; f != nil {
+		return f, nil
+	}
+	switch {
+	case !filepath.IsLocal(name) || name != path.Clean(name) || name == ".":
+		return nil, fmt.Errorf("open log file %s: %w", name, ErrOutside)
+	case reservedName(path.Base(name)) || name == stateDir || path.Dir(name) == stateDir:
+		return nil, fmt.Errorf("open log file %s: %w", name, ErrReservedName)
+	}
+	f := &File{dir: d, path: name, opts: o}
+	f.restore()
+	// Opened now, so that a file that cannot be had is the problem of the one who asks for it, and not of a commit.
+	if err := f.open(os.O_CREATE); err != nil {
+		return nil, fmt.Errorf("open log file: %w", err)
+	}
+	d.files[name] = f
+	d.keeper.post(f)
+	return f, nil
+}
+
+// A Place is how far something is in a log file and those that were rotated: behind so many bytes of one generation.
+type Place struct {
+	Generation uint64 `json:"generation"` // from 1 on
+	Offset     int64  `json:"offset"`     // in its text
+}
+
+// Committed is how far the file is as of the last Commit; zero before the first one to a file that the journal does not know.
+func (f *File) Committed() Place { return Place{f.st.Gen, f.st.To} }
+
+// Append takes whole lines for the next Commit. It copies p and does no I/O.
+func (f *File) Append(p []byte) {
+	if len(p) == 0 {
+		return
+	}
+	if len(f.lines) == 0 {
+		f.dir.touched = append(f.dir.touched, f)
+		f.dir.kept -= cap(f.lines)
+	}
+	f.lines = append(f.lines, p...)
+}
+
+// restore takes over what the journal says, after a recovery.
+func (f *File) restore() {
+	f.st, f.known = f.dir.h.base.files[f.path]
+	f.st.Path = f.path
+}
+
+func (f *File) open(create int) error {
+	d := f.dir
+	if f.h != nil {
+		return nil
+	}
+	if d.open >= d.opts.maxOpen {
+		if err := d.closeFiles(); err != nil {
+			return err
+		}
+	}
+	h, err := d.root.Open(f.path, os.O_RDWR|os.O_APPEND|create)
+	if err != nil {
+		return err
+	}
+	f.h = h
+	d.open++
+	return nil
+}
+
+// closeFiles closes all files, once they are on the disk: what is written through one descriptor and synced through another
+// would lose its errors.
+func (d *Dir) closeFiles() error {
+	if err := d.await(); err != nil {
+		return err
+	}
+	if err := d.syncFiles(d.takeDirty()); err != nil {
+		return err
+	}
+	for _, f := range d.files {
+		f.close()
+	}
+	return nil
+}
+
+func (f *File) close() {
+	if f.h != nil {
+		_ = f.h.Close()
+		f.h = nil
+		f.dir.open--
+	}
+}
+
+// next is the state with the lines that wait.
+func (f *File) next() fileState {
+	return fileState{Path: f.path, Gen: f.st.Gen, From: f.st.To, To: f.st.To + int64(len(f.lines)), Sum: crc32.Checksum(f.lines, castagnoli)}
+}
+
+// write writes the lines that wait, after which the file is in the state next.
+func (f *File) write(next fileState) error {
+	if err := f.open(0); err != nil {
+		return fmt.Errorf("open log file: %w", err)
+	}
+	if !f.dirty {
+		f.dirty = true
+		f.dir.dirty = append(f.dir.dirty, f)
+	}
+	if err := writeAll(f.h, f.lines); err != nil {
+		return fmt.Errorf("write log file: %w", err)
+	}
+	if err := f.keptName(next.From); err != nil {
+		return err
+	}
+	f.st = f.st.then(next)
+	return nil
+}
+
+// look takes notice of what others did to the file. It comes before each commit, so that what we write stands where the
+// journal says it does, and never in a file that has lost its name.
+func (f *File) look() error {
+	if !f.known {
+		return nil
+	}
+	info, ours, err := f.stat()
+	if err != nil {
+		return err
+	}
+	if !ours {
+		return f.gone()
+	}
+	if info.Size == f.st.To {
+		return nil
+	}
+	e := Event{Kind: Appended, Path: f.dir.join(f.path), Expected: f.st.To, Found: info.Size}
+	if info.Size < f.st.To {
+		e.Kind, e.Detail = Emptied, "what was written since it was last copied may be in no copy"
+	}
+	f.dir.opts.Report(e)
+	f.known = false
+	return nil
+}
+
+// keptName takes back what was just written if somebody has renamed or deleted the file meanwhile: a program that compresses it then, and
+// deletes it, may not have seen that. The next file gets it.
+func (f *File) keptName(from int64) error {
+	_, ours, err := f.stat()
+	if err != nil || ours {
+		return err
+	}
+	return errors.Join(errMoved, f.h.Truncate(from))
+}
+
+// stat describes what the file's name leads to, and says whether that is ours.
+func (f *File) stat() (info filesystem.Info, ours bool, err error) {
+	info, err = f.dir.root.Lstat(f.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return info, false, nil
+	}
+	if err != nil {
+		return info, false, fmt.Errorf("look at log file: %w", err)
+	}
+	return info, info.ID.Inode == f.st.Inode, nil
+}
+
+// gone lets go of a file that somebody renamed or deleted. The next one is made when there is something to write.
+func (f *File) gone() error {
+	d := f.dir
+	e := Event{Kind: Deleted, Path: d.join(f.path), Expected: f.st.To}
+	if name, _ := d.nameOf(f.st); name != "" {
+		e.Kind, e.Kept, e.Found = Renamed, d.join(name), f.st.To
+	}
+	d.opts.Report(e)
+	f.known = false
+	if err := d.syncAll(); err != nil {
+		return err
+	}
+	f.close()
+	f.st = fileState{Path: f.path, Gen: f.st.Gen + 1}
+	return nil
+}

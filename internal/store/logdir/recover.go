@@ -1,0 +1,343 @@
+package logdir
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/store/filesystem"
+)
+
+// found is a file of the journal, and what is there of it.
+type found struct {
+	st   fileState // the last that counts
+	name string    // what it is called now; empty: it is gone, or somebody changed it, and nothing is expected of it
+	info filesystem.Info
+	safe int64 // up to here it is on the disk for certain
+	ours int64 // up to here an interrupted commit may have left something
+}
+
+// A recovery brings the files to the last commit of a history up to which all bytes are there. It is the one way back after a
+// kill, a power cut, a full disk and a failed sync. Doing it twice, or again after it was interrupted, leads to the same end.
+type recovery struct {
+	dir   *Dir
+	h     *history
+	files map[string]*found
+	n     int // so many of the later commits count
+}
+
+// look finds out what is there. It changes nothing.
+func (d *Dir) look(h *history) (*recovery, error) {
+	r := &recovery{dir: d, h: h, files: map[string]*found{}}
+	next := map[string]fileState{} // what the first later commit says of each file
+	for _, e := range slices.Backward(h.later) {
+		for _, st := range e.Files {
+			next[st.Path] = st
+		}
+	}
+	for path, st := range h.base.files {
+		f, err := d.locate(st, next[path])
+		if err != nil {
+			return nil, fmt.Errorf("look for %s: %w", path, err)
+		}
+		f.safe, f.ours = st.To, st.To
+		r.files[path] = f
+	}
+	for r.n < len(h.later) {
+		if d.last > 0 && h.later[r.n].N > d.last {
+			break // it has just failed, and counts in no case
+		}
+		if whole, err := r.whole(h.later[r.n]); err != nil {
+			return nil, err
+		} else if !whole {
+			break
+		}
+		for _, st := range h.later[r.n].Files {
+			if f := r.files[st.Path]; f != nil && f.st.Gen == st.Gen {
+				f.st, f.ours = f.st.then(st), st.To
+			}
+		}
+		r.n++
+	}
+	for _, e := range h.later[r.n:] {
+		for _, st := range e.Files {
+			if f := r.files[st.Path]; f != nil && f.st.Gen == st.Gen {
+				f.ours = max(f.ours, st.To)
+			}
+		}
+	}
+	return r, nil
+}
+
+// whole reports whether all bytes of a commit are there. What somebody has changed or taken away is not held against it.
+func (r *recovery) whole(e *entry) (bool, error) {
+	for _, st := range e.Files {
+		f := r.files[st.Path]
+		if f == nil || f.name == "" || f.st.Gen != st.Gen {
+			continue
+		}
+		if ok, err := r.dir.holds(f.name, f.info.Size, st); !ok || err != nil {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// older is why the journal must be older than the files, or nil. A journal that is whole covers every record, but for those
+// whose entry a power cut took, and then its last entry is not much older than they are.
+func (r *recovery) older() error {
+	noPowerCut := r.noPowerCut()
+	if noPowerCut && r.h.unreadable {
+		return errors.New("some of its lines cannot be read")
+	}
+	if noPowerCut && r.n < len(r.h.later) {
+		// All commits were written to their end but for the last, which a kill may have interrupted.
+		written := len(r.h.later)
+		if r.torn(r.h.later[written-1]) {
+			written--
+		}
+		if r.n < written {
+			r.n = written
+			r.dir.opts.Report(Event{Kind: Damaged, Path: r.dir.path, Detail: "what was committed last is not there; the files are taken as they are"})
+			return errors.New("the log files have not the bytes that it says")
+		}
+	}
+	numbers := r.dir.numbers()
+	for _, f := range r.files {
+		if f.name == "" && f.info.Size > 0 {
+			return fmt.Errorf("%s has not the bytes that the journal says", f.st.Path)
+		}
+		if f.info.Size > f.ours && (noPowerCut || f.info.ModTime.Sub(r.h.last) > 2*pause) {
+			// Of a text file nothing can be said: what is behind its end is kept aside.
+			if json, err := r.dir.hasRecordAt(f.name, f.st.From); err != nil {
+				return err
+			} else if more, err := r.dir.hasRecordAt(f.name, f.ours); err != nil {
+				return err
+			} else if json && more {
+				return fmt.Errorf("%s has records behind the %d bytes that the journal says", f.name, f.ours)
+			}
+		}
+		if highest, err := numbers.highest(f.st.Path); err != nil {
+			return err
+		} else if highest > f.st.Gen {
+			return fmt.Errorf("%s has been rotated more often than the journal says", f.st.Path)
+		}
+	}
+	return nil
+}
+
+// noPowerCut reports whether everything that was written before is there: the system has run ever since.
+func (r *recovery) noPowerCut() bool {
+	return r.h.boot != "" && r.h.boot == r.dir.opts.FS.Boot(r.dir.path)
+}
+
+// torn reports whether a commit that is not whole is as a kill leaves it: some of its bytes were never written, or are cut off already.
+// Otherwise somebody has changed a file since, and the others are not cut for that. A file that was written much later holds other
+// commits: the journal is from a backup that was made behind a kill.
+func (r *recovery) torn(e *entry) bool {
+	short := false
+	for _, st := range e.Files {
+		f := r.files[st.Path]
+		if f == nil || f.name == "" {
+			continue
+		}
+		if f.info.Size < st.From || f.info.Size > st.To || f.info.Size > st.From && f.info.ModTime.Sub(e.Time) > 2*pause {
+			return false
+		}
+		short = short || f.info.Size < st.To
+	}
+	return short
+}
+
+// apply cuts the files to what counts, and brings that to the disk. With again, it is written once more before: the kernel may have
+// given up writing it after a sync that failed, and a further sync would say nothing of it.
+func (r *recovery) apply(again bool) error {
+	for _, path := range slices.Sorted(maps.Keys(r.files)) {
+		f := r.files[path]
+		if f.name == "" {
+			continue
+		}
+		if f.info.Size > f.st.To || f.safe < f.st.To {
+			if err := r.settle(f, again); err != nil {
+				return fmt.Errorf("recover %s: %w", f.name, err)
+			}
+		}
+	}
+	for _, e := range r.h.later[:r.n] {
+		r.h.base.apply(e)
+	}
+	r.reportBack(r.h.later[r.n:])
+	r.h.later = nil
+	for path, st := range r.h.base.files {
+		if f := r.files[path]; f == nil || f.name != path { // rotated, renamed, gone or changed: it begins anew when something is written
+			delete(r.h.base.files, path)
+		} else {
+			st.Inode = f.info.ID.Inode // a restored backup has others
+			r.h.base.files[path] = st
+		}
+	}
+	return nil
+}
+
+// settle cuts one file, and brings to the disk what is committed of it.
+func (r *recovery) settle(f *found, again bool) error {
+	h, err := r.dir.root.Open(f.name, os.O_RDWR)
+	if err != nil {
+		return err
+	}
+	defer h.Close()
+	if f.info.Size > f.ours {
+		if err := r.dir.keepAside(f.name, h, f.st.To, f.info.Size, "no commit covers these bytes"); err != nil {
+			return err
+		}
+	}
+	if f.info.Size > f.st.To {
+		if err := h.Truncate(f.st.To); err != nil {
+			return err
+		}
+	}
+	if again && f.safe < f.st.To {
+		if err := rewrite(h, f.safe, f.st.To); err != nil {
+			return err
+		}
+	}
+	return h.Sync()
+}
+
+// rewrite writes a part of a file over itself.
+func rewrite(h filesystem.Handle, from, to int64) error {
+	p := make([]byte, min(to-from, 1<<20))
+	for from < to {
+		n, err := h.ReadAt(p[:min(int64(len(p)), to-from)], from)
+		if n == 0 {
+			return errors.Join(io.ErrUnexpectedEOF, err)
+		}
+		if _, err := h.WriteAt(p[:n], from); err != nil {
+			return err
+		}
+		from += int64(n)
+	}
+	return nil
+}
+
+// reportBack tells of commits that are taken back although they may have been acknowledged: after a power cut with FSYNC by interval, or
+// when somebody has damaged the files since. One that an error or a kill interrupted was not, and what it had comes again.
+func (r *recovery) reportBack(back []*entry) {
+	var records uint64
+	newest := newState()
+	for _, e := range back {
+		if last := r.dir.last; e.N <= last || last == 0 && !r.noPowerCut() {
+			newest.apply(e)
+		}
+	}
+	for id, run := range newest.runs {
+		records += run.Last - min(run.Last, r.h.base.runs[id].Last)
+	}
+	if records > 0 {
+		r.dir.opts.Report(Event{Kind: WentBack, Path: r.dir.path, Detail: fmt.Sprintf(
+			"%d records of %d runs are taken back, and lost if they were acknowledged", records, len(newest.runs))})
+	}
+}
+
+// locate finds the file of a state: under its name, under its rotated name if a crash came in the middle of a rotation, or under
+// another one that somebody gave it. An empty file is known by its inode, or, in a restored backup, by what was written to it next.
+func (d *Dir) locate(st, next fileState) (*found, error) {
+	names := []string{rotatedName(st.Path, st.Gen), st.Path}
+	if name, err := d.nameOf(st); err != nil {
+		return nil, err
+	} else if name != "" {
+		names = append(names, name)
+	}
+	other := found{st: st}
+	for _, name := range names {
+		info, err := d.root.Lstat(name)
+		if errors.Is(err, fs.ErrNotExist) || err == nil && !info.Mode.IsRegular() {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		by := st
+		if st.To == 0 && info.Size > 0 && info.ID.Inode != st.Inode {
+			by = next
+		}
+		if ok, err := d.holds(name, info.Size, by); err != nil {
+			return nil, err
+		} else if ok && by.Path != "" {
+			if name != st.Path && name != names[0] {
+				d.opts.Report(Event{Kind: Renamed, Path: d.join(st.Path), Kept: d.join(name)})
+			}
+			return &found{st: st, name: name, info: info}, nil
+		}
+		if name == st.Path {
+			other.info = info
+		}
+	}
+	switch {
+	case st.To == 0:
+	case other.info.Mode != 0:
+		d.opts.Report(Event{Kind: Damaged, Path: d.join(st.Path), Expected: st.To, Found: other.info.Size,
+			Detail: "it has not the bytes that were committed last, and is taken as it is"})
+	default:
+		d.opts.Report(Event{Kind: Deleted, Path: d.join(st.Path), Expected: st.To})
+	}
+	return &other, nil
+}
+
+// nameOf is what somebody else has called a file of ours, if its own name leads to no file or another.
+func (d *Dir) nameOf(st fileState) (string, error) {
+	if info, err := d.root.Lstat(st.Path); st.Inode == 0 || err == nil && info.ID.Inode == st.Inode {
+		return "", nil
+	}
+	dir := path.Dir(st.Path)
+	names, err := d.root.List(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	for _, name := range names {
+		name = path.Join(dir, name)
+		if info, err := d.root.Lstat(name); err == nil && info.ID.Inode == st.Inode && info.Mode.IsRegular() {
+			return name, nil
+		}
+	}
+	return "", err
+}
+
+// holds reports whether a file has the bytes that st says.
+func (d *Dir) holds(name string, size int64, st fileState) (bool, error) {
+	if size < st.To || st.From == st.To {
+		return size >= st.To, nil
+	}
+	h, err := d.root.Open(name, os.O_RDONLY)
+	if err != nil {
+		return false, err
+	}
+	defer h.Close()
+	sum, err := sumOf(h, st.From, st.To)
+	if err == io.ErrUnexpectedEOF {
+		return false, nil
+	}
+	return sum == st.Sum, err
+}
+
+func sumOf(h filesystem.Handle, from, to int64) (sum uint32, err error) {
+	p := make([]byte, min(to-from, 256<<10))
+	for from < to {
+		n, err := h.ReadAt(p[:min(int64(len(p)), to-from)], from)
+		if n == 0 {
+			if err == nil || err == io.EOF {
+				err = io.ErrUnexpectedEOF
+			}
+			return 0, err
+		}
+		sum = crc32.Update(sum, castagnoli, p[:n])
+		from += int64(n)
+	}
+	return sum, nil
+}

@@ -1,0 +1,100 @@
+package reader
+
+import (
+	"io"
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// drain reads all that is committed.
+func drain(t *testing.T, tail *Tail, committed logdir.Place) (got []int) {
+	t.Helper()
+	for {
+		text, err := tail.Next(t.Context(), committed)
+		if err == io.EOF {
+			return got
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := shown(&got)(Found{Line: text, Match: true}); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// A Tail goes on where another one has ended, be it in a compressed file, and says which files it never saw.
+func TestTailGoesOn(t *testing.T) {
+	const count = 30
+	end := func(n int) logdir.Place { // behind record n
+		p := logdir.Place{Generation: uint64(1 + (n-1)/10)}
+		for i := n - (n-1)%10; i <= n; i++ {
+			level, msg := record.Info, "row loaded"
+			if i%10 == 0 {
+				level, msg = record.Warn, "row skipped"
+			}
+			p.Offset += int64(len(line("w1", i, level, msg)))
+		}
+		return p
+	}
+	for _, after := range []int{0, 5, 10, 15, 25, 30} {
+		var from logdir.Place
+		if after > 0 {
+			from = end(after)
+		}
+		tail := NewTail(writeLog(t), record.Filter{}, from)
+		if got := drain(t, tail, end(count)); !slices.Equal(got, upTo(after+1, count)) || tail.Missed != 0 || tail.Place != end(count) {
+			t.Errorf("behind %d: %v, %d files missed, now at %v", after, got, tail.Missed, tail.Place)
+		}
+		tail.Close()
+	}
+
+	path := writeLog(t)
+	for _, name := range []string{".000001.gz", ".000002"} {
+		if err := os.Remove(path + name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	tail := NewTail(path, record.Filter{Level: record.Warn}, end(5))
+	defer tail.Close()
+	if got := drain(t, tail, end(count)); !slices.Equal(got, []int{30}) || tail.Missed != 2 {
+		t.Errorf("%v, %d files missed", got, tail.Missed)
+	}
+}
+
+// What is not committed is not read, also when it is cut off and something else stands there then; and rotation loses nothing.
+func TestTailReadsWhatIsCommitted(t *testing.T) {
+	path := t.TempDir() + "/app.jsonl"
+	text := ""
+	write := func(n int) logdir.Place {
+		t.Helper()
+		text += line("w1", n, record.Info, "")
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return logdir.Place{Generation: 1, Offset: int64(len(text))}
+	}
+	tail := NewTail(path, record.Filter{}, logdir.Place{})
+	defer tail.Close()
+	first := write(1)
+	before := text
+	write(2)
+	got := drain(t, tail, first)
+	text = before
+	got = append(got, drain(t, tail, write(3))...)
+	write(4)
+	if err := os.Rename(path, path+".000001"); err != nil {
+		t.Fatal(err)
+	}
+	text = ""
+	second := write(5)
+	second.Generation = 2
+	got = append(got, drain(t, tail, second)...)
+	if want := []int{1, 3, 4, 5}; !slices.Equal(got, want) {
+		t.Errorf("%v, want %v", got, want)
+	}
+}

@@ -1,0 +1,140 @@
+// Package cli is what the commands have in common: settings as flags, help, exit codes.
+//
+// It is apart from internal/admin/settings so that a worker, which has settings but no flags of ours, does not link a flag library.
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"runtime"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/admin/version"
+)
+
+// The exit codes, beside those of a command that is run for its user.
+const (
+	Failure = 1
+	Usage   = 2 // usage or settings; nothing was started
+	Loss    = 3 // records are missing, twice, out of order or torn
+)
+
+// Exit ends the program with a code of its own. Err may be nil when everything has been said.
+type Exit struct {
+	Code int
+	Err  error
+}
+
+// Error implements error.
+func (e *Exit) Error() string {
+	if e.Err == nil {
+		return fmt.Sprintf("exit code %d", e.Code)
+	}
+	return e.Err.Error()
+}
+
+// Unwrap gives errors.Is and errors.As the error.
+func (e *Exit) Unwrap() error { return e.Err }
+
+// Run executes a program and returns its exit code. Errors are told on the command's standard error.
+func Run(ctx context.Context, root *cobra.Command, args []string) int {
+	prepare(root)
+	root.SetArgs(args)
+	// What cobra refuses before a command runs is a matter of usage.
+	usage := true
+	root.PersistentPreRun = func(*cobra.Command, []string) { usage = false }
+	c, err := root.ExecuteContextC(ctx)
+	if err == nil {
+		return 0
+	}
+	switch { // in cobra's words
+	case strings.Contains(err.Error(), " arg(s)"):
+		err = fmt.Errorf("wrong number of arguments; it is: %s", c.UseLine())
+	case c != root && strings.HasPrefix(err.Error(), "unknown command"):
+		err = fmt.Errorf("unexpected argument %q; it is: %s", c.Flags().Arg(0), c.UseLine())
+	}
+	var exit *Exit
+	coded := errors.As(err, &exit)
+	if !coded || exit.Err != nil {
+		fmt.Fprintf(root.ErrOrStderr(), "%s: %v\n", root.Name(), err)
+	}
+	switch {
+	case coded:
+		return exit.Code
+	case problem.In(err) != nil:
+		fmt.Fprintf(root.ErrOrStderr(), "Nothing was started. All settings: %s --help\n", c.CommandPath())
+		return Usage
+	case usage:
+		if example, _, _ := strings.Cut(strings.TrimSpace(c.Example), "\n"); len(example) > len(root.Name()) {
+			fmt.Fprintf(root.ErrOrStderr(), "For example: %s\n", example)
+		}
+		fmt.Fprintf(root.ErrOrStderr(), "For help: %s --help\n", c.CommandPath())
+		return Usage
+	}
+	return Failure
+}
+
+// prepare gives a program our help and errors, and each of its commands --version.
+func prepare(root *cobra.Command) {
+	root.SilenceErrors, root.SilenceUsage = true, true
+	v := version.Get()
+	text := fmt.Sprintf("logbraid %s %s (go %s, nats.go %s, %s/%s)\n", root.Name(), v.Version, v.Go, v.NATS, runtime.GOOS, runtime.GOARCH)
+	root.SetVersionTemplate(text)
+	root.SetHelpFunc(func(c *cobra.Command, _ []string) { _, _ = io.WriteString(c.OutOrStdout(), Help(c)) })
+	root.SetFlagErrorFunc(flagError)
+	root.AddCommand(&cobra.Command{Use: "version", Hidden: true, Run: func(c *cobra.Command, _ []string) { _, _ = io.WriteString(c.OutOrStdout(), text) }})
+	for _, c := range append(root.Commands(), root) {
+		c.Version = v.Version
+		c.InitDefaultVersionFlag()
+		c.Flags().Lookup("version").Hidden = c != root
+	}
+}
+
+// flagError says what is wrong with a flag in our words, and which one was meant.
+func flagError(c *cobra.Command, err error) error {
+	var invalid *pflag.InvalidValueError
+	if errors.As(err, &invalid) {
+		return fmt.Errorf("--%s=%q: not a valid %s", invalid.GetFlag().Name, invalid.GetValue(), invalid.GetFlag().Value.Type())
+	}
+	// "embedded python3 x.py --fast": the argument was the first mistake.
+	if stray := c.ValidateArgs(c.Flags().Args()); stray != nil && c.Flags().NArg() > 0 {
+		return stray
+	}
+	name, unknown := strings.CutPrefix(err.Error(), "unknown flag: --")
+	if !unknown {
+		return err
+	}
+	known := make(map[string]bool)
+	c.Flags().VisitAll(func(f *pflag.Flag) { known[f.Name] = true })
+	if near := settings.Nearest(name, maps.Keys(known)); near != "" {
+		return fmt.Errorf("%w; did you mean --%s?", err, near)
+	}
+	return err
+}
+
+// WriteJSON writes v for programs, and for people who read it all the same.
+func WriteJSON(w io.Writer, v any) error {
+	enc := json.NewEncoder(w)
+	enc.SetEscapeHTML(false)
+	enc.SetIndent("", "  ")
+	return enc.Encode(v)
+}
+
+// Count writes a number as people read it: 1,234,567.
+func Count(n uint64) string {
+	s := strconv.FormatUint(n, 10)
+	for i := len(s) - 3; i > 0; i -= 3 {
+		s = s[:i] + "," + s[i:]
+	}
+	return s
+}

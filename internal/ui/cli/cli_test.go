@@ -1,0 +1,42 @@
+package cli
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/spf13/pflag"
+
+	"github.com/logbraid/logbraid/internal/admin/settings"
+)
+
+func TestFlagsReachTheSettings(t *testing.T) {
+	type config struct {
+		Dir      string   `envconfig:"LOGBRAID_DIR"`
+		Handlers []string `envconfig:"LOGBRAID_HANDLERS"`
+		Token    string   `envconfig:"LOGBRAID_NATS_TOKEN"`
+		FSync    string   `envconfig:"LOGBRAID_FSYNC"`
+	}
+	fs := pflag.NewFlagSet("test", pflag.ContinueOnError)
+	AddSettings(fs, new(config))
+	if err := fs.Parse([]string{"-d", "first", "--dir=second", "--handler", "json://my logs/a.jsonl", "--handler", "console://"}); err != nil {
+		t.Fatal(err)
+	}
+	c := config{FSync: "before"}
+	if err := settings.Load(settings.Source{Environ: []string{"LOGBRAID_DIR=env"}, Flag: Given(fs)}, &c).Check(); err != nil {
+		t.Fatal(err)
+	}
+	if c.Dir != "second" || !slices.Equal(c.Handlers, []string{"json://my logs/a.jsonl", "console://"}) || c.FSync != "before" {
+		t.Errorf("%+v", c)
+	}
+	if fs.Lookup("nats-token") != nil {
+		t.Error("a secret has a flag, which every user of the machine can read")
+	}
+}
+
+func TestCount(t *testing.T) {
+	for n, want := range map[uint64]string{0: "0", 999: "999", 1000: "1,000", 1234567: "1,234,567", 100000: "100,000"} {
+		if got := Count(n); got != want {
+			t.Errorf("Count(%d) = %q, want %q", n, got, want)
+		}
+	}
+}

@@ -1,0 +1,65 @@
+package cli
+
+import (
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/logbraid/logbraid/internal/admin/settings"
+)
+
+// AddSettings defines a flag for every setting of the Configs that has one. Flags take any text: [settings.Load]
+// converts it, so that what is wrong with flags and variables is told together.
+func AddSettings(fs *pflag.FlagSet, configs ...any) {
+	for _, s := range settings.Settings(configs...) {
+		name := s.FlagName()
+		if name == "" || fs.Lookup(name) != nil {
+			continue
+		}
+		// pflag takes what stands in backquotes for the name of the value.
+		usage := strings.ReplaceAll(s.Desc, "`", "") + " [$" + s.Variable + "]"
+		flag := fs.VarPF(&value{kind: s.Kind, section: s.Section}, name, s.Short, usage)
+		flag.DefValue, _, _ = strings.Cut(s.Default, ";")
+		if s.Kind == "true|false" {
+			flag.NoOptDefVal = "true"
+		}
+	}
+}
+
+// Given returns what [settings.Source] needs.
+func Given(fs *pflag.FlagSet) func(name string) []string {
+	return func(name string) []string {
+		if flag := fs.Lookup(name); flag != nil && flag.Changed {
+			if v, ok := flag.Value.(*value); ok {
+				return v.given
+			}
+		}
+		return nil
+	}
+}
+
+// value collects the texts that a flag was given.
+type value struct {
+	given         []string
+	kind, section string
+}
+
+// String implements pflag.Value.
+func (v *value) String() string { return strings.Join(v.given, " ") }
+
+// Type implements pflag.Value.
+func (v *value) Type() string {
+	switch v.kind {
+	case "urls":
+		return "url"
+	case "true|false":
+		return "bool" // of which pflag shows no value
+	}
+	return v.kind
+}
+
+// Set implements pflag.Value.
+func (v *value) Set(text string) error {
+	v.given = append(v.given, text)
+	return nil
+}

@@ -1,0 +1,93 @@
+package ring
+
+import (
+	"sort"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// Next returns the oldest lines that are held and lie in one piece: at most maxBytes and maxRecords of
+// them, but always one if there is any. The batch lacks only its CRC. The lines are constant until they
+// are released; they must not be used afterwards.
+func (r *Ring) Next(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	oldest, end := r.get(numHead), r.get(numTail)
+	if oldest == end || r.data == nil {
+		return nil, wire.Batch{}, false
+	}
+	first := r.slotOf(oldest)
+	next := r.firstBeyond(oldest+1, min(end, oldest+uint64(max(maxRecords, 1))), func(s slot) bool {
+		return s.off < first.off || uint64(s.off-first.off)+uint64(s.len) > uint64(maxBytes)
+	})
+	last := r.slotOf(next - 1)
+	upTo := last.off + last.len
+	return r.data[first.off:upTo:upTo], wire.Batch{
+		Run:     r.info.Identity.Run,
+		First:   first.seq,
+		Last:    last.seq,
+		Count:   int(next - oldest),
+		Dropped: last.seq - next + r.rejected(),
+		Oldest:  first.seq,
+		Full:    r.fillLocked(),
+	}, true
+}
+
+// firstBeyond returns the first ordinal from o on whose slot is beyond something, and end if none is. It
+// looks at a few of them only, since those that are beyond come last: seqs grow, and offsets do but for
+// one place, where a line has gone to the front because it did not fit behind the others. It stops at a
+// damaged record, whose slot says anything.
+func (r *Ring) firstBeyond(o, end uint64, beyond func(slot) bool) uint64 {
+	if len(r.bad) > 0 {
+		for o < end && !r.bad[o] && !beyond(r.slotOf(o)) {
+			o++
+		}
+		return o
+	}
+	return o + uint64(sort.Search(int(end-o), func(i int) bool { return beyond(r.slotOf(o + uint64(i))) }))
+}
+
+// Release gives back the room of all records up to the seq last, and returns how many there were. Only an
+// acknowledgement that covers them justifies it.
+func (r *Ring) Release(last uint64) (n int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	oldest, end := r.get(numHead), r.get(numTail)
+	for {
+		next := r.firstBeyond(oldest, end, func(s slot) bool { return s.seq > last })
+		n += int(next - oldest)
+		if oldest = r.skipBad(next, end); oldest == next {
+			break
+		}
+	}
+	if n > 0 {
+		_ = r.write(func() { r.set(numHead, oldest) })
+	}
+	return n
+}
+
+// Discard gives up the oldest record, which the collector refuses for ever, and counts it as Rejected. It
+// reports false if there is none.
+func (r *Ring) Discard() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	oldest, end := r.get(numHead), r.get(numTail)
+	if oldest == end {
+		return false
+	}
+	s := r.slotOf(oldest)
+	var level record.Level // 0: unknown
+	if h, ok := jsonline.ScanHead(r.data[s.off : s.off+s.len]); ok {
+		level = record.Level(h.Level)
+	}
+	// Head first: a process that is killed between the two leaves a record that counts as lost, never a
+	// count of one that is still held.
+	_ = r.write(func() { r.set(numHead, r.skipBad(oldest+1, end)) })
+	_ = r.write(func() {
+		r.set(numReportedUpTo, min(r.get(numReportedUpTo), s.seq-1))
+		r.countLocked(level, Rejected)
+	})
+	return true
+}

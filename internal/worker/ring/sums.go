@@ -1,0 +1,37 @@
+package ring
+
+import (
+	"bytes"
+	"encoding/binary"
+	"hash/crc32"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// A record's checksum tells damage from a whole record; it is no protection against whoever can write the
+// file. It goes over the record's body, which is summed before the lock is taken, and over its slot. The
+// rest of the line, identity and seq, is known, and compared.
+
+// sumBody begins a record's checksum, where there are any.
+func (r *Ring) sumBody(body []byte) uint32 {
+	if !r.sums {
+		return 0
+	}
+	return wire.Checksum(body)
+}
+
+// sumSlot completes it with the bytes of the record's slot before the checksum.
+func sumSlot(sum uint32, slot []byte) uint32 { return crc32.Update(sum, castagnoli, slot[:sumAt]) }
+
+// intact reports whether the ring holds the record with this ordinal, whole.
+func (r *Ring) intact(ordinal uint64) bool {
+	b := r.entry(ordinal)
+	s := decodeSlot(b)
+	if binary.LittleEndian.Uint32(b[8:]) != uint32(ordinal) || uint64(s.off)+uint64(s.len) > uint64(len(r.data)) {
+		return false
+	}
+	line := r.data[s.off : s.off+s.len]
+	end := wire.AppendEnd(r.tail[:len(r.tail):len(r.tail)], s.seq)
+	body, ok := bytes.CutSuffix(line, end)
+	return ok && (r.info.otherSums || binary.LittleEndian.Uint32(b[sumAt:]) == sumSlot(wire.Checksum(body), b))
+}

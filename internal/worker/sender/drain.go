@@ -1,0 +1,327 @@
+package sender
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// DrainConfig says which buffer files to drain, and where to.
+type DrainConfig struct {
+	// Dir is the buffer directory.
+	Dir string
+	// Target's server is nats://127.0.0.1:4222 if none is set. A connection is made when there is
+	// something to deliver.
+	Target
+	// Turn is how long a buffer is tried without an acknowledgement before the next has its turn. Zero: 5 s.
+	Turn time.Duration
+	// Progress goes up with each acknowledgement. Nil: nobody looks.
+	Progress *atomic.Uint64
+}
+
+// Validate finds everything that is wrong with the settings, each named by its variable.
+func (c DrainConfig) Validate() error {
+	var l problem.List
+	settings.CheckSubjects(&l, cmp.Or(c.Prefix, "logs"), cmp.Or(c.Stream, DefaultStream))
+	settings.CheckChoice(&l, "LOGBRAID_BATCH_COMPRESSION", cmp.Or(c.BatchCompression, "none"), "none", wire.S2)
+	return append(l, natsconn.Problems(c.NATS)...).Err()
+}
+
+// A Report tells what a [Drain] found and did.
+type Report struct {
+	Runs       []Run    `json:"runs"`                 // of processes that are gone, delivered to the end
+	InUse      int      `json:"in_use"`               // files whose owner lives, or that somebody else drains
+	Unreadable []string `json:"unreadable,omitempty"` // files that were no buffer any more, by the name under which they were set aside
+}
+
+// A Run is what became of a dead process's buffer.
+type Run struct {
+	record.Identity
+	PID      int       `json:"pid"`
+	Started  time.Time `json:"started"`
+	Last     uint64    `json:"last"`             // the last seq of the run
+	Sent     uint64    `json:"sent"`             // records that were acknowledged now; some may have been before
+	Dropped  uint64    `json:"dropped"`          // of the whole run
+	Closed   bool      `json:"closed"`           // its publisher had been closed, and could not wait until all was delivered
+	Crash    string    `json:"crash,omitempty"`  // message of the crash record, if there was a crash output
+	Damage   string    `json:"damage,omitempty"` // what was wrong with the file; it was then set aside under SetAside
+	SetAside string    `json:"set_aside,omitempty"`
+}
+
+// A KeptError says that a buffer could not be delivered. It stays where it is.
+type KeptError struct {
+	Records uint64 // not acknowledged
+	Path    string // of the buffer file
+	cause   error
+}
+
+func (e *KeptError) Error() string {
+	return fmt.Sprintf("%d records of a process that is gone are kept in %s: %v", e.Records, e.Path, e.cause)
+}
+
+// Unwrap gives the reason.
+func (e *KeptError) Unwrap() error { return e.cause }
+
+// Drain delivers what processes that are gone have left in their buffer files: their records, under
+// their own run and seqs, then one record with the crash output if there is any, then the end of the
+// run. It takes the files of those that it can lock; two drainers never take the same. What was
+// delivered before is known to the collector and not written again, so a drainer may be killed at
+// any point and started again.
+//
+// It returns when all is acknowledged that can be. No buffer holds up another: one for which there is no
+// acknowledgement for some seconds is tried again behind the others; one that the server does not let this
+// user deliver, and one that is damaged, are left for people, and logged with what to do. If ctx ends
+// before, the error has a [*KeptError] for each file that is left; nothing is lost.
+func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
+	report := Report{Runs: []Run{}}
+	if err := cfg.Validate(); err != nil {
+		return report, err
+	}
+	if cfg.Diagnostics == nil {
+		cfg.Diagnostics = slog.New(slog.DiscardHandler)
+	}
+	if !cfg.NATS.Configured() {
+		cfg.NATS.URL = natsconn.DefaultURL
+	}
+	d := drainer{cfg: cfg, report: &report, told: map[string]bool{}, refused: map[string]error{}}
+	defer d.close()
+	for {
+		paths, err := bufferFiles(cfg.Dir)
+		errs, again := []error{err}, false
+		report.InUse = 0
+		for _, path := range paths {
+			err := d.refused[path]
+			if err == nil {
+				err = d.drain(ctx, path)
+			}
+			errs = append(errs, err)
+			again = again || errors.Is(err, errSilent)
+			if ctx.Err() != nil {
+				break
+			}
+		}
+		if !again || ctx.Err() != nil {
+			return report, errors.Join(errs...)
+		}
+	}
+}
+
+// bufferFiles lists the files in dir, the oldest first, so that the runs of a worker
+// reach the log in their order. Some of them may be in use.
+func bufferFiles(dir string) ([]string, error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, fmt.Errorf("drain buffers: %w", err)
+	}
+	var paths []string
+	created := map[string]time.Time{}
+	for _, e := range entries {
+		if !strings.HasSuffix(e.Name(), ring.Suffix) || !e.Type().IsRegular() {
+			continue
+		}
+		path := filepath.Join(dir, e.Name())
+		info, _, err := ring.Glance(path)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue // drained by somebody else
+		}
+		paths, created[path] = append(paths, path), info.Created
+	}
+	slices.SortStableFunc(paths, func(a, b string) int { return created[a].Compare(created[b]) })
+	return paths, nil
+}
+
+var errSilent = errors.New("nothing is acknowledged; they are sent again")
+
+type drainer struct {
+	cfg     DrainConfig
+	report  *Report
+	link    *Link // made for the first leftover: most files are in use
+	quiet   notice
+	told    map[string]bool  // files of which the log says that they are kept
+	refused map[string]error // files that this user may not deliver
+	current atomic.Pointer[attempt]
+}
+
+// An attempt is a buffer that is being delivered.
+type attempt struct {
+	subject string
+	end     context.CancelCauseFunc
+}
+
+func (d *drainer) open() (err error) {
+	if d.link == nil {
+		d.link, err = Connect(d.cfg.Target, natsconn.Hooks{Error: d.failed})
+	}
+	return err
+}
+
+// failed is told by the connection what goes wrong. The server names the subject that it refuses.
+func (d *drainer) failed(_ *nats.Conn, err error) {
+	var refusal *natsconn.PermissionError
+	if now := d.current.Load(); now != nil && errors.As(err, &refusal) && refusal.Subject == now.subject {
+		now.end(refusal)
+	}
+}
+
+func (d *drainer) close() {
+	if d.link != nil {
+		d.link.Close()
+	}
+}
+
+func (d *drainer) drain(ctx context.Context, path string) error {
+	r, damaged, err := ring.OpenLeftover(path)
+	switch {
+	case errors.Is(err, ring.ErrOwned):
+		d.report.InUse++
+		return nil
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, ring.ErrUnfinished):
+		return nil
+	case errors.Is(err, ring.ErrUnreadable):
+		name, errAside := ring.SetAside(path)
+		d.report.Unreadable = append(d.report.Unreadable, name)
+		return errors.Join(err, errAside)
+	case err != nil:
+		return fmt.Errorf("drain buffer: %w", err)
+	}
+	defer func() { _ = r.Close() }() // leaves the file in place, unless it was removed
+	if err := d.open(); err != nil {
+		return err
+	}
+
+	run, err := d.deliver(ctx, r)
+	if err != nil {
+		d.tell(err)
+		return err
+	}
+	// The crash output goes first: a buffer without one can be drained again, a
+	// crash output without its buffer has no run.
+	if err := os.Remove(CrashPath(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("remove crash output: %w", err)
+	}
+	if damaged == 0 {
+		err = r.Remove()
+	} else {
+		run.Damage = fmt.Sprintf("%d records damaged", damaged)
+		run.SetAside, err = ring.SetAside(path)
+		d.cfg.Diagnostics.Error("a buffer file was damaged", "damage", run.Damage, "file", run.SetAside,
+			"app", run.App, "worker", run.Worker, "run", run.Run)
+	}
+	d.report.Runs = append(d.report.Runs, run)
+	return err
+}
+
+// tell logs that a buffer is kept, once, and what to do.
+func (d *drainer) tell(err error) {
+	var kept *KeptError
+	var refusal *natsconn.PermissionError
+	if !errors.As(err, &kept) {
+		return
+	}
+	text, do := "", ""
+	switch {
+	case errors.As(err, &refusal):
+		d.refused[kept.Path] = err
+		text = "the NATS server does not let this user deliver what a dead worker left: it is kept"
+		do = "start a worker that may publish to " + refusal.Subject + ", or run: collector drain " + d.cfg.Dir
+	case errors.Is(err, errSilent):
+		text = "nobody takes what a dead worker left: it is kept, and sent again"
+		do = "start the collector, or see that it reads this prefix"
+	}
+	if text != "" && !d.told[kept.Path] {
+		d.told[kept.Path] = true
+		d.cfg.Diagnostics.Warn(text, "records", kept.Records, "file", kept.Path, "do", do)
+	}
+}
+
+// deliver sends everything that a leftover holds, and what is to be said of its
+// owner's end.
+func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
+	ctx, giveUp := context.WithCancelCause(ctx)
+	defer giveUp(nil)
+	s := d.link.Sender(r)
+	s.Rejected = func() {} // the buffer counts it
+	s.Silent = func(since time.Duration) {
+		if since >= cmp.Or(d.cfg.Turn, 5*time.Second) {
+			giveUp(errSilent)
+		}
+	}
+	s.quiet = d.quiet
+	defer func() { d.quiet = s.quiet }()
+	d.current.Store(&attempt{s.subject, giveUp})
+	defer d.current.Store(nil)
+
+	info, before := r.Info(), r.Stats()
+	run := Run{Identity: info.Identity, PID: info.PID, Started: info.Created}
+	err := d.all(ctx, s)
+	if err == nil {
+		if run.Crash, err = addLastWords(r); err == nil {
+			err = d.all(ctx, s)
+		}
+	}
+	if err == nil {
+		err = s.End(ctx.Done())
+	}
+	now := r.Stats()
+	if errors.Is(err, errAborted) {
+		err = &KeptError{Records: now.Held, Path: r.Path(), cause: context.Cause(ctx)}
+	}
+	run.Last, run.Dropped, run.Sent, run.Closed = now.Last, now.Drops(), before.Held-now.Held, before.Sealed
+	return run, err
+}
+
+func (d *drainer) all(ctx context.Context, s *Sender) error {
+	for {
+		sent, err := s.Send(ctx.Done())
+		if err != nil || !sent {
+			return err
+		}
+		if d.cfg.Progress != nil {
+			d.cfg.Progress.Add(1)
+		}
+	}
+}
+
+// addLastWords appends what the dead process could not say any more: that it had
+// dropped records, and why it died. The buffer is empty. Time and text come from
+// the files, so whoever says it says the same.
+func addLastWords(r *ring.Ring) (crash string, err error) {
+	info := r.Info()
+	fields, _ := encode.ParseFields(info.Fields) // the worker has checked them
+	if count, _, _ := r.Unreported(); count > 0 {
+		if err := r.Report(r.Modified(), func(line *encode.Line) { line.Attrs(fields) }); err != nil {
+			return "", fmt.Errorf("tell of drops: %w", err)
+		}
+	}
+	text, at, err := readCrash(CrashPath(r.Path()))
+	if err != nil || text == "" {
+		return "", err
+	}
+	line := encode.GetLine()
+	defer line.Free()
+	startCrash(line, text, at, info.PID)
+	line.Attrs(fields)
+	if _, err := r.Append(line.Finish(min(maxCrashRecord, r.Stats().Capacity/2)), 100); err != nil {
+		return "", fmt.Errorf("add crash output: %w", err)
+	}
+	return crashMessage(text), nil
+}

@@ -1,0 +1,130 @@
+package sender
+
+import (
+	"fmt"
+	"log/slog"
+	"strconv"
+	"strings"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/pkg/natsserver"
+)
+
+// A Target says where batches go, and how. The tags name the settings.
+type Target struct {
+	NATS natsserver.Config
+	// Prefix is the first part of the subjects. Empty: the one that a buffer's owner used.
+	Prefix string `envconfig:"LOGBRAID_PREFIX"`
+	// Stream may answer for the collector, which reads it. Empty: "LOGS".
+	Stream string `envconfig:"LOGBRAID_STREAM"`
+	// BatchCompression is "s2", or "none"; empty: none.
+	BatchCompression string `envconfig:"LOGBRAID_BATCH_COMPRESSION"`
+	Diagnostics      *slog.Logger
+}
+
+// What an empty or zero setting stands for.
+const (
+	DefaultStream = "LOGS"
+	DefaultBatch  = 1 << 20
+)
+
+// MinBatch is the smallest limit of a message with which the rest still makes sense, in bytes.
+const MinBatch = 1 << 10
+
+// A Link is a connection to the server with a place for answers. One goroutine uses it.
+//
+// nats.go closes a connection for good when the server names an error that no new attempt would mend,
+// such as "Maximum Payload Violation". The link then makes another one, and keeps to smaller messages.
+type Link struct {
+	to    Target
+	hooks natsconn.Hooks
+	quiet notice
+	most  int // bytes in a message that the server takes, as far as a violation has told; 0: none has
+
+	nc      *nats.Conn
+	inbox   string
+	number  uint64 // of the last reply subject
+	answers chan *nats.Msg
+	changes chan nats.Status // the connection is there (again), or closed for good
+}
+
+// Connect returns at once; the connection is made in the background.
+func Connect(to Target, hooks natsconn.Hooks) (*Link, error) {
+	l := &Link{to: to, hooks: hooks}
+	return l, l.connect()
+}
+
+func (l *Link) connect() error {
+	nc, err := natsconn.Connect(l.to.NATS, l.to.Diagnostics, l.hooks)
+	if err != nil {
+		return err
+	}
+	// Every message has an answer of its own name, INBOX.N, so that an answer to an older one is
+	// known for what it is. One is expected at a time; the others are answers to what was sent again.
+	inbox, answers := nc.NewInbox(), make(chan *nats.Msg, 64)
+	if _, err := nc.ChanSubscribe(inbox+".*", answers); err != nil {
+		nc.Close()
+		return fmt.Errorf("subscribe to acknowledgements: %w", err)
+	}
+	l.nc, l.inbox, l.answers = nc, inbox, answers
+	l.changes = nc.StatusChanged(nats.CONNECTED, nats.CLOSED)
+	return nil
+}
+
+// restore makes a new connection if nats.go has closed this one for good. out was under way then;
+// errSmaller says that the server does not take so much.
+func (l *Link) restore(out *outgoing) error {
+	if !l.nc.IsClosed() {
+		return nil
+	}
+	cause := l.nc.LastError()
+	if err := l.connect(); err != nil {
+		if l.quiet.due() {
+			l.to.Diagnostics.Warn("connect to NATS again", "error", err) // a file with credentials is gone, say; tried again with the message
+		}
+		return nil
+	}
+	out.msg.Reply = l.nextReply()
+	if cause != nil && strings.Contains(strings.ToLower(cause.Error()), "maximum payload") && out.size > MinBatch {
+		l.most = max(out.size/2, MinBatch)
+		return errSmaller
+	}
+	return nil
+}
+
+// nextReply is a reply subject that was never used: several buffers may be drained over one link, and
+// a PubAck does not say whose it is.
+func (l *Link) nextReply() string {
+	l.number++
+	return l.inbox + "." + strconv.FormatUint(l.number, 36)
+}
+
+// forgetChanges takes away what is known: that the connection was there before now.
+func (l *Link) forgetChanges() {
+	for {
+		select {
+		case <-l.changes:
+		default:
+			return
+		}
+	}
+}
+
+// headerRoom is more than our headers take: the server counts them in.
+const headerRoom = 1024
+
+// limit is how many bytes of lines may go into a message: want, or less where the server takes less.
+func (l *Link) limit(want int) int {
+	if l.most > 0 {
+		want = min(want, l.most)
+	}
+	if most := int(l.nc.MaxPayload()); most > 0 {
+		want = min(want, max(most-headerRoom, MinBatch))
+	}
+	return want
+}
+
+// Close ends the connection.
+func (l *Link) Close() { l.nc.Close() }

@@ -1,0 +1,154 @@
+package sender
+
+import (
+	"cmp"
+	"errors"
+	"math/rand/v2"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// A delivery is one message, published until there is an answer that ends it.
+type delivery struct {
+	*Sender
+	out   *outgoing
+	began time.Time
+	sent  int // how often it was published
+	tries int // with the next so many rejections it is given up
+
+	lost    backoff // until it is published again, without an answer
+	refused backoff // the same, when nobody is there or not this one is wanted
+}
+
+// deliver publishes one message until there is an acknowledgement of its first record at least, or
+// as many rejections as tries.
+func (s *Sender) deliver(out *outgoing, tries int, stop <-chan struct{}) (wire.Ack, error) {
+	if s.timer == nil {
+		s.timer = time.NewTimer(time.Hour)
+	}
+	defer s.timer.Stop()
+	d := delivery{
+		Sender: s, out: out, tries: tries, began: time.Now(),
+		lost:    backoff{first: cmp.Or(s.Timeout, time.Second), most: max(s.Timeout, 5*time.Second)},
+		refused: backoff{first: 10 * time.Millisecond, most: time.Second / 2},
+	}
+	out.msg.Reply = s.link.nextReply()
+	for {
+		if err := d.publish(); err != nil {
+			return wire.Ack{}, err
+		}
+		if a, done, err := d.wait(stop); done || err != nil {
+			return a, err
+		}
+		s.Silent(time.Since(d.began))
+	}
+}
+
+// publish hands the message to the connection. That there is none is no error: the message goes out
+// when it is there.
+func (d *delivery) publish() error {
+	if err := d.link.restore(d.out); err != nil {
+		return err
+	}
+	d.link.forgetChanges()
+	err := d.link.nc.PublishMsg(d.out.msg)
+	switch {
+	case err == nil:
+		if d.sent++; d.sent > 1 {
+			d.Resent.Add(1)
+		}
+	case errors.Is(err, nats.ErrMaxPayload) && d.out.size > d.link.limit(d.Size):
+		return errSmaller // the limit has changed
+	case d.link.nc.Status() == nats.CONNECTED && d.quiet.due(): // otherwise the link tells when it is
+		d.diag.Warn("publish records", "error", err)
+	}
+	return nil
+}
+
+// wait is for an answer that ends the delivery. Without one it returns when it is time to publish again.
+func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error) {
+	d.timer.Reset(d.lost.next())
+	for {
+		select {
+		case m := <-d.link.answers:
+			if a, done := d.answered(m); done {
+				return a, true, nil
+			}
+		case <-d.timer.C:
+			return wire.Ack{}, false, nil
+		case status := <-d.link.changes:
+			if status != nats.CLOSED {
+				return wire.Ack{}, false, nil
+			}
+			d.timer.Reset(d.refused.next()) // then there is another connection
+		case <-stop:
+			return wire.Ack{}, false, errAborted
+		}
+	}
+}
+
+// answered takes an answer, and reports whether it ends the delivery. An answer to an older message
+// will do where it is an acknowledgement, which is cumulative.
+func (d *delivery) answered(m *nats.Msg) (a wire.Ack, done bool) {
+	b := d.out.batch
+	a, ours := d.read(m, d.out.msg.Reply, b)
+	switch {
+	case a.Kind == wire.AckCommitted && !b.End && a.Seq >= b.First:
+		return a, true
+	case !ours:
+		return a, false
+	case a.Kind == wire.AckCommitted:
+		return a, b.End && a.Seq >= b.Last
+	case a.Kind == wire.AckReject:
+		if d.tries--; d.tries <= 0 {
+			return a, true
+		}
+	}
+	// Not taken now, rejected and to be tried again, nobody there, or the collector wants what
+	// comes before: it gets the oldest that we hold, which is this.
+	d.timer.Reset(d.refused.next())
+	if a.Kind == 0 && d.refused.now == d.refused.most && d.quiet.due() {
+		d.diag.Warn("no collector is listening: records are kept, and sent again", "subject", d.subject)
+	}
+	return a, false
+}
+
+// read understands an answer. ours: it is one to the message in flight, b. The zero Ack stands for
+// "no responders".
+func (s *Sender) read(m *nats.Msg, reply string, b wire.Batch) (a wire.Ack, ours bool) {
+	ours = m.Subject == reply
+	if len(m.Data) == 0 && m.Header.Get("Status") == "503" {
+		return wire.Ack{}, ours
+	}
+	a, err := wire.ParseAck(m.Data)
+	switch {
+	case err == nil && a.Run == s.ring.Info().Identity.Run:
+		return a, ours
+	case err == nil || !ours: // for another run; or a stream's answer to an older message, which names no batch
+		return wire.Ack{}, false
+	}
+	return s.readStored(m.Data, b)
+}
+
+// backoff doubles a pause, with jitter, so that many publishers do not act as one.
+type backoff struct{ first, most, now time.Duration }
+
+func (b *backoff) next() time.Duration {
+	b.now = min(max(b.first, 2*b.now), b.most)
+	return b.now + rand.N(b.now/2)
+}
+
+// notice keeps a message that could be repeated for ever to one in 30 seconds.
+type notice struct{ last time.Time }
+
+func (n *notice) due() bool {
+	now := time.Now()
+	if !n.last.IsZero() && now.Sub(n.last) < 30*time.Second {
+		return false
+	}
+	n.last = now
+	return true
+}
