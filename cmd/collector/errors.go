@@ -15,7 +15,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/problem"
 	"github.com/logbraid/logbraid/internal/admin/settings"
-	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/overview"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/internal/ui/cli"
@@ -119,7 +119,7 @@ func (e *errorsFlags) show(ctx context.Context, fs *pflag.FlagSet, args []string
 		if !e.json {
 			_ = overview.WriteGroups(out.w, []overview.Group{*g}, 0, now) // flush has the error
 			fmt.Fprintf(out.w, "\napp: %s\nworkers: %s\nnewest runs: %s\n\n",
-				status.Printable(g.App), status.Printable(strings.Join(g.Workers, " ")), status.Printable(strings.Join(g.Runs, " ")))
+				text.Printable(g.App), text.Printable(strings.Join(g.Workers, " ")), text.Printable(strings.Join(g.Runs, " ")))
 		}
 		return reader.Around(ctx, path, g.Ref(), 5, out.found)
 	}

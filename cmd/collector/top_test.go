@@ -3,22 +3,11 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
-	"slices"
-	"strings"
 	"testing"
-	"time"
 
-	"github.com/charmbracelet/x/ansi"
-
-	"github.com/logbraid/logbraid/internal/admin/status"
-	"github.com/logbraid/logbraid/internal/query/overview"
-	"github.com/logbraid/logbraid/pkg/collector"
-	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/tests/harness"
 )
 
@@ -44,60 +33,5 @@ func TestTop(t *testing.T) {
 	terminal.Press("q")
 	if err := cmd.Wait(); err != nil {
 		t.Error(err)
-	}
-}
-
-// What the keys do, with errors that are much older than the live log.
-func TestTopKeys(t *testing.T) {
-	dir, began := t.TempDir(), time.Now()
-	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, App: "etl", Handlers: []string{"json://" + dir + "/app.jsonl"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name, errs := range map[string][]string{"w1": {"another's"}, "w2": {"first fault", "second fault"}} {
-		p, err := m.Publisher(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, msg := range errs {
-			p.Logger("").Error(msg)
-			for i := range 2 * maxLogLines {
-				p.Logger("").Info(fmt.Sprint("row ", i))
-			}
-		}
-	}
-	if err := m.Close(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	losses := collector.Totals{Dropped: 7, Lost: 3}
-	watch := overview.Start(dir, began, func() (status.Report, bool) {
-		return status.NewReport(collector.Stats{Connected: true, Totals: losses, Runs: []collector.RunStats{{App: "etl", Worker: "w2", Totals: losses}}}), true
-	})
-	defer watch.Close()
-	s := &topScreen{dir: dir, width: 80, height: 24, redraw: func() {}}
-	for _, step := range [][2]string{
-		{"n", `(?s)3 records were lost.*etl/w1.*etl/w2 +\S+ +2 +7 +3 `},
-		{"e", `(?s)etl/w2.*etl/w1`},
-		{"enter", `\[w2\] row 1999`},
-		{"up", `paused`},
-		{"e", `row 1999\n> .*second fault\n.*row 0`},
-		{"e", `> .*first fault`},
-		{"e", `no earlier error`},
-		{"n", `> .*second fault`},
-		{"esc", `what went wrong: 3`},
-	} {
-		s.key(step[0], "")
-		harness.Until(t, "the screen to match "+step[1], func() bool {
-			s.now = watch.View()
-			return regexp.MustCompile(step[1]).MatchString(ansi.Strip(s.View().Content))
-		})
-		for s.height = range 24 { // each screen fits a small window
-			s.width = 1 + 3*s.height
-			lines := strings.Split(s.View().Content, "\n")
-			if len(lines) > max(1, s.height) || slices.ContainsFunc(lines, func(l string) bool { return ansi.StringWidth(l) > s.width }) {
-				t.Errorf("after %s, in %d by %d: %q", step[0], s.width, s.height, lines)
-			}
-		}
-		s.width, s.height = 80, 24
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/overview"
 )
 
@@ -30,7 +30,7 @@ func message(news [][]*overview.Group) (string, []*overview.Group) {
 		if g.Count > 1 {
 			line = fmt.Sprintf("%d times in %s on %s: %s", g.Count, inWords(g.Last.Sub(g.First)), g.Who(), line)
 		}
-		line = overview.Clip(status.Printable(g.App)+": "+line, maxLine)
+		line = text.Clip(text.Printable(g.App)+": "+line, maxLine)
 		if len(alike) > 1 {
 			line += fmt.Sprintf(" (and %d more groups of this logger)", len(alike)-1)
 		}

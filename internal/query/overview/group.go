@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -52,11 +52,11 @@ const (
 
 // What says what a group is about, as a record's text does. It can do nothing to a terminal.
 func (g *Group) What() string {
-	text := strings.TrimSpace(strings.ToUpper(g.Level.String())+" "+g.Logger) + " " + g.Text
+	what := strings.TrimSpace(strings.ToUpper(g.Level.String())+" "+g.Logger) + " " + g.Text
 	if !strings.Contains(g.Text, g.Type) {
-		text += " (" + g.Type + ")"
+		what += " (" + g.Type + ")"
 	}
-	return status.Printable(text)
+	return text.Printable(what)
 }
 
 // Who names the workers, or says how many they are.
@@ -67,7 +67,7 @@ func (g *Group) Who() string {
 	case n > 3:
 		return fmt.Sprintf("%d workers", n)
 	}
-	return status.Printable(strings.Join(slices.SortedFunc(slices.Values(g.Workers), natural), ", "))
+	return text.Printable(strings.Join(slices.SortedFunc(slices.Values(g.Workers), natural), ", "))
 }
 
 // Ref finds the example in the log.
@@ -79,19 +79,11 @@ func (g *Group) add(r *record.Record) {
 			g.Told, g.Count, g.Workers, g.Runs = false, 0, nil, nil
 		}
 	}
-	text, _, _ := strings.Cut(string(record.AppendText(nil, r.Line, record.TextOptions{Stack: true})), "\n") // without the stack
+	example, _, _ := strings.Cut(string(record.AppendText(nil, r.Line, record.TextOptions{Stack: true})), "\n") // without the stack
 	g.join(&Group{
 		Count: 1, First: r.Time, Since: g.Since, Last: r.Time, Workers: []string{r.Worker}, Runs: []string{r.Run},
-		Example: Clip(text, maxExample), Run: r.Run, Seq: r.Seq, Bars: [30]uint32{29: 1}, newest: r.Time.Unix() / 30,
+		Example: text.Clip(example, maxExample), Run: r.Run, Seq: r.Seq, Bars: [30]uint32{29: 1}, newest: r.Time.Unix() / 30,
 	})
-}
-
-// Clip returns a copy of a text that has at most n bytes.
-func Clip(text string, n int) string {
-	if len(text) <= n {
-		return strings.Clone(text)
-	}
-	return strings.ToValidUTF8(text[:n-3], "") + "..."
 }
 
 // moveBars makes a later bar the last one.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -77,7 +78,7 @@ func (g *Groups) Add(line []byte) *Group {
 		return nil
 	}
 	words := wordsOf(&r)
-	s := saying{kind{r.App, Clip(r.Logger, maxText), Clip(errorType(&r), maxText), r.Level, len(words)}, strings.Join(words, " ")}
+	s := saying{kind{r.App, text.Clip(r.Logger, maxText), text.Clip(errorType(&r), maxText), r.Level, len(words)}, strings.Join(words, " ")}
 	found := g.known[s]
 	if found == nil || found.gone {
 		if len(g.known) >= 10*maxGroups {

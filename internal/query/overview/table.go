@@ -6,7 +6,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/format/text"
 )
 
 // WriteGroups writes groups as a table for people. more is how many the list lacks.
@@ -33,7 +33,7 @@ func (v View) Progress() []string {
 		lines[0] += " or more"
 	}
 	if !v.OK {
-		lines[0] += "   " + status.Printable(v.Verdict)
+		lines[0] += "   " + text.Printable(v.Verdict)
 	}
 	if v.Newest != "" {
 		lines = append(lines, "newest: "+v.Newest)

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/query/overview"
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -72,11 +72,11 @@ var noColors = strings.NewReplacer(faint, "", reset, "")
 func newLine(raw []byte, most int) line {
 	r, _ := record.Parse(raw) // what is no record says so in its text
 	parts := strings.SplitN(string(record.AppendText(nil, raw, record.TextOptions{Color: true, Stack: true})), reset+" ", 3)
-	text, stack, _ := strings.Cut(parts[len(parts)-1], "\n")
-	text, fields, _ := strings.Cut(text, faint)
+	head, stack, _ := strings.Cut(parts[len(parts)-1], "\n")
+	head, fields, _ := strings.Cut(head, faint)
 	return line{
 		Time: r.Time, Level: r.Level.String(), Run: r.Run, Seq: r.Seq,
-		Text: overview.Clip(text, most), Fields: overview.Clip(noColors.Replace(fields), most), Stack: overview.Clip(stack, most),
+		Text: text.Clip(head, most), Fields: text.Clip(noColors.Replace(fields), most), Stack: text.Clip(stack, most),
 	}
 }
 

@@ -1,4 +1,4 @@
-package main
+package top
 
 import (
 	"cmp"
@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/overview"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -72,7 +72,7 @@ func (l *workerLog) readLocked(state string, read func(ctx context.Context, path
 			err = read(ctx, path)
 		}
 		if err != nil {
-			_ = l.change(ctx, func() { l.state = status.Printable(err.Error()) })
+			_ = l.change(ctx, func() { l.state = text.Printable(err.Error()) })
 		}
 	}()
 }
@@ -145,7 +145,7 @@ func screenLines(f reader.Found) []string {
 func (l *workerLog) lines(page int) (lines []string, keys string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	title := bold + status.Printable(l.worker.Apps[0]+"/"+l.worker.Workers[0]) + plain + "  " + quiet + l.state
+	title := bold + text.Printable(l.worker.Apps[0]+"/"+l.worker.Workers[0]) + plain + "  " + quiet + l.state
 	end := len(l.text) - l.below
 	return slices.Concat([]string{title}, l.text[max(0, end-page):end]), "e: error before   n: next error   up, down   f: live   escape: back   q: end"
 }

@@ -1,0 +1,130 @@
+package top
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+	"github.com/charmbracelet/x/ansi"
+
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/query/overview"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const (
+	bold, quiet, red, green, yellow, reverse, plain = "\x1b[1m", "\x1b[2m", "\x1b[31m", "\x1b[32m", "\x1b[33m", "\x1b[7m", "\x1b[0m"
+)
+
+// View implements tea.Model.
+func (s *topScreen) View() tea.View {
+	lines, keys := s.overview()
+	if s.log != nil {
+		lines, keys = s.log.lines(s.page())
+	}
+	screen := make([]string, max(1, s.height))
+	copy(screen, lines)
+	screen[len(screen)-1] = quiet + keys
+	for i, line := range screen {
+		screen[i] = ansi.Truncate(line, s.width, "…") + plain
+	}
+	v := tea.NewView(strings.Join(screen, "\n"))
+	v.AltScreen = true
+	return v
+}
+
+func (s *topScreen) overview() (lines []string, keys string) {
+	v := s.now
+	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	color := green
+	if !v.OK {
+		color = red
+	}
+	add("%s●%s %s%s", color, plain, bold, text.Printable(v.Verdict))
+	if !v.Started.IsZero() {
+		add("  %s written · %s dropped · %s lost · running for %s", text.Count(v.Written), text.Count(v.Dropped), text.Count(v.Lost), v.Now.Sub(v.Started).Round(time.Second))
+	}
+	if v.Most > 0 {
+		add("  %v from call to file (99 %%: %v)", v.Half, v.Most)
+	}
+	if v.Missed != "" {
+		add("  %s%s", yellow, text.Printable(v.Missed))
+	}
+	add("")
+	if s.height >= 18 { // in a low window the workers come first
+		width := max(1, min(s.width-18, overview.Slots))
+		add("%slevel  records/s  last %s", quiet, time.Duration(width*v.Slot)*time.Second)
+		for i, level := range slices.Backward([]string{quiet + "debug", "info ", yellow + "warn ", red + "error"}) {
+			add("%s %10s  %s", level, rate(v.Rates[i]), bars(v.Chart[overview.Slots-width:], i))
+		}
+		add("")
+	}
+
+	room := max(2, s.height-len(lines)-4)
+	workers, chosen := s.workers()
+	rows := min(len(workers), room-min(len(v.Groups), room/2))
+	first := max(0, min(chosen-rows/2, len(workers)-rows))
+	const row = "%s%-26.26s %10s %8s %8s %8s  %s"
+	add(row, quiet, fmt.Sprintf("workers: %d", len(workers)), "records/s", "errors", "dropped", "lost", "seen")
+	for i, w := range workers[first : first+rows] {
+		mark := ""
+		if first+i == chosen {
+			mark = reverse
+		}
+		add(row, mark, text.Printable(fullName(w)), rate(w.Rate), text.Count(w.Errors), text.Count(w.Dropped), text.Count(w.Lost), since(w.Seen, v.Now))
+	}
+	add("")
+	add("%swhat went wrong: %d, the newest first", quiet, v.AllGroups)
+	for _, g := range v.Groups {
+		color := red
+		if g.Level == record.Warn {
+			color = yellow
+		}
+		add("%s%7s%s  %s %s(first %s, last %s)", color, text.Count(g.Count), plain, g.What(), quiet, since(g.Since, v.Now), since(g.Last, v.Now))
+	}
+	if s.typing || s.filter != "" {
+		return lines, "/" + s.filter
+	}
+	return lines, "r e n: sort by records, errors, name   /: find   enter: its log   q: end"
+}
+
+func rate(perSecond float64) string {
+	if 0 < perSecond && perSecond < 10 {
+		return fmt.Sprintf("%.1f", perSecond)
+	}
+	return text.Count(uint64(perSecond + 0.5))
+}
+
+// bars draws the records of one level as a line.
+func bars(chart []overview.Levels, level int) string {
+	const steps = "▁▂▃▄▅▆▇█"
+	var sums []uint64
+	for _, levels := range chart {
+		sums = append(sums, levels[level])
+	}
+	highest := slices.Max(sums)
+	var b strings.Builder
+	for _, n := range sums {
+		if n == 0 {
+			b.WriteByte(' ')
+			continue
+		}
+		b.WriteString(string([]rune(steps)[(n*8-1)/highest]))
+	}
+	return b.String()
+}
+
+func since(t, now time.Time) string {
+	d := now.Sub(t)
+	switch {
+	case d < 3*time.Second:
+		return "now"
+	case d < time.Minute:
+		return fmt.Sprintf("%.0f s ago", d.Seconds())
+	case d < time.Hour:
+		return fmt.Sprintf("%.0f min ago", d.Minutes())
+	}
+	return fmt.Sprintf("%.0f h ago", d.Hours())
+}

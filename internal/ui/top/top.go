@@ -1,0 +1,154 @@
+// Package top shows a running log in the terminal: verdict, rates, workers, error groups, and the log of one worker.
+package top
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	tea "charm.land/bubbletea/v2"
+
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/query/overview"
+)
+
+const askTimeout = 5 * time.Second
+
+// Run takes over the terminal until the user quits or ctx ends.
+func Run(ctx context.Context, dir string) error {
+	ask := func() (status.Report, error) {
+		ctx, cancel := context.WithTimeout(ctx, askTimeout)
+		defer cancel()
+		return status.Target{Dir: dir}.Stats(ctx)
+	}
+	if _, err := ask(); err != nil {
+		return err
+	}
+	watch := overview.Start(dir, time.Now().Add(-overview.Slots*overview.Slot), func() (status.Report, bool) {
+		r, err := ask()
+		return r, err == nil
+	})
+	defer watch.Close()
+	s := &topScreen{watch: watch, dir: dir, order: "n", now: overview.View{OK: true, Verdict: "Reading the log ..."}}
+	program := tea.NewProgram(s, tea.WithContext(ctx))
+	s.redraw = func() { program.Send(struct{}{}) }
+	_, err := program.Run()
+	if errors.Is(err, tea.ErrInterrupted) {
+		return nil
+	}
+	return err
+}
+
+// topScreen is what top shows: the overview, or the log of one worker.
+type topScreen struct {
+	watch         *overview.Watch
+	dir           string
+	redraw        func() // any goroutine may call it
+	now           overview.View
+	width, height int
+
+	order  string // of the workers: the key that chose it
+	filter string
+	typing bool   // the filter
+	chosen string // app/worker; "": the first
+
+	log *workerLog // nil: the overview
+}
+
+// look gets the next view in the background: a collector that hangs must not block the keys.
+func (s *topScreen) look(after time.Duration) tea.Cmd {
+	return tea.Tick(after, func(time.Time) tea.Msg { return s.watch.View() })
+}
+
+// Init implements tea.Model.
+func (s *topScreen) Init() tea.Cmd { return s.look(200 * time.Millisecond) }
+
+// Update implements tea.Model.
+func (s *topScreen) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
+	switch msg := msg.(type) {
+	case tea.WindowSizeMsg:
+		s.width, s.height = msg.Width, msg.Height
+	case overview.View:
+		s.now = msg
+		return s, s.look(time.Second)
+	case tea.KeyPressMsg:
+		return s, s.key(msg.String(), msg.Text)
+	}
+	return s, nil
+}
+
+func (s *topScreen) key(key, text string) tea.Cmd {
+	switch {
+	case key == "ctrl+c", key == "q" && !s.typing:
+		if s.log != nil {
+			s.log.close()
+		}
+		return tea.Quit
+	case s.log != nil:
+		if key == "esc" {
+			s.log.close()
+			s.log = nil
+		} else {
+			s.log.key(key, s.page())
+		}
+	case s.typing:
+		switch key {
+		case "enter":
+			s.typing = false
+		case "esc":
+			s.typing, s.filter = false, ""
+		case "backspace":
+			_, n := utf8.DecodeLastRuneInString(s.filter)
+			s.filter = s.filter[:len(s.filter)-n]
+		default:
+			s.filter += text
+		}
+	case key == "r", key == "e", key == "n":
+		s.order = key
+	case key == "/", key == "esc":
+		s.typing, s.filter = key == "/", ""
+	case key == "up", key == "k":
+		s.move(-1)
+	case key == "down", key == "j":
+		s.move(1)
+	case key == "enter":
+		if workers, chosen := s.workers(); len(workers) > 0 {
+			s.log = openWorkerLog(s.dir, workers[chosen], s.redraw)
+		}
+	}
+	return nil
+}
+
+// page is how many lines of a log the screen has room for.
+func (s *topScreen) page() int { return max(1, s.height-2) }
+
+func (s *topScreen) move(down int) {
+	if workers, chosen := s.workers(); len(workers) > 0 {
+		s.chosen = fullName(workers[max(0, min(chosen+down, len(workers)-1))])
+	}
+}
+
+func fullName(w overview.Worker) string { return w.App + "/" + w.Name }
+
+// workers are those that the filter lets pass, in order.
+func (s *topScreen) workers() (list []overview.Worker, chosen int) {
+	for _, w := range s.now.Workers {
+		if strings.Contains(fullName(w), s.filter) {
+			list = append(list, w)
+		}
+	}
+	slices.SortStableFunc(list, func(a, b overview.Worker) int {
+		switch s.order {
+		case "r":
+			return cmp.Compare(b.Rate, a.Rate)
+		case "e":
+			return cmp.Compare(b.Errors, a.Errors)
+		}
+		return 0
+	})
+	return list, max(0, slices.IndexFunc(list, func(w overview.Worker) bool { return fullName(w) == s.chosen }))
+}
