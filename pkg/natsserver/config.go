@@ -21,6 +21,11 @@ type Config struct {
 	// read. An embedded master keeps its address there, so that workers find it again on another port.
 	URLFile string `envconfig:"LOGBRAID_NATS_URL_FILE"`
 
+	// Join is a token of "collector join-token", JoinFile a file that holds one. It replaces address, credentials and TLS
+	// settings. For workers only.
+	Join     string `envconfig:"LOGBRAID_JOIN"`
+	JoinFile string `envconfig:"LOGBRAID_JOIN_FILE"`
+
 	// Creds is a credentials file, which holds a user JWT and its seed. Set one of Creds, NKey, Token
 	// and User at most.
 	Creds string `envconfig:"LOGBRAID_NATS_CREDS"`
@@ -39,6 +44,11 @@ type Config struct {
 	Key  string `envconfig:"LOGBRAID_NATS_KEY"`
 	// CA is a PEM file with the authority that signed the server's certificate. Empty: the system's.
 	CA string `envconfig:"LOGBRAID_NATS_CA"`
+	// TLSFirst starts TLS before the server's greeting, for a server with tls { handshake_first: true }.
+	TLSFirst bool `envconfig:"LOGBRAID_NATS_TLS_FIRST"`
+
+	// Domain is the JetStream domain that holds the stream, where the server is a leaf node of it. Workers need none.
+	Domain string `envconfig:"LOGBRAID_NATS_DOMAIN"`
 
 	// Inbox takes the place of _INBOX as the first part of reply subjects, where the server gives each
 	// user its own.
@@ -52,5 +62,5 @@ type Config struct {
 
 // Configured reports whether there is a server to connect to.
 func (c Config) Configured() bool {
-	return c.InProcess != nil || c.URL != "" || c.URLFile != ""
+	return c.InProcess != nil || c.URL != "" || c.URLFile != "" || c.Join != "" || c.JoinFile != ""
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -33,6 +34,9 @@ func Problems(of Config) problem.List {
 	if c.Inbox != "" && !validInbox(c.Inbox) {
 		l.Add("LOGBRAID_NATS_INBOX", c.Inbox, "not a subject prefix: no spaces, wildcards or empty tokens", "_INBOX_w3")
 	}
+	if strings.ContainsAny(c.Domain, " \t\r\n.*>") {
+		l.Add("LOGBRAID_NATS_DOMAIN", c.Domain, "not a JetStream domain: no spaces, dots or wildcards", "hub")
+	}
 	return l
 }
 
@@ -50,7 +54,7 @@ func (c config) checkAddress(l *problem.List) {
 		// A file that is not there yet is no problem while URL says where to
 		// begin: the master may be about to write it.
 		if _, err := readServers(c.URLFile); err != nil && (c.URL == "" || !os.IsNotExist(err)) {
-			l.Add("LOGBRAID_NATS_URL_FILE", c.URLFile, reason(err), "a file that holds "+example)
+			l.Add("LOGBRAID_NATS_URL_FILE", shownPath(c.URLFile), reason(err), "a file that holds "+example)
 		}
 	}
 }
@@ -120,9 +124,19 @@ func (c config) checkFile(l *problem.List, setting, path string, check func(stri
 		return
 	}
 	if err := check(path); err != nil {
-		l.Add(setting, path, reason(err), "")
+		l.Add(setting, shownPath(path), reason(err), "")
 	}
 }
+
+// shownPath masks a value that may be the secret itself, given in place of its file's name.
+func shownPath(path string) string {
+	if _, err := os.Lstat(path); err == nil || pathLike.MatchString(path) {
+		return path
+	}
+	return masked
+}
+
+var pathLike = regexp.MustCompile(`^["']?(([.~]*/|[A-Za-z]:\\)[^\n+=]*|[^\n]*\.(creds|nk|pem|crt|key|txt)["']?)$`)
 
 // urlCarriesCredentials is about the settings only; a URL file may come to
 // carry credentials later, and then they are used.

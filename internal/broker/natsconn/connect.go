@@ -70,13 +70,14 @@ func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 // options also returns the list of servers, without credentials.
 func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 	ceiling, list := capDelayLoopback, ""
-	secure := cfg.CA != "" || cfg.Cert != ""
+	secure := cfg.CA != "" || cfg.Cert != "" || cfg.TLSFirst
+	websocket := false
 	if cfg.InProcess == nil {
 		s, err := cfg.servers()
 		if err != nil {
 			return nil, "", fmt.Errorf("read NATS servers: %w", err)
 		}
-		list = s.list()
+		list, websocket = s.list(), isWebsocket(s.urls[0])
 		secure = secure || s.secure()
 		if !s.loopback() {
 			ceiling = capDelay
@@ -116,9 +117,12 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 
 	// Without Secure the configuration is used when the server asks for TLS.
 	d.tls = &tls.Config{MinVersion: tls.VersionTLS12}
-	d.secure = secure
+	d.secure, d.websocket = secure, websocket
 	opts = append(opts, func(o *nats.Options) error {
-		o.TLSConfig = d.tls
+		if secure || !websocket { // over WebSocket, nats.go takes any TLS configuration for wss
+			o.TLSConfig = d.tls
+		}
+		o.TLSHandshakeFirst = cfg.TLSFirst && !websocket
 		o.Secure = secure
 		return nil
 	})

@@ -1,10 +1,13 @@
 package natsconn
 
 import (
+	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
 	"strings"
+	"unicode/utf16"
 
 	"github.com/nats-io/nkeys"
 )
@@ -54,15 +57,28 @@ func (c config) token() string {
 // readSecret reads a file that holds one secret. White space around it is not
 // part of it: an editor's or echo's final newline would otherwise be.
 func readSecret(path string) (string, error) {
-	text, err := os.ReadFile(path)
+	secret, err := readText(path)
 	if err != nil {
 		return "", err
 	}
-	secret := strings.TrimSpace(string(text))
 	if secret == "" {
 		return "", errors.New("the file is empty")
 	}
 	return secret, nil
+}
+
+// readText reads a file without the white space around its text and without a byte order mark. Notepad writes one,
+// and Windows PowerShell writes UTF-16.
+func readText(path string) (string, error) {
+	data, err := os.ReadFile(path)
+	if rest, wide := bytes.CutPrefix(data, []byte{0xff, 0xfe}); wide {
+		units := make([]uint16, len(rest)/2)
+		for i := range units {
+			units[i] = binary.LittleEndian.Uint16(rest[2*i:])
+		}
+		data = []byte(string(utf16.Decode(units)))
+	}
+	return strings.TrimSpace(strings.TrimPrefix(string(data), "\ufeff")), err
 }
 
 // publicKey derives the user's public key from a seed file.

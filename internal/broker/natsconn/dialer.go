@@ -15,12 +15,12 @@ import (
 // afresh. nats.go calls it from one goroutine at a time, holding the
 // connection's lock, before it reads any of them for the attempt.
 type dialer struct {
-	cfg    config
-	tls    *tls.Config // handed to nats.go, which clones it after each dial
-	secure bool
-	next   int                       // rotates over the URL file's servers
-	conn   atomic.Pointer[nats.Conn] // set once Connect has returned
-	events *events
+	cfg               config
+	tls               *tls.Config // handed to nats.go, which clones it after each dial
+	secure, websocket bool
+	next              int                       // rotates over the URL file's servers
+	conn              atomic.Pointer[nats.Conn] // set once Connect has returned
+	events            *events
 }
 
 // tellHandshake is called before each round of attempts. nats.go tells why a dial
@@ -51,7 +51,7 @@ func (d *dialer) Dial(network, address string) (net.Conn, error) {
 	}
 	u := s.urls[d.next%len(s.urls)]
 	d.next++
-	if isWebsocket(u) || (u.Scheme == "tls" && !d.secure) {
+	if isWebsocket(u) != d.websocket || s.secure() && !d.secure {
 		return nil, errors.New("read NATS servers: the file changed to another scheme: restart to follow it")
 	}
 	// The certificate must carry the name of the server that is dialled

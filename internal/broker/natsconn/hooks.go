@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"regexp"
@@ -76,10 +77,23 @@ func mapError(sub *nats.Subscription, err error) error {
 		return fmt.Errorf("the credentials were revoked: %w", err)
 	case errors.As(err, new(*tls.CertificateVerificationError)):
 		return fmt.Errorf("the NATS server's certificate is not accepted: check LOGBRAID_NATS_CA, and that the certificate names the host of LOGBRAID_NATS_URL: %w", err)
+	case errors.As(err, new(tls.RecordHeaderError)):
+		return fmt.Errorf("the NATS server does not begin with TLS: check LOGBRAID_NATS_TLS_FIRST and the scheme of LOGBRAID_NATS_URL: %w", err)
+	case errors.Is(err, nats.ErrMaxSubscriptionsExceeded):
+		return fmt.Errorf("raise max_subscriptions of the NATS server or account: %w", err)
 	case isRemoteAlert(err):
 		return fmt.Errorf("the NATS server does not accept our certificate: check LOGBRAID_NATS_CERT and LOGBRAID_NATS_KEY: %w", err)
 	case errors.Is(err, nats.ErrSlowConsumer) && sub != nil:
 		return fmt.Errorf("subscription to %s: %w", sub.Subject, err)
+	}
+	return err
+}
+
+// noGreeting explains an attempt in which the server took the connection and said nothing.
+func noGreeting(nc *nats.Conn, err error) error {
+	var op *net.OpError
+	if silent := errors.Is(err, io.EOF) || errors.As(err, &op) && op.Op == "read" && op.Timeout(); silent && !nc.Opts.TLSHandshakeFirst {
+		return fmt.Errorf("no greeting from the NATS server; if it has handshake_first, set LOGBRAID_NATS_TLS_FIRST=true: %w", err)
 	}
 	return err
 }
@@ -115,7 +129,7 @@ func (e *events) options() []nats.Option {
 		nats.ReconnectHandler(e.connected),
 		nats.DisconnectErrHandler(e.disconnected),
 		nats.ClosedHandler(e.closed),
-		nats.ReconnectErrHandler(func(nc *nats.Conn, err error) { e.failed(nc, nil, err) }),
+		nats.ReconnectErrHandler(func(nc *nats.Conn, err error) { e.failed(nc, nil, noGreeting(nc, err)) }),
 		// Always set: nats.go's default prints to standard error.
 		nats.ErrorHandler(e.failed),
 	}

@@ -2,11 +2,10 @@ package natsconn
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"net"
 	"net/url"
-	"os"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -35,20 +34,18 @@ func parseServers(text string) (servers, error) {
 		}
 		u, err := url.Parse(part)
 		if err != nil {
-			// The message of a *url.Error quotes the URL; keep what it wraps.
-			var ue *url.Error
-			if errors.As(err, &ue) && !strings.Contains(part, "@") {
-				return servers{}, fmt.Errorf("not a URL: %w", ue.Err)
-			}
-			return servers{}, errors.New("not a URL (in a password, write % and special characters as %XX)")
+			// Not the cause: it quotes a part of the URL, which may be a part of the password.
+			return servers{}, errors.New("not a URL (check the port; in a password, write % and special characters as %XX)")
 		}
 		port, known := schemes[u.Scheme]
 		switch {
 		case !known:
 			return servers{}, errors.New("the scheme must be nats, tls, ws or wss")
+		case strings.Contains(u.Hostname(), ":") && !strings.HasPrefix(u.Host, "["):
+			return servers{}, errors.New("has more than one colon: write user:password@host:port, and an IPv6 address in brackets")
 		case u.Hostname() == "":
 			return servers{}, errors.New("names no host")
-		case (u.Path != "" && u.Path != "/") || u.RawQuery != "" || u.Fragment != "":
+		case (u.Path != "" && u.Path != "/" && !isWebsocket(u)) || strings.Contains(u.Path, "@") || u.RawQuery != "" || u.Fragment != "":
 			return servers{}, errors.New("has something after the host and port")
 		case len(s.urls) > 0 && isWebsocket(u) != isWebsocket(s.urls[0]):
 			return servers{}, errors.New("mixes WebSocket with plain addresses")
@@ -61,7 +58,9 @@ func parseServers(text string) (servers, error) {
 		}
 		s.user = u.User
 		u.User = nil
-		u.Path = ""
+		if u.Path == "/" {
+			u.Path = ""
+		}
 		s.urls = append(s.urls, u)
 	}
 	if len(s.urls) == 0 {
@@ -72,11 +71,11 @@ func parseServers(text string) (servers, error) {
 
 // readServers reads the first line of a URL file.
 func readServers(path string) (servers, error) {
-	text, err := os.ReadFile(path)
+	text, err := readText(path)
 	if err != nil {
 		return servers{}, err
 	}
-	line, _, _ := strings.Cut(strings.TrimSpace(string(text)), "\n")
+	line, _, _ := strings.Cut(text, "\n")
 	return parseServers(line)
 }
 
@@ -120,20 +119,32 @@ func isWebsocket(u *url.URL) bool { return u.Scheme == "ws" || u.Scheme == "wss"
 const masked = "xxxxx"
 
 // Redact masks whatever may be a credential in a list of URLs, valid or not.
-// It would rather hide a part of a host name than show a part of a password:
-// everything between "://" and the last "@" before the next "://" goes.
+// It would rather hide a host name than show a part of a password: of a list that is not valid,
+// everything before the last "@" goes, and after it whatever is not a host and a port.
 func Redact(urls string) string {
-	parts := strings.Split(urls, "://")
-	for i, part := range parts {
-		if i == 0 && len(parts) > 1 {
-			continue // the first scheme
-		}
-		if at := strings.LastIndexByte(part, '@'); at >= 0 {
-			parts[i] = masked + part[at:]
-		}
+	parts := []string{urls}
+	_, invalid := parseServers(urls)
+	if invalid == nil {
+		parts = strings.Split(urls, ",")
 	}
-	return strings.Join(parts, "://")
+	for i, part := range parts {
+		shown := schemePart.FindString(part)
+		rest := part[len(shown):]
+		if at := strings.LastIndexByte(rest, '@'); at >= 0 {
+			shown, rest = shown+masked+"@", rest[at+1:]
+		}
+		if at := strings.IndexAny(rest, ":?# "); invalid != nil && at >= 0 && !portPart.MatchString(rest[at:]) {
+			rest = rest[:at+1] + masked
+		}
+		parts[i] = shown + rest
+	}
+	return strings.Join(parts, ",")
 }
+
+var (
+	schemePart = regexp.MustCompile(`^\s*["']?[A-Za-z]{1,8}://`)
+	portPart   = regexp.MustCompile(`^(:\d{1,5}|://[\w.-]+|,[\w.-]+)+["']?$`)
+)
 
 // reason shortens a file error, whose path the problem shows already.
 func reason(err error) string {
