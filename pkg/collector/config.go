@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/settings"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/store/filesystem"
 	"github.com/logbraid/logbraid/internal/store/logdir"
@@ -50,6 +51,9 @@ type Config struct {
 	Prefix string `envconfig:"LOGBRAID_PREFIX"`
 	// Apps are those whose records are taken, where several collectors share the work; none means all.
 	Apps []string `envconfig:"LOGBRAID_APPS"`
+	// Partitions are those that this collector takes, where the NATS server spreads the workers over a fixed number:
+	// "0-3/12". "none/12" hands over all that it had. "" means no partitioning. See docs/scaling.md.
+	Partitions string `envconfig:"LOGBRAID_PARTITIONS"`
 	// NATS is where to connect to. Its zero value means nats://127.0.0.1:4222.
 	NATS natsserver.Config
 
@@ -68,6 +72,9 @@ type Config struct {
 	// Clock is what rotation by time and retention by age go by; nil: time.Now. Nothing else depends on
 	// what time it is. It is called by several goroutines.
 	Clock func() time.Time
+
+	// Locked, if not nil, is called once by Start when it holds the directory's lock, before it waits for NATS.
+	Locked func()
 
 	// Version is told in the record that a collector writes when it starts.
 	Version string
@@ -88,20 +95,28 @@ type Config struct {
 
 // What problems are named after: where a program's user gives the value.
 const (
-	settingDir      = "LOGBRAID_DIR"
-	settingHandlers = handlerurl.Setting
-	settingFSync    = "LOGBRAID_FSYNC"
-	settingDelivery = "LOGBRAID_DELIVERY"
-	settingStream   = "LOGBRAID_STREAM"
+	settingDir        = "LOGBRAID_DIR"
+	settingHandlers   = handlerurl.Setting
+	settingFSync      = "LOGBRAID_FSYNC"
+	settingDelivery   = "LOGBRAID_DELIVERY"
+	settingStream     = "LOGBRAID_STREAM"
+	settingPartitions = "LOGBRAID_PARTITIONS"
 )
 
 // A plan is a configuration that was found good, with everything that was left open filled in.
 type plan struct {
 	Config
-	dir      string // absolute
-	policy   logdir.Policy
-	handlers []handlerurl.Spec // of files, Place is relative to dir
-	keep     source.Keep
+	dir        string // absolute
+	policy     logdir.Policy
+	handlers   []handlerurl.Spec // of files, Place is relative to dir
+	keep       source.Keep
+	partitions wire.Partitions
+}
+
+// Retires reports whether the collector takes no partition, so that its work is done when [Start] returns.
+func (c Config) Retires() bool {
+	p, err := wire.ParsePartitions(c.Partitions)
+	return err == nil && p.Of > 0 && len(p.List) == 0
 }
 
 // Validate finds everything that is wrong, without starting anything. The error is a list, each problem
@@ -131,6 +146,11 @@ func (c Config) plan() (*plan, error) {
 		l.Add(settingFSync, c.FSync, "must be never, always, or a duration", "1s")
 	}
 	p.planStream(&l)
+	if p.partitions, err = wire.ParsePartitions(c.Partitions); err != nil {
+		l.Add(settingPartitions, c.Partitions, err.Error(), "0-3/12")
+	} else if p.partitions.Of > 0 && len(c.Apps) > 0 {
+		l.Add(settingPartitions, c.Partitions, "set together with LOGBRAID_APPS: keep one", "")
+	}
 	if p.Backlog <= 0 {
 		p.Backlog = 256 << 20
 	}
@@ -197,9 +217,12 @@ type StreamConfig struct {
 	// Replicas is on how many servers of a cluster the stream is. With 3 it survives the loss of one. 0 means 1, and leaves
 	// a stream as it is.
 	Replicas int `envconfig:"LOGBRAID_STREAM_REPLICAS"`
-	// Forget is how long another collector of the stream may be gone: until then the stream keeps what that one's log
-	// lacks. 0 means 24 h.
+	// Forget is how long another collector or a durable consumer of the stream may be gone: until then the stream keeps what it
+	// has not read. 0 means 24 h.
 	Forget time.Duration `envconfig:"LOGBRAID_STREAM_FORGET"`
+	// Duplicates is how long JetStream remembers a batch so as not to store it twice, at about 130 bytes of memory for each.
+	// The collector drops later copies. 0 means 10 s.
+	Duplicates time.Duration `envconfig:"LOGBRAID_STREAM_DUPLICATES"`
 }
 
 const (
@@ -234,12 +257,15 @@ func (p *plan) planStream(l *problem.List) {
 	if s.Forget = cmp.Or(s.Forget, 24*time.Hour); s.Forget < 0 {
 		l.Add(settingStream+"_FORGET", s.Forget.String(), "must be more than 0", "24h")
 	}
+	if s.Duplicates = cmp.Or(s.Duplicates, 10*time.Second); s.Duplicates < 100*time.Millisecond {
+		l.Add(settingStream+"_DUPLICATES", s.Duplicates.String(), "must be at least 100ms", "10s")
+	}
 	settings.CheckChoice(l, settingStream+"_COMPRESSION", s.Compression, "none", "s2")
 	var err error
 	if p.keep, err = source.ParseKeep(s.Keep); err != nil {
 		l.Add(settingStream+"_KEEP", s.Keep, err.Error(), "24h 512MiB")
 	} else if p.keep.Bytes > s.MaxBytes/2 {
-		l.Add(settingStream+"_KEEP", s.Keep, "more than half of "+settingStream+"_MAX_BYTES: there must be room for what is new", "512MiB")
+		l.Add(settingStream+"_KEEP", s.Keep, "more than half of "+settingStream+"_MAX_BYTES: the rest is needed for new records", "512MiB")
 	}
 }
 

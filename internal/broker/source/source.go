@@ -12,15 +12,16 @@
 //	marks.go   several collectors on one stream
 //	finish.go  from stream delivery to direct delivery
 //	config.go  the settings of the stream
+//	limits.go  what a server or an account does not allow
+//	open.go    choosing the source
+//	partitions.go, owners.go, coverage.go: taking partitions, handing them over, and finding those that nobody takes
 package source
 
 import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"strings"
-	"time"
 
 	"github.com/nats-io/nats.go"
 
@@ -76,11 +77,17 @@ type Message struct {
 
 	ServerAnswer bool // is the server's answer to a request that named one of the log's subjects for it, and no record
 
+	// Elsewhere is how far other collectors' logs have the batch's run: its partition was handed over.
+	Elsewhere Reach
+
 	At       Position // in the stream; zero in direct delivery
 	Midway   bool     // the log began with a stream from which messages had been deleted: another log may have the run's first records
 	AfterGap bool     // messages have left the stream unread since the collector started
 	reading  int      // see Stream
 }
+
+// Reach is how far a run is accounted for: up to seq Last, of which its publisher dropped Dropped.
+type Reach struct{ Last, Dropped uint64 }
 
 // NewMessage is a message as it comes from NATS.
 func NewMessage(subject string, headers nats.Header, data []byte) Message {
@@ -136,36 +143,4 @@ func (m *Message) size() int {
 type Answer struct {
 	To   string
 	Text []byte
-}
-
-// untilReady calls try until it succeeds: once a second, and when the connection changes. It gives up when ctx ends,
-// the connection is closed for good, the user may not use the subject, or try refuses a stream: waiting changes none
-// of these.
-func untilReady(ctx context.Context, nc *nats.Conn, subject string, try func(context.Context) error) error {
-	changed := nc.StatusChanged(nats.CONNECTED, nats.CLOSED)
-	defer nc.RemoveStatusListener(changed)
-	for {
-		err := nats.ErrDisconnected
-		if nc.IsConnected() {
-			if err = try(ctx); err == nil {
-				return nil
-			}
-		}
-		var refused *RefusedError
-		switch last := nc.LastError(); {
-		case errors.As(err, &refused):
-			return err
-		case errors.Is(last, nats.ErrPermissionViolation) && strings.Contains(last.Error(), subject):
-			return last
-		case nc.IsClosed():
-			return errors.Join(nats.ErrConnectionClosed, last)
-		case ctx.Err() != nil:
-			return errors.Join(ctx.Err(), err, last)
-		}
-		select {
-		case <-changed:
-		case <-time.After(time.Second):
-		case <-ctx.Done():
-		}
-	}
 }

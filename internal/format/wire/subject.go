@@ -79,6 +79,7 @@ func Rebase(prefix, subject string) string {
 
 // ForeignIdentity makes the best of the subject of a foreign message: nats pub logs.etl.my:host is a fair use.
 func ForeignIdentity(prefix, subject string) (app, worker string) {
+	subject, _ = CutPartition(prefix, subject)
 	if !strings.HasPrefix(subject, prefix+".") {
 		subject = Rebase(prefix, subject)
 	}

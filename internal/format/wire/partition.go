@@ -1,0 +1,103 @@
+package wire
+
+import (
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// A partitioning NATS server maps PREFIX.app.worker to PREFIX.N.app.worker; see deploy/nats/cluster.conf.
+
+// MaxPartitions is the most partitions that a prefix can have.
+const MaxPartitions = 256
+
+// Partitions is a subset of a fixed number of partitions. The zero value means that there is no partitioning.
+type Partitions struct {
+	Of   int
+	List []int // sorted, each once
+}
+
+// ParsePartitions reads "0-3/12", "0,5,8-9/12" or "none/12". The empty text gives the zero value.
+func ParsePartitions(text string) (Partitions, error) {
+	if text = strings.TrimSpace(text); text == "" {
+		return Partitions{}, nil
+	}
+	list, total, _ := strings.Cut(text, "/")
+	of, err := strconv.Atoi(strings.TrimSpace(total))
+	if err != nil || of < 1 || of > MaxPartitions {
+		return Partitions{}, fmt.Errorf("must end in a slash and the number of partitions, 1 to %d", MaxPartitions)
+	}
+	p := Partitions{Of: of}
+	if strings.EqualFold(strings.TrimSpace(list), "none") {
+		return p, nil
+	}
+	for item := range strings.SplitSeq(list, ",") {
+		from, to, isRange := strings.Cut(item, "-")
+		if !isRange {
+			to = from
+		}
+		first, badFirst := strconv.Atoi(strings.TrimSpace(from))
+		last, badLast := strconv.Atoi(strings.TrimSpace(to))
+		switch {
+		case errors.Join(badFirst, badLast) != nil || first > last:
+			return Partitions{}, fmt.Errorf("%q is neither a number nor an ascending range", item)
+		case last >= of:
+			return Partitions{}, fmt.Errorf("%d partitions are numbered 0 to %d", of, of-1)
+		}
+		for n := first; n <= last; n++ {
+			p.List = append(p.List, n)
+		}
+	}
+	slices.Sort(p.List)
+	p.List = slices.Compact(p.List)
+	return p, nil
+}
+
+// String is the form that ParsePartitions reads.
+func (p Partitions) String() string { return Ranges(p.List) + "/" + strconv.Itoa(p.Of) }
+
+// Has reports whether partition n is in the subset.
+func (p Partitions) Has(n int) bool { return slices.Contains(p.List, n) }
+
+// Ranges writes sorted numbers as "0-3,7", or "none".
+func Ranges(list []int) string {
+	if len(list) == 0 {
+		return "none"
+	}
+	var items []string
+	for len(list) > 0 {
+		n := 1
+		for n < len(list) && list[n] == list[0]+n {
+			n++
+		}
+		item := strconv.Itoa(list[0])
+		if n > 1 {
+			item += "-" + strconv.Itoa(list[n-1])
+		}
+		items, list = append(items, item), list[n:]
+	}
+	return strings.Join(items, ",")
+}
+
+// PartitionOf is what the mapping function partition(of,1,2) gives for a worker: FNV-1a of the two tokens
+// (nats-server, subject_transform.go).
+func PartitionOf(app, worker string, of int) int {
+	h := fnv.New32a()
+	_, _ = h.Write([]byte(Token(app) + Token(worker)))
+	return int(h.Sum32() % uint32(of))
+}
+
+// CutPartition undoes the mapping. A subject that was not mapped comes back as it is, with partition -1.
+func CutPartition(prefix, subject string) (published string, partition int) {
+	rest, under := strings.CutPrefix(subject, prefix+".")
+	token, rest, _ := strings.Cut(rest, ".")
+	if under && strings.Contains(rest, ".") {
+		if n, err := strconv.Atoi(token); err == nil && n >= 0 && n < MaxPartitions && strconv.Itoa(n) == token {
+			return prefix + "." + rest, n
+		}
+	}
+	return subject, -1
+}
