@@ -34,14 +34,14 @@ func (p progress) written() uint64 { return p.last + p.excess - p.dropped - p.lo
 type action int
 
 const (
-	write     action = iota // write the lines with a seq above verdict.after; then next is the run's progress
+	write     action = iota // write the lines with a seq above decision.after; then next is the run's progress
 	duplicate               // everything is written already: acknowledge again
 	want                    // older records must come first, and the publisher has some
 	reject                  // the numbers contradict what is known of the run
 )
 
-// verdict is the answer to one batch.
-type verdict struct {
+// decision is the answer to one batch.
+type decision struct {
 	action  action
 	after   uint64   // write: lines up to this seq are written already
 	lost    uint64   // write: so many records before the batch are missing for ever; a gap record tells
@@ -64,9 +64,9 @@ var (
 //
 // The question is how many of the seqs up to the batch's last are neither in its lines nor among the drops
 // that the publisher has reported since.
-func judge(p progress, b wire.Batch, linesAfter func(seq uint64) int) verdict {
+func judge(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision {
 	if b.Last < p.last || b.Last == p.last && (!b.End || p.ended) {
-		return verdict{action: duplicate, next: p}
+		return decision{action: duplicate, next: p}
 	}
 	overlaps := b.First <= p.last
 	fresh := uint64(b.Count)
@@ -77,26 +77,26 @@ func judge(p progress, b wire.Batch, linesAfter func(seq uint64) int) verdict {
 	reported := b.Dropped
 	if !p.rebuilt {
 		if b.Dropped < p.dropped {
-			return verdict{action: reject, next: p, err: errBackward}
+			return decision{action: reject, next: p, err: errBackward}
 		}
 		reported -= p.dropped
 		// Between the lines of one batch only drops can be missing.
 		switch holes := b.Last - b.First + 1 - fresh; {
 		case overlaps && reported < missing:
-			return verdict{action: reject, next: p, err: errHole}
+			return decision{action: reject, next: p, err: errHole}
 		case !overlaps && reported < holes:
-			return verdict{action: reject, next: p, err: errBackward}
+			return decision{action: reject, next: p, err: errBackward}
 		}
 	}
 	if b.First > p.last+1 && b.Oldest != 0 && b.Oldest < b.First {
 		// The publisher holds something older than what it sent, and seqs before the batch are missing. That
 		// they may all be drops is not enough to go on: they are counted, not named, and one of them
 		// may be a record written long ago. The batch that begins with the publisher's oldest record settles it.
-		return verdict{action: want, next: p}
+		return decision{action: want, next: p}
 	}
 
 	next := progress{last: b.Last, dropped: b.Dropped, lost: p.lost, excess: p.excess, ended: b.End}
-	v := verdict{action: write, after: p.last}
+	v := decision{action: write, after: p.last}
 	switch {
 	case p.rebuilt: // what is missing may have been written, where the log files do not show it
 		next.excess, next.lost = 0, min(p.lost, b.Last-b.Dropped)

@@ -45,7 +45,7 @@ func (w *writer) writeOwn(g *group, body []byte, r *run) error {
 }
 
 // writeGap tells in the log that records of a run are missing.
-func (w *writer) writeGap(g *group, r *run, b wire.Batch, v verdict) error {
+func (w *writer) writeGap(g *group, r *run, b wire.Batch, v decision) error {
 	w.counts.Own++
 	if v.unknown {
 		return w.writeOwn(g, ownBody(record.Info, "records not seen here; another log may have them",

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -172,7 +173,11 @@ func (t *table) stats(s *Stats) {
 		one := RunStats{App: r.id.App, Worker: r.id.Worker, Run: r.id.Run, Ended: r.done.ended, Full: int(r.full.Load())}
 		one.add(r.done)
 		s.Runs = append(s.Runs, one)
+		if !one.Ended {
+			s.Active++
+		}
 	}
+	s.Verdict, s.SinceStart = verdict.Of(s.findings(Totals{})...), verdict.Of(s.findings(s.Before)...)
 }
 
 func progressOf(r logdir.Run) progress {

@@ -1,10 +1,7 @@
 package collector
 
 import (
-	"slices"
 	"time"
-
-	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
 // Stats is a consistent picture of the collector as of its last commit. "collector stats --json" shows it; its JSON
@@ -26,6 +23,13 @@ type Stats struct {
 	Totals `json:"totals"` // over Runs and the runs that were forgotten since the start
 	Before Totals          `json:"before"` // what of them is from before the start
 	Runs   []RunStats      `json:"runs"`   // of publishers; in no order
+
+	// Verdict says whether the log is complete, over everything that its directory knows. Records that living workers or
+	// the stream still hold are in flight, and do not count against it.
+	Verdict Verdict `json:"verdict"`
+	// SinceStart is the same for what has happened since Start.
+	SinceStart Verdict `json:"verdict_since_start"`
+	Active     int     `json:"active"` // runs that were heard from since the start, and have neither closed nor vanished
 
 	Counts
 	Failures uint64 `json:"failures"` // commits that failed and were taken back, and looks at the files that found them out of reach
@@ -53,7 +57,7 @@ type Counts struct {
 
 // Totals count records, of one run or several. They always add up:
 //
-//	Logged + Excess = Written + Dropped + Lost
+//	Logged + Excess = Written + Dropped + Lost + Unseen
 //
 // What a publisher has given seqs to beyond Logged is in flight.
 type Totals struct {
@@ -61,6 +65,7 @@ type Totals struct {
 	Written uint64 `json:"written"` // are in the log
 	Dropped uint64 `json:"dropped"` // the publisher says that it dropped them
 	Lost    uint64 `json:"lost"`    // nobody can send them any more
+	Unseen  uint64 `json:"unseen"`  // this log never saw them; another may have them
 	Excess  uint64 `json:"excess"`  // are in the log, although the publisher says that it dropped them; see progress in order.go
 }
 
@@ -78,8 +83,9 @@ type RunStats struct {
 	Worker string `json:"worker"`
 	Run    string `json:"run,omitempty"`
 	Totals
-	Full  int  `json:"full"`  // percent of the publisher's buffer that were in use when it sent last
-	Ended bool `json:"ended"` // its publisher, or whoever drained its buffer, said that nothing follows
+	Full     int  `json:"full"`               // percent of the publisher's buffer that were in use when it sent last
+	Ended    bool `json:"ended"`              // its publisher, or whoever drained its buffer, said that nothing follows
+	Vanished bool `json:"vanished,omitempty"` // it went silent without closing: its last records may be missing
 }
 
 // StreamStats are the numbers of the stream. What the server knows is about a second old.
@@ -122,69 +128,4 @@ type HandlerStats struct {
 type Place struct {
 	Generation uint64 `json:"generation"` // the number that the file has or gets when it is rotated
 	Offset     int64  `json:"offset"`
-}
-
-// DelaySteps are the bounds by which [Delays] counts.
-var DelaySteps = [...]time.Duration{
-	100 * time.Microsecond, 200 * time.Microsecond, 500 * time.Microsecond,
-	time.Millisecond, 2 * time.Millisecond, 5 * time.Millisecond,
-	10 * time.Millisecond, 20 * time.Millisecond, 50 * time.Millisecond,
-	100 * time.Millisecond, 200 * time.Millisecond, 500 * time.Millisecond,
-	time.Second, 2 * time.Second, 5 * time.Second, 10 * time.Second, time.Minute, time.Hour, 24 * time.Hour,
-}
-
-// Delays say how long records took from the log call to the commit. All records of a batch count with the delay of its oldest, so
-// none took longer. Where a worker's clock is ahead of the collector's, a negative delay counts as none.
-type Delays struct {
-	Records [len(DelaySteps)]uint64 `json:"records"` // by DelaySteps: at most so long; the last has the longer ones, too
-	Seconds float64                 `json:"seconds"` // the sum of all
-}
-
-// Since returns what was counted after an earlier moment.
-func (d Delays) Since(earlier Delays) Delays {
-	for i, n := range earlier.Records {
-		d.Records[i] -= n
-	}
-	d.Seconds -= earlier.Seconds
-	return d
-}
-
-// Within returns the time in which a share of the records was committed, rounded up to the next step; 0 when there are none.
-func (d Delays) Within(share float64) time.Duration {
-	var all, sum uint64
-	for _, n := range d.Records {
-		all += n
-	}
-	for i, n := range d.Records {
-		if sum += n; all > 0 && float64(sum) >= share*float64(all) {
-			return DelaySteps[i]
-		}
-	}
-	return 0
-}
-
-// A wait is a batch that waits for its commit.
-type wait struct {
-	since   time.Time // the log call of its oldest record
-	records int
-}
-
-func newWait(lines []byte, records int) wait {
-	head, _ := jsonline.ScanHead(lines)
-	since, err := time.Parse(time.RFC3339Nano, string(head.Time))
-	if err != nil {
-		records = 0 // no publisher of ours writes such a time
-	}
-	return wait{since, records}
-}
-
-// add counts batches that are committed now.
-func (d *Delays) add(waits []wait) {
-	now := time.Now()
-	for _, w := range waits {
-		delay := max(0, now.Sub(w.since))
-		i, _ := slices.BinarySearch(DelaySteps[:], delay)
-		d.Records[min(i, len(DelaySteps)-1)] += uint64(w.records)
-		d.Seconds += delay.Seconds() * float64(w.records)
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
@@ -63,6 +64,26 @@ func (r Report) Verdict() (text string, ok bool) {
 		return fmt.Sprintf("%d records were lost", r.Lost), false
 	case r.Dropped > 0:
 		return fmt.Sprintf("%d records were dropped by workers that had no room", r.Dropped), false
+	}
+	return "Every record is arriving", true
+}
+
+// Headline is the first line of the page and of top: health, then the verdict. ok means healthy and complete.
+func (r Report) Headline() (text string, ok bool) {
+	v := r.Stats.Verdict.With()
+	holds := "The log is " + v.String()
+	if v.State == verdict.Unknown {
+		holds = "Completeness is " + v.String()
+	}
+	switch err := r.Health(); {
+	case err != nil && v.Complete():
+		return "Records are not arriving: " + err.Error(), false
+	case err != nil:
+		return "Records are not arriving: " + err.Error() + ". " + holds, false
+	case r.Active == 0:
+		return "No worker is connected. " + holds, v.Complete()
+	case !v.Complete():
+		return holds, false
 	}
 	return "Every record is arriving", true
 }

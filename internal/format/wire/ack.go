@@ -36,6 +36,16 @@ type Ack struct {
 	Reason string // of a reject
 }
 
+// ErrOtherSubject is why a batch is rejected whose run is known under another subject.
+var ErrOtherSubject = errors.New("the run belongs to another subject")
+
+// RejectsRun reports whether a is a rejection that every batch of the run would get, because subject or header do not
+// arrive as they were sent. No record is to blame, so the publisher keeps them all. The phrases are part of the wire format.
+func (a Ack) RejectsRun() bool {
+	return a.Kind == AckReject && (strings.HasPrefix(a.Reason, "parse subject:") || strings.HasPrefix(a.Reason, "parse header:") ||
+		a.Reason == ErrOtherSubject.Error() || strings.HasSuffix(a.Reason, "line 1 does not end with the identity of its run"))
+}
+
 const maxReason = 256
 
 // AppendAck appends a's text; a Kind that is none of ours makes a reject. The reason is cut to 256

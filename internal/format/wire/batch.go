@@ -28,8 +28,9 @@ const HeaderName = "Logbraid"
 //	enc=s2      the payload is an S2 block of the lines. Absent: it is the lines themselves
 //	end=1       the run is over: no payload, count=0, first=last+1, last is the last seq that was
 //	            ever given in this run. Absent otherwise
+//	alive=1     the publisher sends heartbeats until the run is over. With end=1: this is one, see [Heartbeat]
 //
-// Every field but full, enc and end is required, and none may come twice. Unknown fields are let pass, so
+// Every field but full, enc, end and alive is required, and none may come twice. Unknown fields are let pass, so
 // that publishers of later versions can add some; a change of meaning gets a new version.
 type Batch struct {
 	Run     string
@@ -42,6 +43,7 @@ type Batch struct {
 	Full    int
 	Enc     string // how the payload is encoded: "" or [S2]
 	End     bool
+	Alive   bool
 }
 
 // S2 is the encoding of a payload that is one block in the format of github.com/klauspost/compress/s2.
@@ -65,6 +67,9 @@ func (b Batch) AppendHeader(dst []byte) []byte {
 	}
 	if b.End {
 		dst = append(dst, " end=1"...)
+	}
+	if b.Alive {
+		dst = append(dst, " alive=1"...)
 	}
 	return dst
 }
@@ -105,6 +110,7 @@ func parseBatch(header string) (b Batch, err error) {
 	b = Batch{
 		Run: values["run"], First: number("first"), Last: number("last"), Count: int(min(number("count"), 1<<31-1)),
 		Dropped: number("dropped"), Oldest: number("oldest"), Enc: values["enc"], End: values["end"] == "1",
+		Alive: values["alive"] == "1",
 	}
 	_, encoded := values["enc"]
 	_, ended := values["end"]

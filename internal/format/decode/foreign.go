@@ -1,0 +1,99 @@
+package decode
+
+import (
+	"bytes"
+	"encoding/json"
+	"io"
+	"iter"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/parse"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// maxRecord is the length at which a foreign record is cut and marked.
+const maxRecord = 256 << 10
+
+// Foreign yields the records of a message without the Logbraid header, each up to its identity and valid until the next.
+// at is the time of those that state none.
+//
+//	JSON array of objects or strings    a record for each element
+//	JSON objects, one after the other   a record for each; a damaged line among them is a record of text
+//	anything else                       one record, so a stack trace stays together
+func Foreign(payload []byte, at time.Time) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		l := encode.GetLine()
+		defer l.Free()
+		split(payload, func(raw []byte) bool {
+			parse.Adopt(l, raw, parse.Defaults{Time: at, Level: record.Info, Foreign: true})
+			return yield(l.Finish(maxRecord))
+		})
+	}
+}
+
+func split(payload []byte, yield func([]byte) bool) {
+	payload = bytes.TrimPrefix(payload, []byte("\ufeff"))
+	text := bytes.TrimSpace(payload)
+	parts, ok := elements(text)
+	if !ok && bytes.IndexByte(text, '\n') >= 0 {
+		if parts, ok = objects(text); !ok {
+			parts, ok = damagedLines(text)
+		}
+	}
+	if !ok {
+		yield(payload)
+		return
+	}
+	for _, part := range parts {
+		if !yield(part) {
+			return
+		}
+	}
+}
+
+// elements splits an array. One with neither an object nor a string, such as [1,2,3], is a value that somebody logged.
+func elements(text []byte) (parts [][]byte, ok bool) {
+	var values []json.RawMessage
+	if !bytes.HasPrefix(text, []byte("[")) || json.Unmarshal(text, &values) != nil {
+		return nil, false
+	}
+	ok = len(values) == 0
+	for _, value := range values {
+		ok = ok || value[0] == '{' || value[0] == '"'
+		var s string
+		if value[0] == '"' && json.Unmarshal(value, &s) == nil {
+			value = []byte(s)
+		}
+		parts = append(parts, value)
+	}
+	return parts, ok
+}
+
+// objects splits a sequence of objects, each on one line or on several.
+func objects(text []byte) (parts [][]byte, ok bool) {
+	d := json.NewDecoder(bytes.NewReader(text))
+	for {
+		var value json.RawMessage
+		if err := d.Decode(&value); err != nil || value[0] != '{' {
+			return parts, err == io.EOF
+		}
+		parts = append(parts, value)
+	}
+}
+
+// damagedLines splits JSON lines of which some are not JSON: the first line is an object, or most are.
+func damagedLines(text []byte) (parts [][]byte, ok bool) {
+	valid := 0
+	for line := range bytes.Lines(text) {
+		if len(bytes.TrimSpace(line)) == 0 {
+			continue
+		}
+		if line[0] == '{' && json.Valid(line) {
+			ok = ok || len(parts) == 0
+			valid++
+		}
+		parts = append(parts, line)
+	}
+	return parts, ok || 2*valid > len(parts)
+}

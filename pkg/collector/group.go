@@ -1,0 +1,68 @@
+package collector
+
+import (
+	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/logdir"
+)
+
+// A group is what one commit takes in: everything that was waiting when the writer came round, within
+// bounds. Under load that is many batches for one commit; when idle, one.
+type group struct {
+	messages []source.Message // kept until the commit has succeeded: it may fail
+	notes    []note           // likewise
+	runs     []*run           // whose progress changes, each once
+	changes  []logdir.RunState
+	answers  []source.Answer // leave once the commit has succeeded
+	waits    []wait          // of each batch that is written
+	parts    []part          // of each handler
+	rejected int             // bytes of rejected messages that are kept
+}
+
+// A part is what a group holds for one handler. A file's lines are in logdir's buffers already; what others get waits here for the commit.
+type part struct {
+	data    []byte
+	records int
+	skipped int // left out behind them
+	bytes   int // in a file
+}
+
+// reset lets go of what the group held, and keeps the room for the next one.
+func (g *group) reset() {
+	clear(g.messages)
+	clear(g.notes)
+	clear(g.runs)
+	clear(g.answers)
+	clear(g.parts)
+	g.messages, g.notes, g.runs, g.changes, g.answers, g.waits = g.messages[:0], g.notes[:0], g.runs[:0], g.changes[:0], g.answers[:0], g.waits[:0]
+	g.rejected = 0
+}
+
+// advance changes the run's progress with this group. Each change makes it another than what is committed.
+func (g *group) advance(r *run, next progress) {
+	if r.now == r.done {
+		g.runs = append(g.runs, r)
+	}
+	r.now = next
+}
+
+// answer prepares an answer to a message's sender, if it waits for one.
+func (g *group) answer(m *source.Message, a wire.Ack) {
+	if m.Reply != "" {
+		g.answers = append(g.answers, source.Answer{To: m.Reply, Text: wire.AppendAck(nil, a)})
+	}
+}
+
+// commit says how far the group takes its runs and the stream.
+func (g *group) commit() logdir.Commit {
+	for _, r := range g.runs {
+		if !r.local() {
+			g.changes = append(g.changes, r.state())
+		}
+	}
+	c := logdir.Commit{Runs: g.changes}
+	if last := len(g.messages) - 1; last >= 0 && g.messages[last].Stored() {
+		c.Position = &g.messages[last].At
+	}
+	return c
+}
