@@ -41,7 +41,7 @@ func (w *writer) check(m *source.Message) (b wire.Batch, r *run, lines []byte, e
 			found.now, found.done = r.now, r.done
 		} else {
 			// Its beginning may be in another log, or forgotten. After a gap in the stream, it was more likely in that gap.
-			found.now.rebuilt = (w.dir.Partial() || m.Midway) && !m.AfterGap || w.table.crowded(m.Subject)
+			found.now.rebuilt = w.dir.Partial() && !w.gapped.Load() || w.table.crowded(m.Subject)
 			found.done = found.now // so that its first batch is a change, which goes into the journal
 		}
 		r = found

@@ -11,7 +11,6 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/broker/source"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -47,6 +46,9 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		return nil, err
 	}
 	recovered := time.Since(begin)
+	if cfg.Locked != nil {
+		cfg.Locked()
+	}
 	reserveHeap()
 	var before Stats
 	w.table.stats(&before)
@@ -64,15 +66,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		return nil, err
 	}
 	c.levels.conn, c.levels.subject = c.conn, wire.LevelsSubject(p.Prefix)
-	who := ""
-	if p.Delivery == DeliveryDirect {
-		host, _ := os.Hostname()
-		who = fmt.Sprintf("process %d on %s, log directory %s", os.Getpid(), host, p.dir)
-	}
-	if err := source.Claim(ctx, c.conn, p.Prefix, p.Apps, who, w.notes.log); err != nil {
-		return nil, err
-	}
-	if w.source, err = w.newSource(p, c.conn); err != nil {
+	if w.source, err = w.openSource(ctx, p, c.conn); err != nil {
 		return nil, err
 	}
 	if err := reader.Note(p.dir, p.wholeLog()); err != nil {
@@ -100,24 +94,14 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 func (c *Collector) Stats() Stats {
 	w := c.writer
 	s := c.about
-	s.Connected, s.Stream, s.Handlers = c.conn.IsConnected(), (*StreamStats)(w.source.Stats()), w.router.stats()
+	s.Connected, s.Stream = c.conn.IsConnected(), (*StreamStats)(w.source.Stats())
+	s.Blocked, s.Partitions = w.sourceState()
+	s.Handlers = w.router.stats()
 	w.table.stats(&s)
 	w.health.stats(&s)
 	q := w.queue.Stats()
 	s.Queued, s.QueuedBytes, s.Discarded, s.ForeignLost = q.Messages, q.Bytes, q.RefusedBatches, q.RefusedForeign
 	return s
-}
-
-func (w *writer) newSource(p *plan, nc *nats.Conn) (source.Source, error) {
-	stream, err := source.NewStream(nc, source.StreamOptions{
-		Name: p.Stream.Name, Prefix: p.Prefix, Apps: p.Apps, MaxBytes: p.Stream.MaxBytes, Compression: p.Stream.Compression, Replicas: p.Stream.Replicas,
-		Keep: p.keep, Forget: p.Stream.Forget, Dir: p.dir,
-		Synced: w.dir.Synced, Report: w.notes.report, Diagnostics: w.notes.log,
-	}, w.queue)
-	if p.Delivery == DeliveryDirect && err == nil {
-		return source.NewDirect(nc, p.Prefix, w.queue, p.Apps...).After(stream), nil
-	}
-	return stream, err
 }
 
 // CatchUp returns when everything that the stream held when it was called is committed. In direct delivery

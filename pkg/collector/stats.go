@@ -20,6 +20,10 @@ type Stats struct {
 	Delivery string       `json:"delivery"`         // "direct" or "stream"
 	Stream   *StreamStats `json:"stream,omitempty"` // nil in direct delivery
 
+	Blocked    string          `json:"blocked,omitempty"`    // why records cannot arrive although there is a connection; "": they can
+	Rejecting  string          `json:"rejecting,omitempty"`  // why a worker's batches keep being rejected at present; "": none are
+	Partitions *PartitionStats `json:"partitions,omitempty"` // nil without partitions
+
 	Totals `json:"totals"` // over Runs and the runs that were forgotten since the start
 	Before Totals          `json:"before"` // what of them is from before the start
 	Runs   []RunStats      `json:"runs"`   // of publishers; in no order
@@ -39,7 +43,7 @@ type Stats struct {
 	Discarded   uint64 `json:"discarded"`    // batches not taken because too much was waiting; they are sent again
 	ForeignLost uint64 `json:"foreign_lost"` // foreign messages not taken for that reason; they are not
 
-	Handlers []HandlerStats `json:"handlers"` // as in Config: Handlers, then Extra
+	Handlers []HandlerStats `json:"handlers"` // Config.Handlers, then Extra; exporters come last
 }
 
 // Counts are what was committed since the start.
@@ -120,8 +124,10 @@ type HandlerStats struct {
 	To   Place  `json:"to,omitzero"`    // how far it has committed
 
 	// Of otlp handlers:
-	Missed uint64  `json:"missed,omitempty"` // log files that were deleted before they were sent
-	Behind float64 `json:"behind,omitempty"` // seconds since the other system had all of the log
+	Missed  uint64  `json:"missed,omitempty"`  // log files that were deleted before they were sent
+	Behind  float64 `json:"behind,omitempty"`  // seconds since the other system had all of the log
+	Unsent  uint64  `json:"unsent,omitempty"`  // after Close: records left for the next start to export
+	Failure string  `json:"failure,omitempty"` // why the export is failing at present
 }
 
 // A Place is in a log file, or in one of those that were rotated.

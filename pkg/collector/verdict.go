@@ -22,3 +22,6 @@ func (t Totals) findings(before Totals) []Finding {
 
 // less is a - b, and at least 0.
 func less(a, b uint64) uint64 { return a - min(a, b) }
+
+// streamGap notes that messages may have left the stream unread. Any goroutine may call it.
+func (w *writer) streamGap(missed uint64, reason string) { w.gapped.Store(true) }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/broker/source"
@@ -32,7 +33,8 @@ type writer struct {
 	abort    context.Context // done: end although not all is written
 	ended    chan struct{}   // closed when the goroutine has ended
 
-	health health // shared with Stats and Close
+	gapped atomic.Bool // the stream has had a gap
+	health health      // shared with Stats and Close
 
 	// Owned by the goroutine.
 	group     *group           // the one that is being written; after a failure, the one that does not count
@@ -59,12 +61,11 @@ func newWriter(ctx context.Context, p *plan) (*writer, error) {
 		health: health{calm: cmp.Or(p.calm, calm)},
 	}
 	dir, err := logdir.Open(ctx, p.dir, logdir.Options{
-		Sync:      p.policy,
-		FS:        p.fs,
-		Clock:     p.Clock,
-		Report:    w.notes.event,
-		Forgotten: w.table.forget,
-		Shared:    len(p.Apps) > 0,
+		Sync:   p.policy,
+		FS:     p.fs,
+		Clock:  p.Clock,
+		Report: w.notes.event,
+		Shared: p.shared(),
 	})
 	if err != nil {
 		return nil, err

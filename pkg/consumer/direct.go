@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/format/decode"
 )
 
 // direct reads what is published now.
@@ -136,14 +135,10 @@ func (d *direct) receive(m *nats.Msg) {
 }
 
 func messageOf(subject string, header nats.Header, data []byte, at time.Time) message {
-	values := header[wire.HeaderName]
-	return message{
-		subject: subject,
-		header:  strings.Join(values, "\n"), // two headers read like none that is valid
-		batch:   len(values) > 0,
-		data:    data,
-		at:      at,
-	}
+	m := message{subject: subject, data: data, at: at}
+	m.header, m.batch = decode.Header(header)
+	m.serverAnswer = !m.batch && decode.IsServerAnswer(header, data)
+	return m
 }
 
 func (d *direct) next(ctx context.Context) (part, error) { return d.queue.next(ctx) }

@@ -5,12 +5,11 @@ import (
 	"container/list"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/compress"
-	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/decode"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
-	"github.com/logbraid/logbraid/internal/format/parse"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -25,6 +24,8 @@ type message struct {
 	batch   bool // has a header of ours; without it, it is foreign
 	data    []byte
 	at      time.Time // for a foreign record without a time
+
+	serverAnswer bool // is no record: see decode.IsServerAnswer
 }
 
 // A part is what becomes of a message, in order: lines of one run, or a gap.
@@ -55,10 +56,7 @@ type run struct {
 // forgotten; when it speaks again, it counts as new.
 const maxRuns = 65_536
 
-var (
-	errForged   = errors.New("the run belongs to another subject")
-	errBackward = errors.New("fewer records dropped than in an earlier batch")
-)
+var errBackward = errors.New("fewer records dropped than in an earlier batch")
 
 // A tracker turns messages into parts. One goroutine at a time uses it.
 type tracker struct {
@@ -77,6 +75,10 @@ func newTracker(prefix string, filter record.Filter, shared bool, emit func(part
 }
 
 func (t *tracker) take(m message) {
+	if m.serverAnswer {
+		t.reject(m.subject, decode.ErrServerAnswer)
+		return
+	}
 	if !m.batch {
 		t.foreign(m)
 		return
@@ -101,17 +103,16 @@ func (t *tracker) check(m *message) (wire.Batch, *run, error) {
 	if e := t.runs[b.Run]; e != nil {
 		r := e.Value.(*run)
 		if r.subject != m.subject {
-			return b, nil, errForged
+			return b, nil, wire.ErrOtherSubject
 		}
 		t.order.MoveToFront(e)
 		return b, r, m.open(b, r.tail)
 	}
-	app, worker, err := wire.ParseSubject(t.prefix, m.subject)
+	id, err := decode.Identity(t.prefix, m.subject, b)
 	if err != nil {
 		return b, nil, err
 	}
-	id := record.Identity{App: app, Worker: worker, Run: b.Run}
-	r := &run{id: id, subject: m.subject, tail: wire.AppendTail(nil, id), wanted: t.filter.MatchIdentity(app, worker)}
+	r := &run{id: id, subject: m.subject, tail: wire.AppendTail(nil, id), wanted: t.filter.MatchIdentity(id.App, id.Worker)}
 	if err := m.open(b, r.tail); err != nil {
 		return b, nil, err
 	}
@@ -125,12 +126,8 @@ func (t *tracker) reject(subject string, err error) {
 
 // open decodes what the message carries, and reports how it differs from what b says.
 func (m *message) open(b wire.Batch, tail []byte) (err error) {
-	if b.Enc != "" {
-		if m.data, err = compress.Decode(nil, m.data); err != nil {
-			return err
-		}
-	}
-	return b.Check(m.data, tail)
+	m.data, err = decode.Lines(nil, b, m.data, tail)
+	return err
 }
 
 // begin takes up a run at its first batch. What it sent before was not for us, unless nothing was sent: then
@@ -196,23 +193,17 @@ func (t *tracker) admitShared(r *run, b wire.Batch, m message) {
 	}
 }
 
-// maxRecord is how long a foreign record may be, as the collector writes it.
-const maxRecord = 256 << 10
-
-// foreign emits a message without a header as a record: the line that the collector makes of it, without run
+// foreign emits a message without a header as records: the lines that the collector makes of it, without run
 // and seq, which only the collector can give.
 func (t *tracker) foreign(m message) {
 	app, worker := wire.ForeignIdentity(t.prefix, m.subject)
 	if !t.filter.MatchIdentity(app, worker) {
 		return
 	}
-	l := encode.GetLine()
-	defer l.Free()
-	parse.Adopt(l, bytes.TrimRight(m.data, "\r\n"), parse.Defaults{Time: m.at, Level: record.Info, Foreign: true})
-	line := append([]byte(nil), l.Finish(maxRecord)...)
-	line = jsonline.AppendString(append(line, `,"app":`...), app)
-	line = jsonline.AppendString(append(line, `,"worker":`...), worker)
-	line = append(line, '}', '\n')
 	from := &run{id: record.Identity{App: app, Worker: worker}, subject: m.subject, wanted: true}
-	t.emit(part{lines: line, n: 1, from: from})
+	tail := jsonline.AppendString([]byte(`,"app":`), app)
+	tail = append(jsonline.AppendString(append(tail, `,"worker":`...), worker), '}', '\n')
+	for body := range decode.Foreign(m.data, m.at) {
+		t.emit(part{lines: slices.Concat(body, tail), n: 1, from: from})
+	}
 }

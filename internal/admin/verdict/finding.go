@@ -30,12 +30,13 @@ const (
 
 // Causes that leave it unknown, with what they count.
 const (
-	Damaged    Cause = "damaged"    // times that committed files were found deleted, cut or rolled back
-	StreamGap  Cause = "stream_gap" // times that the stream was purged or replaced before it was read
-	Vanished   Cause = "vanished"   // runs that went silent without closing
-	Unfinished Cause = "unfinished" // runs that have not closed, and that nobody watches
-	Unseen     Cause = "unseen"     // records that this log never saw, and another may have
-	Unproven   Cause = "unproven"   // anything else that prevents a proof; the detail says what
+	Damaged     Cause = "damaged"      // times that committed files were found deleted, cut or rolled back
+	StreamGap   Cause = "stream_gap"   // times that the stream was purged or replaced before it was read
+	Vanished    Cause = "vanished"     // runs that went silent without closing
+	Unfinished  Cause = "unfinished"   // runs that have not closed, and that nobody watches
+	RelayKilled Cause = "relay_killed" // wrapped commands whose output nobody read to its end
+	Unseen      Cause = "unseen"       // records that this log never saw, and another may have
+	Unproven    Cause = "unproven"     // anything else that prevents a proof; the detail says what
 )
 
 type meaning struct {
@@ -59,6 +60,7 @@ var meanings = [...]meaning{
 	{StreamGap, Unknown, false, "gap", "in the stream"},
 	{Vanished, Unknown, false, "worker", "vanished, whose last records may be missing"},
 	{Unfinished, Unknown, false, "run", "not closed, whose last records may be missing"},
+	{RelayKilled, Unknown, false, "relay", "killed, so output of a wrapped command may be missing"},
 	{Unseen, Unknown, false, "record", "not seen here, possibly in another log"},
 	{Unproven, Unknown, false, "check", "not possible"},
 }

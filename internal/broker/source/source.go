@@ -18,15 +18,13 @@
 package source
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"strings"
 
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/format/compress"
-	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/format/decode"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 )
 
@@ -91,47 +89,21 @@ type Reach struct{ Last, Dropped uint64 }
 
 // NewMessage is a message as it comes from NATS.
 func NewMessage(subject string, headers nats.Header, data []byte) Message {
-	values := headers[wire.HeaderName]
-	m := Message{
-		Subject: subject,
-		Header:  strings.Join(values, "\n"), // two headers read like none that is valid
-		Batch:   len(values) > 0,
-		Data:    data,
-	}
-	m.ServerAnswer = !m.Batch && isAnswer(headers, data)
+	m := Message{Subject: subject, Data: data}
+	m.Header, m.Batch = decode.Header(headers)
+	m.ServerAnswer = !m.Batch && decode.IsServerAnswer(headers, data)
 	if strings.Contains(m.Header, " enc=") {
 		m.Decoded, _ = compress.Size(data) // what cannot be decoded is rejected later
 	}
 	return m
 }
 
-// isAnswer recognizes what JetStream answers. The server sends it to whatever subject a request names, also to one that the user who asks may
-// not publish to: it would be written as a record of the worker whose subject that is.
-func isAnswer(headers nats.Header, data []byte) bool {
-	if headers["Status"] != nil || headers["Nats-Stream"] != nil || bytes.HasPrefix(data, []byte(`{"type":"io.nats.jetstream.api.`)) {
-		return true
-	}
-	if !bytes.HasPrefix(data, []byte(`{"stream":`)) && !bytes.HasPrefix(data, []byte(`{"error":`)) {
-		return false
-	}
-	var ack struct {
-		Error     json.RawMessage
-		Stream    *string
-		Seq       *uint64
-		Domain    string
-		Duplicate bool
-	}
-	d := json.NewDecoder(bytes.NewReader(data))
-	d.DisallowUnknownFields() // a record has more
-	return d.Decode(&ack) == nil && ack.Stream != nil && (ack.Seq != nil || ack.Error != nil)
-}
-
 // Stored reports whether the message stands in a stream.
 func (m *Message) Stored() bool { return m.At.Seq != 0 }
 
 // Resent reports whether the message comes again until it is committed: because its publisher waits for the
-// answer, or because the stream holds it.
-func (m *Message) Resent() bool { return m.Stored() || m.Batch && m.Reply != "" }
+// answer, or because the stream holds it. A heartbeat is followed by the next.
+func (m *Message) Resent() bool { return m.Stored() || m.Batch && (m.Reply != "" || len(m.Data) == 0) }
 
 // size is about what the message takes in memory.
 func (m *Message) size() int {

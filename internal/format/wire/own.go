@@ -6,3 +6,7 @@ const (
 	MsgDropped = "records dropped" // by a publisher that shed records: fields count, first, last
 	MsgLost    = "records lost"    // by the collector: fields count, first, last
 )
+
+// OutputMissing is the message of the last record of a run whose relay was killed. What the wrapped command printed
+// afterwards never got a seq, so no count shows it.
+const OutputMissing = "output may be missing: the relay of a wrapped command was killed"
