@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -34,6 +35,9 @@ const (
 	minMaxRecord = 1 << 10
 	maxBatch     = 64 << 20 // nats-server's own limit of a message
 )
+
+// Unlimited as Config.Buffer lets the buffer grow on disk: no log call waits or drops until the disk is full.
+const Unlimited = math.MaxInt
 
 // The values of Config.Overflow.
 const (
@@ -77,6 +81,10 @@ type Config struct {
 	// with the values that JSON has. It is called in the caller's goroutine, and makes a log call some
 	// microseconds longer. Nil: no cost.
 	ReplaceAttr func(groups []string, a slog.Attr) slog.Attr
+	// AfterError is called after each record of level error or above that the program logs, in the caller's
+	// goroutine, when the record is in the buffer. It is not called for [Publisher.Lines]. It may call Flush,
+	// and must not log an error. Nil: nothing is called.
+	AfterError func()
 
 	// Buffer is how many bytes of records may wait for their acknowledgement. Zero: 16 MiB.
 	Buffer int `envconfig:"LOGBRAID_BUFFER"`
@@ -109,7 +117,8 @@ type Config struct {
 	// how long logrus's Fatal and the like wait for their record before the process ends. Zero: 5 s.
 	CloseTimeout time.Duration `envconfig:"LOGBRAID_CLOSE_TIMEOUT"`
 
-	// Console takes the records where there is no server, with one Write for each. Nil: standard error.
+	// Console takes the records where there is no server, with one Write for each. It also takes those that
+	// are logged after Close, and those that can be neither delivered nor kept in a file. Nil: standard error.
 	Console io.Writer
 	// ConsoleJSON writes them there as lines of JSON, as they stand in a log file, instead of text.
 	ConsoleJSON bool
@@ -118,6 +127,10 @@ type Config struct {
 	Diagnostics *slog.Logger
 
 	unknown problem.List // variables that ConfigFromEnv does not know; New warns of them
+
+	stderrLogged bool            // a supervisor logs what the process prints to standard error
+	ofProcess    bool            // FromEnv starts the publisher
+	predecessor  <-chan struct{} // closed when the process's previous run has ended; nil: there was none
 
 	ackTimeout time.Duration // of tests; 0 is the sender's own
 	drain      time.Duration // of tests; 0 is leftoversPatience
@@ -131,7 +144,7 @@ type Config struct {
 func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
-	cfg.unknown = loaded.Unknown
+	cfg.unknown, cfg.stderrLogged = loaded.Unknown, stderrIsLogged(environ)
 	return cfg, loaded.Check(cfg.Validate())
 }
 

@@ -2,6 +2,7 @@ package publisher
 
 import (
 	"io"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -36,11 +37,27 @@ func (c *console) write(body []byte) {
 	defer c.mu.Unlock()
 	c.line = append(append(c.line[:0], body...), c.tail...)
 	c.line = wire.AppendEnd(c.line, c.seq.Add(1))
+	c.printLocked(c.line)
+}
+
+// writeUnnumbered writes a record outside the run's sequence, with seq 0.
+func (c *console) writeUnnumbered(body []byte) {
+	c.writeLine(wire.AppendEnd(slices.Concat(body, c.tail), 0))
+}
+
+// writeLine writes a record that has its identity and seq.
+func (c *console) writeLine(line []byte) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.printLocked(line)
+}
+
+func (c *console) printLocked(line []byte) {
 	if c.json {
-		_, _ = c.w.Write(c.line)
+		_, _ = c.w.Write(line)
 		return
 	}
-	c.text = record.AppendText(c.text[:0], c.line, record.TextOptions{Stack: true})
+	c.text = record.AppendText(c.text[:0], line, record.TextOptions{Stack: true})
 	_, _ = c.w.Write(c.text)
 }
 

@@ -2,11 +2,15 @@ package publisher
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"runtime/debug"
 	"sync/atomic"
+	"time"
 
+	"github.com/logbraid/logbraid/internal/format/encode"
 	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // The runtime has one crash output per process: the first publisher's.
@@ -16,7 +20,7 @@ var crashTaken atomic.Bool
 // concurrent map write, a signal. It is not a record yet: the process is past making one. Whoever delivers
 // the leftover makes it. watchCrash reports false where there is nothing to watch with, or somebody else does.
 func (p *Publisher) watchCrash() bool {
-	if p.ring.Path() == "" || p.cfg.NoCrashOutput || !crashTaken.CompareAndSwap(false, true) {
+	if p.ring.Path() == "" || p.cfg.NoCrashOutput || p.cfg.crashIsLogged() || !crashTaken.CompareAndSwap(false, true) {
 		return false
 	}
 	f, err := os.OpenFile(sender.CrashPath(p.ring.Path()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -39,3 +43,19 @@ func (p *Publisher) unwatchCrash() {
 	}
 	crashTaken.Store(false)
 }
+
+// logPanic makes a record of a panic that goes on. The caller is the function that has recovered it.
+func (p *Publisher) logPanic(v any) {
+	if p.cfg.crashIsLogged() {
+		return
+	}
+	line := encode.GetLine()
+	line.Start(time.Now(), record.Fatal, "", fmt.Sprintf("panic: %v", v))
+	line.Prefix(p.fields)
+	line.Stack(string(debug.Stack()))
+	p.emit(line)
+}
+
+// crashIsLogged reports whether the process's supervisor makes a record of what the runtime prints, so that
+// ours would be a second one.
+func (c Config) crashIsLogged() bool { return c.stderrLogged && c.ReplaceAttr == nil }

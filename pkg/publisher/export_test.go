@@ -1,6 +1,9 @@
 package publisher
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // SetAckTimeout makes lost answers cheap.
 func SetAckTimeout(cfg *Config, d time.Duration) { cfg.ackTimeout = d }
@@ -10,3 +13,10 @@ func SetDrainPatience(cfg *Config, d time.Duration) { cfg.drain = d }
 
 // SenderEnded is closed when all that was logged is acknowledged, and the end of the run.
 func (p *Publisher) SenderEnded() <-chan struct{} { return p.done }
+
+// Abort closes p without waiting for the collector.
+func Abort(p *Publisher) {
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel()
+	_ = p.close(ctx)
+}

@@ -39,10 +39,10 @@ func (f *flushes) progress() <-chan struct{} {
 // then. Otherwise, or if the collector has rejected any record of this run, it returns an
 // [*UnackedError]. In single-process mode there is nothing to wait for.
 func (p *Publisher) Flush(ctx context.Context) error {
-	if p.closed.Load() {
+	if p.closed.Load() && p.shared.users.Load() == 0 {
 		return ErrClosed
 	}
-	if p.console != nil {
+	if p = p.current(); p.console != nil {
 		return nil
 	}
 	return p.unacked(p.flushes.wait(ctx, p.done, p.hurry, p.ring.Progress))
@@ -52,7 +52,9 @@ func (p *Publisher) unacked(left uint64, cause error) error {
 	err := &UnackedError{Records: left, Rejected: p.ring.Rejected()}
 	switch {
 	case left > 0:
-		err.Kept, err.cause = p.ring.Path(), cause
+		if err.cause = cause; p.ring.Durable() {
+			err.Kept = p.ring.Path()
+		}
 	case err.Rejected == 0:
 		return nil
 	}
@@ -61,10 +63,14 @@ func (p *Publisher) unacked(left uint64, cause error) error {
 
 // flushNow is Flush for a process that may be about to end.
 func (p *Publisher) flushNow() {
+	if p = p.current(); p.closed.Load() {
+		return
+	}
 	ctx, cancel := p.lastChance()
 	defer cancel()
 	if err := p.Flush(ctx); err != nil {
 		p.cfg.Diagnostics.Error("flush before the process ends", "error", err)
+		p.rescue()
 	}
 }
 
@@ -134,7 +140,7 @@ type UnackedError struct {
 	// not in the log, which tells how many there were; see also [Publisher.Stats].
 	Rejected uint64
 	// Kept is the buffer file that still holds the Records, for the next publisher that starts in
-	// its directory. Empty: they are in memory, and after Close they are gone.
+	// its directory. Empty: they are in memory, and Close has written them to Config.Console.
 	Kept string
 
 	cause error

@@ -9,6 +9,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/format/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -22,6 +23,8 @@ type remoteLevels struct {
 	heard    *nats.Conn // that was subscribed on
 	inForce  []remoteChange
 	nextLook *time.Timer
+	sharers  []*Publisher         // whose front ends log through p
+	watch    func() (note string) // is called after each change; the note goes into the answer
 }
 
 type remoteChange struct {
@@ -101,19 +104,54 @@ func (r *remoteLevels) replaceLocked(inForce []remoteChange, now time.Time) {
 	if len(begun)+len(ended) == 0 {
 		return
 	}
-	lent := make([]map[string]record.Level, len(inForce))
-	for i, c := range inForce {
-		lent[i] = c.levels
+	r.lendLocked(r.p)
+	for _, p := range r.sharers {
+		r.lendLocked(p)
 	}
-	r.p.levels.lend(lent)
-	r.p.logrus.follow()
-	log := r.p.Logger(wire.OwnLogger) // whatever the levels are now: these records are the answers
+	var note slog.Attr
+	if r.watch != nil {
+		if text := r.watch(); text != "" {
+			note = slog.String("note", text)
+		}
+	}
 	for _, c := range begun {
-		log.log(record.Warn, "level changed", []slog.Attr{slog.String("change", c.ID), slog.String("levels", c.Levels), slog.Duration("for", c.end.Sub(now).Round(time.Second))})
+		r.answer("level changed", c, slog.Duration("for", c.end.Sub(now).Round(time.Second)), note)
 	}
 	for _, c := range ended {
-		log.log(record.Warn, "level changed back", []slog.Attr{slog.String("change", c.ID), slog.String("levels", c.Levels)})
+		r.answer("level changed back", c)
 	}
+}
+
+// answer logs a change, whatever the levels are now. It belongs to this run and starts no other.
+func (r *remoteLevels) answer(msg string, c remoteChange, more ...slog.Attr) {
+	line := encode.GetLine()
+	line.Start(time.Now(), record.Warn, wire.OwnLogger, msg)
+	line.Prefix(r.p.fields)
+	line.Str("change", c.ID)
+	line.Str("levels", c.Levels)
+	line.Attrs(more)
+	if r.p.cfg.ReplaceAttr != nil {
+		line = replacer(r.p.cfg.ReplaceAttr).record(line)
+	}
+	r.p.store(record.Warn, line.Finish(r.p.maxLine), relayed)
+	line.Free()
+}
+
+// share applies the changes to p's front ends as well, from now on.
+func (r *remoteLevels) share(p *Publisher) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.sharers = append(r.sharers, p)
+	r.lendLocked(p)
+}
+
+func (r *remoteLevels) lendLocked(p *Publisher) {
+	lent := make([]map[string]record.Level, len(r.inForce))
+	for i, c := range r.inForce {
+		lent[i] = c.levels
+	}
+	p.levels.lend(lent)
+	p.logrus.follow()
 }
 
 // missing returns those of list that are not in other.

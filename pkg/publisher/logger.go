@@ -56,6 +56,13 @@ func (l *Logger) Enabled(level record.Level) bool {
 	return l.levels.enabled(&l.pub.levels, l.name, level)
 }
 
+// Trace logs at level trace.
+func (l *Logger) Trace(msg string, attrs ...slog.Attr) {
+	if l.Enabled(record.Trace) {
+		l.log(record.Trace, msg, attrs)
+	}
+}
+
 // Debug logs at level debug.
 func (l *Logger) Debug(msg string, attrs ...slog.Attr) {
 	if l.Enabled(record.Debug) {
@@ -85,6 +92,14 @@ func (l *Logger) Error(msg string, attrs ...slog.Attr) {
 	}
 }
 
+// Critical logs at level fatal and waits for the acknowledgement, up to CloseTimeout. The program goes on.
+func (l *Logger) Critical(msg string, attrs ...slog.Attr) {
+	if l.Enabled(record.Fatal) {
+		l.log(record.Fatal, msg, attrs)
+		l.pub.flushNow()
+	}
+}
+
 // Log logs at any level. At level fatal or panic, too, it neither exits nor panics nor waits: before
 // you end the process, call [Publisher.Close].
 func (l *Logger) Log(level record.Level, msg string, attrs ...slog.Attr) {
@@ -104,5 +119,5 @@ func (l *Logger) log(level record.Level, msg string, attrs []slog.Attr) {
 			line.Caller(file, n)
 		}
 	}
-	l.pub.emit(line)
+	l.pub.accept(line, logCall)
 }

@@ -86,11 +86,7 @@ func (s *logrusState) flushAtExit(p *Publisher) {
 	s.atExit = true
 	exitHandlers.Lock()
 	defer exitHandlers.Unlock()
-	logrus.RegisterExitHandler(func() {
-		if !p.closed.Load() {
-			p.flushNow()
-		}
-	})
+	logrus.RegisterExitHandler(p.flushNow)
 }
 
 // hooksWith returns hooks followed by h, at every level, and without what an earlier call added.

@@ -7,47 +7,8 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"runtime/debug"
-	"sync"
 	"syscall"
-	"time"
-
-	"github.com/logbraid/logbraid/internal/format/encode"
-	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/pkg/record"
 )
-
-// The publisher that FromEnv has made: a process has one, however many of its parts ask for it.
-var ofProcess struct {
-	sync.Mutex
-	pub *Publisher
-}
-
-// FromEnv returns the process's publisher. The first call starts it, with the settings of the
-// environment: the LOGBRAID_ variables, and NATS_URL and the like where those are not set. Later
-// calls return the same one, until it is closed. The error names everything that is wrong. What the
-// publisher has to say about itself goes to standard error, from level warn on.
-func FromEnv() (*Publisher, error) {
-	ofProcess.Lock()
-	defer ofProcess.Unlock()
-	if p := ofProcess.pub; p != nil && !p.closed.Load() {
-		return p, nil
-	}
-	cfg, err := ConfigFromEnv(nil)
-	if err != nil {
-		return nil, err
-	}
-	cfg.Diagnostics = slog.New(slog.NewTextHandler(stderr(), &slog.HandlerOptions{Level: slog.LevelWarn}))
-	p, err := New(cfg)
-	if err != nil {
-		return nil, err
-	}
-	if p.console != nil {
-		p.Logger(wire.OwnLogger).Info("no NATS server is configured (LOGBRAID_NATS_URL): records go to this console only")
-	}
-	ofProcess.pub = p
-	return p, nil
-}
 
 // Main is the body of a worker's main function. It starts the publisher of the environment, as
 // [FromEnv] does, calls run with it, closes it, and exits:
@@ -93,13 +54,4 @@ func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int)
 		fmt.Fprintln(os.Stderr, "logbraid:", err)
 	}
 	return code
-}
-
-// logPanic makes a record of a panic that goes on. The caller is the function that has recovered it.
-func (p *Publisher) logPanic(v any) {
-	line := encode.GetLine()
-	line.Start(time.Now(), record.Fatal, "", fmt.Sprintf("panic: %v", v))
-	line.Prefix(p.fields)
-	line.Stack(string(debug.Stack()))
-	p.emit(line)
 }

@@ -1,62 +1,16 @@
-// Package publisher takes what a program logs and delivers it to the one log of many processes, in
-// order, each record once. A program that is started several times, as a worker, uses it in place
-// of a log file of its own.
-//
-//	pub, err := publisher.FromEnv() // where the log is, the environment says
-//	if err != nil {
-//		fmt.Fprintln(os.Stderr, err)
-//		os.Exit(2)
-//	}
-//	defer pub.Close(context.Background()) // waits until everything is delivered
-//
-//	slog.SetDefault(slog.New(pub.SlogHandler())) // slog, and package log
-//	pub.InstallLogrus(logrus.StandardLogger())   // logrus
-//
-// From here on the program logs as before. zap, zerolog and others write to [Publisher.Writer]. A
-// program without a logging library, or one that logs a million records a second, takes
-// [Publisher.Logger].
-//
-// Without a server (no LOGBRAID_NATS_URL) the same program writes its records to standard error.
-// The master of package embedded has a server inside, and gives its workers the environment that
-// they need.
-//
-// # Names and levels
-//
-// A logger has a dotted name: the field "logger" in slog and logrus. Levels go by name, and hold
-// for the names below: LOGBRAID_LEVELS=info,etl.load=debug, or [Publisher.SetLevel] at run time.
-//
-// # What a log call does
-//
-// It encodes the record, copies it into a buffer of limited size, and returns; a goroutine sends
-// the buffer's records until they are acknowledged. A server that is away is no error, and loses
-// nothing that the buffer can hold. When the buffer is full, Config.Overflow says whether log calls
-// wait or the least severe records are dropped. What is dropped is counted, and the log itself says
-// so.
-//
-// # When the process dies
-//
-// With a buffer directory (Config.BufferDir; the embedded master gives one) a record is safe once
-// its log call has returned: after kill -9, too, the master or the next worker delivers it, and a
-// panic anywhere in the program becomes a record with its stack.
-//
-// # Tests
-//
-// Package logtest gives a test what was logged as values.
 package publisher
 
 import (
-	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/logbraid/logbraid/internal/admin/progress"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -68,10 +22,11 @@ import (
 // The way of a record through this package:
 //
 //	slog.go, logrus.go, logger.go, writer.go  a log call becomes a encode.Line
-//	publisher.go  emit takes it
+//	publisher.go  accept takes it
 //	overflow.go   it goes into the buffer, waits for room, or is dropped
 //	sender.go     one goroutine sends what the buffer holds
 //	flush.go      calls that wait until it is acknowledged
+//	fallback.go   the console takes what cannot be delivered or kept
 
 // A Publisher is one run: a new one at every start of a process. All methods
 // are for concurrent use.
@@ -81,11 +36,16 @@ type Publisher struct {
 	maxLine int // of a record, for Line.Finish
 
 	// Front ends.
-	clock  clock
-	levels levelSet
-	remote remoteLevels
-	logrus logrusState
-	fields *encode.Prefix // Config.Fields
+	clock     clock
+	levels    levelSet
+	remote    remoteLevels
+	logrus    logrusState
+	fields    *encode.Prefix // Config.Fields
+	constants []slog.Attr    // the same, for lines that are parsed first
+	slogSites callSites
+
+	shared   sharing
+	fallback fallback
 
 	console *console // single-process mode; the rest is then nil
 
@@ -143,6 +103,7 @@ func New(cfg Config) (*Publisher, error) {
 	}
 	p.levels.set(levels)
 	if fields, _ := encode.ParseFields(cfg.Fields); len(fields) > 0 { // they were checked above
+		p.constants = fields
 		p.fields = encode.NewPrefix(nil, func(l *encode.Line) { l.Attrs(fields) })
 	}
 	if tail := len(wire.AppendTail(nil, p.id)) + wire.EndLen; tail > encode.TailRoom {
@@ -150,8 +111,13 @@ func New(cfg Config) (*Publisher, error) {
 	}
 	if !cfg.NATS.Configured() {
 		p.console = newConsole(cfg, p.id)
+		p.fallback.console = p.console
 		return p, nil
 	}
+	if cfg.Console == os.Stderr {
+		cfg.Console = stderr()
+	}
+	p.fallback.console = newConsole(cfg, p.id)
 	if err := p.start(); err != nil {
 		return nil, fmt.Errorf("start publisher: %w", err)
 	}
@@ -207,119 +173,75 @@ func (p *Publisher) buffer() (*ring.Ring, error) {
 }
 
 // Identity returns who the records say they are from.
-func (p *Publisher) Identity() record.Identity { return p.id }
+func (p *Publisher) Identity() record.Identity { return p.current().id }
 
-// emit takes a record: the one way in, for all front ends. It frees line. It
-// never waits for the network; in a full buffer it waits as Overflow says.
-func (p *Publisher) emit(line *encode.Line) {
-	if p.cfg.ReplaceAttr != nil {
-		line = replacer(p.cfg.ReplaceAttr).record(line)
+// An origin says what may follow a record.
+type origin int
+
+const (
+	relayed  origin = iota // nothing: it is another program's output, or our own
+	logCall                // os.Exit, if it is an error
+	lastCall               // the end of the process
+)
+
+// accept takes a record: the one way in, for all front ends. It frees line. In a full buffer it waits as
+// Overflow says.
+func (p *Publisher) accept(line *encode.Line, from origin) {
+	to := p
+	if p.closed.Load() || p.console != nil {
+		to = p.receiver()
 	}
-	switch {
-	case p.closed.Load():
-		p.refused.Add(1)
-	case p.console != nil:
-		p.console.write(line.Finish(p.maxLine))
-	default:
-		body := line.Finish(p.maxLine)
-		if err := p.over.put(line.Level(), body); err != nil {
-			p.refused.Add(1)
+	if to.cfg.ReplaceAttr != nil {
+		line = replacer(to.cfg.ReplaceAttr).record(line)
+	}
+	level, body := line.Level(), line.Finish(to.maxLine)
+	for !to.store(level, body, from) {
+		next := p.receiver() // a Close has come in between
+		if next == to {
+			to.refused.Add(1)
+			to.fallback.writeUnnumbered(body)
+			break
 		}
-		p.appended()
+		to = next
 	}
 	line.Free()
 }
 
-// submit emits a record of a library that ends the process behind one of level fatal or panic: that
+// store buffers a record, or drops and counts it. It reports false if the run is over.
+func (p *Publisher) store(level record.Level, body []byte, from origin) bool {
+	switch {
+	case p.closed.Load():
+		return false
+	case p.console != nil:
+		p.console.write(body)
+	case p.over.put(level, body) != nil:
+		return false
+	default:
+		p.appended()
+		if level >= record.Fatal && p.over.outage.Load() {
+			p.fallback.writeUnnumbered(body) // it may have been dropped
+		}
+		if from == lastCall {
+			p.flushNow()
+		} else if from == logCall && p.cfg.ofProcess && p.ring.Path() == "" {
+			p.secure(level, body)
+		}
+	}
+	if level >= record.Error && from != relayed && p.cfg.AfterError != nil {
+		p.cfg.AfterError()
+	}
+	return true
+}
+
+// emit takes a record that is no log call of the program. It never waits for the network.
+func (p *Publisher) emit(line *encode.Line) { p.accept(line, relayed) }
+
+// submit takes a record of a library that ends the process behind one of level fatal or panic: that
 // is delivered first.
 func (p *Publisher) submit(line *encode.Line) {
-	level := line.Level()
-	p.emit(line)
-	if level >= record.Fatal {
-		p.flushNow()
-	}
-}
-
-// Close delivers what is in the buffer, tells the collector that the run is over, and ends the publisher.
-// It also delivers what dead workers have left in BufferDir, as long as that makes progress. Records that are
-// logged after the call are refused and counted, and Flush returns ErrClosed.
-//
-// If ctx ends before everything is acknowledged, or the collector has rejected a record of this run,
-// Close returns an [*UnackedError]. The next publisher with this BufferDir delivers the rest; without a
-// BufferDir it is lost. If ctx has no deadline, Close gives up when nothing was acknowledged for
-// CloseTimeout: a worker must not outlive its work because the collector is gone. A second call waits for
-// the first and returns the same.
-//
-// Deferred, as in "defer pub.Close(ctx)", it also logs a panic of the function that defers it, with
-// its stack, and lets it go on.
-func (p *Publisher) Close(ctx context.Context) error {
-	if v := recover(); v != nil {
-		p.logPanic(v)
-		defer panic(v)
-	}
-	if _, bounded := ctx.Deadline(); !bounded {
-		var cancel context.CancelFunc
-		ctx, cancel = progress.Context(ctx, p.cfg.CloseTimeout, p.delivered)
-		defer cancel()
-	}
-	p.closeOnce.Do(func() {
-		p.closed.Store(true)
-		close(p.closing)
-		if p.over != nil {
-			p.over.close()
-		}
-	})
-	if p.console != nil {
-		return nil
-	}
-	select {
-	case <-p.finished:
-	case <-ctx.Done():
-		p.abortOnce.Do(func() { close(p.abort) })
-		timer := time.NewTimer(grace)
-		defer timer.Stop()
-		select {
-		case <-p.finished:
-		case <-timer.C:
-			p.ring.Seal() // as finish would: the process may end now, and it was closed
-		}
-	}
-	admitted, released := p.ring.Progress()
-	return p.unacked(admitted-released, context.Cause(ctx))
-}
-
-// finish ends what New began, after the sender: the delivery of leftovers, the crash output, the buffer. Its
-// file stays unless the run was ended.
-func (p *Publisher) finish() {
-	defer close(p.finished)
-	<-p.done
-	p.leftovers.await(p.abort)
-	if p.crash {
-		p.unwatchCrash()
-	}
-	if p.ended {
-		p.complain("remove buffer", p.ring.Remove())
+	if line.Level() >= record.Fatal {
+		p.accept(line, lastCall)
 	} else {
-		p.ring.Seal() // tells whoever drains the file that this was no sudden death
-		p.complain("close buffer", p.ring.Close())
+		p.accept(line, logCall)
 	}
 }
-
-// delivered grows with each acknowledgement.
-func (p *Publisher) delivered() uint64 {
-	if p.console != nil {
-		return 0
-	}
-	_, released := p.ring.Progress()
-	return released + p.leftovers.progress.Load()
-}
-
-func (p *Publisher) complain(what string, err error) {
-	if err != nil {
-		p.cfg.Diagnostics.Error(what, "error", err)
-	}
-}
-
-// grace is how long Close waits beyond its deadline for the sender, which ends at once unless it stands
-// in a write to a server that does not read.
-const grace = 100 * time.Millisecond

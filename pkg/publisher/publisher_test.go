@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"sync"
 	"testing"
@@ -16,14 +17,15 @@ import (
 
 func open(t testing.TB, cfg publisher.Config) *publisher.Publisher {
 	t.Helper()
+	if cfg.Console == nil {
+		cfg.Console = io.Discard
+	}
 	p, err := publisher.New(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		ctx, cancel := context.WithCancel(context.Background())
-		cancel()
-		_ = p.Close(ctx)
+		publisher.Abort(p)
 	})
 	return p
 }

@@ -26,6 +26,13 @@ const (
 func (p *Publisher) send(link *sender.Link) {
 	defer close(p.done)
 	defer link.Close()
+	if p.cfg.predecessor != nil { // its records come first
+		select {
+		case <-p.cfg.predecessor:
+			p.crash = p.crash || p.watchCrash()
+		case <-p.abort:
+		}
+	}
 	due := time.NewTimer(0) // the next message
 	defer due.Stop()
 	for faulty := false; ; {

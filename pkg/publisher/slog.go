@@ -20,7 +20,8 @@ const loggerKey = "logger"
 //
 // An attribute "logger" with a string, outside any group, names the record's logger; "error" and
 // "stack" are as for [Logger.Error]. Levels between those of slog count as the one below; below
-// Debug is trace, and Error+4 or above is fatal.
+// Debug is trace, and Error+4 or above is fatal. log.Fatal and log.Panic are logged at those levels, and
+// wait until the record is delivered, up to CloseTimeout.
 func (p *Publisher) SlogHandler() slog.Handler { return &slogHandler{pub: p, prefix: p.fields} }
 
 type slogHandler struct {
@@ -52,8 +53,9 @@ func fromSlog(l slog.Level) record.Level {
 	return record.Fatal
 }
 
-func (h *slogHandler) Enabled(_ context.Context, level slog.Level) bool {
-	return h.levels.enabled(&h.pub.levels, h.name, fromSlog(level))
+func (h *slogHandler) Enabled(ctx context.Context, level slog.Level) bool {
+	return h.levels.enabled(&h.pub.levels, h.name, fromSlog(level)) ||
+		level >= slog.LevelInfo && ctx == context.Background() && stdlogLevel() >= record.Fatal
 }
 
 // Handle never returns an error. A record without a time gets the time of the call.
@@ -61,22 +63,30 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 	if r.Time.IsZero() {
 		r.Time = h.pub.clock.now()
 	}
+	level, from := fromSlog(r.Level), logCall
+	if r.NumAttrs() == 0 && !h.pub.slogSites.has(r.PC) {
+		if std := stdlogLevel(); std >= record.Fatal {
+			level, from = std, lastCall
+		} else if std == 0 {
+			h.pub.slogSites.add(r.PC)
+		}
+	}
 	line := encode.GetLine()
-	name, named := h.encode(line, &r, h.name)
+	name, named := h.encode(line, &r, level, h.name)
 	if named {
 		// The name stands before the attributes, one of which it was: once more, from the start.
 		if !h.pub.levels.admits(name, line.Level()) {
 			line.Free()
 			return nil
 		}
-		h.encode(line, &r, name)
+		h.encode(line, &r, level, name)
 	}
 	h.pub.addContext(line, ctx)
 	if h.pub.cfg.Caller && r.PC != 0 {
 		f, _ := runtime.CallersFrames([]uintptr{r.PC}).Next()
 		line.Caller(f.File, f.Line)
 	}
-	h.pub.emit(line)
+	h.pub.accept(line, from)
 	return nil
 }
 
@@ -89,8 +99,8 @@ func (p *Publisher) addContext(line *encode.Line, ctx context.Context) {
 
 // encode starts line with what r says, and returns the name that r gives its logger, if it does:
 // the last one counts.
-func (h *slogHandler) encode(line *encode.Line, r *slog.Record, logger string) (name string, named bool) {
-	line.Start(r.Time, fromSlog(r.Level), logger, r.Message)
+func (h *slogHandler) encode(line *encode.Line, r *slog.Record, level record.Level, logger string) (name string, named bool) {
+	line.Start(r.Time, level, logger, r.Message)
 	line.Prefix(h.prefix)
 	r.Attrs(func(a slog.Attr) bool {
 		if h.groups == 0 && namesLogger(&a) {

@@ -15,7 +15,7 @@ type Stats struct {
 	Buffered uint64 // not acknowledged yet
 
 	Drops   []Drop
-	Refused uint64 // came after Close; they have no seq
+	Refused uint64 // came after Close; they have no seq, and went to Config.Console
 	Resent  uint64 // messages that were sent again
 
 	BufferUsed int // bytes
@@ -33,7 +33,7 @@ type Drop struct {
 
 // Stats can be called at any time, also after Close.
 func (p *Publisher) Stats() Stats {
-	if p.console != nil {
+	if p = p.current(); p.console != nil {
 		n := p.console.count()
 		return Stats{Logged: n, Acked: n, Refused: p.refused.Load()}
 	}

@@ -9,3 +9,5 @@ import (
 
 // stderr is standard error; there is no SIGPIPE here.
 func stderr() io.Writer { return os.Stderr }
+
+func stderrIsLogged([]string) bool { return false }

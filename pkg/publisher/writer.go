@@ -98,8 +98,8 @@ func (p *Publisher) admitLine(l *encode.Line, attrs []slog.Attr) bool {
 		l.Free()
 		return false
 	}
-	l.Attrs(attrs)
-	l.Prefix(p.fields)
+	l.Defaults(attrs)
+	l.Defaults(p.constants)
 	return true
 }
 

@@ -1,11 +1,14 @@
 package encode
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"log/slog"
 	"strconv"
 	"strings"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
 // Attrs adds attributes to the record by slog's rules: a LogValuer is asked for its value, an empty
@@ -15,6 +18,25 @@ func (l *Line) Attrs(attrs []slog.Attr) {
 	for i := range attrs {
 		l.Attr(attrs[i].Key, &attrs[i].Value)
 	}
+}
+
+// Defaults adds attributes to a record that has its own fields already. Where the record has the key, its value
+// keeps it; the attribute is left out if it says the same, and is added as KEY#2 otherwise.
+func (l *Line) Defaults(attrs []slog.Attr) {
+	for i := range attrs {
+		if a := &attrs[i]; !l.taken(a.Key) || !l.has(a) {
+			l.Attr(a.Key, &a.Value)
+		}
+	}
+}
+
+func (l *Line) has(a *slog.Attr) bool {
+	for key, value := range jsonline.Fields(l.buf) {
+		if string(key) == a.Key {
+			return bytes.Equal(value, AppendValue(nil, a.Value.Any()))
+		}
+	}
+	return false
 }
 
 // Attr adds one attribute. v is a pointer so that it is not copied for each.

@@ -101,3 +101,6 @@ func (r *Ring) Fault() error {
 	defer r.mu.Unlock()
 	return r.fault
 }
+
+// Durable reports whether a file holds all that the ring does.
+func (r *Ring) Durable() bool { return r.path != "" && r.Fault() == nil }

@@ -1,6 +1,7 @@
 package ring
 
 import (
+	"iter"
 	"sort"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -90,4 +91,32 @@ func (r *Ring) Discard() bool {
 		r.countLocked(level, Rejected)
 	})
 	return true
+}
+
+// Held yields the records with a seq above after that are held now. A line is valid until the next one.
+func (r *Ring) Held(after uint64) iter.Seq2[uint64, []byte] {
+	return func(yield func(uint64, []byte) bool) {
+		var line []byte
+		for until := r.Stats().Last; after < until; {
+			if after, line = r.copyNext(after, line[:0]); after == 0 || !yield(after, line) {
+				return
+			}
+		}
+	}
+}
+
+// copyNext appends the first line with a seq above after. The seq is 0 if there is none.
+func (r *Ring) copyNext(after uint64, dst []byte) (seq uint64, line []byte) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.data == nil {
+		return 0, nil
+	}
+	end := r.get(numTail)
+	o := r.firstBeyond(r.get(numHead), end, func(s slot) bool { return s.seq > after })
+	if o == end {
+		return 0, nil
+	}
+	s := r.slotOf(o)
+	return s.seq, append(dst, r.data[s.off:s.off+s.len]...)
 }

@@ -36,6 +36,9 @@ type DrainConfig struct {
 	Turn time.Duration
 	// Progress goes up with each acknowledgement. Nil: nobody looks.
 	Progress *atomic.Uint64
+	// Delivered is called when a run is delivered, before its files are removed. If it fails they stay, and
+	// the next drain calls it again. It may be nil.
+	Delivered func(Run) error
 }
 
 // Validate finds everything that is wrong with the settings, each named by its variable.
@@ -65,6 +68,9 @@ type Run struct {
 	Crash    string    `json:"crash,omitempty"`  // message of the crash record, if there was a crash output
 	Damage   string    `json:"damage,omitempty"` // what was wrong with the file; it was then set aside under SetAside
 	SetAside string    `json:"set_aside,omitempty"`
+
+	Fields string    `json:"-"` // constant fields of the process
+	Ended  time.Time `json:"-"` // when its buffer was last written
 }
 
 // A KeptError says that a buffer could not be delivered. It stays where it is.
@@ -213,6 +219,11 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 		d.tell(err)
 		return err
 	}
+	if d.cfg.Delivered != nil {
+		if err := d.cfg.Delivered(run); err != nil {
+			return err
+		}
+	}
 	// The crash output goes first: a buffer without one can be drained again, a
 	// crash output without its buffer has no run.
 	if err := os.Remove(CrashPath(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -271,7 +282,7 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	defer d.current.Store(nil)
 
 	info, before := r.Info(), r.Stats()
-	run := Run{Identity: info.Identity, PID: info.PID, Started: info.Created}
+	run := Run{Identity: info.Identity, PID: info.PID, Started: info.Created, Fields: info.Fields, Ended: r.Modified()}
 	err := d.all(ctx, s)
 	if err == nil {
 		if run.Crash, err = addLastWords(r); err == nil {

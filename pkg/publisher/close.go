@@ -1,0 +1,105 @@
+package publisher
+
+import (
+	"context"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/progress"
+)
+
+// Close delivers what is in the buffer, tells the collector that the run is over, and ends the publisher.
+// It also delivers what dead workers have left in BufferDir, as long as that makes progress. Records that are
+// logged after the call go to Config.Console, and Flush returns ErrClosed; but see [FromEnv] for a publisher
+// with several users.
+//
+// If ctx ends before everything is acknowledged, or the collector has rejected a record of this run,
+// Close returns an [*UnackedError]. The next publisher with this BufferDir delivers the rest; without a
+// BufferDir it goes to Config.Console. If ctx has no deadline, or has ended before the call, as after a signal,
+// Close gives up when nothing was acknowledged for CloseTimeout. A second call waits for the first and
+// returns the same.
+//
+// Deferred, as in "defer pub.Close(ctx)", it also logs a panic of the function that defers it, with
+// its stack, and lets it go on.
+func (p *Publisher) Close(ctx context.Context) error {
+	if v := recover(); v != nil {
+		p.logPanic(v)
+		defer panic(v)
+	}
+	return p.release(ctx)
+}
+
+func (p *Publisher) closeContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	if ctx.Err() != nil {
+		ctx = context.WithoutCancel(ctx)
+	}
+	if _, bounded := ctx.Deadline(); bounded {
+		return ctx, func() {}
+	}
+	return progress.Context(ctx, p.cfg.CloseTimeout, p.delivered)
+}
+
+// close ends the run.
+func (p *Publisher) close(ctx context.Context) error {
+	p.closeOnce.Do(func() {
+		p.closed.Store(true)
+		close(p.closing)
+		if p.over != nil {
+			p.over.close()
+		}
+	})
+	if p.console != nil {
+		return nil
+	}
+	select {
+	case <-p.finished:
+	case <-ctx.Done():
+		p.abortOnce.Do(func() { close(p.abort) })
+		timer := time.NewTimer(grace)
+		defer timer.Stop()
+		select {
+		case <-p.finished:
+		case <-timer.C:
+			p.ring.Seal() // as finish would: the process may end now, and it was closed
+			p.rescue()
+		}
+	}
+	admitted, released := p.ring.Progress()
+	return p.unacked(admitted-released, context.Cause(ctx))
+}
+
+// finish ends what New began, after the sender: the delivery of leftovers, the crash output, the buffer. Its
+// file stays unless the run was ended.
+func (p *Publisher) finish() {
+	defer close(p.finished)
+	<-p.done
+	p.leftovers.await(p.abort)
+	if p.crash {
+		p.unwatchCrash()
+	}
+	if p.ended {
+		p.complain("remove buffer", p.ring.Remove())
+	} else {
+		p.ring.Seal() // tells whoever drains the file that this was no sudden death
+		p.rescue()
+		p.complain("close buffer", p.ring.Close())
+	}
+}
+
+// delivered grows with each acknowledgement.
+func (p *Publisher) delivered() uint64 {
+	if p.console != nil {
+		return 0
+	}
+	_, released := p.ring.Progress()
+	return released + p.leftovers.progress.Load()
+}
+
+func (p *Publisher) complain(what string, err error) {
+	if err != nil {
+		p.cfg.Diagnostics.Error(what, "error", err)
+	}
+}
+
+// grace is how long Close waits beyond its deadline for the sender, which ends at once unless it stands
+// in a write to a server that does not read.
+const grace = 100 * time.Millisecond

@@ -1,0 +1,74 @@
+package publisher
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// fallback writes to the console what would otherwise end with the process (I10).
+type fallback struct {
+	*console
+
+	rescuing sync.Mutex
+	rescued  uint64 // the last seq of the buffer that was written
+
+	confirming sync.Mutex
+	spent      time.Time // the allowance of confirmations is whole again at this time
+}
+
+// rescue writes the unacknowledged records that no file holds to the console, each once. They stay in the
+// buffer, and are still delivered if the process lives long enough.
+func (p *Publisher) rescue() {
+	if p.console != nil || p.ring.Durable() {
+		return
+	}
+	f := &p.fallback
+	f.rescuing.Lock()
+	defer f.rescuing.Unlock()
+	first := true
+	for seq, line := range p.ring.Held(f.rescued) {
+		if first {
+			p.cfg.Diagnostics.Warn("records are not acknowledged and no buffer file holds them: writing them to the console")
+		}
+		f.writeLine(line)
+		f.rescued, first = seq, false
+	}
+}
+
+// An error is often the last record before os.Exit, which a buffer in memory does not survive. So the
+// process's publisher waits briefly for its acknowledgement. A program that logs errors all the time is
+// held up for at most confirmWait in each confirmEvery.
+const (
+	confirmWait  = 20 * time.Millisecond
+	confirmEvery = time.Second
+	confirmBurst = 10
+)
+
+// secure makes sure, as far as it can, that the record just buffered outlives the process.
+func (p *Publisher) secure(level record.Level, body []byte) {
+	switch {
+	case p.cfg.Overflow == overflowShed:
+	case p.shared.users.Load() == 0: // started by a package-level function: nobody will call Close
+		p.flushNow()
+	case level >= record.Error && p.fallback.mayConfirm(time.Now()):
+		ctx, cancel := context.WithTimeout(context.Background(), confirmWait)
+		defer cancel()
+		if left, _ := p.flushes.wait(ctx, p.done, p.hurry, p.ring.Progress); left > 0 {
+			p.fallback.writeUnnumbered(body)
+		}
+	}
+}
+
+func (f *fallback) mayConfirm(now time.Time) bool {
+	f.confirming.Lock()
+	defer f.confirming.Unlock()
+	debt := max(f.spent.Sub(now), 0) + confirmEvery
+	if debt > confirmBurst*confirmEvery {
+		return false
+	}
+	f.spent = now.Add(debt)
+	return true
+}

@@ -1,0 +1,59 @@
+package publisher
+
+import (
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// Package log has no levels: log.Fatal and log.Panic reach a slog handler or a writer just as log.Print
+// does. Only the call stack shows that the process is about to end.
+
+// stdlogLevel returns Fatal within log.Fatal and its variants, Panic within log.Panic, Info within another
+// function of package log, and 0 otherwise. The caller is a method of a handler or writer.
+func stdlogLevel() record.Level {
+	// Each frame costs time, and the nearest usually decide. Others lie between if the handler is wrapped.
+	var pcs [24]uintptr
+	for _, depth := range [...]int{1, 3, len(pcs)} {
+		for _, pc := range pcs[:runtime.Callers(3, pcs[:depth])] {
+			if level := frameLevel(pc); level != undecided {
+				return level
+			}
+		}
+	}
+	return 0
+}
+
+const undecided record.Level = -1
+
+// frameLevels caches frameLevel. The program's size bounds it.
+var frameLevels sync.Map
+
+func frameLevel(pc uintptr) record.Level {
+	if level, ok := frameLevels.Load(pc); ok {
+		return level.(record.Level)
+	}
+	frame, _ := runtime.CallersFrames([]uintptr{pc}).Next()
+	level := undecided
+	switch name := strings.Replace(frame.Function, "log.(*Logger).", "log.", 1); {
+	case strings.HasPrefix(frame.Function, "log/slog.(*Logger)."):
+		level = 0
+	case strings.HasPrefix(name, "log.Fatal"):
+		level = record.Fatal
+	case strings.HasPrefix(name, "log.Panic"):
+		level = record.Panic
+	case strings.HasPrefix(name, "log.Print"):
+		level = record.Info
+	}
+	frameLevels.Store(pc, level)
+	return level
+}
+
+// callSites remembers places that call slog and not package log, so that their stack is walked once.
+type callSites [509]atomic.Uintptr
+
+func (s *callSites) has(pc uintptr) bool { return pc != 0 && s[pc%uintptr(len(s))].Load() == pc }
+func (s *callSites) add(pc uintptr)      { s[pc%uintptr(len(s))].Store(pc) }
