@@ -8,9 +8,9 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"strconv"
 
 	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // keepAside copies a part of a file into NAME.damaged-N, on the disk when it returns, so that nothing that is cut off
@@ -54,7 +54,7 @@ func (d *Dir) putAside(name string) (kept string, err error) {
 // freeName is a name for something of a file that is kept aside.
 func (d *Dir) freeName(name string) (string, error) {
 	for n := 1; ; n++ {
-		kept := name + "." + damagedMark + strconv.Itoa(n)
+		kept := layout.DamagedName(name, n)
 		_, err := d.root.Lstat(kept)
 		if errors.Is(err, fs.ErrNotExist) {
 			return kept, nil

@@ -6,6 +6,8 @@ import (
 	"os"
 	"slices"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
 // change rotates files and begins others: those that are new, or that somebody else has changed. Everything that is committed is synced
@@ -32,7 +34,7 @@ func (d *Dir) change(rotate, begin []*File) error {
 	}
 	dirs := map[string]bool{}
 	begin = slices.Concat(rotate, begin)
-	e := &entry{Time: d.opts.Clock().UTC().Truncate(time.Second)}
+	e := &journal.Entry{Time: d.opts.Clock().UTC().Truncate(time.Second)}
 	for _, f := range begin {
 		highest, err := numbers.highest(f.path)
 		if err != nil {
@@ -57,8 +59,8 @@ func (d *Dir) change(rotate, begin []*File) error {
 	if err := d.journal.sync(); err != nil {
 		return err
 	}
-	d.h.base.apply(e)
-	d.h.synced = e.N
+	d.h.Base.Apply(e)
+	d.h.Synced = e.N
 	for _, f := range begin {
 		f.known = true
 		d.keeper.post(f)
@@ -78,7 +80,7 @@ func (f *File) begin(highest uint64) error {
 	if err != nil {
 		return err
 	}
-	f.st = fileState{Path: f.path, Gen: max(f.st.Gen, highest+1), Inode: info.ID.Inode, Born: d.opts.Clock().Unix()}
+	f.st = journal.File{Path: f.path, Gen: max(f.st.Gen, highest+1), Inode: info.ID.Inode, Born: d.opts.Clock().Unix()}
 	if info.Size == 0 {
 		return nil
 	}

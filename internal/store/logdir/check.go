@@ -66,7 +66,7 @@ const checkEvery = time.Second
 // tellSynced tells the journal what the last sync reached, if no commit has. A start that finds it so need not look at what was
 // committed before.
 func (d *Dir) tellSynced(now time.Time) error {
-	if len(d.h.later) > 0 || d.last <= d.journal.told {
+	if len(d.h.Later) > 0 || d.last <= d.journal.told {
 		return nil
 	}
 	return d.tellTime(now)

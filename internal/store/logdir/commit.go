@@ -4,12 +4,23 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/store/journal"
+)
+
+// What a commit states is stored in the journal as it is.
+type (
+	Run      = journal.Run
+	RunState = journal.RunState
+	Position = journal.Position
 )
 
 // Commit is what a commit states besides the appended bytes. All values are absolute. Nothing of it is kept.
 type Commit struct {
 	Runs     []RunState
-	Position *Position // nil: as before
+	Position *Position        // nil: as before
+	History  *verdict.History // likewise
 }
 
 // Commit writes what was appended since the last Commit, all of it or nothing. When it returns nil that survives the process; with
@@ -35,7 +46,7 @@ func (d *Dir) commit(c Commit) error {
 	if err := d.poll(); err != nil {
 		return err
 	}
-	if len(c.Runs)+len(d.touched) == 0 && c.Position == nil {
+	if len(c.Runs)+len(d.touched) == 0 && c.Position == nil && c.History == nil {
 		return nil
 	}
 	now := d.opts.Clock()
@@ -47,7 +58,7 @@ func (d *Dir) commit(c Commit) error {
 			return err
 		}
 	}
-	e := &entry{Time: now.UTC().Truncate(time.Second), Runs: slices.Clone(c.Runs), Files: make([]fileState, len(d.touched))}
+	e := &journal.Entry{Time: now.UTC().Truncate(time.Second), Runs: slices.Clone(c.Runs), Files: make([]journal.File, len(d.touched))}
 	for i, f := range d.touched {
 		e.Files[i] = f.next()
 	}
@@ -55,8 +66,11 @@ func (d *Dir) commit(c Commit) error {
 		position := *c.Position
 		d.position, e.Position = position, &position
 	}
-	d.h.later = append(d.h.later, e)
-	if err := d.journal.append(e, d.h.synced); err != nil {
+	if c.History != nil {
+		e.History = new(*c.History)
+	}
+	d.h.Later = append(d.h.Later, e)
+	if err := d.journal.append(e, d.h.Synced); err != nil {
 		return err
 	}
 	var size int64
@@ -79,7 +93,7 @@ const pause = 30 * time.Second
 
 // tellTime adds an entry that says nothing but the time, and how far the disk is.
 func (d *Dir) tellTime(now time.Time) error {
-	return d.journal.append(&entry{Time: now.UTC().Truncate(time.Second)}, d.h.synced)
+	return d.journal.append(&journal.Entry{Time: now.UTC().Truncate(time.Second)}, d.h.Synced)
 }
 
 // committed follows the policy once everything is written.

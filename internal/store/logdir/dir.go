@@ -10,7 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
 // Dir owns a log directory and all log files below it. One goroutine, the writer, calls its methods; Synced may be called
@@ -27,9 +29,9 @@ type Dir struct {
 	lock   io.Closer
 	lockID filesystem.FileID
 
-	journal *journal
+	journal *journalFile
 	// h is what the journal says: everything up to the last sync, and the commits since.
-	h        *history
+	h        *journal.History
 	last     uint64   // the entry of the last commit that has succeeded; 0 before the first journal
 	position Position // of the last commit
 
@@ -75,9 +77,9 @@ func (d *Dir) start(ctx context.Context) (err error) {
 	if err := d.restore(ctx); err != nil {
 		return err
 	}
-	s := d.h.base
-	if s.shared = s.shared || d.opts.Shared; s.shared {
-		s.doubtRuns()
+	s := d.h.Base
+	if s.Shared = s.Shared || d.opts.Shared; s.Shared {
+		s.DoubtRuns()
 	}
 	return d.renewJournal()
 }
@@ -87,18 +89,18 @@ func (d *Dir) restore(ctx context.Context) (err error) {
 	if d.h, err = readJournal(d.root); err != nil {
 		return err
 	}
-	if d.h.damage == nil {
+	if d.h.Damage == nil {
 		r, err := d.look(d.h)
 		if err != nil {
 			return err
 		}
-		if d.h.damage = r.older(); d.h.damage == nil {
+		if d.h.Damage = r.older(); d.h.Damage == nil {
 			// With FSYNC=always the last commit may be one whose sync failed before the process died. Whoever sends it again is
 			// answered at once, so it has to get to the disk now.
 			return r.apply(d.opts.Sync == Always)
 		}
-		for _, e := range d.h.later[:r.n] {
-			d.h.base.apply(e)
+		for _, e := range d.h.Later[:r.n] {
+			d.h.Base.Apply(e)
 		}
 	}
 	return d.rebuild(ctx)
@@ -158,8 +160,7 @@ func (d *Dir) release() {
 
 // renewJournal begins a new journal with everything that is known, all of which is on the disk.
 func (d *Dir) renewJournal() error {
-	s := d.h.base
-	d.forgetRuns(s)
+	s := d.h.Base
 	j, err := newJournal(d.root, d.opts.FS.Boot(d.path), s, d.opts.Clock())
 	if err != nil {
 		return err
@@ -167,9 +168,9 @@ func (d *Dir) renewJournal() error {
 	if d.journal != nil {
 		_ = d.journal.h.Close()
 	}
-	d.journal, d.last, d.position = j, j.n, s.position
-	d.h = &history{base: s, synced: j.n, boot: d.opts.FS.Boot(d.path)}
-	position := s.position // a copy: what s says changes with each sync
+	d.journal, d.last, d.position = j, j.n, s.Position
+	d.h = &journal.History{Base: s, Synced: j.n, Boot: d.opts.FS.Boot(d.path)}
+	position := s.Position // a copy: what s says changes with each sync
 	d.synced.Store(&position)
 	return nil
 }
@@ -253,11 +254,38 @@ func (d *Dir) takeOver() error {
 
 // Partial reports whether there may be runs that have begun and are not in the table: another log has their beginning, or this one had no journal,
 // or a damaged or old one.
-func (d *Dir) Partial() bool { return d.fresh || d.h.base.shared || d.h.base.rebuilt }
+func (d *Dir) Partial() bool { return d.fresh || d.h.Base.Shared || d.h.Base.Rebuilt }
+
+// Origin says why there may be runs that have begun and are not in the table.
+type Origin int
+
+// The origins. Where several apply, the last one counts.
+const (
+	OriginWhole   Origin = iota // there are none
+	OriginNew                   // there was no log before this start
+	OriginRebuilt               // the table was once rebuilt from the log files
+	OriginShared                // other logs get a part of the records
+)
+
+// Origin is that of the table of runs.
+func (d *Dir) Origin() Origin {
+	switch {
+	case d.h.Base.Shared:
+		return OriginShared
+	case d.h.Base.Rebuilt:
+		return OriginRebuilt
+	case d.fresh:
+		return OriginNew
+	}
+	return OriginWhole
+}
+
+// History is as of the same commit as Runs.
+func (d *Dir) History() verdict.History { return d.h.Base.History }
 
 // Runs is the table of the last sync, after Open and Recover that of the last commit, by run id. It is to be read only, and until the
 // next Commit.
-func (d *Dir) Runs() map[string]Run { return d.h.base.runs }
+func (d *Dir) Runs() map[string]Run { return d.h.Base.Runs }
 
 // Position is the position of the last commit.
 func (d *Dir) Position() Position { return d.position }

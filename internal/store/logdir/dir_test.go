@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // stage is a directory of the real file system, and what was reported of it.
@@ -58,7 +60,7 @@ func (s *stage) write(run string, seq uint64, names ...string) {
 		s.must(err)
 		f.Append([]byte(line(run, seq)))
 	}
-	s.must(s.Commit(Commit{Runs: []RunState{{run, Run{Subject: "logs.x." + run, Last: seq}}}}))
+	s.must(s.Commit(Commit{Runs: []RunState{{ID: run, Run: Run{Subject: "logs.x." + run, Last: seq}}}}))
 }
 
 // holds checks what a file has: records of a run.
@@ -141,7 +143,7 @@ func TestFailedCommitDoesNotCount(t *testing.T) {
 		f, err := s.File("app.jsonl", FileOptions{})
 		s.must(err)
 		f.Append([]byte(line("a", seq+1)))
-		if err := s.Commit(Commit{Runs: []RunState{{"a", Run{Subject: "logs.x.a", Last: seq + 1}}}}); err == nil {
+		if err := s.Commit(Commit{Runs: []RunState{{ID: "a", Run: Run{Subject: "logs.x.a", Last: seq + 1}}}}); err == nil {
 			t.Fatal("a commit succeeds without its sync")
 		}
 		m.plan = nil
@@ -215,7 +217,7 @@ func TestRebuild(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := newStage(t, Options{})
-			f, err := s.File("w1/all.jsonl", FileOptions{Compress: Zstd})
+			f, err := s.File("w1/all.jsonl", FileOptions{Compress: layout.Zstd})
 			s.must(err)
 			for seq := range uint64(5) {
 				s.write("a", seq+1, "w1/all.jsonl", fmt.Sprintf("%d.jsonl", seq%2))
@@ -283,7 +285,7 @@ func TestJournalOfKilledCollector(t *testing.T) {
 	f, err := s.File("app.jsonl", FileOptions{})
 	s.must(err)
 	f.Append([]byte(line("a", 2) + line("a", 3)))
-	s.must(s.Commit(Commit{Runs: []RunState{{"a", Run{Subject: "logs.x.a", Last: 3}}}}))
+	s.must(s.Commit(Commit{Runs: []RunState{{ID: "a", Run: Run{Subject: "logs.x.a", Last: 3}}}}))
 	journal := slices.Clone(m.disk.file(logDir + "/" + journalName).data)
 	s.must(s.Close())
 	log := m.disk.file(logDir + "/app.jsonl") // as if the collector had been killed here

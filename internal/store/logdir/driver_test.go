@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // driver is a collector in small, with workers that send again what is not acknowledged: it appends the records of a few runs to two
@@ -58,7 +60,7 @@ func (d *driver) open(m *mount, policy Policy) error {
 		return err
 	}
 	d.dir = dir
-	if d.all, err = dir.File("all.jsonl", FileOptions{Rotate: 1500, Compress: Gzip}); err == nil {
+	if d.all, err = dir.File("all.jsonl", FileOptions{Rotate: 1500, Compress: layout.Gzip}); err == nil {
 		d.a, err = dir.File("sub/a.log", FileOptions{Rotate: 400, Keep: 1000})
 	}
 	if err != nil {
@@ -115,7 +117,7 @@ func (d *driver) commit() error {
 		for range d.rand.IntN(4) {
 			d.log(&run, id)
 		}
-		c.Runs = append(c.Runs, RunState{id, run})
+		c.Runs = append(c.Runs, RunState{ID: id, Run: run})
 	}
 	return d.finish(c)
 }
@@ -197,7 +199,7 @@ func (d *driver) settleDown() error {
 			for run.Last < d.sent[id].Last {
 				d.log(&run, id)
 			}
-			c.Runs = append(c.Runs, RunState{id, run})
+			c.Runs = append(c.Runs, RunState{ID: id, Run: run})
 		}
 		if d.finish(c) == nil {
 			return nil
@@ -221,17 +223,17 @@ func (d *disk) content(name string) (string, error) {
 	base := path.Base(name)
 	pieces := map[uint64]string{}
 	for entry, n := range dir.entries {
-		r, ok := parseRotated(entry)
-		if !ok || r.base != base {
+		r, ok := layout.ParseRotated(entry)
+		if !ok || !r.Numbered() || r.Base != base {
 			continue
 		}
-		if r.temporary {
+		if r.Temporary {
 			continue // what a kill has left of a compression goes when the file is written to
 		}
-		if _, ok := pieces[r.generation]; ok {
-			return "", fmt.Errorf("%s.%06d is there twice", base, r.generation)
+		if _, ok := pieces[r.Number]; ok {
+			return "", fmt.Errorf("%s.%06d is there twice", base, r.Number)
 		}
-		in, err := Unpack(bytes.NewReader(n.data))
+		in, err := layout.Unpack(bytes.NewReader(n.data))
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", entry, err)
 		}
@@ -239,7 +241,7 @@ func (d *disk) content(name string) (string, error) {
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", entry, err)
 		}
-		pieces[r.generation] = string(text)
+		pieces[r.Number] = string(text)
 	}
 	var b strings.Builder
 	for _, number := range slices.Sorted(maps.Keys(pieces)) {

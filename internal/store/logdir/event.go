@@ -9,6 +9,8 @@ type Event struct {
 	Found    int64  // bytes that are there
 	Detail   string // what else is known, as a sentence
 	Err      error
+	// Missing: committed records are or may be gone, and neither retention nor logrotate explains it.
+	Missing bool
 }
 
 // EventKind says what happened.

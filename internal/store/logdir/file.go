@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 
 	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // File is one log file: what is written now, under its name, and the generations that were rotated. It belongs to the writer.
@@ -20,7 +22,7 @@ type File struct {
 
 	// st is the generation that is being written, up to the last commit. known: the journal has it, and nothing that somebody else
 	// did to the file since the last look stands against it.
-	st    fileState
+	st    journal.File
 	known bool
 
 	h     filesystem.Handle // nil: not open
@@ -42,7 +44,7 @@ func (d *Dir) File(name string, o FileOptions) (*File, error) {
 	switch {
 	case !filepath.IsLocal(name) || name != path.Clean(name) || name == ".":
 		return nil, fmt.Errorf("open log file %s: %w", name, ErrOutside)
-	case reservedName(path.Base(name)) || name == stateDir || path.Dir(name) == stateDir:
+	case layout.Reserved(path.Base(name)) || name == stateDir || path.Dir(name) == stateDir:
 		return nil, fmt.Errorf("open log file %s: %w", name, ErrReservedName)
 	}
 	f := &File{dir: d, path: name, opts: o}
@@ -56,14 +58,8 @@ func (d *Dir) File(name string, o FileOptions) (*File, error) {
 	return f, nil
 }
 
-// A Place is how far something is in a log file and those that were rotated: behind so many bytes of one generation.
-type Place struct {
-	Generation uint64 `json:"generation"` // from 1 on
-	Offset     int64  `json:"offset"`     // in its text
-}
-
 // Committed is how far the file is as of the last Commit; zero before the first one to a file that the journal does not know.
-func (f *File) Committed() Place { return Place{f.st.Gen, f.st.To} }
+func (f *File) Committed() layout.Place { return layout.Place{Generation: f.st.Gen, Offset: f.st.To} }
 
 // Append takes whole lines for the next Commit. It copies p and does no I/O.
 func (f *File) Append(p []byte) {
@@ -79,7 +75,7 @@ func (f *File) Append(p []byte) {
 
 // restore takes over what the journal says, after a recovery.
 func (f *File) restore() {
-	f.st, f.known = f.dir.h.base.files[f.path]
+	f.st, f.known = f.dir.h.Base.Files[f.path]
 	f.st.Path = f.path
 }
 
@@ -126,12 +122,12 @@ func (f *File) close() {
 }
 
 // next is the state with the lines that wait.
-func (f *File) next() fileState {
-	return fileState{Path: f.path, Gen: f.st.Gen, From: f.st.To, To: f.st.To + int64(len(f.lines)), Sum: crc32.Checksum(f.lines, castagnoli)}
+func (f *File) next() journal.File {
+	return journal.File{Path: f.path, Gen: f.st.Gen, From: f.st.To, To: f.st.To + int64(len(f.lines)), Sum: crc32.Checksum(f.lines, castagnoli)}
 }
 
 // write writes the lines that wait, after which the file is in the state next.
-func (f *File) write(next fileState) error {
+func (f *File) write(next journal.File) error {
 	if err := f.open(0); err != nil {
 		return fmt.Errorf("open log file: %w", err)
 	}
@@ -145,7 +141,7 @@ func (f *File) write(next fileState) error {
 	if err := f.keptName(next.From); err != nil {
 		return err
 	}
-	f.st = f.st.then(next)
+	f.st = f.st.Then(next)
 	return nil
 }
 
@@ -209,6 +205,8 @@ func (f *File) gone() error {
 		return err
 	}
 	f.close()
-	f.st = fileState{Path: f.path, Gen: f.st.Gen + 1}
+	f.st = journal.File{Path: f.path, Gen: f.st.Gen + 1}
 	return nil
 }
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
 // TestDamagedJournal cuts the journal at every byte, and changes every byte. What cannot be read is made anew from the log files, so nothing
@@ -53,7 +55,7 @@ func TestReadJournal(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.Append([]byte("one\n"))
-	if err := d.Commit(Commit{Runs: []RunState{{"r1", Run{Subject: "logs.etl.w3", Last: 1}}}}); err != nil {
+	if err := d.Commit(Commit{Runs: []RunState{{ID: "r1", Run: Run{Subject: "logs.etl.w3", Last: 1}}}}); err != nil {
 		t.Fatal(err)
 	}
 	m.kill()
@@ -72,7 +74,7 @@ func TestReadJournal(t *testing.T) {
 	}
 
 	// A later minor version has more keys, which are passed over.
-	line, err := appendLine(nil, map[string]any{"n": 4, "time": disk.now, "host": "db1", "runs": []any{map[string]any{"id": "r1", "last": 2, "pid": 7}}})
+	line, err := journal.AppendLine(nil, map[string]any{"n": 4, "time": disk.now, "host": "db1", "runs": []any{map[string]any{"id": "r1", "last": 2, "pid": 7}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +87,7 @@ func TestReadJournal(t *testing.T) {
 		t.Fatal(err)
 	}
 	// A later major version is as good as none.
-	line, _ = appendLine(nil, header{Format: journalFormat, Version: journalVersion + 1})
+	line, _ = journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version + 1})
 	disk.file(logDir + "/" + journalName).data = line
 	d, err = Open(t.Context(), logDir, Options{FS: disk.mount(), inline: true})
 	if err != nil || !d.Partial() {
@@ -97,18 +99,17 @@ func TestReadJournal(t *testing.T) {
 }
 
 func FuzzJournal(f *testing.F) {
-	text, _ := appendLine(nil, header{Format: journalFormat, Version: journalVersion})
+	text, _ := journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version})
 	for n := range 3 {
-		text, _ = appendLine(text, &entry{N: uint64(n + 1), Synced: uint64(n), Runs: []RunState{{fmt.Sprint(n), Run{Last: 7}}}})
+		text, _ = journal.AppendLine(text, &journal.Entry{N: uint64(n + 1), Synced: uint64(n), Runs: []RunState{{ID: fmt.Sprint(n), Run: Run{Last: 7}}}})
 	}
 	f.Add(text)
 	f.Add(text[:len(text)-30])
 	f.Fuzz(func(t *testing.T, text []byte) {
-		h := &history{base: newState()}
-		h.parse(text)
-		for i, e := range h.later {
-			if e.N != h.later[0].N+uint64(i) {
-				t.Errorf("entry %d after %d", e.N, h.later[0].N)
+		h := journal.Parse(text)
+		for i, e := range h.Later {
+			if e.N != h.Later[0].N+uint64(i) {
+				t.Errorf("entry %d after %d", e.N, h.Later[0].N)
 			}
 		}
 	})

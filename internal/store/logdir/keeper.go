@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // keeper compresses rotated files and removes what retention says, in a goroutine of its own. Rotated files are its own: nobody else
@@ -108,11 +109,11 @@ func (k *keeper) tend(j *job) error {
 	if err != nil {
 		return err
 	}
-	if old, err = k.prune(j, old); err != nil || j.opts.Compress == NoCompression {
+	if old, err = k.prune(j, old); err != nil || j.opts.Compress == layout.NoCompression {
 		return err
 	}
 	for _, g := range old {
-		if g.form != NoCompression {
+		if g.Compression != layout.NoCompression {
 			continue
 		}
 		if err := k.compress(j, g); err != nil {
@@ -124,7 +125,7 @@ func (k *keeper) tend(j *job) error {
 
 // generation is a rotated file.
 type generation struct {
-	rotated
+	layout.Rotated
 	name string // with its directory
 	size int64
 	time time.Time
@@ -139,11 +140,11 @@ func (j *job) list() ([]generation, error) {
 	}
 	var out []generation
 	for _, name := range names {
-		r, ok := parseRotated(name)
-		if !ok || r.base != base || r.generation >= j.below {
+		r, ok := layout.ParseRotated(name)
+		if !ok || !r.Numbered() || r.Base != base || r.Number >= j.below {
 			continue
 		}
-		if r.temporary || r.form != NoCompression && slices.Contains(names, rotatedName(base, r.generation)) {
+		if r.Temporary || r.Compression != layout.NoCompression && slices.Contains(names, layout.RotatedName(base, r.Number)) {
 			if err := j.root.Remove(dir + name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return nil, fmt.Errorf("remove unfinished file: %w", err)
 			}
@@ -161,7 +162,7 @@ func (j *job) list() ([]generation, error) {
 		}
 	}
 	slices.SortFunc(out, func(a, b generation) int {
-		return cmp.Or(cmp.Compare(a.generation, b.generation), cmp.Compare(a.name, b.name))
+		return cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.name, b.name))
 	})
 	return out, nil
 }

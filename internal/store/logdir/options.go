@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // Options say how a Dir works. The zero value is usable.
@@ -29,7 +30,6 @@ type Options struct {
 	inline  bool  // everything happens in the caller's goroutine, in a fixed order
 	journal int64 // see journalLimit
 	maxOpen int   // how many log files are open at a time; zero: what the system allows, up to 4,096
-	maxRuns int   // see maxRuns
 }
 
 func (o Options) complete() Options {
@@ -47,7 +47,6 @@ func (o Options) complete() Options {
 	}
 	o.journal = cmp.Or(o.journal, journalLimit)
 	o.maxOpen = cmp.Or(o.maxOpen, filesystem.MaxOpen())
-	o.maxRuns = cmp.Or(o.maxRuns, maxRuns)
 	return o
 }
 
@@ -65,7 +64,7 @@ type FileOptions struct {
 	// MaxTotal bounds the bytes of the file and its rotated ones together; the oldest rotated ones go first. Zero: no bound.
 	MaxTotal int64
 	// Compress is what happens to a rotated file, in the background.
-	Compress Compression
+	Compress layout.Compression
 }
 
 // Policy says when written bytes are forced to the disk: Always, Never, or so long after a commit at most. Zero: a second.

@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // rebuild makes the table of runs from the log files when the journal cannot be trusted: the files win. Every line of a JSON file says its
@@ -21,9 +23,9 @@ import (
 // What the journal says of the runs still counts where it knows more than the files, from which retention may have
 // taken a run's last lines. The files themselves are taken as they are when something is written to them.
 func (d *Dir) rebuild(ctx context.Context) error {
-	damaged := d.h.damage != errNoJournal
+	damaged := d.h.Damage != errNoJournal
 	if damaged {
-		d.opts.Report(Event{Kind: JournalDamaged, Path: d.join(journalName), Err: d.h.damage, Detail: "all log files are read instead"})
+		d.opts.Report(Event{Kind: JournalDamaged, Path: d.join(journalName), Err: d.h.Damage, Detail: "all log files are read instead"})
 	}
 	last := map[string]uint64{}
 	r := &reader{dir: d, last: last, lines: bufio.NewReaderSize(nil, maxLine)}
@@ -31,21 +33,21 @@ func (d *Dir) rebuild(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the log files again: %w", err)
 	}
-	s := d.h.base
+	s := d.h.Base
 	for id, seq := range last {
-		run, known := s.runs[id]
+		run, known := s.Runs[id]
 		if !known || run.Last < seq {
 			run.Last, run.Ended = seq, false
 		}
 		run.Seen = d.opts.Clock().Unix()
-		s.runs[id] = run
+		s.Runs[id] = run
 	}
-	d.h.later, s.files = nil, map[string]fileState{}
+	d.h.Later, s.Files = nil, map[string]journal.File{}
 	if d.fresh = !damaged && files == 0; d.fresh {
 		return nil
 	}
-	s.rebuilt = true
-	s.doubtRuns()
+	s.Rebuilt = true
+	s.DoubtRuns()
 	e := Event{Kind: Rebuilt, Path: d.path, Detail: fmt.Sprintf("%d runs found in %d files", len(last), files)}
 	if damaged {
 		kept, err := d.putAside(journalName)
@@ -117,7 +119,7 @@ func (r *reader) readRuns(ctx context.Context, name string, size int64) (found b
 		return false, err
 	}
 	defer h.Close()
-	in, err := Unpack(io.NewSectionReader(h, 0, size))
+	in, err := layout.Unpack(io.NewSectionReader(h, 0, size))
 	if err != nil {
 		return false, err
 	}

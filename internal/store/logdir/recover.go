@@ -12,12 +12,14 @@ import (
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // found is a file of the journal, and what is there of it.
 type found struct {
-	st   fileState // the last that counts
-	name string    // what it is called now; empty: it is gone, or somebody changed it, and nothing is expected of it
+	st   journal.File // the last that counts
+	name string       // what it is called now; empty: it is gone, or somebody changed it, and nothing is expected of it
 	info filesystem.Info
 	safe int64 // up to here it is on the disk for certain
 	ours int64 // up to here an interrupted commit may have left something
@@ -27,21 +29,21 @@ type found struct {
 // kill, a power cut, a full disk and a failed sync. Doing it twice, or again after it was interrupted, leads to the same end.
 type recovery struct {
 	dir   *Dir
-	h     *history
+	h     *journal.History
 	files map[string]*found
 	n     int // so many of the later commits count
 }
 
 // look finds out what is there. It changes nothing.
-func (d *Dir) look(h *history) (*recovery, error) {
+func (d *Dir) look(h *journal.History) (*recovery, error) {
 	r := &recovery{dir: d, h: h, files: map[string]*found{}}
-	next := map[string]fileState{} // what the first later commit says of each file
-	for _, e := range slices.Backward(h.later) {
+	next := map[string]journal.File{} // what the first later commit says of each file
+	for _, e := range slices.Backward(h.Later) {
 		for _, st := range e.Files {
 			next[st.Path] = st
 		}
 	}
-	for path, st := range h.base.files {
+	for path, st := range h.Base.Files {
 		f, err := d.locate(st, next[path])
 		if err != nil {
 			return nil, fmt.Errorf("look for %s: %w", path, err)
@@ -49,23 +51,23 @@ func (d *Dir) look(h *history) (*recovery, error) {
 		f.safe, f.ours = st.To, st.To
 		r.files[path] = f
 	}
-	for r.n < len(h.later) {
-		if d.last > 0 && h.later[r.n].N > d.last {
+	for r.n < len(h.Later) {
+		if d.last > 0 && h.Later[r.n].N > d.last {
 			break // it has just failed, and counts in no case
 		}
-		if whole, err := r.whole(h.later[r.n]); err != nil {
+		if whole, err := r.whole(h.Later[r.n]); err != nil {
 			return nil, err
 		} else if !whole {
 			break
 		}
-		for _, st := range h.later[r.n].Files {
+		for _, st := range h.Later[r.n].Files {
 			if f := r.files[st.Path]; f != nil && f.st.Gen == st.Gen {
-				f.st, f.ours = f.st.then(st), st.To
+				f.st, f.ours = f.st.Then(st), st.To
 			}
 		}
 		r.n++
 	}
-	for _, e := range h.later[r.n:] {
+	for _, e := range h.Later[r.n:] {
 		for _, st := range e.Files {
 			if f := r.files[st.Path]; f != nil && f.st.Gen == st.Gen {
 				f.ours = max(f.ours, st.To)
@@ -76,7 +78,7 @@ func (d *Dir) look(h *history) (*recovery, error) {
 }
 
 // whole reports whether all bytes of a commit are there. What somebody has changed or taken away is not held against it.
-func (r *recovery) whole(e *entry) (bool, error) {
+func (r *recovery) whole(e *journal.Entry) (bool, error) {
 	for _, st := range e.Files {
 		f := r.files[st.Path]
 		if f == nil || f.name == "" || f.st.Gen != st.Gen {
@@ -93,13 +95,13 @@ func (r *recovery) whole(e *entry) (bool, error) {
 // whose entry a power cut took, and then its last entry is not much older than they are.
 func (r *recovery) older() error {
 	noPowerCut := r.noPowerCut()
-	if noPowerCut && r.h.unreadable {
+	if noPowerCut && r.h.Unreadable {
 		return errors.New("some of its lines cannot be read")
 	}
-	if noPowerCut && r.n < len(r.h.later) {
+	if noPowerCut && r.n < len(r.h.Later) {
 		// All commits were written to their end but for the last, which a kill may have interrupted.
-		written := len(r.h.later)
-		if r.torn(r.h.later[written-1]) {
+		written := len(r.h.Later)
+		if r.torn(r.h.Later[written-1]) {
 			written--
 		}
 		if r.n < written {
@@ -113,7 +115,7 @@ func (r *recovery) older() error {
 		if f.name == "" && f.info.Size > 0 {
 			return fmt.Errorf("%s has not the bytes that the journal says", f.st.Path)
 		}
-		if f.info.Size > f.ours && (noPowerCut || f.info.ModTime.Sub(r.h.last) > 2*pause) {
+		if f.info.Size > f.ours && (noPowerCut || f.info.ModTime.Sub(r.h.Last) > 2*pause) {
 			// Of a text file nothing can be said: what is behind its end is kept aside.
 			if json, err := r.dir.hasRecordAt(f.name, f.st.From); err != nil {
 				return err
@@ -134,13 +136,13 @@ func (r *recovery) older() error {
 
 // noPowerCut reports whether everything that was written before is there: the system has run ever since.
 func (r *recovery) noPowerCut() bool {
-	return r.h.boot != "" && r.h.boot == r.dir.opts.FS.Boot(r.dir.path)
+	return r.h.Boot != "" && r.h.Boot == r.dir.opts.FS.Boot(r.dir.path)
 }
 
 // torn reports whether a commit that is not whole is as a kill leaves it: some of its bytes were never written, or are cut off already.
 // Otherwise somebody has changed a file since, and the others are not cut for that. A file that was written much later holds other
 // commits: the journal is from a backup that was made behind a kill.
-func (r *recovery) torn(e *entry) bool {
+func (r *recovery) torn(e *journal.Entry) bool {
 	short := false
 	for _, st := range e.Files {
 		f := r.files[st.Path]
@@ -169,17 +171,17 @@ func (r *recovery) apply(again bool) error {
 			}
 		}
 	}
-	for _, e := range r.h.later[:r.n] {
-		r.h.base.apply(e)
+	for _, e := range r.h.Later[:r.n] {
+		r.h.Base.Apply(e)
 	}
-	r.reportBack(r.h.later[r.n:])
-	r.h.later = nil
-	for path, st := range r.h.base.files {
+	r.reportBack(r.h.Later[r.n:])
+	r.h.Later = nil
+	for path, st := range r.h.Base.Files {
 		if f := r.files[path]; f == nil || f.name != path { // rotated, renamed, gone or changed: it begins anew when something is written
-			delete(r.h.base.files, path)
+			delete(r.h.Base.Files, path)
 		} else {
 			st.Inode = f.info.ID.Inode // a restored backup has others
-			r.h.base.files[path] = st
+			r.h.Base.Files[path] = st
 		}
 	}
 	return nil
@@ -228,27 +230,27 @@ func rewrite(h filesystem.Handle, from, to int64) error {
 
 // reportBack tells of commits that are taken back although they may have been acknowledged: after a power cut with FSYNC by interval, or
 // when somebody has damaged the files since. One that an error or a kill interrupted was not, and what it had comes again.
-func (r *recovery) reportBack(back []*entry) {
+func (r *recovery) reportBack(back []*journal.Entry) {
 	var records uint64
-	newest := newState()
+	newest := journal.NewState()
 	for _, e := range back {
 		if last := r.dir.last; e.N <= last || last == 0 && !r.noPowerCut() {
-			newest.apply(e)
+			newest.Apply(e)
 		}
 	}
-	for id, run := range newest.runs {
-		records += run.Last - min(run.Last, r.h.base.runs[id].Last)
+	for id, run := range newest.Runs {
+		records += run.Last - min(run.Last, r.h.Base.Runs[id].Last)
 	}
 	if records > 0 {
-		r.dir.opts.Report(Event{Kind: WentBack, Path: r.dir.path, Detail: fmt.Sprintf(
-			"%d records of %d runs are taken back, and lost if they were acknowledged", records, len(newest.runs))})
+		r.dir.opts.Report(Event{Kind: WentBack, Missing: true, Path: r.dir.path, Detail: fmt.Sprintf(
+			"%d records of %d runs are taken back, and lost if they were acknowledged", records, len(newest.Runs))})
 	}
 }
 
 // locate finds the file of a state: under its name, under its rotated name if a crash came in the middle of a rotation, or under
 // another one that somebody gave it. An empty file is known by its inode, or, in a restored backup, by what was written to it next.
-func (d *Dir) locate(st, next fileState) (*found, error) {
-	names := []string{rotatedName(st.Path, st.Gen), st.Path}
+func (d *Dir) locate(st, next journal.File) (*found, error) {
+	names := []string{layout.RotatedName(st.Path, st.Gen), st.Path}
 	if name, err := d.nameOf(st); err != nil {
 		return nil, err
 	} else if name != "" {
@@ -291,7 +293,7 @@ func (d *Dir) locate(st, next fileState) (*found, error) {
 }
 
 // nameOf is what somebody else has called a file of ours, if its own name leads to no file or another.
-func (d *Dir) nameOf(st fileState) (string, error) {
+func (d *Dir) nameOf(st journal.File) (string, error) {
 	if info, err := d.root.Lstat(st.Path); st.Inode == 0 || err == nil && info.ID.Inode == st.Inode {
 		return "", nil
 	}
@@ -310,7 +312,7 @@ func (d *Dir) nameOf(st fileState) (string, error) {
 }
 
 // holds reports whether a file has the bytes that st says.
-func (d *Dir) holds(name string, size int64, st fileState) (bool, error) {
+func (d *Dir) holds(name string, size int64, st journal.File) (bool, error) {
 	if size < st.To || st.From == st.To {
 		return size >= st.To, nil
 	}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // This file says when a file is rotated (due and overdue) and how: app.log becomes app.log.000007, and a new app.log begins. change.go
@@ -37,10 +39,10 @@ func (f *File) overdue(now time.Time) bool {
 func (f *File) rotate(highest uint64) error {
 	f.close()
 	number := max(f.st.Gen, highest+1) // somebody else may have made a file of our next name
-	if err := f.dir.root.Rename(f.path, rotatedName(f.path, number)); err != nil {
+	if err := f.dir.root.Rename(f.path, layout.RotatedName(f.path, number)); err != nil {
 		return fmt.Errorf("rotate %s: %w", f.path, err)
 	}
-	f.st = fileState{Path: f.path, Gen: number + 1}
+	f.st = journal.File{Path: f.path, Gen: number + 1}
 	return nil
 }
 
@@ -62,8 +64,8 @@ func (n numbers) highest(name string) (uint64, error) {
 		}
 		found = map[string]uint64{}
 		for _, name := range names {
-			if r, ok := parseRotated(name); ok && !r.temporary {
-				found[r.base] = max(found[r.base], r.generation)
+			if r, ok := layout.ParseRotated(name); ok && r.Numbered() && !r.Temporary {
+				found[r.Base] = max(found[r.Base], r.Number)
 			}
 		}
 		n.dirs[dir] = found

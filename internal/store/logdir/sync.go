@@ -83,7 +83,7 @@ func (d *Dir) await() error {
 	if s.err != nil {
 		return s.err
 	}
-	d.h.markSynced(s.upTo)
+	d.h.MarkSynced(s.upTo)
 	d.journal.safe = s.at
 	return nil
 }
@@ -102,7 +102,7 @@ func (d *Dir) poll() error {
 
 // syncAll returns when everything that is committed is on the disk.
 func (d *Dir) syncAll() error {
-	if err := d.await(); err != nil || len(d.h.later) == 0 && len(d.dirty) == 0 {
+	if err := d.await(); err != nil || len(d.h.Later) == 0 && len(d.dirty) == 0 {
 		return err
 	}
 	d.startSync()

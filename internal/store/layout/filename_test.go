@@ -1,4 +1,4 @@
-package logdir
+package layout
 
 import (
 	"encoding/hex"
@@ -75,7 +75,7 @@ func FuzzFileName(f *testing.F) {
 			filepath.Base(name) != name || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.%") != "" {
 			t.Fatalf("FileName(%q) = %q", a, name)
 		}
-		if reservedName(name) || name == stateDir {
+		if Reserved(name) || name == StateDir {
 			t.Fatalf("FileName(%q) = %q is taken", a, name)
 		}
 		if a != b && name == FileName(b) {

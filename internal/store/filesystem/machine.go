@@ -1,0 +1,36 @@
+package filesystem
+
+import (
+	"os"
+	"strings"
+)
+
+// A Machine is a running kernel: the scope in which a file lock is certain to work. Containers on one host are one
+// machine; a host is another one after a reboot.
+type Machine struct {
+	Boot string // the kernel's boot id; empty where the system has none
+	Host string // for people; each container has its own
+}
+
+// ThisMachine describes the machine that the process runs on.
+func ThisMachine() Machine {
+	host, _ := os.Hostname()
+	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	return Machine{Boot: strings.TrimSpace(string(boot)), Host: host}
+}
+
+// Same reports whether two descriptions are of one machine.
+func (m Machine) Same(o Machine) bool {
+	if m.Boot != "" || o.Boot != "" {
+		return m.Boot == o.Boot
+	}
+	return m.Host == o.Host
+}
+
+// LockProvesDeath reports whether getting the lock of the file at path proves that its last owner, who ran on m, is gone.
+// It does on the same machine, and on a file system that one machine mounts at a time, so also after a reboot or after a
+// volume has moved to another node. Elsewhere locks may be local to each machine: only a heartbeat that has stopped proves it.
+// The zero Machine, of an owner who noted none, counts as this one.
+func (m Machine) LockProvesDeath(path string) bool {
+	return m == Machine{} || m.Same(ThisMachine()) || !MayBeShared(path)
+}

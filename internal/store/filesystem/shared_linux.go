@@ -1,0 +1,18 @@
+package filesystem
+
+import "golang.org/x/sys/unix"
+
+// MayBeShared reports whether other machines may have the file system of path mounted: it is none of the usual local ones.
+func MayBeShared(path string) bool {
+	const zfs = 0x2fc12fc1
+	var st unix.Statfs_t
+	if unix.Statfs(path, &st) != nil {
+		return true
+	}
+	switch uint32(st.Type) {
+	case unix.EXT4_SUPER_MAGIC, unix.XFS_SUPER_MAGIC, unix.BTRFS_SUPER_MAGIC, unix.F2FS_SUPER_MAGIC, unix.BCACHEFS_SUPER_MAGIC,
+		unix.TMPFS_MAGIC, unix.RAMFS_MAGIC, unix.OVERLAYFS_SUPER_MAGIC, zfs:
+		return false
+	}
+	return true
+}

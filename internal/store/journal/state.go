@@ -1,0 +1,78 @@
+package journal
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/admin/verdict"
+)
+
+// State is what the entries up to one of them say together.
+type State struct {
+	Runs     map[string]Run
+	Files    map[string]File // by path
+	Position Position
+	History  verdict.History
+	Shared   bool
+	Rebuilt  bool
+
+	// The catalog, by path.
+	Closed  map[string][]Generation
+	Retired map[string]uint64
+}
+
+// NewState is that of a new log.
+func NewState() *State {
+	return &State{Runs: map[string]Run{}, Files: map[string]File{}, Closed: map[string][]Generation{}, Retired: map[string]uint64{}}
+}
+
+// Apply adds what an entry says.
+func (s *State) Apply(e *Entry) {
+	for _, r := range e.Runs {
+		if r.Gone {
+			delete(s.Runs, r.ID)
+			continue
+		}
+		if r.Seen == 0 {
+			r.Seen = e.Time.Unix()
+		}
+		s.Runs[r.ID] = r.Run
+	}
+	for _, f := range e.Files {
+		s.Files[f.Path] = s.Files[f.Path].Then(f)
+	}
+	if e.Position != nil {
+		s.Position = *e.Position
+	}
+	if e.History != nil {
+		s.History = *e.History
+	}
+	s.Shared, s.Rebuilt = s.Shared || e.Shared, s.Rebuilt || e.Rebuilt
+}
+
+// DoubtRuns notes that each run may have come further than the table says.
+func (s *State) DoubtRuns() {
+	for id, r := range s.Runs {
+		r.Rebuilt = true
+		s.Runs[id] = r
+	}
+}
+
+// Entry is the whole state as one.
+func (s *State) Entry() *Entry {
+	e := &Entry{Shared: s.Shared, Rebuilt: s.Rebuilt}
+	if !reflect.ValueOf(s.History).IsZero() {
+		e.History = &s.History
+	}
+	if s.Position != (Position{}) {
+		e.Position = &s.Position
+	}
+	for _, id := range slices.Sorted(maps.Keys(s.Runs)) {
+		e.Runs = append(e.Runs, RunState{id, s.Runs[id]})
+	}
+	for _, path := range slices.Sorted(maps.Keys(s.Files)) {
+		e.Files = append(e.Files, s.Files[path])
+	}
+	return e
+}

@@ -1,0 +1,56 @@
+package layout
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/store/journal"
+)
+
+// Committed returns how far a log, named below its directory, is committed. It reads only the journal's end, so it can be
+// polled. The Place is zero if the journal does not know the log; the error is fs.ErrNotExist if there is no journal.
+func Committed(dir, name string) (Place, error) {
+	f, err := os.Open(State(dir, Journal))
+	if err != nil {
+		return Place{}, err
+	}
+	defer f.Close()
+	size, err := f.Seek(0, io.SeekEnd)
+	if err != nil {
+		return Place{}, err
+	}
+	for window := int64(32 << 10); ; window *= 8 {
+		text := make([]byte, min(window, size))
+		if _, err := f.ReadAt(text, size-int64(len(text))); err != nil {
+			return Place{}, err
+		}
+		lines := bytes.Split(text, []byte{'\n'})
+		for i, line := range slices.Backward(lines[:len(lines)-1]) {
+			e, ok := journal.ParseEntry(line)
+			if !ok || i == len(lines)-2 && !Written(dir, e) {
+				continue
+			}
+			if at := slices.IndexFunc(e.Files, func(f journal.File) bool { return f.Path == name }); at >= 0 {
+				return Place{e.Files[at].Gen, e.Files[at].To}, nil
+			}
+		}
+		if window >= size {
+			if next := journal.Parse(text).Latest().NextGen(name); next > 1 {
+				return Place{Generation: next}, nil
+			}
+			return Place{}, nil
+		}
+	}
+}
+
+// Written reports whether the bytes of the journal's last entry have reached its files. An entry is written before its
+// bytes, and the next one after them.
+func Written(dir string, e *journal.Entry) bool {
+	return e.Synced == e.N || !slices.ContainsFunc(e.Files, func(f journal.File) bool {
+		info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(f.Path)))
+		return err == nil && f.From <= info.Size() && info.Size() < f.To
+	})
+}

@@ -1,0 +1,104 @@
+package layout
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+var (
+	// ErrNoLog comes from Find when a directory has no JSON log.
+	ErrNoLog = errors.New("no JSON log")
+	// ErrSeveral comes from Find when the records are spread over several logs. Logs lists them.
+	ErrSeveral = errors.New("several JSON logs, and none with all records")
+)
+
+// A Log is one file that a handler writes, together with its rotated files.
+type Log struct {
+	Path   string // for List
+	Name   string // below the directory, with slashes
+	Output Output // Output.Lacks says what a reader of it does not see
+}
+
+func newLog(dir, name string, o Output) Log {
+	return Log{filepath.Join(dir, filepath.FromSlash(name)), name, o}
+}
+
+// Logs returns the logs that have a file in a directory, JSON and text, those of former handlers too. Where the handlers
+// are not noted it goes by the extensions of the files in the directory itself.
+func Logs(dir string) ([]Log, error) {
+	entries, err := os.ReadDir(dir)
+	if ignoreGone(err) != nil {
+		return nil, fmt.Errorf("find the log: %w", err)
+	}
+	var logs []Log
+	outputs, noted := ReadOutputs(dir)
+	if !noted {
+		outputs = []Output{{Path: notedLog(dir), JSON: true, Main: true}}
+	}
+	for _, o := range outputs {
+		for _, name := range o.logs(dir) {
+			if owner, _ := OutputOf(outputs, name); owner == o {
+				logs = append(logs, newLog(dir, name, o))
+			}
+		}
+	}
+	if noted {
+		return logs, nil
+	}
+	seen := map[string]bool{outputs[0].Path: true, Rejected: true}
+	for _, e := range entries {
+		name := e.Name()
+		if r, ok := ParseRotated(name); ok {
+			name = r.Base
+		}
+		if ext := filepath.Ext(name); (ext == ".jsonl" || ext == ".log") && !e.IsDir() && !seen[name] {
+			seen[name] = true
+			logs = append(logs, newLog(dir, name, Output{Path: name, JSON: ext == ".jsonl"}))
+		}
+	}
+	return logs, nil
+}
+
+// notedLog is the main log of a directory whose outputs are not noted.
+func notedLog(dir string) string {
+	if name, _ := os.ReadFile(State(dir, logName)); filepath.IsLocal(string(name)) {
+		return string(name)
+	}
+	return DefaultLog
+}
+
+// Find returns the log to read in a directory: the JSON file that gets the records of all workers and loggers, or else
+// app.jsonl if it is still written, or the only JSON file.
+func Find(dir string) (Log, error) {
+	outputs, noted := ReadOutputs(dir)
+	if name := notedLog(dir); !noted && name != DefaultLog {
+		outputs = []Output{{Path: name, JSON: true, Main: true}}
+	}
+	if i := slices.IndexFunc(outputs, func(o Output) bool { return o.Main }); i >= 0 {
+		return newLog(dir, outputs[i].Path, outputs[i]), nil
+	}
+	logs, err := Logs(dir)
+	if err != nil {
+		return Log{}, err
+	}
+	logs = slices.DeleteFunc(logs, func(l Log) bool { return !l.Output.JSON })
+	var names []string
+	for _, l := range logs {
+		if len(logs) == 1 || l.Output.Path == DefaultLog && !l.Output.Former {
+			return l, nil
+		}
+		names = append(names, l.Name)
+	}
+	if len(names) == 0 {
+		return Log{}, fmt.Errorf("%w in %s; --dir names another directory", ErrNoLog, dir)
+	}
+	if len(names) > 10 {
+		names = append(names[:10], "...")
+	}
+	return Log{}, fmt.Errorf("%s has %w: add the handler json://%[1]s/app.jsonl, or name one to \"collector logs\": %[3]s",
+		dir, ErrSeveral, strings.Join(names, ", "))
+}

@@ -1,0 +1,103 @@
+package layout
+
+import (
+	"bytes"
+	"errors"
+	"io"
+)
+
+// ErrTooLong comes from Lines.Next in place of a line longer than MaxLine. The line is skipped and reading can go on.
+var ErrTooLong = errors.New("line longer than 65 MiB")
+
+// Lines reads whole lines. Its memory grows with the longest line, up to MaxLine.
+type Lines struct {
+	// Offset is where the next line begins in the text.
+	Offset int64
+
+	in      io.Reader
+	err     error // of in; returned when buf has no whole line left
+	buf     []byte
+	r, w    int   // buf[r:w] is unread
+	skipped int64 // bytes of an overlong line that are no longer in buf
+	raw     []byte
+}
+
+// NewLines reads from in, which is not compressed: see Unpack.
+func NewLines(in io.Reader) *Lines { return &Lines{in: in, buf: make([]byte, 256<<10)} }
+
+// Reset goes on with in, which begins at an offset of the text, and keeps the buffer.
+func (l *Lines) Reset(in io.Reader, offset int64) { *l = Lines{Offset: offset, in: in, buf: l.buf} }
+
+// Next returns the next line without its LF or CRLF and without a byte order mark, valid until the next call. io.EOF
+// means that no whole line is left; see Rest.
+func (l *Lines) Next() ([]byte, error) {
+	for searched := 0; ; {
+		if i := bytes.IndexByte(l.buf[l.r+searched:l.w], '\n'); i >= 0 {
+			l.raw = l.buf[l.r : l.r+searched+i+1]
+			l.r += len(l.raw)
+			l.Offset += l.skipped + int64(len(l.raw))
+			if l.skipped > 0 {
+				l.skipped = 0
+				return nil, ErrTooLong
+			}
+			return Trim(l.raw[:len(l.raw)-1]), nil
+		}
+		if l.err != nil {
+			return nil, l.err
+		}
+		l.makeSpace()
+		searched = l.w
+		var n int
+		n, l.err = l.in.Read(l.buf[l.w:])
+		l.w += n
+	}
+}
+
+// makeSpace moves the unfinished line to the front of the buffer, and grows that or gives the line up.
+func (l *Lines) makeSpace() {
+	if l.r > 0 {
+		l.r, l.w = 0, copy(l.buf, l.buf[l.r:l.w])
+	}
+	switch {
+	case l.w < len(l.buf):
+	case l.w >= MaxLine:
+		l.skipped, l.w = l.skipped+int64(l.w), 0
+	default:
+		size := 4 * l.w
+		if size > MaxLine/2 {
+			size = MaxLine
+		}
+		l.buf = append(make([]byte, 0, size), l.buf...)[:size]
+	}
+}
+
+// Raw is the line that Next has just returned as it stands in the text, with its newline; after ErrTooLong, its end.
+func (l *Lines) Raw() []byte { return l.raw }
+
+// Rest is how many bytes follow the last newline, once Next has reached the end: a line that is torn, or being written.
+func (l *Lines) Rest() int64 { return l.skipped + int64(l.w-l.r) }
+
+// Trim removes what editors add to a line: a byte order mark before it, a CR behind it.
+func Trim(line []byte) []byte {
+	if n := len(line); n > 0 && line[n-1] == '\r' {
+		line = line[:n-1]
+	}
+	if len(line) >= 3 && string(line[:3]) == "\xef\xbb\xbf" {
+		line = line[3:]
+	}
+	return line
+}
+
+// FirstLine returns the first line of a file that may be compressed; nil if it has no whole line.
+func FirstLine(file io.Reader) ([]byte, error) {
+	text, err := Unpack(file)
+	var line []byte
+	if err == nil {
+		defer text.Close()
+		line, err = (&Lines{in: text, buf: make([]byte, 4<<10)}).Next()
+	}
+	if err == io.EOF || err == io.ErrUnexpectedEOF || err == ErrTooLong {
+		return nil, nil
+	}
+	return line, err
+}

@@ -1,0 +1,258 @@
+package layout
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// A File is one file of a log.
+type File struct {
+	Path string // when it was listed
+	Rotated
+	// Generation is the file's number in a Place. A listing knows it for the scheme Own; Number finds the others.
+	Generation uint64
+	// Active is the open file if it is the one being written, which so keeps its place in the list when it is rotated.
+	Active *os.File
+
+	head uint32 // of a Counted file, whose name does not identify it
+}
+
+// List returns the files of the log at path, oldest first: the rotated ones, then the one that is being written, if there
+// is one. A log that does not exist has no files. The caller calls Close.
+func List(path string) ([]File, error) {
+	for {
+		active, err := os.Open(path)
+		if ignoreGone(err) != nil {
+			return nil, fmt.Errorf("open the log: %w", err)
+		}
+		all, err := ListRotated(path)
+		if active == nil {
+			return all, err
+		}
+		if err == nil && SameFile(path, active) {
+			return append(all, File{Path: path, Active: active}), nil
+		}
+		active.Close() // it was rotated meanwhile, and may be in the list
+		if err != nil {
+			return nil, err
+		}
+	}
+}
+
+// Close releases what List has opened.
+func Close(files []File) {
+	if n := len(files); n > 0 && files[n-1].Active != nil {
+		files[n-1].Active.Close()
+	}
+}
+
+// ListRotated returns the rotated files of the log at path, oldest first, each once.
+func ListRotated(path string) ([]File, error) {
+	names, err := namesBeside(path)
+	for tries := 0; err == nil; tries++ {
+		all := rotatedAmong(path, names)
+		var again []string
+		if again, err = namesBeside(path); err == nil && (slices.Equal(names, again) || tries == 10) {
+			return all, nil
+		}
+		// One listing can miss both names of a file that is being compressed. Only Counted names change their meaning.
+		if err == nil && !slices.ContainsFunc(all, func(f File) bool { return f.Scheme == Counted }) {
+			return rotatedAmong(path, append(names, again...)), nil
+		}
+		names = again
+	}
+	return nil, fmt.Errorf("list the log files: %w", err)
+}
+
+// namesBeside lists the files whose names begin with the log's.
+func namesBeside(path string) (names []string, err error) {
+	entries, err := os.ReadDir(filepath.Dir(path))
+	base := filepath.Base(path)
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), base) && !e.IsDir() {
+			names = append(names, e.Name())
+		}
+	}
+	return names, ignoreGone(err)
+}
+
+func rotatedAmong(path string, names []string) []File {
+	var all []File
+	for _, files := range Select(path, names) {
+		for i, f := range files {
+			if f.Scheme == Counted {
+				files[i].head, _ = f.Head() // reading the file reports the error
+			}
+		}
+		// While a file is being compressed the plain one, which sorts first, is the whole one.
+		var once []File
+		for _, f := range files {
+			if n := len(once) - 1; n < 0 || once[n].suffix != f.suffix || f.head != 0 && f.head != once[n].head {
+				once = append(once, f)
+			}
+		}
+		all = mergeByTime(all, once)
+	}
+	return all
+}
+
+// Select picks the rotated files of the log at path from the names in its directory: a list for each form of name,
+// oldest first, a plain file before its compressed twin. It does no I/O.
+func Select(path string, names []string) [4][]File {
+	dir, base := filepath.Split(path)
+	var lists [4][]File
+	for _, name := range names {
+		if !strings.HasPrefix(name, base) {
+			continue
+		}
+		r, ok := ParseRotated(name)
+		if !ok || r.Temporary || r.Base != base {
+			continue
+		}
+		f, list := File{Path: dir + name, Rotated: r}, int(r.Scheme-Own)
+		if r.Scheme == Own {
+			f.Generation = r.Number
+		} else if r.Numbered() {
+			list++ // Unix times do not sort among dates
+		}
+		lists[list] = append(lists[list], f)
+	}
+	for _, files := range lists {
+		slices.SortFunc(files, func(a, b File) int {
+			age := cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.suffix, b.suffix))
+			if a.Scheme == Counted {
+				age = -age
+			}
+			return cmp.Or(age, cmp.Compare(a.Compression, b.Compression))
+		})
+	}
+	return lists
+}
+
+// mergeByTime joins files of two schemes, whose names say nothing about each other. Each list keeps its order.
+func mergeByTime(a, b []File) []File {
+	var all []File
+	for len(a) > 0 && len(b) > 0 {
+		if b[0].began().Before(a[0].began()) {
+			a, b = b, a
+		}
+		all, a = append(all, a[0]), a[1:]
+	}
+	return slices.Concat(all, a, b)
+}
+
+// began is the time of the file's first record, or else of its last change.
+func (f File) began() time.Time {
+	var first struct{ Time time.Time }
+	if line, _ := f.FirstLine(); json.Unmarshal(line, &first) != nil {
+		if info, err := os.Stat(f.Path); err == nil {
+			return info.ModTime()
+		}
+	}
+	return first.Time
+}
+
+// Open returns the file, open, and what releases it. Read it with ReadAt, or through Text. It is found also if it was
+// compressed, or renumbered by logrotate, since it was listed. The error is fs.ErrNotExist if it was deleted.
+func (f File) Open() (h *os.File, done func(), err error) {
+	if f.Active != nil {
+		return f.Active, func() {}, nil
+	}
+	h, err = f.openAnyForm()
+	for tries := 0; f.head != 0 && errors.Is(err, fs.ErrNotExist) && tries < 3; tries++ {
+		now, _ := ListRotated(filepath.Join(filepath.Dir(f.Path), f.Base))
+		if i := slices.IndexFunc(now, func(o File) bool { return o.head == f.head }); i >= 0 {
+			h, err = now[i].openAnyForm()
+		}
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("open the log: %w", err)
+	}
+	return h, func() { h.Close() }, nil
+}
+
+func (f File) openAnyForm() (*os.File, error) {
+	paths := []string{f.Path}
+	if plain := strings.TrimSuffix(f.Path, string(f.Compression)); f.Scheme != 0 {
+		paths = append(paths, plain)
+		for _, c := range compressions {
+			paths = append(paths, plain+string(c))
+		}
+	}
+	for _, path := range paths {
+		h, err := os.Open(path)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil || f.head == 0 {
+			return h, err
+		}
+		if head, _ := (File{Active: h}).Head(); head == f.head {
+			return h, nil
+		}
+		h.Close()
+	}
+	return nil, &fs.PathError{Op: "open", Path: f.Path, Err: fs.ErrNotExist}
+}
+
+// Text opens the file's text from its beginning, decompressed.
+func (f File) Text() (text io.Reader, done func(), err error) {
+	h, release, err := f.Open()
+	if err != nil {
+		return nil, nil, err
+	}
+	in, err := Unpack(io.NewSectionReader(h, 0, math.MaxInt64))
+	if err != nil {
+		release()
+		return nil, nil, fmt.Errorf("decompress %s: %w", h.Name(), err)
+	}
+	return in, func() { in.Close(); release() }, nil
+}
+
+// FirstLine returns the file's first line; nil if it has none.
+func (f File) FirstLine() ([]byte, error) {
+	h, done, err := f.Open()
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	return FirstLine(io.NewSectionReader(h, 0, math.MaxInt64))
+}
+
+// MissingBetween is how many files are missing between two neighbours in a list, as far as their names show it.
+func MissingBetween(older, newer File) uint64 {
+	switch {
+	case older.Scheme == Own && newer.Scheme == Own && newer.Number > older.Number:
+		return newer.Number - older.Number - 1
+	case older.Scheme == Counted && newer.Scheme == Counted && older.Number > newer.Number:
+		return older.Number - newer.Number - 1
+	}
+	return 0
+}
+
+// SameFile reports whether path still leads to an open file.
+func SameFile(path string, open *os.File) bool {
+	a, err := os.Stat(path)
+	if err != nil || open == nil {
+		return false
+	}
+	b, err := open.Stat()
+	return err == nil && os.SameFile(a, b)
+}
+
+func ignoreGone(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}

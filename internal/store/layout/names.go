@@ -1,0 +1,46 @@
+// Package layout is the one definition of a log directory's files. The writer and every reader use it.
+//
+//	names.go     the state directory and what is in it; limits
+//	filename.go  the file name for a logger, app or worker
+//	rotated.go   names of rotated files: ours and logrotate's
+//	list.go      the files of one log, oldest first
+//	place.go     cursors, and the generation of a file that logrotate has renamed
+//	outputs.go   which handlers write to the directory
+//	find.go      which log of a directory to read
+//	unpack.go    decompression
+//	lines.go     the line reader
+package layout
+
+import "path/filepath"
+
+// Names in the log directory.
+const (
+	StateDir   = ".logbraid"
+	DefaultLog = "app.jsonl"
+	Rejected   = "rejected.jsonl" // messages that failed validation
+)
+
+// Names in StateDir.
+const (
+	Lock       = "lock"
+	Journal    = "journal"
+	Socket     = "collector.sock"
+	Mark       = "mark" // this log's name among the readers of a stream
+	Alerts     = "alerts.json"
+	OTLPPrefix = "otlp-" // followed by FileName of the address: an exporter's cursor
+	Address    = "address"
+	Tokens     = "tokens"
+	Buffers    = "buffer"
+	Stream     = "stream"
+
+	outputsName = "outputs.json"
+	logName     = "log-name" // what outputsName replaces; older readers still use it
+)
+
+// MaxLine is the longest line that is read, in bytes. A record fits in one NATS message, which holds 64 MiB at most.
+const MaxLine = 65 << 20
+
+// State returns the path of a log directory's state directory, or of a name in it.
+func State(dir string, name ...string) string {
+	return filepath.Join(dir, StateDir, filepath.Join(name...))
+}

@@ -1,0 +1,180 @@
+package layout
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// An Output is a handler that writes files in a log directory, or did at an earlier start.
+type Output struct {
+	Path      string `json:"path"` // below the directory, with slashes; it may have placeholders
+	JSON      bool   `json:"json,omitempty"`
+	Filter    string `json:"filter,omitempty"`    // as in a handler URL, such as level=warn; empty: it gets every record
+	Main      bool   `json:"main,omitempty"`      // the JSON file that gets the most, of all workers and loggers
+	Retention bool   `json:"retention,omitempty"` // it deletes old files
+
+	// WriteOutputs sets these.
+	Former  bool `json:"former,omitempty"`  // the last start did not have it
+	Changed bool `json:"changed,omitempty"` // an earlier start did not have it, or had another filter or format
+}
+
+// Placeholder matches a part of a handler's path that each record fills in.
+var Placeholder = regexp.MustCompile(`\{(logger|app|worker)\}`)
+
+// Lacks says which records are not in the output's files; "" if it got them all.
+func (o Output) Lacks() string {
+	switch {
+	case o.Former:
+		return o.Path + " is no longer written: the handlers have changed"
+	case o.Filter != "":
+		return fmt.Sprintf("%s holds only the records that pass %s", o.Path, o.Filter)
+	case o.Changed:
+		return o.Path + " lacks records from earlier starts with other handlers"
+	}
+	return ""
+}
+
+// Matches reports whether a file's name below the directory is one that the output's path can stand for.
+func (o Output) Matches(name string) bool {
+	return slices.EqualFunc(strings.Split(o.Path, "/"), strings.Split(name, "/"), matchName)
+}
+
+func matchName(pattern, name string) bool {
+	at := Placeholder.FindStringIndex(pattern)
+	if at == nil {
+		return pattern == name
+	}
+	name, before := strings.CutPrefix(name, pattern[:at[0]])
+	name, behind := strings.CutSuffix(name, pattern[at[1]:])
+	return before && behind && name != "" && name[0] != '.' &&
+		!slices.ContainsFunc([]byte(name), func(c byte) bool { return c != '%' && !allowed(c) })
+}
+
+// logs lists the output's logs that have a file, by their names below dir.
+func (o Output) logs(dir string) []string {
+	found := []string{"."}
+	parts := strings.Split(o.Path, "/")
+	for i, pattern := range parts {
+		var next []string
+		for _, above := range found {
+			entries, _ := os.ReadDir(filepath.Join(dir, above)) // what cannot be listed is not ours
+			for _, e := range entries {
+				name, last := e.Name(), i == len(parts)-1
+				if r, ok := ParseRotated(name); ok && last && name != pattern {
+					name = r.Base
+				}
+				if matchName(pattern, name) && !(last && e.IsDir()) {
+					next = append(next, path.Join(above, name))
+				}
+			}
+		}
+		slices.Sort(next)
+		found = slices.Compact(next)
+	}
+	return found
+}
+
+const outputsVersion = 1
+
+type outputsFile struct {
+	Version int      `json:"version"`
+	Outputs []Output `json:"outputs"`
+}
+
+// ReadOutputs returns what WriteOutputs has noted, the current outputs first. ok is false where nothing readable is noted,
+// as in a directory of an older collector, or for a user who may read the log files only.
+func ReadOutputs(dir string) (outputs []Output, ok bool) {
+	var f outputsFile
+	text, err := os.ReadFile(State(dir, outputsName))
+	if err != nil || json.Unmarshal(text, &f) != nil || f.Version != outputsVersion {
+		return nil, false
+	}
+	return slices.DeleteFunc(f.Outputs, func(o Output) bool { return !filepath.IsLocal(o.Path) }), true
+}
+
+// WriteOutputs notes the file handlers of a start, before it writes anything. Only the holder of the directory's lock calls it.
+func WriteOutputs(dir string, outputs []Output) error {
+	outputs = slices.Clone(outputs)
+	before, noted := ReadOutputs(dir)
+	if !noted {
+		before = guessOutputs(dir, outputs)
+	}
+	main := ""
+	for i := range outputs {
+		o := &outputs[i]
+		o.Changed = (noted || len(before) > 0) && !slices.ContainsFunc(before, func(b Output) bool {
+			return b.Path == o.Path && b.Filter == o.Filter && b.JSON == o.JSON && !b.Former && !b.Changed
+		})
+		if o.Main && o.Path != DefaultLog {
+			main = o.Path
+		}
+	}
+	for _, b := range before {
+		if !slices.ContainsFunc(outputs, func(o Output) bool { return o.Path == b.Path }) {
+			b.Former, b.Main = true, false
+			outputs = append(outputs, b)
+		}
+	}
+	text, err := json.Marshal(outputsFile{outputsVersion, outputs})
+	if err == nil {
+		err = errors.Join(replaceFile(State(dir, outputsName), append(text, '\n')), replaceFile(State(dir, logName), []byte(main)))
+	}
+	if err != nil {
+		return fmt.Errorf("note the handlers: %w", err)
+	}
+	return nil
+}
+
+// guessOutputs stands in for a note that was never written: the outputs that have written something were as they are now.
+func guessOutputs(dir string, now []Output) []Output {
+	all := slices.Clone(now)
+	if name := notedLog(dir); !slices.ContainsFunc(now, func(o Output) bool { return o.Path == name }) {
+		all = append(all, Output{Path: name, JSON: true})
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(o Output) bool {
+		return !slices.ContainsFunc(o.logs(dir), func(name string) bool {
+			if owner, _ := OutputOf(all, name); owner != o {
+				return false
+			}
+			info, err := os.Stat(filepath.Join(dir, name))
+			rotated, _ := ListRotated(filepath.Join(dir, name))
+			return err == nil && info.Size() > 0 || len(rotated) > 0
+		})
+	})
+}
+
+// OutputOf finds the output that writes a file, by the file's name below the directory.
+func OutputOf(outputs []Output, name string) (Output, bool) {
+	i := slices.IndexFunc(outputs, func(o Output) bool { return o.Path == name })
+	if i < 0 {
+		i = slices.IndexFunc(outputs, func(o Output) bool { return o.Matches(name) })
+	}
+	if i < 0 || name == Rejected {
+		return Output{}, false
+	}
+	return outputs[i], true
+}
+
+// replaceFile replaces a file's text in one step, unless it is the same.
+func replaceFile(path string, text []byte) error {
+	if old, _ := os.ReadFile(path); bytes.Equal(old, text) {
+		return nil
+	}
+	f, err := os.OpenFile(path+".tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(text)
+	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), path)
+}

@@ -1,0 +1,86 @@
+package layout
+
+import (
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/store/journal"
+)
+
+// A Place is a cursor in a log: behind so many bytes of one generation. The writer counts generations 1, 2, 3, ...
+// whoever rotates the files.
+type Place struct {
+	Generation uint64 `json:"generation"` // from 1 on
+	Offset     int64  `json:"offset"`     // in its text
+}
+
+// HeadOf identifies a file by its first line, which neither renaming nor compression changes. It is 0 for a nil line.
+func HeadOf(firstLine []byte) uint32 {
+	if firstLine == nil {
+		return 0
+	}
+	return max(1, crc32.ChecksumIEEE(Trim(firstLine)))
+}
+
+// Head is HeadOf the file's first line.
+func (f File) Head() (uint32, error) {
+	if f.head != 0 {
+		return f.head, nil
+	}
+	line, err := f.FirstLine()
+	return HeadOf(line), err
+}
+
+// DirOf finds the log directory that a file is in, and the file's name there, with slashes.
+func DirOf(path string) (dir, name string, ok bool) {
+	dir, name = filepath.Dir(path), filepath.Base(path)
+	for {
+		if _, err := os.Stat(State(dir)); err == nil {
+			return dir, name, true
+		}
+		absolute, err := filepath.Abs(dir)
+		if err != nil || filepath.Dir(absolute) == absolute {
+			return "", "", false
+		}
+		dir, name = filepath.Join(dir, ".."), filepath.Base(absolute)+"/"+name
+	}
+}
+
+// ReadJournal reads a log directory's journal, also while a collector writes it. The error is one of the file system.
+func ReadJournal(dir string) (*journal.History, error) {
+	text, err := os.ReadFile(State(dir, Journal))
+	if err != nil {
+		return nil, err
+	}
+	return journal.Parse(text), nil
+}
+
+// Number sets the Generation of the rotated files that logrotate has named, by their first lines and the journal. It
+// stays 0 for a file that is empty or that the writer does not know: a cursor passes over those. Without a journal the
+// files are counted. Number does no I/O for a log whose files all have the scheme Own.
+func Number(path string, files []File) {
+	if !slices.ContainsFunc(files, func(f File) bool { return f.Scheme > Own }) {
+		return
+	}
+	var known []journal.Generation
+	if dir, name, ok := DirOf(path); ok {
+		if h, err := ReadJournal(dir); err == nil {
+			known = h.Latest().Generations(name)
+		}
+	}
+	var last uint64
+	for i := range files {
+		f := &files[i]
+		if f.Scheme > Own {
+			head, _ := f.Head()
+			if at := slices.IndexFunc(known, func(g journal.Generation) bool { return g.Head == head }); head != 0 && at >= 0 {
+				f.Generation = known[at].Gen
+			} else if head != 0 && len(known) == 0 {
+				f.Generation = last + 1
+			}
+		}
+		last = max(last, f.Generation)
+	}
+}

@@ -1,0 +1,41 @@
+package collector
+
+import (
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// outputs describes the file handlers for the directory's readers.
+func (p *plan) outputs() []layout.Output {
+	var outputs []layout.Output
+	main := p.wholeLog()
+	for _, h := range p.handlers {
+		if h.Kind == handlerurl.JSON || h.Kind == handlerurl.File {
+			outputs = append(outputs, layout.Output{
+				Path: h.Place, JSON: h.Format == "json", Filter: describeFilter(h.Filter), Main: h.Place == main,
+				Retention: h.Files.Keep > 0 || h.Files.MaxAge > 0 || h.Files.MaxTotal > 0,
+			})
+		}
+	}
+	return outputs
+}
+
+// describeFilter writes a filter as a handler URL has it.
+func describeFilter(f record.Filter) string {
+	var options []string
+	if f.Level > record.Trace {
+		options = append(options, "level="+f.Level.String())
+	}
+	add := func(name string, patterns []string) {
+		if len(patterns) > 0 {
+			options = append(options, name+"="+strings.Join(patterns, ","))
+		}
+	}
+	add("logger", f.Loggers)
+	add("app", f.Apps)
+	add("worker", f.Workers)
+	return strings.Join(options, "&")
+}
