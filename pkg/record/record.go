@@ -21,7 +21,7 @@ type Record struct {
 	Stack  string // a stack trace
 	Caller string // the place of the call, such as load/load.go:88
 	Identity
-	Seq     uint64 // counts 1, 2, 3, ... within a run; 0 for a foreign record
+	Seq     uint64 // counts 1, 2, 3, ... within a run; 0 for a foreign record that was read over NATS
 	Foreign bool   // sent without logbraid's header, so that nothing tells whether one is missing
 
 	// Line is the record as it stands in the log, without its newline. It is the slice that the record
@@ -94,25 +94,9 @@ func (r Record) Fields() iter.Seq2[string, json.RawMessage] {
 
 // Get returns the JSON of a key. Where there is no such key, dots lead into objects:
 // request.status is the status in request.
-func (r Record) Get(key string) (json.RawMessage, bool) { return get(r.Line, key) }
-
-func get(object []byte, key string) (json.RawMessage, bool) {
-	for k, v := range jsonline.Fields(object) {
-		if string(jsonline.Unescape(k)) == key {
-			return json.RawMessage(v), true
-		}
-	}
-	for i := range len(key) {
-		if key[i] != '.' {
-			continue
-		}
-		for k, v := range jsonline.Fields(object) {
-			if string(jsonline.Unescape(k)) == key[:i] && v[0] == '{' {
-				return get(v, key[i+1:])
-			}
-		}
-	}
-	return nil, false
+func (r Record) Get(key string) (json.RawMessage, bool) {
+	v := jsonline.Lookup(r.Line, key)
+	return v, v != nil
 }
 
 // Str returns the text of a key that holds a string.
@@ -142,16 +126,9 @@ func (r Record) Float(key string) (float64, bool) {
 }
 
 // Has reports whether a key has a value, given as a string's text, as a number in any spelling, or as JSON.
+// Numbers are compared exactly, whatever their length.
 func (r Record) Has(key, value string) bool {
-	if s, ok := r.Str(key); ok {
-		return s == value
-	}
-	if v, ok := r.Get(key); ok && string(v) == value {
-		return true
-	}
-	number, ok := r.Float(key)
-	wanted, err := strconv.ParseFloat(value, 64)
-	return ok && err == nil && number == wanted
+	return jsonline.Equal(jsonline.Lookup(r.Line, key), value)
 }
 
 // String returns the record as one line of text, as [AppendText] does.

@@ -8,7 +8,7 @@ import (
 )
 
 // Size is a number of bytes, written 4096, 256KiB, 100MiB or 1.5GiB. KB, MB and
-// GB mean thousands; K, M and G alone mean what KiB, MiB and GiB do. Case does
+// GB mean thousands; K, M, G and Ki, Mi, Gi mean what KiB, MiB and GiB do. Case does
 // not matter.
 type Size int64
 
@@ -22,10 +22,10 @@ const (
 
 var units = map[string]float64{
 	"": 1, "b": 1,
-	"k": 1 << 10, "kib": 1 << 10, "kb": 1e3,
-	"m": 1 << 20, "mib": 1 << 20, "mb": 1e6,
-	"g": 1 << 30, "gib": 1 << 30, "gb": 1e9,
-	"t": 1 << 40, "tib": 1 << 40, "tb": 1e12,
+	"k": 1 << 10, "ki": 1 << 10, "kib": 1 << 10, "kb": 1e3,
+	"m": 1 << 20, "mi": 1 << 20, "mib": 1 << 20, "mb": 1e6,
+	"g": 1 << 30, "gi": 1 << 30, "gib": 1 << 30, "gb": 1e9,
+	"t": 1 << 40, "ti": 1 << 40, "tib": 1 << 40, "tb": 1e12,
 }
 
 var errSize = errors.New("not a size: a number, then nothing, KiB, MiB or GiB")

@@ -5,7 +5,7 @@ import "testing"
 func TestParseSize(t *testing.T) {
 	for text, want := range map[string]Size{
 		"0": 0, "4096": 4096, "4096b": 4096, "256KiB": 256 * KiB, "256kib": 256 * KiB, "256k": 256 * KiB,
-		"100MiB": 100 * MiB, "100 MiB": 100 * MiB, " 1GiB ": GiB, "1.5GiB": GiB + 512*MiB, "1MB": 1e6,
+		"100MiB": 100 * MiB, "100Mi": 100 * MiB, "100 MiB": 100 * MiB, " 1GiB ": GiB, "1.5GiB": GiB + 512*MiB, "1MB": 1e6,
 		"2T": 2 * TiB, "9223372036854775807": 1<<63 - 1, "8388607TiB": 8388607 * TiB,
 	} {
 		got, err := ParseSize(text)

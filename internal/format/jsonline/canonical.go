@@ -1,0 +1,64 @@
+package jsonline
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"time"
+)
+
+// TimeLayout is how a line spells its time, in UTC. Such times compare as their bytes do.
+const TimeLayout = "2006-01-02T15:04:05.000000000Z"
+
+// IsCanonical reports whether a line begins and ends as the collector writes it. It does not look at the middle.
+func IsCanonical(line []byte) bool {
+	var tail TailScanner
+	return tail.IsCanonical(line)
+}
+
+// IsCanonical does what the function of that name does, faster for one line after another.
+func (s *TailScanner) IsCanonical(line []byte) bool {
+	level, _ := ScanLevel(line)
+	return level != 0 && s.Scan(line)
+}
+
+// Canonical appends a record that another tool has rewritten, in the layout that [ScanHead] and [ScanTail] read. The line may
+// have a byte order mark, spaces, a carriage return, its keys in any order and its time in another precision or zone.
+// Canonical reports false for what is not a JSON object with a time.
+func Canonical(dst, line []byte) ([]byte, bool) {
+	const timeAt, levelAt, tailAt = 0, 1, 4
+	keys := [...]string{"time", "level", "logger", "msg", "app", "worker", "run", "seq"}
+	values := [len(keys)][]byte{nil, Bytes(`"info"`), Bytes(`""`), Bytes(`""`)}
+	others := make([]byte, 0, 512)
+	whole := ScanObject(bytes.TrimPrefix(line, []byte("\ufeff")), func(key, value []byte) {
+		key = Unescape(key)
+		if i := slices.Index(keys[:], string(key)); i >= 0 {
+			values[i] = value
+		} else {
+			others = appendMember(others, key, value)
+		}
+	})
+	t, err := time.Parse(time.RFC3339Nano, strings.Replace(Text(values[timeAt]), " ", "T", 1))
+	level := LevelOf(bytes.Trim(values[levelAt], `"`))
+	if !whole || err != nil || level == 0 {
+		return dst, false
+	}
+	out := t.UTC().AppendFormat(append(dst, HeadOpen...), TimeLayout)
+	out = append(append(append(out, HeadLevel...), LevelNames[level]...), '"')
+	for i := levelAt + 1; i < len(keys); i++ {
+		if i == tailAt {
+			out = append(out, others...)
+		}
+		if values[i] != nil {
+			out = appendMember(out, Bytes(keys[i]), values[i])
+		}
+	}
+	if _, ok := ScanHead(out[len(dst):]); !ok {
+		return dst, false
+	}
+	return append(out, '}'), true
+}
+
+func appendMember(dst, key, value []byte) []byte {
+	return AppendCompact(append(AppendQuoted(append(dst, ','), key), ':'), value)
+}

@@ -1,0 +1,111 @@
+package jsonline
+
+import (
+	"bytes"
+	"cmp"
+	"strconv"
+)
+
+// A Decimal is a number as its digits, so that integers of any length compare exactly.
+type Decimal struct {
+	sign            int    // -1, 0 or 1
+	whole, fraction []byte // together the digits from the first that is not 0; they alias the text
+	exponent        int    // the number is 0.digits times ten to this
+}
+
+// ParseDecimal reads a JSON number, or one as people type it: +5, 007, .5.
+func ParseDecimal(text []byte) (Decimal, bool) {
+	d, i := Decimal{sign: 1}, 0
+	if len(text) > 0 && (text[0] == '-' || text[0] == '+') {
+		if i++; text[0] == '-' {
+			d.sign = -1
+		}
+	}
+	end := digits(text, i)
+	d.whole = text[i:end]
+	if end < len(text) && text[end] == '.' {
+		i, end = end+1, digits(text, end+1)
+		d.fraction = text[i:end]
+	}
+	if len(d.whole)+len(d.fraction) == 0 || end < len(text) && text[end]|' ' != 'e' {
+		return Decimal{}, false
+	}
+	if end < len(text) {
+		exponent, err := strconv.ParseInt(string(text[end+1:]), 10, 24)
+		if err != nil {
+			return Decimal{}, false
+		}
+		d.exponent = int(exponent)
+	}
+	d.whole = bytes.TrimLeft(d.whole, "0")
+	d.exponent += len(d.whole)
+	if len(d.whole) == 0 {
+		rest := bytes.TrimLeft(d.fraction, "0")
+		if len(rest) == 0 {
+			return Decimal{}, true
+		}
+		d.exponent, d.fraction = d.exponent-len(d.fraction)+len(rest), rest
+	}
+	return d, true
+}
+
+// Compare returns -1, 0 or 1 as d is less than, equal to or greater than e.
+func (d *Decimal) Compare(e *Decimal) int {
+	if d.sign != e.sign {
+		return cmp.Compare(d.sign, e.sign)
+	}
+	order := cmp.Compare(d.exponent, e.exponent)
+	for i := 0; order == 0 && i < max(d.length(), e.length()); i++ {
+		order = cmp.Compare(d.digit(i), e.digit(i))
+	}
+	return order * d.sign
+}
+
+// Append appends d as JSON, in one spelling for all numbers that are equal.
+func (d *Decimal) Append(dst []byte) []byte {
+	if d.sign < 0 {
+		dst = append(dst, '-')
+	}
+	n := d.length()
+	for n > 0 && d.digit(n-1) == '0' {
+		n--
+	}
+	point := d.exponent
+	if point > max(n, 21) || point < -5 {
+		point = 1
+	}
+	for i := min(0, point-1); i < max(n, point); i++ {
+		if i == point {
+			dst = append(dst, '.')
+		}
+		dst = append(dst, d.digit(i))
+	}
+	if point != d.exponent {
+		dst = strconv.AppendInt(append(dst, 'e'), int64(d.exponent-1), 10)
+	}
+	return dst
+}
+
+func (d *Decimal) length() int { return len(d.whole) + len(d.fraction) }
+
+func (d *Decimal) digit(i int) byte {
+	switch {
+	case i < 0 || i >= d.length():
+		return '0'
+	case i < len(d.whole):
+		return d.whole[i]
+	}
+	return d.fraction[i-len(d.whole)]
+}
+
+// Equal reports whether a JSON value is what text says: a string's text, a number in any spelling, or any other value's JSON.
+func Equal(value []byte, text string) bool {
+	if len(value) >= 2 && value[0] == '"' {
+		return string(Unescape(value[1:len(value)-1])) == text
+	}
+	if number, ok := ParseDecimal(value); ok {
+		want, ok := ParseDecimal(Bytes(text))
+		return ok && number.Compare(&want) == 0
+	}
+	return len(value) > 0 && string(value) == text
+}

@@ -1,0 +1,151 @@
+package filter
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/units"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A Condition compares one field with a value. As in SQL, a record without the field meets none, not even "!=".
+type Condition struct {
+	key string
+	op  string // = != < <= > >=
+
+	// The value, in each form that it can take.
+	typed  string            // all that followed the first character of "=": a string may well contain spaces and quotes
+	text   string            // without spaces and quotes around it
+	number *jsonline.Decimal // nil: it is none
+	level  record.Level      // where the key is "level"
+}
+
+// Equal is the condition that a field has exactly a value, as [record.Record.Has] compares.
+func Equal(key, value string) Condition {
+	c := Condition{key: key, op: "=", typed: value, text: value}
+	if number, ok := jsonline.ParseDecimal([]byte(value)); ok {
+		c.number = &number
+	}
+	return c
+}
+
+var conditionParts = regexp.MustCompile(`(?s)^\s*("(?:[^"\\]|\\.)*"|[^=<>]*?)\s*(==|!=|<>|<=|>=|=|<|>)(.*)$`)
+
+// ParseCondition reads a field's name, an operator and a value: trial=17, request.status>=500, took>250ms. A name that contains
+// an operator stands in double quotes. A value in quotes is text.
+func ParseCondition(text string) (Condition, error) {
+	parts := conditionParts.FindStringSubmatch(text)
+	if parts == nil || parts[1] == "" {
+		return Condition{}, errors.New("is not a field, one of = != < <= > >=, and a value")
+	}
+	key, _ := unquote(parts[1])
+	value, quoted := unquote(strings.TrimSpace(parts[3]))
+	c := Equal(key, value)
+	c.op, c.typed = parts[2], parts[3]
+	switch c.op {
+	case "==":
+		c.op, c.typed = "=", "="+c.typed
+	case "<>":
+		c.op = "!="
+	}
+	if quoted {
+		c.number = nil
+	}
+	var err error
+	switch {
+	case key == "level":
+		if c.level, err = record.ParseLevel(value); err == nil {
+			c.text = c.level.String()
+		}
+	case !c.orders():
+	case value == "" && !quoted:
+		err = errors.New("has no value to compare with")
+	case key == "time":
+		var t time.Time
+		t, err = units.ParseTime(value, time.Now())
+		c.text, c.number = t.UTC().Format(jsonline.TimeLayout), nil
+	case c.number == nil && !quoted:
+		if d, err := units.ParseDuration(value); err == nil { // durations are logged in seconds
+			c.number = Equal(key, fmt.Sprintf("%de-9", d.Nanoseconds())).number
+		}
+	}
+	if err != nil && c.orders() {
+		return Condition{}, err
+	}
+	return c, nil
+}
+
+func unquote(s string) (text string, quoted bool) {
+	if end, bad := jsonline.ScanValue([]byte(s), 0, 0); bad == "" && end == len(s) && s[0] == '"' {
+		return jsonline.Text([]byte(s)), true
+	}
+	if len(s) >= 2 && s[0] == '\'' && strings.IndexByte(s[1:], '\'') == len(s)-2 {
+		return s[1 : len(s)-1], true
+	}
+	return s, false
+}
+
+func (c *Condition) orders() bool { return c.op != "=" && c.op != "!=" }
+
+// test reports whether a field's JSON meets the condition, and whether its type lets it be compared at all.
+func (c *Condition) test(value []byte) (holds, fits bool) {
+	if string(value) == "null" {
+		return c.op == "=" && c.text == "null", true
+	}
+	order, fits := c.compare(value)
+	switch c.op {
+	case "=":
+		holds = order == 0
+	case "!=":
+		return order != 0 || !fits, true
+	case "<":
+		holds = order < 0
+	case "<=":
+		holds = order <= 0
+	case ">":
+		holds = order > 0
+	case ">=":
+		holds = order >= 0
+	}
+	return holds && fits, fits
+}
+
+func (c *Condition) compare(value []byte) (order int, fits bool) {
+	if value[0] == '"' {
+		text := jsonline.Unescape(value[1 : len(value)-1])
+		switch {
+		case c.level != 0:
+			return cmp.Compare(record.Level(jsonline.LevelOf(text)), c.level), true
+		case c.orders() && c.number != nil: // as text, "9" would be greater than 10
+			return 0, false
+		case string(text) == c.text || string(text) == c.typed:
+			return 0, true
+		case string(text) < c.text:
+			return -1, true
+		}
+		return 1, true
+	}
+	if number, ok := jsonline.ParseDecimal(value); ok {
+		if c.number == nil {
+			return 0, false
+		}
+		return number.Compare(c.number), true
+	}
+	if value[0] == 't' || value[0] == 'f' { // Python users type True
+		return strings.Compare(string(value), strings.ToLower(c.text)), !c.orders()
+	}
+	return strings.Compare(string(value), c.text), !c.orders()
+}
+
+// mismatch says how the values differ that do not fit.
+func (c *Condition) mismatch() string {
+	if c.number != nil {
+		return fmt.Sprintf("%q is not a number", c.key)
+	}
+	return fmt.Sprintf("%q is not text, but is compared with the text %q", c.key, c.text)
+}

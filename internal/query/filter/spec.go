@@ -1,0 +1,82 @@
+package filter
+
+import (
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/format/units"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A Spec is a filter as it was typed. Empty parts pass everything.
+type Spec struct {
+	Level, Since, Until, Run      string
+	Grep                          string // a regular expression
+	Text                          string // literal text in any case, instead of Grep
+	Loggers, Apps, Workers, Where []string
+}
+
+// SpecFromURL reads query parameters, which are named as the flags are.
+func SpecFromURL(v url.Values) Spec {
+	all := func(name string) []string {
+		return slices.DeleteFunc(slices.Clone(v[name]), func(s string) bool { return s == "" })
+	}
+	return Spec{
+		Level: v.Get("level"), Since: v.Get("since"), Until: v.Get("until"), Run: v.Get("run"), Grep: v.Get("grep"), Text: v.Get("text"),
+		Loggers: all("logger"), Apps: all("app"), Workers: all("worker"), Where: all("where"),
+	}
+}
+
+// Parse returns the filter, with times relative to now and in its zone. The error is a [problem.List] of everything that is
+// wrong, by the names of the flags.
+func (s Spec) Parse(now time.Time) (Filter, error) {
+	var wrong problem.List
+	parseTime := func(text string) (time.Time, error) { return units.ParseTime(text, now) }
+	patterns := func(flag string, given []string) (all []string) {
+		for _, text := range given {
+			all = append(all, parse(&wrong, option{flag, "'etl*,!etl2'"}, text, record.ParsePatterns)...)
+		}
+		return all
+	}
+	const times = "15m, 2w, yesterday, 10:30, or '2026-11-22 10:00'"
+	f := Filter{Run: s.Run}
+	if s.Level != "" {
+		f.Level = parse(&wrong, option{"--level", "warn"}, s.Level, record.ParseLevel)
+	}
+	f.Loggers, f.Apps, f.Workers = patterns("--logger", s.Loggers), patterns("--app", s.Apps), patterns("--worker", s.Workers)
+	for _, text := range s.Where {
+		f.Where = append(f.Where, parse(&wrong, option{"--where", "table=orders, or 'gain<=0' in quotes"}, text, ParseCondition))
+	}
+	if s.Text != "" && s.Grep != "" {
+		wrong.Add("--grep", s.Grep, "cannot be combined with a search for literal text", "")
+	} else if s.Text != "" {
+		s.Grep = "(?i)" + regexp.QuoteMeta(strings.ToValidUTF8(s.Text, ""))
+	}
+	if s.Grep != "" {
+		f.Grep = parse(&wrong, option{"--grep", "'timeout|refused'"}, s.Grep, regexp.Compile)
+	}
+	if s.Since != "" {
+		f.Since = parse(&wrong, option{"--since", times}, s.Since, parseTime)
+	}
+	if s.Until != "" {
+		f.Until = parse(&wrong, option{"--until", times}, s.Until, parseTime)
+	}
+	if !f.Until.IsZero() && f.Until.Before(f.Since) {
+		wrong.Add("--until", s.Until, "is before --since", "--since 1h --until 10m")
+	}
+	return f, wrong.Err()
+}
+
+type option struct{ flag, example string }
+
+func parse[T any](wrong *problem.List, o option, text string, parser func(string) (T, error)) T {
+	value, err := parser(text)
+	if err != nil {
+		wrong.Add(o.flag, text, err.Error(), o.example)
+	}
+	return value
+}
