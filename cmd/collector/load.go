@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/logbraid/logbraid/internal/admin"
 	"github.com/logbraid/logbraid/internal/admin/settings"
 	"github.com/logbraid/logbraid/internal/admin/version"
 	"github.com/logbraid/logbraid/internal/ui/cli"
-	"github.com/logbraid/logbraid/internal/ui/page"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -33,7 +33,9 @@ func loadProgram(fs *pflag.FlagSet) (*program, []settings.Value, error) {
 		CloseTimeout: 5 * time.Second,
 	}
 	loaded := settings.Load(settings.Source{Flag: cli.Given(fs)}, p)
-	address, wrong := page.Address(p.HTTP)
-	p.HTTP = address
-	return p, loaded.Values, loaded.Check(loaded.Unknown.Err(), p.Config.Validate(), wrong)
+	return p, loaded.Values, loaded.Check(loaded.Unknown.Err(), p.options().Validate(p.Config))
+}
+
+func (p *program) options() admin.Options {
+	return admin.Options{HTTP: p.HTTP, Alert: p.Alert, AlertLevel: p.AlertLevel, Endpoints: newEndpoints}
 }

@@ -6,22 +6,19 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"os"
 	"os/signal"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/logbraid/logbraid/internal/admin"
 	"github.com/logbraid/logbraid/internal/admin/progress"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/broker/source"
-	"github.com/logbraid/logbraid/internal/handler/alert"
 	"github.com/logbraid/logbraid/internal/ui/cli"
-	"github.com/logbraid/logbraid/internal/ui/page"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
@@ -64,46 +61,17 @@ func (p *program) run(ctx context.Context, stdout, stderr io.Writer) error {
 	p.Config.Diagnostics = log
 	p.Config.ConsoleOut, p.Config.ConsoleErr = stdout, stderr
 
-	var running atomic.Pointer[collector.Collector]
-	report := func() (status.Report, bool) {
-		c := running.Load()
-		if c == nil {
-			return status.Report{}, false
-		}
-		return p.report(c), true
-	}
-	endpoints := newEndpoints(report)
-	if p.HTTP != "" {
-		s, err := page.Serve(p.HTTP, p.Config.Dir, report, endpoints)
-		if err != nil {
-			return err
-		}
-		defer s.Close()
-		log.Info("serving the status page and metrics", "address", s.URL)
-	}
-
-	c, err := collector.Start(stopping, p.Config)
+	service, err := admin.Start(stopping, p.Config, p.options())
 	if err != nil {
 		if stopping.Err() != nil {
 			err = fmt.Errorf("interrupted while starting: %w", err)
 		}
 		return err
 	}
-	running.Store(c)
-	closeAlert := func() {}
-	if p.Alert != "" {
-		closeAlert = alert.Start(alert.Config{To: p.Alert, Level: p.AlertLevel, Stats: c.Stats, Diagnostics: log}).Close
-	}
-	if l, err := status.Listen(p.Config.Dir); err != nil {
-		log.Warn("collector stats and healthcheck will not find this collector", "error", err)
-	} else {
-		control := newEndpoints(report)
-		status.Control(control, c)
-		defer status.Serve(l, control).Close()
-	}
+	c := service.Collector
 	log.Info("collecting", "subjects", strings.Join(source.Subjects(p.Config.Prefix, p.Config.Apps), " "), "dir", p.Config.Dir, "pid", os.Getpid())
-	if err := tellSystemd("READY=1"); err != nil {
-		log.Warn("systemd is not told that the collector is ready", "error", err)
+	if err := admin.NotifySystemd(os.Getenv("NOTIFY_SOCKET"), "READY=1"); err != nil {
+		log.Warn("cannot notify systemd that the collector is ready", "error", err)
 	}
 
 	<-stopping.Done()
@@ -116,7 +84,7 @@ func (p *program) run(ctx context.Context, stdout, stderr io.Writer) error {
 		ctx, cancel := progress.Context(context.WithoutCancel(ctx), max(p.CloseTimeout, 1), func() uint64 { return c.Stats().Commits })
 		defer cancel()
 		err := c.Close(ctx)
-		closeAlert()
+		service.Close()
 		closed <- err
 	}()
 	for {
@@ -137,15 +105,11 @@ func (p *program) run(ctx context.Context, stdout, stderr io.Writer) error {
 	}
 }
 
-func (p *program) report(c *collector.Collector) status.Report {
-	return status.NewReport(c.Stats())
-}
-
 // mostWorkers is how many the summary lists one by one.
 const mostWorkers = 40
 
 func (p *program) summary(w io.Writer, c *collector.Collector) {
-	r := p.report(c)
+	r := status.NewReport(c.Stats())
 	workers := r.Workers()
 	if len(workers) > mostWorkers {
 		fmt.Fprintf(w, "collector: %d workers\n", len(workers))
@@ -154,19 +118,4 @@ func (p *program) summary(w io.Writer, c *collector.Collector) {
 	_ = status.WriteRuns(w, workers, r.Totals)
 	_, _ = io.WriteString(w, r.Notes())
 	fmt.Fprintf(w, "collector: stopped after %s\n", time.Since(r.Started).Round(time.Millisecond))
-}
-
-// tellSystemd says how the service is, such as READY=1, to a systemd that waits for it (Type=notify). See sd_notify(3).
-func tellSystemd(state string) error {
-	socket := os.Getenv("NOTIFY_SOCKET")
-	if socket == "" {
-		return nil
-	}
-	c, err := net.Dial("unixgram", socket)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	_, err = c.Write([]byte(state))
-	return err
 }

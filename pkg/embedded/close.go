@@ -74,16 +74,8 @@ func (m *Master) close(ctx context.Context) error {
 		cause = context.Cause(writing)
 	}
 	errs = append(errs, m.undelivered(cause))
-	if m.page != nil {
-		_ = m.page.Close()
-	}
-	if m.status != nil {
-		_ = m.status.Close()
-	}
 	m.server.stop()
-	if m.alert != nil {
-		m.alert.Close()
-	}
+	m.admin.Close()
 	return errors.Join(errs...)
 }
 

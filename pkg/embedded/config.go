@@ -12,9 +12,9 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/logbraid/logbraid/internal/admin"
 	"github.com/logbraid/logbraid/internal/admin/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/ui/page"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -112,14 +112,15 @@ func (c Config) Validate() error {
 	if c.Port < 0 || c.Port > 65535 {
 		l.Add("LOGBRAID_LISTEN", strconv.Itoa(c.Port), "not a TCP port", "127.0.0.1:4222")
 	}
-	if _, err := page.Address(c.HTTP); err != nil {
-		l = append(l, problem.In(err)...)
-	}
 	if _, err := hubServers(c.Hub); err != nil {
 		l = append(l, problem.In(err)...)
 	}
 	var nats natsconn.Config // there is none yet
-	return problem.Join(l.Err(), c.collector(nats).Validate(), c.publisher("w1", nats).Validate()).Err()
+	return problem.Join(l.Err(), c.admin().Validate(c.collector(nats)), c.publisher("w1", nats).Validate()).Err()
+}
+
+func (c Config) admin() admin.Options {
+	return admin.Options{HTTP: c.HTTP, Alert: c.Alert, AlertLevel: c.AlertLevel}
 }
 
 // collector is the part of the configuration that is the collector's.

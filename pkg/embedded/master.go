@@ -10,13 +10,11 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/admin"
+	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/handler/alert"
-	"github.com/logbraid/logbraid/internal/query/overview"
 	"github.com/logbraid/logbraid/internal/store/filesystem"
-	"github.com/logbraid/logbraid/internal/ui/page"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -35,9 +33,7 @@ type Master struct {
 	server    *natsServer
 	collector *collector.Collector
 	leftovers *leftovers
-	status    *status.Server              // for `collector stats` and the like; nil if there was no socket to be had
-	alert     *alert.Alert                // nil: nobody is told
-	page      *page.Server                // nil: not asked for
+	admin     *admin.Service              // socket, page and alerts
 	earlier   map[string]collector.Totals // runs that began before Start, as they were then; constant after it
 
 	mu         sync.Mutex
@@ -95,7 +91,7 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 	}()
 	// Until the collector holds the lock nothing in the directory may be changed. The server starts
 	// with its connection, which comes after that.
-	if m.collector, err = collector.Start(starting, cfg.collector(m.inProcess("collector"))); err != nil {
+	if m.admin, err = admin.Start(starting, cfg.collector(m.inProcess("collector")), cfg.admin()); err != nil {
 		if starting.Err() != nil && ctx.Err() == nil {
 			err = context.Cause(starting)
 		}
@@ -104,6 +100,7 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 		}
 		return nil, fmt.Errorf("start master: %w", err)
 	}
+	m.collector = m.admin.Collector
 	for _, run := range m.collector.Stats().Runs {
 		m.earlier[run.Run] = run.Totals
 	}
@@ -114,23 +111,6 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 	}
 	if _, err = m.auth.issueAs(reader); err != nil {
 		return nil, fmt.Errorf("start master: %w", err)
-	}
-	report := status.Of(m.collector)
-	if l, err := status.Listen(dir); err != nil {
-		cfg.Diagnostics.Warn("collector stats will not find this master", "error", err)
-	} else {
-		mux := status.Mux(report)
-		status.Control(mux, m.collector)
-		m.status = status.Serve(l, mux)
-	}
-	if cfg.HTTP != "" {
-		address, _ := page.Address(cfg.HTTP) // Validate has asked
-		if m.page, err = page.Serve(address, dir, report, status.Mux(report)); err != nil {
-			return nil, fmt.Errorf("start master: %w", err)
-		}
-	}
-	if cfg.Alert != "" {
-		m.alert = alert.Start(alert.Config{To: cfg.Alert, Level: cfg.AlertLevel, Stats: m.collector.Stats, Diagnostics: cfg.Diagnostics})
 	}
 	m.leftovers.start()
 	watching, unwatch := context.WithCancel(context.Background())
@@ -145,22 +125,15 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 }
 
 // PageURL is where a browser finds the status page; "" without Config.HTTP.
-func (m *Master) PageURL() string {
-	if m.page == nil {
-		return ""
-	}
-	return m.page.URL
-}
+func (m *Master) PageURL() string { return m.admin.PageURL() }
 
 // abandon undoes a start that failed.
 func (m *Master) abandon() {
-	if m.status != nil {
-		_ = m.status.Close()
-	}
 	if m.collector != nil {
 		if err := m.collector.Close(context.Background()); err != nil {
 			m.cfg.Diagnostics.Error("undo start", "error", err)
 		}
+		m.admin.Close()
 	}
 	m.server.stop()
 }
@@ -178,11 +151,9 @@ func (m *Master) URL() string { return m.server.url() }
 // ChangeLevels has running workers log at other levels for a while, as "collector level" does. It waits two seconds for
 // their answers, and returns those who have taken the change. It returns at once from a "reset", with nobody.
 func (m *Master) ChangeLevels(ctx context.Context, change collector.LevelChange) (workers []record.Identity, err error) {
-	answers, err := overview.ChangeLevels(ctx, m.collector.Stats().Dir, change, func(change collector.LevelChange) error {
-		_, err := m.collector.ChangeLevels(change)
-		return err
-	})
-	for _, r := range answers {
+	client := control.Client{Dir: m.collector.Stats().Dir}
+	answers, err := client.ChangeLevels(ctx, control.LevelRequest{LevelChange: change, Local: m.collector})
+	for _, r := range answers.Records {
 		workers = append(workers, r.Identity)
 	}
 	return workers, err

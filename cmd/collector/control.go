@@ -1,0 +1,38 @@
+package main
+
+import (
+	"github.com/spf13/pflag"
+
+	"github.com/logbraid/logbraid/internal/admin/control"
+	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/ui/page"
+	"github.com/logbraid/logbraid/pkg/consumer"
+)
+
+// controlSettings are read by the commands that ask running collectors.
+type controlSettings struct {
+	Dir      string `envconfig:"LOGBRAID_DIR"`
+	HTTP     string `envconfig:"LOGBRAID_HTTP"`
+	Consumer consumer.Config
+}
+
+func addControlFlags(fs *pflag.FlagSet) { cli.AddSettings(fs, new(controlSettings)) }
+
+// controlClient chooses the transport: the one that a flag names, else the log directory's socket, else the HTTP address
+// of the environment.
+func controlClient(fs *pflag.FlagSet) (*control.Client, error) {
+	s := controlSettings{Dir: "logs"}
+	loaded := settings.Load(settings.Source{Flag: cli.Given(fs)}, &s)
+	address, wrong := page.Address(s.HTTP)
+	if err := loaded.Check(wrong); err != nil {
+		return nil, err
+	}
+	switch {
+	case fs.Changed("nats-url") || fs.Changed("nats-url-file"):
+		return &control.Client{NATS: &s.Consumer}, nil
+	case fs.Changed("http") && address != "":
+		return &control.Client{HTTP: address}, nil
+	}
+	return &control.Client{Dir: s.Dir, HTTP: address}, nil
+}

@@ -1,0 +1,128 @@
+// Package admin starts a collector together with what operators use to watch it: the control socket in the log
+// directory, the status page with its probes and metrics, and alerts. "collector run" and the embedded master both
+// start here.
+package admin
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"net/http"
+	"sync/atomic"
+
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/handler/alert"
+	"github.com/logbraid/logbraid/internal/ui/page"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// Options say what runs beside the collector. The zero value is the control socket alone.
+type Options struct {
+	HTTP       string       // address of the page, as in LOGBRAID_HTTP; "": no page
+	Alert      string       // webhook or command; "": no alerts
+	AlertLevel record.Level // zero: warn
+	// Endpoints makes the routes that socket and page share. Nil: [status.Mux].
+	Endpoints func(report func() (status.Report, bool)) *http.ServeMux
+}
+
+// Validate lists everything that is wrong with the options and the collector's configuration.
+func (o Options) Validate(cfg collector.Config) error {
+	_, address := page.Address(o.HTTP)
+	return problem.Join(cfg.Validate(), address).Err()
+}
+
+// A Service is a running collector with its listeners and alerts. Close the collector first, then the service: alerts
+// cover the last records, and probes answer until the end.
+type Service struct {
+	Collector *collector.Collector
+
+	routes atomic.Pointer[http.ServeMux] // of the socket; nil during the start
+	socket *status.Server
+	page   *page.Server
+	alert  *alert.Alert
+}
+
+// Start starts the collector. The page answers from the beginning and the socket as soon as the directory is locked, so
+// that a start which waits for NATS shows as such. After an error nothing is left running.
+func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, err error) {
+	s := &Service{}
+	defer func() {
+		if err != nil {
+			s.Close()
+		}
+	}()
+	if o.Endpoints == nil {
+		o.Endpoints = status.Mux
+	}
+	dir, given := cmp.Or(cfg.Dir, "logs"), cfg.Diagnostics
+	log := cmp.Or(given, slog.New(slog.DiscardHandler))
+	start := newStartup()
+	cfg.Diagnostics = start.watch(log)
+	endpoints := start.explain(o.Endpoints(s.Report), func() bool { return s.routes.Load() != nil })
+
+	if o.HTTP != "" {
+		address, err := page.Address(o.HTTP)
+		if err != nil {
+			return nil, err
+		}
+		if s.page, err = page.Serve(address, dir, s.Report, endpoints); err != nil {
+			return nil, err
+		}
+		log.Info("serving the status page and metrics", "address", s.page.URL)
+	}
+	cfg.Locked = func() {
+		l, err := status.Listen(dir)
+		if err != nil {
+			log.Warn("collector stats and healthcheck will not find this collector", "error", err)
+			return
+		}
+		s.socket = status.Serve(l, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if started := s.routes.Load(); started != nil {
+				started.ServeHTTP(w, r)
+			} else {
+				endpoints.ServeHTTP(w, r)
+			}
+		}))
+	}
+	if s.Collector, err = collector.Start(ctx, cfg); err != nil {
+		return nil, err
+	}
+	control := o.Endpoints(s.Report)
+	status.Control(control, s.Collector)
+	s.routes.Store(control)
+	if o.Alert != "" {
+		s.alert = alert.Start(alert.Config{To: o.Alert, Level: o.AlertLevel, Stats: s.Collector.Stats, Diagnostics: log})
+	}
+	return s, nil
+}
+
+// Report returns the collector's numbers. ready is false during the start.
+func (s *Service) Report() (r status.Report, ready bool) {
+	if s.routes.Load() == nil {
+		return status.Report{}, false
+	}
+	return status.Of(s.Collector)()
+}
+
+// PageURL is the address of the status page, with its token if it needs one; "" without a page.
+func (s *Service) PageURL() string {
+	if s.page == nil {
+		return ""
+	}
+	return s.page.URL
+}
+
+// Close stops the listeners and sends pending alerts, which may take some seconds.
+func (s *Service) Close() {
+	if s.page != nil {
+		_ = s.page.Close()
+	}
+	if s.socket != nil {
+		_ = s.socket.Close()
+	}
+	if s.alert != nil {
+		s.alert.Close()
+	}
+}

@@ -1,0 +1,135 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/micro"
+
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/pkg/collector"
+)
+
+// replyGap is how long a request waits for one more reply. NATS does not say how many subscribers it has reached.
+const replyGap = 300 * time.Millisecond
+
+// A bus is a connection that is made by the first request.
+type bus struct {
+	mu     sync.Mutex // held during a request, so that a failure belongs to it
+	conn   *nats.Conn
+	events chan error // nil: connected
+}
+
+func (b *bus) close() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.conn != nil {
+		b.conn.Close()
+	}
+}
+
+func (b *bus) connectLocked(ctx context.Context, cfg natsconn.Config) (err error) {
+	for len(b.events) > 0 {
+		<-b.events
+	}
+	if b.conn == nil {
+		events := make(chan error, 16)
+		notify := func(_ *nats.Conn, err error) {
+			select {
+			case events <- err:
+			default:
+			}
+		}
+		cfg.Name, b.events = "logbraid control", events
+		hooks := natsconn.Hooks{Connected: func(nc *nats.Conn) { notify(nc, nil) }, Error: notify}
+		if b.conn, err = natsconn.Connect(cfg, slog.New(slog.DiscardHandler), hooks); err != nil {
+			return err
+		}
+	}
+	for !b.conn.IsConnected() {
+		select {
+		case failure := <-b.events: // another server of the list may answer
+			err = cmp.Or(failure, err)
+		case <-ctx.Done():
+			return cmp.Or(err, context.Cause(ctx))
+		}
+	}
+	return nil
+}
+
+// gather sends one request and passes each reply to take, which reports whether more are known to be due. It ends when
+// none is due and none has come for replyGap, or with ctx. No reply at all is an error.
+func (c *Client) gather(ctx context.Context, subject string, request []byte, take func(reply []byte) (due bool, err error)) error {
+	b := &c.bus
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if err := b.connectLocked(ctx, c.NATS.NATS); err != nil {
+		return err
+	}
+	replies := make(chan *nats.Msg, 4096)
+	sub, err := b.conn.ChanSubscribe(b.conn.NewInbox(), replies)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = sub.Unsubscribe() }()
+	if err := b.conn.PublishRequest(subject, sub.Subject, request); err != nil {
+		return err
+	}
+	var quiet <-chan time.Time // nil until the first reply
+	for {
+		select {
+		case m := <-replies:
+			if m.Header.Get("Status") == "503" {
+				return fmt.Errorf("%w for the prefix %q on this NATS server", status.ErrNotRunning, c.prefix())
+			}
+			if wrong := m.Header.Get(micro.ErrorHeader); wrong != "" {
+				return errors.New(wrong)
+			}
+			due, err := take(m.Data)
+			if err != nil {
+				return err
+			}
+			if quiet = time.After(replyGap); due {
+				quiet = time.After(AnswerTime)
+			}
+		case err := <-b.events:
+			if errors.Is(err, nats.ErrPermissionViolation) {
+				return err
+			}
+		case <-quiet:
+			return nil
+		case <-ctx.Done():
+			if quiet != nil {
+				return nil
+			}
+			return fmt.Errorf("no reply on %s: %w", subject, context.Cause(ctx))
+		}
+	}
+}
+
+func (c *Client) prefix() string { return cmp.Or(c.NATS.Prefix, "logs") }
+
+func (c *Client) statsOverNATS(ctx context.Context) (reports []status.Report, err error) {
+	err = c.gather(ctx, c.prefix()+"-stats", nil, func(reply []byte) (bool, error) {
+		var s collector.Stats
+		if err := json.Unmarshal(reply, &s); err != nil {
+			return false, fmt.Errorf("read stats: %w", err)
+		}
+		reports = append(reports, status.NewReport(s))
+		return false, nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("ask the collector: %w", err)
+	}
+	slices.SortFunc(reports, func(a, b status.Report) int { return cmp.Or(cmp.Compare(a.Dir, b.Dir), cmp.Compare(a.Run, b.Run)) })
+	return reports, nil
+}

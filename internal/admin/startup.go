@@ -1,0 +1,76 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"sync/atomic"
+	"time"
+)
+
+// A startup remembers the collector's last warning, which is why a start that takes long has not finished.
+type startup struct {
+	began   time.Time
+	warning atomic.Pointer[string]
+}
+
+func newStartup() *startup { return &startup{began: time.Now()} }
+
+func (s *startup) String() string {
+	text := fmt.Sprintf("the collector is starting, for %s now", time.Since(s.began).Round(time.Second))
+	if warning := s.warning.Load(); warning != nil {
+		text += ": " + *warning
+	}
+	return text
+}
+
+// explain answers with the state of the start until it is over. Liveness and metrics are always next's.
+func (s *startup) explain(next http.Handler, over func() bool) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if over() || r.URL.Path == "/livez" || r.URL.Path == "/metrics" {
+			next.ServeHTTP(w, r)
+			return
+		}
+		http.Error(w, s.String(), http.StatusServiceUnavailable)
+	})
+}
+
+// watch returns a logger that passes everything on to log.
+func (s *startup) watch(log *slog.Logger) *slog.Logger {
+	return slog.New(warnings{log.Handler(), &s.warning})
+}
+
+// warnings is a slog.Handler that keeps the text of the last warning.
+type warnings struct {
+	next slog.Handler
+	last *atomic.Pointer[string]
+}
+
+func (h warnings) Enabled(ctx context.Context, level slog.Level) bool {
+	return level >= slog.LevelWarn || h.next.Enabled(ctx, level)
+}
+
+func (h warnings) Handle(ctx context.Context, r slog.Record) error {
+	if r.Level >= slog.LevelWarn {
+		text := r.Message
+		for a := range r.Attrs {
+			if a.Key == "error" || a.Key == "reason" {
+				text += ": " + a.Value.String()
+			}
+		}
+		h.last.Store(&text)
+	}
+	if !h.next.Enabled(ctx, r.Level) {
+		return nil
+	}
+	return h.next.Handle(ctx, r)
+}
+
+func (h warnings) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return warnings{h.next.WithAttrs(attrs), h.last}
+}
+
+func (h warnings) WithGroup(name string) slog.Handler {
+	return warnings{h.next.WithGroup(name), h.last}
+}

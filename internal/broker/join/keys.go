@@ -1,0 +1,194 @@
+package join
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/hex"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/filesystem"
+)
+
+// secretSize is the length of a token's secret in bytes.
+const secretSize = 16
+
+// ErrNotListening comes when the last master on a directory accepted no workers from other machines.
+var ErrNotListening = errors.New("the master accepts no workers from other machines: start it with --listen HOST:PORT (LOGBRAID_LISTEN, Config.Listen)")
+
+// ErrRefused comes from [Keys.Check] for a credential that is revoked, or never was one.
+var ErrRefused = errors.New("the join token is not valid")
+
+// Keys are a master's files for joining, all 0600, in a directory of its state:
+//
+//	server.pem  the certificate and its private key
+//	key         signs secrets; replacing it revokes every token
+//	token       the current token; missing if the last master did not listen
+//	host        the machine of that master, see hostID
+//
+// A secret is the signature of prefix and app, so the master keeps no list, and the token of an earlier start stays
+// valid for its app.
+type Keys struct{ dir string }
+
+// KeysIn returns the keys of the master with this state directory.
+func KeysIn(state string) Keys { return Keys{filepath.Join(state, "join")} }
+
+func (k Keys) path(name string) string { return filepath.Join(k.dir, name) }
+
+// TokenFile is the path of the current token.
+func (k Keys) TokenFile() string { return k.path("token") }
+
+// Certificate returns the server's certificate, which it makes at the first call. Only the holder of the directory's lock
+// calls it.
+func (k Keys) Certificate() (tls.Certificate, error) {
+	text, err := k.keep("server.pem", newCertificate)
+	if err != nil {
+		return tls.Certificate{}, fmt.Errorf("load the server's certificate: %w", err)
+	}
+	cert, err := tls.X509KeyPair(text, text)
+	if err == nil {
+		cert.Leaf, err = x509.ParseCertificate(cert.Certificate[0])
+	}
+	if err != nil {
+		return cert, fmt.Errorf("load the server's certificate: %w; restore %s, or delete it and give the workers a new join token", err, k.path("server.pem"))
+	}
+	return cert, nil
+}
+
+// keep reads a file, which it creates first if it is missing.
+func (k Keys) keep(name string, create func() ([]byte, error)) ([]byte, error) {
+	text, err := os.ReadFile(k.path(name))
+	if !errors.Is(err, fs.ErrNotExist) {
+		return text, err
+	}
+	if err := os.MkdirAll(k.dir, 0o700); err != nil {
+		return nil, err
+	}
+	if text, err = create(); err != nil {
+		return nil, err
+	}
+	return text, filesystem.WriteSecret(k.path(name), string(text))
+}
+
+// newCertificate names no host and never expires (RFC 5280, 4.1.2.5): workers compare its key, nothing else.
+func newCertificate() ([]byte, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, err
+	}
+	self := &x509.Certificate{
+		Subject:   pkix.Name{CommonName: "logbraid master"},
+		NotBefore: time.Now(), NotAfter: time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC),
+		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+	}
+	cert, err := x509.CreateCertificate(rand.Reader, self, self, key.Public(), key)
+	if err != nil {
+		return nil, err
+	}
+	private, err := x509.MarshalPKCS8PrivateKey(key)
+	return append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...), err
+}
+
+func newKey() ([]byte, error) { return []byte(rand.Text() + rand.Text() + "\n"), nil }
+
+// Issue adds fingerprint and secret to t and makes it the current token, of a master on this machine.
+func (k Keys) Issue(t Token) error {
+	cert, err := k.Certificate()
+	if err != nil {
+		return err
+	}
+	t.Fingerprint = fingerprint(cert.Leaf)
+	if _, err = k.keep("key", newKey); err == nil {
+		err = errors.Join(filesystem.WriteSecret(k.path("host"), hostID()), k.store(t))
+	}
+	if err != nil {
+		return fmt.Errorf("issue join token: %w", err)
+	}
+	return nil
+}
+
+func (k Keys) store(t Token) (err error) {
+	if t.Secret, err = k.sign(t.Prefix, t.App); err != nil {
+		return err
+	}
+	return filesystem.WriteSecret(k.TokenFile(), t.Encode()+"\n")
+}
+
+func (k Keys) sign(prefix, app string) (string, error) {
+	key, err := os.ReadFile(k.path("key"))
+	if err != nil {
+		return "", err
+	}
+	if len(key) < sha256.Size {
+		return "", fmt.Errorf(`%s is damaged; "collector join-token --revoke" replaces it`, k.path("key"))
+	}
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte(wire.Token(prefix) + "." + wire.Token(app)))
+	return hex.EncodeToString(mac.Sum(nil)[:secretSize]), nil
+}
+
+// Withdraw notes that the master does not listen. Tokens are valid again when one does.
+func (k Keys) Withdraw() error {
+	if err := os.Remove(k.TokenFile()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("withdraw join token: %w", err)
+	}
+	return nil
+}
+
+// Token returns the current token, or ErrNotListening.
+func (k Keys) Token() (Token, error) {
+	t, err := Read("", k.TokenFile())
+	if errors.Is(err, fs.ErrNotExist) {
+		return t, ErrNotListening
+	}
+	return t, err
+}
+
+// Revoke makes every token invalid, whether a master runs or not, and replaces the current one.
+func (k Keys) Revoke() error {
+	key, _ := newKey()
+	err := filesystem.WriteSecret(k.path("key"), string(key))
+	if errors.Is(err, fs.ErrNotExist) {
+		return ErrNotListening
+	}
+	if t, none := k.Token(); err == nil && none == nil {
+		err = k.store(t)
+	}
+	if err != nil {
+		return fmt.Errorf("revoke join tokens: %w", err)
+	}
+	return nil
+}
+
+// Check returns the app for which a [Token.Credential] may publish under the prefix. An error other than ErrRefused
+// says that the key cannot be read now.
+func (k Keys) Check(credential, prefix string) (app string, err error) {
+	parts := strings.Split(credential, ".")
+	if len(parts) != 4 {
+		return "", ErrRefused
+	}
+	want := Token{Prefix: prefix}
+	if want.App, err = wire.Untoken(parts[2]); err != nil {
+		return "", ErrRefused
+	}
+	switch want.Secret, err = k.sign(prefix, want.App); {
+	case errors.Is(err, fs.ErrNotExist), err == nil && !hmac.Equal([]byte(credential), []byte(want.Credential())):
+		return "", ErrRefused
+	case err != nil:
+		return "", err
+	}
+	return want.App, nil
+}

@@ -1,0 +1,127 @@
+// Package join is how a worker on another machine reaches an embedded master: one token that holds the master's
+// address, the fingerprint of its key, and a secret.
+//
+//	token.go   the token's format, and the worker's check of the server
+//	keys.go    what the master keeps: certificate, signing key, current token
+//	host.go    whether a process is on the master's machine, and where it buffers if not
+package join
+
+import (
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"strconv"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// Inbox is the prefix of the subjects on which joined workers get their acknowledgements.
+const Inbox = "_INBOX_" + User
+
+// User begins the credential of a joined worker. No worker's name in a subject holds a "=".
+const User = "=join"
+
+// version begins a token.
+const version = "logbraid1"
+
+// A Token is written as one word:
+//
+//	logbraid1/ADDRESS[+ADDRESS...]/PREFIX/STREAM/APP/FINGERPRINT/SECRET
+//
+// Names are escaped as in subjects. It holds no comma, at which Slurm's --export would split it.
+type Token struct {
+	Addresses           []string // host:port, tried in order
+	Prefix, Stream, App string
+	Fingerprint         string // SHA-256 of the server's public key, in hex
+	Secret              string // see Keys.sign
+}
+
+// Encode returns the token's text, secret included.
+func (t Token) Encode() string {
+	return strings.Join([]string{
+		version, strings.Join(t.Addresses, "+"), wire.Token(t.Prefix), wire.Token(t.Stream), wire.Token(t.App), t.Fingerprint, t.Secret,
+	}, "/")
+}
+
+var errDamaged = errors.New(`the join token is cut off or damaged: copy the whole line that "collector join-token" prints`)
+
+// Parse reads a token. White space, quotes and a byte order mark around it are ignored. Errors never repeat the text.
+func Parse(text string) (Token, error) {
+	parts := strings.Split(strings.Trim(text, " \t\r\n\"'\ufeff"), "/")
+	switch {
+	case !strings.HasPrefix(parts[0], "logbraid"):
+		return Token{}, errors.New(`not a join token: run "collector join-token" on the master's machine; a file's path belongs in LOGBRAID_JOIN_FILE`)
+	case parts[0] != version:
+		return Token{}, errors.New("the join token is of a newer version of logbraid: upgrade this worker")
+	case len(parts) != 7 || !isHex(parts[5], sha256.Size) || !isHex(parts[6], secretSize):
+		return Token{}, errDamaged
+	}
+	t := Token{Addresses: strings.Split(parts[1], "+"), Fingerprint: parts[5], Secret: parts[6]}
+	for i, name := range []*string{&t.Prefix, &t.Stream, &t.App} {
+		var err error
+		if *name, err = wire.Untoken(parts[2+i]); err != nil || *name == "" {
+			return Token{}, errDamaged
+		}
+	}
+	for _, address := range t.Addresses {
+		if CheckAddress(address) != nil {
+			return Token{}, errDamaged
+		}
+	}
+	return t, nil
+}
+
+// CheckAddress reports why a text is no HOST:PORT that a worker could dial.
+func CheckAddress(address string) error {
+	host, port, err := net.SplitHostPort(address)
+	n, _ := strconv.Atoi(port)
+	if err != nil || host == "" || n < 1 || n > 65535 || strings.ContainsAny(address, "/+,@?#% \t\r\n") {
+		return errors.New("not HOST:PORT")
+	}
+	return nil
+}
+
+func isHex(text string, size int) bool {
+	b, err := hex.DecodeString(text)
+	return err == nil && len(b) == size
+}
+
+// Read parses text or, if that is empty, the file.
+func Read(text, file string) (Token, error) {
+	if text == "" {
+		b, err := os.ReadFile(file)
+		if err != nil {
+			return Token{}, err
+		}
+		text = string(b)
+	}
+	return Parse(text)
+}
+
+// Credential is what the worker presents to the server as its NATS token, once it has checked the server.
+func (t Token) Credential() string {
+	return strings.Join([]string{User, wire.Token(t.Prefix), wire.Token(t.App), t.Secret}, ".")
+}
+
+// CheckServer is a VerifyConnection of crypto/tls: it ends the handshake unless the server has the token's key.
+func (t Token) CheckServer(state tls.ConnectionState) error {
+	if len(state.PeerCertificates) == 0 {
+		return errors.New("the server has no certificate")
+	}
+	if got := fingerprint(state.PeerCertificates[0]); got != t.Fingerprint {
+		return fmt.Errorf("the server's fingerprint %s is not the one in the join token, so nothing was sent: "+
+			`it is another master, or its log directory is new; get a token with "collector join-token"`, got)
+	}
+	return nil
+}
+
+func fingerprint(cert *x509.Certificate) string {
+	sum := sha256.Sum256(cert.RawSubjectPublicKeyInfo)
+	return hex.EncodeToString(sum[:])
+}

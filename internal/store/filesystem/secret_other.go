@@ -1,0 +1,7 @@
+//go:build !unix
+
+package filesystem
+
+import "os"
+
+func giveToDirOwner(*os.File) {}
