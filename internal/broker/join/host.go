@@ -77,6 +77,15 @@ func (t Token) BufferDir() (string, error) {
 	return makeDir(base, name)
 }
 
+// BuffersPrefix begins the name of the directory in which a master keeps buffers outside its log directory.
+const BuffersPrefix = "logbraid-buffer-"
+
+// MastersBuffers reports whether dir is the buffer directory of the master with this state directory, not one that a
+// user has chosen for a worker. Neither need exist on this machine.
+func MastersBuffers(state, dir string) bool {
+	return filepath.Dir(dir) == state || strings.HasPrefix(filepath.Base(dir), BuffersPrefix)
+}
+
 // StateDir makes a directory for buffers where a user's programs keep what outlives them, by the XDG Base Directory
 // Specification. name says which log they are for, so that the records of a dead worker do not get into another.
 func StateDir(name string) (string, error) {

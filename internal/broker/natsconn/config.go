@@ -26,6 +26,9 @@ const DefaultURL = "nats://127.0.0.1:4222"
 // be read or do not hold what they should. It never connects. The settings are
 // named by their variables. No value of a credential is ever part of a problem.
 func Problems(of Config) problem.List {
+	if Joins(of) {
+		return joinProblems(of)
+	}
 	c := config{of}
 	var l problem.List
 	c.checkAddress(&l)

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -52,14 +53,21 @@ func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 	if err := Problems(cfg).Err(); err != nil {
 		return nil, err
 	}
+	e := &events{log: log, hooks: hooks, joins: Joins(cfg)}
+	var pin []nats.Option
+	if e.joins {
+		var err error
+		if cfg, pin, err = joined(cfg); err != nil {
+			return nil, err
+		}
+	}
 	c := config{cfg}
-	e := &events{log: log, hooks: hooks}
 	d := &dialer{cfg: c, events: e}
 	opts, list, err := options(c, d)
 	if err != nil {
 		return nil, err
 	}
-	nc, err := nats.Connect(list, append(opts, e.options()...)...)
+	nc, err := nats.Connect(list, slices.Concat(opts, pin, e.options())...)
 	if err != nil {
 		return nil, fmt.Errorf("connect to NATS: %w", err)
 	}

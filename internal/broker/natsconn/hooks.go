@@ -114,6 +114,7 @@ func isRemoteAlert(err error) bool {
 type events struct {
 	log   *slog.Logger
 	hooks Hooks
+	joins bool // with a join token
 
 	mu   sync.Mutex
 	last string // failure that was logged, since the connection was there
@@ -157,6 +158,9 @@ func (e *events) disconnected(nc *nats.Conn, err error) {
 func (e *events) failed(nc *nats.Conn, sub *nats.Subscription, err error) {
 	if err = mapError(sub, err); err == nil {
 		return
+	}
+	if e.joins {
+		err = joinError(err)
 	}
 	e.mu.Lock()
 	if text := err.Error(); text != e.last || time.Since(e.at) >= repeatAfter {

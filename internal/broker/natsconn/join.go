@@ -1,0 +1,62 @@
+package natsconn
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/broker/join"
+)
+
+// Joins reports whether a join token says where the server is. The other settings are then not read.
+func Joins(cfg Config) bool { return cfg.InProcess == nil && (cfg.Join != "" || cfg.JoinFile != "") }
+
+func joinProblems(cfg Config) (l problem.List) {
+	switch _, err := join.Read(cfg.Join, cfg.JoinFile); {
+	case cfg.Join != "" && cfg.JoinFile != "":
+		l.Add("LOGBRAID_JOIN", "", "set together with LOGBRAID_JOIN_FILE: keep one", "")
+	case err != nil && cfg.Join != "":
+		l.Add("LOGBRAID_JOIN", "", err.Error(), "")
+	case err != nil: // without the value, which may be a token in the wrong variable
+		l.Add("LOGBRAID_JOIN_FILE", "", reason(err), "/run/secrets/logbraid-join")
+	}
+	return l
+}
+
+// joined returns the configuration that a join token stands for, and the options that complete it. A token file is read
+// again at each attempt, for its fingerprint and secret.
+func joined(cfg Config) (Config, []nats.Option, error) {
+	token, err := join.Read(cfg.Join, cfg.JoinFile)
+	if err != nil {
+		return cfg, nil, fmt.Errorf("read join token: %w", err)
+	}
+	// nats.go makes one attempt at a time, the handshake before the credential. So a secret only goes to a server that
+	// has shown the key of the same token.
+	pinned := &tls.Config{
+		MinVersion:         tls.VersionTLS13,
+		InsecureSkipVerify: true, // no authority signs it: VerifyConnection compares its key
+		VerifyConnection: func(state tls.ConnectionState) error {
+			if now, err := join.Read(cfg.Join, cfg.JoinFile); err == nil {
+				token = now
+			}
+			return token.CheckServer(state)
+		},
+	}
+	opts := []nats.Option{nats.Secure(pinned), nats.DontRandomize(), nats.TokenHandler(func() string { return token.Credential() })}
+	return Config{Name: cfg.Name, URL: "tls://" + strings.Join(token.Addresses, ",tls://"), Inbox: join.Inbox}, opts, nil
+}
+
+// joinError says in the terms of joining why a server did not let us in.
+func joinError(err error) error {
+	switch {
+	case errors.Is(err, nats.ErrAuthorization):
+		return fmt.Errorf(`the master refuses the join token: it was revoked, or the master's prefix has changed; records stay buffered; get a new one with "collector join-token": %w`, nats.ErrAuthorization)
+	case errors.Is(err, nats.ErrSecureConnWanted):
+		return fmt.Errorf("the server at the join token's address offers no TLS: start the master with --listen HOST:PORT: %w", nats.ErrSecureConnWanted)
+	}
+	return err
+}

@@ -1,0 +1,70 @@
+package publisher
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/broker/join"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+)
+
+// joined completes a configuration from its join token: app, prefix, stream, and a buffer directory on this machine.
+//
+// Launchers such as srun carry a master's WorkerEnv to other machines, where its loopback address and buffer directory
+// are of no use. A token replaces them there: the one that was given, else the master's own if its log directory is shared.
+// On the master's machine they stay in force.
+func (c Config) joined() Config {
+	if c.NATS.InProcess != nil {
+		return c
+	}
+	if c.NATS.URLFile != "" {
+		state := filepath.Dir(c.NATS.URLFile)
+		keys := join.KeysIn(state)
+		masters, unseen := keys.Token()
+		given, _ := join.Read(c.NATS.Join, c.NATS.JoinFile)
+		switch {
+		case unseen == nil && keys.Local() && given.Fingerprint == masters.Fingerprint:
+			c.NATS.Join, c.NATS.JoinFile = "", ""
+		case unseen == nil && !keys.Local() && !natsconn.Joins(c.NATS):
+			c.NATS.JoinFile = keys.TokenFile()
+		}
+		if natsconn.Joins(c.NATS) && join.MastersBuffers(state, c.BufferDir) {
+			c.BufferDir = ""
+		}
+		if natsconn.Joins(c.NATS) {
+			c.App = "" // the master's of today; an older token is for the app of its day
+		}
+	}
+	if !natsconn.Joins(c.NATS) {
+		return c
+	}
+	c.NATS = natsconn.Config{Name: c.NATS.Name, Join: c.NATS.Join, JoinFile: c.NATS.JoinFile}
+	token, err := join.Read(c.NATS.Join, c.NATS.JoinFile)
+	if err != nil {
+		return c // natsconn.Problems names it
+	}
+	c.App, c.Prefix, c.Stream = cmp.Or(c.App, token.App), token.Prefix, token.Stream
+	if c.BufferDir == "" {
+		c.BufferDir, _ = token.BufferDir() // joinProblems names the error
+	}
+	return c
+}
+
+// joinProblems finds what contradicts the join token, after joined.
+func (c Config) joinProblems() (l problem.List) {
+	token, err := join.Read(c.NATS.Join, c.NATS.JoinFile)
+	if err != nil || !natsconn.Joins(c.NATS) {
+		return nil
+	}
+	if c.App != token.App {
+		l.Add("LOGBRAID_APP", c.App, fmt.Sprintf("the join token may only publish for the app %q: leave this unset", token.App), "")
+	}
+	if c.BufferDir == "" {
+		if _, err := token.BufferDir(); err != nil {
+			l.Add("LOGBRAID_BUFFER_DIR", "", "not set, and the default cannot be used: "+err.Error(), "/var/tmp/logbraid")
+		}
+	}
+	return l
+}
