@@ -62,7 +62,7 @@ func AppendText(dst, line []byte, o TextOptions) []byte {
 		}
 	}
 	dst = append(dst, ']', ' ')
-	dst = appendShown(dst, v.msg, false) // without quotes: it is there to be read
+	dst = v.appendMessage(dst, fields)
 
 	for _, f := range fields {
 		dst = appendField(dst, f.key, f.value, paint)

@@ -29,9 +29,16 @@ type Defaults struct {
 // that Docker or Kubernetes wrapped is read as what it was before.
 func Adopt(dst *encode.Line, raw []byte, d Defaults) {
 	raw = withoutColours(bytes.TrimRight(raw, "\r\n"))
-	if !d.unwrap(dst, raw) {
-		d.start(dst, readHead(raw), raw)
+	e, inner, wrapped := openCRI(raw)
+	if wrapped {
+		d.Time, raw = e.time, inner
 	}
+	if !d.startJSON(dst, raw) {
+		h := readHead(raw)
+		d.start(dst, h, raw)
+		h.addPairs(dst, raw)
+	}
+	e.addFields(dst)
 }
 
 // colours are the sequences that only colour text: ESC [ ... m, and the ESC [ K that some programs put behind each. All
@@ -46,10 +53,27 @@ func withoutColours(line []byte) []byte {
 	return colours.ReplaceAll(line, nil)
 }
 
-// unwrap starts dst with a line that is JSON, or that Kubernetes has wrapped. It returns false for any other.
-func (d Defaults) unwrap(dst *encode.Line, raw []byte) bool {
-	text := trimSpace(raw)
-	return len(text) > 0 && (text[0] == '{' && adoptJSON(dst, text, d) || isDigit(text[0]) && adoptCRI(dst, text, d))
+// controls are a byte order mark and terminal commands at the start of a line. They stay in a message, but hide no head.
+var controls = regexp.MustCompile("^(\ufeff|\x1b\\[[0-?]*[ -/]*[@-~]|\x1b\\][^\a\x1b]*(\a|\x1b\\\\)|\x1b[ -/]*[0-~])+")
+
+func withoutLeadingControls(line []byte) []byte {
+	if len(line) == 0 || line[0] != 0x1b && line[0] != 0xef {
+		return line
+	}
+	return line[len(controls.Find(line)):]
+}
+
+// startJSON starts dst with a line that is a JSON object. It returns false for any other.
+func (d Defaults) startJSON(dst *encode.Line, raw []byte) bool {
+	text := trimSpace(withoutLeadingControls(raw))
+	if !hasPrefix(text, "{") {
+		return false
+	}
+	if adoptLoguru(dst, text, d) || adoptJSON(dst, text, d) {
+		return true
+	}
+	quoted, found := quoteNonFinite(text)
+	return found && d.startJSON(dst, quoted)
 }
 
 // start begins a record with what the line says of itself, and the defaults for the rest.
@@ -68,23 +92,6 @@ func (d Defaults) start(dst *encode.Line, h head, msg []byte) {
 	if d.Foreign {
 		dst.Foreign()
 	}
-}
-
-// adoptCRI reads what Kubernetes' runtimes write: "2026-12-22T10:00:00.123456789Z stdout F the line".
-func adoptCRI(dst *encode.Line, raw []byte, d Defaults) bool {
-	stamp, rest, _ := bytes.Cut(raw[:min(len(raw), 64)], []byte(" "))
-	stream, rest, _ := bytes.Cut(rest, []byte(" "))
-	if string(stream) != "stdout" && string(stream) != "stderr" || !hasPrefix(rest, "F ") && !hasPrefix(rest, "P ") {
-		return false
-	}
-	at, ok := parseStamp(stamp)
-	if !ok {
-		return false
-	}
-	d.Time = at
-	Adopt(dst, raw[len(stamp)+len(" stdout F "):], d)
-	dst.Str("stream", string(stream))
-	return true
 }
 
 // validText returns line with every byte that is not UTF-8 as the character that Latin-1 has for it, so

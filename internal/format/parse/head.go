@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/textline"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -14,6 +15,7 @@ type head struct {
 	logger []byte       // aliases the line
 	word   []byte       // it may be the logger's name, or the message's first word: "INFO search: ..."
 	time   time.Time    // zero: none, or one without date or zone
+	logfmt bool         // the whole line is key=value pairs
 	timed  bool         // a time of any form stands in front
 }
 
@@ -28,7 +30,7 @@ const (
 // before it but names, numbers, brackets and signs. A word of a sentence never counts: "0 errors",
 // "log level is ERROR". When in doubt there is no level, for a wrong one is worse.
 func readHead(line []byte) head {
-	line = bytes.TrimPrefix(line, []byte("\ufeff"))
+	line = withoutLeadingControls(line)
 	if h, ok := matchShape(line); ok {
 		return h
 	}
@@ -41,6 +43,7 @@ func readHead(line []byte) head {
 			break
 		}
 	}
+	s.readColumns(line[s.stampEnd:min(len(line), headBytes)])
 	return s.head
 }
 
@@ -49,6 +52,10 @@ type headScanner struct {
 	head
 	rest []byte // of the line
 	last item   // what stood before it
+
+	read     int  // bytes taken
+	stampEnd int  // behind the time, if the line begins with one in digits
+	asctime  bool // that time ends like Python's, in a comma and milliseconds
 }
 
 type item int
@@ -61,29 +68,37 @@ const (
 
 // take goes on behind an item of n bytes.
 func (s *headScanner) take(what item, n int) bool {
-	s.last, s.rest = what, s.rest[n:]
+	s.last, s.rest, s.read = what, s.rest[n:], s.read+n
 	return true
 }
 
 // item reads the next item. It returns false at the head's end.
 func (s *headScanner) item() bool {
 	if !s.timed {
-		if n := scanTime(s.rest); n > 0 {
-			s.setTime(s.rest[:n])
+		if n := textline.ScanTime(s.rest); n > 0 {
+			s.takeTime(s.rest[:n], n)
 			return s.take(stamp, n)
 		}
 	}
 	switch c := s.rest[0]; {
 	case isBracket(c):
 		return s.group()
-	case isDigit(c) || isLetter(c) || c == '/':
+	case isDigit(c) || isLetter(c) || c == '/' || c == '_':
 		return s.word()
 	}
 	return s.timed && s.take(something, 1)
 }
 
+// takeTime notes a time, which with its brackets is the next n bytes.
+func (s *headScanner) takeTime(text []byte, n int) {
+	s.setTime(text)
+	if s.read == 0 && isDigit(text[0]) {
+		s.stampEnd, s.asctime = n, len(text) > 4 && text[len(text)-4] == ','
+	}
+}
+
 func (h *head) setTime(text []byte) {
-	h.time, _ = parseStamp(text)
+	h.time, _ = textline.ParseTime(text)
 	h.timed = true
 }
 
@@ -99,8 +114,15 @@ func (s *headScanner) group() bool {
 		return false
 	}
 	text := bytes.TrimSpace(s.rest[1:end])
-	if n := scanTime(text); n > 0 && !s.timed {
-		s.setTime(text[:n])
+	if len(text) > 2 && text[1] == ' ' && s.read == 0 { // "[W 2026-12-22 10:00:00,123]"
+		if n := textline.ScanTime(text[2:]); n > 0 {
+			s.setTime(text[2 : 2+n])
+			s.level = levelByLetter(text[0])
+			return false
+		}
+	}
+	if n := textline.ScanTime(text); n > 0 && !s.timed {
+		s.takeTime(text[:n], end+1)
 		text, _, _ = bytes.Cut(bytes.TrimLeft(text[n:], ":, "), []byte(" ")) // "[2026-12-22T10:00:00Z WARN app::store]"
 	}
 	s.take(something, end+1)
@@ -156,7 +178,9 @@ func (s *headScanner) word() bool {
 	case isDigit(word[0]):
 		return (s.timed || next[0] == '[') && s.take(something, n)
 	case hasPrefix(behind, " - "):
-		s.logger = word
+		if !isProcessName(word) {
+			s.logger = word
+		}
 	case !bytes.ContainsAny(word, ".[/@_-0123456789") && (isLetter(next[0]) || isDigit(next[0])) && bytes.IndexByte(next, '[') < 0:
 		return false // the sentence begins
 	}
@@ -248,32 +272,6 @@ func nameLen(b []byte) int {
 		}
 	}
 	return len(b)
-}
-
-// readLogfmt reads a line of key=value, which has its level, its time and its logger anywhere.
-func readLogfmt(b []byte) (h head, ok bool) {
-	b = b[:min(len(b), headBytes)]
-	for {
-		key, value, found := bytes.Cut(b, []byte("="))
-		if !found || bytes.IndexByte(key, ' ') >= 0 {
-			return h, ok
-		}
-		end := " "
-		if hasPrefix(value, `"`) {
-			value, end = value[1:], `"`
-		}
-		value, b, _ = bytes.Cut(value, []byte(end))
-		b = bytes.TrimLeft(b, " ")
-		switch string(key) {
-		case "level", "lvl", "severity", "loglevel", "log.level":
-			h.level, _ = record.ParseLevel(textOf(value))
-			ok = ok || h.level != 0
-		case "time", "ts", "t", "timestamp":
-			h.setTime(value)
-		case "logger":
-			h.logger = value
-		}
-	}
 }
 
 // levelByWord knows the words that loggers write for their levels, in any case.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"time"
+	"unicode"
 
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -28,8 +29,15 @@ type joiner struct {
 	progress
 	copy []byte // of prev, if it is not the first line
 
-	named bool // the stream shows loggers: a single word in their place is one, too
-	words int  // lines that had such a word
+	stderr       bool     // the stream is standard error
+	marksCrashes bool     // see Options
+	around       envelope // of the line at hand
+	together     bool     // that line came in one read with the one before it
+
+	named    bool // the stream shows loggers: a single word in their place is one, too
+	nameless bool // it had a line with time and level, and nothing in the logger's place
+	words    int  // lines that had such a word
+	mixed    bool // it had a record without a head: the program prints here as well
 }
 
 // A progress says how far the block is.
@@ -42,6 +50,8 @@ type progress struct {
 	blank   bool      // an empty one came behind it
 	awaits  bool      // the first line leads up to a trace
 	telling bool      // an exception's message may go on
+	inText  bool      // a message of several lines may go on, see continuesText
+	raised  bool      // the last line that is sure is, or follows, the exception behind Python's frames
 	python  bool      // it is a trace of Python's, which ends with the exception
 }
 
@@ -53,6 +63,8 @@ type block struct {
 	part    int // 0: all of it. Later parts have the same message, and go on with the rest
 	at      time.Time
 	head    head // the message's
+
+	envelope envelope // the message's
 }
 
 // open reports whether a record waits for more lines.
@@ -85,6 +97,7 @@ func (j *joiner) add(line []byte, at time.Time) {
 		return
 	}
 	k := j.kindOf(line)
+	j.noteText(line, k)
 	if k == unsure && j.unsure == maxUnsure || k == more && j.unsure > 0 && isSpace(line[0]) {
 		k = other
 	}
@@ -120,7 +133,7 @@ func (j *joiner) add(line []byte, at time.Time) {
 // begin opens a block with its first line.
 func (j *joiner) begin(line []byte, at time.Time) {
 	j.message = append(j.message, line...)
-	j.at, j.last, j.lines = at, at, 1
+	j.at, j.last, j.lines, j.envelope = at, at, 1, j.around
 	if line[0] == '{' && line[len(line)-1] == '}' { // JSON has all in one line
 		j.close()
 		return
@@ -128,13 +141,17 @@ func (j *joiner) begin(line []byte, at time.Time) {
 	j.head = readHead(j.message)
 	if len(j.head.word) > 0 {
 		j.words++
+	} else if j.head.timed && j.head.level != 0 && len(j.head.logger) == 0 {
+		j.nameless = true
 	}
-	if j.named = j.named || len(j.head.logger) > 0 || j.words > 2; j.named && j.head.logger == nil {
+	likely := !j.nameless && bytes.ContainsFunc(j.head.word, unicode.IsLower) // AH02155 is a code
+	if j.named = j.named || len(j.head.logger) > 0 || j.words > 2; (j.named || likely) && j.head.logger == nil {
 		j.head.logger = j.head.word
 	}
 	j.prev = j.message
 	j.remember(line, other)
 	j.awaits = j.telling || j.head.level >= record.Error || j.leadsToTrace()
+	j.inText = j.head.level != 0 && hasSuffix(line, ":")
 }
 
 // remember notes what the next line's kind depends on.
@@ -158,6 +175,7 @@ func (j *joiner) flush() {
 func (j *joiner) close() {
 	again := slices.Clone(j.rest[j.sure:])
 	j.rest = j.rest[:j.sure]
+	j.mixed = j.mixed || j.head.level == 0 && !j.trace
 	if j.part == 0 || j.sure > 0 {
 		if j.part > 0 {
 			j.part++

@@ -21,6 +21,7 @@ var marks = []struct {
 }{
 	{`"""`, more}, // Python, around the trace of another process
 	{"Extension modules:", more},
+	{`> File "`, frame},   // Loguru
 	{"Caused by: ", more}, // Java
 	{"[signal ", unsure},  // Go
 	{"fatal error: ", unsure},
@@ -50,17 +51,21 @@ var marked = func() (first [256]bool) {
 
 // kindOf says what a line is to the open block.
 func (j *joiner) kindOf(line []byte) kind {
-	expected := j.trace || j.awaits
+	expected := j.trace || j.awaits || j.unsure > 0
 	switch {
 	case blank(line):
 		if expected {
 			return unsure
 		}
 		return other
+	case j.inText && j.continuesText(line):
+		return j.kindOfText()
 	case isSpace(line[0]):
 		return j.kindOfIndented(line)
 	case j.lines == 1 && j.part == 0 && j.completes(line):
 		return message
+	case !expected && j.head.level != 0 && j.together && string(line) == pythonTrace:
+		return unsure // exc_info below the level error
 	case !expected:
 		return other
 	}
@@ -79,7 +84,7 @@ func (j *joiner) kindOf(line []byte) kind {
 		!j.trace && j.unsure > 0 && isThrown(line):
 		return other // a trace of its own
 	case j.trace && isRegister(line),
-		j.trace && j.python && isSpace(j.prev[0]) && !isDrawn(j.prev) && nameBeforeColon(line) != nil: // the exception behind Python's frames
+		j.trace && j.python && !j.raised && isSpace(j.prev[0]) && !isDrawn(j.prev) && nameBeforeColon(line) != nil: // the exception behind Python's frames
 		return more
 	case isException(line):
 		// Behind the frames it is the next one's, but for causes, which Ruby and PHP print in this way.
@@ -97,6 +102,8 @@ func (j *joiner) kindOf(line []byte) kind {
 func (j *joiner) kindOfIndented(line []byte) kind {
 	text := trimSpace(line)
 	switch {
+	case j.mayBeCrash(text):
+		return other
 	case isFrame(text):
 		return frame
 	case !j.trace && indent(line) <= indent(j.message):

@@ -1,7 +1,6 @@
 package parse
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,6 +20,9 @@ type Options struct {
 	MaxRecord int              // bytes of a record, beyond which a line becomes several
 	TraceWait time.Duration    // how long an unfinished stack trace waits for its next line; zero: 300 ms
 	Now       func() time.Time // nil: time.Now
+	// MarksCrashes: the program prints an empty line before the traceback of an uncaught exception, so one that follows
+	// a log line directly belongs to that line.
+	MarksCrashes bool
 }
 
 const defaultTraceWait = 300 * time.Millisecond
@@ -42,8 +44,8 @@ func Read(ctx context.Context, r io.Reader, o Options, emit func(*encode.Line)) 
 	chunks := readChunks(r, stop)
 	for {
 		timer.Stop()
-		if s.joiner.open() {
-			timer.Reset(s.joiner.due().Sub(s.o.Now()))
+		if due, ok := s.due(); ok {
+			timer.Reset(due.Sub(s.o.Now()))
 		}
 		select {
 		case c := <-chunks:
@@ -52,7 +54,7 @@ func Read(ctx context.Context, r io.Reader, o Options, emit func(*encode.Line)) 
 				return readError(c.err)
 			}
 		case <-timer.C:
-			s.joiner.close()
+			s.expire()
 		case <-ctx.Done():
 			select {
 			case c := <-chunks:
@@ -99,88 +101,4 @@ func readChunks(r io.Reader, stop <-chan struct{}) <-chan chunk {
 		}
 	}()
 	return chunks
-}
-
-// A sink makes records of bytes:
-//
-//	bytes -> splitter -> lines -> joiner -> blocks -> records
-type sink struct {
-	o        Options
-	emit     func(*encode.Line)
-	splitter Splitter
-	joiner   joiner
-	now      time.Time    // when the bytes at hand came
-	level    record.Level // of the line whose parts are coming
-}
-
-func newSink(o Options, emit func(*encode.Line)) *sink {
-	if o.Now == nil {
-		o.Now = time.Now
-	}
-	if o.TraceWait <= 0 {
-		o.TraceWait = defaultTraceWait
-	}
-	s := &sink{o: o, emit: emit, splitter: Splitter{Max: o.MaxRecord, Terminal: !o.Plain}}
-	s.joiner = joiner{max: o.MaxRecord / 2, wait: o.TraceWait, give: s.block}
-	return s
-}
-
-func (s *sink) feed(b []byte) {
-	s.now = s.o.Now()
-	s.splitter.Feed(b, s.line)
-}
-
-// end gives out what waits for more.
-func (s *sink) end() {
-	s.splitter.Rest(s.line)
-	s.joiner.flush()
-}
-
-// line takes a line from the splitter, or part number part of an endless one.
-func (s *sink) line(line []byte, part int) {
-	if !s.o.Plain {
-		line = withoutColours(line)
-		if part == 0 {
-			s.joiner.add(line, s.now)
-			return
-		}
-	}
-	s.joiner.flush()
-	if part == 1 && !s.o.Plain {
-		s.level = levelOfStart(line)
-	}
-	if blank(line) {
-		return
-	}
-	level := s.o.Level
-	if part > 0 {
-		level = cmp.Or(s.level, level)
-	}
-	l := encode.GetLine()
-	l.Start(s.now, level, s.o.Logger, textOf(validText(line)))
-	if part > 0 {
-		l.Int("part", int64(part))
-	}
-	s.emit(l)
-}
-
-// levelOfStart returns the level of a line of which only the beginning is there.
-func levelOfStart(line []byte) record.Level {
-	if hasPrefix(line, "{") {
-		return levelOfObject(line)
-	}
-	return readHead(line).level
-}
-
-// block takes the lines of one record from the joiner.
-func (s *sink) block(b *block) {
-	l := encode.GetLine()
-	d := Defaults{Time: b.at, Level: s.o.Level, Logger: s.o.Logger}
-	if len(b.rest) > 0 || !d.unwrap(l, b.message) {
-		d.startBlock(l, b)
-	}
-	if b.part > 0 {
-		l.Int("part", int64(b.part))
-	}
-	s.emit(l)
 }

@@ -43,11 +43,12 @@ func (s *stream) feed(text string) {
 
 // wait lets time pass without output, as Read's timer does.
 func (s *stream) wait(d time.Duration) {
-	for end := s.now.Add(d); s.sink.joiner.open() && !s.sink.joiner.due().After(end); {
-		s.now = s.sink.joiner.due()
-		s.sink.joiner.close()
+	end := s.now.Add(d)
+	for due, ok := s.sink.due(); ok && !due.After(end); due, ok = s.sink.due() {
+		s.now = due
+		s.sink.expire()
 	}
-	s.now = s.now.Add(d)
+	s.now = end
 }
 
 func (s *stream) messages() (all []string) {
@@ -118,12 +119,14 @@ func FuzzStream(f *testing.F) {
 		limit = min(max(limit, 64), 1<<20)
 		text = strings.NewReplacer("\r", "", "{", "(", "\x1b", "").Replace(text) // see the tests of each
 		s := newStream(t, limit)
+		s.sink.depth = maxDepth // envelopes become fields, and have a test of their own
 		random := rand.New(rand.NewPCG(seed, 2))
 		for left := text; left != ""; {
 			n := min(1+random.IntN(300), len(left))
 			s.feed(left[:n])
 			left = left[n:]
 			if random.IntN(10) == 0 {
+				s.sink.unfinished.changed = false // a preview repeats text
 				s.wait(time.Duration(random.IntN(400)) * time.Millisecond)
 			}
 		}
@@ -248,9 +251,9 @@ func TestLongLineKeepsItsLevel(t *testing.T) {
 func TestLoggersWithoutADot(t *testing.T) {
 	const time = "2026-12-22 22:31:18,329 "
 	for want, text := range map[string]string{
-		"search.trial search": time + "INFO search.trial: fast=3\n" + time + "INFO search: best: trial 7\n",
-		" ":                   time + "INFO begin\n" + time + "INFO best: trial 7\n",
-		"  orders":            time + "INFO orders: a\n" + time + "INFO prices: b\n" + time + "INFO orders: c\n",
+		"search.trial search":  time + "INFO search.trial: fast=3\n" + time + "INFO search: best: trial 7\n",
+		" ":                    time + "INFO begin\n" + time + "INFO best: trial 7\n",
+		"orders prices orders": time + "INFO orders: a\n" + time + "INFO prices: b\n" + time + "INFO orders: c\n",
 	} {
 		s := newStream(t, 1<<12)
 		s.feed(text)

@@ -16,8 +16,12 @@ const pythonTrace = "Traceback (most recent call last):"
 func (d Defaults) startBlock(l *encode.Line, b *block) {
 	h, message, stack := b.head, b.message, bytes.TrimLeft(b.rest, "\n")
 	if !b.trace {
-		d.start(l, h, message)
+		if h.level == 0 && d.Level > record.Info && barEnd(message) == len(bytes.TrimRight(message, " ")) {
+			h.level = record.Info // progress is no warning, though it is drawn on standard error
+		}
+		d.start(l, h, b.envelope.asPrinted(message))
 		l.Stack(textOf(validText(stack)))
+		h.addPairs(l, message)
 		return
 	}
 	said := b.said()
@@ -29,11 +33,14 @@ func (d Defaults) startBlock(l *encode.Line, b *block) {
 			stack = append(append(bytes.Clone(message), '\n'), stack...)
 		}
 		message, h.level = said, max(readHead(said).level, record.Error)
+	} else {
+		message = b.envelope.asPrinted(message)
 	}
 	h.level = cmp.Or(h.level, record.Error)
 	d.start(l, h, message)
 	l.Str("error", textOf(validText(said)))
 	l.Stack(textOf(validText(stack)))
+	h.addPairs(l, b.message)
 }
 
 // said returns the line of a trace that says what happened: the last exception of a chain of Python's,
@@ -72,7 +79,7 @@ func saidByPython(stack []byte) []byte {
 	for {
 		line, after, more := bytes.Cut(rest, []byte("\n"))
 		switch {
-		case !hasPrefix(line, "  ") && !hasPrefix(line, "Traceback"):
+		case len(line) > 0 && !hasPrefix(line, "  ") && !hasPrefix(line, "> File ") && !hasPrefix(line, "Traceback"):
 			return rest
 		case !more:
 			return nil // the trace broke off

@@ -1,0 +1,121 @@
+package parse
+
+import (
+	"bytes"
+
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// Programs compose heads from a format string: time, level, logger, process and thread in any order, with the same few
+// separators. The scanner stops at a bare name, since a sentence may begin there. The rules here look further, and
+// ask for other evidence: the level spelled out in capitals, in a column of its own.
+
+// A column is a name in a head, with the separator behind it.
+type column struct{ name, gap []byte }
+
+// maxColumns is how many names may stand before the level.
+const maxColumns = 3
+
+// cutColumn returns the column that b begins with, and what follows it.
+func cutColumn(b []byte) (column, []byte) {
+	n := nameLen(b)
+	end := n + gapLen(b[n:])
+	return column{b[:n], b[n:end]}, b[end:]
+}
+
+func gapLen(b []byte) int {
+	for i, c := range b {
+		if !isSpace(c) && c != '|' && c != ':' && c != '[' && c != ']' && c != '-' {
+			return i
+		}
+	}
+	return len(b)
+}
+
+// setApart reports whether more than the space between two words follows the column.
+func (c column) setApart() bool { return len(c.gap) > 0 && string(c.gap) != " " }
+
+// sign is the separator without its spaces.
+func (c column) sign() string { return textOf(bytes.TrimSpace(c.gap)) }
+
+// readColumns completes the head from b, the line behind its time if it begins with one.
+func (s *headScanner) readColumns(b []byte) {
+	timed := s.stampEnd > 0
+	if timed {
+		b = b[gapLen(b):]
+	}
+	var before [maxColumns]column
+	for n := 0; ; n++ {
+		var c column
+		c, b = cutColumn(b)
+		if level := levelInCapitals(c.name); level != 0 {
+			if level == s.level || s.level == 0 && s.isLevelColumn(before[:n], c) {
+				s.level = level
+				s.loggerInColumns(before[:n], c, b)
+			}
+			return
+		}
+		if len(c.name) == 0 || n == maxColumns || !timed && !c.setApart() {
+			return
+		}
+		before[n] = c
+	}
+}
+
+func levelInCapitals(name []byte) record.Level {
+	switch string(name) {
+	case "DEBUG", "INFO", "WARNING", "ERROR", "CRITICAL", "TRACE":
+		return levelByWord(name)
+	case "SUCCESS": // Loguru's
+		return record.Info
+	}
+	return 0
+}
+
+// isLevelColumn tells a level from a word of a sentence.
+func (s *headScanner) isLevelColumn(before []column, level column) bool {
+	const width = len("CRITICAL ") // of %(levelname)-8s and its space
+	padded := level.sign() == "" && len(level.name)+len(level.gap) == width
+	if s.stampEnd > 0 {
+		names := 0
+		for _, c := range before {
+			if !isProcessName(c.name) && !c.setApart() {
+				names++
+			}
+		}
+		return names <= 1 && (padded || level.setApart() || s.asctime && len(level.gap) > 0)
+	}
+	return len(before) > 0 && (padded || level.sign() != "" && level.sign() == before[0].sign())
+}
+
+// loggerInColumns finds the logger before the level, or in rest, which follows it.
+func (s *headScanner) loggerInColumns(before []column, level column, rest []byte) {
+	for _, c := range before {
+		switch bracketed := bytes.IndexByte(c.gap, ']') >= 0; {
+		case isProcessName(c.name):
+		case bracketed && (s.logger != nil || s.head.word != nil || string(c.name) == "main"): // a thread
+		case s.stampEnd == 0 && !s.isLevelColumn(before, level):
+		default:
+			s.logger, s.head.word = c.name, nil
+			return
+		}
+	}
+	next, rest := cutColumn(rest)
+	for len(next.name) > 0 && isProcessName(next.name) && next.setApart() {
+		next, rest = cutColumn(rest)
+	}
+	switch sign := level.sign(); {
+	case s.logger != nil || isProcessName(next.name):
+	case sign == "|" && (next.sign() == "|" || string(next.gap) == ":"): // Loguru has name:function:line
+		s.logger = next.name
+	case sign == "-" && next.sign() == "-":
+		s.head.word = next.name
+	}
+}
+
+// isProcessName reports whether a name is rather that of a process or thread than of a logger: 4711, MainThread,
+// ForkPoolWorker-3, ThreadPoolExecutor-0_1.
+func isProcessName(name []byte) bool {
+	stem := bytes.TrimRight(name, "0123456789_")
+	return len(stem) == 0 || isDigit(name[0]) || hasSuffix(stem, "-") || string(name) == "MainProcess" || string(name) == "MainThread"
+}

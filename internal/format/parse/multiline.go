@@ -1,0 +1,60 @@
+package parse
+
+// One logging call may print lines that are neither indented nor frames: a message that goes on behind a colon, the text
+// of an exception. Only their arrival in one read ties them to the record, and a print behind the call can arrive that
+// way too. So they count only in a stream that has had nothing but log lines and traces, and an exception's text
+// only on standard error.
+
+// maxTextLines is how many lines a message may have behind its colon.
+const maxTextLines = 200
+
+// continuesText reports whether a line goes on with such a text.
+func (j *joiner) continuesText(line []byte) bool {
+	switch {
+	case !j.together, j.mixed, j.blank, j.raised && !j.stderr, hasPrefix(line, `"""`), hasSuffix(line, pythonTrace), hasPrefix(line, `{"`):
+		return false
+	case isSpace(line[0]):
+		return (j.raised || j.lines > 1) && !isFrame(trimSpace(line))
+	case isThrown(line), hasPrefix(line, "Exception ignored"), hasPrefix(line, "Process ") && hasSuffix(line, ":"):
+		return false
+	case !j.raised && (j.lines >= maxTextLines || len(j.message)+len(line) > j.max || j.part > 0):
+		return false
+	}
+	h := readHead(line)
+	return h.level == 0 && !h.timed
+}
+
+// kindOfText says what a line is that continuesText has accepted.
+func (j *joiner) kindOfText() kind {
+	switch {
+	case !j.raised:
+		return message
+	case j.head.level != 0 && j.unsure == 0:
+		return more
+	}
+	return unsure // behind a bare traceback; see endText
+}
+
+// noteText notes whether a text may go on behind a line of kind k.
+func (j *joiner) noteText(line []byte, k kind) {
+	if k == more && j.python && !j.raised && !isSpace(line[0]) && isSpace(j.prev[0]) {
+		j.inText, j.raised = true, true
+		return
+	}
+	j.inText = j.inText && !blank(line) && j.continuesText(line)
+	j.raised = j.raised && k != frame
+}
+
+// endText is called at the end of the stream. What a process printed last with its traceback is the exception's text.
+func (j *joiner) endText() {
+	if j.inText && j.raised {
+		j.sure, j.unsure = len(j.rest), 0
+	}
+}
+
+// mayBeCrash reports whether a frame is the first of a traceback that may only happen to follow a record below the level
+// error: an uncaught exception begins at the top of the program. A false error is better than a crash logged as info.
+func (j *joiner) mayBeCrash(frame []byte) bool {
+	return !j.marksCrashes && !j.trace && !j.awaits && j.unsure == 1 &&
+		(hasSuffix(frame, "in <module>") || hasSuffix(frame, "in _run_module_as_main"))
+}

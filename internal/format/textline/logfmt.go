@@ -1,0 +1,70 @@
+package textline
+
+import (
+	"bytes"
+	"strconv"
+)
+
+// A Pair is one key=value of a logfmt line. Its slices alias the line.
+type Pair struct {
+	Key []byte
+	Raw []byte // the value as it stands there, with its quotes
+}
+
+// Quoted reports whether the value stands in quotes.
+func (p Pair) Quoted() bool { return len(p.Raw) > 0 && p.Raw[0] == '"' }
+
+// Value returns the value without quotes and escapes.
+func (p Pair) Value() []byte {
+	if !p.Quoted() {
+		return p.Raw
+	}
+	if bytes.IndexByte(p.Raw, '\\') >= 0 {
+		if text, err := strconv.Unquote(string(p.Raw)); err == nil {
+			return []byte(text)
+		}
+	}
+	return p.Raw[1 : len(p.Raw)-1]
+}
+
+// Slot returns the key of a record that the pair usually stands for: time, level, logger or msg; "" for a field.
+func (p Pair) Slot() string {
+	switch string(p.Key) {
+	case "level", "lvl", "severity", "loglevel", "log.level":
+		return "level"
+	case "time", "ts", "t", "timestamp":
+		return "time"
+	case "logger":
+		return "logger"
+	case "msg", "message":
+		return "msg"
+	}
+	return ""
+}
+
+// CutPair returns the pair that b begins with and what follows its spaces; b and false if there is none.
+func CutPair(b []byte) (p Pair, rest []byte, ok bool) {
+	n := 0
+	for n < len(b) && b[n] > '"' && b[n] != '=' && b[n] != ':' && b[n] != '(' {
+		n++
+	}
+	if n == 0 || n == len(b) || b[n] != '=' {
+		return Pair{}, b, false
+	}
+	end := n + 1
+	if end < len(b) && b[end] == '"' {
+		for end++; end < len(b) && b[end] != '"'; end++ {
+			if b[end] == '\\' {
+				end++
+			}
+		}
+		if end++; end > len(b) {
+			return Pair{}, b, false
+		}
+	} else {
+		for end < len(b) && b[end] > ' ' {
+			end++
+		}
+	}
+	return Pair{Key: b[:n], Raw: b[n+1 : end]}, bytes.TrimLeft(b[end:], " \t"), true
+}

@@ -1,0 +1,104 @@
+// Package textline scans the parts of text log lines that both the parser and the text format have to know: times and
+// logfmt pairs.
+package textline
+
+import (
+	"bytes"
+	"strings"
+	"time"
+)
+
+// ScanTime returns how long the time is that b begins with, in any form that shows hours and minutes,
+// or seconds since 1970; 0 if there is none.
+func ScanTime(b []byte) (end int) {
+	clock := false
+	for i := 0; i < len(b); {
+		w := timeWord(b[i:])
+		switch {
+		case len(w) == 0:
+			return end
+		case !clock && isDateName(w):
+		case !clock && isDigit(w[0]):
+			colon := bytes.IndexByte(w, ':')
+			clock = colon > 0 && len(w) > colon+2 && isDigit(w[colon+2]) || i == 0 && len(w)-len(bytes.TrimLeft(w, "0123456789")) >= 10
+		case clock && isZone(w):
+		default:
+			return end
+		}
+		if i += len(w); clock {
+			end = i
+		}
+		for i < len(b) && (b[i] == ' ' || !clock && strings.IndexByte(",-/", b[i]) >= 0) { // "23-Dec-2026 10:00"
+			i++
+		}
+	}
+	return end
+}
+
+// timeWord returns the letters, or the digits with what stands between them, that b begins with. A T
+// or Z at their end is part of them.
+func timeWord(b []byte) []byte {
+	i := 0
+	if len(b) > 0 && isLetter(b[0]) {
+		for i < len(b) && isLetter(b[i]) {
+			i++
+		}
+		return b[:i]
+	}
+	for i < len(b) && (isDigit(b[i]) || i+1 < len(b) && isDigit(b[i+1]) && strings.IndexByte(":-/.,T+|", b[i]) >= 0) {
+		i++
+	}
+	if i > 0 && i < len(b) && b[i] == 'Z' {
+		i++
+	}
+	return b[:i]
+}
+
+func isDateName(w []byte) bool {
+	return len(w) == 3 && strings.Contains("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed Thu Fri Sat Sun", string(w))
+}
+
+// isZone reports whether w can stand behind the time of day: "UTC", "CEST", "PM", "+0100".
+func isZone(w []byte) bool {
+	switch string(w) {
+	case "AM", "PM", "UTC", "GMT", "CET", "CEST", "EET", "EEST", "WET", "BST", "IST", "JST", "KST", "MSK",
+		"EST", "EDT", "CST", "CDT", "MST", "MDT", "PST", "PDT", "AEST", "AEDT":
+		return true
+	}
+	return (w[0] == '+' || w[0] == '-') && len(w) == 5
+}
+
+// ParseTime reads a time that is whole: date, time of day and zone, as RFC 3339 has them, and with
+// the usual liberties: a space for the T, slashes, a comma before the fraction, " UTC", "+0100".
+func ParseTime(b []byte) (time.Time, bool) {
+	const dateAndTime = len("2006-01-02T15:04:05")
+	if len(b) <= dateAndTime || len(b) > 40 || b[4] != '-' && b[4] != '/' {
+		return time.Time{}, false
+	}
+	var buf [48]byte
+	s := append(buf[:0], b...)
+	s[4], s[7] = '-', '-'
+	if s[10] == ' ' {
+		s[10] = 'T'
+	}
+	if s[dateAndTime] == ',' {
+		s[dateAndTime] = '.'
+	}
+	n := dateAndTime + bytes.IndexAny(s[dateAndTime:], " +-Z")
+	if n < dateAndTime {
+		return time.Time{}, false // no zone
+	}
+	switch zone := bytes.TrimLeft(s[n:], " "); {
+	case string(zone) == "UTC", string(zone) == "GMT":
+		s = append(s[:n], 'Z')
+	case len(zone) == 5:
+		s = append(append(append(s[:n], zone[:3]...), ':'), b[len(b)-2:]...)
+	default:
+		s = append(s[:n], zone...)
+	}
+	t, err := time.Parse(time.RFC3339Nano, string(s))
+	return t, err == nil
+}
+
+func isDigit(c byte) bool  { return '0' <= c && c <= '9' }
+func isLetter(c byte) bool { return 'a' <= c|' ' && c|' ' <= 'z' }

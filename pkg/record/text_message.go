@@ -1,0 +1,202 @@
+package record
+
+import (
+	"bytes"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/textline"
+)
+
+// The message of a record that was parsed from text is the whole line, head included. The text format has columns for
+// time, level and logger, so it leaves out of a message what only repeats them. Whatever differs is shown.
+
+// appendMessage appends the message without quotes: it is there to be read.
+func (v *view) appendMessage(dst []byte, fields []field) []byte {
+	msg := v.msg
+	for _, f := range fields {
+		if string(f.key) == "prefix" && bytes.HasPrefix(msg, text(f.value)) { // a launcher's
+			if out, ok := v.appendWithoutHead(dst, bytes.TrimLeft(msg[len(text(f.value)):], " "), fields); ok {
+				return out
+			}
+		}
+	}
+	if out, ok := v.appendWithoutHead(dst, msg, fields); ok {
+		return out
+	}
+	return appendShown(dst, msg, false)
+}
+
+func (v *view) appendWithoutHead(dst, msg []byte, fields []field) ([]byte, bool) {
+	n := 0
+	for n < len(msg) && 'a' <= msg[n] && msg[n] <= 'z' {
+		n++
+	}
+	if n == len(msg) || n > 0 && msg[n] == ' ' && !bytes.Equal(msg[:n], v.logger) {
+		return dst, false // a sentence, as most messages are
+	}
+	if _, _, ok := textline.CutPair(msg); ok {
+		return v.appendLogfmt(dst, msg, fields)
+	}
+	return v.appendColumns(dst, msg)
+}
+
+// appendLogfmt appends of a logfmt line its message, and the pairs that the record does not show by itself.
+func (v *view) appendLogfmt(dst, msg []byte, fields []field) (_ []byte, repeats bool) {
+	for {
+		p, rest, ok := textline.CutPair(msg)
+		switch {
+		case !ok && len(rest) == 0:
+			return dst[:len(dst)-1], repeats // each field brings its own space
+		case !ok:
+			return appendShown(dst, rest, false), repeats
+		case p.Slot() == "msg":
+			dst = append(appendShown(dst, p.Value(), false), ' ')
+		case v.hasPair(p, fields):
+			repeats = true
+		default:
+			dst = append(appendShown(dst, msg[:len(p.Key)+1+len(p.Raw)], false), ' ')
+		}
+		msg = rest
+	}
+}
+
+func (v *view) hasPair(p textline.Pair, fields []field) bool {
+	value := p.Value()
+	same := func(json []byte) bool { return json != nil && bytes.Equal(text(json), value) }
+	switch slot, key := p.Slot(), string(p.Key); {
+	case slot == "time" && v.isTime(value), slot == "level" && v.isLevel(value), slot == "logger" && bytes.Equal(value, v.logger),
+		key == "error" && same(v.err), key == "stack" && same(v.stack), key == "caller" && same(v.caller):
+		return true
+	}
+	for _, f := range fields[:min(len(fields), 100)] { // bounds the work for a line of thousands
+		if bytes.Equal(bytes.TrimPrefix(f.key, []byte("fields.")), p.Key) && same(f.value) {
+			return true
+		}
+	}
+	return false
+}
+
+// headItems is how many times and names a head may have.
+const headItems = 7
+
+// appendColumns appends a line without the time, level and logger of its head. Other names in it, such as a thread's, stay.
+func (v *view) appendColumns(dst, msg []byte) ([]byte, bool) {
+	var (
+		timed, level, logger bool
+		rest                 []byte // of the message, behind the last item that is left out
+		start, kept          = len(dst), len(dst)
+		b                    = msg
+	)
+	for n := 0; n < headItems && !(timed && level && logger); n++ {
+		b = trimSeparators(b)
+		size := 0
+		if !timed {
+			size = textline.ScanTime(b)
+		}
+		item, repeats := b[:size], false
+		if size > 0 {
+			timed, repeats = true, v.isTime(item)
+		} else if item = b[:itemLen(b)]; len(item) == 0 {
+			break
+		} else if !level && v.isLevelItem(msg, b, len(item), timed) {
+			level, repeats = true, true
+		} else if !logger && bytes.Equal(item, v.logger) && (!level || setApart(b[len(item):])) {
+			logger, repeats = true, true
+		} else if !timed && !isBracket(msg[0]) || level && !setApart(b[len(item):]) && item[0] > '9' {
+			break // the message has begun
+		}
+		if b = b[len(item):]; !repeats {
+			dst = append(appendShown(dst, item, false), ' ')
+		}
+		if repeats || size > 0 {
+			rest, kept = b, len(dst)
+		}
+		if level && logger || level && !timed && !isBracket(msg[0]) && !bytes.HasPrefix(trimSeparators(b), v.logger) {
+			break
+		}
+	}
+	if !level {
+		n := textline.ScanTime(msg)
+		if n == 0 || !v.isTime(msg[:n]) {
+			return dst, false
+		}
+		rest, kept = msg[n:], start
+	}
+	return appendShown(dst[:kept], behindSeparator(rest), false), len(behindSeparator(rest)) > 0
+}
+
+// isLevelItem reports whether the first n bytes of b, a part of msg, are the record's level in the place of one.
+func (v *view) isLevelItem(msg, b []byte, n int, timed bool) bool {
+	switch {
+	case !v.isLevel(b[:n]):
+		return false
+	case n < 3: // "[W 2026-12-22 10:00:00]"
+		return msg[0] == '[' && len(b) == len(msg)-1
+	case b[n-1] <= 'Z':
+		return timed || setApart(b[n:]) || len(b) < len(msg)
+	}
+	return (timed || isBracket(msg[0])) && setApart(b[n:]) // "error: no such file" is a sentence
+}
+
+func (v *view) isLevel(word []byte) bool { return Level(jsonline.LevelOf(word)) == v.level }
+
+// isTime reports whether a time is the record's. One without a zone is taken for it if it differs by less than a minute
+// in some zone: such a record has the time at which its line arrived.
+func (v *view) isTime(stamp []byte) bool {
+	colon := bytes.IndexByte(stamp, ':')
+	if v.time == nil || colon < 0 || len(stamp) < colon+3 {
+		return false
+	}
+	if len(stamp) >= 19 && bytes.Equal(stamp[:10], v.time[:10]) && bytes.Equal(stamp[11:16], v.time[11:16]) {
+		return true
+	}
+	own, _ := textline.ParseTime(v.time)
+	if t, ok := textline.ParseTime(stamp); ok {
+		return t.Sub(own).Abs() < time.Minute
+	}
+	if day, err := time.Parse(time.DateOnly, strings.ReplaceAll(string(stamp[:min(10, len(stamp))]), "/", "-")); err == nil &&
+		own.Sub(day.Add(12*time.Hour)).Abs() > 26*time.Hour {
+		return false
+	}
+	minute, err := strconv.Atoi(string(stamp[colon+1 : colon+3]))
+	return err == nil && (own.Minute()+120-minute)%15 <= 1 // zones are quarters of an hour apart
+}
+
+func isBracket(c byte) bool { return c == '[' || c == ']' }
+
+func isSeparator(c byte) bool { return c == ' ' || c == '\t' || c == '|' || c == ':' || isBracket(c) }
+
+func trimSeparators(b []byte) []byte {
+	for len(b) > 0 && (isSeparator(b[0]) || b[0] == '-' || b[0] == '/') {
+		b = b[1:]
+	}
+	return b
+}
+
+func itemLen(b []byte) int {
+	for i, c := range b {
+		if isSeparator(c) {
+			return i
+		}
+	}
+	return len(b)
+}
+
+// setApart reports whether b begins with more than the space between two words.
+func setApart(b []byte) bool {
+	return len(b) > 1 && (b[0] != ' ' || isSeparator(b[1]) || b[1] == '-')
+}
+
+// behindSeparator returns b without the bracket and the sign that end a head.
+func behindSeparator(b []byte) []byte {
+	b = bytes.TrimLeft(bytes.TrimPrefix(bytes.TrimLeft(b, " "), []byte("]")), " \t")
+	for _, sign := range [...]string{":", "- ", "|", "-- "} {
+		if rest, ok := bytes.CutPrefix(b, []byte(sign)); ok {
+			return bytes.TrimLeft(rest, " \t")
+		}
+	}
+	return b
+}
