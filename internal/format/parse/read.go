@@ -18,6 +18,7 @@ type Options struct {
 	Level     record.Level     // zero: info
 	Plain     bool             // every line is a record with the line as its message, whatever it says
 	MaxRecord int              // bytes of a record, beyond which a line becomes several
+	MaxObject int              // see Splitter
 	TraceWait time.Duration    // how long an unfinished stack trace waits for its next line; zero: 300 ms
 	Now       func() time.Time // nil: time.Now
 	// MarksCrashes: the program prints an empty line before the traceback of an uncaught exception, so one that follows

@@ -33,7 +33,7 @@ func newSink(o Options, emit func(*encode.Line)) *sink {
 	if o.TraceWait <= 0 {
 		o.TraceWait = defaultTraceWait
 	}
-	s := &sink{o: o, emit: emit, splitter: Splitter{Max: o.MaxRecord, Terminal: !o.Plain}}
+	s := &sink{o: o, emit: emit, splitter: Splitter{Max: o.MaxRecord, MaxObject: o.MaxObject, Terminal: !o.Plain}}
 	s.joiner = joiner{max: o.MaxRecord / 2, wait: o.TraceWait, give: s.block, stderr: o.Level >= record.Warn, marksCrashes: o.MarksCrashes}
 	return s
 }

@@ -12,6 +12,8 @@ import (
 // memory nor is lost.
 type Splitter struct {
 	Max int // bytes of a record
+	// MaxObject is how many bytes a line may have that begins as a JSON object, if more than Max.
+	MaxObject int
 	// Terminal: a carriage return within a line means that a terminal would draw over it. Of a progress
 	// bar only the last state is given out; nothing else is left out.
 	Terminal bool
@@ -55,7 +57,7 @@ func (s *Splitter) Idle() bool { return len(s.buf) == 0 && s.part == 0 }
 // what JSON has to escape; but a line that is JSON already is one record or none.
 func (s *Splitter) limit(line []byte) int {
 	if s.part == 0 && len(line) > 0 && line[0] == '{' {
-		return s.Max
+		return max(s.Max, s.MaxObject)
 	}
 	return s.Max / 2
 }
