@@ -25,7 +25,10 @@ func barEnd(line []byte) int {
 // cutBar separates a progress bar, which ends in no newline, from a log line that was printed behind it or over it.
 // behind is nil for any other line.
 func cutBar(line []byte) (bar, behind []byte) {
-	state := bytes.LastIndexByte(line, '\r') + 1
+	state := 0
+	if bytes.IndexByte(line, '\r') >= 0 { // many times as fast as the search from the end
+		state = bytes.LastIndexByte(line, '\r') + 1
+	}
 	end := state
 	if n := barEnd(line[state:]); n >= 0 {
 		end += n
