@@ -36,7 +36,7 @@ once and in the order of its publisher, and acknowledges it after that.
 
 Without a command it does what "collector run" does.
 
-Exit codes: 0 all is well, 1 failure, 2 usage or settings, 3 records are missing.`
+Exit codes: 0 all is well, 1 failure, 2 usage or settings, 3 records are or may be missing.`
 	root.Args = noCommand
 	root.Annotations = map[string]string{cli.FlagsOf: "collector run"}
 	root.AddCommand(
@@ -52,6 +52,7 @@ Exit codes: 0 all is well, 1 failure, 2 usage or settings, 3 records are missing
 		newConfigCommand(),
 		newHealthcheckCommand(),
 	)
+	addDeprecated(root)
 	return root
 }
 

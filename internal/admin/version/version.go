@@ -12,9 +12,14 @@ const module = "github.com/logbraid/logbraid"
 
 // Info is what the binary knows about its making.
 type Info struct {
-	Version string // v1.2.3, for a build between releases with the time and the revision; or "devel"
-	Go      string
-	NATS    string // of nats.go
+	Version string `json:"version"` // v1.2.3, for a build between releases with the time and the revision; or "devel"
+	Go      string `json:"go"`
+	NATS    string `json:"nats"` // of nats.go
+
+	// Of our own programs, built in a git checkout.
+	Revision string `json:"revision,omitempty"`
+	Modified bool   `json:"modified,omitempty"`
+	Time     string `json:"time,omitempty"`
 }
 
 // Get works in our own programs and in programs that import logbraid.
@@ -32,6 +37,13 @@ var Get = sync.OnceValue(func() Info {
 		case m.Path == "github.com/nats-io/nats.go":
 			info.NATS = m.Version
 		}
+	}
+	if build.Main.Path == module {
+		vcs := map[string]string{}
+		for _, s := range build.Settings {
+			vcs[s.Key] = s.Value
+		}
+		info.Revision, info.Modified, info.Time = vcs["vcs.revision"], vcs["vcs.modified"] == "true", vcs["vcs.time"]
 	}
 	return info
 })

@@ -92,7 +92,7 @@ func prepare(root *cobra.Command) {
 	root.SetVersionTemplate(text)
 	root.SetHelpFunc(func(c *cobra.Command, _ []string) { _, _ = io.WriteString(c.OutOrStdout(), Help(c)) })
 	root.SetFlagErrorFunc(flagError)
-	root.AddCommand(&cobra.Command{Use: "version", Hidden: true, Run: func(c *cobra.Command, _ []string) { _, _ = io.WriteString(c.OutOrStdout(), text) }})
+	root.AddCommand(versionCommand(text))
 	for _, c := range append(root.Commands(), root) {
 		c.Version = v.Version
 		c.InitDefaultVersionFlag()

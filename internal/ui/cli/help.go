@@ -27,7 +27,7 @@ func Help(c *cobra.Command) string {
 		fmt.Fprintf(&b, "\n%s\n", c.Long)
 	}
 	if c.HasAvailableSubCommands() {
-		fmt.Fprintf(&b, "\nCommands (%s COMMAND --help tells more):\n", c.CommandPath())
+		fmt.Fprintf(&b, "\nCommands (%s COMMAND --help for details):\n", c.CommandPath())
 		for _, sub := range c.Commands() {
 			if sub.IsAvailableCommand() {
 				fmt.Fprintf(&b, "  %-12s %s\n", sub.Name(), sub.Short)

@@ -1,0 +1,58 @@
+package cli
+
+import (
+	"io"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/version"
+)
+
+// RenamedFlag makes a command take a flag under its former name too.
+func RenamedFlag(c *cobra.Command, former, name string) {
+	others := c.Flags().GetNormalizeFunc()
+	c.Flags().SetNormalizeFunc(func(fs *pflag.FlagSet, given string) pflag.NormalizedName {
+		if given == former {
+			given = name
+		}
+		return others(fs, given)
+	})
+}
+
+// IgnoredFlag makes a command accept a flag that has lost its meaning, with a warning.
+func IgnoredFlag(c *cobra.Command, name, why string) {
+	c.Flags().Func(name, "", func(string) error {
+		c.PrintErrf("%s: warning: --%s is deprecated and ignored: %s\n", c.Root().Name(), name, why)
+		return nil
+	})
+	c.Flags().Lookup(name).Hidden = true
+}
+
+// DefaultFromEnv makes a former variable stand for a flag that is not given. It sets the command's PreRunE.
+func DefaultFromEnv(c *cobra.Command, flag, variable string) {
+	c.PreRunE = func(c *cobra.Command, _ []string) error {
+		var wrong problem.List
+		if text := strings.TrimSpace(os.Getenv(variable)); text != "" && !c.Flags().Changed(flag) && c.Flags().Set(flag, text) != nil {
+			wrong.Add(variable, text, "not a valid value of --"+flag, "")
+		}
+		return wrong.Err()
+	}
+}
+
+// versionCommand is --version as a command, which can also write JSON.
+func versionCommand(text string) *cobra.Command {
+	c := &cobra.Command{Use: "version", Short: "Show the version", Hidden: true}
+	asJSON := c.Flags().Bool("json", false, "write JSON")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if *asJSON {
+			return WriteJSON(c.OutOrStdout(), version.Get())
+		}
+		_, err := io.WriteString(c.OutOrStdout(), text)
+		return err
+	}
+	return c
+}

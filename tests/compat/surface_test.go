@@ -1,0 +1,178 @@
+//go:build unix
+
+package compat
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/freeport"
+	"github.com/logbraid/logbraid/tests/harness"
+)
+
+// A surface is what a version offers to scripts, one fact a line: "flag collector exec --app VALUE". What to try is taken from
+// the release's help, manual and source. What works is found by running both versions.
+type surface struct {
+	t         *testing.T
+	old, tree tree
+	dir       string
+	facts     []string
+}
+
+func (s *surface) add(format string, args ...any) {
+	s.facts = append(s.facts, fmt.Sprintf(format, args...))
+}
+
+func (s *surface) run(line string, env ...string) result { return s.tree.run(s.t, s.dir, line, env...) }
+
+// surfaceBreaks returns the facts of old that do not hold for now.
+func surfaceBreaks(t *testing.T, old, now tree, probe func(*surface)) []string {
+	was, is := &surface{t: t, old: old, tree: old, dir: t.TempDir()}, &surface{t: t, old: old, tree: now, dir: t.TempDir()}
+	probe(was)
+	probe(is)
+	if len(was.facts) < 10 {
+		t.Fatalf("the probe finds only %q in the release", was.facts)
+	}
+	slices.Sort(was.facts)
+	return slices.DeleteFunc(slices.Compact(was.facts), func(f string) bool { return slices.Contains(is.facts, f) })
+}
+
+func TestSurface(t *testing.T) {
+	eachRelease(t, func(t *testing.T, old tree) {
+		for name, probe := range map[string]func(*surface){
+			"flags": (*surface).flags, "variables": (*surface).variables, "handlers": (*surface).handlers, "tags": (*surface).tags, "running": (*surface).running,
+		} {
+			t.Run(name, func(t *testing.T) { report(t, old, surfaceBreaks(t, old, current(t), probe)) })
+		}
+	})
+}
+
+func (s *surface) flags() {
+	commands := []string{"embedded", "collector"}
+	for _, name := range matches(`(?m)^### (collector [a-z-]+)$`, s.old.page("commands.md")) {
+		if strings.Contains(s.run(name+" --help").stdout, "Usage:\n  "+name) {
+			s.add("command %s", name)
+		}
+		commands = append(commands, name)
+	}
+	for _, c := range commands {
+		for _, flag := range matches(`(?m)^(-[\w-]+)`, s.old.run(s.t, s.dir, strings.Replace(c+" -", " ", " __complete ", 1)).stdout) {
+			switch r := s.run(c + " --help " + flag); {
+			case r.code == 0:
+				s.add("flag %s %s", c, flag)
+			case strings.Contains(r.stderr, "needs an argument"):
+				s.add("flag %s %s VALUE", c, flag)
+			}
+		}
+	}
+}
+
+func (s *surface) variables() {
+	for _, name := range matches(`(LOGBRAID_[A-Z_]+)`, s.old.page("settings.md")) {
+		if !strings.Contains(s.run("collector config", name+"=1").stderr, "no such setting") {
+			s.add("variable %s", name)
+		}
+	}
+}
+
+func (s *surface) handlers() {
+	for _, option := range matches("`([a-z_]+=[^` ]+)`", s.old.page("handlers.md")) {
+		for _, url := range []string{"json://logs/{worker}.jsonl", "file://logs/{logger}.log", "console://stdout", "otlp://127.0.0.1:4318"} {
+			if s.run("collector config --handler json://logs/app.jsonl --handler "+url+"?"+option).code == 0 {
+				s.add("handler %s?%s", url, option)
+			}
+		}
+	}
+}
+
+// tags covers the JSON keys that appear only when something has gone wrong.
+func (s *surface) tags() {
+	for _, key := range matches(`json:"(\w+)`, s.tree.source(s.t)) {
+		s.add("tag %s", key)
+	}
+}
+
+// running asks a collector that has taken a few records, and the commands that read its log.
+func (s *surface) running() {
+	t := s.t
+	script := "echo one; echo '{\"level\":\"error\",\"msg\":\"two\",\"stack\":\"x\"}'; exit 1"
+	shell(t, s.dir, `printf '%s\n' "$1" >job.sh`, script)
+	server := "LOGBRAID_NATS_URL=" + harness.StartServer(t, harness.ServerSpec{Store: t.TempDir()}).URL
+	address, flag := fmt.Sprintf("127.0.0.1:%d", freeport.Get(t)), "--http"
+	if !strings.Contains(s.old.page("commands.md"), flag) {
+		flag = "--metrics"
+	}
+	collector := s.tree.start(t, s.dir, "collector run --delivery stream "+flag+" "+address, server)
+	harness.Until(t, "a healthy collector", func() bool { return collector.Exited() || s.run("collector healthcheck").code == 0 })
+	if collector.Exited() {
+		t.Fatal(collector.Stderr())
+	}
+	s.run("collector exec --buffer-dir buffer -- sh job.sh", server, "LOGBRAID_DELIVERY=stream", "LOGBRAID_CLOSE_TIMEOUT=1m")
+	harness.Until(t, "the end of the run", func() bool { return strings.Contains(s.run("collector stats --json").stdout, `"ended": true`) })
+	for _, path := range matches(`"(?:GET )?(/[a-z.]*)(?:\{\$\})?"`, s.old.source(t)) {
+		s.route("http://"+address, path)
+	}
+	for _, line := range []string{
+		"collector stats --json", "collector stats --json " + flag + " " + address, "collector config --json", "collector version --json",
+		"collector verify --json logs/app.jsonl", "collector errors --json", "collector logs --json", "collector drain --json --buffer-dir buffer",
+		"embedded --json --dir other -- sh job.sh",
+	} {
+		s.documents(strings.TrimSuffix(line, " "+address), s.run(line, server).stdout)
+	}
+	for _, dir := range []string{"logs", "other"} {
+		log := string(must(os.ReadFile(filepath.Join(s.dir, dir, "app.jsonl"))))
+		s.documents(dir, log)
+		for _, msg := range matches(`"msg":("[^"]*")`, log) {
+			s.add("record %s %s", dir, msg)
+		}
+	}
+}
+
+func (s *surface) route(server, path string) {
+	response := must((&http.Client{Timeout: harness.Guard}).Get(server + path))
+	defer response.Body.Close()
+	if response.StatusCode == http.StatusNotFound {
+		return
+	}
+	s.add("route %s %d", path, response.StatusCode)
+	if path == "/metrics" {
+		text := string(must(io.ReadAll(response.Body)))
+		for _, m := range append(matches(`(?m)^# TYPE (.*)`, text), matches(`(?m)^(\w+\{\w+)=`, text)...) {
+			s.add("metric %s", m)
+		}
+	}
+}
+
+// documents adds the path and type of each value in a sequence of JSON documents.
+func (s *surface) documents(source, text string) {
+	var walk func(path string, v any)
+	walk = func(path string, v any) {
+		switch v := v.(type) {
+		case nil:
+		case map[string]any:
+			for key, member := range v {
+				walk(path+"."+key, member)
+			}
+		case []any:
+			for _, element := range v {
+				walk(path+"[]", element)
+			}
+		default:
+			s.add("key %s: %s %T", source, path, v)
+		}
+	}
+	for in := json.NewDecoder(strings.NewReader(text)); ; {
+		var v any
+		if in.Decode(&v) != nil {
+			return
+		}
+		walk("", v)
+	}
+}
