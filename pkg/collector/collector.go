@@ -50,11 +50,8 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		cfg.Locked()
 	}
 	reserveHeap()
-	var before Stats
-	w.table.stats(&before)
 	c := &Collector{writer: w, about: Stats{
 		PID: os.Getpid(), Version: p.Version, Dir: p.dir, Started: time.Now(), Run: w.self.id.Run, Delivery: p.Delivery,
-		Before: before.Totals,
 	}}
 	w.abort, c.abort = context.WithCancel(context.Background())
 	defer func() {
@@ -62,7 +59,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 			_ = c.release(ctx)
 		}
 	}()
-	if c.conn, err = natsconn.Connect(p.NATS, w.notes.log, natsconn.Hooks{}); err != nil {
+	if c.conn, err = natsconn.Connect(p.NATS, w.notes.log, w.presence.hooks(wire.LevelsSubject(p.Prefix))); err != nil {
 		return nil, err
 	}
 	c.levels.conn, c.levels.subject = c.conn, wire.LevelsSubject(p.Prefix)
@@ -87,6 +84,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		"version", p.Version, "delivery", p.Delivery, "handlers", w.router.names, "directory", p.dir, "fsync", p.policy.String(),
 		"runs", runs,
 		"recovery_seconds", recovered.Seconds())
+	go c.callRoll()
 	return c, nil
 }
 

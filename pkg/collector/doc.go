@@ -18,6 +18,8 @@
 //	writer.go    committed     only now: numbers, console, user handlers, acknowledgements
 //
 // Beside the way stand the runs (runs.go), what the collector itself has to say (notes.go), and its numbers (stats.go).
+// The verdict (verdict.go) rests on the runs, on what is left of evicted ones (evict.go), on incidents (history.go), and on
+// whether silent workers are still there (presence.go, rollcall.go).
 //
 // When a commit fails, nothing of it counts: files and table go back to the last commit together, nothing
 // is acknowledged, and publishers send again. What nobody sends again (foreign messages, the

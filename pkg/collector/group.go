@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/internal/broker/source"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/logdir"
@@ -17,6 +18,10 @@ type group struct {
 	waits    []wait          // of each batch that is written
 	parts    []part          // of each handler
 	rejected int             // bytes of rejected messages that are kept
+
+	evicted   []*run           // leave the table
+	incidents []Finding        // the first of table.pending
+	history   *verdict.History // nil: unchanged
 }
 
 // A part is what a group holds for one handler. A file's lines are in logdir's buffers already; what others get waits here for the commit.
@@ -35,12 +40,12 @@ func (g *group) reset() {
 	clear(g.answers)
 	clear(g.parts)
 	g.messages, g.notes, g.runs, g.changes, g.answers, g.waits = g.messages[:0], g.notes[:0], g.runs[:0], g.changes[:0], g.answers[:0], g.waits[:0]
-	g.rejected = 0
+	g.rejected, g.evicted, g.incidents, g.history = 0, nil, nil, nil
 }
 
-// advance changes the run's progress with this group. Each change makes it another than what is committed.
+// advance changes the run's progress with this group.
 func (g *group) advance(r *run, next progress) {
-	if r.now == r.done {
+	if r.now == r.done && next != r.now {
 		g.runs = append(g.runs, r)
 	}
 	r.now = next
@@ -56,11 +61,14 @@ func (g *group) answer(m *source.Message, a wire.Ack) {
 // commit says how far the group takes its runs and the stream.
 func (g *group) commit() logdir.Commit {
 	for _, r := range g.runs {
-		if !r.local() {
+		if !r.local {
 			g.changes = append(g.changes, r.state())
 		}
 	}
-	c := logdir.Commit{Runs: g.changes}
+	for _, r := range g.evicted {
+		g.changes = append(g.changes, logdir.RunState{ID: r.id.Run, Run: logdir.Run{Gone: true}})
+	}
+	c := logdir.Commit{Runs: g.changes, History: g.history}
 	if last := len(g.messages) - 1; last >= 0 && g.messages[last].Stored() {
 		c.Position = &g.messages[last].At
 	}

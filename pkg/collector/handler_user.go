@@ -2,10 +2,13 @@ package collector
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"log/slog"
 	"runtime/debug"
+	"time"
 
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -17,7 +20,8 @@ import (
 // kept must be copied.
 //
 // A handler can never hold up or hurt the files. While more than 32 MiB wait for it, records are skipped and counted
-// ([HandlerStats].Skipped). An error, or a panic, is counted and reported to Config.Diagnostics; those records are not offered again. Nor
+// ([HandlerStats].Skipped). An error, or a panic, is counted and reported to Config.Diagnostics, and a panic is logged
+// with its stack as "log handler panicked"; those records are not offered again. Nor
 // are those that were not handled yet when the process is killed: a program that needs every record reads the files.
 //
 // Close of the collector waits, as long as its context allows, until Handle has seen everything that waits.
@@ -49,24 +53,44 @@ var newline = []byte{'\n'}
 const userLimit = 4 * maxGroup
 
 func newUserHandler(index int, u UserHandler, notes *notes) *outlet {
-	o := &outlet{index: index, limit: userLimit}
+	o := &outlet{index: index, limit: userLimit, user: true}
+	reported, reportedAt := false, time.Time{}
 	o.deliver = func(data []byte, records, _ int) {
 		if records == 0 {
 			return
 		}
-		if err := guard(func() error { return u.Handle(data) }); err != nil {
-			o.errors.Add(1)
-			notes.diagnose(slog.LevelError, "log handler failed", u.Name, "records", records, "error", err)
+		err := guard(func() error { return u.Handle(data) })
+		if err == nil {
+			reported = false
+			return
+		}
+		o.errors.Add(1)
+		notes.diagnose(slog.LevelError, "log handler failed", u.Name, "records", records, "error", err)
+		// The handler gets this record too, and may panic on it: once, until it has worked again.
+		if errors.Is(err, errPanic) && !reported && time.Since(reportedAt) >= tellEvery {
+			reported, reportedAt = true, time.Now()
+			notes.record(record.Error, "log handler panicked", "handler", u.Name, "records", records, "error", err)
 		}
 	}
 	return o.start()
 }
 
+// awaitUserHandlers returns when they have handled all that waits, or ctx ends.
+func (r *router) awaitUserHandlers(ctx context.Context) {
+	for _, h := range r.handlers {
+		if o, ok := h.(*outlet); ok && o.user {
+			o.await(ctx)
+		}
+	}
+}
+
+var errPanic = errors.New("panic")
+
 // guard turns a panic of the caller's code into an error.
 func guard(call func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
+			err = fmt.Errorf("%w: %v\n%s", errPanic, p, debug.Stack())
 		}
 	}()
 	return call()

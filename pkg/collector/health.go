@@ -25,6 +25,28 @@ type health struct {
 	attempts int       // that failed since
 	waiting  bool      // messages are to be written before the stall is over
 	failures uint64    // since the start
+
+	rejected struct { // the last run of which no batch can be accepted
+		run, reason string
+		at          time.Time
+	}
+}
+
+// rejectingFor is how long a rejection keeps the collector unhealthy. A worker that is still there retries sooner.
+const rejectingFor = 20 * time.Second
+
+func (h *health) rejects(run, reason string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.rejected.run, h.rejected.reason, h.rejected.at = run, reason, time.Now()
+}
+
+func (h *health) accepts(run string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.rejected.run == run {
+		h.rejected.reason = ""
+	}
 }
 
 const (
@@ -98,6 +120,9 @@ func (h *health) stats(s *Stats) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s.Failures, s.Turned = h.failures, h.turned
+	if time.Since(h.rejected.at) < rejectingFor {
+		s.Rejecting = h.rejected.reason
+	}
 	if h.stalled != nil {
 		s.Stalled = h.stalled.Error()
 	}

@@ -290,7 +290,7 @@ func (m *model) rebuild() error {
 	m.log, m.answers, m.past = m.log[:m.kept], nil, nil
 	m.done = progress{}
 	if n := len(m.log); n > 0 {
-		m.done = progress{last: m.log[n-1], rebuilt: true}
+		m.done = progress{last: m.log[n-1], resumed: true}
 	}
 	m.now = m.done
 	return m.check()

@@ -16,19 +16,31 @@ type progress struct {
 	last    uint64 // every seq up to here is accounted for
 	dropped uint64 // of these, those that the publisher says it dropped
 	lost    uint64 // of these, those that are missing for ever and were not reported as dropped
+	unseen  uint64 // of these, those that this log never saw, and another may have
 	// excess counts the records that the publisher says it dropped although they had been written: their
 	// acknowledgement was lost, and then the publisher's own copy became unreadable. Without it such a
 	// publisher's numbers would never add up again, and every later batch would look like a lie.
-	excess uint64
-	ended  bool // the publisher has said that nothing follows
-	// rebuilt: last was read from the log files after the journal was lost. What was dropped or lost before is not known, so
-	// nothing that is missing before the run's next batch counts as lost.
-	rebuilt bool
-	// gone: the run is forgotten with the next commit, unless something comes of it before.
-	gone bool
+	excess   uint64
+	ended    bool // the publisher has said that nothing follows
+	alive    bool // the publisher has promised heartbeats
+	vanished bool // and has stopped sending them
+	// resumed: the run may have come further than last without this log's knowledge (see writer.origin), so what is
+	// missing before its next batch is unseen, not lost.
+	resumed bool
 }
 
-func (p progress) written() uint64 { return p.last + p.excess - p.dropped - p.lost }
+func (p progress) written() uint64 { return p.last + p.excess - p.dropped - p.lost - p.unseen }
+
+// skipTo is the progress of a run that other logs have up to last, with so many drops in all.
+func (p progress) skipTo(last, dropped uint64) progress {
+	if last <= p.last {
+		return p
+	}
+	drops := min(less(dropped, p.dropped), last-p.last)
+	p.unseen += last - p.last - drops
+	p.last, p.dropped = last, p.dropped+drops
+	return p
+}
 
 // What becomes of a batch.
 type action int
@@ -42,12 +54,12 @@ const (
 
 // decision is the answer to one batch.
 type decision struct {
-	action  action
-	after   uint64   // write: lines up to this seq are written already
-	lost    uint64   // write: so many records before the batch are missing for ever; a gap record tells
-	unknown bool     // write: records before the batch are missing, but may have been written elsewhere; a gap record tells
-	next    progress // write: the run's progress once the batch is committed; else: unchanged
-	err     error    // reject: why
+	action action
+	after  uint64   // write: lines up to this seq are written already
+	lost   uint64   // write: so many records before the batch are missing for ever; a gap record tells
+	unseen uint64   // write: so many records before the batch are missing, but may have been written elsewhere; a gap record tells
+	next   progress // write: the run's progress once the batch is committed; else: unchanged
+	err    error    // reject: why
 }
 
 var (
@@ -75,7 +87,7 @@ func judge(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision {
 	}
 	missing := b.Last - p.last - fresh
 	reported := b.Dropped
-	if !p.rebuilt {
+	if !p.resumed {
 		if b.Dropped < p.dropped {
 			return decision{action: reject, next: p, err: errBackward}
 		}
@@ -95,12 +107,16 @@ func judge(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision {
 		return decision{action: want, next: p}
 	}
 
-	next := progress{last: b.Last, dropped: b.Dropped, lost: p.lost, excess: p.excess, ended: b.End}
+	next := progress{last: b.Last, dropped: b.Dropped, lost: p.lost, unseen: p.unseen, excess: p.excess}
+	next.ended = b.End && !b.IsHeartbeat()
+	next.alive = (p.alive || b.Alive) && !next.ended
 	v := decision{action: write, after: p.last}
 	switch {
-	case p.rebuilt: // what is missing may have been written, where the log files do not show it
-		next.excess, next.lost = 0, min(p.lost, b.Last-b.Dropped)
-		v.unknown = !overlaps && b.First > p.last+1 && missing+p.dropped > b.Dropped
+	case p.resumed:
+		sent := b.Last - b.Dropped
+		next.excess, next.lost = min(p.excess, b.Dropped), min(p.lost, sent)
+		v.unseen = less(missing, less(b.Dropped, p.dropped))
+		next.unseen = min(p.unseen+v.unseen, sent-next.lost)
 	case reported >= missing:
 		next.excess += reported - missing
 	default:

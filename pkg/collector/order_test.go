@@ -68,11 +68,11 @@ func TestJudge(t *testing.T) {
 			decision{action: write, next: progress{ended: true}}},
 		{"records after the end", progress{last: 5, ended: true}, batch{First: 6, Last: 6, Count: 1, Oldest: 6}, 0,
 			decision{action: write, after: 5, next: at(6, 0, 0, 0)}},
-		{"rebuilt: the publisher knows what was dropped", progress{last: 10, rebuilt: true}, batch{First: 11, Last: 12, Count: 2, Dropped: 4, Oldest: 11}, 0,
+		{"rebuilt: the publisher knows what was dropped", progress{last: 10, resumed: true}, batch{First: 11, Last: 12, Count: 2, Dropped: 4, Oldest: 11}, 0,
 			decision{action: write, after: 10, next: at(12, 4, 0, 0)}},
-		{"rebuilt: what the files do not show is not lost", progress{last: 10, rebuilt: true}, batch{First: 15, Last: 15, Count: 1, Dropped: 1, Oldest: 15}, 0,
-			decision{action: write, after: 10, unknown: true, next: at(15, 1, 0, 0)}},
-		{"rebuilt: all that is missing was dropped", progress{last: 10, rebuilt: true}, batch{First: 15, Last: 15, Count: 1, Dropped: 4, Oldest: 15}, 0,
+		{"rebuilt: what the files do not show is not lost", progress{last: 10, resumed: true}, batch{First: 15, Last: 15, Count: 1, Dropped: 1, Oldest: 15}, 0,
+			decision{action: write, after: 10, unseen: 3, next: progress{last: 15, dropped: 1, unseen: 3}}},
+		{"rebuilt: all that is missing was dropped", progress{last: 10, resumed: true}, batch{First: 15, Last: 15, Count: 1, Dropped: 4, Oldest: 15}, 0,
 			decision{action: write, after: 10, next: at(15, 4, 0, 0)}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

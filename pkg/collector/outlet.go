@@ -11,6 +11,7 @@ import (
 type outlet struct {
 	index  int           // of the handler, in group.parts
 	limit  int           // bytes that may wait
+	user   bool          // is a UserHandler
 	render renderer      // nil: as they are
 	errors atomic.Uint64 // of the destination, and of the format
 	// deliver takes the records of a part, then the number of those left out behind them. Either may be
@@ -20,7 +21,7 @@ type outlet struct {
 	done chan struct{} // closed when the goroutine has ended
 
 	mu      sync.Mutex
-	changed sync.Cond // waiting has grown, or closed is set
+	changed sync.Cond // waiting or bytes has changed, or closed is set
 	waiting []part
 	bytes   int // of what waits or is being delivered
 	closed  bool
@@ -70,7 +71,7 @@ func (o *outlet) committed(g *group) {
 	}
 	o.waiting = append(o.waiting, p)
 	o.bytes += len(p.data)
-	o.changed.Signal()
+	o.changed.Broadcast()
 }
 
 func (o *outlet) run() {
@@ -93,6 +94,21 @@ func (o *outlet) run() {
 		o.bytes -= len(p.data)
 		o.stand.Records += uint64(p.records)
 		o.stand.Bytes += uint64(len(p.data))
+		o.changed.Broadcast()
+	}
+}
+
+// await returns when nothing waits, or ctx ends.
+func (o *outlet) await(ctx context.Context) {
+	defer context.AfterFunc(ctx, func() {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		o.changed.Broadcast()
+	})()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for o.bytes > 0 && ctx.Err() == nil {
+		o.changed.Wait()
 	}
 }
 
@@ -109,7 +125,7 @@ func (o *outlet) stats() HandlerStats {
 func (o *outlet) close(ctx context.Context) error {
 	o.mu.Lock()
 	o.closed = true
-	o.changed.Signal()
+	o.changed.Broadcast()
 	o.mu.Unlock()
 	select {
 	case <-o.done:

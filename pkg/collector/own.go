@@ -1,12 +1,12 @@
 package collector
 
 import (
-	"bytes"
+	"cmp"
+	"fmt"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/broker/source"
-	"github.com/logbraid/logbraid/internal/format/encode"
-	"github.com/logbraid/logbraid/internal/format/parse"
+	"github.com/logbraid/logbraid/internal/format/decode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -27,7 +27,7 @@ const maxRecord = 256 << 10
 const maxStrangers = 1024
 
 func (w *writer) newRun(app, worker string) *run {
-	r := &run{id: record.Identity{App: app, Worker: worker, Run: wire.NewRun()}}
+	r := &run{id: record.Identity{App: app, Worker: worker, Run: wire.NewRun()}, local: true}
 	w.identify(r)
 	w.table.add(r)
 	return r
@@ -44,26 +44,38 @@ func (w *writer) writeOwn(g *group, body []byte, r *run) error {
 	return w.router.route(g, w.line, 1, r)
 }
 
-// writeGap tells in the log that records of a run are missing.
-func (w *writer) writeGap(g *group, r *run, b wire.Batch, v decision) error {
+// writeNote writes a record of the collector's own, which stands or falls with the group.
+func (w *writer) writeNote(g *group, n note) error {
 	w.counts.Own++
-	if v.unknown {
-		return w.writeOwn(g, ownBody(record.Info, "records not seen here; another log may have them",
-			"of_app", r.id.App, "of_worker", r.id.Worker, "of_run", r.id.Run, "first", r.now.last+1, "last", b.First-1,
-		), w.self)
-	}
-	return w.writeOwn(g, ownBody(record.Error, wire.MsgLost,
-		"lost_app", r.id.App, "lost_worker", r.id.Worker, "lost_run", r.id.Run, "count", v.lost,
-		"first", r.now.last+1, "last", b.First-1, // somewhere in first to last; drops may lie between
-	), w.self)
+	return w.writeOwn(g, n, w.self)
 }
 
-// adopt writes a foreign message: one record, to which the collector adds what it lacks. The subject says who speaks.
+// note makes a record about the run.
+func (r *run) note(level record.Level, msg string, fields ...any) note {
+	return ownBody(level, msg, append([]any{"of_app", r.id.App, "of_worker", r.id.Worker, "of_run", r.id.Run}, fields...)...)
+}
+
+// writeGap tells in the log if records of a run are missing, up to the seq last.
+func (w *writer) writeGap(g *group, r *run, last uint64, v decision) error {
+	switch {
+	case v.unseen > 0:
+		return w.writeNote(g, r.note(record.Info, wire.MsgUnseen,
+			"first", r.now.last+1, "last", last, "count", v.unseen, "reason", string(cmp.Or(w.origin(g), deletedFile))))
+	case v.lost > 0:
+		return w.writeNote(g, ownBody(record.Error, wire.MsgLost,
+			"lost_app", r.id.App, "lost_worker", r.id.Worker, "lost_run", r.id.Run, "count", v.lost,
+			"first", r.now.last+1, "last", last, // somewhere in first to last; drops may lie between
+		))
+	}
+	return nil
+}
+
+// adopt writes a foreign message: its records, to which the collector adds what they lack. The subject says who speaks.
 //
-// A foreign message that arrives twice is two records: nothing in it says that it is the same.
+// A foreign message that arrives twice is written twice: nothing in it says that it is the same.
 func (w *writer) adopt(g *group, m *source.Message) error {
 	if m.ServerAnswer {
-		return w.reject(g, m, wire.Batch{}, m.Data, errAnswer)
+		return w.reject(g, m, wire.Batch{}, m.Data, decode.ErrServerAnswer)
 	}
 	r := w.strangers[m.Subject]
 	if r == nil {
@@ -74,9 +86,15 @@ func (w *writer) adopt(g *group, m *source.Message) error {
 		r = w.newRun(wire.ForeignIdentity(w.prefix, m.Subject))
 		w.strangers[m.Subject] = r
 	}
-	l := encode.GetLine()
-	defer l.Free()
-	parse.Adopt(l, bytes.TrimRight(m.Data, "\r\n"), parse.Defaults{Time: time.Now(), Level: record.Info, Foreign: true})
-	w.counts.Foreign++
-	return w.writeOwn(g, l.Finish(maxRecord), r)
+	before := w.counts.Foreign
+	for body := range decode.Foreign(m.Data, time.Now()) {
+		w.counts.Foreign++
+		if err := w.writeOwn(g, body, r); err != nil {
+			return err
+		}
+	}
+	if m.Reply != "" {
+		g.answers = append(g.answers, source.Answer{To: m.Reply, Text: fmt.Appendf(nil, `{"committed":%d}`, w.counts.Foreign-before)})
+	}
+	return nil
 }

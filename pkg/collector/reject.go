@@ -1,14 +1,19 @@
 package collector
 
 import (
+	"cmp"
 	"log/slog"
+	"slices"
 	"strconv"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/format/decode"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // rejectedName is the file in the log directory that keeps messages that do not hold together.
@@ -22,12 +27,11 @@ const (
 )
 
 // reject keeps a message aside, with its lines, or its payload where there is no making lines of it. It does not touch
-// the log or the run's progress; the publisher is told. Where there is no keeping it, it is only counted.
+// the run's progress; the publisher is told. Where there is no keeping it, it is only counted.
 func (w *writer) reject(g *group, m *source.Message, b wire.Batch, lines []byte, reason error) error {
 	payload := lines
 	if payload == nil {
-		var err error
-		if payload, err = w.decode(b, m); err != nil {
+		if payload, _ = decode.Lines(w.scratch(b, m), b, m.Data, nil); payload == nil {
 			payload = m.Data
 		}
 	}
@@ -37,40 +41,104 @@ func (w *writer) reject(g *group, m *source.Message, b wire.Batch, lines []byte,
 			w.notes.diagnose(slog.LevelError, "rejected messages cannot be kept", "", "error", err)
 		}
 	}
-	if w.rejected != nil && g.rejected < maxRejectedGroup {
-		w.line = appendRejected(w.line[:0], time.Now(), m, payload, reason)
+	answer := wire.Ack{Kind: wire.AckReject, Run: cmp.Or(b.Run, "-"), Reason: reason.Error()} // an answer names some run
+	w.noteRejection(g, m, b, answer)
+	onlyCopy := m.Stored() && b.Count > 0 && answer.RejectsRun() // the stream has acknowledged it
+	if w.rejected != nil && (g.rejected < maxRejectedGroup || onlyCopy) {
+		keep := maxRejectedPayload
+		if onlyCopy {
+			keep = maxGroup
+		}
+		w.line = rejected{m, payload, keep, reason}.append(w.line[:0], time.Now())
 		w.rejected.Append(w.line)
 		g.rejected += len(w.line)
 	}
 	w.counts.Rejected++
 	w.notes.diagnose(slog.LevelWarn, "message rejected", "", "subject", m.Subject, "reason", reason)
-	if b.Run == "" {
-		b.Run = "-" // the header could not be read; an answer names some run
-	}
-	g.answer(m, wire.Ack{Kind: wire.AckReject, Run: b.Run, Reason: reason.Error()})
+	g.answer(m, answer)
 	return nil
 }
 
-// appendRejected appends one line of rejected.jsonl:
+// maxRejections is for how many runs at a time rejected records are counted exactly.
+const maxRejections = 100
+
+// noteRejection counts a batch's records against the verdict, once however often they are resent.
+func (w *writer) noteRejection(g *group, m *source.Message, b wire.Batch, answer wire.Ack) {
+	if r := w.table.runs[b.Run]; b.Count == 0 || r != nil && (r.local || r.now.ended || b.Last <= r.now.last) {
+		return
+	}
+	reason := jsonline.Clip(m.Subject, 128) + ": " + jsonline.Clip(answer.Reason, 256)
+	if answer.RejectsRun() {
+		w.health.rejects(b.Run, reason)
+	}
+	h := w.history(g)
+	switch i := rejectionOf(h, b.Run); {
+	case i >= 0:
+		if b.Last > h.Rejections[i].Last {
+			r := &w.changeHistory(g).Rejections[i]
+			r.Records, r.Last = r.Records+min(uint64(b.Count), b.Last-r.Last), b.Last
+		}
+	case len(h.Rejections) < maxRejections:
+		h = w.changeHistory(g)
+		h.Rejections = append(h.Rejections, verdict.Rejection{Run: b.Run, Last: b.Last, Records: uint64(b.Count), Reason: reason})
+	case m.Stored():
+		w.addIncidents(g, Finding{Cause: verdict.Rejected, Count: uint64(b.Count), Detail: reason})
+	}
+}
+
+// reportRejections logs each run that is still rejected at a look. A message that was damaged on its way has been resent by then.
+func (w *writer) reportRejections() {
+	h := &w.table.history
+	for _, r := range h.Rejections {
+		if rejectionOf(&w.reported, r.Run) < 0 {
+			w.notes.record(record.Error, wire.MsgRejected, "of_run", r.Run, "count", r.Records, "reason", r.Reason, "kept", rejectedName)
+		}
+	}
+	w.reported = *h
+}
+
+// settleRejection follows an accepted batch: what was rejected before is now written, dropped, lost or in flight.
+func (w *writer) settleRejection(g *group, run string) {
+	if i := rejectionOf(w.history(g), run); i >= 0 {
+		h := w.changeHistory(g)
+		h.Rejections = slices.Delete(h.Rejections, i, i+1)
+		w.health.accepts(run)
+	}
+}
+
+// rejectionOf returns the index of a run's rejection, or -1.
+func rejectionOf(h *verdict.History, run string) int {
+	return slices.IndexFunc(h.Rejections, func(r verdict.Rejection) bool { return r.Run == run })
+}
+
+// rejected is a message as it is kept aside.
+type rejected struct {
+	*source.Message
+	payload []byte
+	keep    int // bytes of it
+	reason  error
+}
+
+// append appends one line of rejected.jsonl:
 //
 //	time     when it arrived
 //	subject  and
 //	header   the Logbraid header, as they were
 //	reason   why it was rejected
 //	bytes    length of the payload, decoded if it could be
-//	payload  its first 64 KiB; bytes that are not UTF-8 are replaced
-func appendRejected(dst []byte, now time.Time, m *source.Message, payload []byte, reason error) []byte {
+//	payload  as much as is kept; bytes that are not UTF-8 are replaced
+func (m rejected) append(dst []byte, now time.Time) []byte {
 	dst = append(dst, `{"time":"`...)
 	dst = now.UTC().AppendFormat(dst, "2006-01-02T15:04:05.000000000Z")
 	dst = append(dst, `","subject":`...)
 	dst = jsonline.AppendString(dst, m.Subject)
 	dst = append(dst, `,"reason":`...)
-	dst = jsonline.AppendString(dst, reason.Error())
+	dst = jsonline.AppendString(dst, m.reason.Error())
 	dst = append(dst, `,"header":`...)
 	dst = jsonline.AppendString(dst, m.Header[:min(len(m.Header), maxRejectedPayload)])
 	dst = append(dst, `,"bytes":`...)
-	dst = strconv.AppendInt(dst, int64(len(payload)), 10)
+	dst = strconv.AppendInt(dst, int64(len(m.payload)), 10)
 	dst = append(dst, `,"payload":`...)
-	dst = jsonline.AppendString(dst, string(payload[:min(len(payload), maxRejectedPayload)]))
+	dst = jsonline.AppendString(dst, string(m.payload[:min(len(m.payload), m.keep)]))
 	return append(dst, '}', '\n')
 }

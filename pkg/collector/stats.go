@@ -24,7 +24,7 @@ type Stats struct {
 	Rejecting  string          `json:"rejecting,omitempty"`  // why a worker's batches keep being rejected at present; "": none are
 	Partitions *PartitionStats `json:"partitions,omitempty"` // nil without partitions
 
-	Totals `json:"totals"` // over Runs and the runs that were forgotten since the start
+	Totals `json:"totals"` // over Runs and the runs that were evicted
 	Before Totals          `json:"before"` // what of them is from before the start
 	Runs   []RunStats      `json:"runs"`   // of publishers; in no order
 
@@ -33,7 +33,7 @@ type Stats struct {
 	Verdict Verdict `json:"verdict"`
 	// SinceStart is the same for what has happened since Start.
 	SinceStart Verdict `json:"verdict_since_start"`
-	Active     int     `json:"active"` // runs that were heard from since the start, and have neither closed nor vanished
+	Active     int     `json:"active"` // runs that have not closed, and were heard from in the last 17 seconds
 
 	Counts
 	Failures uint64 `json:"failures"` // commits that failed and were taken back, and looks at the files that found them out of reach
@@ -56,6 +56,7 @@ type Counts struct {
 	Foreign    uint64 `json:"foreign"`    // records of messages without the header
 	Rejected   uint64 `json:"rejected"`   // messages that did not hold together; they are in rejected.jsonl
 	Own        uint64 `json:"own"`        // records of the collector's own
+	Vanished   uint64 `json:"vanished"`   // runs that went silent without closing, including those that came back
 	Delays     Delays `json:"delays"`     // of publishers' records
 }
 
@@ -78,6 +79,7 @@ func (t *Totals) add(p progress) {
 	t.Written += p.written()
 	t.Dropped += p.dropped
 	t.Lost += p.lost
+	t.Unseen += p.unseen
 	t.Excess += p.excess
 }
 

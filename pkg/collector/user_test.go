@@ -38,7 +38,7 @@ func TestUserHandlers(t *testing.T) {
 		r.step()
 	}
 	all := p.text(1, 2, 3, 4)
-	if got := r.answers(); len(got) != 4 || r.read("app.jsonl") != all {
+	if got := r.answers(); len(got) != 4 || ofRun(r.read("app.jsonl"), p.id.Run) != all {
 		t.Errorf("answers %+v, file:\n%s", got, r.read("app.jsonl"))
 	}
 	if err := r.router.close(t.Context()); err != nil {
@@ -46,7 +46,7 @@ func TestUserHandlers(t *testing.T) {
 	}
 	s := r.stats().Handlers[1:]
 	for i, want := range []string{all, p.text(3, 4), all, all} {
-		if got[i].String() != want || s[i].Errors != []uint64{0, 0, 4, 4}[i] || s[i].Records != uint64(strings.Count(want, "\n")) {
+		if ofRun(got[i].String(), p.id.Run) != want || s[i].Errors != []uint64{0, 0, 4, 4}[i] || s[i].Records != uint64(strings.Count(got[i].String(), "\n")) {
 			t.Errorf("%+v got:\n%s", s[i], got[i].String())
 		}
 	}

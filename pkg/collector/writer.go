@@ -4,9 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"sync/atomic"
+	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/internal/broker/source"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -33,8 +34,8 @@ type writer struct {
 	abort    context.Context // done: end although not all is written
 	ended    chan struct{}   // closed when the goroutine has ended
 
-	gapped atomic.Bool // the stream has had a gap
-	health health      // shared with Stats and Close
+	presence presence
+	health   health // shared with Stats and Close
 
 	// Owned by the goroutine.
 	group     *group           // the one that is being written; after a failure, the one that does not count
@@ -42,7 +43,10 @@ type writer struct {
 	self      *run             // of the collector's own records
 	strangers map[string]*run  // of foreign messages, by subject
 	rejected  *logdir.File     // nil until something is rejected
-	crowded   string           // the subject of a worker that has too many runs; "": none
+	maxRuns   int              // of the table
+	evictAt   int              // more than that if the last eviction found too few runs that may go
+	joined    bool             // the log began to read its stream after the first message
+	reported  verdict.History  // the rejections that the log tells of
 	line      []byte           // scratch
 	decoded   []byte           // the lines of batches that are blocks, of the group that is being written
 	retry     <-chan time.Time // not nil while stalled: when to try again
@@ -54,7 +58,7 @@ type writer struct {
 func newWriter(ctx context.Context, p *plan) (*writer, error) {
 	w := &writer{
 		prefix: p.Prefix,
-		queue:  source.NewQueue(p.Backlog), notes: newNotes(p.Diagnostics), table: newTable(),
+		queue:  source.NewQueue(p.Backlog), notes: newNotes(p.Diagnostics), table: &table{takes: p.takes}, maxRuns: maxRuns,
 		stopping: make(chan struct{}), ended: make(chan struct{}),
 		every: min(time.Second, p.policy.Interval()),
 		abort: context.Background(), strangers: make(map[string]*run),
@@ -64,7 +68,7 @@ func newWriter(ctx context.Context, p *plan) (*writer, error) {
 		Sync:   p.policy,
 		FS:     p.fs,
 		Clock:  p.Clock,
-		Report: w.notes.event,
+		Report: w.event,
 		Shared: p.shared(),
 	})
 	if err != nil {
@@ -75,7 +79,8 @@ func newWriter(ctx context.Context, p *plan) (*writer, error) {
 		return nil, errors.Join(err, dir.Close())
 	}
 	w.group = &group{parts: make([]part, len(w.router.handlers))}
-	w.table.recover(p.Prefix, dir.Runs())
+	w.table.recover(p.Prefix, dir.Runs(), dir.History())
+	w.reported = dir.History()
 	w.self = w.newRun(ownApp, ownWorker)
 	return w, nil
 }
@@ -85,6 +90,10 @@ func (w *writer) run() {
 	check := time.NewTicker(w.every)
 	defer check.Stop()
 	stopping := w.stopping
+	lastLook := sync.OnceFunc(func() { // what happened in the last second belongs into the log and the verdict too
+		w.router.awaitUserHandlers(w.abort)
+		w.look()
+	})
 	for {
 		ready, noted := w.queue.Ready, w.notes.ready
 		if w.retry != nil {
@@ -105,7 +114,9 @@ func (w *writer) run() {
 			return
 		}
 		if stopping == nil && w.idle() {
-			return
+			if lastLook(); w.idle() {
+				return
+			}
 		}
 	}
 }
@@ -115,7 +126,8 @@ func (w *writer) step() {
 	g := w.group
 	g.notes = w.notes.take(g.notes)
 	g.messages = w.queue.Take(g.messages, maxGroup)
-	if len(g.notes)+len(g.messages) == 0 {
+	g.incidents = w.table.incidents() // after the messages: a gap is reported before what follows it
+	if len(g.notes)+len(g.messages)+len(g.incidents)+len(w.presence.overdue) == 0 {
 		return
 	}
 	w.health.writing(g.messages)
@@ -136,10 +148,12 @@ func (w *writer) step() {
 
 // fill appends what the group holds to the files' buffers.
 func (w *writer) fill(g *group) error {
-	w.forgetOldest(g)
+	w.addIncidents(g, g.incidents...)
+	if len(g.messages) > 0 && g.messages[0].At.Seq > 1 && w.dir.Position().Stream == "" {
+		w.joined = true
+	}
 	for _, n := range g.notes {
-		w.counts.Own++
-		if err := w.writeOwn(g, n, w.self); err != nil {
+		if err := w.writeNote(g, n); err != nil {
 			return err
 		}
 	}
@@ -153,7 +167,10 @@ func (w *writer) fill(g *group) error {
 			return err
 		}
 	}
-	return nil
+	if err := w.writeVanished(g); err != nil {
+		return err
+	}
+	return w.evict(g)
 }
 
 // committed does what has waited for the commit. Numbers first, answers last: a publisher that has its answer finds itself in Stats.
@@ -165,7 +182,8 @@ func (w *writer) committed(g *group) {
 	for _, h := range w.router.handlers {
 		h.committed(g)
 	}
-	w.table.committed(g.runs, w.counts)
+	w.table.committed(g, w.counts)
+	w.presence.taken += uint64(len(g.messages))
 	w.source.Committed(g.messages, g.answers)
 	w.health.committed()
 	g.reset()
@@ -195,7 +213,7 @@ func (w *writer) resume() {
 		w.stall(err)
 		return
 	}
-	w.table.restore(w.dir.Runs())
+	w.table.restore(w.dir.Runs(), w.dir.History())
 	w.counts = w.table.counts
 	g := w.group
 	w.source.Rewind(g.messages, w.dir.Position())
@@ -229,18 +247,18 @@ func (w *writer) look() {
 		w.notes.record(record.Info, "writing the log again", "after", lasted)
 		w.notes.log.Info("writing the log again", "after", lasted)
 	}
-	if n := w.table.abandoned(); n > 0 {
-		w.notes.record(record.Warn, "runs forgotten that never ended: there were too many; what still comes of them is taken for new", "count", n)
-	}
+	w.checkPresence(time.Now())
+	w.reportRejections()
 	now := w.queue.Stats().RefusedForeign
 	if lost := now - w.told; lost > 0 {
 		w.told = now
+		w.incident(verdict.ForeignLost, lost, "")
 		w.notes.record(record.Error, "foreign messages lost: more arrived than could be written", "count", lost)
 	}
 }
 
 func (w *writer) idle() bool {
-	return w.queue.Stats().Messages == 0 && w.notes.empty() && w.retry == nil
+	return w.queue.Stats().Messages == 0 && w.notes.empty() && len(w.table.incidents()) == 0 && w.retry == nil
 }
 
 // unwritten returns how many messages have arrived and are not committed, and how many of them nobody sends

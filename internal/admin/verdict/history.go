@@ -8,6 +8,9 @@ type History struct {
 	Evicted    Evicted     `json:"evicted,omitzero"`
 	Incidents  []Finding   `json:"incidents,omitempty"` // that belong to no run, one for each cause
 	Rejections []Rejection `json:"rejections,omitempty"`
+
+	// HandedOver counts the unseen records that another collector has vouched for when their partition moved.
+	HandedOver uint64 `json:"handed_over,omitempty"`
 }
 
 // Evicted sums up the runs that have left the run table.
@@ -43,4 +46,10 @@ func (h History) Findings() []Finding {
 		findings = append(findings, Finding{Rejected, r.Records, r.Reason})
 	}
 	return Of(slices.Concat(findings, h.Incidents)...).Findings
+}
+
+// With returns the history with more incidents. Each cause keeps the detail of its new incident.
+func (h History) With(incidents ...Finding) History {
+	h.Incidents = Of(slices.Concat(incidents, h.Incidents)...).Findings
+	return h
 }

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"bytes"
 	"slices"
 	"sync"
 )
@@ -125,7 +126,7 @@ func (q *Queue) Take(dst []Message, max int) []Message {
 	n, size := 0, 0
 	for ; n < len(q.waiting); n++ {
 		m := &q.waiting[n]
-		if size += m.size() + m.Decoded; n > 0 && size > max {
+		if size += m.size() + m.growth(); n > 0 && size > max {
 			break
 		}
 		q.stats.Bytes -= m.size()
@@ -141,6 +142,15 @@ func (q *Queue) Take(dst []Message, max int) []Message {
 	}
 	signal(q.freed)
 	return dst
+}
+
+// growth bounds what writing a message adds to its size. Each record of a foreign one gets a time and an identity, and
+// may be as short as "{}".
+func (m *Message) growth() int {
+	if m.Batch {
+		return m.Decoded
+	}
+	return (128 + len(m.Subject)) * (bytes.Count(m.Data, []byte("\n")) + bytes.Count(m.Data, []byte(",")) + bytes.Count(m.Data, []byte("{")))
 }
 
 // Stats are the numbers now.

@@ -1,0 +1,106 @@
+package collector
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/logdir"
+)
+
+// This file keeps what belongs to no run's progress and must outlive a restart: see verdict.History.
+
+// history is the history with the group's changes, to be read only.
+func (w *writer) history(g *group) *verdict.History { return cmp.Or(g.history, &w.table.history) }
+
+// changeHistory returns the copy that the group commits.
+func (w *writer) changeHistory(g *group) *verdict.History {
+	if g.history == nil {
+		h := w.table.history
+		h.Rejections = slices.Clone(h.Rejections)
+		g.history = &h
+	}
+	return g.history
+}
+
+// addIncidents commits incidents with the group.
+func (w *writer) addIncidents(g *group, incidents ...Finding) {
+	if len(incidents) > 0 {
+		h := w.changeHistory(g)
+		*h = h.With(incidents...)
+	}
+}
+
+// incident counts against the verdict at once, and goes into the journal with the next commit. Any goroutine may call it.
+func (w *writer) incident(cause verdict.Cause, count uint64, detail string) {
+	t := w.table
+	t.mu.Lock()
+	if len(t.pending) < maxNotes {
+		t.pending = append(t.pending, Finding{Cause: cause, Count: count, Detail: detail})
+	}
+	t.mu.Unlock()
+	w.notes.kick()
+}
+
+func (t *table) incidents() []Finding {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Clip(t.pending)
+}
+
+// event takes what the log directory reports. Any goroutine may call it.
+func (w *writer) event(e logdir.Event) {
+	if e.Missing {
+		w.incident(verdict.Damaged, 1, string(e.Kind)+": "+e.Path)
+	}
+	w.notes.event(e)
+}
+
+// streamGap notes that messages may have left the stream unread. Any goroutine may call it.
+func (w *writer) streamGap(missed uint64, reason string) {
+	if missed > 0 {
+		reason = fmt.Sprintf("%s: %d", reason, missed)
+	}
+	w.incident(verdict.StreamGap, 1, reason)
+}
+
+// An origin says where the first records are of a run that this log meets in its middle.
+type origin string
+
+const (
+	nowhere     origin = "" // they would have come here, so they are lost
+	earlierLog  origin = "the log is newer than the run"
+	otherLog    origin = "collectors share the workers"
+	deletedFile origin = "the journal was rebuilt"
+	evictedRun  origin = "unfinished runs were evicted"
+)
+
+// origin is the one place that decides between lost and unseen for a new run.
+func (w *writer) origin(g *group) origin {
+	h := w.history(g)
+	gaps := func(h *verdict.History) uint64 { return Verdict{Findings: h.Incidents}.Count(verdict.StreamGap) }
+	switch o := w.dir.Origin(); {
+	case o == logdir.OriginShared:
+		return otherLog
+	case h.Evicted.Unfinished > 0:
+		return evictedRun
+	case o == logdir.OriginRebuilt:
+		return deletedFile
+	case (o == logdir.OriginNew || w.joined) && gaps(h) == gaps(&w.table.inherited): // else they were more likely in the gap
+		return earlierLog
+	}
+	return nowhere
+}
+
+var relayKilled = []byte(`"logger":"` + wire.OwnLogger + `","msg":"` + wire.OutputMissing + `"`)
+
+// noteKilledRelay looks for the record that a drain puts last into the run of a killed relay.
+func (w *writer) noteKilledRelay(g *group, r *run, lines []byte) {
+	last := lines[bytes.LastIndexByte(lines[:len(lines)-1], '\n')+1:]
+	if bytes.Contains(last, relayKilled) {
+		w.addIncidents(g, Finding{Cause: verdict.RelayKilled, Count: 1, Detail: r.id.App + "/" + r.id.Worker})
+	}
+}

@@ -1,0 +1,161 @@
+package collector
+
+import (
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// This file notices workers that are gone without having closed their run. See wire.Heartbeat for their side.
+
+// vanishAfter is how long a run may be silent. It outlasts one lost heartbeat, and leaves time to warn within 20 s.
+const vanishAfter = 17 * time.Second
+
+// The values of run.contact.
+const (
+	unheard int32 = iota // since the start
+	present
+	silent
+)
+
+// presence measures silence. Only time counts in which the collector would have heard a worker, and only once all that
+// arrived in that time is read: neither an outage nor a backlog makes workers vanish.
+type presence struct {
+	listening   atomic.Bool  // roll calls have begun, and the last round trip to the server succeeded
+	interrupted atomic.Bool  // the connection was lost since the last look
+	mute        atomic.Bool  // the server does not permit roll calls
+	busy        atomic.Int64 // see wire.RollCall
+
+	// Owned by the writer.
+	looked  time.Time
+	clock   time.Duration // stands still while the process does
+	since   time.Duration // when the last outage ended
+	read    time.Duration // all that arrived up to here is committed
+	mark    *backlog      // what read moves to next
+	taken   uint64        // messages committed
+	arrived uint64        // those and the queued ones, at the last look
+	refused uint64        // batches that the queue had refused at the last look
+	overdue []*run        // to be marked as vanished by the next commit
+}
+
+// A backlog is what waited at one moment.
+type backlog struct {
+	at    time.Duration
+	taken uint64 // presence.taken once the queue's part is committed
+	seq   uint64 // the stream's last message
+}
+
+// hear notes a valid message of a run.
+func (p *presence) hear(r *run, b wire.Batch) {
+	r.heard, r.heardAt, r.beats = time.Now().UnixNano(), p.clock, r.beats || b.IsHeartbeat()
+	if b.Count > 0 {
+		r.busyUntil = p.clock + wire.HeartbeatQuiet
+	}
+	r.contact.Store(present)
+	r.full.Store(int32(b.Full))
+}
+
+// deaf reports whether heartbeats may have failed to arrive since the last look.
+func (w *writer) deaf(q source.QueueStats, stream *source.Stats) bool {
+	p := &w.presence
+	refused := q.RefusedBatches != p.refused
+	p.refused = q.RefusedBatches
+	blocked, _ := w.sourceState()
+	_, stalled := w.health.stall()
+	return p.interrupted.Swap(false) || !p.listening.Load() || refused || blocked != "" || stalled != nil ||
+		stream != nil && (stream.Trouble != "" || stream.Room < min(stream.MaxBytes/4, 1<<20))
+}
+
+// catchUp moves read forward when the marked backlog is committed, and marks the present one.
+func (p *presence) catchUp(q source.QueueStats, stream *source.Stats) {
+	now := &backlog{at: p.clock, taken: p.taken + uint64(q.Messages)}
+	var committed uint64
+	if stream != nil {
+		if committed = stream.Committed; stream.Pending > 0 {
+			now.seq = stream.Last
+		}
+	}
+	idle := now.taken == p.arrived // then what is pending in the stream has other subjects
+	p.arrived = now.taken
+	switch m := p.mark; {
+	case q.Messages == 0 && (now.seq == 0 || idle):
+		p.read, p.mark = p.clock, nil
+	case m == nil:
+		p.mark = now
+	case p.taken >= m.taken && committed >= m.seq:
+		p.read, p.mark = m.at, now
+	}
+}
+
+// checkPresence finds the runs that have been silent for too long.
+func (w *writer) checkPresence(now time.Time) {
+	p := &w.presence
+	elapsed := now.Sub(p.looked)
+	if elapsed < time.Second/2 {
+		return
+	}
+	p.looked, p.clock = now, p.clock+min(elapsed, 2*time.Second)
+	q, stream := w.queue.Stats(), w.source.Stats()
+	if w.deaf(q, stream) {
+		p.since, p.mark = p.clock, nil
+	}
+	p.catchUp(q, stream)
+	p.overdue = nil
+	var busy int64
+	for _, r := range w.table.runs {
+		if r.subject == "" || r.now.ended || r.now.vanished {
+			continue
+		}
+		if r.busyUntil >= p.clock {
+			busy++
+		}
+		if !p.tooSilent(r) {
+			continue
+		}
+		r.contact.CompareAndSwap(present, silent)
+		elsewhere := r.contact.Load() == unheard && w.dir.Origin() == logdir.OriginShared // it may have closed in another log
+		if r.now.alive && !elsewhere && (r.beats || !p.mute.Load()) {
+			p.overdue = append(p.overdue, r)
+			w.notes.kick()
+		}
+	}
+	p.busy.Store(busy)
+}
+
+func (p *presence) tooSilent(r *run) bool { return p.read-max(r.heardAt, p.since) >= vanishAfter }
+
+// writeVanished commits each warning together with the run's state, so a kill neither loses nor repeats it.
+func (w *writer) writeVanished(g *group) error {
+	overdue := w.presence.overdue
+	w.presence.overdue = nil // after a failed commit, a later look finds them again
+	for _, r := range overdue {
+		if !w.presence.tooSilent(r) {
+			continue // heard in this group
+		}
+		next := r.now
+		next.vanished = true
+		g.advance(r, next)
+		w.counts.Vanished++
+		w.notes.diagnose(slog.LevelWarn, wire.MsgVanished, "", "app", r.id.App, "worker", r.id.Worker)
+		if err := w.writeNote(g, r.note(record.Warn, wire.MsgVanished, "last", r.now.last, "last_heard", time.Unix(0, r.heard).UTC())); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// settleVanished takes the warning back: the worker is there again, or somebody delivers its buffer.
+func (w *writer) settleVanished(g *group, r *run) error {
+	if !r.now.vanished {
+		return nil
+	}
+	next := r.now
+	next.vanished = false
+	g.advance(r, next)
+	return w.writeNote(g, r.note(record.Info, wire.MsgHeardAgain))
+}
