@@ -2,17 +2,14 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
-	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/ui/cli"
-	"github.com/logbraid/logbraid/internal/ui/page"
 )
 
 // askTimeout bounds a question to a running collector.
@@ -21,13 +18,15 @@ const askTimeout = 5 * time.Second
 func newStatsCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "stats",
-		Short: "Show the numbers of a running collector",
-		Long: `Stats asks a running collector what it has written, per publisher and per
-handler. A collector on this machine is found by its log directory; one
-elsewhere is asked at the address of its status page (--http).
+		Short: "Show the counters and the verdict of a running collector",
+		Long: `Stats shows what a running collector has written, per run and per handler, and
+its verdict: complete, incomplete or unknown. It finds a local collector by its
+log directory, a remote one by its status page (--http), and all collectors of
+a NATS server with --nats-url.
 
-At every moment logged + excess = written + dropped + lost. In stream delivery it
-also shows what the stream holds that is not in the log yet, and the room left.
+At every moment logged + excess = written + dropped + lost + unseen. More than
+40 runs are summed up by worker, those with missing records first. In stream
+delivery it also shows the stream's backlog and free space.
 
 The time from the log call to the file is that of the oldest record of each batch.
 When a worker's clock is ahead of the collector's, it counts as 0.`,
@@ -36,12 +35,11 @@ When a worker's clock is ahead of the collector's, it counts as 0.`,
 		Args: cobra.NoArgs,
 	}
 	asJSON := addJSONFlag(c.Flags())
-	cli.AddSettings(c.Flags(), new(query))
+	all := c.Flags().Bool("all", false, "list every run, however many there are")
+	addControlFlags(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		ctx, cancel := context.WithTimeout(c.Context(), askTimeout)
-		defer cancel()
 		var r status.Report
-		err := ask(c.Flags(), func(t status.Target) (err error) {
+		err := askCollectors(c, func(ctx context.Context, t *control.Client) (err error) {
 			r, err = t.Stats(ctx)
 			return err
 		})
@@ -51,6 +49,9 @@ When a worker's clock is ahead of the collector's, it counts as 0.`,
 		if *asJSON {
 			return cli.WriteJSON(c.OutOrStdout(), r)
 		}
+		if *all {
+			return r.WriteFullTable(c.OutOrStdout())
+		}
 		return r.WriteTable(c.OutOrStdout())
 	}
 	return c
@@ -59,18 +60,18 @@ When a worker's clock is ahead of the collector's, it counts as 0.`,
 func newHealthcheckCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "healthcheck",
-		Short: "Tell by the exit code whether a collector is well",
-		Long: `Healthcheck ends with 0 when the collector is connected to NATS, reads the stream
-(in stream delivery) and can write, and otherwise with 1 and the reason. It finds the collector as "collector stats"
-does, so that a container's health check needs no settings of its own.`,
+		Short: "Exit with 0 if a collector is healthy",
+		Long: `Healthcheck exits with 0 when the collector has started, is connected to NATS,
+receives and accepts records, and can write. Otherwise it exits with 1 and the
+reason. Health is about the present: "collector stats" shows whether the log is
+complete. It finds the collector as stats does, so a container's health check
+needs no settings of its own.`,
 		Example: `  HEALTHCHECK CMD ["collector", "healthcheck"]`,
 		Args:    cobra.NoArgs,
 	}
-	cli.AddSettings(c.Flags(), new(query))
+	addControlFlags(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		ctx, cancel := context.WithTimeout(c.Context(), askTimeout)
-		defer cancel()
-		if err := ask(c.Flags(), func(t status.Target) error { return t.Health(ctx) }); err != nil {
+		if err := askCollectors(c, func(ctx context.Context, t *control.Client) error { return t.Health(ctx) }); err != nil {
 			return err
 		}
 		_, err := fmt.Fprintln(c.OutOrStdout(), "ok")
@@ -79,31 +80,14 @@ does, so that a container's health check needs no settings of its own.`,
 	return c
 }
 
-// query is what the commands read that ask a running collector.
-type query struct {
-	Dir  string `envconfig:"LOGBRAID_DIR"`
-	HTTP string `envconfig:"LOGBRAID_HTTP"`
-}
-
-// ask puts a question to the collector that the settings lead to: the address
-// that a flag gives, else the log directory's socket, else the address that the
-// environment gives.
-func ask(fs *pflag.FlagSet, question func(status.Target) error) error {
-	q := query{Dir: "logs"}
-	loaded := settings.Load(settings.Source{Flag: cli.Given(fs)}, &q)
-	address, wrong := page.Address(q.HTTP)
-	if err := loaded.Check(loaded.Unknown.Err(), wrong); err != nil {
+// askCollectors puts a question to the collectors that the flags lead to.
+func askCollectors(c *cobra.Command, question func(context.Context, *control.Client) error) error {
+	client, err := controlClient(c.Flags())
+	if err != nil {
 		return err
 	}
-	if fs.Changed("http") && address != "" {
-		return question(status.Target{Address: address})
-	}
-	err := question(status.Target{Dir: q.Dir})
-	if errors.Is(err, status.ErrNotRunning) && address != "" {
-		return question(status.Target{Address: address})
-	}
-	if errors.Is(err, status.ErrNotRunning) {
-		return fmt.Errorf("%w; if it runs elsewhere, name its log directory with --dir, or its address with --http", err)
-	}
-	return err
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(c.Context(), askTimeout)
+	defer cancel()
+	return question(ctx, client)
 }

@@ -12,11 +12,51 @@ groups:
         annotations:
           summary: No collector answers. Workers keep their records until their buffers are full.
       - alert: LogbraidStalled
-        expr: logbraid_stalled == 1 or logbraid_stream_unreadable == 1 or logbraid_connected == 0
+        expr: logbraid_stalled == 1 or logbraid_stream_unreadable == 1 or logbraid_connected == 0 or logbraid_source_blocked == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: The collector {{ $labels.instance }} writes nothing. "collector healthcheck" says why.
+      - alert: LogbraidStartStuck
+        expr: logbraid_starting == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: The collector {{ $labels.instance }} has not finished starting. "collector healthcheck" says why.
+      - alert: LogbraidBacklog
+        expr: logbraid_stream_pending_messages > 0 and changes(logbraid_stream_committed_seq[2m]) == 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: The stream holds messages that {{ $labels.instance }} does not read.
+      - alert: LogbraidPartitionUntaken
+        expr: logbraid_partitions_untaken > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: No collector takes {{ $value }} partitions. "collector stats" says which.
+      - alert: LogbraidRejecting
+        expr: logbraid_rejecting == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The collector {{ $labels.instance }} rejects every batch of a worker. "collector healthcheck" says why.
+      - alert: LogbraidVerdict
+        expr: >-
+          logbraid_verdict_findings{cause=~"damaged|stream_gap|rejected|relay_killed"}
+          > (last_over_time(logbraid_verdict_findings[1d] offset 10m) or 0 * logbraid_verdict_findings)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Records may be missing at {{ $labels.instance }} ({{ $labels.cause }}). Run "collector verify".
+      - alert: LogbraidWorkerVanished
+        expr: >-
+          logbraid_verdict_findings{cause=~"vanished"}
+          > (last_over_time(logbraid_verdict_findings[1d] offset 10m) or 0 * logbraid_verdict_findings)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A worker vanished, and its last records may be missing. "collector stats" says which.
       - alert: LogbraidLost
         expr: increase(logbraid_records_lost_total[10m]) > 0 or increase(logbraid_messages_foreign_lost_total[10m]) > 0
         labels: {severity: critical}
@@ -26,7 +66,7 @@ groups:
         expr: increase(logbraid_records_dropped_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: Workers had no room and dropped records. "collector stats" says which workers.
+          summary: Workers dropped records. "collector stats" says which workers.
       - alert: LogbraidBufferFull
         expr: logbraid_buffer_full_ratio > 0.8
         for: 1m

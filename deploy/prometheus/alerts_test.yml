@@ -77,3 +77,40 @@ tests:
     promql_expr_test:
       - expr: ALERTS
         eval_time: 35m
+
+  - name: records do not arrive
+    interval: 1m
+    input_series:
+      - {series: 'up{job="logbraid",instance="c"}', values: 1x60}
+      - {series: 'logbraid_starting{instance="c"}', values: 1x60}
+      - {series: 'logbraid_source_blocked{instance="d"}', values: 1x60}
+      - {series: 'logbraid_stream_pending_messages{instance="d"}', values: 7x60}
+      - {series: 'logbraid_stream_committed_seq{instance="d"}', values: 100x60}
+      - {series: 'logbraid_partitions_untaken{instance="d"}', values: 4x60}
+      - {series: 'logbraid_rejecting{instance="d"}', values: 1x60}
+      - {series: 'logbraid_verdict_findings{instance="d",cause="vanished"}', values: 2x55 3x5}
+      - {series: 'logbraid_verdict_findings{instance="d",cause="stream_gap"}', values: 0x5 _x50 1x5} # purged while it was away
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="LogbraidBacklog"}', value: 1}
+          - {labels: '{alertname="LogbraidPartitionUntaken"}', value: 1}
+          - {labels: '{alertname="LogbraidRejecting"}', value: 1}
+          - {labels: '{alertname="LogbraidStalled"}', value: 1}
+          - {labels: '{alertname="LogbraidStartStuck"}', value: 1}
+          - {labels: '{alertname="LogbraidVerdict"}', value: 1}
+          - {labels: '{alertname="LogbraidWorkerVanished"}', value: 1}
+
+  - name: a backlog that moves, an old finding, a worker that came back
+    interval: 1m
+    input_series:
+      - {series: 'up{job="logbraid",instance="c"}', values: 1x60}
+      - {series: 'logbraid_starting{instance="c"}', values: 1 0x59}
+      - {series: 'logbraid_stream_pending_messages{instance="c"}', values: 7x60}
+      - {series: 'logbraid_stream_committed_seq{instance="c"}', values: 0+100x60}
+      - {series: 'logbraid_verdict_findings{instance="c",cause="damaged"}', values: 1x60}
+      - {series: 'logbraid_verdict_findings{instance="c",cause="vanished"}', values: 0x55 1 0x4}
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 1h

@@ -54,7 +54,7 @@ func (w *writer) scratch(b wire.Batch, m *source.Message) []byte {
 		return nil
 	}
 	used, n := len(w.decoded), m.Decoded
-	if n > cap(w.decoded)-used {
+	if n >= cap(w.decoded)-used {
 		w.decoded, used = make([]byte, 0, max(n, 2*cap(w.decoded), 1<<20)), 0 // lines of this group keep the old memory
 	}
 	w.decoded = w.decoded[:used+n]

@@ -12,7 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/store/reader"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -33,8 +33,8 @@ type Collector struct {
 // is ready: everything published from then on is taken. It waits for a server that is not there yet until
 // ctx ends; after Start, ctx has no meaning any more.
 //
-// Problems with settings are a problem.List (see internal/admin/problem); a log directory that another
-// collector uses is a filesystem.ErrLocked. After an error nothing is left running and no lock held.
+// The error names each setting that is wrong, or the process that holds the log directory.
+// After an error nothing is left running and no lock held.
 func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	p, err := cfg.plan()
 	if err != nil {
@@ -66,7 +66,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if w.source, err = w.openSource(ctx, p, c.conn); err != nil {
 		return nil, err
 	}
-	if err := reader.Note(p.dir, p.wholeLog()); err != nil {
+	if err := layout.WriteOutputs(p.dir, p.outputs()); err != nil {
 		w.notes.log.Warn("collector logs and the status page may not find the log", "error", err)
 	}
 	at, runs := w.dir.Position(), len(w.table.runs)-1 // all but the collector's own

@@ -12,12 +12,13 @@ import (
 	"github.com/logbraid/logbraid/internal/format/decode"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // rejectedName is the file in the log directory that keeps messages that do not hold together.
-const rejectedName = "rejected.jsonl"
+const rejectedName = layout.Rejected
 
 // What it may take: whoever sends garbage must not fill the disk with it, or hold up the others until it is written.
 const (

@@ -2,6 +2,7 @@ package collector
 
 import (
 	"encoding/json"
+	"slices"
 
 	"github.com/nats-io/nats.go/micro"
 
@@ -38,9 +39,9 @@ func (c *Collector) serve(prefix string) error {
 	}
 	return service.AddEndpoint("stats", micro.HandlerFunc(func(r micro.Request) {
 		s := c.Stats()
-		if r.RespondJSON(s) != nil { // too long for a message
-			s.Runs = nil
-			_ = r.RespondJSON(s)
+		for err := r.RespondJSON(s); err != nil && len(s.Runs) > 0; err = r.RespondJSON(s) { // too long for a message
+			slices.SortFunc(s.Runs, RunStats.Compare)
+			s.Runs = s.Runs[:len(s.Runs)/2]
 		}
 	}), micro.WithEndpointSubject(prefix+"-stats"))
 }

@@ -94,6 +94,20 @@ type RunStats struct {
 	Vanished bool `json:"vanished,omitempty"` // it went silent without closing: its last records may be missing
 }
 
+// Compare orders runs for a list that has to be cut: those that miss records or have vanished, then open ones, then the rest.
+func (r RunStats) Compare(other RunStats) int {
+	rank := func(r RunStats) int {
+		switch {
+		case r.Vanished || r.Written != r.Logged:
+			return 0
+		case !r.Ended:
+			return 1
+		}
+		return 2
+	}
+	return rank(r) - rank(other)
+}
+
 // StreamStats are the numbers of the stream. What the server knows is about a second old.
 type StreamStats struct {
 	Name      string    `json:"name"`

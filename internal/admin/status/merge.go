@@ -2,6 +2,7 @@ package status
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/admin/verdict"
@@ -20,15 +21,89 @@ func Merge(reports []Report) Report {
 	first := reports[0]
 	all := collector.Stats{Version: first.Version, Delivery: first.Delivery, Started: first.Started, Turned: first.Turned, Connected: true}
 	var dirs []string
+	streams, disjoint := map[string]bool{}, true
 	var whole, since []verdict.Finding
 	for _, r := range reports {
 		dirs = append(dirs, r.Dir)
+		if r.Stream != nil {
+			disjoint = disjoint && !streams[r.Stream.Name]
+			streams[r.Stream.Name] = true
+		}
 		addCounts(&all, r.Stats)
+		addSource(&all, r.Stats)
 		whole, since = append(whole, r.Stats.Verdict.With().Findings...), append(since, r.SinceStart.With().Findings...)
 	}
 	all.Dir = strings.Join(dirs, ", ")
-	all.Verdict, all.SinceStart = verdict.Of(whole...), verdict.Of(since...)
+	mergeRuns(&all, disjoint)
+	all.Verdict, all.SinceStart = mergeVerdict(whole, all.Totals), mergeVerdict(since, all.Totals)
 	return NewReport(all)
+}
+
+// mergeVerdict caps the counts of records by the merged totals: what one collector has not seen, another may have written.
+func mergeVerdict(findings []verdict.Finding, t collector.Totals) verdict.Verdict {
+	most := map[verdict.Cause]uint64{verdict.Lost: t.Lost, verdict.Dropped: t.Dropped, verdict.Unseen: t.Unseen}
+	findings = verdict.Of(findings...).Findings
+	for i, f := range findings {
+		if n, ok := most[f.Cause]; ok {
+			findings[i].Count = min(f.Count, n)
+		}
+	}
+	return verdict.Of(findings...)
+}
+
+// mergeRuns leaves one entry of each run, and corrects the totals. disjoint says that no record goes to two collectors.
+func mergeRuns(all *collector.Stats, disjoint bool) {
+	var runs []collector.RunStats
+	at := make(map[string]int, len(all.Runs))
+	for _, b := range all.Runs {
+		i, known := at[b.Run]
+		if !known {
+			at[b.Run], runs = len(runs), append(runs, b)
+			continue
+		}
+		a := runs[i]
+		if b.Logged > a.Logged {
+			a, b = b, a
+		}
+		subtractTotals(&all.Totals, a.Totals)
+		subtractTotals(&all.Totals, b.Totals)
+		if disjoint { // a has come furthest, and b accounts for some of what a has not seen
+			written := min(a.Unseen, b.Written)
+			lost := min(a.Unseen-written, b.Lost)
+			a.Written, a.Lost, a.Unseen = a.Written+written, a.Lost+lost, a.Unseen-written-lost
+		} else if b.Logged == a.Logged && b.Written > a.Written {
+			a.Totals = b.Totals
+		}
+		a.Ended = a.Ended || b.Ended
+		addTotals(&all.Totals, a.Totals)
+		runs[i] = a
+	}
+	all.Runs = runs
+}
+
+func addSource(all *collector.Stats, s collector.Stats) {
+	all.Blocked, all.Rejecting = cmp.Or(all.Blocked, s.Blocked), cmp.Or(all.Rejecting, s.Rejecting)
+	if p := s.Partitions; p != nil {
+		union := func(a, b []int) []int { return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b)))) }
+		sum := cmp.Or(all.Partitions, p)
+		all.Partitions = &collector.PartitionStats{
+			Of: p.Of, Taken: union(sum.Taken, p.Taken), Waiting: union(sum.Waiting, p.Waiting), Untaken: union(sum.Untaken, p.Untaken),
+		}
+	}
+	switch sum, one := all.Stream, s.Stream; {
+	case one == nil:
+	case sum == nil:
+		first := *one
+		all.Stream = &first
+	default:
+		sum.Trouble = cmp.Or(sum.Trouble, one.Trouble)
+		sum.Pending, sum.PendingBytes = sum.Pending+one.Pending, sum.PendingBytes+one.PendingBytes
+		if !slices.Contains(strings.Split(sum.Name, ", "), one.Name) {
+			sum.Name += ", " + one.Name
+			sum.Messages, sum.Bytes = sum.Messages+one.Messages, sum.Bytes+one.Bytes
+			sum.MaxBytes, sum.Room = sum.MaxBytes+one.MaxBytes, sum.Room+one.Room
+		}
+	}
 }
 
 func addCounts(all *collector.Stats, s collector.Stats) {
@@ -50,6 +125,7 @@ func addCounts(all *collector.Stats, s collector.Stats) {
 	all.Wanted += s.Wanted
 	all.Foreign += s.Foreign
 	all.Rejected += s.Rejected
+	all.Vanished += s.Vanished
 	all.Own += s.Own
 	all.Failures += s.Failures
 	all.Queued += s.Queued
@@ -69,4 +145,13 @@ func addTotals(sum *collector.Totals, t collector.Totals) {
 	sum.Lost += t.Lost
 	sum.Unseen += t.Unseen
 	sum.Excess += t.Excess
+}
+
+func subtractTotals(sum *collector.Totals, t collector.Totals) {
+	sum.Logged -= t.Logged
+	sum.Written -= t.Written
+	sum.Dropped -= t.Dropped
+	sum.Lost -= t.Lost
+	sum.Unseen -= t.Unseen
+	sum.Excess -= t.Excess
 }

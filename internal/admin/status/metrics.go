@@ -6,6 +6,7 @@ import (
 	"math"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/internal/store/filesystem"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
@@ -56,40 +57,56 @@ func free(r Report) float64 {
 func fullest(r Report) float64 {
 	most := 0
 	for _, run := range r.Runs {
-		most = max(most, run.Full)
+		if !run.Vanished {
+			most = max(most, run.Full)
+		}
 	}
 	return float64(most) / 100
 }
 
+func untaken(r Report) float64 {
+	if r.Partitions == nil {
+		return 0
+	}
+	return float64(len(r.Partitions.Untaken))
+}
+
 var metrics = []metric{
-	counter("records_logged", "Records that workers gave a number to, as far as they have told.", func(r Report) uint64 { return sinceStart(r.Totals.Logged, r.Before.Logged) }),
+	counter("records_logged", "Records that workers logged, up to their last committed batch.", func(r Report) uint64 { return sinceStart(r.Totals.Logged, r.Before.Logged) }),
 	counter("records_written", "Records written into the log.", func(r Report) uint64 { return sinceStart(r.Totals.Written, r.Before.Written) }),
-	counter("records_dropped", "Records that workers say they dropped: their buffers were full.", func(r Report) uint64 { return sinceStart(r.Totals.Dropped, r.Before.Dropped) }),
-	counter("records_lost", "Records that nobody can send any more.", func(r Report) uint64 { return sinceStart(r.Totals.Lost, r.Before.Lost) }),
-	counter("records_excess", "Records that workers say they dropped, but that are in the log.", func(r Report) uint64 { return sinceStart(r.Totals.Excess, r.Before.Excess) }),
-	counter("records_duplicate", "Records that came again and were not written.", func(r Report) uint64 { return r.Duplicates }),
+	counter("records_dropped", "Records that workers dropped, mostly because their buffers were full.", func(r Report) uint64 { return sinceStart(r.Totals.Dropped, r.Before.Dropped) }),
+	counter("records_lost", "Records that never arrived and cannot be resent.", func(r Report) uint64 { return sinceStart(r.Totals.Lost, r.Before.Lost) }),
+	counter("records_unseen", "Records that this log never saw; another log may have them.", func(r Report) uint64 { return sinceStart(r.Totals.Unseen, r.Before.Unseen) }),
+	counter("records_excess", "Records that workers reported as dropped although they were written.", func(r Report) uint64 { return sinceStart(r.Totals.Excess, r.Before.Excess) }),
+	counter("records_duplicate", "Resent records that were deduplicated.", func(r Report) uint64 { return r.Duplicates }),
 	counter("records_foreign", "Records written that came without logbraid's header.", func(r Report) uint64 { return r.Foreign }),
 	counter("records_own", "Records of the collector's own.", func(r Report) uint64 { return r.Own }),
 	counter("batches", "Batches committed.", func(r Report) uint64 { return r.Batches }),
 	counter("batch_bytes", "Bytes in committed batches.", func(r Report) uint64 { return r.Bytes }),
 	counter("batches_wanted", "Batches refused because older records must come first.", func(r Report) uint64 { return r.Wanted }),
 	counter("commits", "Commits.", func(r Report) uint64 { return r.Commits }),
-	counter("commit_failures", "Commits that failed and were taken back.", func(r Report) uint64 { return r.Failures }),
-	counter("messages_rejected", "Messages that did not hold together, kept in rejected.jsonl.", func(r Report) uint64 { return r.Rejected }),
-	counter("messages_discarded", "Messages discarded because too much was waiting.", func(r Report) uint64 { return r.Discarded }),
-	counter("messages_foreign_lost", "Foreign messages discarded, which nobody sends again.", func(r Report) uint64 { return r.ForeignLost }),
+	counter("commit_failures", "Commits that failed and were rolled back.", func(r Report) uint64 { return r.Failures }),
+	counter("messages_rejected", "Messages that failed validation, kept in rejected.jsonl.", func(r Report) uint64 { return r.Rejected }),
+	counter("messages_discarded", "Batches discarded because the queue was full; workers retry them.", func(r Report) uint64 { return r.Discarded }),
+	counter("messages_foreign_lost", "Foreign messages lost because the queue was full.", func(r Report) uint64 { return r.ForeignLost }),
 	gauge("queue_messages", "Messages that wait to be committed.", func(r Report) float64 { return float64(r.Queued) }),
 	gauge("queue_bytes", "Bytes that wait to be committed.", func(r Report) float64 { return float64(r.QueuedBytes) }),
-	gauge("runs", "Runs of workers that are remembered.", func(r Report) float64 { return float64(len(r.Runs)) }),
+	gauge("runs", "Runs in the run table.", func(r Report) float64 { return float64(len(r.Runs)) }),
+	gauge("workers_active", "Open runs that were heard from in the last 17 seconds.", func(r Report) float64 { return float64(r.Active) }),
+	counter("workers_vanished", "Runs that went silent without closing, including those that came back.", func(r Report) uint64 { return r.Vanished }),
+	gauge("rejecting", "1 while every batch of some worker is rejected.", func(r Report) float64 { return one(r.Rejecting != "") }),
+	gauge("source_blocked", "1 while records cannot arrive although NATS is connected.", func(r Report) float64 { return one(r.Blocked != "") }),
+	gauge("partitions_untaken", "Partitions that no collector takes.", untaken),
 	gauge("connected", "1 while connected to NATS.", func(r Report) float64 { return one(r.Connected) }),
 	gauge("stalled", "1 while nothing can be committed.", func(r Report) float64 { return one(r.Stalled != "") }),
-	gauge("disk_free_bytes", "Room on the disk of the log directory.", free),
-	gauge("buffer_full_ratio", "How full the fullest buffer of a worker was when it sent last: 0 to 1. With 1 it drops records.", fullest),
-	ofStream("unreadable", "1 while the stream cannot be read.", func(s *collector.StreamStats) uint64 { return uint64(one(s.Trouble != "")) }),
+	gauge("disk_free_bytes", "Free space on the disk of the log directory.", free),
+	gauge("buffer_full_ratio", "Highest buffer usage that a worker reported last, 0 to 1. At 1 its log calls block or drop records.", fullest),
+	ofStream("unreadable", "1 while the stream cannot be read, or its backlog stands still.", func(s *collector.StreamStats) uint64 { return uint64(one(s.Trouble != "")) }),
 	ofStream("pending_messages", "Messages in the stream that are not in the log yet.", func(s *collector.StreamStats) uint64 { return s.Pending }),
-	ofStream("pending_bytes", "About how many bytes these are.", func(s *collector.StreamStats) uint64 { return s.PendingBytes }),
-	ofStream("bytes", "Bytes in the stream, with what is kept for analysts.", func(s *collector.StreamStats) uint64 { return s.Bytes }),
-	ofStream("max_bytes", "Room in the stream; 0: no bound.", func(s *collector.StreamStats) uint64 { return s.MaxBytes }),
+	ofStream("committed_seq", "Stream sequence up to which the log holds everything.", func(s *collector.StreamStats) uint64 { return s.Committed }),
+	ofStream("pending_bytes", "Estimated size of the pending messages.", func(s *collector.StreamStats) uint64 { return s.PendingBytes }),
+	ofStream("bytes", "Bytes in the stream, including those retained for consumers.", func(s *collector.StreamStats) uint64 { return s.Bytes }),
+	ofStream("max_bytes", "Maximum stream size; 0: unlimited.", func(s *collector.StreamStats) uint64 { return s.MaxBytes }),
 	gauge("start_time_seconds", "When the collector started, in seconds since 1970.", func(r Report) float64 { return float64(r.Started.UnixNano()) / 1e9 }),
 }
 
@@ -99,10 +116,10 @@ var perHandler = []struct {
 }{
 	{"records_total", "Records written or handled.", func(h collector.HandlerStats) float64 { return float64(h.Records) }},
 	{"bytes_total", "Bytes written.", func(h collector.HandlerStats) float64 { return float64(h.Bytes) }},
-	{"skipped_total", "Records left out because too many were waiting.", func(h collector.HandlerStats) float64 { return float64(h.Skipped) }},
+	{"skipped_total", "Records skipped because the handler was too slow, or its receiver refused them.", func(h collector.HandlerStats) float64 { return float64(h.Skipped) }},
 	{"errors_total", "Failures of this handler.", func(h collector.HandlerStats) float64 { return float64(h.Errors) }},
-	{"missed_files_total", "Log files that were deleted before an otlp handler had sent them.", func(h collector.HandlerStats) float64 { return float64(h.Missed) }},
-	{"behind_seconds", "Seconds since an otlp handler had sent all of the log.", func(h collector.HandlerStats) float64 { return h.Behind }},
+	{"missed_files_total", "Log files that were deleted before an otlp handler had exported them.", func(h collector.HandlerStats) float64 { return float64(h.Missed) }},
+	{"behind_seconds", "Seconds since an otlp handler had exported all of the log.", func(h collector.HandlerStats) float64 { return h.Behind }},
 	{"files", "Files that it has written to.", func(h collector.HandlerStats) float64 { return float64(h.Files) }},
 }
 
@@ -112,18 +129,13 @@ var label = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
 // writeMetrics writes Prometheus's text format, without its library: a program that is a master is not to link that.
 func (r Report) writeMetrics(w io.Writer) {
-	head := func(name, help, kind string) {
-		if strings.HasSuffix(name, "_total") {
-			kind = "counter"
-		}
-		fmt.Fprintf(w, "# HELP logbraid_%s %s\n# TYPE logbraid_%[1]s %[3]s\n", name, help, kind)
-	}
 	for _, m := range metrics {
-		head(m.name, m.help, "gauge")
+		head(w, m.name, m.help, "gauge")
 		fmt.Fprintf(w, "logbraid_%s %v\n", m.name, m.value(r))
 	}
+	r.writeVerdict(w)
 	for _, m := range perHandler {
-		head("handler_"+m.name, m.help, "gauge")
+		head(w, "handler_"+m.name, m.help, "gauge")
 		seen := make(map[string]bool) // the same URL given twice would be the same series
 		for _, h := range r.Handlers {
 			if !seen[h.Name] {
@@ -132,7 +144,7 @@ func (r Report) writeMetrics(w io.Writer) {
 			seen[h.Name] = true
 		}
 	}
-	head("delay_seconds", delayHelp, "histogram")
+	head(w, "delay_seconds", delayHelp, "histogram")
 	var sum uint64 // each bucket counts the smaller ones, too
 	for i, n := range r.Delays.Records {
 		bound := collector.DelaySteps[i].Seconds()
@@ -142,4 +154,31 @@ func (r Report) writeMetrics(w io.Writer) {
 		fmt.Fprintf(w, "logbraid_delay_seconds_bucket{le=\"%v\"} %d\n", bound, sum)
 	}
 	fmt.Fprintf(w, "logbraid_delay_seconds_sum %v\nlogbraid_delay_seconds_count %d\n", r.Delays.Seconds, sum)
+}
+
+// writeState writes the metrics that exist during the start too, so that one which is stuck can fire an alert.
+func writeState(w io.Writer, starting, ready bool) {
+	head(w, "starting", "1 until the collector has recovered its directory and subscribed.", "gauge")
+	fmt.Fprintf(w, "logbraid_starting %v\n", one(starting))
+	head(w, "ready", "1 while the collector is healthy, as /readyz reports.", "gauge")
+	fmt.Fprintf(w, "logbraid_ready %v\n", one(ready))
+}
+
+func (r Report) writeVerdict(w io.Writer) {
+	v := r.Stats.Verdict.With()
+	head(w, "verdict", "1 for the state of the log directory: complete, incomplete or unknown.", "gauge")
+	for _, state := range []verdict.State{verdict.Complete, verdict.Incomplete, verdict.Unknown} {
+		fmt.Fprintf(w, "logbraid_verdict{state=%q} %v\n", state, one(v.State == state))
+	}
+	head(w, "verdict_findings", "What counts against the verdict, by cause. Survives restarts.", "gauge")
+	for _, cause := range verdict.Causes() {
+		fmt.Fprintf(w, "logbraid_verdict_findings{cause=%q} %d\n", cause, v.Count(cause))
+	}
+}
+
+func head(w io.Writer, name, help, kind string) {
+	if strings.HasSuffix(name, "_total") {
+		kind = "counter"
+	}
+	fmt.Fprintf(w, "# HELP logbraid_%s %s\n# TYPE logbraid_%[1]s %[3]s\n", name, help, kind)
 }

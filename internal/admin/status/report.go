@@ -10,6 +10,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/format/wire"
+
 	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
@@ -40,6 +43,10 @@ func (r Report) Health() error {
 		return errors.New("not connected to NATS")
 	case r.Stream != nil && r.Stream.Trouble != "":
 		return errors.New("cannot read the stream: " + r.Stream.Trouble)
+	case r.Blocked != "":
+		return errors.New(r.Blocked)
+	case r.Rejecting != "":
+		return errors.New("rejecting the records of " + text.Printable(r.Rejecting))
 	}
 	return nil
 }
@@ -75,12 +82,17 @@ func (r Report) Headline() (text string, ok bool) {
 	if v.State == verdict.Unknown {
 		holds = "Completeness is " + v.String()
 	}
+	if !v.Complete() && r.SinceStart.Complete() && r.Logged > r.Before.Logged {
+		holds += ". Nothing is missing since this start"
+	}
 	switch err := r.Health(); {
 	case err != nil && v.Complete():
 		return "Records are not arriving: " + err.Error(), false
 	case err != nil:
 		return "Records are not arriving: " + err.Error() + ". " + holds, false
-	case r.Active == 0:
+	case r.Partitions != nil && len(r.Partitions.Untaken) > 0:
+		return "No collector takes partitions " + wire.Ranges(r.Partitions.Untaken) + ". " + holds, false
+	case r.Active == 0 && v.Count(verdict.Unfinished) == 0:
 		return "No worker is connected. " + holds, v.Complete()
 	case !v.Complete():
 		return holds, false
@@ -98,11 +110,8 @@ func (r Report) Workers() []collector.RunStats {
 			n++
 		}
 		w := &workers[n]
-		w.Logged += run.Logged
-		w.Written += run.Written
-		w.Dropped += run.Dropped
-		w.Lost += run.Lost
-		w.Excess += run.Excess
+		addTotals(&w.Totals, run.Totals)
+		w.Vanished = w.Vanished || run.Vanished
 		w.Ended = w.Ended && run.Ended
 		if !run.Ended {
 			w.Full = max(w.Full, run.Full)

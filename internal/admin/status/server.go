@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
@@ -28,7 +29,9 @@ func Mux(report func() (r Report, ready bool)) *http.ServeMux {
 	})
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-		if r, ready := report(); ready {
+		r, ready := report()
+		writeState(w, !ready, ready && r.Health() == nil)
+		if ready {
 			r.writeMetrics(w)
 		}
 	})
@@ -95,10 +98,10 @@ func (s *Server) Close() error {
 }
 
 // socketName is the socket's name in the state directory of a log directory.
-const socketName = "collector.sock"
+const socketName = layout.Socket
 
 // stateDir is where a log directory's state lives; internal/store/logdir makes it.
-func stateDir(dir string) string { return filepath.Join(dir, ".logbraid") }
+func stateDir(dir string) string { return filepath.Join(dir, layout.StateDir) }
 
 // Listen makes the socket of a log directory. Only the holder of the directory's
 // lock may call it: a socket that is there already is then a dead collector's,

@@ -3,32 +3,51 @@ package status
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
 	"unicode"
 
+	"github.com/logbraid/logbraid/internal/format/text"
+
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// WriteTable writes the report for people to read.
-func (r Report) WriteTable(w io.Writer) error {
+// WriteTable writes the report for people to read. Many runs are summed up by worker.
+func (r Report) WriteTable(w io.Writer) error { return r.writeTable(w, maxRows) }
+
+// WriteFullTable is WriteTable with a row for every run.
+func (r Report) WriteFullTable(w io.Writer) error { return r.writeTable(w, len(r.Runs)) }
+
+func (r Report) writeTable(w io.Writer, rows int) error {
 	state := "connected"
 	if err := r.Health(); err != nil {
 		state = err.Error()
 	}
-	fmt.Fprintf(w, "collector %s, process %d, on %s since %s: %s\n\n",
-		r.Version, r.PID, Printable(r.Dir), r.Started.Local().Format(time.DateTime), state)
+	who := fmt.Sprintf("collector %s, process %d,", r.Version, r.PID)
+	if r.PID == 0 {
+		who = "collectors" // merged
+	}
+	fmt.Fprintf(w, "%s on %s since %s: %s\n\n", who, text.Printable(r.Dir), r.Started.Local().Format(time.DateTime), state)
+	if r.Partitions != nil {
+		fmt.Fprintf(w, "partitions %s\n\n", r.Partitions)
+	}
 	if s := r.Stream; s != nil {
-		room := "no bound"
+		room := "no size limit"
 		if s.MaxBytes > 0 {
-			room = fmt.Sprintf("room for %d bytes more of %d", s.Room, s.MaxBytes)
+			room = fmt.Sprintf("%d of %d bytes free", s.Room, s.MaxBytes)
 		}
 		fmt.Fprintf(w, "stream %s: %d messages (about %d bytes) are not in the log yet; it holds %d (%d bytes), %s\n\n",
-			Printable(s.Name), s.Pending, s.PendingBytes, s.Messages, s.Bytes, room)
+			text.Printable(s.Name), s.Pending, s.PendingBytes, s.Messages, s.Bytes, room)
 	}
-	if err := WriteRuns(w, r.Runs, r.Totals); err != nil {
+	runs := r.Runs
+	if len(runs) > rows {
+		runs = r.Workers()
+		fmt.Fprintf(w, "%d runs, summed up by worker; --all lists each\n", len(r.Runs))
+	}
+	if err := writeRuns(w, runs, r.Totals, rows); err != nil {
 		return err
 	}
 	fmt.Fprintln(w, "\n"+delay(r.Delays.Within(0.5), r.Delays.Within(0.99)))
@@ -40,13 +59,20 @@ func (r Report) WriteTable(w io.Writer) error {
 		if h.Behind >= 10 {
 			behind = fmt.Sprintf(" (last complete %.0f s ago)", h.Behind)
 		}
-		fmt.Fprintf(t, "%d\t%d\t%d\t%d\t%d\t  %s%s\n", h.Records, h.Bytes, h.Skipped, h.Errors, h.Files, Printable(h.Name), behind)
+		if h.Failure != "" {
+			behind += " failing: " + text.Printable(h.Failure)
+		}
+		fmt.Fprintf(t, "%d\t%d\t%d\t%d\t%d\t  %s%s\n", h.Records, h.Bytes, h.Skipped, h.Errors, h.Files, text.Printable(h.Name), behind)
 	}
 	fmt.Fprintln(t)
 	if err := t.Flush(); err != nil {
 		return err
 	}
-	_, err := io.WriteString(w, r.Notes())
+	whole, since := r.Stats.Verdict.String(), r.SinceStart.String()
+	if whole != since {
+		whole += "\nsince this start: " + since
+	}
+	_, err := fmt.Fprintf(w, "%sverdict: %s\n", r.Notes(), whole)
 	return err
 }
 
@@ -69,9 +95,9 @@ func (r Report) Notes() string {
 		{r.Foreign, "foreign records"},
 		{r.ForeignLost, "foreign messages lost"},
 		{r.Rejected, "messages rejected, see rejected.jsonl"},
-		{r.Duplicates, "records came again and were not written"},
-		{r.Discarded, "messages discarded because too much was waiting"},
-		{r.Failures, "commits failed and were taken back"},
+		{r.Duplicates, "resent records deduplicated"},
+		{r.Discarded, "messages discarded because the queue was full"},
+		{r.Failures, "commits failed and were rolled back"},
 	} {
 		if n.n > 0 {
 			fmt.Fprintf(&b, "%d %s\n", n.n, n.what)
@@ -80,22 +106,52 @@ func (r Report) Notes() string {
 	return b.String()
 }
 
-// WriteRuns writes a table of runs or of workers, and their totals.
+// maxRows keeps a table of runs on one screen.
+const maxRows = 40
+
+// WriteRuns writes a table of runs or of workers, and their totals. Of a long one it shows the rows that miss records
+// first, then the open ones, and sums up the rest.
 func WriteRuns(w io.Writer, runs []collector.RunStats, totals collector.Totals) error {
+	return writeRuns(w, runs, totals, maxRows)
+}
+
+func writeRuns(w io.Writer, runs []collector.RunStats, totals collector.Totals, rows int) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	row := func(n collector.Totals, who string) {
-		fmt.Fprintf(t, "%d\t%d\t%d\t%d\t  %s\n", n.Logged, n.Written, n.Dropped, n.Lost, who)
+	line := func(cells [5]any, who string) {
+		for i, cell := range cells {
+			if i < 4 || totals.Unseen > 0 {
+				fmt.Fprint(t, cell, "\t")
+			}
+		}
+		fmt.Fprintln(t, " ", who)
 	}
-	fmt.Fprintln(t, "logged\twritten\tdropped\tlost\t  who")
+	row := func(n collector.Totals, who string) {
+		line([5]any{n.Logged, n.Written, n.Dropped, n.Lost, n.Unseen}, who)
+	}
+	line([5]any{"logged", "written", "dropped", "lost", "unseen"}, "who")
+	var rest []collector.RunStats
+	if len(runs) > rows {
+		runs = slices.SortedStableFunc(slices.Values(runs), collector.RunStats.Compare)
+		runs, rest = runs[:rows], runs[rows:]
+	}
 	for _, run := range runs {
-		who := Printable(run.App) + "/" + Printable(run.Worker)
+		who := text.Printable(run.App) + "/" + text.Printable(run.Worker)
 		if run.Run != "" {
-			who += " " + Printable(run.Run)
+			who += " " + text.Printable(run.Run)
 		}
 		if run.Ended {
 			who += " (ended)"
+		} else if run.Vanished {
+			who += " (vanished)"
 		}
 		row(run.Totals, who)
+	}
+	if len(rest) > 0 {
+		var sum collector.Totals
+		for _, run := range rest {
+			addTotals(&sum, run.Totals)
+		}
+		row(sum, fmt.Sprintf("%d more", len(rest)))
 	}
 	row(totals, "total")
 	return t.Flush()
