@@ -71,7 +71,10 @@ func (p *Publisher) close(ctx context.Context) error {
 // file stays unless the run was ended.
 func (p *Publisher) finish() {
 	defer close(p.finished)
-	<-p.done
+	p.watchBuffer()
+	if !p.ended {
+		p.checkBuffer()
+	}
 	p.leftovers.await(p.abort)
 	if p.crash {
 		p.unwatchCrash()
@@ -91,7 +94,7 @@ func (p *Publisher) delivered() uint64 {
 		return 0
 	}
 	_, released := p.ring.Progress()
-	return released + p.leftovers.progress.Load()
+	return released - min(released, p.ring.Rejected()) + p.leftovers.progress.Load()
 }
 
 func (p *Publisher) complain(what string, err error) {

@@ -86,11 +86,12 @@ type Config struct {
 	// and must not log an error. Nil: nothing is called.
 	AfterError func()
 
-	// Buffer is how many bytes of records may wait for their acknowledgement. Zero: 16 MiB.
+	// Buffer is how many bytes of records may wait for their acknowledgement, or [Unlimited]. Zero: 16 MiB.
 	Buffer int `envconfig:"LOGBRAID_BUFFER"`
 	// BufferDir is a directory for the buffer. With it, a record whose log call has returned survives
 	// the death of the process, and the Go runtime's crash output becomes a record: the master
-	// delivers them, or the next publisher with this directory. Empty: the buffer is in memory.
+	// delivers them, or the next publisher with this directory. Empty: the buffer is in memory, or below
+	// $XDG_STATE_HOME/logbraid if it is unlimited.
 	BufferDir string `envconfig:"LOGBRAID_BUFFER_DIR"`
 	// NoCrashOutput leaves the runtime's crash output alone.
 	NoCrashOutput bool
@@ -202,7 +203,9 @@ func (c Config) problems() problem.List {
 			l.Add(setting, settings.Size(v).String(), fmt.Sprintf("must be from %s to %s", settings.Size(low), settings.Size(high)), example)
 		}
 	}
-	size("LOGBRAID_BUFFER", c.Buffer, minBuffer, maxBuffer, "16MiB")
+	if c.Buffer != Unlimited {
+		size("LOGBRAID_BUFFER", c.Buffer, minBuffer, maxBuffer, "16MiB")
+	}
 	size("LOGBRAID_BATCH", c.Batch, sender.MinBatch, maxBatch, "1MiB")
 	size("LOGBRAID_MAX_RECORD", c.MaxRecord, minMaxRecord, maxBatch, "256KiB")
 	if c.Buffer >= minBuffer && c.MaxRecord > c.Buffer/2 {

@@ -55,6 +55,11 @@ func (p *Publisher) unacked(left uint64, cause error) error {
 		if err.cause = cause; p.ring.Durable() {
 			err.Kept = p.ring.Path()
 		}
+		if refusal := p.sender.Refusal(); refusal != nil && cause != nil {
+			err.cause = fmt.Errorf("%w: %w", cause, refusal)
+		} else if refusal != nil {
+			err.cause = refusal
+		}
 	case err.Rejected == 0:
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/progress"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/worker/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
@@ -29,19 +30,27 @@ type leftovers struct {
 // of every run.
 const leftoversPatience = 2 * time.Second
 
-func (l *leftovers) start(cfg Config, to sender.Target) {
+func (l *leftovers) start(cfg Config, to sender.Target, closing <-chan struct{}) {
 	l.patience, l.diag, l.done = cmp.Or(cfg.drain, leftoversPatience), cfg.Diagnostics, make(chan struct{})
 	ctx, cancel := context.WithCancel(context.Background())
 	l.stop = cancel
 	go func() {
 		defer close(l.done)
-		if cfg.BufferDir != "" && !natsconn.HasMaster(cfg.NATS) {
-			l.deliver(ctx, sender.DrainConfig{Dir: cfg.BufferDir, Target: to, Progress: &l.progress})
+		if cfg.BufferDir == "" || natsconn.HasMaster(cfg.NATS) {
+			return
+		}
+		for l.deliver(ctx, sender.DrainConfig{Dir: cfg.BufferDir, Target: to, Progress: &l.progress}) {
+			select {
+			case <-time.After(ring.Lease / 2):
+			case <-closing:
+				return
+			}
 		}
 	}()
 }
 
-func (l *leftovers) deliver(ctx context.Context, cfg sender.DrainConfig) {
+// deliver reports whether there are files whose owner on another machine may yet turn out to be dead.
+func (l *leftovers) deliver(ctx context.Context, cfg sender.DrainConfig) (again bool) {
 	report, err := sender.Drain(ctx, cfg)
 	for _, run := range report.Runs {
 		l.diag.Info("delivered what a dead worker had left", "worker", run.Worker, "run", run.Run, "records", run.Sent, "crash", run.Crash)
@@ -53,6 +62,7 @@ func (l *leftovers) deliver(ctx context.Context, cfg sender.DrainConfig) {
 	case err != nil && ctx.Err() == nil:
 		l.diag.Error("deliver what dead workers have left", "error", err)
 	}
+	return report.Leased > 0
 }
 
 // await lets the delivery go on in Close's time, until abort is closed: a worker that is shorter than the

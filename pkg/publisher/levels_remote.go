@@ -45,7 +45,10 @@ func (r *remoteLevels) listen(nc *nats.Conn) {
 	// Where it is not permitted, the connection's own log says so.
 	_, _ = nc.Subscribe(wire.LevelsSubject(r.p.cfg.Prefix), func(m *nats.Msg) {
 		var changes []wire.LevelChange
-		if json.Unmarshal(m.Data, &changes) == nil {
+		if call, ok := wire.ParseRollCall(m.Data); ok {
+			r.p.fleet.hear(call, time.Now())
+			r.p.appended()
+		} else if json.Unmarshal(m.Data, &changes) == nil {
 			r.apply(changes, time.Now())
 		}
 	})

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 
@@ -61,9 +60,12 @@ type Publisher struct {
 
 	// The goroutine that sends (sender.go).
 	sender *sender.Sender
-	state  atomic.Int32 // working, idle or pacing
+	state  atomic.Int32 // working, idle, pacing or gathering
+	fleet  fleet
+	urgent atomic.Bool // an error waits in the buffer
 	wake   chan struct{}
 	full   int  // bytes in the buffer that make a message worth sending at once
+	behind bool // the last message has left records that were due with it
 	ended  bool // the collector knows the end of the run; others read it after done
 
 	closing   chan struct{} // Close was called
@@ -136,6 +138,7 @@ func (p *Publisher) start() (err error) {
 	link, err := sender.Connect(to, natsconn.Hooks{
 		Connected:    func(nc *nats.Conn) { p.up.Store(true); p.remote.listen(nc) },
 		Disconnected: func(*nats.Conn, error) { p.up.Store(false) },
+		Error:        p.connectionError,
 	})
 	if err != nil {
 		return errors.Join(err, p.ring.Remove())
@@ -143,9 +146,10 @@ func (p *Publisher) start() (err error) {
 	p.sender = link.Sender(p.ring)
 	p.sender.Size, p.sender.Timeout = p.cfg.Batch, p.cfg.ackTimeout
 	p.sender.Rejected, p.sender.Silent = p.over.rejected, p.silent
+	p.sender.Discarded, p.sender.Alive = p.fallback.writeLine, true
 	p.crash = p.watchCrash()
 	go p.send(link)
-	p.leftovers.start(p.cfg, to)
+	p.leftovers.start(p.cfg, to, p.closing)
 	go p.finish()
 	return nil
 }
@@ -155,21 +159,6 @@ func (p *Publisher) target() sender.Target {
 		NATS: p.cfg.NATS, Prefix: p.cfg.Prefix, Stream: p.cfg.Stream,
 		BatchCompression: p.cfg.BatchCompression, Diagnostics: p.cfg.Diagnostics,
 	}
-}
-
-// buffer makes the buffer, in a file if there is a directory for it.
-func (p *Publisher) buffer() (*ring.Ring, error) {
-	if p.cfg.BufferDir != "" {
-		if err := os.MkdirAll(p.cfg.BufferDir, 0o700); err != nil {
-			return nil, fmt.Errorf("create buffer directory: %w", err)
-		}
-		r, err := ring.Create(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), p.cfg.Buffer, ring.Owner{Identity: p.id, Prefix: p.cfg.Prefix, Fields: p.cfg.Fields})
-		if !errors.Is(err, ring.ErrUnsupported) {
-			return r, err
-		}
-		p.cfg.Diagnostics.Warn("the buffer is in memory and does not survive the process", "error", err)
-	}
-	return ring.New(p.cfg.Buffer, p.id)
 }
 
 // Identity returns who the records say they are from.
@@ -217,6 +206,9 @@ func (p *Publisher) store(level record.Level, body []byte, from origin) bool {
 	case p.over.put(level, body) != nil:
 		return false
 	default:
+		if level >= record.Error {
+			p.expedite()
+		}
 		p.appended()
 		if level >= record.Fatal && p.over.outage.Load() {
 			p.fallback.writeUnnumbered(body) // it may have been dropped

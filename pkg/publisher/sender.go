@@ -3,18 +3,16 @@ package publisher
 import (
 	"time"
 
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
-// interval is the least time between two messages, unless the second is full or a caller waits for it.
-// At 1,000 records/s that halves the processor time of worker and server.
-const interval = 5 * time.Millisecond
-
 // States of Publisher.send.
 const (
-	working = iota
-	idle    // until there is a record
-	pacing  // until the next message is due
+	working   = iota
+	idle      // until there is a record
+	pacing    // until the next message is due
+	gathering // longer than that, in a large fleet
 )
 
 // send is the one goroutine that talks to the server: it takes what the buffer holds, has it delivered,
@@ -29,12 +27,14 @@ func (p *Publisher) send(link *sender.Link) {
 	if p.cfg.predecessor != nil { // its records come first
 		select {
 		case <-p.cfg.predecessor:
-			p.crash = p.crash || p.watchCrash()
 		case <-p.abort:
 		}
 	}
 	due := time.NewTimer(0) // the next message
 	defer due.Stop()
+	pulse := time.NewTicker(wire.HeartbeatEvery)
+	defer pulse.Stop()
+	var gathered time.Time // when the fleet's interval is over
 	for faulty := false; ; {
 		p.over.report()
 		if err := p.ring.Fault(); err != nil && !faulty {
@@ -43,7 +43,11 @@ func (p *Publisher) send(link *sender.Link) {
 		}
 		if !p.held() {
 			if !p.closed.Load() {
-				p.rest(idle, nil, p.hasWork)
+				p.sender.KeepConnected()
+				if p.fleet.called.Swap(false) || p.fleet.deaf.Load() {
+					p.sender.Heartbeat()
+				}
+				p.rest(idle, pulse.C, p.hasWork)
 			} else if p.over.seal() { // otherwise something came in between
 				p.ended = p.sender.End(p.abort) == nil
 				return
@@ -51,9 +55,21 @@ func (p *Publisher) send(link *sender.Link) {
 			continue
 		}
 		p.rest(pacing, due.C, p.hurried)
-		due.Reset(interval)
+		if wait := time.Until(gathered); wait > 0 {
+			due.Reset(wait)
+			p.rest(gathering, due.C, func() bool { return p.urgent.Load() || p.hurried() })
+		}
+		now := time.Now()
+		gathered = now.Add(p.fleet.interval(now))
+		due.Reset(minInterval)
+		p.urgent.Store(false)
+		admitted, before := p.ring.Progress()
 		if _, err := p.sender.Send(p.abort); err != nil {
 			return
+		}
+		_, released := p.ring.Progress()
+		if p.behind = released < admitted; released == before {
+			continue // to be sent in another way, or later
 		}
 		p.mute.Store(false)
 		p.over.progressed()
@@ -83,16 +99,23 @@ func (p *Publisher) held() bool {
 	return admitted != released
 }
 
-func (p *Publisher) hasWork() bool { return p.held() || p.over.outage.Load() }
+func (p *Publisher) hasWork() bool { return p.held() || p.over.outage.Load() || p.fleet.called.Load() }
 
 // hurried reports whether the next message goes at once.
 func (p *Publisher) hurried() bool {
-	return p.closed.Load() || p.flushes.n.Load() > 0 || p.over.blocked.Load() > 0 || p.ring.Used() >= p.full
+	return p.behind || p.closed.Load() || p.flushes.n.Load() > 0 || p.over.blocked.Load() > 0 || p.ring.Used() >= p.full
 }
 
 // appended wakes the sender, if it rests and has something to do now. Otherwise it costs one load.
 func (p *Publisher) appended() {
-	if state := p.state.Load(); state == idle || state == pacing && p.ring.Used() >= p.full {
+	if state := p.state.Load(); state == idle || state != working && p.ring.Used() >= p.full {
+		p.hurry()
+	}
+}
+
+// expedite has an error sent as soon as it would be in a small pool.
+func (p *Publisher) expedite() {
+	if p.urgent.Store(true); p.state.Load() == gathering {
 		p.hurry()
 	}
 }

@@ -19,7 +19,7 @@ type Stats struct {
 	Resent  uint64 // messages that were sent again
 
 	BufferUsed int // bytes
-	BufferSize int // bytes
+	BufferSize int // bytes, or Unlimited
 	Connected  bool
 }
 
@@ -47,6 +47,9 @@ func (p *Publisher) Stats() Stats {
 		BufferUsed: r.Used,
 		BufferSize: r.Capacity,
 		Connected:  p.up.Load(),
+	}
+	if p.ring.Info().Unlimited {
+		s.BufferSize = Unlimited
 	}
 	s.Acked = s.Logged - s.Dropped - s.Buffered
 	for level, reasons := range r.Dropped {

@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"slices"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/filesystem"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -24,6 +27,28 @@ func FileName(id record.Identity) string {
 	return token[:min(len(token), 128)] + "-" + id.Run + Suffix
 }
 
+// Create returns a ring in a new file at path, with up to size bytes for lines; if the owner wants it unlimited,
+// that is the size of each segment. The file takes the room that its records need. It is locked for as long as
+// the process lives. Whoever finds it finds a ring, or an empty file if the process died before it could write
+// the header.
+func Create(path string, size int, owner Owner) (*Ring, error) {
+	info, err := newInfo(size, owner)
+	if err != nil {
+		return nil, fmt.Errorf("create buffer file: %w", err)
+	}
+	info.Machine, info.mount = filesystem.ThisMachine(), mountOf(filepath.Dir(path))
+	r := newRing(info, path)
+	header, err := info.header()
+	if err == nil {
+		err = r.create(header)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("create buffer file: %w", err)
+	}
+	r.sums, r.numbers = true, numbersIn(r.mem)
+	return r, nil
+}
+
 // Close ends the use of the ring. A file is left in place, as a leftover, and its lock is released. Stats
 // stays usable; the sender must have ended, and what Next returned is gone: the memory goes back to the
 // system.
@@ -35,17 +60,7 @@ func (r *Ring) Close() error {
 		*numbers = *r.numbers
 	}
 	r.numbers, r.sealed = numbers, true
-	r.mem, r.index, r.data = nil, nil, nil
-	if r.file != nil {
-		r.closers = append(r.closers, r.file.Close)
-		r.file = nil
-	}
-	var errs []error
-	for _, f := range r.closers {
-		errs = append(errs, f())
-	}
-	r.closers = nil
-	if err := errors.Join(errs...); err != nil {
+	if err := errors.Join(r.newest().close(), r.segment.close(), r.base.close()); err != nil {
 		return fmt.Errorf("close buffer: %w", err)
 	}
 	return nil
@@ -53,16 +68,22 @@ func (r *Ring) Close() error {
 
 // Remove deletes the file, if there is one, and closes the ring.
 func (r *Ring) Remove() error {
-	var err error
-	if r.path != "" {
-		// Still locked: nobody takes it for a leftover.
-		if err = os.Remove(r.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			err = fmt.Errorf("remove buffer file: %w", err)
-		} else {
-			err = nil
+	if r.path == "" {
+		return r.Close()
+	}
+	r.mu.Lock()
+	names := append([]string{r.path, r.name}, r.stale...)
+	for _, s := range r.later {
+		names = append(names, s.name)
+	}
+	r.mu.Unlock()
+	// Still locked: nobody takes it for a leftover. The header goes first: without its segments it would look damaged.
+	for _, name := range slices.Compact(names) {
+		if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return errors.Join(fmt.Errorf("remove buffer file: %w", err), r.Close())
 		}
 	}
-	return errors.Join(err, r.Close())
+	return r.Close()
 }
 
 // SetAside gives a damaged file a name under which nobody drains it again, and returns it.

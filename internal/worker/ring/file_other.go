@@ -3,17 +3,18 @@
 package ring
 
 import (
-	"fmt"
 	"os"
 )
 
 // Supported tells whether Create can work on this system.
 const Supported = false
 
-// Create returns ErrUnsupported: files cannot be mapped or locked here.
-func Create(path string, size int, owner Owner) (*Ring, error) {
-	return nil, fmt.Errorf("create buffer file: %w", ErrUnsupported)
-}
+// create returns ErrUnsupported: files cannot be mapped or locked here.
+func (*segment) create([]byte) error { return ErrUnsupported }
+
+func explain(err error, _ string) error { return err }
+func touch(*os.File)                    {}
+func deviceOf(string) string            { return "" }
 
 // allocate takes memory from Go's heap: too little ends the program.
 func allocate(size int) (mem []byte, free func() error, err error) {

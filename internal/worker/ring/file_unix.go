@@ -3,41 +3,17 @@
 package ring
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 // Supported tells whether Create can work on this system.
 const Supported = true
-
-// Create returns a ring in a new file at path, with up to size bytes for lines. The file takes the room
-// that its records need. It is locked for as long as the process lives. Whoever finds it finds a ring, or
-// an empty file if the process died before it could write the header.
-func Create(path string, size int, owner Owner) (*Ring, error) {
-	info, err := newInfo(size, owner)
-	if err != nil {
-		return nil, fmt.Errorf("create buffer file: %w", err)
-	}
-	f, err := createLocked(path)
-	if err != nil {
-		return nil, fmt.Errorf("create buffer file: %w", err)
-	}
-	r := &Ring{info: info, tail: wire.AppendTail(nil, owner.Identity), sums: true, file: f, path: path}
-	if err = r.fill(); err != nil {
-		_ = os.Remove(path)
-		_ = r.Close()
-		if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) || errors.Is(err, unix.EFBIG) {
-			err = fmt.Errorf("%w %s: %w", ErrNoSpace, path, err)
-		}
-		return nil, fmt.Errorf("create buffer file: %w", err)
-	}
-	return r, nil
-}
 
 // createLocked makes an empty file and locks it. Between the two a drainer may have taken it for one that
 // a dead process has left, and removed it: then once more.
@@ -59,34 +35,70 @@ func createLocked(path string) (*os.File, error) {
 	}
 }
 
-// fill maps the file as long as it may become, and makes an empty ring with room for a first record.
-func (r *Ring) fill() error {
-	l := r.info.layout
+// create gives the segment a new, locked file that begins with start and has the lines that it holds. It maps
+// the file as long as it may become. After an error the segment is as it was.
+func (s *segment) create(start []byte) (err error) {
+	l := s.layout
 	if l.size() > uint64(maxInt) {
 		return fmt.Errorf("%w: %d bytes", ErrNoMemory, l.size())
 	}
-	header, err := r.info.header()
+	f, err := createLocked(s.name)
 	if err != nil {
+		return explain(err, s.name)
+	}
+	defer func() {
+		if err != nil {
+			_ = os.Remove(s.name)
+			_ = f.Close()
+			err = explain(err, s.name)
+		}
+	}()
+	if _, err := f.WriteAt(start, 0); err != nil { // in one write: who finds a header finds all of it
 		return err
 	}
-	if _, err := r.file.WriteAt(header, 0); err != nil { // in one write: who finds a header finds all of it
+	if _, err := f.WriteAt(s.data[:s.lineRoom.have], int64(l.data())); err != nil {
 		return err
 	}
-	mem, err := unix.Mmap(int(r.file.Fd()), 0, int(l.size()), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
+	index := room{file: f, base: pageSize, have: s.indexRoom.have, size: l.data() - pageSize}
+	lines := room{file: f, base: l.data(), have: s.lineRoom.have, size: l.capacity}
+	if err := cmp.Or(index.reach(1), lines.reach(1)); err != nil {
+		return err
+	}
+	mem, err := unix.Mmap(int(f.Fd()), 0, int(l.size()), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
 	if errors.Is(err, unix.ENOMEM) {
 		err = fmt.Errorf("%w: %d bytes: %w", ErrNoMemory, l.size(), err)
 	}
 	if err != nil {
 		return os.NewSyscallError("mmap", err)
 	}
-	r.closers = append(r.closers, func() error { return unix.Munmap(mem) })
 	// Left to itself the kernel reads ahead, here too where there is nothing to read: a worker of a few
 	// lines then holds all of its buffer in memory.
 	_ = unix.Madvise(mem, unix.MADV_RANDOM) // advice
-	r.use(mem)
-	r.indexRoom = room{file: r.file, base: pageSize, size: uint64(len(r.index))}
-	r.lineRoom = room{file: r.file, base: l.data(), size: uint64(len(r.data))}
-	return attempt(func() { r.indexRoom.reach(1); r.lineRoom.reach(1) })
+	s.use(mem)
+	s.file, s.indexRoom, s.lineRoom = f, index, lines
+	s.closers = append(s.closers, func() error { return unix.Munmap(mem) }, f.Close)
+	return nil
+}
+
+// explain adds to a file system's error what a user can do about it.
+func explain(err error, path string) error {
+	var call *os.SyscallError
+	switch {
+	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT), errors.Is(err, unix.EFBIG):
+		return fmt.Errorf("%w %s: %w", ErrNoSpace, path, err)
+	case errors.As(err, &call) && !errors.Is(err, ErrNoMemory):
+		return fmt.Errorf("%w: buffers need flock and shared mmap, which the file system of %s does not provide: set LOGBRAID_BUFFER_DIR to a directory on a local disk", err, filepath.Dir(path))
+	}
+	return err
+}
+
+// touch sets the modification time by the file system's own clock.
+func touch(f *os.File) { _ = unix.Utimes(f.Name(), nil) }
+
+func deviceOf(path string) string {
+	var st unix.Stat_t
+	_ = unix.Stat(path, &st) // who uses the path finds the error
+	return fmt.Sprint(st.Dev)
 }
 
 // allocate takes memory from the system, and tells how it is given back.

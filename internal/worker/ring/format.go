@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"hash/crc32"
 	"os"
+	"strings"
 	"sync/atomic"
 	"time"
 	"unsafe"
 
+	"github.com/logbraid/logbraid/internal/store/filesystem"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -30,13 +32,14 @@ import (
 //	  24  4  process id of the owner
 //	  28 12  lengths of app, worker, run, prefix, secret, fields, u16 each
 //	  40  n  app, worker, run, prefix, secret, fields
+//	         then boot id, host and mount of the owner, each ended by a zero byte; all may be empty
 //	2044  4  CRC-32C of the bytes before
 //	2048     numbers, 8 bytes each: 48 bits, and 16 that check them
 //	         0 head, 8 tail, 9 state, 10 reported drops, 11 reported up to,
 //	         16.. dropped by level and reason
 //
 // slot, of the record with ordinal o (records are counted 0, 1, 2, ... as they are admitted) at index
-// o % slots:
+// (o - first) % slots, where first is 0 but in the later segments of an unlimited ring (grow.go):
 //
 //	 0  8  seq
 //	 8  4  ordinal, low 32 bits
@@ -51,13 +54,14 @@ import (
 // Each number changes in one store, and tail last, so a process that is killed between any two
 // instructions leaves a file that is whole. A power cut may not: then numbers or checksums do not fit.
 const (
-	version    = 4
-	pageSize   = 4096
-	slotSize   = 24
-	sumAt      = 20   // in a slot
-	staticSize = 2048 // with its CRC
-	namesAt    = 40
-	maxNames   = staticSize - 4 - namesAt
+	version          = 4
+	versionUnlimited = 5 // the same, but continued in other files, which a reader of version 4 would miss
+	pageSize         = 4096
+	slotSize         = 24
+	sumAt            = 20   // in a slot
+	staticSize       = 2048 // with its CRC
+	namesAt          = 40
+	maxNames         = staticSize - 4 - namesAt
 
 	numHead         = 0
 	numTail         = 8 // a cache line of its own
@@ -104,6 +108,8 @@ type Owner struct {
 	Identity record.Identity
 	Prefix   string // of the subject
 	Fields   string // constant fields of the process, as it was given them
+
+	Unlimited bool // the ring grows on disk
 }
 
 // Info is the part of a header that never changes.
@@ -111,8 +117,10 @@ type Info struct {
 	Owner
 	Secret  string // that only the run knows; it stands in the ids of its messages
 	Created time.Time
-	PID     int // of the owner
+	PID     int                // of the owner
+	Machine filesystem.Machine // of the owner; zero: not known
 
+	mount     string // see mountOf
 	layout    layout
 	otherSums bool // an earlier version has written it, whose checksums are not known any more
 }
@@ -149,8 +157,12 @@ func (i Info) header() ([]byte, error) {
 		lengths = lengths[2:]
 		at += copy(page[at:], *s)
 	}
+	copy(page[at:staticSize-4], i.Machine.Boot+"\x00"+i.Machine.Host+"\x00"+i.mount)
 	copy(page, magic[:])
 	le.PutUint16(page[6:], version)
+	if i.Unlimited {
+		le.PutUint16(page[6:], versionUnlimited)
+	}
 	le.PutUint64(page[8:], i.layout.capacity)
 	le.PutUint64(page[16:], uint64(i.Created.UnixNano()))
 	le.PutUint32(page[24:], uint32(i.PID))
@@ -169,6 +181,8 @@ func decodeInfo(page []byte) (Info, error) {
 	rest, names := page[16:staticSize-4], i.names()
 	switch v := le.Uint16(page[6:]); v {
 	case version:
+	case versionUnlimited:
+		i.Unlimited = true
 	case 2, 3:
 		if i.otherSums = true; v == 2 {
 			rest, names = rest[8:], names[:4]
@@ -184,6 +198,9 @@ func decodeInfo(page []byte) (Info, error) {
 			return Info{}, ErrUnreadable
 		}
 		*s, text, lengths = string(text[:n]), text[n:], lengths[2:]
+	}
+	if where := strings.SplitN(string(text), "\x00", 4); len(where) == 4 && !i.otherSums {
+		i.Machine, i.mount = filesystem.Machine{Boot: where[0], Host: where[1]}, where[2]
 	}
 	i.Secret = cmp.Or(i.Secret, i.Identity.Run) // by which version 2 named its messages
 	if !i.layout.valid() {

@@ -8,8 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"time"
-
-	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 // ErrUnreadable comes from OpenLeftover and Glance for a file whose header is damaged: nothing in it can be
@@ -43,6 +41,8 @@ func readHeader(f io.ReaderAt) (Info, *[numAll]uint64, error) {
 	page := make([]byte, pageSize)
 	if n, err := f.ReadAt(page, 0); n == 0 && err == io.EOF {
 		return Info{}, nil, ErrUnfinished
+	} else if errors.Is(err, fs.ErrPermission) { // on SMB a lock keeps other descriptors from reading
+		return Info{}, nil, ErrOwned
 	} else if err != nil && err != io.EOF {
 		return Info{}, nil, err
 	}
@@ -66,9 +66,10 @@ func readHeader(f io.ReaderAt) (Info, *[numAll]uint64, error) {
 
 // OpenLeftover takes the file of an owner that is gone. It returns ErrOwned while the owner lives or
 // another drainer has it, fs.ErrNotExist when another one has drained it. damaged is how many records the
-// file should hold and does not: they are lost, and the others are whole.
+// file should hold and does not: they are lost, and the others are whole. Of an unlimited ring it covers the
+// first segment; see Damaged.
 //
-// The ring that it returns is a copy in memory; the file is never written, only locked, and removed in
+// The ring that it returns is a copy in memory; no record in the file changes; it is locked, and removed in
 // the end. So a drainer that dies in the middle leaves what it found, and the next one sends the same
 // bytes under the same seqs, those that it adds included: the collector knows them.
 func OpenLeftover(path string) (r *Ring, damaged int, err error) {
@@ -84,7 +85,7 @@ func OpenLeftover(path string) (r *Ring, damaged int, err error) {
 
 func openLeftover(f *os.File, path string) (*Ring, int, error) {
 	if err := lock(f, false); err != nil {
-		return nil, 0, fmt.Errorf("lock buffer file: %w", err)
+		return nil, 0, fmt.Errorf("lock buffer file: %w", explain(err, path))
 	}
 	// Between open and lock another drainer may have removed it.
 	if same, err := isAt(f, path); err != nil || !same {
@@ -95,13 +96,26 @@ func openLeftover(f *os.File, path string) (*Ring, int, error) {
 		return nil, 0, fmt.Errorf("read buffer file: %w", err)
 	}
 	if st.Size() == 0 {
-		return nil, 0, errors.Join(ErrUnfinished, os.Remove(path))
+		return nil, 0, removeUnfinished(path, st.ModTime())
 	}
-	r, damaged, err := load(f)
+	info, numbers, err := readHeader(f)
 	if err != nil {
 		return nil, 0, fmt.Errorf("read buffer file %s: %w", path, err)
 	}
-	r.path, r.modified = path, st.ModTime()
+	if !statsOf(info, numbers).Sealed && info.leased(path, st.ModTime()) {
+		return nil, 0, fmt.Errorf("%w (%s)", ErrLeased, info.Machine.Host)
+	}
+	var later []*segment
+	if info.Unlimited {
+		if later, err = laterSegments(path, info.layout); err != nil {
+			return nil, 0, fmt.Errorf("find buffer files: %w", err)
+		}
+	}
+	r, damaged, err := load(f, later...)
+	if err != nil {
+		return nil, 0, fmt.Errorf("read buffer file %s: %w", path, err)
+	}
+	r.path, r.name, r.leftover, r.modified = path, path, f, st.ModTime()
 	r.closers = append(r.closers, f.Close)
 	return r, damaged, nil
 }
@@ -110,41 +124,55 @@ func openLeftover(f *os.File, path string) (*Ring, int, error) {
 func (r *Ring) Modified() time.Time { return r.modified }
 
 // load reads a whole file, and finds out which of its records are whole.
-func load(f io.ReaderAt) (r *Ring, damaged int, err error) {
+func load(f io.ReaderAt, later ...*segment) (r *Ring, damaged int, err error) {
 	info, _, err := readHeader(f)
 	if err != nil {
 		return nil, 0, err
 	}
-	r = &Ring{info: info, tail: wire.AppendTail(nil, info.Identity), bad: map[uint64]bool{}}
-	mem, err := r.allocate()
-	if err != nil {
-		return nil, 0, err
-	}
-	r.use(mem)
-	if _, err := f.ReadAt(mem, 0); err != nil && err != io.EOF { // the file ends behind its last line
+	r = newRing(info, "")
+	if err := r.read(f); err != nil {
 		return nil, 0, errors.Join(err, r.Close())
 	}
-	oldest, end := r.get(numHead), r.get(numTail)
-	if end-oldest > info.layout.slots {
-		return nil, 0, errors.Join(ErrUnreadable, r.Close())
-	}
-	for o := oldest; o < end; o++ {
-		if r.intact(o) {
-			s := r.slotOf(o)
-			r.end = uint64(s.off) + uint64(s.len)
-		} else {
-			r.bad[o] = true
+	r.numbers = numbersIn(r.mem)
+	for _, s := range later {
+		if s.first <= r.get(numTail) { // after a power cut the header may be the older
+			r.later = append(r.later, s)
 		}
 	}
+	oldest, end := r.get(numHead), r.frontEnd()
+	if !info.Unlimited && end-oldest > info.layout.slots {
+		return nil, 0, errors.Join(ErrUnreadable, r.Close())
+	}
+	r.examine(r.segment, oldest, end)
 	r.set(numHead, r.skipBad(oldest, end))
 	s := statsOf(info, r.numbers)
-	r.dropped = s.Last - s.Admitted
-	return r, len(r.bad), nil
+	r.dropped, r.damaged = s.Last-s.Admitted, len(r.bad)
+	return r, r.damaged, nil
+}
+
+// examine finds out which records of a segment that was read from disk are damaged, and where its lines end.
+func (r *Ring) examine(in *segment, oldest, end uint64) {
+	in.bad = map[uint64]bool{}
+	for o := oldest; o < end; o++ {
+		if r.intact(in, o) {
+			s := in.slotOf(o)
+			in.end = uint64(s.off) + uint64(s.len)
+		} else {
+			in.bad[o] = true
+		}
+	}
+}
+
+// Damaged is how many records were found damaged so far.
+func (r *Ring) Damaged() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.damaged
 }
 
 // skipBad is the first ordinal from o on whose record is whole, or end.
-func (r *Ring) skipBad(o, end uint64) uint64 {
-	for o < end && r.bad[o] {
+func (s *segment) skipBad(o, end uint64) uint64 {
+	for o < end && s.bad[o] {
 		o++
 	}
 	return o

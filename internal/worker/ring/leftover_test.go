@@ -317,7 +317,7 @@ func TestOtherVersions(t *testing.T) {
 	if lines, got := found(t, o); len(lines) != len(held) || got != end {
 		t.Errorf("version 2: %d of %d records, end %+v", len(lines), len(held), got)
 	}
-	if _, _, err := load(bytes.NewReader(header(version+1, func([]byte) {}))); !errors.Is(err, ErrVersion) {
+	if _, _, err := load(bytes.NewReader(header(versionUnlimited+1, func([]byte) {}))); !errors.Is(err, ErrVersion) {
 		t.Errorf("a later version: %v", err)
 	}
 }

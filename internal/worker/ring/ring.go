@@ -1,8 +1,8 @@
-// Package ring is the buffer of a publisher: a bounded, ordered set of encoded records that await their
+// Package ring is the buffer of a publisher: an ordered set of encoded records that await their
 // acknowledgement, in memory or in a file that outlives the process. It gives the seqs, so that the
 // order of the numbers is the order of the records, and keeps a record until it is released.
 //
-// Many goroutines append and drop. One, the sender, calls Next, Release and Discard (send.go). What Next
+// Many goroutines append and drop. One, the sender, calls Advance, Next, Release and Discard (send.go). What Next
 // returns is a part of the ring itself: consecutive lines, as they go out, with no copy.
 package ring
 
@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -43,20 +44,27 @@ type Ring struct {
 	tail []byte // what every line ends in before its seq; constant
 	sums bool   // the records have checksums; not in memory, which nobody reads afterwards
 
-	file     *os.File // nil: memory only
 	path     string
+	leftover *os.File // the file, where the ring is a drainer's copy of it
 	modified time.Time
+	stale    []string    // files of released segments that are still there; the sender's
+	gone     atomic.Bool // somebody has removed the file
 
-	mu                  sync.Mutex
-	mem, index, data    []byte
-	numbers             *[numAll]uint64
-	end                 uint64 // offset in data behind the newest line
-	dropped             uint64 // seqs given to no record: all drops but those that were Rejected
-	sealed              bool
-	bad                 map[uint64]bool // ordinals of damaged records, in a leftover only
-	indexRoom, lineRoom room            // what the file has room for
-	closers             []func() error
-	fault               error // why the file is not written any more
+	mu        sync.Mutex
+	*segment             // the oldest, which the sender reads
+	later     []*segment // of an unlimited ring
+	base      *segment   // the first there was: its first page is the header
+	numbers   *[numAll]uint64
+	dropped   uint64 // seqs given to no record: all drops but those that were Rejected
+	damaged   int    // records that a file should hold and does not
+	sealed    bool
+	exhausted bool  // an unlimited ring could not grow, and has released nothing since
+	fault     error // why the file is not written any more
+}
+
+func newRing(info Info, path string) *Ring {
+	s := &segment{layout: info.layout, name: path}
+	return &Ring{info: info, tail: wire.AppendTail(nil, info.Identity), path: path, segment: s, base: s}
 }
 
 // New returns a ring in memory, with size bytes for lines.
@@ -71,10 +79,8 @@ func New(size int, id record.Identity) (*Ring, error) {
 	return nil, fmt.Errorf("create buffer: %w", err)
 }
 
-// newInMemory takes the memory from the system and not from Go's heap: when there is none, the runtime
-// would end the program and not return an error.
 func newInMemory(info Info) (*Ring, error) {
-	r := &Ring{info: info, tail: wire.AppendTail(nil, info.Identity)}
+	r := newRing(info, "")
 	mem, err := r.allocate()
 	if err != nil {
 		return nil, err
@@ -85,29 +91,8 @@ func newInMemory(info Info) (*Ring, error) {
 	}
 	copy(mem, header)
 	r.use(mem)
-	return r, nil
-}
-
-func (r *Ring) allocate() ([]byte, error) {
-	size := r.info.layout.size()
-	if size > uint64(maxInt) {
-		return nil, fmt.Errorf("%w: %d bytes", ErrNoMemory, size)
-	}
-	mem, free, err := allocate(int(size))
-	if err != nil {
-		return nil, fmt.Errorf("%w: %d bytes: %w", ErrNoMemory, size, err)
-	}
-	r.closers = append(r.closers, free)
-	return mem, nil
-}
-
-const maxInt = int(^uint(0) >> 1)
-
-// use makes mem the ring's memory.
-func (r *Ring) use(mem []byte) {
-	l := r.info.layout
-	r.mem, r.index, r.data = mem, mem[pageSize:l.data()], mem[l.data():l.size()]
 	r.numbers = numbersIn(mem)
+	return r, nil
 }
 
 // Info tells whose ring it is.
@@ -117,7 +102,8 @@ func (r *Ring) Info() Info { return r.info }
 func (r *Ring) Path() string { return r.path }
 
 // Append gives the record the next seq and copies it in: body, the identity, the seq. If more than share
-// percent of the ring would then be in use, it returns ErrFull and no seq is used up.
+// percent of the ring would then be in use, it returns ErrFull and no seq is used up. An unlimited ring
+// is full only when its disk is.
 func (r *Ring) Append(body []byte, share int) (seq uint64, err error) {
 	sum := r.sumBody(body)
 	r.mu.Lock()
@@ -135,68 +121,40 @@ func (r *Ring) appendLocked(body []byte, sum uint32, share int) (seq uint64, err
 	ordinal := r.get(numTail)
 	seq = ordinal + r.dropped + 1
 	n := uint64(len(body) + len(r.tail) + wire.LenEnd(seq))
-	off, err := r.place(ordinal, n, uint64(share))
+	to, grows := r.newest(), r.grows()
+	if grows {
+		share = 100
+	}
+	off, err := to.place(max(r.get(numHead), to.first), ordinal, n, uint64(share))
+	if err == ErrFull && grows {
+		to, err = r.growLocked(ordinal)
+	}
 	if err != nil {
 		return 0, err
 	}
-	at := ordinal % r.info.layout.slots * slotSize
-	r.lineRoom.reach(off + n)
-	r.indexRoom.reach(at + slotSize)
-	line := r.data[off : off+n : off+n]
+	at := to.entryAt(ordinal)
+	if off+n > to.lineRoom.have || at+slotSize > to.indexRoom.have {
+		if err := to.reach(at+slotSize, off+n); err != nil {
+			if !grows || r.get(numHead) == ordinal {
+				panic(fullDisk{err})
+			}
+			r.exhausted = true // acknowledgements will free some
+			return 0, ErrFull
+		}
+	}
+	line := to.data[off : off+n : off+n]
 	copied := copy(line, body)
 	copied += copy(line[copied:], r.tail)
 	wire.AppendEnd(line[:copied], seq) // in place: n counts it
 	s := slot{seq: seq, off: uint32(off), len: uint32(n)}
-	index := r.index[at : at+slotSize]
+	index := to.index[at : at+slotSize]
 	s.encode(index, ordinal)
 	if r.sums {
 		binary.LittleEndian.PutUint32(index[sumAt:], sumSlot(sum, index))
 	}
-	r.end = off + n
+	to.end = off + n
 	r.set(numTail, ordinal+1) // from here on the record is there, also for whoever finds the file
 	return seq, nil
-}
-
-// slotOf returns the index entry of the record with this ordinal.
-func (r *Ring) slotOf(ordinal uint64) slot { return decodeSlot(r.entry(ordinal)) }
-
-func (r *Ring) entry(ordinal uint64) []byte {
-	at := ordinal % r.info.layout.slots * slotSize
-	return r.index[at : at+slotSize]
-}
-
-// place finds n contiguous bytes for the record with this ordinal.
-func (r *Ring) place(ordinal, n, share uint64) (off uint64, err error) {
-	size := uint64(len(r.data))
-	if n > size {
-		return 0, ErrTooLong
-	}
-	oldest := r.get(numHead)
-	if oldest == ordinal {
-		// Empty: begin again at the front. A worker that keeps up uses the same few pages for ever.
-		return 0, nil
-	}
-	if (ordinal-oldest+1)*100 > r.info.layout.slots*share {
-		return 0, ErrFull
-	}
-	begin := uint64(r.slotOf(oldest).off)
-	off, used := r.end, r.end-begin+n
-	switch {
-	case begin < r.end && r.end+n > size: // the line does not fit behind: go to the front
-		off, used = 0, size-begin+n
-		if n > begin {
-			return 0, ErrFull
-		}
-	case begin >= r.end: // the lines go around the end
-		used = size - begin + r.end + n
-		if r.end+n > begin {
-			return 0, ErrFull
-		}
-	}
-	if used*100 > size*share {
-		return 0, ErrFull
-	}
-	return off, nil
 }
 
 // SealEmpty ends the run if nothing is held, and reports whether it is over. While a record is held its

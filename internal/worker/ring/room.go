@@ -2,7 +2,6 @@ package ring
 
 import (
 	"errors"
-	"io"
 	"os"
 	"runtime/debug"
 )
@@ -22,20 +21,29 @@ const maxStep = 64 << 10
 
 var zeros [maxStep]byte
 
-// reach is called before bytes up to end, an offset in the part, are written to. It panics with a
-// fullDisk, for Ring.write.
-func (m *room) reach(end uint64) {
+// reach is called before bytes up to end, an offset in the part, are written to.
+func (m *room) reach(end uint64) error {
 	for m.have < min(end, m.size) {
 		at := m.base + m.have
 		step := min(max(m.have, pageSize), maxStep)
 		step = min(step-at%pageSize, m.size-m.have)
 		if _, err := m.file.WriteAt(zeros[:step], int64(at)); err != nil {
-			panic(fullDisk{err})
+			return err
 		}
 		m.have += step
 	}
+	return nil
 }
 
+// reach makes room for so many bytes of index and of lines.
+func (s *segment) reach(index, lines uint64) error {
+	if err := s.indexRoom.reach(index); err != nil {
+		return err
+	}
+	return s.lineRoom.reach(lines)
+}
+
+// fullDisk is a panic for Ring.write.
 type fullDisk struct{ error }
 
 // write runs f, which writes to the ring's memory under mu. If the file cannot take it the ring goes on
@@ -46,7 +54,7 @@ type fullDisk struct{ error }
 // change of a page may need new room. A full disk is then a fault of the processor, which ends a program
 // that does not ask for a panic.
 func (r *Ring) write(f func()) error {
-	if r.file == nil || r.fault != nil {
+	if r.base.file == nil || r.fault != nil {
 		f()
 		return nil
 	}
@@ -82,15 +90,15 @@ func attempt(f func()) (err error) {
 // moveToMemory copies what the file holds. The file stays as it is, for whoever drains it if the process
 // dies; the mapping stays, too, since the sender may be reading from it.
 func (r *Ring) moveToMemory() error {
-	mem, err := r.allocate()
-	if err != nil {
+	if s := r.newest(); s != r.base {
+		if err := s.read(s.file); err != nil {
+			return err
+		}
+	}
+	if err := r.base.read(r.base.file); err != nil {
 		return err
 	}
-	if _, err := r.file.ReadAt(mem, 0); err != nil && err != io.EOF {
-		return err
-	}
-	r.use(mem)
-	r.indexRoom, r.lineRoom = room{}, room{}
+	r.numbers = numbersIn(r.base.mem)
 	return nil
 }
 
@@ -101,6 +109,3 @@ func (r *Ring) Fault() error {
 	defer r.mu.Unlock()
 	return r.fault
 }
-
-// Durable reports whether a file holds all that the ring does.
-func (r *Ring) Durable() bool { return r.path != "" && r.Fault() == nil }

@@ -15,7 +15,7 @@ import (
 func (r *Ring) Next(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.get(numHead), r.get(numTail)
+	oldest, end := r.get(numHead), max(r.get(numHead), r.frontEnd())
 	if oldest == end || r.data == nil {
 		return nil, wire.Batch{}, false
 	}
@@ -40,14 +40,14 @@ func (r *Ring) Next(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bo
 // looks at a few of them only, since those that are beyond come last: seqs grow, and offsets do but for
 // one place, where a line has gone to the front because it did not fit behind the others. It stops at a
 // damaged record, whose slot says anything.
-func (r *Ring) firstBeyond(o, end uint64, beyond func(slot) bool) uint64 {
-	if len(r.bad) > 0 {
-		for o < end && !r.bad[o] && !beyond(r.slotOf(o)) {
+func (s *segment) firstBeyond(o, end uint64, beyond func(slot) bool) uint64 {
+	if len(s.bad) > 0 {
+		for o < end && !s.bad[o] && !beyond(s.slotOf(o)) {
 			o++
 		}
 		return o
 	}
-	return o + uint64(sort.Search(int(end-o), func(i int) bool { return beyond(r.slotOf(o + uint64(i))) }))
+	return o + uint64(sort.Search(int(end-o), func(i int) bool { return beyond(s.slotOf(o + uint64(i))) }))
 }
 
 // Release gives back the room of all records up to the seq last, and returns how many there were. Only an
@@ -55,7 +55,7 @@ func (r *Ring) firstBeyond(o, end uint64, beyond func(slot) bool) uint64 {
 func (r *Ring) Release(last uint64) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.get(numHead), r.get(numTail)
+	oldest, end := r.get(numHead), max(r.get(numHead), r.frontEnd())
 	for {
 		next := r.firstBeyond(oldest, end, func(s slot) bool { return s.seq > last })
 		n += int(next - oldest)
@@ -64,6 +64,7 @@ func (r *Ring) Release(last uint64) (n int) {
 		}
 	}
 	if n > 0 {
+		r.exhausted = false
 		_ = r.write(func() { r.set(numHead, oldest) })
 	}
 	return n
@@ -74,7 +75,7 @@ func (r *Ring) Release(last uint64) (n int) {
 func (r *Ring) Discard() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.get(numHead), r.get(numTail)
+	oldest, end := r.get(numHead), max(r.get(numHead), r.frontEnd())
 	if oldest == end {
 		return false
 	}
@@ -93,7 +94,7 @@ func (r *Ring) Discard() bool {
 	return true
 }
 
-// Held yields the records with a seq above after that are held now. A line is valid until the next one.
+// Held yields the records with a seq above after that are held in memory now. A line is valid until the next one.
 func (r *Ring) Held(after uint64) iter.Seq2[uint64, []byte] {
 	return func(yield func(uint64, []byte) bool) {
 		var line []byte
@@ -112,11 +113,17 @@ func (r *Ring) copyNext(after uint64, dst []byte) (seq uint64, line []byte) {
 	if r.data == nil {
 		return 0, nil
 	}
-	end := r.get(numTail)
-	o := r.firstBeyond(r.get(numHead), end, func(s slot) bool { return s.seq > after })
-	if o == end {
-		return 0, nil
+	in, end := r.segment, r.frontEnd()
+	for range 2 {
+		o := in.skipBad(in.firstBeyond(min(max(r.get(numHead), in.first), end), end, func(s slot) bool { return s.seq > after }), end)
+		for ; o < end; o = in.skipBad(o+1, end) {
+			if s := in.slotOf(o); s.seq > after {
+				return s.seq, append(dst, in.data[s.off:s.off+s.len]...)
+			}
+		}
+		if in, end = r.newest(), r.get(numTail); in.data == nil {
+			break
+		}
 	}
-	s := r.slotOf(o)
-	return s.seq, append(dst, r.data[s.off:s.off+s.len]...)
+	return 0, nil
 }

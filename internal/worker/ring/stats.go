@@ -7,7 +7,7 @@ type Stats struct {
 	Held     uint64 // of those, not yet released
 	Dropped  [levels][reasons]uint64
 	Used     int  // bytes
-	Capacity int  // bytes
+	Capacity int  // bytes; of one segment, if the ring is unlimited
 	Sealed   bool // the owner has ended the run
 }
 
@@ -79,21 +79,34 @@ func (r *Ring) fillLocked() int {
 	if r.data == nil { // closed
 		return 0
 	}
+	if r.exhausted {
+		return 100
+	}
+	if r.grows() {
+		return 0
+	}
 	held := r.get(numTail) - r.get(numHead)
-	return max(r.usedLocked()*100/len(r.data), int(held*100/r.info.layout.slots))
+	return min(100, max(r.usedLocked()*100/len(r.data), int(held*100/r.info.layout.slots)))
 }
 
 // usedLocked is the number of bytes between the oldest line and the end of the newest, with what was
 // skipped at the end of the data.
 func (r *Ring) usedLocked() int {
-	if r.data == nil || r.get(numHead) == r.get(numTail) {
+	if r.data == nil {
 		return 0
+	}
+	var later uint64
+	if n := uint64(len(r.later)); n > 0 {
+		later = (n-1)*r.layout.capacity + r.newest().end
+	}
+	if r.get(numHead) >= r.frontEnd() {
+		return int(later)
 	}
 	begin := uint64(r.slotOf(r.get(numHead)).off)
 	if begin < r.end {
-		return int(r.end - begin)
+		return int(later + r.end - begin)
 	}
-	return int(uint64(len(r.data)) - begin + r.end)
+	return int(later + uint64(len(r.data)) - begin + r.end)
 }
 
 // Rejected is how many records were taken and then discarded.

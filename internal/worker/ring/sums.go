@@ -23,14 +23,14 @@ func (r *Ring) sumBody(body []byte) uint32 {
 // sumSlot completes it with the bytes of the record's slot before the checksum.
 func sumSlot(sum uint32, slot []byte) uint32 { return crc32.Update(sum, castagnoli, slot[:sumAt]) }
 
-// intact reports whether the ring holds the record with this ordinal, whole.
-func (r *Ring) intact(ordinal uint64) bool {
-	b := r.entry(ordinal)
+// intact reports whether a segment holds the record with this ordinal, whole.
+func (r *Ring) intact(in *segment, ordinal uint64) bool {
+	b := in.entry(ordinal)
 	s := decodeSlot(b)
-	if binary.LittleEndian.Uint32(b[8:]) != uint32(ordinal) || uint64(s.off)+uint64(s.len) > uint64(len(r.data)) {
+	if binary.LittleEndian.Uint32(b[8:]) != uint32(ordinal) || uint64(s.off)+uint64(s.len) > uint64(len(in.data)) {
 		return false
 	}
-	line := r.data[s.off : s.off+s.len]
+	line := in.data[s.off : s.off+s.len]
 	end := wire.AppendEnd(r.tail[:len(r.tail):len(r.tail)], s.seq)
 	body, ok := bytes.CutSuffix(line, end)
 	return ok && (r.info.otherSums || binary.LittleEndian.Uint32(b[sumAt:]) == sumSlot(wire.Checksum(body), b))

@@ -18,12 +18,12 @@ func TestSumsAreOfTheWhole(t *testing.T) {
 		r.dropped = random.Uint64() >> random.IntN(64) / 2
 		seq := mustAppend(t, r, body)
 		ordinal := r.get(numHead)
-		if !r.intact(ordinal) {
+		if !r.intact(r.segment, ordinal) {
 			t.Fatalf("body of %d bytes, seq %d: not what the whole makes", n, seq)
 		}
 		s := r.slotOf(ordinal)
 		r.data[s.off+random.Uint32N(s.len)] ^= 1
-		if r.intact(ordinal) {
+		if r.intact(r.segment, ordinal) {
 			t.Fatalf("body of %d bytes, seq %d: a damaged line passes", n, seq)
 		}
 		r.Release(seq)

@@ -3,8 +3,11 @@
 // those of processes that are gone.
 //
 //	link.go     the connection, and where answers come in
-//	sender.go   the oldest batch, what becomes of one that is rejected, and the end of the run
+//	sender.go   the oldest batch, and the end of the run
 //	message.go  one message, until there is an answer
+//	window.go   smaller batches during and after an outage
+//	reject.go   batches that the collector or the server refuses
+//	heartbeat.go  signs of life of an idle worker
 //	stream.go   what is different when a JetStream stream answers, and not the collector
 //	drain.go    buffer files without an owner
 //	crash.go    why their owners ended

@@ -53,6 +53,7 @@ func (c DrainConfig) Validate() error {
 type Report struct {
 	Runs       []Run    `json:"runs"`                 // of processes that are gone, delivered to the end
 	InUse      int      `json:"in_use"`               // files whose owner lives, or that somebody else drains
+	Leased     int      `json:"leased,omitempty"`     // of those, files whose owner on another machine was alive within ring.Lease
 	Unreadable []string `json:"unreadable,omitempty"` // files that were no buffer any more, by the name under which they were set aside
 }
 
@@ -113,7 +114,7 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 	for {
 		paths, err := bufferFiles(cfg.Dir)
 		errs, again := []error{err}, false
-		report.InUse = 0
+		report.InUse, report.Leased = 0, 0
 		for _, path := range paths {
 			err := d.refused[path]
 			if err == nil {
@@ -195,10 +196,13 @@ func (d *drainer) close() {
 }
 
 func (d *drainer) drain(ctx context.Context, path string) error {
-	r, damaged, err := ring.OpenLeftover(path)
+	r, _, err := ring.OpenLeftover(path)
 	switch {
 	case errors.Is(err, ring.ErrOwned):
 		d.report.InUse++
+		if errors.Is(err, ring.ErrLeased) {
+			d.report.Leased++
+		}
 		return nil
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, ring.ErrUnfinished):
 		return nil
@@ -229,7 +233,7 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 	if err := os.Remove(CrashPath(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove crash output: %w", err)
 	}
-	if damaged == 0 {
+	if damaged := r.Damaged(); damaged == 0 {
 		err = r.Remove()
 	} else {
 		run.Damage = fmt.Sprintf("%d records damaged", damaged)
@@ -254,6 +258,8 @@ func (d *drainer) tell(err error) {
 		d.refused[kept.Path] = err
 		text = "the NATS server does not let this user deliver what a dead worker left: it is kept"
 		do = "start a worker that may publish to " + refusal.Subject + ", or run: collector drain " + d.cfg.Dir
+	case errors.As(err, new(*RefusedError)): // the sender has logged it
+		d.refused[kept.Path] = err
 	case errors.Is(err, errSilent):
 		text = "nobody takes what a dead worker left: it is kept, and sent again"
 		do = "start the collector, or see that it reads this prefix"
@@ -272,10 +278,13 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	s := d.link.Sender(r)
 	s.Rejected = func() {} // the buffer counts it
 	s.Silent = func(since time.Duration) {
-		if since >= cmp.Or(d.cfg.Turn, 5*time.Second) {
+		if err := s.Refusal(); err != nil {
+			giveUp(err)
+		} else if since >= cmp.Or(d.cfg.Turn, 5*time.Second) {
 			giveUp(errSilent)
 		}
 	}
+	s.window = window{size: minWindow} // a whole fleet may be starting with leftovers
 	s.quiet = d.quiet
 	defer func() { d.quiet = s.quiet }()
 	d.current.Store(&attempt{s.subject, giveUp})
@@ -302,11 +311,12 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 
 func (d *drainer) all(ctx context.Context, s *Sender) error {
 	for {
+		_, before := s.ring.Progress()
 		sent, err := s.Send(ctx.Done())
 		if err != nil || !sent {
 			return err
 		}
-		if d.cfg.Progress != nil {
+		if _, now := s.ring.Progress(); now > before && d.cfg.Progress != nil {
 			d.cfg.Progress.Add(1)
 		}
 	}

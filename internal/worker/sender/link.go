@@ -126,5 +126,14 @@ func (l *Link) limit(want int) int {
 	return want
 }
 
+// checkLimit fails if the server's messages are too small for our headers and a record cut to the minimum.
+func (l *Link) checkLimit() error {
+	const least = MinBatch + headerRoom/4
+	if most := l.nc.MaxPayload(); most > 0 && most < least {
+		return fmt.Errorf("the NATS server takes messages of %d bytes only: raise its max_payload to at least %d (its default is 1 MiB)", most, MinBatch+headerRoom)
+	}
+	return nil
+}
+
 // Close ends the connection.
 func (l *Link) Close() { l.nc.Close() }

@@ -14,10 +14,10 @@ import (
 // A delivery is one message, published until there is an answer that ends it.
 type delivery struct {
 	*Sender
-	out   *outgoing
-	began time.Time
-	sent  int // how often it was published
-	tries int // with the next so many rejections it is given up
+	out        *outgoing
+	probe      bool // nobody seems to be there
+	unanswered int  // timeouts
+	tries      int  // with the next so many rejections it is given up
 
 	lost    backoff // until it is published again, without an answer
 	refused backoff // the same, when nobody is there or not this one is wanted
@@ -31,9 +31,12 @@ func (s *Sender) deliver(out *outgoing, tries int, stop <-chan struct{}) (wire.A
 	}
 	defer s.timer.Stop()
 	d := delivery{
-		Sender: s, out: out, tries: tries, began: time.Now(),
+		Sender: s, out: out, tries: tries,
 		lost:    backoff{first: cmp.Or(s.Timeout, time.Second), most: max(s.Timeout, 5*time.Second)},
 		refused: backoff{first: 10 * time.Millisecond, most: time.Second / 2},
+	}
+	if s.waiting.IsZero() {
+		s.waiting = time.Now()
 	}
 	out.msg.Reply = s.link.nextReply()
 	for {
@@ -41,10 +44,27 @@ func (s *Sender) deliver(out *outgoing, tries int, stop <-chan struct{}) (wire.A
 			return wire.Ack{}, err
 		}
 		if a, done, err := d.wait(stop); done || err != nil {
+			s.waiting = time.Time{}
 			return a, err
 		}
-		s.Silent(time.Since(d.began))
+		s.Silent(time.Since(s.waiting))
+		if d.probe {
+			if s.window.outage(); d.shrinks() {
+				return wire.Ack{}, errSmaller
+			}
+		}
 	}
+}
+
+// shrinks reports whether a probe would be smaller than this message.
+func (d *delivery) shrinks() bool { return d.out.size > probeSize && d.out.batch.Count > 1 }
+
+// retryAfter sets the time of the next attempt, so that probes keep to their rate.
+func (d *delivery) retryAfter(pause time.Duration) {
+	if d.probe && !d.shrinks() {
+		pause = max(pause, probePause(len(d.out.msg.Data)))
+	}
+	d.timer.Reset(pause)
 }
 
 // publish hands the message to the connection. That there is none is no error: the message goes out
@@ -57,10 +77,12 @@ func (d *delivery) publish() error {
 	err := d.link.nc.PublishMsg(d.out.msg)
 	switch {
 	case err == nil:
-		if d.sent++; d.sent > 1 {
+		d.published = time.Now()
+		if d.first == d.out.batch.First {
 			d.Resent.Add(1)
 		}
-	case errors.Is(err, nats.ErrMaxPayload) && d.out.size > d.link.limit(d.Size):
+		d.first = d.out.batch.First
+	case errors.Is(err, nats.ErrMaxPayload) && !d.out.batch.End && (d.out.size > d.link.limit(d.Size) || d.link.checkLimit() != nil):
 		return errSmaller // the limit has changed
 	case d.link.nc.Status() == nats.CONNECTED && d.quiet.due(): // otherwise the link tells when it is
 		d.diag.Warn("publish records", "error", err)
@@ -70,7 +92,7 @@ func (d *delivery) publish() error {
 
 // wait is for an answer that ends the delivery. Without one it returns when it is time to publish again.
 func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error) {
-	d.timer.Reset(d.lost.next())
+	d.retryAfter(d.lost.next())
 	for {
 		select {
 		case m := <-d.link.answers:
@@ -78,9 +100,14 @@ func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error)
 				return a, true, nil
 			}
 		case <-d.timer.C:
+			// One message may get lost. After two, a subscriber that never answers may hide that there is no collector.
+			if d.unanswered++; d.unanswered > 1 {
+				d.probe = true
+			}
 			return wire.Ack{}, false, nil
 		case status := <-d.link.changes:
 			if status != nats.CLOSED {
+				d.probe = true // all other workers may be connecting now, too
 				return wire.Ack{}, false, nil
 			}
 			d.timer.Reset(d.refused.next()) // then there is another connection
@@ -109,8 +136,10 @@ func (d *delivery) answered(m *nats.Msg) (a wire.Ack, done bool) {
 	}
 	// Not taken now, rejected and to be tried again, nobody there, or the collector wants what
 	// comes before: it gets the oldest that we hold, which is this.
-	d.timer.Reset(d.refused.next())
-	if a.Kind == 0 && d.refused.now == d.refused.most && d.quiet.due() {
+	d.unanswered = 0
+	d.probe = d.probe || a.Kind == 0 || a.Kind == ackRefused
+	d.retryAfter(d.refused.next())
+	if a.Kind == 0 && time.Since(d.waiting) >= d.refused.most && d.quiet.due() {
 		d.diag.Warn("no collector is listening: records are kept, and sent again", "subject", d.subject)
 	}
 	return a, false

@@ -19,11 +19,13 @@ import (
 // A Sender carries what a buffer holds to the collector: the oldest batch, the same bytes again until
 // they are acknowledged, and only then released. One goroutine uses it.
 type Sender struct {
-	Size     int                       // most bytes in a message, before it is compressed
-	Timeout  time.Duration             // first wait for an answer; 0 is 1 s
-	Rejected func()                    // is told when a record was given up
-	Silent   func(since time.Duration) // is told, again and again, how long no answer has come
-	Resent   atomic.Uint64             // messages that were sent again; for everybody
+	Size      int                       // most bytes in a message, before it is compressed
+	Timeout   time.Duration             // first wait for an answer; 0 is 1 s
+	Rejected  func()                    // is told when a record was given up
+	Silent    func(since time.Duration) // is told, again and again, how long no answer has come
+	Discarded func(line []byte)         // gets a record that was given up; may be nil
+	Alive     bool                      // the caller promises to call Heartbeat
+	Resent    atomic.Uint64             // messages that were sent again; for everybody
 
 	link     *Link
 	ring     *ring.Ring
@@ -31,6 +33,14 @@ type Sender struct {
 	subject  string
 	stream   string // that may answer for the collector
 	compress bool   // batches
+
+	refusal   atomic.Pointer[RefusedError]
+	window    window
+	acked     wire.Batch // the last that was acknowledged whole
+	first     uint64     // seq with which the last message began
+	published time.Time  // when the last message went out
+	waiting   time.Time  // since when no answer has come; zero: one has
+	discards  int        // records given up since the last acknowledgement
 
 	suspect uint64 // records up to this seq were rejected together: they go one by one
 	cut     []byte // a record that is longer than the server takes
@@ -72,6 +82,9 @@ type outgoing struct {
 // Send delivers the oldest batch and releases what was acknowledged. It reports false when there was
 // none. The only error is that stop was closed first.
 func (s *Sender) Send(stop <-chan struct{}) (bool, error) {
+	if err := cmp.Or(s.ring.Advance(), s.link.checkLimit()); err != nil {
+		return true, s.refused(err.Error(), stop)
+	}
 	out, tries := s.oldest()
 	if out == nil {
 		return false, nil
@@ -83,17 +96,22 @@ func (s *Sender) Send(stop <-chan struct{}) (bool, error) {
 	case err != nil:
 		return false, err
 	case a.Kind == wire.AckReject:
-		s.giveUp(out.batch, a.Reason)
-	default:
-		s.ring.Release(min(a.Seq, out.batch.Last)) // never more than was sent
+		return true, s.rejected(out, a, stop)
 	}
+	s.ring.Release(min(a.Seq, out.batch.Last)) // never more than was sent
+	if a.Seq >= out.batch.Last {
+		s.acked = out.batch
+	}
+	s.discards = 0
+	s.refusal.Store(nil)
+	s.window.answered(time.Since(s.published), s.ring.Used(), s.Size)
 	return true, nil
 }
 
 // oldest is the batch that is sent next, nil if the buffer is empty, and how often it may be rejected.
 func (s *Sender) oldest() (out *outgoing, tries int) {
 	limit := s.link.limit(s.Size)
-	lines, b, ok := s.ring.Next(limit, math.MaxInt)
+	lines, b, ok := s.ring.Next(s.window.limit(limit), math.MaxInt)
 	if !ok {
 		return nil, 0
 	}
@@ -102,6 +120,10 @@ func (s *Sender) oldest() (out *outgoing, tries int) {
 		lines, b, _ = s.ring.Next(limit, 1)
 		tries = 1
 	}
+	if s.refusal.Load() != nil {
+		tries = 1
+	}
+	b.Alive = s.Alive
 	if len(lines) > limit {
 		// It stands in front of all others, so it goes out shortened, always in the same way.
 		s.cut = encode.Truncate(s.cut[:0], lines, limit)
@@ -121,22 +143,6 @@ func (s *Sender) pack(b wire.Batch, lines []byte) *outgoing {
 		}
 	}
 	return &outgoing{batch: b, size: len(lines), msg: &nats.Msg{Subject: s.subject, Header: s.headers(b), Data: payload}}
-}
-
-// giveUp drops a record that was rejected. A rejected batch goes again, first without compression,
-// then record by record, so that it costs only those that are to blame.
-func (s *Sender) giveUp(b wire.Batch, reason string) {
-	s.diag.Error("the collector rejects a batch", "first", b.First, "last", b.Last, "count", b.Count, "reason", reason)
-	switch {
-	case b.Enc != "":
-		s.diag.Warn("batches are not compressed any more: the next may go through as they are")
-		s.compress = false
-	case b.Count > 1:
-		s.suspect = b.Last
-	default:
-		s.ring.Discard()
-		s.Rejected()
-	}
 }
 
 // End delivers the closing statement of the run. The only error is that stop was closed first.

@@ -1,0 +1,73 @@
+package sender
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// A RefusedError says why no record of a run gets through, and will not until an operator changes something.
+// The records stay in the buffer.
+type RefusedError struct{ Reason string }
+
+func (e *RefusedError) Error() string { return e.Reason }
+
+const (
+	// maxDiscards is how many records in a row are given up. When the next is rejected too, records are not to blame.
+	maxDiscards = 3
+	// refusedPause is the time between two attempts of a run that is refused.
+	refusedPause = 5 * time.Second
+)
+
+// Refusal returns a *RefusedError while the run is refused, and nil otherwise. It is for concurrent use.
+func (s *Sender) Refusal() error {
+	if err := s.refusal.Load(); err != nil {
+		return err
+	}
+	return nil
+}
+
+// rejected drops a record that was rejected. A rejected batch goes again, first without compression,
+// then record by record, so that it costs only those that are to blame.
+func (s *Sender) rejected(out *outgoing, a wire.Ack, stop <-chan struct{}) error {
+	b := out.batch
+	if a.RejectsRun() || s.discards >= maxDiscards {
+		return s.refused(fmt.Sprintf("the collector rejects every batch (%s): check the NATS server's subject mappings for %s", a.Reason, s.subject), stop)
+	}
+	s.diag.Error("the collector rejects a batch", "first", b.First, "last", b.Last, "count", b.Count, "reason", a.Reason)
+	switch {
+	case b.Enc != "":
+		s.diag.Warn("batches are not compressed any more: the next may go through as they are")
+		s.compress = false
+	case b.Count > 1:
+		s.suspect = b.Last
+	default:
+		line := slices.Clone(out.msg.Data)
+		s.discards++
+		s.ring.Discard()
+		s.Rejected()
+		if s.Discarded != nil {
+			s.Discarded(line)
+		}
+	}
+	return nil
+}
+
+// refused reports the reason, once, and waits until it is time to try again.
+func (s *Sender) refused(reason string, stop <-chan struct{}) error {
+	if last := s.refusal.Swap(&RefusedError{reason}); last == nil {
+		s.diag.Error("records cannot be delivered: they stay in the buffer", "reason", reason)
+	}
+	s.window.outage()
+	s.Silent(math.MaxInt64) // waiting is of no use
+	select {
+	case <-time.After(cmp.Or(s.Timeout, refusedPause)):
+		return nil
+	case <-stop:
+		return errAborted
+	}
+}

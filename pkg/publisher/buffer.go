@@ -1,0 +1,81 @@
+package publisher
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/worker/sender"
+)
+
+// segmentSize is the step in which an unlimited buffer grows and shrinks. Two segments are in memory.
+const segmentSize = 8 << 20
+
+// buffer makes the buffer, in a file if there is a directory for it.
+func (p *Publisher) buffer() (_ *ring.Ring, err error) {
+	size, owner := p.cfg.Buffer, ring.Owner{Identity: p.id, Prefix: p.cfg.Prefix, Fields: p.cfg.Fields}
+	if size == Unlimited {
+		size, owner.Unlimited = max(segmentSize, 2*p.cfg.MaxRecord), true
+		if p.cfg.BufferDir == "" {
+			if p.cfg.BufferDir, err = sender.StateDir(p.cfg.NATS, p.cfg.Prefix); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if p.cfg.BufferDir == "" {
+		return ring.New(size, p.id)
+	}
+	// The files are used by name for as long as the program runs, and it may change its directory.
+	if p.cfg.BufferDir, err = filepath.Abs(p.cfg.BufferDir); err == nil {
+		err = os.MkdirAll(p.cfg.BufferDir, 0o700)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("create buffer directory: %w", err)
+	}
+	r, err := ring.Create(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), size, owner)
+	if !errors.Is(err, ring.ErrUnsupported) {
+		return r, err
+	}
+	if owner.Unlimited {
+		size = max(size, defaultBuffer)
+	}
+	p.cfg.Diagnostics.Warn("the buffer is in memory and does not survive the process", "bytes", size, "error", err)
+	return ring.New(size, p.id)
+}
+
+// watchBuffer looks after the buffer file until the sender has ended.
+func (p *Publisher) watchBuffer() {
+	if p.ring.Path() == "" {
+		<-p.done
+		return
+	}
+	tick := time.NewTicker(ring.CheckEvery)
+	defer tick.Stop()
+	for predecessor := p.cfg.predecessor; ; {
+		select {
+		case <-predecessor: // has given the crash output back
+			predecessor, p.crash = nil, p.crash || p.watchCrash()
+		case <-tick.C:
+			p.checkBuffer()
+		case <-p.done:
+			return
+		}
+	}
+}
+
+func (p *Publisher) checkBuffer() {
+	durable := p.ring.Durable()
+	switch restored, err := p.ring.Check(); {
+	case restored:
+		p.cfg.Diagnostics.Warn("the buffer file was removed and has been rewritten; if machines share its directory, set LOGBRAID_BUFFER_DIR to a local disk", "file", p.ring.Path())
+		if p.crash {
+			p.unwatchCrash()
+			p.crash = p.watchCrash()
+		}
+	case err != nil && durable:
+		p.cfg.Diagnostics.Error("the buffer file was removed: unacknowledged records are lost if the process is killed", "file", p.ring.Path(), "error", err)
+	}
+}

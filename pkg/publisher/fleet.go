@@ -1,0 +1,74 @@
+package publisher
+
+import (
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// A server's cost is mostly per message. So the more workers share it, the longer each gathers records.
+const (
+	// minInterval is the least time between two messages, unless the second is full or a caller waits for it.
+	// At 1,000 records/s that halves the processor time of worker and server.
+	minInterval = 5 * time.Millisecond
+	maxInterval = 100 * time.Millisecond
+
+	smallPool = 16                     // so many busy workers keep minInterval
+	perWorker = 600 * time.Microsecond // each further one adds this
+
+	rollCallValid = 3 * wire.HeartbeatEvery
+	maxCollectors = 1024
+)
+
+// fleet is what the roll calls of collectors say about the other workers.
+type fleet struct {
+	called atomic.Bool // a roll call awaits its heartbeat
+	deaf   atomic.Bool // this user may not subscribe to roll calls
+
+	mu    sync.Mutex
+	calls map[string]rollCall // the last of each collector
+}
+
+type rollCall struct {
+	busy int
+	at   time.Time
+}
+
+func (f *fleet) hear(c wire.RollCall, now time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.calls == nil || len(f.calls) > maxCollectors {
+		f.calls = map[string]rollCall{}
+	}
+	f.calls[c.Collector] = rollCall{min(c.Busy, 1<<20), now}
+	f.called.Store(true)
+}
+
+// interval is how long records that are not urgent are gathered.
+func (f *fleet) interval(now time.Time) time.Duration {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	busy := 0
+	for collector, c := range f.calls {
+		if now.Sub(c.at) > rollCallValid {
+			delete(f.calls, collector)
+		} else {
+			busy += c.busy
+		}
+	}
+	return min(minInterval+time.Duration(max(busy-smallPool, 0))*perWorker, maxInterval)
+}
+
+// connectionError notices that the server does not let roll calls through.
+func (p *Publisher) connectionError(_ *nats.Conn, err error) {
+	var refusal *natsconn.PermissionError
+	if errors.As(err, &refusal) && refusal.Subject == wire.LevelsSubject(p.cfg.Prefix) || errors.Is(err, nats.ErrMaxSubscriptionsExceeded) {
+		p.fleet.deaf.Store(true)
+	}
+}
