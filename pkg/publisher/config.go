@@ -145,11 +145,13 @@ type Config struct {
 func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
+	cfg = cfg.joined()
 	cfg.unknown, cfg.stderrLogged = loaded.Unknown, stderrIsLogged(environ)
 	return cfg, loaded.Check(cfg.Validate())
 }
 
 func (c Config) withDefaults() Config {
+	c = c.joined()
 	c.App = cmp.Or(c.App, programName())
 	c.Worker = cmp.Or(c.Worker, hostName())
 	c.Prefix = cmp.Or(c.Prefix, "logs")
@@ -223,7 +225,7 @@ func (c Config) problems() problem.List {
 	if c.NATS.Configured() {
 		l = append(l, natsconn.Problems(c.NATS)...)
 	}
-	return l
+	return append(l, c.joinProblems()...)
 }
 
 // maxFields bounds the constant fields, in bytes: they stand in the header of a buffer file.
