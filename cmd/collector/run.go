@@ -81,7 +81,7 @@ func (p *program) run(ctx context.Context, stdout, stderr io.Writer) error {
 	fmt.Fprintln(stderr, "collector: stopping: writing what has arrived (interrupt again to quit at once)")
 	closed := make(chan error, 1)
 	go func() {
-		ctx, cancel := progress.Context(context.WithoutCancel(ctx), max(p.CloseTimeout, 1), func() uint64 { return c.Stats().Commits })
+		ctx, cancel := progress.Context(context.WithoutCancel(ctx), max(p.CloseTimeout, 1), service.Progress)
 		defer cancel()
 		err := c.Close(ctx)
 		service.Close()

@@ -127,7 +127,7 @@ func TestProblemsComeAllAtOnce(t *testing.T) {
 	dir := t.TempDir()
 	p := harness.Start(t, harness.Command{
 		Name: "embedded", Dir: dir,
-		Args: []string{self(t), "-n", "0", "--listen", "0.0.0.0:4222", "--handler", "nosuch://x", "--trials", "0", "--level", "loud", "--buffer", "1"},
+		Args: []string{self(t), "-n", "0", "--listen", "0.0.0.0:99999", "--handler", "nosuch://x", "--trials", "0", "--level", "loud", "--buffer", "1"},
 		Env:  append(asProgram, "LOGBRAID_FSYNC=sometimes", "LOGBRAID_LEVELLS=debug", "LOGBRAID_OVERFLOW=burst"), // the last is the workers'
 	})
 	code, stdout, stderr := p.Wait(), p.Stdout(), p.Stderr()
@@ -135,7 +135,7 @@ func TestProblemsComeAllAtOnce(t *testing.T) {
 		t.Errorf("exit code %d, want %d\n%s", code, cli.Usage, stdout)
 	}
 	for _, want := range []string{
-		`--workers="0"`, `--listen="0.0.0.0:4222"`, `--handler="nosuch://x"`, `--trials="0"`, `--level="loud"`, "--buffer=",
+		`--workers="0"`, `--listen="0.0.0.0:99999"`, `--handler="nosuch://x"`, `--trials="0"`, `--level="loud"`, "--buffer=",
 		`LOGBRAID_FSYNC="sometimes"`, "LOGBRAID_LEVELLS", "LOGBRAID_LEVELS?", `LOGBRAID_OVERFLOW="burst"`, "Nothing was started",
 	} {
 		if !strings.Contains(stderr, want) {

@@ -106,6 +106,16 @@ func (s *Service) Report() (r status.Report, ready bool) {
 	return status.Of(s.Collector)()
 }
 
+// Progress grows while the collector commits or a handler takes records. A shutdown waits as long as it does.
+func (s *Service) Progress() uint64 {
+	stats := s.Collector.Stats()
+	n := stats.Batches + stats.Foreign
+	for _, h := range stats.Handlers {
+		n += h.Records + h.Skipped
+	}
+	return n
+}
+
 // PageURL is the address of the status page, with its token if it needs one; "" without a page.
 func (s *Service) PageURL() string {
 	if s.page == nil {

@@ -9,20 +9,25 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 
+	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/filesystem"
 )
 
 // auth is the server's gate. Who connects through the master's own process may
 // do everything. With a worker's token one may publish to that worker's subject and
 // listen on that worker's inbox: nothing else. With the readers' token one may
-// listen: see readerPermissions.
+// listen: see readerPermissions. Both are good on this machine only; for others see admitJoined.
 //
 // A token is one line, `<worker>.<secret>`, in the file tokens/<worker>, where
 // <worker> is the name as it stands in the subject (wire.Token), or reader. The file is
@@ -36,6 +41,11 @@ type auth struct {
 	earlier []string            // prefixes that workers of earlier masters still use
 	stream  string              // "" in direct delivery
 	came    func(worker string) // called for each worker that is let in, with its name, before it can say anything
+	keys    join.Keys
+	address atomic.Pointer[net.TCPAddr] // on which the server listens
+
+	files  sync.Mutex      // held while token files are made or removed
+	issued map[string]bool // by this master, to workers that have not exited since
 
 	mu       sync.Mutex
 	sessions map[uint64]session // by the server's client id
@@ -45,10 +55,12 @@ type auth struct {
 type session struct {
 	worker string // as in the subject, or reader
 	sum    [sha256.Size]byte
+
+	credential string // of a join token; worker is then join.User
 }
 
 func newAuth(dir, prefix string) *auth {
-	return &auth{dir: dir, prefix: prefix, came: func(string) {}, sessions: map[uint64]session{}}
+	return &auth{dir: dir, prefix: prefix, came: func(string) {}, issued: map[string]bool{}, sessions: map[uint64]session{}}
 }
 
 // Check implements server.Authentication.
@@ -59,8 +71,11 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 		return true
 	}
 	given := c.GetOpts().Token
+	if strings.HasPrefix(given, join.User+".") {
+		return a.admitJoined(c, given)
+	}
 	worker, ok := tokenWorker(given)
-	if !ok {
+	if !ok || !a.local(c.RemoteAddress()) {
 		return false
 	}
 	want, err := a.read(worker)
@@ -85,6 +100,7 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 			own = append(own, prefix+".*."+worker)
 		}
 		a.came(name)
+		a.touch(worker, time.Now())
 		c.RegisterUser(&server.User{
 			Username: "worker " + worker,
 			Permissions: &server.Permissions{
@@ -134,11 +150,15 @@ func (a *auth) issue(name string) (string, error) { return a.issueAs(wire.Token(
 
 // issueAs is issue for a worker as it stands in the subject, or reader.
 func (a *auth) issueAs(worker string) (string, error) {
+	a.files.Lock()
+	defer a.files.Unlock()
+	a.issued[worker] = true
 	path := filepath.Join(a.dir, worker)
 	token, err := a.read(worker)
 	switch {
 	case err == nil:
 		if of, ok := tokenWorker(token); ok && of == worker {
+			a.touch(worker, time.Now())
 			return path, nil
 		}
 		return "", fmt.Errorf("read token of worker %q: %s does not hold a token of this worker; delete it and it is made again", worker, path)
@@ -148,7 +168,7 @@ func (a *auth) issueAs(worker string) (string, error) {
 	var secret [32]byte
 	_, _ = rand.Read(secret[:]) // never fails since Go 1.24
 	token = worker + "." + base64.RawURLEncoding.EncodeToString(secret[:])
-	if err := writeFile(path, token+"\n"); err != nil {
+	if err := filesystem.WriteSecret(path, token+"\n"); err != nil {
 		return "", fmt.Errorf("write token of worker %q: %w", worker, err)
 	}
 	return path, nil
@@ -167,7 +187,18 @@ func (a *auth) expire(srv *server.Server) {
 	}
 	a.mu.Unlock()
 
+	revoked := map[string]bool{} // by credential, which many connections share
 	for id, s := range open {
+		if s.worker == join.User {
+			if _, checked := revoked[s.credential]; !checked {
+				_, err := a.keys.Check(s.credential, a.prefix)
+				revoked[s.credential] = errors.Is(err, join.ErrRefused)
+			}
+			if revoked[s.credential] {
+				_ = srv.DisconnectClientByID(id)
+			}
+			continue
+		}
 		token, err := a.read(s.worker)
 		// Only a file that is gone takes the right away: one that cannot be read
 		// for a moment (too many descriptors) does not.

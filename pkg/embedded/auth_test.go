@@ -3,6 +3,7 @@ package embedded
 import (
 	"errors"
 	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -23,7 +24,7 @@ type gate struct {
 }
 
 func testServer(a *auth, port int, fallback bool) (*natsServer, error) {
-	b := &natsServer{port: port, fallback: fallback, announce: func(string) (io.Closer, error) { return io.NopCloser(nil), nil }, auth: a, failed: func(error) {}}
+	b := &natsServer{port: port, fallback: fallback, announce: func(*net.TCPAddr, string) (io.Closer, error) { return io.NopCloser(nil), nil }, auth: a, failed: func(error) {}}
 	return b, b.start()
 }
 

@@ -1,6 +1,7 @@
 package embedded
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,9 +36,38 @@ const lookEvery = 10 * time.Millisecond
 // master, which is an error as well. Only buffers in files can be looked into; what a worker
 // keeps in memory it reports itself, by the error of its own Close. Every call
 // after the first returns the same.
+//
+// A ctx that has ended before the call, as that of signal.NotifyContext has after Ctrl-C, counts as one without a deadline.
+// Deferred, as in "defer m.Close(ctx)", Close also logs a panic of the function that defers it, and lets it go on.
 func (m *Master) Close(ctx context.Context) error {
-	m.closeOnce.Do(func() { m.closeErr = m.close(ctx) })
+	recovered := recover()
+	if recovered != nil {
+		defer panic(recovered)
+	}
+	unlogged := m.notePanic(recovered)
+	if ctx.Err() != nil {
+		ctx = context.WithoutCancel(ctx)
+	}
+	if m.stillShared() {
+		return m.flush(ctx)
+	}
+	m.closeOnce.Do(func() {
+		m.closeErr = m.close(ctx)
+		m.unwatchCrash(unlogged)
+	})
 	return m.closeErr
+}
+
+// flush waits until what the buffers hold now is in the files and on the console.
+func (m *Master) flush(ctx context.Context) error {
+	buffers := m.buffers("")
+	ctx, stop := m.patient(ctx, func() uint64 { return delivered(buffers) + m.leftovers.delivered.Load() })
+	defer stop()
+	m.awaitDelivery(ctx, buffers)
+	if err := cmp.Or(context.Cause(ctx), m.collector.CatchUp(ctx), m.collector.FlushConsole(ctx)); err != nil {
+		return fmt.Errorf("close master: %w", err)
+	}
+	return nil
 }
 
 func (m *Master) close(ctx context.Context) error {
@@ -50,11 +80,11 @@ func (m *Master) close(ctx context.Context) error {
 	// that only the records that were there when Close was called count as progress.
 	waiting, stop := m.patient(ctx, func() uint64 { return delivered(buffers) + m.leftovers.delivered.Load() })
 	m.awaitDelivery(waiting, buffers)
-	m.leftovers.finish(waiting) // before the publishers: it may report a death through one of them
+	m.leftovers.finish(waiting) // before the publishers: a death stands behind what they hold
 	cause := context.Cause(waiting)
 	stop()
 
-	writing, stop := m.patient(ctx, func() uint64 { return m.collector.Stats().Batches })
+	writing, stop := m.patient(ctx, m.admin.Progress)
 	defer stop()
 	errs := []error{m.closePublishers(writing)}
 	if err := m.collector.CatchUp(writing); err != nil {

@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 
@@ -47,9 +47,12 @@ type Config struct {
 	Delivery string `envconfig:"LOGBRAID_DELIVERY"`
 	// Stream is the stream, in stream delivery.
 	Stream collector.StreamConfig
-	// Port is the server's port on 127.0.0.1. 0 means the port of the last master
+	// Listen is where the server listens. With HOST:PORT, such as 10.0.0.5:4222 or 0.0.0.0:4222, workers on other machines
+	// can join over TLS; see [Master.JoinToken]. A port alone, and "", are for this machine only.
+	Listen string `envconfig:"LOGBRAID_LISTEN"`
+	// Port, if not 0, replaces the port of Listen. Where both are 0 it is the port of the last master
 	// on Dir, or a free one if there was none or another program has taken it.
-	Port int `envconfig:"LOGBRAID_LISTEN"`
+	Port int
 
 	// Hub is the leaf node port of a NATS server elsewhere, or several of a cluster, separated by commas:
 	// nats-leaf://user:password@logs.example.com:7422. Whoever may read there sees the records of this master as they are
@@ -60,6 +63,9 @@ type Config struct {
 	// Buffer is the size in bytes of each worker's buffer file; 0 leaves it to
 	// the worker (LOGBRAID_BUFFER, 16 MiB).
 	Buffer int `envconfig:"LOGBRAID_BUFFER"`
+	// BufferDir is a directory on a local disk for the workers' buffer files, for a Dir on a network file system. Each log
+	// gets a subdirectory of its own. Only a master on this machine can deliver what is left there. "": below Dir.
+	BufferDir string `envconfig:"LOGBRAID_BUFFER_DIR"`
 	// Levels is the workers' LOGBRAID_LEVELS; "" leaves it to the worker.
 	Levels string `envconfig:"LOGBRAID_LEVELS"`
 	// BatchCompression is how batches are compressed, of workers, of publishers in this process, and of those that are gone:
@@ -82,13 +88,19 @@ type Config struct {
 	CloseTimeout time.Duration `envconfig:"LOGBRAID_CLOSE_TIMEOUT"`
 	// Version stands in the record that the collector writes when it starts.
 	Version string
-	// Diagnostics gets what the master has to say about itself; nil: nothing.
+	// Diagnostics gets what the master has to say about itself. With nil, only ignored settings and failing alerts are
+	// reported, on ConsoleErr or standard error.
 	Diagnostics *slog.Logger
 	// ConsoleOut and ConsoleErr are where console://stdout and console://stderr
 	// write; nil: os.Stdout, os.Stderr.
 	ConsoleOut, ConsoleErr io.Writer
 	// NoColor makes color=auto mean never.
 	NoColor bool
+	// NoCrashOutput leaves the runtime's crash output (debug.SetCrashOutput) alone. Otherwise a panic or fatal error of this
+	// process is logged by the next start.
+	NoCrashOutput bool
+	// NoEnvWarning keeps Start from warning of LOGBRAID_ variables that it ignores, for a program that has read them itself.
+	NoEnvWarning bool
 }
 
 func (c Config) withDefaults() Config {
@@ -109,14 +121,14 @@ func (c Config) withDefaults() Config {
 func (c Config) Validate() error {
 	c = c.withDefaults()
 	var l problem.List
-	if c.Port < 0 || c.Port > 65535 {
-		l.Add("LOGBRAID_LISTEN", strconv.Itoa(c.Port), "not a TCP port", "127.0.0.1:4222")
+	if _, _, err := c.listen(); err != nil {
+		l = append(l, problem.In(err)...)
 	}
 	if _, err := hubServers(c.Hub); err != nil {
 		l = append(l, problem.In(err)...)
 	}
 	var nats natsconn.Config // there is none yet
-	return problem.Join(l.Err(), c.admin().Validate(c.collector(nats)), c.publisher("w1", nats).Validate()).Err()
+	return problem.Join(l.Err(), c.admin().Validate(c.collector(nats)), c.publisher("w1", publisher.Config{}).Validate()).Err()
 }
 
 func (c Config) admin() admin.Options {
@@ -143,18 +155,25 @@ func (c Config) collector(nats natsconn.Config) collector.Config {
 	}
 }
 
-// publisher is how a publisher of this process is configured.
-func (c Config) publisher(name string, nats natsconn.Config) publisher.Config {
-	return publisher.Config{
-		App:              c.App,
-		Worker:           name,
-		Prefix:           c.Prefix,
-		Stream:           c.Stream.Name,
-		NATS:             nats,
-		Levels:           c.Levels,
-		Buffer:           c.Buffer,
-		BatchCompression: c.BatchCompression,
-		NoCrashOutput:    true, // the process is the master's, not this worker's
-		Diagnostics:      c.Diagnostics,
+// publisher completes the configuration of a publisher of this process.
+func (c Config) publisher(name string, p publisher.Config) publisher.Config {
+	p.App, p.Worker, p.Prefix, p.Stream = c.App, name, c.Prefix, c.Stream.Name
+	p.Levels, p.Buffer, p.BatchCompression, p.Diagnostics = c.Levels, c.Buffer, c.BatchCompression, c.Diagnostics
+	p.NoCrashOutput = true // the process is the master's, not this worker's
+	return p
+}
+
+func (c Config) hasConsole() bool {
+	return len(c.Handlers) == 0 || slices.ContainsFunc(c.Handlers, func(url string) bool { return strings.HasPrefix(strings.ToLower(url), "console:") })
+}
+
+// warnings is for what a user must see even without Diagnostics.
+func (c Config) warnings() *slog.Logger {
+	switch {
+	case c.Diagnostics != nil:
+		return c.Diagnostics
+	case c.ConsoleErr != nil:
+		return slog.New(slog.NewTextHandler(c.ConsoleErr, nil))
 	}
+	return slog.New(slog.NewTextHandler(os.Stderr, nil))
 }

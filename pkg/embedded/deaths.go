@@ -1,14 +1,19 @@
 package embedded
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"log/slog"
 	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/encode"
-	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -20,108 +25,184 @@ const (
 	// remember is how long a run is known whose publisher was closed, for an Exited that comes late.
 	remember = 10 * time.Second
 
-	// reportTimeout is how long the record of a death may take to arrive. It is in a buffer file by then, so one that
-	// takes longer is not lost.
+	// reportTimeout is how long one attempt to log a death may take. Its note stays for the next.
 	reportTimeout = 2 * time.Second
-
-	// smallBuffer is enough for the one record of a publisher that lives for it.
-	smallBuffer = 256 << 10
 )
 
-// Exited tells that a worker's process has ended and how; st is what exec.Cmd
-// has after Wait. The supervisor of a worker calls it, so that the log can say
-// what the worker no longer could: a process that was killed, that failed, or
-// that ended without closing its publisher gets a record of the master, under the
-// worker's name. A process that ended well gets none. Exited does not wait.
+// Exited reports that a worker's process has ended and how; st is what exec.Cmd has after Wait. A process that was
+// killed, that failed, or that ended without closing its publisher gets a record under the worker's name, also if the
+// master is killed right after the call. Exited does not wait for the record. [Master.Command] needs no such call.
 func (m *Master) Exited(name string, st *os.ProcessState) {
-	if st == nil {
-		return
+	if st != nil {
+		m.exited(note{Worker: name, PID: st.Pid(), Exit: exitOf(st)})
 	}
-	m.leftovers.mu.Lock()
-	m.leftovers.exits = append(m.leftovers.exits, worker{name: name, pid: st.Pid(), exit: st, seen: time.Now()})
-	m.leftovers.mu.Unlock()
-	m.leftovers.scanNow()
 }
 
-// report writes the records of deaths of which all is known, or all that will be. The last call waits for nothing.
-func (l *leftovers) report(last bool) {
-	keep := l.workers[:0]
-	for _, w := range l.workers {
-		since := time.Since(w.seen)
-		gone := w.drained || since > scanAtMost // its buffer file
+// Supervise is [Master.Exited] for a supervisor that will report the end of a started command for certain: the record
+// of its death waits for that, has the LOGBRAID_FIELDS of its environment, and exit status 0 is no death. Call exited
+// after cmd.Wait, with the run in which the command's output was logged, or "".
+func (m *Master) Supervise(name string, cmd *exec.Cmd) (exited func(outputRun string)) {
+	n := note{Worker: name, PID: cmd.Process.Pid}
+	for _, variable := range cmd.Environ() {
+		if fields, ok := strings.CutPrefix(variable, "LOGBRAID_FIELDS="); ok {
+			n.Fields = fields
+		}
+	}
+	l := m.leftovers
+	l.mu.Lock()
+	l.supervised[n.PID] = name
+	l.mu.Unlock()
+	var once sync.Once
+	return func(outputRun string) {
+		once.Do(func() {
+			if st := cmd.ProcessState; st != nil {
+				n.Run, n.Exit = outputRun, exitOf(st)
+				n.Exit.Expected = st.Success()
+			}
+			m.exited(n)
+		})
+	}
+}
+
+func (m *Master) exited(n note) {
+	n.ID, n.App, n.Time = wire.NewRun(), m.cfg.App, time.Now()
+	if p := m.openPublisher(n.Worker); p != nil { // what it printed is in the run of this publisher
+		n.Run = cmp.Or(n.Run, p.Identity().Run)
+	}
+	l := m.leftovers
+	if n.Exit != nil {
+		l.notes.save(n)
+	}
+	m.auth.release(n.Worker)
+	l.mu.Lock()
+	if n.Exit != nil {
+		l.exits = append(l.exits, n)
+	}
+	delete(l.supervised, n.PID)
+	l.mu.Unlock()
+	l.scanNow()
+}
+
+// report writes the records of deaths of which all is known, or all that will be. The last call waits for no exit.
+func (l *leftovers) report(ctx context.Context, last bool) {
+	var failed error // the other deaths then wait for the next scan
+	l.workers = slices.DeleteFunc(l.workers, func(w *worker) bool {
+		since := l.scanned.Sub(w.seen)
+		gone := w.drain != nil || since > 0 // its buffer file
+		if !gone && w.exit != nil {
+			_, err := os.Stat(w.buffer)
+			gone = err != nil
+		}
+		_, awaited := l.awaited[w.pid]
 		switch {
-		case w.exit != nil && (gone || last):
-			if w.unclosed || !w.exit.Success() {
-				l.write(w)
-			}
-			continue
-		case w.unclosed && (last || since > exitWait):
-			l.write(w)
-			w.unclosed = false // if Exited comes later all the same, there is another record that says how
-		case gone && since > remember:
-			continue
+		case !gone || failed != nil:
+			return false
+		case w.exit == nil && awaited:
+			return false // at Close, its notes stay for the next master
+		case w.exit == nil && !w.unclosed():
+			return since > remember
+		case w.exit == nil && !last && since <= exitWait:
+			return false
 		}
-		keep = append(keep, w)
+		if failed = l.write(ctx, w); failed != nil {
+			return false
+		}
+		// The exit first: left alone it would become a second record, while the other note gives the same one again.
+		l.notes.remove(w.exit)
+		l.notes.remove(w.drain)
+		w.reported = true // if Exited comes later all the same, there is another record that says how
+		return w.exit != nil
+	})
+	if failed != nil && last {
+		l.m.cfg.Diagnostics.Warn("the death of a worker is not logged yet; the next start logs it", "error", failed)
 	}
-	clear(l.workers[len(keep):])
-	l.workers = keep
 }
 
-// write puts the record into the log, through the worker's own publisher in this process if it has one, so that it stands
-// behind what the worker said last.
-func (l *leftovers) write(w worker) {
-	p, err := l.m.openPublisher(w.name), error(nil)
-	if p != nil {
-		if w.run == "" { // it published nothing by itself: what it printed is in the run of this publisher
-			w.run = p.Identity().Run
-		}
-	} else if p, err = l.m.newPublisher(w.name, smallBuffer); err == nil {
-		defer func() {
-			ctx, cancel := context.WithTimeout(context.Background(), reportTimeout)
-			defer cancel()
-			var unacked *publisher.UnackedError
-			if err := p.Close(ctx); err != nil && !(errors.As(err, &unacked) && unacked.Kept != "") {
-				l.m.cfg.Diagnostics.Error("log the death of a worker", "worker", w.name, "error", err)
-			}
-		}()
+// write puts the record of a death into the log, if it was one, behind what this process has logged for the worker.
+func (l *leftovers) write(ctx context.Context, w *worker) error {
+	if w.exit != nil && (w.exit.Exit.Expected || w.exit.Exit.success() && !w.unclosed()) {
+		return nil
 	}
-	if err != nil {
-		l.m.cfg.Diagnostics.Error("log the death of a worker", "worker", w.name, "error", err)
-		return
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	defer cancel()
+	if p := l.m.openPublisher(w.name); p != nil {
+		_ = p.Flush(ctx)
 	}
-	level, msg, fields := w.death()
-	p.Logger(ownLogger).Log(level, msg, fields...)
+	n := w.exit
+	if w.unclosed() {
+		n = w.drain
+	}
+	line := encode.GetLine()
+	defer line.Free()
+	w.death(line, n.Time)
+	return l.send(ctx, record.Identity{App: n.App, Worker: w.name, Run: n.ID}, line)
 }
 
-// ownLogger is the logger of records that the master writes for a worker.
-const ownLogger = "logbraid"
+func (l *leftovers) send(ctx context.Context, id record.Identity, line *encode.Line) error {
+	if l.link == nil {
+		link, err := sender.Connect(l.target(), natsconn.Hooks{})
+		if err != nil {
+			return err
+		}
+		l.link = link
+	}
+	err := l.link.SendRun(ctx, id, line)
+	if err == nil {
+		l.delivered.Add(1)
+	}
+	return err
+}
 
 // death is the record that says how a worker ended. Its own run is not the dead one: that is over, and its seqs are its own.
-func (w worker) death() (record.Level, string, []slog.Attr) {
-	fields, _ := encode.ParseFields(w.fields) // the worker has checked them
-	fields = append(fields, slog.Int("pid", w.pid))
-	if w.run != "" {
-		fields = append(fields, slog.String("dead_run", w.run))
+func (w *worker) death(line *encode.Line, at time.Time) {
+	end := cmp.Or(w.exit, &note{})
+	level, msg := end.Exit.describe()
+	line.Start(at, level, wire.OwnLogger, msg)
+	line.Int("pid", int64(w.pid))
+	if run := cmp.Or(w.run, end.Run); run != "" {
+		line.Str("dead_run", run)
 	}
-	if w.drained {
-		fields = append(fields, slog.Uint64("last_seq", w.last), slog.Uint64("recovered", w.recovered))
-	}
-	if w.exit == nil {
-		return record.Error, "worker died", fields
-	}
-	sig, signaled := signalOf(w.exit)
-	if signaled {
-		fields = append(fields, slog.String("signal", sig.name))
-	} else {
-		fields = append(fields, slog.Int("exit_status", w.exit.ExitCode()))
+	if w.drain != nil {
+		line.Uint("last_seq", w.drain.Last)
+		line.Uint("recovered", w.drain.Recovered)
 	}
 	switch {
-	case signaled && sig.polite: // it was asked to end; that it did is no alarm
-		return record.Warn, "worker ended by signal", fields
-	case signaled:
-		return record.Fatal, "worker killed", fields
-	case !w.exit.Success():
-		return record.Error, "worker failed", fields
+	case end.Exit == nil:
+	case end.Exit.Signal != "":
+		line.Str("signal", end.Exit.Signal)
+	default:
+		line.Int("exit_status", int64(end.Exit.Status))
 	}
-	return record.Warn, "worker ended without closing its publisher", fields
+	fields, _ := encode.ParseFields(cmp.Or(w.fields, end.Fields)) // the worker has checked them
+	line.Attrs(fields)
+}
+
+// An exit is how a process ended.
+type exit struct {
+	Status   int    `json:"status"`
+	Signal   string `json:"signal,omitempty"`
+	Polite   bool   `json:"polite,omitempty"`   // the signal was a request to end
+	Expected bool   `json:"expected,omitempty"` // no death, even if its publisher was not closed
+}
+
+func exitOf(st *os.ProcessState) *exit {
+	sig, _ := signalOf(st)
+	return &exit{Status: st.ExitCode(), Signal: sig.name, Polite: sig.polite}
+}
+
+func (e *exit) success() bool { return e.Status == 0 && e.Signal == "" }
+
+// describe gives level and message of the record. e is nil if nobody has seen the exit.
+func (e *exit) describe() (record.Level, string) {
+	switch {
+	case e == nil:
+		return record.Error, "worker died"
+	case e.Polite: // it was asked to end; that it did is no alarm
+		return record.Warn, "worker ended by signal"
+	case e.Signal != "":
+		return record.Fatal, "worker killed"
+	case !e.success():
+		return record.Error, "worker failed"
+	}
+	return record.Warn, "worker ended without closing its publisher"
 }

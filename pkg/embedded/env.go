@@ -1,10 +1,84 @@
 package embedded
 
 import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+
 	"github.com/logbraid/logbraid/internal/admin/settings"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
+
+// The master that FromEnv has started: a process has one, however many of its parts ask for it.
+var ofProcess struct {
+	sync.Mutex
+	master *Master
+	users  int // calls of FromEnv that no Close has matched
+}
+
+// FromEnv returns the process's master. The first call starts it with the settings of the LOGBRAID_ variables; the error
+// names everything that is wrong with them. From then on [publisher.FromEnv] and the package-level functions of publisher
+// log into its log, as the worker "master" (or LOGBRAID_WORKER). Its own warnings go to standard error.
+//
+// Later calls return the same master. Match each call with a [Master.Close]: the last one stops it, the others only
+// wait for delivery.
+func FromEnv(ctx context.Context) (*Master, error) {
+	ofProcess.Lock()
+	defer ofProcess.Unlock()
+	if ofProcess.master == nil {
+		m, err := startFromEnv(ctx)
+		if err != nil {
+			return nil, err
+		}
+		ofProcess.master = m
+	}
+	ofProcess.users++
+	return ofProcess.master, nil
+}
+
+func startFromEnv(ctx context.Context) (*Master, error) {
+	env, err := load(nil)
+	if err != nil {
+		return nil, err
+	}
+	cfg := env.Master
+	cfg.NoColor = os.Getenv("NO_COLOR") != ""
+	cfg.Diagnostics = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: env.Diagnostics}))
+	m, err := Start(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	own, err := m.publisher(cmp.Or(env.Worker.Worker, ownName), env.Worker)
+	if err != nil {
+		m.unwatchCrash(false)
+		return nil, errors.Join(err, m.close(ctx))
+	}
+	publisher.SetDefault(own)
+	return m, nil
+}
+
+// stillShared takes one user from the master of FromEnv, and reports whether others are left.
+func (m *Master) stillShared() bool {
+	ofProcess.Lock()
+	defer ofProcess.Unlock()
+	if ofProcess.master != m {
+		return false
+	}
+	if ofProcess.users--; ofProcess.users > 0 {
+		return true
+	}
+	ofProcess.master = nil
+	publisher.SetDefault(nil)
+	return false
+}
 
 // ConfigFromEnv is the configuration that the LOGBRAID_ variables make. The error lists everything that is wrong, each
 // with the variable, its value and an example: also what the workers would refuse, who read the same environment.
@@ -12,9 +86,66 @@ func ConfigFromEnv() (Config, error) { return configFromEnv(nil) }
 
 // configFromEnv reads environ, in the form of os.Environ; nil means the process's own.
 func configFromEnv(environ []string) (Config, error) {
-	var cfg Config
-	var worker publisher.Config
-	loaded := settings.Load(settings.Source{Environ: environ}, &cfg, &worker)
-	worker.NATS = natsconn.Config{} // the master tells them where it is
-	return cfg, loaded.Check(loaded.Unknown.Err(), cfg.Validate(), worker.Validate())
+	env, err := load(environ)
+	return env.Master, err
+}
+
+// variables are all that a master's environment sets.
+type variables struct {
+	Master      Config
+	Worker      publisher.Config
+	Diagnostics slog.Level `envconfig:"LOGBRAID_DIAGNOSTICS"`
+}
+
+func load(environ []string) (variables, error) {
+	env := variables{Diagnostics: slog.LevelWarn}
+	loaded := settings.Load(settings.Source{Environ: environ}, &env)
+	env.Worker.NATS = natsconn.Config{} // the master tells them where it is
+	if host, port, err := env.Master.listen(); err == nil {
+		if env.Master.Port = port; host == "" {
+			env.Master.Listen = ""
+		}
+	}
+	return env, loaded.Check(loaded.Unknown.Err(), env.Master.Validate(), env.Worker.Validate())
+}
+
+// inheritedByWorkers are variables that take effect through the workers' environment as long as Config leaves them alone.
+func (c Config) inheritedByWorkers(variable string) bool {
+	return map[string]bool{
+		"LOGBRAID_LEVELS": c.Levels == "", "LOGBRAID_BUFFER": c.Buffer == 0,
+		"LOGBRAID_BATCH_COMPRESSION": c.BatchCompression == "", "LOGBRAID_CLOSE_TIMEOUT": c.CloseTimeout == 0,
+	}[variable]
+}
+
+// ignoredFromEnv lists the variables that are set and have no effect on a master with this configuration.
+func (c Config) ignoredFromEnv() (names []string) {
+	c.Extra, c.Formats, c.ConsoleOut, c.ConsoleErr = nil, nil, nil, nil // may hold functions, which never compare equal
+	effect := func(c Config) Config {
+		c.Listen, c.Port, _ = c.listen()
+		c.FSync = cmp.Or(c.FSync, "1s")
+		c = c.withDefaults()
+		c.Diagnostics = nil
+		return c
+	}
+	ours := settings.Settings(new(Config))
+	nested := os.Getenv("LOGBRAID_NATS_URL_FILE") != "" // a worker of another master, whose WorkerEnv is not meant for this one
+	for _, s := range settings.Settings(new(Config), new(collector.Config)) {
+		value := strings.TrimSpace(os.Getenv(s.Variable))
+		if value == "" || nested || c.inheritedByWorkers(s.Variable) || strings.HasPrefix(s.Variable, "LOGBRAID_JOIN") || slices.Contains(names, s.Variable) {
+			continue
+		}
+		with := c
+		if s.Variable == "LOGBRAID_LISTEN" {
+			with.Port = 0
+		}
+		wrong := settings.Load(settings.Source{Environ: []string{s.Variable + "=" + value}}, &with).Check()
+		read := slices.ContainsFunc(ours, func(o settings.Setting) bool { return o.Variable == s.Variable })
+		if !read || wrong != nil || !reflect.DeepEqual(effect(with), effect(c)) {
+			names = append(names, s.Variable)
+		}
+	}
+	for _, misspelt := range settings.Load(settings.Source{}).Unknown {
+		names = append(names, misspelt.Setting)
+	}
+	return names
 }

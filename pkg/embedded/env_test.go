@@ -18,7 +18,7 @@ func TestConfigFromEnv(t *testing.T) {
 	})
 	want := Config{
 		Dir: dir, App: "etl", Handlers: []string{"json://" + dir + "/a.jsonl", "console://stderr"}, FSync: "always",
-		Prefix: "p", Port: 4333, CloseTimeout: 3 * time.Second, Levels: "info,a=debug", Buffer: 1 << 20, BatchCompression: "s2",
+		Prefix: "p", Listen: "127.0.0.1:4333", Port: 4333, CloseTimeout: 3 * time.Second, Levels: "info,a=debug", Buffer: 1 << 20, BatchCompression: "s2",
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v\nwant %+v", got, err, want)
@@ -30,7 +30,7 @@ func TestConfigFromEnv(t *testing.T) {
 	}
 
 	_, err = configFromEnv([]string{
-		"LOGBRAID_LISTEN=0.0.0.0:1", "LOGBRAID_FSYNC=x", "LOGBRAID_HANDLERS=nosuch://", "LOGBRAID_LEVELS=loud",
+		"LOGBRAID_LISTEN=0.0.0.0:x", "LOGBRAID_FSYNC=x", "LOGBRAID_HANDLERS=nosuch://", "LOGBRAID_LEVELS=loud",
 		"LOGBRAID_OVERFLOW=burst", "LOGBRAID_HANDLER=x",
 	})
 	var settings []string

@@ -2,8 +2,10 @@ package embedded
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"os"
+	"io/fs"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -34,20 +36,26 @@ const (
 //	     run, pid, closed or not --------------+--> a record, when all is known or exitWait is over
 //	Exited: pid, exit status or signal --------+
 type leftovers struct {
-	m    *Master
-	stop context.CancelFunc
-	done chan struct{}
-	wake chan struct{} // holds a token when a scan is to begin at once
+	m     *Master
+	notes notes
+	stop  context.CancelFunc
+	done  chan struct{}
+	wake  chan struct{} // holds a token when a scan is to begin at once
 
 	delivered atomic.Uint64 // acknowledgements for leftovers
 
-	mu    sync.Mutex
-	met   []buffer // of workers that have connected, not looked at yet
-	exits []worker // from Exited, likewise
+	mu         sync.Mutex
+	met        []buffer       // of workers that have connected, not looked at yet
+	exits      []note         // from Exited, likewise
+	supervised map[int]string // workers whose exit will be reported, by process id
+	crashes    []string       // files with crash outputs of masters
 
 	// Of the goroutine alone.
-	workers []worker // that live, or have died and are not reported yet
-	failure string   // what Drain said last, so that it is logged once
+	workers []*worker      // that live, or have died and are not reported yet
+	scanned time.Time      // when the last scan began
+	awaited map[int]string // supervised, as it was then
+	link    *sender.Link   // for the records of deaths; nil before the first
+	failure string         // what Drain said last, so that it is logged once
 }
 
 // worker is one run of a worker, as far as the master knows it.
@@ -55,22 +63,36 @@ type worker struct {
 	name string
 	pid  int
 	run  string // "": its process has ended, and it had neither connected nor left a buffer
-	last uint64 // seq, of a run that was drained
 
 	fields string // constant fields of the process, for the record of its death
 
-	recovered uint64           // records that were still in its buffer when it had died
-	seen      time.Time        // when its buffer file was there last
-	drained   bool             // its process is gone and the buffer delivered
-	unclosed  bool             // and its publisher had not been closed
-	exit      *os.ProcessState // nil: not known
+	buffer   string    // path of its buffer file
+	seen     time.Time // when its buffer file was there last
+	drain    *note     // its process is gone and the buffer delivered; nil: not so
+	exit     *note     // nil: not known
+	reported bool      // the log says that it died
 }
+
+// unclosed reports whether the worker left its publisher open, and the log does not say so yet.
+func (w *worker) unclosed() bool { return w.drain != nil && !w.drain.Closed && !w.reported }
 
 func newLeftovers(m *Master) *leftovers {
-	return &leftovers{m: m, done: make(chan struct{}), wake: make(chan struct{}, 1)}
+	return &leftovers{
+		m: m, notes: notes{m.state.deaths(), m.cfg.Diagnostics},
+		done: make(chan struct{}), wake: make(chan struct{}, 1), supervised: map[int]string{},
+	}
 }
 
+// start takes up what earlier masters could not log any more.
 func (l *leftovers) start() {
+	for _, n := range l.notes.load() {
+		if n.Exit != nil {
+			l.exits = append(l.exits, n)
+		} else {
+			l.drained(n)
+		}
+	}
+	l.addCrashes(l.m.earlierCrashes()...)
 	ctx, stop := context.WithCancel(context.Background())
 	l.stop = stop
 	go l.watch(ctx)
@@ -98,18 +120,27 @@ func (l *leftovers) finish(ctx context.Context) {
 	l.stop()
 	<-l.done
 	l.scan(ctx)
-	l.report(true)
+	l.reportCrashes(ctx)
+	l.report(ctx, true)
+	if l.link != nil {
+		l.link.Close()
+	}
 }
 
 func (l *leftovers) watch(ctx context.Context) {
 	defer close(l.done)
 	next := time.NewTimer(scanEvery)
 	defer next.Stop()
-	var expired time.Time
-	for ctx.Err() == nil {
+	var expired, swept time.Time
+	for first := true; first || ctx.Err() == nil; first = false { // the shortest job sweeps, too
 		began := time.Now()
 		l.scan(ctx)
-		l.report(false)
+		l.reportCrashes(ctx)
+		l.report(ctx, false)
+		if time.Since(swept) >= sweepEvery {
+			swept = time.Now()
+			l.m.auth.sweep(l.names(), swept)
+		}
 		if time.Since(expired) >= expireEvery {
 			l.m.auth.expire(l.m.server.running())
 			expired = time.Now()
@@ -128,54 +159,95 @@ func (l *leftovers) watch(ctx context.Context) {
 func (l *leftovers) scan(ctx context.Context) {
 	now, there := time.Now(), l.m.buffers("")
 	l.mu.Lock()
-	there = append(there, l.met...)
-	exits := l.exits
+	met, exits := l.met, l.exits
 	l.met, l.exits = nil, nil
+	l.scanned, l.awaited = now, maps.Clone(l.supervised)
 	l.mu.Unlock()
-	for _, b := range there {
+	for _, b := range slices.Concat(there, met) {
 		w := l.worker(b.info.Identity, b.info.PID)
-		w.seen, w.fields = now, b.info.Fields
+		w.seen, w.fields, w.buffer = now, b.info.Fields, b.path
 	}
-
-	// Under the prefix that is read now, whatever it was when they lived.
-	report, err := sender.Drain(ctx, sender.DrainConfig{
-		Dir: l.m.state.buffer(), Progress: &l.delivered,
-		Target: sender.Target{
-			NATS: l.m.inProcess("dead workers"), Prefix: l.m.cfg.Prefix, Stream: l.m.cfg.Stream.Name,
-			BatchCompression: l.m.cfg.BatchCompression, Diagnostics: l.m.cfg.Diagnostics,
-		},
-	})
+	err := l.drain(ctx)
 	failure := fmt.Sprint(err)
 	if err != nil && failure != l.failure && ctx.Err() == nil {
 		l.m.cfg.Diagnostics.Error("deliver the buffers of dead workers", "error", err)
 	}
 	l.failure = failure
-	for _, run := range report.Runs {
-		w := l.worker(run.Identity, run.PID)
-		w.seen, w.drained, w.unclosed, w.last, w.recovered = now, true, !run.Closed, run.Last, run.Sent
-	}
 	for _, e := range exits {
-		// A process may have had several publishers of one name: the one that it did not close tells most.
-		found := -1
-		for i, w := range l.workers {
-			if w.pid == e.pid && w.name == e.name && w.exit == nil && (found < 0 || w.unclosed || !l.workers[found].unclosed) {
-				found = i
-			}
+		l.exited(e)
+	}
+}
+
+// target is under the prefix that is read now, whatever it was when the workers lived.
+func (l *leftovers) target() sender.Target {
+	return sender.Target{
+		NATS: l.m.inProcess("dead workers"), Prefix: l.m.cfg.Prefix, Stream: l.m.cfg.Stream.Name,
+		BatchCompression: l.m.cfg.BatchCompression, Diagnostics: l.m.cfg.Diagnostics,
+	}
+}
+
+func (l *leftovers) drain(ctx context.Context) (all error) {
+	cfg := sender.DrainConfig{Target: l.target(), Progress: &l.delivered, Delivered: func(run sender.Run) error {
+		n := note{
+			ID: deathRun(run.Run), Time: time.Now(), App: run.App, Worker: run.Worker, PID: run.PID, Run: run.Run,
+			Fields: run.Fields, Last: run.Last, Recovered: run.Sent, Closed: run.Closed,
 		}
-		if found < 0 {
-			l.workers = append(l.workers, e)
-		} else {
-			l.workers[found].exit = e.exit
+		if l.drained(n).unclosed() {
+			l.notes.save(n)
+		}
+		return nil
+	}}
+	for i, dir := range l.m.state.bufferDirs {
+		cfg.Dir = dir
+		if _, err := sender.Drain(ctx, cfg); i == 0 || !errors.Is(err, fs.ErrNotExist) {
+			all = errors.Join(all, err)
 		}
 	}
+	return all
+}
+
+func (l *leftovers) drained(n note) *worker {
+	w := l.worker(record.Identity{Worker: n.Worker, Run: n.Run}, n.PID)
+	w.seen, w.fields, w.drain = time.Now(), n.Fields, &n
+	return w
+}
+
+// exited gives an exit to the run of its process. A process may have had several publishers: the one of its own name that
+// it did not close tells most, and if it ended as expected none of them has died.
+func (l *leftovers) exited(e note) {
+	var found *worker
+	for _, w := range l.workers {
+		switch {
+		case w.pid != e.PID || w.exit != nil:
+		case e.Exit.Expected && w.unclosed():
+			l.notes.remove(w.drain)
+			w.reported = true
+		case w.name == e.Worker && (found == nil || w.unclosed() || !found.unclosed()):
+			found = w
+		}
+	}
+	if found == nil {
+		found = &worker{name: e.Worker, pid: e.PID}
+		l.workers = append(l.workers, found)
+	}
+	found.exit = &e
 }
 
 // worker gives the entry of a run.
 func (l *leftovers) worker(id record.Identity, pid int) *worker {
-	i := slices.IndexFunc(l.workers, func(w worker) bool { return w.run == id.Run })
+	i := slices.IndexFunc(l.workers, func(w *worker) bool { return w.run == id.Run })
 	if i < 0 {
 		i = len(l.workers)
-		l.workers = append(l.workers, worker{name: id.Worker, pid: pid, run: id.Run})
+		l.workers = append(l.workers, &worker{name: id.Worker, pid: pid, run: id.Run})
 	}
-	return &l.workers[i]
+	return l.workers[i]
+}
+
+// names are those of the workers that run, as of the last scan.
+func (l *leftovers) names() []string {
+	names := slices.Collect(maps.Values(l.awaited))
+	for _, w := range l.workers {
+		names = append(names, w.name)
+	}
+	return names
 }

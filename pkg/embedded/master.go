@@ -4,16 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"os"
-	"path/filepath"
 	"slices"
-	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/logbraid/logbraid/internal/admin"
 	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/filesystem"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -28,6 +28,7 @@ import (
 //	Publisher(name)     --in process
 type Master struct {
 	cfg       Config
+	given     Config // cfg without the defaults
 	state     state
 	auth      *auth
 	server    *natsServer
@@ -50,18 +51,25 @@ type Master struct {
 // taken. It fails, with everything undone, when the configuration is wrong (a
 // list of all problems), when the directory is in use ([ErrRunning]), or
 // with the server's own reason. ctx bounds the start only.
+//
+// Start takes its settings from cfg alone, and warns of LOGBRAID_ variables that say otherwise; [FromEnv] reads them.
 func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
+	if ignored := cfg.ignoredFromEnv(); len(ignored) > 0 && !cfg.NoEnvWarning {
+		cfg.warnings().Warn("the embedded master ignores these variables; embedded.FromEnv reads a master's settings, embedded.Start none",
+			"variables", strings.Join(ignored, ","))
+	}
+	given := cfg
 	cfg = cfg.withDefaults()
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("start master: %w", err)
 	}
-	// A worker may have another working directory.
-	dir, err := filepath.Abs(cfg.Dir)
+	state, err := stateOf(cfg.Dir, cfg.BufferDir)
 	if err != nil {
 		return nil, fmt.Errorf("start master: %w", err)
 	}
-	m := &Master{cfg: cfg, state: stateOf(dir), earlier: map[string]collector.Totals{}, publishers: map[string]*publisher.Publisher{}}
+	m := &Master{cfg: cfg, given: given, state: state, earlier: map[string]collector.Totals{}, publishers: map[string]*publisher.Publisher{}}
 	m.auth = newAuth(m.state.tokens(), cfg.Prefix)
+	m.auth.keys = m.state.keys()
 	m.leftovers = newLeftovers(m)
 	m.auth.came = m.leftovers.meet
 	for _, b := range m.buffers("") {
@@ -75,9 +83,10 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 
 	starting, failed := context.WithCancelCause(ctx)
 	defer failed(nil)
-	m.server = &natsServer{port: cfg.Port, announce: m.state.announce, auth: m.auth, always: cfg.FSync == "always", failed: failed}
+	m.server = &natsServer{announce: m.announce, auth: m.auth, always: cfg.FSync == "always", failed: failed}
 	m.server.hub, _ = hubServers(cfg.Hub) // Validate has asked
-	if cfg.Port == 0 {
+	m.server.host, m.server.port, _ = cfg.listen()
+	if m.server.port == 0 {
 		m.server.port, m.server.fallback = m.state.port(), true
 	}
 	// In direct delivery, too, if there is one: it may hold what the last master has not read.
@@ -91,7 +100,9 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 	}()
 	// Until the collector holds the lock nothing in the directory may be changed. The server starts
 	// with its connection, which comes after that.
-	if m.admin, err = admin.Start(starting, cfg.collector(m.inProcess("collector")), cfg.admin()); err != nil {
+	collecting := cfg.collector(m.inProcess("collector"))
+	collecting.Diagnostics = given.Diagnostics // without any, alerts report their failures on standard error
+	if m.admin, err = admin.Start(starting, collecting, cfg.admin()); err != nil {
 		if starting.Err() != nil && ctx.Err() == nil {
 			err = context.Cause(starting)
 		}
@@ -113,6 +124,7 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 		return nil, fmt.Errorf("start master: %w", err)
 	}
 	m.leftovers.start()
+	m.watchCrash()
 	watching, unwatch := context.WithCancel(context.Background())
 	m.unwatch = unwatch
 	if cfg.Delivery == collector.DeliveryStream {
@@ -122,6 +134,14 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 		m.watched.Go(func() { m.watchHub(watching) })
 	}
 	return m, nil
+}
+
+// announce makes known where the server listens, to workers here and elsewhere.
+func (m *Master) announce(at *net.TCPAddr, url string) (io.Closer, error) {
+	if err := m.offerJoin(at); err != nil {
+		return nil, err
+	}
+	return m.state.announce(url)
 }
 
 // PageURL is where a browser finds the status page; "" without Config.HTTP.
@@ -144,7 +164,7 @@ func (m *Master) inProcess(name string) natsconn.Config {
 	return natsconn.Config{InProcess: m.server, URLFile: m.state.address(), Name: "logbraid " + name}
 }
 
-// URL is the server's address, nats://127.0.0.1:PORT. Only who holds a token is let
+// URL is the server's address on this machine, by default nats://127.0.0.1:PORT. Only who holds a token is let
 // in; see [Master.WorkerEnv] and [Master.ReaderEnv].
 func (m *Master) URL() string { return m.server.url() }
 
@@ -161,92 +181,6 @@ func (m *Master) ChangeLevels(ctx context.Context, change collector.LevelChange)
 
 // Collector is the collector. Closing it is for Close.
 func (m *Master) Collector() *collector.Collector { return m.collector }
-
-// WorkerEnv is all that a worker of this name needs in its environment, for
-// publisher.FromEnv or another client: where the server is, its token and inbox,
-// its names, and where its buffer is kept. The name is to stay the same when the
-// worker is started again; two processes with one name are two runs.
-//
-// The token is made if there is none. If that fails the reason goes to
-// Config.Diagnostics, and the worker says that its token file cannot be read.
-func (m *Master) WorkerEnv(name string) []string {
-	path, err := m.auth.issue(name)
-	if err != nil {
-		path = filepath.Join(m.state.tokens(), wire.Token(name))
-		m.cfg.Diagnostics.Error("issue token", "worker", name, "error", err)
-	}
-	env := append(m.connection(path, wire.Token(name)),
-		"LOGBRAID_APP="+m.cfg.App,
-		"LOGBRAID_WORKER="+name,
-		"LOGBRAID_BUFFER_DIR="+m.state.buffer(),
-	)
-	if m.cfg.Buffer > 0 {
-		env = append(env, "LOGBRAID_BUFFER="+strconv.Itoa(m.cfg.Buffer))
-	}
-	if m.cfg.Levels != "" {
-		env = append(env, "LOGBRAID_LEVELS="+m.cfg.Levels)
-	}
-	if m.cfg.BatchCompression != "" {
-		env = append(env, "LOGBRAID_BATCH_COMPRESSION="+m.cfg.BatchCompression)
-	}
-	return env
-}
-
-// connection is the environment of who comes in with a token, as it stands in subjects.
-func (m *Master) connection(tokenFile, who string) []string {
-	env := []string{
-		"LOGBRAID_NATS_URL=" + m.server.url(),
-		"LOGBRAID_NATS_URL_FILE=" + m.state.address(),
-		"LOGBRAID_NATS_TOKEN_FILE=" + tokenFile,
-		"LOGBRAID_NATS_INBOX=" + inbox(who),
-		"LOGBRAID_PREFIX=" + m.cfg.Prefix,
-		"LOGBRAID_DELIVERY=" + m.cfg.Delivery,
-		"LOGBRAID_STREAM=" + m.cfg.Stream.Name,
-	}
-	// What the master's own environment, or the worker's, has for another server must not compete with the token.
-	for _, other := range []string{"CREDS", "NKEY", "TOKEN", "USER", "PASSWORD", "PASSWORD_FILE", "CERT", "KEY", "CA"} {
-		env = append(env, "LOGBRAID_NATS_"+other+"=")
-	}
-	return append(env, "LOGBRAID_HUB=") // it has the master's password
-}
-
-// Publisher is a publisher in this process: for the master's own records, or for
-// what it reads of a worker that does not publish itself. The same name gives the
-// same publisher; Close closes it.
-func (m *Master) Publisher(name string) (*publisher.Publisher, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.closing {
-		return nil, fmt.Errorf("make publisher: %w", ErrClosed)
-	}
-	if p := m.publishers[name]; p != nil {
-		return p, nil
-	}
-	p, err := m.newPublisher(name, m.cfg.Buffer)
-	if err != nil {
-		return nil, err
-	}
-	m.publishers[name] = p
-	return p, nil
-}
-
-// openPublisher is what Publisher gave for the name, or nil.
-func (m *Master) openPublisher(name string) *publisher.Publisher {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.publishers[name]
-}
-
-func (m *Master) newPublisher(name string, buffer int) (*publisher.Publisher, error) {
-	cfg := m.cfg.publisher(name, m.inProcess(m.cfg.App+"/"+name))
-	cfg.Buffer = buffer
-	cfg.BufferDir = m.state.buffer() // a master that is killed leaves it to its successor
-	p, err := publisher.New(cfg)
-	if err != nil {
-		return nil, fmt.Errorf("make publisher %q: %w", name, err)
-	}
-	return p, nil
-}
 
 // Stats are the numbers of a master.
 type Stats struct {

@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/format/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/worker/ring"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -127,7 +128,7 @@ func TestRestart(t *testing.T) {
 			if slices.ContainsFunc(readLog(t, cfg.Dir), func(e entry) bool { return strings.Contains(e.Msg, "not as the log left it") }) {
 				t.Error("its own store is complained of")
 			}
-			for path, mode := range map[string]os.FileMode{cfg.Dir: 0o750, stateOf(cfg.Dir).store(): 0o700} {
+			for path, mode := range map[string]os.FileMode{cfg.Dir: 0o750, (state{log: cfg.Dir}).store(): 0o700} {
 				if st, err := os.Stat(path); err == nil && st.Mode().Perm() != mode || err != nil && delivery == collector.DeliveryStream {
 					t.Errorf("%s: %v, %v", path, st, err)
 				}
@@ -176,7 +177,7 @@ func TestCloseTellsWhatIsUndelivered(t *testing.T) {
 	m := start(t, testConfig(dir))
 	// A worker that is stopped: its buffer is locked and full, and nobody sends.
 	id := record.Identity{App: "etl", Worker: "w9", Run: wire.NewRun()}
-	r, err := ring.Create(filepath.Join(stateOf(dir).buffer(), ring.FileName(id)), 64<<10, ring.Owner{Identity: id, Prefix: "logs"})
+	r, err := ring.Create(filepath.Join(layout.State(dir, layout.Buffers), ring.FileName(id)), 64<<10, ring.Owner{Identity: id, Prefix: "logs"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -241,7 +242,7 @@ func TestCloseWaitsAsLongAsRecordsArrive(t *testing.T) {
 	cfg.CloseTimeout = 2 * time.Second
 	m := start(t, cfg)
 	id := record.Identity{App: "etl", Worker: "w9", Run: wire.NewRun()}
-	r, err := ring.Create(filepath.Join(stateOf(cfg.Dir).buffer(), ring.FileName(id)), 64<<10, ring.Owner{Identity: id, Prefix: "logs"})
+	r, err := ring.Create(filepath.Join(layout.State(cfg.Dir, layout.Buffers), ring.FileName(id)), 64<<10, ring.Owner{Identity: id, Prefix: "logs"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -38,5 +38,5 @@ func readerPermissions(prefix, stream string) *server.Permissions {
 // ReaderEnv is all that a program needs in its environment to read the log beside the collector, for
 // consumer.ConfigFromEnv: where the server is, and a token that reads and says nothing.
 func (m *Master) ReaderEnv() []string {
-	return m.connection(filepath.Join(m.state.tokens(), reader), reader)
+	return append(m.connection(filepath.Join(m.state.tokens(), reader), reader), "LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
 }

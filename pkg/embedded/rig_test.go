@@ -142,8 +142,8 @@ func remote(t *testing.T, m *Master, name string) *publisher.Publisher {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		ctx, cancel := context.WithCancel(context.Background())
-		cancel()
+		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Millisecond)
+		defer cancel()
 		_ = pub.Close(ctx)
 	})
 	return pub

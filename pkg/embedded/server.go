@@ -8,6 +8,7 @@ import (
 	"math"
 	"net"
 	"net/url"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -16,8 +17,8 @@ import (
 )
 
 const (
-	// host is the only address the server ever listens on.
-	host = "127.0.0.1"
+	// loopback is where the server listens unless Config.Listen names a host.
+	loopback = "127.0.0.1"
 
 	// maxPayload bounds one message. A batch is at most 1 MiB by default, a single
 	// record may be as long as a batch; 8 MiB is where nats-server itself begins
@@ -43,20 +44,21 @@ const (
 	syncInterval = time.Second
 )
 
-// natsServer is the nats-server inside the master: loopback only, no monitoring, no
+// natsServer is the nats-server inside the master: one port, no monitoring, no
 // websockets, no cluster, no signal handlers, and no output of its own.
 //
 // The first connection from this process starts it. That is the collector's, which holds
 // the lock on the log directory by then: two servers on one store would give the same seq to
 // different messages.
 type natsServer struct {
-	port     int  // to listen on, 0 for a free one; after the start, the one that it listens on
-	fallback bool // take a free port when port is taken
+	host     string // of Config.Listen; "": loopback, and nobody can join
+	port     int    // to listen on, 0 for a free one; after the start, the one that it listens on
+	fallback bool   // take a free port when port is taken
 	auth     *auth
 	hub      []*url.URL
 	store    string // directory of the stream's store; "" in direct delivery
 	always   bool   // sync each message before it is acknowledged
-	announce func(url string) (io.Closer, error)
+	announce func(at *net.TCPAddr, url string) (io.Closer, error)
 	failed   func(error) // called with the reason when the first start fails
 
 	mu  sync.Mutex // held while the server is started, so that connections wait for it
@@ -99,7 +101,13 @@ func (s *natsServer) url() string {
 	return s.urlLocked()
 }
 
-func (s *natsServer) urlLocked() string { return fmt.Sprintf("nats://%s:%d", host, s.port) }
+func (s *natsServer) urlLocked() string {
+	host := loopback
+	if at := s.auth.address.Load(); at != nil && !at.IP.IsUnspecified() {
+		host = at.IP.String()
+	}
+	return "nats://" + net.JoinHostPort(host, strconv.Itoa(s.port))
+}
 
 // restart starts a new server on the same port and store. Clients reconnect to it.
 func (s *natsServer) restart() error {
@@ -133,7 +141,7 @@ func stop(srv *server.Server) {
 
 func (s *natsServer) startLocked() error {
 	srv, err := s.listen(cmp.Or(s.port, server.RANDOM_PORT))
-	if err != nil && s.fallback && taken(s.port) {
+	if err != nil && s.fallback && s.taken() {
 		srv, err = s.listen(server.RANDOM_PORT)
 	}
 	if err != nil {
@@ -145,7 +153,8 @@ func (s *natsServer) startLocked() error {
 		return errors.New("start nats server: it listens on no TCP address")
 	}
 	s.srv, s.port, s.fallback = srv, addr.Port, false
-	if s.ann, err = s.announce(s.urlLocked()); err != nil {
+	s.auth.address.Store(addr)
+	if s.ann, err = s.announce(addr, s.urlLocked()); err != nil {
 		s.stopLocked()
 	}
 	return err
@@ -153,8 +162,8 @@ func (s *natsServer) startLocked() error {
 
 // taken reports whether another program holds the port. It is asked only after
 // the server has failed to listen: the server gives its reason as text.
-func taken(port int) bool {
-	l, err := net.Listen("tcp", net.JoinHostPort(host, fmt.Sprint(port)))
+func (s *natsServer) taken() bool {
+	l, err := net.Listen("tcp", net.JoinHostPort(cmp.Or(s.host, loopback), strconv.Itoa(s.port)))
 	if err != nil {
 		return true
 	}
@@ -164,7 +173,7 @@ func taken(port int) bool {
 
 func (s *natsServer) listen(port int) (*server.Server, error) {
 	o := server.Options{
-		Host:          host,
+		Host:          cmp.Or(s.host, loopback),
 		Port:          port,
 		NoSigs:        true,
 		MaxPayload:    maxPayload,
@@ -186,6 +195,11 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 	}
 	if len(s.hub) > 0 {
 		s.leafOf(&o)
+	}
+	if s.host != "" {
+		if err := s.acceptJoins(&o); err != nil {
+			return nil, err
+		}
 	}
 	srv, err := server.NewServer(&o)
 	if err != nil {

@@ -1,16 +1,20 @@
 package embedded
 
 import (
-	"errors"
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/worker/ring"
 )
 
@@ -22,22 +26,53 @@ import (
 //	tokens/<worker>  a worker's token, 0600; tokens/=reader the readers'
 //	buffer/          buffer files and crash outputs of the workers
 //	stream/          the server's store, in stream delivery
-type state struct{ dir string }
+//	deaths/          notes on how workers ended, and the master's crash output
+//	join/            certificate, key and token for other machines
+//	buffer-dirs      where Config.BufferDir has put buffers instead
+type state struct {
+	log        string   // the log directory
+	bufferDirs []string // the workers' of today, then those of earlier masters
+}
 
-func stateOf(dir string) state { return state{dir: filepath.Join(dir, ".logbraid")} }
+// stateOf uses absolute paths: a worker may have another working directory.
+func stateOf(dir, bufferDir string) (s state, err error) {
+	if s.log, err = filepath.Abs(dir); err != nil {
+		return s, err
+	}
+	s.bufferDirs = layout.BufferDirs(s.log)
+	if bufferDir == "" {
+		return s, nil
+	}
+	// Several logs may share the disk, and must not deliver each other's buffers.
+	own, err := filepath.Abs(filepath.Join(bufferDir, fmt.Sprintf("%s%.8x", join.BuffersPrefix, sha256.Sum256([]byte(s.log)))))
+	s.bufferDirs = append([]string{own}, slices.DeleteFunc(s.bufferDirs, func(dir string) bool { return dir == own })...)
+	return s, err
+}
 
-func (s state) address() string { return filepath.Join(s.dir, "address") }
-func (s state) tokens() string  { return filepath.Join(s.dir, "tokens") }
-func (s state) buffer() string  { return filepath.Join(s.dir, "buffer") }
-
-func (s state) store() string { return filepath.Join(s.dir, "stream") }
+func (s state) address() string { return layout.State(s.log, layout.Address) }
+func (s state) tokens() string  { return layout.State(s.log, layout.Tokens) }
+func (s state) deaths() string  { return layout.State(s.log, layout.Deaths) }
+func (s state) store() string   { return layout.State(s.log, layout.Stream) }
+func (s state) keys() join.Keys { return join.KeysIn(layout.State(s.log)) }
+func (s state) buffer() string  { return s.bufferDirs[0] }
 
 // create makes the directories. Only the holder of the lock calls it.
 func (s state) create() error {
-	for _, dir := range []string{s.dir, s.tokens(), s.buffer()} {
+	for _, dir := range []string{s.tokens(), s.deaths()} {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return fmt.Errorf("create state directory: %w", err)
 		}
+	}
+	err := os.MkdirAll(s.buffer(), 0o700)
+	known := layout.BufferDirs(s.log)
+	if err == nil && s.buffer() != known[0] {
+		err = os.Chmod(s.buffer(), 0o700) // fails if another user has made it, in /tmp say
+	}
+	if err == nil && !slices.Contains(known, s.buffer()) {
+		err = filesystem.WriteSecret(layout.State(s.log, layout.OtherBuffers), strings.Join(append(known[1:], s.buffer()), "\n")+"\n")
+	}
+	if err != nil {
+		return fmt.Errorf("create buffer directory (LOGBRAID_BUFFER_DIR): %w", err)
 	}
 	return nil
 }
@@ -65,7 +100,7 @@ func (s state) announce(url string) (io.Closer, error) {
 		return nil, err
 	}
 	if b, err := os.ReadFile(s.address()); err != nil || strings.TrimSpace(string(b)) != url {
-		if err := writeFile(s.address(), url+"\n"); err != nil {
+		if err := filesystem.WriteSecret(s.address(), url+"\n"); err != nil {
 			return nil, fmt.Errorf("write server address: %w", err)
 		}
 	}
@@ -80,11 +115,17 @@ type buffer struct {
 }
 
 // buffers are those whose file's name begins so.
-func (m *Master) buffers(prefix string) []buffer {
-	entries, _ := os.ReadDir(m.state.buffer()) // when it is gone, so are the buffers
-	var all []buffer
+func (m *Master) buffers(prefix string) (all []buffer) {
+	for _, dir := range m.state.bufferDirs {
+		all = appendBuffers(all, dir, prefix)
+	}
+	return all
+}
+
+func appendBuffers(all []buffer, dir, prefix string) []buffer {
+	entries, _ := os.ReadDir(dir) // when it is gone, so are the buffers
 	for _, e := range entries {
-		path := filepath.Join(m.state.buffer(), e.Name())
+		path := filepath.Join(dir, e.Name())
 		if !strings.HasPrefix(e.Name(), prefix) || !strings.HasSuffix(path, ring.Suffix) || !e.Type().IsRegular() {
 			continue
 		}
@@ -94,20 +135,4 @@ func (m *Master) buffers(prefix string) []buffer {
 		}
 	}
 	return all
-}
-
-// writeFile replaces path in one step: a reader sees the old text or the new
-// one, never a part.
-func writeFile(path, text string) error {
-	f, err := os.CreateTemp(filepath.Dir(path), ".new-*") // 0600
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name()) // where it was renamed there is nothing to remove
-	_, err = f.WriteString(text)
-	// An empty token after a power cut would be taken for a foreign file.
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
 }

@@ -1,0 +1,66 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/broker/join"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+)
+
+func newJoinTokenCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "join-token",
+		Short: "Print the token with which workers on other machines join an embedded master",
+		Long: `Join-token prints one value for LOGBRAID_JOIN: the address of the master on this log
+directory, the fingerprint of its certificate, and a secret. The master must have
+been started with --listen HOST:PORT; it need not be running.
+
+The token's holder may publish records for the master's app, and read none. It stays
+valid across restarts. --revoke invalidates all tokens and prints a new one. Joined
+workers are then disconnected within seconds and keep their records buffered.`,
+		Example: `  collector join-token --dir logs
+  collector join-token --dir logs | ssh node2 'umask 077; cat > join-token'
+  collector join-token --dir logs --revoke`,
+		Args: cobra.NoArgs,
+	}
+	s := struct {
+		Dir string `envconfig:"LOGBRAID_DIR"`
+	}{"logs"}
+	cli.AddSettings(c.Flags(), &s)
+	revoke := c.Flags().Bool("revoke", false, "invalidate all earlier tokens")
+	address := c.Flags().String("address", "", "the `host:port` that workers dial, if it is not the one that the master listens on")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		var wrong problem.List
+		if err := join.CheckAddress(*address); *address != "" && err != nil {
+			wrong.Add("--address", *address, err.Error(), "node1:4222")
+		}
+		if err := settings.Load(settings.Source{Flag: cli.Given(c.Flags())}, &s).Check(wrong.Err()); err != nil {
+			return err
+		}
+		keys := join.KeysIn(layout.State(s.Dir))
+		if *revoke {
+			if err := keys.Revoke(); err != nil {
+				return fmt.Errorf("%s: %w", s.Dir, err)
+			}
+			fmt.Fprintln(c.ErrOrStderr(), "collector: all earlier join tokens are revoked")
+		}
+		token, err := keys.Token()
+		switch {
+		case *revoke && errors.Is(err, join.ErrNotListening):
+			return nil
+		case err != nil:
+			return fmt.Errorf("no join token in %s: %w", s.Dir, err)
+		case *address != "":
+			token.Addresses = []string{*address}
+		}
+		_, err = fmt.Fprintln(c.OutOrStdout(), token.Encode())
+		return err
+	}
+	return c
+}

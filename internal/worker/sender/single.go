@@ -1,0 +1,45 @@
+package sender
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// SendRun delivers a run that consists of one record. The collector writes a run's record once, so a caller that keeps
+// the run id may repeat the call after a crash.
+func (l *Link) SendRun(ctx context.Context, id record.Identity, line *encode.Line) error {
+	r, err := ring.New(4*maxCrashRecord, id)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = r.Close() }()
+	if _, err := r.Append(line.Finish(maxCrashRecord), 100); err != nil {
+		return err
+	}
+	s := l.Sender(r)
+	s.Rejected, s.Silent = func() {}, func(time.Duration) {}
+	for sent := true; sent && err == nil; {
+		sent, err = s.Send(ctx.Done())
+	}
+	if err == nil {
+		err = s.End(ctx.Done())
+	}
+	if errors.Is(err, errAborted) {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+// StartCrash begins the record of a file with the Go runtime's crash output. It reports false if the file is empty.
+func StartCrash(line *encode.Line, path string, pid int) (bool, error) {
+	text, at, err := readCrash(path)
+	if text != "" {
+		startCrash(line, text, at, pid)
+	}
+	return text != "", err
+}

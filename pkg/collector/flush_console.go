@@ -1,0 +1,34 @@
+package collector
+
+import (
+	"context"
+	"time"
+)
+
+// FlushConsole waits until the console handlers have printed every record that was committed before the call, or ctx
+// ends. A program that contains the collector calls it before it may exit.
+func (c *Collector) FlushConsole(ctx context.Context) error {
+	for _, h := range c.writer.router.handlers {
+		console, ok := h.(*console)
+		if !ok {
+			continue
+		}
+		printed, until := console.progress()
+		for pause := 20 * time.Microsecond; printed < until; pause = min(2*pause, 10*time.Millisecond) {
+			select {
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			case <-time.After(pause):
+			}
+			printed, _ = console.progress()
+		}
+	}
+	return nil
+}
+
+// progress counts the bytes that were delivered, and those that were taken.
+func (o *outlet) progress() (delivered, taken uint64) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.stand.Bytes, o.stand.Bytes + uint64(o.bytes)
+}

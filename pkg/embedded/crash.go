@@ -1,0 +1,128 @@
+package embedded
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// ownName is the worker name of the master's own records.
+const ownName = "master"
+
+// crashSuffix ends the name of a master's crash output, RUN-PID.crash, beside the notes. RUN is that of its record.
+const crashSuffix = ".crash"
+
+// The runtime has one crash output per process: the first master's.
+var crashOutput struct {
+	sync.Mutex
+	master *Master
+	path   string
+}
+
+func (m *Master) newCrashPath() string {
+	return filepath.Join(m.state.deaths(), fmt.Sprintf("%s-%d%s", wire.NewRun(), os.Getpid(), crashSuffix))
+}
+
+// watchCrash has the Go runtime copy a panic or fatal error of this process into a file, for the next master to log.
+func (m *Master) watchCrash() {
+	crashOutput.Lock()
+	defer crashOutput.Unlock()
+	if m.cfg.NoCrashOutput || !ring.Supported || crashOutput.master != nil {
+		return
+	}
+	path := m.newCrashPath()
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err == nil {
+		err = errors.Join(debug.SetCrashOutput(f, debug.CrashOptions{}), f.Close()) // it keeps a duplicate
+	}
+	if err != nil {
+		m.cfg.Diagnostics.Warn("a panic of the master will not be in the log", "error", err)
+		return
+	}
+	crashOutput.master, crashOutput.path = m, path
+}
+
+// unwatchCrash gives the crash output back. With keep the runtime goes on using the file until another takes its place.
+func (m *Master) unwatchCrash(keep bool) {
+	crashOutput.Lock()
+	defer crashOutput.Unlock()
+	if crashOutput.master != m {
+		return
+	}
+	crashOutput.master = nil
+	if !keep {
+		_ = debug.SetCrashOutput(nil, debug.CrashOptions{})
+		_ = os.Remove(crashOutput.path)
+	}
+}
+
+// notePanic is called by Close with what it has recovered, and has that logged. It reports whether the goroutine is in
+// a panic that Close could not recover, as in "defer func() { m.Close(ctx) }()", and that only the crash output will have.
+func (m *Master) notePanic(recovered any) (unlogged bool) {
+	stack := string(debug.Stack())
+	if strings.Contains(stack, "/pkg/publisher.(*Publisher).Close") || strings.Count(stack, "/pkg/embedded.(*Master).Close") > 1 {
+		return false // another deferred Close has logged it, and passed it on
+	}
+	if recovered == nil {
+		return strings.Contains(stack, "\npanic(")
+	}
+	path := m.newCrashPath()
+	if err := os.WriteFile(path, fmt.Appendf(nil, "panic: %v\n\n%s", recovered, stack), 0o600); err != nil {
+		return true
+	}
+	m.leftovers.addCrashes(path)
+	return false
+}
+
+// earlierCrashes lists the crash outputs of earlier masters. Those of masters that were killed are empty.
+func (m *Master) earlierCrashes() (paths []string) {
+	entries, _ := os.ReadDir(m.state.deaths())
+	for _, e := range entries {
+		if strings.HasSuffix(e.Name(), crashSuffix) {
+			paths = append(paths, filepath.Join(m.state.deaths(), e.Name()))
+		}
+	}
+	return paths
+}
+
+func (l *leftovers) addCrashes(paths ...string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.crashes = append(l.crashes, paths...)
+}
+
+// reportCrashes logs the crash outputs that wait, and removes them.
+func (l *leftovers) reportCrashes(ctx context.Context) {
+	l.mu.Lock()
+	paths := l.crashes
+	l.crashes = nil
+	l.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	defer cancel()
+	for _, path := range paths {
+		run, number, _ := strings.Cut(strings.TrimSuffix(filepath.Base(path), crashSuffix), "-")
+		pid, _ := strconv.Atoi(number)
+		line := encode.GetLine()
+		switch crashed, err := sender.StartCrash(line, path, pid); {
+		case err != nil:
+			l.m.cfg.Diagnostics.Error("log the crash of an earlier master", "error", err)
+		case crashed && l.send(ctx, record.Identity{App: l.m.cfg.App, Worker: ownName, Run: run}, line) != nil:
+			l.addCrashes(path)
+		default:
+			_ = os.Remove(path)
+		}
+		line.Free()
+	}
+}

@@ -1,0 +1,104 @@
+package embedded
+
+import (
+	"cmp"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+
+	"github.com/nats-io/nats-server/v2/server"
+
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/broker/join"
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// listen reads Listen and Port. Without a host the server is for this machine only, and nobody can join.
+func (c Config) listen() (host string, port int, err error) {
+	text := cmp.Or(c.Listen, "0")
+	if strings.Contains(text, ":") {
+		host, text, err = net.SplitHostPort(text)
+	}
+	if err == nil {
+		port, err = strconv.Atoi(text)
+	}
+	if err == nil && host != "" {
+		err = join.CheckAddress(net.JoinHostPort(host, "1"))
+	}
+	if port = cmp.Or(c.Port, port); err != nil || port < 0 || port > 65535 {
+		return "", 0, problem.Problem{Setting: "LOGBRAID_LISTEN", Value: cmp.Or(c.Listen, strconv.Itoa(port)), Reason: "not a TCP port, or HOST:PORT", Example: "10.0.0.5:4222"}
+	}
+	if host == "localhost" {
+		host = loopback
+	}
+	return host, port, nil
+}
+
+// JoinToken returns what a worker on another machine needs in LOGBRAID_JOIN, as "collector join-token" prints it. It is
+// a secret: its holder may publish records for this app, and read none. It fails unless Config.Listen names a host.
+func (m *Master) JoinToken() (string, error) {
+	token, err := m.state.keys().Token()
+	if err != nil {
+		return "", fmt.Errorf("get join token: %w", err)
+	}
+	return token.Encode(), nil
+}
+
+// JoinHint is a line for people on how other machines join, without the secret; "" if none can.
+func (m *Master) JoinHint() string {
+	token, err := m.state.keys().Token()
+	if err != nil || m.server.host == loopback {
+		return ""
+	}
+	return fmt.Sprintf("other machines join at %s (TLS) with LOGBRAID_JOIN=$(collector join-token --dir %s)", strings.Join(token.Addresses, " or "), m.cfg.Dir)
+}
+
+// offerJoin makes the current join token that of a server which listens at this address.
+func (m *Master) offerJoin(at *net.TCPAddr) error {
+	host := m.server.host
+	if host == "" {
+		return m.state.keys().Withdraw()
+	}
+	if at.IP.IsLoopback() && net.ParseIP(host) == nil { // Debian gives a host's own name 127.0.1.1
+		m.given.warnings().Warn("other machines cannot join: the name to listen on is a loopback address here; give an IP address or 0.0.0.0", "name", host, "address", at.IP)
+	}
+	return m.state.keys().Issue(join.Token{Addresses: join.Addresses(host, at.Port), Prefix: m.cfg.Prefix, Stream: m.cfg.Stream.Name, App: m.cfg.App})
+}
+
+// acceptJoins adds TLS to the server's one port. Workers of this machine go on without it, which costs them nothing;
+// auth refuses such a connection from elsewhere.
+func (s *natsServer) acceptJoins(o *server.Options) error {
+	cert, err := s.auth.keys.Certificate()
+	o.TLSConfig = &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{cert}}
+	o.AllowNonTLS = true
+	o.TLSTimeout, o.AuthTimeout = 10, 12 // seconds: a whole cluster job may connect at once
+	return err
+}
+
+// admitJoined lets in the holder of a join token: over TLS, to publish under any worker's name of its app.
+func (a *auth) admitJoined(c server.ClientAuthentication, credential string) bool {
+	app, err := a.keys.Check(credential, a.prefix)
+	if err != nil || c.GetTLSConnectionState() == nil {
+		return false
+	}
+	c.RegisterUser(&server.User{
+		Username: "joined " + wire.Token(app),
+		Permissions: &server.Permissions{
+			Publish:   &server.SubjectPermission{Allow: []string{a.prefix + "." + wire.Token(app) + ".*"}},
+			Subscribe: &server.SubjectPermission{Allow: []string{join.Inbox + ".>", wire.LevelsSubject(a.prefix)}},
+		},
+	})
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.sessions[c.GetID()] = session{worker: join.User, credential: credential}
+	return true
+}
+
+// local reports whether a client is on this machine. One that dials an address of the machine comes from that address.
+func (a *auth) local(client net.Addr) bool {
+	tcp, ok := client.(*net.TCPAddr)
+	own := a.address.Load()
+	return ok && (tcp.IP.IsLoopback() || own != nil && own.IP.Equal(tcp.IP))
+}

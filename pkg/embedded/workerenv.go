@@ -1,0 +1,77 @@
+package embedded
+
+import (
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"github.com/logbraid/logbraid/internal/broker/join"
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// WorkerEnv is all that a worker of this name needs in its environment, for
+// publisher.FromEnv or another client: where the server is, its token and inbox,
+// its names, and where its buffer is kept. The name is to stay the same when the
+// worker is started again; two processes with one name are two runs. Append it to
+// os.Environ: it also clears the master's variables that may hold secrets.
+//
+// The token is made if there is none. If that fails the reason goes to
+// Config.Diagnostics, and the worker says that its token file cannot be read.
+func (m *Master) WorkerEnv(name string) []string {
+	path, err := m.auth.issue(name)
+	if err != nil {
+		path = filepath.Join(m.state.tokens(), wire.Token(name))
+		m.cfg.Diagnostics.Error("issue token", "worker", name, "error", err)
+	}
+	env := append(m.connection(path, wire.Token(name)),
+		"LOGBRAID_APP="+m.cfg.App,
+		"LOGBRAID_WORKER="+name,
+		"LOGBRAID_BUFFER_DIR="+m.state.buffer(),
+	)
+	if m.cfg.Buffer > 0 {
+		env = append(env, "LOGBRAID_BUFFER="+strconv.Itoa(m.cfg.Buffer))
+	}
+	if m.cfg.Levels != "" {
+		env = append(env, "LOGBRAID_LEVELS="+m.cfg.Levels)
+	}
+	if m.cfg.BatchCompression != "" {
+		env = append(env, "LOGBRAID_BATCH_COMPRESSION="+m.cfg.BatchCompression)
+	}
+	if m.given.CloseTimeout > 0 {
+		env = append(env, "LOGBRAID_CLOSE_TIMEOUT="+m.given.CloseTimeout.String())
+	}
+	if !m.joinsHereFromEnv() {
+		env = append(env, "LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
+	}
+	return env
+}
+
+// joinsHereFromEnv reports whether the join token in this process's environment, which a launcher such as srun carries
+// to other machines, is one of this master.
+func (m *Master) joinsHereFromEnv() bool {
+	own, err := m.state.keys().Token()
+	if err != nil {
+		return false
+	}
+	inherited, err := join.Read(os.Getenv("LOGBRAID_JOIN"), os.Getenv("LOGBRAID_JOIN_FILE"))
+	return err == nil && inherited.Fingerprint == own.Fingerprint
+}
+
+// connection is the environment of who comes in with a token, as it stands in subjects.
+func (m *Master) connection(tokenFile, who string) []string {
+	env := []string{
+		"LOGBRAID_NATS_URL=" + m.server.url(),
+		"LOGBRAID_NATS_URL_FILE=" + m.state.address(),
+		"LOGBRAID_NATS_TOKEN_FILE=" + tokenFile,
+		"LOGBRAID_NATS_INBOX=" + inbox(who),
+		"LOGBRAID_PREFIX=" + m.cfg.Prefix,
+		"LOGBRAID_DELIVERY=" + m.cfg.Delivery,
+		"LOGBRAID_STREAM=" + m.cfg.Stream.Name,
+	}
+	// What the master's own environment, or the worker's, has for another server must not compete with the token.
+	for _, other := range []string{"CREDS", "NKEY", "TOKEN", "USER", "PASSWORD", "PASSWORD_FILE", "CERT", "KEY", "CA", "TLS_FIRST", "DOMAIN"} {
+		env = append(env, "LOGBRAID_NATS_"+other+"=")
+	}
+	// The hub's password, the webhook's address, the keys of OTLP handlers: a worker that prints its environment would log them.
+	return append(env, "LOGBRAID_HUB=", "LOGBRAID_ALERT=", "LOGBRAID_HANDLERS=")
+}
