@@ -82,9 +82,9 @@ func isModule(dir string) bool {
 // dependOnSources looks at each source file of the commands. "go test" notes which files a test looks at, and runs the test again,
 // instead of showing its cached result, when one of them has changed.
 func dependOnSources(root string) error {
-	for _, dir := range []string{"cmd", "internal", "pkg"} {
+	for _, dir := range []string{"cmd", "internal", "pkg", "python"} {
 		err := filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
-			if err == nil && strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go") {
+			if err == nil && (strings.HasSuffix(path, ".go") || strings.HasSuffix(path, ".py")) && !strings.HasSuffix(path, "_test.go") {
 				_, err = os.Stat(path)
 			}
 			return err

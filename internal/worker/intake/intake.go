@@ -1,0 +1,27 @@
+// Package intake lets inputs within this module feed a publisher with encoded records, without making the encoder
+// part of the public API. The standard library connects log and log/slog in the same way.
+package intake
+
+import (
+	"log/slog"
+
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// An Intake is the inside of a publisher. It is for concurrent use.
+type Intake interface {
+	// Emit adds attrs and the constant fields to l, publishes it if its level passes, and frees it. It waits as a log
+	// call does.
+	Emit(l *encode.Line, attrs []slog.Attr)
+	// MaxRecord is the size in bytes beyond which a record is cut.
+	MaxRecord() int
+	// BufferPath is the buffer file, or "".
+	BufferPath() string
+	// WatchLevels calls watch with the levels that are set, now and at each remote change, one call at a time. A note
+	// that is not empty goes into the answer to "collector level".
+	WatchLevels(watch func(levels map[string]record.Level) (note string))
+}
+
+// Of returns the intake of a *publisher.Publisher. That package sets it.
+var Of func(publisher any) Intake

@@ -1,0 +1,76 @@
+// Package output reads what a command and its descendants print, and publishes it.
+//
+//	command ── stdout, stderr (ends.go) ──────────────┐
+//	each Python process ── own pipes (socket_unix.go) ┴─> watcher ─> frames ─> parse.Merger ─> publisher
+//
+// One goroutine reads all streams (reader.go), so that records stand in the order of their arrival.
+package output
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"runtime"
+)
+
+// Options say how a command's output is read. The zero value is the default.
+type Options struct {
+	Plain        bool // leave lines as they are
+	TTY          bool // give the command a terminal, which carries both streams
+	PerProcess   bool // give it sockets, on which the kernel names the writer of each byte
+	NoPythonHook bool // leave Python processes on the pipes that they inherit
+}
+
+// Validate reports whether PerProcess can be had.
+func (o Options) Validate() error {
+	switch {
+	case o.PerProcess && o.TTY:
+		return errors.New("cannot be combined with --tty: all processes share a terminal")
+	case o.PerProcess && runtime.GOOS != "linux":
+		return errors.New("works on Linux only")
+	}
+	return nil
+}
+
+// An End is the reading end of one of a command's streams.
+type End struct {
+	File   *os.File
+	Stderr bool
+	// Writer identifies the other end, as "device:inode".
+	Writer string
+}
+
+// Connect sets those of cmd.Stdout and cmd.Stderr that are nil. The caller closes theirs once cmd has started.
+func Connect(cmd *exec.Cmd, o Options) (ours []End, theirs []*os.File, err error) {
+	if o.TTY {
+		r, w, err := terminal(cmd)
+		if err != nil {
+			return nil, nil, fmt.Errorf("open terminal: %w", err)
+		}
+		return []End{{File: r}}, []*os.File{w}, nil
+	}
+	open := os.Pipe
+	if o.PerProcess {
+		open = credentialSockets
+	}
+	for i, free := range []bool{cmd.Stdout == nil, cmd.Stderr == nil} {
+		if !free {
+			continue
+		}
+		r, w, err := open()
+		if err != nil {
+			for i := range ours {
+				err = errors.Join(err, ours[i].File.Close(), theirs[i].Close())
+			}
+			return nil, nil, fmt.Errorf("connect output: %w", err)
+		}
+		if i == 0 {
+			cmd.Stdout = w
+		} else {
+			cmd.Stderr = w
+		}
+		ours, theirs = append(ours, End{r, i == 1, identity(w)}), append(theirs, w)
+	}
+	return ours, theirs, nil
+}

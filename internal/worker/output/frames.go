@@ -1,0 +1,99 @@
+package output
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+)
+
+// The Python module writes its records between the text of its process's stdout, as frames:
+//
+//	8 bytes  frameMark, whose last byte is the version; no UTF-8 text contains it
+//	1 byte   frameFirst and frameLast: the frame begins, ends a record
+//	2 bytes  length of the payload, big-endian
+//
+// A frame is one atomic write. Text of other threads and children may stand between the frames of a record, and so may
+// a whole record that a signal handler logs.
+const (
+	frameMark  = "\x00\xffbraid\x01"
+	frameHead  = len(frameMark) + 3
+	frameFirst = 1
+	frameLast  = 2
+
+	// maxNested bounds the records that are begun and not ended. KeyboardInterrupt can abandon one.
+	maxNested = 8
+)
+
+// A receiver takes what frames has separated. The bytes are valid during the call.
+type receiver interface {
+	Feed(text []byte)
+	Record(raw []byte)
+}
+
+// frames separates records from text, however the stream was cut into reads.
+type frames struct {
+	carry []byte   // what may be the beginning of a frame
+	begun [][]byte // records, the innermost last
+}
+
+func (f *frames) feed(b []byte, to receiver) {
+	if len(f.carry) > 0 {
+		b, f.carry = append(f.carry, b...), nil
+	}
+	for len(b) > 0 {
+		if i := nextFrame(b); i > 0 {
+			to.Feed(b[:i])
+			b = b[i:]
+			continue
+		}
+		end := frameHead
+		if len(b) >= frameHead {
+			end += int(binary.BigEndian.Uint16(b[frameHead-2:]))
+		}
+		if len(b) < end {
+			f.carry = slices.Clone(b)
+			return
+		}
+		f.take(b[len(frameMark)], b[frameHead:end], to)
+		b = b[end:]
+	}
+}
+
+// nextFrame returns the length of the text that b begins with.
+func nextFrame(b []byte) int {
+	if i := bytes.Index(b, []byte(frameMark)); i >= 0 {
+		return i
+	}
+	i := max(0, len(b)-len(frameMark))
+	for !bytes.HasPrefix([]byte(frameMark), b[i:]) {
+		i++
+	}
+	return i
+}
+
+func (f *frames) take(flags byte, payload []byte, to receiver) {
+	if flags == frameFirst|frameLast {
+		to.Record(payload)
+		return
+	}
+	if flags&frameFirst != 0 || len(f.begun) == 0 {
+		if len(f.begun) == maxNested {
+			f.begun = slices.Delete(f.begun, 0, 1)
+		}
+		f.begun = append(f.begun, nil)
+	}
+	last := len(f.begun) - 1
+	f.begun[last] = append(f.begun[last], payload...)
+	if flags&frameLast != 0 {
+		to.Record(f.begun[last])
+		f.begun = slices.Delete(f.begun, last, last+1)
+	}
+}
+
+// end gives out text that looked like the beginning of a frame. A record without its last frame is left out: its
+// logging call never returned.
+func (f *frames) end(to receiver) {
+	if len(f.carry) > 0 {
+		to.Feed(f.carry)
+	}
+}

@@ -1,0 +1,177 @@
+package output
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/parse"
+	"github.com/logbraid/logbraid/internal/worker/intake"
+)
+
+// A Reader publishes the output of one command, from Start to Close.
+type Reader struct {
+	intake  intake.Intake
+	options Options
+	watcher *watcher
+	done    chan struct{}
+	ended   chan struct{} // holds a token when the last stream has ended
+	socket  io.Closer     // nil without ServePython
+
+	chunks  atomic.Uint64 // that were read
+	busy    atomic.Bool   // publishing, which may wait for the collector
+	closing atomic.Bool
+	module  atomic.Bool // a process has used the Python module
+
+	mu      sync.Mutex
+	streams map[*stream]bool
+	writers map[string]*stream // by End.Writer
+	dir     string             // of ServePython
+
+	// Of the reading goroutine.
+	merger    parse.Merger
+	waiting   map[*source]bool // for check
+	nextCheck time.Time        // zero: none
+	err       error
+}
+
+// Start reads ends, which are the Reader's to close from now on.
+func Start(to intake.Intake, ends []End, o Options) (*Reader, error) {
+	w, err := newWatcher()
+	if err != nil {
+		return nil, fmt.Errorf("watch output: %w", err)
+	}
+	r := &Reader{
+		intake: to, options: o, watcher: w, done: make(chan struct{}), ended: make(chan struct{}, 1),
+		streams: map[*stream]bool{}, writers: map[string]*stream{}, waiting: map[*source]bool{},
+	}
+	for _, e := range ends {
+		err = errors.Join(err, r.add(&stream{End: e, credentials: o.PerProcess}))
+	}
+	go r.run()
+	if err != nil {
+		return nil, fmt.Errorf("watch output: %w", errors.Join(err, r.Close()))
+	}
+	to.WatchLevels(r.levelsChanged)
+	return r, nil
+}
+
+func (r *Reader) add(s *stream) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.closing.Load() {
+		return errors.Join(os.ErrClosed, s.File.Close())
+	}
+	s.sources = map[int]*source{}
+	if err := r.watcher.add(s); err != nil {
+		return err
+	}
+	r.streams[s], r.writers[s.Writer] = true, s
+	return nil
+}
+
+func (r *Reader) open() []*stream {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Collect(maps.Keys(r.streams))
+}
+
+func (r *Reader) run() {
+	defer close(r.done)
+	for !r.closing.Load() {
+		r.step()
+	}
+	// What was printed before Close is read; a process that goes on printing does not hold it up.
+	for _, s := range r.open() {
+		for until := s.read + int64(s.pending()); s.sources != nil && s.read < until; {
+			r.step()
+		}
+		if s.sources != nil {
+			r.end(s)
+		}
+	}
+}
+
+func (r *Reader) step() {
+	r.busy.Store(false)
+	c := r.watcher.next(r.nextCheck)
+	r.busy.Store(true)
+	if len(c.data) > 0 {
+		r.feed(c)
+		r.chunks.Add(1)
+	}
+	if c.err != nil {
+		if c.err != io.EOF && !errors.Is(c.err, syscall.EIO) { // EIO is how a terminal ends on Linux
+			r.err = fmt.Errorf("read output: %w", c.err)
+		}
+		r.end(c.from)
+	}
+	if now := time.Now(); !r.nextCheck.IsZero() && !now.Before(r.nextCheck) {
+		r.check(now)
+	}
+}
+
+func (r *Reader) end(s *stream) {
+	for _, src := range s.sources {
+		r.endSource(src)
+	}
+	s.sources = nil
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.watcher.remove(s)
+	delete(r.streams, s)
+	if r.writers[s.Writer] == s {
+		delete(r.writers, s.Writer)
+	}
+	if len(r.streams) == 0 && len(r.ended) == 0 {
+		r.ended <- struct{}{}
+	}
+}
+
+// A State is what [Reader.Await] saw.
+type State int
+
+// The states of a command's output.
+const (
+	Ended  State = iota // no process has it open, and all of it is published
+	Active              // something was read, or waits for the publisher
+	Silent              // a process holds it open without printing
+)
+
+// Await waits up to d for the output to end. One goroutine at a time may call it.
+func (r *Reader) Await(ctx context.Context, d time.Duration) State {
+	ctx, cancel := context.WithTimeout(ctx, d)
+	defer cancel()
+	before := r.chunks.Load()
+	for len(r.open()) > 0 {
+		select {
+		case <-r.ended:
+		case <-ctx.Done():
+			if r.busy.Load() || r.chunks.Load() != before {
+				return Active
+			}
+			return Silent
+		}
+	}
+	return Ended
+}
+
+// Close publishes what has been printed so far and stops reading. A process that prints later gets EPIPE. Call it once.
+func (r *Reader) Close() error {
+	if r.socket != nil {
+		_ = r.socket.Close()
+	}
+	r.closing.Store(true)
+	r.watcher.wake()
+	<-r.done
+	r.watcher.close()
+	return r.err
+}

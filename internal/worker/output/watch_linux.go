@@ -1,0 +1,144 @@
+package output
+
+import (
+	"errors"
+	"io"
+	"os"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// A watcher reads streams in the order in which they became readable. epoll keeps that order, also while this process
+// is not running; goroutines that wait in Go's poller wake in any. add and wake are for any goroutine.
+type watcher struct {
+	epoll, waker int
+	streams      sync.Map // by descriptor
+	buf, control []byte
+}
+
+// watched is the watcher's part of a stream.
+type watched struct{ fd int }
+
+// pending returns how many bytes wait to be read.
+func (w *watched) pending() int {
+	n, _ := unix.IoctlGetUint32(w.fd, unix.TIOCINQ)
+	return int(n)
+}
+
+func newWatcher() (_ *watcher, err error) {
+	w := &watcher{buf: make([]byte, 64<<10), control: make([]byte, unix.CmsgSpace(unix.SizeofUcred))}
+	if w.epoll, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
+		return nil, err
+	}
+	if w.waker, err = unix.Eventfd(0, unix.EFD_CLOEXEC); err == nil {
+		err = w.arm(unix.EPOLL_CTL_ADD, w.waker)
+	}
+	if err != nil {
+		w.close()
+		return nil, err
+	}
+	return w, nil
+}
+
+// arm asks for one event. Without EPOLLONESHOT a stream that was just read would keep its place in the queue.
+func (w *watcher) arm(op, fd int) error {
+	return unix.EpollCtl(w.epoll, op, fd, &unix.EpollEvent{Events: unix.EPOLLIN | unix.EPOLLONESHOT, Fd: int32(fd)})
+}
+
+func (w *watcher) add(s *stream) (err error) {
+	defer s.File.Close() // which takes it out of Go's poller
+	if s.fd, err = unix.FcntlInt(s.File.Fd(), unix.F_DUPFD_CLOEXEC, 3); err != nil {
+		return err
+	}
+	w.streams.Store(s.fd, s)
+	if err = unix.SetNonblock(s.fd, true); err == nil {
+		err = w.arm(unix.EPOLL_CTL_ADD, s.fd)
+	}
+	if err != nil {
+		w.remove(s)
+	}
+	return err
+}
+
+func (w *watcher) remove(s *stream) {
+	w.streams.Delete(s.fd)
+	_ = unix.EpollCtl(w.epoll, unix.EPOLL_CTL_DEL, s.fd, nil)
+	_ = unix.Close(s.fd)
+}
+
+// next returns the next chunk, or an empty one by the deadline, unless that is zero.
+func (w *watcher) next(deadline time.Time) chunk {
+	timeout := -1
+	if !deadline.IsZero() {
+		timeout = max(0, int(time.Until(deadline).Milliseconds())+1)
+	}
+	var events [1]unix.EpollEvent
+	if n, _ := unix.EpollWait(w.epoll, events[:], timeout); n < 1 {
+		return chunk{}
+	}
+	s, ok := w.streams.Load(int(events[0].Fd))
+	if !ok {
+		return chunk{}
+	}
+	c := w.read(s.(*stream))
+	if c.err == nil {
+		c.err = w.arm(unix.EPOLL_CTL_MOD, c.from.fd)
+	}
+	return c
+}
+
+func (w *watcher) read(s *stream) chunk {
+	c := chunk{from: s, pid: s.pid}
+	var n int
+	if s.credentials {
+		n, c.pid, c.err = w.receive(s.fd)
+	} else {
+		n, c.err = unix.Read(s.fd, w.buf)
+	}
+	switch {
+	case c.err == unix.EAGAIN || c.err == unix.EINTR:
+		c.err = nil
+	case c.err == nil && n == 0:
+		c.err = io.EOF
+	case c.err == nil:
+		c.data = w.buf[:n]
+	}
+	return c
+}
+
+// receive reads from a socket with SO_PASSCRED, where one read never joins the bytes of two processes; see unix(7).
+func (w *watcher) receive(fd int) (n, pid int, err error) {
+	n, controls, _, _, err := unix.Recvmsg(fd, w.buf, w.control, 0)
+	if err != nil {
+		return 0, 0, err
+	}
+	if messages, _ := unix.ParseSocketControlMessage(w.control[:controls]); len(messages) > 0 {
+		if writer, err := unix.ParseUnixCredentials(&messages[0]); err == nil {
+			pid = int(writer.Pid)
+		}
+	}
+	return n, pid, nil
+}
+
+// wake makes next return, once.
+func (w *watcher) wake() { _, _ = unix.Write(w.waker, []byte{1, 0, 0, 0, 0, 0, 0, 1}) }
+
+func (w *watcher) close() {
+	_ = unix.Close(w.waker)
+	_ = unix.Close(w.epoll)
+}
+
+// credentialSockets is os.Pipe for Options.PerProcess.
+func credentialSockets() (r, w *os.File, err error) {
+	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return nil, nil, err
+	}
+	r, w = os.NewFile(uintptr(fds[0]), "output"), os.NewFile(uintptr(fds[1]), "output")
+	if err := unix.SetsockoptInt(fds[0], unix.SOL_SOCKET, unix.SO_PASSCRED, 1); err != nil {
+		return nil, nil, errors.Join(err, r.Close(), w.Close())
+	}
+	return r, w, nil
+}

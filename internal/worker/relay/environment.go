@@ -1,0 +1,84 @@
+package relay
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/worker/output"
+)
+
+// stderrVariable tells a Go worker that its standard error is logged, so that a panic does not become two records.
+const stderrVariable = "_LOGBRAID_STDERR"
+
+// An environment is in the form of os.Environ, with each name once. Its methods return a changed copy.
+type environment []string
+
+func (e environment) get(name string) string {
+	for _, entry := range e {
+		if value, ok := strings.CutPrefix(entry, name+"="); ok {
+			return value
+		}
+	}
+	return ""
+}
+
+// set removes the variable if value is empty.
+func (e environment) set(name, value string) environment {
+	e = slices.DeleteFunc(slices.Clone(e), func(entry string) bool { return strings.HasPrefix(entry, name+"=") })
+	if value != "" {
+		e = append(e, name+"="+value)
+	}
+	return e
+}
+
+func (e environment) withStderr(ends []output.End) environment {
+	for _, end := range ends {
+		if end.Stderr {
+			return e.set(stderrVariable, end.Writer)
+		}
+	}
+	return e
+}
+
+// withoutOuterRelay undoes withPython, where one wrapper runs another.
+func (e environment) withoutOuterRelay() environment {
+	outer := e.get(output.RelayVariable)
+	if outer == "" {
+		return e
+	}
+	path := slices.DeleteFunc(filepath.SplitList(e.get("PYTHONPATH")), func(dir string) bool { return dir == outer })
+	return e.set(output.RelayVariable, "").set("PYTHONPATH", strings.Join(path, string(os.PathListSeparator)))
+}
+
+func (e environment) withPython(dir string) environment {
+	path := append([]string{dir}, filepath.SplitList(e.get("PYTHONPATH"))...)
+	return e.set(output.RelayVariable, dir).set("PYTHONPATH", strings.Join(path, string(os.PathListSeparator)))
+}
+
+// withoutSecrets keeps our secrets from a command that may print its environment into the log. Those that a worker
+// needs have a NAME_FILE setting, and are handed over in a file. The result has no secret, whatever the error.
+func (e environment) withoutSecrets(dir *scratch) (_ environment, err error) {
+	kinds := map[string]string{}
+	for _, section := range settings.All {
+		for _, s := range section.Settings {
+			kinds[s.Variable] = s.Kind
+		}
+	}
+	for name, kind := range kinds {
+		value := strings.TrimSpace(e.get(name))
+		secret := kind == "secret" || kind == "urls" || kind == "url" && strings.Contains(value, "@")
+		if !secret || value == "" {
+			continue
+		}
+		e = e.set(name, "")
+		if file := name + "_FILE"; kinds[file] != "" && e.get(file) == "" {
+			path, failure := dir.writeSecret(name, value)
+			e, err = e.set(file, path), errors.Join(err, failure)
+		}
+	}
+	return e, err
+}

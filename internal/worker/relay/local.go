@@ -1,0 +1,146 @@
+package relay
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"runtime"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/intake"
+	"github.com/logbraid/logbraid/internal/worker/output"
+	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/pkg/publisher"
+)
+
+// A job is what a relay is to read.
+type job struct {
+	Options output.Options
+	Ends    []output.End
+	Env     []string // of the command
+}
+
+func (j job) closeEnds() {
+	for _, e := range j.Ends {
+		_ = e.File.Close()
+	}
+}
+
+// ready is what a relay that has started tells its supervisor.
+type ready struct {
+	Run string
+	Env []string // for the command
+}
+
+// local is a relay in this process.
+type local struct {
+	output *output.Reader
+	pub    *publisher.Publisher
+	owned  bool   // pub is ours to close
+	will   string // see writeWill
+	dir    *scratch
+}
+
+// startLocal reads into pub, or with nil into a publisher with the command's settings.
+func startLocal(j job, pub *publisher.Publisher, log *slog.Logger) (_ *local, _ ready, err error) {
+	l := &local{pub: pub, owned: pub == nil}
+	if l.owned {
+		if l.pub, err = newPublisher(j.Env, log); err != nil {
+			return nil, ready{}, err
+		}
+	}
+	in := intake.Of(l.pub)
+	if l.output, err = output.Start(in, j.Ends, j.Options); err != nil {
+		return nil, ready{}, errors.Join(err, l.closePublisher(context.Background()))
+	}
+	if err := l.writeWill(in.BufferPath()); err != nil {
+		log.Warn("a kill of the relay will not be logged", "error", err)
+	}
+	env := environment(j.Env).withoutOuterRelay().withStderr(j.Ends)
+	if l.dir, err = newScratch(env.get("LOGBRAID_BUFFER_DIR"), l.output.ServePython); err != nil {
+		log.Warn("no Python hook and no Python module: set TMPDIR to a writable directory with a short path", "error", err)
+	} else {
+		env = env.withPython(l.dir.path)
+	}
+	if env, err = env.withoutSecrets(l.dir); err != nil {
+		log.Warn("the command gets no NATS credentials: give them as a file if it publishes by itself", "error", err)
+	}
+	return l, ready{l.pub.Identity().Run, env}, nil
+}
+
+func newPublisher(env environment, log *slog.Logger) (*publisher.Publisher, error) {
+	cfg, err := publisher.ConfigFromEnv(env)
+	if err != nil {
+		return nil, err
+	}
+	// The master may be gone for the rest of the command's life. Who has chosen a limit, or what happens at it, gets one.
+	if cfg.Buffer == 0 && cfg.Overflow == "" && cfg.BufferDir != "" && runtime.GOOS != "windows" {
+		cfg.Buffer = publisher.Unlimited
+	}
+	cfg.Diagnostics, cfg.NoCrashOutput = log, true
+	return publisher.New(cfg)
+}
+
+// writeWill puts the record of our own death where the Go runtime would put a panic. Whoever delivers the buffer of a
+// relay that was killed logs it, once.
+func (l *local) writeWill(buffer string) error {
+	if buffer == "" {
+		return nil
+	}
+	l.will = sender.CrashPath(buffer)
+	return os.WriteFile(l.will, []byte(wire.OutputMissing+"\n"), 0o600)
+}
+
+func (l *local) await(ctx context.Context, d time.Duration) output.State {
+	return l.output.Await(ctx, d)
+}
+
+func (l *local) close(ctx context.Context) (uint64, error) {
+	// The reader may be waiting for a full buffer, which only the publisher's end interrupts.
+	stop := context.AfterFunc(ctx, func() { _ = Deliver(ctx, l.pub) })
+	err := l.output.Close()
+	stop()
+	if l.will != "" && err == nil && l.pub.Stats().Refused == 0 {
+		_ = os.Remove(l.will)
+	}
+	l.dir.remove()
+	err = errors.Join(err, l.closePublisher(ctx))
+	return l.pub.Stats().Logged, err
+}
+
+func (l *local) closePublisher(ctx context.Context) error {
+	if !l.owned {
+		return nil
+	}
+	err := Deliver(ctx, l.pub)
+	if unacked, ok := errors.AsType[*publisher.UnackedError](err); ok && unacked.Kept != "" {
+		return nil // the master's to deliver and to count
+	}
+	return err
+}
+
+// Deliver closes pub. Unlike Close it does not wait if ctx has ended already: here that means "quit at once".
+func Deliver(ctx context.Context, pub *publisher.Publisher) error {
+	if ctx.Err() != nil {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.Background(), 100*time.Millisecond)
+		defer cancel()
+	}
+	return pub.Close(ctx)
+}
+
+func (l *local) release() { go l.readToEnd() }
+
+// readToEnd is for a relay that nobody waits for.
+func (l *local) readToEnd() {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	for l.await(ctx, time.Hour) != output.Ended {
+	}
+	if l.will != "" && !l.pub.Stats().Connected {
+		cancel() // the next master delivers the buffer file
+	}
+	_, _ = l.close(ctx)
+}

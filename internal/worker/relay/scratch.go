@@ -1,0 +1,54 @@
+package relay
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+)
+
+// A scratch directory holds the files that a command needs from its relay, for as long as that runs.
+type scratch struct {
+	path string
+	lock *os.File
+}
+
+// newScratch makes the directory in the first place where fill succeeds. A container's /tmp may be read-only, and
+// TMPDIR too long for the address of a socket.
+func newScratch(bufferDir string, fill func(dir string) error) (*scratch, error) {
+	var errs []error
+	for _, base := range slices.Compact([]string{os.TempDir(), "/tmp", "/dev/shm", bufferDir}) {
+		if !filepath.IsAbs(base) {
+			continue
+		}
+		path, err := os.MkdirTemp(base, "logbraid-relay-")
+		if err == nil {
+			s := &scratch{filepath.Clean(path), keepFromCleaner(path)}
+			// A server that drops its privileges can still import the module.
+			if err = errors.Join(fill(s.path), os.Chmod(path, 0o755)); err == nil {
+				return s, nil
+			}
+			s.remove()
+		}
+		errs = append(errs, err)
+	}
+	return nil, errors.Join(append(errs, errNoScratch)...)
+}
+
+var errNoScratch = errors.New("no temporary directory")
+
+// writeSecret makes a file that only this user can read.
+func (s *scratch) writeSecret(name, text string) (path string, err error) {
+	if s == nil {
+		return "", errNoScratch
+	}
+	path = filepath.Join(s.path, name)
+	return path, os.WriteFile(path, []byte(text), 0o600)
+}
+
+func (s *scratch) remove() {
+	if s != nil {
+		_ = os.RemoveAll(s.path)
+		_ = s.lock.Close()
+	}
+}

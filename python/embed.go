@@ -1,0 +1,10 @@
+// Package python carries the Python sources that a wrapped command can import without installing anything.
+// It is for logbraid's own use.
+package python
+
+import "embed"
+
+// Files are the logbraid module and the start-up hook.
+//
+//go:embed logbraid/*.py hook/*.py
+var Files embed.FS

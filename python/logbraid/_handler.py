@@ -1,0 +1,109 @@
+"""The handler that sends records to the relay, or to the console where there is none."""
+from __future__ import annotations
+
+import logging
+import os
+import select
+import struct
+import sys
+
+from . import _relay
+from ._encode import encode
+
+# Records travel as frames in the process's stdout pipe, which keeps them in order with its prints. The kernel never
+# splits a write of up to PIPE_BUF bytes, so no other writer can tear a frame. See internal/worker/output/frames.go.
+_MARK = b"\x00\xffbraid\x01"
+_HEAD = struct.Struct(">8sBH")
+_FIRST, _LAST = 1, 2
+_PAYLOAD = getattr(select, "PIPE_BUF", 512) - _HEAD.size
+
+
+class Handler(logging.Handler):
+    """Writes each record before the logging call returns: no queue, no thread, nothing to flush."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.setFormatter(logging.Formatter("%(asctime)s %(levelname)s %(name)s: %(message)s"))
+        self._pid = 0  # of the process that opened the pipe
+        self._pipe = -1  # -1: there is no relay
+        self._file = (0, 0)  # device and inode of the pipe
+
+    def connect(self) -> bool:
+        """Make sure that this process has its pipe, and report whether there is a relay."""
+        if self._pid == os.getpid() and (self._pipe < 0 or self._intact()):
+            return self._pipe >= 0
+        self.disconnect()
+        try:
+            if _relay.DIRECTORY:
+                self._open()
+        except OSError:
+            pass  # the console takes over
+        self._pid = os.getpid()
+        return self._pipe >= 0
+
+    def disconnect(self) -> None:
+        """Give up the pipe; the next record opens another."""
+        if self._intact():
+            os.close(self._pipe)
+        self._pid, self._pipe = 0, -1
+
+    def _open(self) -> None:
+        import fcntl  # not on Windows, which has no relay socket either
+
+        words, pipes = _relay.request("records")
+        try:
+            if pipes or words == ["stdout"]:
+                self._pipe = fcntl.fcntl(pipes[0] if pipes else 1, fcntl.F_DUPFD_CLOEXEC, 3)
+                status = os.fstat(self._pipe)
+                self._file = (status.st_dev, status.st_ino)
+        finally:
+            for pipe in pipes:
+                os.close(pipe)
+
+    def _intact(self) -> bool:
+        """A daemon closes all descriptors, and ours may be one of its files by now."""
+        try:
+            status = os.fstat(self._pipe)
+        except OSError:
+            return False
+        return (status.st_dev, status.st_ino) == self._file
+
+    def emit(self, record: logging.LogRecord) -> None:
+        try:
+            if self.connect():
+                data = encode(record)
+                try:
+                    return self._send(data)
+                except BrokenPipeError:
+                    self.disconnect()
+            if sys.stderr and (_relay.DIRECTORY or not self._console_has(record)):
+                sys.stderr.write(self.format(record) + "\n")
+                sys.stderr.flush()
+        except RecursionError:
+            raise
+        except Exception:
+            self.handleError(record)
+
+    def _send(self, data: bytes) -> None:
+        at, flags = 0, _FIRST
+        while at < len(data):
+            piece = data[at:at + _PAYLOAD]
+            if at + _PAYLOAD >= len(data):
+                flags |= _LAST
+            try:
+                os.write(self._pipe, _HEAD.pack(_MARK, flags, len(piece)) + piece)
+                at, flags = at + _PAYLOAD, 0
+            except BlockingIOError:  # asyncio or a child has made stdout non-blocking
+                writable = select.poll()
+                writable.register(self._pipe, select.POLLOUT)
+                writable.poll()
+
+    @staticmethod
+    def _console_has(record: logging.LogRecord) -> bool:
+        return any(is_console(other) and record.levelno >= other.level for other in logging.root.handlers)
+
+
+def is_console(handler: logging.Handler) -> bool:
+    """Report whether a handler writes to the process's stdout or stderr."""
+    stream = getattr(handler, "stream", None)
+    return stream is not None and stream in (sys.__stdout__, sys.__stderr__)

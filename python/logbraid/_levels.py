@@ -1,0 +1,55 @@
+"""Follows LOGBRAID_LEVELS and `collector level`.
+
+The relay keeps the levels in a file, and changes one mapped byte when it has replaced that file. Each level check
+compares the byte. A thread or a signal would spare us wrapping isEnabledFor, but threads make fork unsafe and the
+signals belong to the program. The loggers' own levels are never changed, so there is nothing to restore.
+"""
+from __future__ import annotations
+
+import json
+import logging
+import mmap
+import os
+
+
+def follow(directory: str) -> None:
+    """Put the relay's levels before the program's own. Call it once."""
+    try:
+        with open(os.path.join(directory, "generation"), "rb") as file:
+            generation = mmap.mmap(file.fileno(), 1, access=mmap.ACCESS_READ)
+    except (OSError, ValueError):
+        return
+    own = logging.Logger.isEnabledFor
+    seen = -1
+    levels: dict[str, int] = {}
+
+    def is_enabled_for(self: logging.Logger, level: int) -> bool:
+        nonlocal seen, levels
+        now = generation[0]
+        if now != seen:
+            levels, seen = _read(directory), now
+        if levels:
+            threshold = _threshold(self, levels)
+            if threshold:
+                return level >= threshold and level > self.manager.disable and not self.disabled
+        return own(self, level)
+
+    setattr(logging.Logger, "isEnabledFor", is_enabled_for)
+
+
+def _read(directory: str) -> dict[str, int]:
+    try:
+        with open(os.path.join(directory, "levels"), "rb") as file:
+            return dict(json.load(file))
+    except (OSError, ValueError):
+        return {}
+
+
+def _threshold(logger: logging.Logger, levels: dict[str, int]) -> int:
+    """Return the level of the nearest name that has one, or 0 if that is a level that the program has set."""
+    name = logger.name
+    while name not in levels:
+        if not name or getattr(logger.manager.loggerDict.get(name), "level", 0):
+            return 0
+        name = name.rpartition(".")[0]
+    return levels[name]
