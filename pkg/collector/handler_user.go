@@ -2,9 +2,11 @@ package collector
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"iter"
 	"log/slog"
 	"runtime/debug"
@@ -19,7 +21,7 @@ import (
 // collector. One goroutine calls it, and never with a record that is not in the files. The records are only valid during the call: what is
 // kept must be copied.
 //
-// A handler can never hold up or hurt the files. While more than 32 MiB wait for it, records are skipped and counted
+// A handler can never hold up or hurt the files. While more than Queue bytes wait for it, records are skipped and counted
 // ([HandlerStats].Skipped). An error, or a panic, is counted and reported to Config.Diagnostics, and a panic is logged
 // with its stack as "log handler panicked"; those records are not offered again. Nor
 // are those that were not handled yet when the process is killed: a program that needs every record reads the files.
@@ -29,6 +31,13 @@ type UserHandler struct {
 	Name   string // in Stats and diagnostics; must be unique
 	Filter record.Filter
 	Handle func(records Lines) error
+
+	// Queue is how many bytes of records may wait for the handler; 0: 32 MiB.
+	Queue int
+	// Handler is used if Handle is nil. If it is an io.Closer, it is closed after its last records.
+	//
+	// Deprecated: Set Handle.
+	Handler Handler
 }
 
 // Lines are records, each a JSON line that ends in a newline.
@@ -53,7 +62,11 @@ var newline = []byte{'\n'}
 const userLimit = 4 * maxGroup
 
 func newUserHandler(index int, u UserHandler, notes *notes) *outlet {
-	o := &outlet{index: index, limit: userLimit, user: true}
+	o := &outlet{index: index, limit: cmp.Or(max(u.Queue, 0), userLimit), user: true}
+	if u.Handle == nil {
+		u.Handle = u.Handler.Handle
+		o.closer, _ = u.Handler.(io.Closer)
+	}
 	reported, reportedAt := false, time.Time{}
 	o.deliver = func(data []byte, records, _ int) {
 		if records == 0 {

@@ -2,6 +2,7 @@ package collector
 
 import (
 	"context"
+	"io"
 	"sync"
 	"sync/atomic"
 )
@@ -12,6 +13,7 @@ type outlet struct {
 	index  int           // of the handler, in group.parts
 	limit  int           // bytes that may wait
 	user   bool          // is a UserHandler
+	closer io.Closer     // of the destination; nil: none
 	render renderer      // nil: as they are
 	errors atomic.Uint64 // of the destination, and of the format
 	// deliver takes the records of a part, then the number of those left out behind them. Either may be
@@ -129,6 +131,9 @@ func (o *outlet) close(ctx context.Context) error {
 	o.mu.Unlock()
 	select {
 	case <-o.done:
+		if o.closer != nil {
+			return guard(o.closer.Close)
+		}
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()

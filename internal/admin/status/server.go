@@ -51,6 +51,7 @@ func Mux(report func() (r Report, ready bool)) *http.ServeMux {
 	}
 	probe("/livez", Report.Live, nil)
 	probe("/readyz", Report.Health, errStarting)
+	probe("/healthz", Report.Health, errStarting) // its name in the first release
 	return mux
 }
 

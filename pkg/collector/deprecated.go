@@ -1,0 +1,98 @@
+package collector
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// Handler is a destination of the caller's own.
+//
+// Deprecated: Set [UserHandler].Handle to a function.
+type Handler interface {
+	Handle(records Lines) error
+}
+
+// ErrClosed comes from Reopen after Close.
+//
+// Deprecated: Nothing else returns it.
+var ErrClosed = errors.New("the collector is closed")
+
+// A RefusedStreamError comes from Start when the stream has settings that could lose records.
+//
+// Deprecated: The error's text names the setting to change.
+type RefusedStreamError = source.RefusedError
+
+// Reopen has nothing left to do but to report a closed collector.
+//
+// Deprecated: A file that was renamed or removed is reopened before each commit.
+func (c *Collector) Reopen(ctx context.Context) error {
+	select {
+	case <-c.writer.stopping:
+		return ErrClosed
+	default:
+		return ctx.Err()
+	}
+}
+
+// Synced is when the last message of the stream was stored that no power cut takes from the log; zero in direct delivery.
+//
+// Deprecated: Use [Collector.CatchUp] or [Stats].Stream.
+func (c *Collector) Synced() time.Time { return c.writer.dir.Synced().Time }
+
+// Kind is a handler URL's scheme.
+//
+// Deprecated: Check handler URLs with [Config.Validate].
+type Kind string
+
+// The kinds of the first release.
+//
+// Deprecated: Check handler URLs with [Config.Validate].
+const (
+	KindFile    Kind = "file"
+	KindJSON    Kind = "json"
+	KindConsole Kind = "console"
+)
+
+// A HandlerSpec is a handler URL taken apart.
+//
+// Deprecated: Check handler URLs with [Config.Validate].
+type HandlerSpec struct {
+	URL    string
+	Kind   Kind
+	Path   string // of a file
+	Stream string // of a console
+	Filter record.Filter
+	Format string
+	Color  string
+
+	Rotate   int64
+	Every    time.Duration
+	Keep     int
+	MaxAge   time.Duration
+	MaxTotal int64
+	Compress string
+	FSync    string // always empty: Config.FSync holds for all files
+}
+
+// ParseHandler reads a handler URL. It touches no file.
+//
+// Deprecated: Use [Config.Validate].
+func ParseHandler(handler string) (HandlerSpec, error) {
+	s, err := handlerurl.Parse(handler)
+	f := s.Files
+	h := HandlerSpec{
+		URL: s.URL, Kind: Kind(s.Kind), Path: s.Place, Filter: s.Filter, Format: s.Format, Color: s.Color,
+		Rotate: f.Rotate, Every: f.Every, Keep: f.Keep, MaxAge: f.MaxAge, MaxTotal: f.MaxTotal,
+		Compress: map[layout.Compression]string{layout.Gzip: "gzip", layout.Zstd: "zstd"}[f.Compress],
+	}
+	if h.Kind == KindConsole {
+		h.Path, h.Stream = "", s.Place
+	}
+	return h, err
+}

@@ -1,0 +1,119 @@
+package collector
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// promise sends a publisher's first record with the promise of heartbeats.
+func (r *rig) promise(p *publisher) {
+	b, payload := p.batch(1, 1)
+	b.Alive = true
+	r.queue.Push(incoming(p.subject, header(b), payload))
+	r.step()
+}
+
+func (r *rig) beat(p *publisher, last uint64) {
+	r.queue.Push(source.Message{Subject: p.subject, Batch: true, Header: header(wire.Heartbeat(wire.Batch{Run: p.id.Run, Last: last}))})
+}
+
+// pass lets virtual seconds go by, and does something in each.
+func (r *rig) pass(seconds int, each func()) {
+	for range seconds {
+		r.presence.listening.Store(true)
+		each()
+		r.checkPresence(r.presence.looked.Add(time.Second))
+	}
+}
+
+func TestWorkerVanishes(t *testing.T) {
+	r, idle, killed, old := jsonRig(t), logged("idle", 1), logged("killed", 5), logged("old", 1)
+	r.give(old, 1, 1) // knows no heartbeats
+	r.promise(idle)
+	r.promise(killed)
+	r.pass(15, func() { r.beat(idle, 1); r.step() })
+	if s := r.expect(nil); s.Active != 3 || s.Commits != 2 || s.Batches != 3 {
+		t.Errorf("heartbeats are to cost no commit: %d active, %+v", s.Active, s.Counts)
+	}
+	r.pass(3, r.step)
+	if s := r.expect(counts{verdict.Vanished: 1, verdict.Unfinished: 1}); s.Active != 1 || !strings.Contains(s.SinceStart.String(), "etl/killed") {
+		t.Errorf("%d active, %v", s.Active, s.SinceStart)
+	}
+	r.giveEnd(old)
+	r.step()
+
+	r = r.restart() // and the other one dies meanwhile
+	r.expect(counts{verdict.Vanished: 1, verdict.Unfinished: 1})
+	r.pass(18, r.step)
+	r.expect(counts{verdict.Vanished: 2})
+	r.give(killed, 1, 5)
+	r.giveEnd(killed)
+	r.giveEnd(idle)
+	r.pass(60, r.step)
+	r.expect(nil)
+	r.expectRecords(wire.MsgVanished, 2)
+	r.expectRecords(wire.MsgHeardAgain, 2)
+}
+
+func TestHeartbeatShowsALostTail(t *testing.T) {
+	r, p := jsonRig(t), logged("w1", 5)
+	r.promise(p)
+	r.beat(p, 5)
+	r.beat(p, 5)
+	if s := r.expect(counts{verdict.Lost: 4}); s.Runs[0].Ended {
+		t.Error("a heartbeat ended the run")
+	}
+}
+
+type streamSource struct {
+	source.Source
+	stats source.Stats
+}
+
+func (s streamSource) Stats() *source.Stats { return &s.stats }
+
+func TestNoFalseAlarm(t *testing.T) {
+	for name, trouble := range map[string]func(*rig){
+		"server hangs":      func(r *rig) { r.presence.listening.Store(false) },
+		"connection flaps":  func(r *rig) { r.presence.interrupted.Store(true) },
+		"roll call refused": func(r *rig) { r.presence.mute.Store(true) },
+		"stream full":       func(r *rig) { r.source = streamSource{r.out, source.Stats{MaxBytes: 1 << 30}} },
+		"stream unreadable": func(r *rig) { r.source = streamSource{r.out, source.Stats{Trouble: "no leader"}} },
+		"stream backlog": func(r *rig) {
+			r.source = streamSource{r.out, source.Stats{Committed: r.presence.taken, Last: 1000, Pending: 900}}
+			r.giveForeign("logs.a.b", "x")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, p := jsonRig(t), logged("w1", 1)
+			r.promise(p)
+			r.pass(60, func() { trouble(r); r.step() })
+			r.expectRecords(wire.MsgVanished, 0)
+			r.source = r.out
+			r.presence.mute.Store(false)
+			r.pass(18, r.step)
+			r.expect(counts{verdict.Vanished: 1})
+		})
+	}
+}
+
+func TestVanishesWhileTheQueueIsNeverEmpty(t *testing.T) {
+	r := jsonRig(t)
+	r.promise(logged("w1", 1))
+	r.pass(18, func() { r.step(); r.giveForeign("logs.a.b", "x") })
+	r.expect(counts{verdict.Vanished: 1})
+}
+
+func TestRunThatMovedAwayDoesNotVanish(t *testing.T) {
+	r := jsonRig(t)
+	r.promise(logged("w1", 1))
+	r.close()
+	r = newRigWith(t, Config{Dir: r.at, Handlers: []string{"json://DIR/app.jsonl"}, Apps: []string{"web"}})
+	r.pass(60, r.step)
+	r.expect(nil)
+}

@@ -1,0 +1,181 @@
+package collector
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+func jsonRig(t *testing.T) *rig { return newRig(t, t.TempDir(), "json://DIR/app.jsonl") }
+
+func (r *rig) restart() *rig {
+	r.close()
+	return newRig(r.t, r.at, "json://DIR/app.jsonl")
+}
+
+func logged(worker string, n int) *publisher {
+	p := newPublisher("etl", worker)
+	p.log(n, record.Info, "l", "m")
+	return p
+}
+
+func (r *rig) giveEnd(p *publisher) {
+	last := uint64(len(p.lines))
+	r.queue.Push(incoming(p.subject, header(wire.Batch{Run: p.id.Run, First: last + 1, Last: last, End: true}), nil))
+}
+
+type counts = map[verdict.Cause]uint64
+
+// expect commits what waits, and checks the findings and I9.
+func (r *rig) expect(want counts) Stats {
+	r.t.Helper()
+	r.step()
+	s, got := r.stats(), counts{}
+	for _, f := range s.Verdict.Findings {
+		got[f.Cause] = f.Count
+	}
+	if !maps.Equal(got, want) || s.Written > s.Logged {
+		r.t.Fatalf("%v, %+v; want %v", s.Verdict, s.Totals, want)
+	}
+	return s
+}
+
+func (r *rig) expectRecords(msg string, want int) {
+	r.t.Helper()
+	if got := strings.Count(r.read("app.jsonl"), `"msg":"`+msg+`"`); got != want {
+		r.t.Errorf("%d records %q, want %d", got, msg, want)
+	}
+}
+
+func TestVerdictSurvivesARestart(t *testing.T) {
+	r, p := jsonRig(t), logged("w1", 10)
+	p.lines = append(p.lines, makeLine(p.id, 11, record.Fatal, wire.OwnLogger, wire.OutputMissing))
+	r.give(p, 5, 6)
+	r.give(p, 9, 11)
+	r.giveEnd(p)
+	r.step()
+	r.streamGap(3, "purged")
+	r.event(logdir.Event{Kind: logdir.Deleted, Missing: true})
+	r.event(logdir.Event{Kind: logdir.Renamed})
+	want := counts{verdict.Unseen: 4, verdict.Lost: 2, verdict.StreamGap: 1, verdict.Damaged: 1, verdict.RelayKilled: 1}
+	if s := r.expect(want); s.Written != 5 || s.SinceStart.String() != s.Verdict.String() {
+		t.Errorf("%+v, since the start: %v", s.Totals, s.SinceStart)
+	}
+	if s := r.restart().expect(want); s.Written != 5 || !s.SinceStart.Complete() {
+		t.Errorf("%+v, since the start: %v", s.Totals, s.SinceStart)
+	}
+}
+
+func TestLostJournalProvesNothing(t *testing.T) {
+	r, p := jsonRig(t), logged("w1", 5)
+	r.give(p, 1, 2)
+	r.giveEnd(p)
+	r.expect(counts{verdict.Lost: 3})
+	r.close()
+	if err := os.RemoveAll(filepath.Join(r.at, layout.StateDir)); err != nil {
+		t.Fatal(err)
+	}
+	r.restart().restart().expect(counts{verdict.Unproven: 1})
+}
+
+func TestEvictionKeepsTheCounts(t *testing.T) {
+	for _, closed := range []bool{true, false} {
+		r, idle := jsonRig(t).restart(), logged("idle", 1)
+		r.maxRuns = 128
+		r.give(idle, 1, 1)
+		for range 500 {
+			p := logged("cron", 3)
+			if r.give(p, 1, 3); closed {
+				r.giveEnd(p)
+			}
+			r.step()
+		}
+		r = r.restart()
+		late := logged("cron", 10)
+		r.give(late, 8, 10)
+		r.give(idle, 1, 1) // resent: the oldest run is still known
+		want := counts{verdict.Lost: 7}
+		if !closed {
+			want = counts{verdict.Unseen: 7, verdict.Unfinished: 500}
+		}
+		if s := r.expect(want); s.Written != 1504 || len(s.Runs) > 129 {
+			t.Errorf("closed %v: %+v in %d runs", closed, s.Totals, len(s.Runs))
+		}
+	}
+}
+
+func TestHandoverIsNoLoss(t *testing.T) {
+	r, p := jsonRig(t).restart(), logged("w1", 10)
+	for _, last := range []uint64{6, 10} {
+		b, payload := p.batch(5, last)
+		m := incoming(p.subject, header(b), payload)
+		m.Elsewhere.Last = 6
+		r.queue.Push(m)
+	}
+	r.giveEnd(p)
+	r.expect(nil)
+	if s := r.restart().expect(nil); s.Written != 4 || s.Unseen != 6 || ofRun(r.read("app.jsonl"), p.id.Run) != p.text(7, 8, 9, 10) {
+		t.Errorf("%+v\n%s", s.Totals, r.read("app.jsonl"))
+	}
+}
+
+func TestRejectedRecordsCountOnceUntilTheyArrive(t *testing.T) {
+	r, p := jsonRig(t), logged("w1", 10)
+	for _, last := range []uint64{1, 10, 10} {
+		b, payload := p.batch(1, last)
+		r.queue.Push(incoming("logs.etl.mapped", header(b), payload))
+		if s := r.expect(counts{verdict.Rejected: last}); !strings.Contains(s.Rejecting, "logs.etl.mapped") || !r.answers()[0].RejectsRun() {
+			t.Errorf("rejecting %q", s.Rejecting)
+		}
+		r.look()
+	}
+	r.give(p, 1, 10)
+	if s := r.expect(nil); s.Rejecting != "" {
+		t.Errorf("still rejecting %s", s.Rejecting)
+	}
+	r.expectRecords(wire.MsgRejected, 1)
+}
+
+func TestForeignRequestIsAnsweredAfterTheCommit(t *testing.T) {
+	r := jsonRig(t)
+	r.group.messages = []source.Message{{Subject: "logs.web.n1", Reply: "reply", Data: bytes.Repeat([]byte("{\"msg\":\"hit\"}\n"), 4000)}}
+	if err := r.fill(r.group); err != nil || len(r.out.take()) != 0 {
+		t.Fatalf("answered before the commit, or %v", err)
+	}
+	r.dir.Discard()
+	r.failed(errors.New("disk full"))
+	r.resume()
+	if got := fmt.Sprintf("%s", r.out.take()); got != `[{"committed":4000}]` || r.stats().Foreign != 4000 {
+		t.Errorf("answers %s, %d counted", got, r.stats().Foreign)
+	}
+	r.expectRecords("hit", 4000)
+}
+
+// Nobody has set Diagnostics, and the handler panics only when the collector is closing.
+func TestHandlerPanicIsLogged(t *testing.T) {
+	dir, started := t.TempDir(), make(chan *Collector, 1)
+	closing := sync.OnceFunc(func() { <-(<-started).writer.stopping })
+	c := startServer(t).start(t, Config{Dir: dir, Handlers: []string{"json://" + dir + "/app.jsonl"}, Extra: []UserHandler{
+		{Name: "db", Handle: func(Lines) error { closing(); panic("no table") }},
+	}})
+	started <- c
+	closeNow(t, c)
+	r := &rig{t: t, at: dir}
+	r.expectRecords("log handler panicked", 1)
+	if log := r.read("app.jsonl"); !strings.Contains(log, "panic: no table") || !strings.Contains(log, "verdict_test.go") {
+		t.Errorf("no reason or no stack:\n%s", log)
+	}
+}

@@ -1,0 +1,241 @@
+//go:build unix
+
+package faults
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/freeport"
+	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+// A verdictRig is the real "collector run", asked in every way that a user can.
+type verdictRig struct {
+	t         *testing.T
+	server    *harness.Server
+	collector *harness.Process
+	dir, http string
+}
+
+func newVerdictRig(t *testing.T, delivery, config string) *verdictRig {
+	r := &verdictRig{t: t, dir: filepath.Join(t.TempDir(), "logs"), http: fmt.Sprint("127.0.0.1:", freeport.Get(t))}
+	r.server = harness.StartServer(t, harness.ServerSpec{Store: t.TempDir(), Config: config})
+	r.collector = harness.Start(t, harness.Command{Args: []string{
+		harness.Program(t, "collector"), "run", "--dir", r.dir, "--http", r.http, "--nats-url", r.server.URL, "--delivery", delivery,
+	}})
+	r.await("the start", func(s status.Report) bool { return s.Health() == nil })
+	return r
+}
+
+func (r *verdictRig) await(what string, cond func(status.Report) bool) (s status.Report) {
+	r.t.Helper()
+	harness.Until(r.t, what, func() bool {
+		var err error
+		s, err = status.Target{Address: r.http}.Stats(r.t.Context())
+		return err == nil && cond(s)
+	})
+	return s
+}
+
+func (r *verdictRig) written(n uint64) {
+	r.t.Helper()
+	r.await(fmt.Sprint(n, " records"), func(s status.Report) bool { return s.Written == n })
+}
+
+func (r *verdictRig) worker(url, name string, records int, env ...string) *harness.Worker {
+	w := harness.StartWorker(r.t, name, harness.WorkerSpec{Serve: true, Ledger: r.t.TempDir()}, harness.PlainEnv(url, name, env...))
+	w.Log(records)
+	return w
+}
+
+func (r *verdictRig) command(args ...string) (output string, exit int) {
+	p := harness.Start(r.t, harness.Command{Args: append([]string{harness.Program(r.t, "collector")}, args...)})
+	exit = p.Wait()
+	return p.Output(), exit
+}
+
+func (r *verdictRig) records(msg string) int {
+	text, _ := os.ReadFile(filepath.Join(r.dir, "app.jsonl"))
+	return bytes.Count(text, []byte(`"msg":"`+msg+`"`))
+}
+
+// shows waits for a finding, and expects the same verdict from stats, metrics and the headline of page and top.
+func (r *verdictRig) shows(cause verdict.Cause, count uint64) {
+	r.t.Helper()
+	s := r.await(string(cause), func(s status.Report) bool { return s.Stats.Verdict.Count(cause) >= count })
+	state := string(s.Stats.Verdict.State)
+	if text, ok := s.Headline(); ok || !strings.Contains(text, state) {
+		r.t.Errorf("headline: %s", text)
+	}
+	if out, _ := r.command("stats", "--http", r.http); !strings.Contains(out, "verdict: "+state) {
+		r.t.Errorf("stats:\n%s", out)
+	}
+	answer, err := http.Get("http://" + r.http + "/metrics")
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	defer answer.Body.Close()
+	if metrics, _ := io.ReadAll(answer.Body); !strings.Contains(string(metrics), `logbraid_verdict{state="`+state+`"} 1`) {
+		r.t.Errorf("metrics:\n%s", metrics)
+	}
+}
+
+// ends stops the collector, and expects the same exit code from it and from verify.
+func (r *verdictRig) ends(want int) {
+	r.t.Helper()
+	r.collector.Signal(syscall.SIGTERM)
+	if exit := r.collector.Wait(); exit != want {
+		r.t.Errorf("collector run exits with %d, want %d", exit, want)
+	}
+	if out, exit := r.command("verify", r.dir); exit != want {
+		r.t.Errorf("verify exits with %d, want %d:\n%.2000s", exit, want, out)
+	}
+}
+
+// The purged worker has come and gone meanwhile, so no seq ever shows a gap.
+func TestVerdictStreamPurged(t *testing.T) {
+	t.Parallel()
+	r := newVerdictRig(t, "stream", "")
+	r.worker(r.server.URL, "w1", 200).Finish()
+	r.await("the run's end", func(s status.Report) bool { return s.Written == 200 && s.Active == 0 })
+	r.ends(0)
+	r.worker(r.server.URL, "w2", 1200).Finish()
+	if _, err := r.server.Connect().Request("$JS.API.STREAM.PURGE.LOGS", nil, harness.Guard); err != nil {
+		t.Fatal(err)
+	}
+	r.collector.Relaunch()
+	r.shows(verdict.StreamGap, 1)
+	r.ends(3)
+}
+
+func TestVerdictDirectoryRemoved(t *testing.T) {
+	t.Parallel()
+	r := newVerdictRig(t, "direct", "")
+	w := r.worker(r.server.URL, "w1", 100)
+	w.Flush()
+	r.collector.Pause()
+	if err := os.RemoveAll(r.dir); err != nil {
+		t.Fatal(err)
+	}
+	r.collector.Continue()
+	w.Log(100)
+	w.Finish()
+	r.shows(verdict.Damaged, 1)
+	r.ends(3)
+}
+
+func TestVerdictWorkersVanish(t *testing.T) {
+	long.Costly(t)
+	harness.Both(t, func(t *testing.T, delivery string) {
+		r, buffers := newVerdictRig(t, delivery, ""), t.TempDir()
+		proxy := harness.StartProxy(t, r.server.Addr())
+		idle := r.worker(r.server.URL, "idle", 1)
+		r.written(1)
+		bufferless, buffered := r.worker(proxy.URL(), "bufferless", 1), r.worker(proxy.URL(), "buffered", 1, "LOGBRAID_BUFFER_DIR="+buffers)
+		r.worker(proxy.URL(), "refused", 1)
+		r.written(4)
+		proxy.Close()
+		for _, w := range []*harness.Worker{bufferless, buffered} {
+			w.Log(100)
+			w.Kill()
+		}
+		r.shows(verdict.Vanished, 3)
+		if out, exit := r.command("drain", "--nats-url", r.server.URL, buffers); exit != 0 {
+			t.Fatal(out)
+		}
+		idle.Finish()
+		s := r.await("the drain", func(s status.Report) bool { return s.Written >= 104 && s.Active == 0 })
+		if text, _ := s.Headline(); !strings.Contains(text, "No worker is connected") || !strings.Contains(text, "2 workers vanished") || s.Health() != nil {
+			t.Errorf("headline: %s", text)
+		}
+		r.ends(3)
+		if gone, back := r.records(wire.MsgVanished), r.records(wire.MsgHeardAgain); gone != 3 || back != 1 {
+			t.Errorf("%d vanished, %d heard again", gone, back)
+		}
+	})
+}
+
+func TestVerdictServerOutage(t *testing.T) {
+	long.Only(t)
+	harness.Both(t, func(t *testing.T, delivery string) {
+		r := newVerdictRig(t, delivery, "")
+		idle, witness := r.worker(r.server.URL, "idle", 1), r.worker(r.server.URL, "witness", 1)
+		r.written(2)
+		r.server.Pause()
+		witness.Kill()               // when that is noticed, the other would have been too
+		time.Sleep(22 * time.Second) // the outage
+		r.server.Continue()
+		r.shows(verdict.Vanished, 1)
+		idle.Finish()
+		r.ends(3)
+		if n := r.records(wire.MsgVanished); n != 1 {
+			t.Errorf("%d workers vanished", n)
+		}
+	})
+}
+
+func TestVerdictSubjectMapped(t *testing.T) {
+	harness.Both(t, func(t *testing.T, delivery string) {
+		r, buffers := newVerdictRig(t, delivery, `mappings { "logs.etl.w1": "logs.etl.other" }`), t.TempDir()
+		w := r.worker(r.server.URL, "w1", 10, "LOGBRAID_BUFFER_DIR="+buffers, "LOGBRAID_CLOSE_TIMEOUT=1s")
+		r.shows(verdict.Rejected, 1)
+		if out, exit := r.command("healthcheck", "--dir", r.dir); exit != 1 || !strings.Contains(out, "logs.etl.other") {
+			t.Errorf("healthcheck exits with %d: %s", exit, out)
+		}
+		report := w.Finish()
+		if delivery == "stream" { // JetStream has acknowledged them
+			r.shows(verdict.Rejected, 10)
+		} else if kept, _ := filepath.Glob(filepath.Join(buffers, "*.ring")); len(kept) != 1 || report.Dropped != 0 || !strings.Contains(report.Close, "identity of its run") {
+			t.Errorf("buffers %v, %+v", kept, report)
+		}
+		r.ends(3)
+		if n := r.records(wire.MsgRejected); n != 1 {
+			t.Errorf("%d records about the rejection", n)
+		}
+	})
+}
+
+func TestVerdictManyRunsOfOneWorker(t *testing.T) {
+	t.Parallel()
+	r := newVerdictRig(t, "direct", "")
+	nc := r.server.Connect()
+	run := func(seq uint64) {
+		id := record.Identity{App: "etl", Worker: "cron", Run: wire.NewRun()}
+		line := wire.AppendEnd(wire.AppendTail([]byte(`{"time":"2026-11-21T10:00:00.000000000Z","level":"info","logger":"","msg":"ran"`), id), seq)
+		send := func(b wire.Batch, payload []byte) {
+			b.Run, b.Last, b.CRC = id.Run, seq, wire.Checksum(payload)
+			if err := nc.PublishMsg(&nats.Msg{Subject: "logs.etl.cron", Data: payload, Header: nats.Header{wire.HeaderName: {string(b.AppendHeader(nil))}}}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		send(wire.Batch{First: seq, Oldest: seq, Count: 1}, line)
+		send(wire.Batch{First: seq + 1, End: true}, nil)
+	}
+	for range 4301 {
+		run(1)
+	}
+	r.await("all runs", func(s status.Report) bool { return s.Written == 4301 && s.Active == 0 })
+	r.ends(0)
+	r.collector.Relaunch()
+	r.written(4301)
+	run(11)
+	r.shows(verdict.Lost, 10)
+	r.written(4302)
+	r.ends(3)
+}
