@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/admin/problem"
+	kinds "github.com/logbraid/logbraid/internal/handler"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -20,11 +20,7 @@ import (
 
 // planHandlers checks all handlers, each by itself and against the others.
 func (p *plan) planHandlers(l *problem.List) {
-	urls := p.Handlers
-	if !slices.ContainsFunc(urls, func(u string) bool { return !strings.HasPrefix(strings.ToLower(u), handlerurl.OTLP) }) {
-		dir := (&url.URL{Path: filepath.ToSlash(p.Dir)}).EscapedPath()
-		urls = append([]string{"json://" + dir + "/app.jsonl", "file://" + dir + "/app.log", "console://stderr?level=warn"}, urls...)
-	}
+	urls := handlerurl.WithDefaults(p.Dir, p.Handlers)
 	if len(urls)+len(p.Extra) > maxHandlers {
 		l.Add(settingHandlers, "", fmt.Sprintf("names more than %d handlers", maxHandlers), "")
 		return
@@ -40,7 +36,7 @@ func (p *plan) planHandlers(l *problem.List) {
 		if reason, example := p.checkHandler(&h, owner); reason != "" {
 			l.Add(settingHandlers, h.URL, reason, example)
 		}
-		if h.Kind == handlerurl.OTLP {
+		if h.Target() == kinds.Server {
 			onward = append(onward, h)
 		} else {
 			p.handlers = append(p.handlers, h)
@@ -50,7 +46,7 @@ func (p *plan) planHandlers(l *problem.List) {
 	p.handlers = append(p.handlers, onward...)
 	for _, h := range onward {
 		if p.logFor(h) < 0 {
-			l.Add(settingHandlers, h.URL, "needs a JSON file without placeholders that gets at least the same records", handlerurl.Examples[handlerurl.JSON])
+			l.Add(settingHandlers, h.URL, "needs a JSON file without placeholders that gets at least the same records", "json://logs/app.jsonl")
 		}
 	}
 	for i, u := range p.Extra {
@@ -68,18 +64,20 @@ const stateDir = ".logbraid"
 
 // checkHandler finds what is wrong with a handler URL that reads well, and makes its path relative to the log directory.
 func (p *plan) checkHandler(h *handlerurl.Spec, owner map[string]string) (reason, example string) {
-	example = handlerurl.Examples[h.Kind]
+	kind, _ := kinds.KindOf(h.Kind)
+	example = kind.Example
 	if h.Format != "text" && h.Format != "json" && p.Formats[h.Format] == nil {
 		return fmt.Sprintf("format %q is not known", h.Format), "format=text"
 	}
-	if h.Kind == handlerurl.Console {
+	switch kind.Target {
+	case kinds.Stream:
 		return "", ""
-	}
-	if h.Kind == handlerurl.OTLP {
-		if owner[h.Place] != "" {
-			return "sends to the same address as another handler", example
+	case kinds.Server:
+		key := h.Place + " " + destinationID(*h)
+		if owner[key] != "" {
+			return "sends to the same address as another handler, with the same headers and filters", example
 		}
-		owner[h.Place] = h.URL
+		owner[key] = h.URL
 		return "", ""
 	}
 	path, err := handlerurl.Below(p.dir, h.Place)
@@ -103,20 +101,26 @@ func (p *plan) openHandlers(dir *logdir.Dir, notes *notes) (*router, error) {
 	var l problem.List
 	owner := map[string]int{rejectedName: -1} // no handler's
 	for i, h := range p.handlers {
-		if h.Kind == handlerurl.Console {
+		switch kind, _ := kinds.KindOf(h.Kind); kind.Target {
+		case kinds.Stream:
 			r.add(h.URL, h.Filter, newConsole(i, h, p.consoleFor(h.Place), p))
-			continue
+		case kinds.Server:
+			if len(l) > 0 {
+				continue // the file that it would read may be the one that failed
+			}
+			name := h.URL
+			for n := 2; slices.Contains(r.names, name); n++ { // tenants differ only in what is redacted
+				name = fmt.Sprintf("%s#%d", h.URL, n)
+			}
+			r.add(name, record.Filter{}, newExportHandler(h, r.handlers[p.logFor(h)].(*fileHandler), p, notes))
+		case kinds.Path:
+			f, err := newFileHandler(i, h, dir, owner, notes, p.Formats)
+			if err != nil {
+				l.Add(settingHandlers, h.URL, err.Error(), kind.Example)
+				continue
+			}
+			r.add(h.URL, h.Filter, f)
 		}
-		if h.Kind == handlerurl.OTLP {
-			r.add(h.URL, record.Filter{}, newOTLPHandler(h, r.handlers[p.logFor(h)].(*fileHandler), p, notes))
-			continue
-		}
-		f, err := newFileHandler(i, h, dir, owner, notes, p.Formats)
-		if err != nil {
-			l.Add(settingHandlers, h.URL, err.Error(), handlerurl.Examples[h.Kind])
-			continue
-		}
-		r.add(h.URL, h.Filter, f)
 	}
 	for i, u := range p.Extra {
 		r.add(u.Name, u.Filter, newUserHandler(len(p.handlers)+i, u, notes))

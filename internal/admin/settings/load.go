@@ -3,6 +3,7 @@ package settings
 import (
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"reflect"
 	"regexp"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/handler"
 )
 
 // Source is where settings are read from.
@@ -59,7 +61,7 @@ func Load(from Source, configs ...any) *Loaded {
 			v.Origin = "default"
 			continue
 		}
-		v.Text = v.mask(strings.Join(given[i], " "))
+		v.Text = v.mask(given[i])
 		if v.Kind == "url" && strings.HasPrefix(v.Origin, "--") && strings.Contains(given[i][0], "@") {
 			l.problems.Add(v.Origin, v.Text, "every user of this machine can read a password on the command line, with ps: set "+
 				v.Variable+" instead, or keep it in a file (--nats-password-file, --nats-token-file, --nats-creds)", "")
@@ -133,7 +135,7 @@ func (from Source) resolve(values []Value, env map[string]string) [][]string {
 		if text := env[v.Variable]; given[i] == nil && text != "" {
 			given[i], v.Origin = []string{text}, v.Variable
 			if v.Kind == "urls" {
-				given[i] = strings.Fields(text)
+				given[i] = nonEmpty(strings.Fields(unquote(text)))
 			}
 		}
 		if given[i] != nil {
@@ -184,6 +186,14 @@ func (v *Value) set(given []string) error {
 	}
 	text := given[0]
 	switch {
+	case v.Variable == Prefix+"BUFFER" && strings.EqualFold(text, "unlimited"):
+		text = strconv.Itoa(math.MaxInt)
+	case v.Kind == "file" || v.Kind == "dir":
+		path, err := Path(text)
+		if err != nil {
+			return err
+		}
+		text, v.Text = path, path
 	case v.Kind == "size":
 		size, err := ParseSize(text)
 		if err != nil {
@@ -220,27 +230,19 @@ func (v *Value) set(given []string) error {
 }
 
 // mask hides a secret, and what may be one in a URL.
-func (s Setting) mask(text string) string {
+func (s Setting) mask(given []string) string {
 	switch s.Kind {
 	case "secret":
 		return "xxxxx"
 	case "url":
-		return natsconn.Redact(text)
+		return natsconn.Redact(given[0])
 	case "urls":
-		return MaskURL(text)
+		given = slices.Clone(given)
+		for i, url := range given {
+			given[i] = handler.Redact(url)
+		}
 	}
-	return text
-}
-
-// What an otlp URL may hold that is secret.
-var (
-	user   = regexp.MustCompile(`(?i)(otlps?://)[^/?\s]*@`)
-	header = regexp.MustCompile(`([?&]header=)[^&\s]*`)
-)
-
-// MaskURL hides the secrets of handler URLs.
-func MaskURL(text string) string {
-	return header.ReplaceAllString(user.ReplaceAllString(text, "${1}xxxxx@"), "${1}xxxxx")
+	return strings.Join(given, " ")
 }
 
 var variable = regexp.MustCompile(Prefix + `[A-Z0-9_]+`)

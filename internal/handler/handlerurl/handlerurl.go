@@ -8,12 +8,14 @@
 package handlerurl
 
 import (
-	"encoding/base64"
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
+	"path"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,20 +23,13 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/problem"
 	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/handler"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Setting is what problems are named after: where a program's user gives the URL.
 const Setting = "LOGBRAID_HANDLERS"
-
-// The kinds of handlers, which are the URLs' schemes.
-const (
-	File    = "file"    // one text line per record
-	JSON    = "json"    // the records as they are
-	Console = "console" // standard output or error
-	OTLP    = "otlp"    // other systems, by the OpenTelemetry protocol; otlps with TLS
-)
 
 // A Spec is a handler URL taken apart and checked.
 type Spec struct {
@@ -48,88 +43,123 @@ type Spec struct {
 	Header http.Header        // otlp: sent with each request
 }
 
-// Examples has one URL that works for each kind. Each problem ends in one, or in an option that works.
-var Examples = map[string]string{
-	File:    "file:///var/log/etl/app.log?level=info&rotate=100MiB&keep=7",
-	JSON:    "json://logs/app.jsonl",
-	Console: "console://stderr?level=warn",
-	OTLP:    "otlp://127.0.0.1:4318/v1/logs",
+// Target returns what Place names.
+func (s Spec) Target() handler.Target {
+	kind, _ := handler.KindOf(s.Kind)
+	return kind.Target
 }
 
-// options are the keys of a URL's query: an example, and the kinds for which each has a meaning. A new one also needs a
-// case in set and a row in docs/handlers.md.
-var options = map[string]struct {
-	example string
-	kinds   []string
-}{
-	"level":     {"level=warn", []string{File, JSON, Console, OTLP}},
-	"logger":    {"logger=trades.*", []string{File, JSON, Console, OTLP}},
-	"app":       {"app=etl", []string{File, JSON, Console, OTLP}},
-	"worker":    {"worker=w1,w2", []string{File, JSON, Console, OTLP}},
-	"format":    {"format=text", []string{File, JSON, Console}},
-	"color":     {"color=auto", []string{Console}},
-	"rotate":    {"rotate=100MiB", []string{File, JSON}},
-	"every":     {"every=24h", []string{File, JSON}},
-	"keep":      {"keep=7", []string{File, JSON}},
-	"max_age":   {"max_age=30d", []string{File, JSON}},
-	"max_total": {"max_total=10GiB", []string{File, JSON}},
-	"compress":  {"compress=zstd", []string{File, JSON}},
-	"header":    {"header=api-key:secret", []string{OTLP}},
+// Readable reports whether the handler writes one JSON file, which exports and alerts can follow.
+func (s Spec) Readable() bool {
+	return s.Kind == handler.JSON && s.Format == "json" && !HasPlaceholders(s.Place)
 }
 
-// Parse reads a handler URL. It touches no file. The error is a problem.List with everything that is wrong.
+// Covers reports whether the handler is Readable and gets every record at a level and above.
+func (s Spec) Covers(level record.Level) bool {
+	f := s.Filter
+	return s.Readable() && f.Level <= max(level, record.Trace) && len(f.Loggers)+len(f.Apps)+len(f.Workers) == 0
+}
+
+// WithDefaults adds the default handlers of a log directory, unless urls name a file or a console.
+func WithDefaults(dir string, urls []string) []string {
+	for _, u := range urls {
+		if kind, known := handler.KindOf(u); known && kind.Target != handler.Server {
+			return urls
+		}
+	}
+	dir = (&url.URL{Path: filepath.ToSlash(dir)}).EscapedPath()
+	if strings.HasPrefix(dir, "~") { // as a program has named it
+		dir = "./" + dir
+	}
+	return append([]string{"json://" + dir + "/app.jsonl", "file://" + dir + "/app.log", "console://stderr?level=warn"}, urls...)
+}
+
+// examples has a value that works for each option. A new one also needs a case in set and a row in docs/handlers.md.
+var examples = map[string]string{
+	"level": "warn", "logger": "trades.*", "app": "etl", "worker": "w1,w2", "format": "text", "color": "auto",
+	"rotate": "100MiB", "every": "24h", "keep": "7", "max_age": "30d", "max_total": "10GiB", "compress": "zstd",
+	"header": "api-key:secret",
+}
+
+// Parse reads a handler URL. It opens no file. The error is a problem.List with everything that is wrong, and no secret.
 func Parse(text string) (Spec, error) {
 	var l problem.List
-	scheme, rest, _ := strings.Cut(text, ":")
-	text = settings.MaskURL(text)
-	s := Spec{URL: text, Kind: strings.ToLower(scheme), Format: "text", Color: "auto"}
-	if s.Kind == OTLP+"s" {
-		s.Kind = OTLP
-	}
-	example, known := Examples[s.Kind]
-	if !known {
-		l.Add(Setting, text, "has no known kind: console, file, json or otlp", Examples[JSON])
+	kind, known := handler.KindOf(text)
+	s := Spec{URL: handler.Redact(text), Kind: kind.Name, Format: kind.Format, Color: "auto"}
+	switch {
+	case !known:
+		var names []string
+		for _, k := range handler.Kinds {
+			names = append(names, k.Name)
+		}
+		reason := "has no known kind: " + strings.Join(names[:len(names)-1], ", ") + " or " + names[len(names)-1]
+		if s.URL == handler.Redacted {
+			reason += "; a space separates handlers, so write one inside a URL as %20"
+		}
+		l.Add(Setting, s.URL, reason, "json://logs/app.jsonl")
+		return s, l
+	case handler.SecondURL(text) > 0:
+		l.Add(Setting, s.URL, "holds two URLs; separate handlers with a space, or repeat the flag", kind.Example)
 		return s, l
 	}
 	// By hand and not with url.Parse: in file://logs/{logger}.log the first directory stands where a
 	// URL has its host, and a host may neither hold a brace nor be case sensitive.
+	scheme, rest, _ := strings.Cut(text, ":")
 	place, query, _ := strings.Cut(strings.TrimPrefix(rest, "//"), "?")
 	var err error
+	switch kind.Target {
+	case handler.Path:
+		err = s.setPath(place)
+	case handler.Server:
+		err = s.setAddress(kind, scheme, place)
+	case handler.Stream:
+		if s.Place = cmp.Or(place, "stderr"); s.Place != "stderr" && s.Place != "stdout" {
+			err = fmt.Errorf("writes to %q, which is neither stdout nor stderr", s.Place)
+		}
+	}
+	if err != nil {
+		l.Add(Setting, s.URL, err.Error(), kind.Example)
+	}
+	s.setOptions(kind, query, &l)
+	return s, l.Err()
+}
+
+func (s *Spec) setPath(place string) (err error) {
 	if s.Place, err = url.PathUnescape(place); err != nil {
-		l.Add(Setting, text, err.Error(), example)
+		return err
 	}
-	switch s.Kind {
-	case Console:
-		if s.Place == "" {
-			s.Place = "stderr"
+	if strings.HasPrefix(s.Place, "~/") {
+		dir, name := path.Split(s.Place)
+		if dir, err = settings.Path(dir); err != nil {
+			return err
 		}
-		if s.Place != "stderr" && s.Place != "stdout" {
-			l.Add(Setting, text, fmt.Sprintf("writes to %q, which is neither stdout nor stderr", s.Place), example)
-		}
-	case OTLP:
-		if err := s.setAddress(scheme, place); err != nil {
-			l.Add(Setting, text, err.Error(), example)
-		}
-	case JSON:
-		s.Format = "json"
-		fallthrough
-	default:
-		if reason := checkPath(s.Place); reason != "" {
-			l.Add(Setting, text, reason, example)
-		}
+		s.Place = filepath.ToSlash(dir) + name
 	}
+	if reason := checkPath(s.Place); reason != "" {
+		return errors.New(reason)
+	}
+	return nil
+}
+
+// setOptions reads a URL's query. A problem quotes only what the redacted URL shows.
+func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 	values, err := url.ParseQuery(query)
 	if err != nil {
-		l.Add(Setting, text, "options: "+err.Error(), example)
+		l.Add(Setting, s.URL, "options: write % as %25 and ; as %3B", kind.Example)
 	}
+	_, redacted, _ := strings.Cut(s.URL, "?")
+	shown, _ := url.ParseQuery(redacted)
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		o, known := options[key]
 		switch {
-		case !known:
-			l.Add(Setting, text, fmt.Sprintf("option %q is not one of %s", key, optionsOf(s.Kind)), example)
+		case !handler.IsOption(key):
+			if !shown.Has(key) {
+				key = handler.Redacted
+			}
+			names := strings.Join(slices.Sorted(slices.Values(kind.Options)), ", ")
+			l.Add(Setting, s.URL, fmt.Sprintf("option %q is not one of %s", key, names), kind.Example)
 			continue
-		case !slices.Contains(o.kinds, s.Kind):
-			l.Add(Setting, text, fmt.Sprintf("option %q has no meaning for %s", key, s.Kind), example)
+		case !slices.Contains(kind.Options, key):
+			l.Add(Setting, s.URL, fmt.Sprintf("option %q has no meaning for %s", key, s.Kind), kind.Example)
 			continue
 		}
 		for _, value := range values[key] {
@@ -137,21 +167,13 @@ func Parse(text string) (Spec, error) {
 				continue
 			}
 			if err := s.set(key, value); err != nil {
-				l.Add(Setting, text, key+": "+err.Error(), o.example)
+				if err != errHeader && !slices.Contains(shown[key], value) {
+					err = errors.New("is not valid; separate options with &")
+				}
+				l.Add(Setting, s.URL, key+": "+err.Error(), key+"="+examples[key])
 			}
 		}
 	}
-	return s, l.Err()
-}
-
-func optionsOf(kind string) string {
-	var names []string
-	for _, name := range slices.Sorted(maps.Keys(options)) {
-		if slices.Contains(options[name].kinds, kind) {
-			names = append(names, name)
-		}
-	}
-	return strings.Join(names, ", ")
 }
 
 // set reads the value of one option.
@@ -184,37 +206,11 @@ func (s *Spec) set(key, value string) (err error) {
 			err = fmt.Errorf("%q is not a number of files", value)
 		}
 	case "header":
-		name, content, ok := strings.Cut(value, ":")
-		if !ok || name == "" {
-			return errors.New("is not a name, a colon and a value")
-		}
-		if s.Header == nil {
-			s.Header = http.Header{}
-		}
-		s.Header.Add(name, strings.TrimSpace(content))
+		err = s.addHeader(value)
 	case "compress":
 		s.Files.Compress, err = logdir.ParseCompression(value)
 	}
 	return err
-}
-
-// setAddress makes Place of an otlp URL.
-func (s *Spec) setAddress(scheme, place string) error {
-	u, err := url.Parse("http" + strings.ToLower(scheme)[len(OTLP):] + "://" + place)
-	if err != nil || u.Hostname() == "" {
-		return errors.New("names no server")
-	}
-	if u.User != nil {
-		password, _ := u.User.Password()
-		credentials := base64.StdEncoding.EncodeToString([]byte(u.User.Username() + ":" + password))
-		s.Header = http.Header{"Authorization": {"Basic " + credentials}}
-		u.User = nil
-	}
-	if strings.Trim(u.Path, "/") == "" {
-		u.Path = "/v1/logs"
-	}
-	s.Place = u.String()
-	return nil
 }
 
 // addPatterns collects patterns: several in one value, separated by commas, or the option several times.

@@ -12,36 +12,37 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/handler"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 func TestParse(t *testing.T) {
 	for url, want := range map[string]Spec{
-		"console://stderr?level=warn&color=always": {Kind: Console, Place: "stderr", Format: "text", Color: "always", Filter: record.Filter{Level: record.Warn}},
-		"console://stdout?format=json":             {Kind: Console, Place: "stdout", Format: "json", Color: "auto"},
-		"console:":                                 {Kind: Console, Place: "stderr", Format: "text", Color: "auto"},
-		"json://logs/app.jsonl":                    {Kind: JSON, Place: "logs/app.jsonl", Format: "json", Color: "auto"},
-		"json:///var/log/etl/app.jsonl":            {Kind: JSON, Place: "/var/log/etl/app.jsonl", Format: "json", Color: "auto"},
-		"json:app.jsonl":                           {Kind: JSON, Place: "app.jsonl", Format: "json", Color: "auto"},
-		"JSON://Logs/{logger}.jsonl":               {Kind: JSON, Place: "Logs/{logger}.jsonl", Format: "json", Color: "auto"},
-		"file://{app}/{worker}.log?format=mine":    {Kind: File, Place: "{app}/{worker}.log", Format: "mine", Color: "auto"},
-		"otlp://h:4318?level=warn":                 {Kind: OTLP, Place: "http://h:4318/v1/logs", Format: "text", Color: "auto", Filter: record.Filter{Level: record.Warn}},
+		"console://stderr?level=warn&color=always": {Kind: handler.Console, Place: "stderr", Format: "text", Color: "always", Filter: record.Filter{Level: record.Warn}},
+		"console://stdout?format=json":             {Kind: handler.Console, Place: "stdout", Format: "json", Color: "auto"},
+		"console:":                                 {Kind: handler.Console, Place: "stderr", Format: "text", Color: "auto"},
+		"json://logs/app.jsonl":                    {Kind: handler.JSON, Place: "logs/app.jsonl", Format: "json", Color: "auto"},
+		"json:///var/log/etl/app.jsonl":            {Kind: handler.JSON, Place: "/var/log/etl/app.jsonl", Format: "json", Color: "auto"},
+		"json:app.jsonl":                           {Kind: handler.JSON, Place: "app.jsonl", Format: "json", Color: "auto"},
+		"JSON://Logs/{logger}.jsonl":               {Kind: handler.JSON, Place: "Logs/{logger}.jsonl", Format: "json", Color: "auto"},
+		"file://{app}/{worker}.log?format=mine":    {Kind: handler.File, Place: "{app}/{worker}.log", Format: "mine", Color: "auto"},
+		"otlp://h:4318?level=warn":                 {Kind: handler.OTLP, Place: "http://h:4318/v1/logs", Format: "text", Color: "auto", Filter: record.Filter{Level: record.Warn}},
 		"OTLPS://h/v1?header=api-key:a%20b&header=X-Org:%201": {
-			Kind: OTLP, Place: "https://h/v1", Format: "text", Color: "auto", URL: "OTLPS://h/v1?header=xxxxx&header=xxxxx",
+			Kind: handler.OTLP, Place: "https://h/v1", Format: "text", Color: "auto", URL: "OTLPS://h/v1?header=xxxxx&header=xxxxx",
 			Header: http.Header{"Api-Key": {"a b"}, "X-Org": {"1"}},
 		},
 		"otlp://me:pa%40ss@h/": {
-			Kind: OTLP, Place: "http://h/v1/logs", Format: "text", Color: "auto", URL: "otlp://xxxxx@h/",
+			Kind: handler.OTLP, Place: "http://h/v1/logs", Format: "text", Color: "auto", URL: "otlp://xxxxx@h/",
 			Header: http.Header{"Authorization": {"Basic bWU6cGFAc3M="}},
 		},
-		"file://a%20b%3fc.log": {Kind: File, Place: "a b?c.log", Format: "text", Color: "auto"},
+		"file://a%20b%3fc.log": {Kind: handler.File, Place: "a b?c.log", Format: "text", Color: "auto"},
 		"file:///l/app.log?level=INFO&rotate=100MiB&every=24h&keep=7&max_age=30d&max_total=10GiB&compress=zstd": {
-			Kind: File, Place: "/l/app.log", Format: "text", Color: "auto", Filter: record.Filter{Level: record.Info},
+			Kind: handler.File, Place: "/l/app.log", Format: "text", Color: "auto", Filter: record.Filter{Level: record.Info},
 			Files: logdir.FileOptions{Rotate: 100 << 20, Every: 24 * time.Hour, Keep: 7, MaxAge: 30 * 24 * time.Hour, MaxTotal: 10 << 30, Compress: logdir.Zstd},
 		},
 		"json://x.jsonl?logger=trades.*,orders&logger=!trades.test&app=etl&worker=w1,w2&level=&compress=none": {
-			Kind: JSON, Place: "x.jsonl", Format: "json", Color: "auto",
+			Kind: handler.JSON, Place: "x.jsonl", Format: "json", Color: "auto",
 			Filter: record.Filter{Loggers: []string{"trades.*", "orders", "!trades.test"}, Apps: []string{"etl"}, Workers: []string{"w1", "w2"}},
 		},
 	} {
@@ -104,14 +105,14 @@ func TestParseProblems(t *testing.T) {
 }
 
 func TestExamplesAreValid(t *testing.T) {
-	for kind, example := range Examples {
-		if s, err := Parse(example); err != nil || s.Kind != kind {
-			t.Errorf("%s: %+v, %v", example, s, err)
+	for _, kind := range handler.Kinds {
+		if s, err := Parse(kind.Example); err != nil || s.Kind != kind.Name {
+			t.Errorf("%s: %+v, %v", kind.Example, s, err)
 		}
-	}
-	for name, o := range options {
-		if _, err := Parse(strings.Split(Examples[o.kinds[0]], "?")[0] + "?" + o.example); err != nil || !strings.HasPrefix(o.example, name+"=") {
-			t.Errorf("%s: %v", o.example, err)
+		for _, name := range kind.Options {
+			if _, err := Parse(strings.Split(kind.Example, "?")[0] + "?" + name + "=" + examples[name]); err != nil || examples[name] == "" {
+				t.Errorf("%s: %v", name, err)
+			}
 		}
 	}
 }
@@ -122,13 +123,13 @@ func TestHandlersPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, o := range options {
-		if !strings.Contains(string(text), "| `"+name+"` | `"+o.example+"` |") {
-			t.Errorf("docs/handlers.md has no row for %s with %s", name, o.example)
+	for name, example := range examples {
+		if !strings.Contains(string(text), "| `"+name+"` | `"+name+"="+example+"` |") {
+			t.Errorf("docs/handlers.md has no row for %s with %s", name, example)
 		}
 	}
-	if n := strings.Count(string(text), "\n| `"); n != len(options)+len(Examples) {
-		t.Errorf("docs/handlers.md has %d rows for %d options and %d kinds", n, len(options), len(Examples))
+	if n := strings.Count(string(text), "\n| `"); n != len(examples)+len(handler.Kinds) {
+		t.Errorf("docs/handlers.md has %d rows for %d options and %d kinds", n, len(examples), len(handler.Kinds))
 	}
 	for url := range strings.Lines(strings.Split(string(text), "```")[1]) {
 		if url = strings.TrimSpace(url); url != "" {
@@ -162,8 +163,8 @@ func TestBelow(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	for _, example := range Examples {
-		f.Add(example)
+	for _, kind := range handler.Kinds {
+		f.Add(kind.Example)
 	}
 	f.Add("file://logs/{logger}/{app}.log?rotate=1MiB&every=1d&max_age=2w&logger=a.**,!b&worker=w?")
 	f.Add("json:///a%2fb.jsonl?level=%57ARN&keep=999999999999")

@@ -17,7 +17,7 @@ import (
 // It is written by hand: the module of the messages' own package requires gRPC.
 type request struct {
 	b       []byte
-	records int
+	fields []pair // of the record that is being added
 	now     uint64 // when the request was begun
 
 	app, worker, logger string
@@ -57,11 +57,6 @@ const (
 // severities are the levels as the data model numbers them.
 var severities = [len(jsonline.LevelNames)]uint64{0, 1, 5, 9, 13, 17, 21, 22}
 
-// names are those that the semantic conventions have for keys of ours.
-var names = map[string]string{
-	"error": "exception.message", "stack": "exception.stacktrace", "host": "host.name", "pid": "process.pid",
-}
-
 func (r *request) reset() {
 	*r = request{b: r.b[:0], now: uint64(time.Now().UnixNano())}
 }
@@ -90,7 +85,6 @@ func (r *request) add(line []byte) {
 		r.bytes(1, head.Logger)
 		r.close(at)
 	}
-	r.records++
 	at := r.open(scopeRecord)
 	var t time.Time
 	_ = t.UnmarshalText(head.Time)
@@ -98,21 +92,30 @@ func (r *request) add(line []byte) {
 	r.fixed(recordObserved, r.now)
 	r.varint(recordSeverity, severities[head.Level])
 	r.bytes(recordSeverityText, jsonline.Bytes(jsonline.LevelNames[head.Level]))
+	r.fields = r.fields[:0]
 	for key, value := range jsonline.Fields(line) {
 		switch string(key) {
 		case "time", "level", "logger", "app", "worker", "run", "seq":
 		case "msg":
 			r.value(recordBody, value)
-		case "trace_id":
-			r.id(recordTraceID, 16, key, value)
-		case "span_id":
-			r.id(recordSpanID, 8, key, value)
 		default:
-			r.field(recordAttribute, key, value)
+			r.fields = append(r.fields, pair{jsonline.Unescape(key), value})
+		}
+	}
+	for _, f := range r.fields {
+		switch key := attributeKey(f.key, r.fields); {
+		case string(key) == "trace_id":
+			r.id(recordTraceID, 16, key, f.value)
+		case string(key) == "span_id":
+			r.id(recordSpanID, 8, key, f.value)
+		case string(f.key) == "stack" && len(f.value) > maxStack:
+			r.attribute(recordAttribute, string(key), cutStack([]byte(jsonline.Text(f.value))))
+		default:
+			r.field(recordAttribute, key, f.value)
 		}
 	}
 	uid := append(append([]byte(nil), tail.Run...), '-')
-	r.attribute(recordAttribute, "log.record.uid", strconv.AppendUint(uid, tail.Seq, 10))
+	r.attribute(recordAttribute, uidKey, strconv.AppendUint(uid, tail.Seq, 10))
 	r.close(at)
 }
 
@@ -178,13 +181,10 @@ func (r *request) attribute(field protowire.Number, key string, text []byte) {
 	r.close(at)
 }
 
-// field appends a key, given as in JSON but for its quotes, and its JSON value.
+// field appends a key and its JSON value.
 func (r *request) field(field protowire.Number, key, value []byte) {
 	at := r.open(field)
-	if name := names[string(key)]; name != "" && field == recordAttribute {
-		key = jsonline.Bytes(name)
-	}
-	r.bytes(keyValueKey, jsonline.Unescape(key))
+	r.bytes(keyValueKey, key)
 	r.value(keyValueValue, value)
 	r.close(at)
 }
@@ -203,7 +203,7 @@ func (r *request) value(field protowire.Number, v []byte) {
 	case '{':
 		object := r.open(valueObject)
 		for key, value := range jsonline.Fields(v) {
-			r.field(1, key, value)
+			r.field(1, jsonline.Unescape(key), value)
 		}
 		r.close(object)
 	case '[':

@@ -1,0 +1,35 @@
+//go:build unix
+
+package settings
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+func TestQuotesAndTildeInPaths(t *testing.T) {
+	t.Setenv("HOME", "/home/me")
+	t.Chdir(t.TempDir())
+	if err := os.MkdirAll("~/old", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for given, want := range map[string]string{
+		`"my logs"`: "my logs", `'~/logs'`: "/home/me/logs", "~/logs": "/home/me/logs", "a~b/it's": "a~b/it's",
+		"~/old": "~/old", // an existing log stays where it is
+		`"logs`: "error: quote", `""`: "error: empty", "~bob/logs": "error: ~user",
+	} {
+		var c struct {
+			Dir string `envconfig:"LOGBRAID_DIR"`
+			CA  string `envconfig:"LOGBRAID_NATS_CA"`
+		}
+		err := Load(Source{Environ: []string{"LOGBRAID_DIR=" + given, "LOGBRAID_NATS_CA=" + given}}, &c).Check()
+		if reason, refused := strings.CutPrefix(want, "error: "); refused {
+			if err == nil || !strings.Contains(err.Error(), reason) {
+				t.Errorf("%s: %v, want %s", given, err, want)
+			}
+		} else if err != nil || c.Dir != want || c.CA != want {
+			t.Errorf("%s: %+v, %v, want %s", given, c, err, want)
+		}
+	}
+}

@@ -1,0 +1,210 @@
+package export
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/handler"
+)
+
+const (
+	timeout      = 30 * time.Second // for one request
+	maxAnswer    = 64 << 10
+	maxReason    = 300
+	maxRedirects = 5
+	minSecret    = 4 // bytes; shorter values, such as tenant 1, would redact ordinary words
+)
+
+// An Endpoint is where a Client posts.
+type Endpoint struct {
+	URL       string
+	Header    http.Header       // every value counts as a secret
+	SecretURL bool              // so do path and query, as in a webhook's
+	Transport http.RoundTripper // nil: the network
+}
+
+// A Client posts to one endpoint, from one goroutine. Its errors hold neither the URL nor a secret.
+type Client struct {
+	Endpoint
+	// Reason extracts the message from a failure's body; nil: the body is text.
+	Reason func(Response) []byte
+
+	http    http.Client
+	redact  *strings.Replacer
+	dropped atomic.Bool
+}
+
+// A Response is what the receiver answered.
+type Response struct {
+	ContentType string
+	Body        []byte
+}
+
+// IsPage reports whether the body is a web page, such as a proxy's sign-in form.
+func (r Response) IsPage() bool { return strings.HasPrefix(http.DetectContentType(r.Body), "text/html") }
+
+// An Answer is a failure that the receiver has stated. Any other error means that it could not be reached.
+type Answer struct {
+	Status     int
+	Reason     string
+	RetryAfter time.Duration
+}
+
+func (a Answer) Error() string {
+	return strings.TrimSuffix(fmt.Sprintf("%d %s: %s", a.Status, http.StatusText(a.Status), a.Reason), ": ")
+}
+
+// answerOf returns the zero Answer if there was none.
+func answerOf(err error) Answer {
+	a, _ := errors.AsType[Answer](err)
+	return a
+}
+
+// NewClient connects to nothing yet. It honours HTTPS_PROXY and the system's certificate store.
+func NewClient(e Endpoint) *Client {
+	c := &Client{Endpoint: e, redact: redactor(e)}
+	if e.Transport == nil {
+		e.Transport = c.watchedTransport()
+	}
+	c.http = http.Client{Transport: e.Transport, Timeout: timeout, CheckRedirect: sameServer}
+	return c
+}
+
+// sameServer follows only redirects that keep the body and the server. After 301, 302 and 303 net/http would send a GET, whose
+// success means nothing; and it passes all but a few well-known headers on to any host.
+func sameServer(next *http.Request, via []*http.Request) error {
+	from, to := via[len(via)-1].URL, next.URL
+	upgrade := to.Scheme == "https" && to.Port() == ""
+	if next.Method != http.MethodPost || len(via) > maxRedirects || to.Host != from.Host || to.Scheme != from.Scheme && !upgrade {
+		return http.ErrUseLastResponse
+	}
+	return nil
+}
+
+var markup = regexp.MustCompile(`(?is)<head.*?</head>|<[^>]*>`)
+
+// Post sends one request; content has the headers that describe the body. A nil error means that the POST itself got a 2xx.
+func (c *Client) Post(ctx context.Context, content http.Header, body []byte) (Response, error) {
+	defer c.dropped.Store(false)
+	q, err := http.NewRequestWithContext(ctx, http.MethodPost, c.URL, bytes.NewReader(body))
+	if err != nil {
+		return Response{}, errors.New("the address is not a URL")
+	}
+	maps.Copy(q.Header, c.Header)
+	maps.Copy(q.Header, content)
+	response, err := c.http.Do(q)
+	if err != nil {
+		return Response{}, errors.New(c.Redact(cmp.Or(errors.Unwrap(err), err).Error())) // the outer error quotes the URL
+	}
+	defer response.Body.Close()
+	r := Response{ContentType: response.Header.Get("Content-Type")}
+	if r.Body, err = io.ReadAll(io.LimitReader(response.Body, maxAnswer)); err != nil {
+		return r, fmt.Errorf("read the response: %w", err)
+	}
+	a := Answer{Status: response.StatusCode, RetryAfter: parseRetryAfter(response.Header.Get("Retry-After"))}
+	switch redirected := response.Request != nil && response.Request.Response != nil; {
+	case a.Status/100 == 2 && redirected && r.IsPage():
+		a.Reason = "redirected to a web page; check the address and the credentials"
+	case a.Status/100 == 2:
+		return r, nil
+	case a.Status/100 == 3:
+		a.Reason = "redirect not followed; check the address and the credentials"
+	case r.IsPage():
+		a.Reason = c.Redact(markup.ReplaceAllString(string(r.Body), " "))
+	case c.Reason != nil:
+		a.Reason = c.Redact(string(c.Reason(r)))
+	default:
+		a.Reason = c.Redact(string(r.Body))
+	}
+	return r, a
+}
+
+// Redact makes one short line of what a receiver has said. Servers echo paths and credentials.
+func (c *Client) Redact(said string) string {
+	return text.Clip(strings.Join(strings.Fields(strings.ToValidUTF8(c.redact.Replace(said), "")), " "), maxReason)
+}
+
+func redactor(e Endpoint) *strings.Replacer {
+	var secrets []string
+	for _, values := range e.Header {
+		for _, v := range values {
+			secrets = append(secrets, v, v[strings.IndexByte(v, ' ')+1:])
+			if basic, ok := strings.CutPrefix(v, "Basic "); ok {
+				pair, _ := base64.StdEncoding.DecodeString(basic)
+				secrets = append(secrets, strings.SplitN(string(pair), ":", 2)...)
+			}
+		}
+	}
+	if u, err := url.Parse(e.URL); err == nil && e.SecretURL {
+		password, _ := u.User.Password()
+		secrets = append(secrets, password, u.RequestURI(), u.Path, path.Base(u.Path))
+		for part := range strings.SplitSeq(u.Path, "/") {
+			if strings.ContainsFunc(part, func(r rune) bool { return r < 'a' }) { // not a word such as "hooks"
+				secrets = append(secrets, part)
+			}
+		}
+		for _, values := range u.Query() {
+			secrets = append(secrets, values...)
+		}
+	}
+	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) })
+	var pairs []string
+	for _, s := range secrets {
+		if len(s) >= minSecret {
+			pairs = append(pairs, s, handler.Redacted)
+		}
+	}
+	return strings.NewReplacer(pairs...)
+}
+
+// Dropped reports whether the receiver has closed its connection since the last request, as it does when it is killed.
+func (c *Client) Dropped() bool { return c.dropped.Load() }
+
+// Close releases the connection.
+func (c *Client) Close() { c.http.CloseIdleConnections() }
+
+// watchedTransport is the program's default transport, with connections that set c.dropped.
+func (c *Client) watchedTransport() http.RoundTripper {
+	t, ok := http.DefaultTransport.(*http.Transport)
+	if !ok || t.DialContext == nil {
+		return http.DefaultTransport
+	}
+	dial := t.DialContext
+	t = t.Clone()
+	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return watchedConn{conn, &c.dropped}, nil
+	}
+	return t
+}
+
+// A watchedConn relies on net/http, which keeps a Read pending on an idle connection.
+type watchedConn struct {
+	net.Conn
+	dropped *atomic.Bool
+}
+
+func (c watchedConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if err != nil && !errors.Is(err, net.ErrClosed) {
+		c.dropped.Store(true)
+	}
+	return n, err
+}

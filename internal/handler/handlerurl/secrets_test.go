@@ -1,0 +1,58 @@
+package handlerurl
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/admin/settings"
+)
+
+// shown returns everything that is printed about a value of the variable: by "collector config", in errors, and as names.
+func shown(value string) (text string, refused bool) {
+	var c struct {
+		Handlers []string `envconfig:"LOGBRAID_HANDLERS"`
+	}
+	text = settings.Load(settings.Source{Environ: []string{Setting + "=" + value}}, &c).Values[0].Text
+	for _, url := range append(c.Handlers, value) { // a flag passes it whole
+		s, err := Parse(url)
+		if text += fmt.Sprintln("\n", s.URL, err); err == nil {
+			text += s.Place
+		}
+		refused = refused || err != nil
+	}
+	return text, refused
+}
+
+func TestMistypedURLsShowNoSecret(t *testing.T) {
+	for _, value := range []string{
+		"otlp://me:ZZ/ZZ@h", "otlp://me:123/ZZ@h", "otlp://me:ZZ?ZZ@h", "otlp://me:ZZ#ZZ@h", "otlp://me:a%ZZ@h", "otlp://me:ZZ ZZ@h", "otlp://me:ZZ/v1",
+		"https://me:ZZ@h/v1/logs", "otpl://me:ZZ@h", "me:ZZ@h:4318", "otlp:/me:ZZ@h", "https://h/services/ZZ", `"otlp://me:ZZ@h`,
+		"otlp://h?header=Authorization:ApiKey ZZ", "otlp://h?headers=key:ZZ", "otlp://h?Header=key:ZZ", "otlp://h?header=ZZ", "otlp://h?ZZ",
+		"otlp://h?header=key:ZZ&ZZ=", "otlp://h?header=key:a%ZZ", "otlp://h?header=key:a;ZZ", "otlp://h?header=Bearer%20ZZ:ZZ", "otlp://h?header:key=ZZ",
+		"otlp://h/v1&header=key:ZZ", "otlp://h/v1&header=key:a@ZZ", "otlp://h?level=warn?header=key:ZZ", "otlp://h?api-key=ZZ",
+		"json://a.jsonl,otlp://me:ZZ@h", "json://a.jsonl?level=warn,otlp://h?header=key:ZZ", "json://a.jsonl?header=key:ZZ",
+	} {
+		if text, refused := shown(value); !refused || strings.Contains(text, "ZZ") {
+			t.Errorf("%s: refused: %v\n%s", value, refused, text)
+		}
+	}
+}
+
+func TestAnyCharacterInASecret(t *testing.T) {
+	for c := ' '; c <= '~'; c++ {
+		for _, form := range []string{"otlps://me:ZZ%cZZ@h:443/v1?level=warn", "otlps://h/v1?header=key:ZZ%cZZ&level=warn"} {
+			if text, _ := shown(fmt.Sprintf(form, c)); strings.Contains(text, "ZZ") {
+				t.Errorf("%q:\n%s", c, text)
+			}
+		}
+	}
+}
+
+func TestHomeInAHandlersPath(t *testing.T) {
+	t.Setenv("HOME", "/home/me")
+	t.Setenv("USERPROFILE", "/home/me")
+	if s, err := Parse("json://~/logs/{app}.jsonl"); err != nil || s.Place != "/home/me/logs/{app}.jsonl" {
+		t.Errorf("%q, %v", s.Place, err)
+	}
+}

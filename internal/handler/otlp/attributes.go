@@ -1,0 +1,58 @@
+package otlp
+
+import (
+	"bytes"
+	"encoding/hex"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+const (
+	// Loki refuses a record whose attributes exceed 64 KB in all.
+	maxStack = 48 << 10
+	cutMark  = "\n... cut; the log file has the whole stack ...\n"
+
+	uidKey = "log.record.uid"
+)
+
+// names are those that the semantic conventions have for keys of ours.
+var names = map[string]string{
+	"error": "exception.message", "stack": "exception.stacktrace", "host": "host.name", "pid": "process.pid",
+}
+
+// A pair is a key, unescaped, and its JSON value.
+type pair struct{ key, value []byte }
+
+// attributeKey returns the key under which one of a record's fields is sent. The protocol wants keys to be unique.
+func attributeKey(key []byte, fields []pair) []byte {
+	taken := func(name string) bool {
+		return name == uidKey || slices.ContainsFunc(fields, func(f pair) bool { return string(f.key) == name })
+	}
+	var name string
+	switch usual := names[string(key)]; {
+	case usual != "" && !taken(usual):
+		return jsonline.Bytes(usual)
+	case string(key) == uidKey:
+		name = "field." + uidKey
+	case !slices.ContainsFunc(key, alphanumeric):
+		name = "field_" + hex.EncodeToString(key) // Loki turns all other characters into '_', and refuses a request with such a name
+	default:
+		return key
+	}
+	for taken(name) {
+		name += "_"
+	}
+	return []byte(name)
+}
+
+func alphanumeric(c byte) bool { return '0' <= c && c <= '9' || 'a' <= c|0x20 && c|0x20 <= 'z' }
+
+// cutStack removes the middle of a long stack: Go names the cause first, Python last.
+func cutStack(stack []byte) []byte {
+	if len(stack) <= maxStack {
+		return stack
+	}
+	return bytes.ToValidUTF8(slices.Concat(stack[:maxStack/2], []byte(cutMark), stack[len(stack)-maxStack/2:]), nil)
+}

@@ -1,0 +1,98 @@
+package handler
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Redacted stands in for a secret.
+const Redacted = "xxxxx"
+
+var (
+	anyScheme = regexp.MustCompile(`[A-Za-z]+://`)
+	fileName  = regexp.MustCompile(`^[\w./{}-]*\.(log|jsonl?|txt)$`)
+	hostPort  = regexp.MustCompile(`^(\[[\w:.%]+\]|[\pL\d_.-]*)(:\d{0,5})?$`)
+	optionKey = regexp.MustCompile(`^[A-Za-z_-]{1,12}$`)
+)
+
+// Redact returns one handler URL without its secrets. A mistyped URL has them in unexpected places, and a space cuts a secret
+// into a "URL" of its own, so Redact keeps the parts that it recognises as harmless and hides the rest.
+func Redact(url string) string {
+	kind, known := KindOf(url)
+	scheme := anyScheme.FindStringIndex(url)
+	switch {
+	case known && kind.Target != Server:
+		if at := SecondURL(url); at > 0 {
+			return Redact(url[:at]) + Redact(url[at:])
+		}
+		place, query, found := strings.Cut(url, "?")
+		if !found {
+			return url
+		}
+		return place + "?" + redactOptions(query)
+	case url == "" || fileName.MatchString(url):
+		return url
+	case scheme == nil || strings.Trim(url[:scheme[0]], `"'`) != "":
+		return Redacted
+	}
+	head, rest := url[:scheme[1]], url[scheme[1]:]
+	place, query, hasQuery := strings.Cut(rest, "?")
+	if key, _, _ := strings.Cut(query, "="); strings.Contains(query, "@") && !IsOption(key) {
+		return head + Redacted // the '?' may be part of a password
+	}
+	if at := strings.LastIndexByte(place, '@'); at >= 0 {
+		if strings.Contains(place[:at], "header") {
+			return head + Redacted // the '@' may be part of a header
+		}
+		head, place = head+Redacted+"@", place[at+1:]
+	}
+	host, path, hasPath := strings.Cut(place, "/")
+	if !hostPort.MatchString(host) {
+		return head + Redacted
+	}
+	// The path of a URL that is no handler's may be a webhook's secret.
+	if path != "" && (!known && !fileName.MatchString(path) || strings.ContainsAny(path, "=& ") || anyScheme.MatchString(path)) {
+		path = Redacted
+	}
+	if head += host; hasPath {
+		head += "/" + path
+	}
+	if hasQuery {
+		head += "?" + redactOptions(query)
+	}
+	return head
+}
+
+// SecondURL returns where another URL begins before a URL's first secret, as when a comma separates two; 0 if none does.
+func SecondURL(url string) int {
+	for _, key := range secretOptions {
+		url, _, _ = strings.Cut(url, key+"=")
+	}
+	for _, at := range anyScheme.FindAllStringIndex(url, -1) {
+		if at[0] > 0 && at[1]-at[0] > len("C://") {
+			return at[0]
+		}
+	}
+	return 0
+}
+
+func redactOptions(query string) string {
+	options := strings.Split(query, "&")
+	afterSecret := false // a secret may hold an '&'
+	for i, option := range options {
+		key, value, pair := strings.Cut(option, "=")
+		switch {
+		case option == "":
+			continue
+		case IsOption(key) && !slices.Contains(secretOptions, key) && !strings.Contains(value, "=") && !anyScheme.MatchString(value):
+			continue
+		case IsOption(key), pair && !afterSecret && optionKey.MatchString(key):
+			options[i] = key + "=" + Redacted
+		default:
+			options[i] = Redacted
+		}
+		afterSecret = true
+	}
+	return strings.Join(options, "&")
+}

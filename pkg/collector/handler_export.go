@@ -1,0 +1,73 @@
+package collector
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	kinds "github.com/logbraid/logbraid/internal/handler"
+	"github.com/logbraid/logbraid/internal/handler/export"
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
+	"github.com/logbraid/logbraid/internal/handler/otlp"
+	"github.com/logbraid/logbraid/internal/store/logdir"
+)
+
+// sinks has the protocol of each kind of handler that names a server.
+var sinks = map[string]func(export.Endpoint) export.Sink{
+	kinds.OTLP: otlp.NewSink,
+}
+
+// exportHandler sends records to another system. It takes none from the writer: it learns of commits, and reads the log's JSON file.
+type exportHandler struct {
+	log *logdir.File
+	*export.Exporter
+}
+
+func newExportHandler(h handlerurl.Spec, log *fileHandler, p *plan, notes *notes) *exportHandler {
+	shared := slices.ContainsFunc(p.handlers, func(o handlerurl.Spec) bool {
+		return stateName(o) == stateName(h) && destinationID(o) != destinationID(h)
+	})
+	return &exportHandler{log.only, export.Start(export.Config{
+		Sink: sinks[h.Kind](export.Endpoint{URL: h.Place, Header: h.Header}),
+		Name: strings.ToUpper(h.Kind), To: h.Place, Filter: h.Filter, Dir: p.dir, File: log.path,
+		State: filepath.Join(p.dir, stateDir, stateName(h)), ID: destinationID(h), Shared: shared,
+		Report: notes.report, Diagnostics: notes.log,
+	}, log.only.Committed())}
+}
+
+// stateName leaves out the scheme, so that turning on TLS keeps the cursor.
+func stateName(h handlerurl.Spec) string {
+	_, address, _ := strings.Cut(h.Place, "://")
+	return h.Kind + "-" + logdir.FileName(address)
+}
+
+// destinationID distinguishes handlers with one address. It is too short to give a header's secret away.
+func destinationID(h handlerurl.Spec) string {
+	f := h.Filter
+	return fmt.Sprintf("%.4x", sha256.Sum256(fmt.Appendln(nil, h.Place, h.Header, f.Level, f.Loggers, f.Apps, f.Workers)))
+}
+
+// logFor returns which handler writes the JSON file that an export can read, or -1: one that gets at least the same records.
+func (p *plan) logFor(h handlerurl.Spec) int {
+	return slices.IndexFunc(p.handlers, func(o handlerurl.Spec) bool { return o.Covers(h.Filter.Level) })
+}
+
+func (h *exportHandler) take(*group, []byte, int, *run) error { return nil }
+
+func (h *exportHandler) committed(*group) { h.Committed(h.log.Committed()) }
+
+func (h *exportHandler) stats() HandlerStats {
+	s := h.Stats()
+	return HandlerStats{
+		Records: s.Records, Bytes: s.Bytes, Skipped: s.Refused, Errors: s.Errors,
+		Missed: s.Missed, Behind: s.Behind.Seconds(), Unsent: s.Unsent, Failure: s.Failure,
+	}
+}
+
+func (h *exportHandler) close(ctx context.Context) error {
+	h.Close(ctx)
+	return nil
+}
