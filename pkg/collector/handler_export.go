@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/handler/export"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/handler/otlp"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 )
 
@@ -33,7 +33,7 @@ func newExportHandler(h handlerurl.Spec, log *fileHandler, p *plan, notes *notes
 	return &exportHandler{log.only, export.Start(export.Config{
 		Sink: sinks[h.Kind](export.Endpoint{URL: h.Place, Header: h.Header}),
 		Name: strings.ToUpper(h.Kind), To: h.Place, Filter: h.Filter, Dir: p.dir, File: log.path,
-		State: filepath.Join(p.dir, stateDir, stateName(h)), ID: destinationID(h), Shared: shared,
+		State: layout.State(p.dir, stateName(h)), ID: destinationID(h), Shared: shared,
 		Report: notes.report, Diagnostics: notes.log,
 	}, log.only.Committed())}
 }
@@ -41,7 +41,7 @@ func newExportHandler(h handlerurl.Spec, log *fileHandler, p *plan, notes *notes
 // stateName leaves out the scheme, so that turning on TLS keeps the cursor.
 func stateName(h handlerurl.Spec) string {
 	_, address, _ := strings.Cut(h.Place, "://")
-	return h.Kind + "-" + logdir.FileName(address)
+	return h.Kind + "-" + layout.FileName(address)
 }
 
 // destinationID distinguishes handlers with one address. It is too short to give a header's secret away.

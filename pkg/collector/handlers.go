@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/problem"
 	kinds "github.com/logbraid/logbraid/internal/handler"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -59,9 +60,6 @@ func (p *plan) planHandlers(l *problem.List) {
 	}
 }
 
-// stateDir is where logdir keeps lock and journal, in the log directory.
-const stateDir = ".logbraid"
-
 // checkHandler finds what is wrong with a handler URL that reads well, and makes its path relative to the log directory.
 func (p *plan) checkHandler(h *handlerurl.Spec, owner map[string]string) (reason, example string) {
 	kind, _ := kinds.KindOf(h.Kind)
@@ -85,7 +83,7 @@ func (p *plan) checkHandler(h *handlerurl.Spec, owner map[string]string) (reason
 		return err.Error(), h.Kind + "://" + filepath.ToSlash(filepath.Join(p.dir, filepath.Base(h.Place)))
 	}
 	h.Place = path
-	if top, _, _ := strings.Cut(path, "/"); path == rejectedName || top == stateDir {
+	if top, _, _ := strings.Cut(path, "/"); path == rejectedName || top == layout.StateDir {
 		return "names a file of the collector's own", example
 	}
 	if other := owner[path]; other != "" {

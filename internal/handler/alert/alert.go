@@ -1,7 +1,7 @@
 // Package alert tells people what went wrong in a log: each group once, and again when it comes back after an hour of
 // silence. It reads the log's files, so it cannot hold up the writer.
 //
-// .logbraid/alerts.json holds the groups and the place up to which they count the log. A new start goes on from there.
+// Its state file holds the groups and the place up to which they count the log. A new start goes on from there.
 package alert
 
 import (
@@ -10,13 +10,15 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/handler/export"
 	"github.com/logbraid/logbraid/internal/query/overview"
-	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -29,7 +31,8 @@ const (
 	sendTime = 10 * time.Second // for one attempt
 
 	readTime   = 50 * time.Millisecond // of each second; in a flood the alerts come late, and the writer is not slowed
-	lastChance = 5 * time.Second       // how long Close reads, and then how long it sends
+	lastChance = export.Patience       // how long Close reads, and then how long it waits for a message
+	maxFinal   = 5                     // attempts of Close; more messages at once would flood a channel
 )
 
 // Config says who is told of what.
@@ -37,7 +40,7 @@ type Config struct {
 	To          string       // a URL or a shell command
 	Level       record.Level // this one and above; zero: warn
 	Stats       func() collector.Stats
-	Diagnostics *slog.Logger
+	Diagnostics *slog.Logger // nil: standard error
 }
 
 // An Alert reads along from Start to Close. Its goroutine owns the fields, then Close.
@@ -48,14 +51,17 @@ type Alert struct {
 	end  chan struct{}
 	done chan struct{}
 
-	tail   *reader.Tail // nil: there is no log yet
-	file   string       // that tail reads, below dir
-	groups *overview.Groups
-	saved  time.Time
-	due    time.Time     // when the next message leaves; zero: there is nothing to tell
-	quiet  time.Time     // before it nothing is sent
-	retry  time.Duration // after the next failure
-	said   string        // the last trouble with reading
+	tail      *reader.Tail // nil: there is no log yet
+	file      string       // that tail reads, below dir
+	handler   int          // that writes it; -1: none does
+	groups    *overview.Groups
+	earlier   []overview.Group // see regroup
+	saved     time.Time
+	due       time.Time // when the next message leaves; zero: there is nothing to tell
+	quiet     time.Time // before it nothing is sent
+	backoff   export.Backoff
+	throttled time.Time // the end of the webhook's Retry-After
+	said      string    // the last trouble with reading
 }
 
 // Start reads the log of a running collector.
@@ -63,9 +69,25 @@ func Start(cfg Config) *Alert { return start(cfg, sender(cfg.To)) }
 
 func start(cfg Config, send func(ctx context.Context, text string) error) *Alert {
 	cfg.Level = cmp.Or(cfg.Level, record.Warn)
+	if cfg.Diagnostics == nil { // nobody watches a log whose alerts fail in silence
+		cfg.Diagnostics = slog.New(slog.NewTextHandler(os.Stderr, nil))
+	}
+	stats := cfg.Stats()
 	a := &Alert{
-		Config: cfg, dir: cfg.Stats().Dir, send: send, end: make(chan struct{}), done: make(chan struct{}),
-		groups: overview.NewGroups(cfg.Level), retry: gather,
+		Config: cfg, dir: stats.Dir, send: send, end: make(chan struct{}), done: make(chan struct{}),
+		groups: overview.NewGroups(cfg.Level), backoff: export.Backoff{First: 2 * gather, Max: maxRetry},
+	}
+	var urls []string
+	for _, h := range stats.Handlers {
+		urls = append(urls, h.Name)
+	}
+	var whole bool
+	if a.handler, whole = source(urls, cfg.Level); !whole {
+		fields := []any{"add", "json://" + filepath.ToSlash(a.dir) + "/errors.jsonl?level=" + cfg.Level.String()}
+		if a.handler >= 0 {
+			fields = append(fields, "reading", urls[a.handler])
+		}
+		a.Diagnostics.Warn("some alerts can never fire: no JSON file gets all records at the alert level", fields...)
 	}
 	go a.run()
 	return a
@@ -80,9 +102,22 @@ func (a *Alert) Close() {
 	if a.trouble(err); errors.Is(err, context.DeadlineExceeded) {
 		more = `the end of the log was too long to read; see "collector errors"`
 	}
-	if a.tail != nil {
-		a.tell(lastChance, more)
-		a.tail.Close()
+	if a.tail == nil {
+		return
+	}
+	defer a.tail.Close()
+	// Go on while messages arrive. Wait only for a webhook that has said how long, and not past lastChance.
+	for sent := 0; sent < maxFinal && time.Until(a.throttled) <= lastChance && (more != "" || len(a.news()) > 0); sent++ {
+		time.Sleep(time.Until(a.throttled))
+		if a.tell(lastChance, more) {
+			more = ""
+		} else if !a.throttled.After(time.Now()) {
+			break
+		}
+	}
+	a.save("")
+	if n := len(slices.Concat(a.news()...)); n > 0 {
+		a.Diagnostics.Warn("alerts are pending; the next start on this log directory sends them", "unsent", n)
 	}
 }
 
@@ -116,25 +151,17 @@ func (a *Alert) trouble(err error) {
 
 // read counts the records that are committed, as far as it gets in the time.
 func (a *Alert) read(limit time.Duration) error {
-	if a.tail == nil {
-		path, err := reader.Find(a.dir)
-		if err != nil {
-			return err
-		}
-		path, _ = filepath.Rel(a.dir, path) // it is below dir
-		a.file = filepath.ToSlash(path)
+	if a.handler < 0 {
+		return nil
 	}
-	handlers := a.Stats().Handlers
-	i := slices.IndexFunc(handlers, func(h collector.HandlerStats) bool { return h.File == a.file })
-	if i < 0 {
-		return errors.New("no handler writes " + a.file)
-	}
-	committed := logdir.Place(handlers[i].To)
+	h := a.Stats().Handlers[a.handler]
+	committed := layout.Place(h.To)
 	if a.tail == nil {
 		if committed.Generation == 0 {
 			return nil
 		}
-		a.load(logdir.Place(handlers[i].From))
+		a.file = h.File
+		a.load(layout.Place(h.From))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
@@ -149,7 +176,9 @@ func (a *Alert) read(limit time.Duration) error {
 		} else if err != nil {
 			return err
 		}
-		a.groups.Add(line)
+		if g := a.groups.Add(line); g != nil && g.Count == 1 {
+			a.inherit(g)
+		}
 	}
 }
 
@@ -173,12 +202,12 @@ func (a *Alert) news() (lines [][]*overview.Group) {
 }
 
 // tell sends one message, if there is something to tell. It notes that first: after a crash the message must not come twice.
-func (a *Alert) tell(limit time.Duration, lastLine string) {
+func (a *Alert) tell(limit time.Duration, lastLine string) (ok bool) {
 	defer a.save("")
 	a.due = time.Time{}
 	text, told := message(a.news())
 	if text = strings.TrimSpace(text + "\n" + lastLine); text == "" {
-		return
+		return true
 	}
 	for _, g := range told {
 		g.Told = true
@@ -188,12 +217,14 @@ func (a *Alert) tell(limit time.Duration, lastLine string) {
 	defer cancel()
 	err := a.send(ctx, text)
 	if err == nil {
-		a.quiet, a.retry = time.Now().Add(between), gather
-		return
+		a.quiet = time.Now().Add(between)
+		a.backoff.Reset()
+		return true
 	}
 	for _, g := range told {
 		g.Told = false
 	}
-	a.Diagnostics.Warn("could not send an alert; it will be tried again", "error", err)
-	a.due, a.retry = time.Now().Add(a.retry), min(2*a.retry, maxRetry)
+	a.Diagnostics.Warn("could not send an alert; retrying", "error", err)
+	a.due, a.throttled = time.Now().Add(a.backoff.Next(err)), time.Now().Add(export.RetryAfter(err))
+	return false
 }

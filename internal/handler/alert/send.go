@@ -1,98 +1,68 @@
 package alert
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"os/exec"
-	"slices"
+	"regexp"
 	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/text"
-	"github.com/logbraid/logbraid/internal/query/overview"
+	"github.com/logbraid/logbraid/internal/handler"
+	"github.com/logbraid/logbraid/internal/handler/export"
 )
-
-const (
-	maxMessage = 1850 // bytes; Discord takes 2,000 characters
-	maxLine    = 400
-)
-
-// message says what is new, for people. It returns the groups that have found room in it.
-func message(news [][]*overview.Group) (string, []*overview.Group) {
-	var b strings.Builder
-	for i, alike := range news {
-		g := alike[0]
-		_, line, _ := strings.Cut(g.Example, " ") // without its time
-		if g.Count > 1 {
-			line = fmt.Sprintf("%d times in %s on %s: %s", g.Count, inWords(g.Last.Sub(g.First)), g.Who(), line)
-		}
-		line = text.Clip(text.Printable(g.App)+": "+line, maxLine)
-		if len(alike) > 1 {
-			line += fmt.Sprintf(" (and %d more groups of this logger)", len(alike)-1)
-		}
-		if b.Len()+len(line) > maxMessage {
-			return b.String() + fmt.Sprintf(`and %d more; "collector errors" lists them`, len(news)-i), slices.Concat(news[:i]...)
-		}
-		b.WriteString(line + "\n")
-	}
-	return strings.TrimSuffix(b.String(), "\n"), slices.Concat(news...)
-}
-
-func inWords(d time.Duration) string {
-	switch {
-	case d < 1500*time.Millisecond:
-		return "a second"
-	case d < 2*time.Minute:
-		return fmt.Sprintf("%.0f seconds", d.Seconds())
-	case d < 2*time.Hour:
-		return fmt.Sprintf("%.0f minutes", d.Minutes())
-	}
-	return fmt.Sprintf("%.0f hours", d.Hours())
-}
 
 // sender returns what delivers a message: to a webhook, or to a command on its standard input.
-func sender(to string) func(ctx context.Context, text string) error {
-	if strings.HasPrefix(to, "http://") || strings.HasPrefix(to, "https://") {
-		return func(ctx context.Context, text string) error { return post(ctx, to, text) }
+func sender(to string) func(ctx context.Context, message string) error {
+	if to = strings.TrimSpace(to); !webhook.MatchString(to) {
+		return func(ctx context.Context, message string) error { return runCommand(ctx, to, message) }
 	}
-	return func(ctx context.Context, text string) error {
-		c := exec.CommandContext(ctx, "sh", "-c", to)
-		c.Stdin = strings.NewReader(text + "\n")
-		c.WaitDelay = time.Second // what the command has started may keep its output open
-		if out, err := c.CombinedOutput(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
-			return fmt.Errorf("run the command: %w: %s", err, bytes.TrimSpace(out[:min(len(out), 300)]))
+	client := export.NewClient(export.Endpoint{URL: to, SecretURL: true})
+	return func(ctx context.Context, message string) error {
+		defer client.Close() // the next message is a minute away at least
+		if _, err := client.Post(ctx, http.Header{"Content-Type": {"application/json"}}, payload(message)); err != nil {
+			return fmt.Errorf("call the webhook: %w", err)
 		}
 		return nil
 	}
 }
 
-// escape keeps a record from calling people together: Slack takes <!channel> for a command, Mattermost @channel.
-var escape = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "@", "@\u200b")
+// maybeSecret is what a failing command may repeat of its arguments: a URL, or a word as long as a key.
+var maybeSecret = regexp.MustCompile(`\w+://\S+|[\w+-]{16,}`)
 
-// post sends what Slack and Mattermost (text) and Discord (content) take.
-func post(ctx context.Context, url, text string) error {
-	body, err := json.Marshal(map[string]any{
-		"text": escape.Replace(text), "content": text, "allowed_mentions": map[string]any{"parse": []string{}},
+func runCommand(ctx context.Context, command, message string) error {
+	c := exec.CommandContext(ctx, "sh", "-c", command)
+	c.Stdin = strings.NewReader(message + "\n")
+	c.WaitDelay = time.Second // what the command has started may keep its output open
+	out, err := c.CombinedOutput()
+	if err == nil || errors.Is(err, exec.ErrWaitDelay) {
+		return nil
+	}
+	said := maybeSecret.ReplaceAllStringFunc(strings.TrimSpace(string(out)), func(word string) string {
+		if strings.Contains(word, "://") || strings.Contains(command, word) {
+			return handler.Redacted
+		}
+		return word
 	})
-	if err != nil {
-		return err
-	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-	r.Header.Set("Content-Type", "application/json")
-	resp, err := http.DefaultClient.Do(r)
-	if err != nil {
-		return fmt.Errorf("call the webhook: %w", errors.Unwrap(err)) // without the URL, which is a secret
-	}
-	resp.Body.Close()
-	if resp.StatusCode >= 300 {
-		return fmt.Errorf("the webhook answered %s", resp.Status)
-	}
-	return nil
+	return fmt.Errorf("run the command: %w: %s", err, text.Clip(said, 300))
+}
+
+// escape is for Slack, which reads <!channel>, <url|label> and bare URLs even in a code block, and for Mattermost's @channel.
+var escape = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "@", "@\u200b", "://", ":\u200b//")
+
+const suppressEmbeds = 1 << 2 // a message flag of Discord
+
+// payload is what Slack and Mattermost (text) and Discord (content) take. The message is a code block that it cannot close:
+// its backticks become look-alikes.
+func payload(message string) []byte {
+	block := "```\n" + strings.ReplaceAll(message, "`", "\u02cb") + "\n```"
+	body, _ := json.Marshal(map[string]any{
+		"text": escape.Replace(block), "parse": "none", "unfurl_links": false, "unfurl_media": false,
+		"content": block, "allowed_mentions": map[string]any{"parse": []string{}}, "flags": suppressEmbeds,
+	})
+	return body
 }

@@ -1,16 +1,12 @@
 package alert
 
 import (
-	"encoding/json"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/handler/export"
 	"github.com/logbraid/logbraid/internal/query/overview"
-	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -21,58 +17,51 @@ const version = 1
 type state struct {
 	Version int              `json:"version"`
 	File    string           `json:"file"`
-	Place   logdir.Place     `json:"place"`
+	Place   reader.Cursor    `json:"place"`
 	Groups  []overview.Group `json:"groups"`
 	Sending string           `json:"sending,omitempty"` // a message that is on its way
+
+	Rules   int              `json:"rules"`             // overview.Rules by which Groups were formed
+	Earlier []overview.Group `json:"earlier,omitempty"` // see regroup
 
 	Told []overview.Group `json:"told,omitempty"` // version 0 has these instead of Groups, and no Place
 }
 
-func (a *Alert) path() string { return filepath.Join(a.dir, ".logbraid", "alerts.json") }
+func (a *Alert) path() string { return layout.State(a.dir, layout.Alerts) }
 
 // load goes on where the last start has ended. Without its state it begins where this start has begun to write.
-func (a *Alert) load(began logdir.Place) {
+func (a *Alert) load(began layout.Place) {
 	var s state
-	text, err := os.ReadFile(a.path())
-	if err == nil {
-		err = json.Unmarshal(text, &s)
-	}
-	if err == nil && s.Version > version {
-		err = fmt.Errorf("version %d is of a newer logbraid", s.Version)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := export.Load(a.path(), version, &s); err != nil {
 		a.Diagnostics.Warn("cannot read which alerts were sent; each group counts as new", "error", err)
 		s = state{}
 	}
 	if s.Sending != "" {
 		a.Diagnostics.Warn("the last start ended while it sent an alert; it may not have arrived", "alert", s.Sending)
 	}
-	for i := range s.Told {
-		s.Told[i].Told = true
+	for _, g := range s.Told {
+		g.Told = true
+		s.Groups = append(s.Groups, g)
 	}
-	for _, g := range append(s.Groups, s.Told...) {
-		a.groups.Put(&g)
+	if a.earlier = s.Earlier; s.Rules != overview.Rules {
+		a.regroup(s.Groups)
+	} else {
+		for _, g := range s.Groups {
+			a.groups.Put(&g)
+		}
 	}
 	if s.File != a.file {
-		s.Place = began
-	} else if s.Place.Generation == began.Generation {
-		s.Place.Offset = min(s.Place.Offset, began.Offset) // a power cut may have taken the rest
+		s.Place = reader.Cursor{Place: began}
 	}
-	a.tail = reader.NewTail(filepath.Join(a.dir, a.file), record.Filter{Level: a.Level}, s.Place)
+	a.tail = export.Resume(filepath.Join(a.dir, a.file), record.Filter{Level: a.Level}, s.Place, began)
 	a.save("")
 }
 
 func (a *Alert) save(sending string) {
 	a.saved = time.Now()
 	groups, _ := a.groups.List()
-	text, err := json.Marshal(state{Version: version, File: a.file, Place: a.tail.Place, Groups: groups, Sending: sending})
-	if err == nil {
-		temporary := a.path() + ".tmp"
-		if err = os.WriteFile(temporary, text, 0o600); err == nil {
-			err = os.Rename(temporary, a.path())
-		}
-	}
-	if err != nil {
-		a.Diagnostics.Warn("cannot note which alerts were sent; a new start may send them again", "error", err)
+	s := state{Version: version, File: a.file, Place: a.tail.Cursor(), Groups: groups, Sending: sending, Rules: overview.Rules, Earlier: a.earlier}
+	if err := export.Save(a.path(), s); err != nil {
+		a.Diagnostics.Warn("cannot save which alerts were sent; a restart may send them again", "error", err)
 	}
 }

@@ -7,13 +7,13 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Resume reads the JSON file at path from a saved cursor. began is where this start of the collector began to write.
-func Resume(path string, f record.Filter, saved reader.Cursor, began logdir.Place) *reader.Tail {
+func Resume(path string, f record.Filter, saved reader.Cursor, began layout.Place) *reader.Tail {
 	if saved.Generation == began.Generation && saved.Offset > began.Offset {
 		saved = reader.Cursor{Place: began} // a power cut took the rest; what is written there now is new
 	}

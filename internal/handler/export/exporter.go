@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -9,10 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/admin/progress"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
-	"github.com/logbraid/logbraid/internal/admin/progress"
 )
 
 const (
@@ -82,7 +83,7 @@ type Exporter struct {
 	batch    batch
 	limit    int // bytes of a batch
 	backoff  Backoff
-	window window
+	window   window
 	accepted time.Time // when records were last settled
 	probes   int       // since then
 
@@ -94,14 +95,14 @@ type Exporter struct {
 	reported, warned, failed time.Time
 
 	mu        sync.Mutex
-	committed logdir.Place
+	committed layout.Place
 	stats     Stats
 	complete  time.Time // when the receiver last had all of the log
-	final bool // Close was called
+	final     bool      // Close was called
 }
 
 // Start begins to send. committed is how far the log is; nothing may be written to it before Start returns.
-func Start(c Config, committed logdir.Place) *Exporter {
+func Start(c Config, committed layout.Place) *Exporter {
 	ctx, end := context.WithCancel(context.Background())
 	e := &Exporter{
 		Config: c, committed: committed, limit: maxBatch, backoff: Backoff{First: 200 * time.Millisecond, Max: time.Minute},
@@ -116,7 +117,7 @@ func Start(c Config, committed logdir.Place) *Exporter {
 }
 
 // Committed says how far the log is. It does not wait.
-func (e *Exporter) Committed(p logdir.Place) {
+func (e *Exporter) Committed(p layout.Place) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.committed = p
@@ -138,7 +139,7 @@ func (e *Exporter) update(change func(*Stats)) {
 }
 
 // horizon returns how far the log is committed, and whether that is its end.
-func (e *Exporter) horizon() (committed logdir.Place, final bool) {
+func (e *Exporter) horizon() (committed layout.Place, final bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.committed, e.final
@@ -175,7 +176,7 @@ func (e *Exporter) run(ctx context.Context) {
 }
 
 // step settles one batch, and reports whether more may be waiting.
-func (e *Exporter) step(ctx context.Context, committed logdir.Place) (more bool, err error) {
+func (e *Exporter) step(ctx context.Context, committed layout.Place) (more bool, err error) {
 	if more = len(e.batch.lines) > 0; !more {
 		if more, err = e.fill(ctx, committed); err != nil && len(e.batch.lines) == 0 {
 			return false, err
@@ -195,7 +196,7 @@ func (e *Exporter) step(ctx context.Context, committed logdir.Place) (more bool,
 }
 
 // fill reads the next batch, and reports false at the end of the log.
-func (e *Exporter) fill(ctx context.Context, committed logdir.Place) (more bool, err error) {
+func (e *Exporter) fill(ctx context.Context, committed layout.Place) (more bool, err error) {
 	b := &e.batch
 	for b.buffer = b.buffer[:0]; len(b.buffer) < e.limit; e.read++ {
 		line, err := e.tail.Next(ctx, committed)
@@ -205,7 +206,7 @@ func (e *Exporter) fill(ctx context.Context, committed logdir.Place) (more bool,
 			return true, err
 		}
 		if safe := &e.window.safe.cursor; safe.Generation == 0 { // the first record of all: a file deleted from now on is missed
-			*safe = reader.Cursor{Place: logdir.Place{Generation: e.tail.Cursor().Generation}}
+			*safe = reader.Cursor{Place: layout.Place{Generation: e.tail.Cursor().Generation}}
 			e.save()
 		}
 		b.buffer = append(b.buffer, line...)

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/reader"
 )
 
@@ -139,7 +139,7 @@ func (c Config) statePath() string {
 }
 
 // load reads the state. Without one, everything that there is of the log is sent.
-func (e *Exporter) load(committed logdir.Place) {
+func (e *Exporter) load(committed layout.Place) {
 	e.State = e.statePath()
 	if err := Load(e.State, version, &e.state); err != nil {
 		e.Diagnostics.Warn("cannot read the export cursor; exporting the whole log", "to", e.To, "error", err)

@@ -22,7 +22,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -83,7 +83,7 @@ type log struct {
 	dir   string
 	text  []byte
 	seq   uint64
-	place logdir.Place
+	place layout.Place
 	*Exporter
 }
 
@@ -111,7 +111,7 @@ func (l *log) write() {
 	if err := os.WriteFile(filepath.Join(l.dir, "app.jsonl"), l.text, 0o600); err != nil {
 		l.t.Fatal(err)
 	}
-	l.place = logdir.Place{Generation: max(1, l.place.Generation), Offset: int64(len(l.text))}
+	l.place = layout.Place{Generation: max(1, l.place.Generation), Offset: int64(len(l.text))}
 	l.Committed(l.place)
 }
 
@@ -203,7 +203,7 @@ func TestExporter(t *testing.T) {
 
 // What a power cut took from the log was sent. What stands there now is new.
 func TestPlaceBehindTheEnd(t *testing.T) {
-	l := &log{server: &server{t: t}, dir: t.TempDir(), place: logdir.Place{Generation: 7, Offset: 300}}
+	l := &log{server: &server{t: t}, dir: t.TempDir(), place: layout.Place{Generation: 7, Offset: 300}}
 	if err := os.WriteFile(filepath.Join(l.dir, "state"), []byte(`{"generation":7,"offset":500}`), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -3,6 +3,9 @@
 //
 //	group.go, groups.go  records that say the same thing
 //	fold.go              what of a message is compared
+//	message.go           message, stack and HTTP status of a record
+//	normalize.go         dates, units and lists
+//	stack.go             what of a stack trace is compared
 //	activity.go          records by level and by worker, over time
 //	watch.go             both, of a running log
 //	table.go             as text for people

@@ -43,7 +43,7 @@ func errorType(r *record.Record) string {
 	}
 	stack := strings.TrimSpace(r.Stack)
 	if strings.HasPrefix(stack, "Traceback") { // Python names it last, others first
-		stack = stack[strings.LastIndexByte(stack, '\n')+1:]
+		stack = lastLine(stack)
 	}
 	stack, _, _ = strings.Cut(stack, "\n")
 	for _, text := range []string{r.Error, r.Msg, stack} {
@@ -87,6 +87,9 @@ func fold(dst []byte, text string) []byte {
 		core := strings.TrimRight(rest, ")]}>,;:.!?")
 		dst = append(dst, word[:len(word)-len(rest)]...)
 		dst = append(append(dst, foldWord(core)...), rest[len(core):]...)
+		if bytes.HasSuffix(dst, []byte(" #, #, #,")) || bytes.HasSuffix(dst, []byte(" # # # #")) { // a long list must not reach the cut
+			dst = dst[:bytes.LastIndexByte(dst, ' ')]
+		}
 		if len(dst) > begin+maxText { // cut after folding, so that a longer value does not move the cut
 			return bytes.ToValidUTF8(dst[:begin+maxText], nil)
 		}

@@ -11,7 +11,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Group is records that say the same thing: of one app, logger, level and type of error, and with the same words but for values.
+// Rules numbers the rules by which records are grouped. Saved groups of other rules need a migration.
+const Rules = 1
+
+// Silence is how long a group must be absent to count as new again.
+const Silence = time.Hour
+
+// A Group is the records of one bug. With a stack trace that names an error, they have one app, error type, causes and frames.
+// Otherwise they have one app, logger, level and type of error, and the same words but for values.
 type Group struct {
 	ID     string       `json:"id"` // the same in each reading of a log
 	App    string       `json:"app"`
@@ -19,6 +26,10 @@ type Group struct {
 	Level  record.Level `json:"level"`
 	Type   string       `json:"type,omitempty"` // of the error, such as KeyError
 	Text   string       `json:"text"`           // message and error, with # for a value and * for a word that varies
+
+	Status int    `json:"status,omitempty"` // of HTTP
+	Where  string `json:"where,omitempty"`  // the innermost of the application's frames
+	Trace  string `json:"trace,omitempty"`  // fingerprint of the stack
 
 	Count   uint64    `json:"count"`
 	First   time.Time `json:"first"`
@@ -44,7 +55,6 @@ type Group struct {
 }
 
 const (
-	silence    = time.Hour
 	maxNames   = 50
 	maxRuns    = 8
 	maxExample = 1000 // bytes
@@ -56,7 +66,19 @@ func (g *Group) What() string {
 	if !strings.Contains(g.Text, g.Type) {
 		what += " (" + g.Type + ")"
 	}
+	if g.Status != 0 {
+		what += fmt.Sprintf(" (status %d)", g.Status)
+	}
+	if g.Where != "" {
+		what += " in " + g.Where
+	}
 	return text.Printable(what)
+}
+
+// Resembles reports whether older rules could have put the group's records into another.
+func (g *Group) Resembles(old Group) bool {
+	return g.App == old.App && g.Logger == old.Logger && g.Level == old.Level &&
+		(strings.Contains(old.Text, "msg="+variable) || strings.HasSuffix(g.Type, old.Type) && overlap(normalize(old.Text), g.words))
 }
 
 // Who names the workers, or says how many they are.
@@ -74,11 +96,12 @@ func (g *Group) Who() string {
 func (g *Group) Ref() reader.Ref { return reader.Ref{Time: g.Last, Run: g.Run, Seq: g.Seq} }
 
 func (g *Group) add(r *record.Record) {
-	if r.Time.Sub(g.Last) >= silence {
+	if r.Time.Sub(g.Last) >= Silence {
 		if g.Since = r.Time; g.Told {
 			g.Told, g.Count, g.Workers, g.Runs = false, 0, nil, nil
 		}
 	}
+	g.Level = max(g.Level, r.Level)
 	example, _, _ := strings.Cut(string(record.AppendText(nil, r.Line, record.TextOptions{Stack: true})), "\n") // without the stack
 	g.join(&Group{
 		Count: 1, First: r.Time, Since: g.Since, Last: r.Time, Workers: []string{r.Worker}, Runs: []string{r.Run},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"hash/fnv"
+	"hash/maphash"
 	"slices"
 	"strings"
 	"time"
@@ -32,6 +33,9 @@ type Groups struct {
 	byKind map[kind][]*Group
 	known  map[saying]*Group // a short way to the group of a text that was seen before
 
+	origins map[uint64]origin
+	seed    maphash.Seed
+
 	all       int
 	forgotten int
 }
@@ -41,18 +45,30 @@ type kind struct {
 	app, logger, errorType string
 	level                  record.Level
 	words                  int
+	status                 int
+	trace                  string
 }
 
+// A saying is a record without its values. Its kind has no number of words.
 type saying struct {
 	kind
 	text string
 }
 
-func (g *Group) kind() kind { return kind{g.App, g.Logger, g.Type, g.Level, len(g.words)} }
+// byStack reports whether the stack alone decides. One without an error's type may be that of a log call, of which a function
+// has several; and Go has the same few types for most errors.
+func (g *Group) byStack() bool { return g.Trace != "" && g.Type != "" && g.Type[0] != '*' }
+
+func (g *Group) kind() kind {
+	if g.byStack() {
+		return kind{app: g.App, errorType: g.Type, status: g.Status, trace: g.Trace}
+	}
+	return kind{g.App, g.Logger, g.Type, g.Level, len(g.words), g.Status, g.Trace}
+}
 
 // NewGroups returns Groups of the records at a level and above.
 func NewGroups(level record.Level) *Groups {
-	return &Groups{level: level, byKind: map[kind][]*Group{}, known: map[saying]*Group{}}
+	return &Groups{level: level, byKind: map[kind][]*Group{}, known: map[saying]*Group{}, origins: map[uint64]origin{}, seed: maphash.MakeSeed()}
 }
 
 // WentWrong returns the groups of a log directory from a time on, the newest first.
@@ -77,32 +93,65 @@ func (g *Groups) Add(line []byte) *Group {
 	if err != nil || r.Logger == wire.OwnLogger && strings.HasPrefix(r.Msg, "level changed") { // somebody has asked for that
 		return nil
 	}
-	words := wordsOf(&r)
-	s := saying{kind{r.App, text.Clip(r.Logger, maxText), text.Clip(errorType(&r), maxText), r.Level, len(words)}, strings.Join(words, " ")}
+	r.Stack = stackOf(&r)
+	status := statusOf(&r)
+	unwrapLogfmt(&r)
+	o := g.originOf(r.Stack)
+	if o.errorType == "" {
+		o.errorType = text.Clip(errorType(&r), maxText)
+	}
+	s := saying{kind{r.App, text.Clip(r.Logger, maxText), o.errorType, r.Level, 0, status, o.fingerprint}, strings.Join(wordsOf(&r), " ")}
 	found := g.known[s]
 	if found == nil || found.gone {
 		if len(g.known) >= 10*maxGroups {
 			clear(g.known)
 		}
-		found = g.find(s.kind, words)
+		found = g.find(&Group{
+			App: s.app, Logger: s.logger, Level: s.level, Type: s.errorType, Status: status, Trace: s.trace, Where: o.where,
+			Text: s.text, words: normalize(s.text),
+		})
 		g.known[s] = found
 	}
 	found.add(&r)
 	return found
 }
 
-// find returns the group of a text that was not seen before.
-func (g *Groups) find(k kind, words []string) *Group {
+// originOf remembers stacks by their hash: a bug repeats itself, and parsing costs more than all the rest.
+func (g *Groups) originOf(stack string) origin {
+	if stack == "" {
+		return origin{}
+	}
+	key := maphash.String(g.seed, stack)
+	o, ok := g.origins[key]
+	if !ok {
+		if len(g.origins) >= maxGroups {
+			clear(g.origins)
+		}
+		o = originOf(stack)
+		g.origins[key] = o
+	}
+	return o
+}
+
+// find returns the group that takes a candidate's records: an existing one, or the candidate.
+func (g *Groups) find(group *Group) *Group {
+	k, words := group.kind(), group.words
 	variants := make([][]*Group, len(words)) // that differ in this word alone
 	for _, other := range g.byKind[k] {
+		if group.byStack() {
+			other.Text = strings.Join(generalize(strings.Split(other.Text, " "), strings.Split(group.Text, " ")), " ")
+			return other
+		}
 		switch at, n := difference(other.words, words); n {
 		case 0:
+			if other.Text != group.Text { // neither stands for both
+				other.Text = strings.Join(other.words, " ")
+			}
 			return other
 		case 1:
 			variants[at] = append(variants[at], other)
 		}
 	}
-	group := &Group{App: k.app, Logger: k.logger, Level: k.level, Type: k.errorType}
 	if at := slices.IndexFunc(variants, func(same []*Group) bool { return len(same) >= maxVariants-1 }); at >= 0 && len(words) > 2 {
 		for _, other := range variants[at] {
 			for i, word := range other.words {
@@ -119,10 +168,16 @@ func (g *Groups) find(k kind, words []string) *Group {
 				g.forget(other)
 			}
 		}
+		group.Text = strings.Join(words, " ")
 	}
-	group.Text = strings.Join(words, " ")
 	h := fnv.New32a()
-	fmt.Fprint(h, k, group.Text)
+	fmt.Fprintf(h, "{%s %s %s %d %d}%s", k.app, k.logger, k.errorType, k.level, k.words, k.trace)
+	if k.status != 0 {
+		fmt.Fprint(h, k.status)
+	}
+	if !group.byStack() {
+		fmt.Fprint(h, strings.Join(words, " "))
+	}
 	group.ID = fmt.Sprintf("%06x", h.Sum32()>>8)
 	g.Put(group)
 	return group
@@ -133,9 +188,21 @@ func (g *Groups) Put(group *Group) {
 	if g.all >= maxGroups {
 		g.makeRoom()
 	}
-	group.words = strings.Split(group.Text, " ")
+	if group.words == nil {
+		group.words = normalize(group.Text)
+	}
 	g.byKind[group.kind()] = append(g.byKind[group.kind()], group)
 	g.all++
+}
+
+// Has reports whether one of the groups stands for the same bug as a group of another reading.
+func (g *Groups) Has(group *Group) bool {
+	return slices.ContainsFunc(g.byKind[group.kind()], func(other *Group) bool { return group.byStack() || overlap(other.words, group.words) })
+}
+
+// overlap reports whether one message could be in the groups of two texts.
+func overlap(a, b []string) bool {
+	return slices.EqualFunc(a, b, func(x, y string) bool { return x == y || x == anyWord || y == anyWord })
 }
 
 // difference returns in how many words a text differs from a group's, and the last of them.

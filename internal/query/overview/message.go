@@ -1,0 +1,91 @@
+package overview
+
+import (
+	"bytes"
+	"cmp"
+	"net/http"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// unwrapLogfmt replaces a message that is a line of logrus's or slog's text output by the message, error and stack in it. It
+// reads the line, not the record's fields, which older logs lack.
+func unwrapLogfmt(r *record.Record) {
+	if !strings.Contains(r.Msg, "msg=") && !strings.Contains(r.Msg, "message=") && !strings.Contains(r.Msg, "event=") {
+		return
+	}
+	pairs := map[string]string{}
+	for rest := strings.TrimSpace(r.Msg); rest != ""; rest = strings.TrimLeft(rest, " ") {
+		key, after, ok := strings.Cut(rest, "=")
+		if !ok {
+			break
+		}
+		if key = key[strings.LastIndexByte(key, ' ')+1:]; len(pairs) == 0 && !strings.HasPrefix(rest, key+"=") && !strings.Contains(rest, "level=") {
+			return // a sentence with a pair in it
+		}
+		if quoted, err := strconv.QuotedPrefix(after); err == nil {
+			pairs[key], _ = strconv.Unquote(quoted)
+			rest = after[len(quoted):]
+		} else {
+			pairs[key], rest, _ = strings.Cut(after, " ")
+		}
+	}
+	if msg := cmp.Or(pairs["msg"], pairs["message"], pairs["event"]); msg != "" {
+		r.Msg, r.Error, r.Stack = msg, cmp.Or(pairs["error"], pairs["err"], r.Error), cmp.Or(r.Stack, pairs["stack"])
+	}
+}
+
+// stackOf returns a record's stack trace, wherever its logger has put it.
+func stackOf(r *record.Record) string {
+	if r.Stack != "" || !bytes.Contains(r.Line, []byte(`\n`)) {
+		return r.Stack
+	}
+	for _, key := range []string{"exception", "exc_info", "stacktrace", "traceback", "exception.stacktrace", "err.stack", "error.stack", "error", "msg"} {
+		if text, _ := r.Str(key); strings.Contains(text, "\n") {
+			return text
+		}
+	}
+	return ""
+}
+
+var (
+	statusNumber = regexp.MustCompile(`\b[45]\d\d\b`)
+	namesStatus  = regexp.MustCompile(`(?i)(?:status|status[ _-]?code|\bcode|http(?:/[\d.]+)?|http ?error|response)(?: was| of)?[ :="'(\[]+$`)
+	hintsStatus  = regexp.MustCompile(`(?i:returned|answered|responded|with|got|received|error|failed|->):? \(?$|\b(?:GET|POST|PUT|PATCH|DELETE|HEAD) \S+ $`)
+	endsNumber   = regexp.MustCompile(`^(?:$|[.,:;)](?: |$)| (?:for|from|on|in|after|at|[-(\d]))`)
+)
+
+// statusOf returns the HTTP error status that a record names, or 0. Unlike other numbers it says what went wrong.
+func statusOf(r *record.Record) int {
+	if bytes.Contains(r.Line, []byte("status")) {
+		for _, key := range []string{"status", "status_code", "statusCode", "http_status", "http.status_code", "http.response.status_code"} {
+			value, _ := r.Get(key)
+			if n, _ := strconv.Atoi(strings.Trim(string(value), `"`)); 400 <= n && n < 600 {
+				return n
+			}
+		}
+	}
+	for _, text := range []string{r.Error, r.Msg, lastLine(r.Stack)} {
+		if text = text[:min(len(text), 10*maxText)]; !strings.ContainsAny(text, "45") {
+			continue
+		}
+		for _, at := range statusNumber.FindAllStringIndex(text, 10) {
+			before, after := text[max(0, at[0]-maxText):at[0]], text[at[1]:]
+			n, _ := strconv.Atoi(text[at[0]:at[1]])
+			phrase, rest := http.StatusText(n), strings.TrimLeft(after, " :(")
+			if namesStatus.MatchString(before) || strings.HasPrefix(rest, "Client Error") || strings.HasPrefix(rest, "Server Error") ||
+				phrase != "" && (strings.HasPrefix(rest, phrase) || endsNumber.MatchString(after) && hintsStatus.MatchString(before)) {
+				return n
+			}
+		}
+	}
+	return 0
+}
+
+func lastLine(text string) string {
+	text = strings.TrimSpace(text)
+	return text[strings.LastIndexByte(text, '\n')+1:]
+}
