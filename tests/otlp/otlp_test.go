@@ -25,7 +25,9 @@ import (
 	"github.com/logbraid/logbraid/tests/long"
 )
 
-func TestMain(m *testing.M) { harness.Main(m.Run, map[string]harness.Play{"traced": playTraced}) }
+func TestMain(m *testing.M) {
+	harness.Main(m.Run, map[string]harness.Play{"traced": playTraced, "export": playExport})
+}
 
 // A traced worker logs records, with a pause behind each hundred. Ten that follow each other belong to one trace, and each tenth is an error.
 type traced struct {

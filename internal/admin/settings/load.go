@@ -3,6 +3,7 @@ package settings
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"math"
 	"os"
 	"reflect"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	parse "github.com/logbraid/logbraid/internal/format/units"
 	"github.com/logbraid/logbraid/internal/handler"
 )
 
@@ -200,6 +202,14 @@ func (v *Value) set(given []string) error {
 			return err
 		}
 		text = strconv.FormatInt(int64(size), 10)
+	case v.Kind == "duration":
+		if d, err := parse.ParseDuration(text); err == nil {
+			text = d.String()
+		}
+	case v.field.Type() == reflect.TypeFor[slog.Level]():
+		if level, err := parse.ParseSlogLevel(text); err == nil {
+			text = level.String()
+		}
 	case v.Kind == "port":
 		host, port, ok := strings.Cut(text, ":")
 		if ok && host != "127.0.0.1" && host != "localhost" {

@@ -3,12 +3,8 @@ package alert
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -19,6 +15,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/handler/export"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -29,6 +26,9 @@ type log struct {
 	dir  string
 	seq  uint64
 	late time.Duration // how old records are when they arrive
+
+	retryAfter time.Duration // of a failure
+	said       bytes.Buffer  // diagnostics
 
 	mu           sync.Mutex
 	sent         []string
@@ -42,7 +42,7 @@ func newLog(t *testing.T) *log {
 	if err := os.Mkdir(filepath.Join(dir, ".logbraid"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	l := &log{t: t, dir: dir, file: collector.HandlerStats{File: "app.jsonl", To: collector.Place{Generation: 1}}}
+	l := &log{t: t, dir: dir, file: collector.HandlerStats{Name: "json://logs/app.jsonl", File: "app.jsonl", To: collector.Place{Generation: 1}}}
 	return l
 }
 
@@ -53,12 +53,12 @@ func (l *log) start() *Alert {
 		defer l.mu.Unlock()
 		return collector.Stats{Dir: l.dir, Handlers: []collector.HandlerStats{l.file}}
 	}
-	return start(Config{Stats: stats, Diagnostics: slog.New(slog.DiscardHandler)}, func(_ context.Context, text string) error {
+	return start(Config{Stats: stats, Diagnostics: slog.New(slog.NewTextHandler(&l.said, nil))}, func(_ context.Context, text string) error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if l.fail > 0 {
 			l.fail--
-			return errors.New("not now")
+			return export.Answer{Status: 429, RetryAfter: l.retryAfter}
 		}
 		l.sent = append(l.sent, text)
 		l.whileSending, _ = os.ReadFile(filepath.Join(l.dir, ".logbraid", "alerts.json"))
@@ -240,34 +240,70 @@ func TestNothingHidesNews(t *testing.T) {
 	})
 }
 
-func TestSend(t *testing.T) {
-	var body []byte
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		body, _ = io.ReadAll(r.Body)
-		if strings.Contains(string(body), "refuse") {
-			w.WriteHeader(http.StatusTeapot)
+func TestRetryAfter(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		l.retryAfter = time.Minute
+		a := l.start()
+		l.failNext(1)
+		l.error("disk full")
+		time.Sleep(70 * time.Second)
+		l.want()
+		time.Sleep(20 * time.Second)
+		l.want("disk full")
+		l.failNext(1)
+		l.error("at the end")
+		a.Close()
+		if l.want(); !strings.Contains(l.said.String(), "unsent=1") {
+			t.Error(l.said.String())
 		}
-	}))
-	defer s.Close()
-	if err := sender(s.URL)(t.Context(), "<!channel> & more"); err != nil ||
-		string(body) != `{"allowed_mentions":{"parse":[]},"content":"\u003c!channel\u003e \u0026 more","text":"\u0026lt;!channel\u0026gt; \u0026amp; more"}` {
-		t.Errorf("%v: %s", err, body)
+		l.retryAfter = 2 * time.Second
+		l.failNext(1)
+		l.start().Close()
+		l.want("at the end")
+	})
+}
+
+func TestFilteredFileIsReported(t *testing.T) {
+	for options, want := range map[string]bool{"": false, "?level=warn": false, "?level=error": true, "?logger=orders": true} {
+		l := newLog(t)
+		l.file.Name += options
+		a := l.start()
+		l.error("disk full")
+		a.Close()
+		if l.want("disk full"); strings.Contains(l.said.String(), "can never fire") != want {
+			t.Errorf("%q: %s", options, &l.said)
+		}
 	}
-	if err := sender(s.URL)(t.Context(), "refuse"); err == nil {
-		t.Error("a webhook that refuses is taken for one that has it")
-	}
-	s.Close()
-	if err := sender(s.URL+"/secret")(t.Context(), ""); err == nil || strings.Contains(err.Error(), "secret") {
-		t.Errorf("a webhook that is away: %v", err)
-	}
-	path := filepath.Join(t.TempDir(), "got")
-	if err := sender("cat > "+path)(t.Context(), "a\nb"); err != nil {
-		t.Fatal(err)
-	}
-	if text, _ := os.ReadFile(path); string(text) != "a\nb\n" {
-		t.Errorf("%q", text)
-	}
-	if err := sender("echo no; exit 3")(t.Context(), ""); err == nil || !strings.Contains(err.Error(), "no") {
-		t.Error(err)
-	}
+}
+
+// The earlier rules put all of logrus's text lines into one group. What it held stays quiet, and what it would have hidden alerts.
+func TestGroupsOfEarlierRules(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		both := func() {
+			l.error(`level=error msg="disk full"`)
+			l.error(`level=error msg="no route to host"`)
+		}
+		both()
+		group := fmt.Sprintf(`"app":"shop","logger":"orders","level":"error","count":1,"first":%q,"last":%[1]q`, time.Now().Format(time.RFC3339))
+		old := fmt.Appendf(nil, `{"version":1,"file":"app.jsonl","place":{"generation":1,"offset":%d},"groups":[
+			{%s,"text":"level=# msg=#","run":"RUN0000000","seq":2,"told":true},
+			{%[2]s,"text":"deleted on Monday after # ms","told":true},
+			{%[2]s,"text":"pending","example":"time pending"}]}`, l.file.To.Offset, group)
+		if err := os.WriteFile(filepath.Join(l.dir, ".logbraid", "alerts.json"), old, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		l.start().Close()
+		l.want("pending")
+		a := l.start()
+		both()
+		l.error("deleted on Friday after 2 s")
+		time.Sleep(time.Minute)
+		l.want()
+		l.error(`level=error msg="out of memory"`)
+		a.Close()
+		l.want("out of memory")
+	})
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/logbraid/logbraid/internal/handler/export"
 	"github.com/logbraid/logbraid/internal/query/overview"
 	"github.com/logbraid/logbraid/internal/store/layout"
-	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -17,7 +16,7 @@ const version = 1
 type state struct {
 	Version int              `json:"version"`
 	File    string           `json:"file"`
-	Place   reader.Cursor    `json:"place"`
+	Place   layout.Place     `json:"place"`
 	Groups  []overview.Group `json:"groups"`
 	Sending string           `json:"sending,omitempty"` // a message that is on its way
 
@@ -51,7 +50,7 @@ func (a *Alert) load(began layout.Place) {
 		}
 	}
 	if s.File != a.file {
-		s.Place = reader.Cursor{Place: began}
+		s.Place = began
 	}
 	a.tail = export.Resume(filepath.Join(a.dir, a.file), record.Filter{Level: a.Level}, s.Place, began)
 	a.save("")
@@ -60,7 +59,7 @@ func (a *Alert) load(began layout.Place) {
 func (a *Alert) save(sending string) {
 	a.saved = time.Now()
 	groups, _ := a.groups.List()
-	s := state{Version: version, File: a.file, Place: a.tail.Cursor(), Groups: groups, Sending: sending, Rules: overview.Rules, Earlier: a.earlier}
+	s := state{Version: version, File: a.file, Place: a.tail.Place, Groups: groups, Sending: sending, Rules: overview.Rules, Earlier: a.earlier}
 	if err := export.Save(a.path(), s); err != nil {
 		a.Diagnostics.Warn("cannot save which alerts were sent; a restart may send them again", "error", err)
 	}

@@ -8,9 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -55,7 +57,9 @@ type Response struct {
 }
 
 // IsPage reports whether the body is a web page, such as a proxy's sign-in form.
-func (r Response) IsPage() bool { return strings.HasPrefix(http.DetectContentType(r.Body), "text/html") }
+func (r Response) IsPage() bool {
+	return strings.HasPrefix(http.DetectContentType(r.Body), "text/html")
+}
 
 // An Answer is a failure that the receiver has stated. Any other error means that it could not be reached.
 type Answer struct {

@@ -13,13 +13,11 @@ import (
 )
 
 // Resume reads the JSON file at path from a saved cursor. began is where this start of the collector began to write.
-func Resume(path string, f record.Filter, saved reader.Cursor, began layout.Place) *reader.Tail {
+func Resume(path string, f record.Filter, saved layout.Place, began layout.Place) *reader.Tail {
 	if saved.Generation == began.Generation && saved.Offset > began.Offset {
-		saved = reader.Cursor{Place: began} // a power cut took the rest; what is written there now is new
+		saved = began // a power cut took the rest; what is written there now is new
 	}
-	t := reader.NewTail(path, f, saved.Place)
-	t.Seek(saved)
-	return t
+	return reader.NewTail(path, f, saved)
 }
 
 // Load reads a state file whose "version" is at most the given one. A missing or empty file leaves state as it is.

@@ -188,7 +188,7 @@ func (e *Exporter) step(ctx context.Context, committed layout.Place) (more bool,
 		e.window.alive()
 	}
 	if err == nil {
-		e.window.reached(checkpoint{e.tail.Cursor(), e.read, time.Now()})
+		e.window.reached(checkpoint{e.tail.Place, e.read, time.Now()})
 	} else if unreachable(err) && ctx.Err() == nil {
 		e.rewind()
 	}
@@ -206,7 +206,7 @@ func (e *Exporter) fill(ctx context.Context, committed layout.Place) (more bool,
 			return true, err
 		}
 		if safe := &e.window.safe.cursor; safe.Generation == 0 { // the first record of all: a file deleted from now on is missed
-			*safe = reader.Cursor{Place: layout.Place{Generation: e.tail.Cursor().Generation}}
+			*safe = layout.Place{Generation: e.tail.Place.Generation}
 			e.save()
 		}
 		b.buffer = append(b.buffer, line...)

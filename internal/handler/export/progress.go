@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/layout"
-	"github.com/logbraid/logbraid/internal/store/reader"
 )
 
 const (
@@ -29,7 +28,7 @@ var probeAfter = [...]time.Duration{2 * time.Second, 10 * time.Second, memory}
 // state is the content of an exporter's file. Version 0 has only generation and offset.
 type state struct {
 	Version int `json:"version"`
-	reader.Cursor
+	layout.Place
 	File string `json:"file"` // that the cursor is in
 	ID   string `json:"id"`   // Config.ID
 
@@ -40,7 +39,7 @@ type state struct {
 
 // A checkpoint says that the receiver had accepted everything before a cursor at a time.
 type checkpoint struct {
-	cursor reader.Cursor
+	cursor layout.Place
 	read   uint64 // lines before it since the start, which orders checkpoints
 	at     time.Time
 }
@@ -101,7 +100,8 @@ func unreachable(err error) bool {
 // rewind goes back to what the receiver cannot have forgotten.
 func (e *Exporter) rewind() {
 	c := e.window.outage()
-	e.tail.Seek(c.cursor)
+	e.tail.Close()
+	e.tail.Place = c.cursor
 	e.read, e.batch = c.read, batch{buffer: e.batch.buffer}
 }
 
@@ -147,17 +147,17 @@ func (e *Exporter) load(committed layout.Place) {
 	}
 	if e.state.Version > 0 && e.state.File != e.File {
 		e.Diagnostics.Warn("the export reads another file now, from its beginning", "to", e.To, "file", e.File, "before", e.state.File)
-		e.state.Cursor = reader.Cursor{}
+		e.state.Place = layout.Place{}
 	}
 	e.saved = e.state
 	e.state.Version, e.state.File, e.state.ID = version, e.File, e.ID
-	e.tail = Resume(filepath.Join(e.Dir, filepath.FromSlash(e.File)), e.Filter, e.state.Cursor, committed)
-	e.window.safe.cursor = e.tail.Cursor()
+	e.tail = Resume(filepath.Join(e.Dir, filepath.FromSlash(e.File)), e.Filter, e.state.Place, committed)
+	e.window.safe.cursor = e.tail.Place
 	e.save()
 }
 
 func (e *Exporter) save() {
-	if e.state.Cursor = e.window.safe.cursor; e.state == e.saved {
+	if e.state.Place = e.window.safe.cursor; e.state == e.saved {
 		return
 	}
 	err := Save(e.State, e.state)

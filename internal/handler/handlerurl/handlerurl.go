@@ -23,7 +23,9 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/problem"
 	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/format/units"
 	"github.com/logbraid/logbraid/internal/handler"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -48,6 +50,9 @@ func (s Spec) Target() handler.Target {
 	kind, _ := handler.KindOf(s.Kind)
 	return kind.Target
 }
+
+// WritesFiles reports whether Place is a path.
+func (s Spec) WritesFiles() bool { return s.Target() == handler.Path }
 
 // Readable reports whether the handler writes one JSON file, which exports and alerts can follow.
 func (s Spec) Readable() bool {
@@ -208,7 +213,7 @@ func (s *Spec) set(key, value string) (err error) {
 	case "header":
 		err = s.addHeader(value)
 	case "compress":
-		s.Files.Compress, err = logdir.ParseCompression(value)
+		s.Files.Compress, err = layout.ParseCompression(value)
 	}
 	return err
 }
@@ -226,16 +231,8 @@ func setSize(field *int64, value string) error {
 	return err
 }
 
-// setDuration knows days and weeks beside what [time.ParseDuration] does: retention is thought of in them.
 func setDuration(field *time.Duration, value string) (err error) {
-	text := value
-	for unit, hours := range map[string]float64{"d": 24, "w": 7 * 24} {
-		if number, ok := strings.CutSuffix(value, unit); ok {
-			n, _ := strconv.ParseFloat(number, 64) // 0 is refused below
-			text = strconv.FormatFloat(n*hours, 'f', -1, 64) + "h"
-		}
-	}
-	if *field, err = time.ParseDuration(text); err != nil || *field < time.Second {
+	if *field, err = units.ParseDuration(value); err != nil || *field < time.Second {
 		return fmt.Errorf("%q is not a duration of at least a second", value)
 	}
 	return nil

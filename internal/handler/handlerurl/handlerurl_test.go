@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/problem"
 	"github.com/logbraid/logbraid/internal/handler"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -39,7 +40,7 @@ func TestParse(t *testing.T) {
 		"file://a%20b%3fc.log": {Kind: handler.File, Place: "a b?c.log", Format: "text", Color: "auto"},
 		"file:///l/app.log?level=INFO&rotate=100MiB&every=24h&keep=7&max_age=30d&max_total=10GiB&compress=zstd": {
 			Kind: handler.File, Place: "/l/app.log", Format: "text", Color: "auto", Filter: record.Filter{Level: record.Info},
-			Files: logdir.FileOptions{Rotate: 100 << 20, Every: 24 * time.Hour, Keep: 7, MaxAge: 30 * 24 * time.Hour, MaxTotal: 10 << 30, Compress: logdir.Zstd},
+			Files: logdir.FileOptions{Rotate: 100 << 20, Every: 24 * time.Hour, Keep: 7, MaxAge: 30 * 24 * time.Hour, MaxTotal: 10 << 30, Compress: layout.Zstd},
 		},
 		"json://x.jsonl?logger=trades.*,orders&logger=!trades.test&app=etl&worker=w1,w2&level=&compress=none": {
 			Kind: handler.JSON, Place: "x.jsonl", Format: "json", Color: "auto",

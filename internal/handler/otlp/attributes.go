@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/hex"
 	"slices"
-	"unicode/utf8"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )

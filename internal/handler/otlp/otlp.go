@@ -8,6 +8,10 @@ package otlp
 
 import (
 	"bytes"
+	"context"
+	"errors"
+	"net/http"
+	"strings"
 
 	"github.com/klauspost/compress/gzip"
 	"google.golang.org/protobuf/encoding/protowire"

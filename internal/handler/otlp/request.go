@@ -16,9 +16,9 @@ import (
 //
 // It is written by hand: the module of the messages' own package requires gRPC.
 type request struct {
-	b       []byte
+	b      []byte
 	fields []pair // of the record that is being added
-	now     uint64 // when the request was begun
+	now    uint64 // when the request was begun
 
 	app, worker, logger string
 	resource, scope     int // where the last ones begin; 0: there is none

@@ -1,6 +1,7 @@
 package otlp
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 	"strings"
@@ -101,5 +102,20 @@ func TestRequest(t *testing.T) {
 		if got := dump(r.b); got != tt.want {
 			t.Errorf("%s\n got%s\nwant%s", tt.lines, got, tt.want)
 		}
+	}
+}
+
+func TestAttributesThatReceiversAccept(t *testing.T) {
+	var r request
+	r.add([]byte(`{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"","msg":"","host":"a","host.name":"b","%":1,"$":2,"log.record.uid":3,` +
+		`"stack":"first` + strings.Repeat("é", 100_000) + `last","app":"etl","worker":"w3","run":"4FK7XQ2LMP","seq":1}`))
+	r.finish()
+	for _, key := range []string{"host", "host.name", "field_25", "field_24", "field.log.record.uid", "log.record.uid"} {
+		if n := bytes.Count(r.b, protowire.AppendString(nil, key)); n != 1 {
+			t.Errorf("%s is sent %d times", key, n)
+		}
+	}
+	if got := dump(r.b); len(r.b) > 60_000 || !strings.Contains(got, `"firsté`) || !strings.Contains(got, `élast"`) {
+		t.Errorf("the stack is not cut in its middle: %d bytes", len(r.b))
 	}
 }

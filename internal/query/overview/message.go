@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/format/textline"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -18,19 +19,15 @@ func unwrapLogfmt(r *record.Record) {
 		return
 	}
 	pairs := map[string]string{}
-	for rest := strings.TrimSpace(r.Msg); rest != ""; rest = strings.TrimLeft(rest, " ") {
-		key, after, ok := strings.Cut(rest, "=")
-		if !ok {
-			break
-		}
-		if key = key[strings.LastIndexByte(key, ' ')+1:]; len(pairs) == 0 && !strings.HasPrefix(rest, key+"=") && !strings.Contains(rest, "level=") {
+	for rest := []byte(r.Msg); len(rest) > 0; {
+		p, after, ok := textline.CutPair(rest)
+		switch {
+		case ok:
+			pairs[string(p.Key)], rest = string(p.Value()), after
+		case len(pairs) == 0 && !bytes.Contains(rest, []byte("level=")):
 			return // a sentence with a pair in it
-		}
-		if quoted, err := strconv.QuotedPrefix(after); err == nil {
-			pairs[key], _ = strconv.Unquote(quoted)
-			rest = after[len(quoted):]
-		} else {
-			pairs[key], rest, _ = strings.Cut(after, " ")
+		default: // a prefix, such as a container's name
+			_, rest, _ = bytes.Cut(rest, []byte(" "))
 		}
 	}
 	if msg := cmp.Or(pairs["msg"], pairs["message"], pairs["event"]); msg != "" {

@@ -11,7 +11,9 @@ const (
 		`Mon|Tues?|Wed|Thu(?:rs)?|Fri|Sat|Sun|Jan|Feb|Mar(?:ch)?|Apr|May|Jun|Jul|Aug|Sept?|Oct|Nov|Dec`
 	unit = `[nuµm]?s|m|h|d|(?:nano|micro|milli|m)?sec(?:ond)?s?|min(?:ute)?s?|hours?|hrs?|days?|weeks?|months?|years?|` +
 		`(?i:(?:[kmgtp]i?)?(?:b|bytes?|bits?|bps)(?:/s)?|[ap]m)`
-	item = `[\pL#_.-]+`
+	noun   = `row|item|record|file|error|attempt|time|line|column|field|job|task|message|worker|key|id`
+	plural = `(?:row|item|record|file|line|column|field|job|task|worker|key|id|\p{Ll}+[^s ]s|missing)`
+	item   = `[\pL#_.-]+`
 )
 
 // rules remove what still differs between folded texts of one message. They apply in order, and once is enough.
@@ -21,13 +23,13 @@ var rules = []struct {
 }{
 	{regexp.MustCompile(`\b(?:` + calendar + `)\b`), "#"},
 	{regexp.MustCompile(`# (?:` + unit + `)\b`), "#"},
-	{regexp.MustCompile(`\b(row|item|record|file|error|attempt|time|line|column|field|job|task|message|worker|key|id)s\b`), "$1"},
+	{regexp.MustCompile(`\b(` + noun + `)s\b`), "$1"},
 	// Lists. One word in brackets or behind a colon is a tag or a reason, unless a noun announces a list.
 	{regexp.MustCompile(`(^|[ (=])(?:\[[^\[\]]*,[^\[\]]*(?:\]|$)|\[\]|\{[^{}]*\})`), "$1[#]"},
 	{regexp.MustCompile(`( )\[\p{Ll}[\pL#_.-]*(?: ` + item + `)+\]`), "$1[#]"},
-	{regexp.MustCompile(`\b((?:column|field|key|file|id|worker|\p{Ll}+[^s ]s|missing):? )\[[^\[\]:]*\]`), "$1[#]"},
-	{regexp.MustCompile(`\b((?:missing|unknown|unexpected|invalid|required|duplicate) (?:column|field|key|file|id|\p{Ll}+s):? )` + item + `(?:, ?` + item + `)*$`), "$1#"},
-	{regexp.MustCompile(`: ` + item + `(?:(?:, ?| and )` + item + `)+$`), ": #"},
+	{regexp.MustCompile(`\b(` + plural + `:? )\[[^\[\]:]*\]`), "$1[#]"},
+	{regexp.MustCompile(`\b((?:missing|unknown|unexpected|invalid|required|duplicate) ` + plural + `:? )` + item + `(?:, ?` + item + `)*$`), "$1#"},
+	{regexp.MustCompile(`\b(` + plural + `: )` + item + `(?:(?:, ?| and )` + item + `)+$`), "$1#"},
 	{regexp.MustCompile(item + `(?:, ` + item + `){2,}(?:,? (?:and|or) ` + item + `)?`), "#"},
 	{regexp.MustCompile(`#(?:(?:,? (?:and |or )?)\p{Ll}*#)+`), "#"},
 	{regexp.MustCompile(`\b\p{Ll}#`), "#"},

@@ -1,0 +1,267 @@
+package otlp
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/handler/export"
+)
+
+const signIn = "<!DOCTYPE html><html><body>Sign in</body></html>"
+
+func redirect(status int, to string) reply { return reply{status, http.Header{"Location": {to}}, ""} }
+
+// However a wrong set-up shows, nothing counts as sent or is given up, and everything arrives once it is corrected.
+func TestCursorStaysWhileEverythingFails(t *testing.T) {
+	for name, wrong := range map[string]reply{
+		"301": redirect(301, "/login"), "302": redirect(302, "/login"), "303": redirect(303, "/login"), "307 to a page": redirect(307, "/login"),
+		"307 to a host": redirect(307, "http://other.test/"), "308 to a port": redirect(308, "http://receiver.test:81/"), "loop": redirect(307, "/v1/logs"),
+		"page": {200, nil, signIn}, "400": {status: 400}, "401": {401, nil, "wrong key s3cret"}, "404": {status: 404},
+		"413": {status: 413}, "422": {status: 422}, "500": {status: 500}, "503": {status: 503}, "down": down,
+	} {
+		t.Run(name, func(t *testing.T) {
+			inRig(t, func(r *rig) {
+				r.with(func(c call) reply {
+					if c.URL.Host != "receiver.test" {
+						t.Errorf("%v went to %s", c.Header, c.URL)
+					}
+					if c.URL.Path == "/login" {
+						return reply{200, nil, signIn}
+					}
+					return wrong
+				})
+				r.write(100, "row")
+				pass(time.Minute)
+				began := time.Now()
+				r.stop()
+				if s := r.Stats(); s.Records+s.Refused > 0 || s.Errors == 0 || s.Unsent != 100 || s.Failure == "" || time.Since(began) > 2*export.Patience {
+					t.Errorf("%+v after %v", s, time.Since(began))
+				}
+				r.wantSaid("OTLP export failed; retrying")
+				r.wantSaid("unsent=100 ")
+				r.always(reply{})
+				r.start()
+				r.wantStored(0, 1)
+			})
+		})
+	}
+}
+
+func TestRedirectThatKeepsBodyAndServer(t *testing.T) {
+	inRig(t, func(r *rig) {
+		r.next(redirect(308, "/new"))
+		r.write(3, "row")
+		pass(time.Second)
+		r.wantStored(0, 1)
+	})
+}
+
+func TestOnlyBadRecordsAreGivenUp(t *testing.T) {
+	for _, status := range []int{400, 413, 422, 500} {
+		for _, runs := range [][3]int{{0, 1, 0}, {500, 1, 500}, {9, 1, 0}, {0, 70, 3}} { // good, bad, good
+			inRig(t, func(r *rig) {
+				r.with(func(c call) reply {
+					if bytes.Contains(c.body, []byte("poison")) {
+						return reply{status, nil, "no"}
+					}
+					return reply{}
+				})
+				r.write(runs[0], "row")
+				r.write(runs[1], "poison")
+				r.write(runs[2], "row")
+				r.stop()
+				if s := r.Stats(); int(s.Refused) != runs[1] || int(s.Records) != runs[0]+runs[2] || s.Unsent > 0 {
+					t.Errorf("%d, %v: %+v", status, runs, s)
+				}
+				r.start() // the log was closed, so the report waits until now
+				r.wantSaid(fmt.Sprintf("log: another system refused records [count %d why %d", runs[1], status))
+				r.wantStored(runs[1], min(1, runs[0]+runs[2]))
+			})
+		}
+	}
+}
+
+func TestFlakyReceiverLosesNothing(t *testing.T) {
+	inRig(t, func(r *rig) {
+		random := rand.New(rand.NewPCG(1, 2))
+		for range 100 {
+			r.with(func(c call) reply { return reply{status: 500 * random.IntN(1+min(1, len(c.body)))} })
+			r.write(3, "row")
+			for r.Stats().Records+r.Stats().Refused < r.seq {
+				pass(time.Second)
+			}
+		}
+		for n := range 4 {
+			r.next(slices.Repeat([]reply{{status: 400}}, n+1)...)
+			r.write(1, "row")
+			pass(time.Minute)
+		}
+		r.wantStored(0, 1)
+	})
+}
+
+func TestRequestsShrinkToTheLimit(t *testing.T) {
+	inRig(t, func(r *rig) {
+		r.with(func(c call) reply { return reply{status: 413 * min(1, len(c.body)/100_000)} })
+		r.write(500, strings.Repeat("x", 1000))
+		pass(time.Second)
+		learnt := r.Stats().Errors
+		r.write(500, strings.Repeat("x", 1000))
+		pass(time.Second)
+		if r.wantStored(0, 1); learnt == 0 || r.Stats().Errors != learnt {
+			t.Errorf("%d requests were too large, then %d", learnt, r.Stats().Errors)
+		}
+	})
+}
+
+func TestCloseGoesOnWhileItMakesProgress(t *testing.T) {
+	inRig(t, func(r *rig) {
+		var free time.Time
+		r.with(func(c call) reply {
+			if c.at.Before(free) {
+				return reply{status: 429}
+			}
+			free = c.at.Add(3 * time.Second)
+			return reply{}
+		})
+		r.write(40, strings.Repeat("x", 200_000))
+		began := time.Now()
+		r.stop()
+		if r.wantStored(0, 1); time.Since(began) <= export.Patience {
+			t.Error("the rate limit was too weak to show anything")
+		}
+		r.start()
+	})
+}
+
+func TestResendsAreBounded(t *testing.T) {
+	for every, most := range map[int]int{45: 2, 5: 4} {
+		inRig(t, func(r *rig) {
+			for second := 1; second <= 130; second++ {
+				if second%every == 0 {
+					r.next(down)
+				}
+				r.write(1, "row")
+				pass(time.Second)
+			}
+			r.wantStored(0, most)
+		})
+	}
+}
+
+// What a receiver took last is resent after its crash or ours, but not once it has had time to store it, nor after an orderly end.
+func TestResendAfterACrash(t *testing.T) {
+	inRig(t, func(r *rig) {
+		r.write(2, "row")
+		pass(time.Second)
+		r.next(reply{status: 502}) // while there is nothing to send
+		pass(3 * time.Second)
+		r.wantStored(0, 2)
+		r.kill()
+		r.start()
+		r.wantStored(0, 3)
+		pass(time.Minute)
+		r.kill()
+		r.start()
+		r.write(1, "row")
+		r.stop()
+		r.wantStored(0, 3)
+		r.next()
+		if r.start(); len(r.next()) > 0 {
+			t.Error("sends again after an orderly end")
+		}
+	})
+}
+
+func TestFewEmptyRequests(t *testing.T) {
+	inRig(t, func(r *rig) {
+		r.next(reply{}, reply{status: 422}, reply{status: 422}, reply{status: 422})
+		r.write(1, "row")
+		pass(5 * time.Minute)
+		if calls, s := len(r.next()), r.Stats(); calls != 4 || s.Errors > 0 || s.Behind > time.Second {
+			t.Errorf("%d requests, %+v", calls, s)
+		}
+	})
+}
+
+func TestRetryAfterAndJitter(t *testing.T) {
+	inRig(t, func(r *rig) {
+		date := time.Now().Add(2 * time.Minute).UTC().Format(http.TimeFormat)
+		after := func(value string) reply { return reply{503, http.Header{"Retry-After": {value}}, ""} }
+		r.next(after(date), after("90"), after("99999999999999999999"))
+		r.write(1, "row")
+		pass(14 * time.Minute)
+		calls := r.always(down)
+		for i, want := range []time.Duration{119500 * time.Millisecond, 90 * time.Second, 10 * time.Minute} {
+			if got := calls[i+1].at.Sub(calls[i].at); got < want || got > want+time.Second {
+				t.Errorf("waited %v, want %v", got, want)
+			}
+		}
+		r.write(1, "row")
+		pass(10 * time.Minute)
+		calls = r.next()
+		c := calls[len(calls)-3:]
+		if a, b := c[1].at.Sub(c[0].at), c[2].at.Sub(c[1].at); a == b || min(a, b) < 30*time.Second || max(a, b) > time.Minute {
+			t.Errorf("waited %v and %v", a, b)
+		}
+	})
+}
+
+func TestPartialSuccess(t *testing.T) {
+	partial := func(rejected uint64, message string) reply {
+		var m request
+		at := m.open(1)
+		m.varint(1, rejected)
+		m.bytes(2, []byte(message))
+		m.close(at)
+		return reply{0, http.Header{"Content-Type": {protobuf}}, string(m.b)}
+	}
+	inRig(t, func(r *rig) {
+		r.next(partial(1, "too old"), partial(0, "deprecated path"), partial(99, ""))
+		for range 3 {
+			r.write(2, "row")
+			pass(time.Second)
+		}
+		r.wantSaid("log: another system refused records [count 1 why too old]")
+		r.wantSaid(`warning="deprecated path"`)
+		if s := r.Stats(); s.Records != 3 || s.Refused != 3 {
+			t.Errorf("%+v", s)
+		}
+	})
+}
+
+// The state has no version, as it had at first. What a power cut took from the log was sent; what stands there now is new.
+func TestOldStateBehindTheEnd(t *testing.T) {
+	inRig(t, func(r *rig) {
+		r.stop()
+		r.write(2, "sent")
+		r.put("state", fmt.Appendf(nil, "%-79s\n", `{"generation":1,"offset":500}`))
+		r.start()
+		r.write(5, "row")
+		pass(time.Second)
+		r.wantStored(2, 1)
+	})
+}
+
+// The receiver is away from the first start on, until files are deleted that it did not have.
+func TestDeletedFilesAreReported(t *testing.T) {
+	inRig(t, func(r *rig) {
+		r.always(down)
+		r.write(1, "row")
+		pass(time.Second)
+		r.kill()
+		r.place.Generation, r.text = 3, nil
+		r.write(1, "row")
+		r.start()
+		r.wantStored(1, 1)
+		if r.wantSaid("log: log files were deleted before another system had them [count 2]"); r.Stats().Missed != 2 {
+			t.Errorf("%+v", r.Stats())
+		}
+	})
+}

@@ -1,0 +1,202 @@
+package otlp
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/handler/export"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A call is a request as the receiver sees it.
+type call struct {
+	*http.Request
+	body []byte // decompressed
+	seqs []int
+	at   time.Time
+}
+
+// A reply is the receiver's answer. The zero value accepts.
+type reply struct {
+	status int // -1: the connection fails
+	header http.Header
+	body   string
+}
+
+var down = reply{status: -1}
+
+// A rig is a log, its exporter and a receiver, in virtual time and without a network.
+type rig struct {
+	t     *testing.T
+	dir   string
+	text  []byte
+	seq   uint64
+	place layout.Place
+	*export.Exporter
+
+	mu     sync.Mutex
+	answer func(call) reply
+	calls  []call
+	stored map[int]int // how often each seq was accepted
+	said   string      // diagnostics, and reports after "log: "
+}
+
+func inRig(t *testing.T, test func(r *rig)) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &rig{t: t, dir: t.TempDir(), stored: map[int]int{}}
+		r.always(reply{})
+		r.start()
+		defer r.stop()
+		test(r)
+	})
+}
+
+func (r *rig) start() {
+	r.Exporter = export.Start(export.Config{
+		Sink: NewSink(export.Endpoint{URL: "http://receiver.test/v1/logs", Header: http.Header{"Dd-Api-Key": {"s3cret"}}, Transport: r}),
+		Name: "OTLP", Dir: r.dir, File: "app.jsonl", State: r.state(),
+		Report:      func(msg string, fields ...any) { fmt.Fprintln(r, "log:", msg, fields[2:]) },
+		Diagnostics: slog.New(slog.NewTextHandler(r, nil)),
+	}, r.place)
+	pass(0)
+}
+
+func (r *rig) state() string { return filepath.Join(r.dir, "state") }
+
+func (r *rig) stop() { r.Close(context.Background()) }
+
+// kill ends the exporter, and takes back what it saves at its end.
+func (r *rig) kill() {
+	saved, _ := os.ReadFile(r.state())
+	r.always(down)
+	r.stop()
+	r.put("state", saved)
+	r.always(reply{})
+}
+
+func (r *rig) put(name string, text []byte) {
+	if err := os.WriteFile(filepath.Join(r.dir, name), text, 0o600); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// write commits n records.
+func (r *rig) write(n int, msg string) {
+	line := encode.GetLine()
+	defer line.Free()
+	line.Start(time.Now(), record.Info, "load", msg)
+	body := wire.AppendTail(bytes.Clone(line.Finish(1<<20)), record.Identity{App: "etl", Worker: "w1", Run: "RUN0000001"})
+	for range n {
+		r.seq++
+		r.text = wire.AppendEnd(append(r.text, body...), r.seq)
+	}
+	r.put("app.jsonl", r.text)
+	r.place = layout.Place{Generation: max(1, r.place.Generation), Offset: int64(len(r.text))}
+	r.Committed(r.place)
+}
+
+// pass lets time pass, and a little more, so that the exporter is not about to do something.
+func pass(d time.Duration) {
+	time.Sleep(d + time.Microsecond)
+	synctest.Wait()
+}
+
+// with sets how the receiver answers, and returns the calls since the last time.
+func (r *rig) with(answer func(call) reply) (calls []call) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	calls, r.calls, r.answer = r.calls, nil, answer
+	return calls
+}
+
+func (r *rig) always(a reply) []call { return r.with(func(call) reply { return a }) }
+
+// next gives these answers, and then accepts.
+func (r *rig) next(replies ...reply) []call {
+	return r.with(func(call) (a reply) {
+		if len(replies) > 0 {
+			a, replies = replies[0], replies[1:]
+		}
+		return a
+	})
+}
+
+var uid = regexp.MustCompile(`RUN0000001-(\d+)`)
+
+func (r *rig) RoundTrip(q *http.Request) (*http.Response, error) {
+	c := call{Request: q, at: time.Now()}
+	if q.Body != nil {
+		z, err := gzip.NewReader(q.Body)
+		if err != nil {
+			r.t.Error(err)
+			return nil, err
+		}
+		c.body, _ = io.ReadAll(z)
+	}
+	for _, m := range uid.FindAllSubmatch(c.body, -1) {
+		seq, _ := strconv.Atoi(string(m[1]))
+		c.seqs = append(c.seqs, seq)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.calls = append(r.calls, c)
+	a := r.answer(c)
+	switch a.status {
+	case down.status:
+		return nil, errors.New("connection refused")
+	case 0:
+		a.status = http.StatusOK
+		for _, seq := range c.seqs {
+			r.stored[seq]++
+		}
+	}
+	return &http.Response{Request: q, StatusCode: a.status, Header: a.header, Body: io.NopCloser(strings.NewReader(a.body))}, nil
+}
+
+func (r *rig) Write(p []byte) (int, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.said += string(p)
+	return len(p), nil
+}
+
+func (r *rig) wantSaid(text string) {
+	r.t.Helper()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !strings.Contains(r.said, text) || strings.Contains(r.said, "s3cret") {
+		r.t.Errorf("want %q and no secret in:\n%s", text, r.said)
+	}
+}
+
+// wantStored checks that all records but so many have arrived, and how often the most frequent one has.
+func (r *rig) wantStored(missing, most int) {
+	r.t.Helper()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	got := 0
+	for _, n := range r.stored {
+		got = max(got, n)
+	}
+	if int(r.seq)-len(r.stored) != missing || got != most {
+		r.t.Errorf("%d of %d records, up to %d times; want all but %d, up to %d times\n%s", len(r.stored), r.seq, got, missing, most, r.said)
+	}
+}
