@@ -20,8 +20,9 @@ import (
 func ours() []Contestant {
 	one := []string{"json://DIR/app.jsonl"}
 	return []Contestant{
-		{Name: reference, About: "embedded, buffer file, JSON file, FSYNC=1s", Run: logbraid(setting{Handlers: one})},
-		{Name: "logbraid-fsync-always", About: "the same, FSYNC=always", Run: logbraid(setting{Handlers: one, FSync: "always"})},
+		{Name: reference, About: "native logger, embedded, buffer file, one JSON file, FSYNC=1s", Run: logbraid(setting{Handlers: one})},
+		{Name: "logbraid-default", About: "as in the README: slog and the default handlers (JSON file, text file, console)", Run: logbraid(setting{Env: []string{"BENCH_SLOG=1"}})},
+		{Name: "logbraid-fsync-always", About: "the same as the first, FSYNC=always", Run: logbraid(setting{Handlers: one, FSync: "always"})},
 		{Name: "logbraid-routed", About: "the same as the first, each record into one of three JSON files by its logger and into one text file", Run: routed},
 		{Name: "logbraid-stream", About: "the same as the first, stream delivery: JetStream stores, the collector reads it", Run: logbraid(setting{Handlers: one, Delivery: "stream"})},
 	}

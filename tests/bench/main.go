@@ -7,7 +7,7 @@
 //	go run . -write ../../docs/performance.md               # also writes the table into that page, and a picture beside it
 //	go run . -only logbraid -measures none -profile DIR     # CPU profiles of the master and of each worker
 //
-// It needs Linux, rsyslog and python3, and takes about 20 minutes; what it measures is spoilt by anything else that runs.
+// It needs Linux, rsyslog, syslog-ng and python3, and takes about 20 minutes; what it measures is spoilt by anything else that runs.
 //
 // A run counts only when every record of every worker stands in the file, once, in order per worker; otherwise it is an error and
 // the program ends with 1: a figure that is not the time of the whole job is not printed.
@@ -72,6 +72,7 @@ func run() error {
 	scratch := flag.String("scratch", "", "where the logs are written; empty: the temporary directory")
 	profiles := flag.String("profile", "", "directory for a CPU profile of each process of ours, for go tool pprof; empty: none")
 	worker := flag.String("worker", "", "worker program, for a comparison of versions; empty: is built from ./worker")
+	release := flag.String("release", "", "commit that measures compare with; empty: none")
 	flag.Parse()
 
 	if *list {
@@ -117,6 +118,11 @@ func run() error {
 			return fmt.Errorf("build ./worker: %w: %s", err, out)
 		}
 	}
+	if *release != "" {
+		if err := buildRelease(ctx, *release, filepath.Join(dir, "release")); err != nil {
+			return err
+		}
+	}
 	b := &Bench{Dir: dir, Load: load, Rounds: *rounds, Progress: os.Stderr, Worker: *worker}
 	table, err := b.Run(ctx, racing)
 	if err != nil {
@@ -129,11 +135,16 @@ func run() error {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
 		table.Bars = append(table.Bars, bars...)
+		if *write != "" && len(bars) > 0 {
+			if err := writeMeasure(*write, m.Name, *rounds, bars); err != nil {
+				return err
+			}
+		}
 	}
 	if err := table.Markdown(os.Stdout); err != nil {
 		return err
 	}
-	if *write == "" {
+	if *write == "" || len(table.Rows) == 0 {
 		return nil
 	}
 	return table.WriteTo(filepath.Clean(*write))

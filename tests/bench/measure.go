@@ -41,6 +41,7 @@ func measures() []Measure {
 		{"search", "\"collector logs\" beside grep, zcat and tail, on 5 GB", search},
 		{"outage", "what it costs the writer that an otlp handler catches up", outage},
 		{"files", "300 active files and 3", files},
+		{"release", "throughput and call costs beside those of -release", againstRelease},
 	}
 }
 
@@ -75,6 +76,7 @@ func (t *Table) bars() []Bar {
 			Detail: fmt.Sprintf("%s/s against %s/s", thousands(a.Rate), thousands(b.Rate))})
 	}
 	add("against the Python design", reference, "python-queue", 50)
+	add("slog with the default handlers, against the Python design", "logbraid-default", "python-queue", 28)
 	add("against rsyslog tuned", reference, "rsyslog-tuned", 2.5)
 	add("against four zerolog processes appending to one file", reference, "zerolog-append", 2.3)
 	add("against one record per NATS message", reference, "nats-per-record", 2.2)
@@ -82,11 +84,7 @@ func (t *Table) bars() []Bar {
 	add("stream delivery against direct", "logbraid-stream", reference, 0.6)
 	add("routed into three files and a text file, against one JSON file", "logbraid-routed", reference, 0.5)
 	if r := t.row(reference); r != nil {
-		var most []float64
-		for _, f := range r.figures {
-			most = append(most, float64(f.Memory)/(1<<20))
-		}
-		bars = append(bars, Bar{What: "memory of the saturated master, MB", Got: median(most), Limit: 120, AtMost: true, Detail: "largest resident size"})
+		bars = append(bars, Bar{What: "memory of the saturated master, MB", Got: r.memory(), Limit: 120, AtMost: true, Detail: "largest resident size"})
 	}
 	return bars
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -74,6 +75,6 @@ func goroutines(ctx context.Context, b *Bench) ([]Bar, error) {
 			return nil, err
 		}
 	}
-	return []Bar{{What: "eight goroutines that log all the time: longest of 99 % of the calls, ms", Got: median(p99), Limit: 0.1, AtMost: true,
-		Detail: fmt.Sprintf("%.3f in each round", p99)}}, nil
+	return []Bar{{What: "eight goroutines that log all the time: p99 of a call, ms", Got: median(p99), Limit: 0.1, AtMost: true,
+		Detail: fmt.Sprintf("%.3f to %.3f", slices.Min(p99), slices.Max(p99))}}, nil
 }

@@ -22,6 +22,7 @@ func contestants() []Contestant {
 		perRecord,
 		Contestant{Name: "python-queue", About: "multiprocessing.Queue, QueueHandler, QueueListener, FileHandler", Part: 10, Prepare: need("python3"), Run: python},
 		Contestant{Name: "rsyslog-tuned", About: "rsyslog, imptcp, large batches, async writing", Prepare: need("rsyslogd"), Run: rsyslog},
+		Contestant{Name: "syslog-ng-tuned", About: "syslog-ng, TCP, unparsed, large windows and batches", Prepare: need("syslog-ng"), Run: syslogNG},
 	)
 }
 
@@ -78,7 +79,33 @@ func rsyslog(_ context.Context, r *Round) (string, error) {
 	if err := os.WriteFile(conf, []byte(text), 0o600); err != nil {
 		return "", err
 	}
-	p, err := r.Start(exec.Command("rsyslogd", "-n", "-f", conf, "-i", filepath.Join(r.Dir, "pid")))
+	return r.syslogServer(exec.Command("rsyslogd", "-n", "-f", conf, "-i", filepath.Join(r.Dir, "pid")), port, file)
+}
+
+const syslogNGConfig = `@version: 3.38
+options { use-dns(no); dns-cache(no); keep-hostname(yes); stats-freq(0); };
+log {
+  source { network(ip("127.0.0.1") port(%d) flags(no-parse) max-connections(10) log-fetch-limit(1000) log-iw-size(100000)); };
+  destination { file("%s" template("$MSG\n") flush-lines(1000)); };
+  flags(flow-control);
+};
+`
+
+func syslogNG(_ context.Context, r *Round) (string, error) {
+	port, err := freePort()
+	if err != nil {
+		return "", err
+	}
+	in := func(name string) string { return filepath.Join(r.Dir, name) }
+	if err := os.WriteFile(in("conf"), fmt.Appendf(nil, syslogNGConfig, port, in("app.log")), 0o600); err != nil {
+		return "", err
+	}
+	return r.syslogServer(exec.Command("syslog-ng", "-F", "--no-caps", "-f", in("conf"), "-p", in("pid"), "-R", in("persist"), "-c", in("control")), port, in("app.log"))
+}
+
+// syslogServer starts a server, has the workers send to its port, and waits until its file has all records.
+func (r *Round) syslogServer(server *exec.Cmd, port int, file string) (string, error) {
+	p, err := r.Start(server)
 	if err != nil {
 		return "", err
 	}

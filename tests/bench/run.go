@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -130,6 +131,7 @@ type Round struct {
 
 	ctx            context.Context
 	worker         string // the worker program
+	bench          string // another version of this program, for its roles; "": this one
 	watch          *watcher
 	file           string                  // where records are to appear, for watch
 	says           func(line string) error // takes what workers print besides "ready" and "done"
@@ -181,6 +183,7 @@ func (r *Round) Role(role string, env ...string) (*process, error) {
 		if program, err = os.Executable(); err != nil {
 			return nil, err
 		}
+		program = cmp.Or(r.bench, program)
 	}
 	cmd := exec.Command(program)
 	cmd.Env = slices.Concat(os.Environ(), r.Load.Job(0).Env(), []string{job.RoleVariable + "=" + role, fmt.Sprintf("BENCH_WORKERS=%d", r.Load.Workers)}, env)

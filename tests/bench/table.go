@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -22,11 +21,10 @@ type Table struct {
 
 // A Row is one contestant's medians, with the range of its rounds.
 type Row struct {
-	Name, About       string
-	Rate, Low, High   float64 // records/s
-	CPU               float64 // CPU seconds per million records, all processes
-	Versus, VersusCPU float64 // logbraid's rate over this one's; this one's CPU over logbraid's
-	figures           []Figure
+	Name, About     string
+	Rate, Low, High float64 // records/s
+	CPU             float64 // CPU seconds per million records, all processes
+	figures         []Figure
 }
 
 func (f Figure) rate() float64       { return float64(f.Records) / f.Wall.Seconds() }
@@ -57,66 +55,53 @@ func median(v []float64) float64 {
 // reference is the row that the ratios are taken against.
 const reference = "logbraid"
 
-// ratios fills Versus with the medians of the rounds' own ratios.
-func (t *Table) ratios() {
-	ours := t.row(reference)
-	if ours == nil {
-		return
+func (t *Table) versusPython(r Row) string {
+	if queue := t.row("python-queue"); queue != nil {
+		return fmt.Sprintf("%.0f", ratio(r.figures, queue.figures))
 	}
-	for i := range t.Rows {
-		var cpu []float64
-		for n, f := range t.Rows[i].figures {
-			cpu = append(cpu, f.perMillion()/ours.figures[n].perMillion())
-		}
-		t.Rows[i].Versus, t.Rows[i].VersusCPU = ratio(ours.figures, t.Rows[i].figures), median(cpu)
-	}
+	return ""
 }
 
-// Markdown writes the table.
-func (t *Table) Markdown(w io.Writer) error {
-	t.ratios()
+func (r Row) masterMemory() string {
+	if !strings.HasPrefix(r.Name, reference) {
+		return ""
+	}
+	return fmt.Sprintf("%.0f MB", r.memory())
+}
+
+// memory is the median of the rounds' largest resident sizes, in MB.
+func (r Row) memory() float64 {
+	var most []float64
+	for _, f := range r.figures {
+		most = append(most, float64(f.Memory)/(1<<20))
+	}
+	return median(most)
+}
+
+// contestants is the table of the contestants, with its method.
+func (t *Table) contestants() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d workers x %d records of about 250 bytes; medians of %d interleaved rounds after one to warm up; every file checked for completeness and order.\n\n",
 		t.Load.Workers, t.Load.Records, t.Rounds)
 	fmt.Fprintf(&b, "%s, %s, %d CPUs, %s.\n\n", machine(), runtime.Version(), runtime.NumCPU(), time.Now().UTC().Format(time.DateOnly))
-	b.WriteString("| system | what | records/s | lowest to highest | CPU s per million | logbraid is faster by | takes more CPU by |\n|---|---|---:|---:|---:|---:|---:|\n")
+	b.WriteString("| system | what | records/s | lowest to highest | CPU s per million | times the Python queue | memory of the master |\n|---|---|---:|---:|---:|---:|---:|\n")
 	for _, r := range t.Rows {
-		fmt.Fprintf(&b, "| %s | %s | %s | %s to %s | %.2f | %.2f | %.2f |\n",
-			r.Name, r.About, thousands(r.Rate), thousands(r.Low), thousands(r.High), r.CPU, r.Versus, r.VersusCPU)
+		fmt.Fprintf(&b, "| %s | %s | %s | %s to %s | %.2f | %s | %s |\n",
+			r.Name, r.About, thousands(r.Rate), thousands(r.Low), thousands(r.High), r.CPU, t.versusPython(r), r.masterMemory())
 	}
 	for _, s := range t.Skipped {
 		fmt.Fprintf(&b, "\nSkipped: %s\n", s)
 	}
+	return b.String()
+}
+
+// Markdown writes the contestants, and the bars.
+func (t *Table) Markdown(w io.Writer) error {
+	var b strings.Builder
+	b.WriteString(t.contestants())
 	writeBars(&b, slices.Concat(t.bars(), t.Bars))
 	_, err := io.WriteString(w, strings.TrimRight(b.String(), "\n")+"\n")
 	return err
-}
-
-// What stands between these lines of a page is this program's.
-const begin, end = "<!-- written by tests/bench: do not edit -->", "<!-- end of what tests/bench wrote -->"
-
-// WriteTo puts the table into the page at path, and the picture beside it.
-func (t *Table) WriteTo(path string) error {
-	page, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	before, rest, ok := strings.Cut(string(page), begin)
-	_, after, ended := strings.Cut(rest, end)
-	if !ok || !ended {
-		return fmt.Errorf("%s has no place for the figures, between %q and %q", path, begin, end)
-	}
-	picture := strings.TrimSuffix(path, ".md") + ".svg"
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s%s\n\n![records per second](%s)\n\n", before, begin, filepath.Base(picture))
-	if err := t.Markdown(&b); err != nil {
-		return err
-	}
-	b.WriteString("\n" + end + after)
-	if err := os.WriteFile(path, []byte(b.String()), 0o644); err != nil {
-		return err
-	}
-	return os.WriteFile(picture, []byte(t.svg()), 0o644)
 }
 
 // svg draws a bar for each row.

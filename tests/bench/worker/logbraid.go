@@ -48,13 +48,18 @@ func (w worker) withPublisher(work func(log logger) error) error {
 		}
 	}
 	warnings := os.Getenv("BENCH_WARNINGS") != ""
-	if err := work(func(msg string, i int) {
+	log := func(msg string, i int) {
 		level := record.Info
 		if warnings && i%1000 == 0 {
 			level = record.Warn
 		}
 		named[i%len(named)].Log(level, msg, slog.Int("rows", i), slog.String("table", "orders"), slog.Float64("took", 0.25))
-	}); err != nil {
+	}
+	if os.Getenv("BENCH_SLOG") != "" {
+		slog.SetDefault(slog.New(pub.SlogHandler()))
+		log = func(msg string, i int) { slog.Info(msg, "rows", i, "table", "orders", "took", 0.25) }
+	}
+	if err := work(log); err != nil {
 		return err
 	}
 	return pub.Close(ctx)
