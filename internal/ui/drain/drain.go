@@ -1,0 +1,80 @@
+// Package drain is "collector drain": it delivers the buffers of dead workers, and reports on them.
+package drain
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"os"
+	"os/signal"
+	"sync/atomic"
+	"syscall"
+
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/broker/join"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/worker/sender"
+)
+
+// Load reads the settings for draining a buffer directory, or a master's log directory.
+func Load(from settings.Source, dir string) (sender.DrainConfig, error) {
+	cfg := sender.DrainConfig{Dir: dir}
+	loaded := settings.Load(from, &cfg)
+	cfg.NATS.Name = "logbraid drain"
+	if token, err := join.Read(cfg.NATS.Join, cfg.NATS.JoinFile); err == nil && natsconn.Joins(cfg.NATS) {
+		cfg.Prefix, cfg.Stream = token.Prefix, token.Stream
+	}
+	// A master keeps its workers' buffers here.
+	if buffers := layout.State(dir, layout.Buffers); isDir(buffers) {
+		cfg.Dir = buffers
+	}
+	var noDir error
+	if !isDir(cfg.Dir) {
+		noDir = problem.Problem{Setting: "DIR", Value: dir, Reason: "is not a directory", Example: "/var/lib/etl/buffer"}
+	}
+	return cfg, loaded.Check(loaded.Unknown.Err(), noDir, cfg.Validate())
+}
+
+func isDir(path string) bool {
+	st, err := os.Stat(path)
+	return err == nil && st.IsDir()
+}
+
+// Options say when to drain and how to report.
+type Options struct {
+	AtEnd    bool // wait for a signal first
+	JSON     bool
+	Out, Err io.Writer
+}
+
+// Run drains until all is delivered or a signal comes. Its error carries the exit code.
+func Run(parent context.Context, cfg sender.DrainConfig, o Options) error {
+	ctx, stop := signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	stderr := cli.NewLive(o.Err)
+	cfg.Diagnostics, cfg.Progress = slog.New(slog.NewTextHandler(stderr, nil)), new(atomic.Uint64)
+	if o.AtEnd {
+		cfg.Diagnostics.Info("draining at the end, on SIGTERM", "dir", cfg.Dir)
+		<-ctx.Done()
+		ctx, stop = signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
+		defer stop()
+	}
+	watched := stderr.Watch(func() string {
+		if n := cfg.Progress.Load(); n > 0 {
+			return "drain: " + cli.Count(n) + " messages acknowledged"
+		}
+		return "drain: waiting for the NATS server and the collector"
+	})
+	report, err := sender.Drain(ctx, cfg)
+	watched()
+	if report.Leased > 0 {
+		cfg.Diagnostics.Warn("buffers of other machines were left alone: if their workers are dead, drain again in a minute", "files", report.Leased)
+	}
+	if shown := show(o.Out, report, o.JSON); shown != nil {
+		return shown
+	}
+	return drained(ctx, report, err)
+}
