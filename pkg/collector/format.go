@@ -1,10 +1,13 @@
 package collector
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
+	"strconv"
+	"strings"
 	"sync/atomic"
 
 	"github.com/sirupsen/logrus"
@@ -58,10 +61,12 @@ func formatLogrus(f logrus.Formatter, line []byte) (out []byte, err error) {
 	data := make(logrus.Fields, 8)
 	for key, raw := range r.Fields() {
 		var v any
-		if json.Unmarshal(raw, &v) != nil {
+		d := json.NewDecoder(bytes.NewReader(raw))
+		d.UseNumber()
+		if d.Decode(&v) != nil {
 			v = string(raw)
 		}
-		data[key] = v
+		data[key] = exactNumbers(v)
 	}
 	for key, v := range map[string]string{
 		logrus.ErrorKey: r.Error, "stack": r.Stack, "caller": r.Caller,
@@ -76,4 +81,30 @@ func formatLogrus(f logrus.Formatter, line []byte) (out []byte, err error) {
 	return f.Format(&logrus.Entry{
 		Logger: entryLogger, Data: data, Time: r.Time, Level: level, Message: r.Msg,
 	})
+}
+
+// exactNumbers gives each json.Number in v the Go type that holds it: int64, uint64 or float64. An integer that
+// is too large for these stays a json.Number.
+func exactNumbers(v any) any {
+	switch v := v.(type) {
+	case map[string]any:
+		for key, member := range v {
+			v[key] = exactNumbers(member)
+		}
+	case []any:
+		for i, element := range v {
+			v[i] = exactNumbers(element)
+		}
+	case json.Number:
+		if n, err := v.Int64(); err == nil {
+			return n
+		}
+		if n, err := strconv.ParseUint(string(v), 10, 64); err == nil {
+			return n
+		}
+		if f, err := v.Float64(); err == nil && strings.ContainsAny(string(v), ".eE") {
+			return f
+		}
+	}
+	return v
 }

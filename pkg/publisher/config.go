@@ -78,7 +78,8 @@ type Config struct {
 	// to hide passwords and tokens. As ReplaceAttr of [slog.HandlerOptions] it gets the keys of the
 	// groups around an attribute, and the attribute, and returns what to log instead; a zero Attr
 	// removes it. It sees msg, error and stack, every attribute, and every field of a struct or map,
-	// with the values that JSON has. It is called in the caller's goroutine, and makes a log call some
+	// with the values that JSON has. After its members it sees a group, struct, map or list itself, as a
+	// [encoding/json.Marshaler] that prints as JSON. It is called in the caller's goroutine, and makes a log call some
 	// microseconds longer. Nil: no cost.
 	ReplaceAttr func(groups []string, a slog.Attr) slog.Attr
 	// AfterError is called after each record of level error or above that the program logs, in the caller's

@@ -21,8 +21,11 @@ type Logger struct {
 	pub    *Publisher
 	name   string
 	prefix *encode.Prefix
+	caller int // frames between log and the place that a record names; 0: it names none
 	levels levelCache
 }
+
+const callerDepth = 2
 
 // A levelCache remembers a logger's level until the levels change.
 type levelCache struct{ v atomic.Uint64 } // the table's gen << 8 | level
@@ -41,14 +44,18 @@ func (c *levelCache) enabled(s *levelSet, name string, level record.Level) bool 
 // Logger returns a logger with a name, such as "etl.load". The name stands in each record, and has
 // a level: see [Publisher.SetLevel]. The empty name is the root.
 func (p *Publisher) Logger(name string) *Logger {
-	return &Logger{pub: p, name: name, prefix: p.fields}
+	l := &Logger{pub: p, name: name, prefix: p.fields}
+	if p.cfg.Caller {
+		l.caller = callerDepth
+	}
+	return l
 }
 
 // With returns a logger whose records all have attrs, which are encoded here, once.
 func (l *Logger) With(attrs ...slog.Attr) *Logger {
 	attrs = slices.Clone(attrs)
 	prefix := encode.NewPrefix(l.prefix, func(line *encode.Line) { line.Attrs(attrs) })
-	return &Logger{pub: l.pub, name: l.name, prefix: prefix}
+	return &Logger{pub: l.pub, name: l.name, prefix: prefix, caller: l.caller}
 }
 
 // Enabled reports whether records of a level are logged. Ask before computing what only the log needs.
@@ -114,8 +121,8 @@ func (l *Logger) log(level record.Level, msg string, attrs []slog.Attr) {
 	line.Start(l.pub.clock.now(), level, l.name, msg)
 	line.Prefix(l.prefix)
 	line.Attrs(attrs)
-	if l.pub.cfg.Caller {
-		if _, file, n, ok := runtime.Caller(2); ok {
+	if l.caller > 0 {
+		if _, file, n, ok := runtime.Caller(l.caller); ok {
 			line.Caller(file, n)
 		}
 	}

@@ -1,7 +1,6 @@
 package publisher
 
 import (
-	"io"
 	"math"
 	"slices"
 	"sync"
@@ -14,13 +13,16 @@ import (
 )
 
 // InstallLogrus sends what l logs to the publisher instead of l's output. Code that uses l stays as
-// it is; nil stands for [logrus.StandardLogger]. Other hooks of l stay, and are called first. A
-// second call adds nothing, and a later publisher takes the place of an earlier one. Other goroutines
+// it is; nil stands for [logrus.StandardLogger]. Other hooks of l stay, and are called first, also those
+// that are added later. A second call adds nothing, and a later publisher takes the place of an earlier one. Other goroutines
 // may log meanwhile, but not configure l.
 //
 // A field "logger" with a string names the record's logger:
 //
 //	log := logrus.WithField("logger", "etl.load")
+//
+// A value with a String method is logged as that text, unless l has a [logrus.JSONFormatter]. A formatter
+// of your own is bypassed, with a warning.
 //
 // l keeps its level. Levels that were set for the publisher (LOGBRAID_LEVELS, [Publisher.SetLevel])
 // come before it.
@@ -45,6 +47,7 @@ func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 	}
 	h := s.installed[i]
 	h.follow()
+	h.bypass(l.Formatter)
 	l.ReplaceHooks(hooksWith(l.Hooks, h))
 	if p.cfg.Caller {
 		l.SetReportCaller(true)
@@ -54,7 +57,8 @@ func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 	s.flushAtExit(p)
 }
 
-// LogrusHook returns a hook for a logger that keeps its output, its level and its formatter:
+// LogrusHook returns a hook for a logger that keeps its output, its level and its formatter. Add it
+// after hooks that redact:
 //
 //	logrus.AddHook(pub.LogrusHook())
 func (p *Publisher) LogrusHook() logrus.Hook { return &logrusHook{pub: p} }
@@ -131,28 +135,12 @@ func (c *hookChain) Fire(e *logrus.Entry) error {
 			break
 		}
 	}
-	c.hook.log(e)
+	if e.Logger == nil {
+		c.hook.log(e)
+	} else {
+		e.Logger = c.hook.standInFor(e.Logger)
+	}
 	return err
-}
-
-// silence keeps a logger from formatting and writing.
-func silence(l *logrus.Logger) {
-	if _, ok := l.Formatter.(*silentFormatter); !ok {
-		l.SetFormatter(&silentFormatter{l.Formatter})
-	}
-	l.SetOutput(io.Discard)
-}
-
-// A silentFormatter formats nothing for the logger's output. But a hook may ask for an entry's
-// text, as logrus's own writer and syslog hooks do: that goes to the formatter that was there. The
-// two differ in Entry.Buffer, which logrus sets for its output only.
-type silentFormatter struct{ was logrus.Formatter }
-
-func (f *silentFormatter) Format(e *logrus.Entry) ([]byte, error) {
-	if e.Buffer != nil || f.was == nil {
-		return nil, nil
-	}
-	return f.was.Format(e)
 }
 
 // A logrusHook makes a record of each entry.
@@ -165,6 +153,11 @@ type logrusHook struct {
 	// own is the level that the program gave the logger, set what it has now: the least of all that
 	// some name may log. A level other than set means that the program has changed it since.
 	own, set atomic.Uint32
+
+	standIn   atomic.Pointer[logrus.Logger] // see afterHooks
+	json      atomic.Bool                   // the logger's formatter would write values as JSON
+	inspected sync.Once
+	warned    atomic.Bool
 }
 
 // follow sets the logger's level, after a change of the publisher's.
@@ -198,6 +191,7 @@ func (h *logrusHook) Levels() []logrus.Level { return logrus.AllLevels }
 // Fire never returns an error.
 func (h *logrusHook) Fire(e *logrus.Entry) error {
 	if h.admits(e) {
+		h.inspect(e.Logger)
 		h.log(e)
 	}
 	return nil
@@ -208,7 +202,7 @@ func (h *logrusHook) log(e *logrus.Entry) {
 	line := encode.GetLine()
 	line.Start(e.Time, fromLogrus(e.Level), name, e.Message)
 	line.Prefix(h.pub.fields)
-	appendData(line, e.Data, named)
+	appendData(line, e.Data, named, h.json.Load())
 	h.pub.addContext(line, e.Context)
 	if e.Caller != nil {
 		line.Caller(e.Caller.File, e.Caller.Line)
@@ -217,7 +211,7 @@ func (h *logrusHook) log(e *logrus.Entry) {
 }
 
 // appendData adds the fields in the order of their keys, as logrus's formatters do.
-func appendData(line *encode.Line, data logrus.Fields, named bool) {
+func appendData(line *encode.Line, data logrus.Fields, named, asJSON bool) {
 	var room [16]string
 	keys := room[:0]
 	for k := range data {
@@ -231,8 +225,10 @@ func appendData(line *encode.Line, data logrus.Fields, named bool) {
 		case isError && k == logrus.ErrorKey:
 			line.Err(err)
 		case v == nil && k == logrus.ErrorKey: // WithError(nil)
-		default:
+		case asJSON:
 			line.Any(k, v)
+		default:
+			line.Printed(k, v)
 		}
 	}
 }

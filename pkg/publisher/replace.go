@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"math"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/logbraid/logbraid/internal/format/encode"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -26,14 +28,18 @@ func (f replacer) record(l *encode.Line) *encode.Line {
 		out.Start(r.Time, l.Level(), wire.OwnLogger, "record withheld: it cannot be read for ReplaceAttr")
 		return out
 	}
-	out.Start(r.Time, r.Level, r.Logger, f(nil, slog.String("msg", r.Msg)).Value.String())
+	if l.Parsed {
+		r.Msg = f.text(r.Msg)
+	}
+	out.Start(r.Time, r.Level, r.Logger, f(nil, slog.String("msg", r.Msg)).Value.Resolve().String())
 	for k, value := range jsonline.Fields(r.Line) {
 		switch key := string(jsonline.Unescape(k)); key {
 		case "time", "level", "logger", "msg":
 		case "caller":
 			out.Caller(r.Caller, 0)
 		default:
-			if a, ok := f.attr(nil, key, value); ok {
+			v, _ := f.value(nil, key, value)
+			if a, ok := f.attr(nil, key, v); ok {
 				out.Attr(a.Key, &a.Value)
 			}
 		}
@@ -41,54 +47,103 @@ func (f replacer) record(l *encode.Line) *encode.Line {
 	return out
 }
 
-// attr returns what becomes of a key with its JSON, and whether it stays.
-func (f replacer) attr(groups []string, key string, value []byte) (slog.Attr, bool) {
-	switch value[0] {
-	case '{':
-		return slog.Any(key, json.RawMessage(f.object(append(slices.Clip(groups), key), value))), true
-	case '[':
-		return slog.Any(key, json.RawMessage(f.list(groups, key, value))), true
+// A composite is the JSON of an object or a list, as ReplaceAttr sees it.
+type composite string
+
+func (c composite) MarshalJSON() ([]byte, error) { return []byte(c), nil }
+
+// attr returns what becomes of a key with its value, and whether it stays.
+func (f replacer) attr(groups []string, key string, v slog.Value) (slog.Attr, bool) {
+	given := givenKey(key)
+	a := f(groups, slog.Attr{Key: given, Value: v})
+	if a.Value = a.Value.Resolve(); a.Equal(slog.Attr{}) {
+		return a, false
 	}
-	a := f(groups, slog.Attr{Key: key, Value: scalar(value)})
-	a.Value = a.Value.Resolve()
+	if given != key && a.Key == given { // a rule may also name the key as it stands in the log
+		a = f(groups, slog.Attr{Key: key, Value: a.Value})
+		a.Value = a.Value.Resolve()
+	}
+	// A rule that searches the text of every value, and finds nothing, has not asked for a string.
+	if v.Kind() == slog.KindAny && a.Value.Kind() == slog.KindString && v.Any() == composite(a.Value.String()) {
+		a.Value = v
+	}
 	return a, !a.Equal(slog.Attr{})
 }
 
-func (f replacer) object(groups []string, value []byte) []byte {
-	out := []byte{'{'}
-	for k, v := range jsonline.Fields(value) {
-		if a, ok := f.attr(groups, string(jsonline.Unescape(k)), v); ok {
+// givenKey undoes what the encoder does to a key that is taken: password#2, fields.app.
+func givenKey(key string) string {
+	if bare := strings.TrimRight(key, "0123456789"); bare != key && strings.HasSuffix(bare, "#") {
+		key = bare[:len(bare)-1]
+	}
+	if bare, ok := strings.CutPrefix(key, "fields."); ok && jsonline.Reserved(bare) {
+		return bare
+	}
+	return key
+}
+
+// value reads the value with which text begins, and replaces what is inside it. text is valid and compact.
+func (f replacer) value(groups []string, key string, text []byte) (v slog.Value, rest []byte) {
+	if text[0] == '{' || text[0] == '[' {
+		inside, rest := f.members(groups, key, text)
+		return slog.AnyValue(inside), rest
+	}
+	end, _ := jsonline.ScanValue(text, 0, 1)
+	text, rest = text[:end], text[end:]
+	switch text[0] {
+	case '"':
+		s := jsonline.Unescape(text[1 : end-1])
+		if tooDeep(s) {
+			inside, _ := f.members(groups, key, jsonline.AppendCompact(nil, s))
+			return slog.StringValue(string(inside)), rest
+		}
+		return slog.StringValue(string(s)), rest
+	case 't', 'f':
+		return slog.BoolValue(text[0] == 't'), rest
+	case 'n':
+		return slog.AnyValue(nil), rest
+	}
+	if i, err := strconv.ParseInt(string(text), 10, 64); err == nil {
+		return slog.Int64Value(i), rest
+	}
+	return slog.AnyValue(json.Number(text)), rest // it stays as it is written
+}
+
+// tooDeep reports whether s is JSON that the encoder may have made a string because of its depth.
+func tooDeep(s []byte) bool {
+	if len(s) == 0 || s[0] != '{' && s[0] != '[' {
+		return false
+	}
+	_, bad := jsonline.ScanValue(s, 0, jsonline.MaxValueDepth/2)
+	return bad != "" && json.Valid(s)
+}
+
+// members has f see each field of an object, and each element of a list under the list's key.
+func (f replacer) members(groups []string, key string, text []byte) (c composite, rest []byte) {
+	object := text[0] == '{'
+	if object && key != "" {
+		groups = append(slices.Clip(groups), givenKey(key))
+	}
+	out := []byte{text[0]}
+	for text = text[1:]; text[0] != '}' && text[0] != ']'; text = bytes.TrimPrefix(text, []byte{','}) {
+		if object {
+			end, _ := jsonline.ScanValue(text, 0, 1)
+			key, text = string(jsonline.Unescape(text[1:end-1])), text[end+1:]
+		}
+		var v slog.Value
+		v, text = f.value(groups, key, text)
+		a, ok := f.attr(groups, key, v)
+		if !ok {
+			continue
+		}
+		if object {
 			out = append(jsonline.AppendString(out, a.Key), ':')
-			out = append(encode.AppendValue(out, a.Value.Any()), ',')
 		}
-	}
-	return append(bytes.TrimSuffix(out, []byte{','}), '}')
-}
-
-// list has f see each element under the list's key.
-func (f replacer) list(groups []string, key string, value []byte) []byte {
-	var elements []json.RawMessage
-	_ = json.Unmarshal(value, &elements) // it is valid: see record
-	out := []byte{'['}
-	for _, v := range elements {
-		if a, ok := f.attr(groups, key, v); ok {
-			out = append(encode.AppendValue(out, a.Value.Any()), ',')
+		if c, ok := a.Value.Any().(composite); ok {
+			out = append(out, c...)
+		} else {
+			out = encode.AppendValue(out, a.Value)
 		}
+		out = append(out, ',')
 	}
-	return append(bytes.TrimSuffix(out, []byte{','}), ']')
-}
-
-// scalar is the value of JSON that is neither an object nor a list.
-func scalar(text []byte) slog.Value {
-	var v any
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.UseNumber()
-	_ = d.Decode(&v)
-	if n, ok := v.(json.Number); ok {
-		if i, err := n.Int64(); err == nil {
-			return slog.Int64Value(i)
-		}
-		// Otherwise it stays as it is written.
-	}
-	return slog.AnyValue(v)
+	return composite(append(bytes.TrimSuffix(out, []byte{','}), text[0])), text[1:]
 }

@@ -55,7 +55,7 @@ func fromSlog(l slog.Level) record.Level {
 
 func (h *slogHandler) Enabled(ctx context.Context, level slog.Level) bool {
 	return h.levels.enabled(&h.pub.levels, h.name, fromSlog(level)) ||
-		level >= slog.LevelInfo && ctx == context.Background() && stdlogLevel() >= record.Fatal
+		level >= slog.LevelInfo && ctx == context.Background() && stdlogLevel(1, 3, wrappedDepth) >= record.Fatal
 }
 
 // Handle never returns an error. A record without a time gets the time of the call.
@@ -65,7 +65,7 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 	}
 	level, from := fromSlog(r.Level), logCall
 	if r.NumAttrs() == 0 && !h.pub.slogSites.has(r.PC) {
-		if std := stdlogLevel(); std >= record.Fatal {
+		if std := stdlogLevel(3, wrappedDepth); std >= record.Fatal {
 			level, from = std, lastCall
 		} else if std == 0 {
 			h.pub.slogSites.add(r.PC)

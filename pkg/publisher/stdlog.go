@@ -14,10 +14,11 @@ import (
 
 // stdlogLevel returns Fatal within log.Fatal and its variants, Panic within log.Panic, Info within another
 // function of package log, and 0 otherwise. The caller is a method of a handler or writer.
-func stdlogLevel() record.Level {
-	// Each frame costs time, and the nearest usually decide. Others lie between if the handler is wrapped.
-	var pcs [24]uintptr
-	for _, depth := range [...]int{1, 3, len(pcs)} {
+//
+// Each frame costs time, so it looks at as many as the first of depths, and at more only if those do not decide.
+func stdlogLevel(depths ...int) record.Level {
+	var pcs [wrappedDepth]uintptr
+	for _, depth := range depths {
 		for _, pc := range pcs[:runtime.Callers(3, pcs[:depth])] {
 			if level := frameLevel(pc); level != undecided {
 				return level
@@ -26,6 +27,9 @@ func stdlogLevel() record.Level {
 	}
 	return 0
 }
+
+// wrappedDepth leaves room for handlers that wrap ours.
+const wrappedDepth = 24
 
 const undecided record.Level = -1
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/parse"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -48,30 +49,89 @@ type Writer struct {
 
 // Writer returns a writer whose lines become records.
 func (p *Publisher) Writer(o LineOptions) *Writer {
-	return &Writer{p: p, o: o, split: parse.Splitter{Max: p.cfg.MaxRecord}}
+	return &Writer{p: p, o: o, split: parse.Splitter{Max: p.cfg.MaxRecord, MaxObject: p.maxObject()}}
 }
 
-// Write never fails, and takes all of b, until the publisher is closed; then it returns
-// [ErrClosed]. It keeps nothing of b. What follows the last newline waits for the rest of its
-// line, or for Sync. A line longer than a record may be becomes several, with the field
-// part = 1, 2, 3... After one of level fatal or panic, Write waits until it is delivered, up to
-// CloseTimeout, since the program may end next.
-func (w *Writer) Write(b []byte) (int, error) {
-	if w.p.closed.Load() {
-		return 0, ErrClosed
+// maxObject is how much of a JSON line is gathered. ReplaceAttr finds no keys in the parts of one.
+func (p *Publisher) maxObject() int {
+	if p.cfg.ReplaceAttr != nil {
+		return maxBatch
+	}
+	return p.cfg.MaxRecord
+}
+
+// Write takes all of b, and keeps nothing of it. Once the publisher is closed its lines go to Config.Console,
+// and Write returns [ErrClosed]. What follows the last newline waits for the rest of its line, or for Sync.
+//
+// A JSON object that is written in one call is one record, also if it has newlines or has to be cut. Another
+// line that is longer than a record may be becomes several, with the field part = 1, 2, 3...; with
+// Config.ReplaceAttr it is cut instead. After a record of level fatal or panic, log.Fatal's too, Write waits
+// until it is delivered, up to CloseTimeout, since the program may end next.
+func (w *Writer) Write(b []byte) (n int, err error) {
+	if w.p.closed.Load() && w.p.receiver().closed.Load() {
+		err = ErrClosed
 	}
 	w.mu.Lock()
-	if w.split.Idle() && len(b) > 0 && b[len(b)-1] == '\n' {
-		// Whole lines, as every logging library writes them: nothing to keep, so no lock.
-		w.mu.Unlock()
-		split := parse.Splitter{Max: w.p.cfg.MaxRecord}
-		split.Feed(b, w.line)
-		return len(b), nil
+	if !w.split.Idle() || len(b) == 0 || b[len(b)-1] != '\n' {
+		defer w.mu.Unlock()
+		if w.split.Feed(b, w.line); err != nil {
+			w.split.Rest(w.line)
+		}
+		return len(b), err
 	}
-	defer w.mu.Unlock()
-	w.split.Feed(b, w.line)
-	return len(b), nil
+	// Whole lines, as every logging library writes them: nothing to keep, so no lock.
+	w.mu.Unlock()
+	var std record.Level
+	if b[0] != '{' {
+		std = stdlogLevel(4)
+	}
+	switch {
+	case std >= record.Fatal:
+		l := encode.GetLine()
+		l.Start(w.p.clock.now(), std, w.o.Logger, string(b[:len(b)-1]))
+		w.submit(l)
+	case std != 0 && w.p.cfg.ReplaceAttr != nil: // a secret may span lines
+		w.line(b[:len(b)-1], 0)
+	default:
+		w.events(b)
+	}
+	return len(b), err
 }
+
+// events makes records of whole lines.
+func (w *Writer) events(b []byte) {
+	for len(b) > 0 {
+		end := bytes.IndexByte(b, '\n')
+		whole := w.p.cfg.ReplaceAttr != nil
+		if b[0] == '{' && !w.o.Plain && (end < len(b)-1 || end > w.p.cfg.MaxRecord) {
+			if n := objectEnd(b); n > 0 {
+				end, whole = n, true
+			}
+		}
+		if whole {
+			w.line(bytes.TrimRight(b[:end], "\r"), 0)
+		} else {
+			split := parse.Splitter{Max: w.p.cfg.MaxRecord}
+			split.Feed(b[:end+1], w.line)
+		}
+		b = b[end+1:]
+	}
+}
+
+// objectEnd returns the place of the newline behind the JSON object with which b begins, or 0.
+func objectEnd(b []byte) int {
+	end, bad := jsonline.ScanValue(b, 0, maxEventDepth)
+	if bad != "" {
+		return 0
+	}
+	if rest := bytes.TrimLeft(b[end:], " \t\r"); rest[0] == '\n' {
+		return len(b) - len(rest)
+	}
+	return 0
+}
+
+// maxEventDepth is the limit of encoding/json.
+const maxEventDepth = 10000
 
 func (w *Writer) line(text []byte, part int) {
 	if len(bytes.TrimSpace(text)) == 0 {
@@ -86,6 +146,10 @@ func (w *Writer) line(text []byte, part int) {
 	} else {
 		parse.Adopt(l, text, parse.Defaults{Time: w.p.clock.now(), Level: w.o.Level, Logger: w.o.Logger})
 	}
+	w.submit(l)
+}
+
+func (w *Writer) submit(l *encode.Line) {
 	if w.p.admitLine(l, w.o.Attrs) {
 		w.p.submit(l)
 	}
@@ -98,6 +162,7 @@ func (p *Publisher) admitLine(l *encode.Line, attrs []slog.Attr) bool {
 		l.Free()
 		return false
 	}
+	l.Parsed = true
 	l.Defaults(attrs)
 	l.Defaults(p.constants)
 	return true
@@ -139,6 +204,7 @@ func (p *Publisher) Lines(ctx context.Context, r io.Reader, o LineOptions) error
 		Level:     o.Level,
 		Plain:     o.Plain,
 		MaxRecord: p.cfg.MaxRecord,
+		MaxObject: p.maxObject(),
 		TraceWait: o.traceWait,
 		Now:       p.clock.now,
 	}, func(l *encode.Line) {

@@ -4,6 +4,9 @@ import (
 	"slices"
 	"strconv"
 	"unicode/utf8"
+	"unsafe"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
 // keys are what is taken in a record and in its open groups, so that no key comes twice in one object.
@@ -110,4 +113,33 @@ func (k *keys) forget(base, depth int) {
 		}
 	}
 	k.names = k.names[:base]
+}
+
+// uniqueKeys renames repeated keys in the valid, compact JSON value b[at:].
+func uniqueKeys(b []byte, at int) []byte {
+	if b[at] != '{' && b[at] != '[' {
+		return b
+	}
+	scratch := GetLine()
+	defer scratch.Free()
+	scratch.reset()
+	scratch.buf = append(scratch.buf, b[at:]...)
+	b = b[:at]
+	for text := scratch.buf; len(text) > 0; {
+		n := 1
+		switch text[0] {
+		case '{':
+			scratch.open(0)
+		case '}':
+			scratch.close(false)
+		case '"':
+			if n, _ = jsonline.ScanValue(text, 0, 1); text[n] == ':' {
+				key := text[1 : n-1] // compact text has one spelling for each key
+				b = append(append(b, '"'), scratch.unique(unsafe.String(unsafe.SliceData(key), len(key)))...)
+				text, n = text[n-1:], 1
+			}
+		}
+		b, text = append(b, text[:n]...), text[n:]
+	}
+	return b
 }

@@ -24,6 +24,9 @@ import (
 // a key of ours becomes fields.KEY, a repeated one KEY#2, KEY#3. A Line is not for concurrent
 // use. Start, fields of basic types and Finish allocate nothing.
 type Line struct {
+	// Parsed says that the record was made from a line of text, whose fields may stand in the message. Start clears it.
+	Parsed bool
+
 	buf   []byte
 	level record.Level
 	keys
@@ -60,7 +63,7 @@ func (l *Line) reset() {
 	l.buf, l.err, l.stack, l.caller, l.time = l.buf[:0], l.err[:0], l.stack[:0], l.caller[:0], l.time[:0]
 	l.keys.reset()
 	l.cache.same = 0
-	l.skip, l.foreign = 0, false
+	l.skip, l.foreign, l.Parsed = 0, false, false
 }
 
 // Level returns what Start was given, Info for a level that was not set.
@@ -228,11 +231,28 @@ func (l *Line) Any(key string, v any) {
 	*b = AppendValue(*b, v)
 }
 
+// Printed is Any, but wherever fmt would ask a value for its text, that text is added: such a method may hide a
+// secret. Times, durations and json.Number keep their form.
+func (l *Line) Printed(key string, v any) {
+	switch v.(type) {
+	case nil, string, bool, int, int64, float64, time.Time, time.Duration:
+		l.Any(key, v)
+	default:
+		b := l.value(key)
+		if err, ok := v.(error); ok {
+			*b = appendError(*b, err)
+		} else {
+			*b = appendAny(*b, v, true)
+		}
+	}
+}
+
 // Raw adds a value that is JSON already. It is checked and made compact; what is not valid JSON,
 // or nested deeper than 100, is added as a string.
 func (l *Line) Raw(key string, json []byte) {
 	b := l.value(key)
-	*b = jsonline.AppendRaw(*b, json)
+	at := len(*b)
+	*b = uniqueKeys(jsonline.AppendRaw(*b, json), at)
 }
 
 // Err sets the record's error; nil sets nothing. A second one becomes the field error#2, or error

@@ -1,10 +1,10 @@
 package encode
 
 import (
-	"encoding"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"math"
 	"reflect"
 	"slices"
@@ -20,6 +20,7 @@ import (
 //
 //   - an error is its text, a time.Time is always RFC 3339, a time.Duration is seconds, and a value that has no exported fields is
 //     what its String method says;
+//   - a [slog.LogValuer] is resolved, at any depth;
 //   - keys of maps may be of any type; text is escaped as by [jsonline.AppendString], not for HTML;
 //   - what JSON cannot say does not spoil the rest: NaN and the infinities become "NaN", "+Inf"
 //     and "-Inf", a function or a channel "!TYPE: func()", a value inside itself "!CYCLE: *T",
@@ -45,18 +46,19 @@ func AppendValue(dst []byte, v any) []byte {
 		return appendTime(dst, v)
 	case time.Duration:
 		return appendSeconds(dst, v)
-	case json.Marshaler: // rather than an error
+	case slog.LogValuer, json.Marshaler: // rather than an error
 	case error:
 		return appendError(dst, v)
 	}
-	return appendAny(dst, v)
+	return appendAny(dst, v, false)
 }
 
-func appendAny(dst []byte, v any) (out []byte) {
+func appendAny(dst []byte, v any, printed bool) (out []byte) {
 	defer guard(&out, dst)
-	w := valueWriter{start: len(dst)}
+	w := valueWriter{start: len(dst), printed: printed}
 	out = w.value(dst, reflect.ValueOf(v), 0)
-	if s, ok := v.(fmt.Stringer); ok && string(out[len(dst):]) == "{}" {
+	_, resolved := v.(slog.LogValuer)
+	if s, ok := v.(fmt.Stringer); ok && !resolved && string(out[len(dst):]) == "{}" {
 		out = jsonline.AppendString(dst, s.String())
 	}
 	return out
@@ -132,6 +134,8 @@ func appendFloat(dst []byte, f float64, bits int) []byte {
 type valueWriter struct {
 	start int     // where the value begins in dst
 	open  []visit // the pointers, maps and slices that it is in, outermost first
+
+	printed bool // see Line.Printed
 }
 
 type visit struct {
@@ -194,36 +198,6 @@ func (w *valueWriter) value(dst []byte, v reflect.Value, depth int) []byte {
 		return w.nested(dst, v, depth)
 	}
 	return jsonline.AppendString(dst, "!TYPE: "+v.Type().String())
-}
-
-// byMethod writes a value that knows how to write itself, by the methods that encoding/json knows, and
-// an error's.
-func (w *valueWriter) byMethod(dst []byte, v reflect.Value, depth int) (out []byte, ok bool) {
-	if v.CanAddr() && v.Kind() != reflect.Pointer {
-		v = v.Addr() // it has the value's methods, and its own
-	}
-	if !v.CanInterface() {
-		return dst, false
-	}
-	defer guard(&out, dst)
-	ok = true
-	var text []byte
-	var err error
-	switch x := v.Interface().(type) {
-	case json.Marshaler:
-		if text, err = x.MarshalJSON(); err == nil {
-			return jsonline.AppendRawDepth(dst, text, maxValueDepth-depth), ok
-		}
-	case error:
-		return jsonline.AppendString(dst, x.Error()), ok
-	case encoding.TextMarshaler:
-		if text, err = x.MarshalText(); err == nil {
-			return jsonline.AppendQuoted(dst, text), ok
-		}
-	default:
-		return dst, false
-	}
-	return jsonline.AppendString(dst, "!ERROR: "+err.Error()), ok
 }
 
 // nested writes a value that holds others, unless it is inside itself, or too deep. A pointer adds no depth
@@ -299,10 +273,10 @@ func (w *valueWriter) entries(dst []byte, v reflect.Value, depth int) []byte {
 
 // key returns the text of a map's key, which can be of any type.
 func (w *valueWriter) key(k reflect.Value, depth int) string {
-	if k.Kind() == reflect.String {
+	if k.Kind() == reflect.String && !w.hides(k) {
 		return k.String()
 	}
-	inner := valueWriter{open: w.open}
+	inner := valueWriter{open: w.open, printed: w.printed}
 	return jsonline.Text(inner.value(nil, k, depth))
 }
 

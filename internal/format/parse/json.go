@@ -105,6 +105,7 @@ type object struct {
 	found   [len(jsonKeys)][]byte // the values of jsonKeys, as JSON
 	used    [len(jsonKeys)]bool   // which of them have filled a slot
 	dialect dialect
+	rivals  [slots]int // how many keys could fill each slot
 
 	head
 	msg    []byte
@@ -121,6 +122,7 @@ func adoptJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 	if !jsonline.ScanObject(raw, o.note) {
 		return false
 	}
+	o.preferOwnKeys(raw)
 	o.fill()
 	if inner := o.inner(); inner != nil {
 		d.Time = cmp.Or(o.time, d.Time)
@@ -151,7 +153,11 @@ func levelOfObject(raw []byte) record.Level {
 }
 
 func (o *object) note(key, value []byte) {
-	if i := place(jsonline.Unescape(key)); i >= 0 && o.found[i] == nil {
+	i := place(jsonline.Unescape(key))
+	if i < 0 {
+		return
+	}
+	if o.rivals[jsonKeys[i].slot]++; o.found[i] == nil {
 		o.found[i] = value
 		o.dialect |= jsonKeys[i].shows
 	}
@@ -288,7 +294,7 @@ func (o *object) inner() []byte {
 func (o *object) fields(dst *encode.Line, raw []byte) {
 	jsonline.ScanObject(raw, func(key, value []byte) {
 		key = jsonline.Unescape(key)
-		if i := place(key); i >= 0 && o.used[i] && &value[0] == &o.found[i][0] { // of a key that comes twice only the first is used
+		if i := place(key); i >= 0 && o.used[i] && &value[0] == &o.found[i][0] { // of a key that comes twice only one is used
 			if o.spread != nil && &value[0] == &o.spread[0] {
 				jsonline.ScanObject(value, func(key, value []byte) {
 					if string(key) != "message" {

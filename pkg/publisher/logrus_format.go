@@ -1,0 +1,96 @@
+package publisher
+
+import (
+	"fmt"
+	"io"
+	"log/slog"
+
+	"github.com/sirupsen/logrus"
+)
+
+// A record must be made after all hooks, also those that are added later: they may redact. The only thing
+// that logrus calls then is the formatter of the entry's logger, and the program may replace that at any time.
+// So our hook gives the entry a stand-in logger, whose formatter makes the record and gives the entry back.
+type afterHooks struct {
+	hook   *logrusHook
+	logger *logrus.Logger
+}
+
+func (h *logrusHook) standInFor(l *logrus.Logger) *logrus.Logger {
+	standIn := h.standIn.Load()
+	if standIn == nil || l != h.logger {
+		standIn = &logrus.Logger{Out: io.Discard, Hooks: logrus.LevelHooks{}, Formatter: &afterHooks{h, l}, ExitFunc: func(code int) { l.Exit(code) }}
+		if l == h.logger {
+			h.standIn.Store(standIn)
+		}
+	}
+	if level := l.GetLevel(); standIn.GetLevel() != level {
+		standIn.SetLevel(level)
+	}
+	return standIn
+}
+
+func (f *afterHooks) Format(e *logrus.Entry) ([]byte, error) {
+	if e.Buffer == nil { // a hook asks for the entry's text
+		asked := *e
+		asked.Logger = f.logger
+		return asked.Bytes()
+	}
+	e.Logger = f.logger
+	text, err := e.Bytes()
+	if len(text) > 0 { // the program has set a formatter since
+		f.hook.inspect(f.logger)
+	}
+	f.hook.log(e)
+	return text, err
+}
+
+// inspect looks at a logger's formatter, once. logrus offers no lock for that.
+func (h *logrusHook) inspect(l *logrus.Logger) {
+	if l != nil {
+		h.inspected.Do(func() { h.bypass(l.Formatter) })
+	}
+}
+
+// bypass takes note of the formatter whose place the hook takes.
+func (h *logrusHook) bypass(f logrus.Formatter) {
+	switch f := f.(type) {
+	case *silentFormatter:
+		h.bypass(f.was)
+	case *logrus.JSONFormatter:
+		h.json.Store(true)
+	case *logrus.TextFormatter, nil:
+		h.json.Store(false)
+	default:
+		h.json.Store(false)
+		if h.warned.Swap(true) {
+			return
+		}
+		diag := h.pub.cfg.Diagnostics
+		if diag.Handler() == slog.DiscardHandler { // secrets may be at stake
+			diag = warningsTo(stderr())
+		}
+		diag.Warn("records bypass the custom logrus formatter: if it redacts values, do that in a hook or in Config.ReplaceAttr",
+			"formatter", fmt.Sprintf("%T", f))
+	}
+}
+
+// silence keeps a logger from formatting and writing.
+func silence(l *logrus.Logger) {
+	if _, ok := l.Formatter.(*silentFormatter); !ok {
+		l.SetFormatter(&silentFormatter{l.Formatter})
+	}
+	l.SetOutput(io.Discard)
+}
+
+// A silentFormatter formats nothing for the logger's output. But a hook may ask for an entry's
+// text, as logrus's own writer and syslog hooks do: that goes to the formatter that was there. The
+// two differ in Entry.Buffer, which logrus sets for its output only.
+type silentFormatter struct{ was logrus.Formatter }
+
+func (f *silentFormatter) Format(e *logrus.Entry) ([]byte, error) {
+	if e.Buffer != nil || f.was == nil {
+		return nil, nil
+	}
+	return f.was.Format(e)
+}
