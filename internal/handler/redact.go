@@ -83,7 +83,7 @@ func redactOptions(query string) string {
 	for i, option := range options {
 		key, value, pair := strings.Cut(option, "=")
 		switch {
-		case option == "":
+		case option == "" || key == "fsync" && len(value) <= len("always"): // an ignored option
 			continue
 		case IsOption(key) && !slices.Contains(secretOptions, key) && !strings.Contains(value, "=") && !anyScheme.MatchString(value):
 			continue

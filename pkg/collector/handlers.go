@@ -52,7 +52,7 @@ func (p *plan) planHandlers(l *problem.List) {
 	}
 	for i, u := range p.Extra {
 		switch {
-		case u.Name == "" || u.Handle == nil:
+		case u.Name == "" || u.Handle == nil && u.Handler == nil:
 			l.Add("Config.Extra", u.Name, fmt.Sprintf("handler %d lacks a name or a function", i), "")
 		case slices.ContainsFunc(p.Extra[:i], func(o UserHandler) bool { return o.Name == u.Name }):
 			l.Add("Config.Extra", u.Name, "is the name of two handlers", "")
@@ -99,6 +99,9 @@ func (p *plan) openHandlers(dir *logdir.Dir, notes *notes) (*router, error) {
 	var l problem.List
 	owner := map[string]int{rejectedName: -1} // no handler's
 	for i, h := range p.handlers {
+		for _, option := range h.Ignored {
+			notes.log.Warn("handler option is deprecated and has no effect", "option", option, "use", handlerurl.Ignored[option], "handler", h.URL)
+		}
 		switch kind, _ := kinds.KindOf(h.Kind); kind.Target {
 		case kinds.Stream:
 			r.add(h.URL, h.Filter, newConsole(i, h, p.consoleFor(h.Place), p))

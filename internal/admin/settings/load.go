@@ -88,6 +88,7 @@ func appendFields(all []Value, s reflect.Value) []Value {
 	for i := range s.NumField() {
 		sf := s.Type().Field(i)
 		switch name := sf.Tag.Get("envconfig"); {
+		case sf.Tag.Get("ignored") == "true":
 		case name != "":
 			row, ok := find(name)
 			if !ok {
@@ -209,14 +210,6 @@ func (v *Value) set(given []string) error {
 	case v.field.Type() == reflect.TypeFor[slog.Level]():
 		if level, err := parse.ParseSlogLevel(text); err == nil {
 			text = level.String()
-		}
-	case v.Kind == "port":
-		host, port, ok := strings.Cut(text, ":")
-		if ok && host != "127.0.0.1" && host != "localhost" {
-			return errors.New("the embedded server is for this machine only; for workers elsewhere run a NATS server, and the collector program")
-		}
-		if ok {
-			text = port
 		}
 	case strings.Contains(v.Kind, "|"):
 		text = strings.ToLower(text)

@@ -24,7 +24,6 @@ type config struct {
 	Timeout  time.Duration `envconfig:"LOGBRAID_BLOCK_TIMEOUT"`
 	Handlers []string      `envconfig:"LOGBRAID_HANDLERS"`
 	Level    slog.Level    `envconfig:"LOGBRAID_DIAGNOSTICS"`
-	Port     int           `envconfig:"LOGBRAID_LISTEN"`
 	Other    *slog.Logger
 }
 
@@ -37,12 +36,12 @@ func load(t *testing.T, environ ...string) (config, *Loaded) {
 
 func TestEnvironment(t *testing.T) {
 	c, l := load(t, "LOGBRAID_BUFFER=1.5MiB", "LOGBRAID_BLOCK_TIMEOUT= 250ms ", "LOGBRAID_OVERFLOW=Shed", "LOGBRAID_DIAGNOSTICS=warn",
-		"LOGBRAID_HANDLERS=\n  json://logs/a.jsonl\n\n  console://stderr?level=warn  \n", "LOGBRAID_LISTEN=127.0.0.1:4222",
+		"LOGBRAID_HANDLERS=\n  json://logs/a.jsonl\n\n  console://stderr?level=warn  \n",
 		"LOGBRAID_APP=", "LOGBRAID_BATCH=  ", "LOGBRAID_NATS_URL=nats://127.0.0.1", "OTHER=x", "EMPTY=", "NOEQUALS")
 	if err := l.Check(l.Unknown.Err()); err != nil {
 		t.Fatal(err)
 	}
-	if c.Buffer != 1536<<10 || c.Timeout != 250*time.Millisecond || c.Overflow != "shed" || c.Level != slog.LevelWarn || c.Port != 4222 ||
+	if c.Buffer != 1536<<10 || c.Timeout != 250*time.Millisecond || c.Overflow != "shed" || c.Level != slog.LevelWarn ||
 		c.NATS.URL != "nats://127.0.0.1" || !slices.Equal(c.Handlers, []string{"json://logs/a.jsonl", "console://stderr?level=warn"}) {
 		t.Errorf("from the environment: %+v", c)
 	}
@@ -102,7 +101,6 @@ func TestAllProblemsAtOnce(t *testing.T) {
 		"LOGBRAID_BATCH=0",
 		"LOGBRAID_BLOCK_TIMEOUT=5",
 		"LOGBRAID_DIAGNOSTICS=loud",
-		"LOGBRAID_LISTEN=0.0.0.0:4222",
 		"LOGBRAID_NATS_URL=htp://u:"+secret+"@h",
 		"LOGBRAID_BUFER_DIR="+secret,
 		"LOGBRAID_XYZZY="+secret,
@@ -117,7 +115,6 @@ func TestAllProblemsAtOnce(t *testing.T) {
 		"LOGBRAID_BATCH":         "0|more than 0|1MiB",
 		"LOGBRAID_BLOCK_TIMEOUT": "5|not a duration|5s",
 		"LOGBRAID_DIAGNOSTICS":   "loud|debug, info, warn, error|info",
-		"LOGBRAID_LISTEN":        "0.0.0.0:4222|this machine only|4222",
 		"LOGBRAID_NATS_URL":      "htp://xxxxx@h|scheme|nats://127.0.0.1:4222",
 		"LOGBRAID_BUFER_DIR":     "|did you mean LOGBRAID_BUFFER_DIR?|",
 		"LOGBRAID_XYZZY":         "|there is no such setting|",
@@ -199,7 +196,7 @@ func TestFallbacksBelongTogether(t *testing.T) {
 
 func TestSecretsAreMasked(t *testing.T) {
 	const secret = "s3cr3t"
-	_, l := load(t, "LOGBRAID_NATS_URL=nats://u:"+secret+"@h", "LOGBRAID_NATS_TOKEN="+secret, "LOGBRAID_NATS_PASSWORD="+secret)
+	_, l := load(t, "LOGBRAID_NATS_URL=nats://u:"+secret+"@h", "LOGBRAID_NATS_TOKEN="+secret, "LOGBRAID_NATS_PASSWORD="+secret, "LOGBRAID_JOIN="+secret)
 	for _, v := range l.Values {
 		if strings.Contains(v.Text, secret) || v.Kind == "secret" && v.Text == "" {
 			t.Errorf("%s is shown as %q", v.Variable, v.Text)

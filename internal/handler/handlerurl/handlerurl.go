@@ -43,6 +43,8 @@ type Spec struct {
 	Color  string             // console: "auto", "always" or "never"
 	Files  logdir.FileOptions // how a file is rotated and kept
 	Header http.Header        // otlp: sent with each request
+
+	Ignored []string // keys of [Ignored] that the URL has
 }
 
 // Target returns what Place names.
@@ -156,6 +158,9 @@ func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 	shown, _ := url.ParseQuery(redacted)
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		switch {
+		case Ignored[key] != "" && kind.Target == handler.Path:
+			s.Ignored = append(s.Ignored, key)
+			continue
 		case !handler.IsOption(key):
 			if !shown.Has(key) {
 				key = handler.Redacted

@@ -143,7 +143,7 @@ func (w *Watch) View() View {
 	}
 	v := View{Now: now, Slot: 1, Verdict: "No collector answers", Errors: w.errors, Newest: w.newest}
 	if ready {
-		v.Verdict, v.OK = r.Verdict()
+		v.Verdict, v.OK = r.Headline()
 		v.Started, v.Written, v.Dropped, v.Lost = r.Started, r.Written+r.Foreign, r.Dropped, r.Lost
 		if v.Written > w.last.Written && v.Started.Equal(w.last.Started) {
 			v.Rate = float64(v.Written-w.last.Written) / since.Seconds()

@@ -58,7 +58,7 @@ func Serve(address, dir string, report func() (status.Report, bool), endpoints h
 		s.URL += "?token=" + token
 	}
 	mux := http.NewServeMux()
-	for _, path := range []string{"/metrics", "/livez", "/readyz", "/stats"} {
+	for _, path := range []string{"/metrics", "/livez", "/readyz", "/healthz", "/stats"} {
 		mux.Handle(path, endpoints)
 	}
 	mux.Handle("/", s.page.Handler(token))

@@ -13,6 +13,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/internal/query/overview"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/embedded"
@@ -43,12 +44,13 @@ func TestTopKeys(t *testing.T) {
 	}
 	losses := collector.Totals{Dropped: 7, Lost: 3}
 	watch := overview.Start(dir, began, func() (status.Report, bool) {
-		return status.NewReport(collector.Stats{Connected: true, Totals: losses, Runs: []collector.RunStats{{App: "etl", Worker: "w2", Totals: losses}}}), true
+		return status.NewReport(collector.Stats{Connected: true, Verdict: verdict.Of(verdict.Finding{Cause: verdict.Lost, Count: 3}),
+			Totals: losses, Runs: []collector.RunStats{{App: "etl", Worker: "w2", Totals: losses}}}), true
 	})
 	defer watch.Close()
 	s := &topScreen{dir: dir, width: 80, height: 24, redraw: func() {}}
 	for _, step := range [][2]string{
-		{"n", `(?s)3 records were lost.*etl/w1.*etl/w2 +\S+ +2 +7 +3 `},
+		{"n", `(?s)3 records lost.*etl/w1.*etl/w2 +\S+ +2 +7 +3 `},
 		{"e", `(?s)etl/w2.*etl/w1`},
 		{"enter", `\[w2\] row 1999`},
 		{"up", `paused`},
