@@ -2,8 +2,6 @@ package collector
 
 import (
 	"context"
-	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -11,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/broker/source"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // PartitionStats say which partitions this collector and the others take.
@@ -45,26 +44,38 @@ func (p *plan) takes(app, worker string) bool {
 
 // openSource checks that no other collector takes the same records, and returns their source, not yet started.
 func (w *writer) openSource(ctx context.Context, p *plan, nc *nats.Conn) (source.Source, error) {
-	who := ""
-	if p.Delivery == DeliveryDirect {
-		host, _ := os.Hostname()
-		who = fmt.Sprintf("process %d on %s, log directory %s", os.Getpid(), host, p.dir)
-	}
-	if err := source.Claim(ctx, nc, p.Prefix, p.Apps, who, w.notes.log); err != nil {
-		return nil, err
-	}
-	stream, err := source.NewStream(nc, source.StreamOptions{
-		Name: p.Stream.Name, Prefix: p.Prefix, Apps: p.Apps, MaxBytes: p.Stream.MaxBytes, Compression: p.Stream.Compression, Replicas: p.Stream.Replicas,
-		Keep: p.keep, Forget: p.Stream.Forget, Dir: p.dir,
-		Synced: w.dir.Synced, Report: w.notes.report, Diagnostics: w.notes.log,
+	return source.Open(ctx, nc, source.Options{
+		StreamOptions: source.StreamOptions{
+			Name: p.Stream.Name, Prefix: p.Prefix, Apps: p.Apps, MaxBytes: p.Stream.MaxBytes, Compression: p.Stream.Compression, Replicas: p.Stream.Replicas,
+			Duplicates: p.Stream.Duplicates, Domain: p.NATS.Domain, Keep: p.keep, Forget: p.Stream.Forget, Dir: p.dir,
+			Synced: w.dir.Synced, Report: w.notes.report, Gap: w.streamGap, Diagnostics: w.notes.log,
+		},
+		Direct: p.Delivery == DeliveryDirect, Partitions: p.partitions, Runs: w.committedRuns,
+		Note: func(msg string, fields ...any) { w.notes.record(record.Info, msg, fields...) },
 	}, w.queue)
-	if p.Delivery == DeliveryDirect && err == nil {
-		return source.NewDirect(nc, p.Prefix, w.queue, p.Apps...).After(stream), nil
+}
+
+// committedRuns returns how far the log has each publisher's run.
+func (w *writer) committedRuns() []source.Run {
+	var s Stats
+	w.table.stats(&s)
+	runs := make([]source.Run, len(s.Runs))
+	for i, r := range s.Runs {
+		runs[i] = source.Run{
+			Identity: record.Identity{App: r.App, Worker: r.Worker, Run: r.Run}, Reach: source.Reach{Last: r.Logged, Dropped: r.Dropped}, Ended: r.Ended,
+		}
 	}
-	return stream, err
+	return runs
 }
 
 // sourceState returns why records cannot arrive, "" if they can, and the partitions, nil if there are none.
 func (w *writer) sourceState() (blocked string, partitions *PartitionStats) {
-	return "", nil
+	watched, ok := w.source.(*source.Watched)
+	if !ok {
+		return "", nil
+	}
+	if err := watched.Blocked(); err != nil {
+		blocked = err.Error()
+	}
+	return blocked, (*PartitionStats)(watched.Partitions())
 }

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -8,107 +9,146 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats.go"
 )
 
-// A TakenError says that another collector takes the same records by direct delivery. Two would each acknowledge what the other may not have
+// A TakenError says that another collector takes the same records. Two would each acknowledge what the other may not have
 // written yet, so that after a restart both logs have gaps.
 type TakenError struct {
 	Subject string
 	By      string // who it says it is
+	Do      string // "": what helps without partitions
 }
 
 func (e *TakenError) Error() string {
-	return fmt.Sprintf("another collector takes the records under %s already: %s; stop it first, or give each its own apps (LOGBRAID_APPS), "+
-		"or set LOGBRAID_DELIVERY=stream everywhere, with which each collector writes a complete log", e.Subject, e.By)
+	return fmt.Sprintf("another collector takes the records under %s already: %s; %s", e.Subject, e.By, cmp.Or(e.Do,
+		"stop it first, or give each its own apps (LOGBRAID_APPS), or set LOGBRAID_DELIVERY=stream everywhere, with which each collector writes a complete log"))
 }
 
-// Claim returns an error when another collector takes the same records. Otherwise the records are ours until the connection is
-// closed, and collectors that start later are told so. If who is empty, Claim only asks: with stream delivery there may be several
-// collectors. It waits for the server until ctx ends.
+// A claim makes subjects one collector's until its connection is closed: it answers those that start later.
 //
 // When two start at the same moment, each would refuse because of the other. So each has a random name, and the lesser name wins.
-//
-// The subjects are below the collector's own inbox, because every user may use that. The connection must not get its own messages
-// (nats.NoEcho).
-func Claim(ctx context.Context, nc *nats.Conn, prefix string, apps []string, who string, log *slog.Logger) error {
-	inbox := nc.NewInbox()
-	under := inbox[:strings.LastIndexByte(inbox, '.')] + ".collector-of."
-	subjects := Subjects(prefix, apps)
-	name := rand.Text()
+// The connection must not get its own messages (nats.NoEcho).
+type claim struct {
+	nc       *nats.Conn
+	prefix   string
+	subjects []string
+	who      string // "": only ask; with stream delivery there may be several collectors
+	log      *slog.Logger
+
+	name string
+	// A rival may have been overlooked if a question got no answer, or after a reconnect.
+	silence    bool
+	reconnects uint64
+}
+
+const (
+	// commonInbox is where all collectors meet, whatever their own inbox: the shipped role may use it. They also listen under
+	// their own, which every role may, and which is all that earlier releases know.
+	commonInbox = "_INBOX.collector"
+	claimInfix  = ".collector-of."
+
+	// answerWithin is how long a rival may take. Who listens and stays silent is none: nats sub '>', or a collector just killed.
+	answerWithin = 2 * time.Second
+
+	// spread is more than the servers of a cluster need to tell each other of a subscription. Of two collectors that start at the same moment at
+	// different servers, neither would find the other before.
+	spread = time.Second / 2
+)
+
+// inboxes returns the connection's own inbox prefix and the others, each once.
+func (c *claim) inboxes(others ...string) []string {
+	all := append(others, cmp.Or(c.nc.Opts.InboxPrefix, "_INBOX"))
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// stake returns a TakenError when another collector takes the same records. It waits for the server until ctx ends.
+func (c *claim) stake(ctx context.Context) error {
+	c.name = rand.Text()
 	var settled atomic.Bool
-	var err error
-	if who != "" {
-		heard := slices.Clone(subjects)
-		for wider := prefix; wider != ""; wider = wider[:max(strings.LastIndexByte(wider, '.'), 0)] {
-			heard = append(heard, wider+".*") // who asks for all that is below it
-		}
-		for _, subject := range heard {
-			_, failed := nc.Subscribe(under+subject, func(m *nats.Msg) {
-				if settled.Load() || string(m.Data) > name {
-					_ = m.Respond([]byte(who))
-				}
-			})
-			err = errors.Join(err, failed)
+	if c.who != "" {
+		if err := c.listen(&settled); err != nil {
+			return fmt.Errorf("answer other collectors: %w", err)
 		}
 	}
-	askAll := func() {
-		for _, subject := range subjects {
-			if err == nil {
-				err = ask(ctx, nc, under, subject, name, log)
-			}
-		}
+	err := untilReady(ctx, c.nc, claimInfix, c.ask)
+	if c.who != "" && err == nil && c.nc.ConnectedClusterName() != "" {
+		pause(ctx, spread)
+		err = untilReady(ctx, c.nc, claimInfix, c.ask)
 	}
-	askAll()
-	if who != "" && err == nil && nc.ConnectedClusterName() != "" {
-		select {
-		case <-time.After(spread):
-		case <-ctx.Done():
-		}
-		askAll()
-	}
-	if errors.Is(err, nats.ErrPermissionViolation) {
-		log.Warn("cannot find out whether another collector takes the same records", "error", err)
-		err = nil
+	if last := denied(c.nc, claimInfix); last != nil && !final(err) {
+		c.log.Warn("a collector with another inbox may go unnoticed: permit "+commonInbox+claimInfix+">", "error", last)
+		c.silence, err = false, nil
 	}
 	settled.Store(err == nil)
 	return err
 }
 
-// spread is more than the servers of a cluster need to tell each other of a subscription. Of two collectors that start at the same moment at
-// different servers, neither would find the other before.
-const spread = time.Second / 2
-
-// ask returns a TakenError when another collector takes a subject.
-func ask(ctx context.Context, nc *nats.Conn, under, subject, name string, log *slog.Logger) error {
-	var taken *TakenError
-	tries := 0
-	at := under + strings.TrimSuffix(subject, ">") + "who"
-	err := untilReady(ctx, nc, at, func(ctx context.Context) error {
-		// One that was killed a moment ago may still be on the server's list, and does not answer.
-		ctx, cancel := context.WithTimeout(ctx, time.Second)
-		defer cancel()
-		answer, err := nc.RequestWithContext(ctx, at, []byte(name))
-		switch {
-		case errors.Is(err, nats.ErrNoResponders):
-			return nil
-		case err != nil:
-			if tries++; tries == 3 {
-				log.Warn("waiting for another collector, which does not answer: stop it", "subjects", subject)
+func (c *claim) listen(settled *atomic.Bool) error {
+	heard := slices.Clone(c.subjects)
+	for wider := c.prefix; wider != ""; wider = wider[:max(strings.LastIndexByte(wider, '.'), 0)] {
+		heard = append(heard, wider+".*") // who asks for all that is below it
+	}
+	for _, inbox := range c.inboxes(commonInbox) {
+		for _, subject := range heard {
+			_, err := c.nc.Subscribe(inbox+claimInfix+subject, func(m *nats.Msg) {
+				if settled.Load() || string(m.Data) > c.name {
+					_ = m.Respond([]byte(c.who))
+				}
+			})
+			if err != nil {
+				return err
 			}
+		}
+	}
+	return nil
+}
+
+// ask returns a TakenError when another collector answers for one of the subjects.
+func (c *claim) ask(ctx context.Context) error {
+	reconnects := c.nc.Stats().Reconnects
+	if err := roundTrip(ctx, c.nc); err != nil { // the server's own silence proves nothing
+		return fmt.Errorf("look for other collectors: %w", err)
+	}
+	asking, cancel := context.WithTimeout(ctx, answerWithin)
+	defer cancel()
+	var (
+		questions sync.WaitGroup
+		taken     atomic.Pointer[TakenError]
+		silence   atomic.Bool
+	)
+	for _, inbox := range c.inboxes(commonInbox, "_INBOX") {
+		for _, subject := range c.subjects {
+			questions.Go(func() {
+				answer, err := c.nc.RequestWithContext(asking, inbox+claimInfix+strings.TrimSuffix(subject, ">")+"who", []byte(c.name))
+				if err == nil {
+					taken.Store(&TakenError{Subject: subject, By: string(answer.Data)})
+					cancel()
+				} else if !errors.Is(err, nats.ErrNoResponders) {
+					silence.Store(true)
+				}
+			})
+		}
+	}
+	questions.Wait()
+	if rival := taken.Load(); rival != nil {
+		return rival
+	}
+	c.silence, c.reconnects = silence.Load(), reconnects
+	return ctx.Err()
+}
+
+// recheck finds a rival that was frozen when we started, or that started while we were disconnected.
+func (c *claim) recheck(ctx context.Context) error {
+	if c.who != "" && (c.silence || c.reconnects != c.nc.Stats().Reconnects) {
+		if err := c.ask(ctx); final(err) {
 			return err
 		}
-		taken = &TakenError{Subject: subject, By: string(answer.Data)}
-		return nil
-	})
-	if taken != nil {
-		return taken
-	}
-	if err != nil {
-		return fmt.Errorf("look for other collectors: %w", err)
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ func TestClaimAcrossCluster(t *testing.T) {
 	results := make(chan error)
 	for _, nc := range conns {
 		go func() {
-			err := Claim(t.Context(), nc, "logs", nil, "somebody", slog.New(slog.DiscardHandler))
+			err := (&claim{nc: nc, prefix: "logs", subjects: Subjects("logs", nil), who: "somebody", log: slog.New(slog.DiscardHandler)}).stake(t.Context())
 			if err != nil {
 				nc.Close() // as its process ends
 			}

@@ -12,6 +12,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/broker/streams"
+	"github.com/logbraid/logbraid/internal/format/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
@@ -29,7 +31,7 @@ func ParseKeep(text string) (Keep, error) {
 		if n, err := strconv.ParseInt(word, 10, 64); err == nil && n == 0 {
 			continue
 		}
-		if age, err := time.ParseDuration(word); err == nil && age > 0 && k.Age == 0 {
+		if age, err := units.ParseDuration(word); err == nil && age > 0 && k.Age == 0 {
 			k.Age = age
 		} else if size, err := settings.ParseSize(word); err == nil && size > 0 && k.Bytes == 0 {
 			k.Bytes = int64(size)
@@ -82,6 +84,7 @@ func (o StreamOptions) config() jetstream.StreamConfig {
 		Discard:     jetstream.DiscardNew,
 		MaxBytes:    o.MaxBytes,
 		Replicas:    o.Replicas,
+		Duplicates:  o.Duplicates,
 		Metadata:    map[string]string{madeBy: "logbraid"},
 	}
 	if o.Compression == "s2" {
@@ -99,15 +102,17 @@ func (o StreamOptions) adapted(c, want jetstream.StreamConfig, ours bool) (_ jet
 	}
 	if isMade(c) && o.refuse(c, want) == nil {
 		c.MaxBytes, c.Compression, c.Replicas = want.MaxBytes, want.Compression, cmp.Or(want.Replicas, c.Replicas)
+		c.Duplicates = cmp.Or(want.Duplicates, c.Duplicates)
 	}
-	return c, !slices.Equal(c.Subjects, old.Subjects) || c.MaxBytes != old.MaxBytes || c.Compression != old.Compression || c.Replicas != old.Replicas
+	return c, !slices.Equal(c.Subjects, old.Subjects) || c.MaxBytes != old.MaxBytes || c.Compression != old.Compression || c.Replicas != old.Replicas ||
+		c.Duplicates != old.Duplicates
 }
 
 // refuse says which settings of a stream could lose a record that it has acknowledged, or keep it from being
 // written: all of them at once.
 func (o StreamOptions) refuse(c, want jetstream.StreamConfig) error {
 	covered := slices.Equal(c.Subjects, want.Subjects)
-	if !isMade(c) && len(o.Apps) == 0 { // an operator's may have others' messages, too
+	if !isMade(c) && len(o.Apps) == 0 && !streams.Partitioned(want) { // an operator's may have others' messages, too
 		covered = slices.ContainsFunc(c.Subjects, func(subject string) bool { return covers(subject, want.Subjects[0]) })
 	}
 	var reasons []string
@@ -129,6 +134,7 @@ func (o StreamOptions) refuse(c, want jetstream.StreamConfig) error {
 		{c.AllowMsgCounter, "its messages are counters"},
 		{c.AllowMsgSchedules, "its messages are schedules"},
 		{c.NoAck && !want.NoAck, "it does not acknowledge"},
+		{c.MaxConsumers > 0 && c.MaxConsumers < consumersNeeded, fmt.Sprintf("it allows %d consumers and a collector needs %d (max_consumers)", c.MaxConsumers, consumersNeeded)},
 		{c.Sealed, "it is sealed"},
 		{c.DenyPurge, "it does not allow to be purged, so it runs full"},
 		{c.Mirror != nil || len(c.Sources) > 0, "it takes its messages from other streams"},

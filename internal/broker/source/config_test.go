@@ -81,7 +81,7 @@ func TestCovers(t *testing.T) {
 func TestKeep(t *testing.T) {
 	for text, want := range map[string]Keep{
 		"": {}, "0": {}, "24h": {Age: 24 * time.Hour}, "512MiB": {Bytes: 512 << 20}, "24h 1GiB": {24 * time.Hour, 1 << 30},
-		"1GiB,90m": {90 * time.Minute, 1 << 30}, "4096": {Bytes: 4096},
+		"1GiB,90m": {90 * time.Minute, 1 << 30}, "7d": {Age: 7 * 24 * time.Hour}, "4096": {Bytes: 4096},
 	} {
 		if got, err := ParseKeep(text); err != nil || got != want {
 			t.Errorf("%q: %+v, %v", text, got, err)

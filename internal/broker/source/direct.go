@@ -2,11 +2,9 @@ package source
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"github.com/nats-io/nats.go"
 )
@@ -14,11 +12,12 @@ import (
 // Direct is delivery without a store: one subscription, or one for each app, because core NATS keeps the
 // order of a publisher's messages within one subscription only.
 type Direct struct {
-	nc     *nats.Conn
-	prefix string
-	apps   []string // that are taken; none: all
-	queue  *Queue
-	subs   []*nats.Subscription
+	nc       *nats.Conn
+	prefix   string
+	subjects []string
+	stamp    func(*Message) // nil without partitions
+	queue    *Queue
+	subs     []*nats.Subscription
 
 	rest    *Stream     // what stream delivery has left; nil: nobody looks for it
 	resting atomic.Bool // it is being read
@@ -26,7 +25,7 @@ type Direct struct {
 
 // NewDirect makes a source of what is published under the prefix, by all apps or by some.
 func NewDirect(nc *nats.Conn, prefix string, q *Queue, apps ...string) *Direct {
-	return &Direct{nc: nc, prefix: prefix, apps: apps, queue: q}
+	return &Direct{nc: nc, prefix: prefix, subjects: Subjects(prefix, apps), queue: q}
 }
 
 // After has Start first read what a stream holds, and close it.
@@ -39,7 +38,8 @@ func (d *Direct) After(rest *Stream) *Direct {
 // may not: an answer under the log's own subjects would come back as another worker's record, and one under $ would be
 // a request to the server.
 func (d *Direct) replyTo(m *nats.Msg) string {
-	if strings.HasPrefix(m.Reply, d.prefix+".") || strings.HasPrefix(m.Reply, "$") {
+	if strings.HasPrefix(m.Reply, d.prefix+".") || strings.HasPrefix(m.Reply, "$") ||
+		strings.HasPrefix(m.Reply, "_partitions.") || strings.HasPrefix(m.Reply, "_handover.") {
 		return ""
 	}
 	return m.Reply
@@ -54,11 +54,18 @@ func (d *Direct) Start(ctx context.Context, at Position) error {
 		}
 		d.resting.Store(false)
 	}
-	for _, subject := range Subjects(d.prefix, d.apps) {
+	return d.subscribeAll(ctx, d.subjects)
+}
+
+// subscribeAll subscribes to all of the subjects or to none.
+func (d *Direct) subscribeAll(ctx context.Context, subjects []string) error {
+	before := len(d.subs)
+	for _, subject := range subjects {
 		if err := d.subscribe(ctx, subject); err != nil {
-			for _, sub := range d.subs {
+			for _, sub := range d.subs[before:] {
 				_ = sub.Unsubscribe()
 			}
+			d.subs = d.subs[:before]
 			return fmt.Errorf("subscribe to %s: %w", subject, err)
 		}
 	}
@@ -69,6 +76,9 @@ func (d *Direct) subscribe(ctx context.Context, subject string) error {
 	sub, err := d.nc.Subscribe(subject, func(m *nats.Msg) {
 		next := NewMessage(m.Subject, m.Header, m.Data)
 		next.Reply = d.replyTo(m)
+		if d.stamp != nil {
+			d.stamp(&next)
+		}
 		d.queue.Push(next)
 	})
 	if err != nil {
@@ -79,28 +89,21 @@ func (d *Direct) subscribe(ctx context.Context, subject string) error {
 	if err := sub.SetPendingLimits(-1, -1); err != nil {
 		return err
 	}
-	return untilReady(ctx, d.nc, subject, func(ctx context.Context) error {
-		err := d.roundTrip(ctx)
+	quoted := `"` + subject + `"` // a claim's subject ends in it too
+	return untilReady(ctx, d.nc, quoted, func(ctx context.Context) error {
+		err := roundTrip(ctx, d.nc)
 		// The server refuses a subscription by an error that comes before the end of the round trip.
-		if last := d.nc.LastError(); err == nil && errors.Is(last, nats.ErrPermissionViolation) && strings.Contains(last.Error(), subject) {
+		if last := denied(d.nc, quoted); err == nil && last != nil {
 			return last
 		}
 		return err
 	})
 }
 
-// roundTrip returns when the server has handled everything sent before, and everything that it sent before has
-// arrived. It waits a second at most: nats.go would wait for the next connection when this one is lost.
-func (d *Direct) roundTrip(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	return d.nc.FlushWithContext(ctx)
-}
-
 // Flush implements Source. Without a server there is nothing to wait for: publishers send again what was not answered.
 func (d *Direct) Flush(ctx context.Context) error {
 	for d.nc.IsConnected() {
-		if err := d.roundTrip(ctx); err == nil {
+		if err := roundTrip(ctx, d.nc); err == nil {
 			return nil
 		}
 		if ctx.Err() != nil {

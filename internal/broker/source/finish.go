@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
 // This file is how direct delivery takes over from stream delivery. The stream may hold records that no collector has read,
@@ -20,11 +23,29 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 	var found *jetstream.StreamInfo
 	var by readers
 	concerned := false
-	err := untilReady(ctx, s.nc, "$JS.API.", func(ctx context.Context) error {
-		st, err := s.look(ctx)
+	_, missing := os.Stat(s.marks.used)
+	used := missing == nil || at.Stream != ""
+	err := untilReady(ctx, s.nc, apiRoot, func(ctx context.Context) (err error) {
+		if at, err = s.leaveFormer(ctx, at); err != nil {
+			s.setTrouble(err)
+			return err
+		}
+		st, err := s.look(ctx, s.Name)
+		if s.unchecked = !used && (apiCode(err) == unavailable || errors.Is(err, context.DeadlineExceeded)) && ctx.Err() == nil; s.unchecked {
+			s.Diagnostics.Warn("JetStream does not answer; starting anyway, since this log never had a stream", "error", explain(err, s.config))
+			return nil
+		}
+		if s.overheard(err) && ctx.Err() == nil {
+			s.unchecked = true
+			return nil
+		}
+		if err != nil {
+			err = fmt.Errorf("it may hold records of stream delivery, which must be read first: %w", explain(err, s.config))
+		}
 		if st != nil {
 			found = st.CachedInfo()
-			by, err = s.readers(ctx, st)
+			by, err = s.readers(ctx)
+			by.ours = by.ours || s.stamp != nil
 			if concerned = by.ours || isClosed(found.Config) || meet(found.Config.Subjects, s.config.Subjects); concerned {
 				err = errors.Join(err, by.busy)
 			}
@@ -36,11 +57,11 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 	case errors.Is(err, nats.ErrPermissionViolation) && found == nil:
 		return nil // who may not look at it has never read it
 	case err != nil:
-		return fmt.Errorf("look for stream %s, which may hold records of stream delivery: %w", s.Name, err)
+		return fmt.Errorf("look for stream %s: %w", s.Name, err)
 	case found == nil, !concerned:
 		return nil
 	case isClosed(found.Config):
-		if !by.any {
+		if !by.any && !s.oldServer() {
 			return nil // all of it is in a log
 		}
 	case !slices.Equal(found.Config.Subjects, s.config.Subjects) && !(by.ours && isMade(found.Config)):
@@ -59,7 +80,7 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 	if err := s.readToEnd(ctx); err != nil {
 		return err
 	}
-	s.begin(s.tend) // until the disk has everything
+	s.tasks.begin(s.tend) // until the disk has everything
 	return nil
 }
 
@@ -67,15 +88,15 @@ func (s *Stream) readToEnd(ctx context.Context) error {
 	if err := s.open(ctx); err != nil {
 		return err
 	}
-	s.begin(s.run, s.tend)
+	s.tasks.begin(s.run, s.tend)
 	err := s.CatchUp(ctx)
 	return errors.Join(err, s.Stop(ctx))
 }
 
 // look is the stream as it is; nil when there is none.
-func (s *Stream) look(ctx context.Context) (jetstream.Stream, error) {
+func (s *Stream) look(ctx context.Context, name string) (jetstream.Stream, error) {
 	// A request that is not permitted is never answered. But the refusal comes before the end of a round trip.
-	if err := s.nc.PublishRequest("$JS.API.STREAM.INFO."+s.Name, s.nc.NewInbox(), nil); err != nil {
+	if err := s.nc.PublishRequest(s.api("STREAM.INFO."+name), s.nc.NewInbox(), nil); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
@@ -83,10 +104,10 @@ func (s *Stream) look(ctx context.Context) (jetstream.Stream, error) {
 	if err := s.nc.FlushWithContext(ctx); err != nil {
 		return nil, err
 	}
-	if last := s.nc.LastError(); errors.Is(last, nats.ErrPermissionViolation) && strings.Contains(last.Error(), "$JS.API.") {
+	if last := denied(s.nc, "STREAM.INFO."+name+`"`); last != nil {
 		return nil, last
 	}
-	st, err := s.js.Stream(ctx, s.Name)
+	st, err := s.js.Stream(ctx, name)
 	switch {
 	case err == nil:
 		return st, nil
@@ -94,6 +115,46 @@ func (s *Stream) look(ctx context.Context) (jetstream.Stream, error) {
 		return nil, nil
 	}
 	return nil, err
+}
+
+// overheard reports whether a request timed out at a server without JetStream. "No responders" does not come when
+// somebody listens in, as nats sub '>' does.
+func (s *Stream) overheard(err error) bool {
+	enabled, _ := s.nc.ConnectedServerJetStream()
+	return errors.Is(err, context.DeadlineExceeded) && s.nc.IsConnected() && !enabled && s.Domain == ""
+}
+
+// overlooked returns an error when direct delivery began without an answer from JetStream, and there is a stream after all.
+func (s *Stream) overlooked(ctx context.Context) error {
+	if !s.unchecked {
+		return nil
+	}
+	st, err := s.look(ctx, s.Name)
+	if st != nil && meet(st.CachedInfo().Config.Subjects, s.config.Subjects) {
+		return fmt.Errorf("stream %s acknowledges these records too: restart the collector, which then reads and closes it", s.Name)
+	}
+	s.unchecked = err != nil
+	return nil
+}
+
+// leaveFormer handles a log that changes its stream because it begins or ceases to take partitions. It refuses while the
+// former one holds or takes records, and otherwise returns the position to begin with.
+func (s *Stream) leaveFormer(ctx context.Context, at Position) (Position, error) {
+	if at.Stream == "" || at.Stream == s.Name || s.stamp == nil && at.Stream != s.ownName() {
+		return at, nil
+	}
+	st, err := s.look(ctx, at.Stream)
+	if st == nil {
+		return at, err
+	}
+	if former := st.CachedInfo(); former.State.LastSeq > at.Seq || meet(former.Config.Subjects, Subjects(s.Prefix, nil)) {
+		how := "LOGBRAID_DELIVERY=direct"
+		if streams.Partitioned(former.Config) {
+			how = "LOGBRAID_PARTITIONS=none/N"
+		}
+		return at, refusef("this log's former stream %s still takes or holds records: start once with the former settings and %s", at.Stream, how)
+	}
+	return Position{}, nil
 }
 
 // closed is a stream's configuration in which it stores nothing that workers send. Nor does it acknowledge what had arrived

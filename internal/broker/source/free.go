@@ -24,6 +24,7 @@ func (s *Stream) tend(ctx context.Context) {
 	tick := time.NewTicker(freeEvery)
 	defer tick.Stop()
 	failed := ""
+	s.still.moved, s.still.purged = time.Now(), time.Now()
 	for {
 		select {
 		case <-ctx.Done():
@@ -32,12 +33,14 @@ func (s *Stream) tend(ctx context.Context) {
 		case <-s.committed:
 		}
 		if !s.nc.IsConnected() {
+			s.still.moved, s.still.purged = time.Now(), time.Now() // an outage is reported as one
 			continue
 		}
 		err := s.free(ctx)
+		s.checkProgress(ctx, err)
 		problem := fmt.Sprint(err)
 		if err != nil && problem != failed && ctx.Err() == nil && s.nc.IsConnected() {
-			s.Diagnostics.Warn("cannot free room in the stream", "stream", s.Name, "error", problem)
+			s.Diagnostics.Warn("cannot purge the stream", "stream", s.Name, "error", problem)
 		}
 		failed = problem
 		if s.finished() {
@@ -65,7 +68,7 @@ func (s *Stream) synced(info *jetstream.StreamInfo) Position {
 
 // free deletes what the log files hold and no power cut takes from them any more: it exists nowhere else then.
 func (s *Stream) free(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 2*askTimeout) // a cluster waits 4 s for a consumer whose server is gone
 	defer cancel()
 	st, err := s.js.Stream(ctx, s.Name)
 	if err != nil {
@@ -77,10 +80,15 @@ func (s *Stream) free(ctx context.Context) error {
 	s.mu.Unlock()
 	s.object(s.refuse(info.Config, s.config))
 	synced := s.synced(info)
-	others, err := s.share(ctx, st, synced.Seq)
+	consumers, err := s.consumers(ctx)
 	if err != nil {
 		return err
 	}
+	others, err := s.share(ctx, info, consumers, synced.Seq)
+	if err != nil {
+		return err
+	}
+	held := s.heldFrom(info, consumers, synced.Seq)
 	if synced.Seq == 0 || info.State.Msgs == 0 {
 		return nil
 	}
@@ -89,7 +97,7 @@ func (s *Stream) free(ctx context.Context) error {
 		return err
 	}
 	// The last message stays: at the next start it tells this stream from another.
-	until := min(synced.Seq, kept, others)
+	until := min(synced.Seq, kept, others, held)
 	if until <= info.State.FirstSeq {
 		return nil
 	}
@@ -114,14 +122,12 @@ func (s *Stream) keptFrom(ctx context.Context, info *jetstream.StreamInfo) (uint
 	if s.Keep == (Keep{}) {
 		return math.MaxUint64, nil
 	}
-	state, from := info.State, info.State.FirstSeq
+	state := info.State
 	room := s.Keep.Bytes
 	if half := info.Config.MaxBytes / 2; half > 0 && (room == 0 || half < room) {
 		room = half
 	}
-	if excess := int64(state.Bytes) - room; room > 0 && excess > 0 {
-		from += uint64(float64(excess) / float64(state.Bytes) * float64(state.Msgs))
-	}
+	from := fitsFrom(state, room)
 	if s.Keep.Age > 0 && time.Since(s.aged) >= min(s.Keep.Age/50, 30*time.Second) {
 		s.aged = time.Now()
 		since := s.aged.Add(-s.Keep.Age)

@@ -75,7 +75,6 @@ func (s *Stream) place(ctx context.Context, info *jetstream.StreamInfo) (from ui
 			return 0, 0, errDoubted
 		}
 	}
-	s.midway = s.midway || at.Stream == "" && f.first > 1
 	s.mu.Lock()
 	if s.reading != reading {
 		s.mu.Unlock()
@@ -85,15 +84,15 @@ func (s *Stream) place(ctx context.Context, info *jetstream.StreamInfo) (from ui
 		s.reading++
 		s.at = Position{Stream: f.name, Created: f.created, Seq: from - 1}
 		s.done = s.at
-		s.gap = s.gap || s.watched
 	}
-	s.placed, s.watched, reading = true, true, s.reading
+	s.placed, reading = true, s.reading
 	s.mu.Unlock()
 	if reason != "" {
 		fields := []any{"stream", f.name, "reason", reason, "first", f.first, "last", f.last, "log_at", at.Seq}
 		if missed > 0 {
 			fields = append(fields, "missed", missed)
 		}
+		s.Gap(missed, reason)
 		s.Report("the stream is not as the log left it; reading what it holds", fields...)
 	}
 	return from, reading, nil

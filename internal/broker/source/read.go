@@ -9,6 +9,8 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
 const (
@@ -98,7 +100,7 @@ func (s *Stream) read(ctx context.Context) error {
 		return errReplaced
 	}
 	messages, err := c.Messages(
-		jetstream.PullMaxMessagesWithBytesLimit(prefetchMessages, max(prefetchBytes, 2*int(s.nc.MaxPayload()))),
+		jetstream.PullMaxMessagesWithBytesLimit(streams.Batch(c, prefetchMessages), max(prefetchBytes, 2*int(s.nc.MaxPayload()))),
 		jetstream.PullHeartbeat(heartbeat), jetstream.PullExpiry(30*time.Second),
 		jetstream.WithMessagesErrOnMissingHeartbeat(true))
 	if err != nil {
@@ -122,12 +124,15 @@ func (s *Stream) read(ctx context.Context) error {
 		}
 		// The server skips purged messages silently. For a new log that is no gap: another collector may have written them.
 		if meta.Sequence.Stream != from && !filtered && !joins {
-			s.gap = true
+			s.Gap(meta.Sequence.Stream-min(from, meta.Sequence.Stream), "messages were purged before they were read")
 		}
-		from = meta.Sequence.Stream + 1
+		from, joins = meta.Sequence.Stream+1, false
 		next := NewMessage(m.Subject(), m.Headers(), m.Data())
 		next.At = Position{Stream: s.Name, Created: info.Created, Seq: meta.Sequence.Stream, Time: meta.Timestamp.UTC()}
-		next.reading, next.Midway, next.AfterGap = reading, s.midway, s.gap
+		next.reading = reading
+		if s.stamp != nil {
+			s.stamp(&next)
+		}
 		if !s.deliver(next) {
 			return errRewound
 		}
@@ -170,13 +175,15 @@ func (s *Stream) consumer(ctx context.Context, c jetstream.ConsumerConfig) (jets
 	c.AckPolicy = jetstream.AckNonePolicy
 	c.MemoryStorage = true
 	c.Replicas = 1
-	c.InactiveThreshold = inactive
+	s.mu.Lock()
+	c.InactiveThreshold = streams.Inactive(s.info.Config, inactive)
+	s.mu.Unlock()
 	if s.shared() && !c.HeadersOnly {
 		c.FilterSubject = s.config.Subjects[0]
 	}
 	made, err := s.js.CreateConsumer(ctx, s.Name, c)
 	if err != nil {
-		return nil, fmt.Errorf("make consumer: %w", err)
+		return nil, fmt.Errorf("make consumer: %w", explain(err, s.config))
 	}
 	return made, nil
 }
@@ -185,12 +192,12 @@ func (s *Stream) consumer(ctx context.Context, c jetstream.ConsumerConfig) (jets
 func (s *Stream) shared() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return !slices.Equal(s.info.Config.Subjects, s.config.Subjects)
+	return !streams.Partitioned(s.config) && !slices.Equal(s.info.Config.Subjects, s.config.Subjects)
 }
 
 // forget deletes a consumer, without waiting for the answer: the server would do it by itself in a while.
 func (s *Stream) forget(c jetstream.Consumer) {
 	if s.nc.IsConnected() {
-		_ = s.nc.Publish("$JS.API.CONSUMER.DELETE."+s.Name+"."+c.CachedInfo().Name, nil)
+		_ = s.nc.Publish(s.api("CONSUMER.DELETE."+s.Name+"."+c.CachedInfo().Name), nil)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -22,11 +23,10 @@ func untilReady(ctx context.Context, nc *nats.Conn, subject string, try func(con
 				return nil
 			}
 		}
-		var refused *RefusedError
 		switch last := nc.LastError(); {
-		case errors.As(err, &refused):
+		case final(err):
 			return err
-		case errors.Is(last, nats.ErrPermissionViolation) && strings.Contains(last.Error(), subject):
+		case denied(nc, subject) != nil:
 			return last
 		case nc.IsClosed():
 			return errors.Join(nats.ErrConnectionClosed, last)
@@ -39,4 +39,55 @@ func untilReady(ctx context.Context, nc *nats.Conn, subject string, try func(con
 		case <-ctx.Done():
 		}
 	}
+}
+
+// final reports whether an error stays until somebody changes a setting.
+func final(err error) bool {
+	return errors.As(err, new(*RefusedError)) || errors.As(err, new(*TakenError)) || errors.As(err, new(setupError))
+}
+
+// denied returns the connection's last error if it is a permission violation that mentions the subject.
+func denied(nc *nats.Conn, subject string) error {
+	if last := nc.LastError(); errors.Is(last, nats.ErrPermissionViolation) && strings.Contains(last.Error(), subject) {
+		return last
+	}
+	return nil
+}
+
+// roundTrip returns when the server has handled everything sent before, and everything that it sent before has
+// arrived. It waits a second at most: nats.go would wait for the next connection when this one is lost.
+func roundTrip(ctx context.Context, nc *nats.Conn) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	return nc.FlushWithContext(ctx)
+}
+
+// pause reports false when ctx ends first.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+// tasks are goroutines that end together.
+type tasks struct {
+	end     context.CancelFunc
+	running sync.WaitGroup
+}
+
+func (t *tasks) begin(all ...func(context.Context)) {
+	ctx, end := context.WithCancel(context.Background())
+	t.end = end
+	for _, task := range all {
+		t.running.Go(func() { task(ctx) })
+	}
+}
+
+func (t *tasks) stop() {
+	if t.end != nil {
+		t.end()
+	}
+	t.running.Wait()
 }

@@ -9,6 +9,8 @@
 //	read.go    reading it from the collector's own position
 //	place.go   is it still the stream that the log files know?
 //	free.go    deleting from it what the log files hold
+//	holds.go   but for what durable consumers have not read
+//	standstill.go  does it move?
 //	marks.go   several collectors on one stream
 //	finish.go  from stream delivery to direct delivery
 //	config.go  the settings of the stream
@@ -25,11 +27,11 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/compress"
 	"github.com/logbraid/logbraid/internal/format/decode"
-	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
 // Position is a place in a stream, as the collector's journal keeps it.
-type Position = logdir.Position
+type Position = journal.Position
 
 // A Source delivers messages into the collector's queue.
 //
@@ -78,10 +80,8 @@ type Message struct {
 	// Elsewhere is how far other collectors' logs have the batch's run: its partition was handed over.
 	Elsewhere Reach
 
-	At       Position // in the stream; zero in direct delivery
-	Midway   bool     // the log began with a stream from which messages had been deleted: another log may have the run's first records
-	AfterGap bool     // messages have left the stream unread since the collector started
-	reading  int      // see Stream
+	At      Position // in the stream; zero in direct delivery
+	reading int      // see Stream
 }
 
 // Reach is how far a run is accounted for: up to seq Last, of which its publisher dropped Dropped.

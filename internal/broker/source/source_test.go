@@ -160,12 +160,13 @@ func TestStreamMadeAnewBeforeItIsRead(t *testing.T) {
 	}
 }
 
-// Messages that are purged before they are read leave a gap, and those behind it say so.
+// Messages that are purged before they are read are reported as a gap.
 func TestPurgedBeforeItIsRead(t *testing.T) {
+	var missed uint64
 	_, nc := connect(t)
 	s, err := NewStream(nc, StreamOptions{
 		Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), MaxBytes: 1 << 30, Synced: func() Position { return Position{} },
-		Report: func(string, ...any) {}, Diagnostics: slog.New(slog.DiscardHandler),
+		Report: func(string, ...any) {}, Gap: func(n uint64, _ string) { missed += n }, Diagnostics: slog.New(slog.DiscardHandler),
 	}, NewQueue(1<<30))
 	if err != nil {
 		t.Fatal(err)
@@ -190,7 +191,7 @@ func TestPurgedBeforeItIsRead(t *testing.T) {
 	}
 	until(t, "the third message is read", func() bool { return s.queue.Stats().Messages > 0 })
 	_ = s.Stop(t.Context())
-	if got := s.queue.Take(nil, 1<<30)[0]; got.At.Seq != 3 || !got.AfterGap {
+	if got := s.queue.Take(nil, 1<<30)[0]; got.At.Seq != 3 || missed != 2 {
 		t.Errorf("%+v", got)
 	}
 }
@@ -237,6 +238,7 @@ func TestServerThatIsCutOff(t *testing.T) {
 	s, err := NewStream(nc, StreamOptions{
 		Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), MaxBytes: 1 << 30, Synced: func() Position { return Position{} },
 		Report:      func(msg string, fields ...any) { t.Errorf("%s: %v", msg, fields) },
+		Gap:         func(_ uint64, reason string) { t.Error(reason) },
 		Diagnostics: slog.New(slog.DiscardHandler),
 	}, NewQueue(1<<30))
 	if err != nil {
@@ -264,7 +266,7 @@ func TestServerThatIsCutOff(t *testing.T) {
 	}
 	until(t, "the sixth message is read", func() bool { return s.queue.Stats().Messages > 0 })
 	_ = s.Stop(t.Context())
-	if got := s.queue.Take(nil, 1<<30); len(got) != 1 || got[0].At.Seq != 6 || got[0].AfterGap {
+	if got := s.queue.Take(nil, 1<<30); len(got) != 1 || got[0].At.Seq != 6 {
 		t.Errorf("%d messages, the first %+v", len(got), got[0])
 	}
 }

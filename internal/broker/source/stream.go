@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +14,8 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
 // A Stream is stream delivery: JetStream stores the batches and acknowledges them to the publishers, and the collector
@@ -26,18 +29,18 @@ type Stream struct {
 	js     jetstream.JetStream
 	config jetstream.StreamConfig // of the stream that we would make
 	queue  *Queue
+	stamp  func(*Message) // nil without partitions
 
-	freeAfter int                // bytes committed behind which tend does not wait for its time
-	committed chan struct{}      // holds a token when so many were
-	end       context.CancelFunc // of the goroutines
-	tasks     sync.WaitGroup
+	freeAfter int           // bytes committed behind which tend does not wait for its time
+	committed chan struct{} // holds a token when so many were
+	tasks     tasks
 	aged      time.Time // when tend last looked for messages that are too old to be kept
 	marks     marks
+	holds     holds
+	still     standstill
+	unchecked bool // direct delivery began without an answer from JetStream
 
 	// Owned by run.
-	midway  bool      // see Message
-	watched bool      // we have found our place in the stream once; losing it after that is a gap
-	gap     bool      // see Message.AfterGap
 	doubted time.Time // since when a cluster's stream seems to be another than before; zero: it does not
 
 	mu sync.Mutex
@@ -51,17 +54,21 @@ type Stream struct {
 	interrupt context.CancelFunc // ends the reading under way
 	bytes     int                // committed since the last token
 	info      *jetstream.StreamInfo
-	trouble   error  // why the stream cannot be read now
-	objection string // to the stream's settings, as far as reported
+	trouble   error                              // why the stream cannot be read now
+	listed    map[string]*jetstream.ConsumerInfo // by consumers; replaced, never changed
+	stuck     error                              // see checkProgress
+	objection string                             // to the stream's settings, as far as reported
 }
 
 // StreamOptions say which stream, and what the collector has for it.
 type StreamOptions struct {
 	Name, Prefix string
-	Apps         []string // that are taken; none: all
-	MaxBytes     int64    // of a stream that we make
-	Compression  string   // likewise: "none" or "s2"
-	Replicas     int      // likewise
+	Apps         []string      // that are taken; none: all
+	MaxBytes     int64         // of a stream that we make
+	Compression  string        // likewise: "none" or "s2"
+	Replicas     int           // likewise
+	Duplicates   time.Duration // likewise; 0: the server's default
+	Domain       string        // of JetStream; "": the connected server's
 	Keep         Keep
 	Forget       time.Duration // how long another collector of the stream may be gone before room is no longer kept for it
 	Dir          string        // the log directory
@@ -70,6 +77,9 @@ type StreamOptions struct {
 	Synced func() Position
 	// Report says in the log itself that records may be missing. Fields are pairs of key and value.
 	Report func(msg string, fields ...any)
+	// Gap is called when messages may have left the stream unread, before what follows them is delivered; missed is 0 when
+	// their number is not known. It may be nil.
+	Gap func(missed uint64, reason string)
 	// Diagnostics must not be nil.
 	Diagnostics *slog.Logger
 }
@@ -91,12 +101,15 @@ type Stats struct {
 	Trouble string // why nothing can be read at present; "": all is well
 }
 
+// apiRoot begins the subjects of the JetStream API in every domain.
+const apiRoot = "$JS."
+
 // askTimeout is how long the server may take for an answer.
 const askTimeout = 5 * time.Second
 
 // NewStream makes a source that reads a stream.
 func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
-	js, err := jetstream.New(nc)
+	js, err := streams.Client(nc, o.Domain)
 	if err != nil {
 		return nil, fmt.Errorf("use JetStream: %w", err)
 	}
@@ -104,7 +117,11 @@ func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
 	if err != nil {
 		return nil, err
 	}
+	if o.Gap == nil {
+		o.Gap = func(uint64, string) {}
+	}
 	return &Stream{
+		still:         standstill{after: stillAfter},
 		marks:         marks,
 		StreamOptions: o, nc: nc, js: js, config: o.config(), queue: q,
 		freeAfter: freeAfter, committed: make(chan struct{}, 1),
@@ -113,16 +130,32 @@ func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
 
 // Start implements Source.
 func (s *Stream) Start(ctx context.Context, at Position) error {
+	err := untilReady(ctx, s.nc, apiRoot, func(ctx context.Context) (err error) {
+		if err = s.checkServer(ctx); err == nil {
+			at, err = s.leaveFormer(ctx, at)
+		}
+		s.setTrouble(err)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("use stream %s: %w", s.Name, err)
+	}
 	s.startAt(at)
 	if err := s.open(ctx); err != nil {
 		return err
 	}
+	if err := os.WriteFile(s.marks.used, nil, 0o600); err != nil {
+		return fmt.Errorf("note that the log has a stream: %w", err)
+	}
+	if limit := s.info.Config.ConsumerLimits.InactiveThreshold; limit > 0 {
+		s.Diagnostics.Warn("the stream's inactive_threshold deletes the position of a durable consumer or standby collector that is away for longer",
+			"stream", s.Name, "inactive_threshold", limit)
+	}
 	// Remember an unused stream now. Then place notices if it is deleted before we read the first message.
 	if at.Stream == "" && s.info.State.LastSeq == 0 {
 		s.startAt(Position{Stream: s.Name, Created: s.info.Created})
-		s.watched = true
 	}
-	s.begin(s.run, s.tend)
+	s.tasks.begin(s.run, s.tend)
 	return nil
 }
 
@@ -134,7 +167,7 @@ func (s *Stream) startAt(at Position) {
 
 // open waits until the stream is there, with the settings that it should have.
 func (s *Stream) open(ctx context.Context) error {
-	err := untilReady(ctx, s.nc, "$JS.API.", func(ctx context.Context) error {
+	err := untilReady(ctx, s.nc, apiRoot, func(ctx context.Context) error {
 		info, err := s.find(ctx)
 		if err == nil {
 			err = s.mark(ctx, s.synced(info).Seq)
@@ -148,48 +181,34 @@ func (s *Stream) open(ctx context.Context) error {
 	return nil
 }
 
-// begin starts goroutines, which end with Stop.
-func (s *Stream) begin(tasks ...func(context.Context)) {
-	background, end := context.WithCancel(context.Background())
-	s.end = end
-	for _, task := range tasks {
-		s.tasks.Go(func() { task(background) })
-	}
-}
-
 // find looks for the stream, makes it when there is none, and refuses settings that could lose records.
 func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	st, err := s.js.Stream(ctx, s.Name)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
-		if st, err = s.js.CreateStream(ctx, s.config); err == nil {
+		if st, err = s.apply(ctx, s.config, s.js.CreateStream); err == nil {
 			s.Diagnostics.Info("made the stream", "stream", s.Name, "subjects", s.config.Subjects, "max_bytes", s.config.MaxBytes)
 		}
 	}
 	var by readers
 	if err == nil {
 		// With another prefix or other apps than before, our stream goes on with those. What it holds is read all the same.
-		if c := st.CachedInfo().Config; isMade(c) && !isClosed(c) && !slices.Equal(c.Subjects, s.config.Subjects) {
-			if by, err = s.readers(ctx, st); by.ours {
+		if c := st.CachedInfo().Config; streams.Partitioned(c) && s.stamp != nil {
+			by.ours = true // its name is claimed
+		} else if isMade(c) && !isClosed(c) && !slices.Equal(c.Subjects, s.config.Subjects) {
+			if by, err = s.readers(ctx); by.ours {
 				err = errors.Join(err, by.busy)
 			}
 		}
 	}
 	if err == nil {
 		if c, changed := s.adapted(st.CachedInfo().Config, s.config, by.ours); changed {
-			st, err = s.js.UpdateStream(ctx, c)
+			st, err = s.apply(ctx, c, s.js.UpdateStream)
 		}
 	}
-	var api *jetstream.APIError
-	switch {
-	case noJetStream(err):
-		return nil, fmt.Errorf("%w: stream delivery needs a NATS server with JetStream (nats-server -js); or set LOGBRAID_DELIVERY=direct", err)
-	case errors.As(err, &api) && api.ErrorCode == subjectsTaken:
-		return nil, &RefusedError{Stream: s.Name, Reason: "another stream takes a part of " + strings.Join(s.config.Subjects, " "),
-			Do: "let one collector take each app (LOGBRAID_APPS); or start the other stream's once with LOGBRAID_DELIVERY=direct, which reads and closes it"}
-	case err != nil:
-		return nil, fmt.Errorf("find stream: %w", err)
+	if err != nil {
+		return nil, explain(err, s.config)
 	}
 	info := st.CachedInfo()
 	s.mu.Lock()
@@ -198,11 +217,22 @@ func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
 	return info, s.refuse(info.Config, s.config)
 }
 
-// subjectsTaken is JetStream's code for "subjects overlap with an existing stream".
-const subjectsTaken = 10065
+// apply creates or updates the stream. Where the server limits the duplicate window to less than ours, its limit holds.
+func (s *Stream) apply(ctx context.Context, c jetstream.StreamConfig, call func(context.Context, jetstream.StreamConfig) (jetstream.Stream, error)) (jetstream.Stream, error) {
+	st, err := call(ctx, c)
+	if apiCode(err) != 0 && strings.Contains(err.Error(), "duplicates window") {
+		c.Duplicates = 0
+		return call(ctx, c)
+	}
+	return st, err
+}
 
-func noJetStream(err error) bool {
-	return errors.Is(err, nats.ErrNoResponders) || errors.Is(err, jetstream.ErrJetStreamNotEnabled) || errors.Is(err, jetstream.ErrJetStreamNotEnabledForAccount)
+// api is a subject of the JetStream API.
+func (s *Stream) api(request string) string {
+	if s.Domain != "" {
+		return "$JS." + s.Domain + ".API." + request
+	}
+	return "$JS.API." + request
 }
 
 // Committed implements Source.
@@ -239,10 +269,7 @@ func (s *Stream) Rewind(_ []Message, at Position) {
 
 // Stop implements Source.
 func (s *Stream) Stop(context.Context) error {
-	if s.end != nil {
-		s.end()
-	}
-	s.tasks.Wait()
+	s.tasks.stop()
 	return nil
 }
 
@@ -308,8 +335,8 @@ func (s *Stream) Stats() *Stats {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := &Stats{Name: s.Name, Committed: s.done.Seq}
-	if s.trouble != nil {
-		t.Trouble = s.trouble.Error()
+	if err := cmp.Or(s.trouble, s.stuck); err != nil {
+		t.Trouble = err.Error()
 	}
 	if s.info == nil {
 		return t

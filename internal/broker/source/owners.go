@@ -1,0 +1,98 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/broker/streams"
+)
+
+// owners is a small stream with one message for each partition, changed by compare-and-set. It outlives the collectors, so
+// a partition cannot be taken from one that was killed between a commit and its acknowledgement.
+type owners struct {
+	js     jetstream.JetStream
+	stream jetstream.Stream
+	under  string // first part of its subjects
+}
+
+// An ownership is a partition's message.
+type ownership struct {
+	Version int    `json:"version"`
+	Of      int    `json:"of"`
+	Owner   string `json:"owner,omitempty"` // the name of the collector's stream; "": free
+	Log     string `json:"log,omitempty"`   // its host and directory, for people
+	// Runs has last seq and drops of each run that had not ended at the last handover.
+	Runs map[string][2]uint64 `json:"runs,omitempty"`
+
+	revision uint64 // 0: nobody has had it yet
+}
+
+const (
+	ownershipVersion = 1
+	ownersMaxBytes   = 32 << 20 // accounts may demand a limit; this one holds about a million runs
+	ownedRunBytes    = 48       // in a message, generously
+)
+
+// openOwners finds or creates the stream. It returns nil on a server without JetStream, unless JetStream is required.
+func openOwners(ctx context.Context, s *Stream, required bool) (*owners, error) {
+	base := streams.Base(s.Name)
+	o := &owners{js: s.js, under: "_partitions." + base + "."}
+	config := jetstream.StreamConfig{
+		Name: base + "_PARTITIONS", Description: "which logbraid collector owns which partition", Subjects: []string{o.under + "*"},
+		Storage: jetstream.FileStorage, MaxMsgsPerSubject: 1, MaxBytes: ownersMaxBytes, Discard: jetstream.DiscardNew, Replicas: s.Replicas,
+	}
+	var err error
+	if o.stream, err = s.look(ctx, config.Name); err == nil && o.stream == nil {
+		ctx, cancel := context.WithTimeout(ctx, askTimeout)
+		defer cancel()
+		o.stream, err = s.js.CreateStream(ctx, config)
+	} else if err == nil && o.stream.CachedInfo().Config.Replicas < s.Replicas {
+		ctx, cancel := context.WithTimeout(ctx, askTimeout)
+		defer cancel()
+		o.stream, err = s.js.UpdateStream(ctx, config)
+	}
+	switch {
+	case !required && (noJetStream(err) || s.overheard(err)):
+		return nil, nil
+	case err != nil:
+		return nil, fmt.Errorf("use stream %s: %w", config.Name, explain(err, config))
+	}
+	return o, nil
+}
+
+func (o *owners) get(ctx context.Context, partition int) (ownership, error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	m, err := o.stream.GetLastMsgForSubject(ctx, o.under+strconv.Itoa(partition))
+	if errors.Is(err, jetstream.ErrMsgNotFound) {
+		return ownership{}, nil
+	} else if err != nil {
+		return ownership{}, fmt.Errorf("read the owner of partition %d: %w", partition, err)
+	}
+	e := ownership{revision: m.Sequence}
+	if err := json.Unmarshal(m.Data, &e); err != nil || e.Version != ownershipVersion {
+		return e, refusef("read %s: %w", m.Subject, cmp.Or(err, fmt.Errorf("format version %d needs a newer collector", e.Version)))
+	}
+	return e, nil
+}
+
+// set fails if the partition has changed since e was read. After any error it may have succeeded: get again.
+func (o *owners) set(ctx context.Context, partition int, e ownership) error {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	e.Version = ownershipVersion
+	data, err := json.Marshal(e)
+	if err == nil {
+		_, err = o.js.Publish(ctx, o.under+strconv.Itoa(partition), data, jetstream.WithExpectLastSequencePerSubject(e.revision))
+	}
+	if err != nil {
+		return fmt.Errorf("set the owner of partition %d: %w", partition, err)
+	}
+	return nil
+}

@@ -1,0 +1,347 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/broker/streams"
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// partitioned is either delivery, for some partitions. A partition moves in two steps, each of which can be repeated after a kill:
+//
+//	release  its owner starts without it, commits all that it has of it, and frees it with the last seq of each run
+//	acquire  a collector that wants it finds it free, takes it, and only then listens
+//
+// Between the two nobody answers, and the workers buffer (I2). A batch that the old owner has written and its worker
+// resends is a duplicate to the new one, by those seqs (I4).
+type partitioned struct {
+	Source
+	Options
+	stream   *Stream
+	direct   *Direct // nil in stream delivery
+	owners   *owners // nil without JetStream: partitions are then taken unasked
+	coverage coverage
+	tasks    tasks
+	owned    []int // of those wanted; used by Start, then by await
+
+	mu        sync.Mutex
+	taken     []int            // owned and listened to
+	elsewhere map[string]Reach // by run
+	waiting   error            // why not all that are wanted are taken
+	mismatch  error            // what is wrong with the server's mapping
+	seen      time.Time        // when that showed last
+}
+
+// PartitionStats say which partitions this collector and the others take.
+type PartitionStats struct {
+	Of                      int
+	Taken, Waiting, Untaken []int
+}
+
+const acquireEvery = time.Second / 2
+
+func newPartitioned(o Options, stream *Stream, direct *Direct) *partitioned {
+	p := &partitioned{Source: stream, Options: o, stream: stream, direct: direct, elsewhere: map[string]Reach{}}
+	stream.Name = stream.ownName()
+	stream.config.Name, stream.stamp = stream.Name, p.stamp
+	if direct != nil {
+		p.Source, direct.stamp = direct, p.stamp
+	}
+	return p
+}
+
+// ownName is the stream's name with partitions. Unless one is given it follows from the log directory, so it stays the same
+// when partitions move.
+func (s *Stream) ownName() string {
+	if streams.Base(s.Name) != s.Name {
+		return s.Name
+	}
+	return s.Name + "@" + strings.TrimPrefix(s.marks.name, markPrefix)
+}
+
+func partitionSubjects(prefix string, partitions []int) (subjects []string) {
+	for _, n := range partitions {
+		subjects = append(subjects, prefix+"."+strconv.Itoa(n)+".>")
+	}
+	return subjects
+}
+
+func (p *partitioned) streamSubjects() []string {
+	return append(partitionSubjects(p.Prefix, p.owned), streams.HandoverSubject(p.stream.Name))
+}
+
+// Start implements Source. It returns when the partitions that are no longer wanted are handed over. It does not wait
+// for those that another collector still owns.
+func (p *partitioned) Start(ctx context.Context, at Position) error {
+	var unwanted []int
+	err := p.retry(ctx, func(ctx context.Context) (err error) {
+		if unwanted, err = p.prepare(ctx); err != nil {
+			return err
+		}
+		return p.acquire(ctx)
+	})
+	if err != nil {
+		return fmt.Errorf("take partitions %s: %w", p.Partitions, err)
+	}
+	if p.owners == nil {
+		p.Diagnostics.Warn("without JetStream partitions move without a handover: a batch whose acknowledgement was lost may be in two logs")
+	}
+	p.stream.config.Subjects = p.streamSubjects()
+	if p.direct != nil {
+		p.direct.subjects = partitionSubjects(p.Prefix, p.owned)
+	}
+	if err := p.Source.Start(ctx, at); err != nil {
+		return err
+	}
+	p.took()
+	if len(unwanted) > 0 {
+		if err := p.retry(ctx, func(ctx context.Context) error { return p.release(ctx, unwanted) }); err != nil {
+			return fmt.Errorf("hand over partitions %s: %w", wire.Ranges(unwanted), err)
+		}
+		p.note("partitions handed over", unwanted)
+	}
+	p.tasks.begin(p.await, p.watch)
+	return nil
+}
+
+// Stop implements Source. The partitions stay ours.
+func (p *partitioned) Stop(ctx context.Context) error {
+	p.tasks.stop()
+	return p.Source.Stop(ctx)
+}
+
+func (p *partitioned) retry(ctx context.Context, try func(context.Context) error) error {
+	return untilReady(ctx, p.stream.nc, streams.Base(p.Name), func(ctx context.Context) error {
+		err := try(ctx)
+		if err != nil && !final(err) && ctx.Err() == nil {
+			p.wait(err)
+		}
+		return err
+	})
+}
+
+// prepare refuses what does not fit the other collectors, and returns the partitions that we own and no longer want.
+func (p *partitioned) prepare(ctx context.Context) (unwanted []int, err error) {
+	s := p.stream
+	if p.direct == nil {
+		if err := s.checkServer(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if p.owners, err = openOwners(ctx, s, p.direct == nil); p.owners == nil {
+		return nil, err
+	}
+	if whole, err := s.look(ctx, streams.Base(s.Name)); err != nil {
+		return nil, err
+	} else if whole != nil && meet(whole.CachedInfo().Config.Subjects, partitionSubjects(p.Prefix, p.Partitions.List)) {
+		return nil, refusef("stream %s takes these records: start its collector once with LOGBRAID_DELIVERY=direct and without partitions, which reads and closes it",
+			streams.Base(s.Name))
+	}
+	for n := range p.Partitions.Of {
+		switch e, err := p.owners.get(ctx, n); {
+		case err != nil:
+			return nil, err
+		case e.Owner != "" && e.Of != p.Partitions.Of:
+			return nil, refusef("the log in %s has partition %d of %d: LOGBRAID_PARTITIONS must end in /%[3]d for every collector; "+
+				"to change that number, first start each once with none/%[3]d", e.Log, n, e.Of)
+		case e.Owner == s.Name && !p.Partitions.Has(n):
+			unwanted = append(unwanted, n)
+			p.inherit(e) // our stream may still hold a batch that the owner before us wrote
+		}
+	}
+	return unwanted, nil
+}
+
+// acquire adds to owned what is wanted and free, or was ours before.
+func (p *partitioned) acquire(ctx context.Context) error {
+	if p.owners == nil {
+		p.owned = p.Partitions.List
+		return nil
+	}
+	var held error
+	for _, n := range without(p.Partitions.List, p.owned) {
+		e, err := p.owners.get(ctx, n)
+		if err != nil {
+			return err
+		}
+		if e.Owner != "" && e.Owner != p.stream.Name {
+			held = fmt.Errorf("partition %d still belongs to the log in %s: start that collector without it (LOGBRAID_PARTITIONS=none/%d retires it); "+
+				"if its directory is lost, do so in a new one with LOGBRAID_STREAM=%s", n, e.Log, e.Of, e.Owner)
+			continue
+		}
+		// Also when it is ours already: a server that is cut off may have answered with an old message.
+		e.Of, e.Owner, e.Log = p.Partitions.Of, p.stream.Name, p.stream.marks.dir
+		if err := p.owners.set(ctx, n, e); err != nil {
+			return err
+		}
+		p.inherit(e)
+		p.owned = append(p.owned, n)
+		slices.Sort(p.owned)
+	}
+	if held != nil {
+		p.wait(held)
+	}
+	return nil
+}
+
+func (p *partitioned) inherit(e ownership) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for run, reach := range e.Runs {
+		p.elsewhere[run] = Reach{Last: reach[0], Dropped: reach[1]}
+	}
+}
+
+// release frees partitions to which we no longer listen.
+func (p *partitioned) release(ctx context.Context, partitions []int) error {
+	if p.direct == nil {
+		// The stream still stores and acknowledges what it had received when its subjects changed. This message queues behind that.
+		fence := fmt.Appendf(nil, `{"logger":%q,"msg":"handing over partitions","partitions":%q}`, wire.OwnLogger, wire.Ranges(partitions))
+		asking, cancel := context.WithTimeout(ctx, askTimeout)
+		defer cancel()
+		stored, err := p.stream.js.Publish(asking, streams.HandoverSubject(p.stream.Name), fence)
+		if err != nil {
+			return err
+		}
+		for p.stream.Stats().Committed < stored.Sequence {
+			if err := p.stream.CatchUp(ctx); err != nil || !pause(ctx, 10*time.Millisecond) {
+				return errors.Join(err, ctx.Err())
+			}
+		}
+	}
+	runs := p.Runs()
+	for _, n := range partitions {
+		e, err := p.owners.get(ctx, n)
+		if err == nil && e.Owner == p.stream.Name {
+			err = p.owners.set(ctx, n, p.freed(n, e, runs))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// freed is a partition without an owner, with what our log adds to its runs.
+func (p *partitioned) freed(partition int, e ownership, runs []Run) ownership {
+	if e.Owner, e.Log = "", ""; e.Runs == nil {
+		e.Runs = map[string][2]uint64{}
+	}
+	for _, r := range runs {
+		switch {
+		case r.Worker != "" && wire.PartitionOf(r.App, r.Worker, e.Of) != partition: // a run rebuilt from the files has no name yet
+		case r.Ended: // its publisher had every acknowledgement before it said so
+			delete(e.Runs, r.Run)
+		case r.Last > e.Runs[r.Run][0]:
+			e.Runs[r.Run] = [2]uint64{r.Last, r.Dropped}
+		}
+	}
+	if most := int(p.stream.nc.MaxPayload()-1024) / ownedRunBytes; len(e.Runs) > most {
+		p.Report("too many unfinished runs to hand over; a resent batch may be in two logs", "partition", partition, "runs", len(e.Runs), "limit", most)
+		for run := range e.Runs {
+			if len(e.Runs) > most {
+				delete(e.Runs, run)
+			}
+		}
+	}
+	return e
+}
+
+// await takes the remaining partitions as they become free.
+func (p *partitioned) await(ctx context.Context) {
+	for len(p.stats().Waiting) > 0 && pause(ctx, acquireEvery) {
+		err := p.acquire(ctx)
+		if added := without(p.owned, p.stats().Taken); len(added) > 0 {
+			if err = p.listen(ctx, added); err == nil {
+				p.took()
+			}
+		}
+		if err != nil && ctx.Err() == nil {
+			p.wait(err)
+		}
+	}
+}
+
+func (p *partitioned) listen(ctx context.Context, added []int) error {
+	if p.direct != nil {
+		return p.direct.subscribeAll(ctx, partitionSubjects(p.Prefix, added))
+	}
+	s := p.stream
+	s.tasks.stop()
+	defer s.tasks.begin(s.run, s.tend)
+	s.config.Subjects = p.streamSubjects()
+	return s.open(ctx)
+}
+
+func (p *partitioned) took() {
+	p.mu.Lock()
+	added := without(p.owned, p.taken)
+	p.taken = slices.Clone(p.owned)
+	p.mu.Unlock()
+	if len(added) > 0 {
+		p.note("partitions taken", added)
+	}
+}
+
+func (p *partitioned) note(msg string, partitions []int) {
+	fields := []any{"partitions", wire.Partitions{Of: p.Partitions.Of, List: partitions}.String(), "stream", p.stream.Name}
+	p.Note(msg, fields...)
+	p.Diagnostics.Info(msg, fields...)
+}
+
+// wait keeps why partitions are not taken yet, and logs it when it changes.
+func (p *partitioned) wait(err error) {
+	p.mu.Lock()
+	before := p.waiting
+	p.waiting = err
+	p.mu.Unlock()
+	if before == nil || before.Error() != err.Error() {
+		p.Diagnostics.Warn("waiting for partitions", "error", err)
+	}
+}
+
+// stamp adds to a batch how far earlier owners have its run, and checks that the server maps as we assume.
+func (p *partitioned) stamp(m *Message) {
+	b, err := wire.ParseBatch(m.Header)
+	if err != nil {
+		return
+	}
+	subject, n := wire.CutPartition(p.Prefix, m.Subject)
+	if app, worker, err := wire.ParseSubject(p.Prefix, subject); err == nil && n != wire.PartitionOf(app, worker, p.Partitions.Of) {
+		p.mismatched(m.Subject)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	m.Elsewhere = p.elsewhere[b.Run]
+}
+
+func (p *partitioned) blocked() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch {
+	case len(p.taken) < len(p.Partitions.List):
+		return p.waiting
+	case time.Since(p.seen) < untakenAfter:
+		return p.mismatch
+	}
+	return nil
+}
+
+func (p *partitioned) stats() *PartitionStats {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return &PartitionStats{
+		Of: p.Partitions.Of, Taken: append([]int{}, p.taken...), Waiting: without(p.Partitions.List, p.taken), Untaken: p.coverage.untaken(),
+	}
+}
+
+func without(all, some []int) []int {
+	return slices.DeleteFunc(slices.Clone(all), func(n int) bool { return slices.Contains(some, n) })
+}
