@@ -11,6 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/decode"
+	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 // direct reads what is published now.
@@ -20,17 +21,17 @@ import (
 type direct struct {
 	cfg   Config
 	nc    *nats.Conn
-	sub   *nats.Subscription
+	subs  []*nats.Subscription
 	queue *queue
 
 	mu      sync.Mutex
 	tracker *tracker
-	since   time.Time // when the connection was lost
-	dropped int       // messages that nats.go had no room for, as far as told
+	since   time.Time                  // when the connection was lost
+	dropped map[*nats.Subscription]int // messages that nats.go had no room for, as far as told
 }
 
 func newDirect(ctx context.Context, cfg Config) (source, error) {
-	d := &direct{cfg: cfg, queue: newQueue(cfg.Buffer)}
+	d := &direct{cfg: cfg, queue: newQueue(cfg.Buffer), dropped: map[*nats.Subscription]int{}}
 	d.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", d.queue.push)
 	subject := cfg.subject()
 	failed := func(err error) error { return fmt.Errorf("subscribe to %s: %w", subject, err) }
@@ -40,24 +41,37 @@ func newDirect(ctx context.Context, cfg Config) (source, error) {
 	if d.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, d.hooks(refused)); err != nil {
 		return nil, err
 	}
-	if cfg.Group != "" {
-		d.sub, err = d.nc.QueueSubscribe(subject, cfg.Group, d.receive)
-	} else {
-		d.sub, err = d.nc.Subscribe(subject, d.receive)
-	}
-	if err == nil {
-		// The queue has a limit of its own, which knows what is left out. This one is for a process that
-		// does not get to run at all.
-		err = d.sub.SetPendingLimits(-1, max(cfg.Buffer, defaultBuffer))
-	}
-	if err == nil {
+	if err = d.subscribe(subject, false); err == nil {
 		err = subscribed(ctx, d.nc, refused)
+	}
+	// Whether the server partitions is not known. A role may forbid this second subject where it does not.
+	if mapped := cfg.partitioned(); err == nil && mapped != subject {
+		if err = d.subscribe(mapped, true); err == nil {
+			err = subscribed(ctx, d.nc, nil)
+		}
 	}
 	if err != nil {
 		d.nc.Close()
 		return nil, failed(err)
 	}
 	return d, nil
+}
+
+// subscribe takes a subject. Where there are two, a message that matches both counts for the one that it is meant for.
+func (d *direct) subscribe(subject string, mapped bool) error {
+	single := d.cfg.subject() == d.cfg.partitioned()
+	sub, err := d.nc.QueueSubscribe(subject, d.cfg.Group, func(m *nats.Msg) {
+		if _, partition := wire.CutPartition(d.cfg.Prefix, m.Subject); single || mapped == (partition >= 0) {
+			d.receive(m)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	d.subs = append(d.subs, sub)
+	// The queue has a limit of its own, which knows what is left out. This one is for a process that
+	// does not get to run at all.
+	return sub.SetPendingLimits(-1, max(d.cfg.Buffer, defaultBuffer))
 }
 
 // subscribed waits until the server has the subscription; for the server itself first, if need be.
@@ -71,8 +85,10 @@ func subscribed(ctx context.Context, nc *nats.Conn, refused <-chan error) error 
 			cancel()
 			if err == nil {
 				// A refusal was sent before the answer to the flush, but its hook is called by another goroutine.
-				if last := nc.LastError(); errors.Is(last, nats.ErrPermissionViolation) {
+				if last := nc.LastError(); errors.Is(last, nats.ErrPermissionViolation) && refused != nil {
 					return <-refused
+				} else if errors.Is(last, nats.ErrMaxSubscriptionsExceeded) {
+					return fmt.Errorf("raise max_subscriptions of the NATS server or account: %w", last)
 				}
 				return nil
 			}
@@ -111,7 +127,7 @@ func (d *direct) hooks(refused chan<- error) natsconn.Hooks {
 		},
 		Error: func(_ *nats.Conn, err error) {
 			var pe *natsconn.PermissionError
-			if errors.As(err, &pe) {
+			if errors.As(err, &pe) && (pe.Subject == d.cfg.subject() || pe.Subject != d.cfg.partitioned()) {
 				select {
 				case refused <- err:
 				default:
@@ -127,9 +143,9 @@ func (d *direct) hooks(refused chan<- error) natsconn.Hooks {
 func (d *direct) receive(m *nats.Msg) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if n, err := m.Sub.Dropped(); err == nil && n > d.dropped {
-		d.queue.push(part{gap: &Gap{Err: fmt.Errorf("%d messages were left unread", n-d.dropped)}})
-		d.dropped = n
+	if n, err := m.Sub.Dropped(); err == nil && n > d.dropped[m.Sub] {
+		d.queue.push(part{gap: &Gap{Err: fmt.Errorf("%d messages were left unread", n-d.dropped[m.Sub])}})
+		d.dropped[m.Sub] = n
 	}
 	d.tracker.take(messageOf(m.Subject, m.Header, m.Data, time.Now()))
 }

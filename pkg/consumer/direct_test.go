@@ -302,12 +302,12 @@ func TestInterruption(t *testing.T) {
 		t.Fatal(err)
 	}
 	// While it is away for certain, not only as long as it takes to come back.
-	d.sub.Unsubscribe()
+	d.subs[0].Unsubscribe()
 	if err := d.nc.FlushTimeout(guard); err != nil {
 		t.Fatal(err)
 	}
 	w.send(3, 4)
-	if d.sub, err = d.nc.Subscribe("logs.>", d.receive); err != nil {
+	if d.subs[0], err = d.nc.Subscribe("logs.>", d.receive); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.DisconnectClientByID(id); err != nil {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -11,55 +13,58 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
-// stream reads what a stream holds. The reader pulls, so a slow one reads later and loses nothing, as long as the
-// stream has not removed what it did not read yet.
+// stream reads what a log's streams hold: LOGS, and LOGS@x of each collector where several share the work. The reader pulls, so a
+// slow one reads later and loses nothing, as long as the stream has not removed what it did not read yet.
+//
+//	stream.go        finds the streams, also those that come later
+//	stream_feed.go   reads one, keeps its checkpoint, and notices what was purged
+//	stream_merge.go  takes their messages in order
 type stream struct {
-	cfg     Config
-	nc      *nats.Conn
-	js      jetstream.JetStream
+	cfg   Config
+	nc    *nats.Conn
+	js    jetstream.JetStream
+	life  context.Context // until close
+	end   context.CancelFunc
+	tasks sync.WaitGroup // that keep checkpoints and look for streams
+	wake  chan struct{}  // holds a token when a feed may have news
+
+	// Owned by the reader.
 	tracker *tracker
+	ready   []part // of the current message
+	current *feed  // that it is from
 
-	messages jetstream.MessagesContext
-	acks     bool
-	ready    []part // of the current message, and news
+	unlisted bool // we may not list streams; owned by start, then by discover
 
-	mu      sync.Mutex
-	current jetstream.Msg // not every part of it has been taken
-	closed  chan struct{}
-	once    sync.Once
+	mu    sync.Mutex
+	feeds []*feed
 }
 
 const (
-	// clockSkew is how far a worker's clock may be ahead of the server's, where reading begins at a time.
-	clockSkew = time.Minute
-	// ackWait is when the server gives a message to another member of a group, or to the next process of a
-	// durable consumer. While a reader takes its time, the message is kept in progress.
-	ackWait = 6 * time.Second
-	// prefetch is how many messages wait in this process; a message is a batch.
-	prefetch = 16
 	// retryAfter spaces the questions for a stream that is not there yet.
 	retryAfter = time.Second
+	// askTimeout is how long the server may take for an answer.
+	askTimeout = 5 * time.Second
 )
 
 func newStream(ctx context.Context, cfg Config) (source, error) {
-	s := &stream{cfg: cfg, closed: make(chan struct{})}
+	s := &stream{cfg: cfg, wake: make(chan struct{}, 1)}
 	s.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", func(p part) { s.ready = append(s.ready, p) })
 	var err error
 	if s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, natsconn.Hooks{}); err != nil {
 		return nil, err
 	}
-	if s.js, err = jetstream.New(s.nc); err == nil {
+	s.life, s.end = context.WithCancel(context.Background())
+	if s.js, err = streams.Client(s.nc, cfg.NATS.Domain); err == nil {
 		err = s.start(ctx)
 	}
 	if err != nil {
-		s.nc.Close()
+		s.close()
 		return nil, fmt.Errorf("read stream %s: %w", cfg.Stream, err)
 	}
-	if s.acks {
-		go s.keep()
-	}
+	s.tasks.Go(s.discover)
 	return s, nil
 }
 
@@ -67,11 +72,15 @@ func newStream(ctx context.Context, cfg Config) (source, error) {
 func (s *stream) start(ctx context.Context) error {
 	var told string
 	for {
-		err := s.open(ctx)
+		err := s.open(ctx, false)
 		if err == nil {
 			return nil
 		}
-		wait := errors.Is(err, jetstream.ErrStreamNotFound) || errors.Is(err, jetstream.ErrJetStreamNotEnabled) ||
+		if last := s.nc.LastError(); errors.Is(last, nats.ErrMaxSubscriptionsExceeded) {
+			return fmt.Errorf("raise max_subscriptions of the NATS server or account: %w", last)
+		}
+		api, _ := errors.AsType[*jetstream.APIError](err)
+		wait := errors.Is(err, jetstream.ErrStreamNotFound) || errors.Is(err, jetstream.ErrJetStreamNotEnabled) || api != nil && api.ErrorCode == noLeader ||
 			errors.Is(err, nats.ErrNoResponders) || errors.Is(err, nats.ErrTimeout) || errors.Is(err, context.DeadlineExceeded) || !s.nc.IsConnected()
 		if !wait || ctx.Err() != nil || s.nc.IsClosed() {
 			return errors.Join(err, ctx.Err())
@@ -88,148 +97,131 @@ func (s *stream) start(ctx context.Context) error {
 	}
 }
 
-func (s *stream) open(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	st, err := s.js.Stream(ctx, s.cfg.Stream)
-	if err != nil {
-		return err
-	}
-	if st.CachedInfo().Config.NoAck {
-		return fmt.Errorf("stream %s takes no records: the collector has closed it for direct delivery; set LOGBRAID_DELIVERY=direct here, too", s.cfg.Stream)
-	}
-	policy := jetstream.DeliverByStartSequencePolicy
-	first := st.CachedInfo().State.LastSeq + 1 // of what is published from now on, also when the consumer is made again
-	var at *time.Time
-	if !s.cfg.Since.IsZero() {
-		policy, first = jetstream.DeliverByStartTimePolicy, 0
-		t := s.cfg.Since.Add(-clockSkew)
-		at = &t
-	}
-	var c jetstream.Consumer
-	limit := jetstream.PullMaxMessages(prefetch)
-	name := s.cfg.Durable + s.cfg.Group
-	if name == "" {
-		c, err = st.OrderedConsumer(ctx, jetstream.OrderedConsumerConfig{
-			FilterSubjects: []string{s.cfg.subject()}, DeliverPolicy: policy, OptStartSeq: first, OptStartTime: at,
-		})
-	} else {
-		s.acks = true
-		c, err = st.Consumer(ctx, name)
-		if errors.Is(err, jetstream.ErrConsumerNotFound) {
-			want := jetstream.ConsumerConfig{
-				Durable: name, FilterSubject: s.cfg.subject(), DeliverPolicy: policy, OptStartSeq: first, OptStartTime: at,
-				AckPolicy: jetstream.AckExplicitPolicy, AckWait: ackWait,
-			}
-			if s.cfg.Durable != "" {
-				// One at a time: what is unread when a process ends comes again before anything newer.
-				want.MaxAckPending = 1
-			}
-			c, err = st.CreateConsumer(ctx, want)
-		} else if err == nil {
-			err = s.known(c.CachedInfo())
+// noLeader is JetStream's code for "temporarily unavailable".
+const noLeader = 10008
+
+// discover reads the streams of collectors that are added later.
+func (s *stream) discover() {
+	told := ""
+	for {
+		select {
+		case <-time.After(retryAfter):
+		case <-s.life.Done():
+			return
 		}
-		limit = 1 // what one member holds no other can have
+		if err := s.open(s.life, true); err != nil && s.life.Err() == nil && s.nc.IsConnected() && err.Error() != told {
+			told = err.Error()
+			s.cfg.Diagnostics.Warn("cannot look for the streams of other collectors; retrying", "stream", s.cfg.Stream, "error", err)
+		}
 	}
-	if err != nil {
-		return err
-	}
-	s.messages, err = c.Messages(limit)
-	return err
 }
 
-// known checks a durable consumer that was there before. Whether messages were removed since it was read last
-// cannot be told: the server moves its place along when it removes them.
-func (s *stream) known(info *jetstream.ConsumerInfo) error {
-	c := info.Config
-	if c.AckPolicy != jetstream.AckExplicitPolicy || s.cfg.Durable != "" && c.MaxAckPending != 1 {
-		return fmt.Errorf("consumer %s was not made by logbraid in this way: it acknowledges differently; take another name, or delete it", info.Name)
+// open adds a feed for each stream that has none. A stream that comes late is read from its beginning.
+func (s *stream) open(ctx context.Context, late bool) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*askTimeout)
+	defer cancel()
+	names, err := s.names(ctx)
+	if err != nil {
+		return err
 	}
-	if want := s.cfg.subject(); c.FilterSubject != want {
-		return fmt.Errorf("consumer %s reads %q, not %q: take another name, or delete it", info.Name, c.FilterSubject, want)
+	var added []jetstream.Stream
+	none := error(jetstream.ErrStreamNotFound)
+	for _, name := range names {
+		if slices.ContainsFunc(s.allFeeds(), func(f *feed) bool { return f.name == name }) {
+			continue
+		}
+		st, err := s.js.Stream(ctx, name)
+		if err != nil {
+			return err
+		}
+		c := st.CachedInfo().Config
+		if c.NoAck {
+			none = fmt.Errorf("stream %s takes no records: the collector has closed it for direct delivery; set LOGBRAID_DELIVERY=direct here, too", name)
+			continue
+		}
+		added = append(added, st)
+		if durable := s.cfg.Durable + s.cfg.Group; durable != "" && !late && len(names) > 1 && len(s.allFeeds()) == 0 {
+			_, err := st.Consumer(ctx, durable)
+			if late = err == nil; !late && !errors.Is(err, jetstream.ErrConsumerNotFound) { // it resumes: a stream without it is newer
+				return err
+			}
+		}
+	}
+	for _, st := range added {
+		f, err := s.newFeed(ctx, st, late)
+		if err != nil {
+			return err
+		}
+		s.mu.Lock()
+		s.feeds = append(s.feeds, f)
+		s.mu.Unlock()
+		s.kick()
+	}
+	if len(s.allFeeds()) == 0 {
+		return none
 	}
 	return nil
 }
 
-// next returns the next part, of the next message where the last has been taken. Only the reader calls it.
-func (s *stream) next(ctx context.Context) (part, error) {
-	for len(s.ready) == 0 {
-		if err := s.done(); err != nil {
-			return part{}, err
-		}
-		m, err := s.messages.Next(jetstream.NextContext(ctx))
-		switch {
-		case err == nil:
-		case ctx.Err() != nil:
-			return part{}, ctx.Err()
-		case errors.Is(err, jetstream.ErrMsgIteratorClosed):
-			return part{}, errClosed
-		case errors.Is(err, jetstream.ErrNoHeartbeat):
-			continue // the server is away; the connection comes back by itself
-		default:
-			return part{}, fmt.Errorf("read stream %s: %w", s.cfg.Stream, err)
-		}
-		meta, err := m.Metadata()
-		if err != nil {
-			return part{}, fmt.Errorf("read stream %s: %w", s.cfg.Stream, err)
-		}
-		msg := messageOf(m.Subject(), m.Headers(), m.Data(), meta.Timestamp)
-		s.mu.Lock()
-		s.current = m
-		s.mu.Unlock()
-		s.tracker.take(msg)
+// names returns those of the log's streams. It lists streams only if there can be several, since not every role may.
+func (s *stream) names(ctx context.Context) (names []string, _ error) {
+	base := s.cfg.Stream
+	if streams.Base(base) != base || s.unlisted {
+		return []string{base}, nil
 	}
-	p := s.ready[0]
-	s.ready = s.ready[1:]
-	return p, nil
+	switch st, err := s.js.Stream(ctx, base); {
+	case err == nil && slices.Contains(st.CachedInfo().Config.Subjects, s.cfg.Prefix+".>"):
+		return []string{base}, nil
+	case err != nil && !errors.Is(err, jetstream.ErrStreamNotFound):
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, askTimeout/2)
+	defer cancel()
+	list := s.js.StreamNames(ctx)
+	for name := range list.Name() {
+		if streams.Base(name) == base {
+			names = append(names, name)
+		}
+	}
+	if last := s.nc.LastError(); list.Err() != nil && errors.Is(last, nats.ErrPermissionViolation) && strings.Contains(last.Error(), "STREAM.NAMES") {
+		s.unlisted = true
+		s.cfg.Diagnostics.Warn("streams of other collectors are not read: this user may not publish to $JS.API.STREAM.NAMES", "stream", base)
+		return []string{base}, nil
+	}
+	return names, list.Err()
 }
 
-// done acknowledges the message of which everything has been taken.
-func (s *stream) done() error {
+func (s *stream) allFeeds() []*feed {
 	s.mu.Lock()
-	m := s.current
-	s.current = nil
-	s.mu.Unlock()
-	if m == nil || !s.acks {
-		return nil
-	}
-	if err := m.Ack(); err != nil && s.nc.IsClosed() {
-		return errClosed
-	}
-	return nil // an acknowledgement that gets lost brings the message again, which is dropped here
+	defer s.mu.Unlock()
+	return s.feeds
 }
 
-// keep tells the server that a message is still being read.
-func (s *stream) keep() {
-	t := time.NewTicker(ackWait / 3)
-	defer t.Stop()
-	for {
-		select {
-		case <-t.C:
-			s.mu.Lock()
-			if s.current != nil {
-				_ = s.current.InProgress()
-			}
-			s.mu.Unlock()
-		case <-s.closed:
-			return
-		}
+// drop forgets a feed whose stream was deleted.
+func (s *stream) drop(f *feed) {
+	f.end()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.feeds = slices.DeleteFunc(slices.Clone(s.feeds), func(other *feed) bool { return other == f })
+}
+
+func (s *stream) kick() {
+	select {
+	case s.wake <- struct{}{}:
+	default:
 	}
 }
 
 func (s *stream) close() {
-	s.once.Do(func() {
-		close(s.closed)
-		s.mu.Lock()
-		if m := s.current; m != nil && s.acks {
-			_ = m.Nak() // the next process need not wait for it
+	s.end()
+	s.tasks.Wait()
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+	defer cancel()
+	if s.nc.IsConnected() {
+		for _, f := range s.allFeeds() {
+			f.leave(ctx)
 		}
-		s.current = nil
-		s.mu.Unlock()
-		s.messages.Stop()
-		if s.nc.IsConnected() {
-			_ = s.nc.FlushTimeout(time.Second)
-		}
-		s.nc.Close()
-	})
+		_ = s.nc.FlushTimeout(time.Second)
+	}
+	s.nc.Close()
 }

@@ -2,6 +2,8 @@ package consumer
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +13,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/broker/streams"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // makeStream makes the stream as logbraid does.
@@ -142,7 +146,9 @@ func TestDurable(t *testing.T) {
 		t.Fatal(err)
 	}
 	second.Close()
-	read(t, start(t, s, cfg), "w1 10")
+	if got := take(t, start(t, s, cfg), 2); !strings.Contains(got[0], "batches were purged from stream LOGS") || got[1] != "w1 10" {
+		t.Errorf("after a purge: %q", got)
+	}
 
 	cfg.Filter.Workers = []string{"w9"}
 	if _, err := Start(ctx, Config{NATS: first.config().NATS, Delivery: "stream", Durable: "errors", Filter: cfg.Filter}); err == nil || !strings.Contains(err.Error(), "take another name") {
@@ -237,4 +243,87 @@ func TestStreamIsClosed(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "LOGBRAID_DELIVERY=direct") {
 		t.Errorf("start: %v", err)
 	}
+}
+
+// A purge that leaves nothing to read is reported too, and only once.
+func TestDurableGapWithoutLaterRecords(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, nil)
+	st := makeStream(t, s)
+	cfg := Config{Delivery: "stream", Durable: "errors"}
+	start(t, s, cfg).Close()
+	w := newSender(t, s, "w1")
+	w.store(1)
+	w.store(2)
+	if err := st.Purge(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	start(t, s, cfg).Close() // without a look at the gap
+	c := start(t, s, cfg)
+	read(t, c, "up to 2 batches were purged from stream LOGS before this consumer read them")
+	c.Close()
+	w.store(3)
+	read(t, start(t, s, cfg), "w1 3")
+}
+
+func partitioning(t *testing.T) *server.Server {
+	s := startServer(t, nil)
+	if err := s.GlobalAccount().AddMapping("logs.*.*", "logs.{{partition(1,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}"); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// A run moves from stream to stream with its partition. It is read whole and in order, also into a stream that comes later.
+func TestRunAcrossStreams(t *testing.T) {
+	t.Parallel()
+	s := partitioning(t)
+	w, other := newSender(t, s, "w1"), newSender(t, s, "w2")
+	js, err := jetstream.New(w.nc)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var seq uint64
+	fill := func(name string) (want []string) {
+		set := func(subjects ...string) {
+			c := jetstream.StreamConfig{Name: name, Subjects: append(subjects, streams.HandoverSubject(name))}
+			if _, err := js.CreateOrUpdateStream(t.Context(), c); err != nil {
+				t.Fatal(err)
+			}
+		}
+		set("logs.0.>")
+		defer set()
+		if seq > 0 {
+			w.store(seq) // its acknowledgement was lost
+		}
+		for range 40 {
+			seq++
+			w.store(seq)
+			other.store(seq)
+			want = append(want, fmt.Sprint("w1 ", seq))
+		}
+		return want
+	}
+	history := slices.Concat(fill("LOGS@b"), fill("LOGS@a"), fill("LOGS@b"))
+	var all []*Consumer
+	for _, durable := range []string{"", "d"} {
+		c := start(t, s, Config{Delivery: "stream", Since: time.Unix(0, 0), Durable: durable, Filter: record.Filter{Workers: []string{"w1"}}})
+		read(t, c, history...)
+		all = append(all, c)
+	}
+	later := fill("LOGS@c")
+	for _, c := range all {
+		read(t, c, later...)
+	}
+}
+
+func TestDirectFilterOnPartitioningServer(t *testing.T) {
+	t.Parallel()
+	s := partitioning(t)
+	c := start(t, s, Config{Filter: record.Filter{Apps: []string{"etl"}}})
+	w := newSender(t, s, "w1")
+	w.send(1)
+	w.publish(&nats.Msg{Subject: "logs.etl.cron", Data: []byte("foreign")})
+	w.send(2)
+	read(t, c, "w1 1", "cron 0", "w1 2")
 }

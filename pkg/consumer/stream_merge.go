@@ -1,0 +1,140 @@
+package consumer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// A run whose partition has moved is in two streams. Were its later part taken first, the earlier one would be dropped as
+// resent. So messages are taken by the time they were stored, and a batch that does not continue its run waits until
+// no other stream has anything older.
+
+const (
+	// serverSkew is how far the clocks of a cluster's servers may differ.
+	serverSkew = 2 * time.Second
+	// mergePatience is how long a stream that does not deliver holds up the others.
+	mergePatience = 30 * time.Second
+)
+
+// next returns the next part, of the next message where the last has been taken. Only the reader calls it.
+func (s *stream) next(ctx context.Context) (part, error) {
+	var held time.Time // since when a batch waits for another stream
+	for len(s.ready) == 0 {
+		if s.life.Err() != nil {
+			return part{}, errClosed
+		}
+		if s.current != nil {
+			s.current.done()
+			s.current = nil
+		}
+		c, err := s.choose(ctx)
+		if err != nil || c.gap != nil {
+			return part{gap: c.gap}, err
+		}
+		var again <-chan time.Time
+		if c.head != nil {
+			if c.continues || !behind(ctx, c.idle) {
+				held = time.Time{}
+				s.take(c)
+				continue
+			}
+			if held.IsZero() {
+				held = time.Now()
+			} else if time.Since(held) > mergePatience {
+				s.take(c)
+				return part{gap: &Gap{Err: fmt.Errorf("a stream does not deliver: earlier records on %s may be missed", c.head.subject)}}, nil
+			}
+			again = time.After(retryAfter / 4)
+		}
+		select {
+		case <-s.wake:
+		case <-again:
+		case <-s.life.Done():
+		case <-ctx.Done():
+			return part{}, ctx.Err()
+		}
+	}
+	p := s.ready[0]
+	s.ready = s.ready[1:]
+	return p, nil
+}
+
+func (s *stream) take(c choice) {
+	s.current = c.feed
+	s.tracker.take(c.head.message)
+}
+
+// A choice is a gap, or the oldest message that the feeds have ready, or neither.
+type choice struct {
+	gap       *Gap
+	feed      *feed
+	head      *pulled
+	continues bool    // its run, or it has none
+	idle      []*feed // that have nothing ready
+}
+
+func (s *stream) choose(ctx context.Context) (c choice, _ error) {
+	var oldest time.Time
+	feeds := s.allFeeds()
+	for _, f := range feeds {
+		head, gap, err := f.peek()
+		switch {
+		case gap != nil:
+			return choice{gap: gap}, nil
+		case errors.Is(err, jetstream.ErrMsgIteratorClosed):
+			return choice{}, errClosed
+		case err != nil:
+			if _, gone := f.state(ctx); len(feeds) == 1 || !errors.Is(gone, jetstream.ErrStreamNotFound) {
+				return choice{}, fmt.Errorf("read stream %s: %w", f.name, err)
+			}
+			s.drop(f) // of a retired collector, presumably
+			return choice{gap: &Gap{Err: fmt.Errorf("stream %s was deleted, with anything that this consumer had not read", f.name)}}, nil
+		case head == nil:
+			c.idle = append(c.idle, f)
+			continue
+		}
+		at, continues := head.at, len(feeds) == 1 || s.tracker.continues(head.message)
+		if !continues {
+			at = at.Add(serverSkew)
+		}
+		if c.head == nil || at.Before(oldest) {
+			c.feed, c.head, c.continues, oldest = f, head, continues, at
+		}
+	}
+	return c, nil
+}
+
+// behind reports whether one of the feeds may have a message on its way.
+func behind(ctx context.Context, feeds []*feed) bool {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	for _, f := range feeds {
+		f.mu.Lock()
+		got, arrived := f.got, f.head != nil
+		f.mu.Unlock()
+		if arrived {
+			return true
+		}
+		_, err := f.stream.GetMsg(ctx, got+1, jetstream.WithGetMsgSubject(f.subject))
+		if !errors.Is(err, jetstream.ErrMsgNotFound) && !errors.Is(err, jetstream.ErrStreamNotFound) {
+			return true
+		}
+	}
+	return false
+}
+
+// continues reports whether nothing of the message's run can be missing before it.
+func (t *tracker) continues(m message) bool {
+	b, err := wire.ParseBatch(m.header)
+	if err != nil || t.shared || b.First == 1 {
+		return true
+	}
+	known := t.runs[b.Run]
+	return known != nil && b.First <= known.Value.(*run).last+1
+}
