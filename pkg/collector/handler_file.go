@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,12 +32,13 @@ type fileHandler struct {
 	render  renderer // nil: as they are
 	scratch []byte
 
-	only  *logdir.File // of a path without placeholders
-	files map[place]*logdir.File
-	most  int            // files; maxFiles
-	begun map[string]int // by worker, how many of them it was the first to use
-	last  place
-	file  *logdir.File // of last, since records of one logger come in rows
+	only    *logdir.File // of a path without placeholders
+	files   map[place]*logdir.File
+	most    int               // files; maxFiles
+	begun   map[string]int    // by worker, how many of them it was the first to use
+	begunBy map[string]string // by file, that worker
+	last    place
+	file    *logdir.File // of last, since records of one logger come in rows
 
 	failed, opened atomic.Uint64 // failed: records that the format failed for, and files that cannot be used
 
@@ -62,15 +64,37 @@ const (
 func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[string]int, notes *notes, formats map[string]logrus.Formatter) (*fileHandler, error) {
 	f := &fileHandler{
 		index: index, path: h.Place, options: h.Files, dir: dir, owner: owner, notes: notes,
-		files: make(map[place]*logdir.File), most: maxFiles, begun: make(map[string]int),
+		files: make(map[place]*logdir.File), most: maxFiles, begun: make(map[string]int), begunBy: make(map[string]string),
 	}
 	f.render = newRenderer(h.Format, formats, record.TextOptions{Stack: true}, &f.failed)
 	var err error
 	if !handlerurl.HasPlaceholders(h.Place) {
 		f.only, err = f.open(h.Place)
 		f.done.File = h.Place
+	} else {
+		dir.Retain(logdir.Family{Path: h.Place, Options: h.Files, MayOwn: f.mayOwn, Expired: f.expired})
 	}
 	return f, err
+}
+
+// mayOwn reports whether no other handler writes a file.
+func (h *fileHandler) mayOwn(name string) bool {
+	owner, known := h.owner[name]
+	return !known || owner == h.index
+}
+
+// expired lets go of a file that retention has closed, so that it no longer counts against the most files.
+func (h *fileHandler) expired(name string) {
+	if worker, counted := h.begunBy[name]; counted {
+		if h.begun[worker]--; h.begun[worker] == 0 {
+			delete(h.begun, worker)
+		}
+	}
+	delete(h.begunBy, name)
+	delete(h.owner, name)
+	h.opened.Store(h.opened.Load() - 1)
+	clear(h.files)
+	h.last, h.file = place{}, nil
 }
 
 func (h *fileHandler) take(g *group, lines []byte, n int, from *run) error {
@@ -153,6 +177,7 @@ func (h *fileHandler) openFor(at place) (*logdir.File, error) {
 		f, err := h.open(name)
 		if err == nil && !known {
 			h.begun[id.Worker]++
+			h.begunBy[name] = id.Worker
 		}
 		if err == nil || !ownFault(err) {
 			return f, err
@@ -193,9 +218,7 @@ func (h *fileHandler) committed(g *group) {
 	h.done.Bytes += uint64(g.parts[h.index].bytes)
 	if h.only != nil {
 		h.done.To = Place(h.only.Committed())
-		if h.done.From.Generation == 0 { // a commit goes into one file
-			h.done.From = Place{h.done.To.Generation, h.done.To.Offset - int64(h.done.Bytes)}
-		}
+		h.done.From = cmp.Or(h.done.From, Place(h.only.First()), h.done.To)
 	}
 }
 

@@ -16,7 +16,7 @@ func (p *plan) outputs() []layout.Output {
 		if h.Kind == handlerurl.JSON || h.Kind == handlerurl.File {
 			outputs = append(outputs, layout.Output{
 				Path: h.Place, JSON: h.Format == "json", Filter: describeFilter(h.Filter), Main: h.Place == main,
-				Retention: h.Files.Keep > 0 || h.Files.MaxAge > 0 || h.Files.MaxTotal > 0,
+				Retention: h.Files.Retains(),
 			})
 		}
 	}

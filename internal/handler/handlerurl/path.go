@@ -1,6 +1,7 @@
 package handlerurl
 
 import (
+	"errors"
 	"fmt"
 	"path"
 	"path/filepath"
@@ -8,12 +9,10 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 var (
-	// placeholder is a part of a path that each record fills in.
-	placeholder = regexp.MustCompile(`\{(logger|app|worker)\}`)
 	// generation is what the names of rotated, compressed and damaged files end in. A handler's own file must not be called so.
 	generation = regexp.MustCompile(`(\.[0-9]{6,}|\.gz|\.zst|\.damaged-[0-9]+)$`)
 )
@@ -34,9 +33,14 @@ func checkPath(p string) string {
 	case generation.MatchString(p):
 		return "is named as rotated files are (" + generation.FindString(p) + ")"
 	}
+	return checkPlaceholders(path.Base(p)) // Below checks the directories: braces in the log directory's own path mean nothing
+}
+
+// checkPlaceholders says what is wrong with the braces in a path below the log directory, or "".
+func checkPlaceholders(p string) string {
 	for name := range strings.SplitSeq(p, "/") {
-		literal := placeholder.ReplaceAllString(name, "")
-		switch n := len(placeholder.FindAllString(name, -1)); {
+		literal := layout.Placeholder.ReplaceAllString(name, "")
+		switch n := len(layout.Placeholder.FindAllString(name, -1)); {
 		case strings.ContainsAny(literal, "{}"):
 			return "has a brace that does not belong to {logger}, {app} or {worker}"
 		case n > 1:
@@ -53,18 +57,18 @@ func checkPath(p string) string {
 }
 
 // HasPlaceholders reports whether a path stands for several files.
-func HasPlaceholders(path string) bool { return placeholder.MatchString(path) }
+func HasPlaceholders(path string) bool { return layout.Placeholder.MatchString(path) }
 
 // Expand fills in the names, each as one harmless part of a file's name, with the suffix added to each.
 func Expand(path, logger, app, worker, suffix string) string {
 	return strings.NewReplacer(
-		"{logger}", logdir.FileName(logger)+suffix, "{app}", logdir.FileName(app)+suffix, "{worker}", logdir.FileName(worker)+suffix,
+		"{logger}", layout.FileName(logger)+suffix, "{app}", layout.FileName(app)+suffix, "{worker}", layout.FileName(worker)+suffix,
 	).Replace(path)
 }
 
 // Other is the path for all records beyond the most files that one handler may have. It is no record's own, because
-// logdir.FileName puts two hexadecimal digits behind a '%'.
-func Other(path string) string { return placeholder.ReplaceAllString(path, "%other") }
+// layout.FileName puts two hexadecimal digits behind a '%'.
+func Other(path string) string { return layout.Placeholder.ReplaceAllString(path, "%other") }
 
 // Below turns a handler's path into the one under which the log directory knows the file: relative to it, with slashes. A relative path
 // is relative to the working directory; dir is absolute.
@@ -81,5 +85,9 @@ func Below(dir, p string) (string, error) {
 	if err != nil || !filepath.IsLocal(rel) {
 		return "", fmt.Errorf("is not in the log directory %s: name a file below it, or set LOGBRAID_DIR to a directory above all log files", dir)
 	}
-	return filepath.ToSlash(rel), nil
+	rel = filepath.ToSlash(rel)
+	if reason := checkPlaceholders(rel); reason != "" {
+		return "", errors.New(reason)
+	}
+	return rel, nil
 }

@@ -38,6 +38,9 @@ type Root interface {
 	Remove(name string) error
 	// SetTime sets the time of the last modification.
 	SetTime(name string, t time.Time) error
+	// SetAccess gives a regular file permissions and, as far as the process may, an owner. A missing one is made, and nobody
+	// else can open it before.
+	SetAccess(name string, mode fs.FileMode, owner Owner) error
 	// Sync forces a directory's entries to the disk.
 	Sync(dir string) error
 	Close() error
@@ -61,7 +64,11 @@ type Info struct {
 	ID      FileID
 	Mode    fs.FileMode
 	ModTime time.Time
+	Owner   Owner
 }
+
+// Owner is a file's user and group; zero where the system has none.
+type Owner struct{ User, Group int }
 
 // FileID tells files of one machine apart. The zero value means that the file system does not say.
 type FileID struct{ Device, Inode uint64 }

@@ -66,13 +66,41 @@ func (OS) Stat(path string) (Info, error) {
 type osRoot struct{ *os.Root }
 
 func (r osRoot) Open(name string, flag int) (Handle, error) {
+	f, err := r.openRegular(name, flag, 0o640)
+	if err != nil {
+		return nil, err
+	}
+	return osHandle{f}, nil
+}
+
+func (r osRoot) SetAccess(name string, mode fs.FileMode, owner Owner) error {
+	f, err := r.openRegular(name, os.O_RDONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	now, err := infoOf(f.Stat())
+	if err != nil {
+		return err
+	}
+	if now.Owner.Group != owner.Group && f.Chown(-1, owner.Group) != nil {
+		mode = mode&^0o070 | mode&0o007<<3 // another group gets no more than everybody
+	}
+	_ = f.Chmod(mode.Perm()) // some file systems have no modes
+	if now.Owner.User != owner.User {
+		_ = f.Chown(owner.User, -1) // only root may
+	}
+	return nil
+}
+
+func (r osRoot) openRegular(name string, flag int, mode fs.FileMode) (*os.File, error) {
 	// O_NONBLOCK is among openFlags so that a FIFO in the file's place cannot hang us.
-	f, err := r.OpenFile(name, flag|openFlags, 0o640)
+	f, err := r.OpenFile(name, flag|openFlags, mode)
 	if flag&os.O_CREATE != 0 && errors.Is(err, fs.ErrNotExist) {
 		if err := r.MkdirAll(path.Dir(name), 0o750); err != nil {
 			return nil, err
 		}
-		f, err = r.OpenFile(name, flag|openFlags, 0o640)
+		f, err = r.OpenFile(name, flag|openFlags, mode)
 	}
 	if err != nil {
 		return nil, err
@@ -89,7 +117,7 @@ func (r osRoot) Open(name string, flag int) (Handle, error) {
 		f.Close()
 		return nil, err
 	}
-	return osHandle{f}, nil
+	return f, nil
 }
 
 // ErrNotRegular comes from Open for what is no regular file.
@@ -140,5 +168,5 @@ func infoOf(fi fs.FileInfo, err error) (Info, error) {
 	if err != nil {
 		return Info{}, err
 	}
-	return Info{Size: fi.Size(), Mode: fi.Mode(), ModTime: fi.ModTime(), ID: identity(fi)}, nil
+	return Info{Size: fi.Size(), Mode: fi.Mode(), ModTime: fi.ModTime(), ID: identity(fi), Owner: ownerOf(fi)}, nil
 }

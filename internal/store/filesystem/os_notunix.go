@@ -17,3 +17,5 @@ func syncDir(*os.File) error { return nil }
 
 // MaxOpen is how many log files may be open.
 func MaxOpen() int { return 256 }
+
+func ownerOf(fs.FileInfo) Owner { return Owner{} }

@@ -27,3 +27,10 @@ func MaxOpen() int {
 	}
 	return int(max(16, min(4096, uint64(limit.Cur)/2)))
 }
+
+func ownerOf(fi fs.FileInfo) Owner {
+	if st, ok := fi.Sys().(*syscall.Stat_t); ok {
+		return Owner{int(st.Uid), int(st.Gid)}
+	}
+	return Owner{}
+}

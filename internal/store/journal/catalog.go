@@ -2,69 +2,146 @@ package journal
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 )
 
 // A Generation is the catalog's entry for one file of a log: what a reader must find for the log to be complete. The
-// Entry outlives the file, unless retention deletes that.
+// entry outlives the file, until retention reaches it. Files that were rotated before there was a catalog have none.
 type Generation struct {
 	Path string `json:"path"`
 	Gen  uint64 `json:"gen"`
+	Size int64  `json:"size"` // uncompressed
 	Content
 	// Moved: the file was seen under a name that logrotate gives, so logrotate's retention applies to it.
 	Moved bool `json:"moved,omitempty"`
+	// Missed: the writer has reported that it is gone.
+	Missed bool `json:"missed,omitempty"`
 }
 
 // Content identifies and measures what was committed to a generation.
 type Content struct {
-	Head  uint32 `json:"head,omitempty"`  // layout.HeadOf its first line
+	Head  uint32 `json:"head,omitempty"`  // layout.HeadOf its first line; 0: it is empty, or older than the catalog
 	Lines uint64 `json:"lines,omitempty"` // behind Base
 	// Base is how many bytes the file had when the catalog took it over. Their lines were never counted.
 	Base int64 `json:"base,omitempty"`
+	// Cut: somebody shortened it, and the writer went on behind the rest.
+	Cut bool `json:"cut,omitempty"`
 }
 
 // Retired says that retention deletes the generations of a file up to Gen. It is on the disk before they are deleted.
+// With Gen 0 nothing is left of the file, and the catalog forgets its path.
 type Retired struct {
 	Path string `json:"path"`
 	Gen  uint64 `json:"gen"`
 }
 
+// Generation is the catalog's entry for what is committed to the file.
+func (st File) Generation() Generation {
+	return Generation{Path: st.Path, Gen: st.Gen, Size: st.To, Content: st.Content}
+}
+
+// Paths lists the logs that the state knows, in order.
+func (s *State) Paths() []string {
+	paths := slices.AppendSeq(slices.AppendSeq(slices.Collect(maps.Keys(s.Files)), maps.Keys(s.Closed)), maps.Keys(s.Retired))
+	slices.Sort(paths)
+	return slices.Compact(paths)
+}
+
 // Generations returns what a log must have, oldest first: its closed files, and the active one unless that is empty.
 func (s *State) Generations(path string) []Generation {
 	all := slices.Clone(s.Closed[path])
-	if f := s.Files[path]; f.To > 0 || f.Lines > 0 {
-		all = append(all, f.generation())
+	if f := s.Files[path]; f.To > 0 {
+		all = append(all, f.Generation())
 	}
 	return all
 }
 
-func (f File) generation() Generation {
-	return Generation{Path: f.Path, Gen: f.Gen, Content: f.Content}
-}
-
-// NextGen is the lowest number that a new generation of a file may have.
+// NextGen is the number behind those of a log's closed files.
 func (s *State) NextGen(path string) uint64 {
 	last := s.Retired[path]
 	if closed := s.Closed[path]; len(closed) > 0 {
 		last = max(last, closed[len(closed)-1].Gen)
 	}
-	return last + 1
+	return max(last+1, s.Files[path].Gen)
 }
 
 // Close notes that nothing more is written to the active generation of a file.
 func (s *State) Close(path string) {
-	if f := s.Files[path]; f.To > 0 || f.Lines > 0 {
-		s.put(f.generation())
+	if f, ok := s.Files[path]; ok {
+		s.close(f.Generation())
 	}
-	delete(s.Files, path)
 }
 
-func (s *State) put(g Generation) {
+func (s *State) close(g Generation) {
+	if s.Files[g.Path].Gen == g.Gen {
+		delete(s.Files, g.Path)
+	}
 	closed := s.Closed[g.Path]
-	i, known := slices.BinarySearchFunc(closed, g.Gen, func(g Generation, gen uint64) int { return cmp.Compare(g.Gen, gen) })
-	if known {
+	if i, known := slices.BinarySearchFunc(closed, g.Gen, byGen); known {
 		closed[i] = g
-	} else {
+	} else if g.Head != 0 {
 		s.Closed[g.Path] = slices.Insert(closed, i, g)
 	}
+}
+
+func byGen(g Generation, gen uint64) int { return cmp.Compare(g.Gen, gen) }
+
+// applyFiles is the part of Apply that concerns files.
+func (s *State) applyFiles(e *Entry) {
+	for _, g := range e.Closed {
+		s.close(g)
+	}
+	for _, f := range e.Files {
+		if s.Files[f.Path].Gen != f.Gen {
+			s.Close(f.Path)
+			delete(s.Staged, f.Path)
+			if closed := s.Closed[f.Path]; len(closed) > 0 && closed[len(closed)-1].Gen == f.Gen {
+				s.Closed[f.Path] = closed[:len(closed)-1] // it is written to again
+			}
+		}
+		s.Files[f.Path] = s.Files[f.Path].Then(f)
+	}
+	for _, f := range e.Staged {
+		s.Staged[f.Path] = append(s.Staged[f.Path], f)
+	}
+	for _, r := range e.Retired {
+		if r.Gen == 0 {
+			delete(s.Closed, r.Path)
+			delete(s.Retired, r.Path)
+			s.Forgotten = true
+			continue
+		}
+		s.Retired[r.Path] = max(s.Retired[r.Path], r.Gen)
+		s.Closed[r.Path] = slices.DeleteFunc(s.Closed[r.Path], func(g Generation) bool { return g.Gen <= r.Gen })
+	}
+	s.Forgotten = s.Forgotten || e.Forgotten
+}
+
+// stateFiles is the part of Entry that concerns files.
+func (s *State) stateFiles(e *Entry) {
+	for _, path := range s.Paths() {
+		if f, ok := s.Files[path]; ok {
+			e.Files = append(e.Files, f)
+		}
+		if gen := s.Retired[path]; gen > 0 {
+			e.Retired = append(e.Retired, Retired{path, gen})
+		}
+		e.Closed, e.Staged = append(e.Closed, s.Closed[path]...), append(e.Staged, s.Staged[path]...)
+	}
+	e.Forgotten = s.Forgotten
+}
+
+// AgedOut returns how many of a log's oldest generations logrotate's retention explains: those up to the last one that
+// it has moved, before the first that is still there. It explains nothing where it has left no file at all.
+func AgedOut(all []Generation, there func(Generation) bool, logrotateFiles int) (n int) {
+	for i, g := range all {
+		if logrotateFiles == 0 || there(g) {
+			break
+		}
+		if g.Moved {
+			n = i + 1
+		}
+	}
+	return n
 }

@@ -4,6 +4,7 @@ package journal
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -46,6 +47,12 @@ type Entry struct {
 	Runs     []RunState `json:"runs,omitempty"`
 	Files    []File     `json:"files,omitempty"`
 	Position *Position  `json:"source,omitempty"`
+	// Staged are whole generations that the commit has written ahead, and that do not have their names yet.
+	Staged []File `json:"staged,omitempty"`
+	// The catalog. A generation is also closed by an entry in Files that begins the next one.
+	Closed    []Generation `json:"closed,omitempty"`
+	Retired   []Retired    `json:"retired,omitempty"`
+	Forgotten bool         `json:"forgotten,omitempty"` // retention has deleted all files of some path
 	// History is what the verdict needs beside the runs.
 	History *verdict.History `json:"history,omitempty"`
 	// Shared: other logs have got a part of the records. So at each start any run may have gone on in one of them.
@@ -64,13 +71,14 @@ type File struct {
 	Sum     uint32 `json:"sum"`             // CRC32C
 	Inode   uint64 `json:"inode,omitempty"` // when the generation begins; 0: not known
 	Born    int64  `json:"born,omitempty"`  // likewise: where rotation by time counts from, in Unix seconds
-	Content        // Head and Base likewise
+	Content        // likewise, but for Lines
 }
 
 // Then is the state after a commit that says next. What is constant in a generation only its first entry says.
 func (st File) Then(next File) File {
 	if next.Inode == 0 && next.Born == 0 && st.Gen == next.Gen {
 		next.Inode, next.Born = st.Inode, st.Born
+		next.Head, next.Base, next.Cut = cmp.Or(next.Head, st.Head), st.Base, st.Cut
 	}
 	return next
 }

@@ -21,6 +21,8 @@ type History struct {
 	// Damage is why the journal is not to be trusted; nil: it is whole, but perhaps for an end that a crash has torn. base is then
 	// what can be read of the runs all the same.
 	Damage error
+	// Binary: it has the previous format, in which an entry was written after its bytes.
+	Binary bool
 }
 
 // MarkSynced takes notice that everything up to an entry is on the disk.
@@ -41,6 +43,9 @@ func (h *History) Latest() *State {
 
 // Parse reads the text of a journal.
 func Parse(text []byte) *History {
+	if IsBinary(text) {
+		return ParseBinary(time.Time{}, text)
+	}
 	h := &History{Base: NewState()}
 	h.parse(text)
 	return h

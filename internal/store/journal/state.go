@@ -11,20 +11,25 @@ import (
 // State is what the entries up to one of them say together.
 type State struct {
 	Runs     map[string]Run
-	Files    map[string]File // by path
+	Files    map[string]File   // by path
+	Staged   map[string][]File // likewise
 	Position Position
 	History  verdict.History
 	Shared   bool
 	Rebuilt  bool
 
 	// The catalog, by path.
-	Closed  map[string][]Generation
-	Retired map[string]uint64
+	Closed    map[string][]Generation
+	Retired   map[string]uint64
+	Forgotten bool
 }
 
 // NewState is that of a new log.
 func NewState() *State {
-	return &State{Runs: map[string]Run{}, Files: map[string]File{}, Closed: map[string][]Generation{}, Retired: map[string]uint64{}}
+	return &State{
+		Runs: map[string]Run{}, Files: map[string]File{}, Staged: map[string][]File{},
+		Closed: map[string][]Generation{}, Retired: map[string]uint64{},
+	}
 }
 
 // Apply adds what an entry says.
@@ -39,9 +44,7 @@ func (s *State) Apply(e *Entry) {
 		}
 		s.Runs[r.ID] = r.Run
 	}
-	for _, f := range e.Files {
-		s.Files[f.Path] = s.Files[f.Path].Then(f)
-	}
+	s.applyFiles(e)
 	if e.Position != nil {
 		s.Position = *e.Position
 	}
@@ -71,8 +74,6 @@ func (s *State) Entry() *Entry {
 	for _, id := range slices.Sorted(maps.Keys(s.Runs)) {
 		e.Runs = append(e.Runs, RunState{id, s.Runs[id]})
 	}
-	for _, path := range slices.Sorted(maps.Keys(s.Files)) {
-		e.Files = append(e.Files, s.Files[path])
-	}
+	s.stateFiles(e)
 	return e
 }

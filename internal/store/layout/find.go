@@ -40,7 +40,7 @@ func Logs(dir string) ([]Log, error) {
 		outputs = []Output{{Path: notedLog(dir), JSON: true, Main: true}}
 	}
 	for _, o := range outputs {
-		for _, name := range o.logs(dir) {
+		for _, name := range o.Logs(dir) {
 			if owner, _ := OutputOf(outputs, name); owner == o {
 				logs = append(logs, newLog(dir, name, o))
 			}

@@ -22,16 +22,17 @@ const (
 
 // Names in StateDir.
 const (
-	Lock       = "lock"
-	Journal    = "journal"
-	Socket     = "collector.sock"
-	Mark       = "mark" // this log's name among the readers of a stream
-	Alerts     = "alerts.json"
-	OTLPPrefix = "otlp-" // followed by FileName of the address: an exporter's cursor
-	Address    = "address"
-	Tokens     = "tokens"
-	Buffers    = "buffer"
-	Stream     = "stream"
+	Lock        = "lock"
+	Journal     = "journal"
+	JournalCopy = "journal.copy" // beside a binary journal
+	Socket      = "collector.sock"
+	Mark        = "mark" // this log's name among the readers of a stream
+	Alerts      = "alerts.json"
+	OTLPPrefix  = "otlp-" // followed by FileName of the address: an exporter's cursor
+	Address     = "address"
+	Tokens      = "tokens"
+	Buffers     = "buffer"
+	Stream      = "stream"
 
 	outputsName = "outputs.json"
 	logName     = "log-name" // what outputsName replaces; older readers still use it

@@ -58,8 +58,8 @@ func matchName(pattern, name string) bool {
 		!slices.ContainsFunc([]byte(name), func(c byte) bool { return c != '%' && !allowed(c) })
 }
 
-// logs lists the output's logs that have a file, by their names below dir.
-func (o Output) logs(dir string) []string {
+// Logs lists the output's logs that have a file, by their names below dir.
+func (o Output) Logs(dir string) []string {
 	found := []string{"."}
 	parts := strings.Split(o.Path, "/")
 	for i, pattern := range parts {
@@ -140,7 +140,7 @@ func guessOutputs(dir string, now []Output) []Output {
 		all = append(all, Output{Path: name, JSON: true})
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(o Output) bool {
-		return !slices.ContainsFunc(o.logs(dir), func(name string) bool {
+		return !slices.ContainsFunc(o.Logs(dir), func(name string) bool {
 			if owner, _ := OutputOf(all, name); owner != o {
 				return false
 			}
@@ -151,16 +151,17 @@ func guessOutputs(dir string, now []Output) []Output {
 	})
 }
 
+// Literals is how much of a handler's path is not placeholders. Where two paths match a name, more is the closer match.
+func Literals(path string) int { return len(Placeholder.ReplaceAllString(path, "")) }
+
 // OutputOf finds the output that writes a file, by the file's name below the directory.
-func OutputOf(outputs []Output, name string) (Output, bool) {
-	i := slices.IndexFunc(outputs, func(o Output) bool { return o.Path == name })
-	if i < 0 {
-		i = slices.IndexFunc(outputs, func(o Output) bool { return o.Matches(name) })
+func OutputOf(outputs []Output, name string) (best Output, ok bool) {
+	for _, o := range outputs {
+		if name != Rejected && o.Matches(name) && (!ok || Literals(o.Path) > Literals(best.Path)) {
+			best, ok = o, true
+		}
 	}
-	if i < 0 || name == Rejected {
-		return Output{}, false
-	}
-	return outputs[i], true
+	return best, ok
 }
 
 // replaceFile replaces a file's text in one step, unless it is the same.
@@ -177,4 +178,21 @@ func replaceFile(path string, text []byte) error {
 		return err
 	}
 	return os.Rename(f.Name(), path)
+}
+
+// Whole returns the output whose JSON files have received every record of the directory, preferring the main one.
+func Whole(outputs []Output) (whole Output, ok bool) {
+	for _, o := range outputs {
+		if o.JSON && o.Lacks() == "" && (!ok || o.Main) {
+			whole, ok = o, true
+		}
+	}
+	return whole, ok
+}
+
+// Redundant reports whether a log can be deleted without losing a record: another one has them all, and keeps them.
+func Redundant(outputs []Output, name string) bool {
+	whole, ok := Whole(outputs)
+	own, _ := OutputOf(outputs, name)
+	return name == Rejected || ok && !whole.Retention && own != whole
 }

@@ -58,29 +58,53 @@ func ReadJournal(dir string) (*journal.History, error) {
 }
 
 // Number sets the Generation of the rotated files that logrotate has named, by their first lines and the journal. It
-// stays 0 for a file that is empty or that the writer does not know: a cursor passes over those. Without a journal the
-// files are counted. Number does no I/O for a log whose files all have the scheme Own.
+// stays 0 for a file that is empty or not the writer's: a cursor passes over those. Number does no I/O for a log whose
+// files all have the scheme Own.
 func Number(path string, files []File) {
 	if !slices.ContainsFunc(files, func(f File) bool { return f.Scheme > Own }) {
 		return
 	}
-	var known []journal.Generation
-	if dir, name, ok := DirOf(path); ok {
-		if h, err := ReadJournal(dir); err == nil {
-			known = h.Latest().Generations(name)
-		}
-	}
+	known, oldest := catalogOf(path)
+	var older []*File // than the catalog
 	var last uint64
 	for i := range files {
 		f := &files[i]
 		if f.Scheme > Own {
 			head, _ := f.Head()
-			if at := slices.IndexFunc(known, func(g journal.Generation) bool { return g.Head == head }); head != 0 && at >= 0 {
-				f.Generation = known[at].Gen
-			} else if head != 0 && len(known) == 0 {
+			switch f.Generation = known[head]; {
+			case head == 0 || f.Generation > 0:
+			case oldest == 0: // no journal: the files are counted
 				f.Generation = last + 1
+			case last == 0:
+				older = append(older, f)
 			}
+		}
+		if last == 0 && f.Generation > 0 {
+			oldest = min(oldest, f.Generation)
 		}
 		last = max(last, f.Generation)
 	}
+	for i, f := range older {
+		f.Generation = oldest - min(oldest, uint64(len(older)-i))
+	}
+}
+
+// catalogOf returns the generations of a log by their heads, and the first that the journal has; 0 without a journal.
+func catalogOf(path string) (known map[uint32]uint64, oldest uint64) {
+	dir, name, ok := DirOf(path)
+	if !ok {
+		return nil, 0
+	}
+	h, err := ReadJournal(dir)
+	if err != nil {
+		return nil, 0
+	}
+	s := h.Latest()
+	known, oldest = map[uint32]uint64{}, s.NextGen(name)
+	for _, g := range s.Generations(name) {
+		if oldest = min(oldest, g.Gen); g.Head != 0 {
+			known[g.Head] = g.Gen
+		}
+	}
+	return known, oldest
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path"
 
 	"github.com/logbraid/logbraid/internal/store/filesystem"
@@ -20,7 +19,11 @@ func (d *Dir) keepAside(name string, h filesystem.Handle, from, to int64, why st
 	if err != nil {
 		return err
 	}
-	out, err := d.root.Open(kept, os.O_RDWR|os.O_CREATE|os.O_EXCL)
+	model, err := h.Stat()
+	if err != nil {
+		return err
+	}
+	out, err := createLike(d.root, kept, model)
 	if err != nil {
 		return err
 	}

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// sweepEvery is how often retention by age is looked at, and housekeeping that failed is tried again.
-const sweepEvery = 10 * time.Minute
+// sweepEvery is how often the catalog is audited, retention by age is applied, and housekeeping that failed is tried again.
+const sweepEvery = time.Minute
 
 // Check is to be called once a second. It notices what others did to the directory and its files, rotates by time, and forces to the disk
 // what waits for that. After an error Recover must follow.
@@ -17,6 +17,12 @@ func (d *Dir) Check() error {
 		return d.failed
 	}
 	return d.fail(d.check())
+}
+
+// CheckAll is Check with what that does only once a minute. It comes before a final verdict.
+func (d *Dir) CheckAll() error {
+	d.swept = time.Time{}
+	return d.Check()
 }
 
 func (d *Dir) check() error {
@@ -30,19 +36,23 @@ func (d *Dir) check() error {
 		return fmt.Errorf("%w: its journal was removed", ErrLost)
 	}
 	now := d.opts.Clock()
-	var rotate []*File
+	sweep := now.Sub(d.swept).Abs() >= sweepEvery
+	var rotate, changed []*File
 	for _, f := range d.inOrder() {
-		if f.h == nil && !f.overdue(now) {
+		if f.h == nil && !sweep && !f.overdue(now) {
 			continue // nobody would notice
 		}
+		known := f.known
 		if err := f.look(); err != nil {
 			return err
 		}
 		if f.known && f.overdue(now) {
 			rotate = append(rotate, f)
+		} else if known && !f.known && f.h != nil {
+			changed = append(changed, f) // still there: the catalog learns what is left of it
 		}
 	}
-	if err := d.change(rotate, nil); err != nil {
+	if err := d.change(rotate, changed); err != nil {
 		return err
 	}
 	if !d.since.IsZero() && d.syncing == nil && (d.opts.inline || time.Since(d.since) >= d.opts.Sync.Interval()-checkEvery) {
@@ -51,13 +61,21 @@ func (d *Dir) check() error {
 	if err := d.tellSynced(now); err != nil {
 		return err
 	}
-	if now.Sub(d.swept).Abs() >= sweepEvery {
-		d.swept = now
-		for _, f := range d.inOrder() {
-			d.keeper.post(f)
+	if sweep || d.suspect {
+		if err := d.noteAudit(); err != nil {
+			return err
 		}
 	}
-	return nil
+	if !sweep {
+		return nil
+	}
+	d.swept = now
+	return d.sweep()
+}
+
+func (d *Dir) noteAudit() error {
+	d.suspect = false
+	return d.note(d.audit())
 }
 
 // checkEvery is how often Check is called.

@@ -1,12 +1,14 @@
 package logdir
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // What a commit states is stored in the journal as it is.
@@ -60,7 +62,17 @@ func (d *Dir) commit(c Commit) error {
 	}
 	e := &journal.Entry{Time: now.UTC().Truncate(time.Second), Runs: slices.Clone(c.Runs), Files: make([]journal.File, len(d.touched))}
 	for i, f := range d.touched {
-		e.Files[i] = f.next()
+		fits := len(f.lines)
+		if f.opts.Rotate > 0 {
+			fits = fitting(f.lines, f.opts.Rotate-f.st.To)
+		}
+		if e.Files[i] = appended(f.st, f.lines[:fits]); fits < len(f.lines) {
+			staged, err := f.stage(f.lines[fits:], now)
+			if err != nil {
+				return err
+			}
+			e.Staged = append(e.Staged, staged...)
+		}
 	}
 	if c.Position != nil {
 		position := *c.Position
@@ -80,10 +92,16 @@ func (d *Dir) commit(c Commit) error {
 		}
 		size += int64(len(f.lines))
 	}
-	if err := d.committed(size); err != nil {
+	if err := d.committed(size, len(e.Staged) > 0); err != nil {
 		return err // so it is taken back: the caller commits it again
 	}
-	d.last = e.N
+	d.last = min(e.N, d.journal.n) // the journal may be a new one by now
+	for i, f := range d.touched {
+		f.first = cmp.Or(f.first, layout.Place{Generation: e.Files[i].Gen, Offset: e.Files[i].From})
+	}
+	if len(e.Staged) > 0 {
+		_ = d.fail(d.finishStaged()) // the commit counts; the next call gets the error, and recovery finishes this
+	}
 	return nil
 }
 
@@ -97,13 +115,13 @@ func (d *Dir) tellTime(now time.Time) error {
 }
 
 // committed follows the policy once everything is written.
-func (d *Dir) committed(size int64) error {
+func (d *Dir) committed(size int64, staged bool) error {
 	if d.since.IsZero() {
 		d.since = time.Now()
 	}
 	d.unsynced += size
 	full := d.journal.size >= 2*d.journal.first+d.opts.journal
-	if full || d.opts.Sync == Always {
+	if full || staged || d.opts.Sync == Always {
 		if err := d.syncAll(); err != nil {
 			return err
 		}
@@ -126,11 +144,20 @@ func (d *Dir) prepare(now time.Time) error {
 		switch {
 		case !f.known:
 			begin = append(begin, f)
-		case f.due(len(f.lines), now):
+		case f.due(now):
 			rotate = append(rotate, f)
 		}
 	}
-	return d.change(rotate, begin)
+	if err := d.change(rotate, begin); err != nil {
+		return err
+	}
+	if d.suspect {
+		if err := d.noteAudit(); err != nil {
+			return err
+		}
+	}
+	// A file that was taken as it is may be full already.
+	return d.change(slices.DeleteFunc(begin, func(f *File) bool { return !f.due(now) }), nil)
 }
 
 // Discard forgets what was appended since the last Commit.

@@ -18,7 +18,7 @@ import (
 var rounds = flag.Int("rounds", long.Or(1, 40), "how often the random tests go through all their points")
 
 // step is from one call that is broken to the next.
-var step = long.Or(5, 1)
+var step = long.Or(7, 1)
 
 // Each run makes compressors anew, and keeps nothing: most of the time would be spent on collecting that.
 func TestMain(m *testing.M) {
@@ -45,6 +45,9 @@ func TestScript(t *testing.T) {
 		}
 		if len(d.events) > 0 || d.failures > 0 || renewed < 2 || d.a.st.Gen < 3 || d.all.st.Gen < 3 {
 			t.Errorf("%v: %d journals, %d and %d generations, %d failures, %v", policy, renewed, d.a.st.Gen, d.all.st.Gen, d.failures, d.events)
+		}
+		if !slices.ContainsFunc(m.log, func(call string) bool { return strings.HasSuffix(call, stagedMark) }) {
+			t.Error("no commit was larger than a file")
 		}
 		if testing.Verbose() {
 			t.Logf("%v: %d calls; %s", policy, m.calls, m.disk.names())
@@ -111,7 +114,7 @@ func (d *driver) verifyEnd(n int, policy Policy) {
 	if err := errors.Join(within(d.table, d.acked, d.acked), disk.check(d.table)); err != nil {
 		d.t.Fatalf("call %d: after opening again: %v; %s; %v, before that %v", n, err, disk.names(), d.events, before)
 	}
-	if names := disk.names(); len(d.events) > 0 || strings.Contains(names, ".tmp") {
+	if names := disk.names(); len(d.events) > 0 || strings.Contains(names, ".tmp") || strings.Contains(names, stagedMark) {
 		d.t.Fatalf("call %d: found after it was closed: %v; %s", n, d.events, names)
 	}
 	_ = d.dir.Close()

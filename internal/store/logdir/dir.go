@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/internal/store/filesystem"
 	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // Dir owns a log directory and all log files below it. One goroutine, the writer, calls its methods; Synced may be called
@@ -40,6 +41,9 @@ type Dir struct {
 	touched  []*File          // appended to since the last Commit
 	kept     int              // bytes of the buffers of all files that are not touched
 	keeper   *keeper
+	families []Family
+	outputs  []layout.Output
+	suspect  bool      // somebody has taken a file away since the last audit
 	swept    time.Time // when rotated files were last looked after
 	failed   error     // why nothing is committed until Recover; ErrClosed after Close
 	dirty    []*File   // written since the last sync began
@@ -61,7 +65,7 @@ func Open(ctx context.Context, path string, o Options) (*Dir, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open log directory: %w", err)
 	}
-	d := &Dir{opts: o, path: absolute, files: map[string]*File{}, swept: o.Clock()}
+	d := &Dir{opts: o, path: absolute, files: map[string]*File{}}
 	if err := d.start(ctx); err != nil {
 		d.release()
 		return nil, fmt.Errorf("open log directory %s: %w", path, err)
@@ -81,7 +85,32 @@ func (d *Dir) start(ctx context.Context) (err error) {
 	if s.Shared = s.Shared || d.opts.Shared; s.Shared {
 		s.DoubtRuns()
 	}
+	migrated := d.h.Binary
+	if err := d.resume(); err != nil {
+		return err
+	}
+	if migrated {
+		_ = d.root.Remove(journalCopy) // nothing reads it beside a JSON journal
+	}
+	return nil
+}
+
+// resume ends a recovery: it brings the catalog up to date and begins a new journal.
+func (d *Dir) resume() error {
+	if err := d.recoverStaged(); err != nil {
+		return err
+	}
+	if err := d.adoptFiles(); err != nil {
+		return err
+	}
+	d.h.Base.Apply(d.audit())
 	return d.renewJournal()
+}
+
+// NoteOutputs leaves a note of the file handlers for readers, and again whenever the directory has to be recreated.
+func (d *Dir) NoteOutputs(outputs []layout.Output) error {
+	d.outputs = outputs
+	return layout.WriteOutputs(d.path, outputs)
 }
 
 // restore brings runs and files to the last commit, or makes the table of runs anew.
@@ -206,7 +235,7 @@ func (d *Dir) recover() error {
 	if err := r.apply(true); err != nil {
 		return err
 	}
-	if err := d.renewJournal(); err != nil {
+	if err := d.resume(); err != nil {
 		return err
 	}
 	for _, f := range d.files {
@@ -245,16 +274,15 @@ func (d *Dir) takeOver() error {
 		d.release()
 		return err
 	}
+	if d.outputs != nil {
+		_ = d.NoteOutputs(d.outputs) // without it readers go by the files' names
+	}
 	if _, err := d.root.Lstat(journalName); err != nil {
 		return nil
 	}
 	_, err := d.putAside(journalName)
 	return err
 }
-
-// Partial reports whether there may be runs that have begun and are not in the table: another log has their beginning, or this one had no journal,
-// or a damaged or old one.
-func (d *Dir) Partial() bool { return d.fresh || d.h.Base.Shared || d.h.Base.Rebuilt }
 
 // Origin says why there may be runs that have begun and are not in the table.
 type Origin int

@@ -119,7 +119,9 @@ func TestOthersTouchFiles(t *testing.T) {
 					s.holds(c.old, "a", 1)
 				}
 				if want := c.want; down && want == Emptied {
-					s.told(Damaged)
+					s.told(Damaged, FilesMissing)
+				} else if c.old == "" {
+					s.told(want, FilesMissing)
 				} else {
 					s.told(want)
 				}
@@ -178,7 +180,7 @@ func TestDeletedFileStaysAway(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(s.at, "w1")); !os.IsNotExist(err) {
 		t.Error("it is back: ", err)
 	}
-	s.told(Deleted)
+	s.told(Deleted, FilesMissing)
 	s.write("a", 2, "w1/app.log")
 	s.holds("w1/app.log", "a", 2)
 }
@@ -245,8 +247,8 @@ func TestRebuild(t *testing.T) {
 			// Run a has gone on, so a gap in it is a loss again. Nothing has come of b, or of runs whose files were deleted.
 			s.must(s.Close())
 			s.open()
-			if runs := s.Runs(); runs["a"].Rebuilt || !runs["b"].Rebuilt || !s.Partial() {
-				t.Error("at the next start: ", runs, s.Partial())
+			if runs := s.Runs(); runs["a"].Rebuilt || !runs["b"].Rebuilt || s.Origin() != OriginRebuilt {
+				t.Error("at the next start: ", runs, s.Origin())
 			}
 		})
 	}
@@ -316,7 +318,7 @@ func TestDirectoryReplaced(t *testing.T) {
 	}
 	s.write("a", 2, "app.jsonl")
 	s.holds("app.jsonl", "a", 2)
-	s.told(DirectoryLost)
+	s.told(DirectoryLost, FilesMissing)
 }
 
 // TestNames: no file outside the directory, and none of those that the Dir gives out.

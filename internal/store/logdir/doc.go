@@ -19,11 +19,13 @@
 //	rotate.go   when a file is rotated, and what it is called then
 //	check.go    once a second: rotation by time, and what others did to the files
 //	change.go   rotation and new files, between two commits
-//	keeper.go   rotated files are compressed, and deleted when it is time
+//	stage.go    a commit that is larger than a file may be
+//	keeper.go   rotated files are compressed, and deleted when retention.go says so
+//	audit.go    the journal's catalog of rotated files against what is there
 //
 // # The journal
 //
-// .logbraid/journal is JSON lines (entry.go); read it with cat. It begins with everything that was known when it was made, all of
+// .logbraid/journal is JSON lines (package journal); read it with cat. It begins with everything that was known when it was made, all of
 // that on the disk. Each line behind that adds a commit. A line says how far the disk was known to be ("synced").
 //
 // # Recovery

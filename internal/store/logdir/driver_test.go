@@ -31,6 +31,7 @@ type driver struct {
 	// acked is the table that was last acknowledged, sent that of what was ever tried.
 	acked, sent map[string]Run
 	failures    int
+	burst       bool   // the next commit is a large one
 	purged      uint64 // how far Synced said that a stream may be purged
 	events      []Event
 }
@@ -85,6 +86,13 @@ func (d *driver) checkPosition() error {
 	if want := *position(d.table); got != want && got != (Position{}) || got.Seq != want.Seq {
 		return fmt.Errorf("position %v, table says %v", got, want)
 	}
+	var lines uint64
+	for _, g := range d.dir.h.Base.Generations("sub/a.log") {
+		lines += g.Lines
+	}
+	if lines != d.table["a"].Last {
+		return fmt.Errorf("the catalog has %d lines of run a, the table %d", lines, d.table["a"].Last)
+	}
 	if got.Seq < d.purged {
 		return fmt.Errorf("position %v, purged up to %d", got, d.purged)
 	}
@@ -114,7 +122,12 @@ func (d *driver) commit() error {
 	var c Commit
 	for _, id := range driverRuns {
 		run := d.table[id]
-		for range d.rand.IntN(4) {
+		n := d.rand.IntN(4)
+		if id == "a" && d.burst {
+			d.burst = false
+			n = 14 // more than two files of sub/a.log hold
+		}
+		for range n {
 			d.log(&run, id)
 		}
 		c.Runs = append(c.Runs, RunState{ID: id, Run: run})
@@ -149,6 +162,7 @@ func (d *driver) recover() (err error) {
 func (d *driver) script() error {
 	for i := range 14 {
 		d.mount.advance(time.Second)
+		d.burst = i == 8
 		err := d.commit()
 		switch {
 		case err != nil:
@@ -240,6 +254,9 @@ func (d *disk) content(name string) (string, error) {
 		text, err := io.ReadAll(in)
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", entry, err)
+		}
+		if base == "a.log" && len(text) > 400 {
+			return "", fmt.Errorf("%s has %d bytes", entry, len(text))
 		}
 		pieces[r.Number] = string(text)
 	}

@@ -1,6 +1,9 @@
 package logdir
 
-import "errors"
+import (
+	"errors"
+	"io/fs"
+)
 
 var (
 	// ErrLost comes while the log directory is gone, or another is in its place.
@@ -12,3 +15,10 @@ var (
 	// ErrOutside comes from File for a path that is not below the directory.
 	ErrOutside = errors.New("not below the log directory")
 )
+
+func ignoreGone(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}

@@ -32,6 +32,8 @@ const (
 	Renamed EventKind = "log file renamed by someone else"
 	// Deleted: someone else deleted the file.
 	Deleted EventKind = "log file deleted by someone else"
+	// FilesMissing: files of the catalog are gone, and not by retention.
+	FilesMissing EventKind = "log files missing"
 	// Emptied: someone else made the file shorter (copytruncate).
 	Emptied EventKind = "log file shortened by someone else"
 	// Appended: someone else wrote into the file.

@@ -1,6 +1,7 @@
 package logdir
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -24,6 +25,8 @@ type File struct {
 	// did to the file since the last look stands against it.
 	st    journal.File
 	known bool
+	first layout.Place    // see First
+	model filesystem.Info // as it was last seen: its successor gets this mode and owner
 
 	h     filesystem.Handle // nil: not open
 	dirty bool              // written since the last sync began: it is in dir.dirty
@@ -54,12 +57,17 @@ func (d *Dir) File(name string, o FileOptions) (*File, error) {
 		return nil, fmt.Errorf("open log file: %w", err)
 	}
 	d.files[name] = f
-	d.keeper.post(f)
+	if d.failed == nil {
+		_ = d.fail(d.retain(map[string]FileOptions{name: o})) // the next Commit returns it
+	}
 	return f, nil
 }
 
 // Committed is how far the file is as of the last Commit; zero before the first one to a file that the journal does not know.
 func (f *File) Committed() layout.Place { return layout.Place{Generation: f.st.Gen, Offset: f.st.To} }
+
+// First is where the first commit to the file since Open began; zero before it.
+func (f *File) First() layout.Place { return f.first }
 
 // Append takes whole lines for the next Commit. It copies p and does no I/O.
 func (f *File) Append(p []byte) {
@@ -86,6 +94,11 @@ func (f *File) open(create int) error {
 	}
 	if d.open >= d.opts.maxOpen {
 		if err := d.closeFiles(); err != nil {
+			return err
+		}
+	}
+	if create != 0 {
+		if err := f.inherit(); err != nil {
 			return err
 		}
 	}
@@ -121,9 +134,16 @@ func (f *File) close() {
 	}
 }
 
-// next is the state with the lines that wait.
-func (f *File) next() journal.File {
-	return journal.File{Path: f.path, Gen: f.st.Gen, From: f.st.To, To: f.st.To + int64(len(f.lines)), Sum: crc32.Checksum(f.lines, castagnoli)}
+// appended is what the journal says of some lines that are added to a file.
+func appended(st journal.File, lines []byte) journal.File {
+	newline := []byte{'\n'}
+	next := journal.File{Path: st.Path, Gen: st.Gen, From: st.To, To: st.To + int64(len(lines)), Sum: crc32.Checksum(lines, castagnoli)}
+	next.Lines = st.Lines + uint64(bytes.Count(lines, newline))
+	if st.To == 0 {
+		first, _, _ := bytes.Cut(lines, newline)
+		next.Head = layout.HeadOf(first)
+	}
+	return next
 }
 
 // write writes the lines that wait, after which the file is in the state next.
@@ -135,10 +155,10 @@ func (f *File) write(next journal.File) error {
 		f.dirty = true
 		f.dir.dirty = append(f.dir.dirty, f)
 	}
-	if err := writeAll(f.h, f.lines); err != nil {
+	if err := writeAll(f.h, f.lines[:next.To-next.From]); err != nil {
 		return fmt.Errorf("write log file: %w", err)
 	}
-	if err := f.keptName(next.From); err != nil {
+	if err := f.keptName(next); err != nil {
 		return err
 	}
 	f.st = f.st.Then(next)
@@ -158,7 +178,7 @@ func (f *File) look() error {
 	if !ours {
 		return f.gone()
 	}
-	if info.Size == f.st.To {
+	if f.model = info; info.Size == f.st.To {
 		return nil
 	}
 	e := Event{Kind: Appended, Path: f.dir.join(f.path), Expected: f.st.To, Found: info.Size}
@@ -172,12 +192,15 @@ func (f *File) look() error {
 
 // keptName takes back what was just written if somebody has renamed or deleted the file meanwhile: a program that compresses it then, and
 // deletes it, may not have seen that. The next file gets it.
-func (f *File) keptName(from int64) error {
-	_, ours, err := f.stat()
+func (f *File) keptName(next journal.File) error {
+	info, ours, err := f.stat()
+	if ours && next.From > 0 && info.Size == next.To-next.From {
+		return errors.Join(errMoved, f.h.Truncate(0)) // it was emptied just before: the bytes are not where the journal says
+	}
 	if err != nil || ours {
 		return err
 	}
-	return errors.Join(errMoved, f.h.Truncate(from))
+	return errors.Join(errMoved, f.h.Truncate(next.From))
 }
 
 // stat describes what the file's name leads to, and says whether that is ours.
@@ -196,16 +219,20 @@ func (f *File) stat() (info filesystem.Info, ours bool, err error) {
 func (f *File) gone() error {
 	d := f.dir
 	e := Event{Kind: Deleted, Path: d.join(f.path), Expected: f.st.To}
-	if name, _ := d.nameOf(f.st); name != "" {
+	name, _ := d.nameOf(f.st)
+	if name == "" {
+		name = d.rotatedByOthers(f.st)
+	}
+	if name != "" {
 		e.Kind, e.Kept, e.Found = Renamed, d.join(name), f.st.To
 	}
 	d.opts.Report(e)
-	f.known = false
-	if err := d.syncAll(); err != nil {
+	f.known, d.suspect = false, true
+	if err := d.note(&journal.Entry{Closed: []journal.Generation{f.st.Generation()}}); err != nil {
 		return err
 	}
 	f.close()
-	f.st = journal.File{Path: f.path, Gen: f.st.Gen + 1}
+	f.st = journal.File{Path: f.path, Gen: max(f.st.Gen, d.h.Base.NextGen(f.path))}
 	return nil
 }
 

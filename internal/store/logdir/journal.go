@@ -122,7 +122,15 @@ func readJournal(root filesystem.Root) (*journal.History, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read journal: %w", err)
 	}
-	return journal.Parse(text), nil
+	if !journal.IsBinary(text) {
+		return journal.Parse(text), nil
+	}
+	info, err := root.Lstat(journalName)
+	if err != nil {
+		return nil, fmt.Errorf("read journal: %w", err)
+	}
+	second, _ := readFile(root, journalCopy) // needed only where the first is damaged
+	return journal.ParseBinary(info.ModTime, text, second), nil
 }
 
 var errNoJournal = errors.New("there is none")
@@ -144,5 +152,3 @@ func readFile(root filesystem.Root, name string) ([]byte, error) {
 	}
 	return text[:n], err
 }
-
-var newline = []byte{'\n'}

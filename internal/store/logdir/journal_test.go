@@ -63,7 +63,7 @@ func TestReadJournal(t *testing.T) {
 	const want = `{"format":"logbraid journal","version":1,"boot":"boot 0","crc":"CRC"}
 {"n":1,"time":"2027-01-15T08:00:00Z","synced":1,"crc":"CRC"}
 {"n":2,"time":"2027-01-15T08:00:00Z","synced":2,"files":[{"path":"app.jsonl","gen":1,"from":0,"to":0,"sum":0,"inode":7,"born":1800000000}],"crc":"CRC"}
-{"n":3,"time":"2027-01-15T08:00:00Z","runs":[{"id":"r1","subject":"logs.etl.w3","last":1}],"files":[{"path":"app.jsonl","gen":1,"from":0,"to":4,"sum":2721553421}],"crc":"CRC"}
+{"n":3,"time":"2027-01-15T08:00:00Z","runs":[{"id":"r1","subject":"logs.etl.w3","last":1}],"files":[{"path":"app.jsonl","gen":1,"from":0,"to":4,"sum":2721553421,"head":2053932785,"lines":1}],"crc":"CRC"}
 `
 	var got strings.Builder
 	for l := range strings.Lines(string(node.data)) {
@@ -90,7 +90,7 @@ func TestReadJournal(t *testing.T) {
 	line, _ = journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version + 1})
 	disk.file(logDir + "/" + journalName).data = line
 	d, err = Open(t.Context(), logDir, Options{FS: disk.mount(), inline: true})
-	if err != nil || !d.Partial() {
+	if err != nil || d.Origin() != OriginRebuilt {
 		t.Fatal(err)
 	}
 	if err := d.Close(); err != nil {

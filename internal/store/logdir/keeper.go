@@ -7,11 +7,9 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math"
 	"os"
 	"path"
 	"slices"
-	"time"
 
 	"github.com/logbraid/logbraid/internal/store/filesystem"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -37,11 +35,12 @@ type keeper struct {
 
 // job is a file whose rotated generations are to be looked after.
 type job struct {
-	root  filesystem.Root
-	path  string
-	opts  FileOptions
-	below uint64 // generations from here on are not touched
-	size  int64  // of the file itself
+	root     filesystem.Root
+	path     string
+	compress layout.Compression
+	expire   uint64 // generations up to here are deleted
+	below    uint64 // generations from here on are not touched: recovery may have to find them as they are
+	err      error  // why there is no plan; it is only reported
 }
 
 func newKeeper(d *Dir) *keeper {
@@ -55,40 +54,36 @@ func newKeeper(d *Dir) *keeper {
 	return k
 }
 
-// post has the file's rotated generations looked after, but for one that recovery may still have to find as it is.
-func (k *keeper) post(f *File) {
-	j := &job{root: k.dir.root, path: f.path, opts: f.opts, below: math.MaxUint64}
-	if f.known {
-		j.below, j.size = f.st.Gen, f.st.To
-	}
-	if l, ok := j.root.(lazy); ok {
-		j.root = l.Root // the only copy of a whole file is forced to the disk under any policy
-	}
-	if k.dir.opts.inline {
-		k.do(j)
-		return
-	}
-	select {
-	case k.jobs <- j:
-	default: // far behind; every file comes again within sweepEvery
+// post hands jobs over.
+func (k *keeper) post(jobs ...*job) {
+	for _, j := range jobs {
+		if l, ok := j.root.(lazy); ok {
+			j.root = l.Root // the only copy of a whole file is forced to the disk under any policy
+		}
+		if k.dir.opts.inline {
+			k.do(j)
+			continue
+		}
+		select {
+		case k.jobs <- j:
+		default: // far behind; every file comes again within sweepEvery
+		}
 	}
 }
 
 func (k *keeper) run() {
 	defer close(k.ended)
-	for {
-		select {
-		case j := <-k.jobs:
+	for j := range k.jobs {
+		if k.ctx.Err() == nil || j.expire > 0 {
 			k.do(j)
-		case <-k.ctx.Done():
-			return
 		}
 	}
 }
 
-// close ends the work at the next step.
+// close ends compression at the next step. Deletions are finished: a short job must not outrun retention.
 func (k *keeper) close() {
 	k.stop()
+	close(k.jobs)
 	<-k.ended
 }
 
@@ -100,16 +95,21 @@ func (k *keeper) do(j *job) {
 	if err != nil && !k.failing[j.path] {
 		k.dir.opts.Report(Event{Kind: HousekeepingFailed, Path: k.dir.join(j.path), Err: err})
 	}
-	k.failing[j.path] = err != nil
+	if k.failing[j.path] = true; err == nil {
+		delete(k.failing, j.path)
+	}
 }
 
 // tend removes what retention says, and compresses what is left.
 func (k *keeper) tend(j *job) error {
+	if j.err != nil {
+		return j.err
+	}
 	old, err := j.list()
-	if err != nil {
+	if ignoreGone(err) != nil {
 		return err
 	}
-	if old, err = k.prune(j, old); err != nil || j.opts.Compress == layout.NoCompression {
+	if old, err = k.prune(j, old); err != nil || k.ctx.Err() != nil || j.compress == layout.NoCompression {
 		return err
 	}
 	for _, g := range old {
@@ -127,27 +127,30 @@ func (k *keeper) tend(j *job) error {
 type generation struct {
 	layout.Rotated
 	name string // with its directory
-	size int64
-	time time.Time
 }
 
-// list is the rotated generations, the oldest first. What an interrupted compression has left is removed.
+// list is the rotated generations to delete or compress, the oldest first. What an interrupted compression has left is removed.
 func (j *job) list() ([]generation, error) {
 	dir, base := path.Split(j.path)
 	names, err := j.root.List(path.Dir(j.path))
 	if err != nil {
 		return nil, fmt.Errorf("list rotated files: %w", err)
 	}
+	slices.Sort(names)
 	var out []generation
 	for _, name := range names {
 		r, ok := layout.ParseRotated(name)
 		if !ok || !r.Numbered() || r.Base != base || r.Number >= j.below {
 			continue
 		}
-		if r.Temporary || r.Compression != layout.NoCompression && slices.Contains(names, layout.RotatedName(base, r.Number)) {
+		_, plain := slices.BinarySearch(names, layout.RotatedName(base, r.Number))
+		if r.Temporary || r.Compression != layout.NoCompression && plain {
 			if err := j.root.Remove(dir + name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return nil, fmt.Errorf("remove unfinished file: %w", err)
 			}
+			continue
+		}
+		if r.Number > j.expire && (r.Compression != layout.NoCompression || j.compress == layout.NoCompression) {
 			continue
 		}
 		info, err := j.root.Lstat(dir + name)
@@ -158,7 +161,7 @@ func (j *job) list() ([]generation, error) {
 			return nil, fmt.Errorf("look at rotated file: %w", err)
 		}
 		if info.Mode.IsRegular() {
-			out = append(out, generation{r, dir + name, info.Size, info.ModTime})
+			out = append(out, generation{r, dir + name})
 		}
 	}
 	slices.SortFunc(out, func(a, b generation) int {
@@ -169,21 +172,11 @@ func (j *job) list() ([]generation, error) {
 
 // prune removes what retention says, the oldest first, and returns what is left.
 func (k *keeper) prune(j *job, old []generation) ([]generation, error) {
-	total := j.size
-	for _, g := range old {
-		total += g.size
-	}
 	before := len(old)
-	for o := &j.opts; len(old) > 0; old = old[1:] {
-		g := old[0]
-		if !(o.Keep > 0 && len(old) > o.Keep || o.MaxTotal > 0 && total > o.MaxTotal ||
-			o.MaxAge > 0 && k.dir.opts.Clock().Sub(g.time) > o.MaxAge) {
-			break
-		}
-		if err := j.root.Remove(g.name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	for ; len(old) > 0 && old[0].Number <= j.expire; old = old[1:] {
+		if err := j.root.Remove(old[0].name); ignoreGone(err) != nil {
 			return old, fmt.Errorf("remove rotated file: %w", err)
 		}
-		total -= g.size
 	}
 	if len(old) == before {
 		return old, nil
@@ -201,12 +194,12 @@ func (k *keeper) compress(j *job, g generation) (err error) {
 		return err
 	}
 	defer in.Close()
-	final := g.name + string(j.opts.Compress)
-	tmp := final + ".tmp"
-	out, err := j.root.Open(tmp, os.O_RDWR|os.O_CREATE|os.O_TRUNC)
+	info, err := in.Stat()
 	if err != nil {
 		return err
 	}
+	final := g.name + string(j.compress)
+	tmp := final + ".tmp"
 	defer func() {
 		if err == nil {
 			return
@@ -216,11 +209,18 @@ func (k *keeper) compress(j *job, g generation) (err error) {
 			_ = j.root.Remove(final) // a generation is not left in two files
 		}
 	}()
-	err = pack(k.ctx, out, io.NewSectionReader(in, 0, g.size), j.opts.Compress)
+	out, err := createLike(j.root, tmp, info)
+	if err != nil {
+		return err
+	}
+	err = pack(k.ctx, out, io.NewSectionReader(in, 0, info.Size), j.compress)
 	if err = errors.Join(err, out.Close()); err != nil {
 		return err
 	}
-	if err := j.root.SetTime(tmp, g.time); err != nil {
+	if err := j.root.SetAccess(tmp, info.Mode, info.Owner); err != nil {
+		return err
+	}
+	if err := j.root.SetTime(tmp, info.ModTime); err != nil {
 		return err
 	}
 	if err := j.root.Rename(tmp, final); err != nil {

@@ -246,3 +246,9 @@ func (h *memHandle) Stat() (info filesystem.Info, err error) {
 }
 
 func (h *memHandle) Close() error { return nil }
+
+// SetAccess only makes the file: the disk has no modes.
+func (r *memRoot) SetAccess(name string, _ fs.FileMode, _ filesystem.Owner) error {
+	_, err := r.Open(name, os.O_CREATE)
+	return err
+}

@@ -54,6 +54,7 @@ func runModel(t *testing.T, r *rapid.T, policy Policy) {
 	}
 	draw := func(r *rapid.T) {
 		d.rand = rand.New(rand.NewPCG(rapid.Uint64().Draw(r, "seed"), 0))
+		d.burst = d.rand.IntN(5) == 0
 	}
 	r.Repeat(map[string]func(*rapid.T){
 		"commit": func(r *rapid.T) { draw(r); must("commit", d.commit()) },

@@ -11,6 +11,7 @@ const (
 	stateDir    = layout.StateDir
 	lockName    = stateDir + "/" + layout.Lock
 	journalName = stateDir + "/" + layout.Journal
+	journalCopy = stateDir + "/" + layout.JournalCopy
 )
 
 // dirsAbove are the directories that a file is in, the innermost first, up to the root.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/format/units"
 	"github.com/logbraid/logbraid/internal/store/filesystem"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
@@ -21,9 +22,6 @@ type Options struct {
 	// Report is told what was found or done that a person should know. It is called by the writer and by goroutines
 	// of the Dir; it must not block and must not call the Dir. Nil: not told.
 	Report func(Event)
-	// Forgotten is told of each run that left the table because it was full (see forgetRuns). It is called from within
-	// Commit and Recover, and must not call the Dir. Nil: not told.
-	Forgotten func(id string, r Run)
 	// Shared: other logs get a part of the records.
 	Shared bool
 	// For tests:
@@ -42,9 +40,6 @@ func (o Options) complete() Options {
 	if o.Report == nil {
 		o.Report = func(Event) {}
 	}
-	if o.Forgotten == nil {
-		o.Forgotten = func(string, Run) {}
-	}
 	o.journal = cmp.Or(o.journal, journalLimit)
 	o.maxOpen = cmp.Or(o.maxOpen, filesystem.MaxOpen())
 	return o
@@ -52,7 +47,7 @@ func (o Options) complete() Options {
 
 // FileOptions say how one file is rotated and kept. The zero value never rotates and keeps everything.
 type FileOptions struct {
-	// Rotate is the size in bytes that a file may not exceed, unless one commit alone is larger. Zero: no rotation by size.
+	// Rotate is the size in bytes that a file may not exceed, unless one record alone is larger. Zero: no rotation by size.
 	Rotate int64
 	// Every rotates at multiples of this duration in UTC (24h: at midnight UTC) unless the file is empty. Zero: no
 	// rotation by time.
@@ -66,6 +61,9 @@ type FileOptions struct {
 	// Compress is what happens to a rotated file, in the background.
 	Compress layout.Compression
 }
+
+// Retains reports whether old files are deleted.
+func (o FileOptions) Retains() bool { return o.Keep > 0 || o.MaxAge > 0 || o.MaxTotal > 0 }
 
 // Policy says when written bytes are forced to the disk: Always, Never, or so long after a commit at most. Zero: a second.
 //
@@ -89,7 +87,7 @@ func ParsePolicy(s string) (Policy, error) {
 	case "":
 		return 0, nil
 	}
-	d, err := time.ParseDuration(s)
+	d, err := units.ParseDuration(s)
 	if err != nil || d <= 0 {
 		return 0, fmt.Errorf("unknown fsync policy %q (never, always, or a duration such as 1s)", s)
 	}

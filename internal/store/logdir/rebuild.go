@@ -1,8 +1,6 @@
 package logdir
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
-	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -28,7 +25,7 @@ func (d *Dir) rebuild(ctx context.Context) error {
 		d.opts.Report(Event{Kind: JournalDamaged, Path: d.join(journalName), Err: d.h.Damage, Detail: "all log files are read instead"})
 	}
 	last := map[string]uint64{}
-	r := &reader{dir: d, last: last, lines: bufio.NewReaderSize(nil, maxLine)}
+	r := &reader{dir: d, last: last, lines: layout.NewLines(nil)}
 	files, err := r.readAll(ctx, ".")
 	if err != nil {
 		return fmt.Errorf("read the log files again: %w", err)
@@ -42,7 +39,10 @@ func (d *Dir) rebuild(ctx context.Context) error {
 		run.Seen = d.opts.Clock().Unix()
 		s.Runs[id] = run
 	}
-	d.h.Later, s.Files = nil, map[string]journal.File{}
+	d.h.Later = nil
+	if err := d.doubtFiles(); err != nil {
+		return err
+	}
 	if d.fresh = !damaged && files == 0; d.fresh {
 		return nil
 	}
@@ -60,30 +60,53 @@ func (d *Dir) rebuild(ctx context.Context) error {
 	return nil
 }
 
-// maxLine is more than any of our lines has.
-const maxLine = 512 << 10
+// doubtFiles closes the active files, so that they are taken as they are. The catalog still says what must be there,
+// unless the log has gone on without it: then retention may have, too.
+func (d *Dir) doubtFiles() error {
+	s, l := d.h.Base, d.listing()
+	for _, name := range s.Paths() {
+		highest, err := l.highest(name)
+		if err != nil {
+			return err
+		}
+		outdated := highest >= s.NextGen(name)+uint64(len(s.Staged[name]))
+		if s.Close(name); outdated {
+			delete(s.Closed, name)
+			delete(s.Staged, name)
+		}
+	}
+	return nil
+}
+
+// notOurs reports whether an error shows that we cannot have written there, as in a volume's lost+found.
+func notOurs(err error) bool {
+	return errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist)
+}
 
 // reader reads log files for the highest seq of each run.
 type reader struct {
 	dir   *Dir
 	last  map[string]uint64
-	lines *bufio.Reader
+	lines *layout.Lines
 }
 
 // readAll reads the files of a directory and those below it, and returns in how many of them there were records.
 func (r *reader) readAll(ctx context.Context, dir string) (files int, err error) {
 	d := r.dir
 	names, err := d.root.List(dir)
+	if dir != "." && notOurs(err) {
+		return 0, nil
+	}
 	if err != nil {
 		return 0, err
 	}
 	for _, name := range names {
 		name = path.Join(dir, name)
-		if name == stateDir || strings.HasSuffix(name, ".tmp") {
+		if name == stateDir || strings.HasSuffix(name, ".tmp") || strings.HasSuffix(name, stagedMark) {
 			continue
 		}
 		info, err := d.root.Lstat(name)
-		if errors.Is(err, fs.ErrNotExist) {
+		if notOurs(err) {
 			continue
 		}
 		if err != nil {
@@ -124,42 +147,29 @@ func (r *reader) readRuns(ctx context.Context, name string, size int64) (found b
 		return false, err
 	}
 	defer in.Close()
-	r.lines.Reset(in)
-	for n, long := 0, false; ; n++ {
-		line, err := r.lines.ReadSlice('\n')
-		if errors.Is(err, bufio.ErrBufferFull) {
-			long = true // none of ours is so long
-			continue
-		}
-		if err != nil || n%1000 == 0 && ctx.Err() != nil {
-			if err == io.EOF {
-				err = nil
-			}
+	r.lines.Reset(in, 0)
+	var tail jsonline.TailScanner
+	for n := 0; ; n++ {
+		line, err := r.lines.Next()
+		switch {
+		case err == layout.ErrTooLong && found:
+		case err == io.EOF || err == layout.ErrTooLong || n%1000 == 0 && ctx.Err() != nil:
+			return found, nil
+		case err != nil:
 			return found, err
-		}
-		if t, ok := jsonline.ScanTail(bytes.TrimSuffix(line, newline)); ok && !long {
-			found = true
-			if t.Seq > r.last[string(t.Run)] {
-				r.last[string(t.Run)] = t.Seq
+		case tail.Scan(line):
+			if found = true; tail.Seq > r.last[string(tail.Run)] {
+				r.last[string(tail.Run)] = tail.Seq
 			}
-		} else if !found {
+		case !found:
 			return false, nil
 		}
-		long = false
 	}
 }
 
 // hasRecordAt reports whether one of our lines begins at an offset.
 func (d *Dir) hasRecordAt(name string, offset int64) (bool, error) {
-	h, err := d.root.Open(name, os.O_RDONLY)
-	if err != nil {
-		return false, err
-	}
-	defer h.Close()
-	line, err := bufio.NewReaderSize(io.NewSectionReader(h, offset, maxLine), maxLine).ReadSlice('\n')
-	if err == io.EOF || err == bufio.ErrBufferFull {
-		return false, nil
-	}
-	_, ok := jsonline.ScanTail(bytes.TrimSuffix(line, newline))
+	line, err := d.lineAt(name, offset)
+	_, ok := jsonline.ScanTail(line)
 	return ok, err
 }

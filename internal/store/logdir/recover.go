@@ -74,6 +74,11 @@ func (d *Dir) look(h *journal.History) (*recovery, error) {
 			}
 		}
 	}
+	for _, f := range r.files {
+		if h.Binary && f.info.ModTime.Sub(h.Last) <= 2*pause {
+			f.ours = max(f.ours, f.info.Size) // the entry of an interrupted commit was never written
+		}
+	}
 	return r, nil
 }
 
@@ -110,12 +115,12 @@ func (r *recovery) older() error {
 			return errors.New("the log files have not the bytes that it says")
 		}
 	}
-	numbers := r.dir.numbers()
+	numbers := r.dir.listing()
 	for _, f := range r.files {
 		if f.name == "" && f.info.Size > 0 {
 			return fmt.Errorf("%s has not the bytes that the journal says", f.st.Path)
 		}
-		if f.info.Size > f.ours && (noPowerCut || f.info.ModTime.Sub(r.h.Last) > 2*pause) {
+		if f.info.Size > f.ours && !r.h.Binary && (noPowerCut || f.info.ModTime.Sub(r.h.Last) > 2*pause) {
 			// Of a text file nothing can be said: what is behind its end is kept aside.
 			if json, err := r.dir.hasRecordAt(f.name, f.st.From); err != nil {
 				return err
@@ -127,11 +132,25 @@ func (r *recovery) older() error {
 		}
 		if highest, err := numbers.highest(f.st.Path); err != nil {
 			return err
-		} else if highest > f.st.Gen {
+		} else if highest > r.lastGen(f.st) {
 			return fmt.Errorf("%s has been rotated more often than the journal says", f.st.Path)
 		}
 	}
 	return nil
+}
+
+// lastGen is the newest generation of a file that the commits which count have written.
+func (r *recovery) lastGen(st journal.File) uint64 {
+	staged := slices.Clone(r.h.Base.Staged[st.Path])
+	for _, e := range r.h.Later[:r.n] {
+		staged = append(staged, e.Staged...)
+	}
+	for _, s := range staged {
+		if s.Path == st.Path {
+			st.Gen = max(st.Gen, s.Gen)
+		}
+	}
+	return st.Gen
 }
 
 // noPowerCut reports whether everything that was written before is there: the system has run ever since.
@@ -178,7 +197,7 @@ func (r *recovery) apply(again bool) error {
 	r.h.Later = nil
 	for path, st := range r.h.Base.Files {
 		if f := r.files[path]; f == nil || f.name != path { // rotated, renamed, gone or changed: it begins anew when something is written
-			delete(r.h.Base.Files, path)
+			r.h.Base.Close(path)
 		} else {
 			st.Inode = f.info.ID.Inode // a restored backup has others
 			r.h.Base.Files[path] = st
@@ -281,8 +300,10 @@ func (d *Dir) locate(st, next journal.File) (*found, error) {
 			other.info = info
 		}
 	}
-	switch {
+	switch name := d.rotatedByOthers(st); {
 	case st.To == 0:
+	case name != "":
+		d.opts.Report(Event{Kind: Renamed, Path: d.join(st.Path), Kept: d.join(name)})
 	case other.info.Mode != 0:
 		d.opts.Report(Event{Kind: Damaged, Path: d.join(st.Path), Expected: st.To, Found: other.info.Size,
 			Detail: "it has not the bytes that were committed last, and is taken as it is"})

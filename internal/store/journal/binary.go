@@ -1,0 +1,207 @@
+package journal
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"path/filepath"
+	"slices"
+	"time"
+)
+
+// The binary journal, which preceded the JSON one. It is only read. It was kept twice, and had this header and then
+// entries, with integers in little endian:
+//
+//	marker 4 | payload length 4 | number 8 | number of the entry before 8 | CRC32C of these 4 | CRC32C of the payload 4 | payload
+const (
+	binaryHeader = "logbraid journal\x00\x01"
+	binaryMarker = "LBj\x01"
+	binaryFrame  = 32
+)
+
+// IsBinary reports whether a journal has the binary format.
+func IsBinary(text []byte) bool { return bytes.HasPrefix(text, []byte(binaryHeader)) }
+
+type binaryEntry struct {
+	Entry
+	previous uint64
+	snapshot bool
+	absent   []string // paths that have no active file any more
+}
+
+// ParseBinary reads a binary journal from its copies: what is damaged in one is taken from another. The entries have
+// no time, so they get that of the last write.
+func ParseBinary(written time.Time, copies ...[]byte) *History {
+	h := &History{Base: NewState(), Last: written, Binary: true}
+	chain, whole := chainOf(copies)
+	if !whole {
+		h.Damage = errors.New("some of its entries cannot be read")
+	}
+	// Rotation did not sync first, as it does now. Recovery handles appends only, so it begins behind the last rotation.
+	var synced uint64
+	generations := map[string]uint64{}
+	for _, e := range chain {
+		changes := e.snapshot || len(e.absent) > 0
+		for _, f := range e.Files {
+			changes = changes || generations[f.Path] != f.Gen || f.To == 0
+			generations[f.Path] = f.Gen
+		}
+		if synced = max(synced, e.Synced); changes {
+			synced = e.N
+		}
+	}
+	for _, e := range chain {
+		if e.Time = written; e.N > synced {
+			h.Later = append(h.Later, &e.Entry)
+			continue
+		}
+		for _, path := range e.absent {
+			h.Base.Close(path)
+		}
+		h.Base.Apply(&e.Entry)
+	}
+	return h
+}
+
+// chainOf returns the newest snapshot and the entries from there to the newest one. An entry that was withdrawn after a
+// failed commit is nobody's predecessor.
+func chainOf(copies [][]byte) (chain []*binaryEntry, whole bool) {
+	var snapshot *binaryEntry
+	var newest uint64
+	entries := map[uint64]*binaryEntry{}
+	for _, text := range copies {
+		for at := bytes.Index(text, []byte(binaryMarker)); at >= 0; at = bytes.Index(text, []byte(binaryMarker)) {
+			e, size := decodeBinary(text[at:])
+			switch text = text[at+size:]; {
+			case e == nil:
+			case !e.snapshot:
+				entries[e.N], newest = e, max(newest, e.N)
+			case snapshot == nil || e.N > snapshot.N:
+				snapshot = e
+			}
+		}
+	}
+	if whole = snapshot != nil; !whole {
+		snapshot = &binaryEntry{}
+	}
+	for n := newest; n > snapshot.N; n = entries[n].previous {
+		if entries[n] == nil {
+			whole = false
+			break
+		}
+		chain = append(chain, entries[n])
+	}
+	chain = append(chain, snapshot)
+	slices.Reverse(chain)
+	return chain, whole
+}
+
+// decodeBinary reads the entry that text begins with, nil if it is damaged, and says how many bytes to pass over.
+func decodeBinary(text []byte) (*binaryEntry, int) {
+	le := binary.LittleEndian
+	if len(text) < binaryFrame || crc32.Checksum(text[:24], castagnoli) != le.Uint32(text[24:]) {
+		return nil, 1
+	}
+	frame := decoder{rest: text[binaryFrame:]}
+	payload := frame.take(uint64(le.Uint32(text[4:])))
+	if frame.failed || crc32.Checksum(payload, castagnoli) != le.Uint32(text[28:]) {
+		return nil, 1
+	}
+	e := &binaryEntry{Entry: Entry{N: le.Uint64(text[8:])}, previous: le.Uint64(text[16:])}
+	d := decoder{rest: payload}
+	if d.payload(e); d.failed || !e.snapshot && e.previous >= e.N {
+		return nil, 1
+	}
+	return e, binaryFrame + len(payload)
+}
+
+// decoder reads varints and strings. After the first that does not fit it gives zeros.
+type decoder struct {
+	rest   []byte
+	failed bool
+}
+
+func (d *decoder) payload(e *binaryEntry) {
+	const kindSnapshot, runEnded, runRebuilt, sourceHasTime = 2, 1, 2, 2
+	e.snapshot, e.Synced = d.uint() == kindSnapshot, d.uint()
+	for n := d.uint(); n > 0 && !d.failed; n-- {
+		r := RunState{ID: d.text(), Run: Run{Subject: d.text(), Last: d.uint(), Dropped: d.uint(), Lost: d.uint(), Excess: d.uint()}}
+		flags := d.uint()
+		r.Ended, r.Rebuilt = flags&runEnded != 0, flags&runRebuilt != 0
+		d.uint() // the entry that changed it last
+		e.Runs = append(e.Runs, r)
+	}
+	var evicted []RunState
+	for n := d.uint(); n > 0 && !d.failed; n-- {
+		evicted = append(evicted, RunState{ID: d.text(), Run: Run{Gone: true}})
+	}
+	e.Runs = append(evicted, e.Runs...)
+	for n := d.uint(); n > 0 && !d.failed; n-- {
+		d.file(e)
+	}
+	d.text() // boot and mount, in another form than Header.Boot
+	if flags := d.uint(); flags != 0 {
+		e.Position = &Position{Stream: d.text(), Created: d.time(), Seq: d.uint()}
+		if flags&sourceHasTime != 0 {
+			e.Position.Time = d.time()
+		}
+	}
+}
+
+func (d *decoder) file(e *binaryEntry) {
+	const rotated, absent = 1, 4
+	f := File{Path: d.text(), Gen: d.uint(), To: int64(d.uint())}
+	d.uint() // device
+	f.Inode, f.From = d.uint(), f.To-int64(d.uint())
+	if sum := d.take(4); !d.failed {
+		f.Sum = binary.LittleEndian.Uint32(sum)
+	}
+	f.Born = d.int()
+	flags := d.uint()
+	d.uint() // the entry that rotated it
+	switch {
+	case f.From < 0 || f.From > f.To:
+		d.failed = true
+	case flags&rotated != 0 || !filepath.IsLocal(f.Path): // files could be outside the directory
+	case flags&absent != 0:
+		e.absent = append(e.absent, f.Path)
+	default:
+		e.Files = append(e.Files, f)
+	}
+}
+
+func (d *decoder) take(n uint64) []byte {
+	if n > uint64(len(d.rest)) {
+		*d = decoder{failed: true}
+		return nil
+	}
+	p := d.rest[:n]
+	d.rest = d.rest[n:]
+	return p
+}
+
+func (d *decoder) uint() uint64 {
+	v, n := binary.Uvarint(d.rest)
+	if n <= 0 {
+		*d = decoder{failed: true}
+		return 0
+	}
+	d.rest = d.rest[n:]
+	return v
+}
+
+// int reads a zigzag varint.
+func (d *decoder) int() int64 {
+	v := d.uint()
+	return int64(v>>1) ^ -int64(v&1)
+}
+
+func (d *decoder) text() string { return string(d.take(d.uint())) }
+
+func (d *decoder) time() time.Time {
+	if nanoseconds := d.int(); nanoseconds != 0 {
+		return time.Unix(0, nanoseconds).UTC()
+	}
+	return time.Time{}
+}

@@ -1,0 +1,150 @@
+package logdir
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// audit holds the catalog against the directory. It notes which files logrotate has taken over or aged out, and
+// reports, once, those that are gone for no such reason. What cannot be read is passed over: verify reports that.
+func (d *Dir) audit() *journal.Entry {
+	e := &journal.Entry{}
+	first, second := d.listing(), d.listing()
+	for _, name := range d.h.Base.Paths() {
+		closed := d.h.Base.Closed[name]
+		if len(closed) == 0 {
+			continue
+		}
+		c := census{numbers: map[uint64]bool{}, heads: map[uint32]bool{}, sizes: map[uint32]int64{}}
+		err := c.add(d, first, name)
+		if err == nil && slices.ContainsFunc(closed, func(g journal.Generation) bool { return !g.Missed && !c.has(g) }) {
+			err = c.add(d, second, name) // it may just have been renamed or compressed
+		}
+		if err == nil {
+			d.auditLog(e, closed, &c)
+		}
+	}
+	return e
+}
+
+func (d *Dir) auditLog(e *journal.Entry, closed []journal.Generation, c *census) {
+	name := closed[0].Path
+	n := journal.AgedOut(closed, c.has, c.logrotate)
+	if n > 0 {
+		e.Retired = append(e.Retired, journal.Retired{Path: name, Gen: closed[n-1].Gen})
+	}
+	var files, lines uint64
+	for _, before := range closed[n:] {
+		g := before
+		g.Moved, g.Missed = g.Moved || c.heads[g.Head], !c.has(g) || c.short(g)
+		if g != before {
+			e.Closed = append(e.Closed, g)
+		}
+		if g.Missed && !before.Missed {
+			files, lines = files+1, lines+g.Lines
+		}
+	}
+	if files > 0 {
+		d.opts.Report(Event{Kind: FilesMissing, Path: d.join(name), Missing: d.essential(name),
+			Detail: fmt.Sprintf("%d of its files, with %d lines, were deleted, truncated or moved away", files, lines)})
+	}
+}
+
+// essential reports whether a log may have records that no other one has.
+func (d *Dir) essential(name string) bool {
+	outputs, _ := layout.ReadOutputs(d.path)
+	return !layout.Redundant(outputs, name)
+}
+
+// measured is of how many of a log's newest files an audit checks the size: the writer waits meanwhile.
+const measured = 1000
+
+// A census is which generations of one log are there.
+type census struct {
+	numbers   map[uint64]bool  // in the names that we gave
+	heads     map[uint32]bool  // of the other files; true for those with logrotate's names
+	logrotate int              // files with such names
+	sizes     map[uint32]int64 // by head, of files that are not compressed
+}
+
+func (c *census) has(g journal.Generation) bool {
+	_, there := c.heads[g.Head]
+	return there || c.numbers[g.Gen]
+}
+
+func (c *census) short(g journal.Generation) bool {
+	size, known := c.sizes[g.Head]
+	return known && size < g.Size
+}
+
+func (c *census) add(d *Dir, l listing, name string) error {
+	files, err := l.rotated(name)
+	if err != nil {
+		return err
+	}
+	if _, known := d.h.Base.Files[name]; !known {
+		files = append(files, layout.File{Path: name}) // closed by recovery, and not yet written to again
+	}
+	expected := map[uint64]uint32{}
+	for _, g := range d.h.Base.Closed[name] {
+		expected[g.Gen] = g.Head
+	}
+	oldest := d.h.Base.Closed[name][0].Gen
+	for i, f := range files {
+		head := expected[f.Number]
+		if f.Numbered() && head != 0 || f.Scheme == layout.Own && f.Number < oldest {
+			c.numbers[f.Number] = true
+		} else {
+			if head, err = d.head(f.Path); err != nil {
+				return err
+			}
+			if c.heads[head] = c.heads[head] || f.Scheme > layout.Own; f.Scheme > layout.Own {
+				c.logrotate++
+			}
+		}
+		if f.Compression != layout.NoCompression || f.Scheme == 0 || len(files)-i > measured {
+			continue
+		}
+		if info, err := d.root.Lstat(f.Path); err == nil && (f.Scheme != layout.Counted || d.stillBegins(f.Path, head)) {
+			c.sizes[head] = max(c.sizes[head], info.Size)
+		}
+	}
+	return nil
+}
+
+// stillBegins reports whether logrotate has not given a name to another file.
+func (d *Dir) stillBegins(name string, head uint32) bool {
+	now, _ := d.head(name)
+	return now == head
+}
+
+// rotatedByOthers returns the name under which logrotate keeps a file that it has compressed or copied, or "".
+func (d *Dir) rotatedByOthers(st journal.File) string {
+	files, _ := d.listing().rotated(st.Path)
+	for _, f := range slices.Backward(files) {
+		if f.Scheme == layout.Own || st.Head == 0 {
+			continue
+		}
+		if head, _ := d.head(f.Path); head == st.Head {
+			return f.Path
+		}
+	}
+	return ""
+}
+
+// adoptFiles enters the active files of a journal without a catalog, without reading them through.
+func (d *Dir) adoptFiles() (err error) {
+	for name, st := range d.h.Base.Files {
+		if st.To > 0 && st.Head == 0 {
+			st.Content = journal.Content{Base: st.To}
+			if st.Head, err = d.head(name); err != nil {
+				return err
+			}
+			d.h.Base.Files[name] = st
+		}
+	}
+	return nil
+}

@@ -1,0 +1,191 @@
+package logdir
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"math"
+	"path"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// Retention is decided by the writer, so that it is in the journal before the keeper deletes anything. That is how
+// verify tells retention from loss.
+
+// A Family is the files of a handler whose path has placeholders.
+type Family struct {
+	Path    string
+	Options FileOptions
+	// MayOwn reports whether no other handler has opened a file that matches Path.
+	MayOwn func(name string) bool
+	// Expired is called, from within Check, when a File is closed for good because nothing came for MaxAge.
+	Expired func(name string)
+}
+
+// Retain has retention cover all files of a family, also those that nobody asks for any more. With MaxAge the last file
+// of a name is deleted too.
+func (d *Dir) Retain(f Family) { d.families = append(d.families, f) }
+
+// plan makes the keeper's job for a log whose active file is st, and adds to e what that deletes.
+func (d *Dir) plan(e *journal.Entry, st journal.File, o FileOptions, l listing) *job {
+	j := &job{root: d.root, path: st.Path, compress: o.Compress, below: cmp.Or(st.Gen, math.MaxUint64)}
+	if o.Retains() {
+		j.expire, j.err = d.expired(st, o, l)
+	}
+	if j.expire > d.h.Base.Retired[st.Path] {
+		e.Retired = append(e.Retired, journal.Retired{Path: st.Path, Gen: j.expire})
+	}
+	return j
+}
+
+// expired returns the generation up to which retention deletes a log's rotated files.
+func (d *Dir) expired(st journal.File, o FileOptions, l listing) (upTo uint64, err error) {
+	files, err := l.rotated(st.Path)
+	if err != nil {
+		return 0, err
+	}
+	next := max(st.Gen, d.h.Base.NextGen(st.Path))
+	files = slices.DeleteFunc(files, func(f layout.File) bool {
+		return !f.Numbered() || f.Number >= next && (st.Gen > 0 || f.Scheme != layout.Own)
+	})
+	files = slices.CompactFunc(files, func(a, b layout.File) bool { return a.Number == b.Number })
+	kept, total, now := 0, st.To, d.opts.Clock()
+	for _, f := range slices.Backward(files) {
+		info, err := d.root.Lstat(f.Path)
+		if errors.Is(err, fs.ErrNotExist) {
+			info, err = d.root.Lstat(f.Path + string(o.Compress)) // the keeper has just finished it
+		}
+		if errors.Is(err, fs.ErrNotExist) || err == nil && !info.Mode.IsRegular() {
+			continue
+		}
+		if err != nil {
+			return 0, fmt.Errorf("look at rotated file: %w", err)
+		}
+		switch kept, total = kept+1, total+info.Size; {
+		case o.Keep > 0 && kept > o.Keep || o.MaxTotal > 0 && total > o.MaxTotal:
+			return max(upTo, f.Number), nil
+		case o.MaxAge > 0 && now.Sub(info.ModTime) > o.MaxAge:
+			upTo = max(upTo, f.Number)
+		default:
+			upTo = 0 // a file that stays keeps those behind it, whatever the clock did
+		}
+	}
+	return upTo, nil
+}
+
+// retain applies retention to some logs, and has the rest of their rotated files compressed.
+func (d *Dir) retain(logs map[string]FileOptions) error {
+	e, l := &journal.Entry{}, d.listing()
+	var jobs []*job
+	for _, name := range slices.Sorted(maps.Keys(logs)) {
+		st := d.h.Base.Files[name]
+		st.Path = name
+		jobs = append(jobs, d.plan(e, st, logs[name], l))
+	}
+	err := d.note(e)
+	if err != nil {
+		d.h.Base.Apply(e) // the disk may be full until the files are deleted; recovery writes it
+	}
+	d.keeper.post(jobs...)
+	return err
+}
+
+// sweep applies retention to all logs.
+func (d *Dir) sweep() error {
+	logs, l := map[string]FileOptions{}, d.listing()
+	for name, f := range d.files {
+		logs[name] = f.opts
+	}
+	e := &journal.Entry{}
+	members := d.members()
+	for _, name := range slices.Sorted(maps.Keys(members)) {
+		closed, err := d.closeIdle(e, name, members[name], l)
+		if err != nil {
+			return err
+		}
+		if files, _ := l.rotated(name); closed || len(files) > 0 {
+			logs[name] = members[name].Options
+		}
+	}
+	if err := d.note(e); err != nil {
+		return err
+	}
+	maps.DeleteFunc(logs, func(_ string, o FileOptions) bool { return !o.Retains() && o.Compress == layout.NoCompression })
+	return d.retain(logs)
+}
+
+// members finds the family of each log that has one. Deleting needs more than a name that fits: the journal must know
+// the log, and it must not be another handler's, now or at an earlier start.
+func (d *Dir) members() map[string]Family {
+	if len(d.families) == 0 {
+		return nil
+	}
+	members := map[string]Family{}
+	outputs, _ := layout.ReadOutputs(d.path)
+	for _, name := range d.h.Base.Paths() {
+		if slices.ContainsFunc(outputs, func(o layout.Output) bool { return o.Path == name }) {
+			continue
+		}
+		fit := slices.DeleteFunc(slices.Clone(d.families), func(f Family) bool {
+			return !layout.Output{Path: f.Path}.Matches(name) || !f.MayOwn(name)
+		})
+		// Of {worker}.jsonl and {worker}.errors.jsonl the longer one has written w1.errors.jsonl.
+		slices.SortFunc(fit, func(a, b Family) int { return layout.Literals(b.Path) - layout.Literals(a.Path) })
+		if len(fit) == 1 || len(fit) > 1 && (layout.Literals(fit[0].Path) > layout.Literals(fit[1].Path) || fit[0].Options == fit[1].Options) {
+			members[name] = fit[0]
+		}
+	}
+	return members
+}
+
+// closeIdle rotates a file that was not written for MaxAge and begins no other, so that retention deletes it as any
+// rotated file. Once nothing is left, the name is forgotten.
+func (d *Dir) closeIdle(e *journal.Entry, name string, family Family, l listing) (closed bool, err error) {
+	info, err := d.root.Lstat(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		d.forget(e, name, l)
+	}
+	if age := family.Options.MaxAge; err != nil || !info.Mode.IsRegular() || age == 0 || d.opts.Clock().Sub(info.ModTime) <= age {
+		return false, nil
+	}
+	if err := d.syncAll(); err != nil {
+		return false, err
+	}
+	if f := d.files[name]; f != nil {
+		f.close()
+		d.kept -= cap(f.lines)
+		delete(d.files, name)
+		family.Expired(name)
+	}
+	number, err := l.free(name, d.h.Base.NextGen(name), 1)
+	if err == nil {
+		err = d.root.Rename(name, layout.RotatedName(name, number))
+	}
+	if err != nil {
+		d.keeper.post(&job{path: name, err: err})
+		return false, nil
+	}
+	if st, known := d.h.Base.Files[name]; known {
+		e.Closed = append(e.Closed, st.Generation())
+	}
+	return true, d.root.Sync(path.Dir(name))
+}
+
+// forget takes a log that retention has deleted entirely out of the catalog, and removes the directories that it leaves empty.
+func (d *Dir) forget(e *journal.Entry, name string, l listing) {
+	s := d.h.Base
+	if files, err := l.rotated(name); err != nil || len(files) > 0 || s.Retired[name] == 0 || len(s.Generations(name)) > 0 || d.files[name] != nil {
+		return
+	}
+	e.Retired = append(e.Retired, journal.Retired{Path: name})
+	for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
+		if names, err := d.root.List(dir); err != nil || len(names) > 0 || d.root.Remove(dir) != nil {
+			return
+		}
+	}
+}

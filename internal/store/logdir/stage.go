@@ -1,0 +1,184 @@
+package logdir
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// A commit can be larger than FileOptions.Rotate. It is still one commit, and no file exceeds the limit:
+//
+//  1. what does not fit into the active file goes into hidden files, one for each further generation, and is synced
+//  2. the commit appends to the active file as any other does, names the hidden files, and is synced
+//  3. the files get their names, and an entry says so
+//
+// Before 2 is complete the hidden files count for nothing. After it, recovery repeats 3.
+
+const stagedMark = ".staged"
+
+func stagedName(st journal.File) string {
+	dir, base := path.Split(st.Path)
+	return dir + "." + layout.RotatedName(base, st.Gen) + stagedMark
+}
+
+// fitting returns how many bytes of whole records fit into a size; one record at least. Indented lines, the stack of a
+// text record, stay with the line above.
+func fitting(lines []byte, size int64) int {
+	if int64(len(lines)) <= size {
+		return len(lines)
+	}
+	boundary := func(at int) bool { return lines[at-1] == '\n' && lines[at] != ' ' }
+	for at := int(size); at > 0; at-- {
+		if boundary(at) {
+			return at
+		}
+	}
+	at := int(max(size, 1))
+	for at < len(lines) && !boundary(at) {
+		at++
+	}
+	return at
+}
+
+// stage is step 1, for the lines that the active file has no space for.
+func (f *File) stage(lines []byte, now time.Time) (staged []journal.File, err error) {
+	var parts [][]byte
+	for len(lines) > 0 {
+		n := fitting(lines, f.opts.Rotate)
+		parts, lines = append(parts, lines[:n]), lines[n:]
+	}
+	gen, err := f.dir.listing().free(f.path, f.st.Gen, len(parts))
+	if err != nil {
+		return nil, err
+	}
+	for i, part := range parts {
+		st := appended(journal.File{Path: f.path, Gen: gen + 1 + uint64(i)}, part)
+		st.Born = now.Unix()
+		staged = append(staged, st)
+	}
+	for i := 0; i < len(parts); i += syncAtOnce {
+		if err := f.writeStaged(staged[i:min(i+syncAtOnce, len(parts))], parts[i:]); err != nil {
+			return nil, fmt.Errorf("write log file: %w", err)
+		}
+	}
+	return staged, f.dir.root.Sync(path.Dir(f.path))
+}
+
+func (f *File) writeStaged(staged []journal.File, parts [][]byte) error {
+	var handles []filesystem.Handle
+	for i, st := range staged {
+		h, err := createLike(f.dir.root, stagedName(st), f.model)
+		if err != nil {
+			return err
+		}
+		defer h.Close()
+		if err := writeAll(h, parts[i]); err != nil {
+			return err
+		}
+		handles = append(handles, h)
+	}
+	return f.dir.syncFiles(handles)
+}
+
+// install does the renames of step 3, as far as they are not done, and returns the entry.
+func (d *Dir) install() (*journal.Entry, error) {
+	e := &journal.Entry{}
+	for _, name := range slices.Sorted(maps.Keys(d.h.Base.Staged)) {
+		staged := d.h.Base.Staged[name]
+		if err := d.renameStaged(name, staged); err != nil {
+			return nil, fmt.Errorf("rotate %s: %w", name, err)
+		}
+		info, err := d.root.Lstat(name)
+		if ignoreGone(err) != nil {
+			return nil, err
+		}
+		active := staged[len(staged)-1]
+		active.Inode = info.ID.Inode
+		e.Files = append(e.Files, active)
+		for _, st := range staged[:len(staged)-1] {
+			e.Closed = append(e.Closed, st.Generation())
+		}
+	}
+	return e, nil
+}
+
+func (d *Dir) renameStaged(name string, staged []journal.File) error {
+	active := stagedName(staged[len(staged)-1])
+	if _, err := d.root.Lstat(active); err != nil {
+		return ignoreGone(cmp.Or(ignoreGone(err), d.root.Sync(path.Dir(name)))) // all is renamed
+	}
+	info, err := d.root.Lstat(name)
+	if err == nil && info.Size > 0 {
+		full := layout.RotatedName(name, staged[0].Gen-1)
+		if _, err = d.root.Lstat(full); err == nil {
+			_, err = d.putAside(name) // somebody else wrote it after a crash
+		} else if ignoreGone(err) == nil {
+			err = d.root.Rename(name, full)
+		}
+	}
+	for _, st := range staged[:len(staged)-1] {
+		if ignoreGone(err) == nil {
+			err = d.root.Rename(stagedName(st), layout.RotatedName(name, st.Gen))
+		}
+	}
+	if err := cmp.Or(ignoreGone(err), d.root.Sync(path.Dir(name))); err != nil {
+		return err
+	}
+	if err := d.root.Rename(active, name); err != nil {
+		return err
+	}
+	return d.root.Sync(path.Dir(name))
+}
+
+// finishStaged is step 3 within a commit.
+func (d *Dir) finishStaged() error {
+	var files []*File
+	for _, f := range d.touched {
+		if len(d.h.Base.Staged[f.path]) > 0 {
+			f.close()
+			files = append(files, f)
+		}
+	}
+	e, err := d.install()
+	if err != nil {
+		return err
+	}
+	for _, st := range e.Files {
+		f := d.files[st.Path]
+		f.st = st
+		if err := f.open(0); ignoreGone(err) != nil {
+			return err
+		}
+	}
+	return d.begun(e, files)
+}
+
+// recoverStaged is step 3 after recovery. It also removes the hidden files of a commit that does not count.
+func (d *Dir) recoverStaged() error {
+	e, err := d.install()
+	if err != nil {
+		return err
+	}
+	d.h.Base.Apply(e)
+	dirs := map[string]bool{}
+	for _, name := range d.h.Base.Paths() {
+		dirs[path.Dir(name)] = true
+	}
+	for _, dir := range slices.Sorted(maps.Keys(dirs)) {
+		names, _ := d.root.List(dir) // what stays is removed at the next start
+		for _, name := range names {
+			if rotated, ok := strings.CutSuffix(name, stagedMark); ok && name[0] == '.' && layout.Reserved(rotated) {
+				_ = d.root.Remove(path.Join(dir, name))
+			}
+		}
+	}
+	return nil
+}
