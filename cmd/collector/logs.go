@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 
@@ -16,6 +17,8 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/problem"
 	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/query/aggregate"
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/consumer"
@@ -24,8 +27,9 @@ import (
 // logsFlags are what "logs" is asked for, as it was given.
 type logsFlags struct {
 	selection
-	follow, json bool
-	last, around int
+	follow, json, csv bool
+	columns           []string
+	last, around      int
 	logsSettings
 }
 
@@ -36,12 +40,13 @@ type logsSettings struct {
 
 func newLogsCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "logs [FILE]",
+		Use:   "logs [FILE...]",
 		Short: "Show the log: what was written, and what is being written",
 		Long: `Logs reads the JSON files of a log directory, rotated and compressed ones too. It
 needs no running collector, and does not slow one down. FILE is one of several
-JSON logs, such as logs/orders.jsonl; without it, app.jsonl is read. If a file is
-deleted before it is read, logs says so on standard error.
+JSON logs, such as logs/orders.jsonl; without it, app.jsonl is read. Several files or
+directories are merged by time, each run in order and each record once. Times are
+shown in UTC. Skipped lines and deleted files are reported on standard error.
 
 With --nats-url it shows records from any machine, while they are logged. Records
 that did not reach it, it counts on standard error. In stream delivery --since
@@ -50,8 +55,9 @@ shows older ones first, as far as the stream still has them.`,
   collector logs --level warn --since 10m
   collector logs --grep 'timeout|refused' -C 3 --worker w3
   collector logs --job last --where trial=17 --json | jq .msg
+  collector logs --where 'gain<=0' --csv --columns time,trial,gain
   collector logs --nats-url nats://logs.example.com --logger 'etl.*'`,
-		Args: cobra.MaximumNArgs(1),
+		Args: cobra.ArbitraryArgs,
 	}
 	var l logsFlags
 	fs := c.Flags()
@@ -60,56 +66,82 @@ shows older ones first, as far as the stream still has them.`,
 	l.selection.addFlags(fs)
 	fs.IntVarP(&l.around, "context", "C", 0, "show this `number` of records before and after each one, too")
 	fs.BoolVar(&l.json, "json", false, "write the records as they are")
+	fs.BoolVar(&l.csv, "csv", false, "write CSV with a header")
+	fs.StringArrayVar(&l.columns, "columns", nil, "the `fields` for --csv (default "+defaultColumns+")")
 	cli.AddSettings(fs, &l.logsSettings)
+	describeDirs(fs)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		out := newRecordOutput(c.OutOrStdout(), c.ErrOrStderr(), l.json)
 		return untilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
-			err := l.show(ctx, fs, args, out, c.ErrOrStderr())
-			return errors.Join(err, out.flush())
+			return errors.Join(l.show(ctx, fs, args, out), out.flush())
 		})
 	}
 	return c
 }
 
-func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, args []string, out *recordOutput, stderr io.Writer) error {
+const defaultColumns = "time,level,logger,worker,msg,error"
+
+// check reads the flags, and adds to wrong what is wrong with them.
+func (l *logsFlags) check(fs *pflag.FlagSet, wrong *problem.List) reader.Request {
+	req := l.request(wrong, time.Now())
+	if req.Last, req.Around = l.last, l.around; l.last < 0 || l.around < 0 {
+		wrong.Add("--tail, --context", fmt.Sprintf("%d, %d", l.last, l.around), "are numbers of records", "100")
+	}
+	if l.csv && l.columns == nil {
+		l.columns = []string{defaultColumns}
+	}
+	if l.columns = aggregate.SplitNames(l.columns); slices.Contains(l.columns, "") {
+		wrong.Add("--columns", "", "has an empty field name", "time,worker,gain")
+	}
+	if l.json && l.columns != nil {
+		wrong.Add("--json", "", "cannot be combined with --csv or --columns", "")
+	}
+	if until := req.Filter.Until; !until.IsZero() && until.Before(time.Now()) {
+		l.follow = false
+	}
+	switch {
+	case l.last != 0:
+	case fs.Changed("tail"):
+		req.Last = -1
+	case l.follow && req.Filter.Since.IsZero() && req.Job == "":
+		req.Last = 10
+	}
+	return req
+}
+
+func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string, out *recordOutput) error {
 	l.Dir = "logs"
 	loaded := settings.Load(settings.Source{Flag: cli.Given(fs)}, &l.logsSettings)
 	var wrong problem.List
-	q := l.query(&wrong, time.Now())
-	q.Last, q.Around = l.last, l.around
-	if q.Last < 0 || q.Around < 0 {
-		wrong.Add("--tail, --context", fmt.Sprintf("%d, %d", q.Last, q.Around), "are numbers of records", "100")
+	req, named := l.check(fs, &wrong), len(files) > 0 || fs.Changed("dir")
+	if len(files) == 0 {
+		files = logDirs(fs, l.Dir)
 	}
-	path, missing := "", error(nil)
-	if len(args) > 0 {
-		path = args[0]
-	} else {
-		path, missing = reader.Find(l.Dir)
-	}
-	if fs.Changed("nats-url") || errors.Is(missing, reader.ErrNoLog) && l.Consumer.NATS.URL != "" && !fs.Changed("dir") {
-		l.overNATS(&wrong, q)
+	log, missing := reader.Open(files...)
+	if fs.Changed("nats-url") || errors.Is(missing, reader.ErrNoLog) && l.Consumer.NATS.URL != "" && !named {
+		l.overNATS(&wrong, req.Filter)
 		if err := loaded.Check(wrong.Err(), l.Consumer.Validate()); err != nil {
 			return err
 		}
-		l.Consumer.Diagnostics = slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
-		return showNATS(ctx, l.Consumer, q.Grep, out, stderr)
+		l.Consumer.Diagnostics = slog.New(slog.NewTextHandler(out.stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
+		out.useCSV(l.columns)
+		return showNATS(ctx, l.Consumer, filter.NewMatcher(req.Filter), out)
 	}
 	if err := loaded.Check(wrong.Err()); err != nil {
 		return err
-	}
-	if missing != nil {
+	} else if missing != nil {
 		return missing
 	}
-	if q.Last == 0 && fs.Changed("tail") {
-		q.Last = -1
+	printNotes(out.stderr, log.Caveats()...)
+	if out.useCSV(l.columns); l.follow {
+		return log.Follow(ctx, req, out.found, out.flush)
 	}
-	if !l.follow || !q.Until.IsZero() && q.Until.Before(time.Now()) {
-		return reader.Read(ctx, path, q, out.found)
+	if err := log.Read(ctx, req, out.found); err != nil || !fs.Changed("columns") {
+		return err
 	}
-	if q.Last == 0 && q.Since.IsZero() && !q.LastJob {
-		q.Last = 10
-	}
-	return reader.Follow(ctx, path, q, out.found, out.flush)
+	notes, err := log.Explain(ctx, filter.NewHints(nil, out.emptyColumns()...))
+	defer printNotes(out.stderr, notes...)
+	return errors.Join(err, out.flush())
 }
 
 // untilInterrupted calls do until it returns, or the program is interrupted, or nobody reads its output any more. The last two

@@ -4,25 +4,23 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"regexp"
 
 	"github.com/logbraid/logbraid/internal/admin/problem"
-	"github.com/logbraid/logbraid/internal/store/reader"
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
 
 // overNATS has the consumer ask for what the query says, and adds to wrong what only the log files can answer.
-func (l *logsFlags) overNATS(wrong *problem.List, q reader.Query) {
+func (l *logsFlags) overNATS(wrong *problem.List, q filter.Filter) {
 	c := &l.Consumer
 	c.NATS.Name = "logbraid logs"
-	c.Filter, c.Fields = q.Filter, q.Fields
+	c.Filter = q.Filter
 	if c.Delivery == "stream" {
 		c.Since = q.Since
-	} else if l.since != "" {
-		wrong.Add("--since", l.since, "in direct delivery nothing is stored", "--delivery stream --since "+l.since)
+	} else if l.spec.Since != "" {
+		wrong.Add("--since", l.spec.Since, "in direct delivery nothing is stored", "--delivery stream --since "+l.spec.Since)
 	}
-	for flag, given := range map[string]bool{"--tail": l.last > 0, "--until": l.until != "", "--job": l.job != "", "--context": l.around > 0, "--run": l.run != ""} {
+	for flag, given := range map[string]bool{"--tail": l.last > 0, "--until": l.spec.Until != "", "--job": l.job != "", "--context": l.around > 0} {
 		if given {
 			wrong.Add(flag, "", "only works on the log files, not over NATS", "--dir logs")
 		}
@@ -30,8 +28,8 @@ func (l *logsFlags) overNATS(wrong *problem.List, q reader.Query) {
 }
 
 // showNATS writes the records that are published, and says what is missing.
-func showNATS(ctx context.Context, cfg consumer.Config, grep *regexp.Regexp, out *recordOutput, stderr io.Writer) error {
-	say := func(format string, args ...any) { fmt.Fprintf(stderr, "collector: "+format+"\n", args...) }
+func showNATS(ctx context.Context, cfg consumer.Config, wanted *filter.Matcher, out *recordOutput) error {
+	say := func(format string, args ...any) { fmt.Fprintf(out.stderr, "collector: "+format+"\n", args...) }
 	c, err := consumer.Start(ctx, cfg)
 	if err != nil {
 		return err
@@ -41,8 +39,9 @@ func showNATS(ctx context.Context, cfg consumer.Config, grep *regexp.Regexp, out
 	for rec, err := range c.Records(ctx) {
 		var gap *consumer.Gap
 		switch {
+		case err == nil && !wanted.Match(rec.Line):
 		case err == nil:
-			if err := errors.Join(out.record(rec.Line, grep), out.flush()); err != nil {
+			if err := errors.Join(out.record(rec.Line), out.flush()); err != nil {
 				return err
 			}
 		case errors.As(err, &gap):

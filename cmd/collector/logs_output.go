@@ -2,17 +2,16 @@ package main
 
 import (
 	"bufio"
-	"bytes"
 	"fmt"
 	"hash/fnv"
 	"io"
 	"os"
-	"regexp"
 
 	"golang.org/x/term"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/store/reader"
+	"github.com/logbraid/logbraid/internal/ui/table"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -24,6 +23,11 @@ type recordOutput struct {
 	json     bool
 	color    bool
 	text     []byte // of one record
+
+	// Of CSV.
+	columns []string
+	cells   [][]byte
+	filled  []bool
 }
 
 func newRecordOutput(w, stderr io.Writer, json bool) *recordOutput {
@@ -48,21 +52,37 @@ func (o *recordOutput) found(f reader.Found) error {
 		defer fmt.Fprintln(o.stderr, "collector:", f.Missed)
 		return o.flush()
 	}
-	if f.Apart && !o.json {
+	if f.Apart && !o.json && o.columns == nil {
 		o.w.WriteString("--\n")
 	}
-	return o.record(f.Line, nil)
+	return o.record(f.Line)
 }
 
-// record writes a record if its text matches.
-func (o *recordOutput) record(line []byte, grep *regexp.Regexp) error {
-	if grep != nil {
-		o.text = record.AppendText(o.text[:0], line, record.TextOptions{})
-		if !grep.Match(bytes.TrimSuffix(o.text, []byte("\n"))) {
-			return nil
+// useCSV has records written as CSV with these columns, if there are any, and writes the header.
+func (o *recordOutput) useCSV(columns []string) {
+	if o.columns, o.cells, o.filled = columns, make([][]byte, len(columns)), make([]bool, len(columns)); columns != nil {
+		o.w.Write(table.AppendCSVHeader(nil, columns))
+	}
+}
+
+// emptyColumns returns those that no record had.
+func (o *recordOutput) emptyColumns() (names []string) {
+	for i, name := range o.columns {
+		if !o.filled[i] {
+			names = append(names, name)
 		}
 	}
-	if o.json {
+	return names
+}
+
+func (o *recordOutput) record(line []byte) error {
+	if o.columns != nil {
+		jsonline.LookupAll(line, o.columns, o.cells)
+		for i, cell := range o.cells {
+			o.filled[i] = o.filled[i] || cell != nil
+		}
+		o.text = table.AppendCSV(o.text[:0], o.cells, o.terminal)
+	} else if o.json {
 		o.text = append(append(o.text[:0], line...), '\n')
 	} else {
 		options := record.TextOptions{Color: o.color, Stack: true}

@@ -245,8 +245,8 @@ func TestLogsOfStreamSince(t *testing.T) {
 
 func TestLogsUsage(t *testing.T) {
 	code, stdout, stderr := runProgram(t, t.TempDir(), []string{"NATS_URL=http://h"}, "logs",
-		"--level", "loud", "--logger", "a,,b", "--where", "x", "--grep", "(", "--since", "yesterday")
-	for _, want := range []string{"--level=\"loud\"", "--logger=\"a,,b\"", "--where=\"x\"", "--grep=\"(\"", "--since=\"yesterday\"", "NATS_URL="} {
+		"--level", "loud", "--logger", "a,,b", "--where", "x", "--grep", "(", "--since", "someday")
+	for _, want := range []string{"--level=\"loud\"", "--logger=\"a,,b\"", "--where=\"x\"", "--grep=\"(\"", "--since=\"someday\"", "NATS_URL="} {
 		if !strings.Contains(stderr, want) {
 			t.Errorf("%s is not told", want)
 		}
@@ -273,7 +273,7 @@ func TestWorkerColors(t *testing.T) {
 	for i := range 4 {
 		worker := fmt.Sprint("w", i%2)
 		line := fmt.Sprintf(`{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl","msg":"m%d","app":"etl","worker":"%s","run":"r","seq":1}`, i, worker)
-		if err := o.record([]byte(line), nil); err != nil {
+		if err := o.record([]byte(line)); err != nil {
 			t.Error(err)
 		}
 	}
@@ -364,17 +364,5 @@ func TestLogsFollowOverKills(t *testing.T) {
 	}
 	if p.Stderr() != "" {
 		t.Error(p.Stderr())
-	}
-}
-
-func TestParseTime(t *testing.T) {
-	now := time.Date(2026, 12, 10, 12, 0, 0, 0, time.Local)
-	for text, want := range map[string]string{
-		"15m": "2026-12-10 11:45:00", "2d": "2026-12-08 12:00:00", "2026-11-22": "2026-11-22 00:00:00",
-		"10:30": "2026-12-10 10:30:00", "13:00": "2026-12-09 13:00:00", "2": "", "-1h": "",
-	} {
-		if got, ok := parseTime(text, now); ok != (want != "") || ok && got.Format(time.DateTime) != want {
-			t.Errorf("%s: %v, %v; want %q", text, got, ok, want)
-		}
 	}
 }

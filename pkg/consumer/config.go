@@ -11,12 +11,27 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/settings"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Config says what to read. The zero value works: everything, from now on, in direct delivery.
 type Config struct {
+	// Dir reads the committed records of a log directory, or of one JSON file in it, from the oldest on. That works beside
+	// and after any master or collector, and needs no server and no credentials: NATS, Prefix, Buffer, Delivery and Stream
+	// are not used. "" reads over NATS.
+	Dir string
+	// Follow waits at the end of Dir for more records, across rotations and restarts, and for a log that does not exist
+	// yet. Without it the loop ends there. A consumer over NATS always follows.
+	Follow bool
+	// Job limits Dir to one job: "last", "previous", or a number or ID from "collector jobs"; "" means all. A consumer
+	// that follows or resumes goes on from "last" into later jobs.
+	Job string
+	// StateDir is where a Durable consumer of Dir keeps its checkpoint; "" means in the log directory. Set it where that
+	// is read-only, or belongs to another user.
+	StateDir string
+
 	// NATS says where the server is; the zero value means nats://127.0.0.1:4222. The consumer has a connection of its own: one that is slow is cut off
 	// by the server, and nothing else must be on it.
 	NATS natsserver.Config
@@ -31,6 +46,8 @@ type Config struct {
 	// Fields are keys and the values that they must have: a string's text, or any other value's JSON. Numbers
 	// are compared as numbers. Dots lead into objects, as in [record.Record.Get].
 	Fields map[string]string
+	// Where are conditions that must all hold, as the commands' --where takes them: "gain<=0", "request.status>=500".
+	Where []string
 
 	// Group shares the work among all consumers that name the same group: each message goes to one of them. A
 	// member cannot know what is missing, so it is told no gap between batches; a batch that is sent
@@ -48,15 +65,15 @@ type Config struct {
 	Delivery string `envconfig:"LOGBRAID_DELIVERY"`
 	// Stream is the stream to read, in stream delivery; "" means LOGS.
 	Stream string `envconfig:"LOGBRAID_STREAM"`
-	// Since begins with the records at that time, by their own clocks; it finds them as long as these are no
-	// more than a minute ahead of the server's. time.Unix(0, 0) is everything that there is. Stream delivery
-	// only, as what follows.
+	// Since yields only the records from that time on, by their own clocks. It needs Dir or stream delivery. In a stream it
+	// finds them as long as those clocks are no more than a minute ahead of the server's, and time.Unix(0, 0) is everything.
 	Since time.Time
-	// Durable has the server keep the place under this name: reading goes on where it stopped, at the first
-	// message of which not every record had been taken out of the iterator, so that records may come
-	// again after the end of a process. One process at a time may use a name. Since then
-	// counts for the first time only. What the stream removes while nobody reads is not told: the
-	// server moves the place along.
+	// Durable keeps a checkpoint under this name, so that the next consumer resumes where this one stopped. It needs Dir or
+	// stream delivery. One process at a time may use a name, and Since says where to begin only the first time.
+	//
+	// Delivery is at least once. With Dir the checkpoint is saved every second and when a loop ends, so only a crash repeats
+	// records. In a stream reading resumes at the first message that was not finished, and the collector keeps messages
+	// until they are read. What is deleted before it is read comes as a Gap.
 	Durable string
 
 	// Diagnostics takes what is said about the connection; nil: nobody is told.
@@ -103,12 +120,23 @@ func (c Config) problems() problem.List {
 			l.Add(n.name, n.value, "is no name: letters, digits, - and _", "errors")
 		}
 	}
-	if c.Delivery != "stream" {
+	for _, text := range c.Where {
+		if _, err := filter.ParseCondition(text); err != nil {
+			l.Add("Where", text, err.Error(), "gain<=0")
+		}
+	}
+	if c.Dir != "" && c.Group != "" {
+		l.Add("Group", c.Group, "needs NATS: leave out Dir", "")
+	}
+	if c.Dir == "" && c.Job+c.StateDir != "" {
+		l.Add("Dir", "", "must be set for Job and StateDir", "logs")
+	}
+	if c.Delivery != "stream" && c.Dir == "" {
 		switch {
 		case !c.Since.IsZero():
-			l.Add("Since", "", "needs stream delivery: in direct delivery nothing is stored", "")
+			l.Add("Since", "", "needs stream delivery or Dir: in direct delivery NATS stores nothing", "")
 		case c.Durable != "":
-			l.Add("Durable", c.Durable, "needs stream delivery: in direct delivery nothing is stored", "")
+			l.Add("Durable", c.Durable, "needs stream delivery or Dir: in direct delivery NATS stores nothing", "")
 		}
 	}
 	if c.Group != "" && c.Durable != "" {

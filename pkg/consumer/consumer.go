@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -26,22 +27,31 @@ type source interface {
 // A Consumer reads records. Its methods are safe for concurrent use, but one loop over Records at a
 // time is possible.
 type Consumer struct {
-	source source
+	source source     // over NATS
+	dir    *dirReader // or from files
 	closed atomic.Bool
 	busy   atomic.Bool
 
 	// Owned by the loop under way.
-	match matcher
+	match *filter.Matcher
 	now   part // what is left of the current part
 }
 
 // Start connects, and returns when everything that is published from then on, or that the stream
 // holds, will arrive. It waits for the server, and for the stream, as long as ctx lets it; ctx ends
-// only the waiting. If the configuration is wrong, the error lists everything that is.
+// only the waiting. If the configuration is wrong, the error lists everything that is. With
+// Config.Dir it does not wait.
 func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	cfg = cfg.withDefaults()
 	if err := cfg.problems().Err(); err != nil {
 		return nil, err
+	}
+	if cfg.Dir != "" {
+		d, err := newDirReader(cfg)
+		if err != nil {
+			return nil, err
+		}
+		return &Consumer{dir: d}, nil
 	}
 	open := newDirect
 	if cfg.Delivery == "stream" {
@@ -54,7 +64,8 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	return &Consumer{source: s, match: newMatcher(cfg)}, nil
 }
 
-// Records yields the records as they come, until ctx ends. An error comes with an empty record: a
+// Records yields the records as they come, until ctx ends, or the end of a directory that is not followed.
+// An error comes with an empty record: a
 // *[Gap] tells what is missing, and the loop goes on; any other error is the last thing yielded.
 // So "continue" is right after each. A loop that was left can be taken up by another call, at the
 // next record.
@@ -69,6 +80,10 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 			yield(record.Record{}, errClosed)
 			return
 		}
+		if c.dir != nil {
+			c.dir.records(ctx, yield)
+			return
+		}
 		for {
 			for c.now.gap == nil && len(c.now.lines) > 0 {
 				if ctx.Err() != nil || c.closed.Load() {
@@ -81,14 +96,12 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 					}
 					continue
 				}
-				if !c.match.line(line) {
+				if !c.match.Match(line) {
 					continue
 				}
 				rec, err := record.Parse(line)
 				if err != nil {
 					err = &Gap{Identity: c.now.from.id, Err: err}
-				} else if !c.match.record(rec) {
-					continue
 				}
 				if !yield(rec, err) {
 					return
@@ -126,9 +139,13 @@ func (c *Consumer) line() ([]byte, *Gap) {
 }
 
 // Close ends the loop and the connection. It is idempotent. A durable consumer gives back the
-// message of which not every record was taken.
+// message of which not every record was taken, or saves its checkpoint in a directory.
 func (c *Consumer) Close() error {
-	if c.closed.CompareAndSwap(false, true) {
+	switch {
+	case !c.closed.CompareAndSwap(false, true):
+	case c.dir != nil:
+		return c.dir.close()
+	default:
 		c.source.close()
 	}
 	return nil

@@ -1,9 +1,7 @@
-// Package consumer reads the log while it is written, for analytics, alerts and the like: a loop
-// over records, which also tells what is missing.
+// Package consumer reads the log from a program, for analytics, alerts and the like: a loop
+// over records, which also reports what is missing. It reads a log directory, or over NATS.
 //
-//	cfg, err := consumer.ConfigFromEnv(nil)
-//	...
-//	c, err := consumer.Start(ctx, cfg)
+//	c, err := consumer.Start(ctx, consumer.Config{Dir: "logs", Follow: true})
 //	...
 //	defer c.Close()
 //	for rec, err := range c.Records(ctx) {
@@ -16,7 +14,7 @@
 //	}
 //
 // A consumer stands beside the collector and never in its way. It acknowledges nothing to a
-// worker. When it is slow, records are left out for it alone, and counted.
+// worker. When it is slow in direct delivery, records are left out for it alone, and counted.
 //
 // # What arrives
 //
@@ -27,7 +25,7 @@
 //
 // There is no order between runs; rec.Time is what each worker's clock said.
 //
-// By default a consumer sees what is published while it is connected. If the log is delivered
+// Without Config.Dir a consumer sees what is published while it is connected. If the log is delivered
 // through a stream, set Config.Delivery: then it can begin in the past, or where another process of
 // its name stopped.
 package consumer

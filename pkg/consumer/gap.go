@@ -11,6 +11,9 @@ import (
 //
 // It counts seqs: how many of them the filter would have let through is not known, except where
 // this consumer itself was too slow.
+//
+// For a directory, Missed records were in files that are deleted or damaged by now, and Dropped are all that were never
+// written there.
 type Gap struct {
 	record.Identity        // whose records; no Run for foreign ones, which have no seqs; empty if not known
 	First, Last     uint64 // the seqs among which they are

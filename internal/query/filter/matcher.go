@@ -115,8 +115,8 @@ func (m *Matcher) matchFields(line []byte) bool {
 	return misfit < 0
 }
 
-// matchText tries each form in which people see a record: the lines that "logs" shows, the one line of a text file, and that
-// with quotes as they were logged.
+// matchText tries each form in which people see a record: the lines that "logs" shows, those as one line, that with quotes as
+// they were logged, and the stored message, of which the text may leave out a part.
 func (m *Matcher) matchText(line []byte) bool {
 	if m.grep == nil {
 		return true
@@ -132,7 +132,17 @@ func (m *Matcher) matchText(line []byte) bool {
 		m.text = record.AppendText(m.text[:0], line, record.TextOptions{})
 	}
 	flat, quote := m.text[:len(m.text)-1], []byte(`\"`)
-	return lines > 1 && m.grep.match(flat) || bytes.Contains(flat, quote) && m.grep.match(bytes.ReplaceAll(flat, quote, quote[1:]))
+	if lines > 1 && m.grep.match(flat) || bytes.Contains(flat, quote) && m.grep.match(bytes.ReplaceAll(flat, quote, quote[1:])) {
+		return true
+	}
+	head, _ := jsonline.ScanHead(line)
+	fields := jsonline.Scanner{B: line, At: head.Rest, N: 1}
+	_, msg, ok := fields.Next()
+	if !ok || msg[0] != '"' {
+		return false
+	}
+	msg = jsonline.Unescape(msg[1 : len(msg)-1])
+	return (m.grep.anchors || !bytes.Contains(flat, msg)) && m.grep.match(msg)
 }
 
 // Misfits says how many records the matchers of one filter left out because a field could not be ordered against a value.

@@ -242,13 +242,13 @@ func TestLightLeavesOut(t *testing.T) {
 		large(1)
 		l.write(2)
 		l.follow(Query{Light: true, Last: 10})
-		l.want(missed, 2)
+		l.want(missed, 2, missed) // the last counts the lines of holes
 		l.rotate(1)
 		large(3)
 		l.rotate(2)
 		large(4)
 		l.write(5)
-		l.want(missed, missed, 5)
+		l.want(missed, missed, 5, missed)
 	})
 }
 

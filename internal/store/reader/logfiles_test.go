@@ -107,7 +107,6 @@ func TestRead(t *testing.T) {
 		"another logger":    {Query{Filter: record.Filter{Loggers: []string{"web"}}}, nil},
 		"another worker":    {Query{Filter: record.Filter{Workers: []string{"w2"}}}, nil},
 		"run":               {Query{Run: "RUN0000w1", Last: 1}, []int{30}},
-		"no start found":    {Query{LastJob: true}, upTo(1, 30)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got []int
@@ -259,33 +258,4 @@ func TestFind(t *testing.T) {
 			t.Errorf("%v: %s, %v", tt.files, path, err)
 		}
 	}
-}
-
-// The sieve must let pass each record that an expression matches, or that has a field.
-func FuzzSieve(f *testing.F) {
-	f.Add(`timeout|refused`, "connect: timeout after 5 s")
-	f.Add(`(bell|x1bell)+ x`, "\x1bell x")
-	f.Add(`\\u202eff`, "\u202eff")
-	f.Add(`12345(6|7)`, "\x7f123456")
-	f.Add(`a.*[bc]long{2,}`, "a blongg")
-	f.Add(`(?i)01.000000z info .*ÄRGER n=1`, "ärger")
-	f.Add(`INFO .*BTC-USD "缺少"`, `BTC-USD "缺少"`)
-	f.Add(`x`, `: "x`)
-	f.Fuzz(func(t *testing.T, expression, msg string) {
-		l := []byte(strings.TrimSuffix(line("w1", 1, record.Info, msg), "\n"))
-		r, _ := record.Parse(l)
-		if s := newSieve(Query{Fields: map[string]string{"msg": r.Msg, "n": "1.0"}}); !s.passes(l) {
-			t.Errorf("the fields of %s are not found", l)
-		}
-		re, err := regexp.Compile(expression)
-		if err != nil || strings.ContainsAny(msg, "\u017f\u212a") { // these count as s and k in another case
-			return
-		}
-		// An escape in the text, such as \u202e, is found only together with its backslash.
-		if text := r.String(); re.MatchString(text) && (!strings.Contains(text, `\`) || strings.Contains(expression, `\\`)) {
-			if s := newSieve(Query{Grep: re}); !s.passes(l) {
-				t.Errorf("%q matches %s, which lacks %q", expression, text, s.words)
-			}
-		}
-	})
 }

@@ -3,6 +3,8 @@ package reader
 import (
 	"context"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // Follow reads in turns. It pauses after a turn if it is Light, or if the log has grown more than twice as fast as it could read.
@@ -28,15 +30,15 @@ func (t turn) over() bool { return !time.Now().Before(t.end) }
 
 func (r *reader) beginTurn() {
 	length := fullTurn
-	if r.show.Light {
+	if r.Light {
 		length = lightTurn
 	}
-	r.turn = turn{end: time.Now().Add(length), read: r.read, size: part{path: r.path}.size()}
+	r.turn = turn{end: time.Now().Add(length), read: r.read, size: part{layout.File{Path: r.source.Path}}.size()}
 }
 
-func (r *reader) nextTurn(ctx context.Context) error {
-	if r.show.Light {
-		return r.pause(ctx, pollEvery)
+func (r *reader) nextTurn() error {
+	if r.Light {
+		return r.pause(pollEvery)
 	}
 	last := r.turn
 	r.beginTurn()
@@ -45,16 +47,22 @@ func (r *reader) nextTurn(ctx context.Context) error {
 		grown = r.turn.size // at least: it was rotated
 	}
 	if grown > 2*(r.read-last.read) {
-		return r.pause(ctx, stepBack)
+		return r.pause(stepBack)
 	}
 	return nil
 }
 
-func (r *reader) pause(ctx context.Context, d time.Duration) error {
-	if err := r.idle(); err != nil {
+func (r *reader) pause(d time.Duration) error {
+	notes := r.skipped.notes()
+	*r.skipped = skipped{}
+	if err := showNotes(r.show, notes); err != nil {
 		return err
 	}
 	defer r.beginTurn()
+	return r.wait(d)
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()

@@ -4,24 +4,28 @@ import (
 	"bytes"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
 // A Found is a record that was asked for, or one that stands around it.
 type Found struct {
 	Line  []byte // without its newline; valid during the call only
 	Match bool   // false: it only stands around a match
-	Apart bool   // records lie between this one and the one shown before it; of a Query with Around
+	Apart bool   // records lie between this one and the one shown before it; of a Request with Around
+	At    Cursor // behind it; of a Request with Committed
 
-	// Missed says, in words for people, that records were left out here. There is no Line then.
+	// Missed says, in words for people, that records were left out here, or why none matched. There is no Line then.
 	Missed string
 }
 
 // A shower goes through lines and shows those that are asked for, with those around them.
 type shower struct {
-	*matcher
-	show func(Found) error
-	seen *seen // nil: no line can come twice
-	skip int   // matches not to show
+	Request
+	output
+	matcher *filter.Matcher
+	seen    *seen  // nil: no line can come twice
+	at      Cursor // behind the current line
+	skip    int    // matches not to show
 
 	before [][]byte // the last lines that were not shown, at most Around
 	after  int      // lines still to show behind a match
@@ -29,27 +33,61 @@ type shower struct {
 	any    bool     // something was shown
 }
 
-func newShower(q Query, show func(Found) error) *shower {
-	return &shower{matcher: newMatcher(q), show: show}
+func newShower(req Request, out output) *shower {
+	s := &shower{Request: req, output: out, matcher: filter.NewMatcher(req.Filter)}
+	if out.wait != nil && !req.Committed {
+		s.seen = newSeen(maxFollowed)
+	}
+	return s
+}
+
+func showNotes(show func(Found) error, notes []string) error {
+	for _, note := range notes {
+		if err := show(Found{Missed: note}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *shower) matches(line []byte) bool {
+	if s.ref.Seq > 0 {
+		if seq, _, _ := jsonline.ScanSeq(line); seq != s.ref.Seq {
+			return false
+		}
+	}
+	return s.matcher.Match(line)
+}
+
+// valid checks the middle of a line that is about to be shown: a torn line and the next begin and end like one record.
+func (s *shower) valid(line []byte) bool {
+	if s.unchecked || s.Light || jsonline.ScanObject(line, func(_, _ []byte) {}) {
+		return true
+	}
+	s.skipped.invalid++
+	return false
 }
 
 func (s *shower) missed(what string) error { return s.show(Found{Missed: what}) }
 
 func (s *shower) line(line []byte) error {
 	if s.Around == 0 {
-		if !s.match(line) || !s.seen.add(line) {
+		if !s.matches(line) || !s.valid(line) || !s.seen.add(line) {
 			return nil
 		}
 		if s.skip > 0 {
 			s.skip--
 			return nil
 		}
-		return s.show(Found{Line: line, Match: true})
+		return s.show(Found{Line: line, Match: true, At: s.at})
 	}
-	if !s.inRange(line) || !s.seen.add(line) {
+	if !s.matcher.InScope(line) || !s.seen.add(line) {
 		return nil
 	}
-	match := s.wanted(line)
+	match := s.matches(line)
+	if match && !s.valid(line) {
+		return nil
+	}
 	if match && s.skip > 0 {
 		s.skip--
 		match = false
@@ -78,40 +116,10 @@ func (s *shower) line(line []byte) error {
 }
 
 func (s *shower) put(line []byte, match bool) error {
+	if !match && !s.valid(line) {
+		return nil
+	}
 	f := Found{Line: line, Match: match, Apart: s.apart && s.any}
 	s.apart, s.any = false, true
 	return s.show(f)
-}
-
-// seen knows how far each run was read: its records stand in the log in order.
-type seen struct {
-	runs, before map[string]*uint64
-	tail         jsonline.TailScanner
-}
-
-func newSeen() *seen { return &seen{runs: map[string]*uint64{}} }
-
-// maxSeen is how many runs are known, at least: more than write at the same time.
-const maxSeen = 100_000
-
-// add reports whether a line is new.
-func (s *seen) add(line []byte) bool {
-	if s == nil || !s.tail.Scan(line) {
-		return true
-	}
-	last := s.runs[string(s.tail.Run)]
-	if last == nil {
-		if last = s.before[string(s.tail.Run)]; last == nil {
-			last = new(uint64)
-		}
-		if len(s.runs) >= maxSeen {
-			s.runs, s.before = map[string]*uint64{}, s.runs
-		}
-		s.runs[string(s.tail.Run)] = last
-	}
-	if s.tail.Seq <= *last {
-		return false
-	}
-	*last = s.tail.Seq
-	return true
 }

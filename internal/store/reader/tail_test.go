@@ -6,12 +6,12 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // drain reads all that is committed.
-func drain(t *testing.T, tail *Tail, committed logdir.Place) (got []int) {
+func drain(t *testing.T, tail *Tail, committed layout.Place) (got []int) {
 	t.Helper()
 	for {
 		text, err := tail.Next(t.Context(), committed)
@@ -30,8 +30,8 @@ func drain(t *testing.T, tail *Tail, committed logdir.Place) (got []int) {
 // A Tail goes on where another one has ended, be it in a compressed file, and says which files it never saw.
 func TestTailGoesOn(t *testing.T) {
 	const count = 30
-	end := func(n int) logdir.Place { // behind record n
-		p := logdir.Place{Generation: uint64(1 + (n-1)/10)}
+	end := func(n int) layout.Place { // behind record n
+		p := layout.Place{Generation: uint64(1 + (n-1)/10)}
 		for i := n - (n-1)%10; i <= n; i++ {
 			level, msg := record.Info, "row loaded"
 			if i%10 == 0 {
@@ -42,7 +42,7 @@ func TestTailGoesOn(t *testing.T) {
 		return p
 	}
 	for _, after := range []int{0, 5, 10, 15, 25, 30} {
-		var from logdir.Place
+		var from layout.Place
 		if after > 0 {
 			from = end(after)
 		}
@@ -70,15 +70,15 @@ func TestTailGoesOn(t *testing.T) {
 func TestTailReadsWhatIsCommitted(t *testing.T) {
 	path := t.TempDir() + "/app.jsonl"
 	text := ""
-	write := func(n int) logdir.Place {
+	write := func(n int) layout.Place {
 		t.Helper()
 		text += line("w1", n, record.Info, "")
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		return logdir.Place{Generation: 1, Offset: int64(len(text))}
+		return layout.Place{Generation: 1, Offset: int64(len(text))}
 	}
-	tail := NewTail(path, record.Filter{}, logdir.Place{})
+	tail := NewTail(path, record.Filter{}, layout.Place{})
 	defer tail.Close()
 	first := write(1)
 	before := text

@@ -1,0 +1,92 @@
+package aggregate
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/store/reader"
+)
+
+// A Field is a key that records have.
+type Field struct {
+	Name     string            `json:"name"`     // with dots where it is nested
+	Types    []string          `json:"types"`    // JSON's names, in the order in which they first occur
+	Count    uint64            `json:"count"`    // records that have it
+	Examples []json.RawMessage `json:"examples"` // its first different values; a long one is cut, as a string
+}
+
+const (
+	maxFields     = 10_000
+	maxNameLength = 1024
+	maxExamples   = 3
+	exampleLength = 60
+)
+
+// Fields lists the fields of the records that req selects, the most frequent first. The notes say what was left out.
+func Fields(ctx context.Context, log *reader.Log, req reader.Request) (fields []Field, notes []string, err error) {
+	fields = []Field{}
+	index, prefix, unlisted := map[string]int{}, make([]byte, 0, maxNameLength), uint64(0)
+	visit := func(name, value []byte) {
+		i, known := index[string(name)]
+		if !known {
+			if i = len(fields); i == maxFields || len(name) > maxNameLength {
+				unlisted++
+				return
+			}
+			index[string(name)], fields = i, append(fields, Field{Name: string(name)})
+		}
+		fields[i].add(value)
+	}
+	req.Unordered = true
+	err = log.Read(ctx, req, func(f reader.Found) error {
+		if f.Missed != "" {
+			notes = append(notes, f.Missed)
+		}
+		jsonline.Walk(f.Line, prefix, visit)
+		return nil
+	})
+	if unlisted > 0 {
+		notes = append(notes, fmt.Sprintf("the list is limited to %d fields with names of up to %d bytes; %s values of others were left out",
+			maxFields, maxNameLength, text.Count(unlisted)))
+	}
+	slices.SortStableFunc(fields, func(a, b Field) int { return cmp.Compare(b.Count, a.Count) })
+	return fields, notes, err
+}
+
+func (f *Field) add(value []byte) {
+	f.Count++
+	if kind := typeOf(value); !slices.Contains(f.Types, kind) {
+		f.Types = append(f.Types, kind)
+	}
+	switch {
+	case len(f.Examples) == maxExamples:
+	case len(value) > exampleLength:
+		if f.Examples == nil {
+			f.Examples = append(f.Examples, jsonline.AppendString(nil, text.Clip(jsonline.Text(value), exampleLength)))
+		}
+	case !slices.ContainsFunc(f.Examples, func(e json.RawMessage) bool { return bytes.Equal(e, value) }):
+		f.Examples = append(f.Examples, bytes.Clone(value))
+	}
+}
+
+func typeOf(value []byte) string {
+	switch value[0] {
+	case '"':
+		return "string"
+	case 't', 'f':
+		return "boolean"
+	case '{':
+		return "object"
+	case '[':
+		return "array"
+	case 'n':
+		return null
+	}
+	return "number"
+}

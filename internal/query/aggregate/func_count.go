@@ -1,0 +1,34 @@
+package aggregate
+
+import (
+	"encoding/json"
+	"hash/maphash"
+	"strconv"
+)
+
+type count struct{ n uint64 }
+
+func (c *count) add(*value)              { c.n++ }
+func (c *count) result() json.RawMessage { return strconv.AppendUint(nil, c.n, 10) }
+
+// distinct counts different values.
+type distinct struct {
+	count
+	seen *valueSet
+}
+
+// A valueSet serves all groups of a query, so that one limit covers them. It keeps 64-bit hashes: among five million values,
+// two collide in less than one query in a million.
+type valueSet struct {
+	seed   maphash.Seed
+	hashes map[uint64]struct{}
+	normal []byte
+}
+
+func (d *distinct) add(v *value) {
+	s := d.seen
+	s.normal = appendNormal(s.normal[:0], v.raw)
+	before := len(s.hashes)
+	s.hashes[maphash.Bytes(s.seed, s.normal)^maphash.Comparable(s.seed, d)] = struct{}{}
+	d.n += uint64(len(s.hashes) - before)
+}

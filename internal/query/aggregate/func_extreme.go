@@ -1,0 +1,26 @@
+package aggregate
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+)
+
+// extreme is min or max. The result is the value as it was logged.
+type extreme struct {
+	sign   int // -1 for min
+	number float64
+	raw    []byte
+}
+
+func (e *extreme) add(v *value) {
+	order := cmp.Compare(v.number, e.number)
+	if order == 0 && !bytes.Equal(v.raw, e.raw) { // times, and integers that a float cannot tell apart
+		order = compareValues(v.raw, e.raw)
+	}
+	if e.raw == nil || order == e.sign {
+		e.number, e.raw = v.number, append(e.raw[:0], v.raw...)
+	}
+}
+
+func (e *extreme) result() json.RawMessage { return e.raw }

@@ -1,0 +1,117 @@
+package aggregate
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/format/text"
+)
+
+// DefaultMaxGroups is how many groups a query may have. The other limits grow with a higher one.
+const DefaultMaxGroups = 100_000
+
+const (
+	distinctPerGroup = 50  // on average
+	keyBytesPerGroup = 640 // likewise
+)
+
+// ErrTooLarge comes when a query would need more memory than its limit of groups allows.
+var ErrTooLarge = errors.New("query too large")
+
+// groups is the state of one query. Batches are added in the order of the log, so results do not depend on the scheduler.
+type groups struct {
+	*Query
+	byKey    map[string][]accumulator
+	keyBytes int
+	distinct valueSet
+
+	records, invalid int
+	tallies          []tally // by argument
+}
+
+// A tally counts the values of one field.
+type tally struct {
+	numbers, others uint64
+	example         []byte // of the others
+}
+
+func newGroups(q *Query) *groups {
+	g := &groups{Query: q, byKey: map[string][]accumulator{}, tallies: make([]tally, len(q.arguments()))}
+	g.distinct = valueSet{seed: maphash.MakeSeed(), hashes: map[uint64]struct{}{}}
+	if q.keys == 0 {
+		g.group([]byte("\n")) // a count of nothing is 0
+	}
+	return g
+}
+
+func (g *groups) group(key []byte) []accumulator {
+	group := g.byKey[string(key)]
+	if group == nil {
+		group = make([]accumulator, len(g.funcs))
+		for i, f := range g.funcs {
+			group[i] = f.start(g)
+		}
+		g.byKey[string(key)] = group
+		g.keyBytes += len(key)
+	}
+	return group
+}
+
+func (g *groups) addBatch(b *batch) error {
+	g.invalid += b.invalid
+	values := b.values
+	for key := range bytes.Lines(b.keys) {
+		g.records++
+		for i, a := range g.group(key) {
+			if f := &g.funcs[i]; f.argument < 0 {
+				a.add(nil)
+			} else if v := &values[f.argument]; v.isNumber || v.raw != nil && !f.numeric {
+				a.add(v)
+			}
+		}
+		for i := range g.tallies {
+			g.tallies[i].add(&values[i])
+		}
+		values = values[len(g.tallies):]
+	}
+	return g.checkLimits()
+}
+
+func (t *tally) add(v *value) {
+	if v.isNumber {
+		t.numbers++
+	} else if v.raw != nil {
+		if t.others++; t.example == nil {
+			t.example = bytes.Clone(v.raw)
+		}
+	}
+}
+
+func (g *groups) checkLimits() error {
+	var what string
+	switch scale := min(max(uint64(g.maxGroups), DefaultMaxGroups), 1<<40); {
+	case len(g.byKey) > g.maxGroups:
+		what = text.Count(uint64(g.maxGroups)) + " groups"
+	case uint64(len(g.distinct.hashes)) > scale*distinctPerGroup:
+		what = text.Count(scale*distinctPerGroup) + " distinct values"
+	case uint64(g.keyBytes) > scale*keyBytesPerGroup:
+		what = text.Count(scale*keyBytesPerGroup) + " bytes in the names of its groups"
+	default:
+		return nil
+	}
+	return fmt.Errorf("%w: more than %s; filter the records, choose fields with fewer values, or raise --max-groups", ErrTooLarge, what)
+}
+
+// notNumbers says which values the numeric functions left out.
+func (g *groups) notNumbers() (notes []string) {
+	for i, t := range g.tallies {
+		if t.others > 0 && slices.ContainsFunc(g.funcs, func(f function) bool { return f.argument == i && f.numeric }) {
+			notes = append(notes, fmt.Sprintf("%s of %s values of %q are not numbers and were left out, such as %s",
+				text.Count(t.others), text.Count(t.numbers+t.others), g.arguments()[i], text.Printable(text.Clip(string(t.example), 40))))
+		}
+	}
+	return notes
+}

@@ -1,0 +1,73 @@
+package aggregate
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
+// A Result is the answer to a query.
+type Result struct {
+	Columns []string            `json:"columns"`
+	Keys    int                 `json:"keys"`  // so many columns name the group; the functions follow
+	Rows    [][]json.RawMessage `json:"rows"`  // null where a group has no value
+	Notes   []string            `json:"notes"` // what was left out, and fields that do not exist
+}
+
+// rows returns all groups, sorted. It empties g.
+func (g *groups) rows() [][]json.RawMessage {
+	rows := make([][]json.RawMessage, 0, len(g.byKey))
+	for key, group := range g.byKey {
+		row := make([]json.RawMessage, 0, len(g.columns))
+		for _, cell := range strings.Split(key, "\t")[:g.keys] {
+			row = append(row, json.RawMessage(cell))
+		}
+		for _, a := range group {
+			cell := a.result()
+			if cell == nil {
+				cell = json.RawMessage(null)
+			}
+			row = append(row, cell)
+		}
+		rows = append(rows, row)
+		delete(g.byKey, key)
+	}
+	slices.SortFunc(rows, func(a, b []json.RawMessage) int {
+		order := compareCells(a[g.sort], b[g.sort], g.descending)
+		for i := 0; order == 0 && i < g.keys; i++ {
+			order = compareCells(a[i], b[i], false)
+		}
+		return order
+	})
+	return rows
+}
+
+// compareCells puts null last in either direction.
+func compareCells(a, b []byte, descending bool) int {
+	switch {
+	case string(a) == string(b):
+		return 0
+	case string(a) == null:
+		return 1
+	case string(b) == null:
+		return -1
+	case descending:
+		return compareValues(b, a)
+	}
+	return compareValues(a, b)
+}
+
+// absent returns the query's fields that no matching record had.
+func (g *groups) absent(rows [][]json.RawMessage) (names []string) {
+	for i, name := range g.fields[:g.keys] {
+		if !slices.ContainsFunc(rows, func(row []json.RawMessage) bool { return string(row[i]) != null }) {
+			names = append(names, name)
+		}
+	}
+	for i, t := range g.tallies {
+		if t.numbers+t.others == 0 {
+			names = append(names, g.arguments()[i])
+		}
+	}
+	return names
+}

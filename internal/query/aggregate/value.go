@@ -1,0 +1,87 @@
+package aggregate
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"strconv"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+const null = "null"
+
+// A value is one field of one record.
+type value struct {
+	raw       []byte // JSON; nil: the field is missing or null
+	number    float64
+	magnitude uint64 // of an integer, exactly
+	isNumber  bool
+	isInteger bool
+}
+
+func parseValue(raw []byte) value {
+	if len(raw) == 0 || raw[0] == 'n' {
+		return value{}
+	}
+	v := value{raw: raw}
+	if !isNumber(raw) {
+		return v
+	}
+	var err error
+	v.number, err = strconv.ParseFloat(string(raw), 64)
+	if v.isNumber = err == nil; isInteger(raw) {
+		v.magnitude, err = strconv.ParseUint(string(bytes.TrimPrefix(raw, []byte("-"))), 10, 64)
+		v.isInteger = err == nil
+	}
+	return v
+}
+
+func isNumber(raw []byte) bool { return raw[0] == '-' || '0' <= raw[0] && raw[0] <= '9' }
+
+func isInteger(number []byte) bool {
+	for _, c := range number {
+		if c == '.' || c > '9' {
+			return false
+		}
+	}
+	return true
+}
+
+// appendNormal appends a value's JSON in one spelling for all that are equal: 17 and 17.0 are one group.
+func appendNormal(dst, raw []byte) []byte {
+	switch {
+	case raw == nil:
+		return append(dst, null...)
+	case !isNumber(raw):
+		return jsonline.AppendCompact(dst, raw)
+	case raw[0] == '-' || len(raw) > 20 || !isInteger(raw):
+		if number, ok := jsonline.ParseDecimal(raw); ok {
+			return number.Append(dst)
+		}
+	}
+	return append(dst, raw...)
+}
+
+// compareValues orders JSON values: numbers exactly, and before everything else, which is ordered as text.
+func compareValues(a, b []byte) int {
+	x, aIsNumber := jsonline.ParseDecimal(a)
+	y, bIsNumber := jsonline.ParseDecimal(b)
+	switch {
+	case aIsNumber && bIsNumber:
+		return x.Compare(&y)
+	case aIsNumber:
+		return -1
+	case bIsNumber:
+		return 1
+	}
+	return cmp.Or(cmp.Compare(jsonline.Text(a), jsonline.Text(b)), bytes.Compare(a, b))
+}
+
+func floatJSON(f float64) json.RawMessage {
+	text, err := json.Marshal(f)
+	if err != nil {
+		return json.RawMessage(`"overflow"`)
+	}
+	return text
+}

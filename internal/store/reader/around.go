@@ -1,0 +1,47 @@
+package reader
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+)
+
+// A Ref names one record.
+type Ref struct {
+	Time time.Time // a hint where to look first
+	Run  string
+	Seq  uint64
+}
+
+// near is how many bytes of the log are searched for context, on each side of a record.
+const near = 64 << 20
+
+// Around calls show for one record, and for up to n records of its run before and after it in the same directory.
+func (l *Log) Around(ctx context.Context, ref Ref, n int, show func(Found) error) error {
+	behind := -1
+	out := output{skipped: new(skipped), show: func(f Found) error {
+		if f.Missed != "" {
+			return nil
+		}
+		if f.Match || behind >= 0 {
+			behind++
+		}
+		if err := show(f); err != nil || behind < n {
+			return err
+		}
+		return errEnough
+	}}
+	for _, guess := range []bool{true, false} {
+		for _, s := range l.sources {
+			err := s.walk(ctx, Request{Filter: filter.Filter{Run: ref.Run}, Around: n, ref: ref, guess: guess}, out)
+			if errors.Is(err, errEnough) {
+				return nil
+			} else if err != nil || behind >= 0 {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,68 @@
+package reader
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/worker/ring"
+)
+
+// Caveats says why the files hold only a part of what was logged: a handler's filter, changed handlers, records that wait
+// in buffer files. It can take a moment to tell those from records that are on their way.
+func (l *Log) Caveats() (notes []string) {
+	for _, s := range l.sources {
+		for _, note := range []string{s.Lacks(), s.Undelivered()} {
+			if note != "" && !slices.Contains(notes, note) {
+				notes = append(notes, note)
+			}
+		}
+	}
+	return notes
+}
+
+// Lacks says which records of its directory the source never got; "" if it got all, or was asked for by its name.
+func (s Source) Lacks() string {
+	if lacks := s.Output.Lacks(); lacks != "" && !s.named {
+		return fmt.Sprintf("this is only part of the log in %s: %s", s.Dir, lacks)
+	}
+	return ""
+}
+
+// stuckAfter is how long a buffer may release nothing while a collector is at work.
+const stuckAfter = 400 * time.Millisecond
+
+// Undelivered says how many records are stuck in the directory's buffer files; "" if none are.
+func (s Source) Undelivered() string {
+	stuck := map[string]ring.Stats{}
+	for _, buffers := range layout.BufferDirs(s.Dir) {
+		entries, _ := os.ReadDir(buffers) // only an embedded master has them
+		for _, e := range entries {
+			if path := filepath.Join(buffers, e.Name()); strings.HasSuffix(path, ring.Suffix) {
+				if _, stats, err := ring.Glance(path); err == nil && stats.Held > 0 {
+					stuck[path] = stats
+				}
+			}
+		}
+	}
+	for end := time.Now().Add(stuckAfter); len(stuck) > 0 && time.Now().Before(end); {
+		time.Sleep(stuckAfter / 20)
+		for path, was := range stuck {
+			if _, now, err := ring.Glance(path); err != nil || now.Admitted-now.Held != was.Admitted-was.Held {
+				delete(stuck, path)
+			}
+		}
+	}
+	var held uint64
+	for _, stats := range stuck {
+		held += stats.Held
+	}
+	if held == 0 {
+		return ""
+	}
+	return fmt.Sprintf("up to %d records are not in the log yet: they wait undelivered in buffer files until the master of %s runs again", held, s.Dir)
+}

@@ -1,0 +1,199 @@
+package reader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// ErrNoLog comes when a directory has no JSON log.
+var ErrNoLog = layout.ErrNoLog
+
+// errEnough ends a walk early.
+var errEnough = errors.New("there is nothing more to look for")
+
+// A Log is the records of one or several directories. It holds no file open, and is safe for concurrent use.
+type Log struct{ sources []Source }
+
+// A Source is one JSON file with its rotated files.
+type Source struct {
+	layout.Log
+	Dir   string // the log directory
+	named bool   // its user asked for this very file, and knows what it lacks
+}
+
+// Open finds the JSON log in each of some directories. A path may also name a JSON file, even one that is yet to be written.
+func Open(paths ...string) (*Log, error) {
+	l := &Log{}
+	for _, path := range paths {
+		s, err := Locate(path)
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Contains(l.sources, s) {
+			l.sources = append(l.sources, s)
+		}
+	}
+	return l, nil
+}
+
+// Locate finds the log that one path of [Open] stands for.
+func Locate(path string) (Source, error) {
+	path = filepath.Clean(path)
+	info, err := os.Stat(path)
+	if err == nil && info.IsDir() || err != nil && filepath.Ext(path) == "" {
+		log, err := layout.Find(path)
+		return Source{Log: log, Dir: path}, err
+	}
+	if err == nil && !info.Mode().IsRegular() {
+		return Source{}, fmt.Errorf("%s is neither a log directory nor a regular file; save its output to a file first", path)
+	}
+	s := Source{Log: layout.Log{Path: path, Name: filepath.Base(path)}, Dir: filepath.Dir(path), named: true}
+	if dir, name, ok := layout.DirOf(path); ok {
+		outputs, _ := layout.ReadOutputs(dir)
+		s.Dir, s.Name = dir, name
+		s.Output, _ = layout.OutputOf(outputs, name)
+	}
+	return s, nil
+}
+
+// Alone is the log of this source only.
+func (s Source) Alone() *Log { return &Log{[]Source{s}} }
+
+// A Request says which records are asked for, and how they are read. The zero value asks for all.
+type Request struct {
+	Filter filter.Filter
+	Job    string // "last", "previous", or a job's ID or number; "": all
+	Last   int    // only the newest records, so many; 0: all, -1: none
+	// Around is how many records before and after each match are shown as well: records of the time, the run, the apps and
+	// the workers that are asked for, whatever they say.
+	Around int
+
+	// Light has Follow take at most about a twentieth of a processor. It leaves out what is written faster than it can read, and
+	// says so. For the Last records it searches only the newest part of a large log.
+	Light bool
+	// Unordered has Read go through several directories one after another, which is faster than merging them.
+	Unordered bool
+	// Progress is called now and then, with the stored bytes of the log that is being read.
+	Progress func(done, total int64)
+
+	// Committed stops at the journal's last commit, and gives each record its Cursor. It is for a log of one source, as are:
+	Committed bool
+	From      Cursor    // begin behind this record
+	SkipTo    time.Time // begin anywhere before the first record since then
+
+	ref       Ref  // the record that Around looks for
+	guess     bool // where it stands
+	unchecked bool // the caller parses the lines, so they need no validation
+}
+
+// Read calls show for the records that are asked for, oldest first, and returns when there are no more.
+func (l *Log) Read(ctx context.Context, req Request, show func(Found) error) error {
+	return l.Follow(ctx, req, show, nil)
+}
+
+// Follow reads as Read does, and goes on with what is written from then on, over rotations and new starts of the collector.
+// Nothing comes twice, and show learns where something is left out. Follow calls idle before each pause. It ends with ctx's
+// error, or one of the disk, show or idle; or with the job that is asked for, if another had begun already.
+func (l *Log) Follow(ctx context.Context, req Request, show func(Found) error, idle func() error) error {
+	doubtful := len(req.Filter.Where) > 0 && !req.Light && req.Last >= 0
+	explain := func() error {
+		if !doubtful {
+			return nil
+		}
+		doubtful = false
+		notes, err := l.Explain(ctx, filter.NewHints(req.Filter.Where))
+		return errors.Join(err, showNotes(show, notes))
+	}
+	var wait func(time.Duration) error
+	if idle != nil {
+		wait = func(d time.Duration) error {
+			if err := errors.Join(explain(), idle()); err != nil {
+				return err
+			}
+			return sleep(ctx, d)
+		}
+	}
+	var skipped skipped
+	err := l.run(ctx, req, output{skipped: &skipped, wait: wait, show: func(f Found) error {
+		doubtful = doubtful && !f.Match
+		return show(f)
+	}})
+	if err == nil {
+		err = errors.Join(showNotes(show, skipped.notes()), explain())
+	}
+	if err == nil && idle != nil {
+		return idle()
+	}
+	return err
+}
+
+// Scan calls see for each record that is asked for, in no particular order. It has checked only the ends of a line: see
+// parses the rest, and finish returns how many lines it found invalid. The notes say what was left out.
+func (l *Log) Scan(ctx context.Context, req Request, see func(line []byte) error, finish func() (invalid int, err error)) (notes []string, err error) {
+	var skipped skipped
+	req.Unordered, req.unchecked = true, true
+	err = l.run(ctx, req, output{skipped: &skipped, show: func(f Found) error {
+		if f.Missed == "" {
+			return see(f.Line)
+		}
+		notes = append(notes, f.Missed)
+		return nil
+	}})
+	if err != nil {
+		return nil, err
+	}
+	invalid, err := finish()
+	skipped.invalid += invalid
+	return append(notes, skipped.notes()...), err
+}
+
+// Explain reads the log until hints has found all its fields, and returns what there is to say of the others.
+func (l *Log) Explain(ctx context.Context, hints *filter.Hints) ([]string, error) {
+	if hints.Done() {
+		return nil, nil
+	}
+	err := l.run(ctx, Request{Unordered: true, unchecked: true}, output{skipped: new(skipped), show: func(f Found) error {
+		if hints.Add(f.Line); hints.Done() {
+			return errEnough
+		}
+		return nil
+	}})
+	if err != nil && !errors.Is(err, errEnough) && !errors.Is(err, ErrNoLog) {
+		return nil, err
+	}
+	return hints.Notes(), nil
+}
+
+// An output is where a walk delivers.
+type output struct {
+	show    func(Found) error
+	wait    func(time.Duration) error // pauses a reader that follows; nil: it ends with the files
+	skipped *skipped
+}
+
+func (l *Log) run(ctx context.Context, req Request, out output) error {
+	sources, err := l.withJob(ctx, &req)
+	switch {
+	case err != nil:
+		return err
+	case len(sources) == 1:
+		return sources[0].walk(ctx, req, out)
+	case !req.Unordered || req.Last != 0 || out.wait != nil:
+		return merge(ctx, sources, req, out)
+	}
+	out.show = newSeen(0).once(out.show)
+	for _, s := range sources {
+		if err := s.walk(ctx, req, out); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,69 @@
+package reader
+
+import "github.com/logbraid/logbraid/internal/format/jsonline"
+
+// seen is a set of records, a bit for each. It does not rely on their order: a run can be spread over several logs.
+type seen struct {
+	blocks, older map[blockKey]*block
+	limit         int // of blocks, past which the older ones are forgotten; 0: none
+
+	tail jsonline.TailScanner
+	key  blockKey
+	last *block // of key
+}
+
+type (
+	block    [blockSeqs / 64]uint64
+	blockKey struct {
+		run   string
+		index uint64
+	}
+)
+
+const (
+	blockSeqs = 1024
+	// maxFollowed bounds the memory of a reader that never ends. It is more runs than write at the same time.
+	maxFollowed = 100_000
+)
+
+func newSeen(limit int) *seen { return &seen{blocks: map[blockKey]*block{}, limit: limit} }
+
+// add reports whether a line is new. Every line is to a nil set.
+func (s *seen) add(line []byte) bool {
+	if s == nil || !s.tail.Scan(line) {
+		return true
+	}
+	if index := s.tail.Seq / blockSeqs; s.last == nil || index != s.key.index || string(s.tail.Run) != s.key.run {
+		s.key = blockKey{string(s.tail.Run), index}
+		s.last = s.block(s.key)
+	}
+	word, bit := &s.last[s.tail.Seq%blockSeqs/64], uint64(1)<<(s.tail.Seq%64)
+	isNew := *word&bit == 0
+	*word |= bit
+	return isNew
+}
+
+func (s *seen) block(key blockKey) *block {
+	b := s.blocks[key]
+	if b != nil {
+		return b
+	}
+	if b = s.older[key]; b == nil {
+		b = new(block)
+	}
+	if s.limit > 0 && len(s.blocks) >= s.limit {
+		s.blocks, s.older = map[blockKey]*block{}, s.blocks
+	}
+	s.blocks[key] = b
+	return b
+}
+
+// once passes each record on to show only the first time.
+func (s *seen) once(show func(Found) error) func(Found) error {
+	return func(f Found) error {
+		if !s.add(f.Line) {
+			return nil
+		}
+		return show(f)
+	}
+}

@@ -1,0 +1,66 @@
+package timeindex
+
+import (
+	"bytes"
+	"hash/crc32"
+	"path/filepath"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// zoneSize is read in some ten milliseconds.
+const zoneSize = 16 << 20
+
+// A Writer indexes one log, for the goroutine that writes it.
+type Writer struct {
+	dir        string
+	generation uint64
+	zone       Zone // not yet in the index
+}
+
+// NewWriter indexes the log of a name below a directory.
+func NewWriter(dir, name string) *Writer {
+	return &Writer{dir: dir, zone: Zone{Version: version, Log: name}}
+}
+
+// Wrote is called after every write of whole lines, with the place at which they begin. The write may still be rolled back.
+func (w *Writer) Wrote(at layout.Place, lines []byte) {
+	z := &w.zone
+	jumped := at != layout.Place{Generation: w.generation, Offset: z.To}
+	if jumped || z.To-z.From >= zoneSize {
+		z.Last = at.Generation != w.generation
+		w.Flush()
+	}
+	if jumped {
+		w.generation, z.From, z.Last, z.Head = at.Generation, at.Offset, false, w.head(at, lines)
+	}
+	newest := jsonline.Bytes(z.Newest)
+	for line := range bytes.Lines(lines) {
+		const from, to = len(jsonline.HeadOpen), len(jsonline.HeadOpen) + jsonline.TimeLen
+		if len(line) > to && bytes.Compare(line[from:to], newest) > 0 {
+			newest = line[from:to]
+		}
+	}
+	z.Newest, z.To, z.End = string(newest), at.Offset+int64(len(lines)), crc32.ChecksumIEEE(lines[max(0, len(lines)-endSize):])
+	if jumped && at.Offset > 0 {
+		w.Flush() // at once, since it voids the zones that recovery has cut off
+	}
+}
+
+func (w *Writer) head(at layout.Place, lines []byte) uint32 {
+	first, _, _ := bytes.Cut(lines, []byte{'\n'})
+	if at.Offset > 0 {
+		first, _ = layout.File{Path: filepath.Join(w.dir, w.zone.Log)}.FirstLine() // without it the file is not indexed
+	}
+	return layout.HeadOf(first)
+}
+
+// Flush adds what was written so far to the index.
+func (w *Writer) Flush() {
+	z := &w.zone
+	if z.To > z.From && z.Head != 0 {
+		_ = layout.AppendNote(w.dir, layout.Times, z) // readers then read the zone
+	}
+	z.From, z.Newest = z.To, ""
+}

@@ -1,0 +1,122 @@
+package table
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"io"
+	"math"
+	"os"
+	"strconv"
+	"strings"
+
+	"github.com/charmbracelet/x/ansi"
+	"golang.org/x/term"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/text"
+)
+
+// In characters.
+const (
+	maxCell = 80
+	maxBar  = 40
+	minBar  = 5
+)
+
+// terminalWidth is 0 for what is no terminal.
+func terminalWidth(w io.Writer) int {
+	f, ok := w.(*os.File)
+	if !ok || !term.IsTerminal(int(f.Fd())) {
+		return 0
+	}
+	width, _, _ := term.GetSize(int(f.Fd()))
+	return cmp.Or(max(0, width), 80)
+}
+
+// WriteText writes aligned columns, numbers to the right. A terminal also gets bars, and long cells cut.
+func (t *Table) WriteText(w io.Writer) error { return t.writeText(w, terminalWidth(w)) }
+
+func (t *Table) writeText(w io.Writer, screen int) error {
+	lines := make([]string, 1+len(t.Rows))
+	free := screen
+	for i := range t.Columns {
+		cells, right := t.column(i)
+		width := 0
+		for n := range cells {
+			if screen > 0 {
+				cells[n] = ansi.Truncate(cells[n], maxCell, "...")
+			}
+			width = max(width, min(ansi.StringWidth(cells[n]), maxCell))
+		}
+		for n, cell := range cells {
+			if pad := strings.Repeat(" ", max(0, width-ansi.StringWidth(cell))); right {
+				lines[n] += pad + cell + "  "
+			} else {
+				lines[n] += cell + pad + "  "
+			}
+		}
+		free -= width + 2
+	}
+	if t.Bar > 0 && free > minBar {
+		for n, bar := range t.bars(min(free-1, maxBar)) {
+			lines[1+n] += bar
+		}
+	}
+	out := bufio.NewWriter(w)
+	for _, line := range lines {
+		out.WriteString(strings.TrimRight(line, " ") + "\n")
+	}
+	return out.Flush()
+}
+
+// column returns the heading and the cells of a column, and whether it holds numbers only.
+func (t *Table) column(i int) (cells []string, numbers bool) {
+	cells, numbers = append(cells, text.Printable(t.Columns[i])), true
+	for _, row := range t.Rows {
+		cell := string(row[i])
+		switch {
+		case isNull(row[i]):
+			cell = "-"
+		case !isNumber(row[i]):
+			cell, numbers = cmp.Or(text.Printable(jsonline.Text(row[i])), `""`), false
+		case i >= t.Keys && bytes.ContainsAny(row[i], ".eE"):
+			cell = rounded(cell)
+		}
+		cells = append(cells, cell)
+	}
+	return cells, numbers
+}
+
+// rounded keeps six significant digits of a number, and its cents.
+func rounded(number string) string {
+	f, _ := strconv.ParseFloat(number, 64)
+	if size := math.Abs(f); size >= 1e4 && size < 1e15 {
+		return strconv.FormatFloat(f, 'f', 2, 64)
+	}
+	return strconv.FormatFloat(f, 'g', 6, 64)
+}
+
+// bars draws each row's value from a common zero: negative ones to the left, in a lighter shade.
+func (t *Table) bars(width int) []string {
+	values := make([]float64, len(t.Rows))
+	var least, most float64
+	for n, row := range t.Rows {
+		if f, err := strconv.ParseFloat(string(row[t.Bar]), 64); err == nil {
+			values[n], least, most = f/2, min(least, f/2), max(most, f/2) // halved, so that their range cannot overflow
+		}
+	}
+	if least == most {
+		return nil
+	}
+	length := func(f float64) int { return int(math.Ceil(f / (most - least) * float64(width))) }
+	bars, zero := make([]string, len(values)), length(-least)
+	for n, f := range values {
+		if f < 0 {
+			bars[n] = strings.Repeat(" ", zero-length(-f)) + strings.Repeat("░", length(-f))
+		} else {
+			bars[n] = strings.Repeat(" ", zero) + strings.Repeat("█", length(f))
+		}
+	}
+	return bars
+}

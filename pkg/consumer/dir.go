@@ -1,0 +1,174 @@
+package consumer
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/reader"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// errLeft ends the reading when the caller has left the loop.
+var errLeft = errors.New("the loop was left")
+
+// A dirReader reads a log directory. Each loop opens the files anew, at the checkpoint.
+type dirReader struct {
+	cfg    Config
+	at     *checkpoint
+	closed context.Context
+	cancel func()
+
+	// Owned by the loop under way.
+	match     *filter.Matcher
+	tail      jsonline.TailScanner
+	wholeRuns bool            // the file gets every record of a run, so a seq that it lacks is a gap
+	said      map[string]bool // caveats, which come once
+	saidHere  map[string]bool // notes since the last record, which the next loop meets again
+}
+
+func newDirReader(cfg Config) (*dirReader, error) {
+	source, err := reader.Locate(cfg.Dir)
+	if err != nil && !(cfg.Follow && errors.Is(err, reader.ErrNoLog)) {
+		return nil, err
+	}
+	d := &dirReader{cfg: cfg, match: newMatcher(cfg), said: map[string]bool{}, saidHere: map[string]bool{}}
+	if d.at, err = openCheckpoint(cfg, source.Dir); err != nil {
+		return nil, err
+	}
+	d.closed, d.cancel = context.WithCancel(context.Background())
+	return d, nil
+}
+
+func (d *dirReader) close() error {
+	d.cancel()
+	return d.at.release()
+}
+
+func (d *dirReader) records(ctx context.Context, yield func(record.Record, error) bool) {
+	if !d.at.hold() {
+		return
+	}
+	defer func() {
+		if err := d.at.release(); err != nil {
+			d.cfg.Diagnostics.Warn("checkpoint not saved; records will be repeated", "error", err)
+		}
+	}()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(d.closed, cancel)()
+	err := d.read(ctx, func(rec record.Record, gap error) error {
+		if !yield(rec, gap) || d.closed.Err() != nil {
+			return errLeft
+		}
+		return ctx.Err()
+	})
+	if err != nil && !errors.Is(err, errLeft) && ctx.Err() == nil {
+		yield(record.Record{}, err)
+	}
+}
+
+// A deliver yields a record or a gap. After an error it must not be called again.
+type deliver func(record.Record, error) error
+
+func (d *dirReader) read(ctx context.Context, out deliver) error {
+	source, err := d.locate(ctx)
+	if err != nil {
+		return err
+	}
+	o := source.Output
+	d.wholeRuns = o.Lacks() == "" && !strings.Contains(o.Path, "{logger}") && (o.Main || source.Name == layout.DefaultLog)
+	if err := out.once(d.said, source.Lacks()); err != nil {
+		return err
+	}
+	// The filter is applied here, since gaps show only among all records.
+	req := reader.Request{Job: d.cfg.Job, Committed: true, From: d.at.Cursor, SkipTo: d.cfg.Since}
+	if req.From.Head != 0 {
+		if req.SkipTo = (time.Time{}); req.Job == "last" {
+			req.Job = "" // which may be another one by now
+		}
+	}
+	show := func(f reader.Found) error { return d.found(f, out) }
+	if d.cfg.Follow {
+		return source.Alone().Follow(ctx, req, show, d.at.saveIfDue)
+	}
+	if err := source.Alone().Read(ctx, req, show); err != nil {
+		return err
+	}
+	return out.once(d.said, source.Undelivered())
+}
+
+// locate finds the log. A consumer that follows may have started before the master.
+func (d *dirReader) locate(ctx context.Context) (reader.Source, error) {
+	for {
+		source, err := reader.Locate(d.cfg.Dir)
+		if !d.cfg.Follow || !errors.Is(err, reader.ErrNoLog) {
+			return source, err
+		}
+		if waiting := "waiting for the log"; !d.said[waiting] {
+			d.said[waiting] = true
+			d.cfg.Diagnostics.Warn(waiting, "dir", d.cfg.Dir)
+		}
+		select {
+		case <-ctx.Done():
+			return source, ctx.Err()
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+}
+
+// once yields a note as a gap, unless it is empty or was said.
+func (out deliver) once(said map[string]bool, note string) error {
+	if note == "" || said[note] {
+		return nil
+	}
+	said[note] = true
+	return out(record.Record{}, &Gap{Err: errors.New(note)})
+}
+
+func (d *dirReader) found(f reader.Found, out deliver) (err error) {
+	if f.Missed != "" {
+		d.at.noteBreak()
+		return out.once(d.saidHere, f.Missed)
+	}
+	clear(d.saidHere)
+	if !d.tail.Scan(f.Line) {
+		d.tail = jsonline.TailScanner{}
+	}
+	run, seq := d.tail.Run, d.tail.Seq
+	last, broken := d.at.last(run, seq)
+	if seq > last+1 && d.wholeRuns && d.cfg.Filter.MatchIdentity(string(d.tail.App), string(d.tail.Worker)) {
+		if err := out(record.Record{}, d.gap(last+1, seq-1, broken)); err != nil {
+			return errors.Join(err, d.at.advance(d.at.Cursor, run, seq-1))
+		}
+	}
+	if (seq > last || seq == 0) && d.match.Match(f.Line) {
+		rec, bad := record.Parse(bytes.Clone(f.Line))
+		if bad != nil {
+			bad = &Gap{Err: bad}
+		}
+		err = out(rec, bad)
+	}
+	// Only now: a record whose handling panics comes again.
+	return errors.Join(err, d.at.advance(f.At, run, max(last, seq)))
+}
+
+// gap describes seqs that the current run lacks. broken: a file was deleted or damaged since its last record.
+func (d *dirReader) gap(first, last uint64, broken bool) *Gap {
+	id := record.Identity{App: string(d.tail.App), Worker: string(d.tail.Worker), Run: string(d.tail.Run)}
+	g := &Gap{Identity: id, First: first, Last: last}
+	if n := last - first + 1; broken {
+		g.Missed = n
+	} else {
+		g.Dropped = n
+		g.Err = fmt.Errorf("%d records of %s/%s (run %s, seq %d to %d) are not in this log: dropped by their publisher, lost, or sent to another collector",
+			n, id.App, id.Worker, id.Run, first, last)
+	}
+	return g
+}

@@ -1,0 +1,186 @@
+package consumer
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/reader"
+)
+
+const (
+	checkpointVersion = 1
+	saveEvery         = time.Second
+)
+
+// progress is how far a directory was read, and the content of a durable consumer's file.
+type progress struct {
+	Version int                     `json:"version"`
+	Cursor  reader.Cursor           `json:"cursor"`
+	Runs    map[string]*runProgress `json:"runs"`
+	Lines   uint64                  `json:"lines"`   // passed so far
+	Break   uint64                  `json:"break"`   // Lines when part of the log was last found missing
+	Partial bool                    `json:"partial"` // a run that is not in Runs may have had records before
+}
+
+type runProgress struct {
+	Seq  uint64 `json:"seq"`
+	Line uint64 `json:"line"` // Lines at that record
+}
+
+// A checkpoint is progress that may be kept in a file. Only the loop changes it; Close saves it from any goroutine.
+type checkpoint struct {
+	path string // "": it is not durable
+	lock *flock.Flock
+
+	mu sync.Mutex
+	progress
+	holders int // the consumer, and its loop
+	dirty   bool
+	saved   time.Time
+}
+
+func openCheckpoint(cfg Config, logDir string) (*checkpoint, error) {
+	c := &checkpoint{holders: 1, progress: progress{
+		Version: checkpointVersion, Runs: map[string]*runProgress{}, Partial: cfg.Job != "" || !cfg.Since.IsZero(),
+	}}
+	if cfg.Durable == "" {
+		return c, nil
+	}
+	if cfg.StateDir == "" {
+		_ = os.MkdirAll(logDir, 0o750) // as the master would make it; the next call reports a failure
+		cfg.StateDir = layout.State(logDir, layout.Consumers)
+	}
+	name := filepath.Join(cfg.StateDir, layout.FileName(cfg.Durable))
+	c.path, c.lock = name+".json", flock.New(name+".lock")
+	locked, err := false, os.MkdirAll(cfg.StateDir, 0o700)
+	if err == nil {
+		locked, err = c.lock.TryLock()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("keep the checkpoint of %q: %w; set Config.StateDir to a directory that this user can write", cfg.Durable, err)
+	} else if !locked {
+		return nil, fmt.Errorf("durable consumer %q is in use by another reader", cfg.Durable)
+	}
+	if err := c.load(); err != nil {
+		return nil, errors.Join(fmt.Errorf("read checkpoint %s: %w; delete it to read the log from its beginning", c.path, err), c.lock.Close())
+	}
+	return c, nil
+}
+
+func (c *checkpoint) load() error {
+	text, err := os.ReadFile(c.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	c.progress = progress{}
+	if err := json.Unmarshal(text, &c.progress); err != nil {
+		return err
+	}
+	if c.Version != checkpointVersion || c.Runs == nil {
+		return fmt.Errorf("not a checkpoint of version %d", checkpointVersion)
+	}
+	maps.DeleteFunc(c.Runs, func(_ string, r *runProgress) bool { return r == nil })
+	return nil
+}
+
+// last returns the seq up to which a run is accounted for when its record next comes, and whether part of the log may have
+// gone missing since.
+func (c *checkpoint) last(run []byte, next uint64) (seq uint64, broken bool) {
+	if r := c.Runs[string(run)]; r != nil {
+		return r.Seq, r.Line <= c.Break
+	}
+	if c.Partial {
+		return max(next, 1) - 1, false
+	}
+	return 0, true
+}
+
+func (c *checkpoint) noteBreak() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.Break = c.Lines
+}
+
+func (c *checkpoint) advance(to reader.Cursor, run []byte, seq uint64) error {
+	c.mu.Lock()
+	r := c.Runs[string(run)]
+	if r == nil {
+		c.evictLocked()
+		r = new(runProgress)
+		c.Runs[string(run)] = r
+	}
+	c.Lines++
+	c.Cursor, *r, c.dirty = to, runProgress{seq, c.Lines}, true
+	c.mu.Unlock()
+	return c.saveIfDue()
+}
+
+// evictLocked forgets the half of a full table that was silent longest.
+func (c *checkpoint) evictLocked() {
+	if len(c.Runs) < maxRuns {
+		return
+	}
+	byAge := slices.SortedFunc(maps.Values(c.Runs), func(a, b *runProgress) int { return cmp.Compare(a.Line, b.Line) })
+	maps.DeleteFunc(c.Runs, func(_ string, r *runProgress) bool { return r.Line < byAge[len(byAge)/2].Line })
+	c.Partial = true
+}
+
+func (c *checkpoint) saveIfDue() error {
+	if c.path == "" {
+		return nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if time.Since(c.saved) < saveEvery {
+		return nil
+	}
+	return c.saveLocked()
+}
+
+func (c *checkpoint) saveLocked() error {
+	if !c.dirty {
+		return nil
+	}
+	if err := layout.SaveJSON(c.path, &c.progress); err != nil {
+		return fmt.Errorf("save checkpoint: %w", err)
+	}
+	c.dirty, c.saved = false, time.Now()
+	return nil
+}
+
+// hold keeps the name locked until release. It reports false once the consumer is closed.
+func (c *checkpoint) hold() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.holders > 0 {
+		c.holders++
+	}
+	return c.holders > 0
+}
+
+// release saves the checkpoint. The last holder gives up the name.
+func (c *checkpoint) release() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.holders--; c.path == "" {
+		return nil
+	}
+	if c.holders > 0 {
+		return c.saveLocked()
+	}
+	return errors.Join(c.saveLocked(), c.lock.Close())
+}
