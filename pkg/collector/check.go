@@ -75,6 +75,12 @@ func (w *writer) admit(g *group, m *source.Message) error {
 	}
 	if m.Stored() {
 		b.Oldest = 0 // what its publisher held was stored before it: nobody can be asked for more
+		if w.table.runs[b.Run] == nil && rejectionOf(w.history(g), b.Run) >= 0 {
+			if b.Count == 0 {
+				return nil // without lines nothing shows that this subject is the run's, and its batches say that it is not
+			}
+			r.now.resumed, r.done.resumed = false, false // its beginning did come here
+		}
 	}
 	w.presence.hear(r, b)
 	if err := errors.Join(w.settleVanished(g, r), w.takeOver(g, r, m.Elsewhere, b)); err != nil {

@@ -179,3 +179,21 @@ func TestHandlerPanicIsLogged(t *testing.T) {
 		t.Errorf("no reason or no stack:\n%s", log)
 	}
 }
+
+// The stream has acknowledged what is rejected, so the worker goes on to send heartbeats under the wrong subject.
+func TestRejectionInAStreamIsNotSettledByAHeartbeat(t *testing.T) {
+	r, p := jsonRig(t), logged("w1", 1001)
+	store := func(seq uint64, subject string, b wire.Batch, payload []byte) {
+		r.queue.Push(source.Message{Subject: subject, Batch: true, Header: header(b), Data: payload, At: source.Position{Stream: "LOGS", Seq: seq}})
+	}
+	b, payload := p.batch(1, 1000)
+	store(1, "logs.etl.mapped", b, payload)
+	store(2, "logs.etl.mapped", wire.Heartbeat(b), nil)
+	r.expect(counts{verdict.Rejected: 1000})
+	if !strings.Contains(r.read(rejectedName), "m 1000") {
+		t.Error("the only copy is cut")
+	}
+	b, payload = p.batch(1001, 1001)
+	store(3, p.subject, b, payload)
+	r.expect(counts{verdict.Lost: 1000})
+}

@@ -58,8 +58,10 @@ func (r *verdictRig) written(n uint64) {
 	r.await(fmt.Sprint(n, " records"), func(s status.Report) bool { return s.Written == n })
 }
 
+// worker logs some records. It closes with a context that has ended, so LOGBRAID_CLOSE_TIMEOUT applies.
 func (r *verdictRig) worker(url, name string, records int, env ...string) *harness.Worker {
-	w := harness.StartWorker(r.t, name, harness.WorkerSpec{Serve: true, Ledger: r.t.TempDir()}, harness.PlainEnv(url, name, env...))
+	env = append([]string{"LOGBRAID_CLOSE_TIMEOUT=2m"}, env...)
+	w := harness.StartWorker(r.t, name, harness.WorkerSpec{Serve: true, CloseWait: -1, Ledger: r.t.TempDir()}, harness.PlainEnv(url, name, env...))
 	w.Log(records)
 	return w
 }

@@ -4,11 +4,9 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
-	"unicode"
 
 	"github.com/logbraid/logbraid/internal/format/text"
 
@@ -155,14 +153,4 @@ func writeRuns(w io.Writer, runs []collector.RunStats, totals collector.Totals, 
 	}
 	row(totals, "total")
 	return t.Flush()
-}
-
-// Printable keeps names that others chose from doing anything to a terminal.
-func Printable(s string) string {
-	for _, r := range s {
-		if !unicode.IsPrint(r) {
-			return strconv.QuoteToASCII(s)
-		}
-	}
-	return s
 }
