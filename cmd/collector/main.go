@@ -49,6 +49,7 @@ Exit codes: 0 all is well, 1 failure, 2 usage or settings, 3 records are or may 
 		newStatsCommand(),
 		newVerifyCommand(),
 		newDrainCommand(),
+		newJoinTokenCommand(),
 		newConfigCommand(),
 		newHealthcheckCommand(),
 	)

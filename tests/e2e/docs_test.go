@@ -1,0 +1,99 @@
+//go:build unix
+
+package e2e
+
+import (
+	"cmp"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/harness"
+)
+
+var fenced = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?)^ *```")
+
+// pages returns the text of each Markdown file by its path.
+func pages(t *testing.T) map[string]string {
+	all := map[string]string{}
+	err := filepath.WalkDir("../..", func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(path) != ".md" {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		all[path] = string(text)
+		return err
+	})
+	if err != nil || len(all) < 20 {
+		t.Fatal(len(all), "pages:", err)
+	}
+	return all
+}
+
+// anchors are a page's headings as GitHub spells them in links.
+func anchors(page string) (all []string) {
+	for _, m := range regexp.MustCompile(`(?m)^#+ (.*)`).FindAllStringSubmatch(fenced.ReplaceAllString(page, ""), -1) {
+		all = append(all, strings.ReplaceAll(regexp.MustCompile(`[^\w -]`).ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-"))
+	}
+	return all
+}
+
+func TestLinksAndAnchors(t *testing.T) {
+	all, linked := pages(t), map[string]bool{}
+	for path, text := range all {
+		prose := regexp.MustCompile("`[^`\n]*`").ReplaceAllString(fenced.ReplaceAllString(text, ""), "")
+		for _, m := range regexp.MustCompile(`\]\(([^):#]*)(?:#([^)]*))?\)`).FindAllStringSubmatch(prose, -1) {
+			target := filepath.Join(filepath.Dir(path), cmp.Or(m[1], filepath.Base(path)))
+			if _, err := os.Stat(target); err != nil || m[2] != "" && !slices.Contains(anchors(all[target]), m[2]) {
+				t.Errorf("%s: %s leads nowhere", path, m[0][1:])
+			}
+			linked[target] = linked[target] || path == "../../README.md"
+		}
+		for _, m := range regexp.MustCompile("`((?:cmd|pkg|internal|tests|deploy|docs)/[\\w/.-]*\\w)`").FindAllStringSubmatch(text, -1) {
+			if _, err := os.Stat(filepath.Join("../..", m[1])); err != nil {
+				t.Errorf("%s: there is no %s", path, m[1])
+			}
+		}
+	}
+	for path := range all {
+		if dir := filepath.Base(filepath.Dir(path)); (dir == "docs" || dir == "how-to") && !linked[path] {
+			t.Errorf("the README does not link %s", path)
+		}
+	}
+}
+
+// The commands parse every command line of the manual's listings, also those that need other machines to run.
+func TestListedCommandLinesParse(t *testing.T) {
+	line := regexp.MustCompile(`(?m)^(?:\$ )?(?:\w+=\S+ )*(?:go run \./cmd/)?(collector|embedded) (.*)`)
+	word := regexp.MustCompile(`(?:'[^']*'|"[^"]*"|\S)+`)
+	seen := 0
+	for path, text := range pages(t) {
+		for _, listing := range fenced.FindAllStringSubmatch(text, -1) {
+			if listing[1] != "sh" && listing[1] != "console" {
+				continue
+			}
+			for _, m := range line.FindAllStringSubmatch(strings.ReplaceAll(listing[2], "\\\n", ""), -1) {
+				args := word.FindAllString(m[2], -1)
+				if end := slices.IndexFunc(args, func(a string) bool { return a == "--" || strings.ContainsAny(a[:1], "#|&>") }); end >= 0 {
+					args = args[:end]
+				}
+				usage := "Usage:\n  " + m[1]
+				if len(args) > 0 && args[0][0] != '-' && args[0] != "completion" {
+					usage += " " + args[0]
+				}
+				if out, err := exec.Command(harness.Program(t, m[1]), append(args, "--help")...).CombinedOutput(); err != nil || !strings.Contains(string(out), usage) {
+					t.Errorf("%s: %s: %.200s", path, m[0], out)
+				}
+				seen++
+			}
+		}
+	}
+	if seen < 30 {
+		t.Errorf("only %d command lines found", seen)
+	}
+}
