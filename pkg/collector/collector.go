@@ -12,7 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -66,8 +66,11 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if w.source, err = w.openSource(ctx, p, c.conn); err != nil {
 		return nil, err
 	}
-	if err := layout.WriteOutputs(p.dir, p.outputs()); err != nil {
+	if err := w.dir.NoteOutputs(p.outputs()); err != nil {
 		w.notes.log.Warn("collector logs and the status page may not find the log", "error", err)
+	}
+	if err := reader.NoteJob(ctx, p.dir, w.self.id.Run); err != nil {
+		w.notes.log.Warn("--job may not find this job", "error", err)
 	}
 	at, runs := w.dir.Position(), len(w.table.runs)-1 // all but the collector's own
 	w.health.turn()

@@ -92,6 +92,7 @@ func (w *writer) run() {
 	stopping := w.stopping
 	lastLook := sync.OnceFunc(func() { // what happened in the last second belongs into the log and the verdict too
 		w.router.awaitUserHandlers(w.abort)
+		w.distrust(w.dir.CheckAll())
 		w.look()
 	})
 	for {

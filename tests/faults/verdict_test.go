@@ -80,8 +80,8 @@ func (r *verdictRig) records(msg string) int {
 // shows waits for a finding, and expects the same verdict from stats, metrics and the headline of page and top.
 func (r *verdictRig) shows(cause verdict.Cause, count uint64) {
 	r.t.Helper()
-	s := r.await(string(cause), func(s status.Report) bool { return s.Stats.Verdict.Count(cause) >= count })
-	state := string(s.Stats.Verdict.State)
+	s := r.await(string(cause), func(s status.Report) bool { return s.Verdict.Count(cause) >= count })
+	state := string(s.Verdict.State)
 	if text, ok := s.Headline(); ok || !strings.Contains(text, state) {
 		r.t.Errorf("headline: %s", text)
 	}

@@ -31,7 +31,7 @@ func Merge(reports []Report) Report {
 		}
 		addCounts(&all, r.Stats)
 		addSource(&all, r.Stats)
-		whole, since = append(whole, r.Stats.Verdict.With().Findings...), append(since, r.SinceStart.With().Findings...)
+		whole, since = append(whole, r.Verdict.With().Findings...), append(since, r.SinceStart.With().Findings...)
 	}
 	all.Dir = strings.Join(dirs, ", ")
 	mergeRuns(&all, disjoint)

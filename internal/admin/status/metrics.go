@@ -165,7 +165,7 @@ func writeState(w io.Writer, starting, ready bool) {
 }
 
 func (r Report) writeVerdict(w io.Writer) {
-	v := r.Stats.Verdict.With()
+	v := r.Verdict.With()
 	head(w, "verdict", "1 for the state of the log directory: complete, incomplete or unknown.", "gauge")
 	for _, state := range []verdict.State{verdict.Complete, verdict.Incomplete, verdict.Unknown} {
 		fmt.Fprintf(w, "logbraid_verdict{state=%q} %v\n", state, one(v.State == state))

@@ -62,22 +62,9 @@ func (r Report) Live() error {
 	return nil
 }
 
-// Verdict says in words whether every record arrives.
-func (r Report) Verdict() (text string, ok bool) {
-	switch err := r.Health(); {
-	case err != nil:
-		return "Workers keep their records: " + err.Error(), false
-	case r.Lost > 0:
-		return fmt.Sprintf("%d records were lost", r.Lost), false
-	case r.Dropped > 0:
-		return fmt.Sprintf("%d records were dropped by workers that had no room", r.Dropped), false
-	}
-	return "Every record is arriving", true
-}
-
 // Headline is the first line of the page and of top: health, then the verdict. ok means healthy and complete.
 func (r Report) Headline() (text string, ok bool) {
-	v := r.Stats.Verdict.With()
+	v := r.Verdict.With()
 	holds := "The log is " + v.String()
 	if v.State == verdict.Unknown {
 		holds = "Completeness is " + v.String()

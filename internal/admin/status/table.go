@@ -66,7 +66,7 @@ func (r Report) writeTable(w io.Writer, rows int) error {
 	if err := t.Flush(); err != nil {
 		return err
 	}
-	whole, since := r.Stats.Verdict.String(), r.SinceStart.String()
+	whole, since := r.Verdict.String(), r.SinceStart.String()
 	if whole != since {
 		whole += "\nsince this start: " + since
 	}

@@ -78,8 +78,8 @@ func TestMergeCountsARunOnce(t *testing.T) {
 		15: {replica, replica},
 	} {
 		r := Merge(reports)
-		if want := (collector.Totals{Logged: 30, Written: 30 - unseen, Unseen: unseen}); r.Totals != want || len(r.Runs) != 1 || r.Stats.Verdict.Count(verdict.Unseen) != unseen {
-			t.Errorf("%+v, %v; want %+v", r.Totals, r.Stats.Verdict, want)
+		if want := (collector.Totals{Logged: 30, Written: 30 - unseen, Unseen: unseen}); r.Totals != want || len(r.Runs) != 1 || r.Verdict.Count(verdict.Unseen) != unseen {
+			t.Errorf("%+v, %v; want %+v", r.Totals, r.Verdict, want)
 		}
 	}
 }
