@@ -1,17 +1,7 @@
 // Embedded is a master with its workers: a NATS server and a collector in this
 // process, and worker processes whose records come together in one log.
 //
-//	                     Ctrl-C
-//	                       v
-//	session ── starts ──> child, child, ...   real processes
-//	   │                    │ records, over TCP with a token
-//	   │                    v
-//	   │       embedded.Master: server ─> collector ─> files, console
-//	   │                    ^
-//	   │<── stdout, stderr ─┘ line by line, where a command is wrapped
-//	   v
-//	report.go: accepted = written + dropped?
-//
+// With a command, internal/admin/session does the work.
 // Without a command it runs an example of a program with a master and workers (folder search). Data goes to standard
 // output, everything said about it to standard error.
 package main
@@ -26,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/cmd/embedded/search"
+	"github.com/logbraid/logbraid/internal/admin/session"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
@@ -45,8 +36,12 @@ With a COMMAND it starts that command, -n times (default 1), in any language.
 Each gets LOGBRAID_WORKER=w1, w2, ... and all else that a logbraid worker needs.
 What it prints is logged: each line with the level that it shows, JSON with its
 fields, a stack trace as one record. A line that shows no level is logged at
-info, and at warn if it comes from standard error and is not from a log. All
-signals are passed on.
+info, and at warn if it comes from standard error and is not from a log.
+
+The output of each Python process is assembled apart and carries its pid, and
+"import logbraid" works without installation. Signals go to the command, Ctrl-C
+to its process group; a second Ctrl-C kills it. If embedded is killed, the
+commands run on and the next start delivers their output.
 
 Without a command it shows what it is for: 4 workers search the best parameters
 of a trading strategy and log what they do; one of them is killed on purpose. It
@@ -59,7 +54,7 @@ goes on in the same files.
 Every flag that has a variable in brackets can also be set by that variable.
 Exit codes: with a command, the first of its codes that is not 0 (128 + N for
 signal N, 126 and 127 if it cannot be run). Otherwise 0 all is well, 1 failure,
-2 usage or settings, 3 accepted is not written + dropped, 130 interrupted.`,
+2 usage or settings, 3 records are or may be missing, 130 interrupted.`,
 		Example: `  embedded
   embedded --trials 1000 --dir /tmp/logs
   embedded -n 3 -- python3 worker.py arg
@@ -67,15 +62,15 @@ signal N, 126 and 127 if it cannot be run). Otherwise 0 all is well, 1 failure,
 		Args:              noStrayArguments,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 	}
-	cli.AddSettings(c.Flags(), new(options))
+	cli.AddSettings(c.Flags(), new(options), new(commandSettings))
 	for name, text := range map[string]string{ // see newOptions
 		"app": "search, or the command's name", "http": "off; the search: a free port of this machine", "level": "info, or the command's own", "diagnostics": "warn", "close-timeout": "10s",
+		"buffer": "16MiB; unlimited for a command's output", "buffer-dir": "in the log directory",
 	} {
 		c.Flags().Lookup(name).DefValue = text
 	}
 	c.Flags().Bool("json", false, "write the report as JSON instead of a table")
-	c.Flags().Bool("no-parse", false, "leave the COMMAND's lines as they are: no levels, no JSON, no stack traces")
-	c.Flags().Bool("tty", false, "give the COMMAND a terminal, so that it prints each line at once")
+	cli.AddWrapFlags(c.Flags())
 	c.Flags().Int("trials", 240, "trials of the search that runs without a COMMAND")
 	c.Flags().Uint64("seed", search.DefaultSeed, "another seed is a search over other prices")
 	c.AddCommand(newTrialCommand())
@@ -87,8 +82,13 @@ signal N, 126 and 127 if it cannot be run). Otherwise 0 all is well, 1 failure,
 		if len(args) == 0 {
 			return o.search(c.Context(), c.OutOrStdout(), c.ErrOrStderr())
 		}
-		return o.run(c.Context(), c.OutOrStdout(), c.ErrOrStderr())
+		if o.command.Path, err = cli.FindCommand(args[0]); err != nil {
+			return err
+		}
+		cfg := session.Config{Master: o.Config, Command: o.command, Workers: o.Workers, Diagnostics: o.Diagnostics, JSON: o.json}
+		return session.Run(c.Context(), cfg, c.OutOrStdout(), c.ErrOrStderr())
 	}
+	addDeprecated(c)
 	return c
 }
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/worker/process"
 	"github.com/logbraid/logbraid/tests/harness"
 )
 
@@ -51,7 +52,7 @@ func TestInterruptedCommand(t *testing.T) {
 		}
 		p.Signal(syscall.SIGINT)
 		says(t, p, "waiting for the workers")
-		second := time.NewTimer(samePress + 50*time.Millisecond) // sooner, it is the same press
+		second := time.NewTimer(process.SamePress + 50*time.Millisecond) // sooner, it is the same press
 		<-second.C
 		select {
 		case <-p.Done():

@@ -40,6 +40,7 @@ type Stream struct {
 	since   time.Time // when the line that it holds arrived; zero: it is no holder
 	last    time.Time // arrival of its last record
 	bytes   int       // fed since then
+	cut     bool      // see End
 }
 
 // Stream adds a stream of a process. The Line is emit's, to finish and to free.
@@ -51,6 +52,9 @@ func (m *Merger) Stream(process int, o Options, emit func(*encode.Line)) *Stream
 			s.last = m.now
 		} else if at.After(s.last) {
 			s.last = at
+		}
+		if s.cut {
+			l.Bool("unfinished", true)
 		}
 		m.put(s, l, s.last)
 	})
@@ -80,8 +84,15 @@ func (s *Stream) Due() (time.Time, bool) { return s.sink.due() }
 // Expire ends that wait.
 func (s *Stream) Expire() { s.step(s.sink.expire) }
 
-// End gives out all that the stream holds.
-func (s *Stream) End() { s.step(s.sink.end) }
+// End gives out all that the stream holds. The last line of a known process is marked if it has no newline: the process
+// may have been killed while it wrote it.
+func (s *Stream) End() {
+	if s.process != 0 && !blank(s.sink.splitter.buf) && !s.sink.joiner.trace {
+		s.step(s.sink.joiner.flush)
+		s.cut = true
+	}
+	s.step(s.sink.end)
+}
 
 func (s *Stream) step(do func()) {
 	s.m.tick()

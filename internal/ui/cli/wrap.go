@@ -1,16 +1,17 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
+	"os"
 	"os/exec"
 
+	"github.com/spf13/pflag"
+
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/settings"
 	"github.com/logbraid/logbraid/internal/worker/process"
-	"github.com/logbraid/logbraid/pkg/publisher"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // FindCommand finds the program that a user wants to run. The error ends ours with the exit code that a shell would have.
@@ -26,13 +27,36 @@ func FindCommand(name string) (path string, err error) {
 	return "", &Exit{Code: code, Err: fmt.Errorf("run command: %w", err)}
 }
 
-// LogOutput has pub log what the child prints: standard output at level info, standard error, which is meant for
-// somebody to see, at warn. plain is [publisher.LineOptions].Plain.
-func LogOutput(spec *process.Spec, pub *publisher.Publisher, plain bool) {
-	lines := func(logger string, level record.Level) func(io.Reader) error {
-		return func(r io.Reader) error {
-			return pub.Lines(context.Background(), r, publisher.LineOptions{Logger: logger, Level: level, Plain: plain})
+// WrapFlags are the flags that say how a command is wrapped.
+var WrapFlags = []struct{ Name, Usage string }{
+	{"no-parse", "leave the command's lines as they are: no levels, no JSON, no stack traces"},
+	{"tty", "give the command a terminal, so that it prints each line at once"},
+	{"per-process", "assemble each process's output apart and add its pid, in any language (Linux; /dev/stdout cannot be opened)"},
+	{"no-python-hook", "do not give each Python process line-buffered pipes of its own"},
+	{"signal-group", "send every signal to the command's process group, not to the command alone"},
+}
+
+// AddWrapFlags defines WrapFlags.
+func AddWrapFlags(fs *pflag.FlagSet) {
+	for _, f := range WrapFlags {
+		fs.Bool(f.Name, false, f.Usage)
+	}
+}
+
+// WrappedCommand reads WrapFlags; the Path is left for [FindCommand]. The flags for the settings of config become
+// variables, since they are meant for the command as well.
+func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Command, error) {
+	on := func(name string) bool { is, _ := fs.GetBool(name); return is }
+	c := process.Command{Args: args, Env: os.Environ(), SignalGroup: on("signal-group")}
+	c.Plain, c.TTY, c.PerProcess, c.NoPythonHook = on("no-parse"), on("tty"), on("per-process"), on("no-python-hook")
+	for _, s := range settings.Settings(config) {
+		if texts := Given(fs)(s.FlagName()); texts != nil {
+			c.Env = append(c.Env, s.Variable+"="+texts[len(texts)-1])
 		}
 	}
-	spec.Stdout, spec.Stderr = lines("stdout", record.Info), lines("stderr", record.Warn)
+	var l problem.List
+	if err := c.Validate(); err != nil {
+		l.Add("--per-process", "", err.Error(), "")
+	}
+	return c, l.Err()
 }

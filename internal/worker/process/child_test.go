@@ -3,23 +3,26 @@
 package process
 
 import (
-	"bufio"
-	"io"
+	"context"
+	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/worker/output"
+	"github.com/logbraid/logbraid/internal/worker/relay"
+	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
 // shell starts a script and collects its output.
 type shell struct {
 	*Child
-	mu       sync.Mutex
+	end      End
 	out, err []string
 	began    chan struct{} // closed at the first line
 }
@@ -36,28 +39,36 @@ func startShellWith(t *testing.T, script string, tty bool) *shell {
 		t.Skip("no sh on this machine")
 	}
 	s := &shell{began: make(chan struct{})}
-	var once sync.Once
-	lines := func(to *[]string) func(io.Reader) error {
-		return func(r io.Reader) error {
-			sc := bufio.NewScanner(r)
-			for sc.Scan() {
-				s.mu.Lock()
-				*to = append(*to, sc.Text())
-				s.mu.Unlock()
-				once.Do(func() { close(s.began) })
-			}
-			return sc.Err()
-		}
-	}
-	s.Child, err = Spec{
-		Name: "w1", Path: path, Args: []string{"sh", "-c", script}, Env: append(os.Environ(), "MARK="+filepath.Join(t.TempDir(), "mark")),
-		Stdout: lines(&s.out), Stderr: lines(&s.err), TTY: tty,
-	}.Start()
+	pub, err := publisher.New(publisher.Config{Console: s, ConsoleJSON: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = s.Signal(os.Kill) })
+	cmd := &exec.Cmd{Path: path, Args: []string{"sh", "-c", script}, Env: append(os.Environ(), "MARK="+filepath.Join(t.TempDir(), "mark"))}
+	if s.Child, err = start(cmd, relay.Options{Options: output.Options{TTY: tty}, Publisher: pub}); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = s.signal(os.Kill, true) })
 	return s
+}
+
+// Write takes a record.
+func (s *shell) Write(line []byte) (int, error) {
+	var r struct{ Logger, Msg string }
+	err := json.Unmarshal(line, &r)
+	if len(s.out)+len(s.err) == 0 {
+		close(s.began)
+	}
+	if r.Logger == "stderr" {
+		s.err = append(s.err, r.Msg)
+	} else {
+		s.out = append(s.out, r.Msg)
+	}
+	return len(line), err
+}
+
+func (s *shell) Wait() (*os.ProcessState, error) {
+	s.end = s.wait(context.Background())
+	return s.end.State, s.end.Err
 }
 
 func TestChildOutputIsReadToTheEnd(t *testing.T) {
@@ -97,7 +108,7 @@ func TestExitCodes(t *testing.T) {
 func TestSignalReachesGrandchildren(t *testing.T) {
 	c := startShell(t, `trap "wait; exit 4" TERM; sh -c 'trap "echo grandchild; exit 3" TERM; echo ready; while :; do sleep 0.1; done' & wait; exit 5`)
 	<-c.began
-	if err := c.Signal(syscall.SIGTERM); err != nil {
+	if err := c.signal(syscall.SIGTERM, true); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.Wait(); err != nil {
@@ -129,8 +140,8 @@ func TestGrandchildDoesNotKeepThePipes(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if ExitCode(st) != 6 || !c.Left() {
-				t.Errorf("exit code %d, processes left: %v", ExitCode(st), c.Left())
+			if ExitCode(st) != 6 || !c.end.Left {
+				t.Errorf("exit code %d, processes left: %v", ExitCode(st), c.end.Left)
 			}
 			if d := time.Since(began); d > 2*time.Minute { // it would hold them for ten
 				t.Errorf("took %v", d)
@@ -153,8 +164,8 @@ func TestGrandchildIsHeardToTheEnd(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if ExitCode(st) != 3 || c.Left() || strings.Join(c.out, " ") != "early late" {
-		t.Errorf("exit code %d, output %q, processes left: %v", ExitCode(st), c.out, c.Left())
+	if ExitCode(st) != 3 || c.end.Left || strings.Join(c.out, " ") != "early late" {
+		t.Errorf("exit code %d, output %q, processes left: %v", ExitCode(st), c.out, c.end.Left)
 	}
 }
 

@@ -1,7 +1,6 @@
 package process
 
 import (
-	"errors"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -13,15 +12,23 @@ var StopSignals = []os.Signal{os.Interrupt}
 
 var request = os.Interrupt
 
-// NotifyAll relays every signal that there is.
-func NotifyAll(c chan<- os.Signal) { signal.Notify(c, StopSignals...) }
+type signals struct{ c chan os.Signal }
 
-// Stops reports whether sig ends the session.
-func Stops(os.Signal) bool { return true }
+func catchSignals() *signals {
+	s := &signals{make(chan os.Signal, 16)}
+	signal.Notify(s.c, StopSignals...)
+	return s
+}
 
-func terminal(*exec.Cmd) (ours, theirs *os.File, err error) { return nil, nil, errors.ErrUnsupported }
+func (*signals) catchIgnored() {}
 
-func isHangup(error) bool { return false }
+func (*signals) asksToEnd(os.Signal) bool { return true }
+
+func forGroup(os.Signal) bool { return true }
+
+func suspendOn(os.Signal) {}
+
+func hungUp(*os.ProcessState) bool { return false }
 
 func ownGroup(*exec.Cmd) {}
 
@@ -39,5 +46,3 @@ func ExitCode(st *os.ProcessState) int { return st.ExitCode() }
 func SignalCode(os.Signal) int { return 130 }
 
 func SignalName(sig os.Signal) string { return sig.String() }
-
-func SurvivePipe() {}

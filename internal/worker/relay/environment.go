@@ -60,7 +60,7 @@ func (e environment) withPython(dir string) environment {
 }
 
 // withoutSecrets keeps our secrets from a command that may print its environment into the log. Those that a worker
-// needs have a NAME_FILE setting, and are handed over in a file. The result has no secret, whatever the error.
+// needs have a NAME_FILE setting, and are handed over in a file. An error leaves none behind.
 func (e environment) withoutSecrets(dir *scratch) (_ environment, err error) {
 	kinds := map[string]string{}
 	for _, section := range settings.All {
@@ -71,7 +71,10 @@ func (e environment) withoutSecrets(dir *scratch) (_ environment, err error) {
 	for name, kind := range kinds {
 		value := strings.TrimSpace(e.get(name))
 		secret := kind == "secret" || kind == "urls" || kind == "url" && strings.Contains(value, "@")
-		if !secret || value == "" {
+		// A master leaves its own join token in place if the user has exported it, for srun to carry to machines that
+		// see none of our files.
+		exported := name == "LOGBRAID_JOIN" && e.get("LOGBRAID_NATS_TOKEN_FILE") != "" && e.get("LOGBRAID_NATS_URL_FILE") != ""
+		if !secret || value == "" || exported {
 			continue
 		}
 		e = e.set(name, "")

@@ -99,7 +99,7 @@ func (l *local) await(ctx context.Context, d time.Duration) output.State {
 
 func (l *local) close(ctx context.Context) (uint64, error) {
 	// The reader may be waiting for a full buffer, which only the publisher's end interrupts.
-	stop := context.AfterFunc(ctx, func() { _ = Deliver(ctx, l.pub) })
+	stop := context.AfterFunc(ctx, func() { _ = l.deliver(ctx) })
 	err := l.output.Close()
 	stop()
 	if l.will != "" && err == nil && l.pub.Stats().Refused == 0 {
@@ -114,21 +114,26 @@ func (l *local) closePublisher(ctx context.Context) error {
 	if !l.owned {
 		return nil
 	}
-	err := Deliver(ctx, l.pub)
+	err := l.deliver(ctx)
 	if unacked, ok := errors.AsType[*publisher.UnackedError](err); ok && unacked.Kept != "" {
 		return nil // the master's to deliver and to count
 	}
 	return err
 }
 
-// Deliver closes pub. Unlike Close it does not wait if ctx has ended already: here that means "quit at once".
-func Deliver(ctx context.Context, pub *publisher.Publisher) error {
+// LastChance returns ctx, or a moment if that has ended. Here that means "quit at once", while the Close of a publisher
+// or master gives such a context its whole close timeout.
+func LastChance(ctx context.Context) (context.Context, context.CancelFunc) {
 	if ctx.Err() != nil {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(context.Background(), 100*time.Millisecond)
-		defer cancel()
+		return context.WithTimeout(context.Background(), 100*time.Millisecond)
 	}
-	return pub.Close(ctx)
+	return context.WithCancel(ctx)
+}
+
+func (l *local) deliver(ctx context.Context) error {
+	ctx, cancel := LastChance(ctx)
+	defer cancel()
+	return l.pub.Close(ctx)
 }
 
 func (l *local) release() { go l.readToEnd() }

@@ -1,4 +1,4 @@
-package main
+package session
 
 import (
 	"encoding/json"
@@ -6,15 +6,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
 func TestReportTable(t *testing.T) {
 	r := &report{
-		Handlers: []collector.HandlerStats{
-			{Name: "json://logs/app.jsonl", Records: 1234575, Bytes: 345678901},
-			{Name: "console://stderr?level=warn", Records: 1, Bytes: 100, Skipped: 2},
+		Verdict: verdict.Of(verdict.Finding{Cause: verdict.Dropped, Count: 3}),
+		Handlers: []handler{
+			{HandlerStats: collector.HandlerStats{Name: "json://logs/app.jsonl", Records: 1234575, Bytes: 345678901}},
+			{HandlerStats: collector.HandlerStats{Name: "console://stderr?level=warn", Records: 1, Bytes: 100, Skipped: 2}},
 		},
 		Workers: []row{
 			{Worker: "w1", Accepted: 1234567, Written: 1234567, Seconds: 1.5},
@@ -36,7 +38,7 @@ func TestReportTable(t *testing.T) {
 
   json://logs/app.jsonl        1,234,575 records, 345.7 MB
   console://stderr?level=warn  1 record, 0.1 kB, 2 more left out
-every accepted record is accounted for: 1,234,574 written, 3 dropped and told in the log
+incomplete: 3 records dropped by workers
 `
 	if b.String() != want {
 		t.Errorf("got\n%s\nwant\n%s", b.String(), want)
@@ -56,7 +58,7 @@ func TestReportIsNotFooled(t *testing.T) {
 			other := row{Worker: "w2", Accepted: w.Written + w.Dropped, Written: w.Accepted}
 			r := &report{Workers: []row{w, other}}
 			r.finish(0)
-			if r.Accounted {
+			if r.Accounted || r.code() != cli.Loss {
 				t.Error("is accounted for")
 			}
 			if v := r.verdict(); !strings.HasPrefix(v, "NOT ACCOUNTED FOR: w1 ") || !strings.Contains(v, "w2 ") {
@@ -72,7 +74,7 @@ func TestReportOfWhatWasLeftBehind(t *testing.T) {
 		Earlier: row{Worker: "earlier starts", Accepted: 9, Written: 8, Undelivered: 1},
 	}
 	r.finish(0)
-	if !r.Accounted || r.code() != cli.Failure || r.Total.Written != 20 {
+	if !r.Accounted || r.code() != cli.Loss || r.Total.Written != 20 {
 		t.Errorf("%+v", r)
 	}
 	if v := r.verdict(); !strings.Contains(v, "4 records") || !strings.Contains(v, "next start") {

@@ -1,12 +1,14 @@
-package main
+package session
 
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/internal/query/overview"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -20,14 +22,26 @@ type report struct {
 	Workers   []row  `json:"workers"`
 	// Earlier is what runs that began before this session had left behind, such as workers of a master that was
 	// killed, and what became of it now.
-	Earlier     row                      `json:"earlier"`
-	Total       row                      `json:"total"`
-	Handlers    []collector.HandlerStats `json:"handlers"` // the collector's own records are among theirs
-	Problems    []string                 `json:"problems,omitempty"`
-	Errors      []overview.Group         `json:"errors,omitempty"` // what went wrong since this start, the newest first
-	Accounted   bool                     `json:"accounted"`
-	Interrupted bool                     `json:"interrupted,omitempty"`
-	Exit        int                      `json:"exit"`
+	Earlier row `json:"earlier"`
+	// Others are workers that the session did not start, such as those of other machines, and runs that the collector
+	// no longer lists one by one.
+	Others      row              `json:"others"`
+	Total       row              `json:"total"`
+	Handlers    []handler        `json:"handlers"` // the collector's own records are among theirs
+	Problems    []string         `json:"problems,omitempty"`
+	Errors      []overview.Group `json:"errors,omitempty"` // what went wrong since this start, the newest first
+	Accounted   bool             `json:"accounted"`
+	Interrupted bool             `json:"interrupted,omitempty"`
+	Exit        int              `json:"exit"`
+	Undelivered uint64           `json:"undelivered"` // Total's, under its first name
+
+	Verdict          verdict.Verdict `json:"verdict"`           // on this session
+	DirectoryVerdict verdict.Verdict `json:"directory_verdict"` // on all that the directory knows
+}
+
+type handler struct {
+	collector.HandlerStats
+	Handler string `json:"handler"` // Name, under its first name
 }
 
 // row is one worker's part.
@@ -37,6 +51,7 @@ type row struct {
 	Written     uint64  `json:"written"`
 	Dropped     uint64  `json:"dropped"`
 	Lost        uint64  `json:"lost"`
+	Unseen      uint64  `json:"unseen,omitempty"`
 	Undelivered uint64  `json:"undelivered"` // still in the buffers, for the next start
 	Seconds     float64 `json:"seconds"`
 	Ended       string  `json:"ended,omitempty"` // how its process ended, when not with status 0
@@ -50,13 +65,16 @@ func (r row) missing() int64 { return int64(r.Accepted - r.Written - r.Dropped -
 
 // rows are those of the table, but for the total.
 func (r *report) rows() []row {
-	if r.Earlier == (row{Worker: r.Earlier.Worker}) {
-		return r.Workers
+	rows := slices.Clip(r.Workers)
+	for _, w := range []row{r.Earlier, r.Others} {
+		if w != (row{Worker: w.Worker}) {
+			rows = append(rows, w)
+		}
 	}
-	return append(r.Workers[:len(r.Workers):len(r.Workers)], r.Earlier)
+	return rows
 }
 
-// finish adds up the rows and judges them.
+// finish adds up the rows and adds to the collector's verdict what only they show.
 func (r *report) finish(elapsed time.Duration) {
 	r.Total = row{Worker: "total", Seconds: elapsed.Seconds()}
 	r.Accounted = true
@@ -66,19 +84,25 @@ func (r *report) finish(elapsed time.Duration) {
 		r.Total.Dropped += w.Dropped
 		r.Total.Lost += w.Lost
 		r.Total.Undelivered += w.Undelivered
+		r.Total.Unseen += w.Unseen
 		r.Accounted = r.Accounted && w.missing() == 0
+		switch n := w.missing() - int64(w.Lost+w.Unseen); {
+		case n > 0:
+			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Lost, Count: uint64(n), Detail: w.Worker})
+		case n < 0:
+			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "more records written than accepted for " + w.Worker})
+		}
 	}
+	r.Undelivered = r.Total.Undelivered
+	r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Undelivered, Count: r.Undelivered, Detail: "buffered for the next start on this directory"})
 }
 
 // code is the exit code that the log deserves.
 func (r *report) code() int {
-	switch {
-	case !r.Accounted:
-		return cli.Loss
-	case r.Total.Undelivered > 0 || len(r.Problems) > 0:
+	if r.Verdict.Complete() && len(r.Problems) > 0 {
 		return cli.Failure
 	}
-	return 0
+	return r.Verdict.ExitCode()
 }
 
 // write prints the table.
@@ -125,15 +149,15 @@ func (r *report) verdict() string {
 			bad = append(bad, fmt.Sprintf("%s %+d", w.Worker, -n))
 		}
 	}
-	switch t := r.Total; {
+	switch {
 	case len(bad) > 0:
-		return "NOT ACCOUNTED FOR: " + strings.Join(bad, ", ")
-	case t.Undelivered > 0:
-		return records(t.Undelivered) + " of those accepted are not in the log yet: they are in the buffers, and the next start on this directory delivers them"
-	case t.Dropped > 0:
-		return fmt.Sprintf("every accepted record is accounted for: %s written, %s dropped and told in the log", cli.Count(t.Written), cli.Count(t.Dropped))
+		return "NOT ACCOUNTED FOR: " + strings.Join(bad, ", ") + "\n" + r.Verdict.String()
+	case !r.Verdict.Complete():
+		return r.Verdict.String()
+	case len(r.DirectoryVerdict.Findings) > 0:
+		return "this start is complete; the directory as a whole is " + r.DirectoryVerdict.String()
 	}
-	return "every accepted record is in the log"
+	return "complete: every accepted record is in the log"
 }
 
 func records(n uint64) string {

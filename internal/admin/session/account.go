@@ -1,0 +1,100 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/query/overview"
+	"github.com/logbraid/logbraid/internal/worker/relay"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// report puts together what the relays said, what the collector has, and what is left in the buffers.
+func (s *session) report(closeErr error) *report {
+	stats := s.master.Stats()
+	r := &report{Directory: s.Master.Dir, DirectoryVerdict: stats.Collector.Verdict}
+	var undelivered map[record.Identity]uint64
+	if e, ok := errors.AsType[*embedded.UndeliveredError](closeErr); ok {
+		undelivered = e.Runs
+	}
+	r.account(s.members, stats, undelivered)
+	for _, h := range stats.Collector.Handlers {
+		r.Handlers = append(r.Handlers, handler{h, h.Name})
+	}
+	r.Verdict = stats.Collector.SinceStart.With(verdict.Finding{Cause: verdict.Unfinished, Count: uint64(stats.Collector.Active)})
+	for _, m := range s.members {
+		logged := errors.Is(m.Err, relay.ErrKilled) && r.Verdict.Count(verdict.RelayKilled) > 0
+		if m.Err != nil && !logged {
+			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "output of " + m.name + ": " + m.Err.Error()})
+		}
+	}
+	if closeErr != nil {
+		r.Problems = append(r.Problems, closeErr.Error())
+	}
+	r.finish(time.Since(s.began))
+	var err error
+	if r.Errors, err = overview.WentWrong(context.Background(), r.Directory, s.began); err != nil {
+		r.Problems = append(r.Problems, err.Error())
+	}
+	return r
+}
+
+// account fills the rows. A relay has said what it accepted. One that was killed could not, but its buffer did; and a
+// command that publishes by itself says it with the end of its run.
+func (r *report) account(members []*member, stats embedded.Stats, undelivered map[record.Identity]uint64) {
+	r.Workers, r.Earlier, r.Others = make([]row, len(members)), row{Worker: "earlier starts"}, row{Worker: "other runs"}
+	rows := map[string]*row{}
+	for i, m := range members {
+		r.Workers[i] = row{Worker: m.name, Seconds: m.Took.Seconds()}
+		if !m.State.Success() {
+			r.Workers[i].Ended = m.State.String()
+		}
+		rows[m.name] = &r.Workers[i]
+	}
+	rowOf := func(worker, run string) *row {
+		if _, earlier := stats.Earlier[run]; earlier {
+			return &r.Earlier
+		} else if w := rows[worker]; w != nil {
+			return w
+		}
+		return &r.Others
+	}
+	counted := map[string]uint64{} // as accepted, by run
+	evicted := since(stats.Collector.Totals, stats.Collector.Before)
+	for _, run := range stats.Collector.Runs {
+		t := since(run.Totals, stats.Earlier[run.Run])
+		rowOf(run.Worker, run.Run).add(t)
+		counted[run.Run], evicted = t.Logged, since(evicted, t)
+	}
+	r.Others.add(evicted)
+	for id, n := range undelivered {
+		w := rowOf(id.Worker, id.Run)
+		w.Accepted, w.Undelivered = w.Accepted+n, w.Undelivered+n
+		counted[id.Run] += n
+	}
+	for _, m := range members {
+		if n, known := counted[m.Output.Run]; m.Err == nil && (known || evicted.Logged < m.Output.Logged) {
+			rows[m.name].Accepted += m.Output.Logged - n
+		}
+	}
+}
+
+func since(now, before collector.Totals) collector.Totals {
+	less := func(a, b uint64) uint64 { return a - min(a, b) }
+	return collector.Totals{
+		Logged: less(now.Logged, before.Logged), Written: less(now.Written, before.Written), Dropped: less(now.Dropped, before.Dropped),
+		Lost: less(now.Lost, before.Lost), Unseen: less(now.Unseen, before.Unseen), Excess: less(now.Excess, before.Excess),
+	}
+}
+
+func (r *row) add(t collector.Totals) {
+	r.Accepted += t.Logged
+	r.Written += t.Written
+	r.Dropped += t.Dropped - min(t.Dropped, t.Excess) // given up by the publisher, but written all the same
+	r.Lost += t.Lost
+	r.Unseen += t.Unseen
+}
