@@ -25,7 +25,11 @@ func controlClient(fs *pflag.FlagSet) (*control.Client, error) {
 	s := controlSettings{Dir: "logs"}
 	loaded := settings.Load(settings.Source{Flag: cli.Given(fs)}, &s)
 	address, wrong := page.Address(s.HTTP)
-	if err := loaded.Check(wrong); err != nil {
+	var unknown error
+	if fs.Name() == "stats" || fs.Name() == "healthcheck" { // scripts run them, and must not ask the wrong collector
+		unknown = loaded.Unknown.Err()
+	}
+	if err := loaded.Check(unknown, wrong); err != nil {
 		return nil, err
 	}
 	switch {

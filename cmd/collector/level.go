@@ -31,10 +31,11 @@ its output, unless it uses the Go publisher or the Python module.`,
 	}
 	var change control.LevelRequest
 	fs := c.Flags()
-	fs.DurationVar(&change.For, "for", 10*time.Minute, "how long the change lasts")
+	change.For, change.Wait = 10*time.Minute, 10*time.Second
+	fs.Var((*cli.Duration)(&change.For), "for", "how long the change lasts")
 	fs.StringSliceVar(&change.Apps, "app", nil, "applications, as `patterns`")
 	fs.StringSliceVarP(&change.Workers, "worker", "w", nil, "workers, as `patterns`")
-	fs.DurationVar(&change.Wait, "wait", 10*time.Second, "how long to wait for a running worker that has not answered")
+	fs.Var((*cli.Duration)(&change.Wait), "wait", "how long to wait for a running worker that has not answered")
 	addControlFlags(fs)
 	_ = fs.MarkHidden("http") // read-only
 	c.RunE = func(c *cobra.Command, args []string) error {

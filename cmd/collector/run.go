@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin"
 	"github.com/logbraid/logbraid/internal/admin/progress"
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/internal/broker/source"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -26,10 +27,12 @@ func newRunCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run",
 		Short: "Collect until interrupted",
-		Long: `Run collects records until SIGINT or SIGTERM. It then takes what has arrived,
-commits and acknowledges it, says so, and ends; a second signal quits at once
-(what is not acknowledged, publishers keep and send again). A file that another
-program has renamed is noticed within a second; SIGHUP does nothing.`,
+		Long: `Run collects records until SIGINT or SIGTERM. It then commits and acknowledges what
+has arrived and prints its verdict. A second signal quits at once; workers keep
+and resend what is not acknowledged. A file that another program has renamed is
+reopened within a second; SIGHUP does nothing.
+
+The exit code is 3 if records since this start are or may be missing.`,
 		Example: `  collector run --nats-url nats://127.0.0.1:4222 --handler json://logs/app.jsonl --handler 'console://stderr?level=warn'
   LOGBRAID_NATS_URL=nats://nats:4222 LOGBRAID_NATS_CREDS=/run/secrets/collector.creds collector`,
 		Args: cobra.NoArgs,
@@ -69,12 +72,17 @@ func (p *program) run(ctx context.Context, stdout, stderr io.Writer) error {
 		return err
 	}
 	c := service.Collector
+	if p.Config.Partitions != "" {
+		log = log.With("partitions", p.Config.Partitions)
+	}
 	log.Info("collecting", "subjects", strings.Join(source.Subjects(p.Config.Prefix, p.Config.Apps), " "), "dir", p.Config.Dir, "pid", os.Getpid())
 	if err := admin.NotifySystemd(os.Getenv("NOTIFY_SOCKET"), "READY=1"); err != nil {
 		log.Warn("cannot notify systemd that the collector is ready", "error", err)
 	}
 
-	<-stopping.Done()
+	if !p.Config.Retires() { // otherwise Start has handed over its partitions, and nothing is left to do
+		<-stopping.Done()
+	}
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	first := time.Now()
@@ -100,9 +108,19 @@ func (p *program) run(ctx context.Context, stdout, stderr io.Writer) error {
 				return fmt.Errorf("stop: %w", err)
 			}
 			fmt.Fprintln(stderr, "collector: all that it took is written")
-			return nil
+			return exitByVerdict(stderr, c.Stats().SinceStart)
 		}
 	}
+}
+
+// exitByVerdict prints the verdict. Workers outlive a collector and partitions move to others, so runs of which it saw
+// only a part do not make it fail.
+func exitByVerdict(w io.Writer, v verdict.Verdict) error {
+	fmt.Fprintln(w, "collector: verdict since the start:", v)
+	if code := v.Without(verdict.Unseen, verdict.Unfinished).ExitCode(); code != 0 {
+		return &cli.Exit{Code: code}
+	}
+	return nil
 }
 
 // mostWorkers is how many the summary lists one by one.

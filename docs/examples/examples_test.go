@@ -35,6 +35,14 @@ func TestTutorialShowsItsProgram(t *testing.T) {
 	}
 }
 
+func TestEmbeddingShowsThem(t *testing.T) {
+	for _, shown := range listings(t, "../how-to/embedding.md") {
+		if !strings.Contains(source(t, "master")+source(t, "embedding"), strings.ReplaceAll(strings.TrimSuffix(shown, "\n"), "\n", "\n\t")) {
+			t.Errorf("no program has this listing:\n%s", shown)
+		}
+	}
+}
+
 // listings are the blocks of Go in a page.
 func listings(t *testing.T, page string) (all []string) {
 	t.Helper()
@@ -58,6 +66,7 @@ func source(t *testing.T, program string) string {
 }
 
 func TestTheyRun(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	for _, name := range programs {
 		binary := filepath.Join(dir, name)

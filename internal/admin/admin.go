@@ -30,7 +30,7 @@ type Options struct {
 // Validate lists everything that is wrong with the options and the collector's configuration.
 func (o Options) Validate(cfg collector.Config) error {
 	_, address := page.Address(o.HTTP)
-	return problem.Join(cfg.Validate(), address).Err()
+	return problem.Join(cfg.Validate(), address, alert.Check(o.Alert, o.AlertLevel, cfg.Handlers)).Err()
 }
 
 // A Service is a running collector with its listeners and alerts. Close the collector first, then the service: alerts
@@ -93,7 +93,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	status.Control(control, s.Collector)
 	s.routes.Store(control)
 	if o.Alert != "" {
-		s.alert = alert.Start(alert.Config{To: o.Alert, Level: o.AlertLevel, Stats: s.Collector.Stats, Diagnostics: log})
+		s.alert = alert.Start(alert.Config{To: o.Alert, Level: o.AlertLevel, Stats: s.Collector.Stats, Diagnostics: given})
 	}
 	return s, nil
 }

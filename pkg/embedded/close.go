@@ -74,6 +74,7 @@ func (m *Master) close(ctx context.Context) error {
 	m.mu.Lock()
 	m.closing = true
 	m.mu.Unlock()
+	m.awaitEnding(ctx)
 	buffers := m.buffers("")
 
 	// Workers that live on are acknowledged as well. They must not keep alive the wait for one that hangs, so
@@ -107,6 +108,15 @@ func (m *Master) close(ctx context.Context) error {
 	m.server.stop()
 	m.admin.Close()
 	return errors.Join(errs...)
+}
+
+// awaitEnding waits for the last output of commands that have exited, and for which the caller has not waited.
+func (m *Master) awaitEnding(ctx context.Context) {
+	tick := time.NewTicker(lookEvery)
+	defer tick.Stop()
+	for m.ending.Load() > 0 && ctx.Err() == nil {
+		<-tick.C
+	}
 }
 
 // patient is a context for waiting as long as count grows, unless the caller has set a deadline.
@@ -181,9 +191,9 @@ func (m *Master) awaitDelivery(ctx context.Context, buffers []buffer) {
 func (m *Master) undelivered(cause error) error {
 	committed := map[string]uint64{} // records of a run that need not be sent again
 	for _, run := range m.collector.Stats().Runs {
-		committed[run.Run] = run.Written + run.Lost
+		committed[run.Run] = run.Written + run.Lost + run.Unseen
 	}
-	e := &UndeliveredError{Runs: map[record.Identity]uint64{}, cause: cause}
+	e := &UndeliveredError{Runs: map[record.Identity]uint64{}, Workers: map[string]uint64{}, cause: cause}
 	for _, b := range m.buffers("") {
 		var rejected uint64
 		for _, reasons := range b.stats.Dropped {
@@ -193,6 +203,7 @@ func (m *Master) undelivered(cause error) error {
 		n = min(n-min(n, committed[b.info.Identity.Run]), b.stats.Held)
 		if n > 0 {
 			e.Records += n
+			e.Workers[b.info.Identity.Worker] += n
 			e.Runs[b.info.Identity] += n
 		}
 	}

@@ -149,6 +149,7 @@ func (l *leftovers) send(ctx context.Context, id record.Identity, line *encode.L
 	err := l.link.SendRun(ctx, id, line)
 	if err == nil {
 		l.delivered.Add(1)
+		l.orphans.deaths.Add(1)
 	}
 	return err
 }

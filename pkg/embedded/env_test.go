@@ -1,12 +1,16 @@
 package embedded
 
 import (
+	"context"
+	"errors"
+	"os"
 	"reflect"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
 func TestConfigFromEnv(t *testing.T) {
@@ -50,5 +54,57 @@ func TestConfigFromEnv(t *testing.T) {
 	}
 	if !strings.Contains(err.Error(), "did you mean LOGBRAID_HANDLERS?") {
 		t.Errorf("no hint at the misspelt one: %v", err)
+	}
+}
+
+// A library's FromEnv and Close leave the host's master running, and both log into one log.
+func TestFromEnv(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("LOGBRAID_DIR", dir)
+	t.Setenv("LOGBRAID_FIELDS", "trial=17")
+	host, err := FromEnv(t.Context())
+	must(t, err)
+	library, err := FromEnv(t.Context())
+	if must(t, err); library != host {
+		t.Error("the second call gives another master")
+	}
+	pub, err := publisher.FromEnv()
+	must(t, err)
+	pub.Logger("library").Info("first")
+	must(t, errors.Join(pub.Close(t.Context()), library.Close(t.Context())))
+	for range 5000 {
+		publisher.Info("later")
+	}
+	cancelled, cancel := context.WithCancel(t.Context())
+	cancel()
+	must(t, host.Close(cancelled))
+	if n := count(readLog(t, dir), func(e entry) bool { return e.Worker == "master" && e.Trial == 17 }); n != 5001 {
+		t.Errorf("%d of 5001 records", n)
+	}
+	next, err := FromEnv(t.Context())
+	must(t, err)
+	must(t, next.Close(t.Context()))
+}
+
+func TestStartNamesIgnoredVariablesAndHidesSecrets(t *testing.T) {
+	var said strings.Builder
+	cfg := testConfig(t.TempDir())
+	cfg.ConsoleErr = &said
+	for name, value := range map[string]string{
+		"FSYNC": "always", "ALERT": "http://127.0.0.1:1/s3cret", "HANDLERS": "otlp://u:s3cret@127.0.0.1:1", "NATS_PASSWORD": "s3cret", "FSINK": "1s",
+		"JOIN": "s3cret", "DIR": cfg.Dir, "DELIVERY": "direct", "LEVELS": "debug", "FIELDS": "trial=17",
+	} {
+		t.Setenv("LOGBRAID_"+name, value)
+	}
+	m := start(t, cfg)
+	if want := "variables=LOGBRAID_HANDLERS,LOGBRAID_FSYNC,LOGBRAID_ALERT,LOGBRAID_NATS_PASSWORD,LOGBRAID_FSINK\n"; !strings.HasSuffix(said.String(), want) {
+		t.Errorf("got %swant %s", &said, want)
+	}
+	for _, env := range [][]string{m.WorkerEnv("w1"), m.ReaderEnv(), m.Command(t.Context(), "w1", "true").Env} {
+		for name, value := range environment(append(os.Environ(), env...)) {
+			if strings.Contains(value, "s3cret") {
+				t.Errorf("%s is passed on", name)
+			}
+		}
 	}
 }

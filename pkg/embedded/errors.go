@@ -22,6 +22,7 @@ var ErrRunning = errors.New("the log directory is in use")
 type UndeliveredError struct {
 	Records uint64                     // in all
 	Runs    map[record.Identity]uint64 // by run
+	Workers map[string]uint64          // by worker
 	cause   error
 }
 

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
 // A master with a worker process, and with records of its own.
@@ -37,5 +38,22 @@ func ExampleStart() {
 	// Everything is in the files when this returns nil.
 	if err := m.Close(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, err)
+	}
+}
+
+// A master configured by the LOGBRAID_ variables, with a worker whose output and exit are logged.
+func ExampleMaster_Command() {
+	ctx := context.Background()
+	m, err := embedded.FromEnv(ctx)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return
+	}
+	defer m.Close(ctx)
+
+	cmd := m.Command(ctx, "w1", "python3", "train.py")
+	cmd.Env = append(cmd.Env, "LOGBRAID_FIELDS=trial=17")
+	if err := cmd.Run(); err != nil {
+		publisher.Error("trial failed", slog.Any("error", err))
 	}
 }

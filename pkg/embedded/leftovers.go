@@ -43,6 +43,7 @@ type leftovers struct {
 	wake  chan struct{} // holds a token when a scan is to begin at once
 
 	delivered atomic.Uint64 // acknowledgements for leftovers
+	orphans   orphans
 
 	mu         sync.Mutex
 	met        []buffer       // of workers that have connected, not looked at yet
@@ -199,7 +200,9 @@ func (l *leftovers) drain(ctx context.Context) (all error) {
 	}}
 	for i, dir := range l.m.state.bufferDirs {
 		cfg.Dir = dir
-		if _, err := sender.Drain(ctx, cfg); i == 0 || !errors.Is(err, fs.ErrNotExist) {
+		report, err := sender.Drain(ctx, cfg)
+		l.orphans.add(report)
+		if i == 0 || !errors.Is(err, fs.ErrNotExist) {
 			all = errors.Join(all, err)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/logbraid/logbraid/internal/admin"
 	"github.com/logbraid/logbraid/internal/admin/control"
@@ -41,6 +42,7 @@ type Master struct {
 	closing    bool
 	publishers map[string]*publisher.Publisher
 
+	ending    atomic.Int64   // commands that have exited, until that is reported
 	watched   sync.WaitGroup // watchStore, until unwatch
 	unwatch   context.CancelFunc
 	closeOnce sync.Once
@@ -107,7 +109,7 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 			err = context.Cause(starting)
 		}
 		if errors.Is(err, filesystem.ErrLocked) {
-			err = fmt.Errorf("%w: %w", ErrRunning, err)
+			err = runningError(cfg.Dir, err)
 		}
 		return nil, fmt.Errorf("start master: %w", err)
 	}
@@ -192,11 +194,13 @@ type Stats struct {
 	Earlier map[string]collector.Totals
 	// Buffered are the records in the workers' buffers, which are not acknowledged yet.
 	Buffered uint64
+	// Deprecated: The log has a record of each death.
+	Orphans OrphanStats
 }
 
 // Stats are of one moment each.
 func (m *Master) Stats() Stats {
-	s := Stats{URL: m.URL(), Collector: m.collector.Stats(), Earlier: m.earlier}
+	s := Stats{URL: m.URL(), Collector: m.collector.Stats(), Earlier: m.earlier, Orphans: m.leftovers.orphans.stats()}
 	for _, b := range m.buffers("") {
 		s.Buffered += b.stats.Held
 	}

@@ -25,9 +25,24 @@ func TestMain(m *testing.M) {
 	switch role := os.Getenv("EMBEDDED_TEST_ROLE"); role {
 	case "":
 		os.Exit(m.Run())
+	case "master":
+		roleMaster()
 	default:
 		roleWorker(role)
 	}
+}
+
+// roleMaster starts $SCRIPT, if there is one, and waits to be killed.
+func roleMaster() {
+	m, err := FromEnv(context.Background())
+	if script := os.Getenv("SCRIPT"); script != "" && err == nil {
+		err = m.Command(context.Background(), "w1", "sh", "-c", script).Start()
+	}
+	if err != nil {
+		panic(err)
+	}
+	fmt.Println("started")
+	_, _ = bufio.NewReader(os.Stdin).ReadString('\n')
 }
 
 // roleWorker logs ten records and then ends as it is told.
@@ -241,4 +256,20 @@ func find(all []entry, match func(entry) bool) (entry, bool) {
 		return entry{}, false
 	}
 	return all[i], true
+}
+
+func count(all []entry, match func(entry) bool) (n int) {
+	for _, e := range all {
+		if match(e) {
+			n++
+		}
+	}
+	return n
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }

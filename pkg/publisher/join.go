@@ -8,13 +8,14 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/problem"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 // joined completes a configuration from its join token: app, prefix, stream, and a buffer directory on this machine.
 //
 // Launchers such as srun carry a master's WorkerEnv to other machines, where its loopback address and buffer directory
 // are of no use. A token replaces them there: the one that was given, else the master's own if its log directory is shared.
-// On the master's machine they stay in force.
+// On the master's machine they stay in force, unless the worker has taken another name than its local token permits.
 func (c Config) joined() Config {
 	if c.NATS.InProcess != nil {
 		return c
@@ -24,10 +25,11 @@ func (c Config) joined() Config {
 		keys := join.KeysIn(state)
 		masters, unseen := keys.Token()
 		given, _ := join.Read(c.NATS.Join, c.NATS.JoinFile)
+		asIssued := keys.Local() && filepath.Base(c.NATS.TokenFile) == wire.Token(c.Worker)
 		switch {
-		case unseen == nil && keys.Local() && given.Fingerprint == masters.Fingerprint:
+		case unseen == nil && asIssued && given.Fingerprint == masters.Fingerprint:
 			c.NATS.Join, c.NATS.JoinFile = "", ""
-		case unseen == nil && !keys.Local() && !natsconn.Joins(c.NATS):
+		case unseen == nil && !asIssued && !natsconn.Joins(c.NATS):
 			c.NATS.JoinFile = keys.TokenFile()
 		}
 		if natsconn.Joins(c.NATS) && join.MastersBuffers(state, c.BufferDir) {

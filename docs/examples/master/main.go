@@ -3,29 +3,25 @@ package main
 
 import (
 	"context"
-	"fmt"
-	"os"
-	"os/exec"
+	"log"
+	"log/slog"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
 func main() {
 	if err := run(context.Background()); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
+		log.Fatal(err)
 	}
 }
 
 func run(ctx context.Context) error {
-	cmd := exec.Command("./worker")
-
-	m, err := embedded.Start(ctx, embedded.Config{Dir: "logs"})
+	m, err := embedded.FromEnv(ctx) // NATS server and collector; the log goes to ./logs
 	if err != nil {
 		return err
 	}
 	defer m.Close(ctx)
-	cmd.Env = append(os.Environ(), m.WorkerEnv("w1")...) // for each worker
-
-	return cmd.Run()
+	slog.SetDefault(slog.New(publisher.Default().SlogHandler())) // the master's own records
+	return m.Command(ctx, "w1", "./worker").Run()                // logs its output and exit, too
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"os/exec"
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
@@ -32,27 +31,27 @@ func work(ctx context.Context, pub *publisher.Publisher) error {
 	return nil
 }
 
-// master starts three workers and waits for them.
+// master starts three workers, prints their process ids, and waits for them.
 func master(ctx context.Context) error {
-	log, err := embedded.Start(ctx, embedded.Config{Dir: "logs"})
+	m, err := embedded.FromEnv(ctx)
 	if err != nil {
 		return err
 	}
-	defer log.Close(ctx)
+	defer m.Close(ctx)
 
-	var workers []*exec.Cmd
+	var workers []*embedded.Cmd
 	for _, name := range []string{"w1", "w2", "w3"} {
-		cmd := exec.Command(os.Args[0], "work")
-		cmd.Env = append(os.Environ(), log.WorkerEnv(name)...)
+		cmd := m.Command(ctx, name, os.Args[0], "work")
 		if err := cmd.Start(); err != nil {
 			return err
 		}
+		fmt.Println(cmd.Process.Pid)
 		workers = append(workers, cmd)
 	}
 	for _, cmd := range workers {
 		if err := cmd.Wait(); err != nil {
-			fmt.Println("a worker:", err)
+			publisher.Warn("a worker did not finish", slog.Any("error", err))
 		}
 	}
-	return log.Close(ctx)
+	return m.Close(ctx)
 }

@@ -3,17 +3,15 @@ package main
 
 import (
 	"context"
-	"fmt"
+	"log"
 	"log/slog"
-	"os"
 
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
 func main() {
 	if err := run(context.Background()); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
+		log.Fatal(err)
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"fmt"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
 
@@ -50,7 +52,20 @@ func (c *Client) Stats(ctx context.Context) (status.Report, error) {
 	case c.NATS == nil:
 		return reports[0], nil
 	}
-	return status.Merge(reports), nil
+	all := status.Merge(reports)
+	if err := partial(reports); err != nil {
+		unseen := verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: err.Error()}
+		all.Stats.Verdict, all.SinceStart = all.Stats.Verdict.With(unseen), all.SinceStart.With(unseen)
+	}
+	return all, nil
+}
+
+// partial is nil if the reports are those of all partitions.
+func partial(reports []status.Report) error {
+	if missing := unanswered(reports); len(missing) > 0 {
+		return errors.New("no collector answered for partitions " + wire.Ranges(missing))
+	}
+	return nil
 }
 
 // Health is nil when every collector can do its work, and otherwise the reason.
@@ -64,7 +79,7 @@ func (c *Client) Health(ctx context.Context) error {
 			err = errors.Join(err, fmt.Errorf("collector of %s: %w", r.Dir, unwell))
 		}
 	}
-	return err
+	return errors.Join(err, partial(reports))
 }
 
 func (c *Client) ask(question func(status.Target) error) error {

@@ -115,7 +115,7 @@ func (c *Client) running(ctx context.Context, req LevelRequest) (runs []record.I
 	report, _ := c.Stats(ctx)
 	chosen := record.Filter{Apps: req.Apps, Workers: req.Workers}
 	for _, run := range report.Runs {
-		if !run.Ended && chosen.MatchIdentity(run.App, run.Worker) {
+		if !run.Ended && !run.Vanished && chosen.MatchIdentity(run.App, run.Worker) {
 			runs = append(runs, record.Identity{App: run.App, Worker: run.Worker, Run: run.Run})
 		}
 	}

@@ -125,11 +125,30 @@ func (c *Client) statsOverNATS(ctx context.Context) (reports []status.Report, er
 			return false, fmt.Errorf("read stats: %w", err)
 		}
 		reports = append(reports, status.NewReport(s))
-		return false, nil
+		return len(unanswered(reports)) > 0, nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("ask the collector: %w", err)
 	}
 	slices.SortFunc(reports, func(a, b status.Report) int { return cmp.Or(cmp.Compare(a.Dir, b.Dir), cmp.Compare(a.Run, b.Run)) })
 	return reports, nil
+}
+
+// unanswered lists the partitions that none of the reports covers.
+func unanswered(reports []status.Report) (partitions []int) {
+	of, covered := 0, map[int]bool{}
+	for _, r := range reports {
+		if p := r.Partitions; p != nil {
+			of = max(of, p.Of)
+			for _, n := range slices.Concat(p.Taken, p.Waiting) {
+				covered[n] = true
+			}
+		}
+	}
+	for n := range of {
+		if !covered[n] {
+			partitions = append(partitions, n)
+		}
+	}
+	return partitions
 }

@@ -1,0 +1,191 @@
+package examples
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// An ending is a way in which a program ends; see testdata/endings.go.
+type ending struct {
+	name   string
+	code   int    // -1: a signal
+	text   string // names the cause; "": the last reason
+	stderr bool   // it comes before the log is open or after it is closed
+	twice  bool   // the program logs it and then panics with it
+}
+
+var endings = []ending{
+	{name: "return"},
+	{name: "returned error", code: 1, stderr: true},
+	{name: "log.Fatal", code: 1},
+	{name: "log.Panic", code: 2, twice: true},
+	{name: "panic", code: 2},
+	{name: "early panic", code: 2, stderr: true},
+	{name: "panic in a goroutine", code: 2},
+	{name: "segfault", code: 2, text: "nil pointer dereference"},
+	{name: "out of memory", code: 2, text: "out of memory"},
+	{name: "os.Exit(7)", code: 7},
+	{name: "os.Exit(0)"},
+	{name: "SIGKILL", code: -1},
+	{name: "Ctrl-C"},
+}
+
+func (e ending) cause() string { return cmp.Or(e.text, "the last reason") }
+
+func (e ending) records() int {
+	if e.twice {
+		return 2
+	}
+	return 1
+}
+
+// However the README's programs end, the reason is kept.
+func TestEveryEnding(t *testing.T) {
+	t.Parallel()
+	master, worker := buildWithEndings(t, "master"), buildWithEndings(t, "worker")
+	for _, e := range endings {
+		for _, buffered := range []bool{true, false} {
+			run := func(who string, test func(*testing.T, string, ending, bool), program string) {
+				t.Run(fmt.Sprintf("%s/%s/buffer dir %v", who, e.name, buffered), func(t *testing.T) {
+					t.Parallel()
+					test(t, program, e, buffered)
+				})
+			}
+			run("master", masterEnds, master)
+			run("command", commandEnds, worker)
+			run("worker", workerEnds, worker)
+		}
+	}
+}
+
+// A master's reason is on the terminal at once, and in the log after the next start.
+func masterEnds(t *testing.T, program string, e ending, bufferDir bool) {
+	dir := t.TempDir()
+	cmd := exec.Command(program)
+	cmd.Env = []string{"ENDING=" + e.name, "LOGBRAID_DIR=" + dir}
+	if bufferDir {
+		cmd.Env = append(cmd.Env, "LOGBRAID_BUFFER_DIR="+t.TempDir())
+	}
+	out, _ := cmd.CombinedOutput()
+	if code := cmd.ProcessState.ExitCode(); code != e.code || !strings.Contains(string(out), e.cause()) {
+		t.Errorf("exit code %d, want %d and the cause on the terminal:\n%s", code, e.code, out)
+	}
+	log := closeAndRead(t, startMaster(t, dir), dir)
+	if n := naming(log, e.cause()); n != e.records() && !e.stderr {
+		t.Errorf("%d records name the cause:\n%s", n, log)
+	}
+}
+
+// Under Command the log has the reason once, and one record of a death unless the exit status is 0.
+func commandEnds(t *testing.T, program string, e ending, bufferDir bool) {
+	dir := t.TempDir()
+	m := startMaster(t, dir)
+	cmd := m.Command(t.Context(), "w1", program)
+	cmd.Env = append(cmd.Env, workerEnv(e, bufferDir)...)
+	if err := cmd.Run(); cmd.ProcessState.ExitCode() != e.code || (err == nil) != (e.code == 0) {
+		t.Errorf("%v, want exit code %d", err, e.code)
+	}
+	log := closeAndRead(t, m, dir)
+	if n := naming(log, e.cause()); n != e.records() {
+		t.Errorf("%d records name the cause:\n%s", n, log)
+	}
+	var deaths []record.Record
+	for _, r := range log {
+		if _, ok := r.Str("dead_run"); ok {
+			deaths = append(deaths, r)
+		}
+	}
+	switch {
+	case e.code == 0 && len(deaths) == 0:
+	case e.code > 0 && len(deaths) == 1 && deaths[0].Has("exit_status", fmt.Sprint(e.code)):
+	case e.code < 0 && len(deaths) == 1 && deaths[0].Has("signal", "SIGKILL"):
+	default:
+		t.Errorf("exit code %d is logged as %s", e.code, deaths)
+	}
+}
+
+// Where nobody reads a worker's output the reason is in the log, or else on its standard error.
+func workerEnds(t *testing.T, program string, e ending, bufferDir bool) {
+	dir := t.TempDir()
+	m := startMaster(t, dir)
+	cmd := exec.Command(program)
+	cmd.Env = append(m.WorkerEnv("w1"), workerEnv(e, bufferDir)...)
+	out, _ := cmd.CombinedOutput()
+	log := closeAndRead(t, m, dir)
+	printed := strings.Contains(string(out), e.cause()) && (e.stderr || !bufferDir)
+	if code := cmd.ProcessState.ExitCode(); code != e.code || naming(log, e.cause()) != e.records() && !printed {
+		t.Errorf("exit code %d, want %d and the cause; standard error:\n%s\nlog:\n%s", code, e.code, out, log)
+	}
+}
+
+func workerEnv(e ending, bufferDir bool) []string {
+	if bufferDir {
+		return []string{"ENDING=" + e.name}
+	}
+	return []string{"ENDING=" + e.name, "LOGBRAID_BUFFER_DIR="}
+}
+
+// buildWithEndings builds a README program in which only the context and the last statement are replaced.
+func buildWithEndings(t *testing.T, name string) string {
+	t.Helper()
+	text := strings.Replace(source(t, name), "context.Background()", "begin()", 1)
+	text = text[:strings.LastIndex(text, "\treturn ")] + "\treturn end(ctx)\n}\n"
+	dir := t.TempDir()
+	changed, overlay, program := filepath.Join(dir, "main.go"), filepath.Join(dir, "overlay.json"), filepath.Join(dir, name)
+	files, _ := json.Marshal(map[string]map[string]string{"Replace": {name + "/main.go": changed, name + "/endings.go": "testdata/endings.go"}})
+	if err := cmp.Or(os.WriteFile(changed, []byte(text), 0o600), os.WriteFile(overlay, files, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := exec.Command("go", "build", "-ldflags=-w", "-overlay", overlay, "-o", program, "./"+name).CombinedOutput(); err != nil {
+		t.Fatalf("build %s: %v\n%s", name, err, out)
+	}
+	return program
+}
+
+func startMaster(t *testing.T, dir string) *embedded.Master {
+	t.Helper()
+	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, ConsoleErr: io.Discard, FSync: "never"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return m
+}
+
+func closeAndRead(t *testing.T, m *embedded.Master, dir string) (log []record.Record) {
+	t.Helper()
+	closed := m.Close(t.Context())
+	text, err := os.ReadFile(filepath.Join(dir, "app.jsonl"))
+	if err := cmp.Or(closed, err); err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(text)) {
+		r, err := record.Parse([]byte(line))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r.Level >= record.Warn {
+			log = append(log, r)
+		}
+	}
+	return log
+}
+
+// naming counts the records whose message has the text.
+func naming(log []record.Record, text string) (n int) {
+	for _, r := range log {
+		if strings.Contains(r.Msg, text) {
+			n++
+		}
+	}
+	return n
+}

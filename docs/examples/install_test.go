@@ -1,0 +1,117 @@
+//go:build unix
+
+package examples
+
+import (
+	"archive/zip"
+	"bytes"
+	"cmp"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+const module = "github.com/logbraid/logbraid"
+
+func installLine(t *testing.T, page string) string {
+	t.Helper()
+	text, err := os.ReadFile(page)
+	line := regexp.MustCompile(`(?m)^go get [^#\n]*`).Find(text)
+	if line == nil {
+		t.Fatalf("%s has no install line (%v)", page, err)
+	}
+	return strings.TrimSpace(string(line))
+}
+
+// After the README's install line, an empty module builds the README's programs. The module comes from a git repository
+// or a proxy in a directory, its dependencies from the module cache: nothing uses the network.
+func TestInstallLine(t *testing.T) {
+	line := installLine(t, "../../README.md")
+	if other := installLine(t, "../tutorial.md"); other != line {
+		t.Errorf("the README installs with %q, the tutorial with %q", line, other)
+	}
+	long.Costly(t)
+	t.Parallel()
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip("needs git")
+	}
+	repo, proxy := t.TempDir(), t.TempDir()
+	publish(t, repo, filepath.Join(proxy, module, "@v"))
+	cache := "file://" + shell(t, ".", nil, "go env GOMODCACHE") + "/cache/download"
+	modules := t.TempDir()
+	for name, env := range map[string][]string{
+		"v0.1.0": {"GOPROXY=file://" + proxy + "," + cache, "GONOPROXY=none"},
+		"v0.2.0": {"GOPROXY=" + cache, "GONOPROXY=" + module, "GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://" + repo + ".insteadOf", "GIT_CONFIG_VALUE_0=https://" + module},
+	} {
+		dir := t.TempDir()
+		for _, program := range programs {
+			writeFile(t, filepath.Join(dir, program, "main.go"), []byte(source(t, program)))
+		}
+		env = append(env, "GOMODCACHE="+modules, "GOFLAGS=-modcacherw -trimpath -buildvcs=false", "GOSUMDB=off", "GOWORK=off", "GIT_ALLOW_PROTOCOL=file")
+		out := shell(t, dir, env, "go mod init jobs && "+line+" && go build ./... && go list -m "+module)
+		if !strings.HasSuffix(out, name) {
+			t.Errorf("want version %s:\n%s", name, out)
+		}
+	}
+}
+
+// publish releases this tree's library as v0.1.0 in a module proxy's directory, and as v0.2.0 in a git repository.
+func publish(t *testing.T, repo, versions string) {
+	t.Helper()
+	var archive bytes.Buffer
+	zipped, tree := zip.NewWriter(&archive), os.DirFS("../..")
+	add := func(path string, d fs.DirEntry, err error) error {
+		if err != nil || !d.Type().IsRegular() {
+			return err
+		}
+		text, err := fs.ReadFile(tree, path)
+		if err != nil {
+			return err
+		}
+		writeFile(t, filepath.Join(repo, path), text)
+		if path == "go.mod" {
+			writeFile(t, filepath.Join(versions, "v0.1.0.mod"), text)
+		}
+		w, err := zipped.Create(module + "@v0.1.0/" + path)
+		if err == nil {
+			_, err = w.Write(text)
+		}
+		return err
+	}
+	for _, top := range []string{"go.mod", "go.sum", "cmd", "internal", "pkg", "python"} {
+		if err := fs.WalkDir(tree, top, add); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := zipped.Close(); err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, filepath.Join(versions, "v0.1.0.zip"), archive.Bytes())
+	writeFile(t, filepath.Join(versions, "v0.1.0.info"), []byte(`{"Version":"v0.1.0"}`))
+	writeFile(t, filepath.Join(versions, "list"), []byte("v0.1.0\n"))
+	shell(t, repo, []string{"GIT_CONFIG_GLOBAL=/dev/null"}, "git init -q && git add . && git -c user.name=test -c user.email=test@example.com commit -qm release && git tag v0.2.0")
+}
+
+func writeFile(t *testing.T, path string, text []byte) {
+	t.Helper()
+	if err := cmp.Or(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, text, 0o644)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func shell(t *testing.T, dir string, env []string, script string) string {
+	t.Helper()
+	cmd := exec.Command("sh", "-ec", script)
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), env...)
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", script, err, out)
+	}
+	return strings.TrimSpace(string(out))
+}

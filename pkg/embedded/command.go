@@ -1,0 +1,199 @@
+package embedded
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/worker/relay"
+)
+
+const (
+	// stopTimeout is how long a worker has between the end of its context and SIGKILL.
+	stopTimeout = 10 * time.Second
+
+	// interruptGrace is how long SIGTERM waits if Ctrl-C has ended the context. The terminal has sent that to the worker
+	// too, and many programs take a second signal as the order to quit without cleaning up.
+	interruptGrace = 5 * time.Second
+)
+
+// A Cmd is a worker process of a master; see [Master.Command]. Its fields and methods are those of [exec.Cmd]. Call the
+// methods on Cmd itself, not on the embedded value.
+type Cmd struct {
+	*exec.Cmd
+
+	m     *Master
+	name  string
+	env   []string      // of WorkerEnv
+	pipes [][2]*os.File // of StdoutPipe and StderrPipe: our end, the worker's
+	done  chan struct{} // nil: not started; closed when err is set
+	err   error
+}
+
+// Command prepares a worker process, in any language, as [exec.CommandContext] does:
+//
+//   - Env is this process's environment with [Master.WorkerEnv] of name. Append to it, such as LOGBRAID_FIELDS=trial=17.
+//   - Standard output and error are logged under name, unless you set Stdout or Stderr. A stack trace is one record.
+//   - A signal or an exit status other than 0 is logged as soon as the process has ended.
+//   - When ctx ends the worker gets SIGTERM, and SIGKILL after WaitDelay, which is 10 s.
+//
+// The worker and its output outlive a master that is killed or closed; the next master on the directory gets the records.
+// For that a relay process reads the output: this executable, started again, which never reaches its package main.
+func (m *Master) Command(ctx context.Context, name, path string, args ...string) *Cmd {
+	c := &Cmd{Cmd: exec.CommandContext(ctx, path, args...), m: m, name: name, env: m.WorkerEnv(name)}
+	c.Env = append(os.Environ(), c.env...)
+	c.WaitDelay = stopTimeout
+	c.Cancel = func() error {
+		if strings.HasPrefix(context.Cause(ctx).Error(), os.Interrupt.String()+" signal") { // from signal.NotifyContext
+			time.AfterFunc(min(interruptGrace, c.WaitDelay/2), func() { _ = c.terminate() })
+			return nil
+		}
+		return c.terminate()
+	}
+	return c
+}
+
+func (c *Cmd) terminate() error {
+	if err := c.Process.Signal(syscall.SIGTERM); err == nil || errors.Is(err, os.ErrProcessDone) {
+		return err
+	}
+	return c.Process.Kill() // Windows has no other signal
+}
+
+// Start starts the worker. After the master's Close it returns [ErrClosed].
+func (c *Cmd) Start() error {
+	if c.done != nil {
+		return fmt.Errorf("start worker %q: already started", c.name)
+	}
+	output, err := c.start()
+	c.closePipes(1)
+	if err != nil {
+		c.closePipes(0)
+		return fmt.Errorf("start worker %q: %w", c.name, err)
+	}
+	exited := c.m.Supervise(c.name, c.Cmd)
+	c.done = make(chan struct{})
+	go func() { // not in Wait: the caller may be waiting for another worker for hours
+		defer close(c.done)
+		c.err = c.Cmd.Wait()
+		c.m.ending.Add(1)
+		defer c.m.ending.Add(-1)
+		exited(c.finish(output))
+	}()
+	return nil
+}
+
+// start returns no relay if the caller takes both streams.
+func (c *Cmd) start() (*relay.Relay, error) {
+	c.m.mu.Lock()
+	closing := c.m.closing
+	c.m.mu.Unlock()
+	switch {
+	case closing:
+		return nil, ErrClosed
+	case c.Err != nil:
+		return nil, c.Err
+	case strings.TrimSpace(c.name) != c.name || c.name == "":
+		return nil, errors.New("the name is empty, or begins or ends with white space")
+	}
+	if !slices.Contains(c.Env, c.env[0]) { // the caller has replaced Env
+		c.Env = append(c.Environ(), c.env...)
+	}
+	if c.Stdout != nil && c.Stderr != nil {
+		return nil, c.Cmd.Start()
+	}
+	output, err := relay.Attach(c.Cmd, relay.Options{Diagnostics: c.m.cfg.Diagnostics})
+	if err != nil {
+		return nil, err
+	}
+	err = c.Cmd.Start()
+	output.Started()
+	if err != nil {
+		c.finish(output)
+	}
+	return output, err
+}
+
+// finish waits for the end of the output, and returns the run that has it.
+func (c *Cmd) finish(output *relay.Relay) (run string) {
+	if output == nil {
+		return ""
+	}
+	result, err := output.Wait()
+	if err != nil {
+		c.m.given.warnings().Warn("log the output of a worker", "worker", c.name, "error", err)
+	}
+	return result.Run
+}
+
+// Wait returns when the worker has ended and its output is delivered. The error is that of [exec.Cmd.Wait], such as an
+// [*exec.ExitError]. ProcessState may be read from then on. Later calls return the same.
+func (c *Cmd) Wait() error {
+	if c.done == nil {
+		return fmt.Errorf("wait for worker %q: not started", c.name)
+	}
+	<-c.done
+	c.closePipes(0)
+	return c.err
+}
+
+// Run is Start and Wait.
+func (c *Cmd) Run() error {
+	if err := c.Start(); err != nil {
+		return err
+	}
+	return c.Wait()
+}
+
+// Output runs the worker and returns its standard output. Standard error is logged.
+func (c *Cmd) Output() ([]byte, error) { return c.capture(&c.Stdout) }
+
+// CombinedOutput runs the worker and returns its standard output and error. Neither is logged.
+func (c *Cmd) CombinedOutput() ([]byte, error) { return c.capture(&c.Stdout, &c.Stderr) }
+
+var errStreamTaken = errors.New("the stream is already set, or the worker started")
+
+func (c *Cmd) capture(streams ...*io.Writer) ([]byte, error) {
+	var out bytes.Buffer
+	for _, stream := range streams {
+		if *stream != nil {
+			return nil, fmt.Errorf("capture output of worker %q: %w", c.name, errStreamTaken)
+		}
+		*stream = &out
+	}
+	err := c.Run()
+	return out.Bytes(), err
+}
+
+// StdoutPipe returns the worker's standard output, which is then not logged. Wait closes it.
+func (c *Cmd) StdoutPipe() (io.ReadCloser, error) { return c.pipe(&c.Stdout) }
+
+// StderrPipe returns the worker's standard error, which is then not logged. Wait closes it.
+func (c *Cmd) StderrPipe() (io.ReadCloser, error) { return c.pipe(&c.Stderr) }
+
+// pipe is not exec's, which would be closed as soon as the process has ended, with lines still in it.
+func (c *Cmd) pipe(stream *io.Writer) (io.ReadCloser, error) {
+	if *stream != nil {
+		return nil, fmt.Errorf("make pipe for worker %q: %w", c.name, errStreamTaken)
+	}
+	r, w, err := os.Pipe()
+	if err != nil {
+		return nil, fmt.Errorf("make pipe for worker %q: %w", c.name, err)
+	}
+	*stream, c.pipes = w, append(c.pipes, [2]*os.File{r, w})
+	return r, nil
+}
+
+func (c *Cmd) closePipes(end int) {
+	for _, p := range c.pipes {
+		_ = p[end].Close()
+	}
+}

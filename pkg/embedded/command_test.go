@@ -1,0 +1,126 @@
+//go:build unix
+
+package embedded
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// Output and exit are logged with the worker's fields, without a call of Wait.
+func TestCommandLogsOutputAndExit(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	m := start(t, testConfig(dir))
+	cmd := m.Command(t.Context(), "w1", "sh", "-c", "echo out $LOGBRAID_WORKER; echo ERROR: no input >&2; exit 7")
+	cmd.Env = append(os.Environ(), "LOGBRAID_FIELDS=trial=17") // replaced, not appended to
+	must(t, cmd.Start())
+	all := eventually(t, dir, func(all []entry) bool { return count(all, func(e entry) bool { return e.DeadRun != "" }) > 0 })
+	out, _ := find(all, func(e entry) bool { return e.Msg == "out w1" })
+	death := all[len(all)-1]
+	if death.ExitStatus == nil || *death.ExitStatus != 7 || death.DeadRun != out.Run || death.PID != cmd.Process.Pid ||
+		count(all, func(e entry) bool { return e.Worker == "w1" && e.Trial == 17 }) != 3 {
+		t.Errorf("%+v", all)
+	}
+	if exit, ok := errors.AsType[*exec.ExitError](cmd.Wait()); !ok || exit.ExitCode() != 7 {
+		t.Errorf("Wait: %v", cmd.Wait())
+	}
+}
+
+func TestCommandInC(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("cc"); err != nil {
+		t.Skip("needs a C compiler")
+	}
+	dir, program := t.TempDir(), filepath.Join(t.TempDir(), "crash")
+	cc := exec.Command("cc", "-x", "c", "-o", program, "-")
+	cc.Stdin = strings.NewReader("#include <assert.h>\nint main(int n, char **v) { assert(n == 2); return *(volatile int *)0; }")
+	if out, err := cc.CombinedOutput(); err != nil {
+		t.Skipf("the C compiler does not work: %v\n%s", err, out)
+	}
+	m := start(t, testConfig(dir))
+	for _, cmd := range []*Cmd{m.Command(t.Context(), "SIGABRT", program), m.Command(t.Context(), "SIGSEGV", program, "x")} {
+		cmd.Dir = t.TempDir() // for core files
+		if cmd.Run() == nil {
+			t.Error("it did not fail")
+		}
+	}
+	must(t, m.Close(bounded(t)))
+	all := readLog(t, dir)
+	if count(all, func(e entry) bool { return e.Level == "fatal" && e.Signal == e.Worker }) != 2 ||
+		count(all, func(e entry) bool { return strings.Contains(e.Msg, "n == 2") }) != 1 {
+		t.Errorf("%+v", all)
+	}
+}
+
+func TestCommandStreamsAndMistakes(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	m := start(t, testConfig(dir))
+	if out, err := m.Command(t.Context(), "w1", "sh", "-c", "echo result; echo remark >&2").Output(); err != nil || string(out) != "result\n" {
+		t.Errorf("Output: %q, %v", out, err)
+	}
+
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	cmd := m.Command(ctx, "w1", "sh", "-c", "trap 'echo cleaned up; exit 0' TERM; echo up; while sleep 0.02; do :; done")
+	pipe, err := cmd.StdoutPipe()
+	must(t, errors.Join(err, cmd.Start()))
+	out := bufio.NewReader(pipe)
+	_, err = out.ReadString('\n')
+	must(t, err)
+	cancel()
+	<-cmd.done
+	if rest, err := io.ReadAll(out); string(rest) != "cleaned up\n" || !errors.Is(cmd.Wait(), context.Canceled) {
+		t.Errorf("after the context has ended: %q, %v, %v", rest, err, cmd.Wait())
+	}
+
+	for what, err := range map[string]error{
+		"started twice": cmd.Start(),
+		"not started":   m.Command(t.Context(), "w1", "true").Wait(),
+		"no program":    m.Command(t.Context(), "w1", "./no-such-program").Run(),
+		"no name":       m.Command(t.Context(), "", "true").Run(),
+		"cancelled":     m.Command(ctx, "w1", "true").Run(),
+	} {
+		if err == nil {
+			t.Errorf("%s: no error", what)
+		}
+	}
+	must(t, m.Close(bounded(t)))
+	if err := m.Command(t.Context(), "w1", "true").Run(); !errors.Is(err, ErrClosed) {
+		t.Errorf("after Close: %v", err)
+	}
+	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Worker == "w1" }) != 1 || all[len(all)-1].Msg != "remark" {
+		t.Errorf("%+v", all)
+	}
+}
+
+// A worker that prints more than a pipe holds outlives its master, and the next master has every line.
+func TestCommandOutlivesItsMaster(t *testing.T) {
+	t.Parallel()
+	dir, fifo := t.TempDir(), filepath.Join(t.TempDir(), "fifo")
+	must(t, syscall.Mkfifo(fifo, 0o600))
+	const lines = 20000
+	master := startRole(t, "master", "LOGBRAID_DIR="+dir, fmt.Sprintf("SCRIPT=cat %[1]s; seq %d; : >%[1]s", fifo, lines))
+	master.line()
+	must(t, master.cmd.Process.Kill())
+	master.wait()
+	must(t, os.WriteFile(fifo, nil, 0))
+	readFile(t, fifo) // all is printed
+	m := start(t, testConfig(dir))
+	all := eventually(t, dir, func(all []entry) bool {
+		return count(all, func(e entry) bool { return e.Msg == fmt.Sprint(lines) }) > 0 && len(m.buffers("")) == 0
+	})
+	if n := count(all, func(e entry) bool { return e.Worker == "w1" }); n != lines {
+		t.Errorf("%d records of %d lines", n, lines)
+	}
+}

@@ -1,0 +1,163 @@
+package embedded
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/broker/join"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/pkg/publisher"
+)
+
+func listening(t *testing.T, cfg Config) (*Master, join.Token) {
+	t.Helper()
+	cfg.Listen = "127.0.0.1:0"
+	m := start(t, cfg)
+	text, err := m.JoinToken()
+	must(t, err)
+	token, err := join.Parse(text)
+	must(t, err)
+	return m, token
+}
+
+// messages is a log whose lines a test can wait for.
+type messages chan string
+
+func (m messages) Write(p []byte) (int, error) {
+	select {
+	case m <- string(p):
+	default:
+	}
+	return len(p), nil
+}
+
+func (m messages) await(t *testing.T, text string) {
+	t.Helper()
+	for ctx := bounded(t); ; {
+		select {
+		case line := <-m:
+			if strings.Contains(line, text) {
+				return
+			}
+		case <-ctx.Done():
+			t.Fatalf("no message has %q", text)
+		}
+	}
+}
+
+// A wrong fingerprint and a revoked token are named, and the records wait until the token file is corrected.
+func TestJoinRefusedAndCorrected(t *testing.T) {
+	t.Parallel()
+	cfg := restartable(t, testConfig(t.TempDir()))
+	m, token := listening(t, cfg)
+	must(t, m.Close(bounded(t)))
+	m, again := listening(t, cfg)
+	if again.Encode() != token.Encode() {
+		t.Fatal("a restart changes the token")
+	}
+	file, said := filepath.Join(t.TempDir(), "token"), make(messages, 100)
+	again.Fingerprint = strings.Repeat("0", 64)
+	must(t, filesystem.WriteSecret(file, again.Encode()))
+	pub, err := publisher.New(publisher.Config{
+		Worker: "far", NATS: natsconn.Config{JoinFile: file}, BufferDir: t.TempDir(), NoCrashOutput: true, Diagnostics: slog.New(slog.NewTextHandler(said, nil)),
+	})
+	must(t, err)
+	defer pub.Close(context.Background())
+	written := func(want int) {
+		t.Helper()
+		all := eventually(t, cfg.Dir, func([]entry) bool { return true })
+		if n := count(all, func(e entry) bool { return e.App == "etl" && e.Logger == "work" }); n != want {
+			t.Fatalf("%d records, want %d", n, want)
+		}
+	}
+	pub.Logger("work").Info("one")
+	said.await(t, "is not the one in the join token")
+	written(0)
+	must(t, filesystem.WriteSecret(file, token.Encode()))
+	must(t, pub.Flush(bounded(t)))
+
+	must(t, m.state.keys().Revoke())
+	m.auth.expire(m.server.running())
+	said.await(t, "revoked")
+	pub.Logger("work").Info("two")
+	written(1)
+	text, err := m.JoinToken()
+	must(t, errors.Join(err, filesystem.WriteSecret(file, text), pub.Flush(bounded(t))))
+	written(2)
+}
+
+func TestJoinTokenOnlyPublishesForItsApp(t *testing.T) {
+	t.Parallel()
+	m, token := listening(t, testConfig(t.TempDir()))
+	said := make(messages, 100)
+	nc, err := natsconn.Connect(natsconn.Config{Join: token.Encode()}, slog.New(slog.NewTextHandler(said, nil)), natsconn.Hooks{})
+	must(t, err)
+	defer nc.Close()
+	said.await(t, "connected")
+	for _, subject := range []string{"logs.etl.*", ">", "_INBOX.>"} {
+		_, err := nc.SubscribeSync(subject)
+		must(t, err)
+		said.await(t, `subscribe to \"`+subject)
+	}
+	for _, subject := range []string{"logs.other.w1", "logs-stats", "logs-levels", "$JS.API.STREAM.MSG.GET.LOGS"} {
+		must(t, nc.Publish(subject, nil))
+		said.await(t, `publish to \"`+subject)
+	}
+	if _, err := nats.Connect(m.URL(), nats.Token(token.Credential())); !errors.Is(err, nats.ErrAuthorization) {
+		t.Errorf("without TLS: %v", err)
+	}
+	if m.auth.local(&net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)}) {
+		t.Error("the tokens of local workers and readers are accepted from other machines")
+	}
+	if _, err := publisher.ConfigFromEnv([]string{"LOGBRAID_JOIN=" + token.Encode(), "LOGBRAID_APP=other", "LOGBRAID_BUFFER_DIR=" + t.TempDir()}); err == nil ||
+		!strings.Contains(err.Error(), `for the app "etl"`) {
+		t.Errorf("another app: %v", err)
+	}
+	token.App = "other"
+	if _, err := m.auth.keys.Check(token.Credential(), "logs"); !errors.Is(err, join.ErrRefused) {
+		t.Errorf("a token with its app changed: %v", err)
+	}
+}
+
+func TestDamagedJoinTokens(t *testing.T) {
+	t.Parallel()
+	cfg := testConfig(t.TempDir())
+	cfg.App, cfg.Prefix = "my app/2.0", "team.logs"
+	_, token := listening(t, cfg)
+	text, buffers := token.Encode(), "LOGBRAID_BUFFER_DIR="+t.TempDir()
+	if got, err := publisher.ConfigFromEnv([]string{"LOGBRAID_JOIN='" + text + "'\r\n", buffers}); err != nil || got.App != cfg.App || got.Prefix != cfg.Prefix {
+		t.Errorf("app %q, prefix %q, %v", got.App, got.Prefix, err)
+	}
+	wrong := []string{"LOGBRAID_JOIN_FILE=" + text, "LOGBRAID_JOIN_FILE=" + os.DevNull}
+	for i := 1; i < len(text); i++ {
+		wrong = append(wrong, "LOGBRAID_JOIN="+text[:i], "LOGBRAID_JOIN="+text[i:])
+	}
+	for _, variable := range wrong {
+		if _, err := publisher.ConfigFromEnv([]string{variable, buffers}); err == nil || strings.Contains(err.Error(), token.Secret[:12]) {
+			t.Fatalf("%s: %v", variable, err)
+		}
+	}
+}
+
+func TestPortAloneIsLocal(t *testing.T) {
+	t.Parallel()
+	cfg := testConfig(t.TempDir())
+	m, _ := listening(t, cfg)
+	must(t, m.Close(bounded(t)))
+	for _, cfg.Listen = range []string{"0", ":0"} {
+		m := start(t, cfg)
+		if _, err := m.JoinToken(); !errors.Is(err, join.ErrNotListening) || !m.auth.address.Load().IP.IsLoopback() {
+			t.Errorf("%q listens on %s: %v", cfg.Listen, m.auth.address.Load(), err)
+		}
+		must(t, m.Close(bounded(t)))
+	}
+}

@@ -1,0 +1,114 @@
+//go:build unix
+
+package embedded
+
+import (
+	"errors"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+// Masters are killed before, while and after they log the deaths of workers. Each death is in the log once.
+func TestDeathsWhileMastersAreKilled(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	m := start(t, testConfig(dir))
+	env := m.WorkerEnv("w1")
+	must(t, m.Close(bounded(t)))
+	random := rand.New(rand.NewPCG(1, 2))
+	deaths := map[int]int{} // by process id: kills less records
+	for round := range long.Or(3, 65) {
+		master := startRole(t, "master", "LOGBRAID_DIR="+dir)
+		master.line()
+		for range 5 {
+			w := startRole(t, "close", env...)
+			w.line()
+			must(t, w.cmd.Process.Kill())
+			deaths[w.wait().Pid()]++
+		}
+		switch round % 3 {
+		case 0: // the buffers are gone, and the records wait for an exit status
+			eventually(t, dir, func([]entry) bool { return len(m.buffers("w1")) == 0 })
+		case 1: // the first records are written
+			before := count(eventually(t, dir, func([]entry) bool { return true }), func(e entry) bool { return e.DeadRun != "" })
+			eventually(t, dir, func(all []entry) bool {
+				n := count(all, func(e entry) bool { return e.DeadRun != "" })
+				return n > before || n >= len(deaths)
+			})
+		default:
+			<-time.After(time.Duration(random.Int64N(int64(long.Or(100, 1500) * int(time.Millisecond)))))
+		}
+		must(t, master.cmd.Process.Kill())
+		master.wait()
+	}
+	must(t, start(t, testConfig(dir)).Close(bounded(t)))
+	for _, e := range readLog(t, dir) {
+		if e.Worker == "w1" && e.DeadRun != "" {
+			deaths[e.PID]--
+		}
+	}
+	for pid, missing := range deaths {
+		if missing != 0 {
+			t.Errorf("the death of process %d is logged %d times", pid, 1-missing)
+		}
+	}
+}
+
+// A master that is killed between a record's commit and the removal of its files leaves them to be found again.
+func TestDeathIsNotRepeated(t *testing.T) {
+	t.Parallel()
+	dir, saved := t.TempDir(), t.TempDir()
+	m := start(t, testConfig(dir))
+	must(t, m.Close(bounded(t)))
+	w := startRole(t, "close", m.WorkerEnv("w1")...)
+	w.line()
+	must(t, w.cmd.Process.Kill())
+	m.Exited("w1", w.wait())
+	for _, name := range []string{layout.Buffers, layout.Deaths} {
+		must(t, os.CopyFS(filepath.Join(saved, name), os.DirFS(layout.State(dir, name))))
+	}
+	m = start(t, testConfig(dir))
+	_, err := Start(t.Context(), testConfig(dir))
+	must(t, m.Close(bounded(t)))
+	if running, ok := errors.AsType[*RunningError](err); !ok || running.PID != os.Getpid() || m.Stats().Orphans.Records != 10 {
+		t.Errorf("the first release's names: %v, %+v", err, m.Stats().Orphans)
+	}
+	must(t, os.CopyFS(layout.State(dir), os.DirFS(saved)))
+	must(t, start(t, testConfig(dir)).Close(bounded(t)))
+	all := readLog(t, dir)
+	if count(all, func(e entry) bool { return e.Worker == "w1" }) != 11 || count(all, func(e entry) bool { return e.Signal == "SIGKILL" && e.LastSeq == 10 }) != 1 {
+		t.Errorf("%+v", all)
+	}
+	if left, _ := os.ReadDir(m.state.deaths()); len(left) > 0 {
+		t.Errorf("left behind: %v", left)
+	}
+}
+
+// Two logs share a local disk for their buffers. What one has left there reaches its own log, also after the setting has changed.
+func TestBuffersOnALocalDisk(t *testing.T) {
+	t.Parallel()
+	disk, ours, other := t.TempDir(), testConfig(t.TempDir()), testConfig(t.TempDir())
+	ours.BufferDir, other.BufferDir = disk, disk
+	m := start(t, ours)
+	must(t, m.Close(bounded(t)))
+	w := startRole(t, "close", m.WorkerEnv("w1")...)
+	w.line()
+	must(t, w.cmd.Process.Kill())
+	w.wait()
+	if files, _ := filepath.Glob(filepath.Join(disk, "*", "w1-*.ring")); len(files) != 1 {
+		t.Fatalf("buffers on the disk: %v", files)
+	}
+	ours.BufferDir = ""
+	for i, cfg := range []Config{other, ours} {
+		must(t, start(t, cfg).Close(bounded(t)))
+		if n := count(readLog(t, cfg.Dir), func(e entry) bool { return e.Logger == "work" }); n != 10*i {
+			t.Errorf("log %d has %d records", i, n)
+		}
+	}
+}

@@ -1,0 +1,178 @@
+package faults
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+// start runs a program on the host.
+func (h *host) start(env []string, args ...string) *harness.Process {
+	return harness.Start(h.t, harness.Command{Args: append([]string{"ip", "netns", "exec", h.name}, args...), Env: env})
+}
+
+// joinToken waits until a master has listened on dir.
+func joinToken(t *testing.T, dir string, flags ...string) (token string) {
+	t.Helper()
+	harness.Until(t, "a join token", func() bool {
+		p := harness.Start(t, harness.Command{Args: append([]string{harness.Program(t, "collector"), "join-token", "--dir", dir}, flags...)})
+		ok := p.Wait() == 0
+		token = strings.TrimSpace(p.Stdout())
+		return ok
+	})
+	return token
+}
+
+func timesLogged(t *testing.T, dir, msg string) int {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(dir, "app.jsonl"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Count(string(text), `"msg":"`+msg+`"`)
+}
+
+// Two machines join a third by the token alone. Cables are pulled, and the master and a worker are killed.
+func TestJoinThreeHosts(t *testing.T) {
+	long.Costly(t)
+	harness.Both(t, func(t *testing.T, delivery string) {
+		h := newHosts(t, "m", "a", "b")
+		cables := []*cable{plug(h[1], h[0], 1), plug(h[2], h[0], 2)}
+		dir, ledgers := t.TempDir(), t.TempDir()
+		startMaster := func() *harness.Process { // its command ends with its input
+			return h[0].start(nil, harness.Program(t, "embedded"), "--dir", dir, "--app", "etl", "--delivery", delivery, "--listen", "0.0.0.0:4222", "--", "cat")
+		}
+		master := startMaster()
+		token := joinToken(t, dir)
+		var workers []*harness.Worker
+		for _, at := range h[1:] {
+			spec := harness.WorkerSpec{Ledger: ledgers, Serve: true, Payload: 60, Burst: 5, Every: time.Millisecond}
+			workers = append(workers, harness.StartWorker(t, at.name, spec, harness.Env("LOGBRAID_JOIN="+token, "XDG_STATE_HOME="+t.TempDir()), at.in()))
+		}
+		during := func(fault, mend func()) {
+			for _, w := range workers {
+				w.BeginLog(2000)
+			}
+			fault()
+			for _, w := range workers {
+				w.WaitLogged()
+			}
+			mend()
+			for _, w := range workers {
+				w.Flush()
+			}
+		}
+		during(cables[0].cut, cables[0].heal)
+		during(master.Kill, func() { master = startMaster() })
+		during(func() { cables[1].cut(); master.Kill() }, func() {
+			workers[1].Kill()
+			master = startMaster()
+			cables[1].heal()
+			workers[1].Restart()
+			workers[1].Log(1)
+		})
+		for _, w := range workers {
+			w.Finish()
+		}
+		master.CloseInput()
+		master.WaitOK()
+		_, logs := harness.Logs(dir)
+		harness.Check(t, ledgers, logs...)
+	})
+}
+
+// What a refused worker has buffered is delivered by the next one that has a valid token.
+func TestJoinRefusals(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	h := newHosts(t, "m", "a")
+	plug(h[1], h[0], 1)
+	dir, state := t.TempDir(), "XDG_STATE_HOME="+t.TempDir()
+	master := h[0].start(nil, harness.Program(t, "embedded"), "--dir", dir, "--listen", "10.0.1.2:4222", "--", "cat")
+	revoked, token := joinToken(t, dir), joinToken(t, dir, "--revoke")
+	parts := strings.Split(token, "/")
+	parts[5] = strings.Repeat("0", 64)
+	for reason, token := range map[string]string{"revoked": revoked, "fingerprint": strings.Join(parts, "/")} {
+		p := h[1].start([]string{"LOGBRAID_JOIN=" + token, state}, harness.Program(t, "collector"), "exec", "--close-timeout", "100ms", "--", "sh", "-c", "echo kept; cat")
+		harness.Until(t, "the refusal", func() bool { return strings.Contains(p.Stderr(), reason) })
+		p.CloseInput()
+		p.Wait()
+		if n := timesLogged(t, dir, "kept"); n != 0 || strings.Contains(p.Stderr(), token[len(token)-16:]) {
+			t.Errorf("%s: %d records\n%s", reason, n, p.Stderr())
+		}
+	}
+	p := h[1].start([]string{"LOGBRAID_JOIN=" + token, state}, harness.Program(t, "collector"), "exec", "--", "cat")
+	harness.Until(t, "the buffered records", func() bool { return timesLogged(t, dir, "kept") == 2 })
+	for _, p := range []*harness.Process{p, master} {
+		p.CloseInput()
+		p.WaitOK()
+	}
+}
+
+// A launcher carries the master's environment to another machine, as srun does: with a log directory that both see, and
+// with one that the other lacks and an exported token.
+func TestJoinWithInheritedEnvironment(t *testing.T) {
+	t.Parallel()
+	h := newHosts(t, "m", "a")
+	plug(h[1], h[0], 1)
+	dir := t.TempDir()
+	job := func(msg, prepare string, env ...string) {
+		state := t.TempDir()
+		// "ip netns exec" gives the command mounts of its own.
+		h[0].start(append(env, "XDG_STATE_HOME="+state), harness.Program(t, "embedded"), "--dir", dir, "--app", msg, "--listen", "10.0.1.2:4222", "--",
+			"ip", "netns", "exec", h[1].name, "sh", "-ec", prepare+`exec "$0" exec -- echo `+msg, harness.Program(t, "collector")).WaitOK()
+		if buffers, _ := filepath.Glob(filepath.Join(state, "logbraid", "join-*")); timesLogged(t, dir, msg) != 1 || len(buffers) != 1 {
+			t.Errorf("%s: %d records, buffer directories %v", msg, timesLogged(t, dir, msg), buffers)
+		}
+	}
+	job("shared", "")
+	job("exported", "mount -t tmpfs -o ro none "+dir+"; ", "LOGBRAID_JOIN="+joinToken(t, dir))
+}
+
+// The listings of docs/how-to/second-machine.md. ssh and srun are scripts that enter the other namespace, the first with an
+// empty environment and the second with the caller's.
+func TestJoinAsDocumented(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	h := newHosts(t, "m", "a")
+	plug(h[1], h[0], 0)
+	h[0].ip("address", "add", "10.0.0.5/24", "dev", "from0")
+	dir, home := t.TempDir(), t.TempDir()
+	for name, script := range map[string]string{
+		"ssh":  `cd; exec ip netns exec ` + h[1].name + ` env -i HOME="$HOME" PATH="$PATH" sh -c "$2"`,
+		"srun": `LOGBRAID_WORKER=task0 "$@" && LOGBRAID_WORKER=task1 ip netns exec ` + h[1].name + ` "$@"`,
+		"job":  "cat",
+		"task": "echo done",
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+script+"\n"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	page, err := os.ReadFile("../../docs/how-to/second-machine.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	env := []string{"HOME=" + home, "XDG_STATE_HOME=", "PATH=" + dir + ":" + filepath.Dir(harness.Program(t, "collector")) + ":" + os.Getenv("PATH")}
+	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1)
+	run := func(block []string) *harness.Process { return h[0].start(env, "sh", "-ec", "cd "+dir+"\n"+block[1]) }
+	master, logs := run(blocks[0]), filepath.Join(dir, "logs")
+	joinToken(t, logs)
+	second := run(blocks[1])
+	if second.WaitOK(); !strings.Contains(second.Stdout(), "hello from node2") {
+		t.Errorf("the record of the other machine is not shown:\n%s", second.Output())
+	}
+	master.CloseInput()
+	master.WaitOK()
+	for _, block := range blocks[2:] {
+		run(block).WaitOK()
+	}
+	if n := timesLogged(t, logs, "done"); n != 4 {
+		t.Errorf("%d of 4 tasks have logged", n)
+	}
+}
