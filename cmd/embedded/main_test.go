@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"go/build"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,7 +17,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/logbraid/logbraid/cmd/embedded/search"
 	"github.com/logbraid/logbraid/internal/query/overview"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/tests/harness"
@@ -29,7 +29,7 @@ func TestSearch(t *testing.T) {
 	if code != 0 {
 		t.Fatalf("exit code %d\n%s\n%s", code, stdout, stderr)
 	}
-	var s search.Summary
+	var s searchReport
 	if err := json.Unmarshal([]byte(stdout), &s); err != nil {
 		t.Fatalf("%v:\n%s", err, stdout)
 	}
@@ -75,6 +75,32 @@ func TestSearch(t *testing.T) {
 	}
 	if err := leftovers(dir); err != nil {
 		t.Error(err)
+	}
+}
+
+// The summary does not depend on where the handlers put the records.
+func TestSearchWithOtherHandlers(t *testing.T) {
+	for handler, want := range map[string]string{
+		"json://logs/all.jsonl?rotate=100KiB&compress=zstd": "in logs/all.jsonl, each once and in order",
+		"json://logs/app.jsonl?rotate=100KiB&keep=1":        "retention",
+		"file://logs/app.log":                               "not read back",
+	} {
+		code, stdout, stderr := run(t, t.TempDir(), "--trials", "3", "--handler", handler)
+		if code != 0 || !strings.Contains(stdout, want) || !strings.Contains(stdout, " complete") {
+			t.Errorf("%s: exit code %d, want 0 and %q\n%s%s", handler, code, want, stdout, stderr)
+		}
+	}
+}
+
+func TestSearchUsesOnlyThePublicAPI(t *testing.T) {
+	p, err := build.ImportDir("search", 0)
+	if err != nil || len(p.Imports) == 0 {
+		t.Fatal(err)
+	}
+	for _, path := range p.Imports {
+		if strings.Contains(path, "/internal/") {
+			t.Errorf("search imports %s, so nobody can copy it", path)
+		}
 	}
 }
 

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -50,17 +50,15 @@ func (p *pool) run(ctx context.Context) error {
 // try runs a trial in a new process, and in another one if the first is killed on purpose.
 func (p *pool) try(i, trial int) error {
 	name := fmt.Sprintf("w%d", i+1)
-	cmd := exec.Command(p.Program[0], append(p.Program[1:len(p.Program):len(p.Program)], strconv.Itoa(trial))...)
-	// This is all that a worker's log needs. The fields will stand in each of its records.
-	cmd.Env = append(os.Environ(), p.master.WorkerEnv(name)...)
+	// A trial that has begun is finished, so the context never ends. The fields will stand in each of its records.
+	cmd := p.master.Command(context.Background(), name, p.Program[0], append(slices.Clip(p.Program[1:]), strconv.Itoa(trial))...)
 	cmd.Env = append(cmd.Env, fmt.Sprintf("LOGBRAID_FIELDS=trial=%d", trial))
-	cmd.Stderr = p.screen
-	stdout, err := cmd.StdoutPipe()
+	stdout, err := cmd.StdoutPipe() // for the results; standard error is logged
 	if err != nil {
 		return err
 	}
 	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("start worker %s: %w", name, err)
+		return err
 	}
 	killed := false
 	for results := json.NewDecoder(stdout); ; {
@@ -70,8 +68,7 @@ func (p *pool) try(i, trial int) error {
 		}
 		killed = p.note(i, &r, cmd.Process) || killed
 	}
-	err = cmd.Wait()
-	p.master.Exited(name, cmd.ProcessState) // the log says how, if it did not end well
+	err = cmd.Wait() // the log says how it ended, if not well
 	switch {
 	case killed:
 		return p.try(i, trial)

@@ -1,68 +1,65 @@
 package search
 
 import (
-	"bufio"
-	"cmp"
-	"encoding/json"
+	"context"
 	"errors"
-	"fmt"
-	"io"
-	"os"
-	"slices"
-	"strings"
+	"time"
 
-	"github.com/logbraid/logbraid/internal/query/overview"
-	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/consumer"
 )
 
-// A Summary is what came of a search. All but the best trial was read from the log.
+// A Summary is what came of a search.
 type Summary struct {
-	Trials  int              `json:"trials"`
-	Seconds float64          `json:"seconds"`
-	Workers int              `json:"workers"`
-	Killed  int              `json:"killed,omitempty"` // process id of the worker that was killed on purpose
-	Best    *result          `json:"best,omitempty"`
-	Wrong   []overview.Group `json:"wrong"` // what went wrong
-	// Accepted says how many records the workers' log calls have taken, Written how many of these are in the
-	// log, and LastWords how many the killed worker had logged but not sent.
-	Accepted  uint64 `json:"accepted"`
-	Written   uint64 `json:"written"`
-	LastWords uint64 `json:"last_words"`
-	Disorder  uint64 `json:"disorder"` // records that stand twice, or before an earlier one of their worker
-	Dir       string `json:"dir"`
+	Trials  int     `json:"trials"`
+	Seconds float64 `json:"seconds"`
+	Workers int     `json:"workers"`
+	Killed  int     `json:"killed,omitempty"` // process id of the worker that was killed on purpose
+	Best    *result `json:"best,omitempty"`
+	Dir     string  `json:"dir"`
+
+	Accepted  uint64 `json:"accepted"`         // records that the workers' log calls have taken
+	Committed uint64 `json:"committed"`        // of these, by the collector's count
+	Written   uint64 `json:"written"`          // of these, read back from the log; fewer after retention or a handler's filter
+	LastWords uint64 `json:"last_words"`       // that the killed worker had logged but not sent
+	Disorder  uint64 `json:"disorder"`         // that stand twice, or before an earlier one of their worker
+	Unread    string `json:"unread,omitempty"` // why the log could not be read back, such as that it has no JSON file
 }
 
-// OK reports whether the log holds every accepted record once and in order.
-func (s *Summary) OK() bool { return s.Written == s.Accepted && s.Disorder == 0 }
+// count compares what the workers said, by run, with the collector's numbers. The killed worker may have logged more
+// than it could say.
+func (s *Summary) count(stats collector.Stats, accepted map[string]uint64) {
+	for _, n := range accepted {
+		s.Accepted += n
+	}
+	for _, run := range stats.Runs {
+		if said, ours := accepted[run.Run]; ours {
+			s.Accepted += max(said, run.Logged) - said
+			s.Committed += run.Written
+		}
+	}
+}
 
-// readLog reads the log as any program can: each record is a JSON object. accepted is what the workers said, by run.
-func (s *Summary) readLog(path string, accepted map[string]uint64) error {
-	f, err := os.Open(path)
+// readLog reads the records of these runs back, as any program can, from rotated and compressed files too.
+func (s *Summary) readLog(ctx context.Context, began time.Time, runs map[string]uint64) error {
+	log, err := consumer.Start(ctx, consumer.Config{Dir: s.Dir, Since: began})
 	if err != nil {
 		return err
 	}
-	defer f.Close()
+	defer log.Close()
 	last := map[string]uint64{} // by run, the seq of its last record
-	records := json.NewDecoder(bufio.NewReaderSize(f, 1<<20))
-	for {
-		var r struct {
-			Run string
-			Seq uint64
-			// In the record of a death: whose it was, how many records it had logged, and how many of them were sent for it.
-			DeadRun   string `json:"dead_run"`
-			LastSeq   uint64 `json:"last_seq"`
-			Recovered uint64
-		}
-		if err := records.Decode(&r); errors.Is(err, io.EOF) {
-			break
+	for r, err := range log.Records(ctx) {
+		if errors.As(err, new(*consumer.Gap)) {
+			continue // it shows in Written
 		} else if err != nil {
 			return err
 		}
-		if _, ours := accepted[r.DeadRun]; ours {
-			accepted[r.DeadRun], s.LastWords = r.LastSeq, r.Recovered
-		}
-		if _, ours := accepted[r.Run]; !ours {
-			continue // of the master itself, or of an earlier search
+		if _, ours := runs[r.Run]; !ours { // of an earlier search, or of the master, as the record of a death is
+			dead, _ := r.Str("dead_run")
+			if n, ok := r.Int("recovered"); ok && runs[dead] > 0 {
+				s.LastWords = uint64(n)
+			}
+			continue
 		}
 		if r.Seq <= last[r.Run] {
 			s.Disorder++
@@ -71,38 +68,5 @@ func (s *Summary) readLog(path string, accepted map[string]uint64) error {
 		last[r.Run] = r.Seq
 		s.Written++
 	}
-	for _, n := range accepted {
-		s.Accepted += n
-	}
 	return nil
-}
-
-// Write prints the summary for people.
-func (s *Summary) Write(out io.Writer) error {
-	killed, lastWords, proof := "", "", "each once and in order"
-	if s.Killed != 0 {
-		killed = ", one of them killed on purpose"
-	}
-	if s.LastWords > 0 {
-		lastWords = fmt.Sprintf("\n               the %s last words of the killed worker too", cli.Count(s.LastWords))
-	}
-	if !s.OK() {
-		proof = fmt.Sprintf("%d of them twice or out of order: THIS IS WRONG", s.Disorder)
-	}
-	wrong := []string{}
-	for _, g := range slices.SortedFunc(slices.Values(s.Wrong), func(a, b overview.Group) int {
-		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(b.Level, a.Level))
-	}) {
-		wrong = append(wrong, fmt.Sprintf("%2d x %s", g.Count, g.What()))
-	}
-	_, err := fmt.Fprintf(out, `%d trials in %.1f s on %d workers%s
-  best         %v
-  went wrong   %s
-  the log      %s records accepted, %s in %s/app.jsonl, %s%s
-  look at it   %[9]s/app.log   %[9]s/orders.jsonl   %[9]s/trades.jsonl
-`, s.Trials, s.Seconds, s.Workers, killed,
-		s.Best,
-		cmp.Or(strings.Join(wrong, "\n               "), "nothing"),
-		cli.Count(s.Accepted), cli.Count(s.Written), s.Dir, proof, lastWords)
-	return err
 }

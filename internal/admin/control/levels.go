@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/consumer"
@@ -124,19 +125,21 @@ func (c *Client) running(ctx context.Context, req LevelRequest) (runs []record.I
 
 // readAnswers passes the answers to a change to take until ctx ends. It closes listening when it would see each of them.
 func (c *Client) readAnswers(ctx context.Context, change string, listening chan<- struct{}, take func(line []byte)) error {
-	filter, fields := record.Filter{Loggers: []string{wire.OwnLogger}}, map[string]string{"change": change, "msg": "level changed"}
+	own, fields := record.Filter{Loggers: []string{wire.OwnLogger}}, map[string]string{"change": change, "msg": "level changed"}
 	if c.NATS == nil {
-		path, err := reader.Find(c.Dir)
+		log, err := reader.Open(c.Dir)
 		if err != nil {
 			return err
 		}
-		var q reader.Query
-		q.Last, q.Filter, q.Fields = -1, filter, fields
+		req := reader.Request{Last: -1, Filter: filter.Filter{Filter: own}}
+		for key, value := range fields {
+			req.Filter.Where = append(req.Filter.Where, filter.Equal(key, value))
+		}
 		atEnd := sync.OnceFunc(func() { close(listening) })
-		return reader.Follow(ctx, path, q, func(f reader.Found) error { take(f.Line); return nil }, func() error { atEnd(); return nil })
+		return log.Follow(ctx, req, func(f reader.Found) error { take(f.Line); return nil }, func() error { atEnd(); return nil })
 	}
 	cfg := *c.NATS
-	cfg.NATS.Name, cfg.Filter, cfg.Fields = "logbraid level", filter, fields
+	cfg.NATS.Name, cfg.Filter, cfg.Fields = "logbraid level", own, fields
 	starting, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	answers, err := consumer.Start(starting, cfg)
