@@ -13,14 +13,10 @@ import (
 
 // A run whose partition has moved is in two streams. Were its later part taken first, the earlier one would be dropped as
 // resent. So messages are taken by the time they were stored, and a batch that does not continue its run waits until
-// no other stream has anything older.
+// no other stream has anything older. A handover pauses for longer than the servers' clocks may differ.
 
-const (
-	// serverSkew is how far the clocks of a cluster's servers may differ.
-	serverSkew = 2 * time.Second
-	// mergePatience is how long a stream that does not deliver holds up the others.
-	mergePatience = 30 * time.Second
-)
+// mergePatience is how long a stream that does not deliver holds up the others.
+const mergePatience = 30 * time.Second
 
 // next returns the next part, of the next message where the last has been taken. Only the reader calls it.
 func (s *stream) next(ctx context.Context) (part, error) {
@@ -39,7 +35,7 @@ func (s *stream) next(ctx context.Context) (part, error) {
 		}
 		var again <-chan time.Time
 		if c.head != nil {
-			if c.continues || !behind(ctx, c.idle) {
+			if len(c.idle) == 0 || s.tracker.continues(c.head.message) || !behind(ctx, c.idle) {
 				held = time.Time{}
 				s.take(c)
 				continue
@@ -72,15 +68,13 @@ func (s *stream) take(c choice) {
 
 // A choice is a gap, or the oldest message that the feeds have ready, or neither.
 type choice struct {
-	gap       *Gap
-	feed      *feed
-	head      *pulled
-	continues bool    // its run, or it has none
-	idle      []*feed // that have nothing ready
+	gap  *Gap
+	feed *feed
+	head *pulled
+	idle []*feed // that have nothing ready
 }
 
 func (s *stream) choose(ctx context.Context) (c choice, _ error) {
-	var oldest time.Time
 	feeds := s.allFeeds()
 	for _, f := range feeds {
 		head, gap, err := f.peek()
@@ -99,12 +93,8 @@ func (s *stream) choose(ctx context.Context) (c choice, _ error) {
 			c.idle = append(c.idle, f)
 			continue
 		}
-		at, continues := head.at, len(feeds) == 1 || s.tracker.continues(head.message)
-		if !continues {
-			at = at.Add(serverSkew)
-		}
-		if c.head == nil || at.Before(oldest) {
-			c.feed, c.head, c.continues, oldest = f, head, continues, at
+		if c.head == nil || head.at.Before(c.head.at) {
+			c.feed, c.head = f, head
 		}
 	}
 	return c, nil

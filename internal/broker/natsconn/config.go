@@ -139,7 +139,7 @@ func shownPath(path string) string {
 	return masked
 }
 
-var pathLike = regexp.MustCompile(`^["']?(([.~]*/|[A-Za-z]:\\)[^\n+=]*|[^\n]*\.(creds|nk|pem|crt|key|txt)["']?)$`)
+var pathLike = regexp.MustCompile(`^["']?(([.~]*/|[A-Za-z]:\\)[^\n+=]*|[^\n]*\.(creds|nk|pem|crt|key|txt)["']?|([a-z]+[-_/])+file|([a-z-]+/)+[a-z-]*(password|token))$`)
 
 // urlCarriesCredentials is about the settings only; a URL file may come to
 // carry credentials later, and then they are used.

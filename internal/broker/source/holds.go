@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"math"
 	"strconv"
 	"time"
@@ -18,17 +19,22 @@ type holds struct {
 	previous uint64              // how far our log was a round ago
 }
 
-// discoverWithin is how long a new collector's stream waits for running consumers to find it.
-const discoverWithin = 10 * time.Second
+// mergeWithin is how long one of several streams waits for a live reader: to find it when it is new, and to go on when the
+// reader waits for another stream.
+const mergeWithin = 10 * time.Second
 
 // heldFrom returns the first seq that a durable consumer still needs. at is how far our log is.
 func (s *Stream) heldFrom(info *jetstream.StreamInfo, consumers []*jetstream.ConsumerInfo, at uint64) uint64 {
 	floor := fitsFrom(info.State, info.Config.MaxBytes/4*3)
 	from, next := uint64(math.MaxUint64), holds{seen: map[string]sighting{}, overrun: map[string]bool{}, previous: at}
-	if streams.Base(s.Name) != s.Name && info.TimeStamp.Sub(info.Created) < discoverWithin {
+	several := streams.Base(s.Name) != s.Name
+	if several && info.TimeStamp.Sub(info.Created) < mergeWithin {
 		from = 0
 	}
 	for _, c := range consumers {
+		if several && c.Config.Durable == "" && c.Config.Description != ownConsumer && info.TimeStamp.Sub(*cmp.Or(c.Delivered.Last, &c.Created)) < mergeWithin {
+			from = min(from, c.Delivered.Stream+1)
+		}
 		if c.Config.Durable == "" || c.Config.AckPolicy == jetstream.AckNonePolicy {
 			continue
 		}

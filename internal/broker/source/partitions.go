@@ -45,7 +45,12 @@ type PartitionStats struct {
 	Taken, Waiting, Untaken []int
 }
 
-const acquireEvery = time.Second / 2
+const (
+	acquireEvery = time.Second / 2
+	// serverSkew is how far the clocks of a cluster's servers may differ. Consumers merge streams by the time a message was
+	// stored, so that much passes between a partition's last message in one stream and its first in the next.
+	serverSkew = time.Second / 2
+)
 
 func newPartitioned(o Options, stream *Stream, direct *Direct) *partitioned {
 	p := &partitioned{Source: stream, Options: o, stream: stream, direct: direct, elsewhere: map[string]Reach{}}
@@ -210,6 +215,7 @@ func (p *partitioned) release(ctx context.Context, partitions []int) error {
 		if err != nil {
 			return err
 		}
+		pause(ctx, serverSkew)
 		for p.stream.Stats().Committed < stored.Sequence {
 			if err := p.stream.CatchUp(ctx); err != nil || !pause(ctx, 10*time.Millisecond) {
 				return errors.Join(err, ctx.Err())

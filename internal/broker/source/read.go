@@ -27,6 +27,9 @@ const (
 	// inactive is how long the server keeps a consumer that asks for nothing; longer than a writer usually
 	// stalls, short enough that what a killed collector left is soon gone.
 	inactive = time.Minute
+
+	// ownConsumer is the description of a collector's own consumers.
+	ownConsumer = "logbraid collector"
 )
 
 // run reads until ctx ends. When something is wrong it begins again after a pause.
@@ -171,7 +174,7 @@ func (s *Stream) leave() {
 func (s *Stream) consumer(ctx context.Context, c jetstream.ConsumerConfig) (jetstream.Consumer, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	c.Description = "logbraid collector"
+	c.Description = ownConsumer
 	c.AckPolicy = jetstream.AckNonePolicy
 	c.MemoryStorage = true
 	c.Replicas = 1

@@ -14,7 +14,6 @@ const stillAfter = 15 * time.Second
 
 // standstill notices that the stream does not move, whatever the cause. Owned by tend.
 type standstill struct {
-	after  time.Duration
 	at     Position  // that was committed
 	moved  time.Time // when that last changed, or nothing was behind it
 	purged time.Time // when a round of purging last succeeded
@@ -29,14 +28,14 @@ func (s *Stream) checkProgress(ctx context.Context, purging error) {
 	if purging == nil {
 		still.purged = now
 	}
-	if done != still.at || state.Msgs == 0 || state.LastSeq <= done.Seq || now.Sub(still.moved) > still.after && s.nothingAfter(ctx, done.Seq) {
+	if done != still.at || state.Msgs == 0 || state.LastSeq <= done.Seq || now.Sub(still.moved) > stillAfter && s.nothingAfter(ctx, done.Seq) {
 		still.at, still.moved = done, now
 	}
 	var stuck error
 	switch {
-	case now.Sub(still.moved) > still.after:
+	case now.Sub(still.moved) > stillAfter:
 		stuck = fmt.Errorf("its backlog of %d messages has not moved for %s", min(state.Msgs, state.LastSeq-done.Seq), now.Sub(still.moved).Round(time.Second))
-	case now.Sub(still.purged) > still.after:
+	case now.Sub(still.purged) > stillAfter:
 		stuck = fmt.Errorf("it cannot be purged and will fill up: %w", purging)
 	}
 	s.mu.Lock()

@@ -121,7 +121,6 @@ func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
 		o.Gap = func(uint64, string) {}
 	}
 	return &Stream{
-		still:         standstill{after: stillAfter},
 		marks:         marks,
 		StreamOptions: o, nc: nc, js: js, config: o.config(), queue: q,
 		freeAfter: freeAfter, committed: make(chan struct{}, 1),

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// A partitioning NATS server maps PREFIX.app.worker to PREFIX.N.app.worker; see deploy/nats/cluster.conf.
+// A partitioning NATS server maps PREFIX.app.worker to PREFIX.N.app.worker; see deploy/nats/partitions.conf.
 
 // MaxPartitions is the most partitions that a prefix can have.
 const MaxPartitions = 256

@@ -1,0 +1,102 @@
+package source
+
+import (
+	"errors"
+	"log/slog"
+	"math"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/tests/natsserver"
+)
+
+func unstarted(t *testing.T, nc *nats.Conn) *Stream {
+	t.Helper()
+	s, err := NewStream(nc, StreamOptions{Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), Forget: time.Hour, Diagnostics: slog.New(slog.DiscardHandler)}, NewQueue(1<<20))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestStandstillIsTrouble(t *testing.T) {
+	_, nc := connect(t)
+	s := unstarted(t, nc)
+	if _, err := s.js.CreateStream(t.Context(), jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>", "other"}, Discard: jetstream.DiscardNew}); err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range []struct {
+		publish   string
+		committed uint64
+		purging   error
+		want      string
+	}{
+		{publish: "other"},
+		{publish: "logs.etl.w1", want: "has not moved"},
+		{publish: "other", committed: 2},
+		{publish: "other", committed: 2, purging: errors.New("denied"), want: "cannot be purged"},
+		{publish: "other", committed: 2},
+	} {
+		_, stored := s.js.Publish(t.Context(), step.publish, nil)
+		if _, err := s.find(t.Context()); errors.Join(stored, err) != nil {
+			t.Fatal(stored, err)
+		}
+		longAgo := time.Now().Add(-2 * stillAfter)
+		s.done.Seq, s.still.moved, s.still.purged = step.committed, longAgo, longAgo
+		s.checkProgress(t.Context(), step.purging)
+		if got := s.Stats().Trouble; !strings.Contains(got, step.want) || step.want == "" && got != "" {
+			t.Errorf("%+v: %q", step, got)
+		}
+	}
+}
+
+// A cluster names the consumers whose server does not answer as missing. A mark among them still holds back the purge;
+// the reading consumer of a dead server does not.
+func TestMissingMarkHoldsBackThePurge(t *testing.T) {
+	nc, err := nats.Connect(natsserver.Start(t, nil).ClientURL(), nats.Timeout(hangs))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer nc.Close()
+	lists := make(chan string, 1)
+	if _, err := nc.Subscribe("$JS.API.CONSUMER.LIST.LOGS", func(m *nats.Msg) { _ = m.Respond([]byte(<-lists)) }); err != nil {
+		t.Fatal(err)
+	}
+	s := unstarted(t, nc)
+	for _, step := range []struct {
+		list string
+		want uint64
+	}{
+		{`{"missing":["log-standby"]}`, 0},
+		{`{"consumers":[{"name":"log-standby","config":{"metadata":{"logbraid-at":"7","logbraid-time":"t"}}}]}`, 7},
+		{`{"missing":["log-standby"]}`, 7},
+		{`{"missing":["x81Kq"]}`, math.MaxUint64},
+	} {
+		lists <- step.list
+		consumers, err := s.consumers(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		// Writing our own mark fails: this server has no JetStream.
+		if least, _ := s.share(t.Context(), &jetstream.StreamInfo{}, consumers, 100); least != step.want {
+			t.Errorf("%s: may purge up to %d, want %d", step.list, least, step.want)
+		}
+	}
+}
+
+// A durable consumer of an earlier release has no checkpoint: its ack floor counts.
+func TestHoldWithoutCheckpoint(t *testing.T) {
+	s := unstarted(t, new(nats.Conn))
+	c := &jetstream.ConsumerInfo{Name: "d", Config: jetstream.ConsumerConfig{Durable: "d"}, AckFloor: jetstream.SequenceInfo{Stream: 4}, NumPending: 1, TimeStamp: time.Now()}
+	if from := s.heldFrom(&jetstream.StreamInfo{}, []*jetstream.ConsumerInfo{c}, 50); from != 5 {
+		t.Errorf("held from %d", from)
+	}
+	c.NumPending = 0
+	if from := s.heldFrom(&jetstream.StreamInfo{}, []*jetstream.ConsumerInfo{c}, 60); from != 51 {
+		t.Errorf("with nothing to read, held from %d", from)
+	}
+}
