@@ -118,3 +118,36 @@ func TestEmitAllocatesNothing(t *testing.T) {
 		})
 	}
 }
+
+// BenchmarkFrontEnds is a call as programs write it, into a buffer file.
+func BenchmarkFrontEnds(b *testing.B) {
+	p := discarding(b, b.TempDir())
+	native, plain, w := p.Logger("etl.load"), slog.New(p.SlogHandler()), p.Writer(LineOptions{})
+	with, std := plain.With("trial", 17), slog.NewLogLogger(plain.Handler(), slog.LevelInfo)
+	p.SetLevel("quiet", record.Warn)
+	quiet := plain.With("logger", "quiet")
+	l, _ := newLogrus()
+	p.InstallLogrus(l)
+	event := []byte(`{"level":"info","rows":120,"table":"orders","time":"2026-11-21T10:00:00Z","message":"` + benchMessage + "\"}\n")
+	for _, c := range []struct {
+		name string
+		call func()
+	}{
+		{"native", func() {
+			native.Info(benchMessage, slog.Int("rows", 120), slog.String("table", "orders"), slog.Float64("took", 0.25))
+		}},
+		{"slog", func() { plain.Info(benchMessage, "rows", 120, "table", "orders", "took", 0.25) }},
+		{"slog-with", func() { with.Info(benchMessage, "rows", 120, "table", "orders", "took", 0.25) }},
+		{"slog-bare", func() { plain.Info(benchMessage) }},
+		{"slog-filtered", func() { quiet.Info(benchMessage) }},
+		{"log", func() { std.Print(benchMessage) }},
+		{"logrus", func() { l.WithFields(map[string]any{"rows": 120, "table": "orders", "took": 0.25}).Info(benchMessage) }},
+		{"writer", func() { w.Write(event) }},
+	} {
+		b.Run(c.name, func(b *testing.B) {
+			for b.Loop() {
+				c.call()
+			}
+		})
+	}
+}

@@ -17,6 +17,9 @@ const segmentSize = 8 << 20
 // buffer makes the buffer, in a file if there is a directory for it.
 func (p *Publisher) buffer() (_ *ring.Ring, err error) {
 	size, owner := p.cfg.Buffer, ring.Owner{Identity: p.id, Prefix: p.cfg.Prefix, Fields: p.cfg.Fields}
+	if p.cfg.ReplaceAttr != nil {
+		owner.Fields = replacer(p.cfg.ReplaceAttr).fields(p.constants)
+	}
 	if size == Unlimited {
 		size, owner.Unlimited = max(segmentSize, 2*p.cfg.MaxRecord), true
 		if p.cfg.BufferDir == "" {

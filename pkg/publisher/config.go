@@ -128,6 +128,15 @@ type Config struct {
 	// buffer left behind. It must not lead back into this publisher. Nil: nothing is said.
 	Diagnostics *slog.Logger
 
+	// Conn takes the place of NATS, if it is set.
+	//
+	// Deprecated: Use NATS.
+	Conn natsserver.Config `ignored:"true"`
+	// Delivery is ignored.
+	//
+	// Deprecated: A publisher works with either delivery.
+	Delivery string
+
 	unknown problem.List // variables that ConfigFromEnv does not know; New warns of them
 
 	stderrLogged bool            // a supervisor logs what the process prints to standard error
@@ -152,6 +161,9 @@ func ConfigFromEnv(environ []string) (Config, error) {
 }
 
 func (c Config) withDefaults() Config {
+	if c.Conn.Configured() {
+		c.NATS = c.Conn
+	}
 	c = c.joined()
 	c.App = cmp.Or(c.App, programName())
 	c.Worker = cmp.Or(c.Worker, hostName())

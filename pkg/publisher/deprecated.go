@@ -180,8 +180,7 @@ func (l *Logger) WithCaller(skip int) *Logger {
 //
 // Deprecated: Use [Logger.Critical] and os.Exit.
 func (l *Logger) Fatal(msg string, attrs ...slog.Attr) {
-	l.log(record.Fatal, msg, attrs)
-	l.pub.flushNow()
+	l.last().log(record.Fatal, msg, attrs)
 	logrus.Exit(1)
 }
 
@@ -189,8 +188,7 @@ func (l *Logger) Fatal(msg string, attrs ...slog.Attr) {
 //
 // Deprecated: Use panic; a deferred [Publisher.Close] logs it.
 func (l *Logger) Panic(msg string, attrs ...slog.Attr) {
-	l.log(record.Panic, msg, attrs)
-	l.pub.flushNow()
+	l.last().log(record.Panic, msg, attrs)
 	panic(msg)
 }
 
@@ -217,8 +215,7 @@ func Recover(msg string, attrs ...slog.Attr) {
 // Deprecated: With Config.BufferDir every panic is logged.
 func (l *Logger) Repanic(msg string, attrs ...slog.Attr) {
 	if v := recover(); v != nil {
-		l.Log(record.Panic, msg, withPanic(v, attrs)...)
-		l.pub.flushNow()
+		l.last().Log(record.Panic, msg, withPanic(v, attrs)...)
 		panic(v)
 	}
 }

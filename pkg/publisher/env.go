@@ -172,8 +172,17 @@ func (p *Publisher) leaveLocked() bool {
 // release is Close by one of p's users.
 func (p *Publisher) release(ctx context.Context) error {
 	ofProcess.Lock()
-	borrowed := p.leaveLocked() && p.shared.owned.Load()
+	left := p.leaveLocked()
+	borrowed := left && p.shared.owned.Load()
 	next := p.shared.successor.Swap(nil)
+	if now := ofProcess.pub; left && p.closed.Load() && now != nil && now != next && !now.closed.Load() {
+		// Somebody else has started the process's present run, and may never end it.
+		if next != nil {
+			next.leaveLocked()
+		}
+		next = now
+		next.shared.users.Add(1)
+	}
 	ofProcess.Unlock()
 	if next != nil {
 		return next.release(ctx)

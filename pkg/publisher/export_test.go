@@ -20,3 +20,9 @@ func Abort(p *Publisher) {
 	cancel()
 	_ = p.close(ctx)
 }
+
+// Finished is closed when the buffer is.
+func (p *Publisher) Finished() <-chan struct{} { return p.finished }
+
+// LeftoversEnded is closed when p drains no more buffers of others.
+func (p *Publisher) LeftoversEnded() <-chan struct{} { return p.leftovers.done }

@@ -1,6 +1,7 @@
 package publisher
 
 import (
+	"cmp"
 	"log/slog"
 	"runtime"
 	"slices"
@@ -21,7 +22,8 @@ type Logger struct {
 	pub    *Publisher
 	name   string
 	prefix *encode.Prefix
-	caller int // frames between log and the place that a record names; 0: it names none
+	caller int    // frames between log and the place that a record names; 0: it names none
+	origin origin // 0: logCall
 	levels levelCache
 }
 
@@ -102,8 +104,7 @@ func (l *Logger) Error(msg string, attrs ...slog.Attr) {
 // Critical logs at level fatal and waits for the acknowledgement, up to CloseTimeout. The program goes on.
 func (l *Logger) Critical(msg string, attrs ...slog.Attr) {
 	if l.Enabled(record.Fatal) {
-		l.log(record.Fatal, msg, attrs)
-		l.pub.flushNow()
+		l.last().log(record.Fatal, msg, attrs)
 	}
 }
 
@@ -113,6 +114,11 @@ func (l *Logger) Log(level record.Level, msg string, attrs ...slog.Attr) {
 	if l.Enabled(level) {
 		l.log(level, msg, attrs)
 	}
+}
+
+// last returns l for a record after which the process may end.
+func (l *Logger) last() *Logger {
+	return &Logger{pub: l.pub, name: l.name, prefix: l.prefix, caller: l.caller, origin: lastCall}
 }
 
 // log is the hot path. Levels have been checked. The caller's caller is where the program logs.
@@ -126,5 +132,5 @@ func (l *Logger) log(level record.Level, msg string, attrs []slog.Attr) {
 			line.Caller(file, n)
 		}
 	}
-	l.pub.accept(line, logCall)
+	l.pub.accept(line, cmp.Or(l.origin, logCall))
 }

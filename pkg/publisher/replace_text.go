@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/format/encode"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
@@ -46,4 +47,21 @@ func (f replacer) pair(pair string) string {
 	default:
 		return key + "=" + now
 	}
+}
+
+// fields returns what becomes of the constant fields, in the form of Config.Fields. That stands in the buffer
+// file, for the records that others make of the process's death.
+func (f replacer) fields(constants []slog.Attr) (text string) {
+	for _, a := range constants {
+		a, ok := f.attr(nil, a.Key, a.Value)
+		value := a.Value.String()
+		if a.Value.Kind() == slog.KindString {
+			value = strconv.Quote(value)
+		}
+		pair := a.Key + "=" + value + " "
+		if _, err := encode.ParseFields(pair); ok && err == nil && len(text)+len(pair) <= maxFields {
+			text += pair
+		}
+	}
+	return text
 }

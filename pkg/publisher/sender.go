@@ -108,7 +108,7 @@ func (p *Publisher) hurried() bool {
 
 // appended wakes the sender, if it rests and has something to do now. Otherwise it costs one load.
 func (p *Publisher) appended() {
-	if state := p.state.Load(); state == idle || state != working && p.ring.Used() >= p.full {
+	if state := p.state.Load(); state == idle || state != working && p.ring.UsedAbout() >= p.full {
 		p.hurry()
 	}
 }

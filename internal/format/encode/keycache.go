@@ -6,7 +6,20 @@ package encode
 type keyCache struct {
 	texts [16][]byte // as they stand in a line: ,"rows":
 	known int        // of texts
-	same  int        // keys of this record that were known; -1: behind a Prefix none is
+	same  int        // keys of this record that were known
+
+	prefix *Prefix // that stood before the keys
+}
+
+// behind takes note of the record's Prefix, and returns how many of the record's names are not its own.
+func (c *keyCache) behind(p *Prefix) int {
+	if c.prefix != p {
+		c.prefix, c.known = p, 0
+	}
+	if p == nil {
+		return 1 // the error
+	}
+	return len(p.names)
 }
 
 // next returns the text of key, the record's nth, if that is the one that came there before.

@@ -3,6 +3,7 @@ package encode
 import (
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
@@ -68,6 +69,23 @@ func TestKeyCacheChangesNothing(t *testing.T) {
 		}
 		if got, want := encode(used, site, p), encode(&Line{}, site, p); got != want {
 			t.Fatalf("record %d:\n got %s\nwant %s", i, got, want)
+		}
+	}
+}
+
+// A key that was new behind one prefix may be taken behind another.
+func TestKeyCacheBehindPrefixes(t *testing.T) {
+	with := func(key string) *Prefix { return NewPrefix(nil, func(l *Line) { l.Int(key, 0) }) }
+	a, b := with("a"), with("b")
+	want := map[*Prefix]string{nil: `"m","b":1`, a: `"a":0,"b":1`, b: `"b":0,"b#2":1`}
+	l := GetLine()
+	defer l.Free()
+	for _, p := range []*Prefix{a, a, b, nil, nil, b, a} {
+		l.Start(time.Now(), record.Info, "", "m")
+		l.Prefix(p)
+		l.Int("b", 1)
+		if got := string(l.Finish(1 << 20)); !strings.HasSuffix(got, want[p]) {
+			t.Errorf("%s does not end in %s", got, want[p])
 		}
 	}
 }

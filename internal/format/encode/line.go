@@ -30,9 +30,10 @@ type Line struct {
 	buf   []byte
 	level record.Level
 	keys
-	cache keyCache
-	skip  int  // groups opened beyond maxGroups, which write nothing
-	head  head // the last record's
+	prefix *Prefix
+	cache  keyCache
+	skip   int  // groups opened beyond maxGroups, which write nothing
+	head   head // the last record's
 
 	// Kept back until Finish, as JSON, so that they close the body in a fixed order.
 	err, stack, caller []byte
@@ -62,7 +63,7 @@ func (l *Line) Free() {
 func (l *Line) reset() {
 	l.buf, l.err, l.stack, l.caller, l.time = l.buf[:0], l.err[:0], l.stack[:0], l.caller[:0], l.time[:0]
 	l.keys.reset()
-	l.cache.same = 0
+	l.cache.same, l.prefix = 0, nil
 	l.skip, l.foreign, l.Parsed = 0, false, false
 }
 
@@ -138,7 +139,7 @@ func (l *Line) value(key string) *[]byte {
 	if key == "error" && len(l.groups) == 0 && len(l.err) == 0 {
 		return &l.err
 	}
-	n := len(l.names) - 1 // without the error
+	n := len(l.names) - l.cache.behind(l.prefix)
 	if len(l.groups) == 0 {
 		if text := l.cache.next(n, key); text != nil {
 			l.take(key, 0)

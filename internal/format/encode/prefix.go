@@ -42,7 +42,9 @@ func (l *Line) Prefix(p *Prefix) {
 	if p == nil {
 		return
 	}
-	l.cache.same = -1
+	if l.prefix = p; len(p.groups) > 0 {
+		l.cache.same = -1 // the cache knows keys outside groups only
+	}
 	at := len(l.buf)
 	l.buf = append(l.buf, p.text...)
 	l.names = append(l.names[:0], p.names...)

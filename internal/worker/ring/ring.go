@@ -47,8 +47,9 @@ type Ring struct {
 	path     string
 	leftover *os.File // the file, where the ring is a drainer's copy of it
 	modified time.Time
-	stale    []string    // files of released segments that are still there; the sender's
-	gone     atomic.Bool // somebody has removed the file
+	stale    []string     // files of released segments that are still there; the sender's
+	gone     atomic.Bool  // somebody has removed the file
+	about    atomic.Int64 // see UsedAbout
 
 	mu        sync.Mutex
 	*segment             // the oldest, which the sender reads
@@ -154,6 +155,9 @@ func (r *Ring) appendLocked(body []byte, sum uint32, share int) (seq uint64, err
 	}
 	to.end = off + n
 	r.set(numTail, ordinal+1) // from here on the record is there, also for whoever finds the file
+	if off/pageSize != (off+n)/pageSize {
+		r.about.Store(int64(r.usedLocked()))
+	}
 	return seq, nil
 }
 

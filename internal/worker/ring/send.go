@@ -66,6 +66,7 @@ func (r *Ring) Release(last uint64) (n int) {
 	if n > 0 {
 		r.exhausted = false
 		_ = r.write(func() { r.set(numHead, oldest) })
+		r.about.Store(int64(r.usedLocked()))
 	}
 	return n
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -98,6 +99,34 @@ func TestFileGrows(t *testing.T) {
 		}
 		if got := int(st.Blocks) * 512; got > c.most {
 			t.Errorf("%d records more take %d bytes on the disk", c.records, got)
+		}
+	}
+}
+
+func TestUnlimitedIsFullWhenTheDiskIs(t *testing.T) {
+	for _, kib := range []int{100, 104, 112} { // within a segment, and between two
+		r := unlimitedIn(t, small(t, kib))
+		b := body(record.Info, 500, "m")
+		for range 3 {
+			var held []byte
+			seq, err := r.Append(b, 70)
+			for ; err == nil; seq, err = r.Append(b, 70) {
+				held = append(held, line(b, seq)...)
+			}
+			if !errors.Is(err, ErrFull) || len(held) < kib<<9 || r.Fill() != 100 || !r.Durable() {
+				t.Fatalf("%d KiB: %v after %d bytes, %d %% full", kib, err, len(held), r.Fill())
+			}
+			if !bytes.Equal(take(t, r, 1000), held) || r.Fill() != 0 {
+				t.Fatalf("%d KiB: other lines come out than went in", kib)
+			}
+		}
+	}
+}
+
+func TestMissingSystemCallsSayWhatToDo(t *testing.T) {
+	for _, err := range []error{os.NewSyscallError("flock", unix.ENOSYS), os.NewSyscallError("flock", unix.ENOLCK), os.NewSyscallError("mmap", unix.ENODEV)} {
+		if got := explain(err, "/shared/w.ring"); !errors.Is(got, err) || !strings.Contains(got.Error(), "LOGBRAID_BUFFER_DIR") {
+			t.Error(got)
 		}
 	}
 }

@@ -68,6 +68,9 @@ func (r *Ring) Used() int {
 	return r.usedLocked()
 }
 
+// UsedAbout is Used, to within a page. It takes no lock, so each log call can ask.
+func (r *Ring) UsedAbout() int { return int(r.about.Load()) }
+
 // Fill is how many percent of the ring are in use.
 func (r *Ring) Fill() int {
 	r.mu.Lock()

@@ -1,0 +1,46 @@
+package sender
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// Workers with a backlog share a collector that takes 200 MB a second.
+func TestWindowFollowsTheQueue(t *testing.T) {
+	for workers, want := range map[int]int{1: DefaultBatch, 4: DefaultBatch, 300: 2 * minWindow} {
+		var w window
+		w.outage()
+		most := 0
+		for range 200 {
+			size := w.limit(DefaultBatch)
+			most = max(most, size)
+			w.answered(time.Duration(workers*size)*time.Second/200e6, 16<<20, DefaultBatch)
+		}
+		if most > want || workers < 300 && most != want {
+			t.Errorf("%d workers: batches of up to %d bytes", workers, most)
+		}
+		if w.answered(time.Second, 0, DefaultBatch); w.limit(DefaultBatch) != DefaultBatch {
+			t.Errorf("%d workers: the limit outlives the backlog", workers)
+		}
+	}
+}
+
+func TestProbesKeepToTheirRate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, size := range []int{probeSize, 256 << 10} {
+			out := &outgoing{batch: wire.Batch{Count: 1}, size: size, msg: &nats.Msg{Data: make([]byte, size)}}
+			d := delivery{Sender: &Sender{timer: time.NewTimer(time.Hour)}, out: out, probe: true}
+			began := time.Now()
+			d.retryAfter(time.Millisecond)
+			<-d.timer.C
+			if rate := float64(size) / time.Since(began).Seconds(); rate > 100_000 {
+				t.Errorf("probes of %d bytes: %.0f bytes a second", size, rate)
+			}
+		}
+	})
+}

@@ -1,0 +1,35 @@
+package publisher
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+func TestDeprecatedNames(t *testing.T) {
+	p, c := newCapture(t, Config{Overflow: Shed, Buffer: DefaultBuffer, Levels: "other=trace"})
+	if err := p.SetLevels("etl=debug"); err != nil || p.Enabled("other", record.Debug) || p.SetLevels("loud") == nil {
+		t.Errorf("SetLevels: %v", err)
+	}
+	log := p.Named("etl").WithCaller(0).Named("load").With([]Field{Int("rows", 7)}...)
+	log.Debug("m", Err(io.EOF), Group("", String("file", "a")))
+	r := c.one(t, p)
+	has(t, r, map[string]any{"logger": "etl.load", "rows": "7", "error": "EOF", "file": "a"})
+	if !strings.Contains(fmt.Sprint(r["caller"]), "deprecated_test.go") {
+		t.Error(r)
+	}
+	func() {
+		defer log.Recover("recovered")
+		defer log.Repanic("passing")
+		log.Panic("boom")
+	}()
+	if got := c.records(t, p); len(got) != 3 || got[1]["level"] != "panic" || got[2]["error"] != "boom" {
+		t.Error(got)
+	}
+	if cfg := (Config{Conn: Connection{URL: "nats://127.0.0.1:1"}}); cfg.withDefaults().NATS.URL != cfg.Conn.URL {
+		t.Error("Conn is ignored")
+	}
+}

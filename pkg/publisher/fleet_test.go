@@ -1,0 +1,41 @@
+package publisher
+
+import (
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+func TestIntervalGrowsWithTheFleet(t *testing.T) {
+	var f fleet
+	now := time.Now()
+	for _, step := range []struct {
+		call  wire.RollCall
+		after time.Duration
+		want  time.Duration
+	}{
+		{wire.RollCall{Collector: "a", Busy: 16}, 0, 5 * time.Millisecond},
+		{wire.RollCall{Collector: "b", Busy: 50}, 0, 35 * time.Millisecond},
+		{wire.RollCall{Collector: "b", Busy: 10_000}, 0, 100 * time.Millisecond},
+		{wire.RollCall{Collector: "a", Busy: 4}, time.Minute, 5 * time.Millisecond}, // b is gone
+	} {
+		now = now.Add(step.after)
+		if f.hear(step.call, now); f.interval(now) != step.want {
+			t.Errorf("after %+v: %v, want %v", step.call, f.interval(now), step.want)
+		}
+	}
+}
+
+func TestErrorsAreConfirmedAtABoundedRate(t *testing.T) {
+	var f fallback
+	now, confirmed := time.Now(), 0
+	for i := range 5001 {
+		if f.mayConfirm(now.Add(time.Duration(i) * time.Millisecond)) {
+			confirmed++
+		}
+	}
+	if confirmed != confirmBurst+5 {
+		t.Errorf("%d in five seconds", confirmed)
+	}
+}

@@ -1,0 +1,173 @@
+package publisher_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/pkg/publisher"
+)
+
+// refusedUntilClose waits until Flush names a reason, and returns the error of Close.
+func refusedUntilClose(t *testing.T, p *publisher.Publisher, reason string) *publisher.UnackedError {
+	t.Helper()
+	for guard := within(t, limit); !strings.Contains(fmt.Sprint(p.Flush(within(t, 5*time.Millisecond))), reason); {
+		if guard.Err() != nil {
+			t.Fatalf("Flush never says %q", reason)
+		}
+	}
+	var unacked *publisher.UnackedError
+	if err := p.Close(t.Context()); !errors.As(err, &unacked) || !strings.Contains(err.Error(), reason) {
+		t.Fatalf("close: %v", err)
+	}
+	return unacked
+}
+
+func TestRejectedRunKeepsItsRecords(t *testing.T) {
+	for reason, discarded := range map[string]uint64{wire.ErrOtherSubject.Error(): 0, "a reason of a later version": 3} {
+		b := startServer(t)
+		nc, err := nats.Connect(b.url())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer nc.Close()
+		var messages atomic.Int64
+		_, _ = nc.Subscribe("logs.>", func(m *nats.Msg) {
+			messages.Add(1)
+			batch, _ := wire.ParseBatch(m.Header.Get(wire.HeaderName))
+			_ = m.Respond(wire.AppendAck(nil, wire.Ack{Kind: wire.AckReject, Run: batch.Run, Reason: reason}))
+		})
+		cfg, console := config(b), new(screen)
+		cfg.BufferDir, cfg.Console, cfg.CloseTimeout = t.TempDir(), console, 20*time.Millisecond
+		p := open(t, cfg)
+		for range 10 {
+			p.Logger("").Info("precious")
+		}
+		unacked := refusedUntilClose(t, p, reason)
+		if unacked.Rejected != discarded || unacked.Kept == "" || messages.Load() > 50 {
+			t.Errorf("%v, after %d messages", unacked, messages.Load())
+		}
+		<-p.Finished()
+		b = startServer(t)
+		c := collect(t, b, nil)
+		drain(t, cfg.BufferDir, b)
+		if all := fmt.Sprint(c.run(p.Identity()).lines, console); strings.Count(all, "precious") != 10 {
+			t.Errorf("log and console: %s", all)
+		}
+	}
+}
+
+func TestServerWithTinyMessagesIsNamed(t *testing.T) {
+	b := startServer(t)
+	b.stop()
+	b.max = 1024
+	b.start()
+	collect(t, b, nil)
+	cfg := config(b)
+	cfg.CloseTimeout = 20 * time.Millisecond
+	p := open(t, cfg)
+	for range 100 {
+		p.Logger("").Info(strings.Repeat("m", 2000))
+	}
+	if unacked := refusedUntilClose(t, p, "max_payload"); unacked.Records != 100 {
+		t.Error(unacked)
+	}
+}
+
+func TestBatchesAreSmallDuringAnOutage(t *testing.T) {
+	b := startServer(t)
+	var sizes []int
+	away := true
+	c := collect(t, b, func(_ int, batch wire.Batch, payload []byte) fate {
+		if batch.First > 1 {
+			sizes = append(sizes, len(payload))
+		}
+		if away || batch.First > 1 && len(sizes) < 4 {
+			return loseMessage
+		}
+		return commit
+	})
+	cfg := config(b)
+	publisher.SetAckTimeout(&cfg, 10*time.Millisecond)
+	p := open(t, cfg)
+	for range 2000 {
+		p.Logger("").Info(strings.Repeat("m", 1000))
+	}
+	c.await("the backlog", func() bool { away = false; return true })
+	mustClose(t, p)
+	c.check(p)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if sizes[0] < 32<<10 || slices.Max(sizes[2:4]) > 4<<10 || sizes[4] > 64<<10 {
+		t.Errorf("sizes of messages, of which the first three got no answer: %v", sizes)
+	}
+}
+
+func TestUnlimitedBuffer(t *testing.T) {
+	if !ring.Supported {
+		t.Skip("no buffer files on this system")
+	}
+	state := t.TempDir()
+	t.Setenv("XDG_STATE_HOME", state)
+	b := startServer(t)
+	cfg, err := publisher.ConfigFromEnv([]string{"LOGBRAID_BUFFER=unlimited", "LOGBRAID_OVERFLOW=shed", "NATS_URL=" + b.url()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	dead, living := open(t, cfg), open(t, cfg)
+	const records = 2000
+	for range records {
+		dead.Logger("").Info(strings.Repeat("m", 10_000))
+		living.Logger("").Info(strings.Repeat("m", 10_000))
+	}
+	<-living.LeftoversEnded()
+	publisher.Abort(dead)
+	<-dead.Finished()
+	c := collect(t, b, nil)
+	mustClose(t, living)
+	dirs, _ := filepath.Glob(filepath.Join(state, "logbraid", "*"))
+	drain(t, dirs[0], b)
+	if a, b := len(c.check(living).lines), len(c.check(dead).lines); a != records || b != records {
+		t.Errorf("%d and %d records", a, b)
+	}
+	noFiles(t, dirs[0])
+}
+
+func TestBufferFileIsRemoved(t *testing.T) {
+	for _, withDirectory := range []bool{false, true} {
+		b := startServer(t)
+		cfg, console := config(b), new(screen)
+		cfg.BufferDir, cfg.Console = filepath.Join(t.TempDir(), "buffers"), console
+		p := open(t, cfg)
+		p.Logger("").Info("precious")
+		gone := filepath.Join(cfg.BufferDir, ring.FileName(p.Identity()))
+		if withDirectory {
+			gone = cfg.BufferDir
+		}
+		if err := os.Rename(gone, filepath.Join(t.TempDir(), "gone")); err != nil {
+			t.Fatal(err)
+		}
+		p.Logger("").Info("precious")
+		publisher.Abort(p)
+		<-p.Finished()
+		found := console.String()
+		if !withDirectory {
+			c := collect(t, b, nil)
+			drain(t, cfg.BufferDir, b)
+			found = fmt.Sprint(c.run(p.Identity()).lines)
+		}
+		if strings.Count(found, "precious") != 2 {
+			t.Errorf("with its directory %v: found %q", withDirectory, found)
+		}
+	}
+}
