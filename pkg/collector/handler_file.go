@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/store/timeindex"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -32,7 +33,8 @@ type fileHandler struct {
 	render  renderer // nil: as they are
 	scratch []byte
 
-	only    *logdir.File // of a path without placeholders
+	only    *logdir.File      // of a path without placeholders
+	times   *timeindex.Writer // of only, if that is JSON
 	files   map[place]*logdir.File
 	most    int               // files; maxFiles
 	begun   map[string]int    // by worker, how many of them it was the first to use
@@ -73,6 +75,10 @@ func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[str
 		f.done.File = h.Place
 	} else {
 		dir.Retain(logdir.Family{Path: h.Place, Options: h.Files, MayOwn: f.mayOwn, Expired: f.expired})
+	}
+	if f.only != nil && f.render == nil {
+		f.times = timeindex.NewWriter(dir.Path(), h.Place)
+		f.only.Wrote = f.times.Wrote
 	}
 	return f, err
 }
@@ -231,4 +237,9 @@ func (h *fileHandler) stats() HandlerStats {
 }
 
 // close leaves the files open: they belong to the log directory.
-func (h *fileHandler) close(context.Context) error { return nil }
+func (h *fileHandler) close(context.Context) error {
+	if h.times != nil {
+		h.times.Flush()
+	}
+	return nil
+}

@@ -3,7 +3,6 @@ package collector
 import (
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -13,7 +12,7 @@ func (p *plan) outputs() []layout.Output {
 	var outputs []layout.Output
 	main := p.wholeLog()
 	for _, h := range p.handlers {
-		if h.Kind == handlerurl.JSON || h.Kind == handlerurl.File {
+		if h.WritesFiles() {
 			outputs = append(outputs, layout.Output{
 				Path: h.Place, JSON: h.Format == "json", Filter: describeFilter(h.Filter), Main: h.Place == main,
 				Retention: h.Files.Retains(),

@@ -77,7 +77,7 @@ func Disagreement(v *verify.Report, report *checker.Report, full bool) string {
 	if v.Disorder > 0 && s.Disorder == 0 || v.Disorder == 0 && s.Disorder > 0 && report.Files == 1 {
 		differ("out of order", v.Disorder, s.Disorder)
 	}
-	if ok := s.Unexplained == 0 && s.Twice == 0 && v.Disorder == 0; v.OK != ok {
+	if ok := v.Records > 0 && s.Unexplained == 0 && s.Twice == 0 && v.Disorder == 0; v.OK != ok {
 		differ("the verdict is", v.OK, ok)
 	}
 	return strings.Join(wrong, "; ")

@@ -18,7 +18,7 @@ type FS interface {
 	// was written can have been lost to a power cut. Empty: not known.
 	Boot(path string) string
 	// Lock takes the lock file at path for this caller alone. It returns ErrLocked when another has it.
-	Lock(path string) (io.Closer, error)
+	Lock(path string) (Lock, error)
 }
 
 // Root is an open directory with all that is below it. It stays that directory, wherever its path leads later. Names are

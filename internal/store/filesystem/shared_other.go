@@ -1,6 +1,6 @@
-//go:build !linux
+//go:build !linux && !darwin
 
 package filesystem
 
-// MayBeShared reports whether other machines may have the file system of path mounted. Only Linux is asked.
+// MayBeShared reports whether other machines may have the file system of path mounted. Here that is not known.
 func MayBeShared(string) bool { return true }

@@ -132,16 +132,30 @@ func (s *State) stateFiles(e *Entry) {
 	e.Forgotten = s.Forgotten
 }
 
-// AgedOut returns how many of a log's oldest generations logrotate's retention explains: those up to the last one that
-// it has moved, before the first that is still there. It explains nothing where it has left no file at all.
-func AgedOut(all []Generation, there func(Generation) bool, logrotateFiles int) (n int) {
+// Whereabouts says whether the file of a generation was found.
+type Whereabouts int
+
+// The whereabouts.
+const (
+	Gone    Whereabouts = iota
+	InPlace             // under a name that the writer gave it
+	WithLogrotate
+)
+
+// Expected returns the generations of a log that must be there: all but those that logrotate's retention explains. It
+// explains a file that logrotate had moved and that is older than all it has left, and nothing if it has left none.
+// No file is left up to the generation retired.
+func Expected(all []Generation, find func(Generation) Whereabouts) (expected []Generation, retired uint64) {
+	oldest := slices.IndexFunc(all, func(g Generation) bool { return find(g) == WithLogrotate })
+	allGone := true
 	for i, g := range all {
-		if logrotateFiles == 0 || there(g) {
-			break
-		}
-		if g.Moved {
-			n = i + 1
+		gone := find(g) == Gone
+		switch allGone = allGone && gone; {
+		case !gone || !g.Moved || i > oldest:
+			expected = append(expected, g)
+		case allGone:
+			expected, retired = nil, g.Gen
 		}
 	}
-	return n
+	return expected, retired
 }

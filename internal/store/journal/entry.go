@@ -53,6 +53,8 @@ type Entry struct {
 	Closed    []Generation `json:"closed,omitempty"`
 	Retired   []Retired    `json:"retired,omitempty"`
 	Forgotten bool         `json:"forgotten,omitempty"` // retention has deleted all files of some path
+	// RolledBack is, by run, how far commits went that recovery took back. A run leaves it when it is there again.
+	RolledBack map[string]uint64 `json:"rolled_back,omitempty"`
 	// History is what the verdict needs beside the runs.
 	History *verdict.History `json:"history,omitempty"`
 	// Shared: other logs have got a part of the records. So at each start any run may have gone on in one of them.

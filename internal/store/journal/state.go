@@ -10,13 +10,14 @@ import (
 
 // State is what the entries up to one of them say together.
 type State struct {
-	Runs     map[string]Run
-	Files    map[string]File   // by path
-	Staged   map[string][]File // likewise
-	Position Position
-	History  verdict.History
-	Shared   bool
-	Rebuilt  bool
+	Runs       map[string]Run
+	Files      map[string]File   // by path
+	Staged     map[string][]File // likewise
+	RolledBack map[string]uint64
+	Position   Position
+	History    verdict.History
+	Shared     bool
+	Rebuilt    bool
 
 	// The catalog, by path.
 	Closed    map[string][]Generation
@@ -28,7 +29,7 @@ type State struct {
 func NewState() *State {
 	return &State{
 		Runs: map[string]Run{}, Files: map[string]File{}, Staged: map[string][]File{},
-		Closed: map[string][]Generation{}, Retired: map[string]uint64{},
+		Closed: map[string][]Generation{}, Retired: map[string]uint64{}, RolledBack: map[string]uint64{},
 	}
 }
 
@@ -43,7 +44,11 @@ func (s *State) Apply(e *Entry) {
 			r.Seen = e.Time.Unix()
 		}
 		s.Runs[r.ID] = r.Run
+		if r.Last >= s.RolledBack[r.ID] {
+			delete(s.RolledBack, r.ID)
+		}
 	}
+	maps.Copy(s.RolledBack, e.RolledBack)
 	s.applyFiles(e)
 	if e.Position != nil {
 		s.Position = *e.Position
@@ -64,7 +69,7 @@ func (s *State) DoubtRuns() {
 
 // Entry is the whole state as one.
 func (s *State) Entry() *Entry {
-	e := &Entry{Shared: s.Shared, Rebuilt: s.Rebuilt}
+	e := &Entry{Shared: s.Shared, Rebuilt: s.Rebuilt, RolledBack: s.RolledBack}
 	if !reflect.ValueOf(s.History).IsZero() {
 		e.History = &s.History
 	}

@@ -101,3 +101,14 @@ func derivedSuffix(s string) bool {
 	}
 	return s == "gz" || s == "zst" || s == "tmp" || isNumber(s)
 }
+
+// LogOf returns the name of the active file that a file comes from by rotation or by keeping aside, or else its own.
+func LogOf(name string) string {
+	if dot := strings.LastIndex(name, "."+damagedMark); dot > 0 && Reserved(name) {
+		name = name[:dot]
+	}
+	if r, ok := ParseRotated(name); ok {
+		return r.Base
+	}
+	return name
+}

@@ -20,7 +20,7 @@ func (d *Dir) audit() *journal.Entry {
 		}
 		c := census{numbers: map[uint64]bool{}, heads: map[uint32]bool{}, sizes: map[uint32]int64{}}
 		err := c.add(d, first, name)
-		if err == nil && slices.ContainsFunc(closed, func(g journal.Generation) bool { return !g.Missed && !c.has(g) }) {
+		if err == nil && slices.ContainsFunc(closed, func(g journal.Generation) bool { return !g.Missed && c.find(g) == journal.Gone }) {
 			err = c.add(d, second, name) // it may just have been renamed or compressed
 		}
 		if err == nil {
@@ -32,14 +32,14 @@ func (d *Dir) audit() *journal.Entry {
 
 func (d *Dir) auditLog(e *journal.Entry, closed []journal.Generation, c *census) {
 	name := closed[0].Path
-	n := journal.AgedOut(closed, c.has, c.logrotate)
-	if n > 0 {
-		e.Retired = append(e.Retired, journal.Retired{Path: name, Gen: closed[n-1].Gen})
+	expected, retired := journal.Expected(closed, c.find)
+	if retired > 0 {
+		e.Retired = append(e.Retired, journal.Retired{Path: name, Gen: retired})
 	}
 	var files, lines uint64
-	for _, before := range closed[n:] {
+	for _, before := range expected {
 		g := before
-		g.Moved, g.Missed = g.Moved || c.heads[g.Head], !c.has(g) || c.short(g)
+		g.Moved, g.Missed = g.Moved || c.heads[g.Head], c.find(g) == journal.Gone || c.short(g)
 		if g != before {
 			e.Closed = append(e.Closed, g)
 		}
@@ -64,15 +64,19 @@ const measured = 1000
 
 // A census is which generations of one log are there.
 type census struct {
-	numbers   map[uint64]bool  // in the names that we gave
-	heads     map[uint32]bool  // of the other files; true for those with logrotate's names
-	logrotate int              // files with such names
-	sizes     map[uint32]int64 // by head, of files that are not compressed
+	numbers map[uint64]bool  // in the names that we gave
+	heads   map[uint32]bool  // of the other files; true for those with logrotate's names
+	sizes   map[uint32]int64 // by head, of files that are not compressed
 }
 
-func (c *census) has(g journal.Generation) bool {
-	_, there := c.heads[g.Head]
-	return there || c.numbers[g.Gen]
+func (c *census) find(g journal.Generation) journal.Whereabouts {
+	switch moved, there := c.heads[g.Head]; {
+	case moved:
+		return journal.WithLogrotate
+	case there || c.numbers[g.Gen]:
+		return journal.InPlace
+	}
+	return journal.Gone
 }
 
 func (c *census) short(g journal.Generation) bool {
@@ -101,9 +105,7 @@ func (c *census) add(d *Dir, l listing, name string) error {
 			if head, err = d.head(f.Path); err != nil {
 				return err
 			}
-			if c.heads[head] = c.heads[head] || f.Scheme > layout.Own; f.Scheme > layout.Own {
-				c.logrotate++
-			}
+			c.heads[head] = c.heads[head] || f.Scheme > layout.Own
 		}
 		if f.Compression != layout.NoCompression || f.Scheme == 0 || len(files)-i > measured {
 			continue

@@ -8,7 +8,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/internal/store/journal"
-	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // What a commit states is stored in the journal as it is.
@@ -45,7 +44,7 @@ func (d *Dir) Commit(c Commit) error {
 var errMoved = errors.New("a log file was renamed while it was written")
 
 func (d *Dir) commit(c Commit) error {
-	if err := d.poll(); err != nil {
+	if err := cmp.Or(d.poll(), d.owned()); err != nil {
 		return err
 	}
 	if len(c.Runs)+len(d.touched) == 0 && c.Position == nil && c.History == nil {
@@ -97,7 +96,7 @@ func (d *Dir) commit(c Commit) error {
 	}
 	d.last = min(e.N, d.journal.n) // the journal may be a new one by now
 	for i, f := range d.touched {
-		f.first = cmp.Or(f.first, layout.Place{Generation: e.Files[i].Gen, Offset: e.Files[i].From})
+		f.committed(append(e.Files[i:i+1:i+1], e.Staged...))
 	}
 	if len(e.Staged) > 0 {
 		_ = d.fail(d.finishStaged()) // the commit counts; the next call gets the error, and recovery finishes this

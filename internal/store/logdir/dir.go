@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"path/filepath"
 	"sync/atomic"
@@ -27,7 +26,7 @@ type Dir struct {
 	root   filesystem.Root
 	id     filesystem.FileID
 	link   bool // path was a symbolic link at the start: that is how it was set up, and no attack
-	lock   io.Closer
+	lock   filesystem.Lock
 	lockID filesystem.FileID
 
 	journal *journalFile
@@ -162,8 +161,22 @@ func (d *Dir) acquire() (err error) {
 	return d.held()
 }
 
+// owned fails, for good, once another machine has taken the lock: its journal has replaced what we know.
+func (d *Dir) owned() error {
+	if d.lock == nil {
+		return nil
+	}
+	if err := d.lock.Check(); err != nil {
+		return fmt.Errorf("%w; this collector writes nothing more: restart it once the other has ended, or with a directory of its own", err)
+	}
+	return nil
+}
+
 // held is nil while path leads to the directory that is open, and the lock in it is the one that we hold.
 func (d *Dir) held() error {
+	if err := d.owned(); err != nil {
+		return err
+	}
 	if info, err := d.opts.FS.Stat(d.path); err != nil || info.ID != d.id {
 		return fmt.Errorf("%w: %s is gone or another", ErrLost, d.path)
 	}
@@ -223,6 +236,9 @@ func (d *Dir) Recover() error {
 
 func (d *Dir) recover() error {
 	d.letGo()
+	if err := d.owned(); err != nil {
+		return err
+	}
 	if d.root == nil || d.held() != nil {
 		if err := d.takeOver(); err != nil {
 			return err
@@ -329,6 +345,9 @@ func (d *Dir) fail(err error) error {
 	}
 	return err
 }
+
+// Path is the directory's absolute path.
+func (d *Dir) Path() string { return d.path }
 
 // join is the full path of a name, for people.
 func (d *Dir) join(name string) string { return filepath.Join(d.path, filepath.FromSlash(name)) }

@@ -2,6 +2,7 @@ package logdir
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -17,6 +18,9 @@ import (
 
 // File is one log file: what is written now, under its name, and the generations that were rotated. It belongs to the writer.
 type File struct {
+	// Wrote, if it is set, is called after each commit with what that has added to a generation. It must not keep lines.
+	Wrote func(at layout.Place, lines []byte)
+
 	dir  *Dir
 	path string
 	opts FileOptions
@@ -144,6 +148,21 @@ func appended(st journal.File, lines []byte) journal.File {
 		next.Head = layout.HeadOf(first)
 	}
 	return next
+}
+
+// committed takes notice of a commit, which has added these parts of files among others.
+func (f *File) committed(parts []journal.File) {
+	lines := f.lines
+	for _, st := range parts {
+		if st.Path != f.path {
+			continue
+		}
+		at := layout.Place{Generation: st.Gen, Offset: st.From}
+		if f.first = cmp.Or(f.first, at); f.Wrote != nil {
+			f.Wrote(at, lines[:st.To-st.From])
+		}
+		lines = lines[st.To-st.From:]
+	}
 }
 
 // write writes the lines that wait, after which the file is in the state next.

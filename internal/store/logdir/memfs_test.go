@@ -3,7 +3,6 @@ package logdir
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
 	"math/rand/v2"
@@ -355,8 +354,8 @@ func (d *disk) info(n *node) filesystem.Info {
 	return i
 }
 
-func (m *mount) Lock(name string) (io.Closer, error) {
-	var out io.Closer
+func (m *mount) Lock(name string) (filesystem.Lock, error) {
+	var out filesystem.Lock
 	err := m.call("lock", name, func(outcome) error {
 		if m.disk.locks[name] != nil {
 			return filesystem.ErrLocked
@@ -382,6 +381,8 @@ func (m *mount) Lock(name string) (io.Closer, error) {
 }
 
 type closer func()
+
+func (closer) Check() error { return nil }
 
 func (c closer) Close() error { c(); return nil }
 

@@ -8,9 +8,11 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -71,7 +73,7 @@ func (d *Dir) doubtFiles() error {
 		}
 		outdated := highest >= s.NextGen(name)+uint64(len(s.Staged[name]))
 		if s.Close(name); outdated {
-			delete(s.Closed, name)
+			s.Closed[name] = slices.DeleteFunc(s.Closed[name], func(g journal.Generation) bool { return !g.Missed })
 			delete(s.Staged, name)
 		}
 	}
@@ -151,6 +153,11 @@ func (r *reader) readRuns(ctx context.Context, name string, size int64) (found b
 	var tail jsonline.TailScanner
 	for n := 0; ; n++ {
 		line, err := r.lines.Next()
+		if err == nil && !jsonline.IsCanonical(line) {
+			if ours, ok := jsonline.Canonical(nil, line); ok {
+				line = ours
+			}
+		}
 		switch {
 		case err == layout.ErrTooLong && found:
 		case err == io.EOF || err == layout.ErrTooLong || n%1000 == 0 && ctx.Err() != nil:

@@ -259,9 +259,14 @@ func (r *recovery) reportBack(back []*journal.Entry) {
 	}
 	for id, run := range newest.Runs {
 		records += run.Last - min(run.Last, r.h.Base.Runs[id].Last)
+		if run.Last > r.h.Base.Runs[id].Last {
+			r.h.Base.RolledBack[id] = max(r.h.Base.RolledBack[id], run.Last)
+		}
 	}
 	if records > 0 {
-		r.dir.opts.Report(Event{Kind: WentBack, Missing: true, Path: r.dir.path, Detail: fmt.Sprintf(
+		// What was not acknowledged is resent, and a stream keeps what is not synced.
+		comeAgain := r.dir.opts.Sync == Always || r.dir.opts.Sync != Never && newest.Position.Seq > 0
+		r.dir.opts.Report(Event{Kind: WentBack, Missing: !comeAgain, Path: r.dir.path, Detail: fmt.Sprintf(
 			"%d records of %d runs are taken back, and lost if they were acknowledged", records, len(newest.Runs))})
 	}
 }

@@ -9,11 +9,16 @@ import (
 	"strconv"
 	"strings"
 	"text/tabwriter"
+
+	"github.com/logbraid/logbraid/internal/admin/verdict"
 )
 
 // A Report says what of a log is there. Its JSON is what "collector verify --json" writes.
 type Report struct {
-	OK         bool   `json:"ok"`      // nothing lost, duplicated, out of order or torn, and not text alone
+	Verdict verdict.Verdict `json:"verdict"`
+	Notes   []string        `json:"notes,omitempty"` // what the verdict does not cover
+
+	OK         bool   `json:"ok"`      // complete, but perhaps for drops that publishers have reported
 	Partial    bool   `json:"partial"` // seqs before a run's first were not missed
 	Lines      uint64 `json:"lines"`
 	Bytes      int64  `json:"bytes"` // unpacked
@@ -25,6 +30,7 @@ type Report struct {
 	Lost       uint64 `json:"lost"`
 	Duplicates uint64 `json:"duplicates"`
 	Disorder   uint64 `json:"disorder"`
+	Copies     uint64 `json:"copies,omitempty"`
 	Torn       uint64 `json:"torn"`
 	Files      []File `json:"files"`
 	Runs       []Run  `json:"runs"`
@@ -38,6 +44,9 @@ type File struct {
 	Lines uint64 `json:"lines"`
 	Bytes int64  `json:"bytes"` // unpacked
 	Torn  uint64 `json:"torn"`
+
+	head    uint32 // see layout.HeadOf
+	counted uint64 // lines to hold against the catalog
 }
 
 // A Run is one life of a publisher. Count = Last-First+1 - what is missing between them +
@@ -49,14 +58,15 @@ type Run struct {
 	Run        string  `json:"run"`
 	First      uint64  `json:"first"` // 0 when there is no line of it: the collector tells that all are lost
 	Last       uint64  `json:"last"`
-	Count      uint64  `json:"count"`          // lines
-	Missing    uint64  `json:"missing"`        // Dropped + Lost
-	Dropped    uint64  `json:"dropped"`        // missing, and told by a "records dropped" record
-	Lost       uint64  `json:"lost"`           // missing, and not told as dropped
-	LostAtEnd  uint64  `json:"lost_at_end"`    // of these, those behind Last, of which only the collector's record tells
-	Duplicates uint64  `json:"duplicates"`     // lines whose seq was there before
-	Disorder   uint64  `json:"disorder"`       // lines behind a later one, and files that overlap
-	Gaps       []Range `json:"gaps,omitempty"` // the first 8
+	Count      uint64  `json:"count"`            // lines
+	Missing    uint64  `json:"missing"`          // Dropped + Lost
+	Dropped    uint64  `json:"dropped"`          // missing, and told by a "records dropped" record
+	Lost       uint64  `json:"lost"`             // missing, and not told as dropped
+	LostAtEnd  uint64  `json:"lost_at_end"`      // of these, those behind Last, of which only the collector's record tells
+	Duplicates uint64  `json:"duplicates"`       // lines whose seq was there before
+	Disorder   uint64  `json:"disorder"`         // lines behind a later one, and files that overlap
+	Copies     uint64  `json:"copies,omitempty"` // lines that another log has too; no fault, and not in Count
+	Gaps       []Range `json:"gaps,omitempty"`   // the first 8
 }
 
 const (
@@ -80,33 +90,26 @@ type Torn struct {
 	What string `json:"what"`
 }
 
-// finish draws the sums. The verdict does not hang on them: forged files can tell of more losses
-// than a number holds.
-func (r *Report) finish(runs map[string]*run, o Options) {
-	for _, f := range r.Files {
+// OnlyText reports whether there was nothing but text to verify.
+func (r *Report) OnlyText() bool { return r.Text > 0 && r.Records == 0 && r.Torn == 0 && r.Lost == 0 }
+
+// sum adds up the files and the runs.
+func (r *Report) sum() {
+	for i, f := range r.Files {
 		r.Lines += f.Lines
 		r.Bytes += f.Bytes
 		r.Torn += f.Torn
+		r.Files[i].head, r.Files[i].counted = 0, 0 // a report is what its JSON says
 	}
-	r.OK = r.Torn == 0
-	r.Runs = make([]Run, 0, len(runs))
-	var gaps uint64
-	for _, run := range runs {
-		s := run.report(o, r.Files)
-		r.OK = r.OK && s.OK()
+	for _, s := range r.Runs {
 		r.Records += s.Count
 		r.Missing = add(r.Missing, s.Missing)
 		r.Dropped = add(r.Dropped, s.Dropped)
 		r.Lost = add(r.Lost, s.Lost)
 		r.Duplicates += s.Duplicates
 		r.Disorder += s.Disorder
-		if s.Lost > 0 {
-			gaps += run.gaps
-		}
-		r.Runs = append(r.Runs, s)
+		r.Copies += s.Copies
 	}
-	r.Part = o.Filtered || gaps >= 10 && gaps >= r.Records/100
-	r.OK = r.OK && (r.Records > 0 || r.Text == 0)
 	slices.SortFunc(r.Runs, func(a, b Run) int {
 		return cmp.Or(cmp.Compare(a.App, b.App), cmp.Compare(a.Worker, b.Worker), cmp.Compare(a.Run, b.Run))
 	})
@@ -132,7 +135,10 @@ func (r *Report) WriteTable(w io.Writer) error {
 	if more := r.Torn - uint64(len(r.TornLines)); more > 0 {
 		fmt.Fprintf(w, "and %d more torn lines\n", more)
 	}
-	_, err := fmt.Fprintln(w, r.verdict())
+	for _, note := range r.Notes {
+		fmt.Fprintln(w, "note:", strings.Trim(strconv.Quote(note), `"`))
+	}
+	_, err := fmt.Fprintf(w, "%s\n%s\n", r.verdict(), r.Verdict)
 	return err
 }
 
@@ -168,26 +174,31 @@ func (r *Report) verdict() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d records, %d runs, %d lines: ", r.Records, len(r.Runs), r.Lines)
 	switch {
-	case r.Records == 0 && r.Torn+r.Lost == 0:
+	case r.Records == 0 && r.Torn+r.Lost == 0 && !r.OK:
 		b.WriteString("nothing to verify")
 	case r.OK && r.Part:
 		b.WriteString("a part of the log, in order, each once")
 	case r.Part && r.Lost > 0:
 		fmt.Fprintf(&b, "only some of the records; %d others are not here, %d twice, %d out of order, %d torn\n"+
-			"Verify the files of a handler without a filter; or say --filtered, and no record is missed.", r.Lost, r.Duplicates, r.Disorder, r.Torn)
+			"Verify the files of a handler without a filter; or use --filtered to ignore the gaps.", r.Lost, r.Duplicates, r.Disorder, r.Torn)
+	case !r.OK && r.Lost == 0 && r.Duplicates+r.Disorder+r.Torn == 0:
+		b.WriteString("those that are here are in order, each once")
 	case !r.OK:
 		fmt.Fprintf(&b, "NOT whole: %d lost, %d twice, %d out of order, %d torn", r.Lost, r.Duplicates, r.Disorder, r.Torn)
 	default:
 		b.WriteString("whole, in order, each once")
 	}
 	if r.Dropped > 0 {
-		fmt.Fprintf(&b, "; %d dropped and told", r.Dropped)
+		fmt.Fprintf(&b, "; %d dropped (reported by the publisher)", r.Dropped)
+	}
+	if r.Copies > 0 {
+		fmt.Fprintf(&b, "; %d lines are in more than one log", r.Copies)
 	}
 	if r.Other > 0 {
 		fmt.Fprintf(&b, "; %d lines are not logbraid's", r.Other)
 	}
 	if r.Text > 0 {
-		fmt.Fprintf(&b, "\n%d lines are text. They name no run and no seq, so nothing tells whether one is missing: verify the JSON files of the same log.", r.Text)
+		fmt.Fprintf(&b, "\n%d lines are text. They name no run and no seq, so nothing shows whether one is missing: verify the JSON files of the same log.", r.Text)
 	}
 	return b.String()
 }

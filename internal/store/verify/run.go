@@ -2,7 +2,6 @@ package verify
 
 import (
 	"cmp"
-	"path/filepath"
 	"slices"
 )
 
@@ -28,13 +27,14 @@ type piece struct {
 
 // A run is what the files have of one life of a publisher.
 type run struct {
-	Run     // what is reported; report fills in the sums
-	pieces  []piece
-	highest uint64 // seq in the file that is being read
-	late    uint64 // late lines that are in no piece any more
-	dropped []span // told by the publisher
-	lost    []span // told by the collector
-	gaps    uint64 // how many places have seqs missing
+	Run       // what is reported; report fills in the sums
+	pieces    []piece
+	highest   uint64 // seq in the file that is being read
+	late      uint64 // late lines that are in no piece any more
+	dropped   []span // told by the publisher
+	lost      []span // told by the collector
+	committed uint64 // the last seq, by the journal
+	gaps      uint64 // how many places have seqs missing
 }
 
 // add takes the run's next line, and returns by how many pieces the run has grown.
@@ -95,30 +95,42 @@ func halve(list []span) []span {
 }
 
 // report draws the sums.
-func (r *run) report(o Options, names []File) Run {
-	var all, inTime []span
-	logs := map[string][]span{} // of the files in each directory: logs of several collectors may take turns
+func (r *run) report(o Options, sources []source) Run {
+	sets, inTime := map[string][]span{}, map[string][]span{}
+	logs := map[string][]span{} // of the files of each: logs of several collectors may take turns
 	for i, p := range r.pieces {
-		all = append(all, p.span)
+		s := &sources[p.file]
+		set := s.log
+		if s.loose {
+			set = ""
+		}
+		sets[set] = append(sets[set], p.span)
 		if !p.late {
-			inTime = append(inTime, p.span)
+			inTime[set] = append(inTime[set], p.span)
 		}
-		dir := filepath.Dir(names[p.file].Name)
 		if i == 0 || p.file != r.pieces[i-1].file {
-			logs[dir] = append(logs[dir], p.span)
+			logs[s.log] = append(logs[s.log], p.span)
 		}
-		f := &logs[dir][len(logs[dir])-1]
+		f := &logs[s.log][len(logs[s.log])-1]
 		f.first, f.last = min(f.first, p.first), max(f.last, p.last)
 	}
-	all, there := union(all)
-	_, ordered := union(inTime)
-	r.Duplicates = r.Count - r.late - there
-	r.Disorder = there - ordered + r.late
+	var all []span
+	r.Duplicates, r.Disorder = r.Count-r.late, r.late
+	for set, spans := range sets {
+		spans, there := union(spans)
+		_, ordered := union(inTime[set])
+		all = append(all, spans...)
+		r.Duplicates -= there
+		r.Disorder += there - ordered
+	}
 	if r.Duplicates == 0 { // lines that are there twice say nothing about the order of the files
 		for _, files := range logs {
 			r.Disorder += overlaps(files)
 		}
 	}
+	all, there := union(all)
+	r.Copies = r.Count - r.late - r.Duplicates - there
+	r.Count -= r.Copies
 	if len(all) > 0 {
 		r.First, r.Last = all[0].first, all[len(all)-1].last
 	}
@@ -149,10 +161,15 @@ func (r *run) findMissing(there []span, partial bool) {
 		gap(s.first, s.last, size(s.first, s.last)-s.count)
 	}
 	r.Dropped = explained(gaps, r.dropped)
+	end := r.Last
+	if r.committed > end && (end > 0 || !partial) {
+		r.LostAtEnd = r.committed - end
+		gap(end+1, r.committed, r.LostAtEnd)
+		end = r.committed
+	}
 
 	// What is lost before the last line is a gap, told or not.
 	slices.SortFunc(r.lost, byFirst)
-	end := r.Last
 	for _, t := range r.lost {
 		if t.last > end {
 			first := max(t.first, end+1)

@@ -1,10 +1,13 @@
-// Package verify proves, from nothing but a log's JSON files, that the log is whole: of each run
-// every seq from 1 on is there once and in order, or told as dropped, and no line is torn. It is
-// the engine of "collector verify".
+// Package verify checks that a log is complete. It is the engine of "collector verify".
 //
-// The files are what one handler has written, rotated or compressed, given in any order. Records
-// that a handler's filter keeps out are missing in its files: see [Options.Filtered]. Lines of text
-// name no run and no seq; of them only the form is checked.
+//	inputs.go     arguments to directories, logs and loose files
+//	directory.go  what a directory knows: journal, handlers, whether a collector runs
+//	verify.go     the lines of each file: none is torn
+//	run.go        of each run every seq is there once and in order, or reported as dropped
+//	catalog.go    every file that the journal lists is there, with all its lines
+//	accounts.go   what the journals count as dropped, lost, unseen or unfinished
+//	buffers.go    records that wait in buffer files
+//	conclude.go   all of that as findings for the verdict
 //
 // The lines are read once, one after another. Memory grows with the runs, and with the places where one
 // does not go on with the next seq, up to 40 MiB. With more such places the smallest gaps are still
@@ -12,7 +15,6 @@
 package verify
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"context"
@@ -22,13 +24,14 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"unicode"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -45,153 +48,166 @@ type Options struct {
 }
 
 const (
-	bufferSize = 256 << 10
-	maxLine    = 16 << 20  // a longer line is torn
-	maxSeq     = 1<<63 - 1 // the highest seq that a header can carry
-	maxSpans   = 1 << 20   // that are remembered of all runs
+	maxSeq   = 1<<63 - 1 // the highest seq that a header can carry
+	maxSpans = 1 << 20   // that are remembered of all runs
 )
 
-// Files reads the files and reports on them as one log. The error is about a file that cannot be
+// Files reads exactly these files and reports on them as one log, by their sequence numbers alone.
+// The error is about a file that cannot be
 // opened or read, or ctx; what is wrong with the log is in the report.
 func Files(ctx context.Context, paths []string, o Options) (*Report, error) {
-	v := &verifier{
-		Options: o,
-		report:  &Report{Partial: o.Partial, Files: make([]File, len(paths))},
-		runs:    map[string]*run{},
-		lines:   bufio.NewReaderSize(nil, bufferSize),
-		most:    maxSpans,
-	}
-	for i, path := range paths {
-		v.report.Files[i].Name = path
-		if err := v.read(ctx, i); err != nil {
-			return nil, fmt.Errorf("read %s: %w", path, err)
+	v := newVerifier(o)
+	for _, path := range paths {
+		if err := v.readPath(ctx, path); err != nil {
+			return nil, err
 		}
 	}
-	v.report.finish(v.runs, o)
+	v.conclude(ctx, nil)
 	return v.report, nil
 }
 
 type verifier struct {
 	Options
-	report *Report
-	runs   map[string]*run
-	lines  *bufio.Reader
-	long   []byte // a line for which there is no room in lines
-	spans  int    // of all runs
-	most   int    // beyond which they are shrunk
-	text   bool   // the last line was one of text
+	report    *Report
+	sources   []source // of each of report.Files
+	runs      map[string]*run
+	lines     *layout.Lines
+	rewritten []byte // a line in our layout
+	spans     int    // of all runs
+	most      int    // beyond which they are shrunk
+	shrunk    bool
+	text      bool // the last line was one of text
 }
 
-// read looks at the lines of a file.
-func (v *verifier) read(ctx context.Context, file int) error {
-	f := &v.report.Files[file]
+func newVerifier(o Options) *verifier {
+	report := &Report{Partial: o.Partial, Files: []File{}, Runs: []Run{}}
+	return &verifier{Options: o, report: report, runs: map[string]*run{}, lines: layout.NewLines(nil), most: maxSpans}
+}
+
+// A source says where a file belongs.
+type source struct {
+	log       string           // the files of one log must follow each other, and have no record twice
+	loose     bool             // it belongs to no directory; all such files together have no record twice
+	bases     map[uint32]int64 // journal.Content.Base, by head
+	growing   bool             // its last line may be unfinished
+	countOnly bool             // it is not JSON: its lines are only counted
+}
+
+// readPath reads a loose file.
+func (v *verifier) readPath(ctx context.Context, path string) error {
 	in := v.Stdin
-	if f.Name != "-" {
-		h, err := os.Open(f.Name)
+	if path != "-" {
+		h, err := os.Open(path)
 		if err != nil {
-			return err
+			return fmt.Errorf("read %s: %w", path, err)
 		}
 		defer h.Close()
 		in = h
 	}
-	text, err := logdir.Unpack(in)
-	if err != nil {
-		return err
+	_, err := v.read(ctx, path, in, source{log: filepath.Dir(path), loose: true})
+	return err
+}
+
+// read looks at the lines of a file, and adds it to the report.
+func (v *verifier) read(ctx context.Context, name string, in io.Reader, s source) (File, error) {
+	f := File{Name: name}
+	text, err := layout.Unpack(in)
+	if err == nil {
+		defer text.Close()
+		v.lines.Reset(text, 0)
+		err = v.readLines(ctx, &f, s)
+		f.Bytes = v.lines.Offset + v.lines.Rest()
+		if v.lines.Rest() > 0 && !s.growing {
+			if f.Lines++; err == io.EOF {
+				err = errors.New("no newline at the end")
+			}
+		}
 	}
-	defer text.Close()
-	v.lines.Reset(text)
-	v.text = false
-	for {
+	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable || errors.Is(err, errors.ErrUnsupported) || ctx.Err() != nil {
+		return f, fmt.Errorf("read %s: %w", name, cmp.Or(ctx.Err(), err))
+	}
+	if s.countOnly {
+		return f, nil
+	}
+	if err != io.EOF { // what could be unpacked ends here
+		v.torn(&f, err.Error())
+	}
+	v.report.Files, v.sources = append(v.report.Files, f), append(v.sources, s)
+	return f, nil
+}
+
+// readLines returns why there is no more line.
+func (v *verifier) readLines(ctx context.Context, f *File, s source) error {
+	var base int64
+	for v.text = false; ; {
 		if f.Lines%1024 == 0 {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			if v.Progress != nil {
+			if v.Progress != nil && f.Lines > 0 {
 				v.Progress.Add(1024)
 			}
 		}
-		line, err := v.next()
-		f.Bytes += int64(len(line))
-		if len(line) > 0 {
-			f.Lines++
-		}
-		var path *fs.PathError
-		switch {
-		case errors.As(err, &path):
+		line, err := v.lines.Next()
+		if err != nil && err != layout.ErrTooLong {
 			return err
-		case err == io.EOF && len(line) == 0:
-			return nil
-		case err == io.EOF:
-			v.torn(f, "no newline at the end")
-			return nil
-		case err == errTooLong:
+		}
+		if f.Lines++; f.Lines == 1 {
+			f.head = layout.HeadOf(line)
+			base = s.bases[f.head]
+		}
+		if err != nil && !s.countOnly {
 			v.torn(f, err.Error())
-		case err != nil: // what could be unpacked ends here
-			v.torn(f, err.Error())
-			return nil
-		default:
-			v.line(file, line[:len(line)-1])
+		} else if (s.countOnly || v.line(f, line)) && v.lines.Offset > base {
+			f.counted++
 		}
-	}
-}
-
-var errTooLong = errors.New("longer than 16 MiB")
-
-// next returns the next line with its newline, or what is there of it and why there is no more.
-func (v *verifier) next() ([]byte, error) {
-	line, err := v.lines.ReadSlice('\n')
-	if err != bufio.ErrBufferFull {
-		return line, err
-	}
-	v.long = v.long[:0]
-	for tooLong := false; ; {
-		if tooLong = tooLong || len(v.long)+len(line) > maxLine; !tooLong {
-			v.long = append(v.long, line...)
-		}
-		if err != bufio.ErrBufferFull {
-			if tooLong && err == nil {
-				err = errTooLong
-			}
-			return v.long, err
-		}
-		line, err = v.lines.ReadSlice('\n')
 	}
 }
 
 // line takes most lines for whole by their two ends: they begin and end as ours do, and no second
-// beginning is inside, as where a writer was interrupted and another went on. Others are parsed.
-func (v *verifier) line(file int, line []byte) {
+// beginning is inside, as where a writer was interrupted and another went on. Others are parsed. It reports whether
+// the line is one that a handler writes.
+func (v *verifier) line(f *File, line []byte) bool {
 	head, begins := jsonline.ScanHead(line)
 	tail, ends := jsonline.ScanTail(line)
+	if !begins || !ends {
+		var ok bool
+		if v.rewritten, ok = jsonline.Canonical(v.rewritten[:0], line); ok {
+			line = v.rewritten
+			head, begins = jsonline.ScanHead(line)
+			tail, ends = jsonline.ScanTail(line)
+		}
+	}
 	ends = ends && tail.Seq <= maxSeq
 	if !begins {
 		if v.text = isText(line, v.text); v.text {
 			v.report.Text++
-			return
+			return true
 		}
 	}
 	if v.Full || !begins || !ends || bytes.Contains(line[1:], []byte(jsonline.HeadOpen)) {
 		if err := jsonline.Valid(line); err != nil {
-			v.torn(&v.report.Files[file], strings.TrimPrefix(err.Error(), "check line: "))
-			return
+			v.torn(f, strings.TrimPrefix(err.Error(), "check line: "))
+			return false
 		}
 	}
 	if !ends {
 		v.report.Other++
-		return
+		return false
 	}
 	r := v.run(string(tail.App), string(tail.Worker), string(tail.Run))
-	v.spans += r.add(file, tail.Seq)
+	v.spans += r.add(len(v.sources), tail.Seq)
 	if begins && string(head.Logger) == wire.OwnLogger {
 		v.told(r, line, tail.Seq)
 	}
 	if v.spans > v.most {
-		v.spans = 0
+		v.spans, v.shrunk = 0, true
 		for _, r := range v.runs {
 			v.spans += r.shrink()
 		}
 		v.most = max(maxSpans, 2*v.spans)
 	}
+	return true
 }
 
 // isText reports whether a line is one of a text file: a record, or a line of a stack trace below one.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -22,6 +23,8 @@ var (
 	w1 = record.Identity{App: "etl", Worker: "w1", Run: "AAAAAAAAAA"}
 	w2 = record.Identity{App: "etl", Worker: "w2", Run: "BBBBBBBBBB"}
 )
+
+const bufferSize = 256 << 10 // of layout.Lines
 
 func verify(t *testing.T, o Options, contents ...string) *Report {
 	t.Helper()
@@ -106,7 +109,7 @@ func TestFaults(t *testing.T) {
 		{"an empty line", Options{}, []string{whole + "\n"}, "lost 0 dropped 0 twice 0 disorder 0 torn 1 other 0"},
 		{"zeros", Options{}, []string{whole + strings.Repeat("\x00", 5000) + line(w1, 6, nil)}, "lost 0 dropped 0 twice 0 disorder 0 torn 1 other 0"},
 		{"garbage", Options{}, []string{whole + "garbage\n"}, "lost 0 dropped 0 twice 0 disorder 0 torn 1 other 0"},
-		{"carriage return", Options{}, []string{strings.ReplaceAll(whole, "\n", "\r\n")}, "lost 0 dropped 0 twice 0 disorder 0 torn 5 other 0"},
+		{"carriage return", Options{}, []string{strings.ReplaceAll(whole, "\n", "\r\n")}, "lost 0 dropped 0 twice 0 disorder 0 torn 0 other 0"},
 		{"damage inside, not seen", Options{}, []string{strings.Replace(whole, `"n":3`, `"n":?`, 1)}, "lost 0 dropped 0 twice 0 disorder 0 torn 0 other 0"},
 		{"damage inside, full", Options{Full: true}, []string{strings.Replace(whole, `"n":3`, `"n":?`, 1)}, "lost 1 dropped 0 twice 0 disorder 0 torn 1 other 0"},
 		{"a head that is not ours", Options{}, []string{strings.Replace(whole, `"info"`, `"INFO"`, 1)}, "lost 0 dropped 0 twice 0 disorder 0 torn 0 other 0"},
@@ -128,7 +131,7 @@ func TestFaults(t *testing.T) {
 		if got := sum(r); !strings.Contains(got, c.want) {
 			t.Errorf("%s\n got %s\nwant %s\n%+v", c.name, got, c.want, r)
 		}
-		if bad := !strings.HasPrefix(c.want, "lost 0") || !strings.Contains(c.want, "twice 0 disorder 0 torn 0"); r.OK == bad {
+		if bad := r.Records == 0 || !strings.HasPrefix(c.want, "lost 0") || !strings.Contains(c.want, "twice 0 disorder 0 torn 0"); r.OK == bad {
 			t.Errorf("%s: ok %v", c.name, r.OK)
 		}
 		if r.Missing != r.Lost+r.Dropped {
@@ -152,7 +155,8 @@ etl  "w\x1b[2J 3"  CCCCCCCCCC  1      11    7      0        5     1      0      
 etl  w1            AAAAAAAAAA  1      12    5      6        1     0      0         4-9,11
 f1:6: torn: not a JSON object
 f2:8: torn: no newline at the end
-12 records, 2 runs, 14 lines: NOT whole: 6 lost, 1 twice, 0 out of order, 2 torn; 6 dropped and told
+12 records, 2 runs, 14 lines: NOT whole: 6 lost, 1 twice, 0 out of order, 2 torn; 6 dropped (reported by the publisher)
+incomplete: 6 records lost; 6 records dropped by workers; 3 lines torn, duplicated or out of order
 `
 	if got != want {
 		t.Errorf("\n got %s\nwant %s", got, want)
@@ -202,7 +206,7 @@ func TestStdinAndErrors(t *testing.T) {
 // TestLongLines moves the end of the reading buffer over every place of a line, and lines over every size
 // of it.
 func TestLongLines(t *testing.T) {
-	for _, n := range []int{bufferSize - 300, bufferSize - 1, bufferSize, bufferSize + 1, 3*bufferSize + 5, maxLine / 2} {
+	for _, n := range []int{bufferSize - 300, bufferSize - 1, bufferSize, bufferSize + 1, 3*bufferSize + 5, 17 << 20} {
 		for shift := range 3 {
 			long := line(w1, 2, func(l *encode.Line) { l.Str("x", "") })
 			long = strings.Replace(long, `"x":""`, `"x":"`+strings.Repeat("x", n+shift)+`"`, 1)
@@ -212,11 +216,11 @@ func TestLongLines(t *testing.T) {
 			}
 		}
 	}
-	endless := lines(w1, 1, 2) + strings.Repeat("x", maxLine+bufferSize) + "\n" + lines(w1, 3, 4)
+	endless := lines(w1, 1, 2) + strings.Repeat("x", layout.MaxLine+bufferSize) + "\n" + lines(w1, 3, 4)
 	if r := verify(t, Options{}, endless); r.Torn != 1 || r.Lost != 0 || r.Records != 4 || r.TornLines[0].Line != 3 {
 		t.Errorf("%s %+v", sum(r), r.TornLines)
 	}
-	if r := verify(t, Options{}, endless[:maxLine+1000]); r.Torn != 1 || r.Records != 2 {
+	if r := verify(t, Options{}, endless[:layout.MaxLine+1000]); r.Torn != 1 || r.Records != 2 {
 		t.Errorf("%s %+v", sum(r), r.TornLines)
 	}
 	all := lines(w1, 1, 20000)
@@ -365,10 +369,10 @@ func TestFilesWithAPart(t *testing.T) {
 		"5 records, 1 runs, 5 lines: whole, in order": lines(w1, 1, 5),
 	} {
 		r := verify(t, Options{}, log)
-		if got := r.verdict(); !strings.Contains(got, want) || r.OK != (r.Lost == 0) {
+		if got := r.verdict(); !strings.Contains(got, want) || r.OK != (r.Lost == 0 && log != "") {
 			t.Errorf("%s, want %s", got, want)
 		}
-		if r := verify(t, Options{Filtered: true}, log); !r.OK || r.Missing > 0 || strings.Contains(r.verdict(), "whole") {
+		if r := verify(t, Options{Filtered: true}, log); r.OK != (log != "") || r.Missing > 0 || strings.Contains(r.verdict(), "whole") {
 			t.Errorf("filtered: %s", r.verdict())
 		}
 	}
@@ -396,7 +400,7 @@ func TestManyGaps(t *testing.T) {
 				with[i].shrink()
 			}
 		}
-		got, want := with[i].report(Options{}, make([]File, 100)), without[i].report(Options{}, make([]File, 100))
+		got, want := with[i].report(Options{}, make([]source, 100)), without[i].report(Options{}, make([]source, 100))
 		if len(with[i].pieces)*5 > len(without[i].pieces) {
 			t.Errorf("%d pieces of %d are left", len(with[i].pieces), len(without[i].pieces))
 		}

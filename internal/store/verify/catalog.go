@@ -1,0 +1,182 @@
+package verify
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// checkFiles holds the files that were read against the journal's catalog, and returns how many records they lack.
+// This needs no sequence numbers, so it also covers filtered files, and runs that lay wholly in a deleted file.
+func (d *directory) checkFiles(v *verifier) (removed uint64) {
+	now := d.state
+	if h, err := layout.ReadJournal(d.path); d.running && err == nil {
+		now = h.Latest() // retention has gone on meanwhile
+	}
+	loose := map[uint32]File{} // files that were moved to an archive, and named beside the directory
+	for i, f := range v.report.Files {
+		if v.sources[i].loose {
+			loose[f.head] = f
+		}
+	}
+	byHandler := map[string]uint64{} // two handlers may have the same records
+	for _, l := range d.logs {
+		c := check{directory: d, log: l, retired: now.Retired[l.Name], partial: v.Partial}
+		c.older()
+		if lines := c.catalogued(loose); l.Output.JSON {
+			byHandler[l.Output.Path] += lines
+			removed = max(removed, byHandler[l.Output.Path])
+		}
+		several := layout.Placeholder.MatchString(l.Output.Path)
+		if c.expired = c.expired || c.retired > 0 || several && now.Forgotten; c.expired && !several {
+			d.notes = append(d.notes, "retention has deleted the oldest files of "+l.Path)
+		}
+		if c.expired && l.Output.JSON && l.Output.Lacks() == "" {
+			d.reach = max(d.reach, noBeginnings)
+		}
+		d.uncounted = d.uncounted || c.uncounted
+	}
+	if now.Forgotten && len(d.logs) == 0 {
+		d.reach = orderOnly
+	}
+	return removed
+}
+
+// A check is that of one log.
+type check struct {
+	*directory
+	*log
+	retired uint64
+	partial bool // the oldest files may be gone
+
+	expired   bool // retention has deleted some
+	uncounted bool // the catalog does not know the lines of some
+}
+
+func (c *check) missing(files uint64, example string) {
+	c.findings = append(c.findings, verdict.Finding{Cause: verdict.FilesMissing, Count: files, Detail: example})
+}
+
+// catalogued checks the generations that the catalog has, and returns how many lines they lack.
+func (c *check) catalogued(loose map[uint32]File) (lines uint64) {
+	all := slices.DeleteFunc(c.state.Generations(c.Name), func(g journal.Generation) bool { return g.Gen <= c.retired })
+	found := c.match(all, loose)
+	expected, _ := journal.Expected(all, func(g journal.Generation) journal.Whereabouts { return found[g.Gen].where })
+	c.expired = c.expired || len(expected) < len(all)
+	// Where logrotate and the writer have both rotated, each deletes its own oldest files, which leaves holes.
+	if (len(expected) < len(all) || c.retired > 0) && c.mixed(all) && c.Output.JSON {
+		c.reach = orderOnly
+	}
+	if c.partial {
+		expected = expected[max(0, slices.IndexFunc(expected, func(g journal.Generation) bool { return found[g.Gen].Lines > 0 })):]
+	}
+	for _, g := range expected {
+		if g.Head == 0 {
+			g.Base = g.Size // of a journal without a catalog
+		}
+		c.uncounted = c.uncounted || g.Base > 0
+		if f, ok := found[g.Gen]; !ok || g.Cut || f.counted < g.Lines || f.Bytes < g.Base {
+			name := fmt.Sprintf("generation %d of %s", g.Gen, c.Path)
+			c.missing(1, cmp.Or(f.Name, name))
+			lines += less(g.Lines, f.counted)
+		}
+	}
+	return lines
+}
+
+// mixed reports whether the log has files of logrotate's beside ours, or older than what retention has deleted.
+func (c *check) mixed(all []journal.Generation) bool {
+	i := slices.IndexFunc(c.files, func(f layout.File) bool { return f.Scheme > layout.Own })
+	return i >= 0 && (slices.ContainsFunc(c.files, func(f layout.File) bool { return f.Scheme == layout.Own }) ||
+		!slices.ContainsFunc(all, func(g journal.Generation) bool { return g.Head == c.log.read[i].head }))
+}
+
+// located is the file of a generation.
+type located struct {
+	File
+	where journal.Whereabouts
+}
+
+// match finds the file of each generation: by its first line, or else by its name.
+func (c *check) match(all []journal.Generation, loose map[uint32]File) map[uint64]located {
+	found := map[uint64]located{}
+	heads, numbers := map[uint32]uint64{}, map[uint64]uint32{}
+	for _, g := range all {
+		heads[g.Head], numbers[g.Gen] = g.Gen, g.Head
+		if f, ok := loose[g.Head]; ok {
+			found[g.Gen] = located{f, journal.InPlace}
+		}
+	}
+	active := c.state.Files[c.Name]
+	for i, f := range c.files {
+		read, gen := located{c.log.read[i], journal.InPlace}, f.Generation
+		switch {
+		case f.Active != nil:
+			gen = active.Gen
+		case f.Scheme != layout.Own:
+			if read.where = journal.WithLogrotate; active.Head == 0 && read.Bytes == active.To {
+				gen = active.Gen // of a journal without a catalog
+			}
+		}
+		byHead := read.head != 0 && heads[read.head] > 0
+		if byHead && numbers[gen] != read.head {
+			gen = heads[read.head]
+		}
+		if old, ok := found[gen]; !ok || byHead && (old.head != read.head || read.counted > old.counted) {
+			found[gen] = read
+		}
+	}
+	return found
+}
+
+// older checks, by their numbers, the files that were rotated before the catalog began.
+func (c *check) older() {
+	next := c.state.NextGen(c.Name) // the first generation that the journal knows
+	all := c.state.Generations(c.Name)
+	if len(all) > 0 {
+		next = all[0].Gen
+	}
+	_, active := c.state.Files[c.Name]
+	known := len(all) > 0 || active || c.retired > 0
+	var files []layout.File
+	for i, f := range c.files {
+		head := c.log.read[i].head
+		if known && (f.Active != nil || f.Generation >= next || head != 0 && len(all) > 0 && head == all[0].Head) {
+			break
+		}
+		switch {
+		case f.Scheme == layout.Own && f.Number <= c.retired:
+		case f.Scheme == layout.Own && head == 0:
+			c.missing(1, f.Path) // an empty file is never rotated
+			files = append(files, f)
+		case head != 0 && !slices.ContainsFunc(all, func(g journal.Generation) bool { return g.Head == head }):
+			files, c.uncounted = append(files, f), true
+		}
+	}
+	if slices.ContainsFunc(files, func(f layout.File) bool { return f.Scheme > layout.Own }) {
+		c.expired = c.journaled // logrotate's names do not say how many files there were
+		return
+	}
+	if r, _ := layout.ParseRotated(layout.RotatedName(c.Name, next)); known && r.Scheme == layout.Own {
+		files = append(files, layout.File{Rotated: r})
+	}
+	for i := 1; i < len(files); i++ {
+		c.missing(layout.MissingBetween(files[i-1], files[i]), layout.RotatedName(c.Path, files[i-1].Number+1))
+	}
+	if len(files) == 0 || files[0].Number <= c.retired+1 || c.partial {
+		return
+	}
+	switch gone := files[0].Number - 1 - c.retired; {
+	case c.Output.Retention && (c.retired == 0 || c.state.Rebuilt):
+		c.expired = true
+	case !c.noted:
+		c.reach = max(c.reach, noBeginnings)
+		c.unproven("the oldest %d files of %s are gone, and nothing records why; if retention deleted them, use --partial", gone, c.Path)
+	default:
+		c.missing(gone, layout.RotatedName(c.Path, c.retired+1))
+	}
+}

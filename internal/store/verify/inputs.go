@@ -1,0 +1,106 @@
+package verify
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// Paths verifies log directories and files as one log. A file that a handler writes stands for its rotated files as
+// well, and is held against what its directory knows. Errors are as those of Files.
+func Paths(ctx context.Context, paths []string, o Options) (*Report, error) {
+	dirs, loose, err := resolve(paths)
+	if err != nil {
+		return nil, err
+	}
+	v := newVerifier(o)
+	for _, path := range loose {
+		if err := v.readPath(ctx, path); err != nil {
+			return nil, err
+		}
+	}
+	for _, d := range dirs {
+		if err := d.read(ctx, v); err != nil {
+			return nil, err
+		}
+	}
+	v.conclude(ctx, dirs)
+	return v.report, nil
+}
+
+// resolve sorts the arguments into directories, each once, and files that belong to none of their logs.
+func resolve(paths []string) (dirs []*directory, loose []string, err error) {
+	open := func(path string) *directory {
+		i := slices.IndexFunc(dirs, func(d *directory) bool { return canonical(d.path) == canonical(path) })
+		if i < 0 {
+			i, dirs = len(dirs), append(dirs, &directory{path: path})
+		}
+		return dirs[i]
+	}
+	named := map[string]bool{}
+	for _, path := range paths {
+		named[filepath.Clean(path)] = true
+	}
+	logs := map[string]bool{} // by the path of the active file: the whole log is asked for
+	for _, path := range paths {
+		if info, err := os.Stat(path); path == "-" || err == nil && !info.Mode().IsRegular() {
+			if path != "-" && info.IsDir() {
+				open(path).all = true
+			} else {
+				loose = append(loose, path)
+			}
+			continue
+		}
+		log := filepath.Join(filepath.Dir(path), layout.LogOf(filepath.Base(path)))
+		whole, known := logs[log]
+		if !known {
+			var dir, name string
+			if dir, name, whole = asksForLog(log, named); whole {
+				d := open(dir)
+				d.named = append(d.named, name)
+			}
+			logs[log] = whole
+		}
+		if !whole {
+			loose = append(loose, path)
+		}
+	}
+	for _, d := range dirs {
+		if err := d.open(); err != nil {
+			return nil, nil, err
+		}
+	}
+	return dirs, loose, nil
+}
+
+// asksForLog reports whether the arguments name a log, by its active file or by all of its files, and where it is.
+func asksForLog(log string, named map[string]bool) (dir, name string, ok bool) {
+	rotated, _ := layout.ListRotated(log) // reading the file reports what is wrong
+	if _, err := os.Stat(log); !named[log] &&
+		(err == nil || len(rotated) == 0 || slices.ContainsFunc(rotated, func(f layout.File) bool { return !named[f.Path] })) {
+		return "", "", false
+	}
+	if dir, name, ok = layout.DirOf(log); ok {
+		outputs, noted := layout.ReadOutputs(dir)
+		_, written := layout.OutputOf(outputs, name)
+		if !noted {
+			main, _ := layout.Find(dir)
+			written = main.Name == name
+		}
+		return dir, name, written
+	}
+	return filepath.Dir(log), filepath.Base(log), len(rotated) > 0
+}
+
+func canonical(path string) string {
+	if absolute, err := filepath.Abs(path); err == nil {
+		path = absolute
+	}
+	if real, err := filepath.EvalSymlinks(path); err == nil {
+		return real
+	}
+	return path
+}

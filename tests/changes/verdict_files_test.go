@@ -1,0 +1,200 @@
+//go:build unix
+
+package changes
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// What a saga does to the files, and how it reads them: with the standard library alone.
+
+// A wound is damage to one file.
+type wound struct {
+	messages     []string // that it took
+	fresh        bool     // no collector has run since
+	olderIsThere func() bool
+}
+
+func (s *saga) jsonFiles() (paths []string) {
+	s.must(filepath.WalkDir(s.dir, func(path string, e fs.DirEntry, err error) error {
+		if err == nil && e.Name()[0] != '.' && strings.Contains(e.Name(), ".jsonl") && !strings.Contains(e.Name(), ".damaged") {
+			paths = append(paths, path)
+		}
+		return err
+	}))
+	return paths
+}
+
+// messages returns those of the workers' records in some files, as far as they can be read.
+func (s *saga) messages(paths ...string) map[string]bool {
+	found := map[string]bool{}
+	for _, path := range paths {
+		text, _ := os.ReadFile(path)
+		if z, err := gzip.NewReader(bytes.NewReader(text)); err == nil {
+			text, _ = io.ReadAll(z)
+		}
+		for line := range bytes.Lines(text) {
+			var r struct{ Msg string }
+			if json.Unmarshal(line, &r) == nil && strings.HasPrefix(r.Msg, "record ") {
+				found[r.Msg] = true
+			}
+		}
+	}
+	return found
+}
+
+func oldestOf(messages map[string]bool) int {
+	oldest := math.MaxInt
+	for msg := range messages {
+		n, _ := strconv.Atoi(strings.TrimPrefix(msg, "record "))
+		oldest = min(oldest, n)
+	}
+	return oldest
+}
+
+// siblings are the files of the same log as path.
+func (s *saga) siblings(path string) []string {
+	log, _, _ := strings.Cut(path, ".jsonl")
+	return slices.DeleteFunc(s.jsonFiles(), func(p string) bool { return !strings.HasPrefix(p, log+".jsonl") })
+}
+
+func (s *saga) hurt(path, how string, do func() error) {
+	s.say(how, filepath.Base(path))
+	had := s.messages(path)
+	if err := do(); !errors.Is(err, fs.ErrNotExist) {
+		s.must(err)
+	}
+	s.harmed = true
+	s.wounds = append(s.wounds, wound{slices.Collect(maps.Keys(had)), s.collector == nil, func() bool {
+		return oldestOf(s.messages(s.siblings(path)...)) < oldestOf(had)
+	}})
+}
+
+// damageFiles deletes or cuts one file, or several in a row.
+func (s *saga) damageFiles() {
+	all := s.jsonFiles()
+	first, how := s.rand.IntN(len(all)), s.rand.IntN(5)
+	for _, path := range all[first:min(len(all), first+[]int{1, 1, 3, 100}[s.rand.IntN(4)])] {
+		if s.isOldestOfLogrotate(path) {
+			continue // nothing can tell its deletion from logrotate's own retention
+		}
+		text, err := os.ReadFile(path)
+		s.must(err)
+		lines := slices.Collect(bytes.Lines(text))
+		if len(lines) == 0 {
+			continue
+		}
+		at := s.rand.IntN(len(lines))
+		switch how {
+		case 0:
+			s.hurt(path, "delete", func() error { return os.Remove(path) })
+		case 1:
+			s.hurt(path, "empty", func() error { return os.Truncate(path, 0) })
+		case 2:
+			s.hurt(path, "cut anywhere", func() error { return os.Truncate(path, int64(s.rand.IntN(len(text)))) })
+		case 3:
+			s.hurt(path, "cut at a line", func() error { return os.WriteFile(path, bytes.Join(lines[:at], nil), 0) })
+		default:
+			s.hurt(path, "remove a line of", func() error { return os.WriteFile(path, bytes.Join(slices.Delete(lines, at, at+1), nil), 0) })
+		}
+	}
+}
+
+func (s *saga) deleteActive() {
+	active := slices.DeleteFunc(s.jsonFiles(), func(p string) bool { return filepath.Ext(p) != ".jsonl" })
+	if len(active) > 0 {
+		path := active[s.rand.IntN(len(active))]
+		s.hurt(path, "delete while running", func() error { return os.Remove(path) })
+	}
+}
+
+// deleteDirectory is rm -r just before the collector stops.
+func (s *saga) deleteDirectory() {
+	s.closeWorkers()
+	s.say("rm -r")
+	s.must(os.Rename(s.dir, s.dir+".deleted"))
+	s.harmed, s.rotation.files = true, nil
+	c := s.collector
+	if s.stop(); c.Stats().SinceStart.Complete() {
+		s.Fatal("the collector has not noticed that its directory was deleted")
+	}
+}
+
+// A logrotation is a configuration of logrotate, with notifempty, and what it has made of app.jsonl.
+type logrotation struct {
+	dated, compress, create bool
+	keep                    int
+
+	files []string // the newest first
+	days  int
+}
+
+func (s *saga) isOldestOfLogrotate(path string) bool {
+	files := s.rotation.files
+	return len(files) > 0 && path == files[len(files)-1]
+}
+
+func (s *saga) logrotate() {
+	l, log := &s.rotation, filepath.Join(s.dir, "app.jsonl")
+	text, _ := os.ReadFile(log)
+	if !s.setup.logrotate || len(text) == 0 {
+		return
+	}
+	s.say("logrotate")
+	l.files = slices.DeleteFunc(l.files, func(path string) bool { _, err := os.Stat(path); return err != nil })
+	s.compressNewest() // delaycompress
+	for i, path := range slices.Backward(l.files) {
+		if rest, counted := strings.CutPrefix(path, log+"."); counted {
+			number := strings.TrimSuffix(rest, ".gz")
+			n, _ := strconv.Atoi(number)
+			l.files[i] = fmt.Sprintf("%s.%d%s", log, n+1, rest[len(number):])
+			s.must(os.Rename(path, l.files[i]))
+		}
+	}
+	newest := log + ".1"
+	if l.days++; l.dated {
+		newest = log + time.Date(2026, 12, 28+l.days, 0, 0, 0, 0, time.UTC).Format("-20060102")
+	}
+	l.files = slices.Insert(l.files, 0, newest)
+	if s.collector == nil && s.oneIn(3) { // copytruncate, which is harmless only while nothing is written
+		s.must(errors.Join(os.WriteFile(newest, text, 0o640), os.Truncate(log, 0)))
+	} else if s.must(os.Rename(log, newest)); l.create {
+		f, err := os.OpenFile(log, os.O_CREATE, 0o640)
+		s.must(errors.Join(err, f.Close()))
+	}
+	if s.collector == nil && s.oneIn(2) {
+		s.compressNewest()
+	}
+	for ; len(l.files) > l.keep; l.files = l.files[:len(l.files)-1] {
+		s.must(os.Remove(l.files[len(l.files)-1]))
+		s.expiring = true
+	}
+}
+
+func (s *saga) compressNewest() {
+	l := &s.rotation
+	if !l.compress || len(l.files) == 0 || filepath.Ext(l.files[0]) == ".gz" {
+		return
+	}
+	text, err := os.ReadFile(l.files[0])
+	s.must(err)
+	var packed bytes.Buffer
+	z := gzip.NewWriter(&packed)
+	_, err = z.Write(text)
+	s.must(errors.Join(err, z.Close(), os.WriteFile(l.files[0]+".gz", packed.Bytes(), 0o640), os.Remove(l.files[0])))
+	l.files[0] += ".gz"
+}

@@ -1,0 +1,334 @@
+//go:build unix
+
+package changes
+
+import (
+	"cmp"
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/store/verify"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/natsserver"
+)
+
+var (
+	verdictRounds = flag.Int("verdict.rounds", 0, "rounds of TestVerdictOfRandomDamage; 0: 16, 200 with CI, 3,000 with TEST_LONG")
+	verdictSeed   = flag.Int("verdict.seed", 1, "seed of its first round")
+)
+
+// TestVerdictOfRandomDamage takes a log through restarts, changes of handlers, retention and logrotate, and in every
+// other round through real damage. The verdict is held against a ledger that shares no code with it: never complete when a
+// record is missing, always complete when nothing harmful was done.
+func TestVerdictOfRandomDamage(t *testing.T) {
+	t.Parallel()
+	rounds := 16
+	if os.Getenv("CI") != "" {
+		rounds = 200
+	}
+	rounds = cmp.Or(*verdictRounds, long.Or(rounds, 3000))
+	var harmless, missing atomic.Int64
+	var running sync.WaitGroup
+	slots := make(chan struct{}, 4) // a round mostly waits
+	for seed := *verdictSeed; seed < *verdictSeed+rounds; seed++ {
+		slots <- struct{}{}
+		running.Go(func() {
+			defer func() { <-slots }()
+			t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+				s := newSaga(t, seed)
+				s.play(seed%2 == 0)
+				harmless.Add(s.judgedHarmless)
+				missing.Add(s.judgedMissing)
+			})
+		})
+	}
+	running.Wait()
+	t.Logf("%d verdicts after harmless steps only, %d with records missing", harmless.Load(), missing.Load())
+}
+
+// A saga is one round.
+type saga struct {
+	*testing.T
+	rand     *rand.Rand
+	dir, url string
+	delivery string
+	setup    sagaSetup
+	rotation logrotation
+	story    []string
+
+	collector *collector.Collector // nil: stopped
+	workers   []*publisher.Publisher
+
+	// The ledger.
+	logged   int
+	expected []string // messages that some JSON handler has taken
+	expiring bool     // retention may have deleted some
+	harmed   bool
+	lost     bool // records never reached the files, and the log can know of them
+	purged   bool // likewise from the next start on
+	wounds   []wound
+
+	judgedHarmless, judgedMissing int64
+}
+
+// A sagaSetup is a choice of handlers.
+type sagaSetup struct {
+	handlers  []string
+	onlyWarn  bool // no JSON file gets info records
+	expiring  bool
+	logrotate bool
+}
+
+var sagaSetups = []sagaSetup{
+	{handlers: []string{"json://DIR/app.jsonl", "file://DIR/app.log"}, logrotate: true},
+	{handlers: []string{"json://DIR/app.jsonl"}, logrotate: true},
+	{handlers: []string{"json://DIR/app.jsonl?level=warn", "file://DIR/app.log"}, onlyWarn: true, logrotate: true},
+	{handlers: []string{"json://DIR/app.jsonl?rotate=4KiB"}},
+	{handlers: []string{"json://DIR/app.jsonl?rotate=8KiB&compress=gzip", "json://DIR/warn.jsonl?level=warn"}},
+	{handlers: []string{"json://DIR/app.jsonl?rotate=4KiB&keep=3"}, expiring: true},
+	{handlers: []string{"json://DIR/app.jsonl?rotate=4KiB&max_total=16KiB", "json://DIR/warn.jsonl?level=warn"}, expiring: true},
+	{handlers: []string{"json://DIR/warn.jsonl?level=warn&rotate=2KiB&keep=2"}, onlyWarn: true, expiring: true},
+	{handlers: []string{"json://DIR/{worker}.jsonl?rotate=4KiB"}},
+	{handlers: []string{"json://DIR/by/{logger}.jsonl?rotate=4KiB&keep=2"}, expiring: true},
+	{handlers: []string{"json://DIR/a.jsonl?logger=a", "json://DIR/rest.jsonl?logger=!a&rotate=4KiB"}},
+}
+
+func newSaga(t *testing.T, seed int) *saga {
+	s := &saga{T: t, rand: rand.New(rand.NewPCG(uint64(seed), 30)), dir: filepath.Join(t.TempDir(), "logs"), delivery: "direct"}
+	if s.oneIn(3) {
+		s.delivery = "stream"
+	}
+	s.url = natsserver.Start(t, func(o *server.Options) {
+		o.JetStream, o.StoreDir = s.delivery == "stream", t.TempDir()
+	}).ClientURL()
+	s.rotation = logrotation{dated: s.oneIn(2), compress: s.oneIn(2), create: s.oneIn(2), keep: []int{1, 2, 100}[s.rand.IntN(3)]}
+	t.Cleanup(func() {
+		if s.collector != nil {
+			_ = s.collector.Close(context.Background())
+		}
+		if t.Failed() {
+			t.Logf("%s delivery, logrotate %+v:\n%s", s.delivery, s.rotation, strings.Join(s.story, ""))
+		}
+	})
+	return s
+}
+
+func (s *saga) oneIn(n int) bool { return s.rand.IntN(n) == 0 }
+
+func (s *saga) say(what ...any) { s.story = append(s.story, fmt.Sprintln(what...)) }
+
+func (s *saga) must(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+func (s *saga) play(harm bool) {
+	starts := 2 + s.rand.IntN(2)
+	harmAt := s.rand.IntN(starts)
+	for n := 0; n < starts || s.purged; n++ {
+		if n == 0 || s.oneIn(4) {
+			s.setup = sagaSetups[s.rand.IntN(len(sagaSetups))]
+		}
+		kind := -1
+		if harm && n == harmAt {
+			kind = s.rand.IntN(8)
+		}
+		s.start()
+		s.work()
+		switch kind {
+		case 0:
+			s.deleteActive()
+			s.work()
+		case 1:
+			s.deleteDirectory()
+		}
+		s.closeWorkers()
+		if kind == 2 || kind == 3 && s.delivery == "direct" {
+			s.killWorker()
+		}
+		s.stop()
+		if s.oneIn(2) {
+			s.logrotate()
+		}
+		switch {
+		case kind == 3 && s.delivery == "stream":
+			s.purge()
+		case kind > 3:
+			s.damageFiles()
+		}
+		s.judge()
+	}
+}
+
+func (s *saga) start() {
+	s.say("start", s.setup.handlers)
+	cfg := collector.Config{Dir: s.dir, Delivery: s.delivery, FSync: "never", ConsoleErr: io.Discard}
+	cfg.NATS.URL = s.url
+	for _, h := range s.setup.handlers {
+		cfg.Handlers = append(cfg.Handlers, strings.ReplaceAll(h, "DIR", s.dir))
+	}
+	var err error
+	s.collector, err = collector.Start(s.Context(), cfg)
+	s.must(err)
+	s.expiring = s.expiring || s.setup.expiring
+	s.lost, s.purged = s.lost || s.purged, false
+	for i := range s.wounds {
+		s.wounds[i].fresh = false
+	}
+}
+
+func (s *saga) stop() {
+	if s.collector == nil {
+		return
+	}
+	s.say("stop")
+	s.must(s.collector.Close(s.Context()))
+	v := s.collector.Stats().Verdict
+	if s.collector = nil; !s.harmed && !v.Complete() || s.lost && v.Complete() {
+		s.Fatal("the collector says:", v)
+	}
+}
+
+// work has short and long runs log, while logrotate runs now and then.
+func (s *saga) work() {
+	for range 2 + s.rand.IntN(4) {
+		if len(s.workers) == 0 || s.oneIn(2) {
+			s.workers = append(s.workers, s.newWorker())
+		}
+		w := s.workers[s.rand.IntN(len(s.workers))]
+		s.log(w, 1+s.rand.IntN(60))
+		s.await(w.Identity().Run, func(r collector.RunStats) bool { return r.Logged >= w.Stats().Logged })
+		switch s.rand.IntN(6) {
+		case 0, 1:
+			s.logrotate()
+		case 2:
+			s.closeWorkers()
+		case 3:
+			if !s.harmed {
+				s.judge()
+			}
+		}
+	}
+}
+
+func (s *saga) newWorker() *publisher.Publisher {
+	cfg := publisher.Config{App: "etl", Worker: fmt.Sprint("w", s.rand.IntN(4)), Buffer: 1 << 20, NoCrashOutput: true, CloseTimeout: harness.Guard}
+	cfg.NATS.URL = s.url
+	w, err := publisher.New(cfg)
+	s.must(err)
+	return w
+}
+
+func (s *saga) log(w *publisher.Publisher, n int) {
+	s.say("log", n, w.Identity())
+	for range n {
+		s.logged++
+		msg, logger, warn := fmt.Sprint("record ", s.logged), w.Logger([]string{"a", "b"}[s.rand.IntN(2)]), s.oneIn(3)
+		if warn {
+			logger.Warn(msg)
+		} else {
+			logger.Info(msg)
+		}
+		if warn || !s.setup.onlyWarn {
+			s.expected = append(s.expected, msg)
+		}
+	}
+	s.must(w.Flush(s.Context()))
+}
+
+// await waits for the collector: a stream acknowledges before it.
+func (s *saga) await(run string, done func(collector.RunStats) bool) {
+	harness.Until(s, "the collector to catch up", func() bool {
+		return slices.ContainsFunc(s.collector.Stats().Runs, func(r collector.RunStats) bool { return r.Run == run && done(r) })
+	})
+}
+
+func (s *saga) closeWorkers() {
+	for _, w := range s.workers {
+		s.must(w.Close(s.Context()))
+		if w.Stats().Logged > 0 {
+			s.await(w.Identity().Run, func(r collector.RunStats) bool { return r.Ended })
+		}
+	}
+	s.workers = nil
+}
+
+// killWorker kills a process without a buffer file, whose last records have found no collector.
+func (s *saga) killWorker() {
+	s.say("kill a worker")
+	var id record.Identity
+	w := harness.LaunchWorker(s, "killed", harness.WorkerSpec{Serve: true}, harness.PlainEnv(s.url, "killed"))
+	w.Ready(&id)
+	w.Log(1)
+	s.await(id.Run, func(r collector.RunStats) bool { return r.Logged > 0 })
+	s.harmed = true
+	s.stop()
+	w.Log(100)
+	w.Kill()
+	s.lost = s.delivery == "direct" // a stream may have got them all
+}
+
+// purge empties the stream of a whole run that the collector has not seen.
+func (s *saga) purge() {
+	w := s.newWorker()
+	s.log(w, 20)
+	s.must(w.Close(s.Context()))
+	s.say("purge")
+	nc, err := nats.Connect(s.url)
+	s.must(err)
+	defer nc.Close()
+	js, err := jetstream.New(nc)
+	s.must(err)
+	stream, err := js.Stream(s.Context(), "LOGS")
+	s.must(err)
+	s.must(stream.Purge(s.Context()))
+	s.harmed, s.purged = true, true
+}
+
+func (s *saga) judge() {
+	report, err := verify.Paths(s.Context(), []string{s.dir}, verify.Options{})
+	s.must(err)
+	s.say("verify:", report.Verdict)
+	missing := s.lost
+	if s.collector == nil && !s.purged {
+		there := s.messages(s.jsonFiles()...)
+		gone := func(msg string) bool { return !there[msg] }
+		missing = missing || !s.expiring && slices.ContainsFunc(s.expected, gone)
+		for _, w := range s.wounds {
+			// Once retention has deleted all that was older, it may have reached the damaged file too.
+			missing = missing || slices.ContainsFunc(w.messages, gone) && (w.fresh || w.olderIsThere())
+		}
+	}
+	switch complete := report.Verdict.Complete(); {
+	case missing && !s.harmed:
+		s.Fatal("records are missing although nothing harmful was done")
+	case missing && complete:
+		s.Fatal("complete, although records are missing")
+	case !s.harmed && !complete:
+		s.Fatal("after harmless steps:", report.Verdict)
+	case missing:
+		s.judgedMissing++
+	case !s.harmed:
+		s.judgedHarmless++
+	}
+}
