@@ -1,6 +1,7 @@
 package encode
 
 import (
+	"math"
 	"slices"
 	"strings"
 )
@@ -43,7 +44,7 @@ func (l *Line) Prefix(p *Prefix) {
 		return
 	}
 	if l.prefix = p; len(p.groups) > 0 {
-		l.cache.same = -1 // the cache knows keys outside groups only
+		l.cache.same = math.MinInt // the cache knows keys outside groups only
 	}
 	at := len(l.buf)
 	l.buf = append(l.buf, p.text...)

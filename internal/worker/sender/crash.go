@@ -87,7 +87,7 @@ func crashMessage(text string) string {
 			message = "fatal error: misuse of a lock"
 		case thrown && name == "runtime.newstack":
 			message = "fatal error: stack overflow"
-		case thrown && name == "runtime.sysMapOS":
+		case thrown && (name == "runtime.sysMapOS" || name == "runtime.(*mcache).allocLarge" || name == "runtime.(*mcache).refill"):
 			message = "fatal error: out of memory"
 		case !strings.HasPrefix(name, "runtime.") && !strings.HasPrefix(name, "internal/"):
 			return message + " in " + name
