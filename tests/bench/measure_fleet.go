@@ -1,0 +1,86 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+)
+
+// fleetLoad measures what 200 workers at 500 records/s each cost server and collector, against the release.
+func fleetLoad(ctx context.Context, b *Bench) ([]Bar, error) {
+	old := os.Getenv(oldCommands)
+	if _, err := os.Stat(filepath.Join(old, "bench")); old == "" || err != nil {
+		fmt.Fprintln(b.Progress, "skipped: needs -release COMMIT")
+		return nil, nil
+	}
+	now, err := fleetOf(ctx, ".", "", filepath.Join(b.Dir, "fleet"))
+	if err != nil {
+		return nil, err
+	}
+	was, err := fleetOf(ctx, filepath.Join(old, "src", "tests", "bench"), filepath.Join(old, "bench"), filepath.Join(b.Dir, "fleet-release"))
+	if err != nil {
+		return nil, err
+	}
+	load := Load{Workers: 200, Records: 5000, Pace: 2 * time.Millisecond}
+	var cpu, p99 [2][]float64
+	for n := range b.Rounds {
+		for i, c := range []Contestant{now, was} {
+			seen, f, err := b.watched(ctx, c, load)
+			if err != nil {
+				return nil, err
+			}
+			cpu[i] = append(cpu[i], Figure{Records: f.Records, CPU: f.CPU - f.Workers}.perMillion())
+			p99[i] = append(p99[i], 1e3*quantile(seen, 0.99).Seconds())
+			fmt.Fprintf(b.Progress, "round %d %-14s %.2f CPU s per million, p99 %.0f ms\n", n, c.Name, cpu[i][n], p99[i][n])
+		}
+	}
+	return []Bar{
+		{What: "200 workers at 500 records/s: CPU of server and collector, against the release", Got: median(cpu[0]) / median(cpu[1]), Limit: 0.5, AtMost: true,
+			Detail: fmt.Sprintf("%.2f and %.2f CPU s per million", median(cpu[0]), median(cpu[1]))},
+		{What: "their delay from call to file, p99, ms", Got: median(p99[0]), Limit: 250, AtMost: true,
+			Detail: fmt.Sprintf("the release: %.0f ms", median(p99[1]))},
+	}, nil
+}
+
+// fleetOf builds ./fleet within a bench module, as program. master is the bench that plays the master; "" is this one.
+func fleetOf(ctx context.Context, module, master, program string) (Contestant, error) {
+	source, err := filepath.Abs(filepath.Join("fleet", "main.go"))
+	if err != nil {
+		return Contestant{}, err
+	}
+	if out, err := exec.CommandContext(ctx, "go", "-C", module, "build", "-o", program, source).CombinedOutput(); err != nil {
+		return Contestant{}, fmt.Errorf("build ./fleet in %s: %w: %s", module, err, out)
+	}
+	return Contestant{Name: filepath.Base(program), Run: func(_ context.Context, r *Round) (string, error) {
+		r.bench, r.file = master, filepath.Join(r.Dir, "logs", "app.jsonl")
+		text, err := json.Marshal(setting{Dir: filepath.Dir(r.file), Handlers: []string{"json://" + r.file}, Workers: r.Load.Workers})
+		if err != nil {
+			return "", err
+		}
+		m, err := r.Role("logbraid-master", "BENCH_SETTING="+string(text))
+		if err != nil {
+			return "", err
+		}
+		cmd := exec.Command(program)
+		cmd.Env = append(os.Environ(), r.Load.Job(0).Env()...)
+		for range r.Load.Workers {
+			env, err := m.stdout.ReadString('\n')
+			if err != nil {
+				return "", fmt.Errorf("master: %w: %s", err, m.stderr.String())
+			}
+			cmd.Args = append(cmd.Args, env)
+		}
+		workers, err := r.Start(cmd)
+		if err == nil {
+			err = r.Race([]*process{workers})
+		}
+		if err != nil {
+			return "", err
+		}
+		return r.file, r.Stop(m)
+	}}, nil
+}
