@@ -103,6 +103,8 @@ func (v *view) appendColumns(dst, msg []byte) ([]byte, bool) {
 			break
 		} else if !level && v.isLevelItem(msg, b, len(item), timed) {
 			level, repeats = true, true
+		} else if !level && timed && string(item) == "SUCCESS" { // Loguru has this level beside info
+			level = true
 		} else if !logger && bytes.Equal(item, v.logger) && (!level || setApart(b[len(item):])) {
 			logger, repeats = true, true
 		} else if !timed && !isBracket(msg[0]) || level && !setApart(b[len(item):]) && item[0] > '9' {

@@ -50,7 +50,9 @@ func (s *headScanner) readColumns(b []byte) {
 		c, b = cutColumn(b)
 		if level := levelInCapitals(c.name); level != 0 {
 			if level == s.level || s.level == 0 && s.isLevelColumn(before[:n], c) {
-				s.level = level
+				if s.level == 0 { // the scanner has gone on into the message
+					s.level, s.logger = level, nil
+				}
 				s.loggerInColumns(before[:n], c, b)
 			}
 			return

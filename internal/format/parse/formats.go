@@ -109,6 +109,7 @@ var Formats = []Format{
 	{Name: "Go, ended by a signal", Example: "SIGQUIT: quit", Level: record.Fatal, Shape: "SIG~: "},
 	{Name: "Python's runtime", Example: "Fatal Python error: Aborted", Level: record.Fatal, Shape: "Fatal Python error: "},
 	{Name: "Java's exceptions", Example: `Exception in thread "main" java.lang.Error: bad row`, Level: record.Error, Shape: `Exception in thread "~" ~.`},
+	{Name: "make", Example: "make: *** [Makefile:3: all] Error 2", Level: record.Error, Shape: "mak~: *** "},
 	{Name: "C++", Example: "terminate called after throwing an instance of 'std::runtime_error'", Level: record.Fatal, Shape: "terminate called "},
 	{Name: "Elixir's exceptions", Example: "** (RuntimeError) bad row 7", Level: record.Error, Shape: "** ("},
 
