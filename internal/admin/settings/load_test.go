@@ -129,7 +129,7 @@ func TestAllProblemsAtOnce(t *testing.T) {
 	if len(got) > 0 {
 		t.Errorf("unexpected problems: %v", got)
 	}
-	if text := err.Error(); strings.Contains(text, secret) || strings.Count(text, "\n") != 8 {
+	if text := err.Error(); strings.Contains(text, secret) || strings.Count(text, "\n") != 7 {
 		t.Errorf("told as:\n%s", text)
 	}
 }
