@@ -202,3 +202,21 @@ func TestTwoTenants(t *testing.T) {
 		}
 	}
 }
+
+// logrotate's names are no generations: each record is exported once, and no file counts as deleted.
+func TestFilesRenamedByLogrotate(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer server.Close()
+	dir, url := t.TempDir(), "otlp://"+server.Listener.Addr().String()+"?app=etl"
+	for i, want := range []uint64{10, 10, 0, 20} {
+		if want == 0 { // a job without the export leaves a backlog
+			job(t, dir, rows(10))
+		} else if s := job(t, dir, rows(10), url)[0]; s.Records != want || s.Missed != 0 {
+			t.Errorf("job %d: %+v, want %d records", i+1, s, want)
+		}
+		if err := os.Rename(dir+"/app.jsonl", fmt.Sprint(dir, "/app.jsonl.", 1798191350+3600*i)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/overview"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -29,11 +30,11 @@ func (a *Alert) regroup(old []overview.Group) {
 		}
 	}
 	a.earlier = slices.Clone(told)
-	if len(told) > 0 {
+	if log, err := reader.Open(filepath.Join(a.dir, a.file)); err == nil && len(told) > 0 {
 		ctx, cancel := context.WithTimeout(context.Background(), regroupTime)
 		defer cancel()
-		f := reader.Query{Filter: record.Filter{Level: a.Level}, Since: last.Add(-overview.Silence), Until: last.Add(1)}
-		a.trouble(reader.Read(ctx, filepath.Join(a.dir, a.file), f, func(f reader.Found) error {
+		f := filter.Filter{Filter: record.Filter{Level: a.Level}, Since: last.Add(-overview.Silence), Until: last.Add(1)}
+		a.trouble(log.Read(ctx, reader.Request{Filter: f}, func(f reader.Found) error {
 			r, err := record.Parse(f.Line)
 			if err != nil || !slices.ContainsFunc(told, func(g overview.Group) bool {
 				return g.App == r.App && g.Logger == r.Logger && g.Level == r.Level && !r.Time.Before(g.First) && !r.Time.After(g.Last)

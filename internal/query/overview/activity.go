@@ -2,6 +2,7 @@ package overview
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -19,19 +20,23 @@ const (
 	// rateSeconds is over how many seconds a rate is taken.
 	rateSeconds = 5
 
-	// maxWorkers bounds the memory where each job has a name of its own. When there are more, the one that was silent for
-	// longest goes.
-	maxWorkers = 500
+	// maxWorkers bounds the memory where each job has a name of its own.
+	maxWorkers = 20_000
 )
 
 // Levels are numbers of records: debug and below, info, warn, error and above.
 type Levels [4]uint64
+
+func (l *Levels) add(level record.Level) {
+	l[min(max(level, record.Debug), record.Error)-record.Debug]++
+}
 
 // Activity counts the records of the last quarter of an hour, by level and by worker, each at the time that its worker's clock
 // said. It is not for concurrent use.
 type Activity struct {
 	seconds map[int64]*Levels // counted from 1970
 	workers map[string]*worker
+	records uint64
 
 	// The last answers: records that follow each other are mostly of one slot and one worker.
 	at     [len("2006-01-02T15:04:05")]byte
@@ -49,6 +54,9 @@ type Worker struct {
 	Rate   float64   `json:"rate"` // records per second
 	Errors uint64    `json:"errors"`
 	Seen   time.Time `json:"seen"`
+
+	Records uint64 `json:"records"`
+	Failure string `json:"failure,omitempty"` // the last of any of its runs: killed, died, failed, crashed or vanished
 
 	// As the collector counts them.
 	Dropped uint64 `json:"dropped"`
@@ -89,7 +97,8 @@ func (a *Activity) Add(line []byte) record.Level {
 			a.forget()
 		}
 	}
-	a.levels[min(max(level, record.Debug), record.Error)-record.Debug]++
+	a.levels.add(level)
+	a.records++
 
 	w := a.who
 	if w == nil || w.Run != string(tail.Run) {
@@ -105,19 +114,20 @@ func (a *Activity) Add(line []byte) record.Level {
 	if level >= record.Error {
 		w.Errors++
 	}
+	if w.Records++; level >= record.Error || w.App == wire.OwnLogger {
+		a.noteFailure(w, level, line)
+	}
 	return level
 }
 
-// forget takes away the oldest second when there are too many. A clock that is far ahead can take away no more than it adds.
+// forget takes away the oldest seconds when there are too many. The rest has room for a clock that is far ahead.
 func (a *Activity) forget() {
 	if len(a.seconds) <= 2*Slots*int(Slot/time.Second) {
 		return
 	}
-	oldest := a.second
-	for n := range a.seconds {
-		oldest = min(oldest, n)
+	for _, second := range slices.Sorted(maps.Keys(a.seconds))[:Slots] {
+		delete(a.seconds, second)
 	}
-	delete(a.seconds, oldest)
 }
 
 func (a *Activity) worker(app, name string) *worker {
@@ -125,13 +135,7 @@ func (a *Activity) worker(app, name string) *worker {
 	w := a.workers[key]
 	if w == nil {
 		if len(a.workers) >= maxWorkers {
-			var silent string
-			for k, other := range a.workers {
-				if silent == "" || string(other.seen[:]) < string(a.workers[silent].seen[:]) {
-					silent = k
-				}
-			}
-			delete(a.workers, silent)
+			a.evictWorkers()
 		}
 		w = &worker{Worker: Worker{App: app, Name: name}, first: a.second}
 		a.workers[key] = w

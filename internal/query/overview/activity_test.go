@@ -36,8 +36,12 @@ func TestActivity(t *testing.T) {
 	if late := a.Workers(now.Add(time.Minute)); late[0].Rate != 0 {
 		t.Errorf("a minute later: %+v", late)
 	}
-	for i := range uint64(3 * maxWorkers) {
+	a.Add(line(7, 1, record.Error, "logbraid", "worker died", nil))
+	for i := range uint64(maxWorkers + 100) {
 		a.Add(line(int(100+i), 40_000+i*10_000, record.Info, "etl", fmt.Sprint(i), nil))
+	}
+	if w := SortWorkers(a.Workers(now), ""); w[0].Failure != "crashed" || w[1].Name != "w7" || w[1].Failure != "died" || w[2].Failure != "" {
+		t.Errorf("the failed workers are not kept, or not first: %+v", w[:3])
 	}
 	if len(a.workers) > maxWorkers || len(a.seconds) > 1800 {
 		t.Errorf("%d workers, %d slots", len(a.workers), len(a.seconds))

@@ -7,7 +7,11 @@
 //	normalize.go         dates, units and lists
 //	stack.go             what of a stack trace is compared
 //	activity.go          records by level and by worker, over time
-//	watch.go             both, of a running log
+//	workers.go           which workers failed, and their order
+//	histogram.go         records over any span of time
+//	watch.go, view.go    all of that for a log as it grows
+//	directories.go       numbers and verdict of directories, with or without a collector
+//	files.go             the log's files and their sizes
+//	context.go           the records around an error or a death
 //	table.go             as text for people
-//	levels.go            which workers have taken a change of levels
 package overview

@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -73,13 +74,13 @@ func NewGroups(level record.Level) *Groups {
 
 // WentWrong returns the groups of a log directory from a time on, the newest first.
 func WentWrong(ctx context.Context, dir string, since time.Time) ([]Group, error) {
-	path, err := reader.Find(dir)
+	log, err := reader.Open(dir)
 	if err != nil {
 		return nil, nil // without a JSON log there is nothing to read
 	}
 	groups := NewGroups(record.Warn)
-	q := reader.Query{Since: since, Filter: record.Filter{Level: record.Warn}}
-	err = reader.Read(ctx, path, q, func(f reader.Found) error { groups.Add(f.Line); return nil })
+	f := filter.Filter{Since: since, Filter: record.Filter{Level: record.Warn}}
+	err = log.Read(ctx, reader.Request{Filter: f}, func(f reader.Found) error { groups.Add(f.Line); return nil })
 	list, _ := groups.List()
 	return list, err
 }

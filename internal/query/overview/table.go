@@ -12,13 +12,12 @@ import (
 // WriteGroups writes groups as a table for people. more is how many the list lacks.
 func WriteGroups(w io.Writer, list []Group, more int, now time.Time) error {
 	if len(list) == 0 {
-		_, err := fmt.Fprintln(w, "nothing went wrong")
-		return err
+		return nil // whether nothing went wrong depends on the verdict
 	}
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "COUNT\tFIRST\tLAST\tWORKERS\tID\tWHAT")
 	for _, g := range list {
-		fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\n", g.Count, localTime(g.First, now), localTime(g.Last, now), g.Who(), g.ID, g.What())
+		fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\n", g.Count, Clock(g.First, now), Clock(g.Last, now), g.Who(), g.ID, g.What())
 	}
 	if more > 0 {
 		fmt.Fprintf(t, "and %d more\n", more)
@@ -41,10 +40,13 @@ func (v View) Progress() []string {
 	return lines
 }
 
-// localTime shows a time as briefly as it can be understood now.
-func localTime(t, now time.Time) string {
-	if t, now = t.Local(), now.Local(); t.Format(time.DateOnly) == now.Format(time.DateOnly) {
-		return t.Format(time.TimeOnly)
+// Clock shows a time as briefly as it can be understood now. It is in UTC, like the records beside it.
+func Clock(t, now time.Time) string {
+	switch t, now = t.UTC(), now.UTC(); {
+	case t.Year() != now.Year():
+		return t.Format("2006-01-02 15:04Z")
+	case t.YearDay() != now.YearDay():
+		return t.Format("01-02 15:04Z")
 	}
-	return t.Format("01-02 15:04")
+	return t.Format("15:04:05Z")
 }

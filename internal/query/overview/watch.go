@@ -1,111 +1,90 @@
 package overview
 
 import (
-	"cmp"
 	"context"
-	"io/fs"
-	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
-	"github.com/logbraid/logbraid/internal/store/filesystem"
-	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A View is what there is to see of a running log at a moment. The status page and "collector top" show it.
-type View struct {
-	OK      bool      `json:"ok"`
-	Verdict string    `json:"verdict"`
-	Started time.Time `json:"started"`
-	Now     time.Time `json:"now"`
-	Rate    float64   `json:"rate"` // records per second
-	Written uint64    `json:"written"`
-	Dropped uint64    `json:"dropped"`
-	Lost    uint64    `json:"lost"`
-	Active  int       `json:"active"` // workers that have logged in the last minute
-	Errors  uint64    `json:"errors"` // records at error and above
-	Newest  string    `json:"newest"` // of these, as text
+// Window is how far back top and a collector's own page begin to read.
+const Window = Slots * Slot
 
-	// Half and Most are the time from the log call to the file that 50 % and 99 % of the newest records took at most.
-	Half time.Duration `json:"half"`
-	Most time.Duration `json:"most"`
+const caveatsEvery = 5 * time.Second
 
-	Slot      int                    `json:"slot"` // seconds that a bar of the chart stands for
-	Chart     [Slots]Levels          `json:"chart"`
-	Rates     [len(Levels{})]float64 `json:"rates"` // records per second, by level
-	Workers   []Worker               `json:"workers"`
-	Groups    []Group                `json:"groups"`     // the one that appeared last is the first
-	AllGroups int                    `json:"all_groups"` // how many there are
-	Files     []File                 `json:"files"`
-	Free      uint64                 `json:"free"`   // bytes on the disk; 0: not known
-	Missed    string                 `json:"missed"` // why chart, workers and groups do not count all records; "": they do
+// A Config says what a Watch looks at.
+type Config struct {
+	Dirs []string // read as one log; none: the files are on another machine
+	// Since is where reading begins. The reader then leaves the processors to the writer, and skips what is too much for that.
+	// Zero reads the whole log.
+	Since time.Time
+	// Report gives the collectors' numbers, and false while none answers; the report may then hold the verdict of the files.
+	Report func() (status.Report, bool)
 }
-
-// A File is a log file, with those that were rotated.
-type File struct {
-	Name    string `json:"name"`
-	Size    int64  `json:"size"` // of the one that is being written
-	Rotated int    `json:"rotated"`
-	Total   int64  `json:"total"`
-}
-
-const (
-	maxShown = 50                     // groups in a View
-	fresh    = 900 * time.Millisecond // how old a View may be: several who look cost what one does
-)
 
 // A Watch reads along with a log from its files, until Close.
 type Watch struct {
-	dir    string
-	report func() (status.Report, bool)
-	end    context.CancelFunc
-	done   chan struct{}
+	Config
+	began time.Time
+	end   context.CancelFunc
+	done  sync.WaitGroup
+
+	viewing sync.Mutex // taken before mu
+	last    View
+	delays  collector.Delays // at the time of last
+	caveats []string
+	checked time.Time // the caveats
 
 	mu       sync.Mutex
 	activity *Activity
 	groups   *Groups
 	errors   uint64
 	newest   string
-	missed   time.Time // when the reader last left something out
+	missed   string // what the reader last left out
 	trouble  error
-	last     View
-	delays   collector.Delays // at the time of last
+	counted  bool // a record, since the reader's last pause
+	caughtUp bool
 }
 
-// Start begins to read the log of a directory, from a time on. report gives the collector's numbers, and false as long as there are none.
+// Start watches one directory from a time on.
 func Start(dir string, since time.Time, report func() (status.Report, bool)) *Watch {
+	return Config{Dirs: []string{dir}, Since: since, Report: report}.Start()
+}
+
+// Start begins to read.
+func (c Config) Start() *Watch {
 	ctx, end := context.WithCancel(context.Background())
-	w := &Watch{dir: dir, report: report, end: end, done: make(chan struct{}), activity: NewActivity(), groups: NewGroups(record.Warn)}
-	go func() {
-		defer close(w.done)
-		w.read(ctx, since)
-	}()
+	w := &Watch{Config: c, began: time.Now(), end: end, activity: NewActivity(), groups: NewGroups(record.Warn)}
+	if len(c.Dirs) > 0 {
+		w.done.Go(func() { w.read(ctx) })
+	}
 	return w
 }
 
 // Close ends the reading.
 func (w *Watch) Close() {
 	w.end()
-	<-w.done
+	w.done.Wait()
 }
 
 // read counts what is in the log, and goes on until ctx ends. While there is no log it tries again each second.
-func (w *Watch) read(ctx context.Context, since time.Time) {
+func (w *Watch) read(ctx context.Context) {
+	req := reader.Request{Filter: filter.Filter{Since: w.Since}, Light: !w.Since.IsZero()}
 	for ctx.Err() == nil {
-		path, err := reader.Find(w.dir)
+		log, err := reader.Open(w.Dirs...)
 		if err == nil {
-			err = reader.Follow(ctx, path, reader.Query{Since: since, Light: true}, w.count, func() error { return nil })
-			since = time.Now()
+			err = log.Follow(ctx, req, w.count, w.idle)
 		}
 		w.mu.Lock()
-		w.trouble = err
+		if w.trouble = err; w.activity.records > 0 && err != nil { // reading from the beginning would count them twice
+			req.Filter.Since, w.missed = time.Now(), err.Error()
+		}
 		w.mu.Unlock()
 		select {
 		case <-ctx.Done():
@@ -117,8 +96,8 @@ func (w *Watch) read(ctx context.Context, since time.Time) {
 func (w *Watch) count(f reader.Found) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.trouble = nil; f.Missed != "" {
-		w.missed = time.Now()
+	if w.trouble, w.counted = nil, true; f.Missed != "" {
+		w.missed = f.Missed
 		return nil
 	}
 	if w.activity.Add(f.Line) < record.Warn {
@@ -131,103 +110,38 @@ func (w *Watch) count(f reader.Found) error {
 	return nil
 }
 
-// View returns what there is to see now. It must not be changed.
-func (w *Watch) View() View {
-	r, ready := w.report()
+// idle notes when the backlog is read. The reader also pauses in the middle of it.
+func (w *Watch) idle() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	now := time.Now()
-	since := now.Sub(w.last.Now)
-	if since < fresh {
-		return w.last
-	}
-	v := View{Now: now, Slot: 1, Verdict: "No collector answers", Errors: w.errors, Newest: w.newest}
-	if ready {
-		v.Verdict, v.OK = r.Headline()
-		v.Started, v.Written, v.Dropped, v.Lost = r.Started, r.Written+r.Foreign, r.Dropped, r.Lost
-		if v.Written > w.last.Written && v.Started.Equal(w.last.Started) {
-			v.Rate = float64(v.Written-w.last.Written) / since.Seconds()
-		}
-		if !v.Started.Equal(w.last.Started) {
-			w.delays = collector.Delays{} // another collector
-		}
-		v.Half, v.Most = w.last.Half, w.last.Most // stay while nothing is logged
-		if newest := r.Delays.Since(w.delays); newest.Within(1) > 0 {
-			v.Half, v.Most = newest.Within(0.5), newest.Within(0.99)
-		}
-		w.delays = r.Delays
-	}
-	if now.Sub(v.Started) > Slots*time.Second {
-		v.Slot = int(Slot.Seconds())
-	}
-	v.Chart, v.Rates, v.Workers = w.activity.Chart(now, v.Slot), w.activity.Rates(now), w.activity.Workers(now)
-	v.addRuns(r)
-	// Not by their last record: groups that go on would change places all the time.
-	groups, forgotten := w.groups.List()
-	slices.SortFunc(groups, func(a, b Group) int { return cmp.Or(b.Since.Compare(a.Since), cmp.Compare(a.ID, b.ID)) })
-	v.Groups, v.AllGroups = groups[:min(len(groups), maxShown)], len(groups)+forgotten
-	v.Files = files(w.dir)
-	v.Free, _ = filesystem.Free(w.dir)
-	if w.trouble != nil {
-		v.Missed = "The log cannot be read: " + w.trouble.Error()
-	} else if !w.missed.IsZero() {
-		v.Missed = "Not all records before " + localTime(w.missed, now) + ` are counted here; "collector errors" reads all.`
-	}
-	w.last = v
-	return v
+	w.caughtUp = w.caughtUp || !w.counted || w.activity.second >= w.began.Unix()
+	w.trouble, w.counted = nil, false
+	return nil
 }
 
-// addRuns adds to the workers what the collector knows of them.
-func (v *View) addRuns(r status.Report) {
-	byName := map[[2]string]collector.RunStats{}
-	for _, w := range r.Workers() {
-		byName[[2]string{w.App, w.Worker}] = w
+// missedLocked says why the counts may lack records.
+func (w *Watch) missedLocked() string {
+	notes := w.caveats[:len(w.caveats):len(w.caveats)]
+	switch {
+	case len(w.Dirs) == 0:
+		notes = append(notes, "errors and rates by worker need the log files: use --dir on the collector's machine")
+	case w.trouble != nil:
+		notes = append(notes, "the log cannot be read: "+w.trouble.Error())
+	case w.missed != "":
+		notes = append(notes, "not all records are counted ("+w.missed+`); "collector errors" reads all that the files hold`)
+	case !w.caughtUp:
+		notes = append(notes, "still reading the log")
 	}
-	for i := range v.Workers {
-		w := &v.Workers[i]
-		runs := byName[[2]string{w.App, w.Name}]
-		w.Dropped, w.Lost, w.Buffer = runs.Dropped, runs.Lost, runs.Full
-		if v.Now.Sub(w.Seen) < time.Minute {
-			v.Active++
-		}
-	}
+	all := strings.Join(notes, "; ")
+	return strings.ToUpper(all[:min(1, len(all))]) + all[min(1, len(all)):]
 }
 
-// maxListed is how many files and directories are looked at: the log may stand in a directory that holds much else.
-const maxListed = 5000
-
-// files lists the log files below a directory, the largest first.
-func files(dir string) []File {
-	all, at, listed := []File{}, map[string]int{}, 0
-	_ = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error { // when it is gone, the verdict says so
-		if listed++; listed > maxListed {
-			return fs.SkipAll
-		}
-		if err != nil || e.IsDir() && name != "." && e.Name()[0] == '.' {
-			return fs.SkipDir
-		}
-		base, _, rotated := logdir.ParseRotated(name)
-		if rotated {
-			name = base
-		}
-		if !e.Type().IsRegular() || !slices.Contains([]string{".jsonl", ".json", ".log", ".txt"}, filepath.Ext(name)) {
-			return nil
-		}
-		info, err := e.Info()
-		if err != nil {
-			return nil // deleted a moment ago
-		}
-		if _, known := at[name]; !known {
-			at[name], all = len(all), append(all, File{Name: name})
-		}
-		f := &all[at[name]]
-		if f.Total += info.Size(); rotated {
-			f.Rotated++
-		} else {
-			f.Size = info.Size()
-		}
-		return nil
-	})
-	slices.SortStableFunc(all, func(a, b File) int { return cmp.Compare(b.Total, a.Total) })
-	return all
+// checkCaveats can take a moment, so it runs only while somebody looks.
+func (w *Watch) checkCaveats() {
+	if time.Since(w.checked) < caveatsEvery {
+		return
+	}
+	if log, err := reader.Open(w.Dirs...); err == nil {
+		w.caveats, w.checked = log.Caveats(), time.Now()
+	}
 }

@@ -1,10 +1,12 @@
-// Package page is the status page of a running collector: whether every record arrives, what went wrong, who logs, and the
+// Package page is the status page of a running or finished log: whether every record arrives, what went wrong, who logs, and the
 // log as it grows. It reads the log's files, so it cannot hold up the writer.
 //
 //	GET /             the page: index.html, page.css, page.js
 //	GET view          server-sent events, one a second: everything but the live log
 //	GET live?FILTERS  server-sent events: new records that pass the filters (live.go)
-//	GET around?...    what stands around a record
+//	GET search?...    the history: matches and their chart (search.go)
+//	GET query?...     an aggregate of the matches
+//	GET around?...    the context of a record
 //
 // What a record says is never part of HTML: it travels as JSON, and page.js shows it as text.
 package page
@@ -12,12 +14,11 @@ package page
 import (
 	"context"
 	"embed"
+	"fmt"
 	"net"
 	"net/http"
 	"strings"
-	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/query/overview"
 )
 
@@ -26,18 +27,20 @@ var files embed.FS
 
 // A Page serves until Close.
 type Page struct {
-	dir   string
 	watch *overview.Watch
 	ctx   context.Context // ends with Close
 	end   context.CancelFunc
 
-	searching chan struct{} // has room for one search around a record
+	readers chan struct{} // a token for each open stream or search
 }
 
-// Start begins to read the log of a directory. report gives the collector's numbers, and false as long as there are none.
-func Start(dir string, report func() (status.Report, bool)) *Page {
+// maxReaders bounds the memory: a live tail takes about 1 MB. A visible tab has two streams.
+const maxReaders = 48
+
+// Start begins to read a log.
+func Start(log overview.Config) *Page {
 	ctx, end := context.WithCancel(context.Background())
-	return &Page{dir: dir, watch: overview.Start(dir, time.Now().Add(-overview.Slots*overview.Slot), report), ctx: ctx, end: end, searching: make(chan struct{}, 1)}
+	return &Page{watch: log.Start(), ctx: ctx, end: end, readers: make(chan struct{}, maxReaders)}
 }
 
 // Close ends the reading, and what is being sent to browsers.
@@ -51,9 +54,11 @@ func (p *Page) Close() {
 func (p *Page) Handler(token string) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /", http.FileServerFS(files))
-	mux.HandleFunc("GET /view", p.serveView)
-	mux.HandleFunc("GET /live", p.serveLive)
-	mux.HandleFunc("GET /around", p.serveAround)
+	for path, serve := range map[string]http.HandlerFunc{
+		"/view": p.serveView, "/live": p.serveLive, "/search": p.scan(search), "/query": p.scan(query), "/around": p.scan(around),
+	} {
+		mux.Handle("GET "+path, p.limited(serve))
+	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
 		h.Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
@@ -66,7 +71,7 @@ func (p *Page) Handler(token string) http.Handler {
 			return
 		}
 		if token != "" && !admit(w, r, token) {
-			http.Error(w, "the address needs ?token=..., which the collector has logged at its start", http.StatusForbidden)
+			http.Error(w, `the address needs ?token=...; "collector page" prints it`, http.StatusForbidden)
 			return
 		}
 		mux.ServeHTTP(w, r)
@@ -80,15 +85,20 @@ func localName(host string) bool {
 	return strings.EqualFold(host, "localhost") || net.ParseIP(strings.Trim(host, "[]")) != nil
 }
 
-func (p *Page) serveView(w http.ResponseWriter, r *http.Request) {
-	s := newEvents(w)
-	for s.send(p.watch.View()) == nil {
+// limited refuses a request beyond maxReaders, and ends the others with Close.
+func (p *Page) limited(serve http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
 		select {
-		case <-r.Context().Done():
+		case p.readers <- struct{}{}:
+			defer func() { <-p.readers }()
+		default:
+			w.Header().Set("Retry-After", "5")
+			http.Error(w, fmt.Sprintf(`too many viewers: the limit is %d streams and searches; close a tab, or start "collector serve"`, maxReaders), http.StatusServiceUnavailable)
 			return
-		case <-p.ctx.Done():
-			return
-		case <-time.After(time.Second):
 		}
+		ctx, cancel := context.WithCancel(r.Context())
+		defer cancel()
+		defer context.AfterFunc(p.ctx, cancel)()
+		serve(w, r.WithContext(ctx))
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/query/overview"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
@@ -21,9 +22,9 @@ func newPage(t *testing.T, token string) *httptest.Server {
 	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), []byte(record1+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p := Start(dir, func() (status.Report, bool) {
+	p := Start(overview.Config{Dirs: []string{dir}, Report: func() (status.Report, bool) {
 		return status.NewReport(collector.Stats{Connected: true, Dir: dir}), true
-	})
+	}})
 	s := httptest.NewServer(p.Handler(token))
 	t.Cleanup(func() { p.Close(); s.Close() }) // in this order: Close ends what is being sent
 	return s

@@ -1,18 +1,23 @@
 package page
 
 import (
-	"crypto/rand"
+	"cmp"
+	"crypto/sha256"
 	"crypto/subtle"
+	"fmt"
+	"net"
 	"net/http"
+	"net/netip"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/handler/export"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
-
-const cookie = "logbraid"
-
-// NewToken returns one that nobody can guess.
-func NewToken() string { return rand.Text() }
 
 // admit reports whether a request has the token, and leaves it in a cookie.
 func admit(w http.ResponseWriter, r *http.Request, token string) bool {
+	cookie := fmt.Sprintf("logbraid-%.4x", sha256.Sum256([]byte(token))) // pages on several ports of a host share their cookies
 	same := func(given string) bool { return subtle.ConstantTimeCompare([]byte(given), []byte(token)) == 1 }
 	if c, err := r.Cookie(cookie); err == nil && same(c.Value) {
 		return true
@@ -22,4 +27,57 @@ func admit(w http.ResponseWriter, r *http.Request, token string) bool {
 	}
 	http.SetCookie(w, &http.Cookie{Name: cookie, Value: token, HttpOnly: true, SameSite: http.SameSiteStrictMode})
 	return true
+}
+
+const accessVersion = 1
+
+// access is what a log directory keeps of its page, readable by its owner alone.
+type access struct {
+	Version int    `json:"version"`
+	Token   string `json:"token"`
+	Address string `json:"address"` // that was listened on last
+}
+
+func loadAccess(dir string) (a access, err error) {
+	err = export.Load(layout.State(dir, layout.Page), accessVersion, &a)
+	return a, err
+}
+
+// needed returns the token, unless only this machine can reach the address.
+func (a access) needed() string {
+	if at, err := netip.ParseAddrPort(a.Address); err == nil && at.Addr().IsLoopback() {
+		return ""
+	}
+	return a.Token
+}
+
+// url is the address to open. host, with or without a port, replaces the one that is listened on.
+func (a access) url(host string) string {
+	name, port, _ := net.SplitHostPort(a.Address)
+	if net.ParseIP(name).IsUnspecified() {
+		name = "127.0.0.1"
+	}
+	if _, _, err := net.SplitHostPort(host); err != nil {
+		host = net.JoinHostPort(cmp.Or(strings.Trim(host, "[]"), name), port)
+	}
+	if a.needed() == "" {
+		return "http://" + host + "/"
+	}
+	return "http://" + host + "/?token=" + a.Token
+}
+
+// URL returns the address at which a log directory's collector has last served its page, with the token if it needs one.
+// host replaces the host, or host and port, unless it is empty.
+func URL(dir, host string) (string, error) {
+	if strings.ContainsAny(host, "/?#@ ") {
+		return "", problem.Problem{Setting: "--host", Value: host, Reason: "is not HOST or HOST:PORT", Example: "logs.example.com:9464"}
+	}
+	a, err := loadAccess(dir)
+	switch {
+	case err != nil:
+		return "", fmt.Errorf("read the page's address: %w", err)
+	case a.Address == "":
+		return "", fmt.Errorf(`no collector has served a page for %s: start it with --http 9464, or use "collector serve"`, dir)
+	}
+	return a.url(host), nil
 }

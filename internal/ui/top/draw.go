@@ -42,7 +42,13 @@ func (s *topScreen) overview() (lines []string, keys string) {
 	if !v.OK {
 		color = red
 	}
-	add("%s●%s %s%s", color, plain, bold, text.Printable(v.Verdict))
+	wrap := func(mark, style, sentence string) { // a reason must not end at the window's edge
+		for line := range strings.SplitSeq(ansi.Wrap(text.Printable(sentence), max(40, s.width-2), ""), "\n") {
+			add("%s %s%s", mark, style, line)
+			mark = " "
+		}
+	}
+	wrap(color+"●"+plain, bold, v.Verdict)
 	if !v.Started.IsZero() {
 		add("  %s written · %s dropped · %s lost · running for %s", text.Count(v.Written), text.Count(v.Dropped), text.Count(v.Lost), v.Now.Sub(v.Started).Round(time.Second))
 	}
@@ -50,7 +56,7 @@ func (s *topScreen) overview() (lines []string, keys string) {
 		add("  %v from call to file (99 %%: %v)", v.Half, v.Most)
 	}
 	if v.Missed != "" {
-		add("  %s%s", yellow, text.Printable(v.Missed))
+		wrap(" ", yellow, v.Missed)
 	}
 	add("")
 	if s.height >= 18 { // in a low window the workers come first
@@ -66,17 +72,19 @@ func (s *topScreen) overview() (lines []string, keys string) {
 	workers, chosen := s.workers()
 	rows := min(len(workers), room-min(len(v.Groups), room/2))
 	first := max(0, min(chosen-rows/2, len(workers)-rows))
-	const row = "%s%-26.26s %10s %8s %8s %8s  %s"
+	const row = "%s%-24.24s %10s %7s %8s %6s  %s"
 	add(row, quiet, fmt.Sprintf("workers: %d", len(workers)), "records/s", "errors", "dropped", "lost", "seen")
 	for i, w := range workers[first : first+rows] {
 		mark := ""
 		if first+i == chosen {
 			mark = reverse
 		}
-		add(row, mark, text.Printable(fullName(w)), rate(w.Rate), text.Count(w.Errors), text.Count(w.Dropped), text.Count(w.Lost), since(w.Seen, v.Now))
+		add(row, mark, text.Printable(fullName(w)), rate(w.Rate), text.Count(w.Errors), text.Count(w.Dropped), text.Count(w.Lost), since(w.Seen, v.Now)+" "+red+w.Failure)
 	}
 	add("")
-	add("%swhat went wrong: %d, the newest first", quiet, v.AllGroups)
+	if len(s.dirs) > 0 && !v.Now.IsZero() {
+		add(`%swhat went wrong: %d in the last %.0f minutes; "collector errors" reads all`, quiet, v.AllGroups, v.Now.Sub(v.Since).Minutes())
+	}
 	for _, g := range v.Groups {
 		color := red
 		if g.Level == record.Warn {
@@ -87,7 +95,7 @@ func (s *topScreen) overview() (lines []string, keys string) {
 	if s.typing || s.filter != "" {
 		return lines, "/" + s.filter
 	}
-	return lines, "r e n: sort by records, errors, name   /: find   enter: its log   q: end"
+	return lines, "f r e n: sort by failure, rate, errors, name   /: find   enter: log   q: quit"
 }
 
 func rate(perSecond float64) string {
@@ -119,6 +127,8 @@ func bars(chart []overview.Levels, level int) string {
 func since(t, now time.Time) string {
 	d := now.Sub(t)
 	switch {
+	case t.IsZero():
+		return "-"
 	case d < 3*time.Second:
 		return "now"
 	case d < time.Minute:

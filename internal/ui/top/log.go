@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/overview"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -22,7 +23,7 @@ const (
 
 // A workerLog shows a worker's log until close: its end as it grows, or what stands around one of its errors.
 type workerLog struct {
-	dir    string
+	dirs   []string
 	worker record.Filter
 	redraw func()
 	close  context.CancelFunc // ends what is being read
@@ -34,8 +35,8 @@ type workerLog struct {
 	state string     // for the title
 }
 
-func openWorkerLog(dir string, w overview.Worker, redraw func()) *workerLog {
-	l := &workerLog{dir: dir, worker: record.Filter{Apps: []string{w.App}, Workers: []string{w.Name}}, redraw: redraw, close: func() {}}
+func openWorkerLog(dirs []string, w overview.Worker, redraw func()) *workerLog {
+	l := &workerLog{dirs: dirs, worker: record.Filter{Apps: []string{w.App}, Workers: []string{w.Name}}, redraw: redraw, close: func() {}}
 	l.key("end", 0)
 	return l
 }
@@ -50,7 +51,7 @@ func (l *workerLog) key(key string, page int) {
 		l.readLocked("live", l.follow)
 	case "e", "n":
 		from := l.at
-		l.readLocked("searching ...", func(ctx context.Context, path string) error { return l.jump(ctx, path, from, key == "n", page) })
+		l.readLocked("searching ...", func(ctx context.Context, log *reader.Log) error { return l.jump(ctx, log, from, key == "n", page) })
 	default:
 		up := map[string]int{"up": 1, "k": 1, "down": -1, "j": -1, "pgup": page, "pgdown": -page, "space": -page}[key]
 		if l.below = max(0, min(l.below+up, len(l.text)-page)); l.below > 0 && l.state == "live" {
@@ -61,15 +62,15 @@ func (l *workerLog) key(key string, page int) {
 }
 
 // readLocked ends what is being read, and calls read in the background.
-func (l *workerLog) readLocked(state string, read func(ctx context.Context, path string) error) {
+func (l *workerLog) readLocked(state string, read func(ctx context.Context, log *reader.Log) error) {
 	l.close()
 	ctx, cancel := context.WithCancel(context.Background())
 	l.close, l.state = cancel, state
 	go func() {
 		defer l.redraw()
-		path, err := reader.Find(l.dir)
+		log, err := reader.Open(l.dirs...)
 		if err == nil {
-			err = read(ctx, path)
+			err = read(ctx, log)
 		}
 		if err != nil {
 			_ = l.change(ctx, func() { l.state = text.Printable(err.Error()) })
@@ -87,8 +88,8 @@ func (l *workerLog) change(ctx context.Context, do func()) error {
 	return ctx.Err()
 }
 
-func (l *workerLog) follow(ctx context.Context, path string) error {
-	return reader.Follow(ctx, path, reader.Query{Filter: l.worker, Last: maxLogLines, Light: true}, func(f reader.Found) error {
+func (l *workerLog) follow(ctx context.Context, log *reader.Log) error {
+	return log.Follow(ctx, reader.Request{Filter: filter.Filter{Filter: l.worker}, Last: maxLogLines, Light: true}, func(f reader.Found) error {
 		return l.change(ctx, func() {
 			l.text = append(l.text, screenLines(f)...)
 			l.text = l.text[max(0, len(l.text)-maxLogLines):]
@@ -97,14 +98,14 @@ func (l *workerLog) follow(ctx context.Context, path string) error {
 }
 
 // jump searches the files for the error before another one, or for the next, and shows it in the middle of the screen.
-func (l *workerLog) jump(ctx context.Context, path string, from reader.Ref, next bool, page int) error {
-	q, none := reader.Query{Filter: l.worker, Until: from.Time, Last: 1}, "no earlier error"
+func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, next bool, page int) error {
+	q, none := reader.Request{Filter: filter.Filter{Filter: l.worker, Until: from.Time}, Last: 1}, "no earlier error"
 	if next {
-		q, none = reader.Query{Filter: l.worker, Since: from.Time.Add(1)}, "no later error"
+		q, none = reader.Request{Filter: filter.Filter{Filter: l.worker, Since: from.Time.Add(1)}}, "no later error"
 	}
-	q.Level = record.Error
+	q.Filter.Level = record.Error
 	var at reader.Ref
-	err := reader.Read(ctx, path, q, func(f reader.Found) error {
+	err := log.Read(ctx, q, func(f reader.Found) error {
 		r, err := record.Parse(f.Line)
 		if err != nil {
 			return nil
@@ -112,12 +113,12 @@ func (l *workerLog) jump(ctx context.Context, path string, from reader.Ref, next
 		at = reader.Ref{Time: r.Time, Run: r.Run, Seq: r.Seq}
 		return io.EOF
 	})
-	if err != io.EOF {
+	if !errors.Is(err, io.EOF) {
 		return cmp.Or(err, errors.New(none))
 	}
 	var text []string
 	marked := 0
-	err = reader.Around(ctx, path, at, aroundError, func(f reader.Found) error {
+	err = overview.Context(ctx, log, at, aroundError, func(f reader.Found) error {
 		lines := screenLines(f)
 		if f.Match {
 			marked, lines[0] = len(text), red+"> "+plain+lines[0]
@@ -129,7 +130,7 @@ func (l *workerLog) jump(ctx context.Context, path string, from reader.Ref, next
 		return err
 	}
 	return l.change(ctx, func() {
-		l.text, l.below, l.at, l.state = text, max(0, len(text)-max(page, marked+page/2)), at, "around an error"
+		l.text, l.below, l.at, l.state = text, max(0, len(text)-max(page, marked+page/2)), at, "context of an error"
 	})
 }
 
@@ -147,5 +148,5 @@ func (l *workerLog) lines(page int) (lines []string, keys string) {
 	defer l.mu.Unlock()
 	title := bold + text.Printable(l.worker.Apps[0]+"/"+l.worker.Workers[0]) + plain + "  " + quiet + l.state
 	end := len(l.text) - l.below
-	return slices.Concat([]string{title}, l.text[max(0, end-page):end]), "e: error before   n: next error   up, down   f: live   escape: back   q: end"
+	return slices.Concat([]string{title}, l.text[max(0, end-page):end]), "e: previous error   n: next error   up, down   f: live   escape: back   q: quit"
 }

@@ -2,9 +2,9 @@
 package top
 
 import (
-	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -12,28 +12,40 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/query/overview"
+	"github.com/logbraid/logbraid/internal/store/reader"
 )
 
-const askTimeout = 5 * time.Second
-
-// Run takes over the terminal until the user quits or ctx ends.
-func Run(ctx context.Context, dir string) error {
+// Run takes over the terminal until the user quits or ctx ends. It shows the collectors of dirs, of which one must be running;
+// with one directory or none, those that client reaches.
+func Run(ctx context.Context, client *control.Client, dirs []string) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	ask := func() (status.Report, error) {
-		ctx, cancel := context.WithTimeout(ctx, askTimeout)
+		ctx, cancel := context.WithTimeout(ctx, overview.AskTimeout)
 		defer cancel()
-		return status.Target{Dir: dir}.Stats(ctx)
+		return client.Stats(ctx)
 	}
-	if _, err := ask(); err != nil {
-		return err
-	}
-	watch := overview.Start(dir, time.Now().Add(-overview.Slots*overview.Slot), func() (status.Report, bool) {
+	report := func() (status.Report, bool) {
 		r, err := ask()
 		return r, err == nil
-	})
+	}
+	if len(dirs) > 1 {
+		if _, err := reader.Open(dirs...); err != nil {
+			return err
+		}
+		report = overview.Reporter(ctx, dirs)
+	}
+	if _, running := report(); !running {
+		if _, err := ask(); err != nil {
+			return fmt.Errorf(`%w; "collector serve" shows a finished log`, err)
+		}
+	}
+	watch := overview.Config{Dirs: dirs, Since: time.Now().Add(-overview.Window), Report: report}.Start()
 	defer watch.Close()
-	s := &topScreen{watch: watch, dir: dir, order: "n", now: overview.View{OK: true, Verdict: "Reading the log ..."}}
+	s := &topScreen{watch: watch, dirs: dirs, now: overview.View{OK: true, Verdict: "Reading the log ..."}}
 	program := tea.NewProgram(s, tea.WithContext(ctx))
 	s.redraw = func() { program.Send(struct{}{}) }
 	_, err := program.Run()
@@ -43,10 +55,13 @@ func Run(ctx context.Context, dir string) error {
 	return err
 }
 
+// orders are those of the workers, by their keys.
+var orders = map[string]string{"f": "failure", "r": "rate", "e": "errors", "n": "name"}
+
 // topScreen is what top shows: the overview, or the log of one worker.
 type topScreen struct {
 	watch         *overview.Watch
-	dir           string
+	dirs          []string
 	redraw        func() // any goroutine may call it
 	now           overview.View
 	width, height int
@@ -107,7 +122,7 @@ func (s *topScreen) key(key, text string) tea.Cmd {
 		default:
 			s.filter += text
 		}
-	case key == "r", key == "e", key == "n":
+	case orders[key] != "":
 		s.order = key
 	case key == "/", key == "esc":
 		s.typing, s.filter = key == "/", ""
@@ -116,8 +131,8 @@ func (s *topScreen) key(key, text string) tea.Cmd {
 	case key == "down", key == "j":
 		s.move(1)
 	case key == "enter":
-		if workers, chosen := s.workers(); len(workers) > 0 {
-			s.log = openWorkerLog(s.dir, workers[chosen], s.redraw)
+		if workers, chosen := s.workers(); len(workers) > 0 && len(s.dirs) > 0 {
+			s.log = openWorkerLog(s.dirs, workers[chosen], s.redraw)
 		}
 	}
 	return nil
@@ -141,14 +156,6 @@ func (s *topScreen) workers() (list []overview.Worker, chosen int) {
 			list = append(list, w)
 		}
 	}
-	slices.SortStableFunc(list, func(a, b overview.Worker) int {
-		switch s.order {
-		case "r":
-			return cmp.Compare(b.Rate, a.Rate)
-		case "e":
-			return cmp.Compare(b.Errors, a.Errors)
-		}
-		return 0
-	})
+	list = overview.SortWorkers(list, orders[s.order])
 	return list, max(0, slices.IndexFunc(list, func(w overview.Worker) bool { return fullName(w) == s.chosen }))
 }

@@ -48,8 +48,9 @@ func TestTopKeys(t *testing.T) {
 			Totals: losses, Runs: []collector.RunStats{{App: "etl", Worker: "w2", Totals: losses}}}), true
 	})
 	defer watch.Close()
-	s := &topScreen{dir: dir, width: 80, height: 24, redraw: func() {}}
+	s := &topScreen{dirs: []string{dir}, width: 80, height: 24, redraw: func() {}}
 	for _, step := range [][2]string{
+		{"f", `(?s)etl/w2.*etl/w1`},
 		{"n", `(?s)3 records lost.*etl/w1.*etl/w2 +\S+ +2 +7 +3 `},
 		{"e", `(?s)etl/w2.*etl/w1`},
 		{"enter", `\[w2\] row 1999`},
@@ -58,7 +59,7 @@ func TestTopKeys(t *testing.T) {
 		{"e", `> .*first fault`},
 		{"e", `no earlier error`},
 		{"n", `> .*second fault`},
-		{"esc", `what went wrong: 3`},
+		{"esc", `what went wrong: 3 in the last \d+ minutes`},
 	} {
 		s.key(step[0], "")
 		harness.Until(t, "the screen to match "+step[1], func() bool {

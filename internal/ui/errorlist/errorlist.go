@@ -1,0 +1,171 @@
+// Package errorlist prints the error groups of a log, as "collector errors" does.
+package errorlist
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/query/overview"
+	"github.com/logbraid/logbraid/internal/store/reader"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const (
+	contextRecords = 5
+	verifyTime     = 3 * time.Second // for the proof behind "nothing went wrong"
+)
+
+// Options say which groups are shown, and how.
+type Options struct {
+	Dirs    []string
+	Request reader.Request
+	ID      string // show this group's newest record with its context
+
+	New, Most, Follow, JSON bool
+
+	Out   io.Writer
+	Show  func(reader.Found) error // prints a record, or a note on what was not read
+	Flush func() error
+}
+
+type lister struct {
+	Options
+	log     *reader.Log
+	groups  *overview.Groups
+	before  *overview.Groups // of the job before; empty without New
+	partial bool             // records may have escaped the reading
+	listed  bool
+}
+
+// Run reads the log and prints.
+func Run(ctx context.Context, o Options) (err error) {
+	level := cmp.Or(o.Request.Filter.Level, record.Warn)
+	o.Request.Filter.Level = level
+	l := &lister{Options: o, groups: overview.NewGroups(level), before: overview.NewGroups(level)}
+	if l.log, err = reader.Open(o.Dirs...); err != nil {
+		return err
+	}
+	for _, caveat := range l.log.Caveats() {
+		err = cmp.Or(err, l.count(reader.Found{Missed: caveat}))
+	}
+	if err == nil && o.New {
+		err = l.readJobBefore(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if o.Follow {
+		return l.log.Follow(ctx, l.Request, l.count, func() error { return cmp.Or(l.listOnce(ctx), o.Flush()) })
+	}
+	if err := l.log.Read(ctx, l.Request, l.count); err != nil {
+		return err
+	}
+	if o.ID != "" {
+		return l.showGroup(ctx)
+	}
+	return l.listOnce(ctx)
+}
+
+// readJobBefore reads all of that job, whatever the filters: an error is not new because another worker had it last time.
+func (l *lister) readJobBefore(ctx context.Context) error {
+	l.Request.Job = cmp.Or(l.Request.Job, "last")
+	job, err := l.log.JobBefore(ctx, l.Request.Job)
+	if errors.Is(err, reader.ErrNoJob) {
+		return l.Show(reader.Found{Missed: "the log holds no earlier job, so every group counts as new"})
+	} else if err != nil {
+		return err
+	}
+	req := reader.Request{Job: job}
+	req.Filter.Level = l.Request.Filter.Level
+	err = l.log.Read(ctx, req, func(f reader.Found) error {
+		if f.Missed != "" {
+			return l.Show(reader.Found{Missed: "in the job before: " + f.Missed})
+		}
+		l.before.Add(f.Line)
+		return nil
+	})
+	if _, forgotten := l.before.List(); err == nil && forgotten > 0 {
+		return l.Show(reader.Found{Missed: fmt.Sprintf("the job before has too many groups; %d of them may be shown as new", forgotten)})
+	}
+	return err
+}
+
+func (l *lister) count(f reader.Found) error {
+	if f.Missed != "" {
+		l.partial = true
+		return l.Show(f)
+	}
+	g := l.groups.Add(f.Line)
+	if !l.listed || g == nil || g.Told {
+		return nil
+	}
+	switch g.Told = true; {
+	case l.before.Has(g):
+		return nil
+	case l.JSON:
+		return cli.WriteJSON(l.Out, []*overview.Group{g})
+	}
+	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n", overview.Clock(g.Last, time.Now()), g.Who(), g.ID, g.What())
+	return err
+}
+
+func (l *lister) listOnce(ctx context.Context) error {
+	if l.listed {
+		return nil
+	}
+	l.listed = true
+	list, forgotten := l.groups.List()
+	for _, g := range l.groups.All() {
+		g.Told = true
+	}
+	all := len(list)
+	list = slices.DeleteFunc(list, func(g overview.Group) bool { return l.before.Has(&g) })
+	if l.Most {
+		slices.SortStableFunc(list, func(a, b overview.Group) int { return cmp.Compare(b.Count, a.Count) })
+	}
+	if len(list) == 0 {
+		ctx, cancel := context.WithTimeout(ctx, verifyTime)
+		defer cancel()
+		if v := overview.Verdict(ctx, l.Dirs); !v.Complete() { // I11
+			if err := l.count(reader.Found{Missed: "verdict: " + v.String()}); err != nil {
+				return err
+			}
+		}
+	}
+	empty := "nothing went wrong"
+	switch {
+	case l.JSON:
+		return cli.WriteJSON(l.Out, list)
+	case len(list) > 0:
+		return overview.WriteGroups(l.Out, list, forgotten, time.Now())
+	case l.partial || forgotten > 0:
+		empty = "none among the records read, which may not be all"
+	case all > 0:
+		empty = "nothing new: the job before had each group of this one"
+	}
+	_, err := fmt.Fprintln(l.Out, empty)
+	return err
+}
+
+func (l *lister) showGroup(ctx context.Context) error {
+	all := l.groups.All()
+	i := slices.IndexFunc(all, func(g *overview.Group) bool { return g.ID == l.ID })
+	if i < 0 {
+		return fmt.Errorf(`no group %s among these records; "collector errors" lists them`, text.Printable(l.ID))
+	}
+	g := all[i]
+	if !l.JSON {
+		_ = overview.WriteGroups(l.Out, []overview.Group{*g}, 0, time.Now()) // Flush has the error
+		fmt.Fprintf(l.Out, "\napp: %s\nworkers: %s\nnewest runs: %s\n\n",
+			text.Printable(g.App), text.Printable(strings.Join(g.Workers, " ")), text.Printable(strings.Join(g.Runs, " ")))
+	}
+	return overview.Context(ctx, l.log, g.Ref(), contextRecords, l.Show)
+}
