@@ -1,0 +1,92 @@
+//go:build unix
+
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/query/overview"
+	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/tests/harness"
+)
+
+// jobWithErrors runs a job that logs one info record and some errors. options are those of its JSON file.
+func jobWithErrors(t *testing.T, dir, options string, errs ...string) {
+	t.Helper()
+	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, App: "etl", Handlers: []string{"json://" + dir + "/app.jsonl" + options}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := m.Publisher("w1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Logger("trades").Info("begin")
+	for _, msg := range errs {
+		p.Logger("orders").Error(msg)
+	}
+	if err := m.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestErrorsOverJobsAndDirectories(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	jobWithErrors(t, dir+"/logs", "", "timeout after 5 ms", "only once")
+	jobWithErrors(t, dir+"/logs", "", "timeout after 2 s")
+	jobWithErrors(t, dir+"/logs", "", "timeout after 7 ms", "disk full")
+	jobWithErrors(t, dir+"/other", "", "disk full")
+	jobWithErrors(t, dir+"/clean", "")
+	jobWithErrors(t, dir+"/filtered", "?logger=trades", "hidden")
+	jobWithErrors(t, dir+"/emptied", "", "hidden")
+	if err := os.Truncate(dir+"/emptied/app.jsonl", 0); err != nil {
+		t.Fatal(err)
+	}
+	for args, want := range map[string]string{ // stdout, then stderr
+		"--new":                            `^COUNT.*\n1 .*Z .*disk full\n$`,
+		"--new --job previous":             `^nothing new`,
+		"--new --dir other":                `disk full\n.*no earlier job`,
+		"--most --dir logs --dir other":    `^COUNT.*\n3 .*timeout after #\n2 .*disk full\n1 .*only once\n$`,
+		"--dir clean":                      `^nothing went wrong\n$`,
+		"--dir filtered":                   `^none among the records read.*\n.*logger=trades`,
+		"--dir clean --dir emptied --json": `(?s)^\[\]\n.*incomplete`,
+	} {
+		code, stdout, stderr := runProgram(t, dir, []string{"TZ=Asia/Tokyo"}, strings.Fields("errors "+args)...)
+		if code != 0 || !regexp.MustCompile(want).MatchString(stdout+stderr) {
+			t.Errorf("errors %s: exit code %d, want %s in\n%s%s", args, code, want, stdout, stderr)
+		}
+	}
+	page, err := os.ReadFile("../../docs/how-to/look-at-the-log.md")
+	listed := regexp.MustCompile(`(?m)^collector (errors(?: --[^#\n]*)?) *(?:#|$)`).FindAllSubmatch(page, -1)
+	if len(listed) < 3 {
+		t.Fatalf("the page lists %d commands: %v", len(listed), err)
+	}
+	for _, m := range listed {
+		if _, stdout, stderr := runProgram(t, dir, nil, strings.Fields(string(m[1]))...); !strings.Contains(stdout, "disk full") {
+			t.Errorf("%s:\n%s%s", m[1], stdout, stderr)
+		}
+	}
+}
+
+func TestErrorsShowsLastRecordsOfKilledWorker(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	m := harness.StartMaster(t, harness.MasterSpec{Dir: dir + "/logs"})
+	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true}, m.WorkerEnv("w1"))
+	w.Log(30)
+	w.Kill()
+	var groups []overview.Group
+	harness.Until(t, "the death", func() bool {
+		_, stdout, _ := runProgram(t, dir, nil, "errors", "--json", "--grep", "worker died")
+		return json.Unmarshal([]byte(stdout), &groups) == nil && len(groups) == 1
+	})
+	_, stdout, stderr := runProgram(t, dir, nil, "errors", groups[0].ID, "--json")
+	if !regexp.MustCompile(`^(.*\n){9}.*"seq":30}\n.*worker died.*\n$`).MatchString(stdout) {
+		t.Error(stdout, stderr)
+	}
+}
