@@ -47,28 +47,31 @@ func TestPictures(t *testing.T) {
 		go trials(work, slog.New(p.SlogHandler()), i)
 	}
 	<-time.After(*busy)
-	for _, picture := range []struct {
-		name          string
-		width, height int64
-		dark          bool
-	}{{"page-light", 1280, 1000, false}, {"page-dark", 1280, 1000, true}, {"page-narrow", 420, 900, false}} {
-		scheme := "light"
-		if picture.dark {
-			scheme = "dark"
-		}
-		media := emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}}
-		b.do(chromedp.EmulateViewport(picture.width, picture.height), chromedp.Navigate(m.PageURL()))
+	b.do(chromedp.Navigate(m.PageURL() + "#func=count&by=logger&every=10s"))
+	b.until(`document.querySelectorAll("#live .line").length > 50 && document.querySelectorAll(".group").length >= 4 && document.querySelector("#result path")`)
+	b.pictures(*write, "page")
+}
+
+// pictures writes the page narrow, dark and light, unless dir is empty.
+func (b tab) pictures(dir, name string) {
+	if dir == "" {
+		return
+	}
+	for _, p := range []struct {
+		name, scheme string
+		width        int64
+	}{{"narrow", "light", 420}, {"dark", "dark", 1280}, {"light", "light", 1280}} {
+		media := emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: p.scheme}}}
 		if _, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, media); err != nil {
-			t.Fatal(err)
+			b.t.Fatal(err)
 		}
-		b.until(`document.querySelectorAll("#live .line").length > 50 && document.querySelectorAll(".group").length >= 4`)
-		b.do(chromedp.Sleep(2 * time.Second)) // for a rate
-		png, err := chromedp.Run(b.ctx, chromedp.CaptureScreenshot())
+		b.do(chromedp.EmulateViewport(p.width, 1200), chromedp.Reload(), chromedp.Sleep(3*time.Second)) // for a rate
+		png, err := chromedp.Run(b.ctx, chromedp.FullScreenshot(100))
+		if err == nil {
+			err = os.WriteFile(filepath.Join(dir, name+"-"+p.name+".png"), png, 0o644)
+		}
 		if err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(*write, picture.name+".png"), png, 0o644); err != nil {
-			t.Fatal(err)
+			b.t.Fatal(err)
 		}
 	}
 }
