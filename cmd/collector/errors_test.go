@@ -48,16 +48,16 @@ func TestErrorsOverJobsAndDirectories(t *testing.T) {
 		t.Fatal(err)
 	}
 	for args, want := range map[string]string{ // stdout, then stderr
-		"--new":                            `^COUNT.*\n1 .*Z .*disk full\n$`,
+		"--new":                            `^COUNT.*\n1 .*Z .*disk full$`,
 		"--new --job previous":             `^nothing new`,
 		"--new --dir other":                `disk full\n.*no earlier job`,
-		"--most --dir logs --dir other":    `^COUNT.*\n3 .*timeout after #\n2 .*disk full\n1 .*only once\n$`,
-		"--dir clean":                      `^nothing went wrong\n$`,
+		"--most --dir logs --dir other":    `^COUNT.*\n3 .*timeout after #\n2 .*disk full\n1 .*only once$`,
+		"--dir clean":                      `^nothing went wrong$`,
 		"--dir filtered":                   `^none among the records read.*\n.*logger=trades`,
 		"--dir clean --dir emptied --json": `(?s)^\[\]\n.*incomplete`,
 	} {
 		code, stdout, stderr := runProgram(t, dir, []string{"TZ=Asia/Tokyo"}, strings.Fields("errors "+args)...)
-		if code != 0 || !regexp.MustCompile(want).MatchString(stdout+stderr) {
+		if code != 0 || !regexp.MustCompile(want).MatchString(strings.TrimSpace(stdout+"\n"+stderr)) {
 			t.Errorf("errors %s: exit code %d, want %s in\n%s%s", args, code, want, stdout, stderr)
 		}
 	}
@@ -86,7 +86,7 @@ func TestErrorsShowsLastRecordsOfKilledWorker(t *testing.T) {
 		return json.Unmarshal([]byte(stdout), &groups) == nil && len(groups) == 1
 	})
 	_, stdout, stderr := runProgram(t, dir, nil, "errors", groups[0].ID, "--json")
-	if !regexp.MustCompile(`^(.*\n){9}.*"seq":30}\n.*worker died.*\n$`).MatchString(stdout) {
+	if !regexp.MustCompile(`^(.*\n){9}.*"seq":30}\n.*worker died.*$`).MatchString(stdout) {
 		t.Error(stdout, stderr)
 	}
 }

@@ -36,7 +36,7 @@ func TestServe(t *testing.T) {
 	}
 	before := listing()
 	p := startProgram(t, dir, nil, "serve", "--dir", "logs", "--dir", "other", "--http", "0")
-	harness.Until(t, "the address", func() bool { return strings.HasSuffix(p.Stdout(), "/\n") })
+	harness.Until(t, "the address", func() bool { return strings.HasSuffix(p.Stdout(), "/") })
 	response, err := http.Get(strings.TrimSpace(p.Stdout()) + "view")
 	if err != nil {
 		t.Fatal(err)
@@ -61,7 +61,7 @@ func TestServe(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer m.Close(t.Context())
-	if _, stdout, stderr := runProgram(t, dir, nil, "page"); stdout != m.PageURL()+"\n" {
+	if _, stdout, stderr := runProgram(t, dir, nil, "page"); stdout != m.PageURL() {
 		t.Errorf("collector page: %s%s, want %s", stdout, stderr, m.PageURL())
 	}
 	if err := os.Truncate(dir+"/other/app.jsonl", 0); err != nil {

@@ -19,7 +19,6 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/query/overview"
 	"github.com/logbraid/logbraid/internal/store/layout"
-	"github.com/logbraid/logbraid/tests/harness"
 )
 
 var noon = time.Date(2020, 11, 21, 12, 0, 0, 0, time.UTC)
@@ -59,6 +58,15 @@ func answer[T any](t *testing.T, url string) (v T) {
 	return v
 }
 
+func until(t *testing.T, what string, done func() bool) {
+	t.Helper()
+	for end := time.Now().Add(time.Minute); !done(); <-time.After(50 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatal("waited in vain for ", what)
+		}
+	}
+}
+
 func TestSearchAndQuery(t *testing.T) {
 	address := history(t)
 	f := answer[found](t, address+"search?before=600")
@@ -91,7 +99,7 @@ func TestSearchAndQuery(t *testing.T) {
 func TestFailedWorkerIsFirstAmongMany(t *testing.T) {
 	t.Parallel()
 	address := history(t)
-	harness.Until(t, "all workers", func() bool { return answer[overview.View](t, address+"view").AllWorkers == 700 })
+	until(t, "all workers", func() bool { return answer[overview.View](t, address+"view").AllWorkers == 700 })
 	for order, want := range map[string]string{"": "w600failed", "name": "w0", "seen": "w699", "-name": "w699"} {
 		if w := answer[overview.View](t, address+"view?sort="+order).Workers; len(w) != maxWorkers || w[0].Name+w[0].Failure != want {
 			t.Errorf("%q: %d workers, from %+v", order, len(w), w[0])
@@ -110,7 +118,7 @@ func TestStreamsAreCapped(t *testing.T) {
 		t.Errorf("%s, then %s: %s", last.Status, refused.Status, text)
 	}
 	last.Body.Close()
-	harness.Until(t, "a free stream", func() bool { return get(t, s.URL+"/view", nil).StatusCode == http.StatusOK })
+	until(t, "a free stream", func() bool { return get(t, s.URL+"/view", nil).StatusCode == http.StatusOK })
 }
 
 func TestTokenSurvivesRestarts(t *testing.T) {
