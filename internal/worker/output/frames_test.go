@@ -1,0 +1,42 @@
+package output
+
+import (
+	"encoding/binary"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+)
+
+type separated struct {
+	text    string
+	records []string
+}
+
+func (s *separated) Feed(text []byte)  { s.text += string(text) }
+func (s *separated) Record(raw []byte) { s.records = append(s.records, string(raw)) }
+
+func frame(flags byte, payload string) string {
+	return string(binary.BigEndian.AppendUint16(append([]byte(frameMark), flags), uint16(len(payload)))) + payload
+}
+
+func TestFramesHoweverTheStreamIsCut(t *testing.T) {
+	stream := "a\x00\xffb" + strings.Repeat(frame(frameFirst, "interrupted"), 2*maxNested) +
+		frame(frameFirst, "ou") + "c\n" + frame(frameFirst, "in") + frame(frameLast, "ner") + frame(0, "t") +
+		frame(frameFirst|frameLast, "short") + "\x00" + frame(frameLast, "er") + frame(frameFirst, "killed") + "d\x00\xff"
+	for seed := range uint64(300) {
+		chance := rand.New(rand.NewPCG(seed, 0))
+		var f frames
+		var got separated
+		for rest := []byte(stream); len(rest) > 0; {
+			n := min(len(rest), 1+chance.IntN(1+int(seed)))
+			f.feed(rest[:n:n], &got)
+			clear(rest[:n]) // as the next read would
+			rest = rest[n:]
+		}
+		f.end(&got)
+		if got.text != "a\x00\xffbc\n\x00d\x00\xff" || !slices.Equal(got.records, []string{"inner", "short", "outer"}) || len(f.begun) > maxNested {
+			t.Fatalf("seed %d: %q, %d begun", seed, got, len(f.begun))
+		}
+	}
+}
