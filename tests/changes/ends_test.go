@@ -25,12 +25,13 @@ func TestEndTellsOfEarlierStarts(t *testing.T) {
 
 	const whole = "every accepted record is in the log"
 	code, said := master(t, dir, "--close-timeout", "3s", "--", "echo", "hello")
-	if code != 1 || !strings.Contains(said, "3 records of those accepted are not in the log yet") || strings.Contains(said, whole) {
+	if code != 3 || !strings.Contains(said, "3 records of those accepted are not in the log yet") || strings.Contains(said, whole) {
 		t.Errorf("exit code %d:\n%s", code, said)
 	}
 	old.Kill()
 	code, said = master(t, dir, "--", "echo", "hello again")
-	if code != 0 || !strings.Contains(said, whole) {
+	// Nobody knows what its command printed after the kill.
+	if code != 0 || !strings.Contains(said, "this start is complete; the directory as a whole is unknown: 1 relay killed") {
 		t.Errorf("the next start: exit code %d:\n%s", code, said)
 	}
 	log, err := os.ReadFile(filepath.Join(dir, "app.jsonl"))

@@ -26,6 +26,10 @@ func (s *session) report(closeErr error) *report {
 		r.Handlers = append(r.Handlers, handler{h, h.Name})
 	}
 	r.Verdict = stats.Collector.SinceStart.With(verdict.Finding{Cause: verdict.Unfinished, Count: uint64(stats.Collector.Active)})
+	if r.Verdict.Count(verdict.RelayKilled) <= endedEarlierRuns(stats) {
+		// A job that is started again after a crash does not fail for it. The directory's verdict keeps the finding.
+		r.Verdict = r.Verdict.Without(verdict.RelayKilled)
+	}
 	for _, m := range s.members {
 		logged := errors.Is(m.Err, relay.ErrKilled) && r.Verdict.Count(verdict.RelayKilled) > 0
 		if m.Err != nil && !logged {
@@ -41,6 +45,16 @@ func (s *session) report(closeErr error) *report {
 		r.Problems = append(r.Problems, err.Error())
 	}
 	return r
+}
+
+// endedEarlierRuns counts the runs of earlier starts whose last records this one has delivered.
+func endedEarlierRuns(stats embedded.Stats) (n uint64) {
+	for _, run := range stats.Collector.Runs {
+		if was, earlier := stats.Earlier[run.Run]; earlier && run.Ended && run.Logged > was.Logged {
+			n++
+		}
+	}
+	return n
 }
 
 // account fills the rows. A relay has said what it accepted. One that was killed could not, but its buffer did; and a

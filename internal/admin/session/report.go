@@ -94,7 +94,7 @@ func (r *report) finish(elapsed time.Duration) {
 		}
 	}
 	r.Undelivered = r.Total.Undelivered
-	r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Undelivered, Count: r.Undelivered, Detail: "buffered for the next start on this directory"})
+	r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Undelivered, Count: r.Undelivered})
 }
 
 // code is the exit code that the log deserves.
@@ -152,6 +152,8 @@ func (r *report) verdict() string {
 	switch {
 	case len(bad) > 0:
 		return "NOT ACCOUNTED FOR: " + strings.Join(bad, ", ") + "\n" + r.Verdict.String()
+	case r.Undelivered > 0:
+		return records(r.Undelivered) + " of those accepted are not in the log yet: the next start on this directory delivers them\n" + r.Verdict.String()
 	case !r.Verdict.Complete():
 		return r.Verdict.String()
 	case len(r.DirectoryVerdict.Findings) > 0:
