@@ -96,3 +96,35 @@ func crashMessage(text string) string {
 	}
 	return message
 }
+
+// addLastWords appends what the dead process could not say any more: that it had
+// dropped records, and why it died. The buffer is empty. Time and text come from
+// the files, so whoever says it says the same.
+func addLastWords(r *ring.Ring) (crash string, err error) {
+	info := r.Info()
+	fields, _ := encode.ParseFields(info.Fields) // the worker has checked them
+	if count, _, _ := r.Unreported(); count > 0 {
+		if err := r.Report(r.Modified(), func(line *encode.Line) { line.Attrs(fields) }); err != nil {
+			return "", fmt.Errorf("tell of drops: %w", err)
+		}
+	}
+	text, at, err := readCrash(CrashPath(r.Path()))
+	if err != nil || text == "" {
+		return "", err
+	}
+	line := encode.GetLine()
+	defer line.Free()
+	if strings.TrimSpace(text) == wire.OutputMissing {
+		// A relay writes this when it starts. It died before it could renew its lease once more.
+		died := r.Modified().Add(min(time.Since(r.Modified()), ring.CheckEvery))
+		line.Start(died, record.Fatal, wire.OwnLogger, wire.OutputMissing)
+		line.Int("relay_pid", int64(info.PID))
+	} else {
+		startCrash(line, text, at, info.PID)
+	}
+	line.Attrs(fields)
+	if _, err := r.Append(line.Finish(min(maxCrashRecord, r.Stats().Capacity/2)), 100); err != nil {
+		return "", fmt.Errorf("add crash output: %w", err)
+	}
+	return crashMessage(text), nil
+}

@@ -19,7 +19,6 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/problem"
 	"github.com/logbraid/logbraid/internal/admin/settings"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/format/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/ring"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -320,29 +319,4 @@ func (d *drainer) all(ctx context.Context, s *Sender) error {
 			d.cfg.Progress.Add(1)
 		}
 	}
-}
-
-// addLastWords appends what the dead process could not say any more: that it had
-// dropped records, and why it died. The buffer is empty. Time and text come from
-// the files, so whoever says it says the same.
-func addLastWords(r *ring.Ring) (crash string, err error) {
-	info := r.Info()
-	fields, _ := encode.ParseFields(info.Fields) // the worker has checked them
-	if count, _, _ := r.Unreported(); count > 0 {
-		if err := r.Report(r.Modified(), func(line *encode.Line) { line.Attrs(fields) }); err != nil {
-			return "", fmt.Errorf("tell of drops: %w", err)
-		}
-	}
-	text, at, err := readCrash(CrashPath(r.Path()))
-	if err != nil || text == "" {
-		return "", err
-	}
-	line := encode.GetLine()
-	defer line.Free()
-	startCrash(line, text, at, info.PID)
-	line.Attrs(fields)
-	if _, err := r.Append(line.Finish(min(maxCrashRecord, r.Stats().Capacity/2)), 100); err != nil {
-		return "", fmt.Errorf("add crash output: %w", err)
-	}
-	return crashMessage(text), nil
 }
