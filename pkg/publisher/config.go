@@ -96,12 +96,12 @@ type Config struct {
 	BufferDir string `envconfig:"LOGBRAID_BUFFER_DIR"`
 	// NoCrashOutput leaves the runtime's crash output alone.
 	NoCrashOutput bool
-	// Overflow is what a log call does when the buffer is full. "block" waits for room, as long as
+	// Overflow is what a log call does when the buffer is full. "block" waits for space, as long as
 	// records are acknowledged. "shed" never waits: trace and debug are dropped first, then info; warn
-	// and above keep the last part of the buffer. What is dropped is counted, and told in the log.
+	// and above keep the last part of the buffer. What is dropped is counted, and reported in the log.
 	// Empty: block.
 	Overflow string `envconfig:"LOGBRAID_OVERFLOW"`
-	// BlockTimeout is how long log calls wait for room without a single acknowledgement. After that
+	// BlockTimeout is how long log calls wait for space without a single acknowledgement. After that
 	// they shed, until half of the buffer is free. Zero: 5 s.
 	BlockTimeout time.Duration `envconfig:"LOGBRAID_BLOCK_TIMEOUT"`
 

@@ -14,7 +14,7 @@
 //
 // From here on the program logs as before. zap, zerolog and others write to [Publisher.Writer]. A
 // program without a logging library, or one that logs a million records a second, takes
-// [Publisher.Logger].
+// [Publisher.Logger]. [Info], [Exception] and their siblings log through the process's publisher.
 //
 // Without a server (no LOGBRAID_NATS_URL) the same program writes its records to standard error.
 // The master of package embedded has a server inside, and gives its workers the environment that
@@ -31,13 +31,19 @@
 // the buffer's records until they are acknowledged. A server that is away is no error, and loses
 // nothing that the buffer can hold. When the buffer is full, Config.Overflow says whether log calls
 // wait or the least severe records are dropped. What is dropped is counted, and the log itself says
-// so.
+// so. An [Unlimited] buffer grows on disk instead.
+//
+// Config.ReplaceAttr redacts values before they are buffered, for every front end.
 //
 // # When the process dies
 //
 // With a buffer directory (Config.BufferDir; the embedded master gives one) a record is safe once
 // its log call has returned: after kill -9, too, the master or the next worker delivers it, and a
-// panic anywhere in the program becomes a record with its stack.
+// panic anywhere in the program becomes a record with its stack. Windows has no buffer files.
+//
+// Without one, a process that is killed loses its unacknowledged records. What [Publisher.Close] or a
+// fatal record cannot deliver goes to standard error. In the publisher of [FromEnv] an error also waits
+// up to 20 ms for its acknowledgement, in case os.Exit follows; at most ten in a burst, then one a second.
 //
 // # Tests
 //
