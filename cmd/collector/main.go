@@ -46,6 +46,8 @@ Exit codes: 0 all is well, 1 failure, 2 usage or settings, 3 records are or may 
 		newQueryCommand(),
 		newFieldsCommand(),
 		newJobsCommand(),
+		newServeCommand(),
+		newPageCommand(),
 		newTopCommand(),
 		newLevelCommand(),
 		newErrorsCommand(),

@@ -41,6 +41,8 @@ func measures() []Measure {
 		{"search", "\"collector logs\" beside grep, zcat and tail, on 5 GB", search},
 		{"outage", "what it costs the writer that an otlp handler catches up", outage},
 		{"files", "300 active files and 3", files},
+		{"fleet", "200 workers at 500 records/s each, beside -release", fleetLoad},
+		{"wrapped", "programs under embedded: the Python module, plain lines, memory of the relay", wrapped},
 		{"release", "throughput and call costs beside those of -release", againstRelease},
 	}
 }
