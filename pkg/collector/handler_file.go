@@ -74,7 +74,7 @@ func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[str
 		f.only, err = f.open(h.Place)
 		f.done.File = h.Place
 	} else {
-		dir.Retain(logdir.Family{Path: h.Place, Options: h.Files, MayOwn: f.mayOwn, Expired: f.expired})
+		dir.Retain(logdir.Family{Path: h.Place, Options: h.Files, MayOwn: f.mayOwn, Expired: f.expired, NameOf: f.nameOf})
 	}
 	if f.only != nil && f.render == nil {
 		f.times = timeindex.NewWriter(dir.Path(), h.Place)
@@ -87,6 +87,16 @@ func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[str
 func (h *fileHandler) mayOwn(name string) bool {
 	owner, known := h.owner[name]
 	return !known || owner == h.index
+}
+
+// nameOf is the file that a JSON line goes to.
+func (h *fileHandler) nameOf(line []byte) string {
+	head, begins := jsonline.ScanHead(line)
+	tail, ends := jsonline.ScanTail(line)
+	if !begins || !ends {
+		return ""
+	}
+	return handlerurl.Expand(h.path, string(head.Logger), string(tail.App), string(tail.Worker), "")
 }
 
 // expired lets go of a file that retention has closed, so that it no longer counts against the most files.

@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/checker"
@@ -134,7 +134,7 @@ func contains(file, what string) bool {
 		return false
 	}
 	defer f.Close()
-	in, err := logdir.Unpack(f)
+	in, err := layout.Unpack(f)
 	if err != nil {
 		return false
 	}

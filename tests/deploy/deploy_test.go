@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
+	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/tests/harness"
 )
 
@@ -62,6 +64,22 @@ func TestSystemdUnit(t *testing.T) {
 		t.Error(out)
 	}
 	run(t, "systemd-analyze", "security", "--offline=true", "--threshold=20", unit) // fails above 2.0
+}
+
+func TestSystemdUnitRotates(t *testing.T) {
+	dir := t.TempDir()
+	text, _ := os.ReadFile(adapted(t, "systemd/logbraid-collector.service", "/var/log/logbraid", dir, "\\\n", " "))
+	_, value, _ := strings.Cut(string(text), `Environment="LOGBRAID_HANDLERS=`)
+	value, _, _ = strings.Cut(value, `"`)
+	handlers := strings.Fields(value)
+	if err := (collector.Config{Dir: dir, Handlers: handlers}).Validate(); err != nil || len(handlers) == 0 {
+		t.Fatal(handlers, err)
+	}
+	for _, url := range handlers {
+		if h, _ := handlerurl.Parse(url); h.WritesFiles() && (h.Files.Rotate == 0 || !h.Files.Retains()) {
+			t.Error(url, "grows without bound")
+		}
+	}
 }
 
 // Rotated by logrotate, under load, the log is complete, and "collector logs" reads it in order.

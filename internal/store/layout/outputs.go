@@ -19,7 +19,7 @@ type Output struct {
 	JSON      bool   `json:"json,omitempty"`
 	Filter    string `json:"filter,omitempty"`    // as in a handler URL, such as level=warn; empty: it gets every record
 	Main      bool   `json:"main,omitempty"`      // the JSON file that gets the most, of all workers and loggers
-	Retention bool   `json:"retention,omitempty"` // it deletes old files
+	Retention bool   `json:"retention,omitempty"` // it deletes old files, or once did
 
 	// WriteOutputs sets these.
 	Former  bool `json:"former,omitempty"`  // the last start did not have it
@@ -113,6 +113,7 @@ func WriteOutputs(dir string, outputs []Output) error {
 		o.Changed = (noted || len(before) > 0) && !slices.ContainsFunc(before, func(b Output) bool {
 			return b.Path == o.Path && b.Filter == o.Filter && b.JSON == o.JSON && !b.Former && !b.Changed
 		})
+		o.Retention = o.Retention || slices.ContainsFunc(before, func(b Output) bool { return b.Path == o.Path && b.Retention })
 		if o.Main && o.Path != DefaultLog {
 			main = o.Path
 		}
@@ -190,9 +191,16 @@ func Whole(outputs []Output) (whole Output, ok bool) {
 	return whole, ok
 }
 
-// Redundant reports whether a log can be deleted without losing a record: another one has them all, and keeps them.
-func Redundant(outputs []Output, name string) bool {
+// Redundant returns a test of whether a log can be deleted without losing a record: another one has them all, and
+// neither retention nor logrotate deletes its files.
+func Redundant(dir string, outputs []Output) func(name string) bool {
 	whole, ok := Whole(outputs)
-	own, _ := OutputOf(outputs, name)
-	return name == Rejected || ok && !whole.Retention && own != whole
+	keeps := ok && !whole.Retention && !slices.ContainsFunc(whole.Logs(dir), func(name string) bool {
+		rotated, _ := ListRotated(filepath.Join(dir, name))
+		return slices.ContainsFunc(rotated, func(f File) bool { return f.Scheme != Own })
+	})
+	return func(name string) bool {
+		own, _ := OutputOf(outputs, name)
+		return name == Rejected || keeps && own != whole
+	}
 }

@@ -56,7 +56,7 @@ func (d *Dir) auditLog(e *journal.Entry, closed []journal.Generation, c *census)
 // essential reports whether a log may have records that no other one has.
 func (d *Dir) essential(name string) bool {
 	outputs, _ := layout.ReadOutputs(d.path)
-	return !layout.Redundant(outputs, name)
+	return !layout.Redundant(d.path, outputs)(name)
 }
 
 // measured is of how many of a log's newest files an audit checks the size: the writer waits meanwhile.

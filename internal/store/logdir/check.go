@@ -36,7 +36,7 @@ func (d *Dir) check() error {
 		return fmt.Errorf("%w: its journal was removed", ErrLost)
 	}
 	now := d.opts.Clock()
-	sweep := now.Sub(d.swept).Abs() >= sweepEvery
+	sweep := now.Sub(d.swept).Abs() >= d.sweepEvery
 	var rotate, changed []*File
 	for _, f := range d.inOrder() {
 		if f.h == nil && !sweep && !f.overdue(now) {

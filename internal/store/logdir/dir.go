@@ -35,22 +35,23 @@ type Dir struct {
 	last     uint64   // the entry of the last commit that has succeeded; 0 before the first journal
 	position Position // of the last commit
 
-	files    map[string]*File // by path
-	open     int              // files with a handle
-	touched  []*File          // appended to since the last Commit
-	kept     int              // bytes of the buffers of all files that are not touched
-	keeper   *keeper
-	families []Family
-	outputs  []layout.Output
-	suspect  bool      // somebody has taken a file away since the last audit
-	swept    time.Time // when rotated files were last looked after
-	failed   error     // why nothing is committed until Recover; ErrClosed after Close
-	dirty    []*File   // written since the last sync began
-	unsynced int64     // so many bytes
-	since    time.Time // when the first commit since then was made; zero: there is none
-	syncing  *syncing  // a sync under way; nil: none
-	synced   atomic.Pointer[Position]
-	fresh    bool // there was no log
+	files      map[string]*File // by path
+	open       int              // files with a handle
+	touched    []*File          // appended to since the last Commit
+	kept       int              // bytes of the buffers of all files that are not touched
+	keeper     *keeper
+	families   []Family
+	outputs    []layout.Output
+	suspect    bool      // somebody has taken a file away since the last audit
+	swept      time.Time // when rotated files were last looked after
+	sweepEvery time.Duration
+	failed     error     // why nothing is committed until Recover; ErrClosed after Close
+	dirty      []*File   // written since the last sync began
+	unsynced   int64     // so many bytes
+	since      time.Time // when the first commit since then was made; zero: there is none
+	syncing    *syncing  // a sync under way; nil: none
+	synced     atomic.Pointer[Position]
+	fresh      bool // there was no log
 }
 
 // Open locks the directory at path, which is made where it is missing, and recovers what is in it. Damage does not keep it from
@@ -64,7 +65,7 @@ func Open(ctx context.Context, path string, o Options) (*Dir, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open log directory: %w", err)
 	}
-	d := &Dir{opts: o, path: absolute, files: map[string]*File{}}
+	d := &Dir{opts: o, path: absolute, files: map[string]*File{}, sweepEvery: sweepEvery}
 	if err := d.start(ctx); err != nil {
 		d.release()
 		return nil, fmt.Errorf("open log directory %s: %w", path, err)

@@ -61,6 +61,7 @@ func (d *Dir) File(name string, o FileOptions) (*File, error) {
 		return nil, fmt.Errorf("open log file: %w", err)
 	}
 	d.files[name] = f
+	d.sweepWithin(o.MaxAge)
 	if d.failed == nil {
 		_ = d.fail(d.retain(map[string]FileOptions{name: o})) // the next Commit returns it
 	}

@@ -9,6 +9,7 @@ import (
 	"math"
 	"path"
 	"slices"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -25,11 +26,36 @@ type Family struct {
 	MayOwn func(name string) bool
 	// Expired is called, from within Check, when a File is closed for good because nothing came for MaxAge.
 	Expired func(name string)
+	// NameOf returns the file that a line belongs in; "" if it does not say.
+	NameOf func(line []byte) string
+
+	unlisted []string // its logs that the journal does not know, as after a rebuild
 }
 
 // Retain has retention cover all files of a family, also those that nobody asks for any more. With MaxAge the last file
 // of a name is deleted too.
-func (d *Dir) Retain(f Family) { d.families = append(d.families, f) }
+func (d *Dir) Retain(f Family) {
+	if f.Options.Retains() {
+		l := d.listing()
+		f.unlisted = slices.DeleteFunc(layout.Output{Path: f.Path}.Logs(d.path), func(name string) bool {
+			if _, known := d.h.Base.Files[name]; known {
+				return true
+			}
+			rotated, _ := l.highest(name)
+			first, _ := d.lineAt(name, 0)
+			return rotated == 0 && f.NameOf(first) != name
+		})
+	}
+	d.families = append(d.families, f)
+	d.sweepWithin(f.Options.MaxAge)
+}
+
+// sweepWithin shortens the time between two sweeps to a file's MaxAge.
+func (d *Dir) sweepWithin(age time.Duration) {
+	if age > 0 {
+		d.sweepEvery = min(d.sweepEvery, age)
+	}
+}
 
 // plan makes the keeper's job for a log whose active file is st, and adds to e what that deletes.
 func (d *Dir) plan(e *journal.Entry, st journal.File, o FileOptions, l listing) *job {
@@ -119,15 +145,19 @@ func (d *Dir) sweep() error {
 	return d.retain(logs)
 }
 
-// members finds the family of each log that has one. Deleting needs more than a name that fits: the journal must know
-// the log, and it must not be another handler's, now or at an earlier start.
+// members finds the family of each log that has one. Deleting needs more than a name that fits: the log must be
+// known to be ours, and it must not be another handler's, now or at an earlier start.
 func (d *Dir) members() map[string]Family {
 	if len(d.families) == 0 {
 		return nil
 	}
 	members := map[string]Family{}
 	outputs, _ := layout.ReadOutputs(d.path)
-	for _, name := range d.h.Base.Paths() {
+	names := d.h.Base.Paths()
+	for _, f := range d.families {
+		names = append(names, f.unlisted...)
+	}
+	for _, name := range names {
 		if slices.ContainsFunc(outputs, func(o layout.Output) bool { return o.Path == name }) {
 			continue
 		}
@@ -178,6 +208,9 @@ func (d *Dir) closeIdle(e *journal.Entry, name string, family Family, l listing)
 
 // forget takes a log that retention has deleted entirely out of the catalog, and removes the directories that it leaves empty.
 func (d *Dir) forget(e *journal.Entry, name string, l listing) {
+	if len(d.keeper.jobs) > 0 {
+		return // the name's generations will count from 1 again, and no old job may meet them
+	}
 	s := d.h.Base
 	if files, err := l.rotated(name); err != nil || len(files) > 0 || s.Retired[name] == 0 || len(s.Generations(name)) > 0 || d.files[name] != nil {
 		return

@@ -124,10 +124,11 @@ func (d *directory) chooseLogs() error {
 		}
 	}
 	slices.Sort(names)
+	redundant := layout.Redundant(d.path, outputs)
 	for _, name := range slices.Compact(names) {
 		switch o, ok := layout.OutputOf(outputs, name); {
 		case !ok:
-		case slices.Contains(d.named, name) || d.all && (!d.noted || !layout.Redundant(outputs, name)):
+		case slices.Contains(d.named, name) || d.all && (!d.noted || !redundant(name)):
 			d.logs = append(d.logs, &log{Log: layout.Log{Path: filepath.Join(d.path, name), Name: name, Output: o}})
 			if lacks := o.Lacks(); lacks != "" && (!hasWhole || !d.all) {
 				d.notes = append(d.notes, lacks)

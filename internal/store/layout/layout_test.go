@@ -1,0 +1,179 @@
+package layout
+
+import (
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/iotest"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// write makes a file whose only record is of a day, compressed if its name says so.
+func write(t *testing.T, dir, name string, day int) {
+	t.Helper()
+	text := []byte(recordOf(day))
+	if strings.HasSuffix(name, ".gz") {
+		var packed bytes.Buffer
+		z := gzip.NewWriter(&packed)
+		_, err := z.Write(text)
+		must(t, errors.Join(err, z.Close()))
+		text = packed.Bytes()
+	}
+	path := filepath.Join(dir, name)
+	must(t, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, text, 0o600)))
+}
+
+func recordOf(day int) string { return fmt.Sprintf(`{"time":"2026-01-%02dT00:00:00Z"}`+"\n", day) }
+
+// holdsDays checks that the files have the days 1 to n.
+func holdsDays(t *testing.T, files []File, n int) {
+	t.Helper()
+	if len(files) != n {
+		t.Fatalf("%d files, want %d: %v", len(files), n, files)
+	}
+	for i, f := range files {
+		text, done, err := f.Text()
+		must(t, err)
+		got, err := io.ReadAll(text)
+		if done(); err != nil || string(got) != recordOf(i+1) {
+			t.Errorf("file %d, %s: %s %v", i+1, f.Path, got, err)
+		}
+	}
+}
+
+func TestListOldestFirst(t *testing.T) {
+	for _, suffixes := range []string{
+		".000009.gz .000010 .1000000", ".10.gz .9.gz .2.gz .1", ".1 .0", "-20261231.gz -20270101", "-2026123123 -2027010100",
+		".2026-12-31.gz .2027-01-01", "-20261225-1798191350 -20261225-1798191351", ".1798191350.gz .1798277750",
+		".2.gz .1 .000003 -20260104 .000005 .1798191350",
+	} {
+		t.Run(suffixes, func(t *testing.T) {
+			dir := filepath.Join(t.TempDir(), "run[1]")
+			all := append(strings.Fields(suffixes), "")
+			for i, suffix := range all {
+				write(t, dir, "app.jsonl"+suffix, i+1)
+			}
+			for _, stranger := range []string{".bak", "~", ".gz", ".000011.gz.tmp", ".damaged-1", ".old.1", "x.1", ".3/file"} {
+				write(t, dir, "app.jsonl"+stranger, 30)
+			}
+			files, err := List(filepath.Join(dir, "app.jsonl"))
+			must(t, err)
+			defer Close(files)
+			holdsDays(t, files, len(all))
+		})
+	}
+}
+
+func TestFilesChangeBetweenListingAndOpening(t *testing.T) {
+	dir := t.TempDir()
+	at := func(name string) string { return filepath.Join(dir, name) }
+	for day, name := range []string{"a.000001", "a.2.gz", "a.1", "a"} {
+		write(t, dir, name, day+1)
+	}
+	// Both are being compressed.
+	must(t, errors.Join(os.WriteFile(at("a.000001.gz"), nil, 0o600), os.WriteFile(at("a.1.gz"), []byte("\x1f\x8b"), 0o600)))
+	files, err := List(at("a"))
+	must(t, err)
+	defer Close(files)
+	holdsDays(t, files, 4)
+
+	must(t, errors.Join(os.Remove(at("a.000001")), os.Remove(at("a.1.gz")), os.Rename(at("a.2.gz"), at("a.3.gz")), os.Rename(at("a"), at("a.1"))))
+	write(t, dir, "a.000001.gz", 1)
+	write(t, dir, "a.2.gz", 3)
+	write(t, dir, "a", 5)
+	holdsDays(t, files, 4)
+
+	must(t, os.Remove(at("a.3.gz")))
+	if _, _, err := files[1].Open(); !errors.Is(err, fs.ErrNotExist) {
+		t.Error("a deleted file, whose name another has now:", err)
+	}
+}
+
+func TestLines(t *testing.T) {
+	long := strings.Repeat("x", 600_000)
+	text := "\xef\xbb\xbfa\r\n\n" + long + "\nb\nrest"
+	for _, in := range []io.Reader{iotest.OneByteReader(strings.NewReader(text)), iotest.DataErrReader(strings.NewReader(text))} {
+		l := NewLines(in)
+		for _, want := range []string{"a", "", long, "b"} {
+			if line, err := l.Next(); err != nil || string(line) != want {
+				t.Fatalf("%.20q %v, want %.20q", line, err, want)
+			}
+		}
+		if _, err := l.Next(); err != io.EOF || l.Rest() != 4 || l.Offset != int64(len(text)-4) {
+			t.Error(err, l.Rest(), l.Offset)
+		}
+	}
+}
+
+type zeros struct{}
+
+func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
+
+func TestLineOfAGigabyteIsSkipped(t *testing.T) {
+	l := NewLines(io.MultiReader(io.LimitReader(zeros{}, 1<<30), strings.NewReader("\nnext\n")))
+	if _, err := l.Next(); err != ErrTooLong || l.Offset != 1<<30+1 || cap(l.buf) > MaxLine {
+		t.Fatal(err, l.Offset, cap(l.buf))
+	}
+	if line, err := l.Next(); string(line) != "next" {
+		t.Errorf("%.20q %v", line, err)
+	}
+}
+
+func TestFindAfterHandlersChanged(t *testing.T) {
+	dir := t.TempDir()
+	must(t, os.Mkdir(State(dir), 0o700))
+	find := func(name, lacks string) {
+		t.Helper()
+		if l, err := Find(dir); err != nil || l.Name != name || !strings.Contains(l.Output.Lacks(), lacks) || lacks == "" && l.Output.Lacks() != "" {
+			t.Errorf("%+v %v, want %s, lacking %q", l, err, name, lacks)
+		}
+	}
+	main := Output{Path: DefaultLog, JSON: true, Main: true}
+	write(t, dir, DefaultLog, 1) // by a collector that left no note
+	find(DefaultLog, "")
+
+	must(t, WriteOutputs(dir, []Output{{Path: "{worker}.jsonl", JSON: true}}))
+	find(DefaultLog, "no longer written")
+	write(t, dir, "w1.jsonl.000001", 2)
+	if l, err := Find(dir); !errors.Is(err, ErrSeveral) || !strings.Contains(err.Error(), "w1.jsonl") {
+		t.Error(l, err)
+	}
+
+	must(t, WriteOutputs(dir, []Output{main}))
+	find(DefaultLog, "earlier starts")
+	main.Path, main.Filter = "sub/warn.jsonl", "level=warn"
+	must(t, WriteOutputs(dir, []Output{main}))
+	find(main.Path, "level=warn")
+}
+
+// TestOneDefinition keeps a second definition of the log's files from growing elsewhere in the product.
+func TestOneDefinition(t *testing.T) {
+	spelled := regexp.MustCompile(`"\.logbraid["/]|"\.(gz|zst)"|\.%06d|(gzip|zstd)\.NewReader|"rejected\.jsonl"`)
+	module := os.DirFS("../../..")
+	for _, top := range []string{"cmd", "internal", "pkg"} {
+		must(t, fs.WalkDir(module, top, func(name string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") || strings.HasPrefix(name, "internal/store/layout/") {
+				return err
+			}
+			text, err := fs.ReadFile(module, name)
+			if found := spelled.Find(text); found != nil {
+				t.Errorf("%s has %s; use package layout", name, found)
+			}
+			return err
+		}))
+	}
+}

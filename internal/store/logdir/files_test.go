@@ -1,0 +1,202 @@
+//go:build unix
+
+package logdir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// add commits text to a file.
+func (s *stage) add(name string, o FileOptions, text string) *File {
+	s.t.Helper()
+	f, err := s.File(name, o)
+	s.must(err)
+	f.Append([]byte(text))
+	s.must(s.Commit(Commit{}))
+	return f
+}
+
+// names lists what is in the directory, but for its state.
+func (s *stage) names() (names []string) {
+	s.must(fs.WalkDir(os.DirFS(s.at), ".", func(name string, _ fs.DirEntry, err error) error {
+		if name != "." && !strings.HasPrefix(name, stateDir) {
+			names = append(names, name)
+		}
+		return err
+	}))
+	return names
+}
+
+func TestRotationSizeIsALimit(t *testing.T) {
+	s := newStage(t, Options{Sync: Never})
+	const limit = 1000
+	huge := strings.Repeat("x", 3*limit) + "\n"
+	want := strings.Repeat("left by somebody else\n", 45)
+	s.must(os.WriteFile(s.join("app.log"), []byte(want), 0o640))
+	var f *File
+	for i, records := range []int{1, 200, 3, 30, 31, 0, 100} {
+		text := strings.Repeat(fmt.Sprintf("record of commit %d\n    its stack\n", i), records)
+		if records == 0 {
+			text = "before\n" + huge + "behind\n"
+		}
+		f, want = s.add("app.log", FileOptions{Rotate: limit}, text), want+text
+	}
+	got, names := "", s.names()
+	for _, name := range append(names[1:], names[0]) {
+		text, err := os.ReadFile(s.join(name))
+		s.must(err)
+		if got += string(text); len(text) > limit && string(text) != huge || text[0] == ' ' {
+			t.Errorf("%s has %d bytes: %.20q", name, len(text), text)
+		}
+	}
+	if at, err := layout.Committed(s.at, "app.log"); got != want || at != f.Committed() || at.Generation != uint64(len(names)) {
+		t.Errorf("%d of %d bytes in %d files; committed %v, for readers %v %v", len(got), len(want), len(names), f.Committed(), at, err)
+	}
+	s.told()
+}
+
+func TestModeAndOwnerAreKept(t *testing.T) {
+	for _, mode := range []fs.FileMode{0o600, 0o664} {
+		s := newStage(t, Options{Sync: Never})
+		o, log := FileOptions{Rotate: 100, Compress: layout.Gzip}, s.join("app.log")
+		s.must(errors.Join(os.WriteFile(log, []byte("torn"), 0), os.Chmod(log, mode)))
+		if os.Getuid() == 0 {
+			s.must(os.Chown(log, 12, 34))
+		}
+		want, err := s.root.Lstat("app.log")
+		s.must(err)
+		s.add("app.log", o, line("a", 1))
+		s.add("app.log", o, line("a", 2))
+		s.add("app.log", o, line("a", 3)+line("a", 4)+line("a", 5))
+		s.must(errors.Join(s.Close(), os.Rename(log, log+".1"))) // logrotate with nocreate
+		s.open()
+		s.add("app.log", o, line("a", 6))
+		for _, name := range s.names() {
+			if got, err := s.root.Lstat(name); got.Mode != mode || got.Owner != want.Owner {
+				t.Errorf("%s: %v %v %v, want %v %v", name, got.Mode, got.Owner, err, mode, want.Owner)
+			}
+		}
+		if len(s.names()) != 7 {
+			t.Error(s.names())
+		}
+	}
+}
+
+// Retention reaches the files of workers that never come back, and nothing else whose name fits.
+func TestRetentionOfNamesThatDoNotReturn(t *testing.T) {
+	for _, restart := range []bool{false, true} {
+		s := newStage(t, Options{Sync: Never})
+		s.now = time.Now()
+		o := FileOptions{Rotate: 100, MaxAge: 24 * time.Hour}
+		s.add("gone/app.jsonl", o, line("a", 1)+line("a", 2)+line("a", 3))
+		s.add("busy/app.jsonl", o, line("b", 1))
+		s.add("other/app.jsonl", FileOptions{}, line("c", 1))
+		s.must(errors.Join(os.Mkdir(s.join("user"), 0o700), os.WriteFile(s.join("user/app.jsonl"), []byte("not ours\n"), 0o600)))
+		s.must(errors.Join(os.Mkdir(s.join("unlisted"), 0o700), os.WriteFile(s.join("unlisted/app.jsonl"), []byte(line("e", 1)), 0o600)))
+		if restart {
+			s.must(s.Close())
+			s.open()
+		}
+		var expired []string
+		s.Retain(Family{
+			Path: "{worker}/app.jsonl", Options: o,
+			MayOwn:  func(name string) bool { return name != "other/app.jsonl" },
+			NameOf:  func([]byte) string { return "unlisted/app.jsonl" },
+			Expired: func(name string) { expired = append(expired, name) },
+		})
+		before := s.names()
+		if s.must(s.CheckAll()); !slices.Equal(s.names(), before) {
+			t.Error("too early:", s.names())
+		}
+		s.now = s.now.Add(48 * time.Hour)
+		s.must(errors.Join(os.Chtimes(s.join("busy/app.jsonl"), s.now, s.now), s.CheckAll(), s.CheckAll()))
+		if got := strings.Join(s.names(), " "); got != "busy busy/app.jsonl other other/app.jsonl user user/app.jsonl" {
+			t.Error(got)
+		}
+		if slices.Contains(s.h.Base.Paths(), "gone/app.jsonl") || (len(expired) == 1) == restart {
+			t.Error(s.h.Base.Paths(), expired)
+		}
+		s.now = time.Now()
+		s.add("gone/app.jsonl", o, line("d", 1))
+		s.must(s.CheckAll())
+		s.holds("gone/app.jsonl", "d", 1)
+		s.told()
+	}
+}
+
+func TestAuditTellsLossFromRetention(t *testing.T) {
+	s := newStage(t, Options{Sync: Never})
+	for seq := range uint64(8) {
+		s.add("app.jsonl", FileOptions{Rotate: 100, Keep: 3}, line("a", seq+1))
+	}
+	s.must(s.CheckAll())
+	s.told()
+	for i, damage := range []func(string) error{os.Remove, func(path string) error { return os.Truncate(path, 10) }} {
+		s.must(errors.Join(damage(s.join(layout.RotatedName("app.jsonl", uint64(5+i)))), s.CheckAll(), s.Close()))
+		s.open()
+		if len(s.events) != 1 || !s.events[0].Missing {
+			t.Error(s.events)
+		}
+		s.told(FilesMissing)
+	}
+}
+
+// Cursors count on generations 1, 2, 3, ... whatever logrotate calls the files.
+func TestGenerationsUnderLogrotate(t *testing.T) {
+	for _, suffixes := range [][]string{{".3", ".2", ".1"}, {".1798191350", ".1798277750", ".1798364150"}} {
+		s := newStage(t, Options{Sync: Never})
+		log := s.join("app.jsonl")
+		for i, suffix := range suffixes {
+			if f := s.add("app.jsonl", FileOptions{}, line("a", uint64(i+1))); f.Committed().Generation != uint64(i+1) {
+				t.Error(i, f.Committed())
+			}
+			if s.must(os.Rename(log, log+suffix)); i == 1 {
+				s.must(s.Close())
+				s.open()
+			}
+		}
+		s.must(errors.Join(os.Remove(log+suffixes[0]), s.CheckAll()))
+		s.told(Renamed, Renamed, Renamed)
+		files, err := layout.ListRotated(log)
+		if layout.Number(log, files); len(files) != 2 || files[0].Generation != 2 || files[1].Generation != 3 {
+			t.Error(files, err)
+		}
+	}
+}
+
+func TestRebuildReadsLongAndRewrittenRecords(t *testing.T) {
+	s := newStage(t, Options{Sync: Never})
+	s.add("long.jsonl", FileOptions{}, strings.Replace(line("a", 1), "mmm", strings.Repeat("m", 600_000), 1))
+	s.add("edited.jsonl", FileOptions{}, "\xef\xbb\xbf"+`{"seq": 4, "run": "b", "worker": "w", "app": "x", "time": "2026-01-01T00:00:00Z"}`+"\r\n")
+	s.must(errors.Join(s.Close(), os.Remove(s.join(journalName))))
+	if s.open(); s.Runs()["a"].Last != 1 || s.Runs()["b"].Last != 4 {
+		t.Error(s.Runs())
+	}
+}
+
+func TestLostAndFound(t *testing.T) {
+	m := newDisk().mount()
+	m.disk.makeDir(m.disk.root, strings.TrimPrefix(logDir, "/")+"/lost+found")
+	refused := false
+	m.set(func(_ int, _, name string) outcome {
+		if strings.Contains(name, "lost+found/") {
+			refused = true
+			return outcome{err: syscall.EACCES}
+		}
+		return outcome{}
+	})
+	s := newStage(t, Options{FS: m})
+	if s.told(); !refused || s.Origin() != OriginNew {
+		t.Error(refused, s.Origin())
+	}
+}

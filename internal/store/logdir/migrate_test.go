@@ -1,0 +1,66 @@
+package logdir
+
+import (
+	"bytes"
+	"errors"
+	"maps"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/store/journal"
+)
+
+// testdata/binary is from the release with the binary journal: one worker's three records, and only a text handler.
+func TestBinaryJournalIsMigrated(t *testing.T) {
+	read := func(name string) []byte {
+		text, err := os.ReadFile("testdata/binary/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return text
+	}
+	whole, log := read("journal"), read("app.txt")
+	flipped := bytes.Clone(whole)
+	flipped[len(flipped)/2] ^= 1
+	for name, c := range map[string]struct {
+		first, second []byte
+		uncommitted   string
+	}{
+		"stopped":                 {whole, whole, ""},
+		"killed before the entry": {whole, whole, "a record that is resent\nand a to"},
+		"killed within the entry": {append(bytes.Clone(whole), "LBj\x01\x20"...), nil, "a record that is resent\n"},
+		"one copy damaged":        {flipped, whole, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStage(t, Options{Sync: Never})
+			s.must(errors.Join(s.Close(), os.WriteFile(s.join("app.txt"), append(bytes.Clone(log), c.uncommitted...), 0o640),
+				os.WriteFile(s.join(journalName), c.first, 0o640), os.WriteFile(s.join(journalCopy), c.second, 0o640)))
+			for range 2 {
+				s.open()
+				s.told()
+				runs := slices.Collect(maps.Values(s.Runs()))
+				if !slices.ContainsFunc(runs, func(r Run) bool { return r.Last >= 3 && r.Ended && !r.Rebuilt }) || s.Origin() != OriginWhole {
+					t.Error(runs, s.Origin())
+				}
+				s.must(s.Close())
+			}
+			if now, err := os.ReadFile(s.join("app.txt")); !bytes.Equal(now, log) {
+				t.Errorf("%s %v", now, err)
+			}
+			if _, err := os.Stat(s.join(journalCopy)); err == nil {
+				t.Error("the copy of the old journal stays")
+			}
+		})
+	}
+	// Cut anywhere, it is the journal of an earlier moment.
+	var size int64
+	for n := range len(whole) + 1 {
+		now := journal.ParseBinary(time.Time{}, whole[:n]).Latest().Files["app.txt"].To
+		if now < size || n == len(whole) && now != int64(len(log)) {
+			t.Fatalf("cut at %d it covers %d bytes, before that %d", n, now, size)
+		}
+		size = now
+	}
+}

@@ -1,0 +1,218 @@
+//go:build unix
+
+package verify
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A site is a log directory that a real writer fills.
+type site struct {
+	*testing.T
+	path string
+	dir  *logdir.Dir
+	file *logdir.File
+}
+
+func newSite(t *testing.T, filter string, keep int, shared bool) *site {
+	s := &site{T: t, path: filepath.Join(t.TempDir(), "run[1]")}
+	var err error
+	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.Never, Shared: shared})
+	s.must(err)
+	t.Cleanup(func() { s.dir.Close() })
+	s.must(s.dir.NoteOutputs([]layout.Output{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: filter, Retention: keep > 0}}))
+	s.file, err = s.dir.File(layout.DefaultLog, logdir.FileOptions{Rotate: int64(len(lines(w1, 1, 10))), Keep: keep})
+	s.must(err)
+	return s
+}
+
+func (s *site) must(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+func (s *site) commit(id record.Identity, text string, r logdir.Run) {
+	r.Subject = "logs.etl." + id.Worker
+	s.file.Append([]byte(text))
+	s.must(s.dir.Commit(logdir.Commit{Runs: []logdir.RunState{{ID: id.Run, Run: r}}}))
+}
+
+// shortRuns writes eight files, each with one whole run of ten records.
+func (s *site) shortRuns() {
+	for n := range 8 {
+		id := record.Identity{App: "etl", Worker: "w1", Run: fmt.Sprint("AAAAAAAAA", n)}
+		s.commit(id, lines(id, 1, 10), logdir.Run{Last: 10, Ended: true})
+	}
+	s.must(s.dir.Close())
+}
+
+// generation is the path of a file; 0 is the active one.
+func (s *site) generation(n uint64) string {
+	log := filepath.Join(s.path, layout.DefaultLog)
+	if n == 0 {
+		return log
+	}
+	return layout.RotatedName(log, n)
+}
+
+func says(t *testing.T, want string, o Options, paths ...string) *Report {
+	t.Helper()
+	r, err := Paths(t.Context(), paths, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := r.Verdict.String(); !strings.HasPrefix(got, want) {
+		t.Errorf("%v\n got %s\nwant %s", paths, got, want)
+	}
+	return r
+}
+
+func TestDirectory(t *testing.T) {
+	change := func(f func(string) string, generations ...uint64) func(*site) {
+		return func(s *site) {
+			for _, n := range generations {
+				text, err := os.ReadFile(s.generation(n))
+				s.must(errors.Join(err, os.WriteFile(s.generation(n), []byte(f(string(text))), 0)))
+			}
+		}
+	}
+	remove := func(generations ...uint64) func(*site) {
+		return func(s *site) {
+			for _, n := range generations {
+				s.must(os.Remove(s.generation(n)))
+			}
+		}
+	}
+	reordered := func(text string) string {
+		out := "\xef\xbb\xbf"
+		for line := range strings.Lines(text) {
+			var fields map[string]any
+			_ = json.Unmarshal([]byte(line), &fields)
+			sorted, _ := json.Marshal(fields)
+			out += string(sorted) + "\r\n"
+		}
+		return out
+	}
+	const missing = "incomplete: %d records missing from the log files; %d log file"
+	for _, c := range []struct {
+		name   string
+		damage func(*site)
+		want   string
+	}{
+		{"nothing", remove(), "complete"},
+		{"copies and a compression under way", func(s *site) {
+			for _, name := range []string{s.generation(0) + ".bak", s.generation(7) + ".gz", s.generation(7) + ".gz.tmp"} {
+				s.must(os.Link(s.generation(7), name))
+			}
+		}, "complete"},
+		{"rewritten by other tools", change(reordered, 0, 6), "complete"},
+		{"the newest rotated files", remove(5, 6, 7), fmt.Sprintf(missing, 30, 3)},
+		{"a middle file", remove(6), fmt.Sprintf(missing, 10, 1)},
+		{"the oldest that retention keeps", remove(5), fmt.Sprintf(missing, 10, 1)},
+		{"the active file", remove(0), fmt.Sprintf(missing, 10, 1)},
+		{"emptied", change(func(string) string { return "" }, 0, 5, 6, 7), fmt.Sprintf(missing, 40, 4)},
+		{"cut at a line", change(func(text string) string { return text[:len(lines(w1, 1, 6))] }, 6), fmt.Sprintf(missing, 4, 1)},
+		{"the journal", func(s *site) { s.must(os.Remove(layout.State(s.path, layout.Journal))) }, "unknown: the journal"},
+	} {
+		for _, filter := range []string{"", "level=info"} {
+			for _, keep := range []int{0, 3} {
+				t.Run(fmt.Sprint(c.name, "/", filter, "/", keep), func(t *testing.T) {
+					s := newSite(t, filter, keep, false)
+					s.shortRuns()
+					c.damage(s)
+					says(t, c.want, Options{}, s.path)
+					says(t, c.want, Options{}, s.generation(0))
+					says(t, c.want, Options{}, s.path, s.path+"/.", s.generation(0))
+				})
+			}
+		}
+	}
+}
+
+func TestArchivedFiles(t *testing.T) {
+	s := newSite(t, "", 0, false)
+	s.shortRuns()
+	archived := filepath.Join(t.TempDir(), "january")
+	s.must(os.Rename(s.generation(1), archived))
+	says(t, "incomplete: 10 records missing", Options{}, s.path)
+	says(t, "complete", Options{Partial: true}, s.path)
+	says(t, "complete", Options{}, s.path, archived)
+}
+
+// Without a catalog the files' numbers still show what is gone.
+func TestDirectoryWithoutState(t *testing.T) {
+	s := newSite(t, "", 0, false)
+	s.shortRuns()
+	s.must(os.RemoveAll(layout.State(s.path)))
+	says(t, "complete", Options{}, s.path)
+	s.must(os.Remove(s.generation(1)))
+	says(t, "unknown: the oldest 1 files", Options{}, s.path)
+	says(t, "complete", Options{Partial: true}, s.path)
+	s.must(os.Remove(s.generation(4)))
+	says(t, "incomplete: 1 log file", Options{Partial: true}, s.path)
+}
+
+// What the journal counts holds with and without a filter, and is counted once.
+func TestAccounts(t *testing.T) {
+	for want, r := range map[string]logdir.Run{
+		"complete":                      {Last: 5, Ended: true},
+		"incomplete: 3 records lost":    {Last: 8, Lost: 3, Ended: true},
+		"incomplete: 3 records dropped": {Last: 8, Dropped: 3, Ended: true},
+		"unknown: 3 records not seen":   {Last: 8, Unseen: 3, Ended: true},
+		"unknown: 1 worker vanished":    {Last: 5, Vanished: true},
+		"unknown: 1 run not closed":     {Last: 5},
+	} {
+		for filter, text := range map[string]string{"": lines(w1, 1, 5), "level=warn": line(w1, 2, nil) + line(w1, 4, nil), "level=fatal": ""} {
+			s := newSite(t, filter, 0, false)
+			s.commit(w1, text, r)
+			if !r.Ended && !r.Vanished {
+				says(t, "complete", Options{}, s.path) // so far: its collector runs
+			}
+			s.must(s.dir.Close())
+			if got := says(t, want, Options{}, s.path); len(got.Verdict.Findings) > 1 {
+				t.Error(got.Verdict)
+			}
+		}
+	}
+	says(t, "unknown: the files hold no record", Options{}, newSite(t, "", 0, false).path)
+}
+
+func TestRunMovesBetweenDirectories(t *testing.T) {
+	for _, keep := range []int{0, 1} {
+		a, b, c := newSite(t, "", keep, true), newSite(t, "", keep, true), newSite(t, "", keep, true)
+		a.commit(w1, lines(w1, 1, 40), logdir.Run{Last: 40})
+		b.commit(w1, lines(w1, 41, 50), logdir.Run{Last: 50, Unseen: 40, Vanished: true})
+		c.commit(w1, lines(w1, 51, 55), logdir.Run{Last: 55, Unseen: 50})
+		a.commit(w1, lines(w1, 56, 60), logdir.Run{Last: 60, Unseen: 15, Ended: true})
+		a.must(errors.Join(a.dir.Close(), b.dir.Close(), c.dir.Close()))
+		says(t, "complete", Options{}, c.path, a.path, b.path)
+		says(t, "unknown: 5 records not seen", Options{}, a.path, b.path)
+		says(t, "unknown: 15 records not seen", Options{}, a.path)
+	}
+}
+
+func TestCopiesOfALog(t *testing.T) {
+	for _, filter := range []string{"", "level=info"} {
+		first, late, later := newSite(t, filter, 0, false), newSite(t, filter, 0, false), newSite(t, filter, 0, false)
+		first.commit(w1, lines(w1, 1, 20), logdir.Run{Last: 20})
+		late.commit(w1, lines(w1, 6, 30), logdir.Run{Last: 30, Unseen: 5, Ended: true})
+		later.commit(w1, lines(w1, 11, 30), logdir.Run{Last: 30, Unseen: 10, Ended: true})
+		first.must(errors.Join(first.dir.Close(), late.dir.Close(), later.dir.Close()))
+		if r := says(t, "complete", Options{}, first.path, late.path); r.Records != 30 || r.Copies != 15 {
+			t.Error(r.Records, r.Copies)
+		}
+		says(t, "unknown: 5 records not seen", Options{}, late.path, later.path)
+	}
+}

@@ -1,0 +1,118 @@
+//go:build unix
+
+package changes
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/verify"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/natsserver"
+)
+
+func verdictOfDir(t *testing.T, dir string) string {
+	t.Helper()
+	r, err := verify.Paths(t.Context(), []string{dir}, verify.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r.Verdict.String()
+}
+
+// Braces in the log directory's own path are no placeholders.
+func TestDirectoryWithBraces(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"x{y}", "{worker}"} {
+		for file, handlers := range map[string][]string{"app.jsonl": nil, "etl.jsonl": {"json://DIR/{app}.jsonl"}} {
+			s := newSaga(t, 1)
+			s.dir, s.setup.handlers = filepath.Join(t.TempDir(), name), handlers
+			s.start()
+			s.work()
+			s.closeWorkers()
+			s.stop()
+			if s.judge(); len(s.messages(filepath.Join(s.dir, file))) != s.logged {
+				t.Error(s.jsonFiles())
+			}
+		}
+	}
+	if err := (collector.Config{Dir: "x{y}", Handlers: []string{"json://x{y}/{wroker}/app.jsonl"}}).Validate(); err == nil {
+		t.Error("a misspelt placeholder is accepted")
+	}
+}
+
+func TestVerifyCountsUndeliveredBuffers(t *testing.T) {
+	t.Parallel()
+	s := newSaga(t, 1)
+	s.start()
+	s.stop()
+	nobody := natsserver.Start(t, nil).ClientURL()
+	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true},
+		harness.PlainEnv(nobody, "w1", "LOGBRAID_BUFFER_DIR="+layout.State(s.dir, layout.Buffers)))
+	w.Log(100)
+	w.Kill()
+	if got := verdictOfDir(t, s.dir); !strings.HasPrefix(got, "incomplete: 100 records not delivered yet") {
+		t.Error(got)
+	}
+}
+
+// A long-running collector deletes the files of workers that are gone, and the log stays complete.
+func TestFilesOfOldWorkersExpire(t *testing.T) {
+	t.Parallel()
+	s := newSaga(t, 1)
+	s.setup = sagaSetup{handlers: []string{"json://DIR/{worker}.jsonl?rotate=4KiB&max_age=1d"}, expiring: true}
+	for range 2 {
+		s.start()
+		s.work()
+		s.closeWorkers()
+		if s.judge(); len(s.messages(s.jsonFiles()...)) == 0 {
+			t.Fatal("nothing was written")
+		}
+		for _, path := range s.jsonFiles() {
+			s.must(os.Chtimes(path, time.Time{}, time.Now().Add(-48*time.Hour)))
+		}
+		s.stop()
+		if s.judge(); len(s.messages(s.jsonFiles()...)) > 0 {
+			t.Error("still there:", s.jsonFiles())
+		}
+	}
+}
+
+func TestRealLogrotate(t *testing.T) {
+	logrotate, err := exec.LookPath("logrotate")
+	if err != nil {
+		t.Skip("needs logrotate")
+	}
+	t.Parallel()
+	for _, options := range []string{"nocreate", "compress\ndelaycompress\nnocreate", "compress\ncreate", "copytruncate"} {
+		s := newSaga(t, 1)
+		s.expiring = true
+		conf := filepath.Join(t.TempDir(), "conf")
+		s.must(os.WriteFile(conf, fmt.Appendf(nil, "%s/app.jsonl %[1]s/app.log {\nrotate 2\n%s\n}\n", s.dir, options), 0o600))
+		for range 4 {
+			s.start()
+			s.work()
+			s.closeWorkers()
+			if !strings.HasSuffix(options, "nocreate") {
+				s.stop() // these race with a writer
+			}
+			if out, err := exec.Command(logrotate, "--force", "--state", conf+".state", conf).CombinedOutput(); err != nil {
+				t.Fatalf("%v: %s", err, out)
+			}
+			s.stop()
+			s.judge()
+		}
+		newest, _ := filepath.Glob(s.dir + "/app.jsonl.1*")
+		s.must(os.Remove(newest[0]))
+		if got := verdictOfDir(t, s.dir); !strings.HasPrefix(got, "incomplete") {
+			t.Error(options, got)
+		}
+	}
+}
