@@ -12,7 +12,7 @@ import (
 
 const (
 	// maxRuns is the size of the run table above which runs are evicted.
-	maxRuns = 65536
+	maxRuns = 25_000
 	// answerLost is how long after its end a run may be heard of again, because the answer got lost.
 	answerLost = 10 * time.Minute
 	// aliveFor is how long a silent run may still come back: from a pause, or with the rest of its buffer.
