@@ -25,7 +25,7 @@ const plural = (n, noun) => noun + (n === 1 ? "" : "s")
 // All times are UTC, as in the log's files.
 const iso = time => new Date(time).toISOString()
 const today = time => iso(time).slice(0, 10) === iso(Date.now()).slice(0, 10)
-const clock = (time, end = 19) => iso(time).slice(today(time) ? 11 : 0, end).replace("T", " ")
+const clock = (time, end = 19, first = time) => iso(time).slice(today(time) && today(first) ? 11 : 0, end).replace("T", " ")
 
 // visible escapes what could hide or reverse the text around it.
 const visible = text => text.replace(/[\p{Cc}\p{Cf}]/gu, c => "\\u" + c.codePointAt(0).toString(16).padStart(4, "0"))
@@ -75,7 +75,8 @@ function size(bytes) {
 function span(seconds) {
   if (seconds < 100) return Math.max(0, Math.round(seconds)) + " s"
   if (seconds < 3600) return Math.round(seconds / 60) + " min"
-  if (seconds < 172800) return Math.floor(seconds / 3600) + " h " + Math.floor(seconds % 3600 / 60) + " min"
+  if (seconds < 10800) return Math.floor(seconds / 3600) + " h " + Math.floor(seconds % 3600 / 60) + " min"
+  if (seconds < 172800) return Math.round(seconds / 3600) + " h"
   return Math.round(seconds / 86400) + " days"
 }
 
@@ -232,7 +233,7 @@ function axes(width, {from, to, step, low, high}) {
   }
   for (const part of width < 600 ? [0, 1] : [0, 1 / 3, 2 / 3, 1]) {
     const time = from + part * (to - from), anchor = part === 0 ? "start" : part === 1 ? "end" : "middle"
-    svg.append(draw("text", {x: x(time), y: height - 5, "text-anchor": anchor}, clock(time, to - from < 2e4 ? 23 : to - from < 36e5 ? 19 : 16)))
+    svg.append(draw("text", {x: x(time), y: height - 5, "text-anchor": anchor}, clock(time, to - from < 2e4 ? 23 : to - from < 36e5 ? 19 : 16, from)))
   }
   const stepAt = ({clientX}) => {
     const part = (new DOMPoint(clientX, 0).matrixTransform(svg.getScreenCTM().inverse()).x - left) / (width - left)
@@ -313,7 +314,8 @@ function refresh() {
   $("chips").replaceChildren(...[...parameters("where", "app", "grep", "job")].map(([key, value]) =>
     chip(key === "where" ? value : `${key}: ${value}`, () => state.delete(key, value))))
   if (state.has("since") || state.has("until")) {
-    $("chips").append(chip("time range", () => { state.delete("since"); state.delete("until"); state.set("mode", "history") }))
+    const range = [...parameters("since", "until")].flat().join(" ").replaceAll(".000Z", "Z")
+    $("chips").append(chip(range, () => { state.delete("since"); state.delete("until"); state.set("mode", "history") }))
   }
   if (inHistory()) search()
   else pause(false)
