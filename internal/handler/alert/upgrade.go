@@ -48,6 +48,11 @@ func (a *Alert) regroup(old []overview.Group) {
 			return nil
 		}))
 	}
+	for _, g := range a.groups.All() {
+		if g.Unnamed() && g.Trace == "" { // its next records may have a logger
+			a.earlier = append(a.earlier, *g)
+		}
+	}
 	for _, g := range old {
 		if !g.Told { // still to be sent, and then as good as sent for its successor
 			a.earlier = append(a.earlier, g)

@@ -67,6 +67,9 @@ func withoutHead(words []string) []string {
 			break
 		}
 	}
+	if len(words) > 2 && words[0] == variable && words[1] == variable { // a date and a time
+		return words[2:]
+	}
 	return words
 }
 

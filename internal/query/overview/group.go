@@ -75,11 +75,20 @@ func (g *Group) What() string {
 	return text.Printable(what)
 }
 
-// Resembles reports whether older rules could have put the group's records into another.
+// Resembles reports whether an older version could have put the group's records into another. It may also have missed the
+// logger's name in a line of text, and kept it in front of the message.
 func (g *Group) Resembles(old Group) bool {
-	return g.App == old.App && g.Logger == old.Logger && g.Level == old.Level &&
-		(strings.Contains(old.Text, "msg="+variable) || strings.HasSuffix(g.Type, old.Type) && overlap(normalize(old.Text), g.words))
+	words := normalize(old.Text)
+	if i := strings.Index(old.Text, g.Logger); old.Unnamed() && g.Logger != old.Logger && i >= 0 {
+		words = normalize(strings.TrimLeft(old.Text[i+len(g.Logger):], ":]|- "))
+	}
+	return g.App == old.App && (g.Logger == old.Logger || old.Unnamed()) && g.Level == old.Level && (old.Status == 0 || old.Status == g.Status) &&
+		(strings.Contains(old.Text, "msg="+variable) ||
+			strings.HasSuffix(g.Type, old.Type) && (overlap(words, g.words) || overlap(words[1:], g.words) && words[0] == g.Logger+":"))
 }
+
+// Unnamed reports whether the group is of lines in which no logger's name was found.
+func (g *Group) Unnamed() bool { return g.Logger == "stderr" || g.Logger == "stdout" }
 
 // Who names the workers, or says how many they are.
 func (g *Group) Who() string {

@@ -96,7 +96,7 @@ func (g *Groups) Add(line []byte) *Group {
 	}
 	r.Stack = stackOf(&r)
 	status := statusOf(&r)
-	unwrapLogfmt(&r)
+	unwrap(&r)
 	o := g.originOf(r.Stack)
 	if o.errorType == "" {
 		o.errorType = text.Clip(errorType(&r), maxText)
@@ -161,15 +161,17 @@ func (g *Groups) find(group *Group) *Group {
 				}
 			}
 		}
-		group.Told = true
+	}
+	if !group.byStack() && slices.Contains(words, anyWord) {
+		told := true
 		for _, other := range slices.Clone(g.byKind[k]) {
 			if _, n := difference(words, other.words); n == 0 {
+				told = told && other.Told
 				group.join(other)
-				group.Told = group.Told && other.Told
+				group.Told, group.Text = told, strings.Join(words, " ")
 				g.forget(other)
 			}
 		}
-		group.Text = strings.Join(words, " ")
 	}
 	h := fnv.New32a()
 	fmt.Fprintf(h, "{%s %s %s %d %d}%s", k.app, k.logger, k.errorType, k.level, k.words, k.trace)

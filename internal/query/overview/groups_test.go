@@ -91,6 +91,9 @@ func TestWhatIsOneGroup(t *testing.T) {
 	if words := wordsOf(&record.Record{Msg: `ERROR "disk 2 full"`}); strings.Join(words, " ") != "disk # full" {
 		t.Errorf("a message in quotes: %q", words)
 	}
+	if n := count("stale symbols: A", "stale symbols: B", "stale symbols: A, B"); n != 1 {
+		t.Errorf("lists of one name, then of two, make %d groups", n)
+	}
 	if count("137", "timeout") != 2 {
 		t.Error("a new error hides in a group that has a number in its place")
 	}

@@ -12,11 +12,36 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
+// textHead finds a level near the beginning of a line that a program has printed. The first form is logrus's on a terminal.
+var textHead = regexp.MustCompile(`^(?:(?:WARN|ERRO|FATA|PANI)\[[^\]]*\] *()|.{0,80}?\b(?:WARN|ERROR|CRITICAL|FATAL))`)
+
+// unwrap reduces a line of text to what the program has passed to its logger, so that it groups as a structured record would.
+func unwrap(r *record.Record) {
+	if unwrapLogfmt(r) {
+		return
+	}
+	if !strings.ContainsAny(r.Msg, "AE=") { // no level in capitals, no pair
+		return
+	}
+	if at := textHead.FindStringSubmatchIndex(r.Msg[:min(len(r.Msg), 100)]); at != nil && at[2] >= 0 {
+		r.Msg = r.Msg[at[2]:]
+	} else if at != nil && !strings.Contains(r.Msg, "\n") {
+		r.Msg = record.SplitText(r.Line).Msg
+	}
+	for _, key := range []string{" err=", " error="} { // behind the message, as slog's default logger prints it
+		if i := strings.Index(r.Msg, key); i > 0 {
+			if p, _, ok := textline.CutPair([]byte(r.Msg[i+1:])); ok {
+				r.Msg, r.Error = r.Msg[:i], string(p.Value())
+			}
+		}
+	}
+}
+
 // unwrapLogfmt replaces a message that is a line of logrus's or slog's text output by the message, error and stack in it. It
 // reads the line, not the record's fields, which older logs lack.
-func unwrapLogfmt(r *record.Record) {
+func unwrapLogfmt(r *record.Record) bool {
 	if !strings.Contains(r.Msg, "msg=") && !strings.Contains(r.Msg, "message=") && !strings.Contains(r.Msg, "event=") {
-		return
+		return false
 	}
 	pairs := map[string]string{}
 	for rest := []byte(r.Msg); len(rest) > 0; {
@@ -25,14 +50,16 @@ func unwrapLogfmt(r *record.Record) {
 		case ok:
 			pairs[string(p.Key)], rest = string(p.Value()), after
 		case len(pairs) == 0 && !bytes.Contains(rest, []byte("level=")):
-			return // a sentence with a pair in it
+			return false // a sentence with a pair in it
 		default: // a prefix, such as a container's name
 			_, rest, _ = bytes.Cut(rest, []byte(" "))
 		}
 	}
 	if msg := cmp.Or(pairs["msg"], pairs["message"], pairs["event"]); msg != "" {
 		r.Msg, r.Error, r.Stack = msg, cmp.Or(pairs["error"], pairs["err"], r.Error), cmp.Or(r.Stack, pairs["stack"])
+		return true
 	}
+	return false
 }
 
 // stackOf returns a record's stack trace, wherever its logger has put it.

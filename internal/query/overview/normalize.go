@@ -12,7 +12,7 @@ const (
 	unit = `[nuµm]?s|m|h|d|(?:nano|micro|milli|m)?sec(?:ond)?s?|min(?:ute)?s?|hours?|hrs?|days?|weeks?|months?|years?|` +
 		`(?i:(?:[kmgtp]i?)?(?:b|bytes?|bits?|bps)(?:/s)?|[ap]m)`
 	noun   = `row|item|record|file|error|attempt|time|line|column|field|job|task|message|worker|key|id`
-	plural = `(?:row|item|record|file|line|column|field|job|task|worker|key|id|\p{Ll}+[^s ]s|missing)`
+	plural = `(?:row|item|record|file|line|column|field|job|task|worker|key|id|\p{Ll}+[^se ]s|tables|names|values|missing)`
 	item   = `[\pL#_.-]+`
 )
 
@@ -24,15 +24,16 @@ var rules = []struct {
 	{regexp.MustCompile(`\b(?:` + calendar + `)\b`), "#"},
 	{regexp.MustCompile(`# (?:` + unit + `)\b`), "#"},
 	{regexp.MustCompile(`\b(` + noun + `)s\b`), "$1"},
+	{regexp.MustCompile(`#(?:(?:,? (?:and |or )?)\p{Ll}*#)+`), "#"},
+	{regexp.MustCompile(`\b\p{Ll}#`), "#"},
 	// Lists. One word in brackets or behind a colon is a tag or a reason, unless a noun announces a list.
 	{regexp.MustCompile(`(^|[ (=])(?:\[[^\[\]]*,[^\[\]]*(?:\]|$)|\[\]|\{[^{}]*\})`), "$1[#]"},
 	{regexp.MustCompile(`( )\[\p{Ll}[\pL#_.-]*(?: ` + item + `)+\]`), "$1[#]"},
 	{regexp.MustCompile(`\b(` + plural + `:? )\[[^\[\]:]*\]`), "$1[#]"},
 	{regexp.MustCompile(`\b((?:missing|unknown|unexpected|invalid|required|duplicate) ` + plural + `:? )` + item + `(?:, ?` + item + `)*$`), "$1#"},
-	{regexp.MustCompile(`\b(` + plural + `: )` + item + `(?:(?:, ?| and )` + item + `)+$`), "$1#"},
+	{regexp.MustCompile(`\b(` + plural + `: )` + item + `(?:(?:, ?| and )` + item + `)+$`), "$1" + anyWord}, // which takes a list of one, too
+	{regexp.MustCompile(`\b((?:for|from|in|of|on|to) )(?:` + item + `(?:, ` + item + `){2,}(?:,? and ` + item + `)?|[A-Z][A-Z.-]+(?:, [A-Z][A-Z.-]+)+)( |$)`), "$1" + anyWord + "$2"},
 	{regexp.MustCompile(item + `(?:, ` + item + `){2,}(?:,? (?:and|or) ` + item + `)?`), "#"},
-	{regexp.MustCompile(`#(?:(?:,? (?:and |or )?)\p{Ll}*#)+`), "#"},
-	{regexp.MustCompile(`\b\p{Ll}#`), "#"},
 	{regexp.MustCompile(`\(#,?\)`), "(#)"},
 }
 
@@ -44,17 +45,19 @@ func normalize(folded string) []string {
 	return strings.Split(folded, " ")
 }
 
-// generalize returns a text that fits two: their common beginning and end around anyWord.
-func generalize(a, b []string) []string {
-	head, tail := 0, 0
-	for head < min(len(a), len(b)) && a[head] == b[head] {
-		head++
+// generalize returns a text that fits two: the words that they share in order, and anyWord for the rest.
+func generalize(a, b []string) (both []string) {
+	for _, word := range a {
+		i := slices.Index(b, word)
+		if i != 0 {
+			both = append(both, anyWord)
+		}
+		if i >= 0 {
+			both, b = append(both, word), b[i+1:]
+		}
 	}
-	if head == len(a) && head == len(b) {
-		return a
+	if len(b) > 0 {
+		both = append(both, anyWord)
 	}
-	for head+tail < min(len(a), len(b)) && a[len(a)-1-tail] == b[len(b)-1-tail] {
-		tail++
-	}
-	return slices.Compact(slices.Concat(a[:head], []string{anyWord}, a[len(a)-tail:]))
+	return slices.CompactFunc(both, func(x, y string) bool { return x == anyWord && y == anyWord })
 }
