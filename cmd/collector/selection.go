@@ -3,11 +3,13 @@ package main
 import (
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/spf13/pflag"
 
 	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/settings"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/internal/ui/cli"
@@ -46,10 +48,16 @@ func (s *selection) query(wrong *problem.List, now time.Time) reader.Query {
 
 // logDirs returns every --dir, or else the directory that the settings name.
 func logDirs(fs *pflag.FlagSet, loaded string) []string {
-	if given := cli.Given(fs)("dir"); len(given) > 1 {
-		return given
+	dirs := slices.Clone(cli.Given(fs)("dir"))
+	if len(dirs) < 2 {
+		return []string{loaded}
 	}
-	return []string{loaded}
+	for i, dir := range dirs {
+		if path, err := settings.Path(dir); err == nil { // or else opening it says that there is no such log
+			dirs[i] = path
+		}
+	}
+	return dirs
 }
 
 // openLog opens the directories of logDirs as one log, and says what their files lack.

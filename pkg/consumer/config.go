@@ -63,7 +63,8 @@ type Config struct {
 	// Delivery is as the publishers have it: "direct" reads what is published now, "stream" what the stream holds as
 	// well. "" means direct.
 	Delivery string `envconfig:"LOGBRAID_DELIVERY"`
-	// Stream is the stream to read, in stream delivery; "" means LOGS.
+	// Stream is the stream to read, in stream delivery; "" means LOGS. The streams LOGS@x of collectors that share the
+	// work are merged with it.
 	Stream string `envconfig:"LOGBRAID_STREAM"`
 	// Since yields only the records from that time on, by their own clocks. It needs Dir or stream delivery. In a stream it
 	// finds them as long as those clocks are no more than a minute ahead of the server's, and time.Unix(0, 0) is everything.
@@ -72,8 +73,9 @@ type Config struct {
 	// stream delivery. One process at a time may use a name, and Since says where to begin only the first time.
 	//
 	// Delivery is at least once. With Dir the checkpoint is saved every second and when a loop ends, so only a crash repeats
-	// records. In a stream reading resumes at the first message that was not finished, and the collector keeps messages
-	// until they are read. What is deleted before it is read comes as a Gap.
+	// records. In a stream reading resumes at the first message that was not finished, and the collector retains what
+	// is unread: for LOGBRAID_STREAM_FORGET without progress, in at most three quarters of the stream.
+	// What is deleted before it is read comes as a Gap.
 	Durable string
 
 	// Diagnostics takes what is said about the connection; nil: nobody is told.

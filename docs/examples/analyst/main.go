@@ -38,8 +38,9 @@ func main() {
 	flag.Float64Var(&o.limit, "alert", env("ANALYST_ALERT", 5, number), "error rate, in percent, above which there is an alert (ANALYST_ALERT)")
 	flag.IntVar(&o.least, "records", env("ANALYST_RECORDS", 20, strconv.Atoi), "fewest records within the window for an alert (ANALYST_RECORDS)")
 	flag.TextVar(&o.level, "level", env("ANALYST_LEVEL", record.Error, record.ParseLevel), "least level that counts as an error (ANALYST_LEVEL)")
+	dir := flag.String("dir", os.Getenv("ANALYST_DIR"), "log directory to follow; by default ./logs, if it exists and no NATS server is set (ANALYST_DIR)")
 	flag.Usage = func() {
-		fmt.Fprintln(flag.CommandLine.Output(), "Analyst shows error rates per logger. Where the log is, LOGBRAID_NATS_URL and the like say (docs/settings.md).")
+		fmt.Fprintln(flag.CommandLine.Output(), "Analyst shows error rates per logger. It reads a log directory, or the server in LOGBRAID_NATS_URL (docs/settings.md).")
 		flag.PrintDefaults()
 	}
 	flag.Parse()
@@ -54,6 +55,10 @@ func main() {
 		fmt.Fprintln(os.Stderr, "analyst:", err)
 		os.Exit(2)
 	}
+	if _, err := os.Stat("logs/app.jsonl"); err == nil && *dir == "" && !cfg.NATS.Configured() {
+		*dir = "logs"
+	}
+	cfg.Dir, cfg.Follow = *dir, true
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if err := run(ctx, cfg, o); err != nil && ctx.Err() == nil && !errors.Is(err, syscall.EPIPE) {
@@ -89,7 +94,7 @@ type analyst struct {
 
 func run(ctx context.Context, cfg consumer.Config, o options) error {
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
-	if cfg.Stream != "" {
+	if cfg.Dir != "" || cfg.Delivery == "stream" {
 		cfg.Since = time.Now().Add(-o.window) // the window is full from the beginning
 	}
 	signal.Ignore(syscall.SIGPIPE) // a reader that goes away is an error of the write, and ends us

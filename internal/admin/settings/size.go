@@ -20,7 +20,7 @@ const (
 	TiB Size = 1 << 40
 )
 
-var units = map[string]float64{
+var sizeUnits = map[string]float64{
 	"": 1, "b": 1,
 	"k": 1 << 10, "ki": 1 << 10, "kib": 1 << 10, "kb": 1e3,
 	"m": 1 << 20, "mi": 1 << 20, "mib": 1 << 20, "mb": 1e6,
@@ -35,7 +35,7 @@ var errSize = errors.New("not a size: a number, then nothing, KiB, MiB or GiB")
 func ParseSize(text string) (Size, error) {
 	text = strings.TrimSpace(text)
 	digits := strings.TrimRight(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ ")
-	unit, ok := units[strings.ToLower(strings.TrimSpace(text[len(digits):]))]
+	unit, ok := sizeUnits[strings.ToLower(strings.TrimSpace(text[len(digits):]))]
 	if !ok || digits == "" || strings.Trim(digits, "0123456789.") != "" {
 		return 0, errSize
 	}

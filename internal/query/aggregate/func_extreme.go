@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 )
 
-// extreme is min or max. The result is the value as it was logged.
+// extreme is min or max. The result has all the digits that were logged.
 type extreme struct {
 	sign   int // -1 for min
 	number float64
@@ -23,4 +23,4 @@ func (e *extreme) add(v *value) {
 	}
 }
 
-func (e *extreme) result() json.RawMessage { return e.raw }
+func (e *extreme) result() json.RawMessage { return appendNormal(nil, e.raw) }

@@ -53,6 +53,7 @@ func appendNormal(dst, raw []byte) []byte {
 	switch {
 	case raw == nil:
 		return append(dst, null...)
+	case raw[0] == '"' && jsonline.PlainEnd(raw, 1) == len(raw)-1:
 	case !isNumber(raw):
 		return jsonline.AppendCompact(dst, raw)
 	case raw[0] == '-' || len(raw) > 20 || !isInteger(raw):

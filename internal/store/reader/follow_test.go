@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -68,21 +69,24 @@ func (l *liveLog) rotate(generation int) {
 	l.write()
 }
 
-func (l *liveLog) compress(generation int) {
-	text, err := os.ReadFile(l.name(generation))
+func (l *liveLog) compress(generation int) { l.pack(l.name(generation)) }
+
+func (l *liveLog) pack(path string) {
+	text, err := os.ReadFile(path)
 	l.must(err)
 	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)
 	z.Write(text)
 	z.Close()
-	l.appendTo(l.name(generation)+".gz", packed.String())
-	l.must(os.Remove(l.name(generation)))
+	l.appendTo(path+".gz", packed.String())
+	l.must(os.Remove(path))
 }
 
-func (l *liveLog) follow(q Query) {
+func (l *liveLog) follow(q Request, others ...string) {
+	log := open(l.t, append(others, l.path)...)
 	ended := make(chan error)
 	go func() {
-		ended <- Follow(l.t.Context(), l.path, q, func(f Found) error {
+		ended <- log.Follow(l.t.Context(), q, func(f Found) error {
 			l.each()
 			l.mu.Lock()
 			defer l.mu.Unlock()
@@ -120,7 +124,7 @@ func TestRotationBringsNoOldRecords(t *testing.T) {
 		l.write(1)
 		l.rotate(1)
 		l.write(upTo(2, 80)...)
-		l.follow(Query{Last: 1})
+		l.follow(Request{Last: 1})
 		l.want(80)
 		l.write(81)
 		l.rotate(2)
@@ -133,7 +137,7 @@ func TestRotationBringsNoOldRecords(t *testing.T) {
 func TestFollowTellsOfDeletedFiles(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		l.write(1)
-		l.follow(Query{})
+		l.follow(Request{})
 		for n := 1; n <= 3; n++ {
 			l.rotate(n)
 			l.write(n + 1)
@@ -154,7 +158,7 @@ func TestFollowTellsOfDeletedFiles(t *testing.T) {
 func TestFollowRenamedByAnother(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		l.write(1)
-		l.follow(Query{})
+		l.follow(Request{})
 		l.must(os.Rename(l.path, l.path+".1"))
 		l.write()
 		l.want(1)
@@ -168,7 +172,7 @@ func TestFollowRenamedByAnother(t *testing.T) {
 func TestFollowCutBeforeItsBeginning(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		l.write(upTo(1, 99)...)
-		l.follow(Query{Last: 1})
+		l.follow(Request{Last: 1})
 		l.want(99)
 		l.must(os.Truncate(l.path, int64(len(numbered(1000, 1, 2)))))
 		l.write(100)
@@ -182,7 +186,7 @@ func TestFollowNewDirectory(t *testing.T) {
 		l.write(1)
 		l.rotate(1)
 		l.write(2)
-		l.follow(Query{})
+		l.follow(Request{})
 		l.must(os.RemoveAll(filepath.Dir(l.path)))
 		l.want(1, 2)
 		l.must(os.Mkdir(filepath.Dir(l.path), 0o700))
@@ -199,7 +203,7 @@ func TestSinceWithLateRecord(t *testing.T) {
 		l.write(2, 5)
 		l.rotate(1)
 		l.write(1, 6)
-		l.follow(Query{Since: noon.Add(5 * time.Second)})
+		l.follow(Request{Filter: filter.Filter{Since: noon.Add(5 * time.Second)}})
 		l.want(5, 6)
 	})
 }
@@ -212,7 +216,7 @@ func TestFollowStepsBack(t *testing.T) {
 			l.each = func() { time.Sleep(each) }
 			n := 50
 			l.appendTo(l.path, numbered(size, upTo(1, n)...))
-			l.follow(Query{})
+			l.follow(Request{})
 			var got []int
 			for range 200 {
 				l.appendTo(l.path, numbered(size, upTo(n+1, n+faster)...))
@@ -241,7 +245,7 @@ func TestLightLeavesOut(t *testing.T) {
 		}
 		large(1)
 		l.write(2)
-		l.follow(Query{Light: true, Last: 10})
+		l.follow(Request{Light: true, Last: 10})
 		l.want(missed, 2, missed) // the last counts the lines of holes
 		l.rotate(1)
 		large(3)
@@ -259,7 +263,7 @@ func TestCompressedFileCutOff(t *testing.T) {
 		l.compress(1)
 		l.must(os.Truncate(l.name(1)+".gz", 40))
 		l.write(2)
-		l.follow(Query{})
+		l.follow(Request{})
 		l.want(missed, 2)
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/problem"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -163,7 +164,7 @@ func (l *Log) JobBefore(ctx context.Context, job string) (string, error) {
 }
 
 func noJob(name string) error {
-	return fmt.Errorf(`%w: %q; --job takes last, previous, or a number or ID that "collector jobs" lists`, ErrNoJob, name)
+	return fmt.Errorf("%w: %w", ErrNoJob, problem.Problem{Setting: "--job", Value: name, Reason: `must be last, previous, or a number or ID that "collector jobs" lists`})
 }
 
 // withJob returns the sources that have the request's job, and replaces a job's number by its ID.

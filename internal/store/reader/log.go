@@ -161,6 +161,9 @@ func (l *Log) Explain(ctx context.Context, hints *filter.Hints) ([]string, error
 		return nil, nil
 	}
 	err := l.run(ctx, Request{Unordered: true, unchecked: true}, output{skipped: new(skipped), show: func(f Found) error {
+		if f.Missed != "" {
+			return nil
+		}
 		if hints.Add(f.Line); hints.Done() {
 			return errEnough
 		}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -87,30 +88,30 @@ func upTo(first, last int) (all []int) {
 func TestRead(t *testing.T) {
 	path := writeLog(t)
 	for name, tt := range map[string]struct {
-		q    Query
+		q    Request
 		want []int
 	}{
-		"all":               {Query{}, upTo(1, 30)},
-		"newest":            {Query{Last: 3}, upTo(28, 30)},
-		"newest of two":     {Query{Last: 15}, upTo(16, 30)},
-		"none":              {Query{Last: -1}, nil},
-		"around the newest": {Query{Last: 1, Around: 1, Fields: map[string]string{"n": "21"}}, []int{-20, 21, -22}},
-		"more than all":     {Query{Last: 100}, upTo(1, 30)},
-		"newest warnings":   {Query{Last: 2, Filter: record.Filter{Level: record.Warn}}, []int{20, 30}},
-		"since":             {Query{Since: noon.Add(19 * time.Second)}, upTo(19, 30)},
-		"between":           {Query{Since: noon.Add(5 * time.Second), Until: noon.Add(12 * time.Second)}, upTo(5, 11)},
-		"newest until":      {Query{Last: 2, Until: noon.Add(12 * time.Second)}, upTo(10, 11)},
-		"grep":              {Query{Grep: regexp.MustCompile(`skipped n=[12]0$`)}, []int{10, 20}},
-		"grep in any case":  {Query{Grep: regexp.MustCompile(`(?i)SKIPPED`)}, []int{10, 20, 30}},
-		"around":            {Query{Grep: regexp.MustCompile(`n=(10|12)$`), Around: 2}, []int{-8, -9, 10, -11, 12, -13, -14}},
-		"field":             {Query{Fields: map[string]string{"n": "7"}}, []int{7}},
-		"another logger":    {Query{Filter: record.Filter{Loggers: []string{"web"}}}, nil},
-		"another worker":    {Query{Filter: record.Filter{Workers: []string{"w2"}}}, nil},
-		"run":               {Query{Run: "RUN0000w1", Last: 1}, []int{30}},
+		"all":               {Request{}, upTo(1, 30)},
+		"newest":            {Request{Last: 3}, upTo(28, 30)},
+		"newest of two":     {Request{Last: 15}, upTo(16, 30)},
+		"none":              {Request{Last: -1}, nil},
+		"around the newest": {Request{Last: 1, Around: 1, Filter: filter.Filter{Where: []filter.Condition{filter.Equal("n", "21")}}}, []int{-20, 21, -22}},
+		"more than all":     {Request{Last: 100}, upTo(1, 30)},
+		"newest warnings":   {Request{Last: 2, Filter: filter.Filter{Filter: record.Filter{Level: record.Warn}}}, []int{20, 30}},
+		"since":             {Request{Filter: filter.Filter{Since: noon.Add(19 * time.Second)}}, upTo(19, 30)},
+		"between":           {Request{Filter: filter.Filter{Since: noon.Add(5 * time.Second), Until: noon.Add(12 * time.Second)}}, upTo(5, 11)},
+		"newest until":      {Request{Last: 2, Filter: filter.Filter{Until: noon.Add(12 * time.Second)}}, upTo(10, 11)},
+		"grep":              {Request{Filter: filter.Filter{Grep: regexp.MustCompile(`skipped n=[12]0$`)}}, []int{10, 20}},
+		"grep in any case":  {Request{Filter: filter.Filter{Grep: regexp.MustCompile(`(?i)SKIPPED`)}}, []int{10, 20, 30}},
+		"around":            {Request{Around: 2, Filter: filter.Filter{Grep: regexp.MustCompile(`n=(10|12)$`)}}, []int{-8, -9, 10, -11, 12, -13, -14}},
+		"field":             {Request{Filter: filter.Filter{Where: []filter.Condition{filter.Equal("n", "7")}}}, []int{7}},
+		"another logger":    {Request{Filter: filter.Filter{Filter: record.Filter{Loggers: []string{"web"}}}}, nil},
+		"another worker":    {Request{Filter: filter.Filter{Filter: record.Filter{Workers: []string{"w2"}}}}, nil},
+		"run":               {Request{Last: 1, Filter: filter.Filter{Run: "RUN0000w1"}}, []int{30}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got []int
-			if err := Read(t.Context(), path, tt.q, shown(&got)); err != nil || !slices.Equal(got, tt.want) {
+			if err := open(t, path).Read(t.Context(), tt.q, shown(&got)); err != nil || !slices.Equal(got, tt.want) {
 				t.Errorf("%v, %v; want %v", got, err, tt.want)
 			}
 		})
@@ -137,26 +138,13 @@ func TestStartOfLargeLog(t *testing.T) {
 	for range 8 {
 		n := 1 + random.IntN(count)
 		var newest, since []int
-		if err := errors.Join(Read(t.Context(), path, Query{Last: n}, shown(&newest)),
-			Read(t.Context(), path, Query{Since: noon.Add(time.Duration(n) * time.Second)}, shown(&since))); err != nil {
+		if err := errors.Join(open(t, path).Read(t.Context(), Request{Last: n}, shown(&newest)),
+			open(t, path).Read(t.Context(), Request{Filter: filter.Filter{Since: noon.Add(time.Duration(n) * time.Second)}}, shown(&since))); err != nil {
 			t.Fatal(err)
 		}
 		if !slices.Equal(newest, upTo(count-n+1, count)) || !slices.Equal(since, upTo(n, count)) {
 			t.Fatalf("%d: %d newest, %d since", n, len(newest), len(since))
 		}
-	}
-}
-
-func TestLastJob(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "app.jsonl")
-	start := strings.ReplaceAll(line("c", 0, record.Info, "logbraid collector started"), `"etl.load"`, `"logbraid"`)
-	text := start + line("w1", 1, record.Info, "a") + start + line("w1", 2, record.Info, "b") + line("w1", 3, record.Info, "c")
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	var got []int
-	if err := Read(t.Context(), path, Query{LastJob: true}, shown(&got)); err != nil || !slices.Equal(got, []int{0, 2, 3}) {
-		t.Errorf("%v, %v", got, err)
 	}
 }
 
@@ -186,7 +174,7 @@ func TestFollow(t *testing.T) {
 		var got []int
 		appendText(line("w1", 1, record.Info, "") + line("w1", 2, record.Info, ""))
 		ended := make(chan error)
-		go func() { ended <- Follow(ctx, path, Query{Last: 1}, shown(&got), func() error { return nil }) }()
+		go func() { ended <- open(t, path).Follow(ctx, Request{Last: 1}, shown(&got), func() error { return nil }) }()
 		next := 3
 		for _, step := range []func(n int){
 			func(int) {},
@@ -253,7 +241,8 @@ func TestFind(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		path, err := Find(dir)
+		found, err := Locate(dir)
+		path := found.Path
 		if (err == nil) != (tt.want != "") || tt.want != "" && filepath.Base(path) != tt.want {
 			t.Errorf("%v: %s, %v", tt.files, path, err)
 		}

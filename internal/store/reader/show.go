@@ -61,7 +61,7 @@ func (s *shower) matches(line []byte) bool {
 
 // valid checks the middle of a line that is about to be shown: a torn line and the next begin and end like one record.
 func (s *shower) valid(line []byte) bool {
-	if s.unchecked || s.Light || jsonline.ScanObject(line, func(_, _ []byte) {}) {
+	if s.unchecked || s.Light || jsonline.LookupAll(line, nil, nil) {
 		return true
 	}
 	s.skipped.invalid++

@@ -1,0 +1,132 @@
+package aggregate
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/store/reader"
+)
+
+// logOf makes a directory for each list of lines.
+func logOf(t *testing.T, lists ...[]string) *reader.Log {
+	t.Helper()
+	var dirs []string
+	for i, lines := range lists {
+		dirs = append(dirs, t.TempDir())
+		if err := os.WriteFile(filepath.Join(dirs[i], "app.jsonl"), []byte(strings.Join(lines, "\n")+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	log, err := reader.Open(dirs...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return log
+}
+
+// withX returns a record for each value of the field x.
+func withX(values string) (lines []string) {
+	for i, x := range strings.Fields(values) {
+		lines = append(lines, fmt.Sprintf(`{"time":"2026-03-11T10:00:%02d.000000000Z","level":"info","logger":"","msg":"m","x":%s,"app":"a","worker":"w","run":"R","seq":%d}`, i, x, i+1))
+	}
+	return lines
+}
+
+func answer(t *testing.T, log *reader.Log, where filter.Spec, spec Spec) *Result {
+	t.Helper()
+	f, err1 := where.Parse(time.Now())
+	q, err2 := spec.Parse()
+	if err := errors.Join(err1, err2); err != nil {
+		t.Fatal(err)
+	}
+	r, err := Run(t.Context(), log, reader.Request{Filter: f}, q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func TestAnswers(t *testing.T) {
+	of := func(funcs ...string) Spec { return Spec{Funcs: funcs} }
+	for _, tt := range []struct {
+		values     string
+		spec       Spec
+		rows, note string
+	}{
+		{"", of("count", "sum(x)"), "[[0 null]]", ""},
+		{"18446744073709551615 18446744073709551615 -1", of("sum(x)"), "[[36893488147419103229]]", ""},
+		{"-9223372036854775808 -9223372036854775807", of("sum(x)", "max(x)"), "[[-18446744073709551615 -9223372036854775807]]", ""},
+		{"1e100 1.5 -1e100", of("sum(x)"), "[[1.5]]", ""},
+		{"1e308 1e308", of("sum(x)"), `[["overflow"]]`, ""},
+		{`1 "NaN" 3 null true`, of("count(*)", "count(x)", "AVG( x )"), "[[5 4 2]]", `2 of 4 values of "x" are not numbers`},
+		{`1 1.0 "1"`, of("distinct(x)"), "[[2]]", ""},
+		{"1 2", of("max(time)"), `[["2026-03-11T10:00:01.000000000Z"]]`, ""},
+		{"1", Spec{Every: "1w"}, `[["2026-03-09T00:00:00Z" 1]]`, ""},
+		{"9 10 null 9", Spec{By: []string{"x"}, Reverse: true}, "[[10 1] [9 2] [null 1]]", ""},
+		{"1", of("sum(X)"), "[[null]]", `did you mean "x"?`},
+		{"1", Spec{By: []string{"wroker"}}, "[[null 1]]", `did you mean "worker"?`},
+		{`1 "torn`, of(), "[[1]]", "1 line skipped"},
+	} {
+		r := answer(t, logOf(t, withX(tt.values)), filter.Spec{}, tt.spec)
+		notes := strings.Join(r.Notes, "\n")
+		if rows := fmt.Sprintf("%s", r.Rows); rows != tt.rows || !strings.Contains(notes, tt.note) || tt.note == "" && notes != "" {
+			t.Errorf("%+v of %s: %s, %q; want %s, %q", tt.spec, tt.values, rows, notes, tt.rows, tt.note)
+		}
+	}
+}
+
+func TestRefusals(t *testing.T) {
+	_, err := Spec{Funcs: []string{"sum", "p999(x)", "sun(x)", "sum(x"}, By: []string{"a,"}, Every: "0s", Sort: "b", Limit: -1}.Parse()
+	if len(problem.In(err)) != 8 {
+		t.Errorf("want all 8 problems: %v", err)
+	}
+	for limit, want := range map[int]error{2: ErrTooLarge, 3: nil} {
+		q, _ := Spec{By: []string{"x"}, MaxGroups: limit}.Parse()
+		if _, err := Run(t.Context(), logOf(t, withX("1 2 3")), reader.Request{}, q); !errors.Is(err, want) {
+			t.Errorf("3 groups of at most %d: %v", limit, err)
+		}
+	}
+}
+
+func TestPercentilesAreWithinOnePercent(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	for range 60 {
+		draw := oneOf(r, r.NormFloat64, func() float64 { return float64(r.IntN(300) - 20) }, func() float64 { return math.Exp(30 * r.NormFloat64()) })
+		values, permille := make([]float64, 1+r.IntN(4*exactUpTo)), r.IntN(1001)
+		p := percentile{percent: float64(permille) / 10}
+		for i := range values {
+			v := parseValue(floatJSON(draw()))
+			values[i] = v.number
+			p.add(&v)
+		}
+		slices.Sort(values)
+		want := values[max(0, (permille*len(values)+999)/1000-1)]
+		if got, err := strconv.ParseFloat(string(p.result()), 64); err != nil || math.Abs(got-want) > 0.01*math.Abs(want) {
+			t.Errorf("p%v of %d values: %v, want %v", p.percent, len(values), got, want)
+		}
+	}
+}
+
+func TestFields(t *testing.T) {
+	fields, _, err := Fields(t.Context(), logOf(t, withX(`1 1 "a" {"y":true} 2`)), reader.Request{})
+	var got []string
+	for _, f := range fields {
+		if f.Name[0] == 'x' {
+			got = append(got, fmt.Sprintf("%s %s %d %s", f.Name, f.Types, f.Count, f.Examples))
+		}
+	}
+	if want := []string{`x [number string object] 5 [1 "a" {"y":true}]`, "x.y [boolean] 1 [true]"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("%q, %v", got, err)
+	}
+}

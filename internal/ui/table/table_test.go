@@ -1,0 +1,43 @@
+package table
+
+import (
+	"encoding/csv"
+	"strings"
+	"testing"
+)
+
+func TestCSVRunsNoFormula(t *testing.T) {
+	for value, want := range map[any]string{
+		"=1+1": "'=1+1", "+cmd": "'+cmd", "-2+3": "'-2+3", "@SUM(A1)": "'@SUM(A1)", "\tx": "'\tx", " \n=1": "' \n=1", "＝1": "'＝1",
+		-0.5: "-0.5", -1e-9: "-1e-9", "-17": "-17", "a=b": "a=b", "a,\"b\"\nc": "a,\"b\"\nc", nil: "", uint64(1<<64 - 1): "18446744073709551615",
+	} {
+		var out strings.Builder
+		table := Table{Columns: []string{"=name"}}
+		table.Add(value)
+		if err := table.WriteCSV(&out); err != nil {
+			t.Fatal(err)
+		}
+		rows, err := csv.NewReader(strings.NewReader(out.String())).ReadAll()
+		if err != nil || len(rows) != 2 || rows[0][0] != "'=name" || rows[1][0] != want {
+			t.Errorf("%q: %q, %v; want %q", value, rows, err, want)
+		}
+	}
+}
+
+func TestTextOnATerminal(t *testing.T) {
+	table := Table{Columns: []string{"key", "sum"}, Keys: 1, Bar: 1}
+	table.Add("缺少", 6)
+	table.Add("\x1b[2J", -2)
+	table.Add("", 1.23456789)
+	table.Add(nil, nil)
+	var out strings.Builder
+	const want = `key            sum
+缺少             6    ██████
+"\x1b[2J"       -2  ░░
+""         1.23457    ██
+-                -
+`
+	if err := table.writeText(&out, 29); err != nil || out.String() != want {
+		t.Errorf("%v\n%s", err, &out)
+	}
+}

@@ -1,0 +1,211 @@
+package consumer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/logdir"
+)
+
+// A fileLog is a log directory that a test writes by hand.
+type fileLog struct {
+	t         *testing.T
+	dir, path string
+}
+
+func newFileLog(t *testing.T) fileLog {
+	dir := filepath.Join(t.TempDir(), "logs")
+	return fileLog{t, dir, filepath.Join(dir, layout.DefaultLog)}
+}
+
+func (l fileLog) must(err error) {
+	l.t.Helper()
+	if err != nil {
+		l.t.Fatal(err)
+	}
+}
+
+func storedLines(run string, seqs ...int) (text []byte) {
+	for _, seq := range seqs {
+		text = fmt.Appendf(text, `{"time":"2026-11-21T10:00:00.000000000Z","level":"info","logger":"","msg":"m","app":"a","worker":"w","run":%q,"seq":%d}`+"\n", run, seq)
+	}
+	return text
+}
+
+func (l fileLog) write(run string, seqs ...int) {
+	l.must(os.MkdirAll(l.dir, 0o700))
+	f, err := os.OpenFile(l.path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	l.must(err)
+	_, err = f.Write(storedLines(run, seqs...))
+	l.must(errors.Join(err, f.Close()))
+}
+
+func (l fileLog) rotate(generation uint64) {
+	l.must(os.Rename(l.path, layout.RotatedName(l.path, generation)))
+	l.write("")
+}
+
+func (l fileLog) start(cfg Config) *Consumer {
+	l.t.Helper()
+	cfg.Dir = l.dir
+	c, err := Start(l.t.Context(), cfg)
+	l.must(err)
+	l.t.Cleanup(func() { c.Close() })
+	return c
+}
+
+// yielded describes up to n things that a consumer yields.
+func yielded(ctx context.Context, c *Consumer, n int) string {
+	var got []string
+	for rec, err := range c.Records(ctx) {
+		var gap *Gap
+		switch {
+		case err == nil:
+			got = append(got, fmt.Sprint(rec.Run, rec.Seq))
+		case !errors.As(err, &gap):
+			got = append(got, err.Error())
+		case gap.Missed > 0:
+			got = append(got, fmt.Sprint("missed:", gap.Missed))
+		case gap.Dropped > 0:
+			got = append(got, fmt.Sprint("dropped:", gap.Dropped))
+		default:
+			got = append(got, "gap")
+		}
+		if len(got) == n {
+			break
+		}
+	}
+	return strings.Join(got, " ")
+}
+
+// want runs a consumer to the end of the log.
+func (l fileLog) want(cfg Config, want string) {
+	l.t.Helper()
+	c := l.start(cfg)
+	if got := yielded(l.t.Context(), c, -1); got != want {
+		l.t.Errorf("%q, want %q", got, want)
+	}
+	l.must(c.Close())
+}
+
+func TestDirReportsWhatIsMissing(t *testing.T) {
+	l, durable := newFileLog(t), Config{Durable: "d"}
+	l.write("A", 1, 2, 5)
+	l.want(Config{Where: []string{"seq>1", "seq!=5"}}, "A2 dropped:2")
+	l.want(durable, "A1 A2 dropped:2 A5")
+	l.want(durable, "")
+
+	l.write("A", 6, 7, 8)
+	l.write("B", 1)
+	l.must(os.Remove(l.path)) // by retention, while nobody reads
+	l.write("A", 9)
+	l.write("B", 2)
+	l.want(durable, "gap missed:3 A9 missed:1 B2")
+
+	l.must(os.WriteFile(l.path, storedLines("A", 9, 10), 0o600)) // a power cut took B2, which is sent again later
+	l.write("B", 2, 3)
+	l.want(durable, "A10 B3")
+
+	l.must(layout.WriteOutputs(l.dir, []layout.Output{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: "level=info"}}))
+	l.write("B", 7)
+	l.want(durable, "gap B7")
+}
+
+func TestDirResumesAnywhere(t *testing.T) {
+	t.Parallel()
+	r, l := rand.New(rand.NewPCG(1, 2)), newFileLog(t)
+	l.write("")
+	var got, want []string
+	c, generation, seq := l.start(Config{Durable: "d"}), uint64(0), 0
+	for range 40 {
+		if r.IntN(5) == 0 && seq > 0 {
+			seq, want = seq+1, append(want, "dropped:1")
+		}
+		for range 1 + r.IntN(3) {
+			seq++
+			l.write("A", seq)
+			want = append(want, fmt.Sprint("A", seq))
+		}
+		if r.IntN(4) == 0 {
+			generation++
+			l.rotate(generation)
+		}
+		if got = append(got, yielded(t.Context(), c, 1+r.IntN(3))); r.IntN(2) == 0 {
+			l.must(c.Close())
+			c = l.start(Config{Durable: "d"})
+		}
+	}
+	if all := strings.Join(append(got, yielded(t.Context(), c, -1)), " "); strings.TrimSpace(all) != strings.Join(want, " ") {
+		t.Errorf("%s, want\n%s", all, want)
+	}
+}
+
+func TestDirFollowsFromBeforeTheLogExists(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newFileLog(t)
+		c, got := l.start(Config{Follow: true, Durable: "d"}), make(chan string)
+		go func() { got <- yielded(t.Context(), c, -1) }()
+		for n := 1; n <= 3; n++ {
+			time.Sleep(time.Second)
+			l.write("A", n)
+			l.rotate(uint64(n))
+		}
+		time.Sleep(2 * time.Second)
+		crashed := t.TempDir() // what a kill would leave
+		l.must(os.CopyFS(crashed, os.DirFS(layout.State(l.dir, layout.Consumers))))
+		l.must(c.Close())
+		if got := <-got; got != "A1 A2 A3" {
+			t.Error(got)
+		}
+		l.write("A", 4)
+		l.want(Config{Durable: "d", StateDir: crashed}, "A4")
+	})
+}
+
+func TestDirReadsOnlyWhatIsCommitted(t *testing.T) {
+	l := newFileLog(t)
+	d, err := logdir.Open(l.dir, logdir.Options{})
+	l.must(err)
+	f, err := d.File(layout.DefaultLog, logdir.FileOptions{})
+	l.must(err)
+	f.Append(storedLines("A", 1, 2))
+	l.must(errors.Join(d.Commit(logdir.Commit{}), d.Close(t.Context())))
+	l.write("A", 3)
+	l.want(Config{}, "A1 A2")
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		l.t = t
+		if got := yielded(ctx, l.start(Config{Follow: true}), -1); got != "A1 A2" {
+			t.Errorf("following: %s", got)
+		}
+	})
+}
+
+func TestDirRefusals(t *testing.T) {
+	l := newFileLog(t)
+	l.write("A", 1)
+	l.start(Config{Durable: "busy"})
+	l.must(os.WriteFile(layout.State(l.dir, layout.Consumers, "newer.json"), []byte(`{"version":2}`), 0o600))
+	for want, cfg := range map[string]Config{
+		"no JSON log":     {Dir: t.TempDir()},
+		"in use":          {Dir: l.dir, Durable: "busy"},
+		"delete it":       {Dir: l.dir, Durable: "newer"},
+		"Config.StateDir": {Dir: l.dir, Durable: "d", StateDir: l.path},
+		"needs NATS":      {Dir: l.dir, Group: "g"},
+		`Where="gain"`:    {Dir: l.dir, Where: []string{"gain"}},
+	} {
+		if _, err := Start(t.Context(), cfg); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %s", err, want)
+		}
+	}
+}
