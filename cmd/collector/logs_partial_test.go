@@ -45,7 +45,7 @@ func TestReadersSayWhatTheFileLacks(t *testing.T) {
 	}
 	for job, want := range map[string]string{"last": "job 3", "previous": "job 2", "1": "job 1"} {
 		code, stdout, stderr := runProgram(t, dir, nil, "logs", "--job", job, "--logger", "etl")
-		if code != 0 || strings.Count(stdout, "\n") != 1 || !strings.Contains(stdout, want) || !strings.Contains(stderr, "level=warn") {
+		if code != 0 || strings.Contains(stdout, "\n") || !strings.Contains(stdout, want) || !strings.Contains(stderr, "level=warn") {
 			t.Errorf("--job %s: exit code %d\n%s%s", job, code, stdout, stderr)
 		}
 	}
@@ -121,7 +121,7 @@ func TestReadersUnderLogrotate(t *testing.T) {
 				}
 				tail.Close()
 			}
-			if _, stdout, stderr := runProgram(t, dir, nil, "logs", "--logger", "etl", "--columns", "msg"); stdout != "msg\n1\n2\n3\n4\n" || stderr != "" {
+			if _, stdout, stderr := runProgram(t, dir, nil, "logs", "--logger", "etl", "--columns", "msg"); stdout != "msg\n1\n2\n3\n4" || stderr != "" {
 				t.Error(stdout, stderr)
 			}
 		})

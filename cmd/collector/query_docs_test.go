@@ -43,7 +43,7 @@ func tradingJob(t *testing.T, dir string, firstTrial int, beside func()) {
 	}
 	for minute, msg := range []string{"no convergence", "out of cash"}[:min(firstTrial, 2)] {
 		at := time.Date(2026, 3, 10, 10, minute, 30, 0, time.UTC)
-		err = errors.Join(err, p.Handler().Handle(t.Context(), slog.NewRecord(at, slog.LevelError, msg, 0)))
+		err = errors.Join(err, p.SlogHandler().Handle(t.Context(), slog.NewRecord(at, slog.LevelError, msg, 0)))
 	}
 	beside()
 	if err := errors.Join(err, m.Close(t.Context())); err != nil {
@@ -135,7 +135,7 @@ func TestConsumerPageListings(t *testing.T) {
 	}
 	want := func(p *harness.Process, text string) {
 		t.Helper()
-		if p.WaitOK(); p.Stdout() != text || p.Stderr() != "" {
+		if p.WaitOK(); p.Stdout()+"\n" != text || p.Stderr() != "" {
 			t.Errorf("%s%swant\n%s", p.Stdout(), p.Stderr(), text)
 		}
 	}
@@ -143,7 +143,7 @@ func TestConsumerPageListings(t *testing.T) {
 	for _, first := range []int{1, 7} {
 		tradingJob(t, dir, first, func() {
 			harness.Until(t, "the examples to show the running job", func() bool {
-				return strings.HasSuffix(follower.Stdout(), losses(first)) && strings.Contains(analyst.Stdout(), fmt.Sprintf("trades: 0.0%% errors over 1h0m0s (0 of %d ", 2*first+10))
+				return strings.HasSuffix(follower.Stdout()+"\n", losses(first)) && strings.Contains(analyst.Stdout(), fmt.Sprintf("trades: 0.0%% errors over 1h0m0s (0 of %d ", 2*first+10))
 			})
 		})
 		want(start("./losses -durable report"), losses(first))

@@ -41,11 +41,6 @@ func (s *selection) request(wrong *problem.List, now time.Time) reader.Request {
 	return reader.Request{Filter: f, Job: s.job}
 }
 
-func (s *selection) query(wrong *problem.List, now time.Time) reader.Query {
-	f := s.request(wrong, now).Filter
-	return reader.Query{Filter: f.Filter, Since: f.Since, Until: f.Until, Run: f.Run, Grep: f.Grep, Where: f.Where, LastJob: s.job != ""}
-}
-
 // logDirs returns every --dir, or else the directory that the settings name.
 func logDirs(fs *pflag.FlagSet, loaded string) []string {
 	dirs := slices.Clone(cli.Given(fs)("dir"))

@@ -173,12 +173,12 @@ func TestDirFollowsFromBeforeTheLogExists(t *testing.T) {
 
 func TestDirReadsOnlyWhatIsCommitted(t *testing.T) {
 	l := newFileLog(t)
-	d, err := logdir.Open(l.dir, logdir.Options{})
+	d, err := logdir.Open(t.Context(), l.dir, logdir.Options{})
 	l.must(err)
 	f, err := d.File(layout.DefaultLog, logdir.FileOptions{})
 	l.must(err)
 	f.Append(storedLines("A", 1, 2))
-	l.must(errors.Join(d.Commit(logdir.Commit{}), d.Close(t.Context())))
+	l.must(errors.Join(d.Commit(logdir.Commit{}), d.Close()))
 	l.write("A", 3)
 	l.want(Config{}, "A1 A2")
 	synctest.Test(t, func(t *testing.T) {

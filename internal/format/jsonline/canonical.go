@@ -38,8 +38,12 @@ func Canonical(dst, line []byte) ([]byte, bool) {
 			others = appendMember(others, key, value)
 		}
 	})
-	t, err := time.Parse(time.RFC3339Nano, strings.Replace(Text(values[timeAt]), " ", "T", 1))
-	level := LevelOf(bytes.Trim(values[levelAt], `"`))
+	stamp := strings.Replace(Text(values[timeAt]), " ", "T", 1)
+	t, err := time.Parse(time.RFC3339, stamp)
+	if err != nil {
+		t, err = time.Parse("2006-01-02T15:04:05-0700", stamp) // as strftime writes the offset
+	}
+	level := LevelOf(bytes.Trim(values[levelAt], `" `))
 	if !whole || err != nil || level == 0 {
 		return dst, false
 	}

@@ -67,6 +67,7 @@ func TestRewrittenLog(t *testing.T) {
 		"sorted keys":  sorted(text),
 		"spaces":       strings.NewReplacer(`":`, `": `, `,"`, `, "`).Replace(text),
 		"other zone":   strings.NewReplacer("T12", "T13", ".000000000Z", "+01:00").Replace(text),
+		"strftime":     strings.ReplaceAll(text, "000Z", "+0000"),
 		"blank lines":  strings.ReplaceAll(text, "\n", "\n\n"),
 		"last newline": strings.TrimSpace(text),
 	} {
