@@ -53,7 +53,9 @@ func (p *pool) try(i, trial int) error {
 	// A trial that has begun is finished, so the context never ends. The fields will stand in each of its records.
 	cmd := p.master.Command(context.Background(), name, p.Program[0], append(slices.Clip(p.Program[1:]), strconv.Itoa(trial))...)
 	cmd.Env = append(cmd.Env, fmt.Sprintf("LOGBRAID_FIELDS=trial=%d", trial))
-	stdout, err := cmd.StdoutPipe() // for the results; standard error is logged
+	// Left alone, both streams would be logged. These workers log by themselves, and print only results.
+	cmd.Stderr = p.screen
+	stdout, err := cmd.StdoutPipe()
 	if err != nil {
 		return err
 	}
