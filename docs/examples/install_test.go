@@ -32,9 +32,9 @@ func installLine(t *testing.T, page string) string {
 // After the README's install line, an empty module builds the README's programs. The module comes from a git repository
 // or a proxy in a directory, its dependencies from the module cache: nothing uses the network.
 func TestInstallLine(t *testing.T) {
-	line := installLine(t, "../../README.md")
-	if other := installLine(t, "../tutorial.md"); other != line {
-		t.Errorf("the README installs with %q, the tutorial with %q", line, other)
+	line := installLine(t, "../tutorial.md")
+	if other := installLine(t, "../../README.md"); other != line {
+		t.Errorf("the README installs with %q, the tutorial with %q", other, line)
 	}
 	long.Costly(t)
 	t.Parallel()

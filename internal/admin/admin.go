@@ -73,6 +73,11 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 		log.Info("serving the status page and metrics", "address", s.page.URL)
 	}
 	cfg.Locked = func() {
+		if s.page != nil {
+			if err := s.page.Remember(); err != nil {
+				log.Warn("cannot save the status page's token; it changes at the next start", "error", err)
+			}
+		}
 		l, err := status.Listen(dir)
 		if err != nil {
 			log.Warn("collector stats and healthcheck will not find this collector", "error", err)

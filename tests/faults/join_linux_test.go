@@ -44,7 +44,7 @@ func TestJoinThreeHosts(t *testing.T) {
 	harness.Both(t, func(t *testing.T, delivery string) {
 		h := newHosts(t, "m", "a", "b")
 		cables := []*cable{plug(h[1], h[0], 1), plug(h[2], h[0], 2)}
-		dir, ledgers := t.TempDir(), t.TempDir()
+		dir, ledgers, disks := t.TempDir(), t.TempDir(), t.TempDir()
 		startMaster := func() *harness.Process { // its command ends with its input
 			return h[0].start(nil, harness.Program(t, "embedded"), "--dir", dir, "--app", "etl", "--delivery", delivery, "--listen", "0.0.0.0:4222", "--", "cat")
 		}
@@ -53,7 +53,7 @@ func TestJoinThreeHosts(t *testing.T) {
 		var workers []*harness.Worker
 		for _, at := range h[1:] {
 			spec := harness.WorkerSpec{Ledger: ledgers, Serve: true, Payload: 60, Burst: 5, Every: time.Millisecond}
-			workers = append(workers, harness.StartWorker(t, at.name, spec, harness.Env("LOGBRAID_JOIN="+token, "XDG_STATE_HOME="+t.TempDir()), at.in()))
+			workers = append(workers, harness.StartWorker(t, at.name, spec, harness.Env("LOGBRAID_JOIN="+token, "XDG_STATE_HOME="+filepath.Join(disks, at.name)), at.in()))
 		}
 		during := func(fault, mend func()) {
 			for _, w := range workers {
@@ -76,6 +76,10 @@ func TestJoinThreeHosts(t *testing.T) {
 			cables[1].heal()
 			workers[1].Restart()
 			workers[1].Log(1)
+		})
+		harness.Until(t, "the killed worker's buffer to be delivered", func() bool {
+			buffers, _ := filepath.Glob(filepath.Join(disks, "*", "logbraid", "*", "*.ring"))
+			return len(buffers) == len(workers)
 		})
 		for _, w := range workers {
 			w.Finish()
