@@ -4,12 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"log/slog"
 	"os"
-	"os/signal"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/ui/records"
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
 
@@ -71,9 +68,9 @@ shows older ones first, as far as the stream still has them.`,
 	cli.AddSettings(fs, &l.logsSettings)
 	describeDirs(fs)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		out := newRecordOutput(c.OutOrStdout(), c.ErrOrStderr(), l.json)
-		return untilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
-			return errors.Join(l.show(ctx, fs, args, out), out.flush())
+		out := newPrinter(c, l.json)
+		return cli.UntilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
+			return errors.Join(l.show(ctx, fs, args, out), out.Flush())
 		})
 	}
 	return c
@@ -109,7 +106,7 @@ func (l *logsFlags) check(fs *pflag.FlagSet, wrong *problem.List) reader.Request
 	return req
 }
 
-func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string, out *recordOutput) error {
+func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string, out *records.Printer) error {
 	l.Dir = "logs"
 	loaded := settings.Load(settings.Source{Flag: cli.Given(fs)}, &l.logsSettings)
 	var wrong problem.List
@@ -123,54 +120,27 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 		if err := loaded.Check(wrong.Err(), l.Consumer.Validate()); err != nil {
 			return err
 		}
-		l.Consumer.Diagnostics = slog.New(slog.NewTextHandler(out.stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
-		out.useCSV(l.columns)
-		return showNATS(ctx, l.Consumer, filter.NewMatcher(req.Filter), out)
+		out.UseCSV(l.columns)
+		return out.FromNATS(ctx, l.Consumer, filter.NewMatcher(req.Filter))
 	}
 	if err := loaded.Check(wrong.Err()); err != nil {
 		return err
 	} else if missing != nil {
 		return missing
 	}
-	printNotes(out.stderr, log.Caveats()...)
-	if out.useCSV(l.columns); l.follow {
-		return log.Follow(ctx, req, out.found, out.flush)
-	}
-	if err := log.Read(ctx, req, out.found); err != nil || !fs.Changed("columns") {
+	if err := out.Notes(log.Caveats()...); err != nil {
 		return err
 	}
-	notes, err := log.Explain(ctx, filter.NewHints(nil, out.emptyColumns()...))
-	defer printNotes(out.stderr, notes...)
-	return errors.Join(err, out.flush())
+	if out.UseCSV(l.columns); l.follow {
+		return log.Follow(ctx, req, out.Found, out.Flush)
+	}
+	if err := log.Read(ctx, req, out.Found); err != nil || !fs.Changed("columns") {
+		return err
+	}
+	notes, err := log.Explain(ctx, filter.NewHints(nil, out.EmptyColumns()...))
+	return errors.Join(err, out.Notes(notes...))
 }
 
-// untilInterrupted calls do until it returns, or the program is interrupted, or nobody reads its output any more. The last two
-// are how such a program is meant to end.
-func untilInterrupted(ctx context.Context, stdout io.Writer, do func(ctx context.Context) error) error {
-	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	// A reader who has enough is an error of the write, and no more.
-	signal.Ignore(syscall.SIGPIPE)
-	if f, ok := stdout.(*os.File); ok {
-		go func() {
-			if hungUp(f) {
-				stop()
-			}
-		}()
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- do(ctx) }()
-	var err error
-	select {
-	case err = <-ended:
-	case <-ctx.Done():
-		select {
-		case err = <-ended:
-		case <-time.After(time.Second): // the terminal was stopped with Ctrl-S
-		}
-	}
-	if errors.Is(err, syscall.EPIPE) || ctx.Err() != nil && errors.Is(err, context.Canceled) {
-		return nil
-	}
-	return err
+func newPrinter(c *cobra.Command, json bool) *records.Printer {
+	return records.NewPrinter(c.OutOrStdout(), c.ErrOrStderr(), json, os.Getenv("NO_COLOR") == "")
 }

@@ -1,4 +1,5 @@
-package main
+// Package records prints records for the commands: as text, JSON or CSV.
+package records
 
 import (
 	"bufio"
@@ -15,8 +16,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A recordOutput writes records for people, or as they are.
-type recordOutput struct {
+// A Printer writes records for people, or as they are.
+type Printer struct {
 	w        *bufio.Writer
 	stderr   io.Writer
 	terminal bool
@@ -30,27 +31,40 @@ type recordOutput struct {
 	filled  []bool
 }
 
-func newRecordOutput(w, stderr io.Writer, json bool) *recordOutput {
-	o := &recordOutput{w: bufio.NewWriterSize(w, 64<<10), stderr: stderr, json: json}
+// NewPrinter writes records to w and notes to stderr. Only a terminal gets colour.
+func NewPrinter(w, stderr io.Writer, json, color bool) *Printer {
+	o := &Printer{w: bufio.NewWriterSize(w, 64<<10), stderr: stderr, json: json}
 	if f, ok := w.(*os.File); ok {
 		o.terminal = term.IsTerminal(int(f.Fd()))
-		o.color = o.terminal && os.Getenv("NO_COLOR") == ""
+		o.color = o.terminal && color
 	}
 	return o
 }
 
-func (o *recordOutput) flush() error {
+// Write puts other text between the records.
+func (o *Printer) Write(p []byte) (int, error) { return o.w.Write(p) }
+
+// Notes writes to stderr, behind the records so far.
+func (o *Printer) Notes(notes ...string) error {
+	err := o.Flush()
+	for _, note := range notes {
+		fmt.Fprintln(o.stderr, "collector:", note)
+	}
+	return err
+}
+
+// Flush writes what is buffered.
+func (o *Printer) Flush() error {
 	if err := o.w.Flush(); err != nil {
 		return fmt.Errorf("write records: %w", err)
 	}
 	return nil
 }
 
-// found writes what a query has found, as grep does: with a line between records that do not follow each other.
-func (o *recordOutput) found(f reader.Found) error {
+// Found writes what a query has found, as grep does: with a line between records that do not follow each other.
+func (o *Printer) Found(f reader.Found) error {
 	if f.Missed != "" {
-		defer fmt.Fprintln(o.stderr, "collector:", f.Missed)
-		return o.flush()
+		return o.Notes(f.Missed)
 	}
 	if f.Apart && !o.json && o.columns == nil {
 		o.w.WriteString("--\n")
@@ -58,15 +72,15 @@ func (o *recordOutput) found(f reader.Found) error {
 	return o.record(f.Line)
 }
 
-// useCSV has records written as CSV with these columns, if there are any, and writes the header.
-func (o *recordOutput) useCSV(columns []string) {
+// UseCSV has records written as CSV with these columns, if there are any, and writes the header.
+func (o *Printer) UseCSV(columns []string) {
 	if o.columns, o.cells, o.filled = columns, make([][]byte, len(columns)), make([]bool, len(columns)); columns != nil {
 		o.w.Write(table.AppendCSVHeader(nil, columns))
 	}
 }
 
-// emptyColumns returns those that no record had.
-func (o *recordOutput) emptyColumns() (names []string) {
+// EmptyColumns returns those that no record had.
+func (o *Printer) EmptyColumns() (names []string) {
 	for i, name := range o.columns {
 		if !o.filled[i] {
 			names = append(names, name)
@@ -75,7 +89,7 @@ func (o *recordOutput) emptyColumns() (names []string) {
 	return names
 }
 
-func (o *recordOutput) record(line []byte) error {
+func (o *Printer) record(line []byte) error {
 	if o.columns != nil {
 		jsonline.LookupAll(line, o.columns, o.cells)
 		for i, cell := range o.cells {
@@ -95,7 +109,7 @@ func (o *recordOutput) record(line []byte) error {
 	if _, err := o.w.Write(o.text); err != nil || !o.terminal {
 		return err
 	}
-	return o.flush() // the search for the next one may take long
+	return o.Flush() // the search for the next one may take long
 }
 
 // workerColors leave out those that mean a level.

@@ -1,0 +1,42 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+)
+
+// UntilInterrupted calls do until it returns, or the program is interrupted, or nobody reads its output any more. The last two
+// are how such a program is meant to end.
+func UntilInterrupted(ctx context.Context, stdout io.Writer, do func(ctx context.Context) error) error {
+	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	// A reader who has enough is an error of the write, and no more.
+	signal.Ignore(syscall.SIGPIPE)
+	if f, ok := stdout.(*os.File); ok {
+		go func() {
+			if hungUp(f) {
+				stop()
+			}
+		}()
+	}
+	ended := make(chan error, 1)
+	go func() { ended <- do(ctx) }()
+	var err error
+	select {
+	case err = <-ended:
+	case <-ctx.Done():
+		select {
+		case err = <-ended:
+		case <-time.After(time.Second): // the terminal was stopped with Ctrl-S
+		}
+	}
+	if errors.Is(err, syscall.EPIPE) || ctx.Err() != nil && errors.Is(err, context.Canceled) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,43 @@
+package records
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/pkg/consumer"
+)
+
+// FromNATS writes the records that are published, and says what is missing.
+func (o *Printer) FromNATS(ctx context.Context, cfg consumer.Config, wanted *filter.Matcher) error {
+	say := func(format string, args ...any) { fmt.Fprintf(o.stderr, "collector: "+format+"\n", args...) }
+	cfg.Diagnostics = slog.New(slog.NewTextHandler(o.stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	c, err := consumer.Start(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	var missed, dropped uint64
+	for rec, err := range c.Records(ctx) {
+		var gap *consumer.Gap
+		switch {
+		case err == nil && !wanted.Match(rec.Line):
+		case err == nil:
+			if err := errors.Join(o.record(rec.Line), o.Flush()); err != nil {
+				return err
+			}
+		case errors.As(err, &gap):
+			missed += gap.Missed
+			dropped += gap.Dropped
+			say("%v", err)
+		default:
+			return err
+		}
+	}
+	if missed+dropped > 0 {
+		say("in all %d records did not reach this program, %d were dropped by their publishers", missed, dropped)
+	}
+	return nil
+}
