@@ -64,8 +64,8 @@ func (j *joiner) kindOf(line []byte) kind {
 		return j.kindOfIndented(line)
 	case j.lines == 1 && j.part == 0 && j.completes(line):
 		return message
-	case !expected && j.head.level != 0 && j.together && string(line) == pythonTrace:
-		return unsure // exc_info below the level error
+	case j.lines == 1 && j.head.level != 0 && j.together && (string(line) == pythonTrace || hasSuffix(line, "RemoteTraceback: ") && (j.awaits || j.marksCrashes)):
+		return unsure // exc_info, at any level; an exception from a pool begins with the traceback of its process
 	case !expected:
 		return other
 	}
