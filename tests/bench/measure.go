@@ -43,6 +43,7 @@ func measures() []Measure {
 		{"files", "300 active files and 3", files},
 		{"fleet", "200 workers at 500 records/s each, beside -release", fleetLoad},
 		{"wrapped", "programs under embedded: the Python module, plain lines, memory of the relay", wrapped},
+		{"idle", "1,000 idle workers, beside -release", idle},
 		{"release", "throughput and call costs beside those of -release", againstRelease},
 	}
 }
