@@ -43,7 +43,9 @@ COPY --from=build --chown=65532:65532 /out/empty /run/secrets/analyst
 COPY --from=build --chown=65532:65532 /out/empty /run/secrets/operator
 COPY --from=build --chown=65532:65532 /out/empty /run/secrets/worker
 COPY --from=build --chown=65532:65532 /out/empty /run/secrets/w1
+COPY --from=build --chown=65532:65532 /out/empty /run/secrets/route
+WORKDIR /etc/logbraid
 USER 65532:65532
 HEALTHCHECK --interval=5s --timeout=30s --start-period=30s --retries=5 CMD ["wget", "-q", "-O", "/dev/null", "http://127.0.0.1:8222/healthz"]
 ENTRYPOINT ["/bin/sh", "/etc/logbraid/entrypoint.sh"]
-CMD ["nats-server", "--config", "/etc/logbraid/nats.conf"]
+CMD ["nats-server", "--config", "nats.conf"]

@@ -2,11 +2,12 @@
 #
 #   docker compose up --build --detach           four workers; another number stands in the file .env: WORKERS=8
 #   docker compose logs --follow collector      the one log, in order per worker; as files in the volume "logs"
+#   docker compose exec collector collector page    the address of the status page
 #   docker compose --profile analyst up -d      error rates beside it, and an alert: docker compose logs --follow analyst
 #   docker compose down                         add --volumes to forget everything
 #
 # Every service runs as a user of its own, not root, on a read-only root file system. Each NATS user has a password of its own,
-# made at the first start, in a file on a volume that only this user's service and the server have. docs/how-to/compose.md tells
+# made at the first start, in a file on a volume that only this user's service and the server have. docs/how-to/compose.md has
 # more. A worker's records are acknowledged when the server has them on disk (LOGBRAID_DELIVERY=stream, the default here), or when
 # the collector has written them (direct). This file is for Compose v2, and for docker-compose 1.29.
 
@@ -49,6 +50,9 @@ services:
     cpus: 1.0
     tmpfs: [/tmp]
     ports: ["127.0.0.1:${NATS_PORT:-4222}:4222"]
+    environment:
+      APPS: ${APPS:-} # that workers may log for, such as trials,etl; by default trials
+      GOMEMLIMIT: 400MiB # Go does not see mem_limit
     volumes:
       - nats:/data
       - password-collector:/run/secrets/collector:ro
@@ -62,7 +66,7 @@ services:
     build: {context: ., target: collector}
     depends_on:
       nats: {condition: service_healthy}
-    mem_limit: 256m
+    mem_limit: 512m # its queue takes up to 256 MiB, and queries run here too
     cpus: 1.0
     ports: ["127.0.0.1:${METRICS_PORT:-9464}:9464"]
     environment:

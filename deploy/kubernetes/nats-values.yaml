@@ -1,6 +1,10 @@
-# Values for the NATS server's Helm chart: three servers, the roles of deploy/nats/nats.conf, room for the stream.
+# Values for the NATS server's Helm chart 2.14.2: three servers, the roles of deploy/nats/nats.conf, storage for the stream.
 config:
-  cluster: {enabled: true, replicas: 3}
+  cluster:
+    enabled: true
+    replicas: 3
+    # The cluster port has no authorization unless you also --set config.cluster.routeURLs.password.
+    routeURLs: {user: route}
   jetstream:
     enabled: true
     fileStore: {pvc: {size: 5Gi}}

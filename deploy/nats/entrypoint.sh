@@ -1,10 +1,40 @@
 #!/bin/sh
 # Starts a command, nats-server, with the passwords of nats.conf in its environment, read from files.
-set -eu
-for user in collector analyst operator worker w1; do
+#
+#   APPS   the apps that the user "worker" may log for, separated by commas; * is any
+#   PEERS  for cluster.conf: the host names of all servers, separated by spaces
+set -euf
+for user in collector analyst operator worker w1 ${PEERS:+route}; do
 	name=$(echo "$user" | tr '[:lower:]' '[:upper:]')_PASSWORD
 	# The quotes are part of the value: nats.conf says why.
 	export "$name=\"$(cat "/run/secrets/$user/password")\""
 done
 export STORE_DIR=/data
+
+if [ -n "${PEERS:-}" ]; then
+	routes=
+	for peer in $PEERS; do
+		routes="$routes${routes:+, }\"nats://route:$(cat /run/secrets/route/password)@$peer:6222\""
+	done
+	export ROUTES="[$routes]" ROUTE_LISTEN=6222
+fi
+
+if [ -n "${APPS:-}" ]; then
+	subjects=
+	for app in $(echo "$APPS" | tr , ' '); do
+		case $app in
+		'*') ;;
+		*[!A-Za-z0-9_%-]*)
+			echo "APPS: in $app, write each byte other than letters, digits, - and _ as %XX" >&2
+			exit 2
+			;;
+		esac
+		subjects="$subjects${subjects:+, }\"\\1$app.*\""
+	done
+	set +f
+	for file in *.conf; do
+		sed "/^WORKER = /,/^}/s/publish: \"\(logs\.[*.]*\)[^.]*\.\*\"/publish: [$subjects]/" "$file" >"/tmp/$file"
+	done
+	cd /tmp
+fi
 exec "$@"

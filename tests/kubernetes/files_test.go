@@ -119,3 +119,20 @@ func write(t *testing.T, path, text string) {
 		t.Fatal(err)
 	}
 }
+
+// The chart protects the cluster port only when it has both a user and a password for routes.
+func TestRoutesNeedAPassword(t *testing.T) {
+	var values struct {
+		Config struct {
+			Cluster struct{ RouteURLs struct{ User string } }
+		}
+	}
+	text, err := os.ReadFile(deploy + "kubernetes/nats-values.yaml")
+	if err == nil {
+		err = yaml.Unmarshal(text, &values)
+	}
+	install := listing(t, "helm install")
+	if err != nil || values.Config.Cluster.RouteURLs.User == "" || !strings.Contains(install, "config.cluster.routeURLs.password=") || !strings.Contains(install, "--version") {
+		t.Errorf("%v, %+v\n%s", err, values, install)
+	}
+}

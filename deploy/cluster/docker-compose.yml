@@ -1,0 +1,167 @@
+# One app on three NATS servers and three collectors, which share 12 partitions. See docs/scaling.md.
+#
+#   docker compose --file deploy/cluster/docker-compose.yml up --build --detach
+#
+# Settings, in deploy/cluster/.env: WORKERS, APPS, LOGBRAID_DELIVERY, PARTITIONS_1 to PARTITIONS_4, NATS_PORT.
+# The collectors write to 1/, 2/ and 3/ in the volume "logs". Confinement and passwords are those of ../../docker-compose.yml.
+
+x-service: &service
+  restart: unless-stopped
+  read_only: true
+  user: "65532:65532"
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  pids_limit: 200
+  stop_grace_period: 30s
+  logging:
+    driver: json-file
+    options: {max-size: 10m, max-file: "3"}
+
+x-nats: &nats
+  <<: *service
+  build: {context: ../.., target: nats}
+  command: [nats-server, --config, cluster.conf]
+  depends_on:
+    passwords: {condition: service_completed_successfully}
+  mem_limit: 512m
+  tmpfs: [/tmp]
+  volumes_from: ["passwords:ro"]
+
+x-nats-environment: &nats-environment
+  PEERS: nats1 nats2 nats3
+  APPS: ${APPS:-}
+  GOMEMLIMIT: 400MiB
+
+x-collector: &collector
+  <<: *service
+  build: {context: ../.., target: collector}
+  depends_on:
+    nats1: {condition: service_healthy}
+    nats2: {condition: service_healthy}
+    nats3: {condition: service_healthy}
+  mem_limit: 512m
+  working_dir: /var/log/logbraid
+  volumes:
+    - logs:/var/log/logbraid
+    - password-collector:/run/secrets:ro
+
+x-client: &client
+  LOGBRAID_NATS_URL: nats://nats1:4222,nats://nats2:4222,nats://nats3:4222
+  LOGBRAID_NATS_PASSWORD_FILE: /run/secrets/password
+  LOGBRAID_DELIVERY: ${LOGBRAID_DELIVERY:-stream}
+  LOGBRAID_CLOSE_TIMEOUT: 20s
+
+x-collector-environment: &collector-environment
+  <<: *client
+  LOGBRAID_NATS_USER: collector
+  LOGBRAID_NATS_INBOX: _INBOX.collector
+  LOGBRAID_STREAM_REPLICAS: "3"
+  LOGBRAID_HTTP: 0.0.0.0:9464
+
+services:
+  passwords:
+    <<: *service
+    build: {context: ../.., target: nats}
+    restart: "no"
+    network_mode: none
+    entrypoint: [/bin/sh, /etc/logbraid/passwords.sh]
+    command: []
+    environment: *nats-environment
+    healthcheck: {disable: true}
+    mem_limit: 32m
+    volumes:
+      - password-collector:/run/secrets/collector
+      - password-analyst:/run/secrets/analyst
+      - password-operator:/run/secrets/operator
+      - password-worker:/run/secrets/worker
+      - password-w1:/run/secrets/w1
+      - password-route:/run/secrets/route
+
+  nats1:
+    <<: *nats
+    environment: {<<: *nats-environment, SERVER_NAME: nats1}
+    volumes: ["nats1:/data"]
+    ports: ["127.0.0.1:${NATS_PORT:-4222}:4222"]
+
+  nats2:
+    <<: *nats
+    environment: {<<: *nats-environment, SERVER_NAME: nats2}
+    volumes: ["nats2:/data"]
+
+  nats3:
+    <<: *nats
+    environment: {<<: *nats-environment, SERVER_NAME: nats3}
+    volumes: ["nats3:/data"]
+
+  collector1:
+    <<: *collector
+    hostname: collector1
+    environment:
+      <<: *collector-environment
+      LOGBRAID_PARTITIONS: ${PARTITIONS_1:-0-3}/12
+      LOGBRAID_DIR: /var/log/logbraid/1
+      LOGBRAID_HANDLERS: json://1/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn
+
+  collector2:
+    <<: *collector
+    hostname: collector2
+    environment:
+      <<: *collector-environment
+      LOGBRAID_PARTITIONS: ${PARTITIONS_2:-4-7}/12
+      LOGBRAID_DIR: /var/log/logbraid/2
+      LOGBRAID_HANDLERS: json://2/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn
+
+  collector3:
+    <<: *collector
+    hostname: collector3
+    environment:
+      <<: *collector-environment
+      LOGBRAID_PARTITIONS: ${PARTITIONS_3:-8-11}/12
+      LOGBRAID_DIR: /var/log/logbraid/3
+      LOGBRAID_HANDLERS: json://3/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn
+
+  collector4:
+    <<: *collector
+    profiles: [fourth]
+    restart: on-failure # it exits once it has no partitions
+    hostname: collector4
+    environment:
+      <<: *collector-environment
+      LOGBRAID_PARTITIONS: ${PARTITIONS_4:-none}/12
+      LOGBRAID_DIR: /var/log/logbraid/4
+      LOGBRAID_HANDLERS: json://4/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn
+
+  worker:
+    <<: *service
+    build: {context: ../.., target: worker}
+    scale: ${WORKERS:-6}
+    # So that they are stopped first, and get their last records acknowledged.
+    depends_on: [collector1, collector2, collector3]
+    mem_limit: 128m
+    tmpfs: [/tmp]
+    environment:
+      <<: *client
+      LOGBRAID_NATS_USER: worker
+      LOGBRAID_NATS_INBOX: _INBOX.worker
+      LOGBRAID_APP: trials
+      LOGBRAID_BUFFER_DIR: /var/lib/logbraid/buffer
+      TRIALS_PAUSE: ${TRIALS_PAUSE:-250ms}
+      TRIALS_RESULTS: /var/lib/trials
+    volumes:
+      - buffer:/var/lib/logbraid
+      - results:/var/lib/trials
+      - password-worker:/run/secrets:ro
+
+volumes:
+  nats1:
+  nats2:
+  nats3:
+  logs:
+  buffer:
+  results:
+  password-collector:
+  password-analyst:
+  password-operator:
+  password-worker:
+  password-w1:
+  password-route:
