@@ -1,0 +1,88 @@
+package servers
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+// TestCapacity measures the costs behind the model in docs/scaling.md. It asserts only that every record arrives.
+func TestCapacity(t *testing.T) {
+	long.Only(t)
+	for _, setUp := range [][2]string{{"direct", "1"}, {"stream", "1"}, {"stream", "3"}} {
+		t.Run(setUp[0]+" R"+setUp[1], func(t *testing.T) {
+			f := newFleet(t, setUp[0])
+			c := f.command("collector", "run", "--nats-url", f.urls, "--dir", f.dirs[0], "--handler", "json://"+f.dirs[0]+"/app.jsonl",
+				"--partitions", "0-11/12", "--stream-replicas", setUp[1])
+			harness.Until(t, "the collector", func() bool { return f.stats(0).Partitions != nil })
+			servers := []*harness.Process{f.nodes[0].Process, f.nodes[1].Process, f.nodes[2].Process}
+			total := 0
+			for _, load := range []struct{ batch, messages int }{{5, 1000}, {100, 250}, {1000, 25}} {
+				const workers = 30
+				serversBefore, collectorBefore := cpuSeconds(t, servers...), cpuSeconds(t, c)
+				var sending sync.WaitGroup
+				for w := range workers {
+					sending.Go(func() {
+						if err := sendBatches(f.nodes[w%3].URL, fmt.Sprint("w", w), load.batch, load.messages); err != nil {
+							t.Error(err)
+						}
+					})
+				}
+				sending.Wait()
+				records := workers * load.batch * load.messages
+				total += records
+				harness.Until(t, "all records", func() bool { return f.stats(0).Written == uint64(total) })
+				millions := float64(records) / 1e6
+				t.Logf("%4d records a message: servers %.1f + collector %.1f CPU seconds per million records",
+					load.batch, (cpuSeconds(t, servers...)-serversBefore)/millions, (cpuSeconds(t, c)-collectorBefore)/millions)
+			}
+		})
+	}
+}
+
+// sendBatches is a worker whose batches have exactly so many records, of about 240 bytes.
+func sendBatches(url, worker string, batch, messages int) error {
+	nc, err := nats.Connect(url, nats.UserInfo("worker", password), nats.CustomInboxPrefix("_INBOX.worker"), nats.Timeout(harness.Guard))
+	if err != nil {
+		return err
+	}
+	defer nc.Close()
+	id := record.Identity{App: "trials", Worker: worker, Run: wire.NewRun()}
+	line := wire.AppendTail([]byte(`{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl.load","msg":"`+strings.Repeat("x", 92)+`"`), id)
+	m, seq := nats.NewMsg(wire.Subject("logs", id.App, worker)), uint64(0)
+	for range messages {
+		b := wire.Batch{Run: id.Run, First: seq + 1, Oldest: seq + 1, Last: seq + uint64(batch), Count: batch}
+		for m.Data = m.Data[:0]; seq < b.Last; seq++ {
+			m.Data = wire.AppendEnd(append(m.Data, line...), seq+1)
+		}
+		b.CRC = wire.Checksum(m.Data)
+		m.Header.Set(wire.HeaderName, string(b.AppendHeader(nil)))
+		m.Header.Set(nats.MsgIdHdr, fmt.Sprint(id.Run, seq))
+		if _, err := nc.RequestMsg(m, harness.Guard); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// cpuSeconds sums utime and stime of proc(5), which count hundredths.
+func cpuSeconds(t *testing.T, processes ...*harness.Process) (seconds float64) {
+	for _, p := range processes {
+		_, stat, _ := strings.Cut(text(fmt.Sprintf("/proc/%d/stat", p.Pid())), ") ")
+		for _, field := range strings.Fields(stat)[11:13] {
+			ticks, err := strconv.ParseFloat(field, 64)
+			must(t, err)
+			seconds += ticks / 100
+		}
+	}
+	return seconds
+}

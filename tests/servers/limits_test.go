@@ -1,0 +1,207 @@
+//go:build unix
+
+package servers
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/consumer"
+	"github.com/logbraid/logbraid/tests/authority"
+	"github.com/logbraid/logbraid/tests/freeport"
+	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+func account(limits string) string {
+	return "accounts { A { jetstream {" + limits + "}, users: [{user: u, password: p}] } }\nno_auth_user: u"
+}
+
+func TestLimitsAreNamed(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		config, delivery, names string
+		replicas                int
+	}{
+		{"max_subscriptions: 10", "stream", "raise max_subscriptions", 1},
+		{"max_subscriptions: 3", "direct", "raise max_subscriptions", 1},
+		{account("max_consumers: 2"), "stream", "needs 3: raise max_consumers", 1},
+		{account("max_file: 512M"), "stream", "LOGBRAID_STREAM_MAX_BYTES", 1},
+		{account("disk_max_stream_bytes: 64M"), "stream", "LOGBRAID_STREAM_MAX_BYTES", 1},
+		{"", "stream", "LOGBRAID_STREAM_REPLICAS", 3},
+	} {
+		url := serve(t, tt.config).URL
+		s := newSite(t, url, tt.delivery)
+		s.Stream.Replicas = tt.replicas
+		s.refuses(tt.names)
+		noStream(t, url)
+	}
+}
+
+func noStream(t *testing.T, url string) {
+	t.Helper()
+	if _, err := jetStream(t, url).Stream(guarded(t), "LOGS"); !errors.Is(err, jetstream.ErrStreamNotFound) {
+		t.Errorf("a refused start has left a stream that acknowledges records: %v", err)
+	}
+}
+
+func TestSetUpsThatWork(t *testing.T) {
+	together(t, map[string]func(*testing.T){
+		"server limits": func(t *testing.T) {
+			newSite(t, serve(t, "max_subscriptions: 24\n"+`jetstream { limits { max_request_batch: 10, duplicate_window: "2s" } }`).URL, "stream").works()
+		},
+		"inactive threshold": func(t *testing.T) {
+			url := serve(t, "").URL
+			_, err := jetStream(t, url).CreateStream(guarded(t), jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"},
+				Discard: jetstream.DiscardNew, ConsumerLimits: jetstream.StreamConsumerLimits{InactiveThreshold: 30 * time.Second}})
+			must(t, err)
+			newSite(t, url, "stream").works()
+		},
+		"websocket": func(t *testing.T) {
+			address := fmt.Sprint("127.0.0.1:", freeport.Get(t))
+			serve(t, fmt.Sprintf("websocket { listen: %q, no_tls: true }", address))
+			newSite(t, "ws://"+address+"/nats", "direct").works()
+		},
+		"TLS first":                 tlsFirst,
+		"domain":                    domain,
+		"silent subscriber, direct": func(t *testing.T) { overheard(t, serve(t, ""), "direct") },
+		"silent subscriber, stream": func(t *testing.T) { overheard(t, serve(t, ""), "stream") },
+		"silent subscriber and no JetStream": func(t *testing.T) {
+			long.Costly(t)
+			overheard(t, harness.StartServer(t, harness.ServerSpec{}), "direct")
+		},
+		"no quorum": noQuorum,
+	})
+}
+
+func overheard(t *testing.T, server *harness.Server, delivery string) {
+	nc := server.Connect()
+	_, err := nc.SubscribeSync(">")
+	must(t, errors.Join(err, nc.Flush()))
+	newSite(t, server.URL, delivery).works()
+}
+
+func tlsFirst(t *testing.T) {
+	ca, dir := authority.New(t, "ca"), t.TempDir()
+	cert, key := ca.Issue(t, "127.0.0.1")
+	for name, pem := range map[string]string{"ca": ca.PEM, "cert": cert, "key": key} {
+		must(t, os.WriteFile(filepath.Join(dir, name), []byte(pem), 0o600))
+	}
+	s := newSite(t, serve(t, fmt.Sprintf(`tls { cert_file: "%s/cert", key_file: "%[1]s/key", handshake_first: true }`, dir)).URL, "direct")
+	s.NATS.CA = dir + "/ca"
+	s.waits("LOGBRAID_NATS_TLS_FIRST")
+	s.NATS.TLSFirst = true
+	s.works()
+}
+
+func domain(t *testing.T) {
+	address := fmt.Sprint("127.0.0.1:", freeport.Get(t))
+	serve(t, fmt.Sprintf("jetstream { domain: hub }\nleafnodes { listen: %q }", address))
+	leaf := harness.StartServer(t, harness.ServerSpec{Config: fmt.Sprintf(`leafnodes { remotes: [{url: "nats://%s"}] }`, address)})
+	s := newSite(t, leaf.URL, "stream")
+	s.waits("LOGBRAID_NATS_DOMAIN")
+	s.NATS.Domain = "hub"
+	s.works()
+}
+
+// Direct delivery needs no JetStream, unless the log has had a stream, which may hold records.
+func noQuorum(t *testing.T) {
+	long.Costly(t)
+	alone := serve(t, fmt.Sprintf("server_name: n1\n"+`cluster { name: c, listen: "127.0.0.1:%d", routes: ["nats://127.0.0.1:%d"] }`, freeport.Get(t), freeport.Get(t)))
+	s := newSite(t, alone.URL, "direct")
+	s.works()
+	s.stop()
+	s = newSite(t, serve(t, "").URL, "stream").start()
+	s.stop()
+	s.NATS.URL, s.Delivery = alone.URL, "direct"
+	s.waits("must be read first")
+}
+
+func TestRivalWithAnotherInbox(t *testing.T) {
+	t.Parallel()
+	url := serve(t, "").URL
+	first, second := newSite(t, url, "direct"), newSite(t, url, "direct")
+	first.NATS.Inbox, second.NATS.Inbox = "_INBOX_a", "_INBOX_b"
+	first.start()
+	second.refuses(first.Dir)
+}
+
+// A frozen rival is as silent as any subscriber. It is found when it wakes up.
+func TestRivalThatWasFrozen(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	url := serve(t, "").URL
+	first := harness.StartCollector(t, harness.CollectorSpec{URL: url, Dir: t.TempDir()})
+	first.Pause()
+	second := newSite(t, url, "direct").start()
+	first.Continue()
+	harness.Until(t, "the rival to be named", func() bool { return strings.Contains(second.running.Stats().Blocked, first.Dir) })
+}
+
+func TestDuplicateWindowOfAnOlderStreamShrinks(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, serve(t, "").URL, "stream")
+	for _, window := range []time.Duration{2 * time.Minute, 0} {
+		s.Stream.Duplicates = window
+		s.start().stop()
+		st, err := jetStream(t, s.NATS.URL).Stream(guarded(t), "LOGS")
+		must(t, err)
+		if got := st.CachedInfo().Config.Duplicates; got != cmp.Or(window, 10*time.Second) {
+			t.Errorf("set to %s, the window is %s", window, got)
+		}
+	}
+}
+
+// A durable consumer that is away misses nothing, until it would cost the workers their space or is forgotten.
+func TestDurableConsumerHoldsBackThePurge(t *testing.T) {
+	away := func(t *testing.T, stream collector.StreamConfig) *site {
+		s := newSite(t, serve(t, "").URL, "stream")
+		s.FSync, s.Stream = "always", stream
+		s.start().consumer("analyst").Close()
+		return s
+	}
+	beginsWithGap := func(t *testing.T, s *site) {
+		for _, err := range s.consumer("analyst").Records(guarded(t)) {
+			if errors.As(err, new(*consumer.Gap)) {
+				return
+			}
+			break
+		}
+		t.Error("no gap")
+	}
+	together(t, map[string]func(*testing.T){
+		"held": func(t *testing.T) {
+			s := away(t, collector.StreamConfig{})
+			for round := 1; round <= 3; round++ { // the numbers are renewed by the loop that purges
+				s.log(400, 0)
+				s.hasRows(400 * round)
+				harness.Until(t, "all in the stream", func() bool { now := s.running.Stats().Stream; return now.Messages == now.Committed })
+			}
+			readRows(t, s.consumer("analyst"), 1200)
+		},
+		"too far behind": func(t *testing.T) {
+			long.Costly(t)
+			s := away(t, collector.StreamConfig{MaxBytes: 4 << 20})
+			s.log(600, 10_000)
+			s.hasRows(600)
+			beginsWithGap(t, s)
+		},
+		"forgotten": func(t *testing.T) {
+			s := away(t, collector.StreamConfig{Forget: time.Millisecond})
+			s.log(10, 0)
+			st, err := jetStream(t, s.NATS.URL).Stream(guarded(t), "LOGS")
+			must(t, err)
+			harness.Until(t, "a purge", func() bool { info, err := st.Info(t.Context()); return err == nil && info.State.FirstSeq > 1 })
+			beginsWithGap(t, s)
+		},
+	})
+}

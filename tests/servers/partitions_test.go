@@ -1,0 +1,154 @@
+//go:build unix
+
+package servers
+
+import (
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/checker"
+	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+const mapping = `mappings { "logs.*.*": "logs.{{partition(12,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}" }`
+
+func (s *site) taking(partitions string) *site {
+	s.stop()
+	s.Partitions = partitions
+	return s
+}
+
+func (s *site) blocked(by string) {
+	s.t.Helper()
+	harness.Until(s.t, "health to name "+by, func() bool { return strings.Contains(s.running.Stats().Blocked, by) })
+}
+
+// A batch is written, its acknowledgement is lost, and the partition moves twice before the worker resends it.
+func TestResentBatchAfterHandover(t *testing.T) {
+	bothDeliveries(t, func(t *testing.T, delivery string) {
+		server, ledgers := serve(t, mapping), t.TempDir()
+		proxy := harness.StartProxy(t, server.Addr())
+		a, b, c := newSite(t, server.URL, delivery), newSite(t, server.URL, delivery), newSite(t, server.URL, delivery)
+		a.taking("0-11/12").start()
+		b.taking("3/12").refuses(a.Dir)
+		w := harness.StartWorker(t, "w1", harness.WorkerSpec{Ledger: ledgers, Serve: true}, harness.PlainEnv(proxy.URL(), "w1"))
+		w.Log(10)
+		w.Flush()
+		proxy.Set(harness.Pass, harness.Drop)
+		w.Log(1)
+		harness.Until(t, "the batch in the first log", func() bool { return a.running.Stats().Written == 11 })
+		proxy.Set(harness.Drop, harness.Drop)
+		a.stop()
+
+		b.taking("0-9/10").refuses("must end in /12")
+		b.taking("0-11/12").start().blocked(a.Dir)
+		a.taking("none/12").start().stop()
+		harness.Until(t, "the handover", func() bool { return b.running.Stats().Blocked == "" })
+		b.taking("none/12").start().stop()
+		c.taking("0-11/12").start().stop()
+		c.start()
+		proxy.Set(harness.Pass, harness.Pass)
+		proxy.Cut()
+		w.Log(10)
+		w.Flush()
+		c.taking("none/12").start().stop()
+		a.taking("0-11/12").start()
+		w.Log(10)
+		w.Finish()
+		must(t, a.running.CatchUp(guarded(t)))
+		a.stop()
+		wholeTogether(t, ledgers, a.Dir, b.Dir, c.Dir)
+	})
+}
+
+// wholeTogether holds the logs against the workers' ledgers: each record is in one of them, once.
+func wholeTogether(t *testing.T, ledgers string, dirs ...string) {
+	t.Helper()
+	var files []string
+	for _, dir := range dirs {
+		files = append(files, filepath.Join(dir, "app.jsonl"))
+	}
+	harness.CheckBut(t, ledgers, checker.Destination{Path: dirs[0], Files: files}, checker.Disorder) // a run returns to an earlier file
+	for _, file := range files {
+		if alarm := regexp.MustCompile(`records lost.*|not as the log left it.*`).FindString(text(file)); alarm != "" {
+			t.Errorf("%s: %s", file, alarm)
+		}
+	}
+	harness.Start(t, harness.Command{Args: append([]string{harness.Program(t, "collector"), "verify"}, dirs...)}).WaitOK()
+}
+
+// The shipped mapping also covers foreign subjects that are not PREFIX.app.worker.
+func TestForeignRecordsWithTheShippedMapping(t *testing.T) {
+	t.Parallel()
+	server := serve(t, regexp.MustCompile(`(?ms)^mappings \{.*?^\}`).FindString(text("../../deploy/nats/partitions.conf")))
+	s, nc := newSite(t, server.URL, "direct").taking("0-11/12").start(), server.Connect()
+	for subject, worker := range map[string]string{"logs.etl": "", "logs.etl.cron": "cron", "logs.etl.db.example.com": "db.example.com"} {
+		_, err := nc.Request(subject, []byte("done"), harness.Guard)
+		if must(t, err); s.count(`"app":"etl","worker":"`+worker+`"`) != 1 {
+			t.Errorf("%s is not in the log as worker %q", subject, worker)
+		}
+	}
+}
+
+func TestPartitionMistakes(t *testing.T) {
+	mapped := func(t *testing.T, config string) {
+		server := serve(t, config)
+		s := newSite(t, server.URL, "direct").taking("0-11/12").start()
+		for _, name := range []string{"w1", "w2"} {
+			harness.StartWorker(t, name, harness.WorkerSpec{Serve: true}, harness.PlainEnv(server.URL, name)).Log(1)
+		}
+		s.blocked("partition(12,1,2)")
+	}
+	together(t, map[string]func(*testing.T){
+		"no mapping":     func(t *testing.T) { mapped(t, "") },
+		"another number": func(t *testing.T) { mapped(t, strings.Replace(mapping, "12", "7", 1)) },
+		"no JetStream": func(t *testing.T) {
+			newSite(t, harness.StartServer(t, harness.ServerSpec{Config: mapping}).URL, "direct").taking("0-11/12").works()
+		},
+		"directory lost": func(t *testing.T) {
+			url := serve(t, mapping).URL
+			lost, heir := newSite(t, url, "stream").taking("0-11/12").start(), newSite(t, url, "stream")
+			heir.Stream.Name = lost.running.Stats().Stream.Name
+			lost.stop()
+			lost.log(100, 0)
+			other := newSite(t, url, "stream").taking("0-11/12").start()
+			other.blocked("LOGBRAID_STREAM=" + heir.Stream.Name)
+			heir.taking("none/12").start().hasRows(100)
+			other.log(50, 0)
+			other.hasRows(50)
+		},
+		"from one stream to partitions and back": func(t *testing.T) {
+			s := newSite(t, serve(t, mapping).URL, "stream").start()
+			s.stop()
+			s.log(10, 0)
+			s.taking("0-11/12").refuses("LOGBRAID_DELIVERY=direct")
+			s.Delivery = "direct"
+			s.taking("").start()
+			s.Delivery = "stream"
+			s.taking("0-11/12").start().log(10, 0)
+			s.hasRows(20)
+			s.taking("").refuses("LOGBRAID_PARTITIONS=none")
+			s.log(10, 0)
+			s.Delivery = "direct"
+			s.taking("0-11/12").start().log(10, 0)
+			s.Delivery = "stream"
+			s.taking("none/12").start()
+			s.taking("").start().log(10, 0)
+			s.hasRows(50)
+			if s.count("not as the log left it") > 0 {
+				t.Error("a false alarm")
+			}
+		},
+		"nobody takes some": func(t *testing.T) {
+			long.Costly(t)
+			url := serve(t, mapping).URL
+			s := newSite(t, url, "direct").taking("0-8/12").start()
+			harness.Until(t, "the alarm", func() bool { return s.count(`"no collector takes these partitions","partitions":"9-11/12"`) == 1 })
+			newSite(t, url, "direct").taking("9-11/12").start()
+			harness.Until(t, "its end", func() bool { return len(s.running.Stats().Partitions.Untaken) == 0 })
+		},
+	})
+}
