@@ -44,6 +44,10 @@ type claim struct {
 	// A rival may have been overlooked if a question got no answer, or after a reconnect.
 	silence    bool
 	reconnects uint64
+
+	mu      sync.Mutex
+	settled bool
+	lesser  map[string]bool // names that asked before we had settled, and got no answer
 }
 
 const (
@@ -69,10 +73,10 @@ func (c *claim) inboxes(others ...string) []string {
 
 // stake returns a TakenError when another collector takes the same records. It waits for the server until ctx ends.
 func (c *claim) stake(ctx context.Context) error {
-	c.name = rand.Text()
-	var settled atomic.Bool
+	c.name = "~" // greater than any other
 	if c.who != "" {
-		if err := c.listen(&settled); err != nil {
+		c.name, c.lesser = rand.Text(), map[string]bool{}
+		if err := c.listen(); err != nil {
 			return fmt.Errorf("answer other collectors: %w", err)
 		}
 	}
@@ -85,11 +89,32 @@ func (c *claim) stake(ctx context.Context) error {
 		c.log.Warn("a collector with another inbox may go unnoticed: permit "+commonInbox+claimInfix+">", "error", last)
 		c.silence, err = false, nil
 	}
-	settled.Store(err == nil)
+	// One that we left without an answer takes that for consent. It may not have listened yet when we asked; it does now.
+	for asked := 0; err == nil; {
+		c.mu.Lock()
+		lesser := len(c.lesser)
+		c.settled = lesser == asked
+		c.mu.Unlock()
+		if lesser == asked {
+			break
+		}
+		asked, err = lesser, untilReady(ctx, c.nc, claimInfix, c.ask)
+	}
 	return err
 }
 
-func (c *claim) listen(settled *atomic.Bool) error {
+// outranks reports whether the one who asks must give way.
+func (c *claim) outranks(name string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.settled || name > c.name {
+		return true
+	}
+	c.lesser[name] = true
+	return false
+}
+
+func (c *claim) listen() error {
 	heard := slices.Clone(c.subjects)
 	for wider := c.prefix; wider != ""; wider = wider[:max(strings.LastIndexByte(wider, '.'), 0)] {
 		heard = append(heard, wider+".*") // who asks for all that is below it
@@ -97,7 +122,7 @@ func (c *claim) listen(settled *atomic.Bool) error {
 	for _, inbox := range c.inboxes(commonInbox) {
 		for _, subject := range heard {
 			_, err := c.nc.Subscribe(inbox+claimInfix+subject, func(m *nats.Msg) {
-				if settled.Load() || string(m.Data) > c.name {
+				if c.outranks(string(m.Data)) {
 					_ = m.Respond([]byte(c.who))
 				}
 			})
