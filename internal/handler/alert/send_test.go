@@ -35,7 +35,7 @@ func TestWebhookFailures(t *testing.T) {
 		}
 	}
 	s.Close()
-	if err := sender(s.URL+"/secret")(t.Context(), ""); err == nil || strings.Contains(err.Error(), "secret") {
+	if err := sender(s.URL+"/secret")(t.Context(), ""); err == nil || strings.Contains(err.Error(), "secret") || strings.Contains(err.Error(), "127.") {
 		t.Errorf("a webhook that is away: %v", err)
 	}
 }

@@ -121,11 +121,7 @@ func (e *Exporter) confirm(ctx context.Context, line [][]byte) (err error) {
 func (e *Exporter) send(ctx context.Context, lines [][]byte) error {
 	r, err := e.request(ctx, lines)
 	if tooLarge(err) && len(lines) > 1 {
-		size := 0
-		for _, line := range lines {
-			size += len(line)
-		}
-		e.limit = max(minBatch, min(e.limit, size/2))
+		e.shrink(lines)
 	}
 	if err != nil {
 		return err
@@ -137,6 +133,25 @@ func (e *Exporter) send(ctx context.Context, lines [][]byte) error {
 		e.Diagnostics.Warn(e.Name+" receiver accepted the records with a warning", "to", e.To, "warning", r.Message)
 	}
 	return nil
+}
+
+// shrink makes later batches smaller than one that did not get through.
+func (e *Exporter) shrink(lines [][]byte) {
+	size := 0
+	for _, line := range lines {
+		size += len(line)
+	}
+	e.limit = max(minBatch, min(e.limit, size/2))
+}
+
+// unanswered follows a batch that got no answer. If that repeats while an empty request gets one, the batch is too large: for a
+// slow link, or for a server that hangs up instead of sending 413.
+func (e *Exporter) unanswered(ctx context.Context) {
+	if e.silences++; e.silences%errorsBeforeSplit == 0 && len(e.batch.buffer) > minBatch {
+		if _, err := e.Sink.Send(ctx, nil); !unreachable(err) {
+			e.shrink(e.batch.lines)
+		}
+	}
 }
 
 var errRefusesAll = errors.New("a plain test record fails too, so nothing is skipped")
@@ -175,7 +190,7 @@ func (e *Exporter) settle(n, refused int, why string) {
 	if refused > 0 {
 		e.state.Refused, e.state.Why = e.state.Refused+refused, why
 	}
-	e.accepted, e.probes = time.Now(), 0
+	e.accepted, e.probes, e.silences = time.Now(), 0, 0
 	e.backoff.Reset()
 	e.update(func(s *Stats) { s.Records, s.Refused = s.Records+uint64(n-refused), s.Refused+uint64(refused) })
 }

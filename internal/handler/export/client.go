@@ -35,7 +35,7 @@ const (
 type Endpoint struct {
 	URL       string
 	Header    http.Header       // every value counts as a secret
-	SecretURL bool              // so do path and query, as in a webhook's
+	SecretURL bool              // so do host, path and query, as in a webhook's
 	Transport http.RoundTripper // nil: the network
 }
 
@@ -155,7 +155,7 @@ func redactor(e Endpoint) *strings.Replacer {
 	}
 	if u, err := url.Parse(e.URL); err == nil && e.SecretURL {
 		password, _ := u.User.Password()
-		secrets = append(secrets, password, u.RequestURI(), u.Path, path.Base(u.Path))
+		secrets = append(secrets, password, u.Host, u.Hostname(), u.RequestURI(), u.Path, path.Base(u.Path))
 		for part := range strings.SplitSeq(u.Path, "/") {
 			if strings.ContainsFunc(part, func(r rune) bool { return r < 'a' }) { // not a word such as "hooks"
 				secrets = append(secrets, part)

@@ -86,6 +86,7 @@ type Exporter struct {
 	window   window
 	accepted time.Time // when records were last settled
 	probes   int       // since then
+	silences int       // requests without an answer since then
 
 	state, saved state
 	savedAt      time.Time
@@ -190,6 +191,7 @@ func (e *Exporter) step(ctx context.Context, committed layout.Place) (more bool,
 	if err == nil {
 		e.window.reached(checkpoint{e.tail.Place, e.read, time.Now()})
 	} else if unreachable(err) && ctx.Err() == nil {
+		e.unanswered(ctx)
 		e.rewind()
 	}
 	return more, err

@@ -120,6 +120,15 @@ func TestRequestsShrinkToTheLimit(t *testing.T) {
 	})
 }
 
+func TestReceiverThatHangsUpOnLargeRequests(t *testing.T) {
+	inRig(t, func(r *rig) {
+		r.with(func(c call) reply { return reply{status: down.status * min(1, len(c.body)/100_000)} })
+		r.write(300, strings.Repeat("x", 1000))
+		pass(time.Minute)
+		r.wantStored(0, 1)
+	})
+}
+
 func TestCloseGoesOnWhileItMakesProgress(t *testing.T) {
 	inRig(t, func(r *rig) {
 		var free time.Time

@@ -68,6 +68,8 @@ func TestOneBugOneGroup(t *testing.T) {
 		each("bad rows %s skipped", "[]", "[1]", "[1, 2]", "['a', 'b', 'c']", "[a b]", "[a]", "["+strings.Repeat("1, ", 500)+"2]"),
 		each("no answer from %s today", "w1", "w1, w2", "w1, w2 and w3", "w1, w2, w3, w4"),
 		each("query returned %s", "1 row", "404 rows", "500 rows"),
+		each("KeyError: %d", 1, 404, 416),
+		each("wrong length: expected 100, got %d", 1, 404, 500),
 		each("order %d not found", 403, 404, 500),
 		{"cannot reach postgres: timeout"}, {"cannot reach postgres: refused"}, {"[db] down"}, {"[cache] down"},
 	}

@@ -78,8 +78,9 @@ func stackOf(r *record.Record) string {
 var (
 	statusNumber = regexp.MustCompile(`\b[45]\d\d\b`)
 	namesStatus  = regexp.MustCompile(`(?i)(?:status|status[ _-]?code|\bcode|http(?:/[\d.]+)?|http ?error|response)(?: was| of)?[ :="'(\[]+$`)
-	hintsStatus  = regexp.MustCompile(`(?i:returned|answered|responded|with|got|received|error|failed|->):? \(?$|\b(?:GET|POST|PUT|PATCH|DELETE|HEAD) \S+ $`)
-	endsNumber   = regexp.MustCompile(`^(?:$|[.,:;)](?: |$)| (?:for|from|on|in|after|at|[-(\d]))`)
+	hintsStatus  = regexp.MustCompile(`\b(?i:returned|answered|responded|(?:responded|failed) with|error|20\d,? got|re(?:quest|sponse) failed):? \(?$|` +
+		`(?:\b(?:GET|POST|PUT|PATCH|DELETE|HEAD) |https?://)\S+ (?:-> |failed: |got )?$`)
+	endsNumber = regexp.MustCompile(`^(?:$|[.,:;)](?: |$)| (?:for|from|on|in|after|at|[-(\d]))`)
 )
 
 // statusOf returns the HTTP error status that a record names, or 0. Unlike other numbers it says what went wrong.

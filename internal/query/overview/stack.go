@@ -74,6 +74,9 @@ func indented(raw string) bool {
 }
 
 func parseFrame(line, previous string) (frame, bool) {
+	if !strings.HasPrefix(line, "at ") && !strings.ContainsAny(line, `":`) {
+		return frame{}, false
+	}
 	if m := pythonFrame.FindStringSubmatch(line); m != nil {
 		return frame{function: m[2], file: m[1]}, true
 	}
