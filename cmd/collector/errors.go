@@ -55,10 +55,10 @@ stack and context. For a worker that died, the context is its last records.`,
 		if err := loaded.Check(wrong.Err()); err != nil {
 			return err
 		}
-		out := newRecordOutput(c.OutOrStdout(), c.ErrOrStderr(), o.JSON)
-		o.Out, o.Show, o.Flush = out.w, out.found, out.flush
-		return untilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
-			return errors.Join(errorlist.Run(ctx, o), out.flush())
+		out := newPrinter(c, o.JSON)
+		o.Out, o.Show, o.Flush = out, out.Found, out.Flush
+		return cli.UntilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
+			return errors.Join(errorlist.Run(ctx, o), out.Flush())
 		})
 	}
 	return c

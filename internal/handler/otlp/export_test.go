@@ -91,7 +91,12 @@ func TestFlakyReceiverLosesNothing(t *testing.T) {
 	inRig(t, func(r *rig) {
 		random := rand.New(rand.NewPCG(1, 2))
 		for range 100 {
-			r.with(func(c call) reply { return reply{status: 500 * random.IntN(1+min(1, len(c.body)))} })
+			r.with(func(c call) reply {
+				if len(c.body) == 0 { // jitter decides when these come; they must not use up random numbers
+					return reply{}
+				}
+				return reply{status: 500 * random.IntN(2)}
+			})
 			r.write(3, "row")
 			for r.Stats().Records+r.Stats().Refused < r.seq {
 				pass(time.Second)
