@@ -23,7 +23,7 @@ type fileLog struct {
 }
 
 func newFileLog(t *testing.T) fileLog {
-	dir := filepath.Join(t.TempDir(), "logs")
+	dir := filepath.Join(t.TempDir(), "logs.1")
 	return fileLog{t, dir, filepath.Join(dir, layout.DefaultLog)}
 }
 

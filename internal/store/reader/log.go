@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/query/filter"
@@ -48,7 +49,7 @@ func Open(paths ...string) (*Log, error) {
 func Locate(path string) (Source, error) {
 	path = filepath.Clean(path)
 	info, err := os.Stat(path)
-	if err == nil && info.IsDir() || err != nil && filepath.Ext(path) == "" {
+	if err == nil && info.IsDir() || err != nil && !namesFile(path) {
 		log, err := layout.Find(path)
 		return Source{Log: log, Dir: path}, err
 	}
@@ -62,6 +63,13 @@ func Locate(path string) (Source, error) {
 		s.Output, _ = layout.OutputOf(outputs, name)
 	}
 	return s, nil
+}
+
+// namesFile tells a file that does not exist now from a directory such as run.1.
+func namesFile(path string) bool {
+	rotated, _ := layout.ListRotated(path)
+	ext := filepath.Ext(path)
+	return strings.Contains(ext, "json") || ext == ".log" || ext != "" && len(rotated) > 0
 }
 
 // Alone is the log of this source only.
