@@ -60,6 +60,25 @@ func TestReadersSayWhatTheFileLacks(t *testing.T) {
 	}
 }
 
+func TestReadersMissTheNewestRotatedFile(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	jobWithHandler(t, dir, "app.jsonl?rotate=64KiB", func(p *publisher.Publisher) {
+		for range 4 {
+			p.Logger("etl").Info(strings.Repeat("x", 40_000))
+		}
+	})
+	if _, _, stderr := runProgram(t, dir, nil, "query"); stderr != "" {
+		t.Errorf("of a whole log: %s", stderr)
+	}
+	if err := os.Remove(dir + "/logs/app.jsonl.000003"); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, stderr := runProgram(t, dir, nil, "query"); !strings.Contains(stderr, "a log file was deleted") {
+		t.Errorf("stderr: %q", stderr)
+	}
+}
+
 func TestReadersMentionUndeliveredBuffers(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -115,7 +115,7 @@ func ScanTail(line []byte) (Tail, bool) {
 // A TailScanner reads the ends of one line after another. Most lines are of the same run as the one before, and only their seq
 // differs.
 type TailScanner struct {
-	Tail        // of the last line, but for Start; valid until the next call
+	Tail        // of the last line; valid until the next call
 	same []byte // what that line has from ,"app": to ,"seq":
 }
 
@@ -134,7 +134,7 @@ func (s *TailScanner) Scan(line []byte) bool {
 		s.Tail, _ = ScanTail(end)
 		s.same = end[:at-t.Start]
 	}
-	s.Seq = seq
+	s.Seq, s.Start = seq, at-len(s.same)
 	return true
 }
 

@@ -23,7 +23,7 @@ type batch struct {
 type extractor struct {
 	*Query
 	matcher *filter.Matcher
-	raw     [][]byte
+	picker  *jsonline.Picker
 
 	from, to, bucket []byte // the last interval of time: its ends as they would stand in a line, and its key
 }
@@ -34,18 +34,18 @@ func (e *extractor) extract(b *batch) {
 		if line = line[:len(line)-1]; !e.matcher.Match(line) {
 			continue
 		}
-		if !jsonline.LookupAll(line, e.fields, e.raw) {
+		if !e.picker.Pick(line) {
 			b.invalid++
 			continue
 		}
 		if e.every > 0 {
-			e.raw[0] = e.bucketOf(line[len(jsonline.HeadOpen):][:jsonline.TimeLen])
+			e.picker.Values[0] = e.bucketOf(line[len(jsonline.HeadOpen):][:jsonline.TimeLen])
 		}
-		for _, raw := range e.raw[:e.keys] {
+		for _, raw := range e.picker.Values[:e.keys] {
 			b.keys = append(appendNormal(b.keys, raw), '\t')
 		}
 		b.keys = append(b.keys, '\n')
-		for _, raw := range e.raw[e.keys:] {
+		for _, raw := range e.picker.Values[e.keys:] {
 			b.values = append(b.values, parseValue(raw))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/reader"
 )
@@ -56,7 +57,7 @@ func newPipeline(g *groups, f filter.Filter) *pipeline {
 	n := min(runtime.GOMAXPROCS(0), maxExtractors)
 	p := &pipeline{groups: g, filling: newBatch(), work: make(chan *batch, 4*n), pending: make(chan *batch, 4*n)}
 	for range n {
-		e := &extractor{Query: g.Query, matcher: filter.NewMatcher(f), raw: make([][]byte, len(g.fields))}
+		e := &extractor{Query: g.Query, matcher: filter.NewMatcher(f), picker: jsonline.NewPicker(g.fields...)}
 		p.matchers = append(p.matchers, e.matcher)
 		p.running.Go(func() {
 			for b := range p.work {

@@ -42,7 +42,7 @@ func (r *reader) newer(ctx context.Context) error {
 		return r.pause(pollEvery)
 	}
 	if len(unread) == len(all) && offset == 0 && len(r.passed) > 0 && all[0].Scheme > layout.Own && all[0].head() != 0 {
-		if err := r.missed(deleted); err != nil { // logrotate's names do not say whether one lay between
+		if err := r.fileDeleted(); err != nil { // logrotate's names do not say whether one lay between
 			return err
 		}
 	}

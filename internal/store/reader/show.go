@@ -23,6 +23,7 @@ type shower struct {
 	Request
 	output
 	matcher *filter.Matcher
+	checker jsonline.Picker
 	seen    *seen  // nil: no line can come twice
 	at      Cursor // behind the current line
 	skip    int    // matches not to show
@@ -61,7 +62,7 @@ func (s *shower) matches(line []byte) bool {
 
 // valid checks the middle of a line that is about to be shown: a torn line and the next begin and end like one record.
 func (s *shower) valid(line []byte) bool {
-	if s.unchecked || s.Light || jsonline.LookupAll(line, nil, nil) {
+	if s.unchecked || s.Light || s.checker.Pick(line) {
 		return true
 	}
 	s.skipped.invalid++

@@ -54,7 +54,7 @@ func (r *reader) locate(ctx context.Context, all []part) (s span, err error) {
 	if r.From.Head != 0 {
 		at, found := r.From.find(all)
 		if s.advance(at); !found {
-			return s, r.missed(deleted)
+			return s, r.fileDeleted()
 		}
 	}
 	if r.guess {

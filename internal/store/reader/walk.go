@@ -15,11 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
 
-// What a reader says where it has left something out.
-const (
-	deleted = "records may be missing here: a log file was deleted"
-	tooFast = "records skipped: live tail cannot keep up"
-)
+const tooFast = "records skipped: live tail cannot keep up"
 
 // A reader goes through the files of one source.
 type reader struct {
@@ -37,6 +33,7 @@ type reader struct {
 
 	rotated uint64 // generation of the newest rotated file that it has passed
 	unnamed uint64 // files that it has read since, and whose generations it does not know
+	active  uint64 // generation of the file that was being written at the start, at least; 0: unknown or passed
 	renamed bool   // another program rotates the files too, so generations may be left out
 
 	// Of Follow.
@@ -60,10 +57,11 @@ func (s Source) walk(ctx context.Context, req Request, out output) error {
 
 // first reads the files that are there now, from where the request begins.
 func (r *reader) first(ctx context.Context) error {
+	written, _ := layout.Committed(r.source.Dir, r.source.Name) // before the listing, so that it is not newer; zero without a journal
 	all, done, err := r.source.open()
 	if len(all) == 0 && errors.Is(err, ErrNoLog) && r.wait != nil {
 		if r.From.Head != 0 {
-			return r.missed(deleted)
+			return r.fileDeleted()
 		}
 		return nil
 	} else if err != nil {
@@ -88,6 +86,7 @@ func (r *reader) first(ctx context.Context) error {
 	for i := 0; r.Progress != nil && i < len(ahead); i++ {
 		r.total += ahead[i].size()
 	}
+	r.active = written.Generation
 	r.beginTurn()
 	return r.parts(ctx, ahead, asked.from.offset, asked.to.offset)
 }
@@ -111,9 +110,8 @@ func (s Source) open() (all []part, done func(), err error) {
 // parts reads files one after another: the first from an offset, the last up to one unless that is -1.
 func (r *reader) parts(ctx context.Context, all []part, from, to int64) error {
 	for i, p := range all {
-		r.renamed = r.renamed || p.Scheme > layout.Own
-		if !r.renamed && p.Generation > r.rotated+r.unnamed+1 || i > 0 && layout.MissingBetween(all[i-1].File, p.File) > 0 {
-			if err := r.missed(deleted); err != nil {
+		if r.missingBefore(all, i) {
+			if err := r.fileDeleted(); err != nil {
 				return err
 			}
 		}
@@ -142,6 +140,24 @@ func (r *reader) parts(ctx context.Context, all []part, from, to int64) error {
 	return nil
 }
 
+// missingBefore reports whether the numbers of the files show that one is missing before all[i].
+func (r *reader) missingBefore(all []part, i int) bool {
+	p := all[i]
+	generation := p.Generation
+	if p.Active != nil && i > 0 && r.active < maxJump {
+		generation = r.active
+	}
+	if i == len(all)-1 {
+		r.active = 0
+	}
+	r.renamed = r.renamed || p.Scheme > layout.Own
+	return !r.renamed && generation > r.rotated+r.unnamed+1 || i > 0 && layout.MissingBetween(all[i-1].File, p.File) > 0
+}
+
+func (r *reader) fileDeleted() error {
+	return r.missed("records may be missing here: a log file was deleted from " + r.source.Dir)
+}
+
 func (r *reader) part(ctx context.Context, p part, offset int64) error {
 	var whole bool
 	if r.zones, whole = r.old.Skip(p.File); whole && p.Active == nil {
@@ -149,7 +165,7 @@ func (r *reader) part(ctx context.Context, p part, offset int64) error {
 	}
 	l, err := p.lines(offset)
 	if errors.Is(err, fs.ErrNotExist) {
-		return r.missed(deleted)
+		return r.fileDeleted()
 	} else if err != nil {
 		return err
 	}

@@ -27,7 +27,7 @@ type Printer struct {
 
 	// Of CSV.
 	columns []string
-	cells   [][]byte
+	cells   *jsonline.Picker
 	filled  []bool
 }
 
@@ -74,7 +74,7 @@ func (o *Printer) Found(f reader.Found) error {
 
 // UseCSV has records written as CSV with these columns, if there are any, and writes the header.
 func (o *Printer) UseCSV(columns []string) {
-	if o.columns, o.cells, o.filled = columns, make([][]byte, len(columns)), make([]bool, len(columns)); columns != nil {
+	if o.columns, o.cells, o.filled = columns, jsonline.NewPicker(columns...), make([]bool, len(columns)); columns != nil {
 		o.w.Write(table.AppendCSVHeader(nil, columns))
 	}
 }
@@ -91,11 +91,11 @@ func (o *Printer) EmptyColumns() (names []string) {
 
 func (o *Printer) record(line []byte) error {
 	if o.columns != nil {
-		jsonline.LookupAll(line, o.columns, o.cells)
-		for i, cell := range o.cells {
+		o.cells.Pick(line)
+		for i, cell := range o.cells.Values {
 			o.filled[i] = o.filled[i] || cell != nil
 		}
-		o.text = table.AppendCSV(o.text[:0], o.cells, o.terminal)
+		o.text = table.AppendCSV(o.text[:0], o.cells.Values, o.terminal)
 	} else if o.json {
 		o.text = append(append(o.text[:0], line...), '\n')
 	} else {
