@@ -30,6 +30,15 @@ func AppendText(dst, line []byte, o TextOptions) []byte {
 	if n := len(line); n > 0 && line[n-1] == '\n' {
 		line = line[:n-1]
 	}
+	if !o.Color {
+		if out, ok := appendPlain(dst, line); ok {
+			return out
+		}
+	}
+	return appendAny(dst, line, o)
+}
+
+func appendAny(dst, line []byte, o TextOptions) []byte {
 	var few [8]field // most records need no memory for their fields
 	v := view{level: Info}
 	fields, ok := v.read(few[:0], line)

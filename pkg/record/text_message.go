@@ -29,13 +29,19 @@ func (v *view) appendMessage(dst []byte, fields []field) []byte {
 	return appendShown(dst, msg, false)
 }
 
-func (v *view) appendWithoutHead(dst, msg []byte, fields []field) ([]byte, bool) {
+// isSentence reports whether a message begins with an ordinary word, as most do, and so has no head.
+func isSentence(msg, logger []byte) bool {
 	n := 0
-	for n < len(msg) && 'a' <= msg[n] && msg[n] <= 'z' {
+	for n < len(msg) && ('a' <= msg[n] && msg[n] <= 'z' || n == 0 && 'A' <= msg[0] && msg[0] <= 'Z') {
 		n++
 	}
-	if n == len(msg) || n > 0 && msg[n] == ' ' && !bytes.Equal(msg[:n], v.logger) {
-		return dst, false // a sentence, as most messages are
+	month := n == len("Dec") && msg[0] <= 'Z'
+	return n == len(msg) || n > 0 && msg[n] == ' ' && !month && !bytes.Equal(msg[:n], logger)
+}
+
+func (v *view) appendWithoutHead(dst, msg []byte, fields []field) ([]byte, bool) {
+	if isSentence(msg, v.logger) {
+		return dst, false
 	}
 	if _, _, ok := textline.CutPair(msg); ok {
 		return v.appendLogfmt(dst, msg, fields)

@@ -1,0 +1,90 @@
+package record
+
+import (
+	"bytes"
+	"unicode/utf8"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// appendPlain is AppendText without colours for the usual record, which it copies in one pass: it has no error, stack
+// or nested value, and its message is a sentence without escapes. It returns false for any other.
+func appendPlain(dst, line []byte) ([]byte, bool) {
+	const msgOpen = jsonline.HeadMsg + `"`
+	h, ok := jsonline.ScanHead(line)
+	worker, tail := plainTail(line)
+	if !ok || tail < h.Rest+len(msgOpen) || string(line[h.Rest:h.Rest+len(msgOpen)]) != msgOpen {
+		return nil, false
+	}
+	i := jsonline.PlainEnd(line, h.Rest+len(msgOpen))
+	msg := line[h.Rest+len(msgOpen) : i]
+	if i >= tail || line[i] != '"' || !isSentence(msg, h.Logger) {
+		return nil, false
+	}
+	dst = append(append(dst, h.Time[:len("2006-01-02T15:04:05.000000")]...), 'Z', ' ')
+	dst = append(append(dst, levelLabels[h.Level]...), ' ')
+	if len(h.Logger) > 0 {
+		dst = appendWord(dst, h.Logger)
+	}
+	dst = append(append(append(dst, '['), worker...), ']', ' ')
+	dst = append(dst, msg...)
+	for i++; i < tail; {
+		end := bareEnd(line, i+2)
+		key := line[i+2 : end]
+		if end+2 >= tail || string(line[i:i+2]) != `,"` || string(line[end:end+2]) != `":` || len(key) == 0 ||
+			jsonline.Reserved(string(key)) || string(key) == "prefix" {
+			return nil, false
+		}
+		dst = append(append(append(dst, ' '), key...), '=')
+		start, bad := end+2, ""
+		if i, bad = jsonline.ScanValue(line, start, 0); bad != "" {
+			return nil, false
+		}
+		switch {
+		case line[start] != '"':
+			dst = append(dst, line[start:i]...)
+		case i > start+2 && bareEnd(line, start+1) == i-1:
+			dst = append(dst, line[start+1:i-1]...)
+		default:
+			dst = appendWord(dst, text(line[start:i]))
+		}
+	}
+	return append(dst, '\n'), i == tail
+}
+
+// plainTail returns a line's worker and where its tail begins, if the names in it need no quotes; otherwise 0.
+func plainTail(line []byte) (worker []byte, start int) {
+	_, end, ok := jsonline.ScanSeq(line)
+	rest, seq := bytes.CutSuffix(line[:end], []byte(`","seq":`))
+	rest, run := bytes.CutSuffix(rest[:bareStart(rest)], []byte(`","run":"`))
+	worker = rest[bareStart(rest):]
+	rest, named := bytes.CutSuffix(rest[:len(rest)-len(worker)], []byte(`","worker":"`))
+	rest, app := bytes.CutSuffix(rest[:bareStart(rest)], []byte(`,"app":"`))
+	if !ok || !seq || !run || !named || !app {
+		return nil, 0
+	}
+	return worker, len(rest)
+}
+
+// bare says which bytes stand without quotes in text, and without an escape in JSON.
+var bare = func() (is [256]bool) {
+	for c := range utf8.RuneSelf {
+		is[c] = bareWord([]byte{byte(c)})
+	}
+	return is
+}()
+
+func bareEnd(b []byte, i int) int {
+	for i < len(b) && bare[b[i]] {
+		i++
+	}
+	return i
+}
+
+func bareStart(b []byte) int {
+	i := len(b)
+	for i > 0 && bare[b[i-1]] {
+		i--
+	}
+	return i
+}
