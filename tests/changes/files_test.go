@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -113,6 +114,28 @@ func TestRealLogrotate(t *testing.T) {
 		s.must(os.Remove(newest[0]))
 		if got := verdictOfDir(t, s.dir); !strings.HasPrefix(got, "incomplete") {
 			t.Error(options, got)
+		}
+	}
+}
+
+func TestVerifyPage(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../../docs/how-to/verify.md")
+	listings := regexp.MustCompile("(?s)```sh\n(.*?)```\n\n```\n(.*?)```").FindAllStringSubmatch(string(page), -1)
+	if len(listings) != 2 {
+		t.Fatal(len(listings), "listings", err)
+	}
+	lastLine := func(text string) string {
+		text = strings.TrimSpace(text)
+		return regexp.MustCompile(`\d+ records`).ReplaceAllString(text[strings.LastIndexByte(text, '\n')+1:], "N records")
+	}
+	dir := t.TempDir()
+	path := filepath.Dir(harness.Program(t, "collector")) + ":" + filepath.Dir(harness.Program(t, "embedded")) + ":" + os.Getenv("PATH")
+	for i, code := range []int{0, 3} {
+		sh := exec.Command("sh", "-ec", listings[i][1])
+		sh.Dir, sh.Env = dir, []string{"PATH=" + path, "HOME=" + dir}
+		if out, _ := sh.Output(); sh.ProcessState.ExitCode() != code || lastLine(string(out)) != lastLine(listings[i][2]) {
+			t.Errorf("%s%v:\n%s", listings[i][1], sh.ProcessState, out)
 		}
 	}
 }

@@ -195,10 +195,11 @@ func Whole(outputs []Output) (whole Output, ok bool) {
 // neither retention nor logrotate deletes its files.
 func Redundant(dir string, outputs []Output) func(name string) bool {
 	whole, ok := Whole(outputs)
-	keeps := ok && !whole.Retention && !slices.ContainsFunc(whole.Logs(dir), func(name string) bool {
-		rotated, _ := ListRotated(filepath.Join(dir, name))
-		return slices.ContainsFunc(rotated, func(f File) bool { return f.Scheme != Own })
-	})
+	keeps := ok && !whole.Retention && !Placeholder.MatchString(whole.Path)
+	if keeps {
+		rotated, _ := ListRotated(filepath.Join(dir, whole.Path))
+		keeps = !slices.ContainsFunc(rotated, func(f File) bool { return f.Scheme != Own })
+	}
 	return func(name string) bool {
 		own, _ := OutputOf(outputs, name)
 		return name == Rejected || keeps && own != whole

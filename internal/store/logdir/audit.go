@@ -3,6 +3,7 @@ package logdir
 import (
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -12,6 +13,7 @@ import (
 // reports, once, those that are gone for no such reason. What cannot be read is passed over: verify reports that.
 func (d *Dir) audit() *journal.Entry {
 	e := &journal.Entry{}
+	redundant := sync.OnceValue(d.redundant)
 	first, second := d.listing(), d.listing()
 	for _, name := range d.h.Base.Paths() {
 		closed := d.h.Base.Closed[name]
@@ -23,20 +25,24 @@ func (d *Dir) audit() *journal.Entry {
 		if err == nil && slices.ContainsFunc(closed, func(g journal.Generation) bool { return !g.Missed && c.find(g) == journal.Gone }) {
 			err = c.add(d, second, name) // it may just have been renamed or compressed
 		}
-		if err == nil {
-			d.auditLog(e, closed, &c)
+		if err != nil {
+			continue
+		}
+		if files, lines := c.compare(e, closed); files > 0 {
+			d.opts.Report(Event{Kind: FilesMissing, Path: d.join(name), Missing: !redundant()(name),
+				Detail: fmt.Sprintf("%d of its files, with %d lines, were deleted, truncated or moved away", files, lines)})
 		}
 	}
 	return e
 }
 
-func (d *Dir) auditLog(e *journal.Entry, closed []journal.Generation, c *census) {
+// compare adds to e what has changed about the closed files of a log, and returns how much is newly missing.
+func (c *census) compare(e *journal.Entry, closed []journal.Generation) (files, lines uint64) {
 	name := closed[0].Path
 	expected, retired := journal.Expected(closed, c.find)
 	if retired > 0 {
 		e.Retired = append(e.Retired, journal.Retired{Path: name, Gen: retired})
 	}
-	var files, lines uint64
 	for _, before := range expected {
 		g := before
 		g.Moved, g.Missed = g.Moved || c.heads[g.Head], c.find(g) == journal.Gone || c.short(g)
@@ -47,16 +53,13 @@ func (d *Dir) auditLog(e *journal.Entry, closed []journal.Generation, c *census)
 			files, lines = files+1, lines+g.Lines
 		}
 	}
-	if files > 0 {
-		d.opts.Report(Event{Kind: FilesMissing, Path: d.join(name), Missing: d.essential(name),
-			Detail: fmt.Sprintf("%d of its files, with %d lines, were deleted, truncated or moved away", files, lines)})
-	}
+	return files, lines
 }
 
-// essential reports whether a log may have records that no other one has.
-func (d *Dir) essential(name string) bool {
+// redundant returns a test of whether another log has all records of one.
+func (d *Dir) redundant() func(name string) bool {
 	outputs, _ := layout.ReadOutputs(d.path)
-	return !layout.Redundant(d.path, outputs)(name)
+	return layout.Redundant(d.path, outputs)
 }
 
 // measured is of how many of a log's newest files an audit checks the size: the writer waits meanwhile.
@@ -107,7 +110,7 @@ func (c *census) add(d *Dir, l listing, name string) error {
 			}
 			c.heads[head] = c.heads[head] || f.Scheme > layout.Own
 		}
-		if f.Compression != layout.NoCompression || f.Scheme == 0 || len(files)-i > measured {
+		if f.Compression != layout.NoCompression || len(files)-i > measured {
 			continue
 		}
 		if info, err := d.root.Lstat(f.Path); err == nil && (f.Scheme != layout.Counted || d.stillBegins(f.Path, head)) {

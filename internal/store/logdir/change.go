@@ -136,9 +136,9 @@ func (f *File) number(l listing) error {
 		last = all[len(all)-1]
 	}
 	if f.st.Head != 0 && f.st.Head == last.Head {
-		if f.st.To < last.Size {
-			last.Cut = true
-			d.opts.Report(Event{Kind: FilesMissing, Path: d.join(f.path), Expected: last.Size, Found: f.st.To, Missing: d.essential(f.path), Detail: "it was truncated"})
+		last.Cut = last.Cut || f.st.To < last.Size
+		if f.st.To < last.Size && !last.Missed {
+			d.opts.Report(Event{Kind: FilesMissing, Path: d.join(f.path), Expected: last.Size, Found: f.st.To, Missing: !d.redundant()(f.path), Detail: "it was truncated"})
 		}
 		if f.st.Gen = last.Gen; last.Cut || f.st.To == last.Size {
 			f.st.Content = last.Content

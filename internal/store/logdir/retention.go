@@ -111,7 +111,10 @@ func (d *Dir) retain(logs map[string]FileOptions) error {
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
 		st := d.h.Base.Files[name]
 		st.Path = name
-		jobs = append(jobs, d.plan(e, st, logs[name], l))
+		// Each job lists the directory, and there may be thousands of names that nobody writes any more.
+		if j := d.plan(e, st, logs[name], l); d.files[name] != nil || j.hasWork(l) {
+			jobs = append(jobs, j)
+		}
 	}
 	err := d.note(e)
 	if err != nil {
@@ -119,6 +122,12 @@ func (d *Dir) retain(logs map[string]FileOptions) error {
 	}
 	d.keeper.post(jobs...)
 	return err
+}
+
+func (j *job) hasWork(l listing) bool {
+	files, _ := l.rotated(j.path)
+	plain := func(f layout.File) bool { return f.Numbered() && f.Compression == layout.NoCompression }
+	return j.err != nil || j.expire > 0 || j.compress != layout.NoCompression && slices.ContainsFunc(files, plain)
 }
 
 // sweep applies retention to all logs.

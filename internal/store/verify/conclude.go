@@ -35,6 +35,14 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 	t.removed = max(t.removed, removed)
 	r.Lost = max(r.Lost, add(t.lost+t.unseen+t.removed, t.unexplained))
 	r.Missing = add(r.Lost, r.Dropped)
+	if v.excerpt && !v.Partial {
+		t.unseen, t.unexplained = add(t.unseen, t.unexplained), 0
+	}
+	if t.removed > 0 && !slices.ContainsFunc(dirs, (*directory).explainsGaps) {
+		t.findings = append(t.findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: fmt.Sprintf(
+			"%d records are not in the files, and the handlers are not recorded; if a filter left them out, use --filtered", t.removed)})
+		r.Part, t.removed = true, 0
+	}
 	if t.active > 0 {
 		r.Notes = append(r.Notes, fmt.Sprintf("a collector is running; %d open runs are checked up to their last commit", t.active))
 	}

@@ -59,6 +59,11 @@ func (d *directory) unproven(format string, args ...any) {
 	d.findings = append(d.findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: fmt.Sprintf(format, args...)})
 }
 
+// explainsGaps reports whether a gap cannot be a filter's doing: the handlers are known, or files are damaged.
+func (d *directory) explainsGaps() bool {
+	return d.noted || verdict.Of(d.findings...).Count(verdict.FilesMissing) > 0
+}
+
 func (d *directory) open() error {
 	holder, running := filesystem.HolderOf(layout.State(d.path, layout.Lock))
 	d.running, d.since = running, holder.Since
@@ -162,20 +167,29 @@ func (d *directory) assumeOutputs(names []string) (outputs []layout.Output) {
 
 // read reads the directory's logs.
 func (d *directory) read(ctx context.Context, v *verifier) error {
+	list := layout.Snapshot{}.List
+	if d.running {
+		list = layout.List
+	}
+	listed := d.state.Paths()
 	for _, l := range d.logs {
-		if err := d.readLog(ctx, v, l); err != nil {
+		files, err := list(l.Path)
+		if err != nil {
+			return err
+		}
+		// A file of the user's, such as an export, can fit a path with a placeholder.
+		_, ours := slices.BinarySearch(listed, l.Name)
+		if ours || !d.journaled || d.state.Rebuilt || l.Name == l.Output.Path || slices.Contains(d.named, l.Name) || len(files) > 0 && files[0].Active == nil {
+			err = d.readLog(ctx, v, l, files)
+		}
+		if layout.Close(files); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (d *directory) readLog(ctx context.Context, v *verifier, l *log) error {
-	files, err := layout.List(l.Path)
-	if err != nil {
-		return err
-	}
-	defer layout.Close(files)
+func (d *directory) readLog(ctx context.Context, v *verifier, l *log, files []layout.File) error {
 	bases := map[uint32]int64{}
 	for _, g := range d.state.Generations(l.Name) {
 		bases[g.Head] = g.Base

@@ -216,3 +216,16 @@ func TestCopiesOfALog(t *testing.T) {
 		says(t, "unknown: 5 records not seen", Options{}, late.path, later.path)
 	}
 }
+
+// What may be in other files, or may never have been meant for these, is not called lost.
+func TestGapsWithoutProofOfLoss(t *testing.T) {
+	s := newSite(t, "level=warn", 0, false)
+	s.commit(w1, lines(w1, 1, 30), logdir.Run{Last: 35, Ended: true})
+	s.must(s.dir.Close())
+	says(t, "unknown: 10 records not seen here", Options{}, s.generation(2))
+	says(t, "complete", Options{Partial: true}, s.generation(2))
+
+	s.must(os.Remove(layout.State(s.path, "outputs.json"))) // an older collector wrote none
+	says(t, "unknown: 5 records are not in the files", Options{}, s.path)
+	says(t, "complete", Options{Filtered: true}, s.path)
+}

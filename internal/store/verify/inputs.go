@@ -21,6 +21,13 @@ func Paths(ctx context.Context, paths []string, o Options) (*Report, error) {
 		if err := v.readPath(ctx, path); err != nil {
 			return nil, err
 		}
+		if r, rotated := layout.ParseRotated(filepath.Base(path)); rotated && len(dirs) == 0 {
+			log := filepath.Join(filepath.Dir(path), r.Base)
+			if _, err := os.Stat(log); err == nil && !slices.Contains(loose, log) {
+				v.excerpt = true
+				v.report.Notes = append(v.report.Notes, "only some rotated files were named; "+log+" stands for all of them")
+			}
+		}
 	}
 	for _, d := range dirs {
 		if err := d.read(ctx, v); err != nil {

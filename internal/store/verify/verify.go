@@ -75,6 +75,7 @@ type verifier struct {
 	rewritten []byte // a line in our layout
 	spans     int    // of all runs
 	most      int    // beyond which they are shrunk
+	excerpt   bool   // the files are some of a log that has more
 	shrunk    bool
 	text      bool // the last line was one of text
 }

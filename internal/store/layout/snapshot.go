@@ -1,0 +1,33 @@
+package layout
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+)
+
+// A Snapshot lists many logs with one listing of each directory. It is for directories that nobody writes to.
+type Snapshot map[string]map[string][]string // by directory and log, the names of the rotated files
+
+// List does what the function List does.
+func (s Snapshot) List(path string) ([]File, error) {
+	dir := filepath.Dir(path)
+	if s[dir] == nil {
+		entries, err := os.ReadDir(dir)
+		if ignoreGone(err) != nil {
+			return nil, fmt.Errorf("list the log files: %w", err)
+		}
+		s[dir] = map[string][]string{}
+		for _, e := range entries {
+			if r, ok := ParseRotated(e.Name()); ok && !e.IsDir() {
+				s[dir][r.Base] = append(s[dir][r.Base], e.Name())
+			}
+		}
+	}
+	all := rotatedAmong(path, s[dir][filepath.Base(path)])
+	active, err := os.Open(path)
+	if err != nil {
+		return all, ignoreGone(err)
+	}
+	return append(all, File{Path: path, Active: active}), nil
+}
