@@ -1,34 +1,61 @@
 package publisher
 
 import (
+	"context"
 	"log/slog"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/format/encode"
 	"github.com/logbraid/logbraid/internal/worker/intake"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-func init() { intake.Of = func(p any) intake.Intake { return inside{p.(*Publisher)} } }
+func init() { intake.Of = func(p any) intake.Intake { return &inside{p: p.(*Publisher)} } }
 
 // inside implements [intake.Intake].
-type inside struct{ p *Publisher }
+type inside struct {
+	p      *Publisher
+	resume uint64 // Throttle waits once so many records are acknowledged
+}
 
-func (in inside) Emit(l *encode.Line, attrs []slog.Attr) {
+func (in *inside) Emit(l *encode.Line, attrs []slog.Attr) {
 	if in.p.admitLine(l, attrs) {
 		in.p.emit(l)
 	}
 }
 
-func (in inside) MaxRecord() int { return in.p.cfg.MaxRecord }
+// throttleTimeout is how long a collector may be silent before it counts as away.
+const throttleTimeout = time.Second
 
-func (in inside) BufferPath() string {
+func (in *inside) Throttle() {
+	p := in.p
+	if p.cfg.Buffer != Unlimited || !p.up.Load() || p.ring.UsedAbout() < segmentSize/4 {
+		return
+	}
+	admitted, released := p.ring.Progress()
+	if released < in.resume {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), throttleTimeout)
+	defer cancel()
+	if left, _ := p.flushes.wait(ctx, p.done, p.hurry, func() (uint64, uint64) {
+		_, now := p.ring.Progress()
+		return min(admitted, released+1), now
+	}); left > 0 {
+		in.resume = released + 1
+	}
+}
+
+func (in *inside) MaxRecord() int { return in.p.cfg.MaxRecord }
+
+func (in *inside) BufferPath() string {
 	if in.p.ring == nil {
 		return ""
 	}
 	return in.p.ring.Path()
 }
 
-func (in inside) WatchLevels(watch func(map[string]record.Level) string) {
+func (in *inside) WatchLevels(watch func(map[string]record.Level) string) {
 	r := &in.p.remote
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -80,7 +80,11 @@ def encode(record: logging.LogRecord) -> bytes:
     if len(attributes) > len(_BUILT_IN):
         for key in list(attributes)[len(_BUILT_IN):]:  # in the order of their creation
             if key not in _NOT_EXTRA:
-                fields.append(f"{_quote(str(key))}:{_value(attributes[key])}")
+                value = attributes[key]
+                kind = type(value)
+                if not ((kind is int or kind is float) and -1e18 < value < 1e18):  # whose text is JSON already
+                    value = _quote(value) if kind is str else _value(value)
+                fields.append(f"{_quote(str(key))}:{value}")
     rest = ',"fields":{' + ",".join(fields) + "}" if fields else ""
     if record.exc_info or record.exc_text or record.stack_info:
         rest += _exception(record)

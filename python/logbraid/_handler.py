@@ -70,7 +70,7 @@ class Handler(logging.Handler):
 
     def emit(self, record: logging.LogRecord) -> None:
         try:
-            if self.connect():
+            if record.process == self._pid and self._intact() or self.connect():
                 data = encode(record)
                 try:
                     return self._send(data)
@@ -85,6 +85,12 @@ class Handler(logging.Handler):
             self.handleError(record)
 
     def _send(self, data: bytes) -> None:
+        if len(data) <= _PAYLOAD:
+            try:
+                os.write(self._pipe, _HEAD.pack(_MARK, _FIRST | _LAST, len(data)) + data)
+                return
+            except BlockingIOError:
+                pass
         at, flags = 0, _FIRST
         while at < len(data):
             piece = data[at:at + _PAYLOAD]

@@ -49,7 +49,8 @@ def _threshold(logger: logging.Logger, levels: dict[str, int]) -> int:
     """Return the level of the nearest name that has one, or 0 if that is a level that the program has set."""
     name = logger.name
     while name not in levels:
-        if not name or getattr(logger.manager.loggerDict.get(name), "level", 0):
+        named = logger.manager.loggerDict.get(name)
+        if not name or isinstance(named, logging.Logger) and named.level:
             return 0
         name = name.rpartition(".")[0]
     return levels[name]

@@ -101,7 +101,7 @@ func (j *job) await(n int, text string) records {
 
 type record struct {
 	Level, Logger, Msg, Error, Stack, Worker, App string
-	PID                                           int
+	PID, Count                                    int
 	Unfinished                                    bool
 	line                                          []byte
 }

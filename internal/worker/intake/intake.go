@@ -14,6 +14,9 @@ type Intake interface {
 	// Emit adds attrs and the constant fields to l, publishes it if its level passes, and frees it. It waits as a log
 	// call does.
 	Emit(l *encode.Line, attrs []slog.Attr)
+	// Throttle applies backpressure where the buffer is unlimited, so that it grows only while nothing is acknowledged.
+	// One goroutine calls it, after each piece of input.
+	Throttle()
 	// MaxRecord is the size in bytes beyond which a record is cut.
 	MaxRecord() int
 	// BufferPath is the buffer file, or "".

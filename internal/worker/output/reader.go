@@ -37,6 +37,7 @@ type Reader struct {
 	dir     string             // of ServePython
 
 	// Of the reading goroutine.
+	pacer     pacer
 	merger    parse.Merger
 	waiting   map[*source]bool // for check
 	nextCheck time.Time        // zero: none
@@ -102,10 +103,11 @@ func (r *Reader) run() {
 
 func (r *Reader) step() {
 	r.busy.Store(false)
-	c := r.watcher.next(r.nextCheck)
+	c := r.pacer.next(r.watcher, r.nextCheck)
 	r.busy.Store(true)
 	if len(c.data) > 0 {
 		r.feed(c)
+		r.intake.Throttle()
 		r.chunks.Add(1)
 	}
 	if c.err != nil {

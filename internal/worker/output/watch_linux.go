@@ -72,7 +72,7 @@ func (w *watcher) remove(s *stream) {
 func (w *watcher) next(deadline time.Time) chunk {
 	timeout := -1
 	if !deadline.IsZero() {
-		timeout = max(0, int(time.Until(deadline).Milliseconds())+1)
+		timeout = max(0, int((time.Until(deadline) + time.Millisecond - 1).Milliseconds()))
 	}
 	var events [1]unix.EpollEvent
 	if n, _ := unix.EpollWait(w.epoll, events[:], timeout); n < 1 {
