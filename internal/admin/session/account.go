@@ -91,7 +91,7 @@ func (r *report) account(members []*member, stats embedded.Stats, undelivered ma
 		counted[id.Run] += n
 	}
 	for _, m := range members {
-		if n, known := counted[m.Output.Run]; m.Err == nil && (known || evicted.Logged < m.Output.Logged) {
+		if n, known := counted[m.Output.Run]; (m.Err == nil || m.Output.Logged > 0) && (known || evicted.Logged < m.Output.Logged) {
 			rows[m.name].Accepted += m.Output.Logged - n
 		}
 	}

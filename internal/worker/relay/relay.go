@@ -38,7 +38,7 @@ type Options struct {
 // A Result says what a relay has published.
 type Result struct {
 	Run    string
-	Logged uint64 // records; known only if the error is nil and Left is false
+	Logged uint64 // records; 0 if the relay could not say
 	Left   bool   // Wait returned while a descendant held the output open; it is still being read
 }
 

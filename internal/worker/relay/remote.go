@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"maps"
 	"os"
@@ -109,7 +108,8 @@ func spawn(j job, log *slog.Logger) (_ *remote, _ *os.Process, err error) {
 		return nil, nil, err
 	}
 	r := &remote{requests: requests, encoder: gob.NewEncoder(requests), replies: make(chan reply, 1)}
-	go forwardDiagnostics(diagnostics, log)
+	forwarded := make(chan struct{})
+	go func() { forwardDiagnostics(diagnostics, log); close(forwarded) }()
 	go func() {
 		defer close(r.replies)
 		defer replies.Close()
@@ -117,6 +117,10 @@ func spawn(j job, log *slog.Logger) (_ *remote, _ *os.Process, err error) {
 			var answer reply
 			if decoder.Decode(&answer) != nil {
 				_ = cmd.Wait()
+				select {
+				case <-forwarded:
+				case <-time.After(time.Second): // a child of some init function holds it
+				}
 				return
 			}
 			r.replies <- answer
@@ -169,11 +173,15 @@ func (r *remote) release() { _ = r.requests.Close() }
 
 func forwardDiagnostics(from *os.File, log *slog.Logger) {
 	defer from.Close()
-	for lines := bufio.NewScanner(from); lines.Scan(); {
+	for lines := bufio.NewReader(from); ; {
+		line, err := lines.ReadBytes('\n')
+		if err != nil {
+			return
+		}
 		var fields map[string]any
 		var level slog.Level
-		if json.Unmarshal(lines.Bytes(), &fields) != nil || level.UnmarshalText(fmt.Append(nil, fields["level"])) != nil {
-			log.Warn("relay printed", "text", lines.Text())
+		if json.Unmarshal(line, &fields) != nil || level.UnmarshalText(fmt.Append(nil, fields["level"])) != nil {
+			_, _ = os.Stderr.Write(line) // records that could be neither delivered nor kept, or a panic
 			continue
 		}
 		var attrs []slog.Attr
@@ -184,5 +192,4 @@ func forwardDiagnostics(from *os.File, log *slog.Logger) {
 		}
 		log.LogAttrs(context.Background(), level, fmt.Sprint(fields["msg"]), attrs...)
 	}
-	_, _ = io.Copy(io.Discard, from)
 }
