@@ -59,7 +59,10 @@ func (s *topScreen) overview() (lines []string, keys string) {
 		wrap(" ", yellow, v.Missed)
 	}
 	add("")
-	if s.height >= 18 { // in a low window the workers come first
+	if len(s.dirs) == 0 {
+		add("%s records/s", rate(v.Rate))
+		add("")
+	} else if s.height >= 18 { // in a low window the workers come first
 		width := max(1, min(s.width-18, overview.Slots))
 		add("%slevel  records/s  last %s", quiet, time.Duration(width*v.Slot)*time.Second)
 		for i, level := range slices.Backward([]string{quiet + "debug", "info ", yellow + "warn ", red + "error"}) {
@@ -79,7 +82,11 @@ func (s *topScreen) overview() (lines []string, keys string) {
 		if first+i == chosen {
 			mark = reverse
 		}
-		add(row, mark, text.Printable(fullName(w)), rate(w.Rate), text.Count(w.Errors), text.Count(w.Dropped), text.Count(w.Lost), since(w.Seen, v.Now)+" "+red+w.Failure)
+		perSecond, errors := rate(w.Rate), text.Count(w.Errors)
+		if len(s.dirs) == 0 { // not known without the files
+			perSecond, errors = "-", "-"
+		}
+		add(row, mark, text.Printable(fullName(w)), perSecond, errors, text.Count(w.Dropped), text.Count(w.Lost), since(w.Seen, v.Now)+" "+red+w.Failure)
 	}
 	add("")
 	if len(s.dirs) > 0 && !v.Now.IsZero() {

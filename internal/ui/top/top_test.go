@@ -75,4 +75,8 @@ func TestTopKeys(t *testing.T) {
 		}
 		s.width, s.height = 80, 24
 	}
+	s.dirs = nil // as with a remote collector
+	if screen := ansi.Strip(s.View().Content); !regexp.MustCompile(`etl/w2 +- +- +7 +3 `).MatchString(screen) || strings.Contains(screen, "went wrong") {
+		t.Errorf("claims to know what only the files can show:\n%s", screen)
+	}
 }
