@@ -34,6 +34,7 @@ func controlClient(fs *pflag.FlagSet) (*control.Client, error) {
 	}
 	switch {
 	case fs.Changed("nats-url") || fs.Changed("nats-url-file"):
+		s.Consumer.NATS.Join, s.Consumer.NATS.JoinFile = "", "" // an exported token is for workers
 		return &control.Client{NATS: &s.Consumer}, nil
 	case fs.Changed("http") && address != "":
 		return &control.Client{HTTP: address}, nil

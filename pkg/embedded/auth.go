@@ -31,7 +31,7 @@ import (
 //
 // A token is one line, `<worker>.<secret>`, in the file tokens/<worker>, where
 // <worker> is the name as it stands in the subject (wire.Token), or reader. The file is
-// the only copy: it is read at every connect, so a token that was rotated or
+// what counts: it is read at every connect, so a token that was rotated or
 // deleted counts from then on, and check ends the connections that used the old one.
 //
 // Check is called by the server from many goroutines.
@@ -43,6 +43,8 @@ type auth struct {
 	came    func(worker string) // called for each worker that is let in, with its name, before it can say anything
 	keys    join.Keys
 	address atomic.Pointer[net.TCPAddr] // on which the server listens
+
+	known sync.Map // tokens by worker, only for restore
 
 	files  sync.Mutex      // held while token files are made or removed
 	issued map[string]bool // by this master, to workers that have not exited since
@@ -87,6 +89,7 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 	if subtle.ConstantTimeCompare(sum[:], wantSum[:]) != 1 {
 		return false
 	}
+	a.known.Store(worker, want)
 	if worker == reader {
 		c.RegisterUser(&server.User{Username: "reader", Permissions: readerPermissions(a.prefix, a.stream)})
 	} else {
@@ -158,6 +161,7 @@ func (a *auth) issueAs(worker string) (string, error) {
 	switch {
 	case err == nil:
 		if of, ok := tokenWorker(token); ok && of == worker {
+			a.known.Store(worker, token)
 			a.touch(worker, time.Now())
 			return path, nil
 		}
@@ -171,6 +175,7 @@ func (a *auth) issueAs(worker string) (string, error) {
 	if err := filesystem.WriteSecret(path, token+"\n"); err != nil {
 		return "", fmt.Errorf("write token of worker %q: %w", worker, err)
 	}
+	a.known.Store(worker, token)
 	return path, nil
 }
 
@@ -204,6 +209,7 @@ func (a *auth) expire(srv *server.Server) {
 		// for a moment (too many descriptors) does not.
 		gone := errors.Is(err, fs.ErrNotExist)
 		if gone || err == nil && sha256.Sum256([]byte(token)) != s.sum {
+			a.known.Delete(s.worker)
 			_ = srv.DisconnectClientByID(id) // an error means that it is gone already
 		}
 	}

@@ -36,6 +36,7 @@
 //	reader.go     who reads along
 //	store.go      starting the server again when its disk was full
 //	state.go      the files under Dir/.logbraid
+//	restore.go    which are put back when the directory is deleted
 //	leftovers.go  buffers of workers that died are delivered
 //	deaths.go     the record that says how a worker ended
 //	notes.go      which is logged once, even if the master is killed

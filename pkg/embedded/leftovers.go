@@ -142,7 +142,7 @@ func (l *leftovers) watch(ctx context.Context) {
 			swept = time.Now()
 			l.m.auth.sweep(l.names(), swept)
 		}
-		if time.Since(expired) >= expireEvery {
+		if l.m.restoreState() && time.Since(expired) >= expireEvery {
 			l.m.auth.expire(l.m.server.running())
 			expired = time.Now()
 		}

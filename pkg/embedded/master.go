@@ -1,6 +1,7 @@
 package embedded
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -140,6 +141,11 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 
 // announce makes known where the server listens, to workers here and elsewhere.
 func (m *Master) announce(at *net.TCPAddr, url string) (io.Closer, error) {
+	if m.state.deleted() {
+		if err := cmp.Or(m.state.create(), m.auth.restore()); err != nil {
+			return nil, err
+		}
+	}
 	if err := m.offerJoin(at); err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@
 package embedded
 
 import (
+	"bytes"
 	"errors"
 	"math/rand/v2"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/long"
 )
 
@@ -110,5 +112,25 @@ func TestBuffersOnALocalDisk(t *testing.T) {
 		if n := count(readLog(t, cfg.Dir), func(e entry) bool { return e.Logger == "work" }); n != 10*i {
 			t.Errorf("log %d has %d records", i, n)
 		}
+	}
+}
+
+// Old and new workers go on logging after the log directory was taken away.
+func TestDirectoryDeletedUnderMaster(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(t.TempDir(), "logs")
+	m := start(t, restartable(t, testConfig(dir)))
+	old := remote(t, m, "old")
+	old.Logger("work").Info("before")
+	must(t, old.Flush(bounded(t)))
+	must(t, os.Rename(dir, dir+".gone"))
+	eventually(t, dir+".gone", func([]entry) bool { return !m.state.deleted() })
+	must(t, m.server.restart()) // everybody has to show a token again
+	for _, pub := range []*publisher.Publisher{old, remote(t, m, "new")} {
+		pub.Logger("work").Info("after")
+		must(t, pub.Close(bounded(t)))
+	}
+	if n := bytes.Count(readFile(t, filepath.Join(dir, "app.jsonl")), []byte(`"msg":"after"`)); n != 2 {
+		t.Errorf("%d of 2 records", n)
 	}
 }

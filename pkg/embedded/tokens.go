@@ -59,6 +59,7 @@ func (a *auth) sweep(running []string, now time.Time) {
 	slices.SortFunc(idle, func(x, y fs.FileInfo) int { return y.ModTime().Compare(x.ModTime()) })
 	for i, info := range idle {
 		if age := now.Sub(info.ModTime()); age > tokenLife || i >= idleTokens && age > tokenGrace {
+			a.known.Delete(info.Name())
 			_ = os.Remove(filepath.Join(a.dir, info.Name()))
 		}
 	}
