@@ -89,3 +89,10 @@ func TestRunEndsWithItsVerdict(t *testing.T) {
 		t.Errorf("exit code %d:\n%s", code, p.Stderr())
 	}
 }
+
+func TestRunRefusesAJoinToken(t *testing.T) {
+	t.Parallel()
+	if code, _, stderr := runProgram(t, t.TempDir(), []string{"LOGBRAID_JOIN=x"}, "run"); code != 2 || !strings.Contains(stderr, "is for workers") {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/problem"
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/handler/alert"
 	"github.com/logbraid/logbraid/internal/ui/page"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -29,8 +30,12 @@ type Options struct {
 
 // Validate lists everything that is wrong with the options and the collector's configuration.
 func (o Options) Validate(cfg collector.Config) error {
+	var l problem.List
+	if natsconn.Joins(cfg.NATS) {
+		l.Add("LOGBRAID_JOIN", "", "a join token is for workers and cannot read records: unset it, and LOGBRAID_JOIN_FILE, for a collector", "")
+	}
 	_, address := page.Address(o.HTTP)
-	return problem.Join(cfg.Validate(), address, alert.Check(o.Alert, o.AlertLevel, cfg.Handlers)).Err()
+	return problem.Join(l.Err(), cfg.Validate(), address, alert.Check(o.Alert, o.AlertLevel, cfg.Handlers)).Err()
 }
 
 // A Service is a running collector with its listeners and alerts. Close the collector first, then the service: alerts

@@ -1,7 +1,9 @@
 package embedded
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -24,8 +26,9 @@ func (m *Master) restoreState() bool {
 	if !m.state.deleted() {
 		return true
 	}
-	if _, err := os.Stat(layout.State(m.state.log, layout.Lock)); err != nil || m.collector.Stats().Stalled != "" {
-		return false // the directory is not the collector's yet
+	holder, _ := os.ReadFile(layout.State(m.state.log, layout.Lock))
+	if !bytes.Contains(holder, fmt.Appendf(nil, "process %d ", os.Getpid())) {
+		return false // the directory is not this collector's, or not yet
 	}
 	if err := m.server.announceAgain(); err != nil {
 		m.cfg.Diagnostics.Error("restore the master's state in the log directory", "error", err)
