@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/tests/checker"
 	"github.com/logbraid/logbraid/tests/harness"
 	"github.com/logbraid/logbraid/tests/long"
@@ -76,6 +77,9 @@ func wholeTogether(t *testing.T, ledgers string, dirs ...string) {
 		if alarm := regexp.MustCompile(`records lost.*|not as the log left it.*`).FindString(text(file)); alarm != "" {
 			t.Errorf("%s: %s", file, alarm)
 		}
+	}
+	if report, err := verify.Paths(t.Context(), dirs, verify.Options{}); err != nil || report.Copies > 0 {
+		t.Errorf("verify: %v, %+v", err, report)
 	}
 	harness.Start(t, harness.Command{Args: append([]string{harness.Program(t, "collector"), "verify"}, dirs...)}).WaitOK()
 }

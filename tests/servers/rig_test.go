@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -146,7 +147,11 @@ func (s *site) hasRows(n int) {
 
 func (s *site) consumer(durable string) *consumer.Consumer {
 	s.t.Helper()
-	c, err := consumer.Start(guarded(s.t), consumer.Config{NATS: s.NATS, Delivery: s.Delivery, Durable: durable})
+	cfg := consumer.Config{NATS: s.NATS, Delivery: s.Delivery, Durable: durable}
+	if durable != "" {
+		cfg.Since = time.Unix(0, 0)
+	}
+	c, err := consumer.Start(guarded(s.t), cfg)
 	must(s.t, err)
 	s.t.Cleanup(func() { c.Close() })
 	return c

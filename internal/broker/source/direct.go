@@ -38,8 +38,7 @@ func (d *Direct) After(rest *Stream) *Direct {
 // may not: an answer under the log's own subjects would come back as another worker's record, and one under $ would be
 // a request to the server.
 func (d *Direct) replyTo(m *nats.Msg) string {
-	if strings.HasPrefix(m.Reply, d.prefix+".") || strings.HasPrefix(m.Reply, "$") ||
-		strings.HasPrefix(m.Reply, "_partitions.") || strings.HasPrefix(m.Reply, "_handover.") {
+	if strings.HasPrefix(m.Reply, d.prefix+".") || strings.HasPrefix(m.Reply, "$") || strings.HasPrefix(m.Reply, "_handover.") {
 		return ""
 	}
 	return m.Reply

@@ -3,10 +3,12 @@ package source
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -42,19 +44,25 @@ const (
 // openOwners finds or creates the stream. It returns nil on a server without JetStream, unless JetStream is required.
 func openOwners(ctx context.Context, s *Stream, required bool) (*owners, error) {
 	base := streams.Base(s.Name)
-	o := &owners{js: s.js, under: "_partitions." + base + "."}
+	o := &owners{js: s.js}
+	// The server sends its answers to any subject that a worker names, so workers must not be able to guess these.
+	subjects := []string{"_partitions." + base + "." + rand.Text() + ".*"}
 	config := jetstream.StreamConfig{
-		Name: base + "_PARTITIONS", Description: "which logbraid collector owns which partition", Subjects: []string{o.under + "*"},
+		Name: base + "_PARTITIONS", Description: "which logbraid collector owns which partition", Subjects: subjects,
 		Storage: jetstream.FileStorage, MaxMsgsPerSubject: 1, MaxBytes: ownersMaxBytes, Discard: jetstream.DiscardNew, Replicas: s.Replicas,
 	}
 	var err error
 	if o.stream, err = s.look(ctx, config.Name); err == nil && o.stream == nil {
 		ctx, cancel := context.WithTimeout(ctx, askTimeout)
 		defer cancel()
-		o.stream, err = s.js.CreateStream(ctx, config)
+		if o.stream, err = s.js.CreateStream(ctx, config); errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) { // another collector was quicker
+			o.stream, err = s.js.Stream(ctx, config.Name)
+		}
 	} else if err == nil && o.stream.CachedInfo().Config.Replicas < s.Replicas {
 		ctx, cancel := context.WithTimeout(ctx, askTimeout)
 		defer cancel()
+		config = o.stream.CachedInfo().Config
+		config.Replicas = s.Replicas
 		o.stream, err = s.js.UpdateStream(ctx, config)
 	}
 	switch {
@@ -63,6 +71,10 @@ func openOwners(ctx context.Context, s *Stream, required bool) (*owners, error) 
 	case err != nil:
 		return nil, fmt.Errorf("use stream %s: %w", config.Name, explain(err, config))
 	}
+	if subjects = o.stream.CachedInfo().Config.Subjects; len(subjects) != 1 || !strings.HasPrefix(subjects[0], "_partitions.") {
+		return nil, refusef("stream %s was not made by a collector: choose another LOGBRAID_STREAM", config.Name)
+	}
+	o.under = strings.TrimSuffix(subjects[0], "*")
 	return o, nil
 }
 
