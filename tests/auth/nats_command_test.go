@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/tests/harness"
 )
 
-// What docs/how-to/nats-command.md shows, by the real nats command.
+// What the last section of docs/how-to/external-nats.md shows, by the real nats command.
 func TestNATSCommand(t *testing.T) {
 	if _, err := exec.LookPath("nats"); err != nil {
 		t.Skip("there is no nats command")
@@ -26,12 +26,13 @@ func TestNATSCommand(t *testing.T) {
 		Env: append([]string{"LOGBRAID_NATS_URL=" + server.URL}, user("w1", w1Password)...),
 	})
 
-	page, err := os.ReadFile("../../docs/how-to/nats-command.md")
+	page, err := os.ReadFile("../../docs/how-to/external-nats.md")
 	if err != nil {
 		t.Fatal(err)
 	}
+	_, section, _ := strings.Cut(string(page), "## The nats command")
 	script := "set -ex\n"
-	for _, listing := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
+	for _, listing := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, -1) {
 		script += listing[1]
 	}
 	script = strings.NewReplacer("nats://127.0.0.1:4222", server.URL, "NATS_PASSWORD=...", "NATS_PASSWORD="+operatorPassword).Replace(script)

@@ -31,6 +31,8 @@ func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
 
 var delivery = flag.String("delivery", "", "stream or direct, instead of the file's own default")
 
+var cluster = flag.Bool("cluster", false, "also start deploy/cluster, as the long run does")
+
 // The file is accepted by each Compose that is here, and keeps its promises: not root, read-only, loopback only.
 func TestCompose(t *testing.T) {
 	long.Costly(t) // it builds images
@@ -51,11 +53,23 @@ func TestCompose(t *testing.T) {
 				t: t, name: family + version[:1], dir: dir, compose: command, ledgers: t.TempDir(),
 				env: []string{
 					fmt.Sprintf("NATS_PORT=%d", port), fmt.Sprintf("METRICS_PORT=%d", freeport.Get(t)),
-					"WORKERS=3", "TRIALS_PAUSE=5ms", "LOGBRAID_DELIVERY=" + *delivery, oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0",
+					"WORKERS=3", "APPS=trials, etl", "TRIALS_PAUSE=5ms", "LOGBRAID_DELIVERY=" + *delivery, oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0",
 				},
 			}
 			t.Cleanup(p.remove)
 			p.test(port)
+		})
+		t.Run(version+" cluster", func(t *testing.T) {
+			p := &project{
+				t: t, name: family + version[:1] + "c", dir: filepath.Join(dir, "deploy", "cluster"), compose: command, ledgers: t.TempDir(),
+				env: []string{fmt.Sprintf("NATS_PORT=%d", freeport.Get(t)), "APPS=etl,trials", "LOGBRAID_DELIVERY=" + *delivery, oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0"},
+			}
+			p.do("config", "--quiet")
+			if !*cluster {
+				long.Only(t)
+			}
+			t.Cleanup(p.remove)
+			p.testCluster()
 		})
 	}
 }
@@ -71,6 +85,7 @@ func (p *project) test(port int) {
 	p.progress(3)
 	p.fromHost(port)
 	p.exec()
+	p.read()
 	p.do("--profile", "analyst", "up", "--detach")
 	p.healthy("worker", 3)
 	replicas, runs := 3, 5 // the replicas, w1 and the wrapped program
@@ -143,7 +158,7 @@ func (p *project) exec() {
 	docker(p.t, "run", "--rm", "--read-only", "--network", p.name+"_default", "--volume", volume+":/var/lib/logbraid",
 		"--volume", p.name+"_password-worker:/run/secrets:ro", "--env", "LOGBRAID_NATS_URL=nats://nats:4222", "--env", "LOGBRAID_NATS_USER=worker",
 		"--env", "LOGBRAID_NATS_PASSWORD_FILE=/run/secrets/password", "--env", "LOGBRAID_NATS_INBOX=_INBOX.worker",
-		"--env", "LOGBRAID_APP=trials", "--env", "LOGBRAID_BUFFER_DIR=/var/lib/logbraid/buffer", image)
+		"--env", "LOGBRAID_APP=etl", "--env", "LOGBRAID_BUFFER_DIR=/var/lib/logbraid/buffer", image)
 	harness.Until(p.t, "what the job printed", func() bool {
 		logs := p.printed("collector")
 		return strings.Contains(logs, "] table loaded") && strings.Contains(logs, "] no such row")

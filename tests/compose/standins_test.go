@@ -233,7 +233,7 @@ func natsImage(t *testing.T, box, name string) *rootFS {
 		t.Fatal(err)
 	}
 	r := newRootFS(t)
-	r.shell(box, "sh", "cat", "echo", "head", "mv", "od", "tr", "wget")
+	r.shell(box, "sh", "cat", "echo", "head", "mv", "od", "sed", "tr", "wget")
 	r.copy(program, "usr/local/bin/nats-server", 0o755)
 	return r
 }
@@ -263,7 +263,7 @@ func busybox(t *testing.T) string {
 func buildContext(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	for _, name := range []string{"Dockerfile", ".dockerignore", "docker-compose.yml", "go.mod", "go.sum", "cmd", "internal", "pkg", "deploy", "docs/examples"} {
+	for _, name := range []string{"Dockerfile", ".dockerignore", "docker-compose.yml", "go.mod", "go.sum", "cmd", "internal", "pkg", "python", "deploy", "docs/examples"} {
 		err := filepath.WalkDir(filepath.Join("../..", name), func(path string, d fs.DirEntry, err error) error {
 			rel, _ := filepath.Rel("../..", path)
 			to := filepath.Join(dir, rel)
