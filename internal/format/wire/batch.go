@@ -113,6 +113,7 @@ func parseBatch(header string) (b Batch, err error) {
 		Alive: values["alive"] == "1",
 	}
 	_, encoded := values["enc"]
+	_, alive := values["alive"]
 	_, ended := values["end"]
 	full, _ := strconv.ParseUint(values["full"], 10, 7) // nothing hangs on it
 	b.Full = int(min(full, 100))
@@ -127,6 +128,8 @@ func parseBatch(header string) (b Batch, err error) {
 		return b, errors.New("crc: not 8 lower-case hex digits")
 	case encoded && b.Enc != S2:
 		return b, errors.New("enc: not s2")
+	case alive && !b.Alive:
+		return b, errors.New("alive: not 1")
 	case ended && !b.End:
 		return b, errors.New("end: not 1")
 	}
