@@ -33,6 +33,8 @@ func TestResentBatchAfterHandover(t *testing.T) {
 		server, ledgers := serve(t, mapping), t.TempDir()
 		proxy := harness.StartProxy(t, server.Addr())
 		a, b, c := newSite(t, server.URL, delivery), newSite(t, server.URL, delivery), newSite(t, server.URL, delivery)
+		link := harness.StartProxy(t, server.Addr())
+		a.NATS.URL = link.URL()
 		a.taking("0-11/12").start()
 		b.taking("3/12").refuses(a.Dir)
 		w := harness.StartWorker(t, "w1", harness.WorkerSpec{Ledger: ledgers, Serve: true}, harness.PlainEnv(proxy.URL(), "w1"))
@@ -42,13 +44,17 @@ func TestResentBatchAfterHandover(t *testing.T) {
 		w.Log(1)
 		harness.Until(t, "the batch in the first log", func() bool { return a.running.Stats().Written == 11 })
 		proxy.Set(harness.Drop, harness.Drop)
+		link.Close() // to the others, as if it were killed
 		a.stop()
+		a.NATS.URL = server.URL
 
 		b.taking("0-9/10").refuses("must end in /12")
 		b.taking("0-11/12").start().blocked(a.Dir)
 		a.taking("none/12").start().stop()
 		harness.Until(t, "the handover", func() bool { return b.running.Stats().Blocked == "" })
-		b.taking("none/12").start().stop()
+		if b.stop(); delivery == "stream" { // in direct delivery a clean stop frees them
+			b.taking("none/12").start().stop()
+		}
 		c.taking("0-11/12").start().stop()
 		c.start()
 		proxy.Set(harness.Pass, harness.Pass)

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/nats-io/nats.go"
+
 	"github.com/logbraid/logbraid/internal/broker/streams"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
@@ -92,6 +94,9 @@ func (p *partitioned) Start(ctx context.Context, at Position) error {
 		}
 		return p.acquire(ctx)
 	})
+	if errors.Is(err, nats.ErrPermissionViolation) {
+		err = fmt.Errorf("the collector needs its role from deploy/nats/partitions.conf: %w", err)
+	}
 	if err != nil {
 		return fmt.Errorf("take partitions %s: %w", p.Partitions, err)
 	}
@@ -116,10 +121,24 @@ func (p *partitioned) Start(ctx context.Context, at Position) error {
 	return nil
 }
 
-// Stop implements Source. The partitions stay ours.
+// Stop implements Source.
 func (p *partitioned) Stop(ctx context.Context) error {
 	p.tasks.stop()
 	return p.Source.Stop(ctx)
+}
+
+// Flush implements Source; it comes after the last commit. In direct delivery nothing is held for a stopped collector, so it
+// frees its partitions. In stream delivery they stay ours, and our stream goes on storing their records.
+func (p *partitioned) Flush(ctx context.Context) error {
+	err := p.Source.Flush(ctx)
+	if err == nil && p.direct != nil && p.owners != nil && p.stream.nc.IsConnected() {
+		ctx, cancel := context.WithTimeout(ctx, askTimeout/2)
+		defer cancel()
+		if err := p.release(ctx, p.owned); err != nil {
+			p.Diagnostics.Warn("partitions stay with this log until it is started without them", "error", err)
+		}
+	}
+	return err
 }
 
 func (p *partitioned) retry(ctx context.Context, try func(context.Context) error) error {
