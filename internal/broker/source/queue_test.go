@@ -101,7 +101,7 @@ func TestQueueLimit(t *testing.T) {
 func TestClaimsTakeNoRoom(t *testing.T) {
 	q := NewQueue(1 << 20)
 	for range 100 {
-		q.Push(Message{Subject: "logs.a.w", Data: make([]byte, 1000), Decoded: 200_000})
+		q.Push(Message{Subject: "logs.a.w", Data: make([]byte, 1000), Batch: true, Decoded: 200_000})
 	}
 	if s := q.Stats(); s.Messages != 100 || s.Bytes > 200_000 || s.RefusedForeign != 0 {
 		t.Errorf("%+v", s)
