@@ -86,30 +86,24 @@ func TestServerWithTinyMessagesIsNamed(t *testing.T) {
 
 func TestBatchesAreSmallDuringAnOutage(t *testing.T) {
 	b := startServer(t)
-	var sizes []int
-	away := true
-	c := collect(t, b, func(_ int, batch wire.Batch, payload []byte) fate {
-		if batch.First > 1 {
-			sizes = append(sizes, len(payload))
-		}
-		if away || batch.First > 1 && len(sizes) < 4 {
-			return loseMessage
-		}
-		return commit
-	})
-	cfg := config(b)
-	publisher.SetAckTimeout(&cfg, 10*time.Millisecond)
-	p := open(t, cfg)
+	p := open(t, config(b))
 	for range 2000 {
 		p.Logger("").Info(strings.Repeat("m", 1000))
 	}
-	c.await("the backlog", func() bool { away = false; return true })
+	for guard := within(t, limit); p.Stats().Resent < 3 && guard.Err() == nil; {
+		_ = p.Flush(within(t, 5*time.Millisecond))
+	}
+	var sizes []int
+	c := collect(t, b, func(_ int, _ wire.Batch, payload []byte) fate {
+		sizes = append(sizes, len(payload))
+		return commit
+	})
 	mustClose(t, p)
 	c.check(p)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if sizes[0] < 32<<10 || slices.Max(sizes[2:4]) > 4<<10 || sizes[4] > 64<<10 {
-		t.Errorf("sizes of messages, of which the first three got no answer: %v", sizes)
+	if sizes[0] > 4<<10 || sizes[1] > 64<<10 || slices.Max(sizes) < 32<<10 {
+		t.Errorf("sizes of messages: %v", sizes)
 	}
 }
 
@@ -169,5 +163,21 @@ func TestBufferFileIsRemoved(t *testing.T) {
 		if strings.Count(found, "precious") != 2 {
 			t.Errorf("with its directory %v: found %q", withDirectory, found)
 		}
+	}
+}
+
+func TestErrorsFindRoomAfterBlocking(t *testing.T) {
+	cfg := config(startServer(t))
+	cfg.Buffer, cfg.BlockTimeout = 64<<10, time.Millisecond
+	p := open(t, cfg)
+	for range 1000 {
+		p.Logger("").Info("m")
+	}
+	before := p.Stats().Dropped
+	for range 10 {
+		p.Logger("").Error("m")
+	}
+	if s := p.Stats(); before == 0 || s.Dropped != before {
+		t.Errorf("%d dropped before the errors, then %+v", before, s)
 	}
 }

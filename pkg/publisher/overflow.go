@@ -58,8 +58,8 @@ func newOverflow(r *ring.Ring, cfg Config, hurry func()) *overflow {
 // share is how many percent of the buffer may be in use after a record of this level was taken.
 func (o *overflow) share(level record.Level) int {
 	switch {
-	case !o.shedding.Load():
-		return 100
+	case level < record.Warn && !o.shedding.Load():
+		return 95 // if the wait ends in shedding, warnings and errors still find room
 	case level <= record.Debug:
 		return 70
 	case level == record.Info:
@@ -104,7 +104,11 @@ func (o *overflow) put(level record.Level, body []byte) error {
 // takeLocked puts the record into the buffer. If there is no room it reports false where the record may
 // wait, and drops it for the given reason where not.
 func (o *overflow) takeLocked(level record.Level, body []byte, reason ring.Reason) (done bool, err error) {
-	_, err = o.ring.Append(body, o.share(level))
+	share := o.share(level)
+	if reason == ring.Timeout && !o.shedding.Load() {
+		share = 100 // it has waited, and there is progress
+	}
+	_, err = o.ring.Append(body, share)
 	switch {
 	case errors.Is(err, ring.ErrTooLong):
 		reason = ring.TooLong

@@ -76,11 +76,12 @@ func TestUnlimitedBufferOutlastsAnOutage(t *testing.T) {
 	}
 }
 
-// 300 workers with full buffers come back at once, to a server with the 512 MB that Compose gives it.
+// 300 workers with full buffers come back at once, to a server with the memory settings that Compose gives it.
 func TestFleetReturnsWithFullBuffers(t *testing.T) {
 	long.Only(t)
 	harness.InTurn(t, func(t *testing.T, delivery string) {
-		server := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir(), Config: "write_deadline: \"2s\"\nno_fast_producer_stall: true\n"})
+		server := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir(), Config: "write_deadline: \"2s\"\nno_fast_producer_stall: true\n"},
+			harness.Env("GOMEMLIMIT=400MiB"))
 		r := backlogRig(t, server, delivery)
 		server.Kill()
 		var fleet []*publisher.Publisher
@@ -90,7 +91,7 @@ func TestFleetReturnsWithFullBuffers(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for msg := strings.Repeat("m", 1000); p.Stats().BufferUsed < 8<<20-4096; logged++ {
+			for msg := strings.Repeat("m", 1000); p.Stats().BufferUsed < 8<<20*94/100; logged++ {
 				p.Logger("").Info(msg)
 			}
 			fleet = append(fleet, p)

@@ -17,6 +17,7 @@ type delivery struct {
 	out        *outgoing
 	probe      bool // nobody seems to be there
 	unanswered int  // timeouts
+	inDoubt    bool // it was published, and nobody has said that it was not taken
 	tries      int  // with the next so many rejections it is given up
 
 	lost    backoff // until it is published again, without an answer
@@ -56,8 +57,11 @@ func (s *Sender) deliver(out *outgoing, tries int, stop <-chan struct{}) (wire.A
 	}
 }
 
-// shrinks reports whether a probe would be smaller than this message.
-func (d *delivery) shrinks() bool { return d.out.size > probeSize && d.out.batch.Count > 1 }
+// shrinks reports whether a smaller probe takes this message's place. One that may have arrived stays as it is
+// unless it is large, so that a stream recognises the copy.
+func (d *delivery) shrinks() bool {
+	return d.out.batch.Count > 1 && (d.out.size > maxRepeated || d.out.size > probeSize && !d.inDoubt)
+}
 
 // retryAfter sets the time of the next attempt, so that probes keep to their rate.
 func (d *delivery) retryAfter(pause time.Duration) {
@@ -77,7 +81,7 @@ func (d *delivery) publish() error {
 	err := d.link.nc.PublishMsg(d.out.msg)
 	switch {
 	case err == nil:
-		d.published = time.Now()
+		d.published, d.inDoubt = time.Now(), true
 		if d.first == d.out.batch.First {
 			d.Resent.Add(1)
 		}
@@ -136,7 +140,7 @@ func (d *delivery) answered(m *nats.Msg) (a wire.Ack, done bool) {
 	}
 	// Not taken now, rejected and to be tried again, nobody there, or the collector wants what
 	// comes before: it gets the oldest that we hold, which is this.
-	d.unanswered = 0
+	d.unanswered, d.inDoubt = 0, false
 	d.probe = d.probe || a.Kind == 0 || a.Kind == ackRefused
 	d.retryAfter(d.refused.next())
 	if a.Kind == 0 && time.Since(d.waiting) >= d.refused.most && d.quiet.due() {

@@ -14,6 +14,8 @@ const (
 	probeSize = 4 << 10
 	// probeRate bounds what is sent to nobody, in bytes a second. One record can be larger than probeSize.
 	probeRate = 80_000
+	// maxRepeated is the largest unanswered batch that serves as a probe itself.
+	maxRepeated = 256 << 10
 	// minWindow is still efficient for server and collector.
 	minWindow = 64 << 10
 	// queueDelay is how long batches may queue. Times the collector's throughput, it is about what a whole fleet has in flight.

@@ -44,3 +44,14 @@ func TestProbesKeepToTheirRate(t *testing.T) {
 		}
 	})
 }
+
+func TestWhichBatchesShrinkToProbes(t *testing.T) {
+	for _, c := range []struct {
+		size, count   int
+		inDoubt, want bool
+	}{{100 << 10, 9, false, true}, {100 << 10, 9, true, false}, {1 << 20, 9, true, true}, {1 << 20, 1, false, false}, {probeSize, 9, false, false}} {
+		if d := (delivery{out: &outgoing{batch: wire.Batch{Count: c.count}, size: c.size}, inDoubt: c.inDoubt}); d.shrinks() != c.want {
+			t.Errorf("%+v", c)
+		}
+	}
+}
