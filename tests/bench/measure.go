@@ -44,6 +44,7 @@ func measures() []Measure {
 		{"fleet", "200 workers at 500 records/s each, beside -release", fleetLoad},
 		{"wrapped", "programs under embedded: the Python module, plain lines, memory of the relay", wrapped},
 		{"idle", "1,000 idle workers, beside -release", idle},
+		{"query", "a group-by beside DuckDB, on 500 MB and 5 GB", groupBy},
 		{"release", "throughput and call costs beside those of -release", againstRelease},
 	}
 }
