@@ -36,15 +36,15 @@ func reference() string {
 	var b strings.Builder
 	b.WriteString(`# Settings
 
-<!-- Generated from internal/admin/settings/table.go by "go generate ./internal/admin/settings". -->
+<!-- Generated from internal/admin/settings by "go generate ./internal/admin/settings". -->
 
-Every setting is an environment variable, and a flag of the commands that read it: the flag wins over the variable, the
+Every setting is an environment variable. All but secrets are also flags of the commands that read them. The flag wins over the variable, the
 variable over the default. Set but empty means not set. ` + "`collector config`" + ` shows what applies, and where it comes from.
 
-All problems are reported at once, with exit code 2, and nothing is started. A misspelt ` + "`LOGBRAID_`" + ` variable is one of them;
-for a worker it is a warning, since a newer master may have set it.
+All problems are reported at once, with exit code 2, and nothing is started. A misspelt ` + "`LOGBRAID_`" + ` variable is one of them for the
+collector and the embedded command. For a worker it is a warning, since a newer master may have set it. Commands that read the log ignore it.
 
-Sizes are written ` + "`4096`, `256KiB`, `100MiB` or `1GiB`; durations `500ms`, `5s`, `15m` or `24h`" + `.
+Sizes are written ` + "`4096`, `256KiB`, `100MiB` or `1GiB`; durations `500ms`, `5s`, `15m`, `24h`, `7d` or `2w`" + `.
 `)
 	code := func(text string) string {
 		if text == "" {
