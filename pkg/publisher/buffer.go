@@ -70,12 +70,12 @@ func (p *Publisher) watchBuffer() {
 }
 
 func (p *Publisher) checkBuffer() {
-	durable := p.ring.Durable()
+	was, durable := p.ring.Path(), p.ring.Durable()
 	switch restored, err := p.ring.Check(); {
 	case restored:
 		p.cfg.Diagnostics.Warn("the buffer file was removed and has been rewritten; if machines share its directory, set LOGBRAID_BUFFER_DIR to a local disk", "file", p.ring.Path())
 		if p.crash {
-			p.unwatchCrash()
+			p.unwatchCrash(was)
 			p.crash = p.watchCrash()
 		}
 	case err != nil && durable:

@@ -77,7 +77,7 @@ func (p *Publisher) finish() {
 	}
 	p.leftovers.await(p.abort)
 	if p.crash {
-		p.unwatchCrash()
+		p.unwatchCrash(p.ring.Path())
 	}
 	if p.ended {
 		p.complain("remove buffer", p.ring.Remove())

@@ -35,9 +35,9 @@ func (p *Publisher) watchCrash() bool {
 }
 
 // unwatchCrash gives the crash output back. The file is empty: we live.
-func (p *Publisher) unwatchCrash() {
+func (p *Publisher) unwatchCrash(buffer string) {
 	p.complain("unset crash output", debug.SetCrashOutput(nil, debug.CrashOptions{}))
-	path := sender.CrashPath(p.ring.Path())
+	path := sender.CrashPath(buffer)
 	if st, err := os.Stat(path); err == nil && st.Size() == 0 {
 		p.complain("remove crash output", os.Remove(path))
 	}

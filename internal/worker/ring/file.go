@@ -68,11 +68,11 @@ func (r *Ring) Close() error {
 
 // Remove deletes the file, if there is one, and closes the ring.
 func (r *Ring) Remove() error {
-	if r.path == "" {
+	if r.Path() == "" {
 		return r.Close()
 	}
 	r.mu.Lock()
-	names := append([]string{r.path, r.name}, r.stale...)
+	names := append([]string{r.Path(), r.name}, r.stale...)
 	for _, s := range r.later {
 		names = append(names, s.name)
 	}

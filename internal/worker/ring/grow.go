@@ -22,6 +22,8 @@ import (
 //
 // Only the oldest, which the sender reads, and the newest, which takes records, are in memory.
 
+func segmentName(path string, first uint64) string { return path + "." + strconv.FormatUint(first, 10) }
+
 // newest is the segment that takes records.
 func (r *Ring) newest() *segment {
 	if n := len(r.later); n > 0 {
@@ -42,7 +44,7 @@ func (r *Ring) grows() bool { return r.info.Unlimited && r.base.file != nil && r
 
 // growLocked adds a segment whose first record has this ordinal.
 func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
-	s := &segment{layout: r.info.layout, first: ordinal, name: r.path + "." + strconv.FormatUint(ordinal, 10)}
+	s := &segment{layout: r.info.layout, first: ordinal, name: segmentName(r.Path(), ordinal)}
 	if err := s.create(r.base.mem[:staticSize]); err != nil {
 		r.exhausted = true
 		return nil, ErrFull
@@ -57,6 +59,8 @@ func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
 // Advance gives back the disk space of segments that are released, and reads the next one. The sender calls
 // it before Next. After an error nothing is lost, and it can be called again.
 func (r *Ring) Advance() error {
+	r.naming.Lock()
+	defer r.naming.Unlock()
 	for r.info.Unlimited {
 		r.mu.Lock()
 		if len(r.later) == 0 || r.get(numHead) < r.later[0].first || r.base.mem == nil {
@@ -126,7 +130,7 @@ func (r *Ring) saveProgress() bool {
 	}
 	numbers, _ := binary.Append(nil, binary.NativeEndian, r.numbers[:])
 	_, err := r.leftover.WriteAt(numbers, staticSize)
-	_ = os.Chtimes(r.path, r.modified, r.modified) // it stands for the owner's death
+	_ = os.Chtimes(r.Path(), r.modified, r.modified) // it stands for the owner's death
 	return err == nil
 }
 

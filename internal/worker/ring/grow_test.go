@@ -158,3 +158,22 @@ func TestMandatoryLockMeansInUse(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestUnlimitedIsRestored(t *testing.T) {
+	r := unlimitedIn(t, t.TempDir())
+	var held []byte
+	for range 200 {
+		b := body(record.Info, 500, "m")
+		held = append(held, line(b, mustAppend(t, r, b))...)
+	}
+	sent := take(t, r, 6)
+	if err := errors.Join(os.Remove(r.Path()), os.Remove(r.newest().name)); err != nil {
+		t.Fatal(err)
+	}
+	if restored, err := r.Check(); !restored {
+		t.Fatal(err)
+	}
+	if got := append(sent, take(t, reopen(t, r), 1000)...); !bytes.Equal(got, held) {
+		t.Errorf("%d bytes of %d", len(got), len(held))
+	}
+}

@@ -115,7 +115,8 @@ func openLeftover(f *os.File, path string) (*Ring, int, error) {
 	if err != nil {
 		return nil, 0, fmt.Errorf("read buffer file %s: %w", path, err)
 	}
-	r.path, r.name, r.leftover, r.modified = path, path, f, st.ModTime()
+	r.path.Store(&path)
+	r.name, r.leftover, r.modified = path, f, st.ModTime()
 	r.closers = append(r.closers, f.Close)
 	return r, damaged, nil
 }

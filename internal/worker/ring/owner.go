@@ -3,8 +3,11 @@ package ring
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
+	"syscall"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/filesystem"
@@ -43,7 +46,7 @@ func (i Info) leased(path string, modified time.Time) bool {
 }
 
 // Check renews the owner's lease, and makes sure that the ring's file is still there. If somebody has removed
-// it, Check writes it again and reports true. An error means that it is gone and cannot be written.
+// it, Check writes it again, with another Path, and reports true. An error means that it is gone and cannot be written.
 func (r *Ring) Check() (restored bool, err error) {
 	r.mu.Lock()
 	f, faulty := r.base.file, r.fault != nil
@@ -52,27 +55,52 @@ func (r *Ring) Check() (restored bool, err error) {
 		return false, nil
 	}
 	touch(f) // on a local disk too: others may have that mounted
-	if there, _ := isAt(f, r.path); there || faulty {
+	there, err := isAt(f, r.Path())
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ESTALE) {
+		return false, nil // the file system does not answer now
+	}
+	if there || faulty {
 		r.gone.Store(!there)
 		return false, nil
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, s := range []*segment{r.base, r.segment, r.newest()} {
-		if s.file == nil {
-			continue
-		}
-		if there, _ := isAt(s.file, s.name); !there {
-			err = errors.Join(err, s.create(s.mem[:pageSize+s.indexRoom.have]))
-			r.numbers = numbersIn(r.base.mem)
-		}
-	}
+	err = r.restore()
 	r.gone.Store(err != nil)
 	return err == nil, err
 }
 
+// restore writes the files under a new name. A file system that knows files by name, as FUSE may, would take
+// one with the old name for the file that we still have locked and mapped.
+func (r *Ring) restore() (err error) {
+	r.naming.Lock()
+	defer r.naming.Unlock()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	was := r.Path()
+	name := fmt.Sprintf("%s-%x%s", strings.TrimSuffix(FileName(r.info.Identity), Suffix), time.Now().UnixNano(), Suffix)
+	path := filepath.Join(filepath.Dir(was), name)
+	rewrite := func(s *segment) error { return s.create(s.mem[:pageSize+s.indexRoom.have]) }
+	r.base.name = path
+	if err := rewrite(r.base); err != nil {
+		r.base.name = was
+		return err
+	}
+	r.path.Store(&path)
+	r.numbers = numbersIn(r.base.mem)
+	for _, s := range append([]*segment{r.segment}, r.later...) {
+		if s == r.base {
+			continue
+		}
+		old := s.name
+		s.name = segmentName(path, s.first)
+		if os.Rename(old, s.name) != nil && s.file != nil { // otherwise Advance finds it missing
+			err = errors.Join(err, rewrite(s))
+		}
+	}
+	return err
+}
+
 // Durable reports whether a file holds all that the ring does.
-func (r *Ring) Durable() bool { return r.path != "" && !r.gone.Load() && r.Fault() == nil }
+func (r *Ring) Durable() bool { return r.Path() != "" && !r.gone.Load() && r.Fault() == nil }
 
 // removeUnfinished removes the empty file of a process that died before it wrote the header.
 func removeUnfinished(path string, modified time.Time) error {

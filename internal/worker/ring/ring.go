@@ -44,8 +44,9 @@ type Ring struct {
 	tail []byte // what every line ends in before its seq; constant
 	sums bool   // the records have checksums; not in memory, which nobody reads afterwards
 
-	path     string
-	leftover *os.File // the file, where the ring is a drainer's copy of it
+	path     atomic.Pointer[string]
+	naming   sync.Mutex // held while files are renamed, or opened by name; before mu
+	leftover *os.File   // the file, where the ring is a drainer's copy of it
 	modified time.Time
 	stale    []string     // files of released segments that are still there; the sender's
 	gone     atomic.Bool  // somebody has removed the file
@@ -65,7 +66,9 @@ type Ring struct {
 
 func newRing(info Info, path string) *Ring {
 	s := &segment{layout: info.layout, name: path}
-	return &Ring{info: info, tail: wire.AppendTail(nil, info.Identity), path: path, segment: s, base: s}
+	r := &Ring{info: info, tail: wire.AppendTail(nil, info.Identity), segment: s, base: s}
+	r.path.Store(&path)
+	return r
 }
 
 // New returns a ring in memory, with size bytes for lines.
@@ -100,7 +103,7 @@ func newInMemory(info Info) (*Ring, error) {
 func (r *Ring) Info() Info { return r.info }
 
 // Path is the ring's file, empty in memory.
-func (r *Ring) Path() string { return r.path }
+func (r *Ring) Path() string { return *r.path.Load() }
 
 // Append gives the record the next seq and copies it in: body, the identity, the seq. If more than share
 // percent of the ring would then be in use, it returns ErrFull and no seq is used up. An unlimited ring
