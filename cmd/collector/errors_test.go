@@ -53,6 +53,7 @@ func TestErrorsOverJobsAndDirectories(t *testing.T) {
 		"--new --dir other":                `disk full\n.*no earlier job`,
 		"--most --dir logs --dir other":    `^COUNT.*\n3 .*timeout after #\n2 .*disk full\n1 .*only once$`,
 		"--dir clean":                      `^nothing went wrong$`,
+		"--level fatal":                    `^nothing went wrong in the selected records$`,
 		"--dir filtered":                   `^none among the records read.*\n.*logger=trades`,
 		"--dir clean --dir emptied --json": `(?s)^\[\]\n.*incomplete`,
 	} {

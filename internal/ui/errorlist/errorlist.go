@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -43,13 +44,16 @@ type lister struct {
 	before  *overview.Groups // of the job before; empty without New
 	partial bool             // records may have escaped the reading
 	listed  bool
+
+	narrowed bool // the user has asked for a part of the log
+	firstJob bool
 }
 
 // Run reads the log and prints.
 func Run(ctx context.Context, o Options) (err error) {
 	level := cmp.Or(o.Request.Filter.Level, record.Warn)
-	o.Request.Filter.Level = level
 	l := &lister{Options: o, groups: overview.NewGroups(level), before: overview.NewGroups(level)}
+	l.narrowed, l.Request.Filter.Level = o.New || !reflect.ValueOf(o.Request).IsZero(), level
 	if l.log, err = reader.Open(o.Dirs...); err != nil {
 		return err
 	}
@@ -79,7 +83,8 @@ func (l *lister) readJobBefore(ctx context.Context) error {
 	l.Request.Job = cmp.Or(l.Request.Job, "last")
 	job, err := l.log.JobBefore(ctx, l.Request.Job)
 	if errors.Is(err, reader.ErrNoJob) {
-		return l.Show(reader.Found{Missed: "the log holds no earlier job, so every group counts as new"})
+		l.firstJob = true // or Request.Job is none either, which reading it reports
+		return nil
 	} else if err != nil {
 		return err
 	}
@@ -121,7 +126,11 @@ func (l *lister) listOnce(ctx context.Context) error {
 	if l.listed {
 		return nil
 	}
-	l.listed = true
+	if l.listed = true; l.firstJob {
+		if err := l.Show(reader.Found{Missed: "the log holds no earlier job, so every group counts as new"}); err != nil {
+			return err
+		}
+	}
 	list, forgotten := l.groups.List()
 	for _, g := range l.groups.All() {
 		g.Told = true
@@ -150,6 +159,8 @@ func (l *lister) listOnce(ctx context.Context) error {
 		empty = "none among the records read, which may not be all"
 	case all > 0:
 		empty = "nothing new: the job before had each group of this one"
+	case l.narrowed:
+		empty += " in the selected records"
 	}
 	_, err := fmt.Fprintln(l.Out, empty)
 	return err

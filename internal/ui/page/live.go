@@ -98,7 +98,7 @@ func (p *Page) serveLive(w http.ResponseWriter, r *http.Request) {
 	s := newEvents(w)
 	var last lastLines
 	missed, sent := "", time.Time{}
-	_ = log.Follow(r.Context(), req, func(f reader.Found) error { // ends with the browser's connection
+	err = log.Follow(r.Context(), req, func(f reader.Found) error { // ends with the browser's connection
 		if f.Missed != "" {
 			missed = f.Missed
 		} else {
@@ -118,4 +118,7 @@ func (p *Page) serveLive(w http.ResponseWriter, r *http.Request) {
 		missed, sent = "", time.Now()
 		return s.send(event)
 	})
+	if err != nil && sent.IsZero() {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+	}
 }

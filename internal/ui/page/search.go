@@ -171,8 +171,8 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 func around(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	seq, badSeq := strconv.ParseUint(r.URL.Query().Get("seq"), 10, 64)
 	at, badTime := time.Parse(time.RFC3339Nano, r.URL.Query().Get("time"))
-	if err := errors.Join(badSeq, badTime); err != nil {
-		return nil, err
+	if badSeq != nil || badTime != nil || req.Filter.Run == "" {
+		return nil, errors.New("run, seq and time must name a record")
 	}
 	lines := []line{}
 	err := overview.Context(r.Context(), log, reader.Ref{Time: at, Run: req.Filter.Run, Seq: seq}, 10, func(f reader.Found) error {

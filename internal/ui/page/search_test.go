@@ -89,7 +89,7 @@ func TestSearchAndQuery(t *testing.T) {
 	if q = answer[table](t, address+"query?every=1h"); q.Every != 3_600_000 || len(q.Rows) != 12 || q.Rows[0][1].Text != "60" {
 		t.Errorf("%+v", q)
 	}
-	for _, wrong := range []string{"search?where=gain", "search?before=-1", "search?since=soon", "query?func=sum(", "query?every=0", "around"} {
+	for _, wrong := range []string{"search?where=gain", "search?before=-1", "search?since=soon", "query?func=sum(", "query?every=0", "around", "live?job=none"} {
 		if a := get(t, address+wrong, nil); a.StatusCode != http.StatusBadRequest {
 			t.Errorf("%s: %s", wrong, a.Status)
 		}
