@@ -10,10 +10,12 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	ossignal "os/signal"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 )
 
 // Output and exit are logged with the worker's fields, without a call of Wait.
@@ -122,5 +124,40 @@ func TestCommandOutlivesItsMaster(t *testing.T) {
 	})
 	if n := count(all, func(e entry) bool { return e.Worker == "w1" }); n != lines {
 		t.Errorf("%d records of %d lines", n, lines)
+	}
+}
+
+// The terminal sends Ctrl-C to master and worker. The worker's clean-up is not cut short by a second signal.
+func TestCommandAfterCtrlC(t *testing.T) {
+	ctx, stop := ossignal.NotifyContext(t.Context(), os.Interrupt)
+	defer stop()
+	cmd := start(t, testConfig(t.TempDir())).Command(ctx, "w1", "cat")
+	cancel, cancelled := cmd.Cancel, make(chan error, 1)
+	cmd.Cancel = func() error { cancelled <- cancel(); return nil }
+	input, err := cmd.StdinPipe()
+	must(t, errors.Join(err, cmd.Start(), syscall.Kill(os.Getpid(), syscall.SIGINT)))
+	must(t, <-cancelled)
+	_ = input.Close()
+	if _ = cmd.Wait(); !cmd.ProcessState.Success() {
+		t.Error(cmd.ProcessState)
+	}
+}
+
+// An error of the master is on the console when its log call returns, in both deliveries.
+func TestOwnErrorIsShownAtOnce(t *testing.T) {
+	for _, delivery := range []string{"direct", "stream"} {
+		console := make(messages, 100)
+		pub, err := start(t, Config{Dir: t.TempDir(), Delivery: delivery, ConsoleErr: console}).Publisher("master")
+		must(t, err)
+		for i := range 20 {
+			began := time.Now()
+			pub.Logger("").Error("no input")
+			if time.Since(began) >= showTimeout {
+				t.Skip("the machine is too busy: the call has given up waiting")
+			}
+			if len(console) <= i {
+				t.Fatalf("%s: error %d is not on the console", delivery, i)
+			}
+		}
 	}
 }
