@@ -73,8 +73,14 @@ func TestWrappedNetworkDown(t *testing.T) {
 
 func TestWrappedBufferFull(t *testing.T) {
 	long.Costly(t)
-	j := newJob(t)
-	collector, p, _ := j.remote("--buffer", "256KiB", "--overflow", "shed")
+	t.Parallel()
+	for _, overflow := range []string{"block", "shed"} {
+		t.Run(overflow, func(t *testing.T) { bufferFull(newJob(t), overflow) })
+	}
+}
+
+func bufferFull(j *job, overflow string) {
+	collector, p, _ := j.remote("--buffer", "256KiB", "--overflow", overflow, "--block-timeout", "10ms")
 	collector.Pause()
 	j.count(p, 101, 20_000, "INFO")
 	j.count(p, 1, 10, "ERROR")

@@ -128,6 +128,7 @@ func TestWithoutHook(t *testing.T) {
 
 // Children for which the relay has no descriptors left keep their parent's pipes.
 func TestMoreChildrenThanDescriptors(t *testing.T) {
+	long.Costly(t)
 	j := newJob(t)
 	j.program(append([]string{"sh", "-c", `ulimit -n 80; exec "$@"`, "sh"}, j.embedded("--", j.python("sys"), "-c", `
 import os

@@ -56,6 +56,7 @@ def app(environ, start):
 }
 
 func TestLoguru(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for _, serialize := range []string{"False", "True"} {
 		t.Run("serialize="+serialize, func(t *testing.T) {
@@ -80,6 +81,7 @@ logger.warning("after")
 
 // A bar shows while it runs, and takes nobody's errors with it.
 func TestTqdm(t *testing.T) {
+	long.Costly(t)
 	j := newJob(t)
 	p := j.start("--", j.python("tqdm"), "-c", `
 import logging, multiprocessing, sys, tqdm

@@ -68,6 +68,7 @@ log.info("after closing all")
 }
 
 func TestModuleAmongThreads(t *testing.T) {
+	long.Costly(t)
 	j := newJob(t)
 	log := j.run("--", j.python("sys"), "-c", setUp+`
 import threading

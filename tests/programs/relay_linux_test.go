@@ -57,17 +57,22 @@ func TestStreamsStandInOrderOfArrival(t *testing.T) {
 }
 
 func TestShortChildrenLeakNothing(t *testing.T) {
+	long.Costly(t)
 	j := newJob(t)
 	children := long.Or(100, 10_000)
 	p := j.start("--", "sh", "-c", announce+untilGo+`"$0" -c "$1"; exec cat`, j.python("sys"), setUp+fmt.Sprintf(`
 for i in range(%d):
     if os.fork() == 0: logging.info("child"); os._exit(0)
     os.wait()
+    if i %% 100 == 99: open("progress", "a").write(".")
 `, children))
 	pid, dir := j.relay()
 	open := func() int { entries, _ := os.ReadDir(fmt.Sprintf("/proc/%d/fd", pid)); return len(entries) }
 	before := open()
 	j.write("go", "")
+	for hundreds := range children / 100 {
+		harness.Until(t, "more children", func() bool { return len(j.read("progress")) > hundreds })
+	}
 	j.await(children, "child")
 	harness.Until(t, "the descriptors to be closed", func() bool { return open() <= before })
 	p.CloseInput()
