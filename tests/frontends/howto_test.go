@@ -65,6 +65,9 @@ func TestHowToCompiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i, m := range block.FindAllSubmatch(text, -1) {
+			if inExample(t, m[1]) {
+				continue
+			}
 			name := fmt.Sprintf("%s_%d", strings.ReplaceAll(strings.TrimSuffix(filepath.Base(page), ".md"), "-", "_"), i+1)
 			add(name, fragment(name, string(m[1])))
 		}
@@ -113,4 +116,17 @@ func fragment(name, body string) string {
 	}
 	body += "return nil\n"
 	return "package fragments\n\nimport (\n" + strings.Join(imports, "") + ")\n\nfunc " + name + "(" + given + ") error {\n" + body + "}\n"
+}
+
+// inExample reports whether code is an excerpt of a program in docs/examples, and so is compiled there.
+func inExample(t *testing.T, code []byte) bool {
+	words := func(b []byte) string { return strings.Join(strings.Fields(string(b)), " ") }
+	programs, _ := filepath.Glob("../../docs/examples/*/*.go")
+	return slices.ContainsFunc(programs, func(path string) bool {
+		source, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return strings.Contains(words(source), words(code))
+	})
 }
