@@ -80,7 +80,13 @@ func (s *saga) hurt(path, how string, do func() error) {
 	}
 	s.harmed = true
 	s.wounds = append(s.wounds, wound{slices.Collect(maps.Keys(had)), s.collector == nil, func() bool {
-		return oldestOf(s.messages(s.siblings(path)...)) < oldestOf(had)
+		files := s.siblings(path)
+		// The handler's retention passes logrotate's files by, so where it has files of its own only those show how far it is.
+		own := slices.DeleteFunc(slices.Clone(files), func(p string) bool { return !strings.Contains(p, ".jsonl.0") })
+		if len(own) > 0 {
+			files = own
+		}
+		return oldestOf(s.messages(files...)) < oldestOf(had)
 	}})
 }
 
