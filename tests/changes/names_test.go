@@ -11,6 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/tests/checker"
 	"github.com/logbraid/logbraid/tests/harness"
 )
@@ -45,6 +46,12 @@ func leftByProgram(t *testing.T, program, ledgers, buffers, app, worker string, 
 	p := harness.Start(t, harness.Command{Name: worker, Args: append(append(args, flags...), "--", "sh", "-c", "cat "+text+"; exec cat")})
 	harness.Until(t, "the records in the buffer", func() bool { return held(buffers, p.Pid()) == n })
 	p.Kill()
+	// It stands for a worker that publishes by itself. A killed relay makes the verdict unknown; tests/programs shows that.
+	for _, file := range ringsIn(buffers) {
+		if info, _, err := ring.Glance(file); err == nil && info.PID == p.Pid() {
+			_ = os.Remove(sender.CrashPath(file))
+		}
+	}
 }
 
 // held is how many records a process has in its buffer.
