@@ -41,3 +41,23 @@ func cutBar(line []byte) (bar, behind []byte) {
 	}
 	return nil, nil
 }
+
+// barLabel returns what stands before the share or count of a line that is a progress bar and nothing else.
+func barLabel(line []byte) ([]byte, bool) {
+	line = bytes.TrimRight(line, " ")
+	if barEnd(line) != len(line) {
+		return nil, false
+	}
+	label, _, _ := bytes.Cut(line[:bytes.LastIndexByte(line, '[')], []byte("%|"))
+	return label, true
+}
+
+// isProgress reports whether a line holds nothing but states of progress bars.
+func isProgress(line []byte) bool {
+	for state := range bytes.SplitSeq(line, []byte("\r")) {
+		if _, ok := barLabel(bytes.TrimSuffix(state, []byte("\x1b[A"))); !ok { // a nested bar moves the cursor up again
+			return false
+		}
+	}
+	return true
+}

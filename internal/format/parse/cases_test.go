@@ -98,6 +98,8 @@ func TestWhatProgramsPrint(t *testing.T) {
 		"a level of its own": {text: now + " | SUCCESS  | app:<module>:9 - filled", want: "INFO app[] SUCCESS <module>:9 - filled"},
 		"from a pool": {text: "ERROR:a:x\nconcurrent.futures.process._RemoteTraceback: \n\"\"\"\n" + inFunction + "\"\"\"\n\nThe above exception was the direct cause of the following exception:\n\n" + atTop,
 			want: "ERROR a[] x" + flat + " +14"},
+		"a bar alone": {text: "\rfit:   0%|  | 0/2 [00:00<?, ?it/s]\rfit:  50%|▌ | 1/2 [00:02<00:02,  2.0s/it]\rfit: 100%|██| 2/2 [00:02<00:00,  1.0it/s, loss=3]\n",
+			want: "INFO [] fit: 100%|██| 2/2 [00:02<00:00, 1.0it/s, loss=3]"},
 		"NaN":               {text: `{"level": "error", "msg": "\" NaN", "a": NaN, "b": [-Infinity, Infinity]}`, want: `ERROR [] " NaN a=NaN b=["-Inf","+Inf"]`},
 		"a byte order mark": {text: "\ufeff" + `{"level":"error","msg":"x","n":1}`, want: "ERROR [] x n=1"},
 		"terminal commands": {text: "\x1b[?1h\x1b=\x1b]0;title\aERROR: x", want: `ERROR [] \x1b[?1h\x1b=\x1b]0;title\x07ERROR: x`},
@@ -174,4 +176,15 @@ func FuzzEnvelopes(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestPausesDoNotSplitATraceback(t *testing.T) {
+	s := newStream(t, 1<<16)
+	for _, piece := range []string{"Process Process-1:\n", pythonTrace + "\n", "  File \"a.py\", line 1, in f\n", "KeyError", ": 1\n"} {
+		s.feed(piece)
+		s.wait(time.Second)
+	}
+	if got, want := shown(s.records), `ERROR [] KeyError: 1 error="KeyError: 1" +4`; got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
 }

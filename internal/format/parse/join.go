@@ -73,6 +73,9 @@ func (j *joiner) open() bool { return len(j.message) > 0 }
 // due returns until when the block waits for its next line. A plain line waits a little only: what
 // belongs to it is mostly written together with it.
 func (j *joiner) due() time.Time {
+	if j.incomplete() {
+		return j.last.Add(max(j.wait, maxTime))
+	}
 	if j.trace || j.awaits {
 		return j.last.Add(j.wait)
 	}

@@ -1,5 +1,7 @@
 package parse
 
+import "bytes"
+
 // One logging call may print lines that are neither indented nor frames: a message that goes on behind a colon, the text
 // of an exception. Only their arrival in one read ties them to the record, and a print behind the call can arrive that
 // way too. So they count only in a stream that has had nothing but log lines and traces, and an exception's text
@@ -57,4 +59,14 @@ func (j *joiner) endText() {
 func (j *joiner) mayBeCrash(frame []byte) bool {
 	return !j.marksCrashes && !j.trace && !j.awaits && j.unsure == 1 &&
 		(hasSuffix(frame, "in <module>") || hasSuffix(frame, "in _run_module_as_main"))
+}
+
+// incomplete reports whether Python has announced more than it has printed. It writes a traceback in many pieces, and on a
+// busy machine with pauses between them.
+func (j *joiner) incomplete() bool {
+	if j.lines == 1 && hasPrefix(j.message, "Process ") && hasSuffix(j.message, ":") && bytes.Count(j.message, []byte(" ")) == 1 {
+		return true
+	}
+	return string(j.prev) == pythonTrace || hasPrefix(j.prev, "During handling ") || hasPrefix(j.prev, "The above exc") ||
+		j.python && !j.raised && !isDrawn(j.prev) && (string(j.message) == pythonTrace || bytes.Contains(j.rest, []byte(pythonTrace)))
 }

@@ -16,7 +16,7 @@ const pythonTrace = "Traceback (most recent call last):"
 func (d Defaults) startBlock(l *encode.Line, b *block) {
 	h, message, stack := b.head, b.message, bytes.TrimLeft(b.rest, "\n")
 	if !b.trace {
-		if h.level == 0 && d.Level > record.Info && barEnd(message) == len(bytes.TrimRight(message, " ")) {
+		if h.level == 0 && d.Level > record.Info && isProgress(message) {
 			h.level = record.Info // progress is no warning, though it is drawn on standard error
 		}
 		d.start(l, h, b.envelope.asPrinted(message))
