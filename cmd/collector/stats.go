@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,7 +23,7 @@ func newStatsCommand() *cobra.Command {
 		Long: `Stats shows what a running collector has written, per run and per handler, and
 its verdict: complete, incomplete or unknown. It finds a local collector by its
 log directory, a remote one by its status page (--http), and all collectors of
-a NATS server with --nats-url.
+a NATS server with --nats-url. Repeat --dir to sum up several local ones.
 
 At every moment logged + excess = written + dropped + lost + unseen. More than
 40 runs are summed up by worker, those with missing records first. In stream
@@ -38,14 +39,16 @@ When a worker's clock is ahead of the collector's, it counts as 0.`,
 	all := c.Flags().Bool("all", false, "list every run, however many there are")
 	addControlFlags(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		var r status.Report
-		err := askCollectors(c, func(ctx context.Context, t *control.Client) (err error) {
-			r, err = t.Stats(ctx)
+		var reports []status.Report
+		err := askCollectors(c, func(ctx context.Context, t *control.Client) error {
+			r, err := t.Stats(ctx)
+			reports = append(reports, r)
 			return err
 		})
 		if err != nil {
 			return err
 		}
+		r := status.Merge(reports)
 		if *asJSON {
 			return cli.WriteJSON(c.OutOrStdout(), r)
 		}
@@ -89,5 +92,14 @@ func askCollectors(c *cobra.Command, question func(context.Context, *control.Cli
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(c.Context(), askTimeout)
 	defer cancel()
-	return question(ctx, client)
+	dirs := cli.Given(c.Flags())("dir")
+	if len(dirs) < 2 || client.Dir == "" {
+		return question(ctx, client)
+	}
+	for _, dir := range slices.Compact(slices.Sorted(slices.Values(dirs))) {
+		if err := question(ctx, &control.Client{Dir: dir}); err != nil {
+			return fmt.Errorf("%s: %w", dir, err)
+		}
+	}
+	return nil
 }

@@ -241,3 +241,17 @@ func TestVerdictManyRunsOfOneWorker(t *testing.T) {
 	r.written(4302)
 	r.ends(3)
 }
+
+func TestStatsOfTwoDirectories(t *testing.T) {
+	t.Parallel()
+	a, b := newVerdictRig(t, "direct", ""), newVerdictRig(t, "direct", "")
+	a.worker(a.server.URL, "w1", 3).Finish()
+	b.worker(b.server.URL, "w2", 4).Finish()
+	if out, exit := a.command("stats", "--dir", a.dir, "--dir", b.dir); exit != 0 || !strings.Contains(strings.Join(strings.Fields(out), " "), "7 7 0 0 total") {
+		t.Errorf("stats exits with %d:\n%s", exit, out)
+	}
+	a.ends(0)
+	if out, exit := a.command("healthcheck", "--dir", a.dir, "--dir", b.dir); exit != 1 {
+		t.Errorf("healthcheck exits with %d:\n%s", exit, out)
+	}
+}

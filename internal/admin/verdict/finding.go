@@ -99,6 +99,8 @@ func (f Finding) String() string {
 	case f.Detail == "":
 	case f.Cause == Unproven:
 		text = f.Detail
+	case f.Count > 1 && !m.missing:
+		text += " (such as " + f.Detail + ")"
 	default:
 		text += " (" + f.Detail + ")"
 	}

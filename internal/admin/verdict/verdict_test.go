@@ -16,6 +16,7 @@ func TestOf(t *testing.T) {
 	}{
 		{Of(), "complete", 0},
 		{Of(Finding{Lost, 0, "w1"}), "complete", 0},
+		{Of(Finding{FilesMissing, 1, "a"}, Finding{FilesMissing, 1, "b"}), "incomplete: 2 log files deleted or truncated (such as a)", 0},
 		{Verdict{}, "unknown: no verdict was reported", 0},
 		{Verdict{}.Without(Lost), "unknown: no verdict was reported", 0},
 		{Of(Finding{StreamGap, 1, ""}, Finding{Lost, 1200, ""}, Finding{Lost, 34, "w\x1b1"}), "incomplete: 1,234 records lost (w\ufffd1); 1 gap in the stream", 1234},
