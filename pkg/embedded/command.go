@@ -2,6 +2,7 @@ package embedded
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,7 +69,7 @@ func (c *Cmd) terminate() error {
 	return c.Process.Kill() // Windows has no other signal
 }
 
-// Start starts the worker. After the master's Close it returns [ErrClosed].
+// Start starts the worker. A failure is logged, too. After the master's Close it returns [ErrClosed].
 func (c *Cmd) Start() error {
 	if c.done != nil {
 		return fmt.Errorf("start worker %q: already started", c.name)
@@ -77,6 +78,11 @@ func (c *Cmd) Start() error {
 	c.closePipes(1)
 	if err != nil {
 		c.closePipes(0)
+		if !errors.Is(err, ErrClosed) && !errors.Is(err, context.Canceled) {
+			// The name itself may be what is wrong.
+			name := cmp.Or(c.name[:min(len(c.name), 255)], ownName)
+			c.m.exited(note{Worker: name, Fields: fieldsOf(c.Cmd), Exit: &exit{Status: -1, Error: err.Error()}})
+		}
 		return fmt.Errorf("start worker %q: %w", c.name, err)
 	}
 	exited := c.m.Supervise(c.name, c.Cmd)

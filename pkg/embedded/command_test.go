@@ -89,7 +89,7 @@ func TestCommandStreamsAndMistakes(t *testing.T) {
 	for what, err := range map[string]error{
 		"started twice": cmd.Start(),
 		"not started":   m.Command(t.Context(), "w1", "true").Wait(),
-		"no program":    m.Command(t.Context(), "w1", "./no-such-program").Run(),
+		"no program":    m.Command(t.Context(), "w2", "./no-such-program").Run(),
 		"no name":       m.Command(t.Context(), "", "true").Run(),
 		"cancelled":     m.Command(ctx, "w1", "true").Run(),
 	} {
@@ -101,7 +101,11 @@ func TestCommandStreamsAndMistakes(t *testing.T) {
 	if err := m.Command(t.Context(), "w1", "true").Run(); !errors.Is(err, ErrClosed) {
 		t.Errorf("after Close: %v", err)
 	}
-	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Worker == "w1" }) != 1 || all[len(all)-1].Msg != "remark" {
+	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Worker == "w1" }) != 1 ||
+		count(all, func(e entry) bool { return e.Msg == "remark" }) != 1 ||
+		count(all, func(e entry) bool {
+			return e.Worker == "w2" && e.Level == "error" && strings.Contains(e.Error, "no-such-program")
+		}) != 1 {
 		t.Errorf("%+v", all)
 	}
 }

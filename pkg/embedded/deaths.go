@@ -3,6 +3,7 @@ package embedded
 import (
 	"cmp"
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"slices"
@@ -42,12 +43,7 @@ func (m *Master) Exited(name string, st *os.ProcessState) {
 // of its death waits for that, has the LOGBRAID_FIELDS of its environment, and exit status 0 is no death. Call exited
 // after cmd.Wait, with the run in which the command's output was logged, or "".
 func (m *Master) Supervise(name string, cmd *exec.Cmd) (exited func(outputRun string)) {
-	n := note{Worker: name, PID: cmd.Process.Pid}
-	for _, variable := range cmd.Environ() {
-		if fields, ok := strings.CutPrefix(variable, "LOGBRAID_FIELDS="); ok {
-			n.Fields = fields
-		}
-	}
+	n := note{Worker: name, PID: cmd.Process.Pid, Fields: fieldsOf(cmd)}
 	l := m.leftovers
 	l.mu.Lock()
 	l.supervised[n.PID] = name
@@ -62,6 +58,15 @@ func (m *Master) Supervise(name string, cmd *exec.Cmd) (exited func(outputRun st
 			m.exited(n)
 		})
 	}
+}
+
+func fieldsOf(cmd *exec.Cmd) (fields string) {
+	for _, variable := range cmd.Environ() {
+		if value, ok := strings.CutPrefix(variable, "LOGBRAID_FIELDS="); ok {
+			fields = value
+		}
+	}
+	return fields
 }
 
 func (m *Master) exited(n note) {
@@ -159,7 +164,9 @@ func (w *worker) death(line *encode.Line, at time.Time) {
 	end := cmp.Or(w.exit, &note{})
 	level, msg := end.Exit.describe()
 	line.Start(at, level, wire.OwnLogger, msg)
-	line.Int("pid", int64(w.pid))
+	if w.pid != 0 {
+		line.Int("pid", int64(w.pid))
+	}
 	if run := cmp.Or(w.run, end.Run); run != "" {
 		line.Str("dead_run", run)
 	}
@@ -169,6 +176,8 @@ func (w *worker) death(line *encode.Line, at time.Time) {
 	}
 	switch {
 	case end.Exit == nil:
+	case end.Exit.Error != "":
+		line.Err(errors.New(end.Exit.Error))
 	case end.Exit.Signal != "":
 		line.Str("signal", end.Exit.Signal)
 	default:
@@ -182,6 +191,7 @@ func (w *worker) death(line *encode.Line, at time.Time) {
 type exit struct {
 	Status   int    `json:"status"`
 	Signal   string `json:"signal,omitempty"`
+	Error    string `json:"error,omitempty"`    // why it never started
 	Polite   bool   `json:"polite,omitempty"`   // the signal was a request to end
 	Expected bool   `json:"expected,omitempty"` // no death, even if its publisher was not closed
 }
@@ -198,6 +208,8 @@ func (e *exit) describe() (record.Level, string) {
 	switch {
 	case e == nil:
 		return record.Error, "worker died"
+	case e.Error != "":
+		return record.Error, "worker failed to start"
 	case e.Polite: // it was asked to end; that it did is no alarm
 		return record.Warn, "worker ended by signal"
 	case e.Signal != "":

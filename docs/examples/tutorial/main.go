@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"os/signal"
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
@@ -24,7 +25,7 @@ func main() {
 // work is what each worker does.
 func work(ctx context.Context, pub *publisher.Publisher) error {
 	slog.SetDefault(slog.New(pub.SlogHandler()))
-	for row := range 2000 {
+	for row := 0; row < 2000 && ctx.Err() == nil; row++ {
 		slog.Info("row loaded", "row", row)
 		time.Sleep(5 * time.Millisecond)
 	}
@@ -33,6 +34,8 @@ func work(ctx context.Context, pub *publisher.Publisher) error {
 
 // master starts three workers, prints their process ids, and waits for them.
 func master(ctx context.Context) error {
+	ctx, stop := signal.NotifyContext(ctx, os.Interrupt) // Ctrl-C stops the workers, then the log
+	defer stop()
 	m, err := embedded.FromEnv(ctx)
 	if err != nil {
 		return err
@@ -49,7 +52,7 @@ func master(ctx context.Context) error {
 		workers = append(workers, cmd)
 	}
 	for _, cmd := range workers {
-		if err := cmd.Wait(); err != nil {
+		if err := cmd.Wait(); err != nil && ctx.Err() == nil {
 			publisher.Warn("a worker did not finish", slog.Any("error", err))
 		}
 	}

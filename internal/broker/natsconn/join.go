@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/nats-io/nats.go"
@@ -21,8 +22,10 @@ func joinProblems(cfg Config) (l problem.List) {
 		l.Add("LOGBRAID_JOIN", "", "set together with LOGBRAID_JOIN_FILE: keep one", "")
 	case err != nil && cfg.Join != "":
 		l.Add("LOGBRAID_JOIN", "", err.Error(), "")
-	case err != nil: // without the value, which may be a token in the wrong variable
-		l.Add("LOGBRAID_JOIN_FILE", "", reason(err), "/run/secrets/logbraid-join")
+	case err != nil && regexp.MustCompile(`[0-9a-f]{32}`).MatchString(cfg.JoinFile): // the value may be a secret
+		l.Add("LOGBRAID_JOIN_FILE", "", reason(err)+"; the token itself belongs in LOGBRAID_JOIN", "")
+	case err != nil:
+		l.Add("LOGBRAID_JOIN_FILE", cfg.JoinFile, reason(err), "/run/secrets/logbraid-join")
 	}
 	return l
 }
