@@ -35,7 +35,7 @@ class Rude:
 loop = []; loop.append(loop)
 log = logging.getLogger("etl.load")
 log.debug("hidden")
-log.info("ERROR: two\nlines ü\0", extra={"big": 2**63 + 1, "level": "mine", "deep": {1: (None, True, .5)}})
+log.info("ERROR: two\nlines ü\0", extra={"big": 2**63 + 1, "level": "mine", "pid": 1, "deep": {1: (None, True, .5)}})
 print("printed")
 log.critical("odd \udc80", extra={"nan": float("nan"), "loop": loop, "rude": Rude()})
 log.log(25, "%d rows", "many")
@@ -48,7 +48,7 @@ files = [open("data", "a") for _ in range(9)]
 log.info("after closing all")
 `)
 	want := []string{
-		`"level":"info","logger":"etl.load","msg":"ERROR: two\nlines ü\u0000","big":9223372036854775809,"fields.level":"mine","deep":{"1":[null,true,0.5]}`,
+		`"level":"info","logger":"etl.load","msg":"ERROR: two\nlines ü\u0000","big":9223372036854775809,"fields.level":"mine","fields.pid":1,"deep":{"1":[null,true,0.5]}`,
 		`"msg":"printed"`,
 		`"nan":"NaN","loop":["..."],"rude":"<unprintable Rude>"`,
 		`"level":"info","logger":"etl.load","msg":"%d rows","args":["many"],"format_error":`,

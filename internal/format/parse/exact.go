@@ -50,7 +50,13 @@ func adoptExact(dst *encode.Line, raw []byte) bool {
 		dst.Raw("error_type", failureType)
 	}
 	if fields != nil {
-		jsonline.ScanObject(fields, func(key, value []byte) { dst.Raw(textOf(jsonline.Unescape(key)), value) })
+		jsonline.ScanObject(fields, func(key, value []byte) {
+			name := textOf(jsonline.Unescape(key))
+			if name == "pid" { // the relay adds the real one
+				name = "fields.pid"
+			}
+			dst.Raw(name, value)
+		})
 	}
 	dst.Stack(textOf(stack))
 	dst.Caller(textOf(caller), 0)
