@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"errors"
+	"os"
 	"slices"
 	"sync/atomic"
 
@@ -13,10 +15,11 @@ import (
 
 func newVerifyCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "verify DIR|FILE...",
+		Use:   "verify [DIR|FILE...]",
 		Short: "Check that a log is complete: no gap, duplicate, disorder or torn line",
 		Long: `Verify reads a log and gives its verdict: complete; incomplete, with count and
-cause; or unknown, with cause. The collector may be running.
+cause; or unknown, with cause. The collector may be running. The default is
+LOGBRAID_DIR, or logs.
 
 Given a log directory, it checks the files against the journal, the handlers and
 the buffer files. Retention, filters and logrotate are no loss and need no flag.
@@ -43,13 +46,14 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 	c.Flags().BoolVar(&o.Partial, "partial", false, "ignore gaps before each run's first retained record")
 	c.Flags().BoolVar(&o.Filtered, "filtered", false, "the files hold a selection of the records: ignore all gaps")
 	c.Flags().BoolVar(&o.Full, "full", false, "parse every line (slower)")
-	c.Args = func(c *cobra.Command, paths []string) error {
-		return cobra.MinimumNArgs(1)(c, slices.Concat(*dirs, paths))
-	}
+	c.Args = cobra.ArbitraryArgs
 	c.RunE = func(c *cobra.Command, paths []string) error {
+		if paths = slices.Concat(*dirs, paths); len(paths) == 0 {
+			paths = []string{cmp.Or(os.Getenv("LOGBRAID_DIR"), "logs")}
+		}
 		o.Stdin = c.InOrStdin()
 		stop := cli.NewLive(c.ErrOrStderr()).Watch(func() string { return "verify: " + cli.Count(lines.Load()) + " lines read" })
-		report, err := verify.Paths(c.Context(), slices.Concat(*dirs, paths), o)
+		report, err := verify.Paths(c.Context(), paths, o)
 		stop()
 		if err != nil {
 			return err

@@ -34,6 +34,7 @@ func TestVerify(t *testing.T) {
 		}
 		return dir
 	}
+	t.Setenv("LOGBRAID_DIR", directory("7"))
 	execute := func(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 		root := newRootCommand()
 		root.SetIn(stdin)
@@ -58,10 +59,10 @@ func TestVerify(t *testing.T) {
 		{"a line torn", []string{one, "-"}, `{"time":`, cli.Loss, "-:1: torn"},
 		{"damage inside", []string{one, "-"}, damaged, 0, "whole"},
 		{"damage inside, full", []string{"--full", one, "-"}, damaged, cli.Loss, "1 torn"},
-		{"no file", nil, "", cli.Usage, "wrong number of arguments"},
+		{"the default directory", nil, "", cli.Loss, "1 record, 1 run, 1 line: NOT whole: 6 lost"},
 		{"no such file", []string{filepath.Join(dir, "nix")}, "", cli.Failure, "no such file"},
 		{"a directory without a log", []string{t.TempDir()}, "", cli.Failure, "no JSON log"},
-		{"several directories", []string{directory("1"), directory("2"), three}, "", 0, "whole, in order, each once"},
+		{"directories without journals", []string{directory("1"), directory("2"), three}, "", cli.Loss, "in order, each once\nunknown: "},
 	} {
 		var out, errs bytes.Buffer
 		code := execute(append([]string{"verify"}, c.args...), strings.NewReader(c.stdin), &out, &errs)

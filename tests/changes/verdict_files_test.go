@@ -81,10 +81,13 @@ func (s *saga) hurt(path, how string, do func() error) {
 	s.harmed = true
 	s.wounds = append(s.wounds, wound{slices.Collect(maps.Keys(had)), s.collector == nil, func() bool {
 		files := s.siblings(path)
-		// The handler's retention passes logrotate's files by, so where it has files of its own only those show how far it is.
+		// The handler and logrotate each delete only their own files: neither may have come as far as this one.
 		own := slices.DeleteFunc(slices.Clone(files), func(p string) bool { return !strings.Contains(p, ".jsonl.0") })
-		if len(own) > 0 {
-			files = own
+		moved := slices.DeleteFunc(slices.Clone(files), func(p string) bool { return !slices.Contains(s.rotation.files, p) })
+		for _, kept := range [][]string{own, moved} {
+			if len(kept) > 0 && oldestOf(s.messages(kept...)) >= oldestOf(had) {
+				return false
+			}
 		}
 		return oldestOf(s.messages(files...)) < oldestOf(had)
 	}})

@@ -74,6 +74,8 @@ func (d *directory) open() error {
 	}
 	_, noState := os.Stat(layout.State(d.path))
 	switch {
+	case errors.Is(noState, fs.ErrNotExist) && d.all:
+		d.unproven("%s has no journal, so records missing at the end of a run cannot be detected; name its files to check only those", d.path)
 	case errors.Is(noState, fs.ErrNotExist):
 		d.notes = append(d.notes, fmt.Sprintf("%s has no journal, so records missing at the end of a run cannot be detected", d.path))
 	case errors.Is(err, fs.ErrPermission):

@@ -156,12 +156,13 @@ func TestDirectoryWithoutState(t *testing.T) {
 	s := newSite(t, "", 0, false)
 	s.shortRuns()
 	s.must(os.RemoveAll(layout.State(s.path)))
-	says(t, "complete", Options{}, s.path)
+	says(t, "unknown: "+s.path+" has no journal", Options{}, s.path)
+	says(t, "complete", Options{}, s.generation(0))
 	s.must(os.Remove(s.generation(1)))
-	says(t, "unknown: the oldest 1 files", Options{}, s.path)
-	says(t, "complete", Options{Partial: true}, s.path)
+	says(t, "unknown: the oldest 1 files", Options{}, s.generation(0))
+	says(t, "complete", Options{Partial: true}, s.generation(0))
 	s.must(os.Remove(s.generation(4)))
-	says(t, "incomplete: 1 log file", Options{Partial: true}, s.path)
+	says(t, "incomplete: 1 log file", Options{Partial: true}, s.generation(0))
 }
 
 // What the journal counts holds with and without a filter, and is counted once.

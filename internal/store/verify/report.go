@@ -172,7 +172,7 @@ func (s Run) gaps() string {
 
 func (r *Report) verdict() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d records, %d runs, %d lines: ", r.Records, len(r.Runs), r.Lines)
+	fmt.Fprintf(&b, "%s, %s, %s: ", counted(r.Records, "record"), counted(uint64(len(r.Runs)), "run"), counted(r.Lines, "line"))
 	switch {
 	case r.Records == 0 && r.Torn+r.Lost == 0 && !r.OK:
 		b.WriteString("nothing to verify")
@@ -201,4 +201,11 @@ func (r *Report) verdict() string {
 		fmt.Fprintf(&b, "\n%d lines are text. They name no run and no seq, so nothing shows whether one is missing: verify the JSON files of the same log.", r.Text)
 	}
 	return b.String()
+}
+
+func counted(n uint64, unit string) string {
+	if n == 1 {
+		return "1 " + unit
+	}
+	return fmt.Sprintf("%d %ss", n, unit)
 }

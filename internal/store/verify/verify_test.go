@@ -175,7 +175,7 @@ incomplete: 6 records lost; 6 records dropped by workers; 3 lines torn, duplicat
 		}
 	}
 	whole := verify(t, Options{}, lines(w1, 1, 3))
-	if got := whole.verdict(); got != "3 records, 1 runs, 3 lines: whole, in order, each once" {
+	if got := whole.verdict(); got != "3 records, 1 run, 3 lines: whole, in order, each once" {
 		t.Error(got)
 	}
 }
@@ -362,11 +362,11 @@ func TestFilesWithAPart(t *testing.T) {
 		some += line(w1, seq, nil)
 	}
 	for want, log := range map[string]string{
-		"only some of the records":                    some,
-		"NOT whole: 100 lost":                         lines(w1, 1, 3000) + lines(w1, 3101, 3200),
-		"NOT whole: 4 lost":                           lines(w1, 1, 30) + lines(w1, 33, 35) + lines(w1, 38, 40),
-		"nothing to verify":                           "",
-		"5 records, 1 runs, 5 lines: whole, in order": lines(w1, 1, 5),
+		"only some of the records":                   some,
+		"NOT whole: 100 lost":                        lines(w1, 1, 3000) + lines(w1, 3101, 3200),
+		"NOT whole: 4 lost":                          lines(w1, 1, 30) + lines(w1, 33, 35) + lines(w1, 38, 40),
+		"nothing to verify":                          "",
+		"5 records, 1 run, 5 lines: whole, in order": lines(w1, 1, 5),
 	} {
 		r := verify(t, Options{}, log)
 		if got := r.verdict(); !strings.Contains(got, want) || r.OK != (r.Lost == 0 && log != "") {
