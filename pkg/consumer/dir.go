@@ -87,6 +87,9 @@ func (d *dirReader) read(ctx context.Context, out deliver) error {
 	if err := out.once(d.said, source.Lacks()); err != nil {
 		return err
 	}
+	if err := out.once(d.said, source.Shortened()); err != nil {
+		return err
+	}
 	// The filter is applied here, since gaps show only among all records.
 	req := reader.Request{Job: d.cfg.Job, Committed: true, From: d.at.Cursor, SkipTo: d.cfg.Since}
 	if req.From.Head != 0 {

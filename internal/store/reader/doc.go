@@ -2,7 +2,7 @@
 // written, and on as it grows. It changes no log file and takes no lock, and it needs no running program.
 //
 //	log.go      one or several directories as one log, and what can be asked of it
-//	caveats.go  why the files may be only a part of the log
+//	caveats.go  why the files may be only a part of the log; shortened.go compares them with the journal
 //	part.go     one file
 //	lines.go    its records, however another tool has rewritten them
 //	start.go    where the records begin that are asked for

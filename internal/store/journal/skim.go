@@ -1,0 +1,46 @@
+package journal
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+)
+
+// catalogKeys occur in each entry that does more to a file than append to it.
+var catalogKeys = [][]byte{[]byte(`from":0,`), []byte(`head":`), []byte(`born":`), []byte(`closed":`), []byte(`retired":`), []byte(`staged":`)}
+
+// Skim returns a state that is valid only for the generations of one log, and holds only bytes that have reached their file.
+// It is much faster than Parse, since it decodes only the last of consecutive appends. A damaged journal gives an empty state.
+func Skim(text []byte, path string) *State {
+	s := NewState()
+	lines := bytes.Split(text, newline)
+	var head Header
+	if len(lines) < 3 || parseLine(lines[0], &head) != nil || head.Format != Format || head.Version != Version {
+		return s
+	}
+	lines = lines[1 : len(lines)-1]
+	if e, ok := ParseEntry(lines[len(lines)-1]); !ok || e.Synced != e.N {
+		lines = lines[:len(lines)-1] // an entry is written before its bytes
+	}
+	quoted, _ := json.Marshal(path)
+	var needed [][]byte
+	var appended bool
+	for _, line := range lines {
+		if !bytes.Contains(line, quoted) {
+			continue
+		}
+		appends := !slices.ContainsFunc(catalogKeys, func(key []byte) bool { return bytes.Contains(line, key) })
+		if appends && appended {
+			needed = needed[:len(needed)-1]
+		}
+		needed, appended = append(needed, line), appends
+	}
+	for _, line := range needed {
+		e, ok := ParseEntry(line)
+		if !ok {
+			return NewState()
+		}
+		s.Apply(e)
+	}
+	return s
+}

@@ -1,0 +1,79 @@
+package consumer
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/store/reader"
+)
+
+// commit starts a writer that commits each seq by itself.
+func (l fileLog) commit(o logdir.FileOptions, run string, seqs ...int) error {
+	d, err := logdir.Open(l.t.Context(), l.dir, logdir.Options{})
+	if err != nil {
+		return err
+	}
+	f, err := d.File(layout.DefaultLog, o)
+	for i := 0; err == nil && i < len(seqs); i++ {
+		f.Append(storedLines(run, seqs[i]))
+		err = d.Commit(logdir.Commit{})
+	}
+	return errors.Join(err, d.Close())
+}
+
+func TestDirShortenedFile(t *testing.T) {
+	keep := func(l fileLog, seqs ...int) { l.must(os.WriteFile(l.path, storedLines("A", seqs...), 0o600)) }
+	restart := func(l fileLog) { l.must(l.commit(logdir.FileOptions{}, "B", 1)) }
+	for name, c := range map[string]struct {
+		change func(fileLog)
+		want   string
+	}{
+		"cut":                {func(l fileLog) { keep(l, 1, 2, 3) }, "gap A1 A2 A3"},
+		"emptied":            {func(l fileLog) { keep(l) }, "gap"},
+		"line deleted":       {func(l fileLog) { keep(l, 1, 3, 4) }, "gap A1 dropped:1 A3 A4"},
+		"cut, restarted":     {func(l fileLog) { keep(l, 1); restart(l) }, "gap A1 B1"},
+		"emptied, restarted": {func(l fileLog) { keep(l); restart(l) }, "gap B1"},
+		"cut, rotated":       {func(l fileLog) { keep(l, 1); l.rotate(1) }, "gap A1"},
+		"logrotate":          {func(l fileLog) { l.must(os.Rename(l.path, l.path+".1")); keep(l) }, "A1 A2 A3 A4"},
+		"rewritten smaller": {func(l fileLog) {
+			l.must(os.WriteFile(l.path, bytes.ReplaceAll(storedLines("A", 1, 2, 3, 4), []byte(`"m"`), []byte(`""`)), 0o600))
+		}, "A1 A2 A3 A4"},
+		"killed between entry and bytes": {func(l fileLog) {
+			path := layout.State(l.dir, layout.Journal)
+			text, err := os.ReadFile(path)
+			l.must(err)
+			at := bytes.Index(text, []byte(`"lines":4`))
+			l.must(os.Truncate(path, int64(at+bytes.IndexByte(text[at:], '\n')+1)))
+			keep(l, 1, 2, 3)
+		}, "A1 A2 A3"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newFileLog(t)
+			l.must(l.commit(logdir.FileOptions{}, "A", 1, 2, 3, 4))
+			c.change(l)
+			l.want(Config{}, c.want)
+		})
+	}
+}
+
+func TestDirNotShortenedBesideWriter(t *testing.T) {
+	l := newFileLog(t)
+	l.must(l.commit(logdir.FileOptions{}, "A", 1))
+	source, err := reader.Locate(l.dir)
+	l.must(err)
+	seqs, done := make([]int, 100), make(chan error, 1)
+	for i := range seqs {
+		seqs[i] = i + 1
+	}
+	go func() { done <- l.commit(logdir.FileOptions{Rotate: 600, Keep: 1}, "B", seqs...) }()
+	for len(done) == 0 && !t.Failed() {
+		if note := source.Shortened(); note != "" {
+			t.Error(note)
+		}
+	}
+	l.must(<-done)
+}
