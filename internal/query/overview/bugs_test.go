@@ -59,6 +59,7 @@ func TestOneBugOneGroup(t *testing.T) {
 		{`time=2026-11-21T10:00:00Z level=ERROR msg=failed err=timeout`},
 		{`2026/11/21 10:00:00 ERROR query err="no rows" n=1`, `ERRO[0003] query      error="no rows"`, "ERROR:a:query: no rows"},
 		{`2026/11/21 10:00:00 ERROR query err="bad syntax" n=1`},
+		append(each("2026-11-21 10:00:00.123 | ERROR    | %s - no cash", "__main__:<module>:9", "a:buy:12", "a:<lambda>:3"), "no cash"),
 		each("no data for %s", "AAPL, MSFT", "AAPL", "a, b, c and d"),
 		{"cannot connect to db, retrying"}, {"cannot connect to cache, retrying"},
 		each("no prices for %s", "Monday", "friday", "Sat, 3 May 2026", "March 4"),

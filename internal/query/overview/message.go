@@ -15,6 +15,9 @@ import (
 // textHead finds a level near the beginning of a line that a program has printed. The first form is logrus's on a terminal.
 var textHead = regexp.MustCompile(`^(?:(?:WARN|ERRO|FATA|PANI)\[[^\]]*\] *()|.{0,80}?\b(?:WARN|ERROR|CRITICAL|FATAL))`)
 
+// loguruHead is Loguru's default format up to the message.
+var loguruHead = regexp.MustCompile(`^[^|\n]{0,80}\| [A-Z]+ *\| \S+:\d+ - `)
+
 // unwrap reduces a line of text to what the program has passed to its logger, so that it groups as a structured record would.
 func unwrap(r *record.Record) {
 	if unwrapLogfmt(r) {
@@ -23,7 +26,9 @@ func unwrap(r *record.Record) {
 	if !strings.ContainsAny(r.Msg, "AE=") { // no level in capitals, no pair
 		return
 	}
-	if at := textHead.FindStringSubmatchIndex(r.Msg[:min(len(r.Msg), 100)]); at != nil && at[2] >= 0 {
+	if head := loguruHead.FindString(r.Msg); head != "" {
+		r.Msg = r.Msg[len(head):]
+	} else if at := textHead.FindStringSubmatchIndex(r.Msg[:min(len(r.Msg), 100)]); at != nil && at[2] >= 0 {
 		r.Msg = r.Msg[at[2]:]
 	} else if at != nil && !strings.Contains(r.Msg, "\n") {
 		r.Msg = record.SplitText(r.Line).Msg
