@@ -53,7 +53,8 @@ func TestErrorsOverJobsAndDirectories(t *testing.T) {
 		"--new --dir other":                `disk full\n.*no earlier job`,
 		"--most --dir logs --dir other":    `^COUNT.*\n3 .*timeout after #\n2 .*disk full\n1 .*only once$`,
 		"--dir clean":                      `^nothing went wrong$`,
-		"--level fatal":                    `^nothing went wrong in the selected records$`,
+		"--level fatal":                    `^no warnings or errors match the filters$`,
+		"--logger trades,!x --worker w*":   `^no warnings or errors match the filters$`,
 		"--dir filtered":                   `^none among the records read.*\n.*logger=trades`,
 		"--dir clean --dir emptied --json": `(?s)^\[\]\n.*incomplete`,
 	} {
@@ -62,14 +63,19 @@ func TestErrorsOverJobsAndDirectories(t *testing.T) {
 			t.Errorf("errors %s: exit code %d, want %s in\n%s%s", args, code, want, stdout, stderr)
 		}
 	}
-	page, err := os.ReadFile("../../docs/how-to/look-at-the-log.md")
-	listed := regexp.MustCompile(`(?m)^collector (errors(?: --[^#\n]*)?) *(?:#|$)`).FindAllSubmatch(page, -1)
-	if len(listed) < 3 {
-		t.Fatalf("the page lists %d commands: %v", len(listed), err)
+	if code, _, stderr := runProgram(t, dir, nil, "errors", "--dir", "clean", "--job", "previous"); code == 0 || !strings.Contains(stderr, "no earlier job") {
+		t.Errorf("--job previous with one job: exit code %d, %s", code, stderr)
 	}
-	for _, m := range listed {
-		if _, stdout, stderr := runProgram(t, dir, nil, strings.Fields(string(m[1]))...); !strings.Contains(stdout, "disk full") {
-			t.Errorf("%s:\n%s%s", m[1], stdout, stderr)
+	for _, command := range []string{"logs", "query count", "fields", "errors"} {
+		for args, want := range map[string]string{
+			"--logger trade": `no record has the logger "trade"; did you mean "trades"?`,
+			"--worker w9":    `no record has the worker "w9"; did you mean "w1"?`,
+			"--app elephant": `no record has the app "elephant"; "collector query count --by app"`,
+			"--dir emptied":  `"collector verify emptied"`,
+		} {
+			if _, stdout, stderr := runProgram(t, dir, nil, strings.Fields(command+" "+args)...); !strings.Contains(stderr, want) || strings.Contains(stdout, "nothing went wrong") {
+				t.Errorf("%s %s: want %s in\n%s%s", command, args, want, stdout, stderr)
+			}
 		}
 	}
 }

@@ -137,7 +137,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	if err := log.Read(ctx, req, out.Found); err != nil || !fs.Changed("columns") {
 		return err
 	}
-	notes, err := log.Explain(ctx, filter.NewHints(nil, out.EmptyColumns()...))
+	notes, err := log.Explain(ctx, filter.NewHints(filter.Filter{}, out.EmptyColumns()...))
 	return errors.Join(err, out.Notes(notes...))
 }
 

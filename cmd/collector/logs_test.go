@@ -289,7 +289,7 @@ func TestLogsAndErrorsOfRunningMaster(t *testing.T) {
 	}
 
 	live := startProgram(t, dir, nil, "errors", "--follow", "--grep", "worker died")
-	harness.Until(t, "the empty list", func() bool { return strings.Contains(live.Stdout(), "nothing went wrong") })
+	harness.Until(t, "the empty list", func() bool { return strings.Contains(live.Stdout(), "no warnings or errors match") })
 	w.Kill()
 	harness.Until(t, "the new group", func() bool { return strings.Contains(live.Stdout(), "worker died") })
 	harness.Until(t, "the death in the list", func() bool {

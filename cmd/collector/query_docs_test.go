@@ -60,6 +60,63 @@ func repositoryFile(t *testing.T, path string) string {
 	return string(text)
 }
 
+// startListing runs a script in a directory that has the collector. The system's Python has the system's pandas.
+func startListing(t *testing.T, dir, script string) *harness.Process {
+	return harness.Start(t, harness.Command{Name: "sh", Args: []string{"sh", "-c", `PATH=$PWD:/usr/bin:$PATH; ` + script}, Dir: dir, Env: []string{asProgram + "=1"}})
+}
+
+// Every listed command that ends by itself gives the right answer beside a running job.
+func TestErrorsPageAndAnalyticsListings(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	tradingJob(t, dir, 1, func() {})
+	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir + "/logs", HTTP: "127.0.0.1:0", Handlers: []string{"json://" + dir + "/logs/app.jsonl"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer m.Close(context.Background())
+	w, err1 := m.Publisher("w2")
+	exe, err2 := os.Executable()
+	if err := errors.Join(err1, err2, os.Symlink(exe, dir+"/collector")); err != nil {
+		t.Fatal(err)
+	}
+	w.Logger("orders").Error("disk full")
+	var id []string
+	harness.Until(t, "the error's group", func() bool {
+		_, stdout, _ := runProgram(t, dir, nil, "errors")
+		id = regexp.MustCompile(`(\w+) +ERROR orders disk full`).FindStringSubmatch(stdout)
+		return id != nil
+	})
+	answers := map[string]string{
+		"errors": `^COUNT.*\n.*disk full`,
+		"logs":   `^(.*gain=-0.5.*\n?){5}$`,
+		"query":  `^trial.*\n +6 +2 +5.5`,
+		"verify": `\bcomplete`,
+		"page":   `^http://logs.example.com:\d+/`,
+		"level":  `/w2 `,
+	}
+	_, analytics, _ := strings.Cut(repositoryFile(t, "README.md"), "## Analytics\n")
+	analytics, _, _ = strings.Cut(analytics, "\n## ")
+	pages := analytics + strings.ReplaceAll(repositoryFile(t, "docs/how-to/look-at-the-log.md"), "92b06e", id[1])
+	endless, ran := regexp.MustCompile(`^collector (top|serve|run|errors -f)\b`), map[string]bool{}
+	for _, listing := range regexp.MustCompile(`(?m)^(?:\$ )?(collector (\w+).*)`).FindAllStringSubmatch(pages, -1) {
+		if endless.MatchString(listing[1]) {
+			continue
+		}
+		p, want := startListing(t, dir, listing[1]), answers[listing[2]]
+		if strings.HasPrefix(listing[1], "collector level reset") {
+			want = `^$`
+		}
+		if code := p.Wait(); code != 0 || want == "" || !regexp.MustCompile(want).MatchString(p.Stdout()) {
+			t.Errorf("%s: exit code %d\n%s%s\nwant %s", listing[1], code, p.Stdout(), p.Stderr(), want)
+		}
+		ran[listing[2]] = true
+	}
+	if len(ran) != len(answers) {
+		t.Errorf("the pages list only %v", ran)
+	}
+}
+
 // Every command in the page gives the heading that the page shows, and the right answer for two small jobs.
 func TestQueryPageListings(t *testing.T) {
 	t.Parallel()
@@ -91,13 +148,10 @@ func TestQueryPageListings(t *testing.T) {
 	}
 	for i, a := range answers {
 		t.Run(a.name, func(t *testing.T) {
-			shell := func(script string) *harness.Process { // the system's Python has the system's pandas
-				return harness.Start(t, harness.Command{Name: "sh", Args: []string{"sh", "-c", `PATH=$PWD:/usr/bin:$PATH; ` + script}, Dir: dir, Env: []string{asProgram + "=1"}})
-			}
-			if a.needs != "" && shell(a.needs).Wait() != 0 {
+			if a.needs != "" && startListing(t, dir, a.needs).Wait() != 0 {
 				t.Skip("needs: " + a.needs)
 			}
-			p := shell(listings[i][1])
+			p := startListing(t, dir, listings[i][1])
 			p.WaitOK()
 			heading, rows, _ := strings.Cut(p.Stdout(), "\n")
 			if shown := listings[i][2]; shown != "" && !slices.Equal(strings.Fields(heading), strings.Fields(shown)) ||

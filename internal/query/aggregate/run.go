@@ -23,9 +23,9 @@ func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Re
 	}
 	r := &Result{Columns: q.columns, Keys: q.keys, Rows: g.rows()}
 	if g.records > 0 {
-		asked.Where = nil
+		asked = filter.Filter{}
 	}
-	hints, err := log.Explain(ctx, filter.NewHints(asked.Where, g.absent(r.Rows)...))
+	hints, err := log.Explain(ctx, filter.NewHints(asked, g.absent(r.Rows)...))
 	r.Notes = append([]string{}, slices.Concat(notes, filter.Misfits(p.matchers...), g.notNumbers(), hints)...)
 	if q.limit > 0 {
 		r.Rows = r.Rows[:min(q.limit, len(r.Rows))]

@@ -5,7 +5,7 @@
 //	matcher.go    a filter applied to one line after another
 //	sieve.go      most lines are sorted out before they are parsed
 //	dfa.go        a regular expression, matched fast
-//	hints.go      why nothing matched
+//	hints.go      why nothing matched; hints_names.go for loggers, apps and workers
 package filter
 
 import (

@@ -73,19 +73,21 @@ func TestGrepFindsWhatIsShown(t *testing.T) {
 }
 
 func TestEmptyAnswersAreExplained(t *testing.T) {
-	l := line("m", `"gain":1,"userID":2,"code":"7","request":{"status":200}`)
+	l := line("m", `"gain":1,"fields.run":5,"userID":2,"code":"7","request":{"status":200}`)
 	for where, want := range map[string]string{
-		"gian<0":     `did you mean "gain"?`,
-		"userid=2":   `did you mean "userID"?`,
-		"status=200": `did you mean "request.status"?`,
-		"elephant=1": `"collector fields"`,
-		"gain=>0":    `compared with the text ">0"`,
-		"gain<1,5":   `compared with the text "1,5": 1`,
-		"code>5":     `"code" is not a number: 1`,
-		"gain=2":     "",
+		"gian<0":      `did you mean "gain"?`,
+		"userid=2":    `did you mean "userID"?`,
+		"status=200":  `did you mean "request.status"?`,
+		"elephant=1":  `"collector fields"`,
+		"gain=>0":     `compared with the text ">0"`,
+		"gain<1,5":    `compared with the text "1,5": 1`,
+		"code>5":      `"code" is not a number: 1`,
+		"run=5":       `did you mean "fields.run"?`,
+		"worker=none": "",
+		"gain=2":      "",
 	} {
 		f := parsed(t, Spec{Where: []string{where}})
-		m, h := NewMatcher(f), NewHints(f.Where)
+		m, h := NewMatcher(f), NewHints(f)
 		h.Add(l)
 		matched := m.Match(l)
 		if got := strings.Join(slices.Concat(Misfits(m), h.Notes()), "\n"); matched || !strings.Contains(got, want) || want == "" && got != "" {

@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,12 +11,17 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// Hints explains an empty answer. It is shown records, and finds the fields that none of them has.
+// Hints explains an empty answer. It is shown records, and finds the fields and names that none of them has.
 type Hints struct {
 	open  []doubt
 	names map[string]string // of the fields that there are, by their lower case
 	lines int
 	name  []byte
+
+	patterns []nameDoubt
+	tail     jsonline.TailScanner
+	reserved []Condition // on a key that every record has
+	renamed  []string    // those of their keys that a program has logged too
 }
 
 // A doubt is a condition that no record so far could have met.
@@ -31,10 +37,16 @@ const (
 	maxNames   = 10_000
 )
 
-// NewHints looks for the fields of conditions, and for others by their names.
-func NewHints(where []Condition, fields ...string) *Hints {
+// NewHints looks for the fields and names of a filter, and for other fields.
+func NewHints(f Filter, fields ...string) *Hints {
 	h := &Hints{names: map[string]string{}, name: make([]byte, 0, 256)}
-	for _, c := range where {
+	h.doubtNames("logger", f.Loggers)
+	h.doubtNames("app", f.Apps)
+	h.doubtNames("worker", f.Workers)
+	for _, c := range f.Where {
+		if slices.Contains([]string{"time", "level", "logger", "msg", "app", "worker", "run", "seq"}, c.key) {
+			h.reserved = append(h.reserved, c)
+		}
 		h.open = append(h.open, doubt{Condition: c})
 	}
 	for _, name := range fields {
@@ -43,11 +55,19 @@ func NewHints(where []Condition, fields ...string) *Hints {
 	return h
 }
 
-// Done reports whether every field was found, so that more records change nothing.
-func (h *Hints) Done() bool { return len(h.open) == 0 }
+// Done reports whether everything was found, so that more records change nothing.
+func (h *Hints) Done() bool { return len(h.open)+len(h.patterns)+len(h.reserved) == 0 }
 
 // Add looks at one record.
 func (h *Hints) Add(line []byte) {
+	h.patterns = slices.DeleteFunc(h.patterns, func(d nameDoubt) bool { return d.matches(h.nameIn(line, d.key)) })
+	h.reserved = slices.DeleteFunc(h.reserved, func(c Condition) bool {
+		if bytes.Contains(line, []byte("fields.")) && jsonline.Lookup(line, "fields."+c.key) != nil {
+			h.renamed = append(h.renamed, c.key)
+			return true
+		}
+		return h.lines >= allNamesOf && c.key != "run" // for the others an empty answer is too common to read the log twice
+	})
 	for i := len(h.open) - 1; i >= 0; i-- {
 		d := &h.open[i]
 		if value := jsonline.Lookup(line, d.key); value != nil {
@@ -57,7 +77,7 @@ func (h *Hints) Add(line []byte) {
 			}
 		}
 	}
-	if h.lines++; h.lines < allNamesOf || h.lines%sampleStep == 0 {
+	if h.lines++; len(h.open) > 0 && (h.lines < allNamesOf || h.lines%sampleStep == 0) {
 		jsonline.Walk(line, h.name, func(name, _ []byte) {
 			if len(h.names) < maxNames && len(name) <= cap(h.name) && h.names[string(name)] == "" {
 				h.names[strings.ToLower(string(name))] = string(name)
@@ -66,8 +86,16 @@ func (h *Hints) Add(line []byte) {
 	}
 }
 
-// Notes returns a sentence for each field in doubt.
+// Notes returns a sentence for each field or name in doubt.
 func (h *Hints) Notes() (notes []string) {
+	for _, d := range h.patterns {
+		if h.lines > 0 {
+			notes = append(notes, d.note())
+		}
+	}
+	for _, key := range slices.Compact(slices.Sorted(slices.Values(h.renamed))) {
+		notes = append(notes, fmt.Sprintf("%q is a reserved key, so the logged field was renamed; did you mean %q?", key, "fields."+key))
+	}
 	for _, d := range h.open {
 		note := fmt.Sprintf(`no record has the field %q; "collector fields" lists those that exist`, d.key)
 		if d.present {

@@ -164,7 +164,11 @@ func (l *Log) JobBefore(ctx context.Context, job string) (string, error) {
 }
 
 func noJob(name string) error {
-	return fmt.Errorf("%w: %w", ErrNoJob, problem.Problem{Setting: "--job", Value: name, Reason: `must be last, previous, or a number or ID that "collector jobs" lists`})
+	reason := `must be last, previous, or a number or ID that "collector jobs" lists`
+	if name == "previous" {
+		reason = "the log holds no earlier job than the last"
+	}
+	return fmt.Errorf("%w: %w", ErrNoJob, problem.Problem{Setting: "--job", Value: name, Reason: reason})
 }
 
 // withJob returns the sources that have the request's job, and replaces a job's number by its ID.

@@ -111,13 +111,13 @@ func (l *Log) Read(ctx context.Context, req Request, show func(Found) error) err
 // Nothing comes twice, and show learns where something is left out. Follow calls idle before each pause. It ends with ctx's
 // error, or one of the disk, show or idle; or with the job that is asked for, if another had begun already.
 func (l *Log) Follow(ctx context.Context, req Request, show func(Found) error, idle func() error) error {
-	doubtful := len(req.Filter.Where) > 0 && !req.Light && req.Last >= 0
+	doubtful := !req.Light && req.Last >= 0
 	explain := func() error {
 		if !doubtful {
 			return nil
 		}
 		doubtful = false
-		notes, err := l.Explain(ctx, filter.NewHints(req.Filter.Where))
+		notes, err := l.Explain(ctx, filter.NewHints(req.Filter))
 		return errors.Join(err, showNotes(show, notes))
 	}
 	var wait func(time.Duration) error

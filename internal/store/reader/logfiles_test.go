@@ -105,8 +105,8 @@ func TestRead(t *testing.T) {
 		"grep in any case":  {Request{Filter: filter.Filter{Grep: regexp.MustCompile(`(?i)SKIPPED`)}}, []int{10, 20, 30}},
 		"around":            {Request{Around: 2, Filter: filter.Filter{Grep: regexp.MustCompile(`n=(10|12)$`)}}, []int{-8, -9, 10, -11, 12, -13, -14}},
 		"field":             {Request{Filter: filter.Filter{Where: []filter.Condition{filter.Equal("n", "7")}}}, []int{7}},
-		"another logger":    {Request{Filter: filter.Filter{Filter: record.Filter{Loggers: []string{"web"}}}}, nil},
-		"another worker":    {Request{Filter: filter.Filter{Filter: record.Filter{Workers: []string{"w2"}}}}, nil},
+		"another logger":    {Request{Filter: filter.Filter{Filter: record.Filter{Loggers: []string{"web"}}}}, []int{0}}, // only the hint
+		"another worker":    {Request{Filter: filter.Filter{Filter: record.Filter{Workers: []string{"w2"}}}}, []int{0}},  // only the hint
 		"run":               {Request{Last: 1, Filter: filter.Filter{Run: "RUN0000w1"}}, []int{30}},
 	} {
 		t.Run(name, func(t *testing.T) {

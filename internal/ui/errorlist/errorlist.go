@@ -160,7 +160,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 	case all > 0:
 		empty = "nothing new: the job before had each group of this one"
 	case l.narrowed:
-		empty += " in the selected records"
+		empty = "no warnings or errors match the filters"
 	}
 	_, err := fmt.Fprintln(l.Out, empty)
 	return err

@@ -1,0 +1,70 @@
+package filter
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A nameDoubt is a pattern of --logger, --app or --worker that no record so far has matched.
+type nameDoubt struct {
+	key, pattern string
+	seen         map[string]bool
+}
+
+func (h *Hints) doubtNames(key string, patterns []string) {
+	for _, p := range patterns {
+		if !strings.HasPrefix(p, "!") {
+			h.patterns = append(h.patterns, nameDoubt{key, p, map[string]bool{}})
+		}
+	}
+}
+
+// nameIn returns a record's logger, app or worker.
+func (h *Hints) nameIn(line []byte, key string) []byte {
+	switch {
+	case key == "logger":
+		head, _ := jsonline.ScanHead(line)
+		return head.Logger
+	case !h.tail.Scan(line):
+		r, _ := record.Parse(line)
+		name, _ := r.Str(key)
+		return []byte(name)
+	case key == "app":
+		return h.tail.App
+	}
+	return h.tail.Worker
+}
+
+func (d nameDoubt) matches(name []byte) bool {
+	if d.seen[string(name)] {
+		return false
+	}
+	if len(d.seen) < maxNames {
+		d.seen[string(name)] = true
+	}
+	if d.key == "logger" {
+		return record.Filter{Loggers: []string{d.pattern}}.MatchLogger(string(name))
+	}
+	return record.Filter{Apps: []string{d.pattern}}.MatchIdentity(string(name), "") // workers are matched alike
+}
+
+func (d nameDoubt) note() string {
+	names := map[string]string{} // by their lower case
+	for _, name := range slices.Sorted(maps.Keys(d.seen)) {
+		for i, c := range name + "." {
+			if c == '.' && i > 0 && (i == len(name) || d.key == "logger") { // a logger's parents select it too
+				names[strings.ToLower(name[:i])] = name[:i]
+			}
+		}
+	}
+	if near := settings.Nearest(strings.ToLower(d.pattern), maps.Keys(names)); near != "" {
+		return fmt.Sprintf("no record has the %s %q; did you mean %q?", d.key, d.pattern, names[near])
+	}
+	return fmt.Sprintf(`no record has the %s %q; "collector query count --by %[1]s" lists those that exist`, d.key, d.pattern)
+}
