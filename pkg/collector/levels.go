@@ -11,6 +11,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/format/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -32,7 +33,7 @@ func (change LevelChange) Validate() error {
 		}
 		return nil
 	}
-	levels, err := wire.ParseLevels(change.Levels)
+	levels, err := units.ParseLevels(change.Levels)
 	if len(levels) == 0 && err == nil {
 		err = errors.New("there is no level in it, such as etl.load=debug")
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/ring"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -22,7 +23,7 @@ func discarding(tb testing.TB, dir string) *Publisher {
 		cfg: cfg, id: record.Identity{App: "etl", Worker: "w3", Run: wire.NewRun()}, maxLine: cfg.MaxRecord,
 		wake: make(chan struct{}, 1), closing: make(chan struct{}), done: make(chan struct{}),
 	}
-	levels, err := wire.ParseLevels("info")
+	levels, err := units.ParseLevels("info")
 	if err != nil {
 		tb.Fatal(err)
 	}

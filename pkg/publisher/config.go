@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/settings"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/natsserver"
@@ -204,7 +205,7 @@ func (c Config) problems() problem.List {
 	name("LOGBRAID_APP", c.App)
 	name("LOGBRAID_WORKER", c.Worker)
 	settings.CheckSubjects(&l, c.Prefix, c.Stream)
-	if _, err := wire.ParseLevels(c.Levels); err != nil {
+	if _, err := units.ParseLevels(c.Levels); err != nil {
 		l.Add("LOGBRAID_LEVELS", c.Levels, strings.ReplaceAll(err.Error(), "\n", "; "), "info,etl.load=debug")
 	}
 	if _, err := encode.ParseFields(c.Fields); err != nil {

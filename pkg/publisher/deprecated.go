@@ -10,7 +10,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/format/units"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -142,7 +142,7 @@ func (p *Publisher) Enabled(logger string, level record.Level) bool { return lev
 //
 // Deprecated: Use Config.Levels or [Publisher.SetLevel].
 func (p *Publisher) SetLevels(list string) error {
-	levels, err := wire.ParseLevels(list)
+	levels, err := units.ParseLevels(list)
 	if err != nil {
 		return err
 	}

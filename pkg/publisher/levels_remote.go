@@ -10,6 +10,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -68,7 +69,7 @@ func (r *remoteLevels) apply(changes []wire.LevelChange, now time.Time) {
 			inForce = slices.DeleteFunc(inForce, func(old remoteChange) bool { return old.ID == c.ID })
 			continue
 		}
-		levels, err := wire.ParseLevels(c.Levels)
+		levels, err := units.ParseLevels(c.Levels)
 		if err != nil || !(record.Filter{Apps: c.Apps, Workers: c.Workers}).MatchIdentity(id.App, id.Worker) {
 			continue
 		}

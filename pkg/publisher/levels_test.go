@@ -6,13 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/format/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 func mustLevels(t testing.TB, list string) *levelSet {
 	t.Helper()
-	spec, err := wire.ParseLevels(list)
+	spec, err := units.ParseLevels(list)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +91,7 @@ func TestLevelsChangeAtRunTime(t *testing.T) {
 }
 
 func TestParseLevelsTellsEveryMistake(t *testing.T) {
-	_, err := wire.ParseLevels("loud,info,debug,etl=,etl..load=debug,*=info,etl.*=debug,a=info,a=warn,=info")
+	_, err := units.ParseLevels("loud,info,debug,etl=,etl..load=debug,*=info,etl.*=debug,a=info,a=warn,=info")
 	if err == nil {
 		t.Fatal("no error")
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/format/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
@@ -89,7 +90,7 @@ func New(cfg Config) (*Publisher, error) {
 	for _, p := range cfg.unknown {
 		cfg.Diagnostics.Warn("ignored: " + p.Error())
 	}
-	levels, err := wire.ParseLevels(cfg.Levels)
+	levels, err := units.ParseLevels(cfg.Levels)
 	if err != nil {
 		return nil, err
 	}

@@ -5,20 +5,21 @@ import (
 	"iter"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 // Constants of the wire format and of logbraid's own records.
 //
 // Deprecated: docs/wire.md and docs/own-records.md specify them.
 const (
-	HeaderName = "Logbraid"
-	S2         = "s2"
-	RunLen     = 10
-	EndLen     = 22
+	HeaderName = wire.HeaderName
+	S2         = wire.S2
+	RunLen     = wire.RunLen
+	EndLen     = wire.EndLen
 	TailRoom   = 512
-	OwnLogger  = "logbraid"
-	MsgDropped = "records dropped"
-	MsgLost    = "records lost"
+	OwnLogger  = wire.OwnLogger
+	MsgDropped = wire.MsgDropped
+	MsgLost    = wire.MsgLost
 )
 
 // Field returns the JSON of a key.
@@ -83,3 +84,83 @@ type TextAppender struct{}
 
 // Append is [AppendText].
 func (*TextAppender) Append(dst, line []byte, o TextOptions) []byte { return AppendText(dst, line, o) }
+
+// A batch's header and its acknowledgement; see docs/wire.md.
+//
+// Deprecated: Use package publisher or consumer.
+type (
+	Batch   = wire.Batch
+	Ack     = wire.Ack
+	AckKind = wire.AckKind
+)
+
+// The kinds of acknowledgement.
+//
+// Deprecated: Use package publisher.
+const (
+	AckCommitted = wire.AckCommitted
+	AckWant      = wire.AckWant
+	AckReject    = wire.AckReject
+)
+
+// AppendAck appends an acknowledgement.
+//
+// Deprecated: Use package publisher or consumer.
+func AppendAck(dst []byte, a Ack) []byte { return wire.AppendAck(dst, a) }
+
+// ParseAck reads an acknowledgement.
+//
+// Deprecated: Use package publisher or consumer.
+func ParseAck(p []byte) (Ack, error) { return wire.ParseAck(p) }
+
+// ParseBatch reads a batch's header.
+//
+// Deprecated: Use package publisher or consumer.
+func ParseBatch(header string) (Batch, error) { return wire.ParseBatch(header) }
+
+// Checksum is the CRC-32C of a payload.
+//
+// Deprecated: Use package publisher or consumer.
+func Checksum(p []byte) uint32 { return wire.Checksum(p) }
+
+// NewRun returns a random run id.
+//
+// Deprecated: Use package publisher or consumer.
+func NewRun() string { return wire.NewRun() }
+
+// AppendTail appends the end of a line, up to its seq.
+//
+// Deprecated: Use package publisher or consumer.
+func AppendTail(dst []byte, id Identity) []byte { return wire.AppendTail(dst, id) }
+
+// AppendEnd appends seq and closes the line.
+//
+// Deprecated: Use package publisher or consumer.
+func AppendEnd(dst []byte, seq uint64) []byte { return wire.AppendEnd(dst, seq) }
+
+// LenEnd is how many bytes AppendEnd appends.
+//
+// Deprecated: Use package publisher or consumer.
+func LenEnd(seq uint64) int { return wire.LenEnd(seq) }
+
+// Subject is where a worker publishes.
+//
+// Deprecated: Use package publisher or consumer.
+func Subject(prefix, app, worker string) string { return wire.Subject(prefix, app, worker) }
+
+// ParseSubject reverses Subject.
+//
+// Deprecated: Use package publisher or consumer.
+func ParseSubject(prefix, subject string) (app, worker string, err error) {
+	return wire.ParseSubject(prefix, subject)
+}
+
+// Token escapes a name for a subject.
+//
+// Deprecated: Use package publisher or consumer.
+func Token(s string) string { return wire.Token(s) }
+
+// Untoken reverses Token.
+//
+// Deprecated: Use package publisher or consumer.
+func Untoken(s string) (string, error) { return wire.Untoken(s) }

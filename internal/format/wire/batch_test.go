@@ -5,16 +5,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/logbraid/logbraid/internal/format/encode"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // batch returns a payload with the given seqs and the header that goes with it.
 func batch(dropped uint64, seqs ...uint64) (Batch, []byte) {
 	var p []byte
 	for _, seq := range seqs {
-		p = append(p, line(seq, func(l *encode.Line) { l.Uint("n", seq) })...)
+		p = append(p, line(seq, fmt.Sprintf(`,"n":%d`, seq))...)
 	}
 	return Batch{Run: testID.Run, First: seqs[0], Last: seqs[len(seqs)-1], Count: len(seqs), Dropped: dropped, Oldest: seqs[0], CRC: Checksum(p)}, p
 }
@@ -91,7 +88,7 @@ func TestBatchCheck(t *testing.T) {
 	if err := end.Check(nil, testTail); err != nil {
 		t.Fatal(err)
 	}
-	other := AppendTail(nil, record.Identity{App: "etl", Worker: "w4", Run: testID.Run})
+	other := AppendTail(nil, identity{App: "etl", Worker: "w4", Run: testID.Run})
 	replace := func(old, new string) func(p []byte) []byte {
 		return func(p []byte) []byte { return bytes.Replace(p, []byte(old), []byte(new), 1) }
 	}

@@ -3,8 +3,6 @@ package wire
 import (
 	"strings"
 	"testing"
-
-	"github.com/logbraid/logbraid/internal/format/encode"
 )
 
 func BenchmarkBatchCheck(b *testing.B) {
@@ -12,7 +10,7 @@ func BenchmarkBatchCheck(b *testing.B) {
 	var n uint64
 	for len(p) < 256<<10 {
 		n++
-		p = append(p, line(n, func(l *encode.Line) { l.Str("detail", strings.Repeat("x", 100)) })...)
+		p = append(p, line(n, `,"detail":"`+strings.Repeat("x", 100)+`"`)...)
 	}
 	batch := Batch{Run: testID.Run, First: 1, Last: n, Count: int(n), Oldest: 1, CRC: Checksum(p)}
 	b.SetBytes(int64(len(p)))

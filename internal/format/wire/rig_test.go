@@ -2,29 +2,21 @@ package wire
 
 import (
 	"strings"
-	"time"
-
-	"github.com/logbraid/logbraid/internal/format/encode"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 var (
-	testID   = record.Identity{App: "etl", Worker: "w3", Run: "4fK9xQ2LmP"}
+	testID   = identity{App: "etl", Worker: "w3", Run: "4fK9xQ2LmP"}
 	testTail = AppendTail(nil, testID)
 )
 
 // badText seeds the fuzz targets with what breaks lines, subjects and file names.
 var badText = []string{
-	"", "plain", "a\nb", "a\r\nb\rc", string(line(7, nil)), string(testTail) + "1}", "\x00", "\x1b[2J", "\xc0\x80", "\u202e", "😀",
+	"", "plain", "a\nb", "a\r\nb\rc", string(line(7, "")), string(testTail) + "1}", "\x00", "\x1b[2J", "\xc0\x80", "\u202e", "😀",
 	"..", "../x", ".", "log.*", "log.>", "A", "%n %s", `\`, `"`, strings.Repeat("n", 300),
 }
 
-// line returns a whole line of testID, with the fields that add gives it.
-func line(seq uint64, add func(*encode.Line)) []byte {
-	var l encode.Line
-	l.Start(time.Date(2026, 11, 21, 10, 0, 0, 123456789, time.UTC), record.Info, "etl.load", "row loaded")
-	if add != nil {
-		add(&l)
-	}
-	return AppendEnd(append(l.Finish(256<<10), testTail...), seq)
+// line returns a whole line of testID, with fields as JSON behind its message.
+func line(seq uint64, fields string) []byte {
+	const head = `{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl.load","msg":"row loaded"`
+	return AppendEnd(append([]byte(head+fields), testTail...), seq)
 }

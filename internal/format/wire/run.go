@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // RunLen is the length of what [NewRun] returns.
@@ -28,9 +27,16 @@ func validRun(s string) bool {
 	return true
 }
 
+// identity takes a record.Identity. Package record imports this one.
+type identity = struct {
+	App    string `json:"app"`
+	Worker string `json:"worker"`
+	Run    string `json:"run"`
+}
+
 // AppendTail appends the constant part of the end of every line of a run, to be followed by
 // [AppendEnd]: ,"app":"etl","worker":"w3","run":"4fK9xQ2LmP","seq":
-func AppendTail(dst []byte, id record.Identity) []byte {
+func AppendTail(dst []byte, id identity) []byte {
 	dst = append(dst, `,"app":`...)
 	dst = jsonline.AppendString(dst, id.App)
 	dst = append(dst, `,"worker":`...)
