@@ -48,7 +48,7 @@ async function ask(element, url, show, fail) {
     if (signal.aborted) return
     fail(error instanceof TypeError ? 'No answer. "collector serve" shows the log of a program that has ended.' : error.message.trim())
   }
-  element.ariaBusy = false
+  if (!signal.aborted) cancel(element) // otherwise a newer request has the element
 }
 
 function cancel(element) {
