@@ -49,13 +49,16 @@ func IsServerAnswer(headers map[string][]string, data []byte) bool {
 		return false
 	}
 	var ack struct {
-		Error     json.RawMessage
+		Error     map[string]json.RawMessage
 		Stream    *string
 		Seq       *uint64
 		Domain    string
 		Duplicate bool
 	}
 	d := json.NewDecoder(bytes.NewReader(data))
-	d.DisallowUnknownFields() // a record has more
-	return d.Decode(&ack) == nil && ack.Stream != nil && (ack.Seq != nil || ack.Error != nil)
+	d.DisallowUnknownFields()              // a record has more
+	if d.Decode(&ack) != nil || d.More() { // and so has a batch
+		return false
+	}
+	return ack.Stream != nil && (ack.Seq != nil || ack.Error != nil)
 }

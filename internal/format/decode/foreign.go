@@ -52,14 +52,39 @@ func split(payload []byte, yield func([]byte) bool) {
 	}
 }
 
+// finite returns text with numbers of the same length in place of NaN and Infinity, which Python's json module writes and
+// JSON lacks. It serves to find where values begin and end, so it need not spare strings.
+func finite(text []byte) []byte {
+	for _, word := range []string{"NaN", "Infinity"} {
+		if bytes.Contains(text, []byte(word)) {
+			text = bytes.ReplaceAll(text, []byte(word), bytes.Repeat([]byte("1"), len(word)))
+		}
+	}
+	return text
+}
+
+// next returns the next value of a decoder that reads finite(text), as text has it.
+func next(d *json.Decoder, text []byte) ([]byte, error) {
+	var value json.RawMessage
+	if err := d.Decode(&value); err != nil {
+		return nil, err
+	}
+	end := int(d.InputOffset())
+	return text[end-len(value) : end], nil
+}
+
 // elements splits an array. One with neither an object nor a string, such as [1,2,3], is a value that somebody logged.
 func elements(text []byte) (parts [][]byte, ok bool) {
-	var values []json.RawMessage
-	if !bytes.HasPrefix(text, []byte("[")) || json.Unmarshal(text, &values) != nil {
+	if !bytes.HasPrefix(text, []byte("[")) {
 		return nil, false
 	}
-	ok = len(values) == 0
-	for _, value := range values {
+	d := json.NewDecoder(bytes.NewReader(finite(text)))
+	_, _ = d.Token() // the bracket
+	for d.More() {
+		value, err := next(d, text)
+		if err != nil {
+			return nil, false
+		}
 		ok = ok || value[0] == '{' || value[0] == '"'
 		var s string
 		if value[0] == '"' && json.Unmarshal(value, &s) == nil {
@@ -67,15 +92,16 @@ func elements(text []byte) (parts [][]byte, ok bool) {
 		}
 		parts = append(parts, value)
 	}
-	return parts, ok
+	_, err := d.Token()
+	return parts, (ok || len(parts) == 0) && err == nil && int(d.InputOffset()) == len(text)
 }
 
 // objects splits a sequence of objects, each on one line or on several.
 func objects(text []byte) (parts [][]byte, ok bool) {
-	d := json.NewDecoder(bytes.NewReader(text))
+	d := json.NewDecoder(bytes.NewReader(finite(text)))
 	for {
-		var value json.RawMessage
-		if err := d.Decode(&value); err != nil || value[0] != '{' {
+		value, err := next(d, text)
+		if err != nil || value[0] != '{' {
 			return parts, err == io.EOF
 		}
 		parts = append(parts, value)
@@ -89,7 +115,7 @@ func damagedLines(text []byte) (parts [][]byte, ok bool) {
 		if len(bytes.TrimSpace(line)) == 0 {
 			continue
 		}
-		if line[0] == '{' && json.Valid(line) {
+		if line[0] == '{' && json.Valid(finite(line)) {
 			ok = ok || len(parts) == 0
 			valid++
 		}
