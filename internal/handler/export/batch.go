@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,6 +57,9 @@ func (e *Exporter) deliver(ctx context.Context) error {
 		if b.errors++; !serverError(err) {
 			b.errors = 0
 		}
+		if b.refused = errors.Is(err, errRefusesAll); b.refused {
+			return err
+		}
 		if tooLarge(err) && len(b.lines) > 1 {
 			return e.isolate(ctx)
 		}
@@ -82,15 +86,13 @@ func (e *Exporter) isolate(ctx context.Context) error {
 		}
 		n = max(1, min(n, len(rest)))
 		err := e.send(ctx, rest[:n])
-		if n == 1 && serverError(err) {
-			if err = e.confirm(ctx, rest[:1]); errors.Is(err, errRefusesAll) {
-				return err
-			}
+		if n == 1 && serverError(err) && !errors.Is(err, errRefusesAll) {
+			err = e.confirm(ctx, rest[:1])
 		}
 		switch {
 		case err == nil:
 			n *= 2
-		case !badContent(err) && !tooLarge(err) && !serverError(err):
+		case errors.Is(err, errRefusesAll), !badContent(err) && !tooLarge(err) && !serverError(err):
 			return err
 		case n > 1:
 			n /= 2
@@ -122,6 +124,9 @@ func (e *Exporter) send(ctx context.Context, lines [][]byte) error {
 	r, err := e.request(ctx, lines)
 	if tooLarge(err) && len(lines) > 1 {
 		e.shrink(lines)
+	}
+	if err == nil && r.Rejected >= len(lines) { // a "partial success" may be how the receiver refuses everything
+		err = e.canary(ctx)
 	}
 	if err != nil {
 		return err
@@ -164,7 +169,12 @@ func (e *Exporter) canary(ctx context.Context) error {
 	l.Start(time.Now(), record.Info, wire.OwnLogger, "export test record")
 	id := record.Identity{App: wire.OwnLogger, Worker: "export", Run: wire.NewRun()}
 	line := wire.AppendEnd(wire.AppendTail(slices.Clone(l.Finish(minBatch)), id), 1)
-	if _, err := e.request(ctx, [][]byte{line[:len(line)-1]}); err != nil {
+	r, err := e.request(ctx, [][]byte{line[:len(line)-1]})
+	if err == nil && r.Rejected > 0 {
+		e.update(func(s *Stats) { s.Errors++ })
+		err = Answer{Status: http.StatusOK, Reason: "all records rejected: " + cmp.Or(r.Message, "no reason given")}
+	}
+	if err != nil {
 		return fmt.Errorf("%w (%w)", err, errRefusesAll)
 	}
 	e.settle(e.batch.doubted, e.batch.doubted, e.batch.why)

@@ -17,6 +17,15 @@ const signIn = "<!DOCTYPE html><html><body>Sign in</body></html>"
 
 func redirect(status int, to string) reply { return reply{status, http.Header{"Location": {to}}, ""} }
 
+func partial(rejected uint64, message string) reply {
+	var m request
+	at := m.open(1)
+	m.varint(1, rejected)
+	m.bytes(2, []byte(message))
+	m.close(at)
+	return reply{200, http.Header{"Content-Type": {protobuf}}, string(m.b)}
+}
+
 // However a wrong set-up shows, nothing counts as sent or is given up, and everything arrives once it is corrected.
 func TestCursorStaysWhileEverythingFails(t *testing.T) {
 	for name, wrong := range map[string]reply{
@@ -24,6 +33,7 @@ func TestCursorStaysWhileEverythingFails(t *testing.T) {
 		"307 to a host": redirect(307, "http://other.test/"), "308 to a port": redirect(308, "http://receiver.test:81/"), "loop": redirect(307, "/v1/logs"),
 		"page": {200, nil, signIn}, "400": {status: 400}, "401": {401, nil, "wrong key s3cret"}, "404": {status: 404},
 		"413": {status: 413}, "422": {status: 422}, "500": {status: 500}, "503": {status: 503}, "down": down,
+		"partial success of none": partial(100, "key s3cret may not write to this index"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			inRig(t, func(r *rig) {
@@ -228,14 +238,6 @@ func TestRetryAfterAndJitter(t *testing.T) {
 }
 
 func TestPartialSuccess(t *testing.T) {
-	partial := func(rejected uint64, message string) reply {
-		var m request
-		at := m.open(1)
-		m.varint(1, rejected)
-		m.bytes(2, []byte(message))
-		m.close(at)
-		return reply{0, http.Header{"Content-Type": {protobuf}}, string(m.b)}
-	}
 	inRig(t, func(r *rig) {
 		r.next(partial(1, "too old"), partial(0, "deprecated path"), partial(99, ""))
 		for range 3 {
