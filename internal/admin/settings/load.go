@@ -196,7 +196,7 @@ func (v *Value) set(given []string) error {
 		if err != nil {
 			return err
 		}
-		text, v.Text = path, path
+		text, v.Text = path, v.mask([]string{path})
 	case v.Kind == "size":
 		size, err := ParseSize(text)
 		if err != nil {
@@ -232,13 +232,15 @@ func (v *Value) set(given []string) error {
 	return nil
 }
 
-// mask hides a secret, and what may be one in a URL.
+// mask hides a secret, and what may be one in a URL or in place of a file.
 func (s Setting) mask(given []string) string {
 	switch s.Kind {
 	case "secret":
 		return "xxxxx"
 	case "url":
 		return natsconn.Redact(given[0])
+	case "file":
+		return natsconn.RedactPath(given[0])
 	case "urls":
 		given = slices.Clone(given)
 		for i, url := range given {

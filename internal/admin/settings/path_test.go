@@ -33,3 +33,15 @@ func TestQuotesAndTildeInPaths(t *testing.T) {
 		}
 	}
 }
+
+func TestSecretInPlaceOfItsFile(t *testing.T) {
+	for given, want := range map[string]string{"hunter2": "xxxxx", "~hunter2": "xxxxx", `"hunter2`: "xxxxx", `"/run/secrets/pw"`: "/run/secrets/pw"} {
+		var c struct {
+			File string `envconfig:"LOGBRAID_NATS_PASSWORD_FILE"`
+		}
+		l := Load(Source{Environ: []string{"LOGBRAID_NATS_PASSWORD_FILE=" + given}}, &c)
+		if err := l.Check(); l.Values[0].Text != want || err != nil && strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%s is shown as %s; %v", given, l.Values[0].Text, err)
+		}
+	}
+}

@@ -57,7 +57,7 @@ func (c config) checkAddress(l *problem.List) {
 		// A file that is not there yet is no problem while URL says where to
 		// begin: the master may be about to write it.
 		if _, err := readServers(c.URLFile); err != nil && (c.URL == "" || !os.IsNotExist(err)) {
-			l.Add("LOGBRAID_NATS_URL_FILE", shownPath(c.URLFile), reason(err), "a file that holds "+example)
+			l.Add("LOGBRAID_NATS_URL_FILE", RedactPath(c.URLFile), reason(err), "a file that holds "+example)
 		}
 	}
 }
@@ -127,12 +127,12 @@ func (c config) checkFile(l *problem.List, setting, path string, check func(stri
 		return
 	}
 	if err := check(path); err != nil {
-		l.Add(setting, shownPath(path), reason(err), "")
+		l.Add(setting, RedactPath(path), reason(err), "")
 	}
 }
 
-// shownPath masks a value that may be the secret itself, given in place of its file's name.
-func shownPath(path string) string {
+// RedactPath masks a value that may be the secret itself, given in place of its file's name.
+func RedactPath(path string) string {
 	if _, err := os.Lstat(path); err == nil || pathLike.MatchString(path) {
 		return path
 	}
