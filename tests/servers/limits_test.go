@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -34,6 +35,8 @@ func TestLimitsAreNamed(t *testing.T) {
 	}{
 		{"max_subscriptions: 10", "stream", "raise max_subscriptions", 1},
 		{"max_subscriptions: 3", "direct", "raise max_subscriptions", 1},
+		{"no_header_support: true", "direct", "no_header_support", 1},
+		{"max_payload: 1024", "direct", "raise its max_payload", 1},
 		{account("max_consumers: 2"), "stream", "needs 3: raise max_consumers", 1},
 		{account("max_file: 512M"), "stream", "LOGBRAID_STREAM_MAX_BYTES", 1},
 		{account("disk_max_stream_bytes: 64M"), "stream", "LOGBRAID_STREAM_MAX_BYTES", 1},
@@ -45,6 +48,19 @@ func TestLimitsAreNamed(t *testing.T) {
 		s.refuses(tt.names)
 		noStream(t, url)
 	}
+}
+
+func TestFullServerIsNamed(t *testing.T) {
+	t.Parallel()
+	server := serve(t, "max_connections: 1")
+	harness.Until(t, "the only connection", func() bool { // the harness may still have it
+		nc, err := nats.Connect(server.URL, nats.Timeout(harness.Guard))
+		if err == nil {
+			t.Cleanup(nc.Close)
+		}
+		return err == nil
+	})
+	newSite(t, server.URL, "direct").waits("max_connections")
 }
 
 func noStream(t *testing.T, url string) {

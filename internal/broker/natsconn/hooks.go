@@ -89,9 +89,14 @@ func mapError(sub *nats.Subscription, err error) error {
 	return err
 }
 
-// noGreeting explains an attempt in which the server took the connection and said nothing.
-func noGreeting(nc *nats.Conn, err error) error {
+// explainAttempt explains an attempt in which the server took the connection and said nothing, or hung up.
+func explainAttempt(nc *nats.Conn, err error) error {
 	var op *net.OpError
+	// A full server closes right after its greeting. Its reason is lost if our write fails before we read it.
+	hungUp := errors.As(err, &op) && op.Op == "write" && !op.Timeout() && !isRemoteAlert(err)
+	if hungUp || err != nil && strings.Contains(err.Error(), "connections exceeded") { // nats.go has no sentinel for it in a handshake
+		return fmt.Errorf("the NATS server hung up; it may have reached max_connections: %w", err)
+	}
 	if silent := errors.Is(err, io.EOF) || errors.As(err, &op) && op.Op == "read" && op.Timeout(); silent && !nc.Opts.TLSHandshakeFirst {
 		return fmt.Errorf("no greeting from the NATS server; if it has handshake_first, set LOGBRAID_NATS_TLS_FIRST=true: %w", err)
 	}
@@ -130,7 +135,7 @@ func (e *events) options() []nats.Option {
 		nats.ReconnectHandler(e.connected),
 		nats.DisconnectErrHandler(e.disconnected),
 		nats.ClosedHandler(e.closed),
-		nats.ReconnectErrHandler(func(nc *nats.Conn, err error) { e.failed(nc, nil, noGreeting(nc, err)) }),
+		nats.ReconnectErrHandler(func(nc *nats.Conn, err error) { e.failed(nc, nil, explainAttempt(nc, err)) }),
 		// Always set: nats.go's default prints to standard error.
 		nats.ErrorHandler(e.failed),
 	}

@@ -109,6 +109,20 @@ func (s *Stream) checkServer(ctx context.Context) error {
 	return nil
 }
 
+// minPayload is the max_payload below which a worker sends nothing: its headers and a record cut to the minimum do not fit.
+const minPayload = 1280
+
+// checkMessages refuses a server that cannot carry a batch.
+func checkMessages(nc *nats.Conn) error {
+	switch {
+	case !nc.HeadersSupported():
+		return refusef("the NATS server takes no message headers: remove no_header_support, or upgrade it")
+	case 0 < nc.MaxPayload() && nc.MaxPayload() < minPayload:
+		return refusef("the NATS server takes messages of %d bytes only: raise its max_payload (the default is 1 MiB)", nc.MaxPayload())
+	}
+	return nil
+}
+
 // checkSubscriptions tries whether the connection may have so many. The server refuses one asynchronously, and after
 // a reconnect it may be any of them.
 func checkSubscriptions(ctx context.Context, nc *nats.Conn, needed int) error {

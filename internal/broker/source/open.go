@@ -77,6 +77,9 @@ func Open(ctx context.Context, nc *nats.Conn, o Options, q *Queue) (*Watched, er
 		c.subjects = append(partitionSubjects(o.Prefix, o.Partitions.List), stream.Name+".>")
 	}
 	err = untilReady(ctx, nc, claimInfix, func(ctx context.Context) error {
+		if err := checkMessages(nc); err != nil {
+			return err
+		}
 		return checkSubscriptions(ctx, nc, baseSubscriptions+3*len(c.subjects)+2*strings.Count(o.Prefix, "."))
 	})
 	if err == nil {
