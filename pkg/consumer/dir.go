@@ -84,11 +84,10 @@ func (d *dirReader) read(ctx context.Context, out deliver) error {
 	}
 	o := source.Output
 	d.wholeRuns = o.Lacks() == "" && !strings.Contains(o.Path, "{logger}") && (o.Main || source.Name == layout.DefaultLog)
-	if err := out.once(d.said, source.Lacks()); err != nil {
-		return err
-	}
-	if err := out.once(d.said, source.Shortened()); err != nil {
-		return err
+	for _, caveat := range []string{source.Lacks(), source.Strays(), source.Shortened()} {
+		if err := out.once(d.said, caveat); err != nil {
+			return err
+		}
 	}
 	// The filter is applied here, since gaps show only among all records.
 	req := reader.Request{Job: d.cfg.Job, Committed: true, From: d.at.Cursor, SkipTo: d.cfg.Since}

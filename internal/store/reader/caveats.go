@@ -12,12 +12,12 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/ring"
 )
 
-// Caveats says why the files hold only a part of what was logged: a handler's filter, changed handlers, a truncated file,
-// records that wait in buffer files.
+// Caveats says why the files hold only a part of what was logged: a handler's filter, changed handlers, a truncated file, one
+// under a name that is not read, records that wait in buffer files.
 // It can take a moment to tell those from records that are on their way.
 func (l *Log) Caveats() (notes []string) {
 	for _, s := range l.sources {
-		for _, note := range []string{s.Lacks(), s.Shortened(), s.Undelivered()} {
+		for _, note := range []string{s.Lacks(), s.Strays(l.sources...), s.Shortened(), s.Undelivered()} {
 			if note != "" && !slices.Contains(notes, note) {
 				notes = append(notes, note)
 			}

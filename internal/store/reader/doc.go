@@ -3,6 +3,7 @@
 //
 //	log.go      one or several directories as one log, and what can be asked of it
 //	caveats.go  why the files may be only a part of the log; shortened.go compares them with the journal
+//	strays.go   files of the log under names that are not read
 //	part.go     one file
 //	lines.go    its records, however another tool has rewritten them
 //	start.go    where the records begin that are asked for

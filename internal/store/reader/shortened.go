@@ -46,6 +46,10 @@ func (s Source) shortFiles() map[uint64]string {
 			byHead[head] = append(byHead[head], p) // two while logrotate makes a copy
 		}
 	}
+	for _, path := range s.strays() { // they are reported as what they are
+		p := part{layout.File{Path: path}}
+		byHead[p.head()] = append(byHead[p.head()], p)
+	}
 	state, short := journal.Skim(text, s.Name), map[uint64]string{}
 	for _, g := range state.Generations(s.Name) {
 		if g.Gen <= state.Retired[s.Name] || g.Head == 0 {

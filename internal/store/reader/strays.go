@@ -1,0 +1,61 @@
+package reader
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// Strays names the files that seem to belong to the log, but whose names give them no place in it: app.jsonl.gz, app.1.jsonl,
+// app.jsonl.1.zip. It is "" if there are none. Files that are among the given sources are being read, and are not named.
+func (s Source) Strays(read ...Source) string {
+	paths := slices.DeleteFunc(s.strays(), func(path string) bool {
+		return slices.ContainsFunc(read, func(other Source) bool { return other.Path == path })
+	})
+	switch len(paths) {
+	case 0:
+		return ""
+	case 1:
+		return fmt.Sprintf("%s is not read: its name is not that of a rotated file; add it with another --dir", paths[0])
+	}
+	return fmt.Sprintf("%s and %d more are not read: their names are not those of rotated files; add each with another --dir", paths[0], len(paths)-1)
+}
+
+func (s Source) strays() (paths []string) {
+	const stamp = `(?:[-_.]\d[-_.:T\d]*)?`
+	dir, base := filepath.Split(s.Path)
+	ext := filepath.Ext(base)
+	similar, err := regexp.Compile(`^` + regexp.QuoteMeta(strings.TrimSuffix(base, ext)) + stamp + regexp.QuoteMeta(ext) + stamp +
+		`(?:\.(?:gz|zst|bz2|xz|zip|7z|lz4|lzo|lz|br|Z|old))?$`)
+	if err != nil || s.named { // the name is not UTF-8, or this very file was asked for
+		return nil
+	}
+	entries, _ := os.ReadDir(filepath.Dir(s.Path)) // whoever reads the files meets the error
+	outputs, _ := layout.ReadOutputs(s.Dir)
+	for _, e := range entries {
+		if log := layout.LogOf(e.Name()); log != base && !e.IsDir() && similar.MatchString(e.Name()) {
+			if _, handled := layout.OutputOf(outputs, strings.TrimSuffix(s.Name, base)+log); !handled {
+				paths = append(paths, dir+e.Name())
+			}
+		}
+	}
+	if paths == nil {
+		return nil
+	}
+	all, done, _ := openParts(s.Path)
+	defer done()
+	heads := map[uint32]bool{}
+	for _, p := range all {
+		heads[p.head()] = true
+	}
+	return slices.DeleteFunc(paths, func(path string) bool { // copies, and empty files
+		p := part{layout.File{Path: path}}
+		head := p.head()
+		return head != 0 && heads[head] || p.size() == 0
+	})
+}
