@@ -46,10 +46,15 @@ func (l *Log) Jobs(ctx context.Context, note func(string)) ([]Job, error) {
 		for i := 0; note != nil && i < len(notes); i++ {
 			note(notes[i])
 		}
-		known := jobs // a copy of a directory has the same jobs
-		jobs = append(jobs, slices.DeleteFunc(more, func(j Job) bool {
-			return j.ID != earlierJob && slices.ContainsFunc(known, func(k Job) bool { return k.ID == j.ID })
-		})...)
+		known := len(jobs)
+		for _, j := range more {
+			// A copy of a directory has the same jobs, but one that was made during a job has only a part of that.
+			if i := slices.IndexFunc(jobs[:known], func(k Job) bool { return k.ID == j.ID }); i < 0 || j.ID == earlierJob {
+				jobs = append(jobs, j)
+			} else if j.Records > jobs[i].Records {
+				jobs[i] = j
+			}
+		}
 	}
 	if len(l.sources) > 1 {
 		slices.SortStableFunc(jobs, func(a, b Job) int { return a.Started.Compare(b.Started) })

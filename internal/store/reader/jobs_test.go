@@ -85,3 +85,12 @@ func TestJobsInFilteredFile(t *testing.T) {
 		t.Errorf("want a refusal: %v", err)
 	}
 }
+
+func TestJobsBesideAnEarlyCopy(t *testing.T) {
+	early, whole := newLog(t), newLog(t)
+	early.startJob("A", 1)
+	whole.startJob("A", 1)
+	whole.write(2)
+	wantJobs(t, open(t, early.dir(), whole.dir()), "A:2")
+	wantJobs(t, open(t, whole.dir(), early.dir()), "A:2")
+}
