@@ -248,3 +248,20 @@ func TestFind(t *testing.T) {
 		}
 	}
 }
+
+func TestFollowTellsOfValuesOfAnotherType(t *testing.T) {
+	log := open(t, writeLog(t))
+	f, err := filter.Spec{Where: []string{"msg>5"}}.Parse(noon)
+	if err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		var notes []string
+		_ = log.Follow(ctx, Request{Filter: f}, func(f Found) error { notes = append(notes, f.Missed); return nil }, func() error { return nil })
+		if want := `records left out because "msg" is not a number: 30`; !slices.Equal(notes, []string{want}) {
+			t.Errorf("%q, want %s", notes, want)
+		}
+	})
+}

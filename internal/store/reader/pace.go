@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -55,6 +56,10 @@ func (r *reader) nextTurn() error {
 func (r *reader) pause(d time.Duration) error {
 	notes := r.skipped.notes()
 	*r.skipped = skipped{}
+	if !r.Light && !r.toldMisfits { // once: a follower has no end at which to count them
+		misfits := filter.Misfits(r.matcher)
+		notes, r.toldMisfits = append(notes, misfits...), misfits != nil
+	}
 	if err := showNotes(r.show, notes); err != nil {
 		return err
 	}

@@ -40,6 +40,8 @@ type reader struct {
 	passed []uint32 // heads of the newest files that it has passed
 	resume int64    // how far the last of them was read when somebody emptied it
 	turn   turn
+
+	toldMisfits bool
 }
 
 // walk reads one source.
