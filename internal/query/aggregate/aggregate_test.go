@@ -70,7 +70,7 @@ func TestAnswers(t *testing.T) {
 		{"1e100 1.5 -1e100", of("sum(x)"), "[[1.5]]", ""},
 		{"1e308 1e308", of("sum(x)"), `[["overflow"]]`, ""},
 		{`1 "NaN" 3 null true`, of("count(*)", "count(x)", "AVG( x )"), "[[5 4 2]]", `2 of 4 values of "x" are not numbers`},
-		{`1 1.0 "1"`, of("distinct(x)"), "[[2]]", ""},
+		{`1 1.0 "1"`, of("distinct(x)", "COUNT(DISTINCT x)"), "[[2 2]]", ""},
 		{"1 2", of("max(time)"), `[["2026-03-11T10:00:01.000000000Z"]]`, ""},
 		{"1", Spec{Every: "1w"}, `[["2026-03-09T00:00:00Z" 1]]`, ""},
 		{"9 10 null 9", Spec{By: []string{"x"}, Reverse: true}, "[[10 1] [9 2] [null 1]]", ""},

@@ -39,6 +39,9 @@ func parseFunction(text string) (function, error) {
 	if f.field == "*" {
 		f.field = ""
 	}
+	if word, field, _ := strings.Cut(f.field, " "); f.name == "count" && strings.EqualFold(word, "distinct") && field != "" { // as in SQL
+		f.name, f.field = "distinct", strings.TrimSpace(field)
+	}
 	switch f.name {
 	case "count":
 		f.numeric, f.start = false, func(*groups) accumulator { return new(count) }

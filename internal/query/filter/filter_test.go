@@ -85,6 +85,10 @@ func TestEmptyAnswersAreExplained(t *testing.T) {
 		"run=5":       `did you mean "fields.run"?`,
 		"worker=none": "",
 		"gain=2":      "",
+
+		"code=7 and gain>0": "give each condition separately",
+		"code=7,gain=1":     "give each condition separately",
+		"code=7, 8 or 9":    "",
 	} {
 		f := parsed(t, Spec{Where: []string{where}})
 		m, h := NewMatcher(f), NewHints(f)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -22,6 +23,7 @@ type Hints struct {
 	tail     jsonline.TailScanner
 	reserved []Condition // on a key that every record has
 	renamed  []string    // those of their keys that a program has logged too
+	joined   []string    // values that look like more conditions
 }
 
 // A doubt is a condition that no record so far could have met.
@@ -37,6 +39,8 @@ const (
 	maxNames   = 10_000
 )
 
+var moreConditions = regexp.MustCompile(`(?i)(?: (?:and|or) |&&|\|\||,)\s*[\pL_][\pL\d_.]*\s*(?:!=|[=<>])`)
+
 // NewHints looks for the fields and names of a filter, and for other fields.
 func NewHints(f Filter, fields ...string) *Hints {
 	h := &Hints{names: map[string]string{}, name: make([]byte, 0, 256)}
@@ -44,6 +48,9 @@ func NewHints(f Filter, fields ...string) *Hints {
 	h.doubtNames("app", f.Apps)
 	h.doubtNames("worker", f.Workers)
 	for _, c := range f.Where {
+		if moreConditions.MatchString(c.text) {
+			h.joined = append(h.joined, c.text)
+		}
 		if slices.Contains([]string{"time", "level", "logger", "msg", "app", "worker", "run", "seq"}, c.key) {
 			h.reserved = append(h.reserved, c)
 		}
@@ -88,6 +95,9 @@ func (h *Hints) Add(line []byte) {
 
 // Notes returns a sentence for each field or name in doubt.
 func (h *Hints) Notes() (notes []string) {
+	for _, value := range h.joined {
+		notes = append(notes, fmt.Sprintf("all of %q was taken as one value; give each condition separately, and all apply", value))
+	}
 	for _, d := range h.patterns {
 		if h.lines > 0 {
 			notes = append(notes, d.note())

@@ -166,7 +166,7 @@ func (l *Log) Scan(ctx context.Context, req Request, see func(line []byte) error
 // Explain reads the log until hints has found all its fields, and returns what there is to say of the others.
 func (l *Log) Explain(ctx context.Context, hints *filter.Hints) ([]string, error) {
 	if hints.Done() {
-		return nil, nil
+		return hints.Notes(), nil
 	}
 	err := l.run(ctx, Request{Unordered: true, unchecked: true}, output{skipped: new(skipped), show: func(f Found) error {
 		if f.Missed != "" {

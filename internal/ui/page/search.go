@@ -127,7 +127,7 @@ type table struct {
 	Notes   []string `json:"notes"`
 }
 
-var function = regexp.MustCompile(`[^\s,(]+(?:\([^)]*\)?)?`)
+var function = regexp.MustCompile(`[^\s,(]+(?:\s*\([^)]*\)?)?`)
 
 // query answers as "collector query" does; without time, with the largest rows.
 func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
