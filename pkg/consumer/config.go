@@ -78,7 +78,8 @@ type Config struct {
 	// What is deleted before it is read comes as a Gap.
 	Durable string
 
-	// Diagnostics takes what is said about the connection; nil: nobody is told.
+	// Diagnostics takes what is said about the connection and, at the end of Dir, about a filter that is probably mistyped;
+	// nil: nobody is told.
 	Diagnostics *slog.Logger
 }
 

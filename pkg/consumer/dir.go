@@ -27,6 +27,7 @@ type dirReader struct {
 
 	// Owned by the loop under way.
 	match     *filter.Matcher
+	hints     *filter.Hints // nil once a record has matched, or they were given
 	tail      jsonline.TailScanner
 	wholeRuns bool            // the file gets every record of a run, so a seq that it lacks is a gap
 	said      map[string]bool // caveats, which come once
@@ -38,9 +39,13 @@ func newDirReader(cfg Config) (*dirReader, error) {
 	if err != nil && !(cfg.Follow && errors.Is(err, reader.ErrNoLog)) {
 		return nil, err
 	}
-	d := &dirReader{cfg: cfg, match: newMatcher(cfg), said: map[string]bool{}, saidHere: map[string]bool{}}
+	d := &dirReader{cfg: cfg, match: newMatcher(cfg), hints: filter.NewHints(cfg.filter()),
+		said: map[string]bool{}, saidHere: map[string]bool{}}
 	if d.at, err = openCheckpoint(cfg, source.Dir); err != nil {
 		return nil, err
+	}
+	if d.at.Cursor.Head != 0 {
+		d.hints = nil // finding nothing new is no reason to read the whole log again
 	}
 	d.closed, d.cancel = context.WithCancel(context.Background())
 	return d, nil
@@ -103,7 +108,25 @@ func (d *dirReader) read(ctx context.Context, out deliver) error {
 	if err := source.Alone().Read(ctx, req, show); err != nil {
 		return err
 	}
+	if err := d.explain(ctx, source); err != nil {
+		return err
+	}
 	return out.once(d.said, source.Undelivered())
+}
+
+// explain warns, as the commands do, of values that a condition could not compare and of names that no record has.
+func (d *dirReader) explain(ctx context.Context, source reader.Source) (err error) {
+	notes := filter.Misfits(d.match)
+	if d.hints != nil {
+		var hints []string
+		hints, err = source.Alone().Explain(ctx, d.hints)
+		notes, d.hints = append(notes, hints...), nil
+	}
+	for _, note := range notes {
+		d.cfg.Diagnostics.Warn("check the filter", "hint", note)
+	}
+	d.match = newMatcher(d.cfg) // the next loop counts anew
+	return err
 }
 
 // locate finds the log. A consumer that follows may have started before the master.
@@ -155,7 +178,7 @@ func (d *dirReader) found(f reader.Found, out deliver) (err error) {
 		if bad != nil {
 			bad = &Gap{Err: bad}
 		}
-		err = out(rec, bad)
+		d.hints, err = nil, out(rec, bad)
 	}
 	// Only now: a record whose handling panics comes again.
 	return errors.Join(err, d.at.advance(f.At, run, max(last, seq)))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -206,6 +207,18 @@ func TestDirRefusals(t *testing.T) {
 	} {
 		if _, err := Start(t.Context(), cfg); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
+		}
+	}
+}
+
+func TestDirExplainsItsFilter(t *testing.T) {
+	l := newFileLog(t)
+	l.write("A", 1, 2)
+	for where, want := range map[string]string{"sqe>1": `did you mean \"seq\"`, "msg>1": "is not a number: 2", "seq>5": "", "seq>1": ""} {
+		var said strings.Builder
+		yielded(t.Context(), l.start(Config{Where: []string{where}, Diagnostics: slog.New(slog.NewTextHandler(&said, nil))}), 10)
+		if got := said.String(); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: %q, want %s", where, got, want)
 		}
 	}
 }

@@ -2,8 +2,8 @@ package consumer
 
 import "github.com/logbraid/logbraid/internal/query/filter"
 
-// newMatcher joins the parts of a valid Config that choose records.
-func newMatcher(c Config) *filter.Matcher {
+// filter joins the parts of a valid Config that choose records.
+func (c Config) filter() filter.Filter {
 	f := filter.Filter{Filter: c.Filter, Since: c.Since}
 	for key, value := range c.Fields {
 		f.Where = append(f.Where, filter.Equal(key, value))
@@ -12,5 +12,7 @@ func newMatcher(c Config) *filter.Matcher {
 		condition, _ := filter.ParseCondition(text) // problems has checked it
 		f.Where = append(f.Where, condition)
 	}
-	return filter.NewMatcher(f)
+	return f
 }
+
+func newMatcher(c Config) *filter.Matcher { return filter.NewMatcher(c.filter()) }
