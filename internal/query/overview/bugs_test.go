@@ -61,6 +61,11 @@ func TestOneBugOneGroup(t *testing.T) {
 		{`2026/11/21 10:00:00 ERROR query err="bad syntax" n=1`},
 		append(each("2026-11-21 10:00:00.123 | ERROR    | %s - no cash", "__main__:<module>:9", "a:buy:12", "a:<lambda>:3"), "no cash"),
 		each("no data for %s", "AAPL, MSFT", "AAPL", "a, b, c and d"),
+		each("validation failed for %s", "price, qty", "price", "price, qty, side", "name, id"),
+		each("no quotes: %s", "AAPL, MSFT", "AAPL", "AAPL, MSFT, GE"),
+		each("halted: %s", "AAPL, MSFT", "AAPL", "AAPL, MSFT, GE"),
+		each("unhealthy services: %s", "db, cache", "db", "db, cache, mail"),
+		{"timeout waiting for db, retrying"}, {"timeout waiting for cache, retrying"}, {"timeout waiting for db, skipped"},
 		{"cannot connect to db, retrying"}, {"cannot connect to cache, retrying"},
 		each("no prices for %s", "Monday", "friday", "Sat, 3 May 2026", "March 4"),
 		each("slow query took %s, giving up", "5 ms", "1.5 s", "2m3s", "1 minute", "1 hour 20 minutes"),
@@ -75,7 +80,8 @@ func TestOneBugOneGroup(t *testing.T) {
 		{"cannot reach postgres: timeout"}, {"cannot reach postgres: refused"}, {"[db] down"}, {"[cache] down"},
 	}
 	for _, status := range []int{400, 401, 403, 404, 409, 429, 500, 502, 503, 504} {
-		for _, form := range []string{"request %%d failed with status %d", "GET /users/%%d: %d", "upstream returned %d for job %%d", "level=error msg=call status=%d n=%%d"} {
+		for _, form := range []string{"request %%d failed with status %d", "GET /users/%%d: %d", "upstream returned %d for job %%d", "level=error msg=call status=%d n=%%d",
+			"got %d from server %%d", "shop %%d said %d"} {
 			bugs = append(bugs, each(fmt.Sprintf(form, status), 1, 404))
 		}
 	}
@@ -109,6 +115,17 @@ func TestOneBugOneGroup(t *testing.T) {
 		groups = NewGroups(record.Warn)
 		for _, g := range list {
 			groups.Put(g)
+		}
+	}
+}
+
+func TestGroupsOfTwoCausesReadDifferently(t *testing.T) {
+	for _, cause := range []string{"OSError", "KeyError"} {
+		stack, _ := json.Marshal(python("/v1", 1, "f", "g()", cause+": no") + "\nThe above exception was the direct cause of the following exception:\n\n" +
+			python("/v1", 3, "f", "raise", "RuntimeError: failed"))
+		raw := strings.Replace(string(line(1, 1, record.Error, "a", "step", nil)), `,"app"`, `,"stack":`+string(stack)+`,"app"`, 1)
+		if got, want := NewGroups(record.Warn).Add([]byte(raw)).What(), "ERROR a step (RuntimeError) in f (job.py), caused by "+cause; got != want {
+			t.Errorf("%q, want %q", got, want)
 		}
 	}
 }

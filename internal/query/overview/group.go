@@ -29,6 +29,7 @@ type Group struct {
 
 	Status int    `json:"status,omitempty"` // of HTTP
 	Where  string `json:"where,omitempty"`  // the innermost of the application's frames
+	Cause  string `json:"cause,omitempty"`  // the type of the root cause, where the stack has a chain of errors
 	Trace  string `json:"trace,omitempty"`  // fingerprint of the stack
 
 	Count   uint64    `json:"count"`
@@ -71,6 +72,9 @@ func (g *Group) What() string {
 	}
 	if g.Where != "" {
 		what += " in " + g.Where
+	}
+	if g.Cause != "" {
+		what += ", caused by " + g.Cause
 	}
 	return text.Printable(what)
 }

@@ -108,7 +108,7 @@ func (g *Groups) Add(line []byte) *Group {
 			clear(g.known)
 		}
 		found = g.find(&Group{
-			App: s.app, Logger: s.logger, Level: s.level, Type: s.errorType, Status: status, Trace: s.trace, Where: o.where,
+			App: s.app, Logger: s.logger, Level: s.level, Type: s.errorType, Status: status, Trace: s.trace, Where: o.where, Cause: o.cause,
 			Text: s.text, words: normalize(s.text),
 		})
 		g.known[s] = found

@@ -83,8 +83,9 @@ func stackOf(r *record.Record) string {
 var (
 	statusNumber = regexp.MustCompile(`\b[45]\d\d\b`)
 	namesStatus  = regexp.MustCompile(`(?i)(?:status|status[ _-]?code|\bcode|http(?:/[\d.]+)?|http ?error|response)(?: was| of)?[ :="'(\[]+$`)
-	hintsStatus  = regexp.MustCompile(`\b(?i:returned|answered|responded|(?:responded|failed) with|error|20\d,? got|re(?:quest|sponse) failed):? \(?$|` +
+	hintsStatus  = regexp.MustCompile(`\b(?i:returned|answered|responded|replied|said|(?:responded|failed) with|error|20\d,? got|re(?:quest|sponse) failed):? \(?$|` +
 		`(?:\b(?:GET|POST|PUT|PATCH|DELETE|HEAD) |https?://)\S+ (?:-> |failed: |got )?$`)
+	gotStatus  = regexp.MustCompile(`(?i)\b(?:got|received)(?: an?)? $`)
 	endsNumber = regexp.MustCompile(`^(?:$|[.,:;)](?: |$)| (?:for|from|on|in|after|at|[-(\d]))`)
 )
 
@@ -107,7 +108,8 @@ func statusOf(r *record.Record) int {
 			n, _ := strconv.Atoi(text[at[0]:at[1]])
 			phrase, rest := http.StatusText(n), strings.TrimLeft(after, " :(")
 			if namesStatus.MatchString(before) || strings.HasPrefix(rest, "Client Error") || strings.HasPrefix(rest, "Server Error") ||
-				phrase != "" && (strings.HasPrefix(rest, phrase) || endsNumber.MatchString(after) && hintsStatus.MatchString(before)) {
+				phrase != "" && (strings.HasPrefix(rest, phrase) || endsNumber.MatchString(after) && hintsStatus.MatchString(before) ||
+					(strings.HasPrefix(after, " from ") || strings.HasPrefix(after, " response")) && gotStatus.MatchString(before)) {
 				return n
 			}
 		}

@@ -12,8 +12,10 @@ const (
 	unit = `[nuµm]?s|m|h|d|(?:nano|micro|milli|m)?sec(?:ond)?s?|min(?:ute)?s?|hours?|hrs?|days?|weeks?|months?|years?|` +
 		`(?i:(?:[kmgtp]i?)?(?:b|bytes?|bits?|bps)(?:/s)?|[ap]m)`
 	noun   = `row|item|record|file|error|attempt|time|line|column|field|job|task|message|worker|key|id`
-	plural = `(?:row|item|record|file|line|column|field|job|task|worker|key|id|\p{Ll}+[^se ]s|tables|names|values|missing)`
+	plural = `(?:row|item|record|file|line|column|field|job|task|worker|key|id|\p{Ll}+[^se ]s|tables|names|values|quotes|prices|types|pages|nodes|services|packages|modules|entries|dependencies|missing)`
 	item   = `[\pL#_.-]+`
+	// notVerb is an item that does not end in -ing or -ed, as "for db, retrying" does.
+	notVerb = `[\pL#_.-]*(?:[^\PLgd]|#|[^\PLn]g|[^\PLe]d)`
 )
 
 // rules remove what still differs between folded texts of one message. They apply in order, and once is enough.
@@ -33,6 +35,8 @@ var rules = []struct {
 	{regexp.MustCompile(`\b((?:missing|unknown|unexpected|invalid|required|duplicate) ` + plural + `:? )` + item + `(?:, ?` + item + `)*$`), "$1#"},
 	{regexp.MustCompile(`\b(` + plural + `: )` + item + `(?:(?:, ?| and )` + item + `)+$`), "$1" + anyWord}, // which takes a list of one, too
 	{regexp.MustCompile(`\b((?:for|from|in|of|on|to) )(?:` + item + `(?:, ` + item + `){2,}(?:,? and ` + item + `)?|[A-Z][A-Z.-]+(?:, [A-Z][A-Z.-]+)+)( |$)`), "$1" + anyWord + "$2"},
+	{regexp.MustCompile(`\b((?:for|of) )` + item + `, ` + notVerb + `$`), "$1" + anyWord},
+	{regexp.MustCompile(`(: )[A-Z][A-Z.-]+(?:, [A-Z][A-Z.-]+)+$`), "$1" + anyWord},
 	{regexp.MustCompile(item + `(?:, ` + item + `){2,}(?:,? (?:and|or) ` + item + `)?`), "#"},
 	{regexp.MustCompile(`\(#,?\)`), "(#)"},
 }

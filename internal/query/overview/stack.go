@@ -157,6 +157,7 @@ func (t trace) own() []frame {
 type origin struct {
 	fingerprint string
 	errorType   string
+	cause       string // the type of the error that began the chain
 	where       string // the innermost of the application's frames
 }
 
@@ -169,6 +170,9 @@ func originOf(stack string) origin {
 	o := origin{where: text.Clip(own[0].String(), maxText)}
 	if len(t.types) > 0 {
 		o.errorType = text.Clip(t.types[0], maxText)
+	}
+	if n := len(t.types); n > 1 {
+		o.cause = text.Clip(t.types[n-1], maxText)
 	}
 	var names []string
 	for _, f := range own {

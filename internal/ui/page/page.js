@@ -200,7 +200,7 @@ function showGroups(groups, now) {
       if (n && i >= 0) bars.append(draw("rect", {x: i * 100 / g.bars.length, y: 24 - h, width: 70 / g.bars.length, height: h}))
     })
     const b = make("button", "group " + kind(g.level), make("strong", "", g.count < 10000 ? count(g.count) : g.count.toLocaleString("en", {notation: "compact"})),
-      make("div", "", text, make("small", "", ...[g.logger, g.type, g.status && "status " + g.status, g.where, workers].filter(Boolean)
+      make("div", "", text, make("small", "", ...[g.logger, g.type, g.status && "status " + g.status, g.where, g.cause && "caused by " + g.cause, workers].filter(Boolean)
         .flatMap(name => [make("bdi", "", visible(name)), " · "]), when)), bars)
     b.dataset.group = g.id
     b.title = g.example
