@@ -4,6 +4,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"regexp"
 	"strings"
@@ -47,11 +48,16 @@ func TestErrorsOverJobsAndDirectories(t *testing.T) {
 	if err := os.Truncate(dir+"/emptied/app.jsonl", 0); err != nil {
 		t.Fatal(err)
 	}
+	const rewritten = `{"time":"2026-03-10T10:00:00Z","level":"error","msg":"m","run":"R","seq":%s}` + "\n"
+	if err := os.WriteFile(dir+"/floats.jsonl", fmt.Appendf(nil, rewritten+rewritten, "1", "2.0"), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	for args, want := range map[string]string{ // stdout, then stderr
 		"--new":                            `^COUNT.*\n1 .*Z .*disk full$`,
 		"--new --job previous":             `^nothing new`,
 		"--new --dir other":                `disk full\n.*no earlier job`,
 		"--most --dir logs --dir other":    `^COUNT.*\n3 .*timeout after #\n2 .*disk full\n1 .*only once$`,
+		"--dir floats.jsonl":               `^COUNT.*\n1 .*\n.*invalid records are left out.*seq`,
 		"--dir clean":                      `^nothing went wrong$`,
 		"--level fatal":                    `^no warnings or errors match the filters$`,
 		"--logger trades,!x --worker w*":   `^no warnings or errors match the filters$`,

@@ -43,6 +43,7 @@ type lister struct {
 	groups  *overview.Groups
 	before  *overview.Groups // of the job before; empty without New
 	partial bool             // records may have escaped the reading
+	invalid bool             // a record could not be grouped
 	listed  bool
 
 	narrowed bool // the user has asked for a part of the log
@@ -109,6 +110,12 @@ func (l *lister) count(f reader.Found) error {
 		return l.Show(f)
 	}
 	g := l.groups.Add(f.Line)
+	if g == nil && !l.invalid {
+		if _, err := record.Parse(f.Line); err != nil { // such as "seq":7.0, after another tool has rewritten the file
+			l.invalid = true
+			return l.count(reader.Found{Missed: "invalid records are left out; the first: " + text.Printable(err.Error())})
+		}
+	}
 	if !l.listed || g == nil || g.Told {
 		return nil
 	}
