@@ -24,13 +24,13 @@ func (w *valueWriter) byMethod(dst []byte, v reflect.Value, depth int) (out []by
 	defer guard(&out, dst)
 	ok = true
 	value := v.Interface()
-	if resolved, is := slogValue(value); is {
-		return w.logValue(dst, resolved, depth), ok
-	}
 	if w.printed {
 		if text, has := printedText(value); has {
 			return jsonline.AppendString(dst, text), ok
 		}
+	}
+	if resolved, is := slogValue(value); is {
+		return w.logValue(dst, resolved, depth), ok
 	}
 	var text []byte
 	var err error
@@ -51,23 +51,23 @@ func (w *valueWriter) byMethod(dst []byte, v reflect.Value, depth int) (out []by
 	return jsonline.AppendString(dst, "!ERROR: "+err.Error()), ok
 }
 
-// hides reports whether v has a method that says what is logged in its place.
-func (w *valueWriter) hides(v reflect.Value) bool {
-	t := v.Type()
-	return t.NumMethod() > 0 && (w.printed || t.Implements(reflect.TypeFor[slog.LogValuer]()))
+// hides reports whether a type has a method that says what is logged in its place.
+func (w *valueWriter) hides(t reflect.Type) bool {
+	return t.Implements(reflect.TypeFor[slog.LogValuer]()) || w.printed &&
+		(t.Implements(reflect.TypeFor[error]()) || t.Implements(reflect.TypeFor[fmt.Formatter]()) || t.Implements(reflect.TypeFor[fmt.Stringer]()))
 }
 
 // printedText returns what fmt prints of a value that has a method for that.
 func printedText(v any) (text string, has bool) {
 	switch v := v.(type) {
-	case *time.Time, *time.Duration, *json.Number:
+	case *time.Time, *time.Duration, *json.Number, slog.Value, *slog.Value:
 		return "", false
 	case error:
 		return v.Error(), true
-	case fmt.Stringer:
-		return v.String(), true
 	case fmt.Formatter:
 		return fmt.Sprint(v), true
+	case fmt.Stringer:
+		return v.String(), true
 	}
 	return "", false
 }

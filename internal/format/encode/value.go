@@ -273,7 +273,7 @@ func (w *valueWriter) entries(dst []byte, v reflect.Value, depth int) []byte {
 
 // key returns the text of a map's key, which can be of any type.
 func (w *valueWriter) key(k reflect.Value, depth int) string {
-	if k.Kind() == reflect.String && !w.hides(k) {
+	if k.Kind() == reflect.String && !w.hides(k.Type()) {
 		return k.String()
 	}
 	inner := valueWriter{open: w.open, printed: w.printed}
@@ -283,7 +283,7 @@ func (w *valueWriter) key(k reflect.Value, depth int) string {
 func (w *valueWriter) fields(dst []byte, v reflect.Value, depth int) []byte {
 	dst = append(dst, '{')
 	n := len(dst)
-	for _, f := range fieldsOf(v.Type()) {
+	for _, f := range w.fieldsOf(v.Type()) {
 		fv, err := v.FieldByIndexErr(f.index)
 		if err != nil || f.omitEmpty && empty(fv) || f.omitZero && zero(fv) {
 			continue // an error: it is in an embedded struct that is not there
@@ -327,10 +327,14 @@ type structField struct {
 	omitEmpty, omitZero, quoted bool
 }
 
-var fieldCache sync.Map // reflect.Type -> []structField
+var fieldCache, printedFieldCache sync.Map // reflect.Type -> []structField
 
-func fieldsOf(t reflect.Type) []structField {
-	if f, ok := fieldCache.Load(t); ok {
+func (w *valueWriter) fieldsOf(t reflect.Type) []structField {
+	cache := &fieldCache
+	if w.printed {
+		cache = &printedFieldCache
+	}
+	if f, ok := cache.Load(t); ok {
 		return f.([]structField)
 	}
 	var fields []structField
@@ -346,7 +350,8 @@ func fieldsOf(t reflect.Type) []structField {
 			inner = inner.Elem()
 		}
 		if sf.Anonymous && inner.Kind() == reflect.Struct {
-			if name == "" {
+			// Of two embedded structs with the same method, t has neither. Each still hides its own fields.
+			if name == "" && !(sf.IsExported() && w.hides(sf.Type)) {
 				continue // its fields follow
 			}
 			whole = sf.Index
@@ -365,6 +370,6 @@ func fieldsOf(t reflect.Type) []structField {
 		}
 		fields = append(fields, f)
 	}
-	fieldCache.Store(t, fields)
+	cache.Store(t, fields)
 	return fields
 }
