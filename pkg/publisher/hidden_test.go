@@ -89,3 +89,63 @@ func TestReplaceAttrThatChangesNothing(t *testing.T) {
 	fmt.Fprintln(p.Writer(LineOptions{}), line)
 	has(t, c.one(t, p), map[string]any{"msg": line})
 }
+
+type (
+	Login   struct{ Password string }
+	Account struct{ Name string }
+
+	masked    struct{ text string }
+	formatted struct{ text string }
+)
+
+func (Login) String() string           { return "***" }
+func (Login) LogValue() slog.Value     { return slog.StringValue("***") }
+func (a Account) String() string       { return a.Name }
+func (a Account) LogValue() slog.Value { return slog.StringValue(a.Name) }
+
+func (masked) String() string         { return "***" }
+func (m masked) LogValue() slog.Value { return slog.StringValue(m.text) }
+
+func (f formatted) String() string           { return f.text }
+func (formatted) Format(s fmt.State, _ rune) { fmt.Fprint(s, "***") }
+
+// Where methods compete, the one counts that the user's logger would call.
+func TestCompetingMethodsStillHide(t *testing.T) {
+	p, c := newCapture(t, Config{})
+	l, _ := newLogrus()
+	p.InstallLogrus(l)
+	both := struct {
+		Login
+		Account
+	}{Login{"t0p"}, Account{"ann"}}
+	l.WithFields(logrus.Fields{"a": masked{"t0p"}, "b": formatted{"t0p"}, "c": both, "d": slog.AnyValue(card{"t0p"})}).Info("m")
+	if r := c.one(t, p); fmt.Sprint(r["a"], r["b"], r["c"], r["d"]) != "******map[Account:ann Login:***] map[kind:visa last:42]" {
+		t.Error(r)
+	}
+	slog.New(p.SlogHandler()).Info("m", "c", both)
+	if r := c.one(t, p); fmt.Sprint(r["c"]) != "map[Account:ann Login:***]" {
+		t.Error(r)
+	}
+}
+
+func TestReplaceAttrSeesKeysInText(t *testing.T) {
+	p, c := newCapture(t, Config{ReplaceAttr: func(groups []string, a slog.Attr) slog.Attr {
+		if a.Key == "password" || a.Key == "key" && fmt.Sprint(groups) == "[a b]" {
+			a.Value = slog.StringValue("***")
+		}
+		return a
+	}})
+	for line, want := range map[string]string{
+		`level=INFO msg=m db.password=t0p a.b.key=t0p c.key=k`: `level=INFO msg=m db.password=*** a.b.key=*** c.key=k`,
+		`sent "it" u={"n": 1, "password": [1, "t0p"]} n=1`:     `sent "it" u={"n": 1, "password":"***"} n=1`,
+		`got {"a":{"b":{"key":"t0p"}},"cut":`:                  `got {"a":{"b":{"key":"***"}},"cut":`,
+		`{"user":{"password":"t0p","cut`:                       `{"user":{"password":"***","cut`,
+	} {
+		fmt.Fprintln(p.Writer(LineOptions{}), line)
+		if r := c.one(t, p); r["msg"] != want || strings.Contains(fmt.Sprint(r), "t0p") {
+			t.Errorf("%s: %v", line, r)
+		}
+	}
+	fmt.Fprint(p.Writer(LineOptions{}), "{\n \"msg\": \"no newline\",\n \"password\": \"t0p\"\n}")
+	has(t, c.one(t, p), map[string]any{"msg": "no newline", "password": "***"})
+}

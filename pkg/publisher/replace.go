@@ -28,8 +28,9 @@ func (f replacer) record(l *encode.Line) *encode.Line {
 		out.Start(r.Time, l.Level(), wire.OwnLogger, "record withheld: it cannot be read for ReplaceAttr")
 		return out
 	}
+	see := func(key string, v slog.Value) (slog.Attr, bool) { return f.attr(nil, key, v) }
 	if l.Parsed {
-		r.Msg = f.text(r.Msg)
+		r.Msg, see = f.text(r.Msg), f.dotted
 	}
 	out.Start(r.Time, r.Level, r.Logger, f(nil, slog.String("msg", r.Msg)).Value.Resolve().String())
 	for k, value := range jsonline.Fields(r.Line) {
@@ -39,7 +40,7 @@ func (f replacer) record(l *encode.Line) *encode.Line {
 			out.Caller(r.Caller, 0)
 		default:
 			v, _ := f.value(nil, key, value)
-			if a, ok := f.attr(nil, key, v); ok {
+			if a, ok := see(key, v); ok {
 				out.Attr(a.Key, &a.Value)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"log/slog"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -11,10 +12,13 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-var textPair = regexp.MustCompile(`[\pL_][\pL\pN_.-]*=("(\\.|[^"\\])*"|\S*)`)
+var (
+	textPair = regexp.MustCompile(`[\pL_][\pL\pN_.-]*=("(\\.|[^"\\])*"|\S*)`)
+	jsonKey  = regexp.MustCompile(`"([^"\\\n]+)"\s*:\s*`)
+)
 
-// text has f see the fields of a line of text, which stays the record's message: key=value pairs, and the
-// JSON object with which zap's console encoder ends a line.
+// text has f see the fields of a line of text, which stays the record's message: key=value pairs, the
+// JSON object with which zap's console encoder ends a line, and members of JSON objects elsewhere.
 func (f replacer) text(line string) string {
 	at, object := len(line), ""
 	for _, i := range []int{strings.Index(line, `{"`), strings.LastIndex(line, "\t{") + 1} {
@@ -28,7 +32,44 @@ func (f replacer) text(line string) string {
 		}
 		break
 	}
-	return textPair.ReplaceAllStringFunc(line[:at], f.pair) + object
+	return textPair.ReplaceAllStringFunc(f.jsonMembers(line[:at]), f.pair) + object
+}
+
+// jsonMembers has f see each "key":VALUE in a text. The object around it need not be whole.
+func (f replacer) jsonMembers(text string) string {
+	if !strings.Contains(text, `"`) {
+		return text
+	}
+	var out []byte
+	rest := []byte(text)
+	for m := jsonKey.FindSubmatchIndex(rest); m != nil && m[1] < len(rest); m = jsonKey.FindSubmatchIndex(rest) {
+		end, bad := jsonline.ScanValue(rest, m[1], jsonline.MaxValueDepth)
+		if bad != "" { // members inside it are still found
+			out, rest = append(out, rest[:m[1]]...), rest[m[1]:]
+			continue
+		}
+		member := slices.Concat(jsonline.AppendString([]byte{'{'}, string(rest[m[2]:m[3]])), []byte{':'}, jsonline.AppendCompact(nil, rest[m[1]:end]), []byte{'}'})
+		if replaced, _ := f.members(nil, "", member); string(replaced) == string(member) {
+			out = append(out, rest[:end]...)
+		} else {
+			out = append(append(out, rest[:m[0]]...), replaced[1:len(replaced)-1]...)
+		}
+		rest = rest[end:]
+	}
+	return string(append(out, rest...))
+}
+
+// dotted is attr for a key of a text format, where db.password stands for password in the group db. f sees it in that
+// form if it has left the whole key alone.
+func (f replacer) dotted(key string, v slog.Value) (slog.Attr, bool) {
+	a, ok := f.attr(nil, key, v)
+	dot := strings.LastIndexByte(key, '.')
+	if !ok || dot < 0 || !a.Equal(slog.Attr{Key: key, Value: v}) {
+		return a, ok
+	}
+	a, ok = f.attr(strings.Split(key[:dot], "."), key[dot+1:], v)
+	a.Key = key[:dot+1] + a.Key
+	return a, ok
 }
 
 func (f replacer) pair(pair string) string {
@@ -36,7 +77,7 @@ func (f replacer) pair(pair string) string {
 	if plain, err := strconv.Unquote(value); err == nil {
 		value = plain
 	}
-	a, ok := f.attr(nil, key, slog.StringValue(value))
+	a, ok := f.dotted(key, slog.StringValue(value))
 	switch now := a.Value.String(); {
 	case !ok:
 		return ""

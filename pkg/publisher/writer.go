@@ -3,6 +3,7 @@ package publisher
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"io"
 	"log/slog"
 	"sync"
@@ -63,10 +64,11 @@ func (p *Publisher) maxObject() int {
 // Write takes all of b, and keeps nothing of it. Once the publisher is closed its lines go to Config.Console,
 // and Write returns [ErrClosed]. What follows the last newline waits for the rest of its line, or for Sync.
 //
-// A JSON object that is written in one call is one record, also if it has newlines or has to be cut. Another
-// line that is longer than a record may be becomes several, with the field part = 1, 2, 3...; with
-// Config.ReplaceAttr it is cut instead. After a record of level fatal or panic, log.Fatal's too, Write waits
-// until it is delivered, up to CloseTimeout, since the program may end next.
+// A JSON object that is written in one call is one record, also if it has newlines or has to be cut. So is an
+// event of several lines from the console encoder of zap or zerolog. Another line that is longer than a record
+// may be becomes several, with the field part = 1, 2, 3...; with Config.ReplaceAttr it is cut instead. After a
+// record of level fatal or panic, log.Fatal's too, Write waits until it is delivered, up to CloseTimeout, since
+// the program may end next.
 func (w *Writer) Write(b []byte) (n int, err error) {
 	if w.p.closed.Load() && w.p.receiver().closed.Load() {
 		err = ErrClosed
@@ -74,7 +76,9 @@ func (w *Writer) Write(b []byte) (n int, err error) {
 	w.mu.Lock()
 	if !w.split.Idle() || len(b) == 0 || b[len(b)-1] != '\n' {
 		defer w.mu.Unlock()
-		if w.split.Feed(b, w.line); err != nil {
+		if w.split.Idle() && w.isIndentedObject(b) {
+			w.line(b, 0)
+		} else if w.split.Feed(b, w.line); err != nil {
 			w.split.Rest(w.line)
 		}
 		return len(b), err
@@ -92,6 +96,11 @@ func (w *Writer) Write(b []byte) (n int, err error) {
 		w.submit(l)
 	case std != 0 && w.p.cfg.ReplaceAttr != nil: // a secret may span lines
 		w.line(b[:len(b)-1], 0)
+	case b[0] != '{' && !w.o.Plain && bytes.IndexByte(b, '\n') < len(b)-1 && isConsoleEvent():
+		text, stack := cutStack(b[:len(b)-1])
+		l := w.adopt(text)
+		l.Stack(string(stack))
+		w.submit(l)
 	default:
 		w.events(b)
 	}
@@ -130,6 +139,11 @@ func objectEnd(b []byte) int {
 	return 0
 }
 
+// isIndentedObject reports whether b is a JSON object of several lines, and nothing else.
+func (w *Writer) isIndentedObject(b []byte) bool {
+	return !w.o.Plain && len(b) > 0 && b[0] == '{' && bytes.IndexByte(b, '\n') >= 0 && json.Valid(b)
+}
+
 // maxEventDepth is the limit of encoding/json.
 const maxEventDepth = 10000
 
@@ -137,16 +151,22 @@ func (w *Writer) line(text []byte, part int) {
 	if len(bytes.TrimSpace(text)) == 0 {
 		return
 	}
+	if part == 0 && !w.o.Plain {
+		w.submit(w.adopt(text))
+		return
+	}
 	l := encode.GetLine()
-	if part > 0 || w.o.Plain {
-		l.Start(w.p.clock.now(), w.o.Level, w.o.Logger, string(text))
-		if part > 0 {
-			l.Int("part", int64(part))
-		}
-	} else {
-		parse.Adopt(l, text, parse.Defaults{Time: w.p.clock.now(), Level: w.o.Level, Logger: w.o.Logger})
+	l.Start(w.p.clock.now(), w.o.Level, w.o.Logger, string(text))
+	if part > 0 {
+		l.Int("part", int64(part))
 	}
 	w.submit(l)
+}
+
+func (w *Writer) adopt(text []byte) *encode.Line {
+	l := encode.GetLine()
+	parse.Adopt(l, text, parse.Defaults{Time: w.p.clock.now(), Level: w.o.Level, Logger: w.o.Logger})
+	return l
 }
 
 func (w *Writer) submit(l *encode.Line) {

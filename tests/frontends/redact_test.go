@@ -68,6 +68,12 @@ func TestRedactedValueIsInNoFile(t *testing.T) {
 		func(msg, key string, v any) { zapWith(zapcore.NewConsoleEncoder).Info(msg, zap.Any(key, v)) },
 		func(msg, key string, v any) { z.Info().Interface(key, v).Msg(msg) },
 		func(msg, _ string, v any) { slog.New(slog.NewTextHandler(w, nil)).Info(msg, "password", v) },
+		func(msg, _ string, v any) {
+			slog.New(slog.NewTextHandler(w, nil)).WithGroup("g").Info(msg, "password", v)
+		},
+		func(msg, key string, v any) {
+			zapWith(zapcore.NewConsoleEncoder).WithOptions(zap.AddStacktrace(zap.InfoLevel)).Info("two\n"+msg, zap.Any(key, v))
+		},
 		func(msg, key string, v any) {
 			indented, _ := json.MarshalIndent(v, "", " ")
 			z.Info().RawJSON(key, indented).Msg(msg)
@@ -133,5 +139,30 @@ func TestFieldsDoNotDisplaceTimeAndMessage(t *testing.T) {
 		if r["msg"] != "own" || at.Before(began) || strings.Count(fmt.Sprint(r), other) != len(sets[i/4]) {
 			t.Errorf("fields %v: %v", sets[i/4], r)
 		}
+	}
+}
+
+func TestConsoleEventIsOneRecord(t *testing.T) {
+	got := through(t, func(p *publisher.Publisher) {
+		w := p.Writer(publisher.LineOptions{})
+		zapTo := func(to zapcore.WriteSyncer) *zap.Logger {
+			return zap.New(zapcore.NewCore(zapcore.NewConsoleEncoder(zap.NewDevelopmentEncoderConfig()), to, zap.InfoLevel), zap.AddStacktrace(zap.ErrorLevel))
+		}
+		zapTo(zapcore.Lock(w)).Error("first\nsecond", zap.Int("rows", 120))
+		zl := zerolog.New(zerolog.ConsoleWriter{Out: w})
+		zl.Info().Msg("first\nsecond")
+
+		buffered := &zapcore.BufferedWriteSyncer{WS: w, Size: 100} // two events fit
+		defer buffered.Stop()
+		for range 3 {
+			zapTo(buffered).Info("event")
+		}
+	})
+	if len(got) != 5 {
+		t.Fatalf("%d records of 5 events: %v", len(got), got)
+	}
+	if r := got[0]; r["level"] != "error" || !strings.HasSuffix(r["msg"].(string), "first\nsecond\t{\"rows\": 120}") ||
+		!strings.Contains(fmt.Sprint(r["stack"]), t.Name()) {
+		t.Error(r)
 	}
 }
