@@ -82,6 +82,13 @@ var endings = map[string]struct {
 		fromEnv().Close(ctx)
 		publisher.Warn("the reason")
 	}},
+	"a library closes, root functions alone": {level: record.Warn, run: func(ctx context.Context) {
+		for range 2 {
+			publisher.Warn("host")
+			fromEnv().Close(ctx)
+		}
+		publisher.Warn("the reason")
+	}},
 	"a library never closes": {level: record.Warn, ends: true, run: func(ctx context.Context) {
 		defer fromEnv().Close(ctx)
 		fromEnv().Logger("library").Warn("the reason")

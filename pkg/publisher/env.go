@@ -19,6 +19,8 @@ var ofProcess struct {
 	sync.Mutex
 	pub  *Publisher
 	root atomic.Pointer[Logger] // of the package-level functions
+
+	implicit atomic.Bool // they have started the publisher, so a Close is somebody else's
 }
 
 // sharing is the state of a publisher that FromEnv has returned. It changes under ofProcess.
@@ -93,6 +95,7 @@ func SetDefault(p *Publisher) {
 	if last != nil && last.shared.owned.Swap(false) {
 		last.shared.users.Store(0)
 	}
+	ofProcess.implicit.Store(false)
 	if ofProcess.pub = p; p == nil {
 		return
 	}
@@ -110,19 +113,27 @@ func SetDefault(p *Publisher) {
 func Default() *Publisher { return root().pub }
 
 func root() *Logger {
-	if l := ofProcess.root.Load(); l != nil {
+	if l := ofProcess.root.Load(); !needsStart(l) {
 		return l
 	}
 	ofProcess.Lock()
 	defer ofProcess.Unlock()
-	if ofProcess.root.Load() == nil {
-		if _, err := fromEnvLocked(); err != nil {
+	if needsStart(ofProcess.root.Load()) {
+		p, err := fromEnvLocked()
+		if err != nil {
 			warningsTo(stderr()).Error("cannot start the publisher: records go to standard error", "error", err)
-			p, _ := New(Config{}) // the zero Config is valid
-			ofProcess.root.Store(p.Logger(""))
+			p, _ = New(Config{}) // the zero Config is valid
 		}
+		ofProcess.root.Store(p.Logger(""))
+		ofProcess.implicit.Store(true)
 	}
 	return ofProcess.root.Load()
+}
+
+// needsStart reports whether the package-level functions have no publisher yet, or a library has closed the one that
+// they started.
+func needsStart(root *Logger) bool {
+	return root == nil || root.pub.closed.Load() && ofProcess.implicit.Load() && root.pub.shared.users.Load() == 0
 }
 
 // current returns the publisher that has taken p's latest records.
