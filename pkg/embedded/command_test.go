@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"os/exec"
 	ossignal "os/signal"
@@ -16,6 +17,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
 // Output and exit are logged with the worker's fields, without a call of Wait.
@@ -163,5 +166,30 @@ func TestOwnErrorIsShownAtOnce(t *testing.T) {
 				t.Fatalf("%s: error %d is not on the console", delivery, i)
 			}
 		}
+	}
+}
+
+// The relay logs the runtime's output whatever the worker's publisher does, so that must not log it too.
+func TestCommandLogsAPanicOnce(t *testing.T) {
+	if os.Getenv("PANICS") != "" {
+		cfg, err := publisher.ConfigFromEnv(nil)
+		must(t, err)
+		cfg.ReplaceAttr = func(_ []string, a slog.Attr) slog.Attr { return a }
+		_, err = publisher.New(cfg)
+		must(t, err)
+		go panic("the reason")
+		select {}
+	}
+	t.Parallel()
+	dir := t.TempDir()
+	m := start(t, testConfig(dir))
+	cmd := m.Command(t.Context(), "w1", os.Args[0], "-test.run=^"+t.Name()+"$")
+	cmd.Env = append(cmd.Env, "PANICS=1")
+	if cmd.Run() == nil {
+		t.Error("it did not fail")
+	}
+	must(t, m.Close(bounded(t)))
+	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Msg == "panic: the reason" }) != 1 {
+		t.Errorf("%+v", all)
 	}
 }

@@ -20,7 +20,7 @@ var crashTaken atomic.Bool
 // concurrent map write, a signal. It is not a record yet: the process is past making one. Whoever delivers
 // the leftover makes it. watchCrash reports false where there is nothing to watch with, or somebody else does.
 func (p *Publisher) watchCrash() bool {
-	if p.ring.Path() == "" || p.cfg.NoCrashOutput || p.cfg.crashIsLogged() || !crashTaken.CompareAndSwap(false, true) {
+	if p.ring.Path() == "" || p.cfg.NoCrashOutput || p.cfg.stderrLogged || !crashTaken.CompareAndSwap(false, true) {
 		return false
 	}
 	f, err := os.OpenFile(sender.CrashPath(p.ring.Path()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -46,7 +46,7 @@ func (p *Publisher) unwatchCrash(buffer string) {
 
 // logPanic makes a record of a panic that goes on. The caller is the function that has recovered it.
 func (p *Publisher) logPanic(v any) {
-	if p.cfg.crashIsLogged() {
+	if p.cfg.stderrLogged { // the supervisor makes a record of what the runtime prints
 		return
 	}
 	line := encode.GetLine()
@@ -55,7 +55,3 @@ func (p *Publisher) logPanic(v any) {
 	line.Stack(string(debug.Stack()))
 	p.emit(line)
 }
-
-// crashIsLogged reports whether the process's supervisor makes a record of what the runtime prints, so that
-// ours would be a second one.
-func (c Config) crashIsLogged() bool { return c.stderrLogged && c.ReplaceAttr == nil }
