@@ -161,3 +161,16 @@ func TestPortAloneIsLocal(t *testing.T) {
 		must(t, m.Close(bounded(t)))
 	}
 }
+
+// A worker that has inherited a master's environment on a machine without the log directory is told how to join.
+func TestInheritedEnvironmentWithoutAToken(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	env := start(t, testConfig(dir)).WorkerEnv("w1")
+	for i := range env {
+		env[i] = strings.Replace(env[i], dir, filepath.Join(dir, "elsewhere"), 1)
+	}
+	if _, err := publisher.ConfigFromEnv(env); err == nil || !strings.Contains(err.Error(), "join-token") {
+		t.Error(err)
+	}
+}

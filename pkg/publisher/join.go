@@ -2,7 +2,10 @@ package publisher
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 
 	"github.com/logbraid/logbraid/internal/admin/problem"
@@ -54,8 +57,12 @@ func (c Config) joined() Config {
 	return c
 }
 
-// joinProblems finds what contradicts the join token, after joined.
+// joinProblems finds what contradicts the join token, or that one is missing, after joined.
 func (c Config) joinProblems() (l problem.List) {
+	if c.NATS.URLFile != "" && c.NATS.TokenFile != "" && absent(c.NATS.TokenFile) && absent(filepath.Dir(c.NATS.URLFile)) {
+		l.Add("LOGBRAID_JOIN", "", `not set, and the master's log directory is not here: on another machine, set it to what "collector join-token" prints`, "")
+		return l
+	}
 	token, err := join.Read(c.NATS.Join, c.NATS.JoinFile)
 	if err != nil || !natsconn.Joins(c.NATS) {
 		return nil
@@ -69,4 +76,9 @@ func (c Config) joinProblems() (l problem.List) {
 		}
 	}
 	return l
+}
+
+func absent(path string) bool {
+	_, err := os.Stat(path)
+	return errors.Is(err, fs.ErrNotExist)
 }
