@@ -2,6 +2,7 @@ package embedded
 
 import (
 	"cmp"
+	"context"
 	"io"
 	"log/slog"
 	"os"
@@ -71,6 +72,11 @@ type Config struct {
 	// BatchCompression is how batches are compressed, of workers, of publishers in this process, and of those that are gone:
 	// "none" or "s2", which takes less room in a stream; "" leaves it to the worker, and is none otherwise.
 	BatchCompression string `envconfig:"LOGBRAID_BATCH_COMPRESSION"`
+
+	// ReplaceAttr and ContextAttrs are those of [publisher.Config], for the publishers of this process; see
+	// [Master.Publisher]. They do not apply to workers.
+	ReplaceAttr  func(groups []string, a slog.Attr) slog.Attr
+	ContextAttrs func(ctx context.Context) []slog.Attr
 
 	// HTTP is where the status page and /metrics are served, such as 127.0.0.1:9464; a port alone is on this machine only. Elsewhere
 	// the page asks for a token; see [Master.PageURL]. "": there is no page.
@@ -159,6 +165,7 @@ func (c Config) collector(nats natsconn.Config) collector.Config {
 func (c Config) publisher(name string, p publisher.Config) publisher.Config {
 	p.App, p.Worker, p.Prefix, p.Stream = c.App, name, c.Prefix, c.Stream.Name
 	p.Levels, p.Buffer, p.BatchCompression, p.Diagnostics = c.Levels, c.Buffer, c.BatchCompression, c.Diagnostics
+	p.ReplaceAttr, p.ContextAttrs = c.ReplaceAttr, c.ContextAttrs
 	p.NoCrashOutput = true // the process is the master's, not this worker's
 	return p
 }

@@ -120,6 +120,7 @@ func (c Config) inheritedByWorkers(variable string) bool {
 // ignoredFromEnv lists the variables that are set and have no effect on a master with this configuration.
 func (c Config) ignoredFromEnv() (names []string) {
 	c.Extra, c.Formats, c.ConsoleOut, c.ConsoleErr = nil, nil, nil, nil // may hold functions, which never compare equal
+	c.ReplaceAttr, c.ContextAttrs = nil, nil
 	effect := func(c Config) Config {
 		c.Listen, c.Port, _ = c.listen()
 		c.FSync = cmp.Or(c.FSync, "1s")

@@ -3,6 +3,7 @@ package embedded
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"os"
 	"reflect"
 	"strings"
@@ -106,5 +107,27 @@ func TestStartNamesIgnoredVariablesAndHidesSecrets(t *testing.T) {
 				t.Errorf("%s is passed on", name)
 			}
 		}
+	}
+}
+
+func TestMastersOwnRecordsAreRedacted(t *testing.T) {
+	t.Setenv("LOGBRAID_FSYNC", "never")
+	var said strings.Builder
+	cfg := testConfig(t.TempDir())
+	cfg.FSync, cfg.ConsoleErr = "never", &said
+	cfg.ReplaceAttr = func(_ []string, a slog.Attr) slog.Attr {
+		if a.Key == "msg" {
+			a.Value = slog.StringValue("***")
+		}
+		return a
+	}
+	cfg.ContextAttrs = func(context.Context) []slog.Attr { return []slog.Attr{slog.Int("trial", 17)} }
+	m := start(t, cfg)
+	pub, err := m.Publisher("master")
+	must(t, err)
+	slog.New(pub.SlogHandler()).InfoContext(t.Context(), "s3cret")
+	must(t, m.Close(bounded(t)))
+	if all := readLog(t, cfg.Dir); count(all, func(e entry) bool { return e.Msg == "***" && e.Trial == 17 }) != 1 || said.Len() > 0 {
+		t.Errorf("%+v\n%s", all, &said)
 	}
 }
