@@ -66,6 +66,8 @@ func (j *joiner) kindOf(line []byte) kind {
 		return message
 	case j.lines == 1 && j.head.level != 0 && j.together && (string(line) == pythonTrace || hasSuffix(line, "RemoteTraceback: ") && (j.awaits || j.marksCrashes)):
 		return unsure // exc_info, at any level; an exception from a pool begins with the traceback of its process
+	case string(line) == pythonStack && j.together && j.head.level != 0:
+		return more
 	case !expected:
 		return other
 	}
@@ -84,7 +86,7 @@ func (j *joiner) kindOf(line []byte) kind {
 		!j.trace && j.unsure > 0 && isThrown(line):
 		return other // a trace of its own
 	case j.trace && isRegister(line),
-		j.trace && j.python && !j.raised && isSpace(j.prev[0]) && !isDrawn(j.prev) && nameBeforeColon(line) != nil: // the exception behind Python's frames
+		j.trace && j.python && !j.raised && j.behindFrame() && !isDrawn(j.prev) && j.mayBeRaised(line): // the exception behind Python's frames
 		return more
 	case isException(line):
 		// Behind the frames it is the next one's, but for causes, which Ruby and PHP print in this way.
@@ -97,6 +99,16 @@ func (j *joiner) kindOf(line []byte) kind {
 		}
 	}
 	return other
+}
+
+// behindFrame reports whether the line before can end Python's frames. Loguru marks the one that caught the exception.
+func (j *joiner) behindFrame() bool { return isSpace(j.prev[0]) || hasPrefix(j.prev, `> File "`) }
+
+// mayBeRaised reports whether a line behind Python's frames can be their exception. stack_info and print_stack have
+// none, and the program's next line follows.
+func (j *joiner) mayBeRaised(line []byte) bool {
+	name := nameBeforeColon(line)
+	return len(name) > 0 && !isDigit(name[0]) && levelInCapitals(name) == 0 && !bytes.Contains(j.rest, []byte(pythonStack))
 }
 
 func (j *joiner) kindOfIndented(line []byte) kind {

@@ -39,7 +39,7 @@ func (j *joiner) kindOfText() kind {
 
 // noteText notes whether a text may go on behind a line of kind k.
 func (j *joiner) noteText(line []byte, k kind) {
-	if k == more && j.python && !j.raised && !isSpace(line[0]) && isSpace(j.prev[0]) {
+	if k == more && j.python && !j.raised && !isSpace(line[0]) && j.behindFrame() {
 		j.inText, j.raised = true, true
 		return
 	}

@@ -8,14 +8,17 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-const pythonTrace = "Traceback (most recent call last):"
+const (
+	pythonTrace = "Traceback (most recent call last):"
+	pythonStack = "Stack (most recent call last):" // of stack_info, where nothing was raised
+)
 
 // startBlock begins the record of a block. Its message is the first line, and the others are the stack. A
 // trace whose first line says nothing, such as Python's "Traceback", has what happened as its message, and
 // the whole of it in the stack.
 func (d Defaults) startBlock(l *encode.Line, b *block) {
 	h, message, stack := b.head, b.message, bytes.TrimLeft(b.rest, "\n")
-	if !b.trace {
+	if !b.trace || hasPrefix(stack, pythonStack) {
 		if h.level == 0 && d.Level > record.Info && isProgress(message) {
 			h.level = record.Info // progress is no warning, though it is drawn on standard error
 		}
@@ -46,7 +49,8 @@ func (d Defaults) startBlock(l *encode.Line, b *block) {
 // said returns the line of a trace that says what happened: the last exception of a chain of Python's,
 // which is the one that got away, and the first of any other language's, which names its causes later.
 func (b *block) said() []byte {
-	text := append(bytes.Clone(b.message), b.rest...)
+	text, _, _ := bytes.Cut(append(bytes.Clone(b.message), b.rest...), []byte("\n"+pythonStack))
+	text, _, _ = bytes.Cut(text, []byte("\nCall stack:\n")) // of a logging call that failed
 	if i := bytes.Index(text, []byte("+ Exception Group Traceback")); i >= 0 {
 		for line := range bytes.SplitSeq(text[i:], []byte("\n")) {
 			if rest, ok := bytes.CutPrefix(bytes.TrimLeft(line, " "), []byte("| ")); ok && !blank(rest) && rest[0] != ' ' {
