@@ -22,7 +22,9 @@ def _import_shadowed():
 
 
 try:
-    __import__("_logbraid_relay").install_hook()
+    _relay = __import__("_logbraid_relay")
+    if _relay.install_hook():
+        __import__("_logbraid_calls").install(_relay)
 except Exception:
     pass  # the program keeps the pipes that it inherited
 _import_shadowed()

@@ -3,19 +3,10 @@ from __future__ import annotations
 
 import logging
 import os
-import select
-import struct
 import sys
 
 from . import _relay
 from ._encode import encode
-
-# Records travel as frames in the process's stdout pipe, which keeps them in order with its prints. The kernel never
-# splits a write of up to PIPE_BUF bytes, so no other writer can tear a frame. See internal/worker/output/frames.go.
-_MARK = b"\x00\xffbraid\x01"
-_HEAD = struct.Struct(">8sBH")
-_FIRST, _LAST = 1, 2
-_PAYLOAD = getattr(select, "PIPE_BUF", 512) - _HEAD.size
 
 
 class Handler(logging.Handler):
@@ -50,7 +41,11 @@ class Handler(logging.Handler):
     def _open(self) -> None:
         import fcntl  # not on Windows, which has no relay socket either
 
-        words, pipes = _relay.request("records")
+        try:
+            words, pipes = _relay.request("records")
+        except PermissionError:  # a server's worker has changed its user, and may have its own pipe from before
+            hook = sys.modules.get("_logbraid_relay")
+            words, pipes = ["stdout"] if hook and hook.owns(1) else [], []
         try:
             if pipes or words == ["stdout"]:
                 self._pipe = fcntl.fcntl(pipes[0] if pipes else 1, fcntl.F_DUPFD_CLOEXEC, 3)
@@ -73,7 +68,7 @@ class Handler(logging.Handler):
             if record.process == self._pid and self._intact() or self.connect():
                 data = encode(record)
                 try:
-                    return self._send(data)
+                    return _relay.send(self._pipe, data)
                 except BrokenPipeError:
                     self.disconnect()
             if sys.stderr and (_relay.DIRECTORY or not self._console_has(record)):
@@ -83,26 +78,6 @@ class Handler(logging.Handler):
             raise
         except Exception:
             self.handleError(record)
-
-    def _send(self, data: bytes) -> None:
-        if len(data) <= _PAYLOAD:
-            try:
-                os.write(self._pipe, _HEAD.pack(_MARK, _FIRST | _LAST, len(data)) + data)
-                return
-            except BlockingIOError:
-                pass
-        at, flags = 0, _FIRST
-        while at < len(data):
-            piece = data[at:at + _PAYLOAD]
-            if at + _PAYLOAD >= len(data):
-                flags |= _LAST
-            try:
-                os.write(self._pipe, _HEAD.pack(_MARK, flags, len(piece)) + piece)
-                at, flags = at + _PAYLOAD, 0
-            except BlockingIOError:  # asyncio or a child has made stdout non-blocking
-                writable = select.poll()
-                writable.register(self._pipe, select.POLLOUT)
-                writable.poll()
 
     @staticmethod
     def _console_has(record: logging.LogRecord) -> bool:

@@ -10,15 +10,17 @@ import io
 import os
 import sys
 
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from types import TracebackType
-
 DIRECTORY = os.environ.get("_LOGBRAID_RELAY", "") if os.name == "posix" else ""
 
 _TIMEOUT = 10.0  # seconds; a relay answers at once unless it is stopped
 _hooked = False
-_stderr = ""  # identity of this process's own pipe
+_own: dict[int, tuple[int, str]] = {}  # by descriptor: which process the hook got a pipe for, and the pipe's identity
+
+# Records travel as frames in the process's output pipes, which keeps them in order with its prints. The kernel never
+# splits a write of up to PIPE_BUF bytes, so no other writer can tear a frame. See internal/worker/output/frames.go.
+_FRAME = b"\x00\xffbraid\x01%c%c%c%b"
+_FIRST, _LAST, _TEXT = 1, 2, 4
+_PAYLOAD = (4096 if sys.platform == "linux" else 512) - len(_FRAME % (0, 0, 0, b""))
 
 
 def identity(fd: int) -> str:
@@ -44,17 +46,44 @@ def request(what: str) -> tuple[list[str], list[int]]:
     return words.decode().split(), [fd for _, _, data in ancillary for fd in memoryview(data).cast("i")]
 
 
+def send(pipe: int, data: bytes, text: bool = False) -> None:
+    """Write a record of the module, or the text of one logging call. One thread at a time may send each kind."""
+    kind, size = _TEXT if text else 0, len(data)
+    if size <= _PAYLOAD:
+        try:
+            os.write(pipe, _FRAME % (kind | _FIRST | _LAST, size >> 8, size & 255, data))
+            return
+        except BlockingIOError:
+            pass
+    at = 0
+    while at < size:
+        piece = data[at:at + _PAYLOAD]
+        flags = kind | (_FIRST if at == 0 else 0) | (_LAST if at + _PAYLOAD >= size else 0)
+        try:
+            os.write(pipe, _FRAME % (flags, len(piece) >> 8, len(piece) & 255, piece))
+            at += _PAYLOAD
+        except BlockingIOError:  # asyncio or a child has made the pipe non-blocking
+            import select
+
+            writable = select.poll()
+            writable.register(pipe, select.POLLOUT)
+            writable.poll()
+
+
+def owns(fd: int) -> bool:
+    """Report whether fd is still the pipe that the hook got for this process."""
+    return _own.get(fd) == (os.getpid(), identity(fd))
+
+
 def _own_pipes() -> None:
     """Replace stdout and stderr by pipes of this process, where they still lead to the relay."""
-    global _stderr
     try:
         words, pipes = request("streams")
         try:
             for targets, pipe in zip(words, pipes):
                 for target in map(int, targets):
                     os.dup2(pipe, target, os.get_inheritable(target))
-                    if target == 2:
-                        _stderr = identity(2)
+                    _own[target] = os.getpid(), identity(target)
                     stream = sys.__stdout__ if target == 1 else sys.__stderr__
                     # A line that waits in Python's buffer would die with the process.
                     if isinstance(stream, io.TextIOWrapper) and not _hooked:
@@ -66,29 +95,17 @@ def _own_pipes() -> None:
         pass  # the inherited pipes work, only shared
 
 
-def _mark_crashes() -> None:
-    """Print an empty line before an uncaught traceback, so that it is not taken for the exc_info of the line before."""
-    default = sys.excepthook
-
-    def excepthook(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
-        try:
-            if identity(2) == _stderr:
-                os.write(2, b"\n")
-        except OSError:
-            pass
-        default(kind, error, trace)
-
-    if default is sys.__excepthook__:  # libraries compare the two before they install their own
-        setattr(sys, "__excepthook__", excepthook)
-    sys.excepthook = excepthook
+def is_hooked(fd: int) -> bool:
+    """Report whether fd is a pipe that the hook got, for this process or for an ancestor that forked it."""
+    return fd in _own and _own[fd][1] == identity(fd)
 
 
-def install_hook() -> None:
-    """Give this process, and each that it forks, its own pipes."""
+def install_hook() -> bool:
+    """Give this process, and each that it forks, its own pipes. Report whether this call got any."""
     global _hooked
-    if DIRECTORY and not _hooked:
-        _own_pipes()
-        _hooked = True
-        if _stderr:
-            _mark_crashes()
-        os.register_at_fork(after_in_child=_own_pipes)
+    if not DIRECTORY or _hooked:
+        return False
+    _own_pipes()
+    _hooked = True
+    os.register_at_fork(after_in_child=_own_pipes)
+    return bool(_own)

@@ -142,3 +142,39 @@ for i in range(50): assert os.wait()[1] == 0
 `)...)...).WaitOK()
 	j.equal("lines", len(j.log().with("child")), 50)
 }
+
+// Nothing in the text tells these lines from prints, least of all on a stream that has had some.
+func TestOneRecordForEachLoggingCall(t *testing.T) {
+	j := newJob(t)
+	j.write("main.py", `
+import io, sys
+assert "logging" not in sys.modules and "threading" not in sys.modules
+import logging
+copy = io.StringIO()
+logging.basicConfig(level=20, handlers=[logging.StreamHandler(), logging.StreamHandler(copy)])
+print("printed", file=sys.stderr)
+logging.info("query\nSELECT 1\n\nERROR: quoted")
+print("printed", file=sys.stderr)
+logging.warning("here", stack_info=True)
+try:
+    try: 1 / 0
+    except Exception as cause: raise ValueError("first\n\n" + "x" * 70000) from cause
+except Exception: logging.info("two\nlines", exc_info=True, stack_info=True)
+assert copy.getvalue().startswith("INFO:root:query\nSELECT 1\n")
+`)
+	log := j.run("--", "sh", "-ec", `"$0" main.py; "$0" main.py 2>file`, j.python("sys"))
+	j.equal("messages", log.messages(), "printed|INFO:root:query\nSELECT 1\n\nERROR: quoted|printed|WARNING:root:here|INFO:root:two\nlines")
+	j.equal("levels", log[1].Level+log[3].Level+log[4].Level, "infowarninfo")
+	j.equal("stack_info", log[3].Error == "" && strings.HasPrefix(log[3].Stack, "Stack ("), true)
+	j.equal("exc_info", log[4].Error == "ValueError: first\n\n"+strings.Repeat("x", 70000) && strings.Contains(log[4].Stack, "ZeroDivisionError"), true)
+	j.equal("redirected", strings.HasPrefix(j.read("file"), "printed\nINFO:root:query\nSELECT 1\n"), true)
+}
+
+func TestUncaughtExceptionOfSeveralLines(t *testing.T) {
+	j := newJob(t)
+	p := j.start("--", j.python("sys"), "-c", `import sys; print("printed", file=sys.stderr); raise ValueError("2 errors\n\nprice\nsize")`)
+	j.equal("exit code", p.Wait(), 1)
+	log := j.log()
+	j.equal("messages", log.messages(), "printed|ValueError: 2 errors\n\nprice\nsize|worker failed")
+	j.equal("level", log[1].Level, "error")
+}

@@ -159,3 +159,17 @@ else:
 	p.WaitOK()
 	j.equal("records below the level", len(j.log().with("never")), 0)
 }
+
+// As in a worker of "gunicorn --user", which forks as root.
+func TestModuleAfterChangeOfUser(t *testing.T) {
+	j := newJob(t)
+	log := j.run("--", j.python("sys"), "-c", `
+import logging, logbraid, os
+os.chmod(os.environ["_LOGBRAID_RELAY"] + "/socket", 0)
+if os.getuid() == 0: os.setuid(65534)
+logbraid.setup_logging()
+logging.info("served", extra={"count": 7})
+`)
+	j.equal("messages", log.messages(), "served")
+	j.equal("extra", log[0].Count, 7)
+}

@@ -89,9 +89,16 @@ func TestWhatProgramsPrint(t *testing.T) {
 		"not among prints":            {text: "printed\nINFO:a:result:\nwins 3\n", want: "WARN [] printed\nINFO a[] result:\nWARN [] wins 3"},
 		"an exception of several lines": {text: "ERROR:a:bad\n" + inFunction + "price\n  is missing\n\fprinted\n",
 			want: `ERROR a[] bad error="ValueError: flat\nprice\n is missing" +6` + "\nWARN [] printed"},
+		"stack_info": {text: "INFO:a:here\n" + pythonStack + "\n  File \"a.py\", line 5, in <module>\n    g()\ndone\n", want: "INFO a[] here +3\nWARN [] done"},
+		"frames without an exception": {text: "  File \"a.py\", line 5, in f\n    g()\nWARNING:a:next\n",
+			want: `ERROR [] File "a.py", line 5, in f error=" File \"a.py\", line 5, in f" +1` + "\nWARN a[] next"},
 		"an uncaught one": {text: atTop + "price\n", want: `ERROR [] ValueError: flat\nprice error="ValueError: flat\nprice" +5`},
 		"Loguru": {text: now + " | ERROR    | app:f:12 - failed\n" + pythonTrace + "\n\n  File \"a.py\", line 1, in <module>\n    f()\n    └ <function f>\n\n" +
 			"> File \"a.py\", line 5, in f\n    g()\n\nValueError: flat\n", want: "ERROR app[] f:12 - failed" + flat + " +10"},
+		"Loguru without source lines": {text: now + " | INFO     | app:f:12 - ignored\n" + pythonTrace + "\n\n> File \"<string>\", line 5, in f\n\nValueError: flat\n",
+			want: "INFO app[] f:12 - ignored" + flat + " +5"},
+		"a logging call that failed": {text: inFunction + "Call stack:\n  File \"a.py\", line 9, in g\n    info('%d', x)\nMessage: '%d'\n",
+			want: "ERROR [] ValueError: flat" + flat + " +8"},
 		"Loguru's JSON": {text: `{"text": "x\nTraceback (most recent call last):\nValueError: flat\n", "record": {"exception": {"type": "ValueError", "value": "flat"}, ` +
 			`"extra": {"gain": NaN}, "file": {"path": "a.py"}, "function": "f", "level": {"no": 50}, "line": 9, "message": "failed", "name": "app", "process": {"name": "p"}, "thread": {"name": "t"}}}`,
 			want: "FATAL app[] failed gain=NaN function=f process=p thread=t" + flat + " caller=a.py:9 +2"},
@@ -167,12 +174,18 @@ func FuzzEnvelopes(f *testing.F) {
 			}
 			fmt.Fprintf(&text, "W%dW", i)
 		}
-		for _, r := range parsed(t, false, text.String()) {
-			log.WriteString(r.String())
-		}
-		for i := range words {
-			if word := fmt.Sprintf("W%dW", i); !strings.Contains(log.String(), word) {
-				t.Fatalf("%s is missing of\n%s", word, &text)
+		asCall := newStream(t, 1<<16)
+		asCall.sink.call([]byte(text.String() + "\n"))
+		asCall.sink.end()
+		for _, records := range [][]record.Record{parsed(t, false, text.String()), asCall.records} {
+			log.Reset()
+			for _, r := range records {
+				log.WriteString(r.String())
+			}
+			for i := range words {
+				if word := fmt.Sprintf("W%dW", i); !strings.Contains(log.String(), word) {
+					t.Fatalf("%s is missing of\n%s", word, &text)
+				}
 			}
 		}
 	})

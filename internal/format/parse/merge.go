@@ -78,6 +78,12 @@ func (s *Stream) Record(raw []byte) {
 	s.m.put(s, l, s.m.now)
 }
 
+// Call takes the text of one logging call, which is one record however its lines look.
+func (s *Stream) Call(text []byte) {
+	s.bytes += len(text)
+	s.step(func() { s.sink.call(text) })
+}
+
 // Due returns until when the stream waits for more of a record, if it does.
 func (s *Stream) Due() (time.Time, bool) { return s.sink.due() }
 

@@ -6,10 +6,11 @@ import (
 	"slices"
 )
 
-// The Python module writes its records between the text of its process's stdout, as frames:
+// The Python module writes its records between the text of its process's stdout, as frames. So does the start-up hook
+// with the text of a logging call that has several lines, also on stderr.
 //
 //	8 bytes  frameMark, whose last byte is the version; no UTF-8 text contains it
-//	1 byte   frameFirst and frameLast: the frame begins, ends a record
+//	1 byte   frameFirst and frameLast: the frame begins, ends a record; frameText: it is the hook's
 //	2 bytes  length of the payload, big-endian
 //
 // A frame is one atomic write. Text of other threads and children may stand between the frames of a record, and so may
@@ -19,6 +20,7 @@ const (
 	frameHead  = len(frameMark) + 3
 	frameFirst = 1
 	frameLast  = 2
+	frameText  = 4
 
 	// maxNested bounds the records that are begun and not ended. KeyboardInterrupt can abandon one.
 	maxNested = 8
@@ -28,12 +30,14 @@ const (
 type receiver interface {
 	Feed(text []byte)
 	Record(raw []byte)
+	Call(text []byte)
 }
 
 // frames separates records from text, however the stream was cut into reads.
 type frames struct {
-	carry []byte   // what may be the beginning of a frame
-	begun [][]byte // records, the innermost last
+	carry []byte // what may be the beginning of a frame
+	// What is begun, the innermost last. Module and hook share no lock, so their frames may alternate.
+	records, calls [][]byte
 }
 
 func (f *frames) feed(b []byte, to receiver) {
@@ -72,21 +76,25 @@ func nextFrame(b []byte) int {
 }
 
 func (f *frames) take(flags byte, payload []byte, to receiver) {
-	if flags == frameFirst|frameLast {
-		to.Record(payload)
+	begun, give := &f.records, receiver.Record
+	if flags&frameText != 0 {
+		begun, give = &f.calls, receiver.Call
+	}
+	if flags&^frameText == frameFirst|frameLast {
+		give(to, payload)
 		return
 	}
-	if flags&frameFirst != 0 || len(f.begun) == 0 {
-		if len(f.begun) == maxNested {
-			f.begun = slices.Delete(f.begun, 0, 1)
+	if flags&frameFirst != 0 || len(*begun) == 0 {
+		if len(*begun) == maxNested {
+			*begun = slices.Delete(*begun, 0, 1)
 		}
-		f.begun = append(f.begun, nil)
+		*begun = append(*begun, nil)
 	}
-	last := len(f.begun) - 1
-	f.begun[last] = append(f.begun[last], payload...)
+	last := len(*begun) - 1
+	(*begun)[last] = append((*begun)[last], payload...)
 	if flags&frameLast != 0 {
-		to.Record(f.begun[last])
-		f.begun = slices.Delete(f.begun, last, last+1)
+		give(to, (*begun)[last])
+		*begun = slices.Delete(*begun, last, last+1)
 	}
 }
 

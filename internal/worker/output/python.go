@@ -37,6 +37,7 @@ func writeSources(dir string, hook bool) error {
 		sources["sitecustomize.py"] = "hook/sitecustomize.py"
 		sources["usercustomize.py"] = "hook/sitecustomize.py"
 		sources["_logbraid_relay.py"] = "logbraid/_relay.py"
+		sources["_logbraid_calls.py"] = "hook/calls.py"
 	}
 	module, _ := fs.Glob(python.Files, "logbraid/*")
 	for _, name := range module {

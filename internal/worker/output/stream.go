@@ -2,6 +2,7 @@ package output
 
 import (
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/encode"
@@ -37,6 +38,14 @@ type source struct {
 	pid  int
 	mark int64 // see caughtUp; 0: not set
 	dead bool  // the process was seen to be gone
+
+	module *atomic.Bool // the Reader's
+}
+
+// Record notes the use of the module by a process that could not reach the socket to say so.
+func (src *source) Record(raw []byte) {
+	src.module.Store(true)
+	src.Stream.Record(raw)
 }
 
 // source returns the source of a chunk. Standard output is logged at info; standard error, which is meant for somebody
@@ -54,7 +63,7 @@ func (r *Reader) source(c chunk) *source {
 	if c.pid != 0 {
 		attrs = append(attrs, slog.Int("pid", c.pid))
 	}
-	src := &source{of: c.from, pid: c.pid}
+	src := &source{of: c.from, pid: c.pid, module: &r.module}
 	src.Stream = r.merger.Stream(c.pid, o, func(l *encode.Line) { r.intake.Emit(l, attrs) })
 	c.from.sources[c.pid] = src
 	return src

@@ -1,0 +1,44 @@
+package parse
+
+import "bytes"
+
+// call takes lines that are known to be from one logging call or exception. What cannot be one text record is read as any output.
+func (s *sink) call(raw []byte) {
+	text := bytes.ReplaceAll(withoutColours(raw), []byte("\r\n"), []byte("\n"))
+	text = bytes.Trim(text, "\n")
+	first, _, _ := bytes.Cut(text, []byte("\n"))
+	_, _, wrapped := openEnvelope(first)
+	if s.o.Plain || wrapped || blank(first) || len(text) > s.joiner.max || hasPrefix(bytes.TrimSpace(withoutLeadingControls(first)), "{") {
+		s.joiner.flush()
+		s.feed(raw)
+		return
+	}
+	s.now = s.o.Now()
+	s.settleLanes(s)
+	j := &s.joiner
+	j.flush()
+	j.begin(first, s.now)
+	end := endOfMessage(text, len(first))
+	j.message, j.rest = append(j.message, text[len(first):end]...), append(j.rest, text[end:]...)
+	j.sure, j.trace = len(j.rest), bytes.Contains(text, []byte(pythonTrace))
+	j.close()
+}
+
+// endOfMessage returns where the stack begins in a call's text, whose first line ends at end. As in any output, indented
+// lines that follow the first are a stack.
+func endOfMessage(text []byte, end int) int {
+	if end == len(text) || isSpace(text[end+1]) || beginsStack(text[:end]) {
+		return end
+	}
+	for line := range bytes.SplitSeq(text[end+1:], []byte("\n")) {
+		if beginsStack(line) {
+			break
+		}
+		end += 1 + len(line)
+	}
+	return end
+}
+
+func beginsStack(line []byte) bool {
+	return hasSuffix(line, pythonTrace) || hasSuffix(line, "RemoteTraceback: ") || string(line) == pythonStack
+}

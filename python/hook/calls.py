@@ -1,0 +1,125 @@
+"""Tells the relay where a record's text ends: in a pipe, its lines look the same as a log line with prints behind it.
+
+A logging call or an uncaught exception of several lines goes to the relay as one piece, if it is bound for this
+process's own stdout or stderr. All else is written as ever. The relay installs this file as _logbraid_calls. It does
+not import logging, which would slow every Python's start and load threading before gevent can patch it.
+"""
+from __future__ import annotations
+
+import _thread
+import io
+import os
+import sys
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from importlib.machinery import ModuleSpec
+    from logging import LogRecord
+    from types import ModuleType, TracebackType
+    from typing import Any, Callable
+
+_relay: Any = None  # the hook's copy of logbraid/_relay.py
+_RLock = getattr(_thread, "RLock")
+_lock = _RLock()  # each handler has only its own
+
+
+def install(relay: ModuleType) -> None:
+    """Wrap sys.excepthook, and patch the logging module now or when the program imports it."""
+    global _relay
+    _relay = relay
+    os.register_at_fork(after_in_child=_renew_lock)
+    if _relay.owns(2):
+        _wrap_excepthook()
+    if "logging" in sys.modules:  # a .pth file was first
+        _patch_logging(sys.modules["logging"])
+    else:
+        _after_import("logging", _patch_logging)
+
+
+def _renew_lock() -> None:
+    global _lock
+    _lock = _RLock()
+
+
+def _send(stream: Any, text: str) -> bool:
+    """Send lines in place of writing them, unless the program has redirected the stream or taps it."""
+    if type(stream) is not io.TextIOWrapper or "write" in vars(stream) or not text.endswith("\n"):
+        return False
+    fd = {"<stdout>": 1, "<stderr>": 2}.get(getattr(stream, "name", ""))
+    if not fd or not _relay.owns(fd):
+        return False
+    stream.flush()
+    with _lock:
+        _relay.send(fd, text.encode("utf-8", "backslashreplace"), text=True)
+    return True
+
+
+def _patch_logging(logging: ModuleType) -> None:
+    plain = logging.StreamHandler.emit
+
+    def emit(self: Any, record: LogRecord) -> Any:
+        stream = self.stream
+        if stream is not sys.__stderr__ and stream is not sys.__stdout__:
+            return plain(self, record)
+        try:
+            text = self.format(record)
+            if "\n" not in text or not _send(stream, text + self.terminator):
+                stream.write(text + self.terminator)
+            self.flush()
+        except RecursionError:
+            raise
+        except Exception:
+            self.handleError(record)
+
+    logging.StreamHandler.emit = emit
+
+
+def _wrap_excepthook() -> None:
+    default = sys.excepthook
+    builtin = default is sys.__excepthook__
+
+    def excepthook(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
+        try:
+            if builtin and ("\n" in str(error) or hasattr(error, "__notes__")):
+                import traceback
+
+                if _send(sys.stderr, "".join(traceback.format_exception(kind, error, trace))):
+                    return
+        except Exception:
+            pass
+        try:
+            if _relay.is_hooked(2):
+                os.write(2, b"\n")  # or the traceback would be taken for the exc_info of the line before
+        except OSError:
+            pass
+        default(kind, error, trace)
+
+    if builtin:  # libraries compare the two before they install their own
+        setattr(sys, "__excepthook__", excepthook)
+    sys.excepthook = excepthook
+
+
+def _after_import(name: str, then: Callable[[ModuleType], None]) -> None:
+    """Call then with the standard library's module of that name, once it has run."""
+    machinery = sys.modules["_frozen_importlib_external"]  # importlib.machinery, without importing importlib
+
+    class Finder:
+        @staticmethod
+        def find_spec(wanted: str, path: Any = None, target: Any = None) -> ModuleSpec | None:
+            if wanted != name:
+                return None
+            spec: ModuleSpec | None = machinery.PathFinder.find_spec(wanted, path, target)
+            loader: Any = spec and spec.loader
+            if type(loader) is machinery.SourceFileLoader:  # which is made for this one module
+                def exec_module(module: ModuleType) -> None:
+                    del loader.exec_module
+                    loader.exec_module(module)
+                    try:
+                        then(module)
+                    except Exception:
+                        pass  # the program has a module of its own by that name
+
+                loader.exec_module = exec_module
+            return spec
+
+    sys.meta_path.insert(sys.meta_path.index(machinery.PathFinder), Finder)
