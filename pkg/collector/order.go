@@ -24,6 +24,7 @@ type progress struct {
 	ended    bool // the publisher has said that nothing follows
 	alive    bool // the publisher has promised heartbeats
 	vanished bool // and has stopped sending them
+	silent   bool // nothing comes, and no heartbeat can be expected
 	// resumed: the run may have come further than last without this log's knowledge (see writer.origin), so what is
 	// missing before its next batch is unseen, not lost.
 	resumed bool

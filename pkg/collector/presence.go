@@ -40,7 +40,7 @@ type presence struct {
 	taken   uint64        // messages committed
 	arrived uint64        // those and the queued ones, at the last look
 	refused uint64        // batches that the queue had refused at the last look
-	overdue []*run        // to be marked as vanished by the next commit
+	overdue []*run        // to be marked as vanished or silent by the next commit
 }
 
 // A backlog is what waited at one moment.
@@ -118,13 +118,18 @@ func (w *writer) checkPresence(now time.Time) {
 			continue
 		}
 		r.contact.CompareAndSwap(present, silent)
-		elsewhere := r.contact.Load() == unheard && w.dir.Origin() == logdir.OriginShared // it may have closed in another log
-		if r.now.alive && !elsewhere && (r.beats || !p.mute.Load()) {
+		if w.owesHeartbeats(r) || !r.now.silent && w.table.awaits(r) {
 			p.overdue = append(p.overdue, r)
 			w.notes.kick()
 		}
 	}
 	p.busy.Store(busy)
+}
+
+// owesHeartbeats reports whether the run's silence shows that its worker is gone.
+func (w *writer) owesHeartbeats(r *run) bool {
+	elsewhere := r.contact.Load() == unheard && w.dir.Origin() == logdir.OriginShared // it may have closed in another log
+	return r.now.alive && !elsewhere && (r.beats || !w.presence.mute.Load())
 }
 
 func (p *presence) tooSilent(r *run) bool { return p.read-max(r.heardAt, p.since) >= vanishAfter }
@@ -138,8 +143,11 @@ func (w *writer) writeVanished(g *group) error {
 			continue // heard in this group
 		}
 		next := r.now
-		next.vanished = true
-		g.advance(r, next)
+		next.vanished = w.owesHeartbeats(r)
+		next.silent = !next.vanished // no warning, but verify must learn it from the journal
+		if g.advance(r, next); next.silent {
+			continue
+		}
 		w.counts.Vanished++
 		w.notes.diagnose(slog.LevelWarn, wire.MsgVanished, "", "app", r.id.App, "worker", r.id.Worker)
 		if err := w.writeNote(g, r.note(record.Warn, wire.MsgVanished, "last", r.now.last, "last_heard", time.Unix(0, r.heard).UTC())); err != nil {
@@ -151,11 +159,10 @@ func (w *writer) writeVanished(g *group) error {
 
 // settleVanished takes the warning back: the worker is there again, or somebody delivers its buffer.
 func (w *writer) settleVanished(g *group, r *run) error {
-	if !r.now.vanished {
+	warned, next := r.now.vanished, r.now
+	next.vanished, next.silent = false, false
+	if g.advance(r, next); !warned {
 		return nil
 	}
-	next := r.now
-	next.vanished = false
-	g.advance(r, next)
 	return w.writeNote(g, r.note(record.Info, wire.MsgHeardAgain))
 }

@@ -117,3 +117,32 @@ func TestRunThatMovedAwayDoesNotVanish(t *testing.T) {
 	r.pass(60, r.step)
 	r.expect(nil)
 }
+
+// verify has only the journal to tell a run that goes on from one that has stopped without a warning.
+func TestVerifyLearnsOfSilence(t *testing.T) {
+	r, old, refused := jsonRig(t), logged("old", 2), logged("refused", 1)
+	agree := func(unfinished uint64) {
+		t.Helper()
+		r.step()
+		want := r.stats().Verdict
+		if got := r.verified(); want.Count(verdict.Unfinished) != unfinished || got.Count(verdict.Unfinished) != unfinished {
+			t.Fatalf("verify: %v; collector: %v", got, want)
+		}
+	}
+	r.presence.mute.Store(true)
+	r.give(old, 1, 1)
+	r.promise(refused)
+	agree(0)
+	r.pass(18, r.step)
+	agree(2)
+	commits := r.stats().Commits
+	if r.pass(60, r.step); r.stats().Commits != commits {
+		t.Error("silence is committed again and again")
+	}
+	r.give(old, 2, 2)
+	agree(1)
+	r.beat(refused, 1)
+	agree(0)
+	r.expectRecords(wire.MsgVanished, 0)
+	r.expectRecords(wire.MsgHeardAgain, 0)
+}

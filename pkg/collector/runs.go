@@ -130,7 +130,7 @@ func (t *table) stats(s *Stats) {
 		one := RunStats{App: r.id.App, Worker: r.id.Worker, Run: r.id.Run, Ended: r.done.ended, Vanished: r.done.vanished, Full: int(r.full.Load())}
 		one.add(r.done)
 		s.Runs = append(s.Runs, one)
-		if !r.done.ended && (r.done.vanished || r.contact.Load() != unheard || t.takes(r.id.App, r.id.Worker)) {
+		if !r.done.ended && (r.done.vanished || t.awaits(r)) {
 			open.add(r)
 		}
 	}
@@ -143,10 +143,15 @@ func (t *table) stats(s *Stats) {
 	}
 }
 
+// awaits reports whether the rest of a run is to come here, and not to another collector.
+func (t *table) awaits(r *run) bool {
+	return r.contact.Load() != unheard || t.takes(r.id.App, r.id.Worker)
+}
+
 func progressOf(r logdir.Run) progress {
 	return progress{
 		last: r.Last, dropped: r.Dropped, lost: r.Lost, unseen: r.Unseen, excess: r.Excess,
-		ended: r.Ended, alive: r.Alive, vanished: r.Vanished, resumed: r.Rebuilt,
+		ended: r.Ended, alive: r.Alive, vanished: r.Vanished, silent: r.Silent, resumed: r.Rebuilt,
 	}
 }
 
@@ -155,6 +160,6 @@ func (r *run) state() logdir.RunState {
 	p := r.now
 	return logdir.RunState{ID: r.id.Run, Run: logdir.Run{
 		Subject: r.subject, Last: p.last, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.excess,
-		Ended: p.ended, Alive: p.alive, Vanished: p.vanished, Rebuilt: p.resumed,
+		Ended: p.ended, Alive: p.alive, Vanished: p.vanished, Silent: p.silent, Rebuilt: p.resumed,
 	}}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -51,6 +52,16 @@ func (r *rig) expect(want counts) Stats {
 		r.t.Fatalf("%v, %+v; want %v", s.Verdict, s.Totals, want)
 	}
 	return s
+}
+
+// verified is the verdict of "collector verify".
+func (r *rig) verified() Verdict {
+	r.t.Helper()
+	report, err := verify.Paths(r.t.Context(), []string{r.at}, verify.Options{})
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return report.Verdict
 }
 
 func (r *rig) expectRecords(msg string, want int) {

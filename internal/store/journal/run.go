@@ -15,6 +15,8 @@ type Run struct {
 	// Alive: the run has promised heartbeats. Vanished: they have stopped, and the run has not ended.
 	Alive    bool `json:"alive,omitempty"`
 	Vanished bool `json:"vanished,omitempty"`
+	// Silent: nothing has come for as long as makes a run vanish, but no heartbeat could be expected.
+	Silent bool `json:"silent,omitempty"`
 	// Ended: the run's closing statement was committed.
 	Ended bool `json:"ended,omitempty"`
 	// Rebuilt: Last comes from the log files, or another log may have got records since. What was dropped or lost before the next one is not known.

@@ -53,7 +53,7 @@ func join(all []share) account {
 		a.name, a.dropped = cmp.Or(a.name, s.Subject), max(a.dropped, less(s.Dropped, s.Excess))
 		seen, lost = seen+less(s.Last+s.Excess, s.Dropped+s.Unseen), lost+s.Lost
 		ended, vanished, shared = ended || s.Ended, vanished || s.Vanished, shared || s.dir.state.Shared
-		a.active = a.active || s.dir.running && !s.Vanished && (s.Alive || s.Seen >= s.dir.since)
+		a.active = a.active || s.dir.running && !s.Vanished && !s.Silent && (s.Alive || s.Seen >= s.dir.since)
 	}
 	if shared && len(all) > 1 { // collectors that share the workers take turns
 		a.lost, a.unseen = lost, less(a.last, a.dropped+seen)
