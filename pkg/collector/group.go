@@ -22,6 +22,7 @@ type group struct {
 	evicted   []*run           // leave the table
 	incidents []Finding        // the first of table.pending
 	history   *verdict.History // nil: unchanged
+	repaired  bool             // earlier damage leaves the history
 }
 
 // A part is what a group holds for one handler. A file's lines are in logdir's buffers already; what others get waits here for the commit.

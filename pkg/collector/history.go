@@ -9,6 +9,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // This file keeps what belongs to no run's progress and must outlive a restart: see verdict.History.
@@ -57,6 +58,21 @@ func (w *writer) event(e logdir.Event) {
 		w.incident(verdict.Damaged, 1, string(e.Kind)+": "+e.Path)
 	}
 	w.notes.event(e)
+}
+
+// checkRepaired takes back the finding of damage once the files lack nothing any more.
+func (w *writer) checkRepaired() {
+	damaged := func(findings []Finding) bool { return Verdict{Findings: findings}.Count(verdict.Damaged) > 0 }
+	if !w.repaired && w.dir.Intact() && damaged(w.table.history.Incidents) && !damaged(w.table.incidents()) {
+		w.repaired = true
+		w.notes.record(record.Info, "missing log files were restored or have expired")
+	}
+}
+
+// withoutDamage returns the history of a directory that has been repaired.
+func withoutDamage(h verdict.History) verdict.History {
+	h.Incidents = verdict.Of(h.Incidents...).Without(verdict.Damaged).Findings
+	return h
 }
 
 // streamGap notes that messages may have left the stream unread. Any goroutine may call it.

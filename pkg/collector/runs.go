@@ -96,6 +96,9 @@ func (t *table) committed(g *group, counts Counts) {
 	if g.history != nil {
 		t.history = *g.history
 	}
+	if g.repaired {
+		t.inherited = withoutDamage(t.inherited)
+	}
 	t.counts, t.pending = counts, t.pending[len(g.incidents):]
 }
 

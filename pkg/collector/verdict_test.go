@@ -208,3 +208,35 @@ func TestRejectionInAStreamIsNotSettledByAHeartbeat(t *testing.T) {
 	store(3, p.subject, b, payload)
 	r.expect(counts{verdict.Lost: 1000})
 }
+
+// The collector and verify agree on damage to rotated files, and on its end.
+func TestDamageIsSettledByRestoring(t *testing.T) {
+	const handler = "json://DIR/app.jsonl?rotate=1KiB"
+	r, p := newRig(t, t.TempDir(), handler), logged("w1", 30)
+	r.give(p, 1, 30)
+	r.giveEnd(p)
+	r.step()
+	file := filepath.Join(r.at, layout.RotatedName("app.jsonl", 2))
+	text, err := os.ReadFile(file)
+	after := func(change error, damaged uint64) {
+		t.Helper()
+		if err := errors.Join(err, change, r.dir.CheckAll()); err != nil {
+			t.Fatal(err)
+		}
+		r.look()
+		r.step()
+		if s, v := r.stats(), r.verified(); s.Verdict.Count(verdict.Damaged) != damaged || s.Verdict.Complete() != v.Complete() {
+			t.Fatalf("collector: %v; verify: %v", s.Verdict, v)
+		}
+	}
+	after(os.Remove(file), 1)
+	r.close()
+	r = newRig(t, r.at, handler)
+	after(nil, 1)
+	after(os.WriteFile(file, text, 0o600), 0)
+	after(nil, 0)
+	r.expectRecords("missing log files were restored or have expired", 1)
+	if after(os.Remove(file), 1); r.stats().SinceStart.Complete() {
+		t.Error("the damage from before the start hides the new one")
+	}
+}

@@ -46,6 +46,7 @@ type writer struct {
 	maxRuns   int              // of the table
 	evictAt   int              // more than that if the last eviction found too few runs that may go
 	joined    bool             // the log began to read its stream after the first message
+	repaired  bool             // the next commit takes back the finding of damage
 	reported  verdict.History  // the rejections that the log tells of
 	line      []byte           // scratch
 	decoded   []byte           // the lines of batches that are blocks, of the group that is being written
@@ -149,6 +150,10 @@ func (w *writer) step() {
 
 // fill appends what the group holds to the files' buffers.
 func (w *writer) fill(g *group) error {
+	if g.repaired = w.repaired; g.repaired {
+		h := w.changeHistory(g)
+		*h = withoutDamage(*h)
+	}
 	w.addIncidents(g, g.incidents...)
 	if len(g.messages) > 0 && g.messages[0].At.Seq > 1 && w.dir.Position().Stream == "" {
 		w.joined = true
@@ -184,6 +189,7 @@ func (w *writer) committed(g *group) {
 		h.committed(g)
 	}
 	w.table.committed(g, w.counts)
+	w.repaired = false
 	w.presence.taken += uint64(len(g.messages))
 	w.source.Committed(g.messages, g.answers)
 	w.health.committed()
@@ -243,6 +249,9 @@ func (w *writer) look() {
 	w.health.turn()
 	if w.retry == nil {
 		w.distrust(w.dir.Check())
+	}
+	if w.retry == nil {
+		w.checkRepaired()
 	}
 	if lasted, over := w.health.recovered(); over {
 		w.notes.record(record.Info, "writing the log again", "after", lasted)

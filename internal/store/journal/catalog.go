@@ -17,6 +17,8 @@ type Generation struct {
 	Moved bool `json:"moved,omitempty"`
 	// Missed: the writer has reported that it is gone.
 	Missed bool `json:"missed,omitempty"`
+	// Short: it was found truncated. Its size no longer shows that once it is compressed.
+	Short bool `json:"short,omitempty"`
 }
 
 // Content identifies and measures what was committed to a generation.

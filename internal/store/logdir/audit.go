@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -45,7 +46,10 @@ func (c *census) compare(e *journal.Entry, closed []journal.Generation) (files, 
 	}
 	for _, before := range expected {
 		g := before
-		g.Moved, g.Missed = g.Moved || c.heads[g.Head], c.find(g) == journal.Gone || c.short(g)
+		if size, known := c.sizes[g.Head]; known {
+			g.Short = size < g.Size
+		}
+		g.Moved, g.Missed = g.Moved || c.heads[g.Head], c.find(g) == journal.Gone || g.Short
 		if g != before {
 			e.Closed = append(e.Closed, g)
 		}
@@ -55,6 +59,30 @@ func (c *census) compare(e *journal.Entry, closed []journal.Generation) (files, 
 	}
 	return files, lines
 }
+
+// Intact reports whether no committed record was missing from the files at the last audit. What was missing before has
+// then been restored, or retention has passed it.
+func (d *Dir) Intact() bool { return d.intact }
+
+// audited follows an audit whose entry has been applied.
+func (d *Dir) audited() {
+	s, redundant := d.h.Base, sync.OnceValue(d.redundant)
+	damaged := func(g journal.Generation) bool { return g.Missed || g.Cut }
+	d.intact = len(s.RolledBack) == 0 && !slices.ContainsFunc(s.Paths(), func(name string) bool {
+		return slices.ContainsFunc(s.Generations(name), damaged) && !redundant()(name)
+	})
+	files := 0
+	for _, closed := range s.Closed {
+		files += len(closed)
+	}
+	d.auditedAt, d.auditAfter = d.opts.Clock(), auditEvery+time.Duration(files)*auditPerFile
+}
+
+// The writer waits for an audit, so a large catalog is audited less often. Each sweep has one too.
+const (
+	auditEvery   = 2 * time.Second
+	auditPerFile = 50 * time.Millisecond
+)
 
 // redundant returns a test of whether another log has all records of one.
 func (d *Dir) redundant() func(name string) bool {
@@ -82,11 +110,6 @@ func (c *census) find(g journal.Generation) journal.Whereabouts {
 	return journal.Gone
 }
 
-func (c *census) short(g journal.Generation) bool {
-	size, known := c.sizes[g.Head]
-	return known && size < g.Size
-}
-
 func (c *census) add(d *Dir, l listing, name string) error {
 	files, err := l.rotated(name)
 	if err != nil {
@@ -95,26 +118,33 @@ func (c *census) add(d *Dir, l listing, name string) error {
 	if _, known := d.h.Base.Files[name]; !known {
 		files = append(files, layout.File{Path: name}) // closed by recovery, and not yet written to again
 	}
-	expected := map[uint64]uint32{}
+	expected, missed := map[uint64]uint32{}, map[uint32]bool{}
 	for _, g := range d.h.Base.Closed[name] {
-		expected[g.Gen] = g.Head
+		expected[g.Gen], missed[g.Head] = g.Head, g.Missed
 	}
 	oldest := d.h.Base.Closed[name][0].Gen
 	for i, f := range files {
 		head := expected[f.Number]
-		if f.Numbered() && head != 0 || f.Scheme == layout.Own && f.Number < oldest {
-			c.numbers[f.Number] = true
-		} else {
+		byNumber := f.Numbered() && head != 0 || f.Scheme == layout.Own && f.Number < oldest
+		if !byNumber {
 			if head, err = d.head(f.Path); err != nil {
 				return err
 			}
 			c.heads[head] = c.heads[head] || f.Scheme > layout.Own
 		}
-		if f.Compression != layout.NoCompression || len(files)-i > measured {
-			continue
+		if len(files)-i <= measured || missed[head] {
+			switch info, err := d.root.Lstat(f.Path); {
+			case err != nil:
+			case f.Compression != layout.NoCompression:
+				if info.Size == 0 {
+					continue // as good as gone; any other size proves nothing
+				}
+			case f.Scheme != layout.Counted || d.stillBegins(f.Path, head):
+				c.sizes[head] = max(c.sizes[head], info.Size)
+			}
 		}
-		if info, err := d.root.Lstat(f.Path); err == nil && (f.Scheme != layout.Counted || d.stillBegins(f.Path, head)) {
-			c.sizes[head] = max(c.sizes[head], info.Size)
+		if byNumber {
+			c.numbers[f.Number] = true
 		}
 	}
 	return nil

@@ -138,6 +138,7 @@ func (f *File) number(l listing) error {
 	if f.st.Head != 0 && f.st.Head == last.Head {
 		last.Cut = last.Cut || f.st.To < last.Size
 		if f.st.To < last.Size && !last.Missed {
+			d.intact = false
 			d.opts.Report(Event{Kind: FilesMissing, Path: d.join(f.path), Expected: last.Size, Found: f.st.To, Missing: !d.redundant()(f.path), Detail: "it was truncated"})
 		}
 		if f.st.Gen = last.Gen; last.Cut || f.st.To == last.Size {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// sweepEvery is how often the catalog is audited, retention by age is applied, and housekeeping that failed is tried again.
+// sweepEvery is how often retention by age is applied, and housekeeping that failed is tried again.
 const sweepEvery = time.Minute
 
 // Check is to be called once a second. It notices what others did to the directory and its files, rotates by time, and forces to the disk
@@ -61,7 +61,7 @@ func (d *Dir) check() error {
 	if err := d.tellSynced(now); err != nil {
 		return err
 	}
-	if sweep || d.suspect {
+	if sweep || d.suspect || now.Sub(d.auditedAt).Abs() >= d.auditAfter {
 		if err := d.noteAudit(); err != nil {
 			return err
 		}
@@ -74,8 +74,12 @@ func (d *Dir) check() error {
 }
 
 func (d *Dir) noteAudit() error {
-	d.suspect = false
-	return d.note(d.audit())
+	d.suspect, d.intact = false, false
+	if err := d.note(d.audit()); err != nil {
+		return err
+	}
+	d.audited()
+	return nil
 }
 
 // checkEvery is how often Check is called.

@@ -42,7 +42,10 @@ type Dir struct {
 	keeper     *keeper
 	families   []Family
 	outputs    []layout.Output
-	suspect    bool      // somebody has taken a file away since the last audit
+	suspect    bool // somebody has taken a file away since the last audit
+	intact     bool // see Intact
+	auditedAt  time.Time
+	auditAfter time.Duration
 	swept      time.Time // when rotated files were last looked after
 	sweepEvery time.Duration
 	failed     error     // why nothing is committed until Recover; ErrClosed after Close
@@ -104,6 +107,7 @@ func (d *Dir) resume() error {
 		return err
 	}
 	d.h.Base.Apply(d.audit())
+	d.audited()
 	return d.renewJournal()
 }
 

@@ -151,6 +151,40 @@ func TestAuditTellsLossFromRetention(t *testing.T) {
 	}
 }
 
+func TestDamageToCompressedFiles(t *testing.T) {
+	s := newStage(t, Options{Sync: Never})
+	fill := func(o FileOptions) {
+		for seq := range uint64(4) {
+			s.add("app.jsonl", o, line(fmt.Sprint("run", len(s.names())), seq+1))
+		}
+	}
+	expect := func(change error, intact bool, events ...EventKind) {
+		t.Helper()
+		s.now = s.now.Add(5 * time.Second) // long before the next sweep
+		if s.must(errors.Join(change, s.Check())); s.Intact() != intact {
+			t.Errorf("intact: %v", !intact)
+		}
+		s.told(events...)
+	}
+	first, second := s.join(layout.RotatedName("app.jsonl", 1)), s.join(layout.RotatedName("app.jsonl", 2))
+	fill(FileOptions{Rotate: 100})
+	whole, err := os.ReadFile(first)
+	expect(err, true)
+	expect(os.Truncate(first, 10), false, FilesMissing)
+	s.must(s.Close())
+	s.open()
+	fill(FileOptions{Rotate: 100, Compress: layout.Gzip})
+	expect(nil, false) // compression hides its size
+	expect(errors.Join(os.Remove(first+".gz"), os.WriteFile(first, whole, 0o600)), true)
+
+	expect(os.Truncate(second+".gz", 0), false, FilesMissing)
+	s.add("app.jsonl", FileOptions{Rotate: 100, Compress: layout.Gzip}, line("b", 1))
+	s.must(s.Close())
+	s.open()
+	s.add("app.jsonl", FileOptions{Rotate: 100, Keep: 1}, line("b", 2))
+	expect(nil, true) // retention has passed it
+}
+
 // Cursors count on generations 1, 2, 3, ... whatever logrotate calls the files.
 func TestGenerationsUnderLogrotate(t *testing.T) {
 	for _, suffixes := range [][]string{{".3", ".2", ".1"}, {".1798191350", ".1798277750", ".1798364150"}} {
