@@ -44,7 +44,7 @@ type Service struct {
 	Collector *collector.Collector
 
 	routes atomic.Pointer[http.ServeMux] // of the socket; nil during the start
-	socket *status.Server
+	socket *socket
 	page   *page.Server
 	alert  *alert.Alert
 }
@@ -83,18 +83,17 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 				log.Warn("cannot save the status page's token; it changes at the next start", "error", err)
 			}
 		}
-		l, err := status.Listen(dir)
-		if err != nil {
-			log.Warn("collector stats and healthcheck will not find this collector", "error", err)
-			return
-		}
-		s.socket = status.Serve(l, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var err error
+		s.socket, err = openSocket(dir, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if started := s.routes.Load(); started != nil {
 				started.ServeHTTP(w, r)
 			} else {
 				endpoints.ServeHTTP(w, r)
 			}
 		}))
+		if err != nil {
+			log.Warn("collector stats and healthcheck will not find this collector", "error", err)
+		}
 	}
 	if s.Collector, err = collector.Start(ctx, cfg); err != nil {
 		return nil, err
@@ -140,7 +139,7 @@ func (s *Service) Close() {
 		_ = s.page.Close()
 	}
 	if s.socket != nil {
-		_ = s.socket.Close()
+		s.socket.close()
 	}
 	if s.alert != nil {
 		s.alert.Close()

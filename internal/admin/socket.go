@@ -1,0 +1,83 @@
+package admin
+
+import (
+	"context"
+	"net/http"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// A socket is the control socket of a log directory. It comes back when the directory has been deleted or replaced and
+// the collector has locked the new one: otherwise a health check would fail until the next restart.
+type socket struct {
+	dir     string
+	handler http.Handler
+	stop    context.CancelFunc
+	done    chan struct{}
+
+	// Owned by watch.
+	server *status.Server
+	file   os.FileInfo
+}
+
+// openSocket is called by the holder of the directory's lock.
+func openSocket(dir string, h http.Handler) (*socket, error) {
+	dir, err := filepath.Abs(dir) // the program may change its working directory
+	if err != nil {
+		return nil, err
+	}
+	s := &socket{dir: dir, handler: h, done: make(chan struct{})}
+	if err := s.listen(); err != nil {
+		return nil, err
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	s.stop = stop
+	go s.watch(ctx)
+	return s, nil
+}
+
+func (s *socket) listen() error {
+	l, err := status.Listen(s.dir)
+	if err != nil {
+		return err
+	}
+	if s.server != nil {
+		_ = s.server.Close()
+	}
+	s.server = status.Serve(l, s.handler)
+	s.file, _ = os.Lstat(layout.State(s.dir, layout.Socket)) // nil is the same as no other file
+	return nil
+}
+
+func (s *socket) watch(ctx context.Context) {
+	defer close(s.done)
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			_ = s.server.Close()
+			return
+		case <-tick.C:
+		}
+		if now, err := os.Lstat(layout.State(s.dir, layout.Socket)); (err != nil || !os.SameFile(s.file, now)) && s.locked() {
+			_ = s.listen() // tried again at the next tick
+		}
+	}
+}
+
+// locked reports whether this process holds the directory. If another collector has taken it, the socket is that one's.
+func (s *socket) locked() bool {
+	h, held := filesystem.HolderOf(layout.State(s.dir, layout.Lock))
+	return held && h.Process == os.Getpid() && h.Machine == filesystem.ThisMachine()
+}
+
+func (s *socket) close() {
+	s.stop()
+	<-s.done
+}
