@@ -32,7 +32,8 @@ has arrived and prints its verdict. A second signal quits at once; workers keep
 and resend what is not acknowledged. A file that another program has renamed is
 reopened within a second; SIGHUP does nothing.
 
-The exit code is 3 if records since this start are or may be missing.`,
+The exit code is 3 if records since this start are or may be missing. Runs that
+are still open, or that began in another log, do not count against it.`,
 		Example: `  collector run --nats-url nats://127.0.0.1:4222 --handler json://logs/app.jsonl --handler 'console://stderr?level=warn'
   LOGBRAID_NATS_URL=nats://nats:4222 LOGBRAID_NATS_CREDS=/run/secrets/collector.creds collector`,
 		Args: cobra.NoArgs,
@@ -108,15 +109,19 @@ func (p *program) run(ctx context.Context, stdout, stderr io.Writer) error {
 				return fmt.Errorf("stop: %w", err)
 			}
 			fmt.Fprintln(stderr, "collector: all that it took is written")
-			return exitByVerdict(stderr, c.Stats().SinceStart)
+			return exitByVerdict(stderr, c.Stats())
 		}
 	}
 }
 
 // exitByVerdict prints the verdict. Workers outlive a collector and partitions move to others, so runs of which it saw
 // only a part do not make it fail.
-func exitByVerdict(w io.Writer, v verdict.Verdict) error {
-	fmt.Fprintln(w, "collector: verdict since the start:", v)
+func exitByVerdict(w io.Writer, s collector.Stats) error {
+	v, open := s.SinceStart, ""
+	if v.Complete() && s.Active > 0 {
+		open = fmt.Sprintf(" so far; runs still open: %d", s.Active)
+	}
+	fmt.Fprintf(w, "collector: verdict since the start: %s%s\n", v, open)
 	if code := v.Without(verdict.Unseen, verdict.Unfinished).ExitCode(); code != 0 {
 		return &cli.Exit{Code: code}
 	}

@@ -126,6 +126,19 @@ func TestVerdictStreamPurged(t *testing.T) {
 	r.ends(3)
 }
 
+// Workers outlive a collector, so it does not fail for them. But it has not seen their ends.
+func TestVerdictNamesOpenRuns(t *testing.T) {
+	t.Parallel()
+	r := newVerdictRig(t, "direct", "")
+	w := r.worker(r.server.URL, "w1", 1)
+	r.written(1)
+	w.Kill()
+	r.collector.Signal(syscall.SIGTERM)
+	if exit, out := r.collector.Wait(), r.collector.Output(); exit != 0 || !strings.Contains(out, "complete so far; runs still open: 1") {
+		t.Errorf("exit %d:\n%s", exit, out)
+	}
+}
+
 func TestVerdictDirectoryRemoved(t *testing.T) {
 	t.Parallel()
 	r := newVerdictRig(t, "direct", "")
@@ -139,6 +152,10 @@ func TestVerdictDirectoryRemoved(t *testing.T) {
 	w.Log(100)
 	w.Finish()
 	r.shows(verdict.Damaged, 1)
+	harness.Until(t, "the control socket in the new directory", func() bool {
+		_, err := status.Target{Dir: r.dir}.Stats(t.Context())
+		return err == nil
+	})
 	r.ends(3)
 }
 
