@@ -50,6 +50,7 @@ func TestVerify(t *testing.T) {
 		want  string
 	}{
 		{"whole", []string{one, "-", three}, record("2"), 0, "whole, in order, each once"},
+		{"loose files", []string{one}, "", 0, "note: only sequence numbers were checked"},
 		{"a record lost", []string{one, three}, "", cli.Loss, "NOT whole: 1 lost"},
 		{"the beginning lost", []string{three}, "", cli.Loss, "2 lost"},
 		{"partial", []string{"--partial", three}, "", 0, "whole"},

@@ -8,6 +8,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/source"
 	"github.com/logbraid/logbraid/internal/format/decode"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -16,8 +17,8 @@ import (
 
 // The identity of the collector's own records. Its run is new at every start, like a publisher's.
 const (
-	ownApp    = "logbraid"
-	ownWorker = "collector"
+	ownApp    = layout.OwnApp
+	ownWorker = layout.OwnWorker
 )
 
 // maxRecord is the longest line that the collector itself makes.

@@ -45,3 +45,9 @@ const MaxLine = 65 << 20
 func State(dir string, name ...string) string {
 	return filepath.Join(dir, StateDir, filepath.Join(name...))
 }
+
+// The identity of the collector's own records.
+const (
+	OwnApp    = "logbraid"
+	OwnWorker = "collector"
+)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // conclude turns what was read, and what the directories know, into the report and its verdict.
@@ -42,6 +43,14 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 		t.findings = append(t.findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: fmt.Sprintf(
 			"%d records are not in the files, and the handlers are not recorded; if a filter left them out, use --filtered", t.removed)})
 		r.Part, t.removed = true, 0
+	}
+	if t.unvouched > 0 {
+		text := fmt.Sprintf("the journal was rebuilt, so records missing at the end of %s from before cannot be detected", counted(t.unvouched, "run"))
+		if slices.ContainsFunc(dirs, func(d *directory) bool { return d.all }) {
+			t.findings = append(t.findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: text + "; name the log's files to check only those"})
+		} else {
+			r.Notes = append(r.Notes, text)
+		}
 	}
 	if t.active > 0 {
 		r.Notes = append(r.Notes, fmt.Sprintf("a collector is running; %d open runs are checked up to their last commit", t.active))
@@ -92,6 +101,7 @@ type tally struct {
 	unexplained, droppedUnlisted   uint64 // of runs that no journal lists
 	droppedEvicted                 uint64
 	gaps                           uint64 // places in runs that have lost records
+	unvouched                      uint64 // runs that a rebuilt journal knows from their lines alone
 	active                         int
 	findings                       []verdict.Finding
 }
@@ -118,6 +128,9 @@ func (v *verifier) tally(accounts map[string]account, reach reach) (t tally) {
 		}
 		if row.Lost > 0 {
 			t.gaps += run.gaps
+		}
+		if listed && a.name == "" && row.Count > 0 && (row.App != layout.OwnApp || row.Worker != layout.OwnWorker) {
+			t.unvouched++
 		}
 		if a.active {
 			t.active++

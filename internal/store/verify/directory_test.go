@@ -151,6 +151,21 @@ func TestArchivedFiles(t *testing.T) {
 	says(t, "complete", Options{}, s.path, archived)
 }
 
+func TestTruncatedTextLog(t *testing.T) {
+	s := newSite(t, "", 0, false)
+	s.must(s.dir.NoteOutputs([]layout.Output{{Path: "app.log"}}))
+	var err error
+	s.file, err = s.dir.File("app.log", logdir.FileOptions{})
+	s.must(err)
+	const text = "2026-11-21T10:00:00.123456Z INFO  x[w1] y\n"
+	s.commit(w1, text+text, logdir.Run{Last: 2, Ended: true})
+	log := filepath.Join(s.path, "app.log")
+	s.must(errors.Join(s.dir.Close(), os.Truncate(log, int64(len(text)))))
+	if says(t, "incomplete: 1 log file", Options{}, log).OnlyText() {
+		t.Error("the exit code would be 1, not 3")
+	}
+}
+
 // Without a catalog the files' numbers still show what is gone.
 func TestDirectoryWithoutState(t *testing.T) {
 	s := newSite(t, "", 0, false)
@@ -163,6 +178,25 @@ func TestDirectoryWithoutState(t *testing.T) {
 	says(t, "complete", Options{Partial: true}, s.generation(0))
 	s.must(os.Remove(s.generation(4)))
 	says(t, "incomplete: 1 log file", Options{Partial: true}, s.generation(0))
+}
+
+// A start must not turn what cannot be proven into "complete".
+func TestRebuiltJournal(t *testing.T) {
+	s := newSite(t, "", 0, false)
+	s.commit(w1, lines(w1, 1, 25), logdir.Run{Last: 25, Ended: true})
+	s.must(errors.Join(s.dir.Close(), os.RemoveAll(layout.State(s.path)), os.Remove(s.generation(0))))
+	var err error
+	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.Never})
+	s.must(err)
+	s.must(s.dir.NoteOutputs([]layout.Output{{Path: layout.DefaultLog, JSON: true, Main: true}}))
+	s.file, err = s.dir.File(layout.DefaultLog, logdir.FileOptions{})
+	s.must(err)
+	last := says(t, "unknown: the journal was rebuilt", Options{}, s.path).Runs[0].Last
+	if r := says(t, "complete", Options{}, s.generation(0)); len(r.Notes) != 1 {
+		t.Error(r.Notes)
+	}
+	s.commit(w1, lines(w1, last+1, 26), logdir.Run{Last: 26, Ended: true}) // the run itself says where it ends
+	says(t, "complete", Options{}, s.path)
 }
 
 // What the journal counts holds with and without a filter, and is counted once.

@@ -29,6 +29,9 @@ func Paths(ctx context.Context, paths []string, o Options) (*Report, error) {
 			}
 		}
 	}
+	if len(dirs) == 0 {
+		v.report.Notes = append(v.report.Notes, "only sequence numbers were checked, so records missing at the end of a run cannot be detected")
+	}
 	for _, d := range dirs {
 		if err := d.read(ctx, v); err != nil {
 			return nil, err

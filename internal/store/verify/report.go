@@ -90,8 +90,10 @@ type Torn struct {
 	What string `json:"what"`
 }
 
-// OnlyText reports whether there was nothing but text to verify.
-func (r *Report) OnlyText() bool { return r.Text > 0 && r.Records == 0 && r.Torn == 0 && r.Lost == 0 }
+// OnlyText reports whether there was nothing but text to verify, and nothing is known to be missing.
+func (r *Report) OnlyText() bool {
+	return r.Text > 0 && r.Records == 0 && r.Torn == 0 && r.Lost == 0 && r.Verdict.State != verdict.Incomplete
+}
 
 // sum adds up the files and the runs.
 func (r *Report) sum() {
@@ -178,7 +180,7 @@ func (r *Report) verdict() string {
 		b.WriteString("nothing to verify")
 	case r.OK && r.Part:
 		b.WriteString("a part of the log, in order, each once")
-	case r.Part && r.Lost > 0:
+	case r.Part && r.Lost > 0 && r.Verdict.Count(verdict.FilesMissing) == 0:
 		fmt.Fprintf(&b, "only some of the records; %d others are not here, %d twice, %d out of order, %d torn\n"+
 			"Verify the files of a handler without a filter; or use --filtered to ignore the gaps.", r.Lost, r.Duplicates, r.Disorder, r.Torn)
 	case !r.OK && r.Lost == 0 && r.Duplicates+r.Disorder+r.Torn == 0:
