@@ -74,6 +74,15 @@ func TestLevelNamesLateWorkers(t *testing.T) {
 	})
 }
 
+// Workers are not blamed for answers that a handler's filter keeps out of the file.
+func TestLevelWithAFilteredLog(t *testing.T) {
+	t.Parallel()
+	_, _, dir := collecting(t, []string{"LOGBRAID_HANDLERS=json://logs/app.jsonl?level=error"})
+	if code, _, stderr := runProgram(t, dir, nil, "level", "debug"); code != 1 || !strings.Contains(stderr, "only the records that pass level=error") {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+}
+
 // The exit code of run is its verdict's.
 func TestRunEndsWithItsVerdict(t *testing.T) {
 	t.Parallel()

@@ -18,6 +18,7 @@ type Answers struct {
 	Silent  []record.Identity // runs that match, have not ended, and did not answer in time
 
 	change string
+	hidden string // the filter that may have kept answers out of the file that was read
 }
 
 // mostSilent is how many silent workers are named.
@@ -44,6 +45,12 @@ func (a Answers) Write(out, notes io.Writer) error {
 		if _, err := fmt.Fprintln(out, text.Printable(line)); err != nil {
 			return err
 		}
+	}
+	if a.hidden != "" && len(a.Records) == 0 {
+		return fmt.Errorf("the change was sent, but no answer was seen: %s. With --nats-url the answers are read from the server", a.hidden)
+	}
+	if a.hidden != "" && len(a.Silent) > 0 {
+		fmt.Fprintf(notes, "answers may be hidden: %s\n", a.hidden)
 	}
 	if len(a.Silent) > 0 {
 		var names []string

@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/consumer"
@@ -66,7 +67,7 @@ func (c *Client) ChangeLevels(ctx context.Context, req LevelRequest) (Answers, e
 		}
 		return Answers{}, cmp.Or(c.send(ctx, req), fmt.Errorf("the change was sent, but the workers' answers cannot be read: %w", err))
 	}
-	a := Answers{change: req.ID, Silent: c.running(ctx, req)}
+	a := Answers{change: req.ID, Silent: c.running(ctx, req), hidden: c.hidden()}
 	if err := c.send(ctx, req); err != nil {
 		return Answers{}, err
 	}
@@ -107,6 +108,19 @@ func (c *Client) send(ctx context.Context, req LevelRequest) error {
 		return errors.New("change levels: the HTTP address is read-only; use --dir or --nats-url")
 	}
 	return status.Target{Dir: c.Dir}.ChangeLevels(ctx, req.LevelChange)
+}
+
+// hidden says why the file in which answers are looked for may lack some; "" if it gets them all.
+func (c *Client) hidden() string {
+	if c.NATS != nil {
+		return ""
+	}
+	log, _ := layout.Find(c.Dir) // readAnswers reports the error
+	switch log.Output.Filter {
+	case "", "level=debug", "level=info", "level=warn": // an answer is a warning
+		return ""
+	}
+	return log.Output.Lacks()
 }
 
 // running lists the runs that should answer. A user may change levels without the right to see stats; none is known then.
