@@ -118,6 +118,9 @@ func TestVerdictStreamPurged(t *testing.T) {
 	r.await("the run's end", func(s status.Report) bool { return s.Written == 200 && s.Active == 0 })
 	r.ends(0)
 	r.worker(r.server.URL, "w2", 1200).Finish()
+	if out, _ := r.command("verify", r.dir); !strings.Contains(out, "may wait in the stream LOGS") {
+		t.Errorf("verify:\n%s", out)
+	}
 	if _, err := r.server.Connect().Request("$JS.API.STREAM.PURGE.LOGS", nil, harness.Guard); err != nil {
 		t.Fatal(err)
 	}

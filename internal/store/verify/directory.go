@@ -85,6 +85,9 @@ func (d *directory) open() error {
 	case d.interrupted && !d.running || len(d.state.Staged) > 0:
 		d.unproven("the last commit in %s is unfinished; start the collector to recover", d.path)
 	}
+	if stream := d.state.Position.Stream; stream != "" && !d.running {
+		d.notes = append(d.notes, "no collector is running; records that may wait in the stream "+stream+" are not checked")
+	}
 	if len(d.state.Staged) > 0 {
 		d.reach = orderOnly
 	}
