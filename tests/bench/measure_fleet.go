@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"time"
 )
 
@@ -38,11 +39,14 @@ func fleetLoad(ctx context.Context, b *Bench) ([]Bar, error) {
 			fmt.Fprintf(b.Progress, "round %d %-14s %.2f CPU s per million, p99 %.0f ms\n", n, c.Name, cpu[i][n], p99[i][n])
 		}
 	}
+	const what = "200 workers at 500 records/s each: "
 	return []Bar{
-		{What: "200 workers at 500 records/s: CPU of server and collector, against the release", Got: median(cpu[0]) / median(cpu[1]), Limit: 0.5, AtMost: true,
-			Detail: fmt.Sprintf("%.2f and %.2f CPU s per million", median(cpu[0]), median(cpu[1]))},
-		{What: "their delay from call to file, p99, ms", Got: median(p99[0]), Limit: 250, AtMost: true,
-			Detail: fmt.Sprintf("the release: %.0f ms", median(p99[1]))},
+		{What: what + "CPU of server and collector, against the release", Got: median(cpu[0]) / median(cpu[1]), Limit: 0.5, AtMost: true,
+			Detail: fmt.Sprintf("%.2f and %.2f CPU s per million; p99 of the release %.0f ms", median(cpu[0]), median(cpu[1]), median(p99[1]))},
+		{What: what + "CPU s per million of server and collector", Got: median(cpu[0]),
+			Detail: fmt.Sprintf("%.2f to %.2f", slices.Min(cpu[0]), slices.Max(cpu[0]))},
+		{What: what + "delay from call to file, p99, ms", Got: median(p99[0]), Limit: 250, AtMost: true,
+			Detail: fmt.Sprintf("%.0f to %.0f", slices.Min(p99[0]), slices.Max(p99[0]))},
 	}, nil
 }
 
