@@ -193,3 +193,25 @@ func TestCommandLogsAPanicOnce(t *testing.T) {
 		t.Errorf("%+v", all)
 	}
 }
+
+// log.Fatal prints what log.Print does. Only the exit status tells that it was no info.
+func TestCommandKeepsTheLastLineOfAFailure(t *testing.T) {
+	t.Parallel()
+	cfg := testConfig(t.TempDir())
+	cfg.Levels = "error"
+	m := start(t, cfg)
+	for name, script := range map[string]string{
+		"fatal":     "echo 2026/01/02 03:04:05 filtered; echo 2026/01/02 03:04:05 the reason; exit 1",
+		"shell":     "echo the reason; exit 127",
+		"explained": "echo filtered; echo ERROR the reason; exit 1",
+		"success":   "echo filtered",
+	} {
+		_ = m.Command(t.Context(), name, "sh", "-c", "exec >&2; "+script).Run()
+	}
+	must(t, m.Close(bounded(t)))
+	all := readLog(t, cfg.Dir)
+	if count(all, func(e entry) bool { return strings.HasSuffix(e.Msg, "the reason") }) != 3 ||
+		count(all, func(e entry) bool { return strings.HasSuffix(e.Msg, "filtered") }) != 0 {
+		t.Errorf("%+v", all)
+	}
+}

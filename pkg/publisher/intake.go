@@ -3,6 +3,7 @@ package publisher
 import (
 	"context"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/encode"
@@ -16,10 +17,35 @@ func init() { intake.Of = func(p any) intake.Intake { return &inside{p: p.(*Publ
 type inside struct {
 	p      *Publisher
 	resume uint64 // Throttle waits once so many records are acknowledged
+
+	withheld atomic.Pointer[encode.Line] // for Failed
 }
 
 func (in *inside) Emit(l *encode.Line, attrs []slog.Attr) {
-	if in.p.admitLine(l, attrs) {
+	switch {
+	case !in.p.filtered(l):
+		if l.Level() >= record.Error {
+			in.withhold(nil) // this one tells the reason
+		}
+		in.p.completeLine(l, attrs)
+		in.p.emit(l)
+	case string(l.Logger()) == "stderr":
+		in.p.completeLine(l, attrs)
+		l.Detach()
+		in.withhold(l)
+	default:
+		l.Free()
+	}
+}
+
+func (in *inside) withhold(l *encode.Line) {
+	if last := in.withheld.Swap(l); last != nil {
+		last.Free()
+	}
+}
+
+func (in *inside) Failed() {
+	if l := in.withheld.Swap(nil); l != nil {
 		in.p.emit(l)
 	}
 }

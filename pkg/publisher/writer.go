@@ -178,14 +178,22 @@ func (w *Writer) submit(l *encode.Line) {
 // admitLine adds what a line of text does not have, and reports whether its level lets it through;
 // otherwise it frees l.
 func (p *Publisher) admitLine(l *encode.Line, attrs []slog.Attr) bool {
-	if len(p.levels.table().names) > 0 && !p.levels.admits(string(l.Logger()), l.Level()) {
+	if p.filtered(l) {
 		l.Free()
 		return false
 	}
+	p.completeLine(l, attrs)
+	return true
+}
+
+func (p *Publisher) filtered(l *encode.Line) bool {
+	return len(p.levels.table().names) > 0 && !p.levels.admits(string(l.Logger()), l.Level())
+}
+
+func (p *Publisher) completeLine(l *encode.Line, attrs []slog.Attr) {
 	l.Parsed = true
 	l.Defaults(attrs)
 	l.Defaults(p.constants)
-	return true
 }
 
 // Sync makes a record of a line that has no newline yet, and returns nil once everything that was

@@ -14,6 +14,9 @@ type Intake interface {
 	// Emit adds attrs and the constant fields to l, publishes it if its level passes, and frees it. It waits as a log
 	// call does.
 	Emit(l *encode.Line, attrs []slog.Attr)
+	// Failed publishes the last record of the logger "stderr" that the levels have filtered, unless an error came after
+	// it. A program that fails says why there, often without a level, as Go's log.Fatal does.
+	Failed()
 	// Throttle applies backpressure where the buffer is unlimited, so that it grows only while nothing is acknowledged.
 	// One goroutine calls it, after each piece of input.
 	Throttle()

@@ -38,6 +38,7 @@ type ready struct {
 type local struct {
 	output *output.Reader
 	pub    *publisher.Publisher
+	intake intake.Intake
 	owned  bool   // pub is ours to close
 	will   string // see writeWill
 	dir    *scratch
@@ -52,6 +53,7 @@ func startLocal(j job, pub *publisher.Publisher, log *slog.Logger) (_ *local, _ 
 		}
 	}
 	in := intake.Of(l.pub)
+	l.intake = in
 	if l.output, err = output.Start(in, j.Ends, j.Options); err != nil {
 		return nil, ready{}, errors.Join(err, l.closePublisher(context.Background()))
 	}
@@ -97,10 +99,13 @@ func (l *local) await(ctx context.Context, d time.Duration) output.State {
 	return l.output.Await(ctx, d)
 }
 
-func (l *local) close(ctx context.Context) (uint64, error) {
+func (l *local) close(ctx context.Context, failed bool) (uint64, error) {
 	// The reader may be waiting for a full buffer, which only the publisher's end interrupts.
 	stop := context.AfterFunc(ctx, func() { _ = l.deliver(ctx) })
 	err := l.output.Close()
+	if failed {
+		l.intake.Failed()
+	}
 	stop()
 	if l.will != "" && err == nil && l.pub.Stats().Refused == 0 {
 		_ = os.Remove(l.will)
@@ -147,5 +152,5 @@ func (l *local) readToEnd() {
 	if l.will != "" && !l.pub.Stats().Connected {
 		cancel() // the next master delivers the buffer file
 	}
-	_, _ = l.close(ctx)
+	_, _ = l.close(ctx, false)
 }

@@ -45,6 +45,7 @@ type Result struct {
 // A Relay reads the output of one command. The calls are Attach, cmd.Start, Started, cmd.Wait, and then either Wait, or
 // Await and Close. They belong to one goroutine at a time.
 type Relay struct {
+	cmd    *exec.Cmd
 	reader reader
 	run    string
 	theirs []*os.File
@@ -53,7 +54,7 @@ type Relay struct {
 // A reader is a relay in this process (local) or another (remote).
 type reader interface {
 	await(ctx context.Context, d time.Duration) output.State
-	close(ctx context.Context) (logged uint64, err error)
+	close(ctx context.Context, failed bool) (logged uint64, err error)
 	// release lets it read on to the end of the output, and close by itself.
 	release()
 }
@@ -68,7 +69,7 @@ func Attach(cmd *exec.Cmd, o Options) (*Relay, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Relay{theirs: theirs}
+	r := &Relay{cmd: cmd, theirs: theirs}
 	j := job{Options: o.Options, Ends: ends, Env: cmd.Environ()}
 	var is ready
 	if o.Publisher == nil && canStartSelf() {
@@ -104,7 +105,7 @@ func (r *Relay) Await(ctx context.Context, d time.Duration) output.State {
 
 // Close stops reading, and waits until what was read is delivered or safe in the buffer file, or ctx ends.
 func (r *Relay) Close(ctx context.Context) (Result, error) {
-	logged, err := r.reader.close(ctx)
+	logged, err := r.reader.close(ctx, r.cmd.ProcessState.ExitCode() > 0)
 	return Result{Run: r.run, Logged: logged}, err
 }
 

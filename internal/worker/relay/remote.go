@@ -29,6 +29,8 @@ type request struct {
 	Start *wireJob
 	Await time.Duration
 	Close bool
+
+	Failed bool // with Close: the command's exit status is not 0
 }
 
 // A wireJob is a job whose files are inherited.
@@ -160,9 +162,9 @@ func (r *remote) await(ctx context.Context, d time.Duration) output.State {
 	return answer.State
 }
 
-func (r *remote) close(ctx context.Context) (uint64, error) {
+func (r *remote) close(ctx context.Context, failed bool) (uint64, error) {
 	defer r.release()
-	answer, err := r.call(ctx, request{Close: true})
+	answer, err := r.call(ctx, request{Close: true, Failed: failed})
 	if r.err == nil {
 		<-r.replies // no zombie is left to a container's first process
 	}

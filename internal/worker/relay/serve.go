@@ -56,7 +56,7 @@ func serve() {
 			l.readToEnd()
 			return
 		case q.Close:
-			logged, err := l.close(context.Background())
+			logged, err := l.close(context.Background(), q.Failed)
 			answer(reply{Logged: logged}, err)
 			return
 		}
