@@ -129,7 +129,8 @@ func TestHandlersPage(t *testing.T) {
 			t.Errorf("docs/handlers.md has no row for %s with %s", name, example)
 		}
 	}
-	if n := strings.Count(string(text), "\n| `"); n != len(examples)+len(handler.Kinds) {
+	ours, _, _ := strings.Cut(string(text), "\n### With logrotate") // that table has logrotate's directives
+	if n := strings.Count(ours, "\n| `"); n != len(examples)+len(handler.Kinds) {
 		t.Errorf("docs/handlers.md has %d rows for %d options and %d kinds", n, len(examples), len(handler.Kinds))
 	}
 	for url := range strings.Lines(strings.Split(string(text), "```")[1]) {
