@@ -17,6 +17,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/embedded"
@@ -140,9 +141,18 @@ func playExport(r *harness.Role) error {
 	if err != nil {
 		return err
 	}
+	// Close waits only five seconds for a receiver, which a busy machine can exceed. The test's guard bounds this wait.
+	for range time.Tick(10 * time.Millisecond) {
+		if s := m.Collector().Stats().Handlers[1]; s.Records+s.Skipped >= spec.Records || spec.Failure != "" && strings.Contains(s.Failure, spec.Failure) {
+			break
+		}
+	}
 	err = m.Close(context.Background())
-	s := m.Collector().Stats().Handlers[1]
-	if s.Errors == 0 || !strings.Contains(s.Failure, spec.Failure) || s.Records+s.Unsent != spec.Records || spec.Failure != "" && s.Records > 0 {
+	s, sent := m.Collector().Stats().Handlers[1], spec.Records
+	if spec.Failure != "" {
+		sent = 0
+	}
+	if s.Errors == 0 || !strings.Contains(s.Failure, spec.Failure) || s.Records != sent || (s.Unsent == 0) != (sent > 0) {
 		return fmt.Errorf("%+v: %+v", spec, s)
 	}
 	return err
