@@ -36,11 +36,15 @@ type verdictRig struct {
 func newVerdictRig(t *testing.T, delivery, config string) *verdictRig {
 	r := &verdictRig{t: t, dir: filepath.Join(t.TempDir(), "logs"), http: fmt.Sprint("127.0.0.1:", freeport.Get(t))}
 	r.server = harness.StartServer(t, harness.ServerSpec{Store: t.TempDir(), Config: config})
-	r.collector = harness.Start(t, harness.Command{Args: []string{
-		harness.Program(t, "collector"), "run", "--dir", r.dir, "--http", r.http, "--nats-url", r.server.URL, "--delivery", delivery,
+	r.start(delivery)
+	return r
+}
+
+func (r *verdictRig) start(delivery string) {
+	r.collector = harness.Start(r.t, harness.Command{Args: []string{
+		harness.Program(r.t, "collector"), "run", "--dir", r.dir, "--http", r.http, "--nats-url", r.server.URL, "--delivery", delivery,
 	}})
 	r.await("the start", func(s status.Report) bool { return s.Health() == nil })
-	return r
 }
 
 func (r *verdictRig) await(what string, cond func(status.Report) bool) (s status.Report) {
@@ -127,6 +131,49 @@ func TestVerdictStreamPurged(t *testing.T) {
 	r.collector.Relaunch()
 	r.shows(verdict.StreamGap, 1)
 	r.ends(3)
+}
+
+// No message follows the destroyed ones, and the first message of the stream may stay.
+func TestVerdictEndOfStreamDestroyed(t *testing.T) {
+	const ofOneWorker = `{"filter":"logs.etl.w2"}`
+	for name, c := range map[string]struct{ api, request, delivery string }{
+		"subject purged":              {"PURGE", ofOneWorker, "stream"},
+		"subject purged, then direct": {"PURGE", ofOneWorker, "direct"},
+		"purged, then direct":         {"PURGE", "", "direct"},
+		"deleted, then direct":        {"DELETE", "", "direct"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newVerdictRig(t, "stream", "")
+			r.worker(r.server.URL, "w1", 1).Finish()
+			r.await("the run's end", func(s status.Report) bool { return s.Written == 1 && s.Active == 0 })
+			r.ends(0)
+			r.worker(r.server.URL, "w2", 10).Finish()
+			r.askJetStream(c.api, c.request)
+			r.start(c.delivery)
+			r.shows(verdict.StreamGap, 1)
+			r.ends(3)
+		})
+	}
+}
+
+func TestVerdictDrainedStreamDeleted(t *testing.T) {
+	t.Parallel()
+	r := newVerdictRig(t, "stream", "")
+	r.ends(0)
+	r.worker(r.server.URL, "w1", 10).Finish()
+	r.start("direct")
+	r.await("the run's end", func(s status.Report) bool { return s.Written == 10 && s.Active == 0 })
+	r.ends(0)
+	r.askJetStream("DELETE", "")
+	r.start("direct")
+	r.ends(0)
+}
+
+func (r *verdictRig) askJetStream(api, request string) {
+	if _, err := r.server.Connect().Request("$JS.API.STREAM."+api+".LOGS", []byte(request), harness.Guard); err != nil {
+		r.t.Fatal(err)
+	}
 }
 
 // Workers outlive a collector, so it does not fail for them. But it has not seen their ends.

@@ -1,9 +1,11 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -24,7 +26,8 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 	var by readers
 	concerned := false
 	_, missing := os.Stat(s.marks.used)
-	used := missing == nil || at.Stream != ""
+	unread := missing == nil
+	used := unread || at.Stream != ""
 	err := untilReady(ctx, s.nc, apiRoot, func(ctx context.Context) (err error) {
 		if at, err = s.leaveFormer(ctx, at); err != nil {
 			s.setTrouble(err)
@@ -58,11 +61,16 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 		return nil // who may not look at it has never read it
 	case err != nil:
 		return fmt.Errorf("look for stream %s: %w", s.Name, err)
+	case found == nil && unread:
+		const reason = "it is gone, and was not read to its end"
+		s.Gap(0, reason)
+		s.Report(streamChanged, "stream", cmp.Or(at.Stream, s.Name), "reason", reason, "log_at", at.Seq)
+		return s.noteDrained()
 	case found == nil, !concerned:
 		return nil
 	case isClosed(found.Config):
 		if !by.any && !s.oldServer() {
-			return nil // all of it is in a log
+			return s.noteDrained() // all of it is in a log
 		}
 	case !slices.Equal(found.Config.Subjects, s.config.Subjects) && !(by.ours && isMade(found.Config)):
 		return &RefusedError{Stream: s.Name, Reason: "LOGBRAID_DELIVERY=direct does not read it, and cannot close it, because it takes other subjects: " +
@@ -81,6 +89,14 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 		return err
 	}
 	s.tasks.begin(s.tend) // until the disk has everything
+	return s.noteDrained()
+}
+
+// noteDrained notes that the stream has nothing more for this log, so that it may be deleted without an alarm.
+func (s *Stream) noteDrained() error {
+	if err := os.Remove(s.marks.used); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("note that the stream is drained: %w", err)
+	}
 	return nil
 }
 

@@ -47,7 +47,7 @@ const (
 type marks struct {
 	name    string // of our own
 	dir     string
-	used    string // a file that exists once the log has had a stream
+	used    string // a file that exists while the log has a stream that it has not drained
 	at      uint64 // that it says
 	written time.Time
 	others  map[string]sighting // by name

@@ -117,6 +117,11 @@ func (p *partitioned) Start(ctx context.Context, at Position) error {
 		}
 		p.note("partitions handed over", unwanted)
 	}
+	if len(p.Partitions.List) == 0 { // retired: the handover has read the stream to its end
+		if err := p.stream.noteDrained(); err != nil {
+			return err
+		}
+	}
 	p.tasks.begin(p.await, p.watch)
 	return nil
 }

@@ -47,6 +47,9 @@ func (f found) next() (from uint64, reason string, missed uint64) {
 	return at.Seq + 1, "", 0
 }
 
+// streamChanged is the message of the record that reports a gap.
+const streamChanged = "the stream is not as the log left it; reading what it holds"
+
 // settle is how long a cluster's stream must seem to be another one before that is believed.
 const settle = 15 * time.Second
 
@@ -83,7 +86,7 @@ func (s *Stream) place(ctx context.Context, info *jetstream.StreamInfo) (from ui
 	if reason != "" {
 		s.reading++
 		s.at = Position{Stream: f.name, Created: f.created, Seq: from - 1}
-		s.done = s.at
+		s.done, s.purgedEnd = s.at, span{}
 	}
 	s.placed, reading = true, s.reading
 	s.mu.Unlock()
@@ -93,7 +96,7 @@ func (s *Stream) place(ctx context.Context, info *jetstream.StreamInfo) (from ui
 			fields = append(fields, "missed", missed)
 		}
 		s.Gap(missed, reason)
-		s.Report("the stream is not as the log left it; reading what it holds", fields...)
+		s.Report(streamChanged, fields...)
 	}
 	return from, reading, nil
 }

@@ -112,6 +112,17 @@ func (s *Stream) read(ctx context.Context) error {
 	defer messages.Stop()
 	s.setTrouble(nil)
 	filtered := c.CachedInfo().Config.FilterSubject != ""
+	// No later message shows that the newest ones were deleted, as by a purge of one subject.
+	checkEnd := func(pending uint64) {
+		if end := info.State; pending == 0 && end.NumDeleted > 0 && from <= end.LastSeq && !filtered && !joins {
+			s.Gap(end.LastSeq+1-from, "messages were purged before they were read")
+			s.mu.Lock()
+			s.purgedEnd = span{after: from - 1, last: end.LastSeq}
+			s.mu.Unlock()
+			from = end.LastSeq + 1
+		}
+	}
+	checkEnd(c.CachedInfo().NumPending)
 	for number := uint64(1); ; number++ {
 		s.queue.awaitRoom(queueBytes, ctx.Done())
 		m, err := messages.Next(jetstream.NextContext(ctx))
@@ -130,6 +141,7 @@ func (s *Stream) read(ctx context.Context) error {
 			s.Gap(meta.Sequence.Stream-min(from, meta.Sequence.Stream), "messages were purged before they were read")
 		}
 		from, joins = meta.Sequence.Stream+1, false
+		checkEnd(meta.NumPending)
 		next := NewMessage(m.Subject(), m.Headers(), m.Data())
 		next.At = Position{Stream: s.Name, Created: info.Created, Seq: meta.Sequence.Stream, Time: meta.Timestamp.UTC()}
 		next.reading = reading

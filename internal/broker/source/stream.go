@@ -50,6 +50,7 @@ type Stream struct {
 	began     Position           // at the start
 	at        Position           // of the last message in the queue, or before it
 	done      Position           // of the last message committed
+	purgedEnd span               // the newest messages, if they were purged unread; done never gets past them
 	placed    bool               // at and done are known to be of the stream as it is now
 	interrupt context.CancelFunc // ends the reading under way
 	bytes     int                // committed since the last token
@@ -59,6 +60,9 @@ type Stream struct {
 	stuck     error                              // see checkProgress
 	objection string                             // to the stream's settings, as far as reported
 }
+
+// A span is the seqs behind after, up to last.
+type span struct{ after, last uint64 }
 
 // StreamOptions say which stream, and what the collector has for it.
 type StreamOptions struct {
@@ -281,6 +285,9 @@ func (s *Stream) CatchUp(ctx context.Context) error {
 	for reading := -1; ; {
 		s.mu.Lock()
 		done, placed, now := s.done, s.placed, s.reading
+		if done.Seq == s.purgedEnd.after {
+			done.Seq = s.purgedEnd.last
+		}
 		s.mu.Unlock()
 		if end == nil || reading != now {
 			reading, end = now, nil
@@ -288,7 +295,7 @@ func (s *Stream) CatchUp(ctx context.Context) error {
 				end = st.CachedInfo()
 			}
 		}
-		if end != nil && (end.State.Msgs == 0 || placed && end.State.LastSeq <= done.Seq && end.Created.Equal(done.Created)) {
+		if end != nil && placed && (end.State.Msgs == 0 || end.State.LastSeq <= done.Seq && end.Created.Equal(done.Created)) {
 			return nil
 		}
 		select {
