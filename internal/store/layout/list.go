@@ -129,7 +129,10 @@ func Select(path string, names []string) [4][]File {
 	}
 	for _, files := range lists {
 		slices.SortFunc(files, func(a, b File) int {
-			age := cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.suffix, b.suffix))
+			age := cmp.Compare(a.Number, b.Number)
+			if age == 0 {
+				age = cmp.Or(cmp.Compare(digits(a.suffix), digits(b.suffix)), cmp.Compare(a.suffix, b.suffix))
+			}
 			if a.Scheme == Counted {
 				age = -age
 			}
@@ -137,6 +140,16 @@ func Select(path string, names []string) [4][]File {
 		})
 	}
 	return lists
+}
+
+// digits leaves out a date's separators, so that dates sort alike in any dateformat.
+func digits(suffix string) string {
+	return strings.Map(func(r rune) rune {
+		if r < '0' || r > '9' {
+			return -1
+		}
+		return r
+	}, suffix)
 }
 
 // mergeByTime joins files of two schemes, whose names say nothing about each other. Each list keeps its order.
