@@ -60,6 +60,17 @@ func TestDirShortenedFile(t *testing.T) {
 	}
 }
 
+func TestDirOldestFileDeleted(t *testing.T) {
+	l := newFileLog(t)
+	oneRecordEach := logdir.FileOptions{Rotate: int64(len(storedLines("A", 1)))}
+	for _, run := range []string{"A", "B", "C"} {
+		l.must(l.commit(oneRecordEach, run, 1))
+	}
+	l.want(Config{}, "A1 B1 C1")
+	l.must(os.Remove(layout.RotatedName(l.path, 1)))
+	l.want(Config{}, "gap B1 C1")
+}
+
 func TestDirNotShortenedBesideWriter(t *testing.T) {
 	l := newFileLog(t)
 	l.must(l.commit(logdir.FileOptions{}, "A", 1))

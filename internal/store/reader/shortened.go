@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Shortened names a file that holds less than was committed to it; "" if there is none, or no journal that can be read.
+// Shortened names a file that is gone or holds less than was committed to it; "" if there is none, or no journal that can be read.
 func (s Source) Shortened() string {
 	first := s.shortFiles()
 	if len(first) == 0 {
@@ -19,7 +19,7 @@ func (s Source) Shortened() string {
 	again := s.shortFiles() // rotation and retention may have come between the journal and the listing
 	for _, generation := range slices.Sorted(maps.Keys(again)) {
 		if first[generation] != "" {
-			return fmt.Sprintf(`records are missing: %s is shorter than what was committed to it; run "collector verify %s"`, again[generation], s.Dir)
+			return fmt.Sprintf(`records are missing: %s is gone or shorter than what was committed to it; run "collector verify %s"`, again[generation], s.Dir)
 		}
 	}
 	return ""
@@ -64,6 +64,8 @@ func (s Source) shortFiles() map[uint64]string {
 			short[g.Gen] = files[0].Path
 		case len(files) == 0 && (active || all[0].Active != nil): // between rotated files, the walk notices a missing one
 			short[g.Gen] = s.Path
+		case len(files) == 0 && all[0].Scheme == layout.Own && g.Gen < all[0].Number: // under its names, logrotate may have deleted it
+			short[g.Gen] = layout.RotatedName(s.Path, g.Gen)
 		}
 	}
 	return short
