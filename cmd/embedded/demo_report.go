@@ -26,6 +26,7 @@ type searchReport struct {
 	Verdict verdict.Verdict  `json:"verdict"`
 
 	file      string // that was read back
+	partial   string // why Wrong may lack some
 	routed    bool   // to the files of search.Handlers
 	collector string // what to type for that command
 }
@@ -45,7 +46,7 @@ func newSearchReport(s *search.Summary, stats collector.Stats, began time.Time) 
 		return nil, err
 	}
 	r.file = filepath.Join(s.Dir, log.Name)
-	r.Wrong, err = overview.WentWrong(context.Background(), s.Dir, began)
+	r.Wrong, r.partial, err = overview.WentWrong(context.Background(), s.Dir, began)
 	return r, err
 }
 
@@ -66,6 +67,9 @@ func (r *searchReport) write(out io.Writer) error {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(b.Level, a.Level))
 	}) {
 		wrong = append(wrong, fmt.Sprintf("%2d x %s", g.Count, g.What()))
+	}
+	if r.partial != "" {
+		wrong = append(wrong, r.partial)
 	}
 	if len(wrong) > 0 {
 		row("went wrong", wrong...)

@@ -240,3 +240,18 @@ func TestProgressOnTerminal(t *testing.T) {
 	terminal.Shows("every accepted record is in the log")
 	_ = cmd.Wait() // with the code of the signal
 }
+
+func TestReportSaysWhenItCannotListAllErrors(t *testing.T) {
+	for handler, want := range map[string]string{
+		"json://logs/app.jsonl":               "no route",
+		"json://logs/app.jsonl?level=warn":    "no route",
+		"json://logs/app.jsonl?level=fatal":   "may be incomplete",
+		"json://logs/app.jsonl?logger=trades": "the list of errors may be incomplete: app.jsonl holds only the records that pass logger=trades",
+		"file://logs/app.log":                 "errors are not listed",
+	} {
+		code, stdout, stderr := run(t, t.TempDir(), "--handler", handler, "--", "echo", "ERROR: no route")
+		if report := stdout + stderr; code != 0 || !strings.Contains(report, want) || want == "no route" && strings.Contains(report, "list") {
+			t.Errorf("%s: exit code %d, want 0 and %q\n%s", handler, code, want, report)
+		}
+	}
+}

@@ -41,7 +41,7 @@ func (s *session) report(closeErr error) *report {
 	}
 	r.finish(time.Since(s.began))
 	var err error
-	if r.Errors, err = overview.WentWrong(context.Background(), r.Directory, s.began); err != nil {
+	if r.Errors, r.ErrorsPartial, err = overview.WentWrong(context.Background(), r.Directory, s.began); err != nil {
 		r.Problems = append(r.Problems, err.Error())
 	}
 	return r

@@ -35,6 +35,8 @@ type report struct {
 	Exit        int              `json:"exit"`
 	Undelivered uint64           `json:"undelivered"` // Total's, under its first name
 
+	ErrorsPartial string `json:"errors_partial,omitempty"` // why Errors may lack some
+
 	Verdict          verdict.Verdict `json:"verdict"`           // on this session
 	DirectoryVerdict verdict.Verdict `json:"directory_verdict"` // on all that the directory knows
 }
@@ -132,6 +134,9 @@ func (r *report) write(out io.Writer) error {
 		b.WriteByte('\n')
 		_ = overview.WriteGroups(&b, r.Errors[:min(n, mostErrors)], n-mostErrors, time.Now())
 		b.WriteByte('\n')
+	}
+	if r.ErrorsPartial != "" {
+		fmt.Fprintln(&b, r.ErrorsPartial)
 	}
 	for _, p := range r.Problems {
 		fmt.Fprintln(&b, p)

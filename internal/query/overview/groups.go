@@ -72,17 +72,22 @@ func NewGroups(level record.Level) *Groups {
 	return &Groups{level: level, byKind: map[kind][]*Group{}, known: map[saying]*Group{}, origins: map[uint64]origin{}, seed: maphash.MakeSeed()}
 }
 
-// WentWrong returns the groups of a log directory from a time on, the newest first.
-func WentWrong(ctx context.Context, dir string, since time.Time) ([]Group, error) {
-	log, err := reader.Open(dir)
-	if err != nil {
-		return nil, nil // without a JSON log there is nothing to read
+// WentWrong returns the groups of a log directory from a time on, the newest first. If warnings or errors since then may be
+// missing from them, partial says why.
+func WentWrong(ctx context.Context, dir string, since time.Time) (list []Group, partial string, err error) {
+	source, err := reader.Locate(dir)
+	if err != nil || source.Output.Former {
+		return nil, "errors are not listed: that needs one JSON file that gets them all", nil
+	}
+	level, notLevel := record.ParseLevel(strings.TrimPrefix(source.Output.Filter, "level="))
+	if source.Output.Filter != "" && (notLevel != nil || level > record.Warn) {
+		partial = "the list of errors may be incomplete: " + source.Output.Lacks()
 	}
 	groups := NewGroups(record.Warn)
 	f := filter.Filter{Since: since, Filter: record.Filter{Level: record.Warn}}
-	err = log.Read(ctx, reader.Request{Filter: f}, func(f reader.Found) error { groups.Add(f.Line); return nil })
-	list, _ := groups.List()
-	return list, err
+	err = source.Alone().Read(ctx, reader.Request{Filter: f}, func(f reader.Found) error { groups.Add(f.Line); return nil })
+	list, _ = groups.List()
+	return list, partial, err
 }
 
 // Add counts a line of the log, given without its newline, and returns its group; nil if it is not severe enough.
