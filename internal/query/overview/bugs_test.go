@@ -130,6 +130,25 @@ func TestGroupsOfTwoCausesReadDifferently(t *testing.T) {
 	}
 }
 
+func TestPanicIsPlacedWhereItBegan(t *testing.T) {
+	const (
+		panicked = "panic({0x8a1c20?, 0xd0f5a0?})\n\t/usr/local/go/src/runtime/panic.go:860 +0x13a\n"
+		ours     = "github.com/logbraid/logbraid/pkg/publisher.%s()\n\t/src/logbraid/pkg/publisher/close.go:26 +0x25\n"
+		origin   = "main.load(...)\n\t/src/main.go:3\n"
+	)
+	for name, frames := range map[string]string{
+		"plain":           origin,
+		"deferred Close":  panicked + fmt.Sprintf(ours, "(*Publisher).Close") + panicked + origin,
+		"the app's own":   panicked + "main.main.func1()\n\t/src/main.go:9 +0x1\n" + panicked + origin,
+		"logged by Close": fmt.Sprintf(ours, "(*Publisher).logPanic") + origin,
+	} {
+		got := originOf("panic: no\n\ngoroutine 1 [running]:\n" + frames)
+		if want := originOf("panic: no\n\ngoroutine 1 [running]:\n" + origin); got != want || got.where != "main.load (main.go)" {
+			t.Errorf("%s: %+v, want %+v", name, got, want)
+		}
+	}
+}
+
 func FuzzGroups(f *testing.F) {
 	f.Add(python("/v1", 10, "load", "d[k]", "KeyError: 'a'"), `level=error msg="a [1, 2] 5 ms" status=404`)
 	f.Fuzz(func(t *testing.T, a, b string) {

@@ -131,7 +131,7 @@ func TestPlantedFaults(t *testing.T) {
 	if err := m.Close(ctx); err != nil {
 		t.Fatal(err)
 	}
-	list, err := overview.WentWrong(ctx, dir, time.Time{})
+	list, _, err := overview.WentWrong(ctx, dir, time.Time{})
 	if err != nil {
 		t.Fatal(err)
 	}

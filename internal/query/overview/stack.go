@@ -48,6 +48,9 @@ func parseTrace(stack string) (t trace) {
 		if f, ok := parseFrame(line, previous); ok {
 			python, inFrames = python || strings.HasPrefix(line, `File "`), true
 			f.function, f.file = generated.ReplaceAllString(f.function, "$1"), strings.ReplaceAll(f.file, `\`, "/")
+			if f.function == "panic" && strings.HasSuffix(f.file, "runtime/panic.go") {
+				t.frames = t.frames[:0] // deferred functions that handle the panic, such as Publisher.Close
+			}
 			t.frames = append(t.frames, f)
 		} else if python && indented(raw) {
 			if last := &t.frames[len(t.frames)-1]; inFrames && last.source == "" {
@@ -122,7 +125,10 @@ func unique[T comparable](all []T) (once []T) {
 	return once
 }
 
-func (f frame) ofLibrary() bool { return libraryFile.MatchString(f.file) }
+// ofLibrary knows logbraid by name: after a replace directive its path has no version.
+func (f frame) ofLibrary() bool {
+	return libraryFile.MatchString(f.file) || strings.HasPrefix(f.function, "github.com/logbraid/logbraid/pkg/")
+}
 
 func (f frame) ofRuntime() bool {
 	return !f.ofLibrary() && (runtimeFile.MatchString(f.file) || runtimeFunction.MatchString(f.function))
