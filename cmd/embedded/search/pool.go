@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"syscall"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
@@ -47,7 +48,7 @@ func (p *pool) run(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// try runs a trial in a new process, and in another one if the first is killed on purpose.
+// try runs a trial in a new process, and in another one if the first is killed on purpose or interrupted.
 func (p *pool) try(i, trial int) error {
 	name := fmt.Sprintf("w%d", i+1)
 	// A trial that has begun is finished, so the context never ends. The fields will stand in each of its records.
@@ -72,12 +73,21 @@ func (p *pool) try(i, trial int) error {
 	}
 	err = cmd.Wait() // the log says how it ended, if not well
 	switch {
-	case killed:
+	case killed, interrupted(cmd.ProcessState):
 		return p.try(i, trial)
 	case err != nil:
 		return fmt.Errorf("worker %s: %w", name, err)
 	}
 	return nil
+}
+
+// interrupted reports whether Ctrl-C or SIGTERM to the group hit a worker that was still starting, and did not ignore them yet.
+func interrupted(state *os.ProcessState) bool {
+	if state == nil {
+		return false
+	}
+	status, _ := state.Sys().(syscall.WaitStatus)
+	return status.Signaled() && (status.Signal() == syscall.SIGINT || status.Signal() == syscall.SIGTERM)
 }
 
 // note takes what a worker has found into account. In the middle of the job this is where one gets killed, just
