@@ -255,3 +255,11 @@ func TestReportSaysWhenItCannotListAllErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestReportExplainsAnEmptyLog(t *testing.T) {
+	for script, want := range map[string]bool{"echo row >own.log": true, "echo row": false} {
+		if _, stdout, _ := run(t, t.TempDir(), "--", "sh", "-c", script); strings.Contains(stdout, "printed nothing") != want {
+			t.Errorf("%s:\n%s", script, stdout)
+		}
+	}
+}

@@ -135,6 +135,9 @@ func (r *report) write(out io.Writer) error {
 		_ = overview.WriteGroups(&b, r.Errors[:min(n, mostErrors)], n-mostErrors, time.Now())
 		b.WriteByte('\n')
 	}
+	if r.Total.Accepted == 0 {
+		fmt.Fprintln(&b, "the command printed nothing; what it writes to files of its own does not reach this log")
+	}
 	if r.ErrorsPartial != "" {
 		fmt.Fprintln(&b, r.ErrorsPartial)
 	}

@@ -177,7 +177,7 @@ func (l *lister) showGroup(ctx context.Context) error {
 	all := l.groups.All()
 	i := slices.IndexFunc(all, func(g *overview.Group) bool { return g.ID == l.ID })
 	if i < 0 {
-		return fmt.Errorf(`no group %s among these records; "collector errors" lists them`, text.Printable(l.ID))
+		return fmt.Errorf(`no group %s among these records; "collector errors" lists them, and --dir names a log directory`, text.Printable(l.ID))
 	}
 	g := all[i]
 	if !l.JSON {
