@@ -43,6 +43,8 @@ func (s *headScanner) readColumns(b []byte) {
 	timed := s.stampEnd > 0
 	if timed {
 		b = b[gapLen(b):]
+	} else if beginsAsSentence(b) {
+		return
 	}
 	var before [maxColumns]column
 	for n := 0; ; n++ {
@@ -62,6 +64,12 @@ func (s *headScanner) readColumns(b []byte) {
 		}
 		before[n] = c
 	}
+}
+
+// beginsAsSentence is the quick way out for plain text: a word that is no level in capitals, one space, another word.
+func beginsAsSentence(b []byte) bool {
+	n := nameLen(b)
+	return n+1 < len(b) && b[0] > 'Z' && b[n] == ' ' && isLetter(b[n+1])
 }
 
 func levelInCapitals(name []byte) record.Level {

@@ -55,7 +55,7 @@ func timeWord(b []byte) []byte {
 }
 
 func isDateName(w []byte) bool {
-	return len(w) == 3 && strings.Contains("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed Thu Fri Sat Sun", string(w))
+	return len(w) == 3 && w[0] <= 'Z' && strings.Contains("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed Thu Fri Sat Sun", string(w))
 }
 
 // isZone reports whether w can stand behind the time of day: "UTC", "CEST", "PM", "+0100".
