@@ -85,7 +85,7 @@ func WentWrong(ctx context.Context, dir string, since time.Time) (list []Group, 
 	}
 	groups := NewGroups(record.Warn)
 	f := filter.Filter{Since: since, Filter: record.Filter{Level: record.Warn}}
-	err = source.Alone().Read(ctx, reader.Request{Filter: f}, func(f reader.Found) error { groups.Add(f.Line); return nil })
+	err = source.Alone().Read(ctx, reader.Request{Filter: f, SkipBelow: record.Warn}, func(f reader.Found) error { groups.Add(f.Line); return nil })
 	list, _ = groups.List()
 	return list, partial, err
 }

@@ -224,3 +224,17 @@ func TestTimeIndexSparesReading(t *testing.T) {
 	l.must(os.WriteFile(l.name(2), []byte(numbered(1, 2, 99)), 0o600))
 	wantRead(t, open(t, l.dir()), req, 99, 100)
 }
+
+func TestIndexSparesZonesBelowALevel(t *testing.T) {
+	l := newLog(t)
+	index := timeindex.NewWriter(l.dir(), "app.jsonl")
+	for n, level := range []record.Level{record.Info, record.Warn, record.Debug, record.Fatal} {
+		text := line("w1", 2*n+1, level, "") + line("w1", 2*n+2, record.Info, "")
+		l.appendTo(l.path, text)
+		index.Wrote(layout.Place{Generation: uint64(n + 1)}, []byte(text))
+		l.rotate(n + 1)
+	}
+	index.Flush()
+	l.write(100)
+	wantRead(t, open(t, l.dir()), Request{Filter: filter.Filter{Since: noon}, SkipBelow: record.Warn}, 3, 4, 7, 8, 100)
+}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // ErrNoLog comes when a directory has no JSON log.
@@ -89,6 +90,8 @@ type Request struct {
 	Light bool
 	// Unordered has Read go through several directories one after another, which is faster than merging them.
 	Unordered bool
+	// SkipBelow, with Filter.Since, leaves unread what the index knows to have no record of this level. Damage there goes unreported.
+	SkipBelow record.Level
 	// Progress is called now and then, with the stored bytes of the log that is being read.
 	Progress func(done, total int64)
 

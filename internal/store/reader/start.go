@@ -42,14 +42,14 @@ func (r *reader) locate(ctx context.Context, all []part) (s span, err error) {
 		}
 	}
 	if since := r.Filter.Since; !since.IsZero() {
-		r.old = timeindex.Before(r.source.Dir, r.source.Name, since)
+		r.old = timeindex.Before(r.source.Dir, r.source.Name, since, r.SkipBelow)
 		if s.advance(behindOld(all, r.old)); r.Light && tooMuch(all[s.from.part:], s.from.offset) {
 			s.advance(guessByTime(ctx, all, since))
 			s.advance(firstChanged(all, since))
 		}
 	}
 	if !r.SkipTo.IsZero() {
-		s.advance(behindOld(all, timeindex.Before(r.source.Dir, r.source.Name, r.SkipTo)))
+		s.advance(behindOld(all, timeindex.Before(r.source.Dir, r.source.Name, r.SkipTo, 0)))
 	}
 	if r.From.Head != 0 {
 		at, found := r.From.find(all)

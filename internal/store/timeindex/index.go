@@ -1,4 +1,4 @@
-// Package timeindex lets a reader skip the parts of a JSON log that hold no record since a given time.
+// Package timeindex lets a reader skip the parts of a JSON log that hold no record since a given time, or none of a level.
 //
 // Records stand in the order of their commits and carry any time that a program gave them, so no sample of a file says what
 // its other lines hold. The writer therefore notes the newest time of each zone of a file. The index is only a shortcut:
@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 const (
@@ -29,14 +30,15 @@ type Zone struct {
 	To      int64  `json:"to"`
 	End     uint32 `json:"end"` // checksum of the bytes before To
 	Newest  string `json:"newest"`
-	Last    bool   `json:"last,omitempty"` // the file ends here
+	Worst   int8   `json:"worst,omitempty"` // the most severe level; 0: not known
+	Last    bool   `json:"last,omitempty"`  // the file ends here
 }
 
 // An Index has zones by the head of their file, in order.
 type Index map[uint32][]Zone
 
-// Before returns the zones of a log whose records are all older than t.
-func Before(dir, name string, t time.Time) Index {
+// Before returns the zones of a log whose records are all older than t, or all less severe than level, unless that is 0.
+func Before(dir, name string, t time.Time, level record.Level) Index {
 	index, limit := Index{}, t.UTC().Format(jsonline.TimeLayout)
 	for _, z := range layout.ReadNotes[Zone](dir, layout.Times) {
 		if z.Version != version || z.Log != name || z.To <= z.From {
@@ -46,7 +48,7 @@ func Before(dir, name string, t time.Time) Index {
 		for len(zones) > 0 && zones[len(zones)-1].To > z.From { // recovery has cut the file
 			zones = zones[:len(zones)-1]
 		}
-		if z.Newest < limit {
+		if z.Newest < limit || z.Worst != 0 && record.Level(z.Worst) < level {
 			zones = append(zones, z)
 		}
 		index[z.Head] = zones

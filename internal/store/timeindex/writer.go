@@ -2,7 +2,9 @@ package timeindex
 
 import (
 	"bytes"
+	"cmp"
 	"hash/crc32"
+	"math"
 	"path/filepath"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -41,6 +43,8 @@ func (w *Writer) Wrote(at layout.Place, lines []byte) {
 		if len(line) > to && bytes.Compare(line[from:to], newest) > 0 {
 			newest = line[from:to]
 		}
+		level, _ := jsonline.ScanLevel(line)
+		z.Worst = max(z.Worst, cmp.Or(level, math.MaxInt8)) // a line of another form may have any
 	}
 	z.Newest, z.To, z.End = string(newest), at.Offset+int64(len(lines)), crc32.ChecksumIEEE(lines[max(0, len(lines)-endSize):])
 	if jumped && at.Offset > 0 {
@@ -62,5 +66,5 @@ func (w *Writer) Flush() {
 	if z.To > z.From && z.Head != 0 {
 		_ = layout.AppendNote(w.dir, layout.Times, z) // readers then read the zone
 	}
-	z.From, z.Newest = z.To, ""
+	z.From, z.Newest, z.Worst = z.To, "", 0
 }
