@@ -1,5 +1,7 @@
 package jsonline
 
+import "encoding/binary"
+
 // A Picker reads the same fields of one line after another, in one pass. The zero value only validates.
 type Picker struct {
 	// Values has, for each name, what [Lookup] would return for the last line.
@@ -8,6 +10,7 @@ type Picker struct {
 	names          []string
 	inHead, inTail bool // a name stands there, so that part cannot be skipped
 	tail           TailScanner
+	keys           [32]knownKey // by their place in the line
 }
 
 // NewPicker returns a Picker of some fields.
@@ -35,29 +38,79 @@ func (p *Picker) Pick(line []byte) bool {
 	}
 	// Keys without escapes and no spaces, as the collector writes, are read faster than by the Scanner.
 	for ; at != stop; n++ {
-		if at+2 >= len(line) || line[at+1] != '"' || n > 0 && line[at] != ',' {
+		k := &p.keys[n%len(p.keys)]
+		if !k.standsAt(line, at) && !k.learn(line, at, names) || (line[at] == ',') != (n > 0) {
 			return lookupRest(Scanner{B: line, At: at, N: n}, names, values)
 		}
-		quote := PlainEnd(line, at+2)
-		end, bad := quote+2, "not compact"
-		if end < len(line) && line[quote] == '"' && line[quote+1] == ':' {
-			if line[end] != '"' {
-				end, bad = ScanValue(line, end, MaxDepth-1)
-			} else if end, bad = PlainEnd(line, end+1)+1, ""; end > len(line) || line[end-1] != '"' {
-				end, bad = scanString(line, quote+2)
+		begin := at + k.size
+		end, bad := begin, ""
+		if c := line[begin]; c == '"' {
+			if end = PlainEnd(line, begin+1) + 1; end > len(line) || line[end-1] != '"' {
+				end, bad = scanString(line, begin)
 			}
+		} else if c <= '9' {
+			end, bad = ScanNumber(line, begin)
+		} else {
+			end, bad = ScanValue(line, begin, MaxDepth-1)
 		}
-		if bad != "" {
+		switch {
+		case bad != "":
 			return lookupRest(Scanner{B: line, At: at, N: n}, names, values)
-		}
-		for _, name := range names {
-			if len(name) == quote-at-2 || line[quote+2] == '{' {
-				assign(line[at+2:quote], line[quote+2:end], names, values)
-				break
-			}
+		case k.value >= 0:
+			values[k.value] = line[begin:end]
+		case k.value == several:
+			assign(line[at+2:begin-2], line[begin:end], names, values)
 		}
 		at = end
 	}
+	return true
+}
+
+// A knownKey is the key that stood at one place in the last line. Most lines have the same ones.
+type knownKey struct {
+	text, mask [2]uint64 // of ,"key": if that has up to 16 bytes
+	size       int
+	value      int // its index in Values, none or several
+}
+
+const (
+	none    = -1
+	several = -2 // or a name leads into its value
+)
+
+// standsAt reports whether the key stands at line[at], and something behind it.
+func (k *knownKey) standsAt(line []byte, at int) bool {
+	if len(line)-at <= 16 || uint(k.size-1) >= 16 {
+		return false
+	}
+	b := line[at : at+16]
+	return binary.LittleEndian.Uint64(b)&k.mask[0] == k.text[0] && binary.LittleEndian.Uint64(b[8:])&k.mask[1] == k.text[1]
+}
+
+// learn makes k the key at line[at]. It reports false if that is not plain, or has nothing behind it.
+func (k *knownKey) learn(line []byte, at int, names []string) bool {
+	if at+2 >= len(line) || line[at+1] != '"' {
+		return false
+	}
+	quote := PlainEnd(line, at+2)
+	if quote+2 >= len(line) || line[quote] != '"' || line[quote+1] != ':' {
+		return false
+	}
+	key := line[at+2 : quote]
+	k.size, k.value = quote+2-at, none
+	for i, name := range names {
+		if string(key) == name && k.value == none {
+			k.value = i
+		} else if len(name) >= len(key) && name[:len(key)] == string(key) {
+			k.value = several
+		}
+	}
+	if len(line)-at < 16 {
+		k.text, k.mask = [2]uint64{1}, [2]uint64{} // nothing matches
+		return true
+	}
+	k.mask = [2]uint64{1<<(8*k.size) - 1, 1<<(8*max(0, k.size-8)) - 1}
+	k.text = [2]uint64{binary.LittleEndian.Uint64(line[at:]) & k.mask[0], binary.LittleEndian.Uint64(line[at+8:]) & k.mask[1]}
 	return true
 }
 

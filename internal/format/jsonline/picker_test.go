@@ -2,6 +2,9 @@ package jsonline
 
 import (
 	"bytes"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
 	"testing"
 )
 
@@ -32,4 +35,31 @@ func FuzzPicker(f *testing.F) {
 			}
 		}
 	})
+}
+
+// The keys that a Picker remembers never change an answer, in whatever order lines of different shapes come.
+func TestPickerOverChangingShapes(t *testing.T) {
+	keys := []string{"a", "ab", "a.b", "b", "", "twelve_bytes", "thirteen_byte", "thirteen_bytE", "a_key_of_more_than_sixteen_bytes", `\u0061c`}
+	values := []string{"0", "-12345678", "1234567890123456789.25e-3", `"x"`, `"\""`, "null", `{"b":7}`, "[1]", "12345678x", "0123", " 1"}
+	names := []string{"a", "a.b", "b", "b", "ac", "thirteen_byte", "a_key_of_more_than_sixteen_bytes"}
+	random := rand.New(rand.NewPCG(1, 2))
+	for _, p := range []*Picker{NewPicker(names...), NewPicker(append(names, "level", "seq")...)} {
+		for range 20_000 {
+			line := []byte(`{"time":"2026-11-21T10:00:00.000000000Z","level":"info","logger":""`)
+			for _, k := range random.Perm(len(keys))[:random.IntN(5)] {
+				line = fmt.Appendf(line, `,"%s":%s`, keys[k], values[random.IntN(len(values))])
+			}
+			line = append(line, `,"app":"a","worker":"w","run":"R","seq":1}`...)
+			if valid := json.Valid(line); p.Pick(line) != valid {
+				t.Fatalf("%s: valid is %v", line, valid)
+			} else if !valid {
+				continue
+			}
+			for i, name := range p.names {
+				if want := Lookup(line, name); !bytes.Equal(p.Values[i], want) {
+					t.Fatalf("%q in %s: %s, want %s", name, line, p.Values[i], want)
+				}
+			}
+		}
+	}
 }

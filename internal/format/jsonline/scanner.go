@@ -1,6 +1,10 @@
 package jsonline
 
-import "unicode/utf8"
+import (
+	"encoding/binary"
+	"math/bits"
+	"unicode/utf8"
+)
 
 // The scanner reads JSON (RFC 8259) in place. Its functions take the position of a value's first
 // byte and return the position behind it, and what is wrong, "" if nothing is. It is strict:
@@ -85,6 +89,13 @@ func hex4(b []byte, i int) (rune, bool) {
 }
 
 func digits(b []byte, i int) int {
+	for ; i+8 <= len(b); i += 8 {
+		// As in special, the lowest mark is true.
+		x := binary.LittleEndian.Uint64(b[i:])
+		if marks := (x | (x - eachOne*'0') | (x + eachOne*(0x7f-'9'))) & eachHigh; marks != 0 {
+			return i + bits.TrailingZeros64(marks)/8
+		}
+	}
 	for i < len(b) && '0' <= b[i] && b[i] <= '9' {
 		i++
 	}

@@ -63,9 +63,14 @@ func (g *groups) group(key []byte) []accumulator {
 func (g *groups) addBatch(b *batch) error {
 	g.invalid += b.invalid
 	values := b.values
+	var last []byte
+	var group []accumulator
 	for key := range bytes.Lines(b.keys) {
 		g.records++
-		for i, a := range g.group(key) {
+		if !bytes.Equal(key, last) {
+			last, group = key, g.group(key)
+		}
+		for i, a := range group {
 			if f := &g.funcs[i]; f.argument < 0 {
 				a.add(nil)
 			} else if v := &values[f.argument]; v.isNumber || v.raw != nil && !f.numeric {

@@ -151,7 +151,7 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Found) error, i
 func (l *Log) Scan(ctx context.Context, req Request, see func(line []byte) error, finish func() (invalid int, err error)) (notes []string, err error) {
 	var skipped skipped
 	req.Unordered, req.unchecked = true, true
-	err = l.run(ctx, req, output{skipped: &skipped, show: func(f Found) error {
+	err = l.run(ctx, req, output{skipped: &skipped, match: see, show: func(f Found) error {
 		if f.Missed == "" {
 			return see(f.Line)
 		}
@@ -189,6 +189,7 @@ func (l *Log) Explain(ctx context.Context, hints *filter.Hints) ([]string, error
 // An output is where a walk delivers.
 type output struct {
 	show    func(Found) error
+	match   func(line []byte) error   // nil, or does what show does with a match; a Found costs a tenth of a query's time
 	wait    func(time.Duration) error // pauses a reader that follows; nil: it ends with the files
 	skipped *skipped
 }
@@ -200,7 +201,8 @@ func (l *Log) run(ctx context.Context, req Request, out output) error {
 		return err
 	case len(sources) == 1:
 		return sources[0].walk(ctx, req, out)
-	case !req.Unordered || req.Last != 0 || out.wait != nil:
+	}
+	if out.match = nil; !req.Unordered || req.Last != 0 || out.wait != nil {
 		return merge(ctx, sources, req, out)
 	}
 	out.show = newSeen(0).once(out.show)

@@ -80,6 +80,9 @@ func (s *shower) line(line []byte) error {
 			s.skip--
 			return nil
 		}
+		if s.match != nil {
+			return s.match(line)
+		}
 		return s.show(Found{Line: line, Match: true, At: s.at})
 	}
 	if !s.matcher.InScope(line) || !s.seen.add(line) {
