@@ -15,7 +15,8 @@ type Picker struct {
 
 // NewPicker returns a Picker of some fields.
 func NewPicker(names ...string) *Picker {
-	p := &Picker{names: names, Values: make([][]byte, len(names))}
+	const apart = 3 // slices, a cache line: Values change with each line, and the next Picker may be another processor's
+	p := &Picker{names: names, Values: make([][]byte, len(names)+2*apart)[apart:][:len(names)]}
 	for _, name := range names {
 		p.inHead = p.inHead || name == "time" || name == "level" || name == "logger"
 		p.inTail = p.inTail || name == "app" || name == "worker" || name == "run" || name == "seq"

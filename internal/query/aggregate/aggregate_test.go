@@ -130,3 +130,29 @@ func TestFields(t *testing.T) {
 		t.Errorf("%q, %v", got, err)
 	}
 }
+
+// The example of a value that is no number is the first in the log, which shows that batches are added in order.
+func TestLogOfManyBatches(t *testing.T) {
+	const records = 600
+	padding := strings.Repeat("m", 6*batchSize/records)
+	var lines []string
+	for i := range records {
+		x := strconv.Itoa(i)
+		if i%100 == 99 {
+			x = `"at` + x + `"`
+		}
+		lines = append(lines, strings.Replace(withX(x)[0], `"m"`, `"`+padding+`"`, 1))
+	}
+	log := logOf(t, append(lines, strings.Replace(withX("1")[0], `"x":1`, `"x":`, 1)))
+	r := answer(t, log, filter.Spec{}, Spec{Funcs: []string{"count", "sum(x)"}})
+	if got, want := fmt.Sprintf("%s", r.Rows), "[[600 177606]]"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+	if notes := strings.Join(r.Notes, "\n"); !strings.Contains(notes, `such as "at99"`) || !strings.Contains(notes, "1 line skipped") {
+		t.Errorf("notes:\n%s", notes)
+	}
+	q, _ := Spec{By: []string{"x"}, MaxGroups: records / 3}.Parse()
+	if _, err := Run(t.Context(), log, reader.Request{}, q); !errors.Is(err, ErrTooLarge) {
+		t.Errorf("too many groups in the middle of the log: %v", err)
+	}
+}

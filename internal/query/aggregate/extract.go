@@ -11,8 +11,7 @@ import (
 
 // A batch is some lines of the log, and what an extractor found in them.
 type batch struct {
-	text      []byte
-	extracted chan struct{} // gets a token when the rest is filled in
+	text []byte
 
 	keys    []byte  // for each record that matches: its keys as JSON with a tab behind each, then a newline
 	values  []value // for each such record: the query's arguments
@@ -29,26 +28,27 @@ type extractor struct {
 }
 
 func (e *extractor) extract(b *batch) {
-	b.keys, b.values, b.invalid = b.keys[:0], b.values[:0], 0
+	keys, values, invalid := b.keys[:0], b.values[:0], 0
 	for line := range bytes.Lines(b.text) {
 		if line = line[:len(line)-1]; !e.matcher.Match(line) {
 			continue
 		}
 		if !e.picker.Pick(line) {
-			b.invalid++
+			invalid++
 			continue
 		}
 		if e.every > 0 {
 			e.picker.Values[0] = e.bucketOf(line[len(jsonline.HeadOpen):][:jsonline.TimeLen])
 		}
 		for _, raw := range e.picker.Values[:e.keys] {
-			b.keys = append(appendNormal(b.keys, raw), '\t')
+			keys = append(appendNormal(keys, raw), '\t')
 		}
-		b.keys = append(b.keys, '\n')
+		keys = append(keys, '\n')
 		for _, raw := range e.picker.Values[e.keys:] {
-			b.values = append(b.values, parseValue(raw))
+			values = append(values, parseValue(raw))
 		}
 	}
+	b.keys, b.values, b.invalid = keys, values, invalid
 }
 
 // bucketOf returns the start of the interval that a time is in. Intervals count from 1970 in UTC; weeks begin on Monday.

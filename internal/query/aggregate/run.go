@@ -1,7 +1,9 @@
 package aggregate
 
 import (
+	"cmp"
 	"context"
+	"iter"
 	"runtime"
 	"slices"
 	"sync"
@@ -14,10 +16,8 @@ import (
 // Run answers a query over the records that req selects.
 func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Result, error) {
 	g, asked := newGroups(&q), req.Filter
-	p := newPipeline(g, asked)
-	defer p.stop()
-	req.Filter = filter.Filter{Since: asked.Since, Until: asked.Until} // the extractors apply the rest
-	notes, err := log.Scan(ctx, req, p.add, p.finish)
+	p := &pipeline{groups: g}
+	notes, err := p.scan(ctx, log, req)
 	if err != nil {
 		return nil, err
 	}
@@ -34,73 +34,80 @@ func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Re
 }
 
 const (
-	batchSize     = 256 << 10
-	maxExtractors = 8 // one reader cannot feed more
+	batchSize     = 1 << 20
+	maxExtractors = 8 // they read one at a time, which cannot feed more
 )
 
-// A pipeline spreads batches over extractors. Its caller reads the files, and adds the finished batches to the groups in order.
-//
-//	add ──> work ──> extractor, extractor, ...
-//	 └────> pending ──> groups
+// A pipeline spreads the log over extractors. Each takes its turn to read a batch, extracts it beside the others, and adds it
+// to the groups in the order of reading. So a batch stays in one processor's cache: handing it over took half as long again.
 type pipeline struct {
 	groups   *groups
-	filling  *batch
-	work     chan *batch
-	pending  chan *batch
 	matchers []*filter.Matcher
-	running  sync.WaitGroup
+
+	reading sync.Mutex
+	resume  func() (struct{}, bool) // the scan, until text is full or the log ends
+	text    []byte
+	ended   bool
+	latest  chan error // gets the result of adding the batch that was read last
 }
 
-func newBatch() *batch { return &batch{extracted: make(chan struct{}, 1)} }
-
-func newPipeline(g *groups, f filter.Filter) *pipeline {
-	n := min(runtime.GOMAXPROCS(0), maxExtractors)
-	p := &pipeline{groups: g, filling: newBatch(), work: make(chan *batch, 4*n), pending: make(chan *batch, 4*n)}
-	for range n {
-		e := &extractor{Query: g.Query, matcher: filter.NewMatcher(f), picker: jsonline.NewPicker(g.fields...)}
-		p.matchers = append(p.matchers, e.matcher)
-		p.running.Go(func() {
-			for b := range p.work {
-				e.extract(b)
-				b.extracted <- struct{}{}
+// scan runs log.Scan as a coroutine of the extractors.
+func (p *pipeline) scan(ctx context.Context, log *reader.Log, req reader.Request) (notes []string, err error) {
+	f := req.Filter
+	req.Filter = filter.Filter{Since: f.Since, Until: f.Until} // the extractors apply the rest
+	var stop func()
+	p.resume, stop = iter.Pull(func(yield func(struct{}) bool) {
+		notes, err = log.Scan(ctx, req, func(line []byte) error {
+			if p.text = append(append(p.text, line...), '\n'); len(p.text) >= batchSize && !yield(struct{}{}) {
+				return context.Canceled
 			}
+			return nil
+		}, func() (int, error) {
+			p.ended = true
+			yield(struct{}{}) // until stop, when all batches are added
+			return p.groups.invalid, nil
 		})
+	})
+	p.latest = make(chan error, 1)
+	p.latest <- nil
+	var running sync.WaitGroup
+	for range min(runtime.GOMAXPROCS(0), maxExtractors) {
+		e := &extractor{Query: p.groups.Query, matcher: filter.NewMatcher(f), picker: jsonline.NewPicker(p.groups.fields...)}
+		p.matchers = append(p.matchers, e.matcher)
+		running.Go(func() { p.work(e) })
 	}
-	return p
+	running.Wait()
+	stop()
+	return notes, cmp.Or(<-p.latest, err)
 }
 
-func (p *pipeline) add(line []byte) error {
-	if p.filling.text = append(append(p.filling.text, line...), '\n'); len(p.filling.text) < batchSize {
-		return nil
+// work ends with the log, or at the first error, which passes from batch to batch.
+func (p *pipeline) work(e *extractor) {
+	var b batch
+	for err := error(nil); err == nil; {
+		before, added := p.read(&b)
+		if added == nil {
+			return
+		}
+		e.extract(&b)
+		if err = <-before; err == nil {
+			err = p.groups.addBatch(&b)
+		}
+		added <- err
 	}
-	if p.submit(); len(p.pending) == cap(p.pending) {
-		return p.collect()
+}
+
+// read fills b. It returns the channels for the result of the batch before it and for its own; nil if the log has ended.
+func (p *pipeline) read(b *batch) (before <-chan error, own chan<- error) {
+	p.reading.Lock()
+	defer p.reading.Unlock()
+	if p.ended {
+		return nil, nil
 	}
-	p.filling = newBatch()
-	return nil
-}
-
-func (p *pipeline) submit() {
-	p.work <- p.filling
-	p.pending <- p.filling
-}
-
-// collect adds the oldest batch to the groups, and makes it the one to fill.
-func (p *pipeline) collect() error {
-	b := <-p.pending
-	<-b.extracted
-	p.filling, b.text = b, b.text[:0]
-	return p.groups.addBatch(b)
-}
-
-func (p *pipeline) finish() (invalid int, err error) {
-	for p.submit(); err == nil && len(p.pending) > 0; {
-		err = p.collect()
+	p.text = b.text[:0]
+	if _, more := p.resume(); !more {
+		p.ended = true
 	}
-	return p.groups.invalid, err
-}
-
-func (p *pipeline) stop() {
-	close(p.work)
-	p.running.Wait()
+	b.text, before, p.latest = p.text, p.latest, make(chan error, 1)
+	return before, p.latest
 }
