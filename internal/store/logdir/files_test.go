@@ -234,3 +234,34 @@ func TestLostAndFound(t *testing.T) {
 		t.Error(refused, s.Origin())
 	}
 }
+
+// The last synced entry knows the file as empty, like the one that logrotate has put in its place.
+func TestRecoveryAfterLogrotateOfAnUnsyncedFile(t *testing.T) {
+	for name, rotate := range map[string]func(active string, text []byte) error{
+		"create": func(active string, _ []byte) error {
+			return errors.Join(os.Rename(active, active+".1"), os.WriteFile(active, nil, 0o600))
+		},
+		"create, original deleted": func(active string, text []byte) error {
+			return errors.Join(os.WriteFile(active+".1", text, 0o600), os.WriteFile(active+".new", nil, 0o600), os.Rename(active+".new", active))
+		},
+		"copytruncate": func(active string, text []byte) error {
+			return errors.Join(os.WriteFile(active+".1", text, 0o600), os.Truncate(active, 0))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStage(t, Options{Sync: Never})
+			s.write("a", 1, "app.jsonl")
+			s.write("a", 2, "app.jsonl")
+			s.must(rotate(s.at+"/app.jsonl", []byte(line("a", 1)+line("a", 2))))
+			_ = s.fail(errMoved)
+			s.must(s.Recover())
+			s.told(Renamed)
+			if last := s.Runs()["a"].Last; last != 2 {
+				t.Errorf("the run is at %d, want 2", last)
+			}
+			s.write("a", 3, "app.jsonl")
+			s.holds("app.jsonl.1", "a", 1, 2)
+			s.holds("app.jsonl", "a", 3)
+		})
+	}
+}

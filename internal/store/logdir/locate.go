@@ -1,0 +1,100 @@
+package logdir
+
+import (
+	"errors"
+	"io/fs"
+	"path"
+
+	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// locate finds the file of a state: under its name, under its rotated name if a crash came in the middle of a rotation, or under
+// another one that somebody gave it. An empty file is known by its inode, or, in a restored backup, by what was written to it next.
+func (d *Dir) locate(st, next journal.File) (*found, error) {
+	if f := d.locateRotated(st, next); f != nil {
+		return f, nil
+	}
+	names := []string{layout.RotatedName(st.Path, st.Gen), st.Path}
+	if name, err := d.nameOf(st); err != nil {
+		return nil, err
+	} else if name != "" {
+		names = append(names, name)
+	}
+	other := found{st: st}
+	for _, name := range names {
+		info, err := d.root.Lstat(name)
+		if errors.Is(err, fs.ErrNotExist) || err == nil && !info.Mode.IsRegular() {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		by := st
+		if st.To == 0 && info.Size > 0 && info.ID.Inode != st.Inode {
+			by = next
+		}
+		if ok, err := d.holds(name, info.Size, by); err != nil {
+			return nil, err
+		} else if ok && by.Path != "" {
+			if name != st.Path && name != names[0] {
+				d.opts.Report(Event{Kind: Renamed, Path: d.join(st.Path), Kept: d.join(name)})
+			}
+			return &found{st: st, name: name, info: info}, nil
+		}
+		if name == st.Path {
+			other.info = info
+		}
+	}
+	switch name := d.rotatedByOthers(st); {
+	case st.To == 0:
+	case name != "":
+		d.opts.Report(Event{Kind: Renamed, Path: d.join(st.Path), Kept: d.join(name)})
+	case other.info.Mode != 0:
+		d.opts.Report(Event{Kind: Damaged, Path: d.join(st.Path), Expected: st.To, Found: other.info.Size,
+			Detail: "it has not the bytes that were committed last, and is taken as it is"})
+	default:
+		d.opts.Report(Event{Kind: Deleted, Path: d.join(st.Path), Expected: st.To})
+	}
+	return &other, nil
+}
+
+// locateRotated finds a file that was empty at the last sync, and that logrotate has taken since; nil for any other. The empty file
+// that logrotate leaves would pass for it, and its commits would be taken back.
+func (d *Dir) locateRotated(st, next journal.File) *found {
+	if st.To > 0 || next.Head == 0 || next.Gen != st.Gen {
+		return nil
+	}
+	if info, err := d.root.Lstat(st.Path); err == nil && info.Size > 0 {
+		return nil
+	}
+	name := d.rotatedByOthers(next)
+	if name == "" {
+		return nil
+	}
+	d.opts.Report(Event{Kind: Renamed, Path: d.join(st.Path), Kept: d.join(name)})
+	info, err := d.root.Lstat(name)
+	if err != nil || info.ID.Inode != st.Inode {
+		return &found{st: st} // copied or compressed: taken as it is
+	}
+	return &found{st: st, name: name, info: info}
+}
+
+// nameOf is what somebody else has called a file of ours, if its own name leads to no file or another.
+func (d *Dir) nameOf(st journal.File) (string, error) {
+	if info, err := d.root.Lstat(st.Path); st.Inode == 0 || err == nil && info.ID.Inode == st.Inode {
+		return "", nil
+	}
+	dir := path.Dir(st.Path)
+	names, err := d.root.List(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	for _, name := range names {
+		name = path.Join(dir, name)
+		if info, err := d.root.Lstat(name); err == nil && info.ID.Inode == st.Inode && info.Mode.IsRegular() {
+			return name, nil
+		}
+	}
+	return "", err
+}
