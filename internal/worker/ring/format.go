@@ -171,7 +171,8 @@ func (i Info) header() ([]byte, error) {
 }
 
 // decodeInfo reads a header, of this version or of versions 2 and 3. Version 2 has the number of slots at 16, so
-// that the rest comes 8 bytes later, neither secret nor fields, and one more page at the end of the file.
+// that the rest comes 8 bytes later, neither secret nor fields, and one more page at the end of the file. Version 3
+// was written with and without the fields.
 func decodeInfo(page []byte) (Info, error) {
 	le := binary.LittleEndian
 	if len(page) < pageSize || [6]byte(page[:6]) != magic || le.Uint32(page[staticSize-4:]) != crc32.Checksum(page[:staticSize-4], castagnoli) {
@@ -186,6 +187,8 @@ func decodeInfo(page []byte) (Info, error) {
 	case 2, 3:
 		if i.otherSums = true; v == 2 {
 			rest, names = rest[8:], names[:4]
+		} else if le.Uint16(page[namesAt-2:]) > maxNames { // no length, but the app's first letters
+			names = names[:5]
 		}
 	default:
 		return Info{}, ErrVersion

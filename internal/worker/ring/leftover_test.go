@@ -288,7 +288,7 @@ func TestUnreadableIsSetAside(t *testing.T) {
 	}
 }
 
-// What version 2 has left is read, and what a later one may leave stays where it is.
+// What versions 2 and 3 have left is read, and what a later one may leave stays where it is.
 func TestOtherVersions(t *testing.T) {
 	r, held := lived(t)
 	end := r.Seal()
@@ -316,6 +316,19 @@ func TestOtherVersions(t *testing.T) {
 	}
 	if lines, got := found(t, o); len(lines) != len(held) || got != end {
 		t.Errorf("version 2: %d of %d records, end %+v", len(lines), len(held), got)
+	}
+	for form, change := range map[string]func([]byte){
+		"with fields":    func([]byte) {},
+		"without fields": func(static []byte) { copy(static[namesAt-2:], static[namesAt:staticSize-4]) },
+	} {
+		o, damaged, err := load(bytes.NewReader(header(3, change)))
+		if err != nil || damaged != 0 {
+			t.Fatalf("version 3 %s: %d damaged, %v", form, damaged, err)
+		}
+		if lines, _ := found(t, o); len(lines) != len(held) || o.Info().Identity != testID || o.Info().Secret != r.Info().Secret {
+			t.Errorf("version 3 %s: %d of %d records, %+v", form, len(lines), len(held), o.Info())
+		}
+		_ = o.Close()
 	}
 	if _, _, err := load(bytes.NewReader(header(versionUnlimited+1, func([]byte) {}))); !errors.Is(err, ErrVersion) {
 		t.Errorf("a later version: %v", err)
