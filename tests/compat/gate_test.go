@@ -20,7 +20,7 @@ func TestGateNoticesBreaks(t *testing.T) {
 	shell(t, "../..", `git ls-files -z | xargs -0 tar -c | tar -x -C "$1"`, broken.src)
 	for _, edit := range [][3]string{
 		{"cmd/collector/logs.go", `"follow"`, `"live"`},
-		{"pkg/record/level.go", `func ParseLevel\((\w+) string\)`, `func ParseLevel($1 string, _ ...bool)`},
+		{"pkg/consumer/env.go", `func ConfigFromEnv\((\w+) \[\]string\)`, `func ConfigFromEnv($1 []string, _ ...bool)`},
 		{"internal/worker/ring/format.go", `(\sversion +=) \d+`, `$1 99`},
 	} {
 		path := filepath.Join(broken.src, edit[0])
@@ -31,9 +31,9 @@ func TestGateNoticesBreaks(t *testing.T) {
 	}
 	shell(t, broken.src, `go build -o "$1/" ./cmd/collector ./cmd/embedded`, broken.bin)
 	for want, breaks := range map[string][]string{
-		"flag collector logs --follow":   surfaceBreaks(t, old, broken, (*surface).flags),
-		"pkg/record.ParseLevel: changed": apiBreaks(t, old, broken),
-		"rows of 6000":                   storedBreaks(t, old, broken, "app.jsonl", "direct"),
+		"flag collector logs --follow":        surfaceBreaks(t, old, broken, (*surface).flags),
+		"pkg/consumer.ConfigFromEnv: changed": apiBreaks(t, old, broken),
+		"rows of 6000":                        storedBreaks(t, old, broken, "app.jsonl", "direct"),
 	} {
 		if !strings.Contains(strings.Join(breaks, "\n"), want) {
 			t.Errorf("%q is not among the breaks: %q", want, breaks)

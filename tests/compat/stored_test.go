@@ -117,10 +117,10 @@ func opensWhole(t *testing.T, old tree) {
 
 func TestStoredDirectories(t *testing.T) { eachRelease(t, opensWhole) }
 
-// These commits wrote buffer files of versions 3 and 4 and the first JSON journal, between the releases.
+// These commits wrote buffer files of versions 2, 3 and 4 and the first JSON journal, before and between the releases.
 func TestFormatsBetweenReleases(t *testing.T) {
 	long.Only(t)
-	for _, commit := range []string{"fd7baf9", "5038e67", "2102552"} {
+	for _, commit := range []string{"7c70603", "fd7baf9", "5038e67", "2102552"} {
 		t.Run(commit, func(t *testing.T) { opensWhole(t, release(t, commit)) })
 	}
 }
