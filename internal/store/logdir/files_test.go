@@ -265,3 +265,46 @@ func TestRecoveryAfterLogrotateOfAnUnsyncedFile(t *testing.T) {
 		})
 	}
 }
+
+// The collector is killed at each call of a commit that spans several files of one log, and the journal is deleted. The commit is resent from
+// where the rebuilt table says.
+func TestRebuildWithinALargeCommit(t *testing.T) {
+	const records = 7
+	commit := func(s *stage, from uint64) error {
+		for _, name := range []string{"app.jsonl", "copy.jsonl"} {
+			f, err := s.File(name, map[string]FileOptions{"app.jsonl": {Rotate: int64(len(line("a", 1) + line("a", 2) + line("a", 3)))}}[name])
+			if err != nil {
+				return err
+			}
+			for seq := from; seq <= records; seq++ {
+				f.Append([]byte(line("a", seq)))
+			}
+		}
+		return s.Commit(Commit{Runs: []RunState{{ID: "a", Run: Run{Subject: "logs.x.a", Last: records}}}})
+	}
+	var want string
+	for seq := range uint64(records) {
+		want += line("a", seq+1)
+	}
+	for calls, done := 0, false; !done; calls++ {
+		disk := newDisk()
+		m := disk.mount()
+		s := newStage(t, Options{FS: m})
+		left := calls
+		m.set(func(int, string, string) outcome {
+			if left--; left < 0 {
+				return outcome{dies: true}
+			}
+			return outcome{}
+		})
+		done = commit(s, 1) == nil && left >= 0
+		m.kill()
+		state, _ := disk.find(logDir+"/"+stateDir, true)
+		state.set(entryChange{"journal": nil})
+		s = newStage(t, Options{FS: disk.mount()})
+		s.must(commit(s, s.Runs()["a"].Last+1))
+		if got, err := disk.content(logDir + "/app.jsonl"); err != nil || got != want {
+			t.Fatalf("killed at call %d: %v\n%s", calls, err, got)
+		}
+	}
+}

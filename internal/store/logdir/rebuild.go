@@ -1,11 +1,13 @@
 package logdir
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"slices"
@@ -31,6 +33,9 @@ func (d *Dir) rebuild(ctx context.Context) error {
 	files, err := r.readAll(ctx, ".")
 	if err != nil {
 		return fmt.Errorf("read the log files again: %w", err)
+	}
+	if err := r.adoptStaged(ctx); err != nil {
+		return fmt.Errorf("finish the last commit: %w", err)
 	}
 	s := d.h.Base
 	for id, seq := range last {
@@ -90,6 +95,47 @@ type reader struct {
 	dir   *Dir
 	last  map[string]uint64
 	lines *layout.Lines
+
+	staged []journal.File    // hidden files that readAll has passed over: Path, Gen, and the size in To
+	least  map[string]uint64 // if not nil, gets the lowest seq of each run
+}
+
+// adoptStaged finishes a commit that was interrupted behind step 1 of stage.go, and whose entry is gone. It shows by a record of
+// the hidden files that another log file has: that record is not sent again, so the hidden files are its log's only copy.
+func (r *reader) adoptStaged(ctx context.Context) error {
+	d := r.dir
+	if len(d.h.Base.Staged) > 0 {
+		return nil // the journal knows them
+	}
+	hidden := &reader{dir: d, lines: r.lines, last: map[string]uint64{}, least: map[string]uint64{}}
+	byLog := map[string][]journal.File{}
+	slices.SortFunc(r.staged, func(a, b journal.File) int { return cmp.Compare(a.Gen, b.Gen) })
+	for _, st := range r.staged {
+		if highest, err := d.listing().highest(st.Path); err != nil {
+			return err
+		} else if st.Gen <= highest {
+			continue // of an older commit, which did not count
+		}
+		if _, err := hidden.readRuns(ctx, stagedName(st), st.To); err != nil {
+			return err
+		}
+		byLog[st.Path] = append(byLog[st.Path], st)
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(slices.Collect(maps.Keys(hidden.least)), func(run string) bool { return hidden.least[run] <= r.last[run] }) {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(byLog)) {
+		if err := d.renameStaged(name, byLog[name]); err != nil {
+			return err
+		}
+	}
+	for run, seq := range hidden.last {
+		r.last[run] = max(r.last[run], seq)
+	}
+	return nil
 }
 
 // readAll reads the files of a directory and those below it, and returns in how many of them there were records.
@@ -104,7 +150,7 @@ func (r *reader) readAll(ctx context.Context, dir string) (files int, err error)
 	}
 	for _, name := range names {
 		name = path.Join(dir, name)
-		if name == stateDir || strings.HasSuffix(name, ".tmp") || strings.HasSuffix(name, stagedMark) {
+		if name == stateDir || strings.HasSuffix(name, ".tmp") {
 			continue
 		}
 		info, err := d.root.Lstat(name)
@@ -120,6 +166,11 @@ func (r *reader) readAll(ctx context.Context, dir string) (files int, err error)
 			files += below
 			if err != nil {
 				return files, err
+			}
+		case strings.HasSuffix(name, stagedMark):
+			if st, ok := parseStaged(name); ok && info.Mode.IsRegular() {
+				st.To = info.Size
+				r.staged = append(r.staged, st)
 			}
 		case info.Mode.IsRegular():
 			found, err := r.readRuns(ctx, name, info.Size)
@@ -167,6 +218,9 @@ func (r *reader) readRuns(ctx context.Context, name string, size int64) (found b
 		case tail.Scan(line):
 			if found = true; tail.Seq > r.last[string(tail.Run)] {
 				r.last[string(tail.Run)] = tail.Seq
+			}
+			if r.least != nil && r.least[string(tail.Run)] == 0 {
+				r.least[string(tail.Run)] = tail.Seq
 			}
 		case !found:
 			return false, nil

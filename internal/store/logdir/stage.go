@@ -20,13 +20,21 @@ import (
 //  2. the commit appends to the active file as any other does, names the hidden files, and is synced
 //  3. the files get their names, and an entry says so
 //
-// Before 2 is complete the hidden files count for nothing. After it, recovery repeats 3.
+// Before 2 is complete the hidden files count for nothing. After it, recovery repeats 3; without a journal, adoptStaged does.
 
 const stagedMark = ".staged"
 
 func stagedName(st journal.File) string {
 	dir, base := path.Split(st.Path)
 	return dir + "." + layout.RotatedName(base, st.Gen) + stagedMark
+}
+
+// parseStaged is the reverse of stagedName.
+func parseStaged(name string) (st journal.File, ok bool) {
+	dir, base := path.Split(name)
+	r, _ := layout.ParseRotated(strings.TrimSuffix(strings.TrimPrefix(base, "."), stagedMark))
+	st = journal.File{Path: dir + r.Base, Gen: r.Number}
+	return st, r.Numbered() && stagedName(st) == name
 }
 
 // fitting returns how many bytes of whole records fit into a size; one record at least. Indented lines, the stack of a
