@@ -82,7 +82,10 @@ func (w *writer) admit(g *group, m *source.Message) error {
 			r.now.resumed, r.done.resumed = false, false // its beginning did come here
 		}
 	}
-	w.presence.hear(r, b)
+	// A stream that is read again, as after a rebuild, repeats batches of runs that may have ended long ago.
+	if replayed := m.Stored() && b.Count > 0 && b.Last <= r.now.last; !replayed {
+		w.presence.hear(r, b)
+	}
 	if err := errors.Join(w.settleVanished(g, r), w.takeOver(g, r, m.Elsewhere, b)); err != nil {
 		return err
 	}
