@@ -11,6 +11,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -65,6 +66,7 @@ type world struct {
 	shared    []string         // the apps that the second one takes
 	apart     string           // its directory
 	saved     string           // the collector's state as it once was
+	restored  bool             // that state was put back
 	delivery  string
 	fsync     string
 	handlers  []string // DIR is the log directory
@@ -113,6 +115,7 @@ var changes = []change{
 		if err := os.RemoveAll(state); err != nil {
 			return err
 		}
+		w.restored = true
 		return copyFiles(w.saved, state)
 	}},
 	{"prefix", func(w *world) error { // living workers would talk to nobody
@@ -213,14 +216,9 @@ func (w *world) stop() {
 	w.t.Helper()
 	for _, p := range []*harness.Process{w.collector, w.second} {
 		if p != nil {
-			stop(p)
+			w.stopOne(p)
 		}
 	}
-}
-
-func stop(p *harness.Process) {
-	p.Signal(syscall.SIGTERM)
-	p.WaitOK()
 }
 
 // awaitBuffers waits until no more than so many are left: the others are of killed workers.
@@ -273,6 +271,17 @@ func (w *world) worker() *harness.Worker {
 }
 
 // round kills somebody while the workers log, and changes something before the next collector starts.
+// A restored journal has an old position in the stream. Nothing proves that what was purged since had been read, so the verdict may be unknown.
+var purgedSinceBackup = regexp.MustCompile(`verdict since the start: unknown: 1 gap in the stream \([^;\n]*\n`)
+
+func (w *world) stopOne(p *harness.Process) {
+	w.t.Helper()
+	p.Signal(syscall.SIGTERM)
+	if p.Wait() != 3 || !w.restored || !purgedSinceBackup.MatchString(p.Stderr()) {
+		p.WaitOK()
+	}
+}
+
 func (w *world) round() {
 	w.t.Helper()
 	if w.random.IntN(8) == 0 {
@@ -293,7 +302,7 @@ func (w *world) round() {
 	c := pick(w, changes...)
 	w.t.Logf("change: %s", c.what)
 	if c.what == backUp || w.random.IntN(3) == 0 {
-		stop(w.collector)
+		w.stopOne(w.collector)
 	} else {
 		w.collector.Kill()
 	}
