@@ -263,3 +263,16 @@ func TestReportExplainsAnEmptyLog(t *testing.T) {
 		}
 	}
 }
+
+func TestWorkerOfAKilledMasterDoesNotFailTheNextJob(t *testing.T) {
+	dir := t.TempDir()
+	first := startCommand(t, dir, "sh", "-c", `echo up; until [ -e go ]; do sleep 0.02; done; echo still here; while [ -e go ]; do sleep 0.02; done`)
+	says(t, first, "stdout[w1] up")
+	first.Signal(syscall.SIGKILL)
+	first.Wait()
+	if code, stdout, stderr := run(t, dir, "--", "sh", "-c", `: >go; until grep -q 'still here' logs/app.jsonl; do sleep 0.02; done`); code != 0 {
+		t.Errorf("exit code %d\n%s%s", code, stdout, stderr)
+	}
+	// The last master sees the worker end, so that nothing writes into the directory afterwards.
+	run(t, dir, "--", "sh", "-c", `rm go; until [ "$(ls logs/.logbraid/buffer/*.ring | wc -l)" = 1 ]; do sleep 0.02; done`)
+}

@@ -132,6 +132,7 @@ func (t *table) stats(s *Stats) {
 		s.Totals.add(r.done)
 		one := RunStats{App: r.id.App, Worker: r.id.Worker, Run: r.id.Run, Ended: r.done.ended, Vanished: r.done.vanished, Full: int(r.full.Load())}
 		one.add(r.done)
+		one.Active = !one.Ended && !one.Vanished && r.contact.Load() == present
 		s.Runs = append(s.Runs, one)
 		if !r.done.ended && (r.done.vanished || t.awaits(r)) {
 			open.add(r)

@@ -92,6 +92,7 @@ type RunStats struct {
 	Full     int  `json:"full"`               // percent of the publisher's buffer that were in use when it sent last
 	Ended    bool `json:"ended"`              // its publisher, or whoever drained its buffer, said that nothing follows
 	Vanished bool `json:"vanished,omitempty"` // it went silent without closing: its last records may be missing
+	Active   bool `json:"active,omitempty"`   // it counts in Stats.Active
 }
 
 // Compare orders runs for a list that has to be cut: those that miss records or have vanished, then open ones, then the rest.

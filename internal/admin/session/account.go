@@ -3,11 +3,16 @@ package session
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/internal/query/overview"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/worker/relay"
+	"github.com/logbraid/logbraid/internal/worker/ring"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -25,7 +30,7 @@ func (s *session) report(closeErr error) *report {
 	for _, h := range stats.Collector.Handlers {
 		r.Handlers = append(r.Handlers, handler{h, h.Name})
 	}
-	r.Verdict = stats.Collector.SinceStart.With(verdict.Finding{Cause: verdict.Unfinished, Count: uint64(stats.Collector.Active)})
+	r.Verdict = stats.Collector.SinceStart.With(verdict.Finding{Cause: verdict.Unfinished, Count: s.unfinished(stats)})
 	if r.Verdict.Count(verdict.RelayKilled) <= endedEarlierRuns(stats) {
 		// A job that is started again after a crash does not fail for it. The directory's verdict keeps the finding.
 		r.Verdict = r.Verdict.Without(verdict.RelayKilled)
@@ -45,6 +50,34 @@ func (s *session) report(closeErr error) *report {
 		r.Problems = append(r.Problems, err.Error())
 	}
 	return r
+}
+
+// unfinished counts the runs that are still open. Workers of a killed master may outlive this job too, and do not fail it: their
+// buffer files show whether they hold undelivered records.
+func (s *session) unfinished(stats embedded.Stats) (n uint64) {
+	for _, run := range stats.Collector.Runs {
+		if run.Active && !s.earlier[run.Run] {
+			n++
+		}
+	}
+	return n
+}
+
+// bufferedRuns returns the runs that have a buffer file for a log directory.
+func bufferedRuns(dir string) map[string]bool {
+	runs := map[string]bool{}
+	for _, buffers := range layout.BufferDirs(dir) {
+		entries, _ := os.ReadDir(buffers) // a new log has none
+		for _, e := range entries {
+			if !strings.HasSuffix(e.Name(), ring.Suffix) || !e.Type().IsRegular() {
+				continue
+			}
+			if info, _, err := ring.Glance(filepath.Join(buffers, e.Name())); err == nil {
+				runs[info.Identity.Run] = true
+			}
+		}
+	}
+	return runs
 }
 
 // endedEarlierRuns counts the runs of earlier starts whose last records this one has delivered.

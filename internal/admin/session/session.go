@@ -38,7 +38,8 @@ type session struct {
 	stderr  *cli.Live
 	members []*member
 	began   time.Time
-	failed  int // the first exit code that is not 0
+	earlier map[string]bool // runs that had a buffer file before the start
+	failed  int             // the first exit code that is not 0
 }
 
 // A member is a worker of the session.
@@ -50,7 +51,7 @@ type member struct {
 
 // Run ends when the commands have, and writes the report to stdout. An exit code other than 0 is a [*cli.Exit].
 func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) (err error) {
-	s := &session{Config: cfg, stderr: cli.NewLive(stderr), began: time.Now()}
+	s := &session{Config: cfg, stderr: cli.NewLive(stderr), began: time.Now(), earlier: bufferedRuns(cfg.Master.Dir)}
 	log := slog.New(slog.NewTextHandler(s.stderr, &slog.HandlerOptions{Level: cfg.Diagnostics}))
 	supervisor := process.New(cfg.Command, log, s.say)
 	s.Master.ConsoleOut, s.Master.ConsoleErr, s.Master.Diagnostics = stdout, s.stderr, log
