@@ -302,6 +302,9 @@ func TestRebuildWithinALargeCommit(t *testing.T) {
 		state, _ := disk.find(logDir+"/"+stateDir, true)
 		state.set(entryChange{"journal": nil})
 		s = newStage(t, Options{FS: disk.mount()})
+		if names := disk.names(); strings.Contains(names, stagedMark) {
+			t.Fatalf("killed at call %d: hidden files are left for a later rebuild: %s", calls, names)
+		}
 		s.must(commit(s, s.Runs()["a"].Last+1))
 		if got, err := disk.content(logDir + "/app.jsonl"); err != nil || got != want {
 			t.Fatalf("killed at call %d: %v\n%s", calls, err, got)

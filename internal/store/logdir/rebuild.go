@@ -34,7 +34,7 @@ func (d *Dir) rebuild(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the log files again: %w", err)
 	}
-	if err := r.adoptStaged(ctx); err != nil {
+	if err := r.settleStaged(ctx); err != nil {
 		return fmt.Errorf("finish the last commit: %w", err)
 	}
 	s := d.h.Base
@@ -100,13 +100,26 @@ type reader struct {
 	least  map[string]uint64 // if not nil, gets the lowest seq of each run
 }
 
+// settleStaged leaves no hidden file that the journal does not know. Once its records were resent, a later rebuild would adopt it.
+func (r *reader) settleStaged(ctx context.Context) error {
+	if len(r.dir.h.Base.Staged) > 0 {
+		return nil // for recoverStaged
+	}
+	if err := r.adoptStaged(ctx); err != nil {
+		return err
+	}
+	for _, st := range r.staged {
+		if err := ignoreGone(r.dir.root.Remove(stagedName(st))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // adoptStaged finishes a commit that was interrupted behind step 1 of stage.go, and whose entry is gone. It shows by a record of
 // the hidden files that another log file has: that record is not sent again, so the hidden files are its log's only copy.
 func (r *reader) adoptStaged(ctx context.Context) error {
 	d := r.dir
-	if len(d.h.Base.Staged) > 0 {
-		return nil // the journal knows them
-	}
 	hidden := &reader{dir: d, lines: r.lines, last: map[string]uint64{}, least: map[string]uint64{}}
 	byLog := map[string][]journal.File{}
 	slices.SortFunc(r.staged, func(a, b journal.File) int { return cmp.Compare(a.Gen, b.Gen) })
