@@ -146,3 +146,24 @@ func TestVerifyLearnsOfSilence(t *testing.T) {
 	r.expectRecords(wire.MsgVanished, 0)
 	r.expectRecords(wire.MsgHeardAgain, 0)
 }
+
+// After a rebuild the stream is read from its start, also for runs that ended long ago.
+func TestReplayedBatchIsNoSignOfLife(t *testing.T) {
+	r, p := jsonRig(t), logged("w1", 6)
+	stored := func(seq, first, last uint64) {
+		b, payload := p.batch(first, last)
+		m := source.Message{Subject: p.subject, Header: header(b), Batch: true, Data: payload}
+		m.At.Seq = seq
+		r.queue.Push(m)
+		r.step()
+	}
+	r.give(p, 1, 5)
+	r.step()
+	r = r.restart()
+	if stored(1, 1, 5); r.stats().Active != 0 || r.stats().Duplicates != 5 {
+		t.Errorf("after a batch that the log has: %d active, %d duplicates", r.stats().Active, r.stats().Duplicates)
+	}
+	if stored(2, 6, 6); r.stats().Active != 1 {
+		t.Errorf("after a new batch: %d active", r.stats().Active)
+	}
+}
