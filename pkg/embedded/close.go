@@ -155,28 +155,20 @@ func (m *Master) closePublishers(ctx context.Context) error {
 }
 
 // delivered is how many of the records that the buffers held are acknowledged.
-func delivered(buffers []buffer) (n uint64) {
+func delivered(buffers []ring.Listed) (n uint64) {
 	for _, b := range buffers {
-		released := b.stats.Admitted
-		if _, now, err := ring.Glance(b.path); err == nil { // otherwise it is gone, and so delivered
-			released = min(released, now.Admitted-now.Held)
-		}
-		n += released
+		n += b.Stats.Admitted - b.Remaining()
 	}
 	return n
 }
 
 // awaitDelivery waits until what the buffers held is acknowledged, or ctx ends.
-func (m *Master) awaitDelivery(ctx context.Context, buffers []buffer) {
+func (m *Master) awaitDelivery(ctx context.Context, buffers []ring.Listed) {
 	m.leftovers.scanNow()
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
 	for _, b := range buffers {
-		for {
-			_, now, err := ring.Glance(b.path)
-			if err != nil || now.Admitted-now.Held >= b.stats.Admitted {
-				break
-			}
+		for b.Remaining() > 0 {
 			select {
 			case <-ctx.Done():
 				return
@@ -196,15 +188,15 @@ func (m *Master) undelivered(cause error) error {
 	e := &UndeliveredError{Runs: map[record.Identity]uint64{}, Workers: map[string]uint64{}, cause: cause}
 	for _, b := range m.buffers("") {
 		var rejected uint64
-		for _, reasons := range b.stats.Dropped {
+		for _, reasons := range b.Stats.Dropped {
 			rejected += reasons[ring.Rejected]
 		}
-		n := b.stats.Admitted - min(b.stats.Admitted, rejected)
-		n = min(n-min(n, committed[b.info.Identity.Run]), b.stats.Held)
+		n := b.Stats.Admitted - min(b.Stats.Admitted, rejected)
+		n = min(n-min(n, committed[b.Info.Identity.Run]), b.Stats.Held)
 		if n > 0 {
 			e.Records += n
-			e.Workers[b.info.Identity.Worker] += n
-			e.Runs[b.info.Identity] += n
+			e.Workers[b.Info.Identity.Worker] += n
+			e.Runs[b.Info.Identity] += n
 		}
 	}
 	if e.Records == 0 {

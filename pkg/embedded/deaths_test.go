@@ -114,7 +114,7 @@ func TestDeathsUnderOneName(t *testing.T) {
 	}
 	runs := map[string]int{} // by run, the process
 	for _, b := range m.buffers("") {
-		runs[b.info.Identity.Run] = b.info.PID
+		runs[b.Info.Identity.Run] = b.Info.PID
 	}
 	for _, w := range all {
 		if killed[w.cmd.Process.Pid] {

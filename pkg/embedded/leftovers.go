@@ -46,7 +46,7 @@ type leftovers struct {
 	orphans   orphans
 
 	mu         sync.Mutex
-	met        []buffer       // of workers that have connected, not looked at yet
+	met        []ring.Listed  // of workers that have connected, not looked at yet
 	exits      []note         // from Exited, likewise
 	supervised map[int]string // workers whose exit will be reported, by process id
 	crashes    []string       // files with crash outputs of masters
@@ -165,8 +165,8 @@ func (l *leftovers) scan(ctx context.Context) {
 	l.scanned, l.awaited = now, maps.Clone(l.supervised)
 	l.mu.Unlock()
 	for _, b := range slices.Concat(there, met) {
-		w := l.worker(b.info.Identity, b.info.PID)
-		w.seen, w.fields, w.buffer = now, b.info.Fields, b.path
+		w := l.worker(b.Info.Identity, b.Info.PID)
+		w.seen, w.fields, w.buffer = now, b.Info.Fields, b.Path
 	}
 	err := l.drain(ctx)
 	failure := fmt.Sprint(err)

@@ -76,7 +76,7 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 	m.leftovers = newLeftovers(m)
 	m.auth.came = m.leftovers.meet
 	for _, b := range m.buffers("") {
-		if was := b.info.Prefix; was != cfg.Prefix && !slices.Contains(m.auth.earlier, was) {
+		if was := b.Info.Prefix; was != cfg.Prefix && !slices.Contains(m.auth.earlier, was) {
 			m.auth.earlier = append(m.auth.earlier, was)
 		}
 	}
@@ -119,8 +119,8 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 		m.earlier[run.Run] = run.Totals
 	}
 	for _, b := range m.buffers("") {
-		if _, known := m.earlier[b.info.Identity.Run]; !known {
-			m.earlier[b.info.Identity.Run] = collector.Totals{}
+		if _, known := m.earlier[b.Info.Identity.Run]; !known {
+			m.earlier[b.Info.Identity.Run] = collector.Totals{}
 		}
 	}
 	if _, err = m.auth.issueAs(reader); err != nil {
@@ -208,7 +208,7 @@ type Stats struct {
 func (m *Master) Stats() Stats {
 	s := Stats{URL: m.URL(), Collector: m.collector.Stats(), Earlier: m.earlier, Orphans: m.leftovers.orphans.stats()}
 	for _, b := range m.buffers("") {
-		s.Buffered += b.stats.Held
+		s.Buffered += b.Stats.Held
 	}
 	return s
 }

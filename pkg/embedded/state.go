@@ -107,32 +107,7 @@ func (s state) announce(url string) (io.Closer, error) {
 	return natsconn.Announce(s.address())
 }
 
-// buffer is the buffer file of a worker, alive or dead.
-type buffer struct {
-	path  string
-	info  ring.Info
-	stats ring.Stats
-}
-
-// buffers are those whose file's name begins so.
-func (m *Master) buffers(prefix string) (all []buffer) {
-	for _, dir := range m.state.bufferDirs {
-		all = appendBuffers(all, dir, prefix)
-	}
-	return all
-}
-
-func appendBuffers(all []buffer, dir, prefix string) []buffer {
-	entries, _ := os.ReadDir(dir) // when it is gone, so are the buffers
-	for _, e := range entries {
-		path := filepath.Join(dir, e.Name())
-		if !strings.HasPrefix(e.Name(), prefix) || !strings.HasSuffix(path, ring.Suffix) || !e.Type().IsRegular() {
-			continue
-		}
-		// One that is damaged is for the drainer to judge; one that is gone is empty.
-		if info, stats, err := ring.Glance(path); err == nil {
-			all = append(all, buffer{path, info, stats})
-		}
-	}
-	return all
+// buffers are the buffer files, of living and dead workers, whose names begin with prefix. A damaged one is for the drainer to judge.
+func (m *Master) buffers(prefix string) []ring.Listed {
+	return ring.Readable(m.state.bufferDirs, prefix)
 }

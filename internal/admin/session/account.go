@@ -3,9 +3,6 @@ package session
 import (
 	"context"
 	"errors"
-	"os"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/verdict"
@@ -66,16 +63,8 @@ func (s *session) unfinished(stats embedded.Stats) (n uint64) {
 // bufferedRuns returns the runs that have a buffer file for a log directory.
 func bufferedRuns(dir string) map[string]bool {
 	runs := map[string]bool{}
-	for _, buffers := range layout.BufferDirs(dir) {
-		entries, _ := os.ReadDir(buffers) // a new log has none
-		for _, e := range entries {
-			if !strings.HasSuffix(e.Name(), ring.Suffix) || !e.Type().IsRegular() {
-				continue
-			}
-			if info, _, err := ring.Glance(filepath.Join(buffers, e.Name())); err == nil {
-				runs[info.Identity.Run] = true
-			}
-		}
+	for _, f := range ring.Readable(layout.BufferDirs(dir), "") {
+		runs[f.Info.Identity.Run] = true
 	}
 	return runs
 }

@@ -2,10 +2,7 @@ package reader
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -39,28 +36,14 @@ const stuckAfter = 400 * time.Millisecond
 
 // Undelivered says how many records are stuck in the directory's buffer files; "" if none are.
 func (s Source) Undelivered() string {
-	stuck := map[string]ring.Stats{}
-	for _, buffers := range layout.BufferDirs(s.Dir) {
-		entries, _ := os.ReadDir(buffers) // only an embedded master has them
-		for _, e := range entries {
-			if path := filepath.Join(buffers, e.Name()); strings.HasSuffix(path, ring.Suffix) {
-				if _, stats, err := ring.Glance(path); err == nil && stats.Held > 0 {
-					stuck[path] = stats
-				}
-			}
-		}
-	}
+	stuck := slices.DeleteFunc(ring.Readable(layout.BufferDirs(s.Dir), ""), func(f ring.Listed) bool { return f.Stats.Held == 0 })
 	for end := time.Now().Add(stuckAfter); len(stuck) > 0 && time.Now().Before(end); {
 		time.Sleep(stuckAfter / 20)
-		for path, was := range stuck {
-			if _, now, err := ring.Glance(path); err != nil || now.Admitted-now.Held != was.Admitted-was.Held {
-				delete(stuck, path)
-			}
-		}
+		stuck = slices.DeleteFunc(stuck, func(f ring.Listed) bool { return f.Remaining() < f.Stats.Held })
 	}
 	var held uint64
-	for _, stats := range stuck {
-		held += stats.Held
+	for _, f := range stuck {
+		held += f.Stats.Held
 	}
 	if held == 0 {
 		return ""

@@ -3,9 +3,6 @@ package verify
 import (
 	"context"
 	"errors"
-	"os"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/verdict"
@@ -20,41 +17,29 @@ const stuckAfter = 3 * time.Second
 func (d *directory) checkBuffers(ctx context.Context, accounts map[string]account) {
 	ctx, cancel := context.WithTimeout(ctx, stuckAfter)
 	defer cancel()
-	type buffer struct {
-		path    string
-		stats   ring.Stats
-		waiting uint64
-	}
-	var buffers []buffer
+	var files []ring.Listed
 	for _, dir := range layout.BufferDirs(d.path) {
-		entries, _ := os.ReadDir(dir) // only an embedded master has them
-		for _, e := range entries {
-			path := filepath.Join(dir, e.Name())
-			if strings.Contains(e.Name(), ring.Suffix+".damaged") {
-				d.unproven("the damaged buffer file %s was set aside with its records", path)
-			}
-			if !strings.HasSuffix(path, ring.Suffix) {
-				continue
-			}
-			info, stats, err := ring.Glance(path)
-			if err == nil {
-				buffers = append(buffers, buffer{path, stats, min(stats.Held, less(stats.Last, accounts[info.Identity.Run].last))})
-			} else if !d.running && !errors.Is(err, ring.ErrUnfinished) {
-				d.unproven("%v", err)
-			}
-		}
+		listed, _ := ring.List(dir, "") // only an embedded master has them
+		files = append(files, listed...)
 	}
-	for _, b := range buffers {
-		if b.waiting > 0 && !(d.running && moves(ctx, b.path, b.stats)) {
-			d.findings = append(d.findings, verdict.Finding{Cause: verdict.Undelivered, Count: b.waiting, Detail: "in " + b.path})
+	for _, f := range files {
+		if f.Err != nil {
+			if errors.Is(f.Err, ring.ErrSetAside) || !d.running && !errors.Is(f.Err, ring.ErrUnfinished) {
+				d.unproven("%v", f.Err)
+			}
+			continue
+		}
+		waiting := min(f.Stats.Held, less(f.Stats.Last, accounts[f.Info.Identity.Run].last))
+		if waiting > 0 && !(d.running && moves(ctx, f)) {
+			d.findings = append(d.findings, verdict.Finding{Cause: verdict.Undelivered, Count: waiting, Detail: "in " + f.Path})
 		}
 	}
 }
 
 // moves reports whether a buffer releases records before ctx ends: then they are only on their way.
-func moves(ctx context.Context, path string, was ring.Stats) bool {
+func moves(ctx context.Context, f ring.Listed) bool {
 	for {
-		if _, now, err := ring.Glance(path); err != nil || now.Admitted-now.Held != was.Admitted-was.Held {
+		if f.Remaining() < f.Stats.Held {
 			return true
 		}
 		select {

@@ -8,9 +8,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -134,24 +132,17 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 // bufferFiles lists the files in dir, the oldest first, so that the runs of a worker
 // reach the log in their order. Some of them may be in use.
 func bufferFiles(dir string) ([]string, error) {
-	entries, err := os.ReadDir(dir)
+	files, err := ring.List(dir, "")
 	if err != nil {
 		return nil, fmt.Errorf("drain buffers: %w", err)
 	}
+	slices.SortStableFunc(files, func(a, b ring.Listed) int { return a.Info.Created.Compare(b.Info.Created) })
 	var paths []string
-	created := map[string]time.Time{}
-	for _, e := range entries {
-		if !strings.HasSuffix(e.Name(), ring.Suffix) || !e.Type().IsRegular() {
-			continue
+	for _, f := range files {
+		if !errors.Is(f.Err, ring.ErrNotRegular) && !errors.Is(f.Err, ring.ErrSetAside) {
+			paths = append(paths, f.Path)
 		}
-		path := filepath.Join(dir, e.Name())
-		info, _, err := ring.Glance(path)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue // drained by somebody else
-		}
-		paths, created[path] = append(paths, path), info.Created
 	}
-	slices.SortStableFunc(paths, func(a, b string) int { return created[a].Compare(created[b]) })
 	return paths, nil
 }
 
