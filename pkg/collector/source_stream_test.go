@@ -143,6 +143,32 @@ func TestStreamServerRestarts(t *testing.T) {
 	}
 }
 
+// A restart takes the collector's consumer away, and each reconnect postpones the missed heartbeat that would show it.
+func TestStreamIsReadWhileTheServerKeepsRestarting(t *testing.T) {
+	r := newStreamRig(t)
+	c := r.collector()
+	p := r.publisher(t, "etl", "w1")
+	p.log(20, record.Info, "l", "a")
+	r.batch(p, 1, 10)
+	r.written(c, p, 10)
+	r.down()
+	r.up()
+	r.batch(p, 11, 20)
+	restart := time.NewTicker(time.Second)
+	defer restart.Stop()
+	r.until("the second batch is written", func() bool {
+		select {
+		case <-restart.C:
+			r.down()
+			r.up()
+		default:
+		}
+		return c.Stats().Written >= 20
+	})
+	closeNow(t, c)
+	r.whole(p, 20)
+}
+
 // Damage takes the end of the stream, and new messages get the numbers of those that the log knows: nothing of
 // them is skipped, nothing is written twice, and nothing is purged that is not in the log.
 func TestStreamGivesNumbersTwice(t *testing.T) {

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,14 +39,14 @@ func (s *Stream) run(ctx context.Context) {
 	pause := shortest
 	for ctx.Err() == nil {
 		began := time.Now()
-		err := s.read(ctx)
+		err := s.readUntilReconnect(ctx)
 		if ctx.Err() != nil {
 			return
 		}
 		if !errors.Is(err, errDoubted) {
 			s.doubted = time.Time{}
 		}
-		if !errors.Is(err, errRewound) {
+		if !errors.Is(err, errRewound) && !errors.Is(err, errReconnected) {
 			s.setTrouble(err)
 		}
 		if time.Since(began) > longest {
@@ -64,7 +65,26 @@ var (
 	errReplaced = errors.New("the stream was made anew meanwhile")
 	errDoubted  = errors.New("the stream is not as the log left it, as far as this server knows; looking again")
 	errMissing  = errors.New("messages are missing between the server and us")
+
+	errReconnected = errors.New("reconnected to the server")
 )
+
+// readUntilReconnect ends read when the connection is made again. A restarted server has forgotten the consumer and the
+// open requests. Missed heartbeats show that late, and never while the connection keeps breaking: nats.go restarts their
+// timer with each reconnect.
+func (s *Stream) readUntilReconnect(ctx context.Context) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	connected := s.nc.StatusChanged(nats.CONNECTED)
+	defer s.nc.RemoveStatusListener(connected) // closes it
+	go func() {
+		if _, ok := <-connected; ok {
+			cancel(errReconnected)
+		}
+	}()
+	err := s.read(ctx)
+	return cmp.Or(context.Cause(ctx), err)
+}
 
 // read finds its place in the stream and reads until something is wrong.
 //
