@@ -17,6 +17,9 @@ const (
 	// watchEvery is how often the server's store is looked at.
 	watchEvery = 500 * time.Millisecond
 
+	// maxRestartPause bounds the backoff between restarts that do not help. Each one disconnects all workers.
+	maxRestartPause = 8 * time.Second
+
 	// minFree is the room on the disk, in bytes, without which a new server would stop like the last one.
 	minFree = 1 << 20
 )
@@ -28,7 +31,11 @@ const (
 func (m *Master) watchStore(ctx context.Context) {
 	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()
-	reported := ""
+	var (
+		reported  string
+		restarted time.Time
+		pause     time.Duration
+	)
 	for {
 		select {
 		case <-ctx.Done():
@@ -40,12 +47,16 @@ func (m *Master) watchStore(ctx context.Context) {
 			m.cfg.Diagnostics.Error("the stream's store does not work", "reason", problem)
 		}
 		reported = problem
-		if problem == "" {
+		if problem == "" || time.Since(restarted) < pause {
 			continue
 		}
 		if free, err := filesystem.Free(m.state.store()); err == nil && free < minFree {
 			continue
 		}
+		if pause = min(2*pause, maxRestartPause); time.Since(restarted) > 2*maxRestartPause {
+			pause = watchEvery
+		}
+		restarted, reported = time.Now(), ""
 		if err := m.server.restart(); err != nil {
 			m.cfg.Diagnostics.Error("start the NATS server again", "error", err)
 			continue
@@ -60,16 +71,22 @@ func (s *natsServer) storeProblem(stream string) string {
 	if !srv.JetStreamEnabled() {
 		return "JetStream has stopped: most likely the disk is full"
 	}
-	if h := srv.Healthz(&server.HealthzOptions{}); h.Error != "" {
-		return h.Error
+	// A stream that the server lacks is for the collector to create, even if a directory of its name could not be
+	// recovered. Such a directory, of whatever stream, would still be there after a restart.
+	if !hasStream(srv, stream) {
+		return ""
 	}
+	problem := srv.Healthz(&server.HealthzOptions{Account: server.DEFAULT_GLOBAL_ACCOUNT, Stream: stream}).Error
 	// The server does not notice that its files are gone. It writes this one when it makes the
 	// stream, and removes it only after the stream is off its list.
 	path := filepath.Join(s.store, server.JetStreamStoreDir, server.DEFAULT_GLOBAL_ACCOUNT, "streams", stream, server.JetStreamMetaFile)
-	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) && hasStream(srv, stream) {
-		return "its files were deleted"
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		problem = "its files were deleted"
 	}
-	return ""
+	if problem != "" && !hasStream(srv, stream) { // deleted meanwhile
+		return ""
+	}
+	return problem
 }
 
 func hasStream(srv *server.Server, name string) bool {

@@ -199,3 +199,29 @@ func TestStreamStoreDeleted(t *testing.T) {
 		t.Error("not reported")
 	}
 }
+
+// A directory in the store that the server cannot recover is still there after a restart. That must not lead to the next one.
+func TestStreamStoreNotRecovered(t *testing.T) {
+	t.Parallel()
+	r := harness.Embedded(t, harness.MasterSpec{Delivery: "stream"})
+	w := r.Worker("w1", harness.Steady)
+	streams := filepath.Join(r.Dir, ".logbraid", "stream", "jetstream", "$G", "streams")
+	restarts := func() int { return strings.Count(r.Master.Stderr(), "the NATS server was started again") }
+	if err := os.Mkdir(filepath.Join(streams, "OTHER"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for i := range 2 { // the second fault shows that the store was checked again
+		w.Log(100)
+		r.Written(w)
+		if err := os.Remove(filepath.Join(streams, "LOGS", "meta.inf")); err != nil {
+			t.Fatal(err)
+		}
+		harness.Until(t, "the master to notice", func() bool { return restarts() > i })
+	}
+	w.Log(100)
+	r.Finish(w)
+	r.Check()
+	if stderr := r.Master.Stderr(); restarts() != 2 || strings.Count(stderr, "its files were deleted") != 2 {
+		t.Errorf("%d restarts for two faults:\n%s", restarts(), stderr)
+	}
+}
