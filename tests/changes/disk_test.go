@@ -10,11 +10,13 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
 )
 
 // The disk gets full. Small batches still fit now and then, large ones do not. That is told once, in the log and on standard error, and the
 // collector is unwell until it is over, each time that it is asked. Everything is in the log when there is room again.
 func TestFullDiskIsToldOnce(t *testing.T) {
+	long.Costly(t)
 	if err := harness.CanMount(); err != nil {
 		t.Skip(err)
 	}

@@ -14,11 +14,13 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
 )
 
 // A worker's credentials are in bad hands: 300,000 runs of one record each, none of which ever ends. The collector's memory is bounded, and the
 // other worker's records are all there.
 func TestRunsWithoutEnd(t *testing.T) {
+	long.Costly(t)
 	harness.Both(t, func(t *testing.T, delivery string) {
 		r := newRig(t, delivery, "app", "")
 		good := r.worker("w2")

@@ -186,6 +186,7 @@ func TestKilledAtEverySystemCall(t *testing.T) {
 // The same calls fail: EIO, ENOSPC, a short write; the short run takes one of these in turn. The collector may refuse to start; once it
 // has started it recovers by itself.
 func TestEverySystemCallFails(t *testing.T) {
+	long.Costly(t)
 	atEach(t, func(i int, c harness.TracedCall) []harness.TraceSpec {
 		ways := []harness.TraceSpec{{Act: harness.Fail, Errno: int(syscall.EIO)}, {Act: harness.Fail, Errno: int(syscall.ENOSPC)}}
 		if strings.Contains(c.Name, "write") {

@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
 )
 
 type analystSpec struct {
@@ -78,6 +79,7 @@ func playAnalyst(r *harness.Role) error {
 // While two workers log, one analyst is slow, one is stopped until the server cuts it off, and one is killed. They know to the record what
 // they have missed, and the log does not notice them.
 func TestAnalystsSlowStoppedAndKilled(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	server := harness.StartServer(t, harness.ServerSpec{Config: "max_pending: 8MB\nwrite_deadline: \"2s\"\n"})
 	r := harness.At(server, harness.CollectorSpec{})

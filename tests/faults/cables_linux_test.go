@@ -13,7 +13,10 @@ import (
 // Workers on one machine, the NATS server on a second, the collector on a third. The machines are network namespaces. Their cables are
 // pulled out under load, until the programs behind them have noticed, and for a moment that nobody notices; in the long run also one at a
 // time. Nothing is lost, nothing comes twice, all is in order.
-func TestCablesPulledOut(t *testing.T) { harness.Both(t, cables) }
+func TestCablesPulledOut(t *testing.T) {
+	long.Costly(t)
+	harness.Both(t, cables)
+}
 
 func cables(t *testing.T, delivery string) {
 	h := newHosts(t, "w", "n", "c")

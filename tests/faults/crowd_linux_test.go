@@ -82,7 +82,10 @@ func cpu(t *testing.T, pids ...int) time.Duration {
 //
 // Served within 2 s is a matter of what else the machine does: by the clock, or else by the processor time, when two processors
 // have nothing else to do.
-func TestThousandPublishersAtOnce(t *testing.T) { harness.InTurn(t, crowds) }
+func TestThousandPublishersAtOnce(t *testing.T) {
+	long.Costly(t)
+	harness.InTurn(t, crowds)
+}
 
 func crowds(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})

@@ -5,12 +5,14 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
 )
 
 // A disk that takes 100 ms for each sync, FSYNC=always. The workers wait; the resident memory of collector, server and worker
 // is bounded, though many times as much is logged. With a stream nobody waits but the collector, and what that reads ahead is
 // bounded, too.
 func TestSlowDisk(t *testing.T) {
+	long.Costly(t)
 	if err := harness.CanTrace(); err != nil {
 		t.Skip(err)
 	}

@@ -40,6 +40,14 @@ func Deliveries() []string {
 	return []string{"direct"}
 }
 
+// Stride is the step of a loop through all bytes or calls: n by default, 1 where Costly tests run.
+func Stride(n int) int {
+	if thorough() {
+		return 1
+	}
+	return n
+}
+
 // Or returns short, or long in the long run.
 func Or[V any](short, long V) V {
 	if Wanted() {

@@ -10,10 +10,11 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/tests/long"
 )
 
-// TestDamagedJournal cuts the journal at every byte, and changes every byte. What cannot be read is made anew from the log files, so nothing
-// is written twice and nothing is missing.
+// TestDamagedJournal cuts the journal at every byte, and changes every byte; in the short run, every seventh. What cannot be read is made anew
+// from the log files, so nothing is written twice and nothing is missing.
 func TestDamagedJournal(t *testing.T) {
 	d := newDriver(t)
 	if err := errors.Join(d.open(newDisk().mount(), Policy(0)), d.script()); err != nil {
@@ -26,7 +27,7 @@ func TestDamagedJournal(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			journal := d.mount.disk.file(logDir + "/" + journalName).data
-			for at := range journal {
+			for at := 0; at < len(journal); at += long.Stride(7) {
 				e := *d
 				e.t, e.acked, e.sent = t, maps.Clone(d.acked), maps.Clone(d.sent)
 				disk := d.mount.disk.clone()
