@@ -125,6 +125,9 @@ func TestSecondOneIsRefused(t *testing.T) {
 	if code != cli.Failure || stdout != "" || !strings.Contains(stderr, "process "+pid) || !strings.Contains(stderr, "is locked") {
 		t.Errorf("exit code %d, does not name process %s:\n%s%s", code, pid, stdout, stderr)
 	}
+	if !strings.Contains(stderr, "name another directory (--dir") {
+		t.Errorf("no remedy:\n%s", stderr)
+	}
 	first.Signal(syscall.SIGTERM)
 	if code := first.Wait(); code != 128+15 {
 		t.Errorf("the first ended with %d", code)

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/verdict"
 	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/store/filesystem"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -72,6 +74,9 @@ func newWriter(ctx context.Context, p *plan) (*writer, error) {
 		Report: w.event,
 		Shared: p.shared(),
 	})
+	if errors.Is(err, filesystem.ErrLocked) {
+		return nil, fmt.Errorf("%w; stop that process, or name another directory (--dir, LOGBRAID_DIR)", err)
+	}
 	if err != nil {
 		return nil, err
 	}
