@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -40,16 +41,21 @@ func powerRounds(t *testing.T, disk *harness.PowerDisk, r *harness.Rig, rounds i
 	t.Logf("seed %d", *seed)
 	random := rand.New(rand.NewPCG(*seed, 6))
 	w1, w2 := r.Worker("w1", harness.Steady), r.Worker("w2", harness.Steady)
-	for range rounds {
+	for i := range rounds {
 		w1.BeginLog(1500)
 		w2.BeginLog(1500)
 		// A ledger line has about twenty bytes.
 		share, before := int64(random.Float64()*0.9*20*3000), r.Logged()
 		harness.Until(t, "the workers to log", func() bool { return r.Logged()-before >= share })
 		linger := time.Duration(random.IntN(30)) * time.Millisecond
-		disk.Cut()
-		// The collector lives on for a moment over a disk that keeps nothing any more: what it acknowledged now would be lost.
-		time.Sleep(linger)
+		if i%2 == 0 {
+			// The collector lives on for a moment over a disk that keeps nothing any more: what it acknowledged now would be lost.
+			disk.CutUnder(r.Collector.Process)
+			time.Sleep(linger)
+		} else {
+			r.Collector.Signal(syscall.SIGKILL) // without waiting, so that the cut can fall into an fsync
+			disk.Cut()
+		}
 		r.Collector.Kill()
 		disk.Restore()
 		r.Collector.Restart()
@@ -102,8 +108,8 @@ func powerCutMachine(t *testing.T, delivery string) {
 		w.Flush()
 		snapshot(t, r.Ledgers, flushed)
 		w.Log(500) // no flush
-		disk.Cut()
 		group.Kill()
+		disk.Cut()
 		r.Master.Kill() // reaps them
 		w.Kill()
 		disk.Restore()

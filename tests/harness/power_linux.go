@@ -69,11 +69,22 @@ const (
 )
 
 // Cut cuts the power: from now on every call that concerns the disk fails, and nothing more gets onto it.
+//
+// Send SIGKILL to the disk's writers first, or use CutUnder. ext4 lets an fsync that is under way during its shutdown report
+// success for bytes that it drops; on a machine without power that call never returns.
 func (d *PowerDisk) Cut() {
 	d.t.Helper()
 	if err := d.cut(); err != nil {
 		d.t.Fatalf("cut the power of %s: %v", d.Dir, err)
 	}
+}
+
+// CutUnder cuts the power between two system calls of a process, which lives on.
+func (d *PowerDisk) CutUnder(p *Process) {
+	d.t.Helper()
+	p.Pause()
+	d.Cut()
+	p.Continue()
 }
 
 func (d *PowerDisk) cut() error {
