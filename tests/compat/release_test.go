@@ -3,7 +3,7 @@
 // Package compat is the compatibility gate. It builds each release in releases.txt from git history, and checks that what
 // the release offered is still there and that what it stored opens whole.
 //
-//	CI=true go test ./tests/compat
+//	TEST_LONG=1 go test ./tests/compat
 package compat
 
 import (
@@ -45,7 +45,7 @@ func listed(path string) []string {
 }
 
 func eachRelease(t *testing.T, test func(*testing.T, tree)) {
-	long.Costly(t)
+	long.Only(t) // .ci/run has a step for it
 	commits := listed("releases.txt")
 	if len(commits) == 0 {
 		t.Fatal("releases.txt lists no release")
