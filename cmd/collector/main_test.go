@@ -85,7 +85,8 @@ func TestCompletion(t *testing.T) {
 func TestConfig(t *testing.T) {
 	const secret = "s3cr3t"
 	env := []string{"LOGBRAID_FSYNC=always", "NATS_USER=u", "NATS_PASSWORD=" + secret, "LOGBRAID_NATS_URL=nats://127.0.0.1:4333", "LOGBRAID_BUFFER=16MiB"}
-	args := []string{"config", "--dir", "/var/log/etl", "--handler", "json:///var/log/etl/a.jsonl", "--handler", "console://stderr"}
+	dir := t.TempDir() // config checks that it can be written to
+	args := []string{"config", "--dir", dir, "--handler", "json://" + dir + "/a.jsonl", "--handler", "console://stderr"}
 
 	code, stdout, stderr := runProgram(t, t.TempDir(), env, args...)
 	if code != 0 || stderr != "" {
@@ -97,8 +98,8 @@ func TestConfig(t *testing.T) {
 		rows[f[0]] = strings.Join(f[1:], " ")
 	}
 	want := map[string]string{
-		"LOGBRAID_DIR":           "/var/log/etl --dir",
-		"LOGBRAID_HANDLERS":      "json:///var/log/etl/a.jsonl console://stderr --handler",
+		"LOGBRAID_DIR":           dir + " --dir",
+		"LOGBRAID_HANDLERS":      "json://" + dir + "/a.jsonl console://stderr --handler",
 		"LOGBRAID_FSYNC":         "always LOGBRAID_FSYNC",
 		"LOGBRAID_NATS_URL":      "nats://127.0.0.1:4333 LOGBRAID_NATS_URL",
 		"LOGBRAID_NATS_USER":     "u NATS_USER",
@@ -117,7 +118,7 @@ func TestConfig(t *testing.T) {
 	if err := json.Unmarshal([]byte(asJSON), &list); err != nil {
 		t.Fatal(err)
 	}
-	if i := slices.IndexFunc(list, func(s struct{ Variable, Value, Origin string }) bool { return s.Variable == "LOGBRAID_DIR" }); i < 0 || list[i].Value != "/var/log/etl" || list[i].Origin != "--dir" {
+	if i := slices.IndexFunc(list, func(s struct{ Variable, Value, Origin string }) bool { return s.Variable == "LOGBRAID_DIR" }); i < 0 || list[i].Value != dir || list[i].Origin != "--dir" {
 		t.Errorf("JSON: %+v", list)
 	}
 	if strings.Contains(stdout+asJSON, secret) {
