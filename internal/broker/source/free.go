@@ -17,6 +17,10 @@ const (
 	// memory what it has stored in the last seconds, unless it is purged: under full load with freeEvery alone, an embedded
 	// master takes 786 MB instead of 289, and writes 508,000 records a second instead of 711,000.
 	freeAfter = 32 << 20
+
+	// purgeSteps bounds one round. In a full stream a step takes a quarter of the messages, so they run out only when the
+	// workers have most of their room already.
+	purgeSteps = 32
 )
 
 // tend purges the stream until ctx ends.
@@ -96,22 +100,54 @@ func (s *Stream) free(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The last message stays: at the next start it tells this stream from another.
-	until := min(synced.Seq, kept, others, held)
-	if until <= info.State.FirstSeq {
-		return nil
-	}
-	// A damaged stream may have given new messages the seqs of known ones. What stood before a message stands before it
-	// still, so the last message that is synced vouches for all that is deleted.
-	if stored, err := s.storedAt(ctx, synced.Seq); err != nil || !stored.Equal(synced.Time) {
-		return err
-	}
-	options := []jetstream.StreamPurgeOpt{jetstream.WithPurgeSequence(until)}
-	if s.shared() {
-		options = append(options, jetstream.WithPurgeSubject(s.config.Subjects[0]))
-	}
-	if err := st.Purge(ctx, options...); err != nil {
-		return fmt.Errorf("purge stream: %w", err)
+	return s.purge(ctx, st, purgeLimits{synced: synced, logs: min(synced.Seq, others), readers: min(kept, held)})
+}
+
+// purgeLimits say how far a purge may go.
+type purgeLimits struct {
+	synced  Position // of our own log
+	logs    uint64   // the last seq that all logs hold
+	readers uint64   // the first seq that is retained for readers, as long as the workers have room
+}
+
+// purge deletes what nobody needs, and then as much of what readers need as it takes to give the workers their room.
+// The server does not tell the sizes of messages, so it goes in steps and measures after each.
+func (s *Stream) purge(ctx context.Context, st jetstream.Stream, limits purgeLimits) error {
+	info := st.CachedInfo()
+	first := info.State.FirstSeq
+	for range purgeSteps {
+		fits := fitsFrom(info.State, info.Config.MaxBytes/4*3)
+		crowded := fits > info.State.FirstSeq
+		// The last message stays: at the next start it tells this stream from another. It goes if it alone takes the room.
+		most := limits.logs
+		if crowded && info.State.Msgs == 1 {
+			most++
+		}
+		until := min(most, max(limits.readers, min(fits, s.holds.after(first))))
+		if until <= first {
+			return nil
+		}
+		// A damaged stream may have given new messages the seqs of known ones. What stood before a message stands before it
+		// still, so the last message that is synced vouches for all that is deleted.
+		stored, err := s.storedAt(ctx, limits.synced.Seq)
+		if err != nil || !stored.Equal(limits.synced.Time) {
+			return err
+		}
+		options := []jetstream.StreamPurgeOpt{jetstream.WithPurgeSequence(until)}
+		if s.shared() {
+			options = append(options, jetstream.WithPurgeSubject(s.config.Subjects[0]))
+		}
+		if err := st.Purge(ctx, options...); err != nil {
+			return fmt.Errorf("purge stream: %w", err)
+		}
+		s.reportOverrun(until)
+		if !crowded {
+			return nil
+		}
+		if info, err = st.Info(ctx); err != nil {
+			return fmt.Errorf("measure stream: %w", err)
+		}
+		first = max(until, info.State.FirstSeq) // messages on others' subjects stay
 	}
 	return nil
 }

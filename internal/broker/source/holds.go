@@ -15,7 +15,9 @@ import (
 // the workers, so it holds three quarters of the stream at most. Owned by tend.
 type holds struct {
 	seen     map[string]sighting // by name
+	needs    map[string]uint64   // the first seq that each has not read, unless it is forgotten
 	overrun  map[string]bool     // reported as losing messages
+	purged   uint64              // where the last purge ended
 	previous uint64              // how far our log was a round ago
 }
 
@@ -25,8 +27,8 @@ const mergeWithin = 10 * time.Second
 
 // heldFrom returns the first seq that a durable consumer still needs. at is how far our log is.
 func (s *Stream) heldFrom(info *jetstream.StreamInfo, consumers []*jetstream.ConsumerInfo, at uint64) uint64 {
-	floor := fitsFrom(info.State, info.Config.MaxBytes/4*3)
-	from, next := uint64(math.MaxUint64), holds{seen: map[string]sighting{}, overrun: map[string]bool{}, previous: at}
+	from := uint64(math.MaxUint64)
+	next := holds{seen: map[string]sighting{}, needs: map[string]uint64{}, overrun: map[string]bool{}, purged: s.holds.purged, previous: at}
 	several := streams.Base(s.Name) != s.Name
 	if several && info.TimeStamp.Sub(info.Created) < mergeWithin {
 		from = 0
@@ -51,24 +53,50 @@ func (s *Stream) heldFrom(info *jetstream.StreamInfo, consumers []*jetstream.Con
 			seen = sighting{time: life, since: time.Now()}
 		}
 		next.seen[c.Name] = seen
-		reason := ""
 		if time.Since(seen.since) > s.Forget {
-			reason = "it has read nothing for " + s.Forget.String()
-		} else if from = min(from, read+1); min(floor, at) > read+1 {
-			reason = "it is behind by more than three quarters of LOGBRAID_STREAM_MAX_BYTES"
+			if next.overrun[c.Name] = true; !s.holds.overrun[c.Name] {
+				s.warnOverrun(c.Name, "it has read nothing for "+s.Forget.String())
+			}
+			continue
 		}
-		if next.overrun[c.Name] = reason != ""; reason != "" && !s.holds.overrun[c.Name] {
-			s.Diagnostics.Warn("the stream no longer retains all that a durable consumer has not read", "stream", s.Name, "consumer", c.Name, "reason", reason)
-		}
+		from, next.needs[c.Name] = min(from, read+1), read+1
+		next.overrun[c.Name] = s.holds.overrun[c.Name] && read+1 < next.purged
 	}
 	s.holds = next
-	return max(from, floor)
+	return from
+}
+
+// after returns the nearest seq behind first from which a consumer needs the stream.
+func (h *holds) after(first uint64) uint64 {
+	nearest := uint64(math.MaxUint64)
+	for _, from := range h.needs {
+		if from > first {
+			nearest = min(nearest, from)
+		}
+	}
+	return nearest
+}
+
+// reportOverrun names the consumers that a purge has passed, once until they have caught up.
+func (s *Stream) reportOverrun(until uint64) {
+	s.holds.purged = until
+	for name, from := range s.holds.needs {
+		if from < until && !s.holds.overrun[name] {
+			s.holds.overrun[name] = true
+			s.warnOverrun(name, "it is behind by more than three quarters of LOGBRAID_STREAM_MAX_BYTES")
+		}
+	}
+}
+
+func (s *Stream) warnOverrun(consumer, reason string) {
+	s.Diagnostics.Warn("the stream no longer retains all that a durable consumer has not read", "stream", s.Name, "consumer", consumer, "reason", reason)
 }
 
 // fitsFrom estimates, by the mean size of a message, from which seq on the stream takes at most so many bytes; 0 is no limit.
+// It rounds up: a full stream of a few large messages would otherwise never lose one.
 func fitsFrom(state jetstream.StreamState, bytes int64) uint64 {
 	if excess := int64(state.Bytes) - bytes; bytes > 0 && excess > 0 {
-		return state.FirstSeq + uint64(float64(excess)/float64(state.Bytes)*float64(state.Msgs))
+		return state.FirstSeq + uint64(math.Ceil(float64(excess)/float64(state.Bytes)*float64(state.Msgs)))
 	}
 	return state.FirstSeq
 }

@@ -1,0 +1,123 @@
+package source
+
+import (
+	"bytes"
+	crand "crypto/rand"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/broker/streams"
+)
+
+const fullStreamBytes = 64 << 10
+
+// A fullStream holds messages that the log has, and durable consumers that are away.
+type fullStream struct {
+	sizes []int    // of the payloads; those that do not fit are left out
+	read  []uint64 // by each consumer
+	keep  Keep
+}
+
+// check purges once. Then a quarter of the stream is free, and only consumers that were behind by more than the rest
+// have lost messages, each with one warning.
+func (f fullStream) check(t *testing.T, nc *nats.Conn) {
+	t.Helper()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	ctx := t.Context()
+	var (
+		said   bytes.Buffer
+		synced Position
+	)
+	name := crand.Text() // a stream can inherit the files of a deleted one of its name
+	s, err := NewStream(nc, StreamOptions{
+		Name: name, Prefix: name, Dir: t.TempDir(), MaxBytes: fullStreamBytes, Keep: f.keep, Forget: time.Hour,
+		Synced: func() Position { return synced }, Diagnostics: slog.New(slog.NewTextHandler(&said, nil)),
+	}, NewQueue(1<<20))
+	must(err)
+	st, err := s.js.CreateStream(ctx, s.config)
+	must(err)
+	upTo := []uint64{0} // bytes, by seq
+	for _, size := range f.sizes {
+		if _, err := s.js.Publish(ctx, name+".etl.w1", make([]byte, size)); errors.As(err, new(*jetstream.APIError)) {
+			continue
+		}
+		info, err := st.Info(ctx)
+		must(err)
+		upTo = append(upTo, info.State.Bytes)
+	}
+	last := uint64(len(upTo) - 1)
+	_, err = s.find(ctx)
+	must(err)
+	stored, err := s.storedAt(ctx, last)
+	must(err)
+	synced = Position{Stream: name, Created: st.CachedInfo().Created, Seq: last, Time: stored}
+	for i, read := range f.read {
+		_, err := st.CreateConsumer(ctx, jetstream.ConsumerConfig{
+			Durable: fmt.Sprint("analyst", i), Metadata: map[string]string{streams.CheckpointKey: fmt.Sprint(min(read, last))},
+		})
+		must(err)
+	}
+
+	must(s.free(ctx))
+	info, err := st.Info(ctx)
+	must(err)
+	if info.State.Bytes > fullStreamBytes/4*3 {
+		t.Errorf("%d of %d bytes stay, in %d messages", info.State.Bytes, fullStreamBytes, info.State.Msgs)
+	}
+	if info.State.Msgs == 0 && upTo[last]-upTo[last-1] <= fullStreamBytes/4*3 {
+		t.Error("the last message is gone")
+	}
+	must(s.free(ctx)) // repeats no warning
+	info, err = st.Info(ctx)
+	must(err)
+	for i, read := range f.read {
+		read = min(read, last)
+		behind, overrun := upTo[last]-upTo[read], info.State.FirstSeq > read+1
+		if overrun != (behind > fullStreamBytes/4*3) {
+			t.Errorf("consumer %d is at %d, %d bytes behind, and the stream begins at %d", i, read, behind, info.State.FirstSeq)
+		}
+		if warnings := strings.Count(said.String(), fmt.Sprintf("consumer=analyst%d ", i)); warnings > 1 || overrun != (warnings == 1) {
+			t.Errorf("consumer %d is overrun: %t, with %d warnings", i, overrun, warnings)
+		}
+	}
+}
+
+func TestPurgeMakesRoom(t *testing.T) {
+	_, nc := connect(t)
+	small := slices.Repeat([]int{1}, 40)
+	for name, f := range map[string]fullStream{
+		"four equal messages":      {sizes: slices.Repeat([]int{16_000}, 4), read: []uint64{0}},
+		"small ones first":         {sizes: append(slices.Clone(small), 20_000, 20_000, 20_000), read: []uint64{0}},
+		"a large one that is read": {sizes: append([]int{60_000}, small...), read: []uint64{1}},
+		"one behind, one not":      {sizes: append([]int{60_000}, small...), read: []uint64{0, 2}},
+		"the last one fills it":    {sizes: []int{1, 62_000}},
+		"kept for analysts":        {sizes: []int{50_000, 14_000}, keep: Keep{Bytes: 32 << 10}},
+	} {
+		t.Run(name, func(t *testing.T) { f.check(t, nc) })
+	}
+	for seed := range uint64(40) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		f := fullStream{sizes: []int{1 << r.IntN(16)}, keep: Keep{Bytes: int64(r.IntN(2)) << 15}}
+		for range r.IntN(30) {
+			f.sizes = append(f.sizes, r.IntN(1<<r.IntN(17)))
+		}
+		for range r.IntN(4) {
+			f.read = append(f.read, r.Uint64N(uint64(len(f.sizes))))
+		}
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { f.check(t, nc) })
+	}
+}
