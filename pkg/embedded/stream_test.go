@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -129,5 +130,39 @@ func TestStreamCompressed(t *testing.T) {
 	}
 	if n, own := len(said(t, cfg.Dir, "w1")), len(said(t, cfg.Dir, "own")); n != records || own != records {
 		t.Errorf("%d and %d records in the log", n, own)
+	}
+}
+
+// The server takes a stream whose meta files are damaged for absent. That is one gap, and not one in each later job.
+func TestStreamMetaFilesDamaged(t *testing.T) {
+	for name, damage := range map[string]func(stream string) error{
+		"garbled": func(stream string) error {
+			return os.WriteFile(filepath.Join(stream, server.JetStreamMetaFile), []byte("junk"), 0o600)
+		},
+		"no checksum":    func(stream string) error { return os.Remove(filepath.Join(stream, server.JetStreamMetaFileSum)) },
+		"empty checksum": func(stream string) error { return os.Truncate(filepath.Join(stream, server.JetStreamMetaFileSum), 0) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			cfg := streamed(t.TempDir())
+			jobs := []string{"before", "damaged", "after", "later"}
+			for _, job := range jobs {
+				m := start(t, cfg)
+				p := streamWorker(t, m, "w1")
+				p.Logger("load").Info(job)
+				must(t, p.Close(bounded(t)))
+				if err := m.Close(bounded(t)); err != nil && job != "damaged" {
+					t.Errorf("job %s: %v", job, err)
+				}
+				if job == "before" {
+					must(t, damage(filepath.Join(m.state.store(), server.JetStreamStoreDir, server.DEFAULT_GLOBAL_ACCOUNT, "streams", "LOGS")))
+				}
+			}
+			if got := said(t, cfg.Dir, "w1"); !slices.Equal(got, jobs) {
+				t.Errorf("the log holds %q", got)
+			}
+			if gaps := bytes.Count(readFile(t, filepath.Join(cfg.Dir, "app.jsonl")), []byte("the stream is not as the log left it")); gaps != 1 {
+				t.Errorf("%d gaps", gaps)
+			}
+		})
 	}
 }

@@ -55,7 +55,7 @@ func openOwners(ctx context.Context, s *Stream, required bool) (*owners, error) 
 	if o.stream, err = s.look(ctx, config.Name); err == nil && o.stream == nil {
 		ctx, cancel := context.WithTimeout(ctx, askTimeout)
 		defer cancel()
-		if o.stream, err = s.js.CreateStream(ctx, config); errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) { // another collector was quicker
+		if o.stream, err = s.create(ctx, config); errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) { // another collector was quicker
 			o.stream, err = s.js.Stream(ctx, config.Name)
 		}
 	} else if err == nil && o.stream.CachedInfo().Config.Replicas < s.Replicas {

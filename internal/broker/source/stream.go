@@ -190,7 +190,7 @@ func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
 	defer cancel()
 	st, err := s.js.Stream(ctx, s.Name)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
-		if st, err = s.apply(ctx, s.config, s.js.CreateStream); err == nil {
+		if st, err = s.apply(ctx, s.config, s.create); err == nil {
 			s.Diagnostics.Info("made the stream", "stream", s.Name, "subjects", s.config.Subjects, "max_bytes", s.config.MaxBytes)
 		}
 	}
@@ -218,6 +218,18 @@ func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
 	s.info = info
 	s.mu.Unlock()
 	return info, s.refuse(info.Config, s.config)
+}
+
+// create makes a stream. One that begins with messages was made over the directory of a stream whose meta files the
+// server could not read. The server keeps those files, and would lose the stream again at each start; an update rewrites them.
+func (s *Stream) create(ctx context.Context, c jetstream.StreamConfig) (jetstream.Stream, error) {
+	st, err := s.js.CreateStream(ctx, c)
+	if err == nil && st.CachedInfo().State.LastSeq > 0 {
+		if _, err := s.js.UpdateStream(ctx, st.CachedInfo().Config); err != nil {
+			s.Diagnostics.Warn("cannot rewrite the stream's meta files", "stream", c.Name, "error", err)
+		}
+	}
+	return st, err
 }
 
 // apply creates or updates the stream. Where the server limits the duplicate window to less than ours, its limit holds.
