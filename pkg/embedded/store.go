@@ -32,9 +32,8 @@ func (m *Master) watchStore(ctx context.Context) {
 	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()
 	var (
-		reported  string
-		restarted time.Time
-		pause     time.Duration
+		reported string
+		restarts restartBackoff
 	)
 	for {
 		select {
@@ -47,22 +46,35 @@ func (m *Master) watchStore(ctx context.Context) {
 			m.cfg.Diagnostics.Error("the stream's store does not work", "reason", problem)
 		}
 		reported = problem
-		if problem == "" || time.Since(restarted) < pause {
+		if problem == "" || !restarts.due() {
 			continue
 		}
 		if free, err := filesystem.Free(m.state.store()); err == nil && free < minFree {
 			continue
 		}
-		if pause = min(2*pause, maxRestartPause); time.Since(restarted) > 2*maxRestartPause {
-			pause = watchEvery
-		}
-		restarted, reported = time.Now(), ""
+		restarts.record()
+		reported = ""
 		if err := m.server.restart(); err != nil {
 			m.cfg.Diagnostics.Error("start the NATS server again", "error", err)
 			continue
 		}
 		m.cfg.Diagnostics.Info("the NATS server was started again")
 	}
+}
+
+// restartBackoff doubles the pause between restarts, and begins anew after one that has helped.
+type restartBackoff struct {
+	last  time.Time
+	pause time.Duration
+}
+
+func (b *restartBackoff) due() bool { return time.Since(b.last) >= b.pause }
+
+func (b *restartBackoff) record() {
+	if b.pause = min(2*b.pause, maxRestartPause); time.Since(b.last) > 2*maxRestartPause {
+		b.pause = watchEvery
+	}
+	b.last = time.Now()
 }
 
 // storeProblem is why a stream is not kept as it should be, or "".
