@@ -28,7 +28,7 @@ func (s *Stream) tend(ctx context.Context) {
 	tick := time.NewTicker(freeEvery)
 	defer tick.Stop()
 	failed := ""
-	s.still.moved, s.still.purged = time.Now(), time.Now()
+	s.still.restart()
 	for {
 		select {
 		case <-ctx.Done():
@@ -37,7 +37,7 @@ func (s *Stream) tend(ctx context.Context) {
 		case <-s.committed:
 		}
 		if !s.nc.IsConnected() {
-			s.still.moved, s.still.purged = time.Now(), time.Now() // an outage is reported as one
+			s.still.restart() // an outage is reported as one
 			continue
 		}
 		err := s.free(ctx)

@@ -2,6 +2,7 @@ package source
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -12,17 +13,28 @@ import (
 // a leader in less.
 const stillAfter = 15 * time.Second
 
+// leastRoom is what a stream needs for the longest record, by default.
+const leastRoom = 256 << 10
+
 // standstill notices that the stream does not move, whatever the cause. Owned by tend.
 type standstill struct {
 	at     Position  // that was committed
 	moved  time.Time // when that last changed, or nothing was behind it
 	purged time.Time // when a round of purging last succeeded
+	first  uint64    // the seq behind what is purged
+	freed  time.Time // when that last changed, or there was room
+}
+
+// restart lets all periods begin now.
+func (s *standstill) restart() {
+	now := time.Now()
+	s.moved, s.purged, s.freed = now, now, now
 }
 
 // checkProgress is called after each round of purging, with its result.
 func (s *Stream) checkProgress(ctx context.Context, purging error) {
 	s.mu.Lock()
-	done, state := s.done, s.info.State
+	done, state, limit := s.done, s.info.State, s.info.Config.MaxBytes
 	s.mu.Unlock()
 	still, now := &s.still, time.Now()
 	if purging == nil {
@@ -31,12 +43,19 @@ func (s *Stream) checkProgress(ctx context.Context, purging error) {
 	if done != still.at || state.Msgs == 0 || state.LastSeq <= done.Seq || now.Sub(still.moved) > stillAfter && s.nothingAfter(ctx, done.Seq) {
 		still.at, still.moved = done, now
 	}
+	full := limit > 0 && limit-int64(state.Bytes) < min(leastRoom, limit/16)
+	if first := max(state.FirstSeq, s.holds.purged); !full || first != still.first {
+		still.first, still.freed = first, now
+	}
 	var stuck error
 	switch {
 	case now.Sub(still.moved) > stillAfter:
 		stuck = fmt.Errorf("its backlog of %d messages has not moved for %s", min(state.Msgs, state.LastSeq-done.Seq), now.Sub(still.moved).Round(time.Second))
 	case now.Sub(still.purged) > stillAfter:
 		stuck = fmt.Errorf("it cannot be purged and will fill up: %w", purging)
+	case now.Sub(still.freed) > stillAfter:
+		stuck = errors.New("it is full of messages that another collector has not written, or that are on other subjects; " +
+			"workers keep their records: start that collector, or raise the stream's size")
 	}
 	s.mu.Lock()
 	before := s.stuck

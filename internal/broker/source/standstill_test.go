@@ -6,6 +6,7 @@ import (
 	"math"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -52,6 +53,36 @@ func TestStandstillIsTrouble(t *testing.T) {
 			t.Errorf("%+v: %q", step, got)
 		}
 	}
+}
+
+// A stream that stays full refuses the workers, although the log holds all of it.
+func TestFullStreamIsTrouble(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := unstarted(t, new(nats.Conn))
+		s.still.restart()
+		for _, step := range []struct {
+			after       time.Duration
+			first, room uint64
+			want        bool
+		}{
+			{after: time.Hour, first: 1, room: 1 << 20},
+			{after: stillAfter, first: 1, room: 9000},
+			{after: time.Second, first: 1, room: 8000, want: true},
+			{after: time.Second, first: 2, room: 8000}, // purged, and filled again
+			{after: stillAfter + time.Second, first: 2, room: 8000, want: true},
+			{after: time.Second, first: 2, room: 1 << 20}, // others' messages have gone from its middle
+		} {
+			time.Sleep(step.after)
+			s.done.Seq, s.info = 9, &jetstream.StreamInfo{
+				Config: jetstream.StreamConfig{MaxBytes: 4 << 20},
+				State:  jetstream.StreamState{FirstSeq: step.first, LastSeq: 9, Msgs: 5, Bytes: 4<<20 - step.room},
+			}
+			s.checkProgress(t.Context(), nil)
+			if got := s.Stats().Trouble; strings.Contains(got, "it is full") != step.want || !step.want && got != "" {
+				t.Errorf("%+v: %q", step, got)
+			}
+		}
+	})
 }
 
 // A cluster names the consumers whose server does not answer as missing. A mark among them still holds back the purge;
