@@ -221,3 +221,23 @@ func TestDurableConsumerHoldsBackThePurge(t *testing.T) {
 		},
 	})
 }
+
+// An operator's stream is filled by others. The collector says so, and recovers when there is room.
+func TestStreamFullOfOtherSubjects(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	s := newSite(t, serve(t, "").URL, "stream")
+	js := jetStream(t, s.NATS.URL)
+	st, err := js.CreateStream(guarded(t), jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>", "other"}, Discard: jetstream.DiscardNew, MaxBytes: 4 << 20})
+	must(t, err)
+	for range 4 {
+		_, err := js.Publish(guarded(t), "other", make([]byte, 1<<20-1000))
+		must(t, err)
+	}
+	s.start()
+	harness.Until(t, "the trouble", func() bool { return strings.Contains(s.running.Stats().Stream.Trouble, "it is full") })
+	must(t, st.Purge(guarded(t), jetstream.WithPurgeSubject("other")))
+	s.log(10, 10_000)
+	s.hasRows(10)
+	harness.Until(t, "its end", func() bool { return s.running.Stats().Stream.Trouble == "" })
+}
