@@ -16,23 +16,35 @@ builds:
     id: embedded
     main: ./cmd/embedded
     binary: logbraid-embedded
+  - <<: *build
+    id: logbraid
+    main: ./cmd/logbraid
+    binary: logbraid
+    hooks:
+      post: # a wheel for each platform
+        - python3 python/build_wheel.py "{{ .Path }}" {{ .Os }} {{ .Arch }} {{ .Version }} dist/wheels
 
 archives:
+  - id: logbraid
+    ids: [logbraid]
+    name_template: "logbraid_{{ .Version }}_{{ .Os }}_{{ .Arch }}"
+    files: [LICENSE, CHANGELOG.md, deploy/systemd/*, deploy/logrotate/*, deploy/lnav/*]
   - id: collector
-    ids: [collector]
+    ids: [collector, logbraid]
     name_template: "logbraid-collector_{{ .Version }}_{{ .Os }}_{{ .Arch }}"
     files: [LICENSE, CHANGELOG.md, deploy/systemd/*, deploy/logrotate/*, deploy/lnav/*]
   - id: embedded
-    ids: [embedded]
+    ids: [embedded, logbraid]
     name_template: "logbraid-embedded_{{ .Version }}_{{ .Os }}_{{ .Arch }}"
     files: [LICENSE, CHANGELOG.md]
 
 checksum:
   name_template: checksums.txt
+  extra_files: [{glob: dist/wheels/*.whl}]
 
 # Needs docker buildx. --skip=docker leaves it out.
 dockers_v2:
-  - ids: [collector]
+  - ids: [collector, logbraid]
     dockerfile: deploy/release/Dockerfile
     images: [ghcr.io/logbraid/logbraid-collector]
     tags: ["{{ .Version }}", latest]
@@ -40,4 +52,5 @@ dockers_v2:
 changelog: {disable: true}
 release:
   github: {owner: logbraid, name: logbraid}
+  extra_files: [{glob: dist/wheels/*.whl}]
   header: "[What changes for you](https://github.com/logbraid/logbraid/blob/{{ .Tag }}/CHANGELOG.md)"

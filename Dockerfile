@@ -6,11 +6,11 @@ FROM golang:1.26 AS build
 WORKDIR /src
 COPY . .
 # "empty" becomes the directories that volumes are mounted on: a new named volume takes over their owner and mode.
-RUN CGO_ENABLED=0 go build -trimpath -ldflags='-s -w' -o /out/bin/ ./cmd/collector ./docs/examples/trials ./docs/examples/analyst \
+RUN CGO_ENABLED=0 go build -trimpath -ldflags='-s -w' -o /out/bin/ ./cmd/logbraid ./cmd/collector ./docs/examples/trials ./docs/examples/analyst \
 	&& mkdir -p -m 0750 /out/empty
 
 FROM gcr.io/distroless/static-debian12:nonroot AS collector
-COPY --from=build /out/bin/collector /usr/local/bin/collector
+COPY --from=build /out/bin/logbraid /out/bin/collector /usr/local/bin/
 COPY --from=build --chown=65532:65532 /out/empty /var/log/logbraid
 COPY --from=build --chown=65532:65532 /out/empty /var/lib/logbraid
 USER 65532:65532
@@ -44,6 +44,7 @@ COPY --from=build --chown=65532:65532 /out/empty /run/secrets/operator
 COPY --from=build --chown=65532:65532 /out/empty /run/secrets/worker
 COPY --from=build --chown=65532:65532 /out/empty /run/secrets/w1
 COPY --from=build --chown=65532:65532 /out/empty /run/secrets/route
+COPY --from=build --chown=65532:65532 /out/empty /run/secrets/otlp
 WORKDIR /etc/logbraid
 USER 65532:65532
 HEALTHCHECK --interval=5s --timeout=30s --start-period=30s --retries=5 CMD ["wget", "-q", "-O", "/dev/null", "http://127.0.0.1:8222/healthz"]

@@ -2,7 +2,7 @@
 #
 #   docker compose up --build --detach           four workers; another number stands in the file .env: WORKERS=8
 #   docker compose logs --follow collector      the one log, in order per worker; as files in the volume "logs"
-#   docker compose exec collector collector page    the address of the status page
+#   docker compose exec collector logbraid page     the address of the status page
 #   docker compose --profile analyst up -d      error rates beside it, and an alert: docker compose logs --follow analyst
 #   docker compose down                         add --volumes to forget everything
 #
@@ -34,12 +34,15 @@ services:
     command: []
     healthcheck: {disable: true}
     mem_limit: 32m
+    environment:
+      OTLP_LISTEN: ${OTLP_LISTEN:-}
     volumes:
       - password-collector:/run/secrets/collector
       - password-analyst:/run/secrets/analyst
       - password-operator:/run/secrets/operator
       - password-worker:/run/secrets/worker
       - password-w1:/run/secrets/w1
+      - password-otlp:/run/secrets/otlp
 
   nats:
     <<: *service
@@ -52,6 +55,7 @@ services:
     ports: ["127.0.0.1:${NATS_PORT:-4222}:4222"]
     environment:
       APPS: ${APPS:-} # that workers may log for, such as trials,etl; by default trials
+      OTLP_LISTEN: ${OTLP_LISTEN:-}
       GOMEMLIMIT: 400MiB # Go does not see mem_limit
     volumes:
       - nats:/data
@@ -60,6 +64,7 @@ services:
       - password-operator:/run/secrets/operator:ro
       - password-worker:/run/secrets/worker:ro
       - password-w1:/run/secrets/w1:ro
+      - password-otlp:/run/secrets/otlp:ro
 
   collector:
     <<: *service
@@ -80,10 +85,15 @@ services:
         file:///var/log/logbraid/app.log?rotate=100MiB&keep=10&compress=zstd
         console://stdout
       LOGBRAID_HTTP: 0.0.0.0:9464
+      # With OTLP_LISTEN=0.0.0.0:4318 in .env, other services send OTLP to http://collector:4318: docs/how-to/otlp-input.md
+      LOGBRAID_OTLP_LISTEN: ${OTLP_LISTEN:-}
+      LOGBRAID_OTLP_NATS_USER: otlp
+      LOGBRAID_OTLP_NATS_PASSWORD_FILE: /run/otlp/password
       LOGBRAID_CLOSE_TIMEOUT: 20s
     volumes:
       - logs:/var/log/logbraid
       - password-collector:/run/secrets:ro
+      - password-otlp:/run/otlp:ro
 
   worker:
     <<: *service
@@ -109,7 +119,7 @@ services:
       TRIALS_PAUSE: ${TRIALS_PAUSE:-250ms}
       TRIALS_RESULTS: /var/lib/trials
     volumes:
-      # All replicas share it: what one that is gone has left, the next to start delivers.
+      # All replicas share it: what one that is gone has left, the others deliver.
       - buffer:/var/lib/logbraid
       - results:/var/lib/trials
       - password-worker:/run/secrets:ro
@@ -144,3 +154,4 @@ volumes:
   password-operator:
   password-worker:
   password-w1:
+  password-otlp:

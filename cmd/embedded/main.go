@@ -1,105 +1,12 @@
-// Embedded is a master with its workers: a NATS server and a collector in this
-// process, and worker processes whose records come together in one log.
-//
-// With a command, internal/admin/session does the work.
-// Without a command it runs an example of a program with a master and workers (folder search). Data goes to standard
-// output, everything said about it to standard error.
+// Embedded runs worker processes with one log: a NATS server, a collector and the workers in one command.
 package main
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"os"
-	"strings"
 
-	"github.com/spf13/cobra"
-
-	"github.com/logbraid/logbraid/cmd/embedded/search"
-	"github.com/logbraid/logbraid/internal/admin/session"
 	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/ui/master"
 )
 
-//go:generate go test . -run TestCommandReference -update
-
-func main() { os.Exit(cli.Run(context.Background(), newRootCommand(), os.Args[1:])) }
-
-func newRootCommand() *cobra.Command {
-	c := &cobra.Command{
-		Use:   "embedded [flags] [-- COMMAND [ARGUMENT...]]",
-		Short: "Run worker processes with one log: server, collector and workers in one command",
-		Long: `Embedded starts a NATS server and a collector in its own process, then several
-workers, each with a token of its own, and writes what they log into one place:
-each record once, in the order of its worker.
-
-With a COMMAND it starts that command, -n times (default 1), in any language.
-Each gets LOGBRAID_WORKER=w1, w2, ... and all else that a logbraid worker needs.
-What it prints is logged: each line with the level that it shows, JSON with its
-fields, a stack trace as one record. A line that shows no level is logged at
-info, and at warn if it comes from standard error and is not from a log.
-
-The output of each Python process is assembled apart and carries its pid, and
-"import logbraid" works without installation. Signals go to the command, Ctrl-C
-to its process group; a second Ctrl-C kills it. If embedded is killed, the
-commands run on and the next start delivers their output.
-
-Without a command it shows what it is for: 4 workers search the best parameters
-of a trading strategy and log what they do; one of them is killed on purpose. It
-ends with what the log says about it.
-
-At the end it shows what each worker had accepted and what became of it. A
-second one on the same directory is refused while the first runs; afterwards it
-goes on in the same files.
-
-Every flag that has a variable in brackets can also be set by that variable.
-Exit codes: with a command, the first of its codes that is not 0 (128 + N for
-signal N, 126 and 127 if it cannot be run). Otherwise 0 all is well, 1 failure,
-2 usage or settings, 3 records are or may be missing, 130 interrupted.`,
-		Example: `  embedded
-  embedded --trials 1000 --dir /tmp/logs
-  embedded -n 3 -- python3 worker.py arg
-  embedded -n 8 --handler json://logs/all.jsonl --handler 'json://logs/{worker}.jsonl' -- ./etl`,
-		Args:              noStrayArguments,
-		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
-	}
-	cli.AddSettings(c.Flags(), new(options), new(commandSettings))
-	for name, text := range map[string]string{ // see newOptions
-		"app": "search, or the command's name", "http": "off; the search: a free port of this machine", "level": "info, or the command's own", "diagnostics": "warn", "close-timeout": "10s",
-		"buffer": "16MiB; unlimited for a command's output", "buffer-dir": "in the log directory",
-	} {
-		c.Flags().Lookup(name).DefValue = text
-	}
-	c.Flags().Bool("json", false, "write the report as JSON instead of a table")
-	cli.AddWrapFlags(c.Flags())
-	c.Flags().Int("trials", 240, "trials of the search that runs without a COMMAND")
-	c.Flags().Uint64("seed", search.DefaultSeed, "another seed is a search over other prices")
-	c.AddCommand(newTrialCommand())
-	c.RunE = func(c *cobra.Command, args []string) error {
-		o, err := loadOptions(c.Flags(), args)
-		if err != nil {
-			return err
-		}
-		if len(args) == 0 {
-			return o.search(c.Context(), c.OutOrStdout(), c.ErrOrStderr())
-		}
-		if o.command.Path, err = cli.FindCommand(args[0]); err != nil {
-			return err
-		}
-		cfg := session.Config{Master: o.Config, Command: o.command, Workers: o.Workers, Diagnostics: o.Diagnostics, JSON: o.json}
-		return session.Run(c.Context(), cfg, c.OutOrStdout(), c.ErrOrStderr())
-	}
-	addDeprecated(c)
-	return c
-}
-
-// noStrayArguments wants a command to stand behind "--", so that its flags and
-// ours cannot be mixed up.
-func noStrayArguments(c *cobra.Command, args []string) error {
-	switch dash := c.ArgsLenAtDash(); {
-	case dash < 0 && len(args) > 0, dash > 0:
-		return fmt.Errorf("unexpected argument %q; a command to run stands behind --, as in: embedded -n 3 -- %s", args[0], strings.Join(args, " "))
-	case dash == 0 && len(args) == 0:
-		return errors.New("there is no command behind --")
-	}
-	return nil
-}
+func main() { os.Exit(cli.Run(context.Background(), master.Embedded(), os.Args[1:])) }

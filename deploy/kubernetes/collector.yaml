@@ -21,6 +21,7 @@ spec:
       - name: collector
         image: logbraid/collector
         env:
+        - {name: GOMEMLIMIT, value: 400MiB} # Go does not see the limit
         - {name: LOGBRAID_DIR, value: /var/log/logbraid}
         - {name: LOGBRAID_HANDLERS, value: "json:///var/log/logbraid/app.jsonl?rotate=100MiB&keep=50&compress=zstd console://stdout"}
         - {name: LOGBRAID_HTTP, value: "0.0.0.0:9464"}
@@ -35,8 +36,8 @@ spec:
         livenessProbe: {httpGet: {path: /livez, port: http}, timeoutSeconds: 10}
         readinessProbe: {httpGet: {path: /readyz, port: http}, timeoutSeconds: 10}
         resources:
-          requests: {cpu: 100m, memory: 256Mi}
-          limits: {memory: 256Mi}
+          requests: {cpu: 100m, memory: 512Mi}
+          limits: {memory: 512Mi} # its queue takes up to 256 MiB, and queries run here too
         securityContext:
           readOnlyRootFilesystem: true
           allowPrivilegeEscalation: false

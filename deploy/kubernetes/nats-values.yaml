@@ -16,3 +16,22 @@ container:
   env: {STORE_DIR: /data}
   merge:
     envFrom: [{secretRef: {name: logbraid}}] # the passwords
+  patch:
+  # After a write to a full disk JetStream refuses every message until it is restarted. The chart's probe misses that. This one
+  # fails for it once there is room again, and for a server that does not answer.
+  - op: replace
+    path: /livenessProbe
+    value:
+      exec:
+        command:
+        - sh
+        - -c
+        - |
+          case $(printf 'GET /healthz HTTP/1.0\r\n\r\n' | nc -w 4 127.0.0.1 8222) in
+          '') exit 1 ;;
+          *'write error'* | *'no space left'* | *'not enabled'*) df -Pk "$STORE_DIR" | { read -r _; read -r _ _ _ free _; [ "$free" -lt 16384 ]; } ;;
+          esac
+      initialDelaySeconds: 10
+      timeoutSeconds: 5
+      periodSeconds: 10
+      failureThreshold: 3

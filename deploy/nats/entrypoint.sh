@@ -1,10 +1,12 @@
 #!/bin/sh
-# Starts a command, nats-server, with the passwords of nats.conf in its environment, read from files.
+# Starts a command, nats-server, with the passwords of nats.conf in its environment, read from files, and with watchdog.sh.
 #
 #   APPS   the apps that the user "worker" may log for, separated by commas; * is any
 #   PEERS  for cluster.conf: the host names of all servers, separated by spaces
+#   OTLP_LISTEN  if set, the user "otlp" exists
 set -euf
-for user in collector analyst operator worker w1 ${PEERS:+route}; do
+here=${0%/*}
+for user in collector analyst operator worker w1 ${PEERS:+route} ${OTLP_LISTEN:+otlp}; do
 	name=$(echo "$user" | tr '[:lower:]' '[:upper:]')_PASSWORD
 	# The quotes are part of the value: nats.conf says why.
 	export "$name=\"$(cat "/run/secrets/$user/password")\""
@@ -19,6 +21,7 @@ if [ -n "${PEERS:-}" ]; then
 	export ROUTES="[$routes]" ROUTE_LISTEN=6222
 fi
 
+edits=${OTLP_LISTEN:+'s/# { user: otlp,/{ user: otlp,/'}
 if [ -n "${APPS:-}" ]; then
 	subjects=
 	for app in $(echo "$APPS" | tr , ' '); do
@@ -31,10 +34,14 @@ if [ -n "${APPS:-}" ]; then
 		esac
 		subjects="$subjects${subjects:+, }\"\\1$app.*\""
 	done
+	edits="${edits:+$edits;}/^WORKER = /,/^}/s/publish: \"\(logs\.[*.]*\)[^.]*\.\*\"/publish: [$subjects]/"
+fi
+if [ -n "$edits" ]; then
 	set +f
 	for file in *.conf; do
-		sed "/^WORKER = /,/^}/s/publish: \"\(logs\.[*.]*\)[^.]*\.\*\"/publish: [$subjects]/" "$file" >"/tmp/$file"
+		sed "$edits" "$file" >"/tmp/$file"
 	done
 	cd /tmp
 fi
+[ "${1:-}" != nats-server ] || sh "$here/watchdog.sh" $$ &
 exec "$@"

@@ -16,13 +16,13 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: The collector {{ $labels.instance }} writes nothing. "collector healthcheck" says why.
+          summary: The collector {{ $labels.instance }} writes nothing. "logbraid healthcheck" says why.
       - alert: LogbraidStartStuck
         expr: logbraid_starting == 1
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: The collector {{ $labels.instance }} has not finished starting. "collector healthcheck" says why.
+          summary: The collector {{ $labels.instance }} has not finished starting. "logbraid healthcheck" says why.
       - alert: LogbraidBacklog
         expr: logbraid_stream_pending_messages > 0 and changes(logbraid_stream_committed_seq[2m]) == 0
         for: 3m
@@ -34,13 +34,13 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: No collector takes {{ $value }} partitions. "collector stats" says which.
+          summary: No collector takes {{ $value }} partitions. "logbraid stats" says which.
       - alert: LogbraidRejecting
         expr: logbraid_rejecting == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: The collector {{ $labels.instance }} rejects every batch of a worker. "collector healthcheck" says why.
+          summary: The collector {{ $labels.instance }} rejects every batch of a worker. "logbraid healthcheck" says why.
       - alert: LogbraidVerdict
         expr: >-
           logbraid_verdict_findings{cause=~"damaged|stream_gap|rejected|relay_killed"}
@@ -48,7 +48,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: Records may be missing at {{ $labels.instance }} ({{ $labels.cause }}). Run "collector verify".
+          summary: Records may be missing at {{ $labels.instance }} ({{ $labels.cause }}). Run "logbraid verify".
       - alert: LogbraidWorkerVanished
         expr: >-
           logbraid_verdict_findings{cause=~"vanished"}
@@ -56,17 +56,26 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: A worker vanished, and its last records may be missing. "collector stats" says which.
+          summary: A worker vanished, and its last records may be missing. "logbraid stats" says which.
       - alert: LogbraidLost
-        expr: increase(logbraid_records_lost_total[10m]) > 0 or increase(logbraid_messages_foreign_lost_total[10m]) > 0
+        # increase() needs an earlier sample in its window. After a long outage there is none, and that is when buffers overflow.
+        expr: >-
+          increase(logbraid_records_lost_total[10m]) > 0 or increase(logbraid_messages_foreign_lost_total[10m]) > 0
+          or sum without (cause) (
+            logbraid_verdict_findings{cause=~"lost|foreign_lost"}
+            > (last_over_time(logbraid_verdict_findings[1d] offset 10m) or 0 * logbraid_verdict_findings))
         labels: {severity: critical}
         annotations:
-          summary: Records were lost on the way to {{ $labels.instance }}. "collector verify" says which.
+          summary: Records were lost on the way to {{ $labels.instance }}. "logbraid verify" says which.
       - alert: LogbraidDropped
-        expr: increase(logbraid_records_dropped_total[10m]) > 0
+        expr: >-
+          increase(logbraid_records_dropped_total[10m]) > 0
+          or sum without (cause) (
+            logbraid_verdict_findings{cause="dropped"}
+            > (last_over_time(logbraid_verdict_findings[1d] offset 10m) or 0 * logbraid_verdict_findings))
         labels: {severity: warning}
         annotations:
-          summary: Workers dropped records. "collector stats" says which workers.
+          summary: Workers dropped records. "logbraid stats" says which workers.
       - alert: LogbraidBufferFull
         expr: logbraid_buffer_full_ratio > 0.8
         for: 1m
@@ -89,6 +98,8 @@ groups:
         expr: >-
           increase(logbraid_handler_errors_total[10m]) > 0 or increase(logbraid_handler_skipped_total[10m]) > 0
           or increase(logbraid_handler_missed_files_total[10m]) > 0
+          or (logbraid_handler_missed_files_total > 0 unless logbraid_handler_missed_files_total offset 10m)
+          or (logbraid_handler_skipped_total > 0 unless logbraid_handler_skipped_total offset 10m)
         labels: {severity: warning}
         annotations:
           summary: The handler {{ $labels.handler }} fails or is too slow. Records may be missing there.

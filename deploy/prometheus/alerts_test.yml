@@ -1,4 +1,4 @@
-# Each alert comes when it should, and none while all is well. Run by go test ./cmd/collector where promtool is.
+# Each alert comes when it should, and none while all is well. Run by go test ./internal/ui/commands where promtool is.
 
 rule_files: [alerts.yml]
 evaluation_interval: 1m
@@ -114,3 +114,22 @@ tests:
     promql_expr_test:
       - expr: ALERTS
         eval_time: 1h
+
+  - name: the first scrape after a long outage has all that was dropped, lost and not exported meanwhile
+    interval: 1m
+    input_series:
+      - {series: 'up{job="logbraid",instance="c"}', values: 1x19 0x14 1x25}
+      - {series: 'logbraid_records_dropped_total{instance="c"}', values: 0x19 stale _x14 4600x25}
+      - {series: 'logbraid_records_lost_total{instance="c"}', values: 0x19 stale _x14 70x25}
+      - {series: 'logbraid_verdict_findings{instance="c",cause="dropped"}', values: 0x19 stale _x14 4600x25}
+      - {series: 'logbraid_verdict_findings{instance="c",cause="lost"}', values: 0x19 stale _x14 70x25}
+      - {series: 'logbraid_handler_missed_files_total{instance="c",handler="h"}', values: 0x19 stale _x14 2x25}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 38m
+        exp_samples:
+          - {labels: '{alertname="LogbraidDropped"}', value: 1}
+          - {labels: '{alertname="LogbraidHandler"}', value: 1}
+          - {labels: '{alertname="LogbraidLost"}', value: 1}
+      - expr: ALERTS
+        eval_time: 50m

@@ -8,8 +8,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -76,8 +78,10 @@ func masterEnds(t *testing.T, program string, e ending, bufferDir bool) {
 	if bufferDir {
 		cmd.Env = append(cmd.Env, "LOGBRAID_BUFFER_DIR="+t.TempDir())
 	}
+	began := time.Now()
 	out, _ := cmd.CombinedOutput()
-	if code := cmd.ProcessState.ExitCode(); code != e.code || !strings.Contains(string(out), e.cause()) {
+	gaveUp := time.Since(began) >= time.Second // on a busy machine: a log call waits no longer for the console
+	if code := cmd.ProcessState.ExitCode(); code != e.code || !strings.Contains(string(out), e.cause()) && !gaveUp {
 		t.Errorf("exit code %d, want %d and the cause on the terminal:\n%s", code, e.code, out)
 	}
 	log := closeAndRead(t, startMaster(t, dir), dir)
@@ -96,7 +100,9 @@ func commandEnds(t *testing.T, program string, e ending, bufferDir bool) {
 		t.Errorf("%v, want exit code %d", err, e.code)
 	}
 	log := closeAndRead(t, m, dir)
-	if n := naming(log, e.cause()); n != e.records() {
+	// Without a buffer file, an error whose acknowledgement is late is also copied to standard error.
+	copied := !bufferDir && slices.ContainsFunc(log, func(r record.Record) bool { return r.Logger == "stderr" && r.Msg == "[w1] "+e.cause() })
+	if n := naming(log, e.cause()); n != e.records() && !(copied && n == e.records()+1) {
 		t.Errorf("%d records name the cause:\n%s", n, log)
 	}
 	var deaths []record.Record

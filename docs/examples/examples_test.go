@@ -11,6 +11,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/needs"
 )
 
 var programs = []string{"master", "worker"}
@@ -66,6 +68,7 @@ func source(t *testing.T, program string) string {
 }
 
 func TestTheyRun(t *testing.T) {
+	needs.Program(t, "go")
 	t.Parallel()
 	dir := t.TempDir()
 	for _, name := range programs {

@@ -19,21 +19,22 @@ import (
 
 const module = "github.com/logbraid/logbraid"
 
-func installLine(t *testing.T, page string) string {
+func installLine(t *testing.T, page, verb string) string {
 	t.Helper()
 	text, err := os.ReadFile(page)
-	line := regexp.MustCompile(`(?m)^go get [^#\n]*`).Find(text)
+	line := regexp.MustCompile(`(?m)^go ` + verb + ` [^#\n]*`).Find(text)
 	if line == nil {
 		t.Fatalf("%s has no install line (%v)", page, err)
 	}
 	return strings.TrimSpace(string(line))
 }
 
-// After the README's install line, an empty module builds the README's programs. The module comes from a git repository
+// After the README's install lines, an empty module builds the README's programs, and the demo runs.
+// The module comes from a git repository
 // or a proxy in a directory, its dependencies from the module cache: nothing uses the network.
 func TestInstallLine(t *testing.T) {
-	line := installLine(t, "../tutorial.md")
-	if other := installLine(t, "../../README.md"); other != line {
+	line, command := installLine(t, "../tutorial.md", "get"), installLine(t, "../../README.md", "install")
+	if other := installLine(t, "../../README.md", "get"); other != line {
 		t.Errorf("the README installs with %q, the tutorial with %q", other, line)
 	}
 	long.Costly(t)
@@ -57,6 +58,10 @@ func TestInstallLine(t *testing.T) {
 		out := shell(t, dir, env, "go mod init jobs && "+line+" && go build ./... && go list -m "+module)
 		if !strings.HasSuffix(out, name) {
 			t.Errorf("want version %s:\n%s", name, out)
+		}
+		out = shell(t, dir, append(env, "GOBIN="+dir, "LOGBRAID_CLOSE_TIMEOUT=5m"), command+" && ./logbraid --version && ./logbraid demo --trials 12")
+		if !strings.Contains(out, "logbraid "+name) || !strings.Contains(out, "each once and in order") {
+			t.Errorf("the demo of version %s:\n%s", name, out)
 		}
 	}
 }

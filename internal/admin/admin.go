@@ -1,31 +1,41 @@
 // Package admin starts a collector together with what operators use to watch it: the control socket in the log
-// directory, the status page with its probes and metrics, and alerts. "collector run" and the embedded master both
+// directory, the status page with its probes and metrics, alerts, and the OTLP input. "collector run" and the embedded master both
 // start here.
 package admin
 
 import (
 	"cmp"
 	"context"
+	"errors"
+	"io"
 	"log/slog"
 	"net/http"
+	"os"
 	"sync/atomic"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/admin/alert"
+	"github.com/logbraid/logbraid/internal/admin/page"
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/handler/alert"
-	"github.com/logbraid/logbraid/internal/ui/page"
+	"github.com/logbraid/logbraid/internal/input/otlpin"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Options say what runs beside the collector. The zero value is the control socket alone.
 type Options struct {
-	HTTP       string       // address of the page, as in LOGBRAID_HTTP; "": no page
-	Alert      string       // webhook or command; "": no alerts
-	AlertLevel record.Level // zero: warn
+	HTTP        string       // address of the page, as in LOGBRAID_HTTP; "": no page
+	HTTPAuth    bool         // the page needs its token on a loopback address too
+	Alert       string       // webhook or command; "": no alerts
+	AlertLevel  record.Level // zero: warn
+	AlertCauses bool         // also alert on a new cause in a known group
+	OTLP        otlpin.Settings
 	// Endpoints makes the routes that socket and page share. Nil: [status.Mux].
 	Endpoints func(report func() (status.Report, bool)) *http.ServeMux
+	// Control, if not nil, adds routes to the socket alone.
+	Control func(*http.ServeMux)
 }
 
 // Validate lists everything that is wrong with the options and the collector's configuration.
@@ -35,7 +45,7 @@ func (o Options) Validate(cfg collector.Config) error {
 		l.Add("LOGBRAID_JOIN", "", "a join token is for workers and cannot read records: unset it, and LOGBRAID_JOIN_FILE, for a collector", "")
 	}
 	_, address := page.Address(o.HTTP)
-	return problem.Join(l.Err(), cfg.Validate(), address, alert.Check(o.Alert, o.AlertLevel, cfg.Handlers)).Err()
+	return problem.Join(l.Err(), cfg.Validate(), address, o.OTLP.Problems().Err(), alert.Check(o.Alert, o.AlertLevel, cfg.Handlers)).Err()
 }
 
 // A Service is a running collector with its listeners and alerts. Close the collector first, then the service: alerts
@@ -47,6 +57,7 @@ type Service struct {
 	socket *socket
 	page   *page.Server
 	alert  *alert.Alert
+	input  *otlpin.Server
 }
 
 // Start starts the collector. The page answers from the beginning and the socket as soon as the directory is locked, so
@@ -72,10 +83,14 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 		if err != nil {
 			return nil, err
 		}
-		if s.page, err = page.Serve(address, dir, s.Report, endpoints); err != nil {
+		if s.page, err = page.Serve(page.Listener{Address: address, Auth: o.HTTPAuth}, dir, s.Report, endpoints); err != nil {
 			return nil, err
 		}
 		log.Info("serving the status page and metrics", "address", s.page.URL)
+		if s.page.Open() {
+			warnings := slog.New(slog.NewTextHandler(cmp.Or[io.Writer](cfg.ConsoleErr, os.Stderr), nil))
+			cmp.Or(given, warnings).Warn(page.OpenWarning)
+		}
 	}
 	cfg.Locked = func() {
 		if s.page != nil {
@@ -91,18 +106,30 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 				endpoints.ServeHTTP(w, r)
 			}
 		}))
-		if err != nil {
-			log.Warn("collector stats and healthcheck will not find this collector", "error", err)
+		if err != nil { // no warning: the log is not affected, and whoever asks is told why there is no answer
+			log.Info(program.Hint("no control socket: logbraid stats and healthcheck need --http"), "error", err)
 		}
 	}
 	if s.Collector, err = collector.Start(ctx, cfg); err != nil {
 		return nil, err
 	}
+	if o.OTLP.Listen != "" {
+		s.input, err = otlpin.Start(otlpin.Config{
+			Settings: o.OTLP, Dir: dir, NATS: cfg.NATS, Prefix: cmp.Or(cfg.Prefix, "logs"), Stream: cmp.Or(cfg.Stream.Name, "LOGS"), Diagnostics: log,
+			Stalled: func() bool { return cfg.Delivery != collector.DeliveryStream && s.Collector.Stats().Stalled != "" },
+		})
+		if err != nil {
+			return nil, errors.Join(err, s.Collector.Close(ctx))
+		}
+	}
 	control := o.Endpoints(s.Report)
 	status.Control(control, s.Collector)
+	if o.Control != nil {
+		o.Control(control)
+	}
 	s.routes.Store(control)
 	if o.Alert != "" {
-		s.alert = alert.Start(alert.Config{To: o.Alert, Level: o.AlertLevel, Stats: s.Collector.Stats, Diagnostics: given})
+		s.alert = alert.Start(alert.Config{To: o.Alert, Level: o.AlertLevel, Causes: o.AlertCauses, Stats: s.Collector.Stats, Diagnostics: given})
 	}
 	return s, nil
 }
@@ -133,8 +160,18 @@ func (s *Service) PageURL() string {
 	return s.page.URL
 }
 
+// StopInput ends the OTLP input, once the requests in progress are answered or ctx ends. Call it before the collector's Close.
+func (s *Service) StopInput(ctx context.Context) {
+	if s.input != nil {
+		s.input.Close(ctx)
+	}
+}
+
 // Close stops the listeners and sends pending alerts, which may take some seconds.
 func (s *Service) Close() {
+	now, cancel := context.WithCancel(context.Background())
+	cancel()
+	s.StopInput(now)
 	if s.page != nil {
 		_ = s.page.Close()
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/broker/source"
-	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/logbraid/logbraid/internal/broker/source"
-	"github.com/logbraid/logbraid/internal/format/decode"
+	"github.com/logbraid/logbraid/internal/codec/decode"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/input/source"
 )
 
 // check finds out which run a batch belongs to and whether the message holds together: the header can be
@@ -122,7 +122,9 @@ func (w *writer) admit(g *group, m *source.Message) error {
 	if n == 0 {
 		return nil
 	}
-	w.noteKilledRelay(g, r, lines)
+	if !b.Alive { // it is from a drain
+		w.noteLastWords(g, r, lines)
+	}
 	g.waits = append(g.waits, newWait(lines, n))
 	return w.router.route(g, lines, n, r)
 }
@@ -146,5 +148,6 @@ func (w *writer) advance(g *group, r *run, next progress) {
 	if w.table.runs[r.id.Run] == nil {
 		w.table.add(r)
 	}
+	next.standing = next.standingAfter(r.now)
 	g.advance(r, next)
 }

@@ -10,9 +10,10 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/store/reader"
+	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -67,7 +68,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		return nil, err
 	}
 	if err := w.dir.NoteOutputs(p.outputs()); err != nil {
-		w.notes.log.Warn("collector logs and the status page may not find the log", "error", err)
+		w.notes.log.Warn(program.Hint("logbraid logs and the status page may not find the log"), "error", err)
 	}
 	if err := reader.NoteJob(ctx, p.dir, w.self.id.Run); err != nil {
 		w.notes.log.Warn("--job may not find this job", "error", err)
@@ -88,6 +89,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		"runs", runs,
 		"recovery_seconds", recovered.Seconds())
 	go c.callRoll()
+	go w.watchBuffers()
 	return c, nil
 }
 

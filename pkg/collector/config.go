@@ -11,13 +11,13 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
-	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -76,6 +76,10 @@ type Config struct {
 	// Locked, if not nil, is called once by Start when it holds the directory's lock, before it waits for NATS.
 	Locked func()
 
+	// Run is the ID of the run of the collector's own records, by which readers know the job. It must be new to the log.
+	// "": a random one.
+	Run string
+
 	// Version is told in the record that a collector writes when it starts.
 	Version string
 	// Diagnostics gets what the collector has to say about itself; nil: nothing. What concerns the log
@@ -84,6 +88,9 @@ type Config struct {
 
 	// ConsoleOut and ConsoleErr are where console://stdout and console://stderr write; nil: os.Stdout, os.Stderr.
 	ConsoleOut, ConsoleErr io.Writer
+	// ConsoleFilter, if not nil, says whether the console handlers get the records of a run. The writer calls it for each
+	// batch, so it must not wait.
+	ConsoleFilter func(record.Identity) bool
 	// NoColor makes color=auto mean never. Programs set it when the environment variable NO_COLOR is not
 	// empty (https://no-color.org).
 	NoColor bool
@@ -267,14 +274,4 @@ func (p *plan) planStream(l *problem.List) {
 	} else if p.keep.Bytes > s.MaxBytes/2 {
 		l.Add(settingStream+"_KEEP", s.Keep, "more than half of "+settingStream+"_MAX_BYTES: the rest is needed for new records", "512MiB")
 	}
-}
-
-// wholeLog returns the JSON file that gets the records of all workers and loggers, from the lowest level on; "" if there is none.
-func (p *plan) wholeLog() string {
-	for level := record.Trace; level <= record.Panic; level++ {
-		if i := p.logFor(handlerurl.Spec{Filter: record.Filter{Level: level}}); i >= 0 {
-			return p.handlers[i].Place
-		}
-	}
-	return ""
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 )
 

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/broker/source"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
+	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )

@@ -1,7 +1,27 @@
-// Package collector writes the log: it takes the batches that publishers send, checks them, brings them into
-// order, writes them to files and consoles, and acknowledges them.
+// Package collector writes the log. It takes the records that publishers send to a NATS server, and writes each once and
+// in its process's order to files, consoles and handlers of your own.
 //
-//	internal/broker/source            messages from a NATS subscription or a JetStream stream, in a bounded queue
+//	c, err := collector.Start(ctx, collector.Config{
+//		Dir:      "logs",
+//		NATS:     natsserver.Config{URL: "nats://127.0.0.1:4222"},
+//		Handlers: []string{"json://logs/app.jsonl?rotate=100MiB", "console://stderr?level=warn"},
+//	})
+//	if err != nil {
+//		return err
+//	}
+//	<-ctx.Done()
+//	return c.Close(context.Background())
+//
+// This is the command "logbraid collect" inside your program, for a NATS server that you run. Package embedded starts a
+// collector together with a server, and most programs want that.
+//
+// A record is acknowledged to its publisher once it is in all its files. [UserHandler] gives records to a function of
+// yours after that. [Collector.Stats] has the numbers, and the [Verdict]: whether the log holds every record.
+package collector
+
+// The way of a record through this package:
+//
+//	internal/input/source            messages from a NATS subscription or a JetStream stream, in a bounded queue
 //	  |
 //	  v                        the writer: one goroutine that owns all files
 //	writer.go    step          take what waits as one group
@@ -18,8 +38,9 @@
 //	writer.go    committed     only now: numbers, console, user handlers, acknowledgements
 //
 // Beside the way stand the runs (runs.go), what the collector itself has to say (notes.go), and its numbers (stats.go).
-// The verdict (verdict.go) rests on the runs, on what is left of evicted ones (evict.go), on incidents (history.go), and on
-// whether silent workers are still there (presence.go, rollcall.go).
+// The verdict (verdict.go) rests on the runs, on what is left of evicted ones (evict.go), on incidents (history.go), on
+// whether silent workers are still there (presence.go, rollcall.go), and on stuck buffer files (buffers.go). A finding ends
+// with the records of its time (expire.go), or when a person accepts it (accept.go).
 //
 // When a commit fails, nothing of it counts: files and table go back to the last commit together, nothing
 // is acknowledged, and publishers send again. What nobody sends again (foreign messages, the
@@ -28,4 +49,3 @@
 // Nothing that a message holds is parsed further than its way demands: a JSON file without filters gets a
 // batch as it came, filters by level and logger look at fixed offsets of each line's head, and only text and
 // other formats read the record.
-package collector

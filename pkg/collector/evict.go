@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -55,6 +55,7 @@ func (w *writer) evict(g *group) error {
 	g.evicted = w.table.victims(size-w.maxRuns+w.maxRuns/8, time.Now())
 	w.evictAt = size - len(g.evicted) + w.maxRuns/8
 	e, unfinished := &w.changeHistory(g).Evicted, uint64(0)
+	var settled []Finding
 	for _, r := range g.evicted {
 		if r.subject == "" {
 			continue // it was never counted
@@ -68,7 +69,9 @@ func (w *writer) evict(g *group) error {
 		if !r.now.ended {
 			unfinished++
 		}
+		settled = append(settled, r.now.standing.findings()...)
 	}
+	g.history.Settled = verdict.Of(g.history.Settled...).With(settled...).Findings
 	if e.Unfinished += unfinished; unfinished == 0 {
 		return nil
 	}

@@ -10,7 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -146,7 +148,13 @@ func until(t *testing.T, what string, done func() bool) {
 func TestCloseOnAFullDisk(t *testing.T) {
 	b := startServer(t)
 	fs := newFaultFS()
-	c := b.start(t, Config{Dir: t.TempDir(), fs: fs})
+	dir := t.TempDir()
+	c := b.start(t, Config{Dir: dir, fs: fs})
+	// The writer ends behind a Close that has given up. On Windows the directory cannot be removed before.
+	defer until(t, "the directory's release", func() bool {
+		_, held := filesystem.HolderOf(layout.State(dir, layout.Lock))
+		return !held
+	})
 	p := b.publisher(t, "etl", "w1")
 	p.log(1, record.Info, "l", "a")
 	p.send()

@@ -3,7 +3,7 @@ package collector
 import (
 	"sync/atomic"
 
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 // faultFS is the operating system's file system until breakWith is called; then writing and forcing to the disk

@@ -3,6 +3,8 @@ package collector
 import (
 	"context"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/backoff"
 )
 
 // FlushConsole waits until the console handlers have printed every record that was committed before the call, or ctx
@@ -14,11 +16,12 @@ func (c *Collector) FlushConsole(ctx context.Context) error {
 			continue
 		}
 		printed, until := console.progress()
-		for pause := 20 * time.Microsecond; printed < until; pause = min(2*pause, 10*time.Millisecond) {
+		pause := backoff.Backoff{First: 20 * time.Microsecond, Max: 10 * time.Millisecond}
+		for printed < until {
 			select {
 			case <-ctx.Done():
 				return context.Cause(ctx)
-			case <-time.After(pause):
+			case <-time.After(pause.Next()):
 			}
 			printed, _ = console.progress()
 		}

@@ -1,9 +1,9 @@
 package collector
 
 import (
-	"github.com/logbraid/logbraid/internal/admin/verdict"
-	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 )
 
@@ -23,6 +23,9 @@ type group struct {
 	incidents []Finding        // the first of table.pending
 	history   *verdict.History // nil: unchanged
 	repaired  bool             // earlier damage leaves the history
+	earlier   []Finding        // those of its incidents that happened before this start
+	forgotten []string         // runs whose rolled back records are settled
+	settles   bool             // findings are accepted, or expire
 }
 
 // A part is what a group holds for one handler. A file's lines are in logdir's buffers already; what others get waits here for the commit.
@@ -42,6 +45,7 @@ func (g *group) reset() {
 	clear(g.parts)
 	g.messages, g.notes, g.runs, g.changes, g.answers, g.waits = g.messages[:0], g.notes[:0], g.runs[:0], g.changes[:0], g.answers[:0], g.waits[:0]
 	g.rejected, g.evicted, g.incidents, g.history = 0, nil, nil, nil
+	g.earlier, g.forgotten, g.settles = nil, nil, false
 }
 
 // advance changes the run's progress with this group.
@@ -69,7 +73,7 @@ func (g *group) commit() logdir.Commit {
 	for _, r := range g.evicted {
 		g.changes = append(g.changes, logdir.RunState{ID: r.id.Run, Run: logdir.Run{Gone: true}})
 	}
-	c := logdir.Commit{Runs: g.changes, History: g.history}
+	c := logdir.Commit{Runs: g.changes, History: g.history, Settled: g.forgotten}
 	if last := len(g.messages) - 1; last >= 0 && g.messages[last].Stored() {
 		c.Position = &g.messages[last].At
 	}

@@ -7,8 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/term"
-
+	"github.com/logbraid/logbraid/internal/base/platform"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -30,6 +29,9 @@ func newConsole(index int, h handlerurl.Spec, out io.Writer, p *plan) *console {
 	text := record.TextOptions{Color: colored(h.Color, out, p.NoColor), Stack: true}
 	c.render = newRenderer(h.Format, p.Formats, text, &c.errors)
 	c.outlet.deliver = c.deliver
+	if !h.AllRepeats && isTerminal(out) {
+		c.foldRepeats()
+	}
 	c.start()
 	return c
 }
@@ -44,7 +46,7 @@ func colored(mode string, out io.Writer, noColor bool) bool {
 	}
 	// Not only an *os.File: a program may put something of its own before the terminal.
 	f, ok := out.(interface{ Fd() uintptr })
-	return ok && !noColor && term.IsTerminal(int(f.Fd()))
+	return ok && !noColor && platform.EnableEscapes(f.Fd())
 }
 
 func (c *console) deliver(data []byte, _, skipped int) {

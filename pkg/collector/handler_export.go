@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	kinds "github.com/logbraid/logbraid/internal/handler"
+	kinds "github.com/logbraid/logbraid/internal/config/handler"
 	"github.com/logbraid/logbraid/internal/handler/export"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/handler/otlp"
@@ -48,11 +48,6 @@ func stateName(h handlerurl.Spec) string {
 func destinationID(h handlerurl.Spec) string {
 	f := h.Filter
 	return fmt.Sprintf("%.4x", sha256.Sum256(fmt.Appendln(nil, h.Place, h.Header, f.Level, f.Loggers, f.Apps, f.Workers)))
-}
-
-// logFor returns which handler writes the JSON file that an export can read, or -1: one that gets at least the same records.
-func (p *plan) logFor(h handlerurl.Spec) int {
-	return slices.IndexFunc(p.handlers, func(o handlerurl.Spec) bool { return o.Covers(h.Filter.Level) })
 }
 
 func (h *exportHandler) take(*group, []byte, int, *run) error { return nil }

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
-	kinds "github.com/logbraid/logbraid/internal/handler"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	kinds "github.com/logbraid/logbraid/internal/config/handler"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
@@ -46,7 +46,7 @@ func (p *plan) planHandlers(l *problem.List) {
 	// Behind the files, which they read.
 	p.handlers = append(p.handlers, onward...)
 	for _, h := range onward {
-		if p.logFor(h) < 0 {
+		if i := handlerurl.LogFor(p.handlers, h.Filter.Level); i < 0 || !p.handlers[i].Covers(h.Filter.Level) {
 			l.Add(settingHandlers, h.URL, "needs a JSON file without placeholders that gets at least the same records", "json://logs/app.jsonl")
 		}
 	}
@@ -102,9 +102,15 @@ func (p *plan) openHandlers(dir *logdir.Dir, notes *notes) (*router, error) {
 		for _, option := range h.Ignored {
 			notes.log.Warn("handler option is deprecated and has no effect", "option", option, "use", handlerurl.Ignored[option], "handler", h.URL)
 		}
+		if idle := h.IdleOptions(); len(idle) > 0 {
+			notes.log.Warn("the file grows without limit unless another program rotates it: these options apply to rotated files; add rotate= or every=",
+				"options", strings.Join(idle, ","), "handler", h.URL)
+		}
 		switch kind, _ := kinds.KindOf(h.Kind); kind.Target {
 		case kinds.Stream:
-			r.add(h.URL, h.Filter, newConsole(i, h, p.consoleFor(h.Place), p))
+			c := newConsole(i, h, p.consoleFor(h.Place), p)
+			c.wants = p.ConsoleFilter
+			r.add(h.URL, h.Filter, c)
 		case kinds.Server:
 			if len(l) > 0 {
 				continue // the file that it would read may be the one that failed
@@ -113,7 +119,7 @@ func (p *plan) openHandlers(dir *logdir.Dir, notes *notes) (*router, error) {
 			for n := 2; slices.Contains(r.names, name); n++ { // tenants differ only in what is redacted
 				name = fmt.Sprintf("%s#%d", h.URL, n)
 			}
-			r.add(name, record.Filter{}, newExportHandler(h, r.handlers[p.logFor(h)].(*fileHandler), p, notes))
+			r.add(name, record.Filter{}, newExportHandler(h, r.handlers[handlerurl.LogFor(p.handlers, h.Filter.Level)].(*fileHandler), p, notes))
 		case kinds.Path:
 			f, err := newFileHandler(i, h, dir, owner, notes, p.Formats)
 			if err != nil {

@@ -1,11 +1,13 @@
 package collector
 
 import (
+	"errors"
 	"math/rand/v2"
 	"sync"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/input/source"
 )
 
 // health is how commits fare. The writer tells, any goroutine may ask.
@@ -76,13 +78,15 @@ func (h *health) committed() {
 	h.messages, h.foreign = 0, 0
 }
 
-// failed returns how long to wait before the next attempt, and whether this failure begins a stall.
+// failed returns how long to wait before the next attempt, and whether this failure is news: it begins a stall, or makes it final.
 func (h *health) failed(err error) (delay time.Duration, first bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := time.Now()
 	if first = h.stalled == nil; first {
 		h.stalled, h.since, h.attempts = err, now, 0
+	} else if errors.Is(err, filesystem.ErrTaken) && !errors.Is(h.stalled, filesystem.ErrTaken) {
+		h.stalled, first = err, true // whatever the stall began with, only a person can end it now
 	}
 	h.last = now
 	h.waiting = h.waiting || h.messages > 0

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -62,11 +62,15 @@ func (w *writer) event(e logdir.Event) {
 
 // checkRepaired takes back the finding of damage once the files lack nothing any more.
 func (w *writer) checkRepaired() {
-	damaged := func(findings []Finding) bool { return Verdict{Findings: findings}.Count(verdict.Damaged) > 0 }
-	if !w.repaired && w.dir.Intact() && damaged(w.table.history.Incidents) && !damaged(w.table.incidents()) {
+	if w.isRepaired() {
 		w.repaired = true
 		w.notes.record(record.Info, "missing log files were restored or have expired")
 	}
+}
+
+func (w *writer) isRepaired() bool {
+	damaged := func(findings []Finding) bool { return Verdict{Findings: findings}.Count(verdict.Damaged) > 0 }
+	return !w.repaired && w.dir.Intact() && damaged(w.table.history.Incidents) && !damaged(w.table.incidents())
 }
 
 // withoutDamage returns the history of a directory that has been repaired.
@@ -111,12 +115,35 @@ func (w *writer) origin(g *group) origin {
 	return nowhere
 }
 
-var relayKilled = []byte(`"logger":"` + wire.OwnLogger + `","msg":"` + wire.OutputMissing + `"`)
+var (
+	relayKilled = []byte(`"logger":"` + wire.OwnLogger + `","msg":"` + wire.OutputMissing + `"`)
+	powerLoss   = []byte(`"logger":"` + wire.OwnLogger + `","msg":"` + wire.MsgPowerLoss + `"`)
+)
 
-// noteKilledRelay looks for the record that a drain puts last into the run of a killed relay.
-func (w *writer) noteKilledRelay(g *group, r *run, lines []byte) {
+// noteLastWords looks for the records by which a drain says that the end of a dead process's log may be missing.
+func (w *writer) noteLastWords(g *group, r *run, lines []byte) {
 	last := lines[bytes.LastIndexByte(lines[:len(lines)-1], '\n')+1:]
-	if bytes.Contains(last, relayKilled) {
-		w.addIncidents(g, Finding{Cause: verdict.RelayKilled, Count: 1, Detail: r.id.App + "/" + r.id.Worker})
+	f := Finding{Count: 1, Detail: r.id.App + "/" + r.id.Worker}
+	switch {
+	case bytes.Contains(last, relayKilled):
+		f.Cause = verdict.RelayKilled
+	case r.now.last == 1 && bytes.Contains(last, powerLoss):
+		f.Cause = verdict.PowerLoss
+		rec, _ := record.Parse(last[:len(last)-1])
+		id, _ := rec.Str("of_run")
+		if of := w.table.runs[id]; of != nil && of.subject == r.subject {
+			if of.now.ended {
+				return // it did close: the power cut has only brought its file back
+			}
+			next := of.now
+			next.ended, next.alive = true, false // the buffer may be older than the log, and then its end is taken for a duplicate
+			g.advance(of, next)
+		}
+		if rec.Time.Before(w.started) { // the first job after a reboot does not fail for it
+			g.earlier = append(g.earlier, f)
+		}
+	default:
+		return
 	}
+	w.addIncidents(g, f)
 }

@@ -28,6 +28,8 @@ type progress struct {
 	// resumed: the run may have come further than last without this log's knowledge (see writer.origin), so what is
 	// missing before its next batch is unseen, not lost.
 	resumed bool
+
+	standing standing // judge only passes it on
 }
 
 func (p progress) written() uint64 { return p.last + p.excess - p.dropped - p.lost - p.unseen }
@@ -108,7 +110,7 @@ func judge(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision {
 		return decision{action: want, next: p}
 	}
 
-	next := progress{last: b.Last, dropped: b.Dropped, lost: p.lost, unseen: p.unseen, excess: p.excess}
+	next := progress{last: b.Last, dropped: b.Dropped, lost: p.lost, unseen: p.unseen, excess: p.excess, standing: p.standing}
 	next.ended = b.End && !b.IsHeartbeat()
 	next.alive = (p.alive || b.Alive) && !next.ended
 	v := decision{action: write, after: p.last}

@@ -5,20 +5,24 @@ import (
 	"io"
 	"sync"
 	"sync/atomic"
+
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // An outlet is a handler that may be slow: a console, or one of the caller's own. The writer never waits for it. What
 // does not fit is left out and counted, and the destination is told where.
 type outlet struct {
-	index  int           // of the handler, in group.parts
-	limit  int           // bytes that may wait
-	user   bool          // is a UserHandler
-	closer io.Closer     // of the destination; nil: none
-	render renderer      // nil: as they are
-	errors atomic.Uint64 // of the destination, and of the format
+	index  int                        // of the handler, in group.parts
+	limit  int                        // bytes that may wait
+	user   bool                       // is a UserHandler
+	closer io.Closer                  // of the destination; nil: none
+	render renderer                   // nil: as they are
+	wants  func(record.Identity) bool // nil: all runs
+	errors atomic.Uint64              // of the destination, and of the format
 	// deliver takes the records of a part, then the number of those left out behind them. Either may be
 	// empty. Only the outlet's goroutine calls it.
 	deliver func(data []byte, records, skipped int)
+	finish  func() // is that goroutine's last call; may be nil
 
 	done chan struct{} // closed when the goroutine has ended
 
@@ -32,15 +36,28 @@ type outlet struct {
 
 func (o *outlet) start() *outlet {
 	if o.render == nil {
-		o.render = func(dst, line []byte) []byte { return append(append(dst, line...), '\n') }
+		o.render = renderAsIs
 	}
 	o.changed.L, o.done = &o.mu, make(chan struct{})
 	go o.run()
 	return o
 }
 
+func renderAsIs(dst, line []byte) []byte { return append(append(dst, line...), '\n') }
+
+// nudge has deliver called, if need be with nothing.
+func (o *outlet) nudge() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.waiting = append(o.waiting, part{})
+	o.changed.Broadcast()
+}
+
 // take renders only as much as there is room for, so that a console that is behind costs nothing.
-func (o *outlet) take(g *group, lines []byte, _ int, _ *run) error {
+func (o *outlet) take(g *group, lines []byte, _ int, from *run) error {
+	if o.wants != nil && !o.wants(from.id) {
+		return nil
+	}
 	o.mu.Lock()
 	room := o.limit - o.bytes
 	o.mu.Unlock()
@@ -78,6 +95,9 @@ func (o *outlet) committed(g *group) {
 
 func (o *outlet) run() {
 	defer close(o.done)
+	if o.finish != nil {
+		defer o.finish()
+	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for {

@@ -3,18 +3,20 @@ package collector
 import (
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // outputs describes the file handlers for the directory's readers.
 func (p *plan) outputs() []layout.Output {
 	var outputs []layout.Output
-	main := p.wholeLog()
-	for _, h := range p.handlers {
+	log := handlerurl.LogFor(p.handlers, record.Trace)
+	for i, h := range p.handlers {
 		if h.WritesFiles() {
 			outputs = append(outputs, layout.Output{
-				Path: h.Place, JSON: h.Format == "json", Filter: describeFilter(h.Filter), Main: h.Place == main,
+				Path: h.Place, JSON: h.Format == "json", Filter: describeFilter(h.Filter), Main: i == log && h.Covers(record.Panic),
 				Retention: h.Files.Retains(),
 			})
 		}
@@ -37,4 +39,15 @@ func describeFilter(f record.Filter) string {
 	add("app", f.Apps)
 	add("worker", f.Workers)
 	return strings.Join(options, "&")
+}
+
+// retention has the options of each file handler, by its path.
+func (p *plan) retention() map[string]logdir.FileOptions {
+	options := map[string]logdir.FileOptions{}
+	for _, h := range p.handlers {
+		if h.WritesFiles() {
+			options[h.Place] = h.Files
+		}
+	}
+	return options
 }

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/broker/source"
-	"github.com/logbraid/logbraid/internal/format/decode"
+	"github.com/logbraid/logbraid/internal/codec/decode"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -28,7 +28,11 @@ const maxRecord = 256 << 10
 const maxStrangers = 1024
 
 func (w *writer) newRun(app, worker string) *run {
-	r := &run{id: record.Identity{App: app, Worker: worker, Run: wire.NewRun()}, local: true}
+	return w.addRun(record.Identity{App: app, Worker: worker, Run: wire.NewRun()})
+}
+
+func (w *writer) addRun(id record.Identity) *run {
+	r := &run{id: id, local: true}
 	w.identify(r)
 	w.table.add(r)
 	return r

@@ -16,7 +16,7 @@ func TestOwnRecordsAreDocumented(t *testing.T) {
 	}
 	for pattern, before := range map[string]string{
 		"*.go":                                 `(?:notes\.record|ownBody)\(record\.\w+, `,
-		"../../internal/broker/source/*.go":    `\.(?:Report|Note)\(`,
+		"../../internal/input/source/*.go":     `\.(?:Report|Note)\(`,
 		"../../internal/store/logdir/event.go": `EventKind = `,
 		"../../internal/format/wire/own.go":    `= `,
 	} {

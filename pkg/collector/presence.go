@@ -1,12 +1,13 @@
 package collector
 
 import (
+	"cmp"
 	"log/slog"
 	"sync/atomic"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/broker/source"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -128,7 +129,8 @@ func (w *writer) checkPresence(now time.Time) {
 
 // owesHeartbeats reports whether the run's silence shows that its worker is gone.
 func (w *writer) owesHeartbeats(r *run) bool {
-	elsewhere := r.contact.Load() == unheard && w.dir.Origin() == logdir.OriginShared // it may have closed in another log
+	// It may close in another log. A run that was given away is still heard while the stream has a backlog of it.
+	elsewhere := r.contact.Load() == unheard && w.dir.Origin() == logdir.OriginShared || !w.table.takes(r.id.App, r.id.Worker)
 	return r.now.alive && !elsewhere && (r.beats || !w.presence.mute.Load())
 }
 
@@ -144,6 +146,8 @@ func (w *writer) writeVanished(g *group) error {
 		}
 		next := r.now
 		next.vanished = w.owesHeartbeats(r)
+		// A second more, since the log's time is cut to seconds.
+		next.standing.quiet = cmp.Or(next.standing.quiet, w.dir.Stamp()-(vanishAfter-time.Second).Milliseconds())
 		next.silent = !next.vanished // no warning, but verify must learn it from the journal
 		if g.advance(r, next); next.silent {
 			continue
@@ -161,6 +165,7 @@ func (w *writer) writeVanished(g *group) error {
 func (w *writer) settleVanished(g *group, r *run) error {
 	warned, next := r.now.vanished, r.now
 	next.vanished, next.silent = false, false
+	next.standing.quiet, next.standing.settled.End = 0, false
 	if g.advance(r, next); !warned {
 		return nil
 	}

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
-	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/input/source"
 )
 
 // promise sends a publisher's first record with the promise of heartbeats.
@@ -116,6 +116,14 @@ func TestRunThatMovedAwayDoesNotVanish(t *testing.T) {
 	r = newRigWith(t, Config{Dir: r.at, Handlers: []string{"json://DIR/app.jsonl"}, Apps: []string{"web"}})
 	r.pass(60, r.step)
 	r.expect(nil)
+}
+
+func TestBacklogOfARunThatMovedAwayMakesItNotVanish(t *testing.T) {
+	r := newRigWith(t, Config{Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl"}, Apps: []string{"web"}})
+	r.promise(logged("w1", 1))
+	r.pass(60, r.step)
+	r.expect(counts{verdict.Unfinished: 1})
+	r.expectRecords(wire.MsgVanished, 0)
 }
 
 // verify has only the journal to tell a run that goes on from one that has stopped without a warning.

@@ -5,9 +5,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -43,9 +44,9 @@ type table struct {
 	history verdict.History // as committed
 	counts  Counts          // since the start, as committed
 	pending []Finding       // incidents that wait for a commit; any goroutine adds, so the writer locks too
+	stuck   []ring.Listed   // buffer files that released nothing when watchBuffers looked last
 
 	// As they were at the start.
-	rebuilt   bool // some runs are known from the log files alone
 	before    Totals
 	inherited verdict.History
 }
@@ -61,8 +62,6 @@ func (t *table) recover(prefix string, committed map[string]logdir.Run, h verdic
 		known.id.App, known.id.Worker, _ = wire.ParseSubject(prefix, known.subject)
 		if t.runs[id] = known; known.subject != "" {
 			t.before.add(p)
-		} else {
-			t.rebuilt = true
 		}
 	}
 	t.inherited = h.With(t.pending...) // what recovery has found happened before this start
@@ -99,6 +98,9 @@ func (t *table) committed(g *group, counts Counts) {
 	if g.repaired {
 		t.inherited = withoutDamage(t.inherited)
 	}
+	if len(g.earlier) > 0 {
+		t.inherited = t.inherited.With(g.earlier...)
+	}
 	t.counts, t.pending = counts, t.pending[len(g.incidents):]
 }
 
@@ -130,9 +132,12 @@ func (t *table) stats(s *Stats) {
 			continue
 		}
 		s.Totals.add(r.done)
-		one := RunStats{App: r.id.App, Worker: r.id.Worker, Run: r.id.Run, Ended: r.done.ended, Vanished: r.done.vanished, Full: int(r.full.Load())}
+		one := RunStats{
+			App: r.id.App, Worker: r.id.Worker, Run: r.id.Run, Ended: r.done.ended, Vanished: r.done.vanished, Full: int(r.full.Load()),
+			Settled: r.done.standing.settled, LostEarly: r.done.standing.early,
+		}
 		one.add(r.done)
-		one.Active = !one.Ended && !one.Vanished && r.contact.Load() == present
+		one.Active = r.active()
 		s.Runs = append(s.Runs, one)
 		if !r.done.ended && (r.done.vanished || t.awaits(r)) {
 			open.add(r)
@@ -140,12 +145,12 @@ func (t *table) stats(s *Stats) {
 	}
 	h := t.history.With(t.pending...)
 	s.Active = open.active
-	s.Verdict = verdictOf(s.Totals, Totals{}, h, verdict.History{}).With(open.all[:]...)
-	s.SinceStart = verdictOf(s.Totals, t.before, h, t.inherited).With(open.heard[:]...)
-	if t.rebuilt {
-		s.Verdict = s.Verdict.With(rebuiltFinding)
-	}
+	s.Verdict = t.verdictLocked(h, s.Totals)
+	s.SinceStart = verdictSince(s.Totals, t.before, h, t.inherited).With(open.heard[:]...)
 }
+
+// active reports whether the run is open and answers. Any goroutine may call it under table.mu.
+func (r *run) active() bool { return !r.done.ended && !r.done.vanished && r.contact.Load() == present }
 
 // awaits reports whether the rest of a run is to come here, and not to another collector.
 func (t *table) awaits(r *run) bool {
@@ -156,6 +161,7 @@ func progressOf(r logdir.Run) progress {
 	return progress{
 		last: r.Last, dropped: r.Dropped, lost: r.Lost, unseen: r.Unseen, excess: r.Excess,
 		ended: r.Ended, alive: r.Alive, vanished: r.Vanished, silent: r.Silent, resumed: r.Rebuilt,
+		standing: standing{settled: r.Settled, found: r.Found, quiet: r.Quiet, early: r.Early},
 	}
 }
 
@@ -165,5 +171,6 @@ func (r *run) state() logdir.RunState {
 	return logdir.RunState{ID: r.id.Run, Run: logdir.Run{
 		Subject: r.subject, Last: p.last, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.excess,
 		Ended: p.ended, Alive: p.alive, Vanished: p.vanished, Silent: p.silent, Rebuilt: p.resumed,
+		Settled: p.standing.settled, Found: p.standing.found, Quiet: p.standing.quiet, Early: p.standing.early,
 	}}
 }

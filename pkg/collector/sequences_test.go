@@ -9,9 +9,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/broker/source"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/long"
 )

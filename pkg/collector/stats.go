@@ -4,7 +4,7 @@ import (
 	"time"
 )
 
-// Stats is a consistent picture of the collector as of its last commit. "collector stats --json" shows it; its JSON
+// Stats is a consistent picture of the collector as of its last commit. "logbraid stats --json" shows it; its JSON
 // form only ever gains fields.
 type Stats struct {
 	PID     int    `json:"pid"`
@@ -28,10 +28,10 @@ type Stats struct {
 	Before Totals          `json:"before"` // what of them is from before the start
 	Runs   []RunStats      `json:"runs"`   // of publishers; in no order
 
-	// Verdict says whether the log is complete, over everything that its directory knows. Records that living workers or
-	// the stream still hold are in flight, and do not count against it.
+	// Verdict says whether the log is complete, as far as it is retained. Records that living workers or the stream
+	// still hold are in flight, and do not count against it.
 	Verdict Verdict `json:"verdict"`
-	// SinceStart is the same for what has happened since Start.
+	// SinceStart is the same for all that has happened since Start, also if it has expired or was accepted.
 	SinceStart Verdict `json:"verdict_since_start"`
 	Active     int     `json:"active"` // runs that have not closed, and were heard from in the last 17 seconds
 
@@ -93,6 +93,9 @@ type RunStats struct {
 	Ended    bool `json:"ended"`              // its publisher, or whoever drained its buffer, said that nothing follows
 	Vanished bool `json:"vanished,omitempty"` // it went silent without closing: its last records may be missing
 	Active   bool `json:"active,omitempty"`   // it counts in Stats.Active
+
+	LostEarly uint64  `json:"lost_early,omitempty"` // those of Lost that are the run's first; an earlier log may have them
+	Settled   Settled `json:"settled,omitzero"`     // what of its counts is accepted, or older than the retained log
 }
 
 // Compare orders runs for a list that has to be cut: those that miss records or have vanished, then open ones, then the rest.

@@ -2,23 +2,88 @@ package collector
 
 import (
 	"cmp"
+	"slices"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 )
 
-// A Verdict says whether a log holds every record. Its State is "complete", "incomplete" or "unknown"; Missing counts
-// the records that are known to be missing; Findings gives the causes. It has the methods Complete() bool,
-// String() string and ExitCode() int.
+// A Verdict says whether a log holds every record. The zero value counts as unknown. Its fields are:
+//
+//	State    string    // "complete", "incomplete" (records are missing) or "unknown" (records may be missing)
+//	Missing  uint64    // records that are known to be missing; there may be more
+//	Findings []Finding // why it is not complete: one for each cause, the certain ones first
+//	Accepted *struct { // findings that do not count because a person has accepted them; nil: there are none
+//		Time     time.Time
+//		By       string // user@host
+//		Reason   string
+//		Findings []Finding
+//	}
+//
+// State has a string type of its own. The methods are:
+//
+//	Complete() bool     // no record is or may be missing, but for what was accepted
+//	Count(cause) uint64 // the Count of the finding with that Cause, as in Count("lost"); 0 if there is none
+//	ExitCode() int      // 0 if it is complete, else 3
+//	String() string     // one line, such as "incomplete: 12 records lost"
 type Verdict = verdict.Verdict
 
-// A Finding is one reason why a log is not, or may not be, complete: a Cause such as "lost" or "vanished", a Count,
-// and a Detail. docs/reliability.md lists the causes.
+// A Finding is one reason why a log is not, or may not be, complete. Its String method describes it. Its fields are:
+//
+//	Cause  string // such as "lost", "dropped" or "vanished"; docs/verdict.md lists them, and they never change
+//	Count  uint64 // in the unit of the cause: records, workers, files
+//	Detail string // an example: a worker, a file, a reason; may be empty
+//
+// Cause has a string type of its own.
 type Finding = verdict.Finding
 
-var rebuiltFinding = Finding{Cause: verdict.Unproven, Count: 1, Detail: "the journal was rebuilt, so only collector verify can check the records from before"}
+// Settled says how many of a run's Lost, Dropped and Unseen records no longer count against the verdict, and whether its
+// missing End does not.
+type Settled = verdict.Settled
 
-// verdictOf judges what has been added to the counts and the history since an earlier moment.
-func verdictOf(now, before Totals, h, old verdict.History) Verdict {
+var rebuiltFinding = Finding{Cause: verdict.Unproven, Count: 1, Detail: program.Hint("the journal was rebuilt, so only logbraid verify can check the records from before")}
+
+// verdictLocked judges the retained log. h is the history with the pending incidents.
+func (t *table) verdictLocked(h verdict.History, totals Totals) Verdict {
+	var findings []Finding
+	rebuilt := false
+	for _, r := range t.runs {
+		p := r.done
+		switch {
+		case r.local:
+		case r.subject == "":
+			rebuilt = rebuilt || !p.standing.settled.End
+		case p.last > 0 && (p.lost+p.dropped+p.unseen > 0 || !p.ended):
+			s := p.share()
+			s.Name, s.Active = r.id.App+"/"+r.id.Worker, r.active() || !p.vanished && !t.awaits(r)
+			findings = append(findings, verdict.Join(s).Findings()...)
+		}
+	}
+	findings = slices.Concat(verdict.OfUnordered(findings).Findings, h.Findings(), t.undeliveredLocked())
+	for _, f := range h.Incidents {
+		if f.Cause == verdict.Damaged {
+			findings = append(findings, f)
+		}
+	}
+	if rebuilt {
+		findings = append(findings, rebuiltFinding)
+	}
+	v := verdict.Of(findings...)
+	unseen := Finding{Cause: verdict.Unseen, Count: min(v.Count(verdict.Unseen), less(totals.Unseen, h.HandedOver))}
+	v.Accepted = h.Accepted
+	return v.Without(verdict.Unseen).With(unseen)
+}
+
+// share is the run's progress as the verdict takes it.
+func (p progress) share() verdict.Share {
+	return verdict.Share{
+		Last: p.last, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.excess,
+		Ended: p.ended, Vanished: p.vanished, Settled: p.standing.settled,
+	}
+}
+
+// verdictSince judges what has been added to the counts and the history since an earlier moment.
+func verdictSince(now, before Totals, h, old verdict.History) Verdict {
 	findings := []Finding{
 		{Cause: verdict.Lost, Count: less(now.Lost, before.Lost)},
 		{Cause: verdict.Dropped, Count: less(less(now.Dropped, now.Excess), less(before.Dropped, before.Excess))},
@@ -44,8 +109,8 @@ func less(a, b uint64) uint64 { return a - min(a, b) }
 
 // openRuns sums up the runs that have not closed.
 type openRuns struct {
-	active     int
-	all, heard [2]Finding // vanished and unfinished; heard: of the runs that have spoken since the start
+	active int
+	heard  [2]Finding // vanished and unfinished, of the runs that have spoken since the start
 }
 
 func (o *openRuns) add(r *run) {
@@ -57,11 +122,8 @@ func (o *openRuns) add(r *run) {
 		}
 		i, cause = 1, verdict.Unfinished
 	}
-	name := r.id.App + "/" + r.id.Worker
-	count := func(f *Finding) {
+	if contact != unheard {
+		f, name := &o.heard[i], r.id.App+"/"+r.id.Worker
 		*f = Finding{Cause: cause, Count: f.Count + 1, Detail: min(cmp.Or(f.Detail, name), name)} // the same example each time
-	}
-	if count(&o.all[i]); contact != unheard {
-		count(&o.heard[i])
 	}
 }

@@ -11,9 +11,9 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
-	"github.com/logbraid/logbraid/internal/broker/source"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/internal/store/verify"

@@ -8,9 +8,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
-	"github.com/logbraid/logbraid/internal/broker/source"
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/input/source"
+	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -23,14 +25,15 @@ const maxGroup = 8 << 20
 // waits, check, order, route, append, commit, and only when the commit has succeeded, answer.
 type writer struct {
 	// Set at the start.
-	prefix string
-	queue  *source.Queue
-	notes  *notes
-	source source.Source
-	dir    *logdir.Dir
-	router *router
-	table  *table
-	every  time.Duration // how often to look at the files, and sync what waits for it
+	prefix  string
+	queue   *source.Queue
+	notes   *notes
+	source  source.Source
+	dir     *logdir.Dir
+	router  *router
+	table   *table
+	started time.Time
+	every   time.Duration // how often to look at the files, and sync what waits for it
 
 	stopping chan struct{}   // closed: write what is there, then end
 	abort    context.Context // done: end although not all is written
@@ -55,24 +58,30 @@ type writer struct {
 	retry     <-chan time.Time // not nil while stalled: when to try again
 	noted     time.Time        // the beginning of the last stall that the log tells of
 	told      uint64           // foreign messages lost, as far as the log tells
+
+	// Owned by the goroutine, too: see settle.
+	settlement *journal.Settlement // for the next group
+	reviewing  bool                // likewise
+	settled    bool                // the last group has let findings expire
 }
 
 // newWriter opens the log directory and everything that is written to. What is missing is the source.
 func newWriter(ctx context.Context, p *plan) (*writer, error) {
 	w := &writer{
-		prefix: p.Prefix,
-		queue:  source.NewQueue(p.Backlog), notes: newNotes(p.Diagnostics), table: &table{takes: p.takes}, maxRuns: maxRuns,
+		prefix: p.Prefix, started: time.Now(),
+		queue: source.NewQueue(p.Backlog), notes: newNotes(p.Diagnostics), table: &table{takes: p.takes}, maxRuns: maxRuns,
 		stopping: make(chan struct{}), ended: make(chan struct{}),
 		every: min(time.Second, p.policy.Interval()),
 		abort: context.Background(), strangers: make(map[string]*run),
 		health: health{calm: cmp.Or(p.calm, calm)},
 	}
 	dir, err := logdir.Open(ctx, p.dir, logdir.Options{
-		Sync:   p.policy,
-		FS:     p.fs,
-		Clock:  p.Clock,
-		Report: w.event,
-		Shared: p.shared(),
+		Sync:      p.policy,
+		FS:        p.fs,
+		Clock:     p.Clock,
+		Report:    w.event,
+		Shared:    p.shared(),
+		Retention: p.retention(),
 	})
 	if errors.Is(err, filesystem.ErrLocked) {
 		return nil, fmt.Errorf("%w; stop that process, or name another directory (--dir, LOGBRAID_DIR)", err)
@@ -87,7 +96,7 @@ func newWriter(ctx context.Context, p *plan) (*writer, error) {
 	w.group = &group{parts: make([]part, len(w.router.handlers))}
 	w.table.recover(p.Prefix, dir.Runs(), dir.History())
 	w.reported = dir.History()
-	w.self = w.newRun(ownApp, ownWorker)
+	w.self = w.addRun(record.Identity{App: ownApp, Worker: ownWorker, Run: cmp.Or(p.Run, wire.NewRun())})
 	return w, nil
 }
 
@@ -134,7 +143,7 @@ func (w *writer) step() {
 	g.notes = w.notes.take(g.notes)
 	g.messages = w.queue.Take(g.messages, maxGroup)
 	g.incidents = w.table.incidents() // after the messages: a gap is reported before what follows it
-	if len(g.notes)+len(g.messages)+len(g.incidents)+len(w.presence.overdue) == 0 {
+	if len(g.notes)+len(g.messages)+len(g.incidents)+len(w.presence.overdue) == 0 && !w.repaired && !w.reviewing && w.settlement == nil {
 		return
 	}
 	w.health.writing(g.messages)
@@ -158,6 +167,16 @@ func (w *writer) fill(g *group) error {
 	if g.repaired = w.repaired; g.repaired {
 		h := w.changeHistory(g)
 		*h = withoutDamage(*h)
+	}
+	if w.reviewing {
+		if err := w.review(g); err != nil {
+			return err
+		}
+	}
+	if w.settlement != nil {
+		if err := w.accept(g, w.settlement); err != nil {
+			return err
+		}
 	}
 	w.addIncidents(g, g.incidents...)
 	if len(g.messages) > 0 && g.messages[0].At.Seq > 1 && w.dir.Position().Stream == "" {
@@ -194,9 +213,11 @@ func (w *writer) committed(g *group) {
 		h.committed(g)
 	}
 	w.table.committed(g, w.counts)
-	w.repaired = false
+	w.repaired, w.settled = false, g.settles
 	w.presence.taken += uint64(len(g.messages))
-	w.source.Committed(g.messages, g.answers)
+	if w.source != nil { // Recover has none
+		w.source.Committed(g.messages, g.answers)
+	}
 	w.health.committed()
 	g.reset()
 }
@@ -254,6 +275,9 @@ func (w *writer) look() {
 	w.health.turn()
 	if w.retry == nil {
 		w.distrust(w.dir.Check())
+	}
+	if w.retry == nil {
+		w.settle()
 	}
 	if w.retry == nil {
 		w.checkRepaired()

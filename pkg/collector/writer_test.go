@@ -11,10 +11,10 @@ import (
 
 	"github.com/klauspost/compress/s2"
 
-	"github.com/logbraid/logbraid/internal/broker/source"
 	"github.com/logbraid/logbraid/internal/format/compress"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 

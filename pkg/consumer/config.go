@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
-	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/natsserver"
@@ -25,7 +25,7 @@ type Config struct {
 	// Follow waits at the end of Dir for more records, across rotations and restarts, and for a log that does not exist
 	// yet. Without it the loop ends there. A consumer over NATS always follows.
 	Follow bool
-	// Job limits Dir to one job: "last", "previous", or a number or ID from "collector jobs"; "" means all. A consumer
+	// Job limits Dir to one job: "last", "previous", or a number or ID from "logbraid jobs"; "" means all. A consumer
 	// that follows or resumes goes on from "last" into later jobs.
 	Job string
 	// StateDir is where a Durable consumer of Dir keeps its checkpoint; "" means in the log directory. Set it where that
@@ -48,6 +48,9 @@ type Config struct {
 	Fields map[string]string
 	// Where are conditions that must all hold, as the commands' --where takes them: "gain<=0", "request.status>=500".
 	Where []string
+	// FilterExpr is an expression that must hold, as the commands' --filter takes it:
+	// `level>=error or (status=500,502 and not "health check")`. "" passes everything.
+	FilterExpr string
 
 	// Group shares the work among all consumers that name the same group: each message goes to one of them. A
 	// member cannot know what is missing, so it is told no gap between batches; a batch that is sent
@@ -72,11 +75,15 @@ type Config struct {
 	// Durable keeps a checkpoint under this name, so that the next consumer resumes where this one stopped. It needs Dir or
 	// stream delivery. One process at a time may use a name, and Since says where to begin only the first time.
 	//
-	// Delivery is at least once. With Dir the checkpoint is saved every second and when a loop ends, so only a crash repeats
-	// records. In a stream reading resumes at the first message that was not finished, and the collector retains what
+	// Delivery is at least once. A record counts as handled when the loop goes on behind it, so the one on which a loop
+	// was left comes again after a restart. With Dir the checkpoint is saved every second and when a loop ends. In a stream
+	// reading resumes at the first message that was not finished, and the collector retains what
 	// is unread: for LOGBRAID_STREAM_FORGET without progress, in at most three quarters of the stream.
 	// What is deleted before it is read comes as a Gap.
 	Durable string
+	// ManualCommit keeps a Durable consumer's checkpoint behind the last [Consumer.Commit]. Set it in a program that
+	// stores records in batches: without it a record counts as handled as soon as the loop goes on.
+	ManualCommit bool
 
 	// Diagnostics takes what is said about the connection and, at the end of Dir, about a filter that is probably mistyped;
 	// nil: nobody is told.
@@ -128,6 +135,9 @@ func (c Config) problems() problem.List {
 			l.Add("Where", text, err.Error(), "gain<=0")
 		}
 	}
+	if _, err := filter.ParseExpr(c.FilterExpr, time.Now()); err != nil {
+		l.Add("FilterExpr", "", err.Error(), "")
+	}
 	if c.Dir != "" && c.Group != "" {
 		l.Add("Group", c.Group, "needs NATS: leave out Dir", "")
 	}
@@ -141,6 +151,9 @@ func (c Config) problems() problem.List {
 		case c.Durable != "":
 			l.Add("Durable", c.Durable, "needs stream delivery or Dir: in direct delivery NATS stores nothing", "")
 		}
+	}
+	if c.ManualCommit && c.Durable == "" {
+		l.Add("Durable", "", "must be set for ManualCommit", "indexer")
 	}
 	if c.Group != "" && c.Durable != "" {
 		l.Add("Durable", c.Durable, "set together with Group, which has a place of its own: keep one", "")

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"iter"
+	"sync"
 	"sync/atomic"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -25,16 +27,19 @@ type source interface {
 }
 
 // A Consumer reads records. Its methods are safe for concurrent use, but one loop over Records at a
-// time is possible.
+// time is possible, and Commit belongs to that loop.
 type Consumer struct {
 	source source     // over NATS
 	dir    *dirReader // or from files
 	closed atomic.Bool
 	busy   atomic.Bool
 
-	// Owned by the loop under way.
-	match *filter.Matcher
-	now   part // what is left of the current part
+	durable, manual bool
+
+	// reading is held by the loop, except while its body runs, and by Commit.
+	reading sync.Mutex
+	match   *filter.Matcher
+	now     part // what is left of the current part
 }
 
 // Start connects, and returns when everything that is published from then on, or that the stream
@@ -51,7 +56,7 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &Consumer{dir: d}, nil
+		return &Consumer{dir: d, durable: cfg.Durable != "", manual: cfg.ManualCommit}, nil
 	}
 	open := newDirect
 	if cfg.Delivery == "stream" {
@@ -61,14 +66,14 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Consumer{source: s, match: newMatcher(cfg)}, nil
+	return &Consumer{source: s, match: newMatcher(cfg), durable: cfg.Durable != "", manual: cfg.ManualCommit}, nil
 }
 
 // Records yields the records as they come, until ctx ends, or the end of a directory that is not followed.
 // An error comes with an empty record: a
 // *[Gap] tells what is missing, and the loop goes on; any other error is the last thing yielded.
 // So "continue" is right after each. A loop that was left can be taken up by another call, at the
-// next record.
+// next record. After a restart, a durable consumer begins with the record on which its loop was left.
 func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] {
 	return func(yield func(record.Record, error) bool) {
 		if !c.busy.CompareAndSwap(false, true) {
@@ -80,6 +85,9 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 			yield(record.Record{}, errClosed)
 			return
 		}
+		c.reading.Lock()
+		defer c.reading.Unlock()
+		yield = c.unlocked(yield)
 		if c.dir != nil {
 			c.dir.records(ctx, yield)
 			return
@@ -121,6 +129,45 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 	}
 }
 
+// unlocked returns a yield in which Commit may be called.
+func (c *Consumer) unlocked(yield func(record.Record, error) bool) func(record.Record, error) bool {
+	return func(rec record.Record, err error) bool {
+		if c.manual && c.dir != nil {
+			c.dir.at.uncommitted.Store(true)
+		} else if c.manual {
+			c.source.(*stream).uncommitted.Store(true)
+		}
+		c.reading.Unlock()
+		defer c.reading.Lock()
+		return yield(rec, err)
+	}
+}
+
+// Commit declares all that was yielded so far as handled, the current record too, and saves the checkpoint of a Durable
+// consumer behind it. Call it in the body of the loop or between two loops, once the records are stored; see
+// [Config.ManualCommit]. After an error they may come again after a restart, and the loop can go on.
+func (c *Consumer) Commit(ctx context.Context) (err error) {
+	if !c.durable {
+		return errors.New("commit: Config.Durable is not set")
+	}
+	if !c.reading.TryLock() {
+		return errors.New("commit: a loop is running beside this call; commit in its body, or between two loops")
+	}
+	defer c.reading.Unlock()
+	switch {
+	case c.closed.Load():
+		err = errClosed
+	case c.dir != nil:
+		err = c.dir.commit()
+	default:
+		err = c.source.(*stream).commit(ctx, c.now)
+	}
+	if err != nil {
+		return fmt.Errorf("commit: %w", err)
+	}
+	return nil
+}
+
 // line takes the next line of the part, or the gap before it.
 func (c *Consumer) line() ([]byte, *Gap) {
 	end := bytes.IndexByte(c.now.lines, '\n')
@@ -139,7 +186,7 @@ func (c *Consumer) line() ([]byte, *Gap) {
 }
 
 // Close ends the loop and the connection. It is idempotent. A durable consumer gives back the
-// message of which not every record was taken, or saves its checkpoint in a directory.
+// message of which not every record was taken, or saves its checkpoint in a directory. It does not commit.
 func (c *Consumer) Close() error {
 	switch {
 	case !c.closed.CompareAndSwap(false, true):

@@ -2,6 +2,7 @@ package consumer
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,8 +11,8 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/layout"
-	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -32,6 +33,33 @@ type dirReader struct {
 	wholeRuns bool            // the file gets every record of a run, so a seq that it lacks is a gap
 	said      map[string]bool // caveats, which come once
 	saidHere  map[string]bool // notes since the last record, which the next loop meets again
+	current   step            // the line that is being yielded, or on which the last loop was left
+}
+
+// A step moves the checkpoint behind one line.
+type step struct {
+	to      reader.Cursor
+	run     []byte
+	seq     uint64
+	pending bool
+}
+
+// finish counts the current line as handled.
+func (d *dirReader) finish() error {
+	if !d.current.pending {
+		return nil
+	}
+	d.current.pending = false
+	return d.at.advance(d.current.to, d.current.run, d.current.seq)
+}
+
+func (d *dirReader) commit() error {
+	if !d.at.hold() {
+		return errClosed
+	}
+	err := d.finish()
+	d.at.uncommitted.Store(false)
+	return errors.Join(err, d.at.release())
 }
 
 func newDirReader(cfg Config) (*dirReader, error) {
@@ -69,12 +97,12 @@ func (d *dirReader) records(ctx context.Context, yield func(record.Record, error
 	defer cancel()
 	defer context.AfterFunc(d.closed, cancel)()
 	err := d.read(ctx, func(rec record.Record, gap error) error {
-		if !yield(rec, gap) || d.closed.Err() != nil {
+		if !yield(rec, gap) {
 			return errLeft
 		}
-		return ctx.Err()
+		return cmp.Or(ctx.Err(), d.closed.Err())
 	})
-	if err != nil && !errors.Is(err, errLeft) && ctx.Err() == nil {
+	if err != nil && !errors.Is(err, errLeft) && ctx.Err() == nil && d.closed.Err() == nil {
 		yield(record.Record{}, err)
 	}
 }
@@ -83,6 +111,9 @@ func (d *dirReader) records(ctx context.Context, yield func(record.Record, error
 type deliver func(record.Record, error) error
 
 func (d *dirReader) read(ctx context.Context, out deliver) error {
+	if err := d.finish(); err != nil {
+		return err
+	}
 	source, err := d.locate(ctx)
 	if err != nil {
 		return err
@@ -95,7 +126,7 @@ func (d *dirReader) read(ctx context.Context, out deliver) error {
 		}
 	}
 	// The filter is applied here, since gaps show only among all records.
-	req := reader.Request{Job: d.cfg.Job, Committed: true, From: d.at.Cursor, SkipTo: d.cfg.Since}
+	req := reader.Request{Job: d.cfg.Job, Committed: true, From: d.at.Cursor, SkipTo: d.cfg.Since, Sift: d.cfg.filter()}
 	if req.From.Head != 0 {
 		if req.SkipTo = (time.Time{}); req.Job == "last" {
 			req.Job = "" // which may be another one by now
@@ -173,15 +204,18 @@ func (d *dirReader) found(f reader.Found, out deliver) (err error) {
 			return errors.Join(err, d.at.advance(d.at.Cursor, run, seq-1))
 		}
 	}
-	if (seq > last || seq == 0) && d.match.Match(f.Line) {
+	d.current = step{f.At, append(d.current.run[:0], run...), max(last, seq), true}
+	if (seq > last || seq == 0) && !f.RuledOut && d.match.Match(f.Line) {
 		rec, bad := record.Parse(bytes.Clone(f.Line))
 		if bad != nil {
 			bad = &Gap{Err: bad}
 		}
 		d.hints, err = nil, out(rec, bad)
+		if errors.Is(err, errLeft) && bad == nil {
+			return err // the program may have failed on this record: it is handled once the next loop begins
+		}
 	}
-	// Only now: a record whose handling panics comes again.
-	return errors.Join(err, d.at.advance(f.At, run, max(last, seq)))
+	return errors.Join(err, d.finish())
 }
 
 // gap describes seqs that the current run lacks. broken: a file was deleted or damaged since its last record.

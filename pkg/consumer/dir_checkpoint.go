@@ -2,21 +2,22 @@ package consumer
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gofrs/flock"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/statefile"
+	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/layout"
-	"github.com/logbraid/logbraid/internal/store/reader"
 )
 
 const (
@@ -44,6 +45,8 @@ type checkpoint struct {
 	path string // "": it is not durable
 	lock *flock.Flock
 
+	uncommitted atomic.Bool // with ManualCommit: something was yielded since the last commit, so nothing is saved
+
 	mu sync.Mutex
 	progress
 	holders int // the consumer, and its loop
@@ -64,8 +67,9 @@ func openCheckpoint(cfg Config, logDir string) (*checkpoint, error) {
 	}
 	name := filepath.Join(cfg.StateDir, layout.FileName(cfg.Durable))
 	c.path, c.lock = name+".json", flock.New(name+".lock")
-	locked, err := false, os.MkdirAll(cfg.StateDir, 0o700)
+	locked, err := false, filesystem.MkdirAll(cfg.StateDir, 0o700)
 	if err == nil {
+		filesystem.Touch(c.lock.Path())
 		locked, err = c.lock.TryLock()
 	}
 	if err != nil {
@@ -80,16 +84,12 @@ func openCheckpoint(cfg Config, logDir string) (*checkpoint, error) {
 }
 
 func (c *checkpoint) load() error {
-	text, err := os.ReadFile(c.path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	} else if err != nil {
+	var saved progress
+	found, err := statefile.Load(c.path, checkpointVersion, &saved)
+	if !found || err != nil {
 		return err
 	}
-	c.progress = progress{}
-	if err := json.Unmarshal(text, &c.progress); err != nil {
-		return err
-	}
+	c.progress = saved
 	if c.Version != checkpointVersion || c.Runs == nil {
 		return fmt.Errorf("not a checkpoint of version %d", checkpointVersion)
 	}
@@ -152,10 +152,11 @@ func (c *checkpoint) saveIfDue() error {
 }
 
 func (c *checkpoint) saveLocked() error {
-	if !c.dirty {
+	if !c.dirty || c.uncommitted.Load() {
 		return nil
 	}
-	if err := layout.SaveJSON(c.path, &c.progress); err != nil {
+	_ = filesystem.MkdirAll(filepath.Dir(c.path), 0o700) // somebody may have removed the log; saving reports a failure
+	if err := statefile.SaveJSON(c.path, &c.progress, statefile.Shared); err != nil {
 		return fmt.Errorf("save checkpoint: %w", err)
 	}
 	c.dirty, c.saved = false, time.Now()

@@ -6,9 +6,9 @@ import (
 	"os"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
-	"github.com/logbraid/logbraid/internal/store/reader"
 )
 
 // commit starts a writer that commits each seq by itself.

@@ -102,6 +102,7 @@ func TestDirReportsWhatIsMissing(t *testing.T) {
 	l, durable := newFileLog(t), Config{Durable: "d"}
 	l.write("A", 1, 2, 5)
 	l.want(Config{Where: []string{"seq>1", "seq!=5"}}, "A2 dropped:2")
+	l.want(Config{FilterExpr: "seq=1,5 and not seq>1 or seq=2"}, "A1 A2 dropped:2")
 	l.want(durable, "A1 A2 dropped:2 A5")
 	l.want(durable, "")
 
@@ -141,7 +142,7 @@ func TestDirResumesAnywhere(t *testing.T) {
 			l.rotate(generation)
 		}
 		if got = append(got, yielded(t.Context(), c, 1+r.IntN(3))); r.IntN(2) == 0 {
-			l.must(c.Close())
+			l.must(errors.Join(c.Commit(t.Context()), c.Close()))
 			c = l.start(Config{Durable: "d"})
 		}
 	}
@@ -204,6 +205,7 @@ func TestDirRefusals(t *testing.T) {
 		"Config.StateDir": {Dir: l.dir, Durable: "d", StateDir: l.path},
 		"needs NATS":      {Dir: l.dir, Group: "g"},
 		`Where="gain"`:    {Dir: l.dir, Where: []string{"gain"}},
+		`FilterExpr: "("`: {Dir: l.dir, FilterExpr: "(a"},
 	} {
 		if _, err := Start(t.Context(), cfg); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
@@ -220,5 +222,39 @@ func TestDirExplainsItsFilter(t *testing.T) {
 		if got := said.String(); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: %q, want %s", where, got, want)
 		}
+	}
+}
+
+func TestDirRepeatsTheRecordThatALoopWasLeftOn(t *testing.T) {
+	l, durable := newFileLog(t), Config{Durable: "d"}
+	l.write("A", 1, 2, 3, 4, 5)
+	c := l.start(durable)
+	if got := yielded(t.Context(), c, 2) + ", " + yielded(t.Context(), c, 1); got != "A1 A2, A3" {
+		t.Errorf("two loops of one process: %s", got)
+	}
+	l.must(c.Close())
+	l.want(durable, "A3 A4 A5")
+	l.want(durable, "")
+}
+
+func TestDirManualCommit(t *testing.T) {
+	l, manual := newFileLog(t), Config{Durable: "d", ManualCommit: true}
+	l.write("A", 1, 2, 3, 4, 5)
+	l.want(manual, "A1 A2 A3 A4 A5")
+	c := l.start(manual)
+	for rec, err := range c.Records(t.Context()) {
+		l.must(err)
+		if rec.Seq == 3 {
+			l.must(c.Commit(t.Context()))
+		}
+	}
+	l.must(c.Close())
+	l.want(manual, "A4 A5")
+
+	if err := l.start(Config{}).Commit(t.Context()); err == nil {
+		t.Error("a commit without Durable succeeds")
+	}
+	if (Config{Dir: l.dir, ManualCommit: true}).Validate() == nil {
+		t.Error("ManualCommit without Durable is valid")
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/format/decode"
+	"github.com/logbraid/logbraid/internal/codec/decode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 

@@ -1,6 +1,6 @@
 package consumer
 
-import "github.com/logbraid/logbraid/internal/admin/settings"
+import "github.com/logbraid/logbraid/internal/config/settings"
 
 // ConfigFromEnv returns the configuration that the environment describes: the LOGBRAID_ variables, and those of
 // NATS where they are not set. What to filter and where to begin is the program's to say. environ is in the form

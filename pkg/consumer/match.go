@@ -1,6 +1,10 @@
 package consumer
 
-import "github.com/logbraid/logbraid/internal/query/filter"
+import (
+	"time"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+)
 
 // filter joins the parts of a valid Config that choose records.
 func (c Config) filter() filter.Filter {
@@ -12,6 +16,7 @@ func (c Config) filter() filter.Filter {
 		condition, _ := filter.ParseCondition(text) // problems has checked it
 		f.Where = append(f.Where, condition)
 	}
+	f.Expr, _ = filter.ParseExpr(c.FilterExpr, time.Now()) // likewise
 	return f
 }
 

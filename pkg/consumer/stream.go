@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -19,9 +20,11 @@ import (
 // stream reads what a log's streams hold: LOGS, and LOGS@x of each collector where several share the work. The reader pulls, so a
 // slow one reads later and loses nothing, as long as the stream has not removed what it did not read yet.
 //
-//	stream.go        finds the streams, also those that come later
-//	stream_feed.go   reads one, keeps its checkpoint, and notices what was purged
-//	stream_merge.go  takes their messages in order
+//	stream.go             finds the streams, also those that come later
+//	stream_feed.go        reads one, and notices what was purged
+//	stream_cursor.go      finds a feed's place, again after any trouble, and notices that the stream was replaced
+//	stream_checkpoint.go  keeps a durable consumer's checkpoint
+//	stream_merge.go       takes their messages in order
 type stream struct {
 	cfg   Config
 	nc    *nats.Conn
@@ -35,6 +38,8 @@ type stream struct {
 	tracker *tracker
 	ready   []part // of the current message
 	current *feed  // that it is from
+
+	uncommitted atomic.Bool // with ManualCommit: something was yielded since the last commit
 
 	unlisted bool // we may not list streams; owned by start, then by discover
 
@@ -53,7 +58,7 @@ func newStream(ctx context.Context, cfg Config) (source, error) {
 	s := &stream{cfg: cfg, wake: make(chan struct{}, 1)}
 	s.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", func(p part) { s.ready = append(s.ready, p) })
 	var err error
-	if s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, natsconn.Hooks{}); err != nil {
+	if s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, natsconn.Hooks{Connected: s.reconnected}); err != nil {
 		return nil, err
 	}
 	s.life, s.end = context.WithCancel(context.Background())
@@ -66,6 +71,15 @@ func newStream(ctx context.Context, cfg Config) (source, error) {
 	}
 	s.tasks.Go(s.discover)
 	return s, nil
+}
+
+// reconnected has the feeds look at their streams again: a restarted server has forgotten their consumers, or more.
+func (s *stream) reconnected(nc *nats.Conn) {
+	if nc.Stats().Reconnects > 0 {
+		for _, f := range s.allFeeds() {
+			f.interrupt()
+		}
+	}
 }
 
 // start waits for server and stream and begins reading.

@@ -29,7 +29,7 @@ func (s *stream) next(ctx context.Context) (part, error) {
 			s.current.done()
 			s.current = nil
 		}
-		c, err := s.choose(ctx)
+		c, err := s.choose()
 		if err != nil || c.gap != nil {
 			return part{gap: c.gap}, err
 		}
@@ -64,6 +64,9 @@ func (s *stream) next(ctx context.Context) (part, error) {
 func (s *stream) take(c choice) {
 	s.current = c.feed
 	s.tracker.take(c.head.message)
+	for i, p := range s.ready {
+		s.ready[i] = c.feed.taken.trim(p)
+	}
 }
 
 // A choice is a gap, or the oldest message that the feeds have ready, or neither.
@@ -74,17 +77,17 @@ type choice struct {
 	idle []*feed // that have nothing ready
 }
 
-func (s *stream) choose(ctx context.Context) (c choice, _ error) {
+func (s *stream) choose() (c choice, _ error) {
 	feeds := s.allFeeds()
 	for _, f := range feeds {
 		head, gap, err := f.peek()
 		switch {
 		case gap != nil:
 			return choice{gap: gap}, nil
-		case errors.Is(err, jetstream.ErrMsgIteratorClosed):
+		case errors.Is(err, errClosed):
 			return choice{}, errClosed
 		case err != nil:
-			if _, gone := f.state(ctx); len(feeds) == 1 || !errors.Is(gone, jetstream.ErrStreamNotFound) {
+			if !errors.Is(err, jetstream.ErrStreamNotFound) {
 				return choice{}, fmt.Errorf("read stream %s: %w", f.name, err)
 			}
 			s.drop(f) // of a retired collector, presumably

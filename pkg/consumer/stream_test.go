@@ -158,21 +158,6 @@ func TestDurable(t *testing.T) {
 
 func (c *Consumer) config() Config { return c.source.(*stream).cfg }
 
-// A process that was killed did not give its message back: it comes again before anything newer.
-func TestDurableAfterKill(t *testing.T) {
-	s := startServer(t, nil)
-	makeStream(t, s)
-	w := newSender(t, s, "w1")
-	cfg := Config{Delivery: "stream", Since: time.Unix(0, 0), Durable: "errors"}
-	w.store(1, 2)
-	w.store(3, 4)
-	first := start(t, s, cfg)
-	read(t, first, "w1 1", "w1 2", "w1 3")
-	f := first.source.(*stream)
-	f.nc.Close() // as far as the server can see
-	read(t, start(t, s, cfg), "w1 3", "w1 4")
-}
-
 func TestStreamGroup(t *testing.T) {
 	s := startServer(t, nil)
 	makeStream(t, s)
@@ -326,4 +311,36 @@ func TestDirectFilterOnPartitioningServer(t *testing.T) {
 	w.publish(&nats.Msg{Subject: "logs.etl.cron", Data: []byte("foreign")})
 	w.send(2)
 	read(t, c, "w1 1", "cron 0", "w1 2")
+}
+
+func TestStreamCommit(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, nil)
+	makeStream(t, s)
+	w := newSender(t, s, "w1")
+	w.store(1, 2)
+	w.store(3, 4, 5)
+	w.store(6)
+	for _, manual := range []bool{true, false} {
+		cfg := Config{Delivery: "stream", Since: time.Unix(0, 0), Durable: fmt.Sprint(manual), ManualCommit: manual}
+		life := func(commit bool, want ...string) {
+			t.Helper()
+			c := start(t, s, cfg)
+			defer c.Close()
+			read(t, c, want...)
+			if !commit {
+				return
+			}
+			if err := c.Commit(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if manual {
+			life(false, "w1 1", "w1 2", "w1 3", "w1 4", "w1 5", "w1 6")
+		}
+		life(true, "w1 1", "w1 2", "w1 3")
+		life(false, "w1 4")
+		life(true, "w1 4", "w1 5")
+		life(false, "w1 6")
+	}
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/decode"
+	"github.com/logbraid/logbraid/internal/codec/decode"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"

@@ -19,9 +19,9 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
+	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/store/filesystem"
 )
 
 // auth is the server's gate. Who connects through the master's own process may
@@ -172,7 +172,7 @@ func (a *auth) issueAs(worker string) (string, error) {
 	var secret [32]byte
 	_, _ = rand.Read(secret[:]) // never fails since Go 1.24
 	token = worker + "." + base64.RawURLEncoding.EncodeToString(secret[:])
-	if err := filesystem.WriteSecret(path, token+"\n"); err != nil {
+	if err := statefile.SaveText(path, token+"\n"); err != nil {
 		return "", fmt.Errorf("write token of worker %q: %w", worker, err)
 	}
 	a.known.Store(worker, token)

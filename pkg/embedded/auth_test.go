@@ -14,6 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/tests/freeport"
+	"github.com/logbraid/logbraid/tests/needs"
 )
 
 // gate is a server with its auth, and no collector.
@@ -122,6 +123,26 @@ func TestWorkerIsHeardOnItsOwnSubjectOnly(t *testing.T) {
 		if msg.Subject != own || string(msg.Data) != "mine" {
 			t.Errorf("got %q on %s, want only what was allowed on %s", msg.Data, msg.Subject, own)
 		}
+	}
+}
+
+// Workers may set their own app name, so a local token cannot be narrowed to one. SECURITY.md must say so.
+func TestLocalTokenLeavesTheAppOpen(t *testing.T) {
+	g := newGate(t)
+	master := g.master()
+	sub, err := master.SubscribeSync("logs.>")
+	must(t, errors.Join(err, master.Flush()))
+	nc, _ := g.connect("w1", g.token("w1"))
+	for _, app := range []string{"etl", "billing"} {
+		must(t, nc.Publish(wire.Subject("logs", app, "w1"), nil))
+		if _, err := sub.NextMsg(guard); err != nil {
+			t.Fatalf("as app %s: %v", app, err)
+		}
+	}
+	policy, err := os.ReadFile("../../SECURITY.md")
+	must(t, err)
+	if !strings.Contains(string(policy), "under any app name") {
+		t.Error("SECURITY.md does not say that a local token writes under any app name")
 	}
 }
 
@@ -242,7 +263,7 @@ func TestTokenFileIsPrivateAndKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if st.Mode().Perm()&0o077 != 0 {
+	if needs.Modes() && st.Mode().Perm()&0o077 != 0 {
 		t.Errorf("mode is %v", st.Mode())
 	}
 	first, err := os.ReadFile(path)
@@ -288,7 +309,7 @@ func TestServerPort(t *testing.T) {
 
 	// The user wanted this one and no other.
 	_, err = testServer(a, first.port, false)
-	if err == nil || !strings.Contains(err.Error(), "address already in use") {
+	if err == nil || !strings.Contains(err.Error(), ": bind: ") {
 		t.Fatalf("got %v, want the server's own reason", err)
 	}
 

@@ -8,8 +8,10 @@ import (
 	"maps"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/progress"
-	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/base/progress"
+	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/store/undelivered"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -29,6 +31,8 @@ const lookEvery = 10 * time.Millisecond
 //     the stream holds by then, commits, acknowledges, and gives up the lock.
 //  4. The server stops.
 //  5. Config.Alert is told what is left to tell. That has some seconds, whatever ctx says.
+//
+// With Config.Share, while another master has the directory, Close waits until that has committed this job's records.
 //
 // ctx ends the waiting, not the order. Without a deadline the waiting
 // ends when nothing was acknowledged for Config.CloseTimeout. What could not be delivered by then
@@ -64,10 +68,22 @@ func (m *Master) flush(ctx context.Context) error {
 	ctx, stop := m.patient(ctx, func() uint64 { return delivered(buffers) + m.leftovers.delivered.Load() })
 	defer stop()
 	m.awaitDelivery(ctx, buffers)
-	if err := cmp.Or(context.Cause(ctx), m.collector.CatchUp(ctx), m.collector.FlushConsole(ctx)); err != nil {
+	err := context.Cause(ctx)
+	if m.leads.Load() {
+		err = cmp.Or(err, m.collector.CatchUp(ctx), m.collector.FlushConsole(ctx))
+	} else if err == nil {
+		err = m.refresh(ctx, true)
+	}
+	if err != nil {
 		return fmt.Errorf("close master: %w", err)
 	}
 	return nil
+}
+
+func (m *Master) isClosing() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.closing
 }
 
 func (m *Master) close(ctx context.Context) error {
@@ -75,6 +91,12 @@ func (m *Master) close(ctx context.Context) error {
 	m.closing = true
 	m.mu.Unlock()
 	m.awaitEnding(ctx)
+	if m.standby != nil {
+		leads, err := m.closeStandby(ctx)
+		if !leads {
+			return err
+		}
+	}
 	buffers := m.buffers("")
 
 	// Workers that live on are acknowledged as well. They must not keep alive the wait for one that hangs, so
@@ -87,6 +109,7 @@ func (m *Master) close(ctx context.Context) error {
 
 	writing, stop := m.patient(ctx, m.admin.Progress)
 	defer stop()
+	m.admin.StopInput(writing)
 	errs := []error{m.closePublishers(writing)}
 	if err := m.collector.CatchUp(writing); err != nil {
 		errs = append(errs, fmt.Errorf("close master: %w", err))
@@ -178,21 +201,15 @@ func (m *Master) awaitDelivery(ctx context.Context, buffers []ring.Listed) {
 	}
 }
 
-// undelivered counts what is in the buffers and not in the log. A record that was
-// committed, but whose worker has not heard so yet, is delivered.
+// undelivered counts what is in the buffers and not in the log.
 func (m *Master) undelivered(cause error) error {
-	committed := map[string]uint64{} // records of a run that need not be sent again
-	for _, run := range m.collector.Stats().Runs {
-		committed[run.Run] = run.Written + run.Lost + run.Unseen
+	committed := map[string]journal.Run{}
+	for _, run := range m.collectorStats().Runs {
+		committed[run.Run] = journal.Run{Last: run.Logged, Dropped: run.Dropped, Excess: run.Excess}
 	}
 	e := &UndeliveredError{Runs: map[record.Identity]uint64{}, Workers: map[string]uint64{}, cause: cause}
-	for _, b := range m.buffers("") {
-		var rejected uint64
-		for _, reasons := range b.Stats.Dropped {
-			rejected += reasons[ring.Rejected]
-		}
-		n := b.Stats.Admitted - min(b.Stats.Admitted, rejected)
-		n = min(n-min(n, committed[b.Info.Identity.Run]), b.Stats.Held)
+	for _, b := range m.ownBuffers() {
+		n := undelivered.Count(b, committed[b.Info.Identity.Run])
 		if n > 0 {
 			e.Records += n
 			e.Workers[b.Info.Identity.Worker] += n

@@ -14,7 +14,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/worker/relay"
+	"github.com/logbraid/logbraid/internal/wrap/host"
+	"github.com/logbraid/logbraid/internal/wrap/relay"
 )
 
 const (
@@ -24,6 +25,10 @@ const (
 	// interruptGrace is how long SIGTERM waits if Ctrl-C has ended the context. The terminal has sent that to the worker
 	// too, and many programs take a second signal as the order to quit without cleaning up.
 	interruptGrace = 5 * time.Second
+
+	// stoppedLinger takes the place of relay.Linger once the context has stopped a worker. A shell dies of SIGTERM and
+	// leaves its child behind, which holds the output; the relay reads on without anybody waiting for it.
+	stoppedLinger = 200 * time.Millisecond
 )
 
 // A Cmd is a worker process of a master; see [Master.Command]. Its fields and methods are those of [exec.Cmd]. Call the
@@ -32,6 +37,7 @@ type Cmd struct {
 	*exec.Cmd
 
 	m     *Master
+	ctx   context.Context
 	name  string
 	env   []string      // of WorkerEnv
 	pipes [][2]*os.File // of StdoutPipe and StderrPipe: our end, the worker's
@@ -44,16 +50,17 @@ type Cmd struct {
 //   - Env is this process's environment with [Master.WorkerEnv] of name. Append to it, such as LOGBRAID_FIELDS=trial=17.
 //   - Standard output and error are logged under name, unless you set Stdout or Stderr. A stack trace is one record.
 //   - A signal or an exit status other than 0 is logged as soon as the process has ended.
-//   - When ctx ends the worker gets SIGTERM, and SIGKILL after WaitDelay, which is 10 s.
+//   - When ctx ends the worker gets SIGTERM, and SIGKILL after WaitDelay, which is 10 s. The log has the context's cause.
 //
 // The worker and its output outlive a master that is killed or closed; the next master on the directory gets the records.
-// For that a relay process reads the output: this executable, started again, which never reaches its package main.
+// For that a relay process reads the output: this executable, started again. It runs neither your package
+// initializers nor main.
 func (m *Master) Command(ctx context.Context, name, path string, args ...string) *Cmd {
-	c := &Cmd{Cmd: exec.CommandContext(ctx, path, args...), m: m, name: name, env: m.WorkerEnv(name)}
+	c := &Cmd{Cmd: exec.CommandContext(ctx, path, args...), m: m, ctx: ctx, name: name, env: m.WorkerEnv(name)}
 	c.Env = append(os.Environ(), c.env...)
 	c.WaitDelay = stopTimeout
 	c.Cancel = func() error {
-		if strings.HasPrefix(context.Cause(ctx).Error(), os.Interrupt.String()+" signal") { // from signal.NotifyContext
+		if strings.HasPrefix(context.Cause(ctx).Error(), os.Interrupt.String()+signalReceived) {
 			time.AfterFunc(min(interruptGrace, c.WaitDelay/2), func() { _ = c.terminate() })
 			return nil
 		}
@@ -61,6 +68,9 @@ func (m *Master) Command(ctx context.Context, name, path string, args ...string)
 	}
 	return c
 }
+
+// signalReceived ends the cause of a context of signal.NotifyContext.
+const signalReceived = " signal received"
 
 func (c *Cmd) terminate() error {
 	if err := c.Process.Signal(syscall.SIGTERM); err == nil || errors.Is(err, os.ErrProcessDone) {
@@ -85,14 +95,19 @@ func (c *Cmd) Start() error {
 		}
 		return fmt.Errorf("start worker %q: %w", c.name, err)
 	}
-	exited := c.m.Supervise(c.name, c.Cmd)
+	exited := c.m.supervise(c.name, c.Cmd)
 	c.done = make(chan struct{})
 	go func() { // not in Wait: the caller may be waiting for another worker for hours
 		defer close(c.done)
 		c.err = c.Cmd.Wait()
 		c.m.ending.Add(1)
 		defer c.m.ending.Add(-1)
-		exited(c.finish(output))
+		var stopped error
+		linger := relay.Linger
+		if c.err != nil && c.ctx.Err() != nil { // also after exit status 0, exec reports that it has cancelled
+			stopped, linger = context.Cause(c.ctx), stoppedLinger
+		}
+		exited(host.End{OutputRun: c.finish(output, linger)}, stopped)
 	}()
 	return nil
 }
@@ -123,17 +138,17 @@ func (c *Cmd) start() (*relay.Relay, error) {
 	err = c.Cmd.Start()
 	output.Started()
 	if err != nil {
-		c.finish(output)
+		c.finish(output, relay.Linger)
 	}
 	return output, err
 }
 
 // finish waits for the end of the output, and returns the run that has it.
-func (c *Cmd) finish(output *relay.Relay) (run string) {
+func (c *Cmd) finish(output *relay.Relay, linger time.Duration) (run string) {
 	if output == nil {
 		return ""
 	}
-	result, err := output.Wait()
+	result, err := output.Wait(linger)
 	if err != nil {
 		c.m.given.warnings().Warn("log the output of a worker", "worker", c.name, "error", err)
 	}

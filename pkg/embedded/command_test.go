@@ -18,6 +18,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
+	"github.com/logbraid/logbraid/internal/wrap/relay"
+	_ "github.com/logbraid/logbraid/pkg/embedded/testdata/initcount"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
@@ -104,7 +108,8 @@ func TestCommandStreamsAndMistakes(t *testing.T) {
 	if err := m.Command(t.Context(), "w1", "true").Run(); !errors.Is(err, ErrClosed) {
 		t.Errorf("after Close: %v", err)
 	}
-	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Worker == "w1" }) != 1 ||
+	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Worker == "w1" }) != 2 ||
+		count(all, func(e entry) bool { return e.Msg == "worker stopped" && e.Level == "info" }) != 1 ||
 		count(all, func(e entry) bool { return e.Msg == "remark" }) != 1 ||
 		count(all, func(e entry) bool {
 			return e.Worker == "w2" && e.Level == "error" && strings.Contains(e.Error, "no-such-program")
@@ -156,7 +161,7 @@ func TestOwnErrorIsShownAtOnce(t *testing.T) {
 		console := make(messages, 100)
 		pub, err := start(t, Config{Dir: t.TempDir(), Delivery: delivery, ConsoleErr: console}).Publisher("master")
 		must(t, err)
-		for i := range 20 {
+		for i := range showBurst {
 			began := time.Now()
 			pub.Logger("").Error("no input")
 			if time.Since(began) >= showTimeout {
@@ -213,5 +218,141 @@ func TestCommandKeepsTheLastLineOfAFailure(t *testing.T) {
 	if count(all, func(e entry) bool { return strings.HasSuffix(e.Msg, "the reason") }) != 3 ||
 		count(all, func(e entry) bool { return strings.HasSuffix(e.Msg, "filtered") }) != 0 {
 		t.Errorf("%+v", all)
+	}
+}
+
+// A relay is this program, started again. An initializer that creates a file would empty it each time.
+func TestCommandRunsNoInitializerAgain(t *testing.T) {
+	runs := filepath.Join(t.TempDir(), "runs")
+	must(t, os.WriteFile(runs, nil, 0o600))
+	t.Setenv("INIT_COUNT", runs)
+	cfg, warnings := testConfig(t.TempDir()), make(messages, 100)
+	cfg.Diagnostics = slog.New(slog.NewTextHandler(warnings, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	m := start(t, cfg)
+	// This program as a worker does run it.
+	must(t, m.Command(t.Context(), "w1", os.Args[0], "-test.run=^$").Run())
+	if got := string(readFile(t, runs)); got != os.Args[0]+"\n" {
+		t.Errorf("the initializer ran in %q", got)
+	}
+	if len(warnings) > 0 {
+		t.Error(<-warnings)
+	}
+}
+
+func TestStoppedWorkerHasTheCause(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	m := start(t, testConfig(dir))
+	for name, script := range map[string]string{
+		"worker stopped":         "trap 'exit 0' TERM; echo up; while sleep 0.02; do :; done",
+		"worker failed":          "trap 'exit 3' TERM; echo up; while sleep 0.02; do :; done",
+		"worker ended by signal": "exec 3<&0; cat <&3 & echo up; wait", // cat is left behind, and holds standard error
+	} {
+		ctx, cancel := context.WithCancelCause(t.Context())
+		cmd := m.Command(ctx, name, "sh", "-c", script)
+		stdin, hold, err := os.Pipe()
+		must(t, err)
+		defer closeAll(stdin, hold)
+		cmd.Stdin = stdin
+		out, err := cmd.StdoutPipe()
+		must(t, errors.Join(err, cmd.Start()))
+		_, err = bufio.NewReader(out).ReadString('\n')
+		must(t, err)
+		began := time.Now()
+		cancel(errors.New("out of time"))
+		if err := cmd.Wait(); err == nil || time.Since(began) >= relay.Linger {
+			t.Errorf("%s: %v after %v", name, err, time.Since(began))
+		}
+	}
+	must(t, m.Close(bounded(t)))
+	all := readLog(t, dir)
+	if count(all, func(e entry) bool { return e.Msg == e.Worker && e.Error == "out of time" && e.Level != "info" }) != 3 {
+		t.Errorf("%+v", all)
+	}
+}
+
+func closeAll(files ...*os.File) {
+	for _, f := range files {
+		_ = f.Close()
+	}
+}
+
+func TestBurstOfErrorsDoesNotHideTheLast(t *testing.T) {
+	t.Parallel()
+	var show showErrors
+	now, waits := time.Now(), 0
+	for i := range 3000 { // in three seconds
+		if show.allow(place{1}, now.Add(time.Duration(i)*time.Millisecond)) {
+			waits++
+		}
+	}
+	if waits != showBurst+2 {
+		t.Errorf("%d of 3000 errors wait", waits)
+	}
+
+	console := make(messages, 1000)
+	pub, err := start(t, Config{Dir: t.TempDir(), ConsoleErr: console}).Publisher("master")
+	must(t, err)
+	began := time.Now()
+	for range 500 {
+		pub.Logger("").Error("bad row")
+	}
+	pub.Logger("").Error("giving up")
+	if time.Since(began) >= showTimeout {
+		t.Skip("the machine is too busy: a call may have given up waiting")
+	}
+	var shown string
+	for len(console) > 0 {
+		shown += <-console
+	}
+	if strings.Count(shown, "bad row") != 500 || !strings.Contains(shown, "giving up") {
+		t.Errorf("the console has %d lines", strings.Count(shown, "\n"))
+	}
+}
+
+func init() { otherRoles["copies"] = roleCopies }
+
+// roleCopies prints a copy of each record: through Unlogged, and with $CARELESS straight to standard error.
+func roleCopies() {
+	pub, err := publisher.FromEnv()
+	if err != nil {
+		panic(err)
+	}
+	defer pub.Close(context.Background())
+	out := publisher.Unlogged(os.Stderr)
+	if os.Getenv("CARELESS") != "" {
+		out = os.Stderr
+	}
+	slog.SetDefault(slog.New(slog.NewMultiHandler(slog.NewTextHandler(out, nil), pub.SlogHandler())))
+	logrus.AddHook(pub.LogrusHook())
+	installed := logrus.New()
+	pub.InstallLogrus(installed)
+	installed.SetFormatter(&logrus.JSONFormatter{})
+	installed.SetOutput(os.Stdout)
+	slog.Info("paid", "i", 1)
+	logrus.WithField("i", 10).Info("paid")
+	installed.WithField("i", 100).Info("paid")
+}
+
+func TestKeptOutputIsNotLoggedTwice(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	m := start(t, testConfig(dir))
+	for name, careless := range map[string]string{"recipe": "", "careless": "1"} {
+		cmd := m.Command(t.Context(), name, os.Args[0])
+		cmd.Env = append(cmd.Env, "EMBEDDED_TEST_ROLE=copies", "CARELESS="+careless)
+		must(t, cmd.Run())
+	}
+	must(t, m.Close(bounded(t)))
+	sums, warnings := map[string]int{}, map[string]int{}
+	for _, e := range readLog(t, dir) {
+		if e.I != nil {
+			sums[e.Worker] += *e.I
+		} else if strings.Contains(e.Msg, "logged twice") {
+			warnings[e.Worker]++
+		}
+	}
+	if sums["recipe"] != 111 || warnings["recipe"] != 0 || sums["careless"] != 112 || warnings["careless"] != 1 {
+		t.Errorf("sums %v, warnings %v", sums, warnings)
 	}
 }

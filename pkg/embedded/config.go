@@ -14,8 +14,9 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/internal/admin"
-	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/input/otlpin"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -28,8 +29,12 @@ const DefaultCloseTimeout = 10 * time.Second
 // works: everything into ./logs.
 type Config struct {
 	// Dir is the log directory; "" means "logs". It is made when it is not there.
-	// One master or collector at a time may use it.
+	// One master or collector at a time may use it; but see Share.
 	Dir string `envconfig:"LOGBRAID_DIR"`
+	// Share lets jobs that overlap use one Dir. If another master has it, Start does not fail with [ErrRunning]: this job's
+	// workers use that master, with its handlers, and this one takes over when that has ended or was killed. Stats and the
+	// error of Close then cover this job's records only.
+	Share bool `envconfig:"LOGBRAID_SHARE"`
 	// App is the name under which the workers log; "" means the program's name.
 	App string `envconfig:"LOGBRAID_APP"`
 	// Handlers are handler URLs; see [collector.Config]. Empty means
@@ -81,6 +86,16 @@ type Config struct {
 	// HTTP is where the status page and /metrics are served, such as 127.0.0.1:9464; a port alone is on this machine only. Elsewhere
 	// the page asks for a token; see [Master.PageURL]. "": there is no page.
 	HTTP string `envconfig:"LOGBRAID_HTTP"`
+	// HTTPAuth makes the page ask for its token on a loopback address too. Without it every account of this machine can read
+	// the log there, and Start warns of that. Probes and /metrics never need the token.
+	HTTPAuth bool `envconfig:"LOGBRAID_HTTP_AUTH"`
+
+	// OTLPListen is where OpenTelemetry SDKs and agents send logs over OTLP/HTTP, such as 127.0.0.1:4318. A port alone is on
+	// this machine only, and 0 picks a free one. Workers get the variables that an SDK reads, unless this process has an
+	// endpoint in its environment. "": there is no such input.
+	OTLPListen string `envconfig:"LOGBRAID_OTLP_LISTEN"`
+	// OTLPToken is the bearer token that those requests need, of 16 characters at least. "": one is generated, and kept below Dir.
+	OTLPToken string `envconfig:"LOGBRAID_OTLP_TOKEN"`
 
 	// Alert is a webhook (of Slack, Mattermost, Discord and their like) or a shell command that is told of each new group
 	// of warnings or errors, once. "": nobody is told.
@@ -89,13 +104,16 @@ type Config struct {
 	// AlertLevel is the least level that Alert is told of. Zero: warn.
 	AlertLevel record.Level `envconfig:"LOGBRAID_ALERT_LEVEL"`
 
+	// AlertCauses also tells Alert of a new cause in a group that it knows, such as a full disk behind a known stack trace.
+	AlertCauses bool `envconfig:"LOGBRAID_ALERT_CAUSES"`
+
 	// CloseTimeout is how long a Close whose context has no deadline waits without an acknowledgement; 0 means 10 s,
 	// less than 0 means for ever.
 	CloseTimeout time.Duration `envconfig:"LOGBRAID_CLOSE_TIMEOUT"`
 	// Version stands in the record that the collector writes when it starts.
 	Version string
-	// Diagnostics gets what the master has to say about itself. With nil, only ignored settings and failing alerts are
-	// reported, on ConsoleErr or standard error.
+	// Diagnostics gets what the master has to say about itself. With nil, only ignored settings, a page without a token
+	// and failing alerts are reported, on ConsoleErr or standard error.
 	Diagnostics *slog.Logger
 	// ConsoleOut and ConsoleErr are where console://stdout and console://stderr
 	// write; nil: os.Stdout, os.Stderr.
@@ -138,7 +156,10 @@ func (c Config) Validate() error {
 }
 
 func (c Config) admin() admin.Options {
-	return admin.Options{HTTP: c.HTTP, Alert: c.Alert, AlertLevel: c.AlertLevel}
+	return admin.Options{
+		HTTP: c.HTTP, HTTPAuth: c.HTTPAuth, Alert: c.Alert, AlertLevel: c.AlertLevel, AlertCauses: c.AlertCauses,
+		OTLP: otlpin.Settings{Listen: c.OTLPListen, Token: c.OTLPToken},
+	}
 }
 
 // collector is the part of the configuration that is the collector's.

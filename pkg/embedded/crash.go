@@ -11,9 +11,9 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/worker/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -39,11 +39,11 @@ func (m *Master) newCrashPath() string {
 func (m *Master) watchCrash() {
 	crashOutput.Lock()
 	defer crashOutput.Unlock()
-	if m.cfg.NoCrashOutput || !ring.Supported || crashOutput.master != nil {
+	if m.cfg.NoCrashOutput || crashOutput.master != nil {
 		return
 	}
 	path := m.newCrashPath()
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	f, err := filesystem.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err == nil {
 		err = errors.Join(debug.SetCrashOutput(f, debug.CrashOptions{}), f.Close()) // it keeps a duplicate
 	}

@@ -12,9 +12,10 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -43,17 +44,28 @@ func (m *Master) Exited(name string, st *os.ProcessState) {
 // of its death waits for that, has the LOGBRAID_FIELDS of its environment, and exit status 0 is no death. Call exited
 // after cmd.Wait, with the run in which the command's output was logged, or "".
 func (m *Master) Supervise(name string, cmd *exec.Cmd) (exited func(outputRun string)) {
+	report := m.supervise(name, cmd)
+	return func(outputRun string) { report(host.End{OutputRun: outputRun}, nil) }
+}
+
+// supervise is Supervise for a command that its context may stop. stopped is the cause then.
+func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(end host.End, stopped error)) {
 	n := note{Worker: name, PID: cmd.Process.Pid, Fields: fieldsOf(cmd)}
 	l := m.leftovers
 	l.mu.Lock()
 	l.supervised[n.PID] = name
 	l.mu.Unlock()
 	var once sync.Once
-	return func(outputRun string) {
+	return func(end host.End, stopped error) {
 		once.Do(func() {
 			if st := cmd.ProcessState; st != nil {
-				n.Run, n.Exit = outputRun, exitOf(st)
+				n.Run, n.Exit, n.Shown = end.OutputRun, exitOf(st), end.Shown
+				n.Exit.Polite = n.Exit.Polite || end.Asked
 				n.Exit.Expected = st.Success()
+				if stopped != nil {
+					n.Exit.Cause = stopped.Error()
+					n.Exit.Shutdown = stopped == context.Canceled || strings.HasSuffix(n.Exit.Cause, signalReceived)
+				}
 			}
 			m.exited(n)
 		})
@@ -70,17 +82,19 @@ func fieldsOf(cmd *exec.Cmd) (fields string) {
 }
 
 func (m *Master) exited(n note) {
-	n.ID, n.App, n.Time = wire.NewRun(), m.cfg.App, time.Now()
+	n.ID, n.App, n.Time = m.newRun(), m.cfg.App, time.Now()
 	if p := m.openPublisher(n.Worker); p != nil { // what it printed is in the run of this publisher
 		n.Run = cmp.Or(n.Run, p.Identity().Run)
 	}
-	l := m.leftovers
-	if n.Exit != nil {
-		l.notes.save(n)
+	if n.Shown {
+		m.shown.Store(n.ID, true)
 	}
+	l := m.leftovers
+	// With Share the note's file is the way to the leader, also if that is this master.
+	filed := n.Exit != nil && l.notes.save(n) && m.job != ""
 	m.auth.release(n.Worker)
 	l.mu.Lock()
-	if n.Exit != nil {
+	if n.Exit != nil && !filed {
 		l.exits = append(l.exits, n)
 	}
 	delete(l.supervised, n.PID)
@@ -125,7 +139,7 @@ func (l *leftovers) report(ctx context.Context, last bool) {
 
 // write puts the record of a death into the log, if it was one, behind what this process has logged for the worker.
 func (l *leftovers) write(ctx context.Context, w *worker) error {
-	if w.exit != nil && (w.exit.Exit.Expected || w.exit.Exit.success() && !w.unclosed()) {
+	if w.exit != nil && w.exit.Exit.Cause == "" && (w.exit.Exit.Expected || w.exit.Exit.success() && !w.unclosed()) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
@@ -183,6 +197,9 @@ func (w *worker) death(line *encode.Line, at time.Time) {
 	default:
 		line.Int("exit_status", int64(end.Exit.Status))
 	}
+	if end.Exit != nil && end.Exit.Cause != "" {
+		line.Err(errors.New(end.Exit.Cause))
+	}
 	fields, _ := encode.ParseFields(cmp.Or(w.fields, end.Fields)) // the worker has checked them
 	line.Attrs(fields)
 }
@@ -194,6 +211,8 @@ type exit struct {
 	Error    string `json:"error,omitempty"`    // why it never started
 	Polite   bool   `json:"polite,omitempty"`   // the signal was a request to end
 	Expected bool   `json:"expected,omitempty"` // no death, even if its publisher was not closed
+	Cause    string `json:"cause,omitempty"`    // of the context that stopped it
+	Shutdown bool   `json:"shutdown,omitempty"` // that cause is a plain cancellation or a signal, not a failure
 }
 
 func exitOf(st *os.ProcessState) *exit {
@@ -216,6 +235,10 @@ func (e *exit) describe() (record.Level, string) {
 		return record.Fatal, "worker killed"
 	case !e.success():
 		return record.Error, "worker failed"
+	case e.Shutdown:
+		return record.Info, "worker stopped"
+	case e.Cause != "":
+		return record.Warn, "worker stopped"
 	}
 	return record.Warn, "worker ended without closing its publisher"
 }

@@ -6,14 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/tests/needs"
 )
 
 // How workers may end, and what the log says about it.
 func TestDeaths(t *testing.T) {
-	if !ring.Supported {
-		t.Skip("no buffer files on this system")
-	}
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
 	one := func(name, role string, end func(*process)) (pid int, all []entry, st *os.ProcessState) {
@@ -34,6 +31,7 @@ func TestDeaths(t *testing.T) {
 	}
 
 	t.Run("killed", func(t *testing.T) {
+		needs.Unix(t, "tell a kill from an exit")
 		pid, all, _ := one("killed", "close", func(w *process) { _ = w.cmd.Process.Kill() })
 		all = eventually(t, dir, func(now []entry) bool {
 			all = now
@@ -99,9 +97,7 @@ func TestDeaths(t *testing.T) {
 
 // Several processes of one worker's name end at once. Each record has the run, the process id and the end of one and the same.
 func TestDeathsUnderOneName(t *testing.T) {
-	if !ring.Supported {
-		t.Skip("no buffer files on this system")
-	}
+	needs.Unix(t, "tell a kill from an exit")
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
 	var all []*process

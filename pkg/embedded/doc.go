@@ -1,44 +1,31 @@
-// Package embedded is a master that needs nothing else: a NATS server, the
-// collector and the log files of one directory, inside the process that starts
-// the workers.
+// Package embedded gives a program that starts worker processes one log for all of them. It runs a NATS server and the
+// collector inside that program, the master, and needs nothing else to be installed.
 //
-//	m, err := embedded.FromEnv(ctx) // or Start, with a Config
-//	...
+//	m, err := embedded.FromEnv(ctx) // the log goes to ./logs
+//	if err != nil {
+//		return err
+//	}
 //	defer m.Close(ctx)
-//	err = m.Command(ctx, "w1", "./worker").Run()
+//	slog.SetDefault(slog.New(publisher.Default().SlogHandler())) // the master's own records
+//	return m.Command(ctx, "w1", "./worker").Run()                // logs its output and exit, too
 //
-// The server listens on 127.0.0.1, and lets in only workers with a token: each worker may publish its own records and
-// nothing else. With Config.Listen, workers on other machines join over TLS.
+// [FromEnv] takes its settings from the LOGBRAID_ variables, [Start] from a [Config].
 //
-// # What survives
+// # Workers
 //
-// Everything that a successor needs stands in Dir/.logbraid: the port, the
-// tokens, the workers' buffers, the collector's journal. A master that was killed
-// and is started again on the same directory takes all of it up; its workers,
-// which have lived on meanwhile, reconnect and send what they hold. The buffer of
-// a worker that died is sent by the master, under the worker's old run, within a
-// second.
+// [Master.Command] is [os/exec.CommandContext] for a worker in any language: it logs what the worker prints, and how it
+// ends. A worker in Go can also log records with package publisher. To start processes in another way, give them
+// [Master.WorkerEnv] and report their end with [Master.Exited].
 //
-// # Files
+// The server listens on 127.0.0.1, and each worker's token lets it publish its own records and nothing else. With
+// Config.Listen, workers on other machines join over TLS.
 //
-//	config.go     what can be set
-//	master.go     Start, and what a running master offers
-//	env.go        FromEnv, and the LOGBRAID_ variables
-//	command.go    a worker process, its output and its exit
-//	workerenv.go  a worker's environment
-//	publishers.go the master's own records
-//	close.go      the end, in order
-//	server.go     the server
-//	hub.go        another server, where all may be read as well
-//	auth.go       who may do what
-//	tokens.go     old tokens are removed
-//	join.go       workers on other machines
-//	reader.go     who reads along
-//	store.go      starting the server again when its disk was full
-//	state.go      the files under Dir/.logbraid
-//	restore.go    which are put back when the directory is deleted
-//	leftovers.go  buffers of workers that died are delivered
-//	deaths.go     the record that says how a worker ended
-//	notes.go      which is logged once, even if the master is killed
-//	crash.go      the master's own panic
+// # When a process is killed
+//
+// The master delivers what a killed worker has logged, within a second. Workers outlive a killed master and buffer their
+// records; the next master on the same directory gets them. What it needs for that is in Dir/.logbraid.
+//
+// # Shutting down
+//
+// Wait for the workers, then call [Master.Close]. It returns nil when all that they have logged is in the files.
 package embedded

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/logbraid/logbraid/internal/admin/settings"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )

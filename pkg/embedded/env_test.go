@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 

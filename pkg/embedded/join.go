@@ -2,15 +2,19 @@ package embedded
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
@@ -36,7 +40,7 @@ func (c Config) listen() (host string, port int, err error) {
 	return host, port, nil
 }
 
-// JoinToken returns what a worker on another machine needs in LOGBRAID_JOIN, as "collector join-token" prints it. It is
+// JoinToken returns what a worker on another machine needs in LOGBRAID_JOIN, as "logbraid join-token" prints it. It is
 // a secret: its holder may publish records for this app, and read none. It fails unless Config.Listen names a host.
 func (m *Master) JoinToken() (string, error) {
 	token, err := m.state.keys().Token()
@@ -49,10 +53,10 @@ func (m *Master) JoinToken() (string, error) {
 // JoinHint is a line for people on how other machines join, without the secret; "" if none can.
 func (m *Master) JoinHint() string {
 	token, err := m.state.keys().Token()
-	if err != nil || m.server.host == loopback {
+	if err != nil || !m.leads.Load() || m.server.host == loopback {
 		return ""
 	}
-	return fmt.Sprintf("other machines join at %s (TLS) with LOGBRAID_JOIN=$(collector join-token --dir %s)", strings.Join(token.Addresses, " or "), m.cfg.Dir)
+	return fmt.Sprintf(program.Hint("other machines join at %s (TLS) with LOGBRAID_JOIN=$(logbraid join-token --dir %s)"), strings.Join(token.Addresses, " or "), m.cfg.Dir)
 }
 
 // offerJoin makes the current join token that of a server which listens at this address.
@@ -65,6 +69,27 @@ func (m *Master) offerJoin(at *net.TCPAddr) error {
 		m.given.warnings().Warn("other machines cannot join: the name to listen on is a loopback address here; give an IP address or 0.0.0.0", "name", host, "address", at.IP)
 	}
 	return m.state.keys().Issue(join.Token{Addresses: join.Addresses(host, at.Port), Prefix: m.cfg.Prefix, Stream: m.cfg.Stream.Name, App: m.cfg.App})
+}
+
+// watchAddresses keeps the join token at the machine's current addresses, until ctx ends. The server listens on all of them.
+func (m *Master) watchAddresses(ctx context.Context) {
+	tick := time.NewTicker(2 * time.Second)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		at := m.auth.address.Load()
+		token, err := m.state.keys().Token()
+		if err != nil || slices.Equal(token.Addresses, join.Addresses(m.server.host, at.Port)) {
+			continue
+		}
+		if err := m.offerJoin(at); err != nil {
+			m.cfg.Diagnostics.Debug("the join token keeps a former address", "error", err)
+		}
+	}
 }
 
 // acceptJoins adds TLS to the server's one port. Workers of this machine go on without it, which costs them nothing;

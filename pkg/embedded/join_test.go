@@ -12,9 +12,9 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/store/filesystem"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
@@ -66,7 +66,7 @@ func TestJoinRefusedAndCorrected(t *testing.T) {
 	}
 	file, said := filepath.Join(t.TempDir(), "token"), make(messages, 100)
 	again.Fingerprint = strings.Repeat("0", 64)
-	must(t, filesystem.WriteSecret(file, again.Encode()))
+	must(t, statefile.SaveText(file, again.Encode()))
 	pub, err := publisher.New(publisher.Config{
 		Worker: "far", NATS: natsconn.Config{JoinFile: file}, BufferDir: t.TempDir(), NoCrashOutput: true, Diagnostics: slog.New(slog.NewTextHandler(said, nil)),
 	})
@@ -82,7 +82,7 @@ func TestJoinRefusedAndCorrected(t *testing.T) {
 	pub.Logger("work").Info("one")
 	said.await(t, "is not the one in the join token")
 	written(0)
-	must(t, filesystem.WriteSecret(file, token.Encode()))
+	must(t, statefile.SaveText(file, token.Encode()))
 	must(t, pub.Flush(bounded(t)))
 
 	must(t, m.state.keys().Revoke())
@@ -91,7 +91,7 @@ func TestJoinRefusedAndCorrected(t *testing.T) {
 	pub.Logger("work").Info("two")
 	written(1)
 	text, err := m.JoinToken()
-	must(t, errors.Join(err, filesystem.WriteSecret(file, text), pub.Flush(bounded(t))))
+	must(t, errors.Join(err, statefile.SaveText(file, text), pub.Flush(bounded(t))))
 	written(2)
 }
 

@@ -12,7 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -52,11 +53,12 @@ type leftovers struct {
 	crashes    []string       // files with crash outputs of masters
 
 	// Of the goroutine alone.
-	workers []*worker      // that live, or have died and are not reported yet
-	scanned time.Time      // when the last scan began
-	awaited map[int]string // supervised, as it was then
-	link    *sender.Link   // for the records of deaths; nil before the first
-	failure string         // what Drain said last, so that it is logged once
+	workers []*worker       // that live, or have died and are not reported yet
+	filed   map[string]bool // IDs of the notes that the last scan has seen
+	scanned time.Time       // when the last scan began
+	awaited map[int]string  // supervised, as it was then
+	link    *sender.Link    // for the records of deaths; nil before the first
+	failure string          // what Drain said last, so that it is logged once
 }
 
 // worker is one run of a worker, as far as the master knows it.
@@ -86,11 +88,14 @@ func newLeftovers(m *Master) *leftovers {
 
 // start takes up what earlier masters could not log any more.
 func (l *leftovers) start() {
-	for _, n := range l.notes.load() {
-		if n.Exit != nil {
-			l.exits = append(l.exits, n)
-		} else {
+	for _, n := range l.notes.load(func(string) bool { return true }) {
+		switch {
+		case n.Exit == nil:
 			l.drained(n)
+		case wire.JobOf(n.ID) == "": // each scan takes the others
+			l.mu.Lock()
+			l.exits = append(l.exits, n)
+			l.mu.Unlock()
 		}
 	}
 	l.addCrashes(l.m.earlierCrashes()...)
@@ -164,6 +169,7 @@ func (l *leftovers) scan(ctx context.Context) {
 	l.met, l.exits = nil, nil
 	l.scanned, l.awaited = now, maps.Clone(l.supervised)
 	l.mu.Unlock()
+	exits = append(exits, l.filedExits()...)
 	for _, b := range slices.Concat(there, met) {
 		w := l.worker(b.Info.Identity, b.Info.PID)
 		w.seen, w.fields, w.buffer = now, b.Info.Fields, b.Path
@@ -177,6 +183,17 @@ func (l *leftovers) scan(ctx context.Context) {
 	for _, e := range exits {
 		l.exited(e)
 	}
+}
+
+// filedExits returns the exits that jobs which share the directory have reported since the last scan.
+func (l *leftovers) filedExits() []note {
+	there := map[string]bool{}
+	notes := l.notes.load(func(id string) bool {
+		there[id] = true
+		return wire.JobOf(id) != "" && !l.filed[id]
+	})
+	l.filed = there
+	return slices.DeleteFunc(notes, func(n note) bool { return n.Exit == nil })
 }
 
 // target is under the prefix that is read now, whatever it was when the workers lived.

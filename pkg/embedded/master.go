@@ -15,8 +15,8 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin"
 	"github.com/logbraid/logbraid/internal/admin/control"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/store/filesystem"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -33,16 +33,22 @@ type Master struct {
 	given     Config // cfg without the defaults
 	state     state
 	auth      *auth
+	leftovers *leftovers
+	job       string   // in the IDs of its runs; "" without Config.Share
+	standby   *standby // nil: the directory was free
+
+	// Set by lead; others read them once leads is true.
+	leads     atomic.Bool
 	server    *natsServer
 	collector *collector.Collector
-	leftovers *leftovers
 	admin     *admin.Service              // socket, page and alerts
-	earlier   map[string]collector.Totals // runs that began before Start, as they were then; constant after it
+	earlier   map[string]collector.Totals // runs that began before lead, as they were then
 
 	mu         sync.Mutex
 	closing    bool
 	publishers map[string]*publisher.Publisher
 
+	shown     sync.Map       // runs that are not for the console
 	ending    atomic.Int64   // commands that have exited, until that is reported
 	watched   sync.WaitGroup // watchStore, until unwatch
 	unwatch   context.CancelFunc
@@ -52,11 +58,11 @@ type Master struct {
 
 // Start returns a master that is ready: what a worker publishes from then on is
 // taken. It fails, with everything undone, when the configuration is wrong (a
-// list of all problems), when the directory is in use ([ErrRunning]), or
+// list of all problems), when the directory is in use ([ErrRunning]) and not shared, or
 // with the server's own reason. ctx bounds the start only.
 //
 // Start takes its settings from cfg alone, and warns of LOGBRAID_ variables that say otherwise; [FromEnv] reads them.
-func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
+func Start(ctx context.Context, cfg Config) (*Master, error) {
 	if ignored := cfg.ignoredFromEnv(); len(ignored) > 0 && !cfg.NoEnvWarning {
 		cfg.warnings().Warn("the embedded master ignores these variables; embedded.FromEnv reads a master's settings, embedded.Start none",
 			"variables", strings.Join(ignored, ","))
@@ -70,11 +76,30 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("start master: %w", err)
 	}
-	m := &Master{cfg: cfg, given: given, state: state, earlier: map[string]collector.Totals{}, publishers: map[string]*publisher.Publisher{}}
+	m := &Master{cfg: cfg, given: given, state: state, publishers: map[string]*publisher.Publisher{}}
 	m.auth = newAuth(m.state.tokens(), cfg.Prefix)
 	m.auth.keys = m.state.keys()
 	m.leftovers = newLeftovers(m)
 	m.auth.came = m.leftovers.meet
+	if cfg.Share {
+		err = m.share(ctx)
+	} else {
+		err = m.lead(ctx, "")
+	}
+	if errors.Is(err, ErrRunning) && !cfg.Share {
+		err = fmt.Errorf("%w, or share it (--share, LOGBRAID_SHARE=true, Config.Share)", err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("start master: %w", err)
+	}
+	return m, nil
+}
+
+// lead takes the directory, and starts the server and the collector. run is the collector's own, or "". After an error it
+// may be called again.
+func (m *Master) lead(ctx context.Context, run string) (err error) {
+	cfg, given := m.cfg, m.given
+	m.auth.prefix, m.collector, m.earlier = cfg.Prefix, nil, map[string]collector.Totals{}
 	for _, b := range m.buffers("") {
 		if was := b.Info.Prefix; was != cfg.Prefix && !slices.Contains(m.auth.earlier, was) {
 			m.auth.earlier = append(m.auth.earlier, was)
@@ -104,15 +129,18 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 	// Until the collector holds the lock nothing in the directory may be changed. The server starts
 	// with its connection, which comes after that.
 	collecting := cfg.collector(m.inProcess("collector"))
+	collecting.ConsoleFilter, collecting.Run = m.forConsole, run
+	options := cfg.admin()
+	options.Control = m.shareRoutes
 	collecting.Diagnostics = given.Diagnostics // without any, alerts report their failures on standard error
-	if m.admin, err = admin.Start(starting, collecting, cfg.admin()); err != nil {
+	if m.admin, err = admin.Start(starting, collecting, options); err != nil {
 		if starting.Err() != nil && ctx.Err() == nil {
 			err = context.Cause(starting)
 		}
 		if errors.Is(err, filesystem.ErrLocked) {
 			err = runningError(cfg.Dir, err)
 		}
-		return nil, fmt.Errorf("start master: %w", err)
+		return err
 	}
 	m.collector = m.admin.Collector
 	for _, run := range m.collector.Stats().Runs {
@@ -124,7 +152,7 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 		}
 	}
 	if _, err = m.auth.issueAs(reader); err != nil {
-		return nil, fmt.Errorf("start master: %w", err)
+		return err
 	}
 	m.leftovers.start()
 	m.watchCrash()
@@ -133,10 +161,14 @@ func Start(ctx context.Context, cfg Config) (_ *Master, err error) {
 	if cfg.Delivery == collector.DeliveryStream {
 		m.watched.Go(func() { m.watchStore(watching) })
 	}
+	if net.ParseIP(m.server.host).IsUnspecified() {
+		m.watched.Go(func() { m.watchAddresses(watching) })
+	}
 	if len(m.server.hub) > 0 {
 		m.watched.Go(func() { m.watchHub(watching) })
 	}
-	return m, nil
+	m.leads.Store(true)
+	return nil
 }
 
 // announce makes known where the server listens, to workers here and elsewhere.
@@ -153,7 +185,15 @@ func (m *Master) announce(at *net.TCPAddr, url string) (io.Closer, error) {
 }
 
 // PageURL is where a browser finds the status page; "" without Config.HTTP.
-func (m *Master) PageURL() string { return m.admin.PageURL() }
+func (m *Master) PageURL() string {
+	switch {
+	case m.leads.Load():
+		return m.admin.PageURL()
+	case m.cfg.HTTP != "":
+		return m.standby.page
+	}
+	return ""
+}
 
 // abandon undoes a start that failed.
 func (m *Master) abandon() {
@@ -174,26 +214,36 @@ func (m *Master) inProcess(name string) natsconn.Config {
 
 // URL is the server's address on this machine, by default nats://127.0.0.1:PORT. Only who holds a token is let
 // in; see [Master.WorkerEnv] and [Master.ReaderEnv].
-func (m *Master) URL() string { return m.server.url() }
+func (m *Master) URL() string {
+	if !m.leads.Load() {
+		return m.standby.url
+	}
+	return m.server.url()
+}
 
-// ChangeLevels has running workers log at other levels for a while, as "collector level" does. It waits two seconds for
+// ChangeLevels has running workers log at other levels for a while, as "logbraid level" does. It waits two seconds for
 // their answers, and returns those who have taken the change. It returns at once from a "reset", with nobody.
 func (m *Master) ChangeLevels(ctx context.Context, change collector.LevelChange) (workers []record.Identity, err error) {
-	client := control.Client{Dir: m.collector.Stats().Dir}
-	answers, err := client.ChangeLevels(ctx, control.LevelRequest{LevelChange: change, Local: m.collector})
+	client := control.Client{Dir: m.state.log}
+	answers, err := client.ChangeLevels(ctx, control.LevelRequest{LevelChange: change, Local: m.Collector()})
 	for _, r := range answers.Records {
 		workers = append(workers, r.Identity)
 	}
 	return workers, err
 }
 
-// Collector is the collector. Closing it is for Close.
-func (m *Master) Collector() *collector.Collector { return m.collector }
+// Collector is the collector. Closing it is for Close. With Config.Share it is nil while another master has the directory.
+func (m *Master) Collector() *collector.Collector {
+	if !m.leads.Load() {
+		return nil
+	}
+	return m.collector
+}
 
 // Stats are the numbers of a master.
 type Stats struct {
 	URL string
-	// Collector's numbers, as of its last commit.
+	// Collector's numbers, as of its last commit. Runs, totals and SinceStart leave out other jobs that share the directory.
 	Collector collector.Stats
 	// Earlier are the runs that began before this master, with their numbers as they
 	// were then. It must not be changed.
@@ -206,8 +256,12 @@ type Stats struct {
 
 // Stats are of one moment each.
 func (m *Master) Stats() Stats {
-	s := Stats{URL: m.URL(), Collector: m.collector.Stats(), Earlier: m.earlier, Orphans: m.leftovers.orphans.stats()}
-	for _, b := range m.buffers("") {
+	s := Stats{URL: m.URL(), Collector: m.collectorStats(), Orphans: m.leftovers.orphans.stats()}
+	if m.standby == nil {
+		s.Earlier = m.earlier
+	}
+	m.narrow(&s)
+	for _, b := range m.ownBuffers() {
 		s.Buffered += b.Stats.Held
 	}
 	return s

@@ -13,15 +13,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
 	"github.com/logbraid/logbraid/internal/admin/status"
-	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
-	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/needs"
 )
 
 func TestRecordsOfManyWorkers(t *testing.T) {
@@ -129,7 +130,7 @@ func TestRestart(t *testing.T) {
 				t.Error("its own store is complained of")
 			}
 			for path, mode := range map[string]os.FileMode{cfg.Dir: 0o750, (state{log: cfg.Dir}).store(): 0o700} {
-				if st, err := os.Stat(path); err == nil && st.Mode().Perm() != mode || err != nil && delivery == collector.DeliveryStream {
+				if st, err := os.Stat(path); err == nil && needs.Modes() && st.Mode().Perm() != mode || err != nil && delivery == collector.DeliveryStream {
 					t.Errorf("%s: %v, %v", path, st, err)
 				}
 			}
@@ -140,9 +141,6 @@ func TestRestart(t *testing.T) {
 // A worker that outlives its master neither hangs at its end nor loses anything,
 // also when it does what everybody does: defer pub.Close(ctx).
 func TestWorkerOutlivesItsMaster(t *testing.T) {
-	if !ring.Supported {
-		t.Skip("no buffer files on this system")
-	}
 	dir := t.TempDir()
 	first := start(t, testConfig(dir))
 	pub := remote(t, first, "w1")
@@ -170,9 +168,6 @@ func TestWorkerOutlivesItsMaster(t *testing.T) {
 }
 
 func TestCloseTellsWhatIsUndelivered(t *testing.T) {
-	if !ring.Supported {
-		t.Skip("no buffer files on this system")
-	}
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
 	// A worker that is stopped: its buffer is locked and full, and nobody sends.
@@ -234,9 +229,6 @@ func TestCloseTellsWhatIsUndelivered(t *testing.T) {
 
 // A worker that is slow to deliver is waited for beyond CloseTimeout, as long as it gets on.
 func TestCloseWaitsAsLongAsRecordsArrive(t *testing.T) {
-	if !ring.Supported {
-		t.Skip("no buffer files on this system")
-	}
 	t.Parallel()
 	cfg := testConfig(t.TempDir())
 	cfg.CloseTimeout = 2 * time.Second
@@ -321,6 +313,7 @@ func TestWorkerEnvIsEnough(t *testing.T) {
 
 // `collector stats` and `healthcheck` find every master by its log directory.
 func TestMasterAnswersForItsDirectory(t *testing.T) {
+	needs.Sockets(t)
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
 	target := status.Target{Dir: dir}

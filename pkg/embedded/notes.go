@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/base32"
 	"encoding/json"
+	"errors"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -11,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
@@ -33,7 +36,8 @@ type note struct {
 	Recovered uint64 `json:"recovered,omitempty"` // records that were still in its buffer
 	Closed    bool   `json:"-"`                   // its publisher was: such a note is not saved
 
-	Exit *exit `json:"exit,omitempty"` // nil: the note is of a buffer
+	Exit  *exit `json:"exit,omitempty"` // nil: the note is of a buffer
+	Shown bool  `json:"-"`              // its record is not for the console
 }
 
 const (
@@ -44,7 +48,7 @@ const (
 // deathRun is the id of the note of a drained run. Whoever drains the buffer again arrives at the same.
 func deathRun(run string) string {
 	sum := sha256.Sum256([]byte("death of " + run))
-	return base32.StdEncoding.EncodeToString(sum[:])[:wire.RunLen]
+	return wire.InJob(wire.JobOf(run), base32.StdEncoding.EncodeToString(sum[:])[:wire.RunLen])
 }
 
 // notes is the directory of the notes. Like buffer files they are not synced: they outlive a process, not the machine.
@@ -55,16 +59,30 @@ type notes struct {
 
 func (s notes) path(n *note) string { return filepath.Join(s.dir, n.ID+noteSuffix) }
 
-// save does not fail: without its note a death is still logged, unless the master is killed first.
-func (s notes) save(n note) {
+// save reports whether it could. Without its note a death is still logged, unless the master is killed first. A leader
+// may be reading the directory, so the file gets its name when it is whole.
+func (s notes) save(n note) bool {
 	n.Version = noteVersion
-	text, err := json.Marshal(n)
+	f, err := filesystem.OpenFile(s.path(&n)+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, statefile.Private)
 	if err == nil {
-		err = os.WriteFile(s.path(&n), text, 0o600)
+		err = errors.Join(json.NewEncoder(f).Encode(n), f.Close())
+	}
+	if err == nil {
+		err = os.Rename(s.path(&n)+".new", s.path(&n))
 	}
 	if err != nil {
 		s.log.Warn("cannot save how a worker ended", "worker", n.Worker, "error", err)
 	}
+	return err == nil
+}
+
+// hasJob reports whether a note of a job waits.
+func (s notes) hasJob(job string) bool {
+	entries, _ := os.ReadDir(s.dir)
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool {
+		id, ok := strings.CutSuffix(e.Name(), noteSuffix)
+		return ok && wire.JobOf(id) == job
+	})
 }
 
 // remove takes nil for no note. One that stays costs a duplicate, which is not written.
@@ -74,22 +92,22 @@ func (s notes) remove(n *note) {
 	}
 }
 
-// load returns what earlier masters have left, oldest first.
-func (s notes) load() (all []note) {
+// load returns the notes with the IDs that are wanted, oldest first.
+func (s notes) load(wanted func(id string) bool) (all []note) {
 	entries, _ := os.ReadDir(s.dir)
 	for _, e := range entries {
 		id, ok := strings.CutSuffix(e.Name(), noteSuffix)
-		if !ok {
+		if !ok || !wanted(id) {
 			continue
 		}
 		var n note
 		path := filepath.Join(s.dir, e.Name())
-		switch text, err := os.ReadFile(path); {
-		case err != nil:
-			s.log.Warn("cannot read how a worker ended", "error", err)
-		case !json.Valid(text): // its master was killed while writing it, so the buffer file is still there
+		switch _, err := statefile.Load(path, noteVersion, &n); {
+		case errors.Is(err, statefile.ErrDamaged): // its master was killed while writing it, so the buffer file is still there
 			_ = os.Remove(path)
-		case json.Unmarshal(text, &n) != nil || n.Version != noteVersion || n.ID != id:
+		case err != nil && !errors.Is(err, statefile.ErrNewer):
+			s.log.Warn("cannot read how a worker ended", "error", err)
+		case n.Version != noteVersion || n.ID != id:
 			s.log.Warn("cannot read how a worker ended: another version of logbraid wrote the file", "file", path)
 		default:
 			all = append(all, n)

@@ -1,11 +1,10 @@
 package embedded
 
 import (
-	"context"
 	"fmt"
-	"sync/atomic"
-	"time"
 
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
@@ -14,7 +13,8 @@ import (
 // same publisher; Close closes it.
 //
 // With a console handler, a log call at level error or above returns when the console has the record, or after a
-// second: the process may exit next, and the collector with it.
+// second: the process may exit next, and the collector with it. Of a burst of errors from one place in the program the
+// first ten wait, then one a second.
 func (m *Master) Publisher(name string) (*publisher.Publisher, error) {
 	return m.publisher(name, publisher.Config{})
 }
@@ -30,7 +30,11 @@ func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publis
 		return p, nil
 	}
 	cfg = m.cfg.publisher(name, cfg)
-	cfg.NATS = m.inProcess(m.cfg.App + "/" + name)
+	cfg.Job = m.job
+	var err error
+	if cfg.NATS, err = m.connectionOf(name); err != nil {
+		return nil, fmt.Errorf("make publisher %q: %w", name, err)
+	}
 	cfg.BufferDir = m.state.buffer() // a master that is killed leaves it to its successor
 	if m.cfg.hasConsole() {
 		show := &showErrors{m: m, name: name}
@@ -44,40 +48,18 @@ func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publis
 	return p, nil
 }
 
+// connectionOf is that of a publisher in this process. A standby's come in as workers do.
+func (m *Master) connectionOf(name string) (natsconn.Config, error) {
+	if m.leads.Load() {
+		return m.inProcess(m.cfg.App + "/" + name), nil
+	}
+	token, err := m.auth.issue(name)
+	return natsconn.Config{URL: m.URL(), URLFile: m.state.address(), TokenFile: token, Inbox: inbox(wire.Token(name))}, err
+}
+
 // openPublisher is what Publisher gave for the name, or nil.
 func (m *Master) openPublisher(name string) *publisher.Publisher {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.publishers[name]
-}
-
-const (
-	// showTimeout is how long a log call waits for its error to be on the console.
-	showTimeout = time.Second
-
-	// showPause is how long none waits after a timeout: a blocked console or a full disk must not stop the program.
-	showPause = 30 * time.Second
-)
-
-// showErrors gets the errors of a publisher in this process onto the console before the process can exit.
-type showErrors struct {
-	m      *Master
-	name   string
-	failed atomic.Pointer[time.Time]
-}
-
-func (s *showErrors) wait() {
-	p := s.m.openPublisher(s.name)
-	if at := s.failed.Load(); p == nil || at != nil && time.Since(*at) < showPause {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), showTimeout)
-	defer cancel()
-	if p.Flush(ctx) == nil && s.m.collector.CatchUp(ctx) == nil {
-		_ = s.m.collector.FlushConsole(ctx)
-	}
-	if ctx.Err() != nil {
-		now := time.Now()
-		s.failed.Store(&now)
-	}
 }

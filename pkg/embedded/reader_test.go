@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/needs"
 )
 
 // What a reader finds in the log directory is all that it needs: live in direct delivery, from the beginning in
@@ -77,7 +78,7 @@ func TestReaderSaysNothing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
+		if info, err := os.Stat(path); err != nil || needs.Modes() && info.Mode().Perm() != 0o600 {
 			t.Errorf("the token's file: %v, %v", info, err)
 		}
 		token, err := g.auth.read(reader)

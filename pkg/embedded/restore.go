@@ -1,14 +1,13 @@
 package embedded
 
 import (
-	"bytes"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -26,8 +25,8 @@ func (m *Master) restoreState() bool {
 	if !m.state.deleted() {
 		return true
 	}
-	holder, _ := os.ReadFile(layout.State(m.state.log, layout.Lock))
-	if !bytes.Contains(holder, fmt.Appendf(nil, "process %d ", os.Getpid())) {
+	holder, held := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
+	if !held || holder.Process != os.Getpid() {
 		return false // the directory is not this collector's, or not yet
 	}
 	if err := m.server.announceAgain(); err != nil {
@@ -55,7 +54,7 @@ func (s *natsServer) announceAgain() (err error) {
 func (a *auth) restore() (err error) {
 	for worker, token := range a.known.Range {
 		if _, missing := a.read(worker.(string)); errors.Is(missing, fs.ErrNotExist) {
-			err = errors.Join(err, filesystem.WriteSecret(filepath.Join(a.dir, worker.(string)), token.(string)+"\n"))
+			err = errors.Join(err, statefile.SaveText(filepath.Join(a.dir, worker.(string)), token.(string)+"\n"))
 		}
 	}
 	return err

@@ -28,9 +28,16 @@ func TestMain(m *testing.M) {
 	case "master":
 		roleMaster()
 	default:
-		roleWorker(role)
+		if play, ok := otherRoles[role]; ok {
+			play()
+		} else {
+			roleWorker(role)
+		}
 	}
 }
+
+// otherRoles are those that a test's own file has.
+var otherRoles = map[string]func(){}
 
 // roleMaster starts $SCRIPT, if there is one, and waits to be killed.
 func roleMaster() {

@@ -8,12 +8,15 @@ import (
 	"math"
 	"net"
 	"net/url"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 const (
@@ -131,6 +134,9 @@ func (s *natsServer) stopLocked() {
 	}
 	if s.srv != nil {
 		stop(s.srv)
+	}
+	if s.store != "" { // the server creates its files itself
+		filesystem.GiveTree(filepath.Dir(s.store))
 	}
 }
 

@@ -11,11 +11,12 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/store/filesystem"
 	"github.com/logbraid/logbraid/internal/store/layout"
-	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/store/ring"
 )
 
 // Layout of a master's state, under DIR/.logbraid. The collector keeps its lock
@@ -59,17 +60,17 @@ func (s state) buffer() string  { return s.bufferDirs[0] }
 // create makes the directories. Only the holder of the lock calls it.
 func (s state) create() error {
 	for _, dir := range []string{s.tokens(), s.deaths()} {
-		if err := os.MkdirAll(dir, 0o700); err != nil {
+		if err := filesystem.MkdirAll(dir, 0o700); err != nil {
 			return fmt.Errorf("create state directory: %w", err)
 		}
 	}
-	err := os.MkdirAll(s.buffer(), 0o700)
+	err := filesystem.MkdirAll(s.buffer(), 0o700)
 	known := layout.BufferDirs(s.log)
 	if err == nil && s.buffer() != known[0] {
 		err = os.Chmod(s.buffer(), 0o700) // fails if another user has made it, in /tmp say
 	}
 	if err == nil && !slices.Contains(known, s.buffer()) {
-		err = filesystem.WriteSecret(layout.State(s.log, layout.OtherBuffers), strings.Join(append(known[1:], s.buffer()), "\n")+"\n")
+		err = statefile.SaveText(layout.State(s.log, layout.OtherBuffers), strings.Join(append(known[1:], s.buffer()), "\n")+"\n")
 	}
 	if err != nil {
 		return fmt.Errorf("create buffer directory (LOGBRAID_BUFFER_DIR): %w", err)
@@ -100,7 +101,7 @@ func (s state) announce(url string) (io.Closer, error) {
 		return nil, err
 	}
 	if b, err := os.ReadFile(s.address()); err != nil || strings.TrimSpace(string(b)) != url {
-		if err := filesystem.WriteSecret(s.address(), url+"\n"); err != nil {
+		if err := statefile.SaveText(s.address(), url+"\n"); err != nil {
 			return nil, fmt.Errorf("write server address: %w", err)
 		}
 	}

@@ -10,7 +10,8 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 const (
@@ -66,15 +67,16 @@ func (m *Master) watchStore(ctx context.Context) {
 type restartBackoff struct {
 	last  time.Time
 	pause time.Duration
+	next  backoff.Backoff
 }
 
 func (b *restartBackoff) due() bool { return time.Since(b.last) >= b.pause }
 
 func (b *restartBackoff) record() {
-	if b.pause = min(2*b.pause, maxRestartPause); time.Since(b.last) > 2*maxRestartPause {
-		b.pause = watchEvery
+	if time.Since(b.last) > 2*maxRestartPause {
+		b.next = backoff.Backoff{First: watchEvery, Max: maxRestartPause}
 	}
-	b.last = time.Now()
+	b.last, b.pause = time.Now(), b.next.Next()
 }
 
 // storeProblem is why a stream is not kept as it should be, or "".

@@ -7,6 +7,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/input/otlpin"
 )
 
 // WorkerEnv is all that a worker of this name needs in its environment, for
@@ -27,6 +28,7 @@ func (m *Master) WorkerEnv(name string) []string {
 		"LOGBRAID_APP="+m.cfg.App,
 		"LOGBRAID_WORKER="+name,
 		"LOGBRAID_BUFFER_DIR="+m.state.buffer(),
+		wire.JobVariable+"="+m.job,
 	)
 	if m.cfg.Buffer > 0 {
 		env = append(env, "LOGBRAID_BUFFER="+strconv.Itoa(m.cfg.Buffer))
@@ -39,6 +41,9 @@ func (m *Master) WorkerEnv(name string) []string {
 	}
 	if m.given.CloseTimeout > 0 {
 		env = append(env, "LOGBRAID_CLOSE_TIMEOUT="+m.given.CloseTimeout.String())
+	}
+	if m.cfg.OTLPListen != "" {
+		env = append(env, otlpin.VariablesFromEnv(m.state.log, m.cfg.OTLPToken)...)
 	}
 	if !m.joinsHereFromEnv() {
 		env = append(env, "LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
@@ -60,7 +65,7 @@ func (m *Master) joinsHereFromEnv() bool {
 // connection is the environment of who comes in with a token, as it stands in subjects.
 func (m *Master) connection(tokenFile, who string) []string {
 	env := []string{
-		"LOGBRAID_NATS_URL=" + m.server.url(),
+		"LOGBRAID_NATS_URL=" + m.URL(),
 		"LOGBRAID_NATS_URL_FILE=" + m.state.address(),
 		"LOGBRAID_NATS_TOKEN_FILE=" + tokenFile,
 		"LOGBRAID_NATS_INBOX=" + inbox(who),
@@ -73,5 +78,5 @@ func (m *Master) connection(tokenFile, who string) []string {
 		env = append(env, "LOGBRAID_NATS_"+other+"=")
 	}
 	// The hub's password, the webhook's address, the keys of OTLP handlers: a worker that prints its environment would log them.
-	return append(env, "LOGBRAID_HUB=", "LOGBRAID_ALERT=", "LOGBRAID_HANDLERS=")
+	return append(env, "LOGBRAID_HUB=", "LOGBRAID_ALERT=", "LOGBRAID_HANDLERS=", "LOGBRAID_OTLP_TOKEN=")
 }

@@ -21,7 +21,7 @@ type Config struct {
 	// read. An embedded master keeps its address there, so that workers find it again on another port.
 	URLFile string `envconfig:"LOGBRAID_NATS_URL_FILE"`
 
-	// Join is a token of "collector join-token", JoinFile a file that holds one. It replaces address, credentials and TLS
+	// Join is a token of "logbraid join-token", JoinFile a file that holds one. It replaces address, credentials and TLS
 	// settings. For workers only.
 	Join     string `envconfig:"LOGBRAID_JOIN"`
 	JoinFile string `envconfig:"LOGBRAID_JOIN_FILE"`

@@ -7,10 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/encode"
-	"github.com/logbraid/logbraid/internal/format/units"
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/worker/ring"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -106,9 +105,6 @@ func TestEmitAllocatesNothing(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			dir := ""
 			if kind == "file" {
-				if !ring.Supported {
-					t.Skip("no buffer files on this system")
-				}
 				dir = t.TempDir()
 			}
 			p := discarding(t, dir)

@@ -1,13 +1,12 @@
 package publisher
 
 import (
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
@@ -33,20 +32,12 @@ func (p *Publisher) buffer() (_ *ring.Ring, err error) {
 	}
 	// The files are used by name for as long as the program runs, and it may change its directory.
 	if p.cfg.BufferDir, err = filepath.Abs(p.cfg.BufferDir); err == nil {
-		err = os.MkdirAll(p.cfg.BufferDir, 0o700)
+		err = filesystem.MkdirAll(p.cfg.BufferDir, 0o700)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("create buffer directory: %w", err)
 	}
-	r, err := ring.Create(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), size, owner)
-	if !errors.Is(err, ring.ErrUnsupported) {
-		return r, err
-	}
-	if owner.Unlimited {
-		size = max(size, defaultBuffer)
-	}
-	p.cfg.Diagnostics.Warn("the buffer is in memory and does not survive the process", "bytes", size, "error", err)
-	return ring.New(size, p.id)
+	return ring.Create(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), size, owner)
 }
 
 // watchBuffer looks after the buffer file until the sender has ended.

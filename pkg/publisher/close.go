@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/progress"
+	"github.com/logbraid/logbraid/internal/base/progress"
 )
 
 // Close delivers what is in the buffer, tells the collector that the run is over, and ends the publisher.

@@ -9,14 +9,15 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
-	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/format/encode"
-	"github.com/logbraid/logbraid/internal/format/units"
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/codec/units"
+	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/natsserver"
@@ -57,6 +58,8 @@ type Config struct {
 	// records, and on what is logged about its crash or death. Numbers, true and false are logged as
 	// such; a value with spaces stands in double quotes.
 	Fields string `envconfig:"LOGBRAID_FIELDS"`
+	// Job begins the ID of the run, where jobs share a log directory. A master sets it for its workers.
+	Job string
 
 	// NATS is the server. Its zero value means none: each record becomes a line on Console.
 	NATS natsserver.Config
@@ -73,7 +76,7 @@ type Config struct {
 	Caller bool `envconfig:"LOGBRAID_CALLER"`
 	// ContextAttrs takes from the context of a log call what belongs into the record, such as a
 	// trace_id. It is called for each record that has a context, in the caller's goroutine: from slog's
-	// InfoContext and the like, and from logrus's WithContext. Nil: nothing is taken.
+	// InfoContext and the like, and from logrus's WithContext. Nil: only the fields of [WithFields] are taken.
 	ContextAttrs func(ctx context.Context) []slog.Attr
 	// ReplaceAttr changes or removes what would be logged, whichever front end it comes from: use it
 	// to hide passwords and tokens. As ReplaceAttr of [slog.HandlerOptions] it gets the keys of the
@@ -141,11 +144,15 @@ type Config struct {
 	unknown problem.List // variables that ConfigFromEnv does not know; New warns of them
 
 	stderrLogged bool            // a supervisor logs what the process prints to standard error
+	supervised   bool            // a relay reads what the process prints, unless that was redirected
+	noServer     error           // why the server of the environment cannot be used
+	natsURLOnly  bool            // the server is that of NATS_URL, which may be meant for the program itself
 	ofProcess    bool            // FromEnv starts the publisher
 	predecessor  <-chan struct{} // closed when the process's previous run has ended; nil: there was none
 
 	ackTimeout time.Duration // of tests; 0 is the sender's own
 	drain      time.Duration // of tests; 0 is leftoversPatience
+	lookAgain  time.Duration // of tests: the pause between two looks for leftovers
 }
 
 // ConfigFromEnv returns the configuration with which [FromEnv] would start, for
@@ -156,8 +163,14 @@ type Config struct {
 func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
-	cfg = cfg.joined()
+	cfg.Job = wire.JobFromEnv(environ)
 	cfg.unknown, cfg.stderrLogged = loaded.Unknown, stderrIsLogged(environ)
+	cfg.supervised = cfg.stderrLogged || os.Getenv(relayVariable) != ""
+	cfg.natsURLOnly = slices.ContainsFunc(loaded.Values, func(v settings.Value) bool { return v.Origin == "NATS_URL" })
+	cfg = cfg.joined()
+	if err := cfg.lockedOut(); err != nil {
+		cfg = cfg.throughStderr(err)
+	}
 	return cfg, loaded.Check(cfg.Validate())
 }
 

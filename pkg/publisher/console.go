@@ -2,6 +2,7 @@ package publisher
 
 import (
 	"io"
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -14,6 +15,7 @@ import (
 type console struct {
 	tail    []byte
 	json    bool
+	relayed bool // a supervisor makes a record of each line, in a run of its own
 	discard bool // w is io.Discard: nothing is rendered for it
 	seq     atomic.Uint64
 
@@ -23,7 +25,9 @@ type console struct {
 }
 
 func newConsole(cfg Config, id record.Identity) *console {
-	return &console{w: cfg.Console, json: cfg.ConsoleJSON, discard: cfg.Console == io.Discard, tail: wire.AppendTail(nil, id)}
+	c := &console{w: cfg.Console, json: cfg.ConsoleJSON, discard: cfg.Console == io.Discard, tail: wire.AppendTail(nil, id)}
+	c.relayed = cfg.noServer != nil && cfg.stderrLogged && cfg.Console == os.Stderr
+	return c
 }
 
 // write makes one Write call per record. There is nobody to tell about an
@@ -35,6 +39,12 @@ func (c *console) write(body []byte) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.relayed {
+		c.seq.Add(1)
+		c.line = append(append(c.line[:0], body...), "}\n"...)
+		_, _ = c.w.Write(c.line)
+		return
+	}
 	c.line = append(append(c.line[:0], body...), c.tail...)
 	c.line = wire.AppendEnd(c.line, c.seq.Add(1))
 	c.printLocked(c.line)

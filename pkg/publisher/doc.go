@@ -20,6 +20,10 @@
 // The master of package embedded has a server inside, and gives its workers the environment that
 // they need.
 //
+// # Fields of a context
+//
+// [WithFields] puts fields into a context; each slog or logrus call that is given the context has them.
+//
 // # Names and levels
 //
 // A logger has a dotted name: the field "logger" in slog and logrus. Levels go by name, and hold
@@ -39,7 +43,7 @@
 //
 // With a buffer directory (Config.BufferDir; the embedded master gives one) a record is safe once
 // its log call has returned: after kill -9, too, the master or the next worker delivers it, and a
-// panic anywhere in the program becomes a record with its stack. Windows has no buffer files.
+// panic anywhere in the program becomes a record with its stack.
 //
 // Without one, a process that is killed loses its unacknowledged records. What [Publisher.Close] or a
 // fatal record cannot deliver goes to standard error. In the publisher of [FromEnv] an error also waits

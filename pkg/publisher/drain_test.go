@@ -17,7 +17,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -261,6 +261,43 @@ func TestCloseAwaitsTheDrain(t *testing.T) {
 		t.Errorf("%d lines of the earlier run, ended: %v", len(r.lines), r.ended)
 	}
 	noFiles(t, dir)
+}
+
+// Each sibling dies only after the one before was delivered, so at least the second needs another look.
+func TestLivingWorkerDeliversLaterLeftovers(t *testing.T) {
+	b := startServer(t)
+	sent := make(chan string, 100)
+	c := collect(t, b, func(_ int, batch wire.Batch, _ []byte) fate {
+		sent <- batch.Run
+		return commit
+	})
+	cfg := config(b)
+	cfg.BufferDir = t.TempDir()
+	publisher.SetLeftoverPause(&cfg, 10*time.Millisecond)
+	publisher.SetDrainPatience(&cfg, limit)
+	p := open(t, cfg)
+	var siblings []record.Identity
+	for _, run := range []string{"0000000001", "0000000002"} {
+		id := record.Identity{App: "etl", Worker: "sibling", Run: run}
+		g := leftover(t, t.TempDir(), id, "logs", 3)
+		if err := os.Rename(g.path, filepath.Join(cfg.BufferDir, filepath.Base(g.path))); err != nil {
+			t.Fatal(err)
+		}
+		for got, ctx := "", within(t, limit); got != run; {
+			select {
+			case got = <-sent:
+			case <-ctx.Done():
+				t.Fatalf("run %s was not delivered", run)
+			}
+		}
+		siblings = append(siblings, id)
+	}
+	mustClose(t, p)
+	for _, id := range siblings {
+		if r := c.run(id); len(r.lines) != 3 {
+			t.Errorf("%d lines of run %s", len(r.lines), id.Run)
+		}
+	}
 }
 
 // It waits no longer than Close may, nor for a file that nobody takes, and what it leaves stays for the next start.

@@ -65,7 +65,7 @@ func fromEnvLocked() (*Publisher, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.console != nil && last == nil {
+	if p.console != nil && last == nil && cfg.noServer == nil {
 		p.Logger(wire.OwnLogger).Info("no NATS server is configured (LOGBRAID_NATS_URL): records go to this console only")
 	}
 	ofProcess.pub = p

@@ -250,3 +250,25 @@ func ExampleMain() {
 	}
 	publisher.Main(run) // does not return
 }
+
+func ExampleWithFields() {
+	pub := console(publisher.Config{})
+	defer pub.Close(context.Background())
+	logger := slog.New(pub.SlogHandler())
+
+	ctx := publisher.WithFields(context.Background(), "trial", 17)
+	logger.InfoContext(ctx, "epoch done", "loss", 0.25)
+	// Output: INFO  [w1] epoch done loss=0.25 trial=17
+}
+
+// The program goes on printing its records, and a master that logs its output does not get them twice.
+func ExampleUnlogged() {
+	pub, err := publisher.FromEnv()
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer pub.Close(context.Background())
+
+	text := slog.NewTextHandler(publisher.Unlogged(os.Stderr), nil)
+	slog.SetDefault(slog.New(slog.NewMultiHandler(text, pub.SlogHandler())))
+}

@@ -24,5 +24,5 @@ func Abort(p *Publisher) {
 // Finished is closed when the buffer is.
 func (p *Publisher) Finished() <-chan struct{} { return p.finished }
 
-// LeftoversEnded is closed when p drains no more buffers of others.
-func (p *Publisher) LeftoversEnded() <-chan struct{} { return p.leftovers.done }
+// SetLeftoverPause is the time between two looks for what others have left.
+func SetLeftoverPause(cfg *Config, d time.Duration) { cfg.lookAgain = d }

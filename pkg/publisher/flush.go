@@ -101,7 +101,19 @@ func (p *Publisher) patience() time.Duration {
 const shedPatience = time.Second
 
 // silent is told how long the sender has been waiting for an answer.
-func (p *Publisher) silent(since time.Duration) { p.mute.Store(since >= p.patience()) }
+func (p *Publisher) silent(since time.Duration) {
+	p.mute.Store(since >= p.patience())
+	if !p.cfg.natsURLOnly || since < strangerAfter {
+		return
+	}
+	if _, released := p.ring.Progress(); released == 0 && !p.warned.Swap(true) {
+		p.cfg.Diagnostics.Warn("no collector answers at NATS_URL, so records are only buffered: " +
+			"set LOGBRAID_NATS_URL to the log's server, or unset NATS_URL to log to standard error")
+	}
+}
+
+// strangerAfter is how long the server of NATS_URL may be without an answer before it is taken for the program's own.
+const strangerAfter = time.Second
 
 // wait returns when everything that is admitted now was released, or how much was
 // not, and why it waits no longer. progress tells what the buffer has admitted and

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/worker/intake"
 	"github.com/logbraid/logbraid/pkg/record"
 )

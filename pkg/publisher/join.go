@@ -8,7 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -60,7 +61,7 @@ func (c Config) joined() Config {
 // joinProblems finds what contradicts the join token, or that one is missing, after joined.
 func (c Config) joinProblems() (l problem.List) {
 	if c.NATS.URLFile != "" && c.NATS.TokenFile != "" && absent(c.NATS.TokenFile) && absent(filepath.Dir(c.NATS.URLFile)) {
-		l.Add("LOGBRAID_JOIN", "", `not set, and the master's log directory is not here: on another machine, set it to what "collector join-token" prints`, "")
+		l.Add("LOGBRAID_JOIN", "", program.Hint(`not set, and the master's log directory is not here: on another machine, set it to what "logbraid join-token" prints`), "")
 		return l
 	}
 	token, err := join.Read(c.NATS.Join, c.NATS.JoinFile)

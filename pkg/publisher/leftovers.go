@@ -8,14 +8,14 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/progress"
+	"github.com/logbraid/logbraid/internal/base/progress"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
 // leftovers delivers what dead workers have left in the buffer directory, beside the publisher's own
-// records. Whose they are does not matter: a container that is created anew has a new name, and nobody
+// records: at its start, and then twice a minute. Whose they are does not matter: a container that is created anew has a new name, and nobody
 // comes back for the old one. Where an embedded master runs, that is the master's business.
 type leftovers struct {
 	progress atomic.Uint64 // goes up with each acknowledgement
@@ -23,6 +23,7 @@ type leftovers struct {
 	diag     *slog.Logger
 	stop     context.CancelFunc
 	done     chan struct{}
+	failure  string // that was reported last
 }
 
 // leftoversPatience is how long Close waits without an acknowledgement for what others have left: what
@@ -39,9 +40,14 @@ func (l *leftovers) start(cfg Config, to sender.Target, closing <-chan struct{})
 		if cfg.BufferDir == "" || natsconn.HasMaster(cfg.NATS) {
 			return
 		}
-		for l.deliver(ctx, sender.DrainConfig{Dir: cfg.BufferDir, Target: to, Progress: &l.progress}) {
+		drain := sender.DrainConfig{Dir: cfg.BufferDir, Target: to, Progress: &l.progress}
+		for {
+			living := l.deliver(ctx, drain)
+			drain.Diagnostics = slog.New(slog.DiscardHandler) // deliver reports what is new
+			// Together, the workers of a directory look once a second at most.
+			pause := cmp.Or(cfg.lookAgain, max(ring.Lease/2, time.Duration(living)*time.Second))
 			select {
-			case <-time.After(ring.Lease / 2):
+			case <-time.After(pause):
 			case <-closing:
 				return
 			}
@@ -49,8 +55,8 @@ func (l *leftovers) start(cfg Config, to sender.Target, closing <-chan struct{})
 	}()
 }
 
-// deliver reports whether there are files whose owner on another machine may yet turn out to be dead.
-func (l *leftovers) deliver(ctx context.Context, cfg sender.DrainConfig) (again bool) {
+// deliver returns the number of files whose owner lives, or may yet turn out to be dead.
+func (l *leftovers) deliver(ctx context.Context, cfg sender.DrainConfig) (living int) {
 	report, err := sender.Drain(ctx, cfg)
 	for _, run := range report.Runs {
 		l.diag.Info("delivered what a dead worker had left", "worker", run.Worker, "run", run.Run, "records", run.Sent, "crash", run.Crash)
@@ -59,10 +65,11 @@ func (l *leftovers) deliver(ctx context.Context, cfg sender.DrainConfig) (again 
 	switch {
 	case errors.As(err, &kept) && ctx.Err() != nil:
 		l.diag.Warn("what a dead worker had left is kept for the next start", "records", kept.Records, "file", kept.Path)
-	case err != nil && ctx.Err() == nil:
+	case err != nil && ctx.Err() == nil && err.Error() != l.failure:
+		l.failure = err.Error()
 		l.diag.Error("deliver what dead workers have left", "error", err)
 	}
-	return report.Leased > 0
+	return report.InUse
 }
 
 // await lets the delivery go on in Close's time, until abort is closed: a worker that is shorter than the

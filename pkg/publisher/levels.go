@@ -32,9 +32,10 @@ type levelSet struct {
 type levelTable struct {
 	gen   uint64 // 1, 2, 3, ...: lets a Logger know that the level it remembers is old
 	names map[string]record.Level
+	least record.Level // of all loggers
 }
 
-var unsetLevels = levelTable{gen: 1}
+var unsetLevels = levelTable{gen: 1, least: defaultLevel}
 
 func (s *levelSet) table() *levelTable {
 	if t := s.now.Load(); t != nil {
@@ -55,7 +56,7 @@ func (t *levelTable) of(name string) (level record.Level, given bool) {
 		if name == "" {
 			return defaultLevel, false
 		}
-		name = name[:max(0, strings.LastIndexByte(name, '.'))]
+		name = name[:max(0, strings.LastIndexByte(name, '.'), strings.LastIndexByte(name, '/'))] // logr joins names with /
 	}
 }
 
@@ -92,12 +93,17 @@ func (s *levelSet) changedLocked() {
 		maps.Copy(names, levels)
 	}
 	maps.DeleteFunc(names, func(_ string, level record.Level) bool { return level == 0 })
-	s.now.Store(&levelTable{gen: s.table().gen + 1, names: names})
+	t := &levelTable{gen: s.table().gen + 1, names: names}
+	t.least, _ = t.of("")
+	for _, level := range names {
+		t.least = min(t.least, level)
+	}
+	s.now.Store(t)
 }
 
 // SetLevel sets the least level that a logger logs, from the next call on. It holds for the loggers
-// below it, too, where they have none of their own: "etl" for "etl.load". The name "" stands for all
-// loggers. Level 0 takes the logger's own level away.
+// below it, too, where they have none of their own: "etl" for "etl.load" and "etl/load". The name ""
+// stands for all loggers. Level 0 takes the logger's own level away.
 //
 // A level that you set holds for every front end. As long as you set none, info holds for
 // [Publisher.Logger] and slog; logrus, zap and other libraries have levels of their own.

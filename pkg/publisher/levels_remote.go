@@ -9,13 +9,13 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/logbraid/logbraid/internal/format/encode"
-	"github.com/logbraid/logbraid/internal/format/units"
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// remoteLevels are levels that somebody has set from elsewhere, with "collector level", for a while. When that is over they are
+// remoteLevels are levels that somebody has set from elsewhere, with "logbraid level", for a while. When that is over they are
 // taken back, also if the server is gone by then. Each change is a record in the log.
 type remoteLevels struct {
 	p *Publisher

@@ -8,7 +8,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -61,6 +61,8 @@ func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 // after hooks that redact:
 //
 //	logrus.AddHook(pub.LogrusHook())
+//
+// Output to os.Stdout or os.Stderr goes through [Unlogged], so that a master does not log the records twice.
 func (p *Publisher) LogrusHook() logrus.Hook { return &logrusHook{pub: p} }
 
 // logrusState is what a publisher remembers of the logrus loggers that lead to it.
@@ -193,6 +195,9 @@ func (h *logrusHook) Fire(e *logrus.Entry) error {
 	if h.admits(e) {
 		h.inspect(e.Logger)
 		h.log(e)
+		if e.Logger != nil && h.copyTo(e.Logger) != nil {
+			e.Logger = h.standInFor(e.Logger)
+		}
 	}
 	return nil
 }
@@ -200,7 +205,7 @@ func (h *logrusHook) Fire(e *logrus.Entry) error {
 func (h *logrusHook) log(e *logrus.Entry) {
 	name, named := e.Data[loggerKey].(string)
 	line := encode.GetLine()
-	line.Start(e.Time, fromLogrus(e.Level), name, e.Message)
+	line.Start(e.Time, fromLogrus(e.Level), name, encode.RedactURLs(e.Message))
 	line.Prefix(h.pub.fields)
 	appendData(line, e.Data, named, h.json.Load())
 	h.pub.addContext(line, e.Context)

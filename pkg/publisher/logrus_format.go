@@ -41,8 +41,25 @@ func (f *afterHooks) Format(e *logrus.Entry) ([]byte, error) {
 	if len(text) > 0 { // the program has set a formatter since
 		f.hook.inspect(f.logger)
 	}
-	f.hook.log(e)
-	return text, err
+	if f.hook.logger != nil { // otherwise Fire has made the record
+		f.hook.log(e)
+	}
+	if len(text) == 0 || err != nil {
+		return text, err
+	}
+	if out := f.hook.copyTo(f.logger); out != nil {
+		_, err = out.Write(text)
+		return nil, err
+	}
+	return text, nil
+}
+
+// copyTo returns where a logger's own output goes instead of a stream that is logged, or nil.
+func (h *logrusHook) copyTo(l *logrus.Logger) io.Writer {
+	if !h.pub.cfg.supervised { // logrus offers no lock for Out: look only where it matters
+		return nil
+	}
+	return unloggedInPlaceOf(l.Out)
 }
 
 // inspect looks at a logger's formatter, once. logrus offers no lock for that.
@@ -57,6 +74,8 @@ func (h *logrusHook) bypass(f logrus.Formatter) {
 	switch f := f.(type) {
 	case *silentFormatter:
 		h.bypass(f.was)
+	case *afterHooks: // of another hook of ours
+		h.bypass(f.logger.Formatter)
 	case *logrus.JSONFormatter:
 		h.json.Store(true)
 	case *logrus.TextFormatter, nil:

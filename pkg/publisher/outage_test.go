@@ -14,8 +14,9 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/needs"
 )
 
 // refusedUntilClose waits until Flush names a reason, and returns the error of Close.
@@ -108,9 +109,6 @@ func TestBatchesAreSmallDuringAnOutage(t *testing.T) {
 }
 
 func TestUnlimitedBuffer(t *testing.T) {
-	if !ring.Supported {
-		t.Skip("no buffer files on this system")
-	}
 	state := t.TempDir()
 	t.Setenv("XDG_STATE_HOME", state)
 	b := startServer(t)
@@ -124,7 +122,6 @@ func TestUnlimitedBuffer(t *testing.T) {
 		dead.Logger("").Info(strings.Repeat("m", 10_000))
 		living.Logger("").Info(strings.Repeat("m", 10_000))
 	}
-	<-living.LeftoversEnded()
 	publisher.Abort(dead)
 	<-dead.Finished()
 	c := collect(t, b, nil)
@@ -139,6 +136,9 @@ func TestUnlimitedBuffer(t *testing.T) {
 
 func TestBufferFileIsRemoved(t *testing.T) {
 	for _, withDirectory := range []bool{false, true} {
+		if withDirectory {
+			needs.Unix(t, "rename a directory that has an open file")
+		}
 		b := startServer(t)
 		cfg, console := config(b), new(screen)
 		cfg.BufferDir, cfg.Console = filepath.Join(t.TempDir(), "buffers"), console

@@ -11,10 +11,10 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/format/encode"
-	"github.com/logbraid/logbraid/internal/format/units"
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -43,6 +43,7 @@ type Publisher struct {
 	fields    *encode.Prefix // Config.Fields
 	constants []slog.Attr    // the same, for lines that are parsed first
 	slogSites callSites
+	copies    sync.Once // see warnOfCopies
 
 	shared   sharing
 	fallback fallback
@@ -57,6 +58,7 @@ type Publisher struct {
 	closed  atomic.Bool
 	refused atomic.Uint64
 	up      atomic.Bool
+	warned  atomic.Bool // that nobody answers at NATS_URL
 	mute    atomic.Bool // an outage has lasted as long as a dying process waits: the next need not wait
 
 	// The goroutine that sends (sender.go).
@@ -96,7 +98,7 @@ func New(cfg Config) (*Publisher, error) {
 	}
 	p := &Publisher{
 		cfg:      cfg,
-		id:       record.Identity{App: cfg.App, Worker: cfg.Worker, Run: wire.NewRun()},
+		id:       record.Identity{App: cfg.App, Worker: cfg.Worker, Run: wire.InJob(cfg.Job, wire.NewRun())},
 		maxLine:  cfg.MaxRecord,
 		wake:     make(chan struct{}, 1),
 		closing:  make(chan struct{}),
@@ -115,6 +117,7 @@ func New(cfg Config) (*Publisher, error) {
 	if !cfg.NATS.Configured() {
 		p.console = newConsole(cfg, p.id)
 		p.fallback.console = p.console
+		p.announceStderr()
 		return p, nil
 	}
 	if cfg.Console == os.Stderr {
@@ -135,6 +138,9 @@ func (p *Publisher) start() (err error) {
 	p.full = min(p.cfg.Batch, p.cfg.Buffer/2)
 	p.over = newOverflow(p.ring, p.cfg, p.hurry)
 	to := p.target()
+	if p.cfg.Job != "" {
+		to.Diagnostics = natsconn.ExpectHandovers(to.Diagnostics)
+	}
 	p.remote.p = p
 	link, err := sender.Connect(to, natsconn.Hooks{
 		Connected:    func(nc *nats.Conn) { p.up.Store(true); p.remote.listen(nc) },

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 

@@ -6,7 +6,8 @@ import (
 	"runtime"
 	"slices"
 
-	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/codec/parse"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -22,6 +23,9 @@ const loggerKey = "logger"
 // "stack" are as for [Logger.Error]. Levels between those of slog count as the one below; below
 // Debug is trace, and Error+4 or above is fatal. log.Fatal and log.Panic are logged at those levels, and
 // wait until the record is delivered, up to CloseTimeout.
+//
+// Other text of package log is at info, unless it begins with a level of warn or worse, as "[ERROR] no cache" does. A
+// panic with its stack trace, as net/http logs it, is one record at level error.
 func (p *Publisher) SlogHandler() slog.Handler { return &slogHandler{pub: p, prefix: p.fields} }
 
 type slogHandler struct {
@@ -53,9 +57,36 @@ func fromSlog(l slog.Level) record.Level {
 	return record.Fatal
 }
 
+// Enabled cannot see a name among the record's attributes, where logr puts it, nor a level in the text of package log.
+// It says yes if either could let the record through, and Handle decides.
 func (h *slogHandler) Enabled(ctx context.Context, level slog.Level) bool {
-	return h.levels.enabled(&h.pub.levels, h.name, fromSlog(level)) ||
-		level >= slog.LevelInfo && ctx == context.Background() && stdlogLevel(1, 3, wrappedDepth) >= record.Fatal
+	if h.name == "" && h.groups == 0 {
+		if fromSlog(level) >= h.pub.levels.table().least {
+			return true
+		}
+	} else if h.admits(fromSlog(level)) {
+		return true
+	}
+	return level >= slog.LevelInfo && ctx == context.Background() && stdlogLevel(1, 3, wrappedDepth) != 0
+}
+
+func (h *slogHandler) admits(level record.Level) bool {
+	return h.levels.enabled(&h.pub.levels, h.name, level)
+}
+
+// enabledInVain reports whether Enabled has let r through only because some logger has such a level, and r's has not.
+func (h *slogHandler) enabledInVain(r *slog.Record, level record.Level) bool {
+	if h.name != "" || h.groups > 0 || level < h.pub.levels.table().least {
+		return false // a handler in front of ours has decided
+	}
+	var name string
+	r.Attrs(func(a slog.Attr) bool {
+		if namesLogger(&a) {
+			name = a.Value.String()
+		}
+		return true
+	})
+	return level < h.pub.Level(name)
 }
 
 // Handle never returns an error. A record without a time gets the time of the call.
@@ -63,13 +94,30 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 	if r.Time.IsZero() {
 		r.Time = h.pub.clock.now()
 	}
+	if h.pub.cfg.supervised {
+		h.pub.copies.Do(h.pub.warnOfCopies)
+	}
 	level, from := fromSlog(r.Level), logCall
+	var std record.Level
 	if r.NumAttrs() == 0 && !h.pub.slogSites.has(r.PC) {
-		if std := stdlogLevel(3, wrappedDepth); std >= record.Fatal {
-			level, from = std, lastCall
-		} else if std == 0 {
+		std = stdlogLevel(3, wrappedDepth)
+		if std == 0 {
 			h.pub.slogSites.add(r.PC)
 		}
+	}
+	var stated parse.Statement
+	if std != 0 {
+		r.Message = encode.RedactURLs(r.Message)
+		stated = parse.Stated(r.Message)
+		if stated.Level != 0 {
+			level, r.Message = max(level, stated.Level), stated.Message
+		}
+	}
+	switch {
+	case std >= record.Fatal:
+		level, from = std, lastCall
+	case !h.admits(level) && (std != 0 || h.enabledInVain(&r, level)):
+		return nil
 	}
 	line := encode.GetLine()
 	name, named := h.encode(line, &r, level, h.name)
@@ -81,6 +129,9 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 		}
 		h.encode(line, &r, level, name)
 	}
+	if stated.Stack != "" {
+		addStack(line, stated)
+	}
 	h.pub.addContext(line, ctx)
 	if h.pub.cfg.Caller && r.PC != 0 {
 		f, _ := runtime.CallersFrames([]uintptr{r.PC}).Next()
@@ -88,13 +139,6 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 	}
 	h.pub.accept(line, from)
 	return nil
-}
-
-// addContext adds what Config.ContextAttrs finds in a call's context.
-func (p *Publisher) addContext(line *encode.Line, ctx context.Context) {
-	if p.cfg.ContextAttrs != nil && ctx != nil {
-		line.Attrs(p.cfg.ContextAttrs(ctx))
-	}
 }
 
 // encode starts line with what r says, and returns the name that r gives its logger, if it does:

@@ -1,7 +1,7 @@
 package publisher
 
 import (
-	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 

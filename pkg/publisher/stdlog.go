@@ -1,11 +1,14 @@
 package publisher
 
 import (
+	"errors"
 	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
 
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/codec/parse"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -49,11 +52,21 @@ func frameLevel(pc uintptr) record.Level {
 		level = record.Fatal
 	case strings.HasPrefix(name, "log.Panic"):
 		level = record.Panic
-	case strings.HasPrefix(name, "log.Print"):
+	case strings.HasPrefix(name, "log.Print"), name == "log.Output":
 		level = record.Info
 	}
 	frameLevels.Store(pc, level)
 	return level
+}
+
+// addStack gives a record the stack that its text had. As in printed output, a panic's message is also the error.
+func addStack(line *encode.Line, s parse.Statement) {
+	if s.Panic {
+		line.Err(errors.New(s.Message))
+	}
+	if s.Stack != "" {
+		line.Stack(s.Stack)
+	}
 }
 
 // callSites remembers places that call slog and not package log, so that their stack is walked once.

@@ -6,12 +6,14 @@ import (
 	"encoding/json"
 	"io"
 	"log/slog"
+	"strings"
 	"sync"
 	"time"
+	"unsafe"
 
-	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/codec/parse"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
-	"github.com/logbraid/logbraid/internal/format/parse"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -65,8 +67,9 @@ func (p *Publisher) maxObject() int {
 // and Write returns [ErrClosed]. What follows the last newline waits for the rest of its line, or for Sync.
 //
 // A JSON object that is written in one call is one record, also if it has newlines or has to be cut. So is an
-// event of several lines from the console encoder of zap or zerolog. Another line that is longer than a record
-// may be becomes several, with the field part = 1, 2, 3...; with Config.ReplaceAttr it is cut instead. After a
+// event of several lines from the console encoder of zap or zerolog, a warning or an error with its
+// further lines, and a panic with its stack trace. Another line that is longer than a record may be becomes several,
+// with the field part = 1, 2, 3...; with Config.ReplaceAttr it is cut instead. After a
 // record of level fatal or panic, log.Fatal's too, Write waits until it is delivered, up to CloseTimeout, since
 // the program may end next.
 func (w *Writer) Write(b []byte) (n int, err error) {
@@ -89,22 +92,62 @@ func (w *Writer) Write(b []byte) (n int, err error) {
 	if b[0] != '{' {
 		std = stdlogLevel(4)
 	}
+	w.whole(redactURLs(b), std)
+	return len(b), err
+}
+
+// whole makes records of the lines of one Write. std is what stdlogLevel says of its caller.
+func (w *Writer) whole(b []byte, std record.Level) {
+	text := b[:len(b)-1]
+	several := b[0] != '{' && !w.o.Plain && bytes.IndexByte(text, '\n') >= 0
+	var stated parse.Statement
+	timed := '0' <= b[0] && b[0] <= '9' // adopt finds the level behind a time
+	if several || std != 0 && !w.o.Plain && !timed {
+		stated = parse.Stated(string(text))
+	}
 	switch {
 	case std >= record.Fatal:
 		l := encode.GetLine()
-		l.Start(w.p.clock.now(), std, w.o.Logger, string(b[:len(b)-1]))
+		l.Start(w.p.clock.now(), std, w.o.Logger, string(text))
 		w.submit(l)
-	case std != 0 && w.p.cfg.ReplaceAttr != nil: // a secret may span lines
-		w.line(b[:len(b)-1], 0)
-	case b[0] != '{' && !w.o.Plain && bytes.IndexByte(b, '\n') < len(b)-1 && isConsoleEvent():
-		text, stack := cutStack(b[:len(b)-1])
+	case several && isConsoleEvent():
+		text, stack := cutStack(text)
 		l := w.adopt(text)
 		l.Stack(string(stack))
 		w.submit(l)
+	case stated.Level != 0 && len(text) <= w.p.cfg.MaxRecord && (std != 0 || isOneEvent(stated)):
+		w.submit(w.stated(stated))
+	case std != 0 && w.p.cfg.ReplaceAttr != nil: // a secret may span lines
+		w.line(text, 0)
 	default:
 		w.events(b)
 	}
-	return len(b), err
+}
+
+// isOneEvent reports whether lines that were written together belong together, though they may have been copied from
+// anywhere: one line, and nothing but its stack behind it.
+func isOneEvent(s parse.Statement) bool {
+	stack := strings.TrimRight(s.Stack, "\n")
+	last := stack[strings.LastIndexByte(stack, '\n')+1:]
+	return stack != "" && !strings.Contains(s.Message, "\n") && (!s.Panic || strings.HasPrefix(last, "\t"))
+}
+
+// stated is adopt for text that states a level.
+func (w *Writer) stated(s parse.Statement) *encode.Line {
+	l := w.adopt([]byte(s.Message))
+	if level := max(s.Level, w.o.Level); l.Level() < s.Level || s.Panic && l.Level() != level {
+		l.Start(w.p.clock.now(), level, w.o.Logger, s.Message)
+	}
+	addStack(l, s)
+	return l
+}
+
+// redactURLs returns b itself if it has no password.
+func redactURLs(b []byte) []byte {
+	if bytes.IndexByte(b, '@') < 0 {
+		return b
+	}
+	return jsonline.Bytes(encode.RedactURLs(unsafe.String(&b[0], len(b))))
 }
 
 // events makes records of whole lines.
@@ -151,6 +194,7 @@ func (w *Writer) line(text []byte, part int) {
 	if len(bytes.TrimSpace(text)) == 0 {
 		return
 	}
+	text = redactURLs(text) // it may have come in pieces
 	if part == 0 && !w.o.Plain {
 		w.submit(w.adopt(text))
 		return

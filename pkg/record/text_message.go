@@ -2,6 +2,7 @@ package record
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -46,7 +47,24 @@ func (v *view) appendWithoutHead(dst, msg []byte, fields []field) ([]byte, bool)
 	if _, _, ok := textline.CutPair(msg); ok {
 		return v.appendLogfmt(dst, msg, fields)
 	}
-	return v.appendColumns(dst, msg)
+	return v.appendColumns(dst, v.withoutFieldColumn(msg, fields))
+}
+
+// withoutFieldColumn cuts the JSON object that ends a line of zap's console format, if the record has it as fields.
+func (v *view) withoutFieldColumn(msg []byte, fields []field) []byte {
+	tab := bytes.LastIndexByte(msg, '\t')
+	if tab < 0 {
+		return msg
+	}
+	repeats := true
+	whole := jsonline.ScanObject(msg[tab+1:], func(key, _ []byte) {
+		repeats = repeats && (string(key) == "error" && v.err != nil ||
+			slices.ContainsFunc(fields[:min(len(fields), 100)], func(f field) bool { return bytes.Equal(f.key, key) }))
+	})
+	if whole && repeats {
+		return msg[:tab]
+	}
+	return msg
 }
 
 // appendLogfmt appends of a logfmt line its message, and the pairs that the record does not show by itself.

@@ -48,9 +48,10 @@ def _send(stream: Any, text: str) -> bool:
     fd = {"<stdout>": 1, "<stderr>": 2}.get(getattr(stream, "name", ""))
     if not fd or not _relay.owns(fd):
         return False
+    data = text.encode(stream.encoding, stream.errors or "strict")
     stream.flush()
     with _lock:
-        _relay.send(fd, text.encode("utf-8", "backslashreplace"), text=True)
+        _relay.send(fd, data, _relay.TEXT)
     return True
 
 
@@ -89,7 +90,7 @@ def _wrap_excepthook() -> None:
             pass
         try:
             if _relay.is_hooked(2):
-                os.write(2, b"\n")  # or the traceback would be taken for the exc_info of the line before
+                _relay.send(2, b"", _relay.TEXT)  # or the traceback would be taken for the exc_info of the line before
         except OSError:
             pass
         default(kind, error, trace)

@@ -1,52 +1,131 @@
-"""Process-safe logging for programs that run under `embedded` or `collector exec`.
+"""One complete, ordered log from a program and all its processes.
 
-    import logging, logbraid
-    logbraid.setup_logging(level=logging.INFO)
+    import logbraid
+    logbraid.setup_logging(dir="logs")
 """
 from __future__ import annotations
 
+import json
 import logging
 import multiprocessing
 import os
-from typing import Callable
+from logging import CRITICAL, DEBUG, ERROR, INFO, WARNING, critical, debug, error, exception, getLogger, info, log
+from logging import warning
+from typing import Any, Callable, Iterable
 
-from . import _levels, _relay
-from ._handler import Handler, is_console
+from . import _calls, _encode, _handler, _listener, _masks, _master, _notice, _pipe, _relay, _uncaught
+from ._console import is_console  # noqa: F401 (released under this name)
+from ._handler import Handler
+from ._read import MissedRecordsWarning, read
 
-__all__ = ["setup_logging"]
+__all__ = [
+    "setup_logging", "read", "Setup", "Handler", "MissedRecordsWarning", "configure_worker",
+    "getLogger", "debug", "info", "warning", "error", "critical", "exception", "log",
+    "DEBUG", "INFO", "WARNING", "ERROR", "CRITICAL",
+]
 
-_handler: Handler | None = None
+# A spawned child imports the main module before it unpickles anything. If that calls setup_logging, this variable
+# keeps it from starting a job of its own.
+_PARENT = "_LOGBRAID_PARENT"
+_set_up = False
 
 
-def setup_logging(level: int | str = logging.INFO, *, keep_handlers: bool = False) -> None:
+class _Default(int):
+    """A level that the caller did not give."""
+
+
+def setup_logging(level: int | str = _Default(INFO), *, keep_handlers: bool = False,
+                  dir: str | os.PathLike[str] | None = None, handlers: Iterable[str | logging.Handler] | None = None,
+                  names: bool | None = None, queue: object = None) -> Setup:
     """Make each logging call of this process and its multiprocessing children one logbraid record.
 
-    Without logbraid, records go to stderr as text. Calling it again changes the level and adds no second handler.
+    With dir, the log is written there, and the program's handlers and its console stay as they are. If that fails, the
+    program is warned once and logs to stderr. Under a wrapper such as "logbraid run", the log is the wrapper's.
 
-    level is the root logger's, as a number or a name. The root logger's other handlers are removed unless
-    keep_handlers is true. Under logbraid, those that write to stdout or stderr are always removed: their lines would
-    put every record into the log a second time.
+    Without dir nothing is started, and without a wrapper records go to stderr as text. The root logger's other handlers
+    are removed unless keep_handlers is true.
+
+    level is the root logger's, as a number or a name. With dir, the default leaves a root logger with handlers alone.
+    handlers are handler URLs, which replace the default files of dir, and logging.Handlers, which run in this process
+    for the records of all. names adds the fields "thread" and "process". queue is accepted and not needed.
+
+    Calling it again applies its arguments and adds no second handler. The result may be used in a with statement.
     """
-    global _handler
-    root = logging.getLogger()
-    root.setLevel(level.upper() if isinstance(level, str) else level)
-    if _handler is None:
-        _handler = Handler()
-        if _relay.DIRECTORY:
-            _levels.follow(_relay.DIRECTORY)
-            os.register_at_fork(after_in_child=_handler.disconnect)
-    _handler.acquire()
-    try:
-        relayed = _handler.connect()
-    finally:
-        _handler.release()
-    root.addHandler(_handler)
-    for other in root.handlers[:]:
-        if other is not _handler and (not keep_handlers or relayed and is_console(other)):
+    if isinstance(handlers, (str, logging.Handler)):
+        handlers = [handlers]
+    given = list(handlers or ())
+    urls = tuple(each for each in given if isinstance(each, str))
+    own = [each for each in given if isinstance(each, logging.Handler)]
+    if len(urls) + len(own) < len(given):
+        raise TypeError("handlers takes handler URLs and instances of logging.Handler")
+    if dir is not None and not os.fspath(dir):
+        raise ValueError('dir is empty; give a directory, such as dir="logs"')
+    if urls and dir is None:
+        raise ValueError('handler URLs need a log directory, such as dir="logs"')
+    if not isinstance(level, _Default):
+        _set_level(level)
+    elif not ((dir or _pipe.job) and logging.root.handlers):
+        _set_level(INFO)
+    if names is not None:
+        _encode.names = names
+    if getattr(multiprocessing.current_process(), "_inheriting", False) and _PARENT in os.environ:
+        _join(*json.loads(os.environ[_PARENT]))
+    else:
+        if dir is not None:
+            _pipe.use(_master.new_job(os.fspath(dir), urls))
+        if own:
+            _listener.start(own, lambda record: _calls.run_apart(record, _listener.handle))
+    _install(keep_handlers)
+    if urls and _pipe.wrapped():
+        _notice.once("handler URLs are ignored under a wrapper; give them to it with --handler")
+    _tell_children()
+    return Setup()
+
+
+def _set_level(level: int | str) -> None:
+    logging.root.setLevel(level.upper() if isinstance(level, str) else level)
+
+
+def _install(keep_handlers: bool) -> None:
+    global _set_up
+    _set_up = True
+    _calls.install()
+    _pipe.connect()
+    root = logging.root
+    root.addHandler(_handler.handler)
+    if _pipe.expected():
+        for handler in [each for logger in _masks.loggers() for each in logger.handlers] + _listener.handlers():
+            _masks.check(handler)
+    if _pipe.job:
+        _uncaught.install()
+    elif not keep_handlers:
+        for other in [each for each in root.handlers if each is not _handler.handler]:
             root.removeHandler(other)
+            for each in _masks.of_handlers([other]):
+                _masks.detached.setdefault(root.name, []).append(each)
     # multiprocessing copies this dictionary into each Process and pickles it for spawn, forkserver and joblib. An
-    # environment variable would miss a fork server that runs already, and reach unrelated Python programs.
+    # environment variable would miss a fork server that runs already.
     getattr(multiprocessing.current_process(), "_config", {})["logbraid"] = _Inherited(keep_handlers)
+
+
+def _job() -> list[Any]:
+    return [_pipe.job, _relay.DIRECTORY, _pipe.failed, _listener.address if _listener.active else None]
+
+
+def _tell_children() -> None:
+    if _pipe.job or _listener.active:
+        os.environ[_PARENT] = json.dumps(_job())
+    else:
+        os.environ.pop(_PARENT, None)
+
+
+def _join(job: list[Any] | None, directory: str, failed: bool, listener: str | None) -> None:
+    """Become part of the job that _job has described in the parent."""
+    if job:
+        _pipe.use(_master.Job(job[0], tuple(job[1]), *job[2:]), directory)
+        _pipe.failed = _pipe.failed or failed
+    if listener is not None:
+        _listener.join(listener)
 
 
 class _Inherited:
@@ -55,15 +134,58 @@ class _Inherited:
     def __init__(self, keep_handlers: bool) -> None:
         self.keep_handlers = keep_handlers
 
-    def __reduce__(self) -> tuple[Callable[..., _Inherited], tuple[int, dict[str, int], bool]]:
-        loggers = logging.root.manager.loggerDict.copy().values()
-        levels = {each.name: each.level for each in loggers if isinstance(each, logging.Logger) and each.level}
-        return _inherit, (logging.root.level, levels, self.keep_handlers)
+    def __reduce__(self) -> tuple[Callable[..., _Inherited], tuple[Any, ...]]:
+        levels = {each.name: each.level for each in _masks.loggers()[1:] if each.level}
+        filters = _masks.pack(_handler.handler, _listener.handlers())
+        return _inherit, (logging.root.level, levels, self.keep_handlers,
+                          (_job(), filters, _handler.handler.level, _encode.names))
 
 
-def _inherit(level: int, levels: dict[str, int], keep_handlers: bool) -> _Inherited:
-    # If importing the main module has set up logging already, the handlers that it added afterwards stay.
-    setup_logging(level, keep_handlers=keep_handlers or _handler is not None)
+def _inherit(level: int, levels: dict[str, int], keep_handlers: bool, more: tuple[Any, ...]) -> _Inherited:
+    job, filters, _handler.handler.level, _encode.names = more
+    _join(*job)
+    logging.root.setLevel(level)
     for name, own in levels.items():
         logging.getLogger(name).setLevel(own)
+    # If importing the main module has set up logging already, the handlers that it added afterwards stay.
+    _install(keep_handlers or _set_up)
+    _masks.unpack(filters, _handler.handler)
     return _Inherited(keep_handlers)
+
+
+class _Queue:
+    """Stands in for the queue of a queue-based program. What a QueueHandler puts here is in the log already."""
+
+    logbraid_queue = True
+
+    def put_nowait(self, record: object) -> None:
+        pass
+
+
+class Setup:
+    """The result of setup_logging. A with statement calls stop at its end."""
+
+    queue = _Queue()
+
+    def stop(self) -> None:
+        """Wait until the files of dir and the logging.Handlers of handlers have what was logged so far.
+
+        Those handlers get nothing more. The log stays open until the program ends, for an uncaught exception too.
+        """
+        _listener.stop()
+        _pipe.flush()
+        _tell_children()
+
+    def __enter__(self) -> Setup:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.stop()
+
+
+def configure_worker(queue: object = None, level: int | str | None = None) -> None:
+    """Accept the pool initializer of a queue-based program. Children need none; level sets the root logger's."""
+    if not _set_up:
+        setup_logging()
+    if level is not None:
+        _set_level(level)

@@ -1,4 +1,4 @@
-"""A LogRecord as the JSON object that internal/format/parse/exact.go reads."""
+"""A LogRecord as the JSON object that internal/codec/parse/exact.go reads."""
 from __future__ import annotations
 
 import json
@@ -12,9 +12,13 @@ from typing import Callable
 _quote: Callable[[str], str] = getattr(json.encoder, "encode_basestring")
 
 _BUILT_IN = frozenset(vars(logging.LogRecord("", 0, "", 0, "", None, None)))
-_NOT_EXTRA = _BUILT_IN | {"message", "asctime"}  # the formatters of other handlers add these
+SENT = "_logbraid_sent"  # marks a record that a QueueHandler may bring back
+_NOT_EXTRA = _BUILT_IN | {"message", "asctime", SENT}  # the formatters of other handlers add the first two
+_STRUCTLOG = ("_logger", "_name")  # what it attaches for its own Formatter
 _CALLER = os.environ.get("LOGBRAID_CALLER", "").lower() in ("1", "t", "true")
 _MAX_DEPTH = 32
+
+names = False  # whether records carry the names of their thread and process
 
 
 def _text(value: object) -> str:
@@ -62,10 +66,39 @@ def _exception(record: logging.LogRecord) -> str:
         if kind.__module__ not in ("builtins", "__main__", "__mp_main__"):
             name = f"{kind.__module__}.{name}"
         text = _text(error)
-        members = f',"error_type":{_quote(name)},"error":{_quote(name + ": " + text if text else name)}'
+        text = name + ": " + text if text else name
+        if stack and text not in stack:  # a filter has masked exc_text
+            at = stack.rfind("\n" + name + ": ")
+            text = stack[at + 1:].rstrip("\n") if at >= 0 else name
+        members = f',"error_type":{_quote(name)},"error":{_quote(text)}'
         stack = stack or "".join(traceback.format_exception(kind, error, trace)).rstrip("\n")
     stack = "\n".join(filter(None, (stack, record.stack_info)))
     return f'{members},"stack":{_quote(stack)}'
+
+
+def _structured(record: logging.LogRecord, message: str) -> dict[str, object]:
+    """Return the members of a message that is a dict or a JSON object."""
+    members: object = record.msg
+    if type(members) is dict:
+        members = members if message == _text(members) else None
+    else:
+        try:
+            members = json.loads(message) if message.startswith('{"') else None
+        except (ValueError, RecursionError):
+            members = None
+    return {_text(key): value for key, value in members.items()} if isinstance(members, dict) else {}
+
+
+def forwarded(record: logging.LogRecord) -> bytes:
+    """Encode all attributes of a record for logging.makeLogRecord, as a QueueHandler would prepare it."""
+    attributes = dict(record.__dict__, args=None, exc_info=None)
+    try:
+        attributes["msg"] = record.getMessage()
+    except Exception:
+        attributes["msg"] = f"{_text(record.msg)} {_text(record.args)}"
+    if record.exc_info and record.exc_info[0] is not None and not record.exc_text:
+        attributes["exc_text"] = logging.Formatter().formatException(record.exc_info)
+    return _value(attributes).encode("utf-8", "backslashreplace")
 
 
 def encode(record: logging.LogRecord) -> bytes:
@@ -77,6 +110,12 @@ def encode(record: logging.LogRecord) -> bytes:
         message = _text(record.msg)
         fields.append(f'"args":{_value(record.args)},"format_error":{_quote(_text(error))}')
     attributes = record.__dict__
+    if message[:1] == "{":
+        members = _structured(record, message)
+        if members:
+            attributes = {key: value for key, value in attributes.items() if key not in _STRUCTLOG}
+            fields += [f"{_quote(key)}:{_value(value)}" for key, value in members.items()
+                       if key in _NOT_EXTRA or key not in attributes]
     if len(attributes) > len(_BUILT_IN):
         for key in list(attributes)[len(_BUILT_IN):]:  # in the order of their creation
             if key not in _NOT_EXTRA:
@@ -85,6 +124,8 @@ def encode(record: logging.LogRecord) -> bytes:
                 if not ((kind is int or kind is float) and -1e18 < value < 1e18):  # whose text is JSON already
                     value = _quote(value) if kind is str else _value(value)
                 fields.append(f"{_quote(str(key))}:{value}")
+    if names:
+        fields.append(f'"thread":{_value(record.threadName)},"process":{_value(record.processName)}')
     rest = ',"fields":{' + ",".join(fields) + "}" if fields else ""
     if record.exc_info or record.exc_text or record.stack_info:
         rest += _exception(record)

@@ -2,10 +2,11 @@
 from __future__ import annotations
 
 import logging
-import os
 import sys
+import traceback
 
-from . import _relay
+from . import _console, _listener, _pipe
+from ._console import is_console
 from ._encode import encode
 
 
@@ -15,76 +16,66 @@ class Handler(logging.Handler):
     def __init__(self) -> None:
         super().__init__()
         self.setFormatter(logging.Formatter("%(asctime)s %(levelname)s %(name)s: %(message)s"))
-        self._pid = 0  # of the process that opened the pipe
-        self._pipe = -1  # -1: there is no relay
-        self._file = (0, 0)  # device and inode of the pipe
 
     def connect(self) -> bool:
         """Make sure that this process has its pipe, and report whether there is a relay."""
-        if self._pid == os.getpid() and (self._pipe < 0 or self._intact()):
-            return self._pipe >= 0
-        self.disconnect()
-        try:
-            if _relay.DIRECTORY:
-                self._open()
-        except OSError:
-            pass  # the console takes over
-        self._pid = os.getpid()
-        return self._pipe >= 0
+        return _pipe.connect()
 
     def disconnect(self) -> None:
         """Give up the pipe; the next record opens another."""
-        if self._intact():
-            os.close(self._pipe)
-        self._pid, self._pipe = 0, -1
-
-    def _open(self) -> None:
-        import fcntl  # not on Windows, which has no relay socket either
-
-        try:
-            words, pipes = _relay.request("records")
-        except PermissionError:  # a server's worker has changed its user, and may have its own pipe from before
-            hook = sys.modules.get("_logbraid_relay")
-            words, pipes = ["stdout"] if hook and hook.owns(1) else [], []
-        try:
-            if pipes or words == ["stdout"]:
-                self._pipe = fcntl.fcntl(pipes[0] if pipes else 1, fcntl.F_DUPFD_CLOEXEC, 3)
-                status = os.fstat(self._pipe)
-                self._file = (status.st_dev, status.st_ino)
-        finally:
-            for pipe in pipes:
-                os.close(pipe)
-
-    def _intact(self) -> bool:
-        """A daemon closes all descriptors, and ours may be one of its files by now."""
-        try:
-            status = os.fstat(self._pipe)
-        except OSError:
-            return False
-        return (status.st_dev, status.st_ino) == self._file
+        _pipe.disconnect()
 
     def emit(self, record: logging.LogRecord) -> None:
         try:
-            if record.process == self._pid and self._intact() or self.connect():
-                data = encode(record)
-                try:
-                    return _relay.send(self._pipe, data)
-                except BrokenPipeError:
-                    self.disconnect()
-            if sys.stderr and (_relay.DIRECTORY or not self._console_has(record)):
-                sys.stderr.write(self.format(record) + "\n")
-                sys.stderr.flush()
+            sent = _pipe.expected() and _pipe.send(encode(record), 0, record.process)
+            # With dir= the console gets nothing new; without, what it gets when the program runs alone.
+            if not sent or (record.levelno >= logging.WARNING if _pipe.job else _console.PASSED_ON):
+                self._show(record, lost=not sent and _pipe.expected())
         except RecursionError:
             raise
         except Exception:
             self.handleError(record)
 
-    @staticmethod
-    def _console_has(record: logging.LogRecord) -> bool:
-        return any(is_console(other) and record.levelno >= other.level for other in logging.root.handlers)
+    def _show(self, record: logging.LogRecord, lost: bool) -> None:
+        named = logging.root.manager.loggerDict.get(record.name)
+        handlers = chain(named if isinstance(named, logging.Logger) else logging.root)[1]
+        last_resort = logging.lastResort
+        if record.name == _listener.UNCAUGHT and record.exc_info and not record.pathname:
+            return
+        if lost:
+            others = handlers + _listener.handlers() or ([last_resort] if last_resort else [])
+            if not _console_has(record, others):
+                _console.write(self.format(record) + "\n")
+        elif _listener.active or self is handler and self not in handlers:
+            return
+        elif not _pipe.job:
+            if not _console_has(record, logging.root.handlers):
+                _console.write(self.format(record) + "\n")
+        elif last_resort and record.levelno >= last_resort.level and all(isinstance(h, Handler) for h in handlers):
+            basic = record.name == "root" and _in_root_function()
+            text = logging.Formatter(logging.BASIC_FORMAT).format(record) if basic else last_resort.format(record)
+            _console.write(text + "\n")
 
 
-def is_console(handler: logging.Handler) -> bool:
-    """Report whether a handler writes to the process's stdout or stderr."""
-    stream = getattr(handler, "stream", None)
-    return stream is not None and stream in (sys.__stdout__, sys.__stderr__)
+handler = Handler()  # the one that setup_logging adds to the root logger; it goes on working if it is removed
+
+
+def _in_root_function() -> bool:
+    """Report whether the call is logging.warning or its like, which without our handler would call basicConfig."""
+    functions = [logging.warning, logging.error, logging.critical, logging.log]
+    codes = [getattr(each, "__code__", None) for each in functions]
+    return any(frame.f_code in codes for frame, _ in traceback.walk_stack(sys._getframe()))
+
+
+def _console_has(record: logging.LogRecord, handlers: list[logging.Handler]) -> bool:
+    return any(is_console(each) and record.levelno >= each.level for each in handlers)
+
+
+def chain(logger: logging.Logger) -> tuple[list[logging.Logger], list[logging.Handler]]:
+    """Return the loggers that a record of logger passes, and their handlers."""
+    loggers, handlers = [logger], logger.handlers[:]
+    while logger.propagate and logger.parent:
+        logger = logger.parent
+        loggers.append(logger)
+        handlers += logger.handlers
+    return loggers, handlers

@@ -1,4 +1,4 @@
-"""Follows LOGBRAID_LEVELS and `collector level`.
+"""Follows LOGBRAID_LEVELS and `logbraid level`.
 
 The relay keeps the levels in a file, and changes one mapped byte when it has replaced that file. Each level check
 compares the byte. A thread or a signal would spare us wrapping isEnabledFor, but threads make fork unsafe and the
@@ -11,15 +11,21 @@ import logging
 import mmap
 import os
 
+_followed = ""
+
 
 def follow(directory: str) -> None:
-    """Put the relay's levels before the program's own. Call it once."""
+    """Put the relay's levels before the program's own, in place of an earlier relay's."""
+    global _followed
+    if directory == _followed:
+        return
+    _followed = directory
     try:
         with open(os.path.join(directory, "generation"), "rb") as file:
             generation = mmap.mmap(file.fileno(), 1, access=mmap.ACCESS_READ)
     except (OSError, ValueError):
         return
-    own = logging.Logger.isEnabledFor
+    own = getattr(logging.Logger.isEnabledFor, "own", logging.Logger.isEnabledFor)
     seen = -1
     levels: dict[str, int] = {}
 
@@ -34,6 +40,7 @@ def follow(directory: str) -> None:
                 return level >= threshold and level > self.manager.disable and not self.disabled
         return own(self, level)
 
+    setattr(is_enabled_for, "own", own)
     setattr(logging.Logger, "isEnabledFor", is_enabled_for)
 
 

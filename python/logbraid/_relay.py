@@ -10,7 +10,12 @@ import io
 import os
 import sys
 
-DIRECTORY = os.environ.get("_LOGBRAID_RELAY", "") if os.name == "posix" else ""
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Callable
+
+WRAPPER = os.environ.get("_LOGBRAID_RELAY", "") if os.name == "posix" else ""  # the directory of a wrapper's relay
+DIRECTORY = WRAPPER  # of the relay in use
 
 _TIMEOUT = 10.0  # seconds; a relay answers at once unless it is stopped
 _hooked = False
@@ -19,7 +24,7 @@ _own: dict[int, tuple[int, str]] = {}  # by descriptor: which process the hook g
 # Records travel as frames in the process's output pipes, which keeps them in order with its prints. The kernel never
 # splits a write of up to PIPE_BUF bytes, so no other writer can tear a frame. See internal/worker/output/frames.go.
 _FRAME = b"\x00\xffbraid\x01%c%c%c%b"
-_FIRST, _LAST, _TEXT = 1, 2, 4
+_FIRST, _LAST, TEXT, SHOW, STDERR = 1, 2, 4, 8, 16
 _PAYLOAD = (4096 if sys.platform == "linux" else 512) - len(_FRAME % (0, 0, 0, b""))
 
 
@@ -32,8 +37,19 @@ def identity(fd: int) -> str:
     return f"{status.st_dev}:{status.st_ino}"
 
 
+def trusted() -> bool:
+    """Report whether DIRECTORY is the relay's. After the job, another account may have made one of that name."""
+    try:
+        owner = os.lstat(DIRECTORY).st_uid
+        return owner in (0, os.geteuid()) or owner == os.stat(__file__).st_uid
+    except OSError:
+        return False
+
+
 def request(what: str) -> tuple[list[str], list[int]]:
     """Return the words of the relay's answer and the descriptors that came with it, which the caller closes."""
+    if not trusted():
+        raise FileNotFoundError("the relay is gone")
     line = f"{what} {os.getpid()} {identity(1)} {identity(2)}\n"
     connection = _socket.socket(_socket.AF_UNIX, _socket.SOCK_STREAM)
     try:
@@ -46,9 +62,12 @@ def request(what: str) -> tuple[list[str], list[int]]:
     return words.decode().split(), [fd for _, _, data in ancillary for fd in memoryview(data).cast("i")]
 
 
-def send(pipe: int, data: bytes, text: bool = False) -> None:
-    """Write a record of the module, or the text of one logging call. One thread at a time may send each kind."""
-    kind, size = _TEXT if text else 0, len(data)
+def send(pipe: int, data: bytes, kind: int = 0) -> None:
+    """Write a record of the module, the TEXT of one logging call, or text to SHOW and not to log.
+
+    One thread at a time may send each of the first two kinds.
+    """
+    size = len(data)
     if size <= _PAYLOAD:
         try:
             os.write(pipe, _FRAME % (kind | _FIRST | _LAST, size >> 8, size & 255, data))
@@ -88,11 +107,42 @@ def _own_pipes() -> None:
                     # A line that waits in Python's buffer would die with the process.
                     if isinstance(stream, io.TextIOWrapper) and not _hooked:
                         stream.reconfigure(line_buffering=True)
+                        _allow_reentry(stream.buffer, target)
         finally:
             for pipe in pipes:
                 os.close(pipe)
     except Exception:
         pass  # the inherited pipes work, only shared
+
+
+def _allow_reentry(buffer: Any, fd: int) -> None:
+    """Let a signal handler print while the line that it interrupted is being flushed.
+
+    A BufferedWriter runs signal handlers after each system call, and raises RuntimeError if they use it. That is rare
+    with a full buffer to each call, and likely with a line. The handler's text goes around the buffer instead.
+    """
+    def around(data: bytes = b"") -> int:
+        rest = memoryview(data).cast("B")
+        size = len(rest)
+        while rest:
+            rest = rest[os.write(fd, rest):]
+        return size
+
+    def guarded(method: Callable[..., Any]) -> Callable[..., Any]:
+        def call(*data: bytes) -> Any:
+            try:
+                return method(*data)
+            except BaseException as error:
+                trace = error.__traceback__ and error.__traceback__.tb_next
+                if trace or not isinstance(error, RuntimeError) or "reentrant" not in str(error):
+                    error.__traceback__ = trace  # without this frame
+                    raise
+            return around(*data)
+
+        return call
+
+    if type(buffer) is io.BufferedWriter:
+        vars(buffer).update(write=guarded(buffer.write), flush=guarded(buffer.flush))
 
 
 def is_hooked(fd: int) -> bool:

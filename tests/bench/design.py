@@ -7,6 +7,7 @@ import json
 import logging
 import logging.handlers
 import multiprocessing
+import os
 import sys
 import time
 
@@ -28,7 +29,8 @@ class JSONFormatter(logging.Formatter):
         return json.dumps(out, separators=(",", ":"))
 
 
-FILLER = " row loaded from the staging table and handed on to the next step of the job...."
+with open(os.environ["BENCH_TEXTS"]) as texts:
+    TEXTS = texts.read().splitlines()
 
 
 def work(queue, worker, records, go):
@@ -38,8 +40,9 @@ def work(queue, worker, records, go):
     log = logging.getLogger("etl.load")
     go.wait()
     for i in range(records):
-        head = "rec w%d#%d;" % (worker, i)
-        log.info(head + FILLER[: 80 - len(head)], extra={"rows": i, "table": "orders", "took": 0.25})
+        message = "rec w%d#%d; %s" % (worker, i, TEXTS[(1000 * worker + i) % len(TEXTS)])
+        level = logging.INFO if i % 100 else logging.WARNING
+        log.log(level, message, extra={"rows": i, "table": "orders", "took": 0.25})
 
 
 def main():

@@ -11,7 +11,7 @@ import (
 )
 
 // A Load is the work that every contestant gets: Workers processes, each logging Records records of
-// about 250 bytes as JSON: a message of 80 bytes and three fields.
+// about 250 bytes as JSON: a message of about 80 bytes and three fields. One in a hundred is a warning.
 type Load struct {
 	Workers int
 	Records int

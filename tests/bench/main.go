@@ -7,7 +7,7 @@
 //	go run . -write ../../docs/performance.md               # also writes the table into that page, and a picture beside it
 //	go run . -only logbraid -measures none -profile DIR     # CPU profiles of the master and of each worker
 //
-// It needs Linux, rsyslog, syslog-ng and python3, and takes about 20 minutes; what it measures is spoilt by anything else that runs.
+// It needs Linux, skips peers that are not installed, and takes about 20 minutes; what it measures is spoilt by anything else that runs.
 //
 // A run counts only when every record of every worker stands in the file, once, in order per worker; otherwise it is an error and
 // the program ends with 1: a figure that is not the time of the whole job is not printed.
@@ -22,6 +22,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"strings"
 
 	"github.com/logbraid/logbraid/tests/bench/job"
 )
@@ -45,6 +46,7 @@ var roles = map[string]func() error{
 	"nats-server":     natsServer,
 	"readers":         look,
 	"logbraid-master": master,
+	"demo-log":        writeDemoLog,
 }
 
 func play(role string) error {
@@ -112,6 +114,10 @@ func run() error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 
+	texts := filepath.Join(dir, "texts") // for the workers in Python
+	if err := errors.Join(os.WriteFile(texts, []byte(strings.Join(job.Texts(), "\n")), 0o600), os.Setenv("BENCH_TEXTS", texts)); err != nil {
+		return err
+	}
 	if *worker == "" {
 		*worker = filepath.Join(dir, "worker")
 		if out, err := exec.CommandContext(ctx, "go", "build", "-o", *worker, "./worker").CombinedOutput(); err != nil {
@@ -119,7 +125,7 @@ func run() error {
 		}
 	}
 	if *release != "" {
-		if err := buildRelease(ctx, *release, filepath.Join(dir, "release")); err != nil {
+		if err := buildRelease(ctx, *release); err != nil {
 			return err
 		}
 	}

@@ -48,9 +48,12 @@ func callCosts(ctx context.Context, b *Bench) ([]Bar, error) {
 	}
 	var bars []Bar
 	for _, name := range []string{"native, 3 fields / zerolog", "slog handler / JSONHandler", "logrus hook / JSONFormatter"} {
-		m := last[name]
-		bars = append(bars, Bar{What: "call cost: " + name, Got: median(got[name]), Limit: limits[regexp.MustCompile(`^\w+`).FindString(name)], AtMost: true,
-			Detail: fmt.Sprintf("%s ns and %s ns of CPU in the last round", m[2], m[3])})
+		ours, peer, _ := strings.Cut(name, " / ")
+		p := Pair{Peer: peer, Unit: "ns"}
+		if _, err := fmt.Sscan(last[name][2]+" "+last[name][3], &p.Ours, &p.Theirs); err != nil {
+			return nil, err
+		}
+		bars = append(bars, Bar{What: "CPU time of a call: " + ours, Got: median(got[name]), Limit: limits[regexp.MustCompile(`^\w+`).FindString(name)], AtMost: true, Pair: p})
 	}
 	return bars, nil
 }

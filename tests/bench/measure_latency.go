@@ -39,8 +39,8 @@ func latency(ctx context.Context, b *Bench) ([]Bar, error) {
 	for n := range b.Rounds {
 		ratios = append(ratios, p50[0][n]/p50[1][n])
 	}
-	return []Bar{{What: "latency of a lone record, p50, against one record per NATS message", Got: median(ratios), Limit: 1.2, AtMost: true,
-		Detail: fmt.Sprintf("%.2f ms and %.2f ms", 1e3*median(p50[0]), 1e3*median(p50[1]))}}, nil
+	return []Bar{{What: "latency of a lone record, p50", Got: median(ratios), Limit: 1.2, AtMost: true,
+		Pair: Pair{perRecord.Name, 1e3 * median(p50[0]), 1e3 * median(p50[1]), "ms"}}}, nil
 }
 
 func quantile(v []time.Duration, q float64) time.Duration {

@@ -19,7 +19,7 @@ func files(ctx context.Context, b *Bench) ([]Bar, error) {
 		}}
 	}
 	many, few := into(300), into(3)
-	rates := make([][]Figure, 2)
+	figures := make([][]Figure, 2)
 	for n := range b.Rounds + 1 {
 		for i, c := range []Contestant{many, few} {
 			f, err := b.once(ctx, c)
@@ -28,11 +28,12 @@ func files(ctx context.Context, b *Bench) ([]Bar, error) {
 			}
 			fmt.Fprintf(b.Progress, "round %d %s: %.0f records/s\n", n, c.Name, f.rate())
 			if n > 0 {
-				rates[i] = append(rates[i], f)
+				figures[i] = append(figures[i], f)
 			}
 		}
 	}
-	return []Bar{{What: "300 active files against 3, records/s", Got: ratio(rates[0], rates[1]), Limit: 0.5, Detail: "beside one file that has everything"}}, nil
+	x, y := newRow(many, figures[0]), newRow(few, figures[1])
+	return []Bar{rates("records/s into 300 active files and one that has everything", &x, &y, "3 files", 0.5)}, nil
 }
 
 // paced lets one worker log a record every millisecond: each goes its way alone, so what counts is what a message costs.
@@ -61,6 +62,6 @@ func paced(ctx context.Context, b *Bench) ([]Bar, error) {
 			ratios = append(ratios, shares[0]/shares[1])
 		}
 	}
-	return []Bar{{What: "CPU of all processes at 1,000 records/s, against one record per NATS message", Got: median(ratios), Limit: 1, AtMost: true,
-		Detail: fmt.Sprintf("%.1f %% and %.1f %% of a processor", median(figures[0]), median(figures[1]))}}, nil
+	return []Bar{{What: "CPU of all processes at 1,000 records/s", Got: median(ratios), Limit: 1, AtMost: true,
+		Pair: Pair{perRecord.Name, median(figures[0]), median(figures[1]), "% of a core"}}}, nil
 }

@@ -74,8 +74,8 @@ func outage(ctx context.Context, b *Bench) ([]Bar, error) {
 		}
 	}
 	return []Bar{
-		{What: "delay from call to file at 100,000 records/s, p99, while an otlp handler catches up, against none", Got: median(ratios), Limit: 1.25, AtMost: true,
-			Detail: fmt.Sprintf("%.1f ms and %.1f ms", median(delays[1]), median(delays[0]))},
+		{What: "delay from call to file at 100,000 records/s, p99, while an otlp handler catches up", Got: median(ratios), Limit: 1.25, AtMost: true,
+			Pair: Pair{"no handler", median(delays[1]), median(delays[0]), "ms"}},
 		{What: "records/s that it sends meanwhile, in thousands", Got: median(rates) / 1e3, Limit: 200, Detail: "2 million after an outage, to a system that only takes them"},
 	}, nil
 }

@@ -16,7 +16,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 )
 
@@ -25,9 +24,9 @@ var (
 	duckDBPath = flag.String("duckdb", "", "DuckDB's shell; empty: ../duckdb is built, which needs a C++ compiler")
 )
 
-// groupBy compares "collector query" with DuckDB on the same file. Both must give the same groups and sums.
+// groupBy compares "logbraid query" with DuckDB on the same file. Both must give the same groups and sums.
 func groupBy(ctx context.Context, b *Bench) (bars []Bar, err error) {
-	collector, err := b.collector(ctx)
+	logbraid, err := b.command(ctx, "logbraid")
 	if err != nil {
 		return nil, err
 	}
@@ -41,9 +40,10 @@ func groupBy(ctx context.Context, b *Bench) (bars []Bar, err error) {
 			return nil, fmt.Errorf("build ../duckdb: %w: %s", err, out)
 		}
 	}
-	commands := [2][]string{
-		{collector, "query", "count", "sum(gain)", "--by", "trial", "--csv", "--dir", log},
+	commands := [][]string{
+		{logbraid, "query", "count", "sum(gain)", "--by", "trial", "--csv", "--dir", log},
 		{duckDB, "-csv", "-c", "SELECT trial, count(*), sum(gain) FROM read_ndjson('" + log + "') GROUP BY trial ORDER BY trial"},
+		{logbraid, "logs", "--where", "trial=17", "--dir", log},
 	}
 	for size := range strings.SplitSeq(*querySizes, ",") {
 		mb, err := strconv.ParseInt(size, 10, 32)
@@ -53,47 +53,27 @@ func groupBy(ctx context.Context, b *Bench) (bars []Bar, err error) {
 		if err != nil {
 			return nil, err
 		}
-		var costs [2]queryCost
-		for range b.Rounds {
-			ours, err1 := costs[0].run(ctx, commands[0])
-			theirs, err2 := costs[1].run(ctx, commands[1])
-			if err := errors.Join(err1, err2); err != nil {
-				return nil, err
-			}
-			if len(ours) < 2 || len(ours) != len(theirs) || !slices.EqualFunc(ours[1:], theirs[1:], sameSums) {
-				return nil, fmt.Errorf("%d MB: the answers differ", mb)
-			}
+		if err := new(cost).run(ctx, b.Dir, []string{"wc", "-l", log}); err != nil { // into the cache
+			return nil, err
 		}
-		what := fmt.Sprintf("%d MB, group-by with sum, ", mb)
-		against := func(name string, ours, theirs []float64) Bar {
-			return Bar{What: what + name + " against DuckDB", Got: median(ours) / median(theirs), Limit: 1, AtMost: true,
-				Detail: fmt.Sprintf("%.2f s and %.2f s", median(ours), median(theirs))}
+		c, err := b.inTurns(ctx, b.Dir, commands...)
+		if err != nil {
+			return nil, err
 		}
-		bars = append(bars, against("CPU time", costs[0].cpu, costs[1].cpu), against("wall time", costs[0].wall, costs[1].wall),
-			Bar{What: what + "memory in MB", Got: costs[0].memory, Limit: 100, AtMost: true, Detail: fmt.Sprintf("DuckDB %.0f MB", costs[1].memory)})
+		ours, err1 := csv.NewReader(bytes.NewReader(c[0].output)).ReadAll()
+		theirs, err2 := csv.NewReader(bytes.NewReader(c[1].output)).ReadAll()
+		if err1 != nil || err2 != nil || len(ours) < 2 || len(ours) != len(theirs) || !slices.EqualFunc(ours[1:], theirs[1:], sameSums) {
+			return nil, errors.Join(fmt.Errorf("%d MB: the answers differ", mb), err1, err2)
+		}
+		what, limit := fmt.Sprintf("%d MB, group-by with sum: ", mb), 0.5
+		if mb > 500 {
+			limit = 0.6 // DuckDB's start counts for less
+		}
+		bars = append(bars, versus(what+"wall time", c[0].wallBeside("DuckDB", &c[1]), limit), versus(what+"CPU time", c[0].cpuBeside("DuckDB", &c[1]), 1),
+			versus(what+"memory", Pair{"DuckDB", c[0].memory, c[1].memory, "MB"}, 100/c[1].memory),
+			Bar{What: fmt.Sprintf("%d MB, memory of a search, MB", mb), Got: c[2].memory, Limit: 100, AtMost: true, Detail: "largest resident size"})
 	}
 	return bars, nil
-}
-
-// A queryCost is what the runs of one command took, in seconds and MB.
-type queryCost struct {
-	cpu, wall []float64
-	memory    float64
-}
-
-func (c *queryCost) run(ctx context.Context, args []string) ([][]string, error) {
-	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-	cmd.Stderr = os.Stderr
-	began := time.Now()
-	out, err := cmd.Output()
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", args[0], err)
-	}
-	state := cmd.ProcessState
-	c.wall, c.cpu = append(c.wall, time.Since(began).Seconds()), append(c.cpu, (state.UserTime()+state.SystemTime()).Seconds())
-	// Linux counts this process's peak as the child's least, so run the measure on its own.
-	c.memory = max(c.memory, float64(state.SysUsage().(*syscall.Rusage).Maxrss)*1024/1e6)
-	return csv.NewReader(bytes.NewReader(out)).ReadAll()
 }
 
 func sameSums(a, b []string) bool {

@@ -8,16 +8,15 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"sync"
 	"time"
 )
 
-// readers compares a log that nobody looks at with one beside which the status page is open and "collector logs -f" runs: at
-// 100,000 records/s, then at full speed, where the readers are niced. One record in a thousand is a warning, and goes into the groups
+// readers compares a log that nobody looks at with one beside which the status page is open and "logbraid logs -f" runs: at
+// 100,000 records/s, then at full speed, where the readers are niced. The warnings go into the groups
 // of the page and of the alerts.
 func readers(ctx context.Context, b *Bench) ([]Bar, error) {
-	collector, err := b.collector(ctx)
+	collector, err := b.command(ctx, "logbraid")
 	if err != nil {
 		return nil, err
 	}
@@ -25,10 +24,10 @@ func readers(ctx context.Context, b *Bench) ([]Bar, error) {
 	if err != nil {
 		return nil, err
 	}
-	handlers, warnings := []string{"json://DIR/app.jsonl"}, []string{"BENCH_WARNINGS=1"}
-	alone := Contestant{Name: "alone", Run: logbraid(setting{Handlers: handlers, Env: warnings})}
+	handlers := []string{"json://DIR/app.jsonl"}
+	alone := Contestant{Name: "alone", Run: logbraid(setting{Handlers: handlers})}
 	read := func(nice string) Contestant {
-		return Contestant{Name: "readers", Run: logbraid(setting{Handlers: handlers, Env: warnings, Alert: "cat", HTTP: "127.0.0.1:0", Look: func(dir, page string) (stop func(), err error) {
+		return Contestant{Name: "readers", Run: logbraid(setting{Handlers: handlers, Alert: "cat", HTTP: "127.0.0.1:0", Look: func(dir, page string) (stop func(), err error) {
 			cmd := exec.Command("nice", "-n", nice, self)
 			cmd.Env = append(os.Environ(), "BENCH_ROLE=readers", "BENCH_PAGE="+page, "BENCH_COLLECTOR="+collector, "BENCH_DIR="+dir)
 			cmd.Stderr = os.Stderr
@@ -76,31 +75,22 @@ func readers(ctx context.Context, b *Bench) ([]Bar, error) {
 			}
 		}
 	}
-	bar := func(what string, limit float64, figures [2][]float64, format string) Bar {
+	bar := func(what string, limit float64, figures [2][]float64, unit string) Bar {
 		var ratios []float64
 		for n := range figures[0] {
 			ratios = append(ratios, figures[1][n]/figures[0][n])
 		}
-		return Bar{What: what + ", with page, logs -f and alerts, against none", Got: median(ratios), Limit: limit, AtMost: limit > 1,
-			Detail: fmt.Sprintf(format, median(figures[1]), median(figures[0]))}
+		return Bar{What: what + ", with the page, `logs -f` and alerts", Got: median(ratios), Limit: limit, AtMost: limit > 1,
+			Pair: Pair{"no readers", median(figures[1]), median(figures[0]), unit}}
 	}
 	return []Bar{
-		bar("delay from call to file at 100,000 records/s, p99", 1.5, delays, "%.1f ms and %.1f ms"),
-		bar("CPU of the master at 100,000 records/s", 1.25, cpus, "%.2f s and %.2f s in 4 s"),
-		bar("records/s when saturated, readers niced", 0.9, rates, "%.2f M/s and %.2f M/s"),
+		bar("delay from call to file at 100,000 records/s, p99", 1.5, delays, "ms"),
+		bar("CPU of the master in 4 s at 100,000 records/s", 1.25, cpus, "s"),
+		bar("records/s when saturated, readers niced", 0.9, rates, "M/s"),
 	}, nil
 }
 
-// collector builds that command.
-func (b *Bench) collector(ctx context.Context) (path string, err error) {
-	path = filepath.Join(b.Dir, "collector")
-	if text, err := output(ctx, "../..", "build", "-o", path, "./cmd/collector"); err != nil {
-		return "", fmt.Errorf("build the collector: %w: %s", err, text)
-	}
-	return path, nil
-}
-
-// look takes what the status page sends to an open tab, and what "collector logs -f" shows. It says when all of them have begun:
+// look takes what the status page sends to an open tab, and what "logbraid logs -f" shows. It says when all of them have begun:
 // niced, they would not while the workers log. "logs" ends when nobody reads its output any more.
 func look() error {
 	page := os.Getenv("BENCH_PAGE")

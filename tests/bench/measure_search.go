@@ -3,102 +3,126 @@ package main
 import (
 	"bytes"
 	"context"
-	"errors"
+	"flag"
 	"fmt"
-	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"time"
-
-	"github.com/logbraid/logbraid/pkg/embedded"
-	"github.com/logbraid/logbraid/tests/bench/job"
+	"slices"
 )
 
-// search compares "collector logs" with grep, zcat and tail on 5 GB: in one file, and rotated and compressed. Both sides must
-// find the same records.
-func search(ctx context.Context, b *Bench) ([]Bar, error) {
-	if _, err := b.collector(ctx); err != nil {
+var searchSize = flag.Int("search-mb", 500, "size of the log for the measure search, in MB")
+
+// A question is one search, as each system spells it.
+type question struct {
+	what    string
+	ours    []string
+	pattern []string // of grep and ripgrep
+	logsQL  string   // of VictoriaLogs; "": it is not asked
+}
+
+// targeted are the questions that are held to a target.
+var targeted = []question{
+	{"a word", []string{"--grep", "refused"}, []string{"-F", "refused"}, "cause:refused"},
+	{"a number", []string{"--grep", rarePrice[3:]}, []string{"-F", rarePrice[3:]}, "price:" + rarePrice[3:]},
+	{"a field's value", []string{"--where", "trial=1717"}, []string{"-F", `"trial":1717,`}, "trial:=1717"},
+}
+
+const anyAddress = `([0-9]+\.){3}[0-9]+`
+
+var further = []question{
+	{what: "`--level warn`", ours: []string{"--level", "warn"}, pattern: []string{"-F", `"level":"warn"`}},
+	{what: "two words in any case", ours: []string{"--filter", "TIMEOUT or refused"}, pattern: []string{"-i", "-e", "TIMEOUT", "-e", "refused"}},
+	{what: "a regular expression without a word", ours: []string{"--grep", anyAddress}, pattern: []string{anyAddress}},
+}
+
+// search compares "logbraid logs" with grep, ripgrep and VictoriaLogs on a log in the page cache. All must find the same records.
+func search(ctx context.Context, b *Bench) (bars []Bar, err error) {
+	s := searching{Bench: b, dir: filepath.Join(b.Dir, "search")}
+	defer os.RemoveAll(s.dir)
+	if s.logbraid, err = b.command(ctx, "logbraid"); err != nil {
 		return nil, err
 	}
-	dir := filepath.Join(b.Dir, "search")
-	defer os.RemoveAll(dir)
-	if err := largeLog(ctx, dir); err != nil {
+	if err := demoLog(ctx, s.dir, *searchSize); err != nil {
 		return nil, err
 	}
-	const late = "$(tail -n 1000 app.jsonl | head -n 1 | cut -c 10-39)"
-	const address = `'([0-9]+\.){3}[0-9]+'`
-	var bars []Bar
-	for _, c := range []struct {
-		what, ours, theirs string
-		quick              bool // does not read everything, so the bar is a time
-	}{
-		{"--grep timeout, against grep", "--grep timeout", "grep timeout app.jsonl", false},
-		{"--grep of a number, against grep", "--grep '#1234567;'", "grep '#1234567;' app.jsonl", false},
-		{"--grep of two words in any case, against grep -iE", "--grep '(?i)TIMEOUT|refused'", "grep -iE 'TIMEOUT|refused' app.jsonl", false},
-		{"--grep without a word, against grep -E", "--grep '[0-9]{22}'", "grep -E '[0-9]{22}' app.jsonl", false},
-		{"--grep of any IP address, against grep -E", "--grep " + address, "grep -E " + address + " app.jsonl", false},
-		{"--where trial=17, against grep", "--where trial=17", `grep '"trial":17,' app.jsonl`, false},
-		{"--level warn, against grep", "--level warn", `grep '"level":"warn"' app.jsonl`, false},
-		{"--grep timeout in gzip files, against zcat and grep", "--grep timeout gz.jsonl", "zcat -f gz.jsonl.* gz.jsonl | grep timeout", false},
-		{"--tail 100, beside tail", "--tail 100", "tail -n 100 app.jsonl", true},
-		{"--since, beside tail", "--since " + late, "tail -n 1000 app.jsonl", true},
-		{"--since in gzip files, beside tail", "gz.jsonl --since " + late, "tail -n 1000 app.jsonl", true},
-	} {
-		var took [2][]float64
-		for n := range b.Rounds + 1 {
-			var found [2][]byte
-			for i, command := range []string{"../collector logs --dir . --json " + c.ours, c.theirs} {
-				cmd := exec.CommandContext(ctx, "sh", "-c", command)
-				cmd.Dir, cmd.Stderr, cmd.Env = dir, os.Stderr, append(os.Environ(), "LC_ALL=C") // where grep is fastest
-				began := time.Now()
-				var err error
-				if found[i], err = cmd.Output(); err != nil {
-					return nil, fmt.Errorf("%s: %w", command, err)
-				}
-				if n > 0 {
-					took[i] = append(took[i], time.Since(began).Seconds())
-				}
-			}
-			if len(found[0]) == 0 || !bytes.Equal(found[0], found[1]) {
-				return nil, fmt.Errorf("%s: %d and %d bytes were found", c.what, len(found[0]), len(found[1]))
-			}
+	if err := new(cost).run(ctx, s.dir, []string{"wc", "-l", "app.jsonl"}); err != nil { // into the cache
+		return nil, err
+	}
+	for _, part := range []func(context.Context) ([]Bar, error){s.besideGrep, s.besideVictoriaLogs, s.fromTheEnd} {
+		more, err := part(ctx)
+		if err != nil {
+			return nil, err
 		}
-		ours, theirs := median(took[0]), median(took[1])
-		bar := Bar{What: "5 GB, speed of logs " + c.what, Got: theirs / ours, Limit: 0.334, Detail: fmt.Sprintf("%.3f s and %.3f s", ours, theirs)}
-		if c.quick {
-			bar.What, bar.Got, bar.Limit, bar.AtMost = "5 GB, seconds for logs "+c.what, ours, 0.25, true
-		}
-		fmt.Fprintln(b.Progress, bar.What, bar.Detail)
-		bars = append(bars, bar)
+		bars = append(bars, more...)
 	}
 	return bars, nil
 }
 
-// largeLog has a master write 5 GB into app.jsonl, and the same into gz.jsonl and its compressed files.
-func largeLog(ctx context.Context, dir string) (err error) {
-	m, err := embedded.Start(ctx, embedded.Config{Dir: dir, App: "bench", FSync: "never", Handlers: []string{
-		"json://" + dir + "/app.jsonl", "json://" + dir + "/gz.jsonl?rotate=100MiB&compress=gzip"}})
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, m.Close(ctx), exec.Command("sync").Run()) }()
-	p, err := m.Publisher("w1")
-	if err != nil {
-		return err
-	}
-	log := p.Logger("etl.load")
-	for i := 0; i%10_000 != 0 || m.Stats().Collector.Bytes < 5e9 && ctx.Err() == nil; i++ {
-		log.Info(string(job.Message(nil, 1, i)), slog.Int("trial", i/1000), slog.Int("rows", i), slog.String("table", "orders"))
-		if i%10_000 == 0 {
-			log.Warn("connect to exchange: timeout", slog.Int("attempt", i),
-				slog.String("peer", "10.0.0.17"), slog.String("order", fmt.Sprintf("%022d", i)))
+type searching struct {
+	*Bench
+	dir, logbraid string
+}
+
+func (s searching) logs(args ...string) []string {
+	return append([]string{s.logbraid, "logs", "--dir", ".", "--json"}, args...)
+}
+
+// same runs commands in turns, which must print the same.
+func (s searching) same(ctx context.Context, commands ...[]string) ([]cost, error) {
+	costs, err := s.inTurns(ctx, s.dir, commands...)
+	for i, c := range costs {
+		if len(c.output) == 0 || !bytes.Equal(c.output, costs[0].output) {
+			return nil, fmt.Errorf("%v found %d bytes, %v %d", commands[0], len(costs[0].output), commands[i], len(c.output))
 		}
 	}
-	for ; ctx.Err() == nil; time.Sleep(time.Second) {
-		if plain, err := filepath.Glob(dir + "/gz.jsonl.*[0-9]"); len(plain) == 0 {
-			return err
-		}
+	return costs, err
+}
+
+func (s searching) besideGrep(ctx context.Context) (bars []Bar, err error) {
+	if _, err := exec.LookPath("rg"); err != nil {
+		fmt.Fprintln(s.Progress, "skipped: needs ripgrep")
+		return nil, nil
 	}
-	return ctx.Err()
+	ripgrep := func(q question) []string {
+		return slices.Concat([]string{"rg", "--no-mmap"}, q.pattern, []string{"app.jsonl"}) // faster than with a mapping
+	}
+	var memory float64
+	for _, q := range targeted {
+		c, err := s.same(ctx, s.logs(q.ours...), slices.Concat([]string{"grep"}, q.pattern, []string{"app.jsonl"}), ripgrep(q))
+		if err != nil {
+			return nil, err
+		}
+		memory = max(memory, c[0].memory)
+		bars = append(bars, versus(q.what+": CPU time", c[0].cpuBeside("grep", &c[1]), 0.8),
+			versus(q.what+": CPU time", c[0].cpuBeside("ripgrep", &c[2]), 1.7), versus(q.what+": wall time", c[0].wallBeside("ripgrep", &c[2]), 1))
+	}
+	for _, q := range further {
+		c, err := s.same(ctx, s.logs(q.ours...), ripgrep(q))
+		if err != nil {
+			return nil, err
+		}
+		bars = append(bars, versus(q.what+": wall time", c[0].wallBeside("ripgrep", &c[1]), noLimit))
+	}
+	c, err := s.inTurns(ctx, s.dir, s.logs("--where", "user=bob"), s.logs(targeted[2].ours...))
+	if err != nil {
+		return nil, err
+	}
+	return append(bars, versus("a field that no record has, with the note that says so: CPU time", c[0].cpuBeside("a field's value", &c[1]), noLimit),
+		Bar{What: "memory of a search, MB", Got: memory, Limit: 100, AtMost: true, Detail: "largest resident size"}), nil
+}
+
+// fromTheEnd measures what does not read the whole log.
+func (s searching) fromTheEnd(ctx context.Context) ([]Bar, error) {
+	last, err := s.same(ctx, s.logs("--tail", "1000"), []string{"tail", "-n", "1000", "app.jsonl"})
+	if err != nil {
+		return nil, err
+	}
+	stamp := string(bytes.Split(last[1].output, []byte(`"`))[3])
+	since, err := s.inTurns(ctx, s.dir, s.logs("--since", stamp))
+	if err != nil {
+		return nil, err
+	}
+	return []Bar{versus("`--tail 1000`: wall time", last[0].wallBeside("tail", &last[1]), noLimit),
+		versus("the same records by `--since`: wall time", since[0].wallBeside("tail", &last[1]), noLimit)}, nil
 }

@@ -41,7 +41,7 @@ func wrapped(ctx context.Context, b *Bench) ([]Bar, error) {
 	if err != nil {
 		return nil, err
 	}
-	module.What, module.Limit = "four Python processes with the module, against QueueHandler and QueueListener", 2
+	module.What, module.Peer, module.Limit = "records/s of four Python processes with the module", "QueueHandler and QueueListener", 2
 	saturated, _, err := relayFigures(dir)
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func wrapped(ctx context.Context, b *Bench) ([]Bar, error) {
 		return nil, err
 	}
 	plain, err := raceJobs(ctx, b, dir, under(dir, b.Load.Records, "cat", "lines"), under(old, b.Load.Records, "cat", "lines"))
-	plain.What, plain.Limit = "plain lines through embedded, against the release", 0.8
+	plain.What, plain.Peer, plain.Limit = "plain lines through embedded", theRelease, 0.8
 	return append(bars, plain), err
 }
 
@@ -83,8 +83,7 @@ func raceJobs(ctx context.Context, b *Bench, dir string, ours, rival wrappedJob)
 		}
 	}
 	x, y := newRow(Contestant{}, figures[0]), newRow(Contestant{}, figures[1])
-	return Bar{Got: ratio(figures[0], figures[1]),
-		Detail: fmt.Sprintf("%s/s and %s/s; %.1f and %.1f CPU s per million", thousands(x.Rate), thousands(y.Rate), x.CPU, y.CPU)}, nil
+	return rates("", &x, &y, "", 0), nil
 }
 
 func (j wrappedJob) run(ctx context.Context, dir string) (Figure, error) {

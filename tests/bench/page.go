@@ -30,15 +30,22 @@ func writePart(path, name, text string) error {
 func (t *Table) WriteTo(path string) error {
 	picture := strings.TrimSuffix(path, ".md") + ".svg"
 	text := fmt.Sprintf("![records per second](%s)\n\n%s", filepath.Base(picture), t.contestants())
+	if bars := t.peers(); bars != nil {
+		text += "\n" + pageTable("records/s", bars)
+	}
 	return errors.Join(writePart(path, "throughput", text), os.WriteFile(picture, []byte(t.svg()), 0o644))
 }
 
 func writeMeasure(path, name string, rounds int, bars []Bar) error {
-	text := fmt.Sprintf("| `-measures %s -rounds %d` | result | figures |\n|---|---:|---|\n", name, rounds)
+	return writePart(path, name, pageTable(fmt.Sprintf("`-measures %s -rounds %d`", name, rounds), bars))
+}
+
+func pageTable(heading string, bars []Bar) string {
+	text := "| " + heading + " | logbraid | peer | better |\n|---|---:|---|---|\n"
 	for _, b := range bars {
-		if !strings.Contains(b.What, "release") {
-			text += fmt.Sprintf("| %s | %.3g | %s |\n", b.What, b.Got, b.Detail)
+		if b.Peer != theRelease && !strings.Contains(b.What, "release") {
+			text += fmt.Sprintf("| %s | %s |\n", b.What, b.cells())
 		}
 	}
-	return writePart(path, name, text)
+	return text
 }

@@ -16,35 +16,68 @@ import (
 // oldCommands is the variable by which measures find the commands of the release.
 const oldCommands = "TEST_OLD_COMMANDS"
 
-// buildRelease builds the commands of a commit, and its own bench and worker, into dir.
-func buildRelease(ctx context.Context, commit, dir string) error {
-	const script = `mkdir -p "$2/src"; git -C ../.. archive "$1" | tar -x -C "$2/src"
-		go -C "$2/src" build -o "$2/" ./cmd/collector ./cmd/embedded
-		go -C "$2/src/tests/bench" build -o "$2/" . ./worker`
+// theRelease is the peer of comparisons that stay out of the page.
+const theRelease = "the release"
+
+// buildRelease builds the commands of a commit, its own bench, and its worker with today's load. They are kept in the user's
+// cache directory, so that Go's build cache serves the next run.
+func buildRelease(ctx context.Context, commit string) error {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return err
+	}
+	dir := filepath.Join(cache, "logbraid-bench", "release")
+	const script = `rm -rf "$2/src"; mkdir -p "$2/src"; git -C ../.. archive "$1" | tar -x -C "$2/src"
+		cp job/*.go "$2/src/tests/bench/job/"; cp worker/logbraid.go "$2/src/tests/bench/worker/"
+		go -C "$2/src" build -buildvcs=false -o "$2/" ./cmd/collector ./cmd/embedded
+		go -C "$2/src/tests/bench" build -buildvcs=false -o "$2/" . ./worker`
 	if out, err := exec.CommandContext(ctx, "sh", "-ec", script, "sh", commit, dir).CombinedOutput(); err != nil {
 		return fmt.Errorf("build release %s: %w: %s", commit, err, out)
 	}
 	return os.Setenv(oldCommands, dir)
 }
 
-// againstRelease runs the first contestant, and the log calls of tests/frontends, in turns with those of the release.
-func againstRelease(ctx context.Context, b *Bench) ([]Bar, error) {
+// releaseDir returns where the release was built; "" if it was not.
+func releaseDir(b *Bench) string {
 	dir := os.Getenv(oldCommands)
 	if _, err := os.Stat(filepath.Join(dir, "bench")); dir == "" || err != nil {
 		fmt.Fprintln(b.Progress, "skipped: needs -release COMMIT")
+		return ""
+	}
+	return dir
+}
+
+// writeAgainstRelease runs the first two contestants in turns with those of the release.
+func writeAgainstRelease(ctx context.Context, b *Bench) (bars []Bar, err error) {
+	dir := releaseDir(b)
+	if dir == "" {
 		return nil, nil
 	}
-	now := ours()[0]
-	was := Contestant{Name: "release", Run: func(ctx context.Context, r *Round) (string, error) {
-		r.bench, r.worker = filepath.Join(dir, "bench"), filepath.Join(dir, "worker")
-		return now.Run(ctx, r)
-	}}
-	t, err := b.Run(ctx, []Contestant{now, was})
+	var all []Contestant
+	for _, now := range ours()[:2] {
+		all = append(all, now, Contestant{Name: now.Name + "-release", Run: func(ctx context.Context, r *Round) (string, error) {
+			r.bench, r.worker = filepath.Join(dir, "bench"), filepath.Join(dir, "worker")
+			return now.Run(ctx, r)
+		}})
+	}
+	t, err := b.Run(ctx, all)
 	if err != nil {
 		return nil, err
 	}
-	bars := []Bar{{What: "records/s, against the release", Got: ratio(t.Rows[0].figures, t.Rows[1].figures), Limit: 0.9,
-		Detail: fmt.Sprintf("%s/s and %s/s", thousands(t.Rows[0].Rate), thousands(t.Rows[1].Rate))}}
+	for i, limit := range []float64{0.95, 1.1} {
+		now, was := &t.Rows[2*i], &t.Rows[2*i+1]
+		bars = append(bars, rates(now.Name+": records/s", now, was, theRelease, limit),
+			versus(now.Name+": CPU time per million records", Pair{theRelease, now.CPU, was.CPU, "s"}, noLimit))
+	}
+	return bars, nil
+}
+
+// callsAgainstRelease runs the log calls of tests/frontends in turns with those of the release.
+func callsAgainstRelease(ctx context.Context, b *Bench) (bars []Bar, err error) {
+	dir := releaseDir(b)
+	if dir == "" {
+		return nil, nil
+	}
 	costs := [2]map[string][]float64{{}, {}}
 	for range b.Rounds {
 		for i, module := range []string{"../frontends", filepath.Join(dir, "src", "tests", "frontends")} {
@@ -61,9 +94,7 @@ func againstRelease(ctx context.Context, b *Bench) ([]Bar, error) {
 		}
 	}
 	for _, call := range slices.Sorted(maps.Keys(costs[0])) {
-		ours, theirs := median(costs[0][call]), median(costs[1][call])
-		bars = append(bars, Bar{What: "call cost: " + call + ", against the release", Got: ours / theirs, Limit: 1.1, AtMost: true,
-			Detail: fmt.Sprintf("%.0f ns and %.0f ns", ours, theirs)})
+		bars = append(bars, versus("call cost: "+call, Pair{theRelease, median(costs[0][call]), median(costs[1][call]), "ns"}, 1.1))
 	}
 	return bars, nil
 }

@@ -20,8 +20,8 @@ func contestants() []Contestant {
 	return append(ours(),
 		Contestant{Name: "zerolog-append", About: "four processes appending to one file, zerolog, a write(2) per record", Run: runAppend},
 		perRecord,
-		Contestant{Name: "python-queue", About: "multiprocessing.Queue, QueueHandler, QueueListener, FileHandler", Part: 10, Prepare: need("python3"), Run: python},
-		Contestant{Name: "rsyslog-tuned", About: "rsyslog, imptcp, large batches, async writing", Prepare: need("rsyslogd"), Run: rsyslog},
+		Contestant{Name: "python-queue", About: "Python workers: multiprocessing.Queue, QueueHandler, QueueListener, FileHandler", Part: 10, Prepare: need("python3"), Run: python},
+		Contestant{Name: "rsyslog-tuned", About: "rsyslog, imptcp, large batches and buffers", Prepare: need("rsyslogd"), Run: rsyslog},
 		Contestant{Name: "syslog-ng-tuned", About: "syslog-ng, TCP, unparsed, large windows and batches", Prepare: need("syslog-ng"), Run: syslogNG},
 	)
 }
@@ -58,12 +58,13 @@ func python(_ context.Context, r *Round) (string, error) {
 	return file, r.Race([]*process{p})
 }
 
+// Without asyncWriting rsyslog needs less CPU, and its last records do not wait for a flushInterval.
 const rsyslogConfig = `
 main_queue(queue.type="LinkedList" queue.size="500000" queue.dequeuebatchsize="4096" queue.workerthreads="1")
 module(load="imptcp")
 template(name="raw" type="string" string="%%msg:::drop-last-lf%%\n")
 ruleset(name="bench" queue.type="LinkedList" queue.size="2000000" queue.dequeuebatchsize="8192") {
-  action(type="omfile" file="%[2]s" template="raw" ioBufferSize="256k" flushOnTXEnd="off" asyncWriting="on" flushInterval="1")
+  action(type="omfile" file="%[2]s" template="raw" ioBufferSize="256k" flushOnTXEnd="on")
 }
 input(type="imptcp" address="127.0.0.1" port="%[1]d" ruleset="bench")
 `

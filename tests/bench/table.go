@@ -55,13 +55,6 @@ func median(v []float64) float64 {
 // reference is the row that the ratios are taken against.
 const reference = "logbraid"
 
-func (t *Table) versusPython(r Row) string {
-	if queue := t.row("python-queue"); queue != nil {
-		return fmt.Sprintf("%.0f", ratio(r.figures, queue.figures))
-	}
-	return ""
-}
-
 func (r Row) masterMemory() string {
 	if !strings.HasPrefix(r.Name, reference) {
 		return ""
@@ -84,10 +77,10 @@ func (t *Table) contestants() string {
 	fmt.Fprintf(&b, "%d workers x %d records of about 250 bytes; medians of %d interleaved rounds after one to warm up; every file checked for completeness and order.\n\n",
 		t.Load.Workers, t.Load.Records, t.Rounds)
 	fmt.Fprintf(&b, "%s, %s, %d CPUs, %s.\n\n", machine(), runtime.Version(), runtime.NumCPU(), time.Now().UTC().Format(time.DateOnly))
-	b.WriteString("| system | what | records/s | lowest to highest | CPU s per million | times the Python queue | memory of the master |\n|---|---|---:|---:|---:|---:|---:|\n")
+	b.WriteString("| system | what | records/s | lowest to highest | CPU s per million | memory of the master |\n|---|---|---:|---:|---:|---:|\n")
 	for _, r := range t.Rows {
-		fmt.Fprintf(&b, "| %s | %s | %s | %s to %s | %.2f | %s | %s |\n",
-			r.Name, r.About, thousands(r.Rate), thousands(r.Low), thousands(r.High), r.CPU, t.versusPython(r), r.masterMemory())
+		fmt.Fprintf(&b, "| %s | %s | %s | %s to %s | %.2f | %s |\n",
+			r.Name, r.About, thousands(r.Rate), thousands(r.Low), thousands(r.High), r.CPU, r.masterMemory())
 	}
 	for _, s := range t.Skipped {
 		fmt.Fprintf(&b, "\nSkipped: %s\n", s)

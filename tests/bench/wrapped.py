@@ -11,14 +11,16 @@ import struct
 import sys
 import time
 
-FILLER = " row loaded from the staging table and handed on to the next step of the job...."
+with open(os.environ["BENCH_TEXTS"]) as texts:
+    TEXTS = texts.read().splitlines()
 
 
 def work(worker: int, records: int) -> None:
     log = logging.getLogger("etl.load")
     for i in range(records):
-        head = "rec w%d#%d;" % (worker, i)
-        log.info(head + FILLER[: 80 - len(head)], extra={"rows": i, "table": "orders", "took": 0.25})
+        message = "rec w%d#%d; %s" % (worker, i, TEXTS[(1000 * worker + i) % len(TEXTS)])
+        level = logging.INFO if i % 100 else logging.WARNING
+        log.log(level, message, extra={"rows": i, "table": "orders", "took": 0.25})
 
 
 def relay() -> str:

@@ -118,24 +118,27 @@ func TestRealLogrotate(t *testing.T) {
 	}
 }
 
-func TestVerifyPage(t *testing.T) {
+func TestVerifyPages(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/how-to/verify.md")
-	listings := regexp.MustCompile("(?s)```sh\n(.*?)```\n\n```\n(.*?)```").FindAllStringSubmatch(string(page), -1)
-	if len(listings) != 2 {
-		t.Fatal(len(listings), "listings", err)
-	}
+	varying := regexp.MustCompile(`\d+ records|by .*? UTC`)
 	lastLine := func(text string) string {
 		text = strings.TrimSpace(text)
-		return regexp.MustCompile(`\d+ records`).ReplaceAllString(text[strings.LastIndexByte(text, '\n')+1:], "N records")
+		return varying.ReplaceAllString(text[strings.LastIndexByte(text, '\n')+1:], "...")
 	}
-	dir := t.TempDir()
-	path := filepath.Dir(harness.Program(t, "collector")) + ":" + filepath.Dir(harness.Program(t, "embedded")) + ":" + os.Getenv("PATH")
-	for i, code := range []int{0, 3} {
-		sh := exec.Command("sh", "-ec", listings[i][1])
-		sh.Dir, sh.Env = dir, []string{"PATH=" + path, "HOME=" + dir}
-		if out, _ := sh.Output(); sh.ProcessState.ExitCode() != code || lastLine(string(out)) != lastLine(listings[i][2]) {
-			t.Errorf("%s%v:\n%s", listings[i][1], sh.ProcessState, out)
+	path := filepath.Dir(harness.Program(t, "logbraid")) + ":" + os.Getenv("PATH")
+	for _, name := range []string{"verify.md", "accept.md"} {
+		page, err := os.ReadFile("../../docs/how-to/" + name)
+		listings := regexp.MustCompile("(?s)```sh\n(.*?)```\n\n```\n(.*?)```").FindAllStringSubmatch(string(page), -1)
+		if len(listings) != 2 {
+			t.Fatal(name, len(listings), "listings", err)
+		}
+		dir := t.TempDir()
+		for i, code := range []int{0, 3} {
+			sh := exec.Command("sh", "-ec", listings[i][1])
+			sh.Dir, sh.Env = dir, []string{"PATH=" + path, "HOME=" + dir}
+			if out, _ := sh.Output(); sh.ProcessState.ExitCode() != code || lastLine(string(out)) != lastLine(listings[i][2]) {
+				t.Errorf("%s%v:\n%s", listings[i][1], sh.ProcessState, out)
+			}
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/tests/checker"
 	"github.com/logbraid/logbraid/tests/harness"

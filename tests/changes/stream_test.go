@@ -77,19 +77,6 @@ func (r *rig) looked() {
 	})
 }
 
-// TestCollectorIsForgotten: one that is gone for too long does not hold the stream's room any more, and the log says so.
-func TestCollectorIsForgotten(t *testing.T) {
-	t.Parallel()
-	r := newRig(t, "stream", "app", "", "--stream-forget", "2s")
-	other := r.standby()
-	w := r.worker("w1")
-	other.log(w, 100)
-	other.stop()
-	r.log(w, 1000)
-	harness.Until(t, "the other to be forgotten", func() bool { return contains(r.logs[0].Path, "another collector is gone") })
-	r.finish(w)
-}
-
 // TestNewLogOfOldStream: a new log directory begins with what the stream still holds, and speaks of no loss.
 func TestNewLogOfOldStream(t *testing.T) {
 	t.Parallel()

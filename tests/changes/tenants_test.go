@@ -10,17 +10,19 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/harness"
 	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/needs"
 )
 
 // A worker's credentials are in bad hands: 300,000 runs of one record each, none of which ever ends. The collector's memory is bounded, and the
 // other worker's records are all there.
 func TestRunsWithoutEnd(t *testing.T) {
 	long.Costly(t)
+	needs.Linux(t, "/proc")
 	harness.Both(t, func(t *testing.T, delivery string) {
 		r := newRig(t, delivery, "app", "")
 		good := r.worker("w2")
@@ -40,7 +42,7 @@ func TestRunsWithoutEnd(t *testing.T) {
 			most = max(most, memory())
 		}
 		t.Logf("%d MiB, then %d", before>>20, most>>20)
-		if most-before > 150<<20 {
+		if most-before > 200<<20 { // the full run table takes about 150; all these runs would take twelve times that
 			t.Errorf("the collector grew from %d to %d MiB", before>>20, most>>20)
 		}
 		r.finish(good)

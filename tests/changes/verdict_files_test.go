@@ -60,10 +60,14 @@ func (s *saga) messages(paths ...string) map[string]bool {
 func oldestOf(messages map[string]bool) int {
 	oldest := math.MaxInt
 	for msg := range messages {
-		n, _ := strconv.Atoi(strings.TrimPrefix(msg, "record "))
-		oldest = min(oldest, n)
+		oldest = min(oldest, numberOf(msg))
 	}
 	return oldest
+}
+
+func numberOf(msg string) int {
+	n, _ := strconv.Atoi(strings.TrimPrefix(msg, "record "))
+	return n
 }
 
 // siblings are the files of the same log as path.
@@ -135,7 +139,7 @@ func (s *saga) deleteActive() {
 func (s *saga) deleteDirectory() {
 	s.closeWorkers()
 	s.say("rm -r")
-	s.must(os.Rename(s.dir, s.dir+".deleted"))
+	s.must(os.Rename(s.dir, filepath.Join(s.TempDir(), "deleted")))
 	s.harmed, s.rotation.files = true, nil
 	c := s.collector
 	if s.stop(); c.Stats().SinceStart.Complete() {

@@ -36,8 +36,9 @@ var (
 )
 
 // TestVerdictOfRandomDamage takes a log through restarts, changes of handlers, retention and logrotate, and in every
-// other round through real damage. The verdict is held against a ledger that shares no code with it: never complete when a
-// record is missing, always complete when nothing harmful was done.
+// other round through real damage, which is accepted now and then. The verdict is held against a ledger that shares no code
+// with it: never complete when a record of the retained log is missing and not accepted; always complete when nothing harmful
+// was done since the last acceptance, or retention has passed it.
 func TestVerdictOfRandomDamage(t *testing.T) {
 	t.Parallel()
 	rounds := 16
@@ -45,7 +46,7 @@ func TestVerdictOfRandomDamage(t *testing.T) {
 		rounds = 200
 	}
 	rounds = cmp.Or(*verdictRounds, long.Or(rounds, 3000))
-	var harmless, missing atomic.Int64
+	var harmless, missing, accepted, expired, cuts atomic.Int64
 	var running sync.WaitGroup
 	slots := make(chan struct{}, 4) // a round mostly waits
 	for seed := *verdictSeed; seed < *verdictSeed+rounds; seed++ {
@@ -57,11 +58,28 @@ func TestVerdictOfRandomDamage(t *testing.T) {
 				s.play(seed%2 == 0)
 				harmless.Add(s.judgedHarmless)
 				missing.Add(s.judgedMissing)
+				accepted.Add(s.acceptances)
+				expired.Add(s.expiries)
+				cuts.Add(s.powerCuts)
 			})
 		})
 	}
 	running.Wait()
-	t.Logf("%d verdicts after harmless steps only, %d with records missing", harmless.Load(), missing.Load())
+	t.Logf("%d verdicts after harmless steps only, %d with records missing; %d power cuts, %d acceptances, %d times complete by retention",
+		harmless.Load(), missing.Load(), cuts.Load(), accepted.Load(), expired.Load())
+}
+
+// These rounds have rare steps, which a short run does not reach.
+func TestVerdictOfRareDamage(t *testing.T) {
+	t.Parallel()
+	for name, seed := range map[string]int{
+		"a file of logrotate's outlives the loss's time":       1204,
+		"nothing to accept while a copy is cut":                1428,
+		"the files of former handlers go with the directory":   2078,
+		"a copy was damaged when the acceptance was committed": 2234,
+	} {
+		t.Run(name, func(t *testing.T) { newSaga(t, seed).play(true) })
+	}
 }
 
 // A saga is one round.
@@ -83,10 +101,14 @@ type saga struct {
 	expiring bool     // retention may have deleted some
 	harmed   bool
 	lost     bool // records never reached the files, and the log can know of them
+	lostAt   int  // how many were logged then
 	purged   bool // likewise from the next start on
+	killed   bool // a worker, whose run is open
+	unread   bool // the stream may hold more of it
 	wounds   []wound
+	accepted map[string]bool // messages
 
-	judgedHarmless, judgedMissing int64
+	judgedHarmless, judgedMissing, powerCuts, acceptances, expiries int64
 }
 
 // A sagaSetup is a choice of handlers.
@@ -145,13 +167,17 @@ func (s *saga) must(err error) {
 func (s *saga) play(harm bool) {
 	starts := 2 + s.rand.IntN(2)
 	harmAt := s.rand.IntN(starts)
+	expires := harm && s.oneIn(3) // all files do, and the handlers stay
+	if expires {
+		s.setup, s.rotation.keep = sagaSetups[[]int{1, 5, 7}[s.rand.IntN(3)]], min(s.rotation.keep, 2)
+	}
 	for n := 0; n < starts || s.purged; n++ {
-		if n == 0 || s.oneIn(4) {
+		if !expires && (n == 0 || s.oneIn(4)) {
 			s.setup = sagaSetups[s.rand.IntN(len(sagaSetups))]
 		}
 		kind := -1
-		if harm && n == harmAt {
-			kind = s.rand.IntN(8)
+		if harm && (n == harmAt || n < starts && !s.harmed && s.acceptances > 0) {
+			kind = s.rand.IntN(10)
 		}
 		s.start()
 		s.work()
@@ -161,8 +187,13 @@ func (s *saga) play(harm bool) {
 			s.work()
 		case 1:
 			s.deleteDirectory()
+		case 8, 9:
+			s.cutPower()
 		}
 		s.closeWorkers()
+		if s.harmed && s.collector != nil && !s.killed && s.oneIn(8) { // verify would wait for the killed one
+			s.accept()
+		}
 		if kind == 2 || kind == 3 && s.delivery == "direct" {
 			s.killWorker()
 		}
@@ -173,10 +204,16 @@ func (s *saga) play(harm bool) {
 		switch {
 		case kind == 3 && s.delivery == "stream":
 			s.purge()
-		case kind > 3:
+		case kind > 3 && kind < 8:
 			s.damageFiles()
 		}
 		s.judge()
+		if s.harmed && !s.purged && !s.unread && s.oneIn(3) {
+			s.accept()
+		}
+	}
+	if expires && s.harmed {
+		s.passRetention()
 	}
 }
 
@@ -191,7 +228,7 @@ func (s *saga) start() {
 	s.collector, err = collector.Start(s.Context(), cfg)
 	s.must(err)
 	s.expiring = s.expiring || s.setup.expiring
-	s.lost, s.purged = s.lost || s.purged, false
+	s.lost, s.purged, s.unread = s.lost || s.purged, false, false
 	for i := range s.wounds {
 		s.wounds[i].fresh = false
 	}
@@ -204,7 +241,7 @@ func (s *saga) stop() {
 	s.say("stop")
 	s.must(s.collector.Close(s.Context()))
 	v := s.collector.Stats().Verdict
-	if s.collector = nil; !s.harmed && !v.Complete() || s.lost && v.Complete() {
+	if s.collector = nil; !s.harmed && !v.Complete() || s.lossIsRetained() && v.Complete() {
 		s.Fatal("the collector says:", v)
 	}
 }
@@ -231,9 +268,12 @@ func (s *saga) work() {
 	}
 }
 
-func (s *saga) newWorker() *publisher.Publisher {
+func (s *saga) newWorker(change ...func(*publisher.Config)) *publisher.Publisher {
 	cfg := publisher.Config{App: "etl", Worker: fmt.Sprint("w", s.rand.IntN(4)), Buffer: 1 << 20, NoCrashOutput: true, CloseTimeout: harness.Guard}
 	cfg.NATS.URL = s.url
+	for _, c := range change {
+		c(&cfg)
+	}
 	w, err := publisher.New(cfg)
 	s.must(err)
 	return w
@@ -285,7 +325,8 @@ func (s *saga) killWorker() {
 	s.stop()
 	w.Log(100)
 	w.Kill()
-	s.lost = s.delivery == "direct" // a stream may have got them all
+	s.lost, s.lostAt = s.delivery == "direct", s.logged // a stream may have got them all
+	s.killed, s.unread = true, s.delivery == "stream"
 }
 
 // purge empties the stream of a whole run that the collector has not seen.
@@ -302,17 +343,17 @@ func (s *saga) purge() {
 	stream, err := js.Stream(s.Context(), "LOGS")
 	s.must(err)
 	s.must(stream.Purge(s.Context()))
-	s.harmed, s.purged = true, true
+	s.harmed, s.purged, s.lostAt = true, true, s.logged
 }
 
 func (s *saga) judge() {
 	report, err := verify.Paths(s.Context(), []string{s.dir}, verify.Options{})
 	s.must(err)
 	s.say("verify:", report.Verdict)
-	missing := s.lost
+	missing := s.lossIsRetained()
 	if s.collector == nil && !s.purged {
 		there := s.messages(s.jsonFiles()...)
-		gone := func(msg string) bool { return !there[msg] }
+		gone := func(msg string) bool { return !there[msg] && !s.accepted[msg] }
 		missing = missing || !s.expiring && slices.ContainsFunc(s.expected, gone)
 		for _, w := range s.wounds {
 			// Once retention has deleted all that was older, it may have reached the damaged file too.

@@ -58,6 +58,7 @@ func world(t *testing.T) (dir string, good []string) {
 		t.Fatal(err)
 	}
 	b := ledger(runB, 10)
+	defer b.file.Close()
 	// The write(2) of its last ledger line was cut short by the kill.
 	if _, err := b.file.WriteString("a 0 11 in"); err != nil {
 		t.Fatal(err)

@@ -3,23 +3,86 @@
 package compat
 
 import (
+	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/long"
 )
 
-// apiBreaks returns what apidiff finds incompatible in pkg/, without the types of a changed name.
-func apiBreaks(t *testing.T, old, now tree) []string {
+// exported returns the file in which apidiff has noted a tree's API.
+func exported(t *testing.T, v tree) string {
 	if _, err := exec.LookPath("apidiff"); err != nil {
 		t.Skip("needs golang.org/x/exp/cmd/apidiff, which .ci/run installs")
 	}
-	dir := t.TempDir()
-	for _, v := range []tree{old, now} {
-		shell(t, v.src, `apidiff -m -w "$1" github.com/logbraid/logbraid`, filepath.Join(dir, v.name))
+	path := filepath.Join(scratch, v.name+".api")
+	if _, err := os.Stat(path); err != nil {
+		shell(t, v.src, `apidiff -m -w "$1" github.com/logbraid/logbraid`, path)
 	}
-	return matches(`(?m)^- (?:\./|package \S+/)(pkg/.*?)(?: from .*)?$`, shell(t, dir, `apidiff -m -incompatible "$1" "$2"`, old.name, now.name))
+	return path
+}
+
+var (
+	change    = regexp.MustCompile(`(?m)^- (?:\./|package github.com/logbraid/logbraid/)((?:pkg|cmd|python)\b.*?)(?: from (.*) to (.*))?$`)
+	qualifier = regexp.MustCompile(`[\w./]+\.`)
+)
+
+// apiBreaks returns what apidiff finds incompatible, without the types of a changed name. It takes a type that has moved
+// behind an alias for another one; no program can tell, and [surface.aliases] compares its members.
+func apiBreaks(t *testing.T, old, now tree) (breaks []string) {
+	for _, m := range change.FindAllStringSubmatch(shell(t, scratch, `apidiff -m -incompatible "$1" "$2"`, exported(t, old), exported(t, now)), -1) {
+		from, to := m[2], m[3]
+		if moved := strings.Contains(from+to, "/internal/") && qualifier.ReplaceAllString(from, "") == qualifier.ReplaceAllString(to, ""); !moved {
+			breaks = append(breaks, m[1])
+		}
+	}
+	slices.Sort(breaks)
+	return slices.Compact(breaks)
 }
 
 func TestGoAPI(t *testing.T) {
-	eachRelease(t, func(t *testing.T, old tree) { report(t, old, apiBreaks(t, old, current(t))) })
+	eachRelease(t, func(t *testing.T, old tree) {
+		report(t, old, func(now tree) []string { return apiBreaks(t, old, now) })
+	})
+}
+
+// apidiff does not look into internal packages.
+func TestAliasedTypes(t *testing.T) {
+	long.Only(t)
+	old := newest(t)
+	report(t, old, func(now tree) []string { return surfaceBreaks(t, old, now, "aliases", (*surface).aliases) })
+}
+
+// aliases adds the fields and methods of each type that is an alias in the release.
+func (s *surface) aliases() {
+	program := `package main
+import ("fmt"; "reflect"; %s)
+func show(name string, t reflect.Type) {
+	fmt.Println(name, t.Kind())
+	for m := range reflect.PointerTo(t).Methods() { fmt.Println(name, m.Name, m.Type) }
+	if t.Kind() == reflect.Struct { for f := range t.Fields() { if f.IsExported() { fmt.Println(name, f.Name, f.Type, f.Tag.Get("json")) } } }
+}
+func main() { %s }`
+	var imports, calls string
+	for _, pkg := range []string{"collector", "consumer", "embedded", "publisher", "record"} {
+		names := matches(`(?m)^type ([A-Z]\w*) = `, shell(s.t, s.old.src, `cat pkg/"$1"/*.go`, pkg))
+		if len(names) > 0 {
+			imports += fmt.Sprintf("%q;", "github.com/logbraid/logbraid/pkg/"+pkg)
+		}
+		for _, name := range names {
+			calls += fmt.Sprintf("show(%q, reflect.TypeFor[%s.%s]());", pkg+" "+name, pkg, name)
+		}
+	}
+	path := filepath.Join(s.dir, "main.go")
+	if err := os.WriteFile(path, fmt.Appendf(nil, program, imports, calls), 0o600); err != nil {
+		s.t.Fatal(err)
+	}
+	for line := range strings.Lines(shell(s.t, s.tree.src, `go run "$1"`, path)) {
+		s.add("alias %s", qualifier.ReplaceAllString(strings.TrimSpace(line), ""))
+	}
 }

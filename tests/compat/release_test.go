@@ -1,7 +1,7 @@
 //go:build unix
 
 // Package compat is the compatibility gate. It builds each release in releases.txt from git history, and checks that what
-// the release offered is still there and that what it stored opens whole.
+// the release offered is still there and behaves as it did, and that what it stored opens whole.
 //
 //	TEST_LONG=1 go test ./tests/compat
 package compat
@@ -14,13 +14,23 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/harness"
 	"github.com/logbraid/logbraid/tests/long"
 )
 
-func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
+// scratch is a directory for what several tests use.
+var scratch string
+
+func TestMain(m *testing.M) {
+	harness.Main(func() int {
+		scratch = must(os.MkdirTemp("", "compat"))
+		defer os.RemoveAll(scratch)
+		return m.Run()
+	}, nil)
+}
 
 // A tree is a version's source, and its built commands.
 type tree struct{ name, src, bin string }
@@ -62,7 +72,7 @@ func release(t *testing.T, commit string) tree {
 	dir := filepath.Join(cache, commit)
 	if _, err := os.Stat(dir); err != nil {
 		shell(t, "../..", `mkdir -p "$1"; new=$(mktemp -d "$1/new.XXXXXX"); mkdir "$new/src"; git archive "$2" | tar -x -C "$new/src"
-			go -C "$new/src" build -o ../bin/ ./cmd/collector ./cmd/embedded; mv "$new" "$1/$2"`, cache, commit)
+			go -C "$new/src" build -o ../bin/ ./cmd/...; mv "$new" "$1/$2"`, cache, commit)
 	}
 	return tree{commit, filepath.Join(dir, "src"), filepath.Join(dir, "bin")}
 }
@@ -126,13 +136,40 @@ func (v tree) page(name string) string {
 	return string(must(os.ReadFile(filepath.Join(v.src, "docs", name))))
 }
 
-// report fails for each break that the release's list of exceptions does not have.
-func report(t *testing.T, old tree, breaks []string) {
+// newest is the release that wins a conflict.
+func newest(t *testing.T) tree {
+	releases := listed("releases.txt")
+	return release(t, releases[len(releases)-1])
+}
+
+// exception is a break as the lists name it: without values and positions, which differ from run to run.
+func exception(fact string) string {
+	name, _, _ := strings.Cut(fact, " = ")
+	return regexp.MustCompile(`\[\d+\]`).ReplaceAllString(name, "[]")
+}
+
+// report fails for each break of a release by today's code. A listed conflict is excused only if the newest release has that
+// break too; it is listed by its beginning. A line of corrected.txt is a regular expression.
+func report(t *testing.T, old tree, breaksBy func(tree) []string) {
 	t.Helper()
-	gone := listed(filepath.Join("testdata", old.name+".gone"))
-	for _, b := range breaks {
-		if !slices.Contains(gone, b) {
-			t.Errorf("broken: %s", b)
+	conflicts, corrected := listed(filepath.Join("testdata", old.name+".conflicts")), listed("testdata/corrected.txt")
+	inNewest := sync.OnceValue(func() (names []string) {
+		for _, b := range breaksBy(newest(t)) {
+			names = append(names, exception(b))
 		}
+		return names
+	})
+	told := map[string]bool{}
+	for _, b := range breaksBy(current(t)) {
+		name := exception(b)
+		switch {
+		case told[name]:
+		case slices.ContainsFunc(corrected, func(pattern string) bool { return regexp.MustCompile(pattern).MatchString(name) }):
+		case !slices.ContainsFunc(conflicts, func(start string) bool { return strings.HasPrefix(name, start) }):
+			t.Errorf("broken: %s", b)
+		case !slices.Contains(inNewest(), name):
+			t.Errorf("listed as a conflict, but the newest release keeps it: %s", b)
+		}
+		told[name] = true
 	}
 }

@@ -101,7 +101,9 @@ func storedBreaks(t *testing.T, old, now tree, file, delivery string) (breaks []
 	if len(found) != rows {
 		breaks = append(breaks, fmt.Sprintf("%d rows of %d", len(found), rows))
 	}
-	if r := now.run(t, dir, "collector verify logs"); file == "app.jsonl" && r.code != 0 {
+	// Since ab8a8a2 the killed worker leaves a note that it was a relay, and that is a true finding.
+	killedRelay := regexp.MustCompile(`(?m)^unknown: 1 relay killed[^;]*\(job/w1\)\n\z`)
+	if r := now.run(t, dir, "collector verify logs"); file == "app.jsonl" && r.code != 0 && !killedRelay.MatchString(r.stdout) {
 		breaks = append(breaks, "verify: "+r.stdout+r.stderr)
 	}
 	return append(breaks, matches(`(?m)^(.*(?:damaged|records lost|run lost).*)$`, log)...)
@@ -110,7 +112,11 @@ func storedBreaks(t *testing.T, old, now tree, file, delivery string) (breaks []
 func opensWhole(t *testing.T, old tree) {
 	for file := range handlerSets {
 		for _, delivery := range []string{"direct", "stream"} {
-			t.Run(file+"/"+delivery, func(t *testing.T) { report(t, old, storedBreaks(t, old, current(t), file, delivery)) })
+			t.Run(file+"/"+delivery, func(t *testing.T) {
+				for _, b := range storedBreaks(t, old, current(t), file, delivery) { // stored data has no exceptions
+					t.Errorf("broken: %s", b)
+				}
+			})
 		}
 	}
 }

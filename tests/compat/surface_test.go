@@ -32,16 +32,25 @@ func (s *surface) add(format string, args ...any) {
 
 func (s *surface) run(line string, env ...string) result { return s.tree.run(s.t, s.dir, line, env...) }
 
+// probed has the facts that were found so far, by release, tree and probe.
+var probed = map[[3]string][]string{}
+
 // surfaceBreaks returns the facts of old that do not hold for now.
-func surfaceBreaks(t *testing.T, old, now tree, probe func(*surface)) []string {
-	was, is := &surface{t: t, old: old, tree: old, dir: t.TempDir()}, &surface{t: t, old: old, tree: now, dir: t.TempDir()}
-	probe(was)
-	probe(is)
-	if len(was.facts) < 10 {
-		t.Fatalf("the probe finds only %q in the release", was.facts)
+func surfaceBreaks(t *testing.T, old, now tree, name string, probe func(*surface)) []string {
+	facts := func(v tree) []string {
+		key := [3]string{old.name, v.name, name}
+		if probed[key] == nil {
+			s := &surface{t: t, old: old, tree: v, dir: t.TempDir()}
+			probe(s)
+			probed[key] = slices.Compact(slices.Sorted(slices.Values(s.facts)))
+		}
+		return probed[key]
 	}
-	slices.Sort(was.facts)
-	return slices.DeleteFunc(slices.Compact(was.facts), func(f string) bool { return slices.Contains(is.facts, f) })
+	was, is := facts(old), facts(now)
+	if len(was) < 10 {
+		t.Fatalf("the probe finds only %q in the release", was)
+	}
+	return slices.DeleteFunc(slices.Clone(was), func(f string) bool { _, found := slices.BinarySearch(is, f); return found })
 }
 
 func TestSurface(t *testing.T) {
@@ -49,14 +58,16 @@ func TestSurface(t *testing.T) {
 		for name, probe := range map[string]func(*surface){
 			"flags": (*surface).flags, "variables": (*surface).variables, "handlers": (*surface).handlers, "tags": (*surface).tags, "running": (*surface).running,
 		} {
-			t.Run(name, func(t *testing.T) { report(t, old, surfaceBreaks(t, old, current(t), probe)) })
+			t.Run(name, func(t *testing.T) {
+				report(t, old, func(now tree) []string { return surfaceBreaks(t, old, now, name, probe) })
+			})
 		}
 	})
 }
 
 func (s *surface) flags() {
 	commands := []string{"embedded", "collector"}
-	for _, name := range matches(`(?m)^### (collector [a-z-]+)$`, s.old.page("commands.md")) {
+	for _, name := range matches(`(?m)^### ((?:collector|logbraid) [a-z-]+)$`, s.old.page("commands.md")) {
 		if strings.Contains(s.run(name+" --help").stdout, "Usage:\n  "+name) {
 			s.add("command %s", name)
 		}

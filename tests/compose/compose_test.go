@@ -56,6 +56,10 @@ func TestCompose(t *testing.T) {
 					"WORKERS=3", "APPS=trials, etl", "TRIALS_PAUSE=5ms", "LOGBRAID_DELIVERY=" + *delivery, oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0",
 				},
 			}
+			p.do("config", "--quiet")
+			if len(commands) > 1 && strings.HasPrefix(version, "1.") {
+				long.Only(t) // two builds come too close to the ten minutes that go test allows
+			}
 			t.Cleanup(p.remove)
 			p.test(port)
 		})
@@ -169,8 +173,10 @@ func (p *project) exec() {
 func (p *project) released() {
 	p.t.Helper()
 	dir, platform, image := p.t.TempDir(), "linux/"+runtime.GOARCH, p.name+"_released"
-	if err := harness.Build(filepath.Join(dir, platform, "logbraid-collector"), "../../cmd/collector"); err != nil {
-		p.t.Fatal(err)
+	for name, pkg := range map[string]string{"logbraid-collector": "../../cmd/collector", "logbraid": "../../cmd/logbraid"} {
+		if err := harness.Build(filepath.Join(dir, platform, name), pkg); err != nil {
+			p.t.Fatal(err)
+		}
 	}
 	if _, err := execute("", []string{oldBuilder}, nil, "docker", "build", "--file", "../../deploy/release/Dockerfile",
 		"--build-arg", "TARGETPLATFORM="+platform, "--tag", image, dir); err != nil {
@@ -188,7 +194,7 @@ func (p *project) describe(image string) string {
 	defer docker(p.t, "rm", id)
 	c := ".Config."
 	text := docker(p.t, "inspect", "--format", "{{json "+c+"User}} {{json "+c+"Env}} {{json "+c+"Volumes}} {{json "+c+"Healthcheck}} {{json "+c+"Entrypoint}} {{json "+c+"Cmd}}", image)
-	for _, path := range []string{"/usr/local/bin/collector", "/var/log/logbraid", "/var/lib/logbraid"} {
+	for _, path := range []string{"/usr/local/bin/logbraid", "/usr/local/bin/collector", "/var/log/logbraid", "/var/lib/logbraid"} {
 		archive, err := execute("", nil, nil, "docker", "cp", id+":"+path, "-")
 		if err != nil {
 			p.t.Fatal(err)

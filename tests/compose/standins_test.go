@@ -165,7 +165,7 @@ func goImage(t *testing.T, box string) *rootFS {
 	r := newRootFS(t)
 	r.shell(box, "sh", "mkdir", "cp", "basename")
 	dir := t.TempDir()
-	for _, pkg := range []string{"cmd/collector", "docs/examples/trials", "docs/examples/analyst"} {
+	for _, pkg := range []string{"cmd/logbraid", "cmd/collector", "docs/examples/trials", "docs/examples/analyst"} {
 		program := filepath.Join(dir, filepath.Base(pkg))
 		r.check(harness.Build(program, "../../"+pkg))
 		r.copy(program, "built/"+filepath.Base(pkg), 0o755)
@@ -233,7 +233,7 @@ func natsImage(t *testing.T, box, name string) *rootFS {
 		t.Fatal(err)
 	}
 	r := newRootFS(t)
-	r.shell(box, "sh", "cat", "echo", "head", "mv", "od", "sed", "tr", "wget")
+	r.shell(box, "sh", "cat", "echo", "head", "mv", "od", "sed", "tr", "wget", "df", "nc", "sleep")
 	r.copy(program, "usr/local/bin/nats-server", 0o755)
 	return r
 }

@@ -8,7 +8,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -79,6 +81,22 @@ func TestSystemdUnitRotates(t *testing.T) {
 		if h, _ := handlerurl.Parse(url); h.WritesFiles() && (h.Files.Rotate == 0 || !h.Files.Retains()) {
 			t.Error(url, "grows without bound")
 		}
+	}
+}
+
+// A backlog fills the collector's queue of 256 MiB. The pod needs room beyond that, and Go must collect before the kernel kills.
+func TestKubernetesCollectorHasMemoryForABacklog(t *testing.T) {
+	text, _ := os.ReadFile(adapted(t, "kubernetes/collector.yaml"))
+	mebibytes := func(before string) (n int) {
+		if m := regexp.MustCompile(before + `(\d+)Mi`).FindSubmatch(text); m != nil {
+			n, _ = strconv.Atoi(string(m[1]))
+		}
+		return n
+	}
+	const queue, margin = 256, 64
+	heap, limit := mebibytes(`GOMEMLIMIT, value: `), mebibytes(`limits: \{memory: `)
+	if heap < queue+margin || limit < heap+margin {
+		t.Errorf("a queue of %d MiB, GOMEMLIMIT %d MiB, a memory limit of %d MiB: want %d MiB from each to the next", queue, heap, limit, margin)
 	}
 }
 

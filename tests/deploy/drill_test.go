@@ -31,7 +31,7 @@ func TestDrill(t *testing.T) {
 	if err := harness.Build(bin+"/nats-server", "github.com/nats-io/nats-server/v2"); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Symlink(harness.Program(t, "collector"), bin+"/collector"); err != nil {
+	if err := os.Symlink(harness.Program(t, "logbraid"), bin+"/logbraid"); err != nil {
 		t.Fatal(err)
 	}
 	// In a network of its own, where the usual ports are free.
@@ -53,7 +53,7 @@ func TestDrill(t *testing.T) {
 	says := func(command, text string) string {
 		return fmt.Sprintf("until %s 2>&1 | grep -q '%s'; do sleep 0.1; done", command, text)
 	}
-	health, verify := "collector healthcheck --dir disk/logs", "collector verify moved/app.jsonl"
+	health, verify := "logbraid healthcheck --dir disk/logs", "logbraid verify moved/app.jsonl"
 	// What the page says of each block.
 	after := []string{
 		says(health, "^ok$"),

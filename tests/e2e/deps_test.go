@@ -24,7 +24,7 @@ func TestForbiddenImports(t *testing.T) {
 	const ours = "github.com/logbraid/logbraid/"
 	forbidden := map[string][]string{
 		"internal/format/jsonline": {"github.com/", "golang.org/x/"},
-		"pkg/record":               {"github.com/nats-io/", "github.com/sirupsen/", "github.com/klauspost/", "golang.org/x/", ours + "internal/format/encode"},
+		"pkg/record":               {"github.com/nats-io/", "github.com/sirupsen/", "github.com/klauspost/", "golang.org/x/", ours + "internal/codec/encode"},
 		"internal/format/wire":     {"github.com/nats-io/", "github.com/sirupsen/", "github.com/klauspost/", "golang.org/x/", ours + "pkg/publisher", ours + "pkg/collector"},
 		"pkg/publisher":            {"github.com/nats-io/nats-server", "github.com/spf13/cobra", "github.com/prometheus/", ours + "pkg/collector", ours + "pkg/consumer", ours + "pkg/embedded", ours + "internal/handler/otlp", "google.golang.org/"},
 		"pkg/collector":            {"github.com/nats-io/nats-server", "github.com/spf13/cobra", "github.com/prometheus/", "google.golang.org/grpc", ours + "pkg/publisher", ours + "pkg/consumer", ours + "pkg/embedded"},
@@ -32,7 +32,7 @@ func TestForbiddenImports(t *testing.T) {
 			ours + "pkg/publisher", ours + "pkg/collector", ours + "pkg/embedded", ours + "internal/store/logdir"},
 		"pkg/embedded":          {"github.com/spf13/cobra", "github.com/prometheus/", ours + "cmd/"},
 		"tests/checker":         {ours + "pkg/", ours + "internal/"},
-		"internal/worker/ring":  {"github.com/nats-io/", "github.com/sirupsen/"},
+		"internal/store/ring":   {"github.com/nats-io/", "github.com/sirupsen/"},
 		"internal/store/logdir": {"github.com/nats-io/", "github.com/sirupsen/"},
 	}
 	for pkg, prefixes := range forbidden {

@@ -69,7 +69,7 @@ func TestLinksAndAnchors(t *testing.T) {
 
 // The commands parse every command line of the manual's listings, also those that need other machines to run.
 func TestListedCommandLinesParse(t *testing.T) {
-	line := regexp.MustCompile(`(?m)^(?:\$ )?(?:\w+=\S+ )*(?:go run \./cmd/)?(collector|embedded) (.*)`)
+	line := regexp.MustCompile(`(?m)^(?:\$ )?(?:\w+=\S+ )*(?:go run \./cmd/)?(logbraid|collector|embedded) (.*)`)
 	word := regexp.MustCompile(`(?:'[^']*'|"[^"]*"|\S)+`)
 	seen := 0
 	for path, text := range pages(t) {

@@ -3,33 +3,96 @@
 package e2e
 
 import (
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// The folders of internal/ follow the way of a record. Each rule names packages, and what they must not link.
-func TestLayers(t *testing.T) {
-	rules := []struct{ why, packages, forbidden string }{
-		{"formats do no I/O and know no other layer", `^internal/format/`, `^internal/(worker|broker|store|handler|query|admin|ui)|nats-io/nats-server`},
-		{"a worker links no broker, writer or command line", `^(internal/worker/|pkg/publisher|pkg/logtest)`,
-			`nats-server|spf13|prometheus|^pkg/(collector|consumer|embedded)|^internal/(ui|query|store/logdir|broker/source)`},
-		{"readers never link the writer", `^(internal/store/(layout|journal|reader|verify)|internal/query/(filter|aggregate)|internal/handler/(export|otlp)|pkg/consumer)$`,
-			`^(internal/store/logdir|pkg/collector)$`},
-		{"the store knows no NATS", `^internal/store/(layout|journal|logdir|filesystem|verify)$`, `nats-io`},
-		{"the broker layer writes no files of the log", `^internal/broker/`, `^(internal/(store/logdir|ui|query)|pkg/(collector|publisher|consumer))`},
-		{"the verdict is a leaf", `^internal/admin/verdict$`, `^(internal|pkg)/`},
-		{"nothing imports a command", `^(internal|pkg)/`, `^(cmd|tests)/`},
+// floors lists the project's rooms, top first. A room is a folder of internal/ or a package of pkg/, and imports only itself
+// and rooms on lower floors. docs/how-it-works.md says what each holds.
+var floors = [][]string{
+	{"cmd"},
+	{"internal/ui"},
+	{"pkg/embedded", "pkg/logtest"},
+	{"internal/admin", "internal/wrap"},
+	{"pkg/publisher", "pkg/collector", "pkg/consumer"},
+	{"internal/worker", "internal/input", "internal/handler"},
+	{"internal/query"},
+	{"internal/store", "internal/config"},
+	{"internal/codec", "internal/broker"},
+	{"pkg/record", "pkg/natsserver"},
+	{"internal/base", "internal/format", "python"},
+}
+
+// roomOf returns the room of a package and its floor, or -1.
+func roomOf(pkg string) (room string, floor int) {
+	for floor, rooms := range floors {
+		for _, room := range rooms {
+			if pkg == room || strings.HasPrefix(pkg, room+"/") {
+				return room, floor
+			}
+		}
 	}
-	layout := regexp.MustCompile(`^(pkg/|internal/(format|worker|broker|store|handler|query|admin|ui)(/|$))`)
+	return "", -1
+}
+
+// It reads the source files, so it holds for every operating system.
+func TestImportsRunOneWay(t *testing.T) {
+	module, checked := os.DirFS("../.."), 0
+	for _, top := range []string{"cmd", "internal", "pkg"} {
+		err := fs.WalkDir(module, top, func(name string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") || strings.Contains(name, "/testdata/") {
+				return err
+			}
+			room, floor := roomOf(path.Dir(name))
+			if floor < 0 {
+				t.Errorf("%s is on no floor", name)
+			}
+			file, err := parser.ParseFile(token.NewFileSet(), filepath.Join("../..", name), nil, parser.ImportsOnly)
+			if err != nil {
+				return err
+			}
+			for _, spec := range file.Imports {
+				pkg, ours := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), "github.com/logbraid/logbraid/")
+				if !ours {
+					continue
+				}
+				checked++
+				if other, below := roomOf(pkg); other != room && below <= floor {
+					t.Errorf("%s imports %s, which is not on a lower floor", name, pkg)
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if checked == 0 {
+		t.Error("found no imports")
+	}
+}
+
+// What the floors alone would allow. Each rule names packages, and what they must not link.
+func TestForbiddenLinks(t *testing.T) {
+	rules := []struct{ why, packages, forbidden string }{
+		{"a worker links no broker, writer or command line", `^(internal/(worker|wrap)/|pkg/publisher|pkg/logtest)`,
+			`nats-server|spf13|prometheus|^pkg/(collector|consumer)|^internal/(query|store/logdir|input)`},
+		{"readers never link the writer", `^(internal/(store/(layout|journal|verify)|query/.*|handler/(export|otlp))|pkg/consumer)$`, `^internal/store/logdir$`},
+		{"the store knows no NATS", `^internal/store/(layout|journal|logdir|verify)$`, `nats-io`},
+		{"an input writes no files of the log", `^internal/input/`, `^internal/store/logdir$`},
+	}
 	applied := make([]bool, len(rules))
 	for _, line := range goList(t, "-f", `{{.ImportPath}},{{join .Deps ","}}`, "./internal/...", "./pkg/...") {
 		names := strings.Split(strings.ReplaceAll(line, "github.com/logbraid/logbraid/", "@"), ",")
 		pkg := names[0][1:]
-		if !layout.MatchString(pkg) {
-			t.Errorf("%s is in none of the layers of docs/how-it-works.md", pkg)
-		}
 		for i, rule := range rules {
 			if !regexp.MustCompile(rule.packages).MatchString(pkg) {
 				continue
@@ -51,7 +114,7 @@ func TestLayers(t *testing.T) {
 
 // Users copy the demo's search and the examples.
 func TestExamplesImportPublicPackagesOnly(t *testing.T) {
-	for _, name := range goList(t, "-f", `{{join .Imports " "}}`, "./cmd/embedded/search", "./docs/examples/...") {
+	for _, name := range goList(t, "-f", `{{join .Imports " "}}`, "./internal/ui/search", "./docs/examples/...") {
 		if strings.Contains(name, "/internal/") {
 			t.Errorf("an example imports %s", name)
 		}

@@ -13,7 +13,7 @@ import (
 )
 
 // This file damages what is on the disk while the process that wrote it is dead. Every byte of each format is damaged by the tests of
-// internal/store/logdir and internal/worker/ring.
+// internal/store/logdir and internal/store/ring.
 
 func change(t *testing.T, path string, how func([]byte) []byte) {
 	t.Helper()

@@ -62,6 +62,9 @@ func resumeOnce(ctx context.Context, t *testing.T, cfg consumer.Config, seq uint
 			t.Errorf("%s: in place of seq %d: %d, %v", cfg.Durable, seq, rec.Seq, err)
 		}
 		if seq%750 == 0 || t.Failed() {
+			if err := c.Commit(ctx); err != nil {
+				t.Error(err)
+			}
 			break
 		}
 	}

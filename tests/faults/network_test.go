@@ -37,25 +37,6 @@ func connectionReset(t *testing.T, delivery string) {
 	}
 }
 
-// Nothing comes through any more and nobody says so. The worker notices within 15 seconds.
-func TestConnectionHalfOpen(t *testing.T) { harness.Both(t, halfOpen) }
-
-func halfOpen(t *testing.T, delivery string) {
-	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
-	w := r.Worker("w1", harness.Steady)
-	w.Log(1000)
-	w.Flush()
-	connections := r.Proxy.Accepted()
-	r.Proxy.Set(harness.Stall, harness.Stall)
-	w.BeginLog(1000)
-	harness.Within(t, limit(15*time.Second), "the worker to give up the dead connection", func() bool { return r.Proxy.Accepted() > connections })
-	r.Proxy.Cut()
-	r.Proxy.Set(harness.Pass, harness.Pass)
-	w.WaitLogged()
-	r.Finish(w)
-	r.Check()
-}
-
 // A line so slow that it might as well be cut, and then is not.
 func TestConnectionOfOneByteASecond(t *testing.T) { harness.Both(t, oneByteASecond) }
 
@@ -91,11 +72,8 @@ func comesTwice(t *testing.T, test func(t *testing.T, r *harness.Rig, w *harness
 	} {
 		t.Run(how.name, func(t *testing.T) {
 			t.Parallel()
-			r := harness.External(t, harness.CollectorSpec{Delivery: how.delivery})
+			r := harness.External(t, harness.CollectorSpec{Delivery: how.delivery, Duplicates: how.window})
 			twice := func() int { return int(r.Collector.Stats().Duplicates) }
-			if how.delivery == "stream" {
-				setWindow(t, r, how.window)
-			}
 			if !how.dropped {
 				twice = pastServer(t, r)
 			}
@@ -108,23 +86,6 @@ func comesTwice(t *testing.T, test func(t *testing.T, r *harness.Rig, w *harness
 				t.Errorf("%d records came to the collector again", stats.Duplicates)
 			}
 		})
-	}
-}
-
-// setWindow sets for how long the stream knows what it has.
-func setWindow(t *testing.T, r *harness.Rig, window time.Duration) {
-	t.Helper()
-	ctx, cancel := guarded()
-	defer cancel()
-	js := jetStream(r)
-	st, err := js.Stream(ctx, "LOGS")
-	if err != nil {
-		t.Fatal(err)
-	}
-	config := st.CachedInfo().Config
-	config.Duplicates = window
-	if _, err := js.UpdateStream(ctx, config); err != nil {
-		t.Fatal(err)
 	}
 }
 

@@ -26,7 +26,7 @@ func callsReturn(t *testing.T, when string, w *harness.Worker) {
 }
 
 // The server is stopped for a moment: log calls do not notice while the buffer has room. (When it is stopped for longer, the worker gives
-// the connection up, as in TestConnectionHalfOpen.)
+// the connection up, as in TestConnectionHalfOpen of tests/sim.)
 func TestServerFrozen(t *testing.T) { harness.Both(t, serverStopped) }
 
 func serverStopped(t *testing.T, delivery string) {

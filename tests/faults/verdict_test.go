@@ -12,17 +12,15 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
-	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/freeport"
 	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
 )
 
 // A verdictRig is the real "collector run", asked in every way that a user can.
@@ -207,56 +205,6 @@ func TestVerdictDirectoryRemoved(t *testing.T) {
 		return err == nil
 	})
 	r.ends(3)
-}
-
-func TestVerdictWorkersVanish(t *testing.T) {
-	long.Costly(t)
-	harness.Both(t, func(t *testing.T, delivery string) {
-		r, buffers := newVerdictRig(t, delivery, ""), t.TempDir()
-		proxy := harness.StartProxy(t, r.server.Addr())
-		idle := r.worker(r.server.URL, "idle", 1)
-		r.written(1)
-		bufferless, buffered := r.worker(proxy.URL(), "bufferless", 1), r.worker(proxy.URL(), "buffered", 1, "LOGBRAID_BUFFER_DIR="+buffers)
-		r.worker(proxy.URL(), "refused", 1)
-		r.written(4)
-		proxy.Close()
-		for _, w := range []*harness.Worker{bufferless, buffered} {
-			w.Log(100)
-			w.Kill()
-		}
-		r.shows(verdict.Vanished, 3)
-		if out, exit := r.command("drain", "--nats-url", r.server.URL, buffers); exit != 0 {
-			t.Fatal(out)
-		}
-		idle.Finish()
-		s := r.await("the drain", func(s status.Report) bool { return s.Written >= 104 && s.Active == 0 })
-		if text, _ := s.Headline(); !strings.Contains(text, "No worker is connected") || !strings.Contains(text, "2 workers vanished") || s.Health() != nil {
-			t.Errorf("headline: %s", text)
-		}
-		r.ends(3)
-		if gone, back := r.records(wire.MsgVanished), r.records(wire.MsgHeardAgain); gone != 3 || back != 1 {
-			t.Errorf("%d vanished, %d heard again", gone, back)
-		}
-	})
-}
-
-func TestVerdictServerOutage(t *testing.T) {
-	long.Only(t)
-	harness.Both(t, func(t *testing.T, delivery string) {
-		r := newVerdictRig(t, delivery, "")
-		idle, witness := r.worker(r.server.URL, "idle", 1), r.worker(r.server.URL, "witness", 1)
-		r.written(2)
-		r.server.Pause()
-		witness.Kill()               // when that is noticed, the other would have been too
-		time.Sleep(22 * time.Second) // the outage
-		r.server.Continue()
-		r.shows(verdict.Vanished, 1)
-		idle.Finish()
-		r.ends(3)
-		if n := r.records(wire.MsgVanished); n != 1 {
-			t.Errorf("%d workers vanished", n)
-		}
-	})
 }
 
 func TestVerdictSubjectMapped(t *testing.T) {

@@ -3,8 +3,10 @@ package freeport
 
 import (
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net"
+	"runtime"
 	"testing"
 )
 
@@ -19,7 +21,7 @@ func Get(t testing.TB) int {
 	for range 1000 {
 		port := 12_000 + rand.IntN(20_000)
 		address := fmt.Sprintf("127.0.0.1:%d", port)
-		claim, err := net.ListenPacket("udp", address)
+		claim, err := claimPort(port)
 		if err != nil {
 			continue
 		}
@@ -34,4 +36,11 @@ func Get(t testing.TB) int {
 	}
 	t.Fatalf("find a free port: none among a thousand")
 	return 0
+}
+
+func claimPort(port int) (io.Closer, error) {
+	if runtime.GOOS == "windows" { // under Wine, Go gets no UDP socket
+		return net.Listen("tcp", fmt.Sprintf("127.0.0.2:%d", port))
+	}
+	return net.ListenPacket("udp", fmt.Sprintf("127.0.0.1:%d", port))
 }

@@ -25,7 +25,13 @@ import (
 
 const childEnv = "FRONTENDS_TEST_CHILD"
 
+// otherMain, if set, is what this process does instead of testing.
+var otherMain func() int
+
 func TestMain(m *testing.M) {
+	if otherMain != nil {
+		os.Exit(otherMain())
+	}
 	if name := os.Getenv(childEnv); name != "" {
 		p, err := publisher.FromEnv()
 		if err != nil {

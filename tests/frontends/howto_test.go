@@ -30,12 +30,18 @@ const around = `package fragments
 import (
 	"context"
 
+	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 var m *embedded.Master
 
 func traceID(context.Context) string { return "" }
+
+func collect(context.Context, *consumer.Consumer) ([]record.Record, error) { return nil, nil }
+
+func insert([]record.Record) error { return nil }
 `
 
 // TestHowToCompiles builds all the Go code of docs/how-to.

@@ -27,6 +27,8 @@ type CollectorSpec struct {
 	Stream   string // its name; "": the product's default
 	MaxBytes int64  // of the stream; 0: the product's default
 	Replicas int    // likewise
+	// Duplicates is the stream's duplicate window; 0: the product's default.
+	Duplicates time.Duration
 	// Clock, unless it is zero, is what time it is for the collector: it stands still until "SetClock".
 	Clock time.Time
 }
@@ -117,7 +119,8 @@ func playCollector(r *Role) error {
 	begin := time.Now()
 	c, err := collector.Start(context.Background(), collector.Config{
 		Dir: spec.Dir, Handlers: spec.Handlers, FSync: spec.FSync, Prefix: spec.Prefix, Delivery: spec.Delivery,
-		Stream: collector.StreamConfig{Name: spec.Stream, MaxBytes: spec.MaxBytes, Replicas: spec.Replicas}, Clock: clock.tell, Version: "test",
+		Stream: collector.StreamConfig{Name: spec.Stream, MaxBytes: spec.MaxBytes, Replicas: spec.Replicas, Duplicates: spec.Duplicates},
+		Clock:  clock.tell, Version: "test",
 		NATS:        natsconn.Config{URL: spec.URL, Name: "collector under test"},
 		Diagnostics: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	})

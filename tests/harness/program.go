@@ -19,11 +19,11 @@ import (
 // fails with the commands of an older commit, or to build once for many packages.
 const ProgramsVariable = "TEST_COMMANDS"
 
-// Program returns the path of a built command: "collector" or "embedded".
+// Program returns the path of a built command: "logbraid", "collector" or "embedded".
 //
 //	p := harness.Start(t, harness.Command{Args: []string{harness.Program(t, "embedded"), "-n", "4", "--", "./job"}})
 //
-// It takes the command from the directory in TEST_COMMANDS if that is set, and otherwise builds both from this tree, once for
+// It takes the command from the directory in TEST_COMMANDS if that is set, and otherwise builds all three from this tree, once for
 // each test process. All test processes build into one cache directory, where the second finds them up to date.
 func Program(t testing.TB, name string) string {
 	t.Helper()
@@ -71,7 +71,7 @@ var programs = sync.OnceValues(func() (dir string, err error) {
 		return "", fmt.Errorf("lock %s: %w", lock.Name(), err)
 	}
 	// With the settings of "go test", which has just compiled nearly everything that the commands consist of.
-	return dir, build(root, nil, dir+"/", "./cmd/collector", "./cmd/embedded")
+	return dir, build(root, nil, dir+"/", "./cmd/logbraid", "./cmd/collector", "./cmd/embedded")
 })
 
 func isModule(dir string) bool {

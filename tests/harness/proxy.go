@@ -14,7 +14,6 @@ type Mode int
 
 const (
 	Pass    Mode = iota // hand on
-	Stall               // leave in the sender's socket: a peer that has stopped reading
 	Hold                // take and keep, to be delivered when the mode changes to Pass: bytes that are late
 	Drop                // take and throw away: bytes that are lost while the connection seems to live
 	Trickle             // one byte a second
@@ -224,7 +223,7 @@ func (l *link) read(d *lane) {
 	buf := make([]byte, 32<<10)
 	for {
 		p.mu.Lock()
-		for !l.gone && (d.mode == Stall || d.mode != Hold && len(d.queue) > queueLimit) {
+		for !l.gone && d.mode != Hold && len(d.queue) > queueLimit {
 			p.changed.Wait()
 		}
 		p.mu.Unlock()

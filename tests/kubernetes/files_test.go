@@ -78,7 +78,7 @@ func TestSecretHasAllPasswords(t *testing.T) {
 		t.Fatal(err)
 	}
 	users := regexp.MustCompile(`for user in ([A-Z0-9 ]+);`).FindStringSubmatch(listing(t, "create secret"))
-	for _, m := range regexp.MustCompile(`password: \$(\w+)_PASSWORD`).FindAllStringSubmatch(string(roles), -1) {
+	for _, m := range regexp.MustCompile(`(?m)^[^#\n]*password: \$(\w+)_PASSWORD`).FindAllStringSubmatch(string(roles), -1) {
 		if users == nil || !strings.Contains(" "+users[1]+" ", " "+m[1]+" ") {
 			t.Errorf("%s makes no password for %s", page, m[1])
 		}

@@ -36,12 +36,15 @@ var mutants = []mutant{
 	{"a commit counts without all of its bytes", "internal/store/logdir", "Dir.holds", begin("if true { return true, nil }"), "TestPowerCut"},
 	{"files are not synced before an answer", "internal/store/logdir", "Dir.syncFiles", begin("if true { return nil }"), "TestPowerCut"},
 	{"what a failed sync was for is not written again", "internal/store/logdir", "rewrite", begin("if true { return nil }"), "TestPowerCutAfterFailedSync"},
-	{"two collectors on one directory", "internal/store/filesystem", "takeLock", begin("try = func(*os.File, bool) (bool, error) { return true, nil }"), "TestLocked"},
+	{"two collectors on one directory", "internal/base/filesystem", "takeLock", begin("try = func(*os.File, bool) (bool, error) { return true, nil }"), "TestLocked"},
 	{"records are released when sent, not when acknowledged", "internal/worker/sender", "delivery.publish", begin("d.ring.Release(d.out.batch.Last)"), "pkg/publisher TestCloseWithDeadline|TestDrainWithDeadline"},
 	{"a full stream's refusal counts as an acknowledgement", "internal/worker/sender", "Sender.readStored", never("Error"), "pkg/publisher TestStreamIsFull"},
 	{"the end of a run is not sent", "internal/worker/sender", "Sender.End", begin("if true { return nil }"), "pkg/publisher TestEveryRecordOnceInOrder|TestOverflowSheds"},
 	{"a dead worker's records are thrown away", "internal/worker/sender", "drainer.all", begin("if true { return nil }"), "pkg/publisher TestKilledUnderLoad|TestDrainWithDeadline"},
-	{"a dropped record has no number", "internal/worker/ring", "Ring.Drop", add("dropped", -1), "TestDropsAreInTheBatch"},
+	{"a dropped record has no number", "internal/store/ring", "Ring.Drop", add("dropped", -1), "TestDropsAreInTheBatch"},
+	{"a consumer goes on by seq in a replaced stream", "pkg/consumer", "feed.relocate", never("Reason"), "tests/sim TestSimulation"},
+	{"the verdicts of several logs are added up", "internal/admin/status", "Verdict", begin("for i := range stored { stored[i].Runs = nil }"), "tests/sim TestSimulation"},
+	{"a consumer skips the record that it failed on", "pkg/consumer", "dirReader.found", never("errLeft"), "tests/sim TestSimulation"},
 }
 
 // Each mutant's place is still there. This is what tells after a refactoring that a mutant needs another function.

@@ -2,7 +2,6 @@ package page
 
 import (
 	"flag"
-	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"strings"
@@ -12,12 +11,12 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	ui "github.com/logbraid/logbraid/internal/ui/page"
+	ui "github.com/logbraid/logbraid/internal/admin/page"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-var look = flag.String("look", "", "directory for screenshots of TestFinishedLog")
+var look = flag.String("look", "", "directory for screenshots of TestFinishedLog and TestManyRuns")
 
 // finishedLog writes an hour of trades, a day ago, by four workers and a hostile one that crashes.
 func finishedLog(t *testing.T) string {
@@ -44,6 +43,9 @@ func finishedLog(t *testing.T) string {
 				t.Fatal(err)
 			}
 		}
+		if err := p.Flush(ctx); err != nil { // so the file has one worker after the other
+			t.Fatal(err)
+		}
 	}
 	if err := m.Close(ctx); err != nil {
 		t.Fatal(err)
@@ -51,61 +53,85 @@ func finishedLog(t *testing.T) string {
 	return dir
 }
 
+// serve serves a finished log as "logbraid serve" does, and returns its address with the token.
+func serve(t *testing.T, dir string) string {
+	s, err := ui.ServeDirs(t.Context(), ui.Listener{Address: "127.0.0.1:0", Auth: true}, []string{dir})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { s.Close() })
+	return s.URL
+}
+
 func TestFinishedLog(t *testing.T) {
 	b := open(t)
-	s, err := ui.ServeDirs(t.Context(), "127.0.0.1:0", []string{finishedLog(t)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer s.Close()
-	click := func(selector string) { // by script: the rows of a view are replaced each second
-		b.until(fmt.Sprintf(`(e => e && !e.click())(document.querySelector(%q))`, selector))
-	}
-	enter := func(selector, text string) { b.do(chromedp.SendKeys(chromedp.CSS(selector), text+kb.Enter)) }
-	b.do(chromedp.EmulateViewport(1280, 1200), chromedp.Navigate(s.URL))
-	b.shows("#verdict.good", "The log is complete")
+	b.do(chromedp.Navigate(serve(t, finishedLog(t))))
+	b.until(`document.querySelector("#verdict.good")?.textContent === "The log is complete"`)
 	b.shows("#live", "Show earlier records")
 	b.shows("#workers tr", "crashed")
-	enter("#query [name=func]", "sum(gain) count"+kb.Tab+"trial")
+	b.settled()
+	b.until(`(box => box.height > innerHeight * .6 && box.bottom === innerHeight)(document.querySelector("#live").getBoundingClientRect())`)
+	b.click("[data-panel=query]")
+	b.shows("#result", "fatal")
+	b.do(chromedp.SetValue(chromedp.CSS("#query [name=by]"), "trial"), chromedp.SendKeys(chromedp.CSS("#query [name=func]"), " sum(number(gain))"+kb.Enter))
 	b.shows("#result", "onerror")
-	b.until(`!document.querySelector("body img, body script") && document.title === "logbraid"`)
+	b.harmless()
 	b.pictures(*look, "hostile")
 	b.do(chromedp.EmulateViewport(360, 700))
-	b.until(`document.documentElement.scrollWidth <= 360`)
-	b.do(chromedp.EmulateViewport(1280, 1200))
-	click("[data-sort=name]")
+	b.harmless()
+	b.do(chromedp.EmulateViewport(1366, 800))
+	b.click("[data-sort=name]")
 	b.shows("#workers tr", "w1")
 
-	click("#result .pick") // the hostile value finds its record
-	b.shows("#live-note", "1 record ")
-	click("#chips button")
+	b.until(`!([...document.querySelectorAll("#result .pick")].pop()).click()`) // the hostile value finds its record
+	b.until(`document.querySelector("#live-note").textContent === "1 record"`)
+	b.search("")
 	b.shows("#live-note", "3,6")
-	click(`#live [title*="trades"]`)
+	b.click(`#live [title^="logger=trades"]`)
 	b.shows("#live-note", "3,600 records")
-	click("#live button")
-	b.until(`document.querySelectorAll("#live .line").length === 200`)
 
-	// From the 31st bar to the 60th, of 30 seconds each.
-	at, err := chromedp.Run(b.ctx, chromedp.Evaluate[[]float64](`[30, 59].flatMap(i => {
-		const box = document.querySelectorAll("#chart rect")[i].getBoundingClientRect()
-		return [box.x + 3, box.y + 3]
-	})`))
-	if err != nil {
-		t.Fatal(err)
-	}
-	b.do(chromedp.MouseEvent("mousePressed", at[0], at[1], chromedp.ButtonLeft), chromedp.MouseEvent("mouseMoved", at[2], at[3], chromedp.ButtonLeft),
-		chromedp.MouseEvent("mouseReleased", at[2], at[3], chromedp.ButtonLeft))
+	// Scrolling reads on in both directions, and no record is left out or comes twice.
+	const seconds = `[...document.querySelectorAll("#live .line time")].map(e => Date.parse(e.title) / 1000 % 3600)`
+	b.do(chromedp.Focus(chromedp.CSS("#live")))
+	b.until(`!(document.querySelector("#live").scrollTop = 0) && ` + seconds + `.length >= 400`)
+	b.until(seconds + `.every((s, i, all) => !i || s === all[i - 1] + 4) && !document.querySelector("#live").request`)
+	b.do(chromedp.KeyEvent("g"))
+	b.until(seconds + `[0] === 0 && document.querySelector("#earlier").hidden`)
+	b.until(`(document.querySelector("#live").scrollTop = 1e6) && ` + seconds + `.length >= 400`)
+	b.until(seconds + `.every((s, i) => s === i * 4 || i >= 900)`)
+
+	// From the 31st bar to the 60th, of 120 with 30 seconds each.
+	b.settled()
+	at := b.numbers(`(box => [box.x + box.width * 30.5 / 120, box.x + box.width * 59.5 / 120, box.y + 3])(document.querySelector("#chart .info").getBoundingClientRect())`)
+	b.drag(at[0], at[2], at[1], at[2])
 	b.shows("#live-note", "900 records")
-	click(`#live [title$="trial=3"]`)
+	b.shows("#workers tr", "225")
+	b.shows("#groups-note", "nothing that matches")
+	b.until(`[...document.querySelectorAll("#chart text")].slice(2).every(e => /\d\d:\d\d$/.test(e.textContent) && e.textContent.split(":").length === 2)`)
+
+	// Fields: in, out, and as a column, which the download has too.
+	b.settled()
+	b.click(`[data-key="+trial=3"]`)
 	b.shows("#live-note", "100 records")
 	b.until(`!history.back()`)
 	b.shows("#live-note", "900 records")
+	b.click(`[data-key="-trial=4"]`)
+	b.shows("#live-note", "800 records")
+	b.click(`[data-key="|trial"]`)
+	b.until(`document.querySelector("#live .line .cell")?.title.startsWith("trial=") && !document.querySelector("#live .line .text").textContent.includes("trial=")`)
+	b.until(`window.asked ||= fetch(document.querySelector("#csv").href).then(r => r.text()).then(text => { window.csv = text.trim().split("\n") })`)
+	b.until(`window.csv?.length === 801 && csv[0] === "time,level,logger,worker,msg,error,trial"`)
 
-	b.until(`location.hash = location.hash.replace("by=trial", "by=worker&every=1m").replace("+count", "")`)
+	b.until(`location.hash = location.hash.replace("by=trial", "by=worker&every=1m").replace("count+", "")`)
 	b.until(`document.querySelectorAll("#result path").length === 4 && document.querySelectorAll("#result circle").length === 60`)
 	b.pictures(*look, "history")
-	enter("#where", "gian<0")
+	b.search("gian<0")
 	b.shows("#live-note", "gain")
-	enter("#where", "gain")
-	b.shows("#live-note.problem", "is not a field")
+	b.search("gain<0 or (")
+	b.shows("#problem", "^")
+
+	b.do(chromedp.Focus(chromedp.CSS("#job")))
+	b.shows("#job", "Job 1")
+	b.until(`location.hash = "job=" + document.querySelector("#job").options[2].value + "&where=trial%3D3&worker=w1&level=info"`)
+	b.shows("#live-note", "100 records")
 }

@@ -1,8 +1,8 @@
 // Package page tests the status page in a real browser, beside a real master and its workers. It is a module of its own, so
 // that nobody else needs the browser's driver.
 //
-//	go test .                                 needs Chromium (Debian: chromium)
-//	go test . -timeout 0 -write ../../docs    also writes the pictures of the page that the docs show
+//	go test .                      needs Chromium (Debian: chromium)
+//	go test . -write ../../docs    also writes the pictures of the page that the docs show
 package page
 
 import (
@@ -46,7 +46,9 @@ func open(t *testing.T) tab {
 	t.Cleanup(cancel)
 	ctx, cancel = chromedp.NewContext(ctx)
 	t.Cleanup(cancel)
-	return tab{t, ctx}
+	b := tab{t, ctx}
+	b.do(chromedp.EmulateViewport(1366, 800))
+	return b
 }
 
 func (b tab) do(actions ...chromedp.Action[chromedp.Void]) {
@@ -118,22 +120,25 @@ func TestPage(t *testing.T) {
 	}
 
 	// Filters: only what passes, and the address says which.
-	b.do(chromedp.SetValue(chromedp.CSS("#filters [name=level]"), "warn"), chromedp.SendKeys(chromedp.CSS("#filters [name=worker]"), "w1"))
-	b.until(`location.hash.includes("worker=w1")`)
+	b.search("level>=warn worker=w1")
+	b.until(`decodeURIComponent(location.hash) === "#filter=level>=warn+worker=w1"`)
 	b.until(`document.querySelectorAll("#live .line").length === 3`)
+	b.until(`document.querySelectorAll(".group, #workers tr, .lane").length === 3`) // one of each
 	w2.Error("not shown", "logger", "orders")
 	w1.Error("the newest", "logger", "orders")
+	b.shows("#groups", "the newest")
 	b.until(`document.querySelector("#live").textContent.includes("the newest")`)
 	if live := b.text("#live"); strings.Contains(live, "not shown") || strings.Contains(live, "order placed") {
 		t.Errorf("the filter lets pass:\n%s", live)
 	}
 
-	// What stands around a record is a click away; so is the newest of a group.
-	b.do(chromedp.Click(chromedp.CSS("#live .line:last-child")))
+	// What stands around a record is a click away; so are the records of a group.
+	b.click("#live .line:last-child time")
 	b.until(`document.querySelector("#around .here")?.textContent.includes("the newest")`)
 	b.until(`document.querySelector("#around").textContent.includes("order placed")`)
-	b.do(chromedp.Click(chromedp.CSS("#around button")), chromedp.Click(chromedp.CSS(".group")))
-	b.until(`document.querySelector("#around").open && document.querySelector("#around .here")`)
+	b.click("#close")
+	b.click(".group.warn")
+	b.shows("#live-note", "3 records")
 	b.until(`!document.querySelector("body img, body script")`)
 	if title := b.text("title"); title != "logbraid" {
 		t.Errorf("a record has changed the page: %s", title)
@@ -158,6 +163,47 @@ func start(t *testing.T, dir, address string) (*embedded.Master, *slog.Logger) {
 func (b tab) shows(selector, text string) {
 	b.t.Helper()
 	b.until(fmt.Sprintf(`document.querySelector(%q)?.textContent.includes(%q)`, selector, text))
+}
+
+// click clicks by script: the rows of a live page are replaced each second.
+func (b tab) click(selector string) {
+	b.t.Helper()
+	b.until(fmt.Sprintf(`(e => e && !e.click())(document.querySelector(%q))`, selector))
+}
+
+// search types into the search box. The driver sends the slash as text even though the page has taken its key.
+func (b tab) search(text string) {
+	b.t.Helper()
+	b.do(chromedp.Focus(chromedp.CSS("#live")), chromedp.KeyEvent("/"+kb.Backspace+text+kb.Enter))
+}
+
+// settled waits until all parts of the page have their answers.
+func (b tab) settled() {
+	b.t.Helper()
+	b.until(`document.querySelector("#fields details") && !document.querySelector("[aria-busy=true]")`)
+}
+
+// harmless checks that no record has become part of the page, or made it wider than the window.
+func (b tab) harmless() {
+	b.t.Helper()
+	b.until(`!document.querySelector("body img, body script") && document.title === "logbraid" && document.documentElement.scrollWidth <= innerWidth`)
+}
+
+// numbers evaluates an expression that gives some.
+func (b tab) numbers(expression string) []float64 {
+	b.t.Helper()
+	all, err := chromedp.Run(b.ctx, chromedp.Evaluate[[]float64](expression))
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	return all
+}
+
+// drag moves the mouse from one point to another with its button down.
+func (b tab) drag(x0, y0, x1, y1 float64) {
+	b.t.Helper()
+	b.do(chromedp.MouseEvent("mousePressed", x0, y0, chromedp.ButtonLeft), chromedp.MouseEvent("mouseMoved", x1, y1, chromedp.ButtonLeft),
+		chromedp.MouseEvent("mouseReleased", x1, y1, chromedp.ButtonLeft))
 }
 
 // A log in which nothing went wrong, behind a proxy. The page says when the master is gone, and goes on with the next one.
@@ -207,7 +253,8 @@ func TestKeyboardAndLink(t *testing.T) {
 	b.shows("#live", "row two")
 	b.shows("#workers", "w1")
 	b.until(`document.documentElement.scrollWidth <= 360`)
-	b.do(chromedp.Focus(chromedp.CSS("#pause")), chromedp.KeyEvent(kb.Tab+kb.ArrowUp+kb.ArrowUp+kb.Enter))
+	b.shows("#chips", "text ROW") // a link of an earlier version
+	b.do(chromedp.KeyEvent("k" + kb.ArrowUp + kb.Enter))
 	b.shows("#around .here", "row one")
 	link, err := chromedp.Run(b.ctx, chromedp.Evaluate[string]("location.href"))
 	if err != nil {
@@ -223,6 +270,6 @@ func TestKeyboardAndLink(t *testing.T) {
 	if strings.Contains(other.text("#live"), "between") || strings.Contains(b.text("#live"), "row three") {
 		t.Error("the link has lost its filter, or the first page has not paused")
 	}
-	b.do(chromedp.KeyEvent(kb.Escape), chromedp.Focus(chromedp.CSS("#pause")), chromedp.KeyEvent(kb.Enter))
+	b.do(chromedp.KeyEvent(kb.Escape + "f"))
 	b.shows("#live", "row three")
 }

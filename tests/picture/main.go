@@ -2,7 +2,7 @@
 //
 //	go run ./tests/picture docs
 //
-// demo.svg is the moving one of the README, top.svg is "collector top". It needs tmux, and two minutes.
+// demo.svg is the moving one of the README, top.svg is "logbraid top". It needs tmux, and two minutes.
 package main
 
 import (
@@ -42,28 +42,28 @@ func pictures(into string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	if out, err := exec.Command("go", "build", "-o", dir, "./cmd/embedded", "./cmd/collector").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-o", dir, "./cmd/logbraid").CombinedOutput(); err != nil {
 		return fmt.Errorf("build: %w\n%s", err, out)
 	}
 	t := terminal{filepath.Base(dir), dir}
 	defer t.tmux("kill-server")
 
-	if err := t.start("job", "./embedded"); err != nil {
+	if err := t.start("job", "./logbraid demo"); err != nil {
 		return err
 	}
 	job, err := t.watch("job", func(frame) bool { return false })
 	if err != nil {
 		return err
 	}
-	if err := write(filepath.Join(into, "demo.svg"), "go run ./cmd/embedded", "Four workers search parameters and log; one is killed; the log has every record.", job); err != nil {
+	if err := write(filepath.Join(into, "demo.svg"), "logbraid demo", "Four workers search parameters and log; one is killed; the log has every record.", job); err != nil {
 		return err
 	}
 
 	// The job again and again, so that there is a minute and a half to look at.
-	if err := t.start("jobs", "while ./embedded; do true; done"); err != nil {
+	if err := t.start("jobs", "while ./logbraid demo; do true; done"); err != nil {
 		return err
 	}
-	if err := t.start("top", "until ./collector top; do sleep 1; done"); err != nil {
+	if err := t.start("top", "until ./logbraid top; do sleep 1; done"); err != nil {
 		return err
 	}
 	top, err := t.watch("top", func(f frame) bool {
@@ -73,7 +73,7 @@ func pictures(into string) error {
 	if err != nil {
 		return err
 	}
-	return write(filepath.Join(into, "top.svg"), "collector top", "The collector's top: who logs how much, and what goes wrong.", top[len(top)-1:])
+	return write(filepath.Join(into, "top.svg"), "logbraid top", "The collector's top: who logs how much, and what goes wrong.", top[len(top)-1:])
 }
 
 func write(path, command, about string, frames []frame) error {

@@ -5,21 +5,27 @@ package programs
 import (
 	"os"
 	"regexp"
+	"strings"
 	"testing"
 )
 
-// The first Python listing of each page logs orders with their fields.
+// The Python listings of each page run in their order, as plain scripts. The first logs orders with their fields.
 func TestListings(t *testing.T) {
 	t.Parallel()
-	for page, orders := range map[string]int{"docs/how-to/migrate-from-python.md": 100, "python/README.md": 1} {
+	for page, orders := range map[string]int{"docs/how-to/python.md": 100, "docs/how-to/migrate-from-python.md": 100, "python/README.md": 1} {
 		t.Run(page, func(t *testing.T) {
-			j := newJob(t)
+			j := newScript(t)
 			text, err := os.ReadFile("../../" + page)
 			j.equal("read", err, nil)
-			j.write("orders.py", string(regexp.MustCompile("(?s)```python\n(.*?)```").FindSubmatch(text)[1]))
-			log := j.run("--", j.python("sys"), "orders.py")
-			j.equal("records", len(log), orders)
-			j.equal(log[0].String(), log[0].has(`"logger":"orders","msg":"order placed","id":`), true)
+			for i, listing := range regexp.MustCompile("(?s)```python\n(.*?)```").FindAllSubmatch(text, -1) {
+				p := j.script(string(listing[1]))
+				j.equal(p.Stderr(), strings.Contains(p.Stderr(), "logbraid: ") || strings.Contains(p.Stderr(), "Warning"), false)
+				if log := j.log(); i == 0 {
+					j.equal("records", len(log), orders)
+					j.equal(log[0].String(), log[0].has(`"logger":"orders","msg":"order placed","id":`), true)
+				}
+			}
+			j.equal("a secret in the log", strings.Contains(j.read("logs/app.jsonl"), "s3cret"), false)
 		})
 	}
 }

@@ -115,7 +115,7 @@ func TestWithoutHook(t *testing.T) {
 	for name, args := range map[string][]string{
 		"turned off":  {"--no-python-hook", "--"},
 		"no socket":   {"--", "sh", "-c", `rm "${_LOGBRAID_RELAY:?}/socket"; exec "$@"`, "sh"},
-		"broken hook": {"--", "sh", "-c", `echo '(' >"${_LOGBRAID_RELAY:?}/_logbraid_relay.py"; exec "$@"`, "sh"},
+		"broken hook": {"--", "sh", "-c", `cp -R "${PYTHONPATH:?}" hook; echo '(' >hook/_logbraid_relay.py; PYTHONPATH=$PWD/hook exec "$@"`, "sh"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			j := newJob(t)

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/worker/process"
+	"github.com/logbraid/logbraid/internal/wrap/process"
 	"github.com/logbraid/logbraid/tests/harness"
 )
 

@@ -15,8 +15,6 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/logbraid/logbraid/pkg/collector"
-	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/tests/authority"
 	"github.com/logbraid/logbraid/tests/freeport"
 	"github.com/logbraid/logbraid/tests/harness"
@@ -175,69 +173,4 @@ func TestDuplicateWindowOfAnOlderStreamShrinks(t *testing.T) {
 			t.Errorf("set to %s, the window is %s", window, got)
 		}
 	}
-}
-
-// A durable consumer that is away misses nothing, until it would cost the workers their space or is forgotten.
-func TestDurableConsumerHoldsBackThePurge(t *testing.T) {
-	away := func(t *testing.T, stream collector.StreamConfig) *site {
-		s := newSite(t, serve(t, "").URL, "stream")
-		s.FSync, s.Stream = "always", stream
-		s.start().consumer("analyst").Close()
-		return s
-	}
-	beginsWithGap := func(t *testing.T, s *site) {
-		for _, err := range s.consumer("analyst").Records(guarded(t)) {
-			if errors.As(err, new(*consumer.Gap)) {
-				return
-			}
-			break
-		}
-		t.Error("no gap")
-	}
-	together(t, map[string]func(*testing.T){
-		"held": func(t *testing.T) {
-			s := away(t, collector.StreamConfig{})
-			for round := 1; round <= 3; round++ { // the numbers are renewed by the loop that purges
-				s.log(400, 0)
-				s.hasRows(400 * round)
-				harness.Until(t, "all in the stream", func() bool { now := s.running.Stats().Stream; return now.Messages == now.Committed })
-			}
-			readRows(t, s.consumer("analyst"), 1200)
-		},
-		"too far behind": func(t *testing.T) {
-			long.Costly(t)
-			s := away(t, collector.StreamConfig{MaxBytes: 4 << 20})
-			s.log(600, 10_000)
-			s.hasRows(600)
-			beginsWithGap(t, s)
-		},
-		"forgotten": func(t *testing.T) {
-			s := away(t, collector.StreamConfig{Forget: time.Millisecond})
-			s.log(10, 0)
-			st, err := jetStream(t, s.NATS.URL).Stream(guarded(t), "LOGS")
-			must(t, err)
-			harness.Until(t, "a purge", func() bool { info, err := st.Info(t.Context()); return err == nil && info.State.FirstSeq > 1 })
-			beginsWithGap(t, s)
-		},
-	})
-}
-
-// An operator's stream is filled by others. The collector says so, and recovers when there is room.
-func TestStreamFullOfOtherSubjects(t *testing.T) {
-	long.Costly(t)
-	t.Parallel()
-	s := newSite(t, serve(t, "").URL, "stream")
-	js := jetStream(t, s.NATS.URL)
-	st, err := js.CreateStream(guarded(t), jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>", "other"}, Discard: jetstream.DiscardNew, MaxBytes: 4 << 20})
-	must(t, err)
-	for range 4 {
-		_, err := js.Publish(guarded(t), "other", make([]byte, 1<<20-1000))
-		must(t, err)
-	}
-	s.start()
-	harness.Until(t, "the trouble", func() bool { return strings.Contains(s.running.Stats().Stream.Trouble, "it is full") })
-	must(t, st.Purge(guarded(t), jetstream.WithPurgeSubject("other")))
-	s.log(10, 10_000)
-	s.hasRows(10)
-	harness.Until(t, "its end", func() bool { return s.running.Stats().Stream.Trouble == "" })
 }

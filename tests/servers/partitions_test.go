@@ -123,30 +123,30 @@ func TestPartitionMistakes(t *testing.T) {
 			lost, heir := newSite(t, url, "stream").taking("0-11/12").start(), newSite(t, url, "stream")
 			heir.Stream.Name = lost.running.Stats().Stream.Name
 			lost.stop()
-			lost.log(100, 0)
+			lost.log(100)
 			other := newSite(t, url, "stream").taking("0-11/12").start()
 			other.blocked("LOGBRAID_STREAM=" + heir.Stream.Name)
 			heir.taking("none/12").start().hasRows(100)
-			other.log(50, 0)
+			other.log(50)
 			other.hasRows(50)
 		},
 		"from one stream to partitions and back": func(t *testing.T) {
 			s := newSite(t, serve(t, mapping).URL, "stream").start()
 			s.stop()
-			s.log(10, 0)
+			s.log(10)
 			s.taking("0-11/12").refuses("LOGBRAID_DELIVERY=direct")
 			s.Delivery = "direct"
 			s.taking("").start()
 			s.Delivery = "stream"
-			s.taking("0-11/12").start().log(10, 0)
+			s.taking("0-11/12").start().log(10)
 			s.hasRows(20)
 			s.taking("").refuses("LOGBRAID_PARTITIONS=none")
-			s.log(10, 0)
+			s.log(10)
 			s.Delivery = "direct"
-			s.taking("0-11/12").start().log(10, 0)
+			s.taking("0-11/12").start().log(10)
 			s.Delivery = "stream"
 			s.taking("none/12").start()
-			s.taking("").start().log(10, 0)
+			s.taking("").start().log(10)
 			s.hasRows(50)
 			if s.count("not as the log left it") > 0 {
 				t.Error("a false alarm")

@@ -128,13 +128,13 @@ func (s *site) count(what string) int {
 	return strings.Count(text(filepath.Join(s.Dir, "app.jsonl")), what)
 }
 
-// log runs a worker that logs n rows, each with so many bytes more.
-func (s *site) log(n, payload int) {
+// log runs a worker that logs n rows.
+func (s *site) log(n int) {
 	s.t.Helper()
 	pub, err := publisher.New(publisher.Config{NATS: s.NATS, App: "etl", Worker: "w1"})
 	must(s.t, err)
 	for i := range n {
-		pub.Logger("load").Info("row", slog.Int("n", i), slog.String("payload", strings.Repeat("x", payload)))
+		pub.Logger("load").Info("row", slog.Int("n", i))
 	}
 	must(s.t, pub.Flush(guarded(s.t)))
 	must(s.t, pub.Close(guarded(s.t)))
@@ -177,7 +177,7 @@ func (s *site) works() {
 	if s.Delivery == "stream" {
 		readers = append(readers, s.consumer("analyst"))
 	}
-	s.log(300, 0)
+	s.log(300)
 	s.hasRows(300)
 	for _, c := range readers {
 		readRows(s.t, c, 300)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -62,7 +63,7 @@ func (a Answers) Write(out, notes io.Writer) error {
 		if more := len(names) - mostSilent; more > 0 {
 			names = append(names[:mostSilent], fmt.Sprintf("and %d more", more))
 		}
-		fmt.Fprintf(notes, "no answer yet from %s: backlogged, stopped or disconnected. The change still applies; late answers: collector logs --where change=%s\n",
+		fmt.Fprintf(notes, program.Hint("no answer yet from %s: backlogged, stopped or disconnected. The change still applies; late answers: logbraid logs --where change=%s\n"),
 			strings.Join(names, ", "), a.change)
 	}
 	switch {
@@ -72,7 +73,7 @@ func (a Answers) Write(out, notes io.Writer) error {
 		return errors.New("no worker has answered yet")
 	}
 	return errors.New("no worker has answered: none runs that matches, or their user may not subscribe to PREFIX-levels. " +
-		`The change holds for workers that come later; "collector level reset" ends it`)
+		program.Hint(`The change holds for workers that come later; "logbraid level reset" ends it`))
 }
 
 func name(id record.Identity) string { return text.Printable(id.App + "/" + id.Worker) }

@@ -9,7 +9,7 @@ import (
 	"fmt"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
-	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
@@ -85,10 +85,11 @@ func (c *Client) Health(ctx context.Context) error {
 func (c *Client) ask(question func(status.Target) error) error {
 	if c.Dir != "" {
 		err := question(status.Target{Dir: c.Dir})
-		if !errors.Is(err, status.ErrNotRunning) {
+		switch {
+		case errors.Is(err, status.ErrNoSocket) && c.HTTP != "":
+		case !errors.Is(err, status.ErrNotRunning):
 			return err
-		}
-		if c.HTTP == "" {
+		case c.HTTP == "":
 			return fmt.Errorf("%w; if it runs elsewhere, name its log directory with --dir, or its address with --http or --nats-url", err)
 		}
 	}

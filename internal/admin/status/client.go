@@ -10,15 +10,22 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/platform"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// ErrNotRunning comes when no collector answers on a log directory's socket.
-var ErrNotRunning = errors.New("no collector is running")
+var (
+	// ErrNotRunning comes when no collector answers, and none holds the log directory.
+	ErrNotRunning = errors.New("no collector is running")
+	// ErrNoSocket comes when a collector holds the log directory and does not answer on its socket.
+	ErrNoSocket = errors.New("a collector is running, but has no socket here")
+)
 
 // A Target is a collector to ask: that of a log directory on this machine, or
 // the one at an HTTP address.
@@ -80,8 +87,8 @@ func (t Target) ask(ctx context.Context, method, path string, send []byte) ([]by
 	}
 	resp, err := (&http.Client{Transport: transport}).Do(req)
 	if err != nil {
-		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
-			return nil, fmt.Errorf("%w on %s", ErrNotRunning, t)
+		if errors.Is(err, fs.ErrNotExist) || platform.IsRefused(err) {
+			return nil, t.nobodyListens()
 		}
 		return nil, fmt.Errorf("ask %s: %w", t, err)
 	}
@@ -96,7 +103,22 @@ func (t Target) ask(ctx context.Context, method, path string, send []byte) ([]by
 	return body, nil
 }
 
+// nobodyListens asks the directory's lock whether there is a collector all the same.
+func (t Target) nobodyListens() error {
+	if t.Address == "" {
+		if holder, held := filesystem.HolderOf(layout.State(t.Dir, layout.Lock)); held {
+			return fmt.Errorf("%w: %s is held by %s. It is starting or stopping, runs on another machine, or the file system has no "+
+				"Unix sockets; give both the collector and this command an address with --http", ErrNoSocket, t, holder)
+		}
+	}
+	return fmt.Errorf("%w on %s", ErrNotRunning, t)
+}
+
 func dial(ctx context.Context, dir string) (net.Conn, error) {
+	// For a socket that is missing, Windows gives a dial all kinds of errors.
+	if _, err := os.Lstat(layout.State(dir, layout.Socket)); errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
 	short, done, err := shorten(stateDir(dir))
 	if err != nil {
 		return nil, err

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
@@ -21,26 +21,52 @@ func Merge(reports []Report) Report {
 	first := reports[0]
 	all := collector.Stats{Version: first.Version, Delivery: first.Delivery, Started: first.Started, Turned: first.Turned, Connected: true}
 	var dirs []string
-	streams, disjoint := map[string]bool{}, true
-	var whole, since []verdict.Finding
+	var since []verdict.Finding
 	for _, r := range reports {
 		dirs = append(dirs, r.Dir)
-		if r.Stream != nil {
-			disjoint = disjoint && !streams[r.Stream.Name]
-			streams[r.Stream.Name] = true
-		}
 		addCounts(&all, r.Stats)
 		addSource(&all, r.Stats)
-		whole, since = append(whole, r.Verdict.With().Findings...), append(since, r.SinceStart.With().Findings...)
+		since = append(since, r.SinceStart.With().Findings...)
 	}
 	all.Dir = strings.Join(dirs, ", ")
-	mergeRuns(&all, disjoint)
-	all.Verdict, all.SinceStart = mergeVerdict(whole, all.Totals), mergeVerdict(since, all.Totals)
+	mergeRuns(&all, disjoint(reports))
+	all.Verdict, all.SinceStart = Verdict(reports), capByTotals(since, all.Totals)
 	return NewReport(all)
 }
 
-// mergeVerdict caps the counts of records by the merged totals: what one collector has not seen, another may have written.
-func mergeVerdict(findings []verdict.Finding, t collector.Totals) verdict.Verdict {
+// Verdict returns that over the logs of running collectors, and others that no collector writes.
+func Verdict(reports []Report, stored ...verdict.Log) verdict.Verdict {
+	logs, shared := slices.Clone(stored), len(reports) > 1 && disjoint(reports)
+	for _, r := range reports {
+		l := verdict.Log{Verdict: r.Verdict, Runs: make([]verdict.Share, len(r.Runs))}
+		for i, run := range r.Runs {
+			l.Runs[i] = verdict.Share{
+				Run: run.Run, Name: run.App + "/" + run.Worker, Last: run.Logged, Dropped: run.Dropped, Lost: run.Lost, Unseen: run.Unseen, Excess: run.Excess,
+				Ended: run.Ended, Vanished: run.Vanished, Active: run.Active, Shared: shared || r.Partitions != nil, Settled: run.Settled, Early: run.LostEarly,
+			}
+		}
+		logs = append(logs, l)
+	}
+	return verdict.Merge(logs...)
+}
+
+// disjoint reports whether no record goes to two of the collectors.
+func disjoint(reports []Report) bool {
+	streams := map[string]bool{}
+	for _, r := range reports {
+		if r.Stream == nil {
+			continue
+		}
+		if streams[r.Stream.Name] {
+			return false
+		}
+		streams[r.Stream.Name] = true
+	}
+	return true
+}
+
+// capByTotals caps the counts of records by the merged totals: what one collector has not seen, another may have written.
+func capByTotals(findings []verdict.Finding, t collector.Totals) verdict.Verdict {
 	most := map[verdict.Cause]uint64{verdict.Lost: t.Lost, verdict.Dropped: t.Dropped, verdict.Unseen: t.Unseen}
 	findings = verdict.Of(findings...).Findings
 	for i, f := range findings {

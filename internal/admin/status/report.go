@@ -13,7 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
@@ -83,6 +83,8 @@ func (r Report) Headline() (text string, ok bool) {
 		return "No worker is connected. " + holds, v.Complete()
 	case !v.Complete():
 		return holds, false
+	case v.Accepted != nil:
+		return "Every record is arriving. " + holds, true
 	}
 	return "Every record is arriving", true
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -14,7 +15,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/tests/needs"
 )
 
 func sample() collector.Stats {
@@ -105,6 +109,7 @@ func makeDir(t *testing.T, base string) string {
 }
 
 func TestSocket(t *testing.T) {
+	needs.Sockets(t)
 	// A socket's address holds about a hundred bytes; a directory's name may be longer.
 	for name, base := range map[string]string{
 		"short": t.TempDir(),
@@ -152,15 +157,32 @@ func TestSocket(t *testing.T) {
 	}
 }
 
-// A collector that was killed leaves its socket; its successor takes the place.
-func TestSocketOfTheDead(t *testing.T) {
-	ctx := context.Background()
+// On a file system without sockets the lock tells that a collector is running.
+func TestRunningWithoutSocket(t *testing.T) {
 	dir := makeDir(t, t.TempDir())
-	dead, err := net.ListenUnix("unix", &net.UnixAddr{Name: filepath.Join(stateDir(dir), socketName), Net: "unix"})
+	lock, err := filesystem.OS{}.Lock(layout.State(dir, layout.Lock))
 	if err != nil {
 		t.Fatal(err)
 	}
-	dead.SetUnlinkOnClose(false)
+	err = Target{Dir: dir}.Health(t.Context())
+	if !errors.Is(err, ErrNoSocket) || !strings.Contains(err.Error(), fmt.Sprint("process ", os.Getpid())) {
+		t.Errorf("while the lock is held: %v", err)
+	}
+	lock.Close()
+	if err := (Target{Dir: dir}).Health(t.Context()); !errors.Is(err, ErrNotRunning) {
+		t.Errorf("afterwards: %v", err)
+	}
+}
+
+// A collector that was killed leaves its socket; its successor takes the place.
+func TestSocketOfTheDead(t *testing.T) {
+	needs.Sockets(t)
+	ctx := context.Background()
+	dir := makeDir(t, t.TempDir())
+	dead, err := Listen(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
 	dead.Close()
 	if err := (Target{Dir: dir}).Health(ctx); !errors.Is(err, ErrNotRunning) {
 		t.Errorf("a dead collector's socket: %v", err)
@@ -178,6 +200,7 @@ func TestSocketOfTheDead(t *testing.T) {
 
 // One that ends late does not take its successor's socket along.
 func TestSocketOfTheSuccessor(t *testing.T) {
+	needs.Sockets(t)
 	dir := makeDir(t, t.TempDir())
 	answer := Mux(func() (Report, bool) { return NewReport(sample()), true })
 	listen := func() *Server {

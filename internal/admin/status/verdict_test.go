@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 

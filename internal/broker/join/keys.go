@@ -19,8 +19,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/store/filesystem"
 )
 
 // secretSize is the length of a token's secret in bytes.
@@ -70,17 +72,17 @@ func (k Keys) Certificate() (tls.Certificate, error) {
 
 // keep reads a file, which it creates first if it is missing.
 func (k Keys) keep(name string, create func() ([]byte, error)) ([]byte, error) {
-	text, err := os.ReadFile(k.path(name))
+	text, err := filesystem.ReadFile(k.path(name))
 	if !errors.Is(err, fs.ErrNotExist) {
 		return text, err
 	}
-	if err := os.MkdirAll(k.dir, 0o700); err != nil {
+	if err := filesystem.MkdirAll(k.dir, 0o700); err != nil {
 		return nil, err
 	}
 	if text, err = create(); err != nil {
 		return nil, err
 	}
-	return text, filesystem.WriteSecret(k.path(name), string(text))
+	return text, statefile.SaveText(k.path(name), string(text))
 }
 
 // newCertificate names no host and never expires (RFC 5280, 4.1.2.5): workers compare its key, nothing else.
@@ -112,7 +114,7 @@ func (k Keys) Issue(t Token) error {
 	}
 	t.Fingerprint = fingerprint(cert.Leaf)
 	if _, err = k.keep("key", newKey); err == nil {
-		err = errors.Join(filesystem.WriteSecret(k.path("host"), hostID()), k.store(t))
+		err = errors.Join(statefile.SaveText(k.path("host"), hostID()), k.store(t))
 	}
 	if err != nil {
 		return fmt.Errorf("issue join token: %w", err)
@@ -124,16 +126,16 @@ func (k Keys) store(t Token) (err error) {
 	if t.Secret, err = k.sign(t.Prefix, t.App); err != nil {
 		return err
 	}
-	return filesystem.WriteSecret(k.TokenFile(), t.Encode()+"\n")
+	return statefile.SaveText(k.TokenFile(), t.Encode()+"\n")
 }
 
 func (k Keys) sign(prefix, app string) (string, error) {
-	key, err := os.ReadFile(k.path("key"))
+	key, err := filesystem.ReadFile(k.path("key"))
 	if err != nil {
 		return "", err
 	}
 	if len(key) < sha256.Size {
-		return "", fmt.Errorf(`%s is damaged; "collector join-token --revoke" replaces it`, k.path("key"))
+		return "", fmt.Errorf(program.Hint(`%s is damaged; "logbraid join-token --revoke" replaces it`), k.path("key"))
 	}
 	mac := hmac.New(sha256.New, key)
 	mac.Write([]byte(wire.Token(prefix) + "." + wire.Token(app)))
@@ -160,7 +162,7 @@ func (k Keys) Token() (Token, error) {
 // Revoke makes every token invalid, whether a master runs or not, and replaces the current one.
 func (k Keys) Revoke() error {
 	key, _ := newKey()
-	err := filesystem.WriteSecret(k.path("key"), string(key))
+	err := statefile.SaveText(k.path("key"), string(key))
 	if errors.Is(err, fs.ErrNotExist) {
 		return ErrNotListening
 	}

@@ -14,10 +14,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"strconv"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
@@ -49,14 +50,14 @@ func (t Token) Encode() string {
 	}, "/")
 }
 
-var errDamaged = errors.New(`the join token is cut off or damaged: copy the whole line that "collector join-token" prints`)
+var errDamaged = errors.New(program.Hint(`the join token is cut off or damaged: copy the whole line that "logbraid join-token" prints`))
 
 // Parse reads a token. White space, quotes and a byte order mark around it are ignored. Errors never repeat the text.
 func Parse(text string) (Token, error) {
 	parts := strings.Split(strings.Trim(text, " \t\r\n\"'\ufeff"), "/")
 	switch {
 	case !strings.HasPrefix(parts[0], "logbraid"):
-		return Token{}, errors.New(`not a join token: run "collector join-token" on the master's machine; a file's path belongs in LOGBRAID_JOIN_FILE`)
+		return Token{}, errors.New(program.Hint(`not a join token: run "logbraid join-token" on the master's machine; a file's path belongs in LOGBRAID_JOIN_FILE`))
 	case parts[0] != version:
 		return Token{}, errors.New("the join token is of a newer version of logbraid: upgrade this worker")
 	case len(parts) != 7 || !isHex(parts[5], sha256.Size) || !isHex(parts[6], secretSize):
@@ -95,7 +96,7 @@ func isHex(text string, size int) bool {
 // Read parses text or, if that is empty, the file.
 func Read(text, file string) (Token, error) {
 	if text == "" {
-		b, err := os.ReadFile(file)
+		b, err := filesystem.ReadFile(file)
 		if err != nil {
 			return Token{}, err
 		}
@@ -116,7 +117,7 @@ func (t Token) CheckServer(state tls.ConnectionState) error {
 	}
 	if got := fingerprint(state.PeerCertificates[0]); got != t.Fingerprint {
 		return fmt.Errorf("the server's fingerprint %s is not the one in the join token, so nothing was sent: "+
-			`it is another master, or its log directory is new; get a token with "collector join-token"`, got)
+			program.Hint(`it is another master, or its log directory is new; get a token with "logbraid join-token"`), got)
 	}
 	return nil
 }

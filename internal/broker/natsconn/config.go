@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 )
 

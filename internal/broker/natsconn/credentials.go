@@ -5,11 +5,12 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"unicode/utf16"
 
 	"github.com/nats-io/nkeys"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 // A credential is read at each connection attempt, never kept: what an
@@ -70,7 +71,7 @@ func readSecret(path string) (string, error) {
 // readText reads a file without the white space around its text and without a byte order mark. Notepad writes one,
 // and Windows PowerShell writes UTF-16.
 func readText(path string) (string, error) {
-	data, err := os.ReadFile(path)
+	data, err := filesystem.ReadFile(path)
 	if rest, wide := bytes.CutPrefix(data, []byte{0xff, 0xfe}); wide {
 		units := make([]uint16, len(rest)/2)
 		for i := range units {
@@ -83,7 +84,7 @@ func readText(path string) (string, error) {
 
 // publicKey derives the user's public key from a seed file.
 func publicKey(path string) (string, error) {
-	text, err := os.ReadFile(path)
+	text, err := filesystem.ReadFile(path)
 	if err != nil {
 		return "", err
 	}
@@ -104,7 +105,7 @@ func publicKey(path string) (string, error) {
 }
 
 func checkCreds(path string) error {
-	text, err := os.ReadFile(path)
+	text, err := filesystem.ReadFile(path)
 	if err != nil {
 		return err
 	}

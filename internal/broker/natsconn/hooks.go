@@ -153,7 +153,7 @@ func (e *events) connected(nc *nats.Conn) {
 
 func (e *events) disconnected(nc *nats.Conn, err error) {
 	if err = mapError(nil, err); err != nil {
-		e.log.Warn("connection to NATS lost, reconnecting", "error", err)
+		e.log.Warn(msgLost, "error", err)
 	}
 	if e.hooks.Disconnected != nil {
 		e.hooks.Disconnected(nc, err)

@@ -9,7 +9,8 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/join"
 )
 
@@ -57,7 +58,7 @@ func joined(cfg Config) (Config, []nats.Option, error) {
 func joinError(err error) error {
 	switch {
 	case errors.Is(err, nats.ErrAuthorization):
-		return fmt.Errorf(`the master refuses the join token: it was revoked, or the master's prefix has changed; records stay buffered; get a new one with "collector join-token": %w`, nats.ErrAuthorization)
+		return fmt.Errorf(program.Hint(`the master refuses the join token: it was revoked, or the master's prefix has changed; records stay buffered; get a new one with "logbraid join-token": %w`), nats.ErrAuthorization)
 	case errors.Is(err, nats.ErrSecureConnWanted):
 		return fmt.Errorf("the server at the join token's address offers no TLS: start the master with --listen HOST:PORT: %w", nats.ErrSecureConnWanted)
 	}

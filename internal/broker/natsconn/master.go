@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/gofrs/flock"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 // An embedded master writes its server's address into a URL file, and holds a lock beside it for as long
@@ -23,6 +25,7 @@ func Announce(urlFile string) (io.Closer, error) {
 	// A worker that looks whether it is free has it for a moment.
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
+	filesystem.Touch(urlFile + lockSuffix)
 	l := flock.New(urlFile + lockSuffix)
 	if _, err := l.TryLockContext(ctx, time.Millisecond); err != nil {
 		return nil, fmt.Errorf("lock server address: %w", err)

@@ -11,6 +11,16 @@ const (
 // afterwards never got a seq, so no count shows it.
 const OutputMissing = "output may be missing: the relay of a wrapped command was killed"
 
+// MsgPowerLoss is the message of the only record of a run that a drain sends for a buffer file which was open when its machine
+// or disk went down. The field of_run names the buffer's run. What had not reached the disk left no trace, so no count shows it.
+const MsgPowerLoss = "records may be missing: the worker's buffer file was open during a reboot or power loss"
+
+// What the collector says when findings stop counting against the verdict, with the field findings.
+const (
+	MsgAccepted = "findings accepted" // with by and reason
+	MsgExpired  = "findings expired with the records of their time"
+)
+
 // What the collector says about a run, with the fields of_app, of_worker and of_run.
 const (
 	MsgUnseen     = "records not seen here; another log may have them"

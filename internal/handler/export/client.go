@@ -19,8 +19,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/config/handler"
 	"github.com/logbraid/logbraid/internal/format/text"
-	"github.com/logbraid/logbraid/internal/handler"
 )
 
 const (

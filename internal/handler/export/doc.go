@@ -1,8 +1,8 @@
 // Package export delivers the committed log to other systems. It reads the log's files behind the writer, so a slow or absent
 // receiver holds up nothing.
 //
-//	cursor.go    where a reader resumes, and its state file
-//	retry.go     exponential backoff with jitter and Retry-After
+//	cursor.go    where a reader resumes
+//	retry.go     Retry-After
 //	client.go    HTTP POST: redirects, and errors without secrets
 //
 // Alerts use these three at most once per message. An Exporter uses them at least once per record, and feeds a Sink:

@@ -10,9 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/progress"
+	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/progress"
+	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/layout"
-	"github.com/logbraid/logbraid/internal/store/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -82,7 +83,7 @@ type Exporter struct {
 	read     uint64 // lines that tail has returned
 	batch    batch
 	limit    int // bytes of a batch
-	backoff  Backoff
+	backoff  backoff.Backoff
 	window   window
 	accepted time.Time // when records were last settled
 	probes   int       // since then
@@ -106,7 +107,7 @@ type Exporter struct {
 func Start(c Config, committed layout.Place) *Exporter {
 	ctx, end := context.WithCancel(context.Background())
 	e := &Exporter{
-		Config: c, committed: committed, limit: maxBatch, backoff: Backoff{First: 200 * time.Millisecond, Max: time.Minute},
+		Config: c, committed: committed, limit: maxBatch, backoff: backoff.Backoff{First: 100 * time.Millisecond, Max: 40 * time.Second},
 		closing: make(chan struct{}), done: make(chan struct{}), end: end, complete: time.Now(),
 	}
 	e.load(committed)
@@ -225,7 +226,7 @@ func temporary(err error) bool {
 
 // wait backs off after a failure. Close shortens the wait, but not below Retry-After; false means that there is no time for that.
 func (e *Exporter) wait(ctx context.Context, err error) bool {
-	began, wait := time.Now(), e.backoff.Next(err)
+	began, wait := time.Now(), Pause(&e.backoff, err)
 	select {
 	case <-time.After(wait):
 		return true

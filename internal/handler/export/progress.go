@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -132,7 +133,7 @@ func (c Config) statePath() string {
 		return own
 	}
 	var s state
-	if c.Shared && (Load(c.State, version, &s) != nil || s.ID != c.ID) {
+	if _, err := statefile.Load(c.State, version, &s); c.Shared && (err != nil || s.ID != c.ID) {
 		return own
 	}
 	return c.State
@@ -141,7 +142,7 @@ func (c Config) statePath() string {
 // load reads the state. Without one, everything that there is of the log is sent.
 func (e *Exporter) load(committed layout.Place) {
 	e.State = e.statePath()
-	if err := Load(e.State, version, &e.state); err != nil {
+	if _, err := statefile.Load(e.State, version, &e.state); err != nil {
 		e.Diagnostics.Warn("cannot read the export cursor; exporting the whole log", "to", e.To, "error", err)
 		e.state = state{}
 	}
@@ -160,7 +161,7 @@ func (e *Exporter) save() {
 	if e.state.Place = e.window.safe.cursor; e.state == e.saved {
 		return
 	}
-	err := Save(e.State, e.state)
+	err := statefile.SaveJSON(e.State, e.state, statefile.Private)
 	if err == nil {
 		e.saved = e.state
 	} else if !e.unsaved {

@@ -1,30 +1,18 @@
 package export
 
 import (
-	"math/rand/v2"
 	"net/http"
 	"strconv"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/backoff"
 )
 
 // maxRetryAfter bounds what a receiver may ask for: one wrong header must not stop an export for days.
 const maxRetryAfter = 10 * time.Minute
 
-// A Backoff doubles the wait after each failure, from First to Max.
-type Backoff struct {
-	First, Max time.Duration
-	last       time.Duration
-}
-
-// Next returns the wait after a failure: a random time in the upper half of the interval, so that many senders do not return
-// together, and no less than the receiver has asked for.
-func (b *Backoff) Next(err error) time.Duration {
-	b.last = min(max(2*b.last, b.First), b.Max)
-	return max(b.last/2, RetryAfter(err)) + rand.N(b.last/2)
-}
-
-// Reset follows a success.
-func (b *Backoff) Reset() { b.last = 0 }
+// Pause returns the wait after a failure: the backoff's, and no less than the receiver has asked for.
+func Pause(b *backoff.Backoff, err error) time.Duration { return max(b.Jittered(), RetryAfter(err)) }
 
 // RetryAfter returns how long the receiver has asked to be left alone; 0 if it has not.
 func RetryAfter(err error) time.Duration { return answerOf(err).RetryAfter }

@@ -21,10 +21,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
-	"github.com/logbraid/logbraid/internal/admin/settings"
-	"github.com/logbraid/logbraid/internal/format/units"
-	"github.com/logbraid/logbraid/internal/handler"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/codec/units"
+	"github.com/logbraid/logbraid/internal/config/handler"
+	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -43,6 +43,8 @@ type Spec struct {
 	Color  string             // console: "auto", "always" or "never"
 	Files  logdir.FileOptions // how a file is rotated and kept
 	Header http.Header        // otlp: sent with each request
+
+	AllRepeats bool // console: a terminal shows every record, too
 
 	Ignored []string // keys of [Ignored] that the URL has
 }
@@ -83,7 +85,7 @@ func WithDefaults(dir string, urls []string) []string {
 
 // examples has a value that works for each option. A new one also needs a case in set and a row in docs/handlers.md.
 var examples = map[string]string{
-	"level": "warn", "logger": "trades.*", "app": "etl", "worker": "w1,w2", "format": "text", "color": "auto",
+	"level": "warn", "logger": "trades.*", "app": "etl", "worker": "w1,w2", "format": "text", "color": "auto", "repeats": "all",
 	"rotate": "100MiB", "every": "24h", "keep": "7", "max_age": "30d", "max_total": "10GiB", "compress": "zstd",
 	"header": "api-key:secret",
 }
@@ -202,6 +204,11 @@ func (s *Spec) set(key, value string) (err error) {
 	case "color":
 		if s.Color = value; !slices.Contains([]string{"auto", "always", "never"}, value) {
 			err = fmt.Errorf("%q is not one of auto, always, never", value)
+		}
+	case "repeats":
+		s.AllRepeats = value == "all"
+		if !s.AllRepeats && value != "fold" {
+			err = fmt.Errorf("%q is not one of fold, all", value)
 		}
 	case "rotate":
 		err = setSize(&s.Files.Rotate, value)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
 // shown returns everything that is printed about a value of the variable: by "collector config", in errors, and as names.

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/handler"
+	"github.com/logbraid/logbraid/internal/config/handler"
 )
 
 // setAddress makes Place of a server's URL. Its errors quote nothing of the URL.

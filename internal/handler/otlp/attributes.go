@@ -6,12 +6,15 @@ import (
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 const (
 	// Loki refuses a record whose attributes exceed 64 KB in all.
 	maxStack = 48 << 10
 	cutMark  = "\n... cut; the log file has the whole stack ...\n"
+
+	maxExact = 8 << 10 // see wire.OTLPExact
 
 	uidKey = "log.record.uid"
 )
@@ -27,14 +30,14 @@ type pair struct{ key, value []byte }
 // attributeKey returns the key under which one of a record's fields is sent. The protocol wants keys to be unique.
 func attributeKey(key []byte, fields []pair) []byte {
 	taken := func(name string) bool {
-		return name == uidKey || slices.ContainsFunc(fields, func(f pair) bool { return string(f.key) == name })
+		return name == uidKey || name == wire.OTLPExact || slices.ContainsFunc(fields, func(f pair) bool { return string(f.key) == name })
 	}
 	var name string
 	switch usual := names[string(key)]; {
 	case usual != "" && !taken(usual):
 		return jsonline.Bytes(usual)
-	case string(key) == uidKey:
-		name = "field." + uidKey
+	case string(key) == uidKey || string(key) == wire.OTLPExact:
+		name = "field." + string(key)
 	case !slices.ContainsFunc(key, alphanumeric):
 		name = "field_" + hex.EncodeToString(key) // Loki turns all other characters into '_', and refuses a request with such a name
 	default:

@@ -4,6 +4,7 @@
 //	otlp.go        a request and its response
 //	request.go     records as the protocol has them
 //	attributes.go  keys and sizes that receivers accept
+//	exact.go       what the protocol cannot carry
 package otlp
 
 import (

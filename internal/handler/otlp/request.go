@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 // A request is an ExportLogsServiceRequest (opentelemetry-proto: collector/logs/v1, logs/v1, common/v1) that grows by a record at
@@ -17,8 +18,9 @@ import (
 // It is written by hand: the module of the messages' own package requires gRPC.
 type request struct {
 	b      []byte
-	fields []pair // of the record that is being added
-	now    uint64 // when the request was begun
+	fields []pair      // of the record that is being added
+	exact  exactFields // likewise
+	now    uint64      // when the request was begun
 
 	app, worker, logger string
 	resource, scope     int // where the last ones begin; 0: there is none
@@ -88,7 +90,12 @@ func (r *request) add(line []byte) {
 	at := r.open(scopeRecord)
 	var t time.Time
 	_ = t.UnmarshalText(head.Time)
-	r.fixed(recordTime, uint64(t.UnixNano()))
+	r.exact = r.exact[:0]
+	if year := t.Year(); t.Unix() > 0 && year < 2262 {
+		r.fixed(recordTime, uint64(t.UnixNano()))
+	} else { // receivers take the observed time
+		r.exact.add(nil, []byte("time"), jsonline.AppendQuoted(nil, head.Time))
+	}
 	r.fixed(recordObserved, r.now)
 	r.varint(recordSeverity, severities[head.Level])
 	r.bytes(recordSeverityText, jsonline.Bytes(jsonline.LevelNames[head.Level]))
@@ -103,7 +110,11 @@ func (r *request) add(line []byte) {
 		}
 	}
 	for _, f := range r.fields {
-		switch key := attributeKey(f.key, r.fields); {
+		key := attributeKey(f.key, r.fields)
+		if string(key) != string(f.key) && string(key) != names[string(f.key)] || roundsInteger(f.value) {
+			r.exact.add(key, f.key, f.value)
+		}
+		switch {
 		case string(key) == "trace_id":
 			r.id(recordTraceID, 16, key, f.value)
 		case string(key) == "span_id":
@@ -114,9 +125,44 @@ func (r *request) add(line []byte) {
 			r.field(recordAttribute, key, f.value)
 		}
 	}
+	if cause := causeOf(r.fields); cause != nil {
+		r.field(recordAttribute, []byte(names["error"]), cause)
+	}
+	if kind := typeOf(r.fields); kind != nil {
+		r.field(recordAttribute, []byte("exception.type"), kind)
+	}
+	if n := len(r.exact); n > 0 && n <= maxExact {
+		r.attribute(recordAttribute, wire.OTLPExact, r.exact)
+	}
 	uid := append(append([]byte(nil), tail.Run...), '-')
 	r.attribute(recordAttribute, uidKey, strconv.AppendUint(uid, tail.Seq, 10))
 	r.close(at)
+}
+
+// causeOf returns the text of a field "err" that stands in the place of the error, as logr and many users of slog have it.
+func causeOf(fields []pair) (cause []byte) {
+	for _, f := range fields {
+		switch key := string(f.key); {
+		case key == "error", key == names["error"]:
+			return nil
+		case key == "err" && f.value[0] == '"':
+			cause = f.value
+		}
+	}
+	return cause
+}
+
+// typeOf returns the field error_type, which is sent under its conventional name too, unless that is taken.
+func typeOf(fields []pair) (kind []byte) {
+	for _, f := range fields {
+		switch string(f.key) {
+		case "exception.type":
+			return nil
+		case "error_type":
+			kind = f.value
+		}
+	}
+	return kind
 }
 
 // finish ends the last resource. More may be added.

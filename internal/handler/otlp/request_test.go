@@ -119,3 +119,18 @@ func TestAttributesThatReceiversAccept(t *testing.T) {
 		t.Errorf("the stack is not cut in its middle: %d bytes", len(r.b))
 	}
 }
+
+func TestErrIsTheExceptionsMessage(t *testing.T) {
+	for fields, want := range map[string]string{`"err":"cause"`: "cause", `"err":"other","error":"cause"`: "cause", `"err":null`: ""} {
+		var r request
+		r.add([]byte(`{"time":"2026-11-21T10:00:00.123456789Z","level":"error","logger":"","msg":"m",` + fields +
+			`,"app":"etl","worker":"w3","run":"4FK7XQ2LMP","seq":1}`))
+		r.finish()
+		var message request
+		message.attribute(recordAttribute, "exception.message", []byte(want))
+		if bytes.Count(r.b, []byte("exception.message")) != min(len(want), 1) || bytes.Contains(r.b, message.b) != (want != "") ||
+			!bytes.Contains(r.b, protowire.AppendString(nil, "err")) {
+			t.Errorf("%s: %s", fields, dump(r.b))
+		}
+	}
+}

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
+	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/query/filter"
-	"github.com/logbraid/logbraid/internal/store/reader"
+	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
 // logOf makes a directory for each list of lines.
@@ -76,6 +76,23 @@ func TestAnswers(t *testing.T) {
 		{"9 10 null 9", Spec{By: []string{"x"}, Reverse: true}, "[[10 1] [9 2] [null 1]]", ""},
 		{"1", of("sum(X)"), "[[null]]", `did you mean "x"?`},
 		{"1", Spec{By: []string{"wroker"}}, "[[null 1]]", `did you mean "worker"?`},
+		{`"1.50" "1.5s" "0:00:01.500000" "1h" 2 "soon"`, of("sum(number(x))", "max(NUMBER( x ))", "count(number(x))"), "[[3606.5 3600 5]]", `1 of 6 values of "x"`},
+		{`"1.5s"`, of("sum(x)"), "[[null]]", "number(x) reads"},
+		{`null "a" 2.0 null`, of("first(x)", "last(x)", "span(time)"), `[["a" 2 3]]`, ""},
+		{"1790000000000000007 1790000000000000001", of("span(x)"), "[[6]]", ""},
+		{"", of("first(x)", "span(time)", "count_if(x=1)", "share(x=1)"), "[[null null 0 null]]", ""},
+		{`1 2 3 null`, of("count_if(x=1,2),share(not (x>1 or msg=')'))"), "[[2 0.5]]", ""},
+		{`1 "2"`, of("count_if(x>0)"), "[[1]]", `"x" is not a number: 1`},
+		{"1", of("share(x=1 or wroker=w)"), "[[1]]", `did you mean "worker"?`},
+		{"1", of("count(x>=1)"), "[[0]]", "count_if(x>=1)"},
+		{`0.3 0.29 -0.01 "a"`, Spec{By: []string{"bucket(x,0.1)"}}, "[[-0.1 1] [0.2 1] [0.3 1] [null 1]]", "1 of 4 values"},
+		{`"50ms" "0.35s"`, Spec{By: []string{"bucket(number(x), 100ms),level"}, Fill: true}, `[[0 "info" 1] [0.1 "info" 0] [0.2 "info" 0] [0.3 "info" 1]]`, ""},
+		{"0 5000", Spec{By: []string{"bucket(x,1)"}, ShowEmpty: true}, "[[0 1] [5000 1]]", "--fill"},
+		{"0 2", Spec{By: []string{"bucket(x,1)"}, ShowEmpty: true, Sort: "count", Reverse: true}, "[[0 1] [2 1]]", ""},
+		{"1 2", Spec{Every: "500ms", Funcs: []string{"count", "sum(x)"}, ShowEmpty: true},
+			`[["2026-03-11T10:00:00.000Z" 1 1] ["2026-03-11T10:00:00.500Z" 0 null] ["2026-03-11T10:00:01.000Z" 1 2]]`, ""},
+		{"1 2", Spec{Every: "500ms", Fill: true, Having: []string{"count=0 or time>2026-03-11T10:00:01Z"}}, `[["2026-03-11T10:00:00.500Z" 0]]`, ""},
+		{"1 1 2 3 3", Spec{By: []string{"x"}, Having: []string{"count>1", `SUM(x)>2 and count_if(msg="m")=2 span(time)<2s`}}, "[[3 2]]", ""},
 		{`1 "torn`, of(), "[[1]]", "1 line skipped"},
 	} {
 		r := answer(t, logOf(t, withX(tt.values)), filter.Spec{}, tt.spec)
@@ -86,10 +103,81 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
+func TestFillReachesSinceAndUntil(t *testing.T) {
+	for values, want := range map[string]string{"": "0 0 0", "1": "0 1 0"} {
+		where := filter.Spec{Since: "2026-03-11T09:59:30Z", Until: "2026-03-11T10:02Z"}
+		var counts []string
+		for _, row := range answer(t, logOf(t, withX(values)), where, Spec{Every: "1m", Fill: true}).Rows {
+			counts = append(counts, string(row[1]))
+		}
+		if got := strings.Join(counts, " "); got != want {
+			t.Errorf("%q: %s, want %s", values, got, want)
+		}
+	}
+}
+
+func TestFirstAndLastGoByTime(t *testing.T) {
+	lines := withX("1 2 3 4")
+	r := answer(t, logOf(t, []string{lines[3], lines[0]}, lines[1:3]), filter.Spec{}, Spec{Funcs: []string{"first(x)", "last(x)"}})
+	if got := fmt.Sprintf("%s", r.Rows); got != "[[1 4]]" {
+		t.Error(got)
+	}
+}
+
+func TestExtractedFields(t *testing.T) {
+	lines := withX("1 2 3 4")
+	for i, msg := range []string{`"took 120 ms in \"a\""`, `"failed","error":"took 7.5 ms"`, `"took 007 ms"`} {
+		lines[i] = strings.Replace(lines[i], `"m"`, msg, 1)
+	}
+	where := filter.Spec{Extract: []string{`took (?<ms>[\d.]+) ms( in (?<place>.*))?`, `(?<x>\d)`}, Where: []string{"x<4"}, Filters: []string{"ms=*"}}
+	r := answer(t, logOf(t, lines), where, Spec{By: []string{"x,place"}, Funcs: []string{"last(ms)"}})
+	if got, want := fmt.Sprintf("%s", r.Rows), `[[1 "\"a\"" 120] [2 null 7.5] [3 null "007"]]`; got != want || len(r.Notes) > 0 {
+		t.Errorf("%s %q, want %s", got, r.Notes, want)
+	}
+	for _, pattern := range []string{`\d+`, `(?<run>\d+)`, `(`} {
+		if _, err := (filter.Spec{Extract: []string{pattern}}).Parse(time.Now()); err == nil {
+			t.Errorf("%s is accepted", pattern)
+		}
+	}
+}
+
+func TestTopIsTheHeadOfAStableSort(t *testing.T) {
+	r := rand.New(rand.NewPCG(3, 4))
+	for range 100 {
+		limit, sign := 1+r.IntN(20), oneOf(r, -1, 1)
+		top, _ := NewTop("x", limit, sign > 0)
+		var all [][2]int
+		for i := range r.IntN(200) {
+			all = append(all, [2]int{r.IntN(30), i})
+			top.Add(fmt.Appendf(nil, `{"x":%d,"i":%d}`, all[i][0], i))
+			top.Add([]byte(oneOf(r, `{}`, `{"x":"99"}`)))
+			if len(top.kept) > 2*limit {
+				t.Fatalf("%d records are kept for %d", len(top.kept), limit)
+			}
+		}
+		slices.SortStableFunc(all, func(a, b [2]int) int { return sign * (a[0] - b[0]) })
+		lines, ranked, _ := top.Result()
+		if int(ranked) != len(all) || !slices.EqualFunc(lines, all[:min(limit, len(all))], func(line []byte, want [2]int) bool {
+			return string(line) == fmt.Sprintf(`{"x":%d,"i":%d}`, want[0], want[1])
+		}) {
+			t.Fatalf("%d of %v: %s", limit, all, lines)
+		}
+	}
+}
+
 func TestRefusals(t *testing.T) {
 	_, err := Spec{Funcs: []string{"sum", "p999(x)", "sun(x)", "sum(x"}, By: []string{"a,"}, Every: "0s", Sort: "b", Limit: -1}.Parse()
 	if len(problem.In(err)) != 8 {
 		t.Errorf("want all 8 problems: %v", err)
+	}
+	_, err = Spec{Funcs: []string{"share()", "count_if(a=)", "first", "sum(number())"}, By: []string{"bucket(x)", "bucket(x,0)", "bucket(time,1m)"},
+		Having: []string{"y>1", "count"}}.Parse()
+	if len(problem.In(err)) != 9 {
+		t.Errorf("want all 9 problems: %v", err)
+	}
+	q, _ := Spec{Every: "1ms", Fill: true, MaxGroups: 100}.Parse()
+	if _, err := Run(t.Context(), logOf(t, withX("1 2")), reader.Request{}, q); !errors.Is(err, ErrTooLarge) {
+		t.Errorf("1,001 intervals of at most 100: %v", err)
 	}
 	for limit, want := range map[int]error{2: ErrTooLarge, 3: nil} {
 		q, _ := Spec{By: []string{"x"}, MaxGroups: limit}.Parse()
@@ -134,7 +222,7 @@ func TestFields(t *testing.T) {
 // The example of a value that is no number is the first in the log, which shows that batches are added in order.
 func TestLogOfManyBatches(t *testing.T) {
 	const records = 600
-	padding := strings.Repeat("m", 6*batchSize/records)
+	padding := strings.Repeat("m", (6<<20)/records)
 	var lines []string
 	for i := range records {
 		x := strconv.Itoa(i)

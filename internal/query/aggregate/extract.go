@@ -4,54 +4,111 @@ import (
 	"bytes"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
-	"github.com/logbraid/logbraid/internal/format/units"
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// A batch is some lines of the log, and what an extractor found in them.
+// A batch is what an extractor found in some lines of the log.
 type batch struct {
-	text []byte
-
-	keys    []byte  // for each record that matches: its keys as JSON with a tab behind each, then a newline
-	values  []value // for each such record: the query's arguments
-	invalid int     // lines that are not JSON
+	keys    []byte  // for each record: its keys as JSON with a tab behind each, then a newline
+	values  []value // for each record: the query's arguments
+	scratch []byte  // the text of the values
 }
 
-// An extractor does the costly part of a query: filtering and parsing.
+// An extractor does the costly part of a query, the parsing. It is a [reader.Batch].
 type extractor struct {
 	*Query
-	matcher *filter.Matcher
-	picker  *jsonline.Picker
+	batch      batch
+	groups     *groups
+	picker     *jsonline.Picker
+	extraction *filter.Extraction
+	extended   []byte            // the line with the fields of extraction
+	conditions []*filter.Matcher // by argument; nil for a field
 
 	from, to, bucket []byte // the last interval of time: its ends as they would stand in a line, and its key
 }
 
-func (e *extractor) extract(b *batch) {
-	keys, values, invalid := b.keys[:0], b.values[:0], 0
-	for line := range bytes.Lines(b.text) {
-		if line = line[:len(line)-1]; !e.matcher.Match(line) {
-			continue
-		}
-		if !e.picker.Pick(line) {
-			invalid++
-			continue
-		}
-		if e.every > 0 {
-			e.picker.Values[0] = e.bucketOf(line[len(jsonline.HeadOpen):][:jsonline.TimeLen])
-		}
-		for _, raw := range e.picker.Values[:e.keys] {
-			keys = append(appendNormal(keys, raw), '\t')
-		}
-		keys = append(keys, '\n')
-		for _, raw := range e.picker.Values[e.keys:] {
-			values = append(values, parseValue(raw))
+func newExtractor(g *groups, extraction *filter.Extraction) *extractor {
+	q := g.Query
+	e := &extractor{Query: q, groups: g, picker: jsonline.NewPicker(q.fields...), extraction: extraction}
+	e.conditions = make([]*filter.Matcher, len(q.arguments()))
+	for i, t := range q.arguments() {
+		if t.condition != nil {
+			e.conditions[i] = filter.NewMatcher(filter.Filter{Expr: t.condition})
 		}
 	}
-	b.keys, b.values, b.invalid = keys, values, invalid
+	return e
 }
 
-// bucketOf returns the start of the interval that a time is in. Intervals count from 1970 in UTC; weeks begin on Monday.
+// Flush adds the batch to the groups.
+func (e *extractor) Flush() error {
+	err := e.groups.addBatch(&e.batch)
+	e.batch = batch{e.batch.keys[:0], e.batch.values[:0], e.batch.scratch[:0]}
+	return err
+}
+
+// Add takes a line that has passed the filter.
+func (e *extractor) Add(line []byte) (valid bool) {
+	b := &e.batch
+	if e.extraction != nil {
+		e.extended = e.extraction.Append(e.extended[:0], line)
+		line = e.extended
+	}
+	if !e.picker.Pick(line) {
+		return false
+	}
+	stamp := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
+	for i := range e.keys {
+		t := &e.terms[i]
+		raw := e.picker.Values[t.slot]
+		if i == 0 && e.every > 0 {
+			raw = e.bucketOf(stamp)
+		}
+		if t.numeric {
+			b.keys = t.appendNumberKey(b.keys, parseValue(t.read(raw, &b.scratch)))
+		} else {
+			b.keys = appendNormal(b.keys, raw)
+		}
+		b.keys = append(b.keys, '\t')
+	}
+	b.keys = append(b.keys, '\n')
+	for i, condition := range e.conditions {
+		b.values = append(b.values, value{})
+		v := &b.values[len(b.values)-1]
+		if t := &e.terms[e.keys+i]; condition == nil {
+			v.parse(t.read(e.picker.Values[t.slot], &b.scratch))
+			if v.raw != nil {
+				start := len(b.scratch)
+				b.scratch = append(append(b.scratch, stamp...), v.raw...)
+				v.stamp, v.raw = (*[jsonline.TimeLen]byte)(b.scratch[start:]), b.scratch[start+jsonline.TimeLen:]
+			}
+		} else if condition.Match(line) {
+			v.raw = held
+		}
+	}
+	return true
+}
+
+// held is the value of a condition that holds.
+var held = []byte("true")
+
+// misfits says what the conditions of some extractors could not compare.
+func misfits(all []*extractor) (notes []string) {
+	for i, condition := range all[0].conditions {
+		if condition == nil {
+			continue
+		}
+		var matchers []*filter.Matcher
+		for _, e := range all {
+			matchers = append(matchers, e.conditions[i])
+		}
+		notes = append(notes, filter.Misfits(matchers...)...)
+	}
+	return notes
+}
+
+// bucketOf returns the start of the interval that a time is in.
 func (e *extractor) bucketOf(stamp []byte) []byte {
 	if bytes.Compare(stamp, e.from) >= 0 && bytes.Compare(stamp, e.to) < 0 {
 		return e.bucket
@@ -60,16 +117,24 @@ func (e *extractor) bucketOf(stamp []byte) []byte {
 	if err != nil {
 		return nil
 	}
-	var shift time.Duration // Truncate counts from a Monday in the year 1
-	if epoch := time.Unix(0, 0); e.every%(7*units.Day) != 0 {
-		shift = epoch.Sub(epoch.Truncate(e.every))
-	}
-	t = t.Add(-shift).Truncate(e.every).Add(shift)
-	layout := `"2006-01-02T15:04:05Z"`
-	if e.every%time.Second != 0 {
-		layout = `"2006-01-02T15:04:05.000Z"`
-	}
+	t = e.intervalStart(t)
 	e.from, e.to = t.AppendFormat(e.from[:0], jsonline.TimeLayout), t.Add(e.every).AppendFormat(e.to[:0], jsonline.TimeLayout)
-	e.bucket = t.AppendFormat(e.bucket[:0], layout)
+	e.bucket = e.appendTimeKey(e.bucket[:0], t)
 	return e.bucket
+}
+
+// intervalStart counts intervals from 1970 in UTC; weeks begin on Monday.
+func (q *Query) intervalStart(t time.Time) time.Time {
+	var shift time.Duration // Truncate counts from a Monday in the year 1
+	if epoch := time.Unix(0, 0); q.every%(7*units.Day) != 0 {
+		shift = epoch.Sub(epoch.Truncate(q.every))
+	}
+	return t.Add(-shift).Truncate(q.every).Add(shift)
+}
+
+func (q *Query) appendTimeKey(dst []byte, start time.Time) []byte {
+	if q.every%time.Second != 0 {
+		return start.AppendFormat(dst, `"2006-01-02T15:04:05.000Z"`)
+	}
+	return start.AppendFormat(dst, `"2006-01-02T15:04:05Z"`)
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
-	"github.com/logbraid/logbraid/internal/store/reader"
+	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
 // A Field is a key that records have.
@@ -44,9 +44,14 @@ func Fields(ctx context.Context, log *reader.Log, req reader.Request) (fields []
 		fields[i].add(value)
 	}
 	req.Unordered = true
+	var extended []byte
 	err = log.Read(ctx, req, func(f reader.Found) error {
 		if f.Missed != "" {
 			notes = append(notes, f.Missed)
+		}
+		if x := req.Filter.Extract; x != nil && f.Line != nil {
+			extended = x.Append(extended[:0], f.Line)
+			f.Line = extended
 		}
 		jsonline.Walk(f.Line, prefix, visit)
 		return nil

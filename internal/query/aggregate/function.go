@@ -1,12 +1,16 @@
 package aggregate
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
 // An accumulator is one function's state for one group. add is called for each value that is present and not null, in the
@@ -18,16 +22,19 @@ type accumulator interface {
 
 // A function is one column of results.
 type function struct {
-	name, field string
-	argument    int  // index of field among the query's arguments; -1: count has none
-	numeric     bool // it gets numbers only
-	start       func(*groups) accumulator
+	name     string
+	term     term // the zero value for count without one
+	argument int  // index of term among the query's arguments; -1: it has none
+	numeric  bool // it gets numbers only
+	always   bool // it also gets the records without a value
+	start    func(*groups) accumulator
 }
 
 var (
-	functionParts  = regexp.MustCompile(`^([\w.]+)\s*(?:\(\s*(.*?)\s*\))?$`)
+	functionParts  = regexp.MustCompile(`(?s)^([\w.]+)\s*(?:\(\s*(.*?)\s*\))?$`)
 	percentileName = regexp.MustCompile(`^p(100|\d\d?(\.\d{1,4})?)$`)
-	errFunction    = errors.New("is not one of count, sum, avg, min, max, distinct, or a percentile from p0 to p100 such as p99.9")
+	errFunction    = errors.New("is not one of count, count_if, share, sum, avg, min, max, span, first, last, distinct, " +
+		"or a percentile from p0 to p100 such as p99.9")
 )
 
 func parseFunction(text string) (function, error) {
@@ -35,17 +42,29 @@ func parseFunction(text string) (function, error) {
 	if parts == nil {
 		return function{}, errFunction
 	}
-	f := function{name: strings.ToLower(parts[1]), field: parts[2], numeric: true}
-	if f.field == "*" {
-		f.field = ""
+	f, field := function{name: strings.ToLower(parts[1]), numeric: true}, parts[2]
+	if f.name == "count_if" || f.name == "share" {
+		return parseConditional(f.name, field)
 	}
-	if word, field, _ := strings.Cut(f.field, " "); f.name == "count" && strings.EqualFold(word, "distinct") && field != "" { // as in SQL
-		f.name, f.field = "distinct", strings.TrimSpace(field)
+	if field == "*" {
+		field = ""
 	}
+	if word, rest, _ := strings.Cut(field, " "); f.name == "count" && strings.EqualFold(word, "distinct") && rest != "" { // as in SQL
+		f.name, field = "distinct", strings.TrimSpace(rest)
+	}
+	var noField error
+	f.term, noField = parseTerm(field)
 	switch f.name {
 	case "count":
 		f.numeric, f.start = false, func(*groups) accumulator { return new(count) }
-		return f, nil
+		if field == "" {
+			return f, nil
+		}
+	case "first", "last":
+		last := f.name == "last"
+		f.numeric, f.start = false, func(*groups) accumulator { return &endmost{last: last} }
+	case "span":
+		f.numeric, f.start = field != "time", func(*groups) accumulator { return newSpan() }
 	case "distinct":
 		f.numeric, f.start = false, func(g *groups) accumulator { return &distinct{seen: &g.distinct} }
 	case "sum":
@@ -53,9 +72,9 @@ func parseFunction(text string) (function, error) {
 	case "avg", "mean":
 		f.start = func(*groups) accumulator { return new(average) }
 	case "min":
-		f.numeric, f.start = f.field != "time", func(*groups) accumulator { return &extreme{sign: -1} }
+		f.numeric, f.start = field != "time", func(*groups) accumulator { return &extreme{sign: -1} }
 	case "max":
-		f.numeric, f.start = f.field != "time", func(*groups) accumulator { return &extreme{sign: 1} }
+		f.numeric, f.start = field != "time", func(*groups) accumulator { return &extreme{sign: 1} }
 	case "median":
 		f.start = func(*groups) accumulator { return &percentile{percent: 50} }
 	default:
@@ -65,8 +84,21 @@ func parseFunction(text string) (function, error) {
 		percent, _ := strconv.ParseFloat(f.name[1:], 64) // the expression has checked it
 		f.start = func(*groups) accumulator { return &percentile{percent: percent} }
 	}
-	if f.field == "" {
+	if noField != nil {
 		return function{}, fmt.Errorf("needs a field: '%s(FIELD)'", f.name)
+	}
+	f.numeric = f.numeric || f.term.numeric
+	return f, nil
+}
+
+func parseConditional(name, expression string) (function, error) {
+	condition, err := filter.ParseExpr(expression, time.Now())
+	if condition == nil {
+		return function{}, cmp.Or(err, fmt.Errorf("needs a condition: '%s(status>=500)'", name))
+	}
+	f := function{name: name, term: term{text: expression, condition: condition}, start: func(*groups) accumulator { return new(count) }}
+	if name == "share" {
+		f.always, f.start = true, func(*groups) accumulator { return new(share) }
 	}
 	return f, nil
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
-	"slices"
 
 	"github.com/logbraid/logbraid/internal/format/text"
 )
@@ -28,8 +27,8 @@ type groups struct {
 	keyBytes int
 	distinct valueSet
 
-	records, invalid int
-	tallies          []tally // by argument
+	records int
+	tallies []tally // by argument
 }
 
 // A tally counts the values of one field.
@@ -61,7 +60,6 @@ func (g *groups) group(key []byte) []accumulator {
 }
 
 func (g *groups) addBatch(b *batch) error {
-	g.invalid += b.invalid
 	values := b.values
 	var last []byte
 	var group []accumulator
@@ -73,7 +71,7 @@ func (g *groups) addBatch(b *batch) error {
 		for i, a := range group {
 			if f := &g.funcs[i]; f.argument < 0 {
 				a.add(nil)
-			} else if v := &values[f.argument]; v.isNumber || v.raw != nil && !f.numeric {
+			} else if v := &values[f.argument]; v.isNumber || v.raw != nil && !f.numeric || f.always {
 				a.add(v)
 			}
 		}
@@ -110,13 +108,29 @@ func (g *groups) checkLimits() error {
 	return fmt.Errorf("%w: more than %s; filter the records, choose fields with fewer values, or raise --max-groups", ErrTooLarge, what)
 }
 
-// notNumbers says which values the numeric functions left out.
+// notNumbers says which values the numeric functions and keys left out.
 func (g *groups) notNumbers() (notes []string) {
 	for i, t := range g.tallies {
-		if t.others > 0 && slices.ContainsFunc(g.funcs, func(f function) bool { return f.argument == i && f.numeric }) {
-			notes = append(notes, fmt.Sprintf("%s of %s values of %q are not numbers and were left out, such as %s",
-				text.Count(t.others), text.Count(t.numbers+t.others), g.arguments()[i], text.Printable(text.Clip(string(t.example), 40))))
+		if a := &g.arguments()[i]; a.numeric {
+			notes = append(notes, t.notes(a)...)
+		}
+	}
+	for _, t := range g.terms[:g.keys] {
+		if t.bucket != nil && t.bucket.guessed {
+			notes = append(notes, fmt.Sprintf("%q has no unit in its name and was taken as seconds; for another unit give a plain width", t.field))
 		}
 	}
 	return notes
+}
+
+func (t *tally) notes(of *term) []string {
+	if t.others == 0 {
+		return nil
+	}
+	note := fmt.Sprintf("%s of %s values of %q are not numbers and were left out, such as %s",
+		text.Count(t.others), text.Count(t.numbers+t.others), of.field, text.Printable(text.Clip(string(t.example), 40)))
+	if of.unit == 0 && t.example[0] == '"' {
+		note += fmt.Sprintf("; number(%s) reads text such as 1.50 and 1.5s", of.field)
+	}
+	return []string{note}
 }

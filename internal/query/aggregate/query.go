@@ -5,8 +5,12 @@
 //	run.go       the pipeline from the files to the groups
 //	extract.go   from lines to group keys and values, on all processors
 //	groups.go    the groups and their limits
+//	term.go      what is read of a record; bucket.go makes intervals of numbers
 //	function.go  the table of functions; func_*.go has each
 //	result.go    rows, sorted
+//	fill.go      rows for empty intervals
+//	having.go    rows, filtered
+//	top.go       the records with the largest values
 //	fields.go    the names and types of all fields
 package aggregate
 
@@ -17,19 +21,23 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
-	"github.com/logbraid/logbraid/internal/format/units"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/codec/units"
+	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
 // A Spec is a query as it was typed.
 type Spec struct {
 	Funcs     []string // such as sum(gain); none means count
-	By        []string // fields, each also several with commas
+	By        []string // fields, number(x) or bucket(x,100), each also several with commas
 	Every     string   // a duration: group by time as well
 	Sort      string   // a column: a function sorts largest first, a key smallest first; "" means by all keys
 	Reverse   bool
-	Limit     int // rows; 0 means all
-	MaxGroups int // 0 means DefaultMaxGroups
+	Having    []string // expressions that a row must pass
+	Fill      bool     // a row for each empty interval too
+	ShowEmpty bool     // likewise, but only if they are few and change no ranking
+	Limit     int      // rows; 0 means all
+	MaxGroups int      // 0 means DefaultMaxGroups
 }
 
 // A Query is a parsed Spec.
@@ -37,8 +45,13 @@ type Query struct {
 	funcs   []function
 	columns []string // the keys, then the functions
 	keys    int
-	fields  []string // what is read of a record: the keys, then the functions' arguments
+	shown   int      // columns; the others are for having
+	terms   []term   // the keys, then the functions' arguments
+	fields  []string // that the terms read
 	every   time.Duration
+
+	having          *filter.Expr
+	fill, showEmpty bool
 
 	sort             int // a column
 	descending       bool
@@ -54,16 +67,21 @@ func (s Spec) Parse() (Query, error) {
 		if q.every, err = units.ParseDuration(s.Every); err != nil || q.every < time.Millisecond {
 			wrong.Add("--every", s.Every, "is not a duration of at least 1ms", "1m")
 		}
-		q.columns = append(q.columns, "time")
+		q.addKey("time", term{text: "time", field: "time"})
 	}
 	for _, name := range SplitNames(s.By) {
-		if name == "" {
-			wrong.Add("--by", strings.Join(s.By, ","), "has an empty field name", "worker,level")
+		if t, err := parseKey(name); err != nil {
+			wrong.Add("--by", strings.Join(s.By, ","), err.Error(), "worker,level")
 		} else if !slices.Contains(q.columns, name) {
-			q.columns = append(q.columns, name)
+			q.addKey(name, t)
 		}
 	}
-	q.keys, q.fields = len(q.columns), slices.Clone(q.columns)
+	for _, t := range q.terms {
+		if t.numeric { // to count what is no number
+			t.bucket = nil
+			q.argument(t, true)
+		}
+	}
 	if len(s.Funcs) == 0 {
 		s.Funcs = []string{"count"}
 	}
@@ -74,10 +92,22 @@ func (s Spec) Parse() (Query, error) {
 			q.add(text, f)
 		}
 	}
+	q.shown = len(q.columns)
 	if s.Sort != "" {
 		if q.sort = q.column(s.Sort); q.sort < 0 {
 			wrong.Add("--sort", s.Sort, "is not among the columns: "+strings.Join(q.columns, ", "), "")
 		}
+	}
+	for _, text := range s.Having {
+		having, err := filter.ParseRowExpr(text, time.Now(), q.havingColumn)
+		if err != nil {
+			wrong.Add("--having", "", err.Error(), "")
+		}
+		q.having = filter.And(q.having, having)
+	}
+	q.fill, q.showEmpty = s.Fill, s.ShowEmpty && q.sort < q.keys && q.limit == 0 && q.having == nil
+	if s.Fill && q.intervalKey() < 0 && len(wrong) == 0 {
+		wrong.Add("--fill", "", "needs intervals: --every, or --by with bucket()", "--every 1m")
 	}
 	q.descending = (q.sort >= q.keys) != s.Reverse
 	if s.Limit < 0 {
@@ -89,15 +119,42 @@ func (s Spec) Parse() (Query, error) {
 	return q, wrong.Err()
 }
 
-func (q *Query) add(column string, f function) {
-	if f.field != "" && !slices.Contains(q.arguments(), f.field) {
-		q.fields = append(q.fields, f.field)
+func (q *Query) addKey(column string, t term) {
+	q.addTerm(t)
+	q.columns, q.keys = append(q.columns, column), q.keys+1
+}
+
+func (q *Query) addTerm(t term) {
+	if t.field != "" {
+		if !slices.Contains(q.fields, t.field) {
+			q.fields = append(q.fields, t.field)
+		}
+		t.slot = slices.Index(q.fields, t.field)
 	}
-	f.argument = slices.Index(q.arguments(), f.field)
+	q.terms = append(q.terms, t)
+}
+
+func (q *Query) add(column string, f function) {
+	f.argument = -1
+	if f.term.text != "" {
+		f.argument = q.argument(f.term, f.numeric)
+	}
 	q.funcs, q.columns = append(q.funcs, f), append(q.columns, column)
 }
 
-func (q *Query) arguments() []string { return q.fields[q.keys:] }
+// argument returns the index of a term among the arguments, to which it adds one that is new.
+func (q *Query) argument(t term, numeric bool) int {
+	i := slices.IndexFunc(q.arguments(), func(a term) bool { return a.text == t.text && a.field == t.field })
+	if i < 0 {
+		i = len(q.arguments())
+		q.addTerm(t)
+	}
+	a := &q.arguments()[i]
+	a.numeric = a.numeric || numeric
+	return i
+}
+
+func (q *Query) arguments() []term { return q.terms[q.keys:] }
 
 // Charted returns the column to draw: the function that sorts the rows, or else the first. It is 0 if there is only one row.
 func (q *Query) Charted() int {
@@ -114,19 +171,9 @@ func (q *Query) column(name string) int {
 	}
 	want, err := parseFunction(name)
 	for i, f := range q.funcs {
-		if err == nil && f.name == want.name && f.field == want.field {
+		if err == nil && f.name == want.name && f.term.text == want.term.text {
 			return q.keys + i
 		}
 	}
 	return -1
-}
-
-// SplitNames splits lists at their commas, and trims the names.
-func SplitNames(lists []string) (names []string) {
-	for _, list := range lists {
-		for name := range strings.SplitSeq(list, ",") {
-			names = append(names, strings.TrimSpace(name))
-		}
-	}
-	return names
 }

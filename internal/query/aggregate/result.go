@@ -1,9 +1,13 @@
 package aggregate
 
 import (
+	"context"
 	"encoding/json"
 	"slices"
 	"strings"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
 // A Result is the answer to a query.
@@ -57,17 +61,44 @@ func compareCells(a, b []byte, descending bool) int {
 	return compareValues(a, b)
 }
 
-// absent returns the query's fields that no matching record had.
+// absent returns the query's fields that the matching records may all have lacked.
 func (g *groups) absent(rows [][]json.RawMessage) (names []string) {
-	for i, name := range g.fields[:g.keys] {
+	for i, t := range g.terms[:g.keys] {
 		if !slices.ContainsFunc(rows, func(row []json.RawMessage) bool { return string(row[i]) != null }) {
-			names = append(names, name)
+			names = append(names, t.field)
 		}
 	}
 	for i, t := range g.tallies {
-		if t.numbers+t.others == 0 {
-			names = append(names, g.arguments()[i])
+		if a := g.arguments()[i]; a.condition != nil {
+			names = append(names, a.condition.Fields()...)
+		} else if t.numbers+t.others == 0 {
+			names = append(names, a.field)
 		}
 	}
 	return names
+}
+
+// result makes the answer, once the extractors have added all records. notes are the reader's.
+func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, notes []string) (*Result, error) {
+	unfilled, err := g.fillIn(f)
+	if err != nil {
+		return nil, err
+	}
+	rows := g.rows()
+	doubts := filter.NewHintsForAnswer(f, g.absent(rows)...)
+	if g.records == 0 {
+		doubts = filter.NewHints(f, g.absent(rows)...)
+	}
+	hints, err := log.Explain(ctx, doubts)
+	rows, uncompared := g.applyHaving(rows)
+	if g.limit > 0 {
+		rows = rows[:min(g.limit, len(rows))]
+	}
+	r := &Result{Columns: g.columns[:g.shown], Keys: g.keys, Rows: rows, Notes: []string{}}
+	for _, note := range slices.Concat(notes, g.notNumbers(), hints, uncompared, unfilled) {
+		if !slices.Contains(r.Notes, note) {
+			r.Notes = append(r.Notes, note)
+		}
+	}
+	return r, err
 }

@@ -28,6 +28,9 @@ func randomRecords(r *rand.Rand, n int) (lines []string) {
 			{"id", fmt.Sprint(1790000000000000000 + r.Int64N(20))},
 			{"side", oneOf(r, `"buy"`, `"sell"`, `"ä"`, `"\u00e4"`, `"a\"b"`, `""`)},
 			{"request", fmt.Sprintf(`{"gain":1,"status":%d}`, oneOf(r, 200, 404, 500))},
+			{"tags", oneOf(r, `[]`, `["eu"]`, `["us", "beta"]`, `["eu","beta"]`)},
+			{"took_ms", fmt.Sprint(r.IntN(20) * 50)},
+			{"wait", fmt.Sprintf(`"%d%s"`, r.IntN(5), oneOf(r, "", ".5", "s", ".25s"))},
 		} {
 			if r.IntN(20) == 0 {
 				f[1] = oneOf(r, "null", `"n/a"`)
@@ -36,17 +39,71 @@ func randomRecords(r *rand.Rand, n int) (lines []string) {
 				fields += fmt.Sprintf(",%q:%s", f[0], f[1])
 			}
 		}
-		lines = append(lines, fmt.Sprintf(`{"time":"2026-03-10T10:%02d:%02d.000000000Z","level":%q,"logger":"t","msg":"m"%s,"app":"a","worker":"w%d","run":"R%[5]d","seq":%d}`,
-			r.IntN(30), r.IntN(60), oneOf(r, "debug", "info", "warn", "error"), fields, r.IntN(3), seq))
+		lines = append(lines, fmt.Sprintf(`{"time":"2026-03-10T10:%02d:%02d.000000000Z","level":%q,"logger":"t","msg":%q%s,"app":"a","worker":"w%d","run":"R%[6]d","seq":%d}`,
+			r.IntN(30), r.IntN(60), oneOf(r, "debug", "info", "warn", "error"), oneOf(r, "Health check", "check failed", "TIMEOUT"), fields, r.IntN(3), seq))
 	}
 	return lines
 }
 
 const sqlTable = `CREATE TABLE log AS SELECT j->>'time' time, j->>'level' level, j->>'worker' worker, j->>'trial' trial, j->>'gain' gain,
-	j->>'bars' bars, j->>'id' id, j->>'side' side, j->>'$.request.status' "request.status" FROM raw;`
+	j->>'bars' bars, j->>'id' id, j->>'side' side, j->>'$.request.status' "request.status",
+	j->>'msg' msg, j->'tags' tags, j->>'took_ms' took_ms, j->>'wait' wait, j->>'seq' seq FROM raw;`
 
 func sqlNumber(field string) string {
 	return fmt.Sprintf(`iif(typeof(%q) = 'text', NULL, %[1]q)`, field)
+}
+
+// randomLeaf returns a comparison or a search, and the same in SQL. That is false for a missing field, and NULL for one
+// that cannot be ordered against the value.
+func randomLeaf(r *rand.Rand) (expr, sql string) {
+	present := func(field, test string) string { return fmt.Sprintf("iif(%q IS NULL, false, %s)", field, test) }
+	order, equal := oneOf(r, "<", "<=", ">", ">="), oneOf(r, [2]string{"=", ""}, [2]string{" != ", "NOT "})
+	op, not := equal[0], equal[1]
+	switch r.IntN(9) {
+	case 0:
+		c := oneOf(r, [2]string{"gain", "-0.5"}, [2]string{"trial", "2"}, [2]string{"id", "1790000000000000007"}, [2]string{"request.status", "404"})
+		return c[0] + order + c[1], present(c[0], sqlNumber(c[0])+order+c[1])
+	case 1:
+		c := oneOf(r, [2]string{"trial", "0,3"}, [2]string{"request.status", "404, 500"}, [2]string{"side", "'buy','ä'"}, [2]string{"side", "''"})
+		return c[0] + op + c[1], present(c[0], fmt.Sprintf("%q %sIN (%s)", c[0], not, c[1]))
+	case 2:
+		c := oneOf(r, [2]string{"side", "*l"}, [2]string{"side", "*"}, [2]string{"bars", "1*0*"}, [2]string{"msg", "*check*"})
+		return c[0] + op + c[1], present(c[0], fmt.Sprintf("%q %sGLOB '%s'", c[0], not, c[1]))
+	case 3:
+		pattern := oneOf(r, "eu", "b*")
+		return "tags" + op + pattern, fmt.Sprintf("(coalesce(tags, 'null') != 'null' AND %sEXISTS (SELECT 1 FROM json_each(tags) WHERE value GLOB '%s'))", not, pattern)
+	case 4:
+		pattern := oneOf(r, "^(buy|sell)$", "l+", "^n.a")
+		return "side" + oneOf(r, "~", " =~ ") + pattern, present("side", "side REGEXP '"+pattern+"'")
+	case 5:
+		return "took_ms" + order + "0.25s", present("took_ms", sqlNumber("took_ms")+order+"250")
+	case 6:
+		return "number(wait)" + order + "2250ms", present("wait", "iif(wait = 'n/a', NULL, CAST(wait AS REAL))"+order+"2.25")
+	case 7:
+		return "level>=warn", "level IN ('warn', 'error')"
+	}
+	word := oneOf(r, "timeout", "CHECK", `"health check"`)
+	return word, "msg LIKE '%" + strings.Trim(word, `"`) + "%'"
+}
+
+// randomExpr leaves out brackets at random: SQL binds not, and and or in the same order.
+func randomExpr(r *rand.Rand, depth int) (expr, sql string) {
+	if depth == 0 || r.IntN(5) == 0 {
+		expr, sql = randomLeaf(r)
+		return expr, "(" + sql + ")"
+	}
+	expr, sql = randomExpr(r, depth-1)
+	if r.IntN(4) == 0 {
+		expr, sql = "not "+expr, "NOT "+sql
+	} else {
+		right, rightSQL := randomExpr(r, depth-1)
+		op := oneOf(r, [2]string{" ", " AND "}, [2]string{" and ", " AND "}, [2]string{" or ", " OR "}, [2]string{" OR ", " OR "})
+		expr, sql = expr+op[0]+right, sql+op[1]+rightSQL
+	}
+	if r.IntN(2) == 0 {
+		return "(" + expr + ")", "(" + sql + ")"
+	}
+	return expr, sql
 }
 
 func randomFilter(r *rand.Rand) (f filter.Spec, sql string) {
@@ -60,6 +117,10 @@ func randomFilter(r *rand.Rand) (f filter.Spec, sql string) {
 			column = sqlNumber(c[0])
 		}
 		f.Where, sql = append(f.Where, c[0]+op+c[1]), sql+" AND "+column+op+c[1]
+	}
+	if r.IntN(4) > 0 {
+		expr, exprSQL := randomExpr(r, 3)
+		f.Filters, sql = []string{expr}, sql+" AND ("+exprSQL+")"
 	}
 	switch r.IntN(6) {
 	case 0:
@@ -84,19 +145,31 @@ func randomQuery(r *rand.Rand, where string) (s Spec, sql string) {
 		name := []string{"trial", "id", "side", "request.status", "worker"}[i]
 		s.By, keys = append(s.By, name), append(keys, strconv.Quote(name))
 	}
+	if r.IntN(4) == 0 {
+		s.By, keys = append(s.By, "bucket(bars,250)"), append(keys, sqlNumber("bars")+" / 250 * 250")
+	}
+	condition, conditionSQL := randomExpr(r, 2)
 	x, y, z, percent := oneOf(r, "gain", "bars"), oneOf(r, "gain", "id"), oneOf(r, "side", "id", "trial"), oneOf(r, 0, 7, 50, 90, 99, 100)
 	s.Funcs = strings.Fields(fmt.Sprintf("count sum(%s) avg(%[1]s) min(%s) max(%[2]s) count(%s) distinct(%[3]s) p%d(%[1]s)", x, y, z, percent))
 	funcs := fmt.Sprintf("count(*), sum(x), avg(x), min(y), max(y), count(z), count(DISTINCT z), min(x) FILTER (WHERE 100 * rank >= %d * n)", percent)
+	s.Funcs = append([]string{"count_if(" + condition + ")", "share(" + condition + ")", "span(time)", "span(id)", "first(seq)", "last(seq)"}, s.Funcs...)
+	funcs = `count(*) FILTER (WHERE held), avg(coalesce(held, 0)), unixepoch(max(time)) - unixepoch(min(time)), max(i) - min(i),
+		min(unixepoch(time) * 10000 + seq) % 10000, max(unixepoch(time) * 10000 + seq) % 10000, ` + funcs
 	partition, rest := "", ""
 	if list := strings.Join(keys, ", "); list != "" {
 		order := strings.Join(keys, " NULLS LAST, ") + " NULLS LAST"
 		if r.IntN(3) == 0 {
 			s.Sort, s.Limit, order = "count", 5, "count(*) DESC, "+order+" LIMIT 5"
 		}
-		funcs, partition, rest = list+", "+funcs, "PARTITION BY "+list, "GROUP BY "+list+" ORDER BY "+order
+		having := ""
+		if r.IntN(3) == 0 {
+			s.Having, having = []string{"count>3 and not distinct(worker)=2"}, " HAVING count(*) > 3 AND count(DISTINCT worker) != 2"
+		}
+		funcs, partition, rest = list+", "+funcs, "PARTITION BY "+list, "GROUP BY "+list+having+" ORDER BY "+order
 	}
 	return s, fmt.Sprintf(`SELECT json_array(%s) FROM (SELECT *, row_number() OVER (%s ORDER BY x NULLS LAST) rank, count(x) OVER (%[2]s) n
-		FROM (SELECT *, %s x, %s y, %q z FROM log WHERE %s)) %s;`, funcs, partition, sqlNumber(x), sqlNumber(y), z, where, rest)
+		FROM (SELECT *, %s x, %s y, %q z, %s i, (%s) held FROM log WHERE %s)) %s;`,
+		funcs, partition, sqlNumber(x), sqlNumber(y), z, sqlNumber("id"), conditionSQL, where, rest)
 }
 
 // SQLite parses the same lines with its own JSON functions. We read them from two directories that overlap.
@@ -112,7 +185,7 @@ func TestSameAnswersAsSQLite(t *testing.T) {
 	for seed := range seeds {
 		r := rand.New(rand.NewPCG(seed, 31))
 		lines := randomRecords(r, 4000)
-		log := logOf(t, lines[1500:], lines[:2500])
+		log := logOf(t, lines[:2500], lines[1500:])
 		script := "CREATE TABLE raw(j); INSERT INTO raw VALUES ('" + strings.Join(lines, "'),('") + "');\n" + sqlTable
 		var ours []*Result
 		var asked []string

@@ -13,20 +13,27 @@ const null = "null"
 
 // A value is one field of one record.
 type value struct {
-	raw       []byte // JSON; nil: the field is missing or null
+	raw       []byte                  // JSON; nil: the field is missing or null
+	stamp     *[jsonline.TimeLen]byte // the record's time
 	number    float64
 	magnitude uint64 // of an integer, exactly
 	isNumber  bool
 	isInteger bool
 }
 
-func parseValue(raw []byte) value {
+func parseValue(raw []byte) (v value) {
+	v.parse(raw)
+	return v
+}
+
+// parse sets a zero value.
+func (v *value) parse(raw []byte) {
 	if len(raw) == 0 || raw[0] == 'n' {
-		return value{}
+		return
 	}
-	v := value{raw: raw}
-	if !isNumber(raw) {
-		return v
+	v.raw = raw
+	if !isNumber(raw) || v.readShortNumber(raw) {
+		return
 	}
 	var err error
 	v.number, err = strconv.ParseFloat(string(raw), 64)
@@ -34,7 +41,6 @@ func parseValue(raw []byte) value {
 		v.magnitude, err = strconv.ParseUint(string(bytes.TrimPrefix(raw, []byte("-"))), 10, 64)
 		v.isInteger = err == nil
 	}
-	return v
 }
 
 func isNumber(raw []byte) bool { return raw[0] == '-' || '0' <= raw[0] && raw[0] <= '9' }

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
-	"github.com/logbraid/logbraid/internal/format/units"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -23,6 +23,9 @@ type Condition struct {
 	text   string            // without spaces and quotes around it
 	number *jsonline.Decimal // nil: it is none
 	level  record.Level      // where the key is "level"
+
+	bare    bool // a person typed it for --where, without quotes
+	guessed bool // it is a duration, and the key does not state a unit
 }
 
 // Equal is the condition that a field has exactly a value, as [record.Record.Has] compares.
@@ -53,31 +56,46 @@ func ParseCondition(text string) (Condition, error) {
 	case "<>":
 		c.op = "!="
 	}
-	if quoted {
-		c.number = nil
-	}
-	var err error
-	switch {
-	case key == "level":
-		if c.level, err = record.ParseLevel(value); err == nil {
-			c.text = c.level.String()
-		}
-	case !c.orders():
-	case value == "" && !quoted:
-		err = errors.New("has no value to compare with")
-	case key == "time":
-		var t time.Time
-		t, err = units.ParseTime(value, time.Now())
-		c.text, c.number = t.UTC().Format(jsonline.TimeLayout), nil
-	case c.number == nil && !quoted:
-		if d, err := units.ParseDuration(value); err == nil { // durations are logged in seconds
-			c.number = Equal(key, fmt.Sprintf("%de-9", d.Nanoseconds())).number
-		}
-	}
-	if err != nil && c.orders() {
+	c.bare = !quoted
+	if err := c.interpret(quoted, time.Now()); err != nil {
 		return Condition{}, err
 	}
 	return c, nil
+}
+
+// interpret reads the value as the key and the operator ask: as a level, a time or a duration.
+func (c *Condition) interpret(quoted bool, now time.Time) (err error) {
+	if quoted {
+		c.number = nil
+	}
+	switch {
+	case c.key == "level":
+		if c.level, err = record.ParseLevel(c.text); err == nil {
+			c.text = c.level.String()
+		}
+	case !c.orders():
+	case c.text == "" && !quoted:
+		err = errors.New("has no value to compare with")
+	case c.key == "time":
+		var t time.Time
+		t, err = units.ParseTime(c.text, now)
+		c.text, c.number = t.UTC().Format(jsonline.TimeLayout), nil
+	case c.number == nil && !quoted:
+		c.readDuration()
+	}
+	if !c.orders() {
+		return nil
+	}
+	return err
+}
+
+// readDuration makes a value such as 250ms a number, in the unit of the field.
+func (c *Condition) readDuration() {
+	if d, err := units.ParseDuration(c.text); err == nil {
+		unit, stated := units.FieldUnit(c.key)
+		number, _ := jsonline.ParseDecimal(units.AppendIn(nil, d, unit))
+		c.number, c.guessed = &number, !stated && c.key != "span(time)"
+	}
 }
 
 func unquote(s string) (text string, quoted bool) {

@@ -2,10 +2,15 @@
 //
 //	spec.go       a filter as it is typed
 //	condition.go  one comparison of a field, such as gain<=0
+//	expr.go       the tree of an expression; expr_parse.go and expr_scan.go read it, expr_match.go evaluates it
+//	comparison.go a leaf of it, such as status=500,502
+//	extract.go    fields made of parts of a message
+//	notes.go      where an answer may not be what was meant
 //	matcher.go    a filter applied to one line after another
+//	clue.go       what a line must have to pass; scan.go searches blocks of lines for it
 //	sieve.go      most lines are sorted out before they are parsed
 //	dfa.go        a regular expression, matched fast
-//	hints.go      why nothing matched; hints_names.go for loggers, apps and workers
+//	hints.go      why nothing matched; hints_names.go for loggers, apps and workers, hints_watch.go during the search itself
 package filter
 
 import (
@@ -22,4 +27,15 @@ type Filter struct {
 	Run          string
 	Where        []Condition
 	Grep         *regexp.Regexp // matches the record as it is shown
+	Extract      *Extraction    // has the conditions in place of Where and Expr
+	Expr         *Expr
+
+	// Test, unless nil, is asked last, about lines that may not be valid JSON. Several goroutines may call it at once.
+	Test func(line []byte) bool
+
+	mentions []string // of [Hints.Narrow]: a Scan leaves out most lines that have none of these keys
+	watch    *watch   // of [Hints.Watch]
 }
+
+// FastMatch returns a function that answers as re.Match does, several times faster over many texts. It is for one goroutine.
+func FastMatch(re *regexp.Regexp) func(text []byte) bool { return newDFA(re).match }

@@ -73,12 +73,12 @@ func TestGrepFindsWhatIsShown(t *testing.T) {
 }
 
 func TestEmptyAnswersAreExplained(t *testing.T) {
-	l := line("m", `"gain":1,"fields.run":5,"userID":2,"code":"7","request":{"status":200}`)
+	l := line("m", `"gain":1,"fields.run":5,"userID":2,"code":"7","tags":["eu"],"request":{"status":200}`)
 	for where, want := range map[string]string{
 		"gian<0":      `did you mean "gain"?`,
 		"userid=2":    `did you mean "userID"?`,
 		"status=200":  `did you mean "request.status"?`,
-		"elephant=1":  `"collector fields"`,
+		"elephant=1":  ` fields" lists`,
 		"gain=>0":     `compared with the text ">0"`,
 		"gain<1,5":    `compared with the text "1,5": 1`,
 		"code>5":      `"code" is not a number: 1`,
@@ -86,9 +86,13 @@ func TestEmptyAnswersAreExplained(t *testing.T) {
 		"worker=none": "",
 		"gain=2":      "",
 
-		"code=7 and gain>0": "give each condition separately",
-		"code=7,gain=1":     "give each condition separately",
-		"code=7, 8 or 9":    "",
+		"code=7 and gain>0": "for several conditions use --filter",
+		"code=7,gain=1":     "for several conditions use --filter",
+		"code=7,8":          "for a list of values use --filter",
+		"code=7*":           "for a pattern use --filter",
+		"code=~7":           "for a regular expression use --filter",
+		"code='7,8'":        "",
+		"tags=eu":           "--filter compares its elements",
 	} {
 		f := parsed(t, Spec{Where: []string{where}})
 		m, h := NewMatcher(f), NewHints(f)

@@ -4,11 +4,12 @@ import (
 	"bytes"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
@@ -18,12 +19,17 @@ type Hints struct {
 	names map[string]string // of the fields that there are, by their lower case
 	lines int
 	name  []byte
+	watch *watch // nil: no search has looked for the fields
+
+	extract  *Extraction
+	extended []byte
 
 	patterns []nameDoubt
 	tail     jsonline.TailScanner
 	reserved []Condition // on a key that every record has
 	renamed  []string    // those of their keys that a program has logged too
-	joined   []string    // values that look like more conditions
+	lists    []Condition // of --where, on a field that is a list
+	colons   []string    // words that look like another language's comparison
 }
 
 // A doubt is a condition that no record so far could have met.
@@ -37,20 +43,34 @@ const (
 	allNamesOf = 100_000
 	sampleStep = 101
 	maxNames   = 10_000
+
+	narrowAfter = 2000 // records; to parse them costs as much as to scan 15 MB
 )
 
-var moreConditions = regexp.MustCompile(`(?i)(?: (?:and|or) |&&|\|\||,)\s*[\pL_][\pL\d_.]*\s*(?:!=|[=<>])`)
+var colonComparison = lazyregexp.New(`^[\pL_][\pL\d_.]*:[^:/][^:]*$`)
 
 // NewHints looks for the fields and names of a filter, and for other fields.
 func NewHints(f Filter, fields ...string) *Hints {
-	h := &Hints{names: map[string]string{}, name: make([]byte, 0, 256)}
+	h := &Hints{names: map[string]string{}, name: make([]byte, 0, 256), extract: f.Extract}
 	h.doubtNames("logger", f.Loggers)
 	h.doubtNames("app", f.Apps)
 	h.doubtNames("worker", f.Workers)
-	for _, c := range f.Where {
-		if moreConditions.MatchString(c.text) {
-			h.joined = append(h.joined, c.text)
+	if f.Extract != nil {
+		f = f.Extract.then
+	}
+	conditions := slices.Clone(f.Where)
+	f.Expr.walk(func(e *Expr) {
+		switch c := e.field; {
+		case colonComparison.MatchString(e.word):
+			h.colons = append(h.colons, e.word)
+		case c == nil:
+		case len(c.values) == 1 && c.patterns == nil && !c.asNumber && !c.negated:
+			conditions = append(conditions, c.values[0])
+		default:
+			conditions = append(conditions, Condition{key: c.key, op: "!="})
 		}
+	})
+	for _, c := range conditions {
 		if slices.Contains([]string{"time", "level", "logger", "msg", "app", "worker", "run", "seq"}, c.key) {
 			h.reserved = append(h.reserved, c)
 		}
@@ -62,11 +82,59 @@ func NewHints(f Filter, fields ...string) *Hints {
 	return h
 }
 
+// NewHintsForAnswer is NewHints for a filter that some records have passed. A misspelt field can still hide beside an "or" or
+// behind a "not".
+func NewHintsForAnswer(f Filter, fields ...string) *Hints {
+	var unproven []string
+	conditions, extract := f, f.Extract
+	if extract != nil {
+		conditions = extract.then
+	}
+	conditions.Expr.walk(func(e *Expr) {
+		if e.op == exprOr || e.op == exprNot {
+			unproven = append(unproven, e.Fields()...)
+		}
+	})
+	h := NewHints(Filter{}, append(unproven, fields...)...)
+	h.extract = extract
+	return h
+}
+
 // Done reports whether everything was found, so that more records change nothing.
 func (h *Hints) Done() bool { return len(h.open)+len(h.patterns)+len(h.reserved) == 0 }
 
+// CanNarrow reports whether enough records were seen, and only fields are still in doubt.
+func (h *Hints) CanNarrow() bool {
+	enough := h.lines > allNamesOf || h.lines > narrowAfter && len(h.reserved) == 0
+	return enough && !h.Done() && len(h.patterns) == 0 && h.extract == nil
+}
+
+// Settled reports whether all that is still in doubt are fields that a watched search has found in no record.
+func (h *Hints) Settled() bool {
+	absent := h.watch.keys()
+	return len(h.patterns)+len(h.reserved) == 0 &&
+		!slices.ContainsFunc(h.open, func(d doubt) bool { return !slices.Contains(absent, d.key) })
+}
+
+// Narrow returns a filter for the records that still matter: those that may have a field in doubt, and a sample of the others
+// for their names. Add is to be shown those of the whole log.
+func (h *Hints) Narrow() (f Filter) {
+	for _, d := range h.open {
+		f.mentions = append(f.mentions, d.key)
+	}
+	for _, c := range h.reserved {
+		f.mentions = append(f.mentions, "fields."+c.key)
+	}
+	h.lines = 1
+	return f
+}
+
 // Add looks at one record.
 func (h *Hints) Add(line []byte) {
+	if h.extract != nil && len(h.open) > 0 {
+		h.extended = h.extract.Append(h.extended[:0], line)
+		line = h.extended
+	}
 	h.patterns = slices.DeleteFunc(h.patterns, func(d nameDoubt) bool { return d.matches(h.nameIn(line, d.key)) })
 	h.reserved = slices.DeleteFunc(h.reserved, func(c Condition) bool {
 		if bytes.Contains(line, []byte("fields.")) && jsonline.Lookup(line, "fields."+c.key) != nil {
@@ -79,24 +147,34 @@ func (h *Hints) Add(line []byte) {
 		d := &h.open[i]
 		if value := jsonline.Lookup(line, d.key); value != nil {
 			d.present = true
+			if value[0] == '[' && d.bare && d.op == "=" && !strings.HasPrefix(d.text, "[") {
+				h.lists = append(h.lists, d.Condition)
+			}
 			if _, fits := d.test(value); fits || d.orders() || d.text == "null" { // Misfits counts what cannot be ordered
 				h.open = slices.Delete(h.open, i, i+1)
 			}
 		}
 	}
 	if h.lines++; len(h.open) > 0 && (h.lines < allNamesOf || h.lines%sampleStep == 0) {
-		jsonline.Walk(line, h.name, func(name, _ []byte) {
-			if len(h.names) < maxNames && len(name) <= cap(h.name) && h.names[string(name)] == "" {
-				h.names[strings.ToLower(string(name))] = string(name)
-			}
-		})
+		h.addNames(line)
 	}
+}
+
+func (h *Hints) addNames(line []byte) {
+	jsonline.Walk(line, h.name, func(name, _ []byte) {
+		if len(h.names) < maxNames && len(name) <= cap(h.name) && h.names[string(name)] == "" {
+			h.names[strings.ToLower(string(name))] = string(name)
+		}
+	})
 }
 
 // Notes returns a sentence for each field or name in doubt.
 func (h *Hints) Notes() (notes []string) {
-	for _, value := range h.joined {
-		notes = append(notes, fmt.Sprintf("all of %q was taken as one value; give each condition separately, and all apply", value))
+	for _, word := range h.colons {
+		notes = append(notes, fmt.Sprintf("%q was searched for as text; to compare a field write %s", word, strings.Replace(word, ":", "=", 1)))
+	}
+	for _, c := range h.lists {
+		notes = append(notes, c.listNote())
 	}
 	for _, d := range h.patterns {
 		if h.lines > 0 {
@@ -107,9 +185,11 @@ func (h *Hints) Notes() (notes []string) {
 		notes = append(notes, fmt.Sprintf("%q is a reserved key, so the logged field was renamed; did you mean %q?", key, "fields."+key))
 	}
 	for _, d := range h.open {
-		note := fmt.Sprintf(`no record has the field %q; "collector fields" lists those that exist`, d.key)
+		note := fmt.Sprintf(program.Hint(`no record has the field %q; "logbraid fields" lists those that exist`), d.key)
 		if d.present {
 			note = d.mismatch()
+		} else if strings.ContainsAny(d.key, "=<>") {
+			note = fmt.Sprintf("no record has the field %q; count_if(%[1]s) counts the records that meet a condition", d.key)
 		} else if near := h.nearest(strings.ToLower(d.key)); near != "" {
 			note = fmt.Sprintf("no record has the field %q; did you mean %q?", d.key, h.names[near])
 		}

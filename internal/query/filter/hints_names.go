@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -66,5 +67,5 @@ func (d nameDoubt) note() string {
 	if near := settings.Nearest(strings.ToLower(d.pattern), maps.Keys(names)); near != "" {
 		return fmt.Sprintf("no record has the %s %q; did you mean %q?", d.key, d.pattern, names[near])
 	}
-	return fmt.Sprintf(`no record has the %s %q; "collector query count --by %[1]s" lists those that exist`, d.key, d.pattern)
+	return fmt.Sprintf(program.Hint(`no record has the %s %q; "logbraid query count --by %[1]s" lists those that exist`), d.key, d.pattern)
 }

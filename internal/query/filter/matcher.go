@@ -2,8 +2,6 @@ package filter
 
 import (
 	"bytes"
-	"fmt"
-	"slices"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -17,21 +15,30 @@ type Matcher struct {
 	sieve        sieve
 	grep         *dfa
 	byWorker     bool
-	misfits      []int // for each condition, the records that only the type of its field kept out
+	tallies      []tally // for each condition
+	expr         *node
+	fields       []*fieldTest // of expr
+	then         *Matcher     // for lines with the fields of f.Extract; nil if there is no condition
 
 	// The last answers: records of one logger, and of one worker, often follow each other.
 	logger, app, worker        string
 	loggerPasses, workerPasses bool
 
-	tail jsonline.TailScanner
-	text []byte
+	tail           jsonline.TailScanner
+	text, extended []byte
 }
 
 // NewMatcher prepares a filter.
 func NewMatcher(f Filter) *Matcher {
-	m := &Matcher{f: f, sieve: newSieve(f), byWorker: f.Run != "" || len(f.Apps)+len(f.Workers) > 0, misfits: make([]int, len(f.Where))}
+	m := &Matcher{f: f, sieve: newSieve(f), byWorker: f.Run != "" || len(f.Apps)+len(f.Workers) > 0, tallies: make([]tally, len(f.Where))}
 	if f.Grep != nil {
 		m.grep = newDFA(f.Grep)
+	}
+	if f.Expr != nil {
+		m.expr = m.compile(f.Expr)
+	}
+	if x := f.Extract; x != nil && (x.then.Where != nil || x.then.Expr != nil) {
+		m.then = NewMatcher(x.then)
 	}
 	if !f.Since.IsZero() {
 		m.since = f.Since.UTC().AppendFormat(nil, jsonline.TimeLayout)
@@ -45,7 +52,12 @@ func NewMatcher(f Filter) *Matcher {
 
 // Match reports whether a line, without its newline, passes the filter.
 func (m *Matcher) Match(line []byte) bool {
-	return !m.harmless(line) && m.InScope(line) && m.matchHead(line) && m.sieve.passes(line) && m.matchText(line) && m.matchFields(line)
+	if m.f.watch != nil {
+		m.f.watch.see(line)
+	}
+	return !m.harmless(line) && m.InScope(line) && m.matchHead(line) && m.sieve.passes(line) &&
+		(m.grep == nil || m.matchText(m.grep, line)) && m.matchFields(line) && m.matchExpr(line) && m.matchExtracted(line) &&
+		(m.f.Test == nil || m.f.Test(line))
 }
 
 // harmless reports, by a single letter, that a line is at trace, debug or info where worse is asked for. That are most lines.
@@ -103,28 +115,37 @@ func (m *Matcher) matchFields(line []byte) bool {
 		if value == nil {
 			return false
 		}
-		if holds, fits := c.test(value); !fits && c.orders() {
+		holds, fits := c.test(value)
+		t := &m.tallies[i]
+		t.guessed, t.list = t.guessed || c.guessed && isNumber(value), t.list || value[0] == '['
+		t.equaled = t.equaled || !c.orders() && holds == (c.op == "=") && value[0] != 'n'
+		if !fits && c.orders() {
 			misfit = i
 		} else if !holds {
 			return false
 		}
 	}
 	if misfit >= 0 {
-		m.misfits[misfit]++
+		m.tallies[misfit].misfits++
 	}
 	return misfit < 0
 }
 
-// matchText tries each form in which people see a record: the lines that "logs" shows, those as one line, that with quotes as
-// they were logged, and the stored message, of which the text may leave out a part.
-func (m *Matcher) matchText(line []byte) bool {
-	if m.grep == nil {
+func (m *Matcher) matchExtracted(line []byte) bool {
+	if m.then == nil {
 		return true
 	}
+	m.extended = m.f.Extract.Append(m.extended[:0], line)
+	return m.then.Match(m.extended)
+}
+
+// matchText tries each form in which people see a record: the lines that "logs" shows, those as one line, that with quotes as
+// they were logged, and the stored message, of which the text may leave out a part.
+func (m *Matcher) matchText(search *dfa, line []byte) bool {
 	m.text = record.AppendText(m.text[:0], line, record.TextOptions{Stack: true})
 	lines := 0
 	for shown := range bytes.Lines(m.text) {
-		if lines++; m.grep.match(shown[:len(shown)-1]) {
+		if lines++; search.match(shown[:len(shown)-1]) {
 			return true
 		}
 	}
@@ -132,7 +153,7 @@ func (m *Matcher) matchText(line []byte) bool {
 		m.text = record.AppendText(m.text[:0], line, record.TextOptions{})
 	}
 	flat, quote := m.text[:len(m.text)-1], []byte(`\"`)
-	if lines > 1 && m.grep.match(flat) || bytes.Contains(flat, quote) && m.grep.match(bytes.ReplaceAll(flat, quote, quote[1:])) {
+	if lines > 1 && search.match(flat) || bytes.Contains(flat, quote) && search.match(bytes.ReplaceAll(flat, quote, quote[1:])) {
 		return true
 	}
 	head, _ := jsonline.ScanHead(line)
@@ -142,19 +163,5 @@ func (m *Matcher) matchText(line []byte) bool {
 		return false
 	}
 	msg = jsonline.Unescape(msg[1 : len(msg)-1])
-	return (m.grep.anchors || !bytes.Contains(flat, msg)) && m.grep.match(msg)
-}
-
-// Misfits says how many records the matchers of one filter left out because a field could not be ordered against a value.
-func Misfits(matchers ...*Matcher) (notes []string) {
-	for i, c := range matchers[0].f.Where {
-		n := 0
-		for _, m := range matchers {
-			n += m.misfits[i]
-		}
-		if note := fmt.Sprintf("records left out because %s: %d", c.mismatch(), n); n > 0 && !slices.Contains(notes, note) {
-			notes = append(notes, note)
-		}
-	}
-	return notes
+	return (search.anchors || !bytes.Contains(flat, msg)) && search.match(msg)
 }

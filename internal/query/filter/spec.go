@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
-	"github.com/logbraid/logbraid/internal/format/units"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -18,6 +18,8 @@ type Spec struct {
 	Grep                          string // a regular expression
 	Text                          string // literal text in any case, instead of Grep
 	Loggers, Apps, Workers, Where []string
+	Filters                       []string // expressions, which all apply
+	Extract                       []string // regular expressions whose named groups become fields
 }
 
 // SpecFromURL reads query parameters, which are named as the flags are.
@@ -27,7 +29,7 @@ func SpecFromURL(v url.Values) Spec {
 	}
 	return Spec{
 		Level: v.Get("level"), Since: v.Get("since"), Until: v.Get("until"), Run: v.Get("run"), Grep: v.Get("grep"), Text: v.Get("text"),
-		Loggers: all("logger"), Apps: all("app"), Workers: all("worker"), Where: all("where"),
+		Loggers: all("logger"), Apps: all("app"), Workers: all("worker"), Where: all("where"), Filters: all("filter"), Extract: all("extract"),
 	}
 }
 
@@ -50,6 +52,20 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 	f.Loggers, f.Apps, f.Workers = patterns("--logger", s.Loggers), patterns("--app", s.Apps), patterns("--worker", s.Workers)
 	for _, text := range s.Where {
 		f.Where = append(f.Where, parse(&wrong, option{"--where", "table=orders, or 'gain<=0' in quotes"}, text, ParseCondition))
+	}
+	for _, text := range s.Filters {
+		e, err := ParseExpr(text, now)
+		if err != nil {
+			wrong.Add("--filter", "", err.Error(), "")
+		}
+		f.Expr = And(f.Expr, e)
+	}
+	if s.Extract != nil {
+		f.Extract = &Extraction{then: Filter{Where: f.Where, Expr: f.Expr}}
+		f.Where, f.Expr = nil, nil
+	}
+	for _, text := range s.Extract {
+		f.Extract.patterns = append(f.Extract.patterns, parse(&wrong, option{"--extract", `'took (?<ms>\d+) ms'`}, text, parseExtraction))
 	}
 	if s.Text != "" && s.Grep != "" {
 		wrong.Add("--grep", s.Grep, "cannot be combined with a search for literal text", "")

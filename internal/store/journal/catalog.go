@@ -2,6 +2,7 @@ package journal
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 )
@@ -19,7 +20,12 @@ type Generation struct {
 	Missed bool `json:"missed,omitempty"`
 	// Short: it was found truncated. Its size no longer shows that once it is compressed.
 	Short bool `json:"short,omitempty"`
+	// Until is when it was closed, see [State.Stamp]; 0: under a release that did not note it.
+	Until int64 `json:"until,omitempty"`
 }
+
+// Key names the generation in a verdict.Excuse.
+func (g Generation) Key() string { return fmt.Sprintf("%s#%d#%08x", g.Path, g.Gen, g.Head) }
 
 // Content identifies and measures what was committed to a generation.
 type Content struct {
@@ -76,22 +82,30 @@ func (s *State) Close(path string) {
 }
 
 func (s *State) close(g Generation) {
+	if slices.ContainsFunc(s.Staged[g.Path], func(f File) bool { return f.Gen == g.Gen }) {
+		g.Until = s.tick()
+	}
 	if s.Files[g.Path].Gen == g.Gen {
 		delete(s.Files, g.Path)
+		g.Until = s.tick()
 	}
 	closed := s.Closed[g.Path]
-	if i, known := slices.BinarySearchFunc(closed, g.Gen, byGen); known {
+	if i, known := slices.BinarySearchFunc(closed, g.Gen, ByGen); known {
 		closed[i] = g
 	} else if g.Head != 0 {
 		s.Closed[g.Path] = slices.Insert(closed, i, g)
 	}
 }
 
-func byGen(g Generation, gen uint64) int { return cmp.Compare(g.Gen, gen) }
+// ByGen is for a binary search among generations.
+func ByGen(g Generation, gen uint64) int { return cmp.Compare(g.Gen, gen) }
 
 // applyFiles is the part of Apply that concerns files.
 func (s *State) applyFiles(e *Entry) {
 	for _, g := range e.Closed {
+		if s.Files[g.Path].Gen < g.Gen {
+			s.Close(g.Path) // files get their times in order
+		}
 		s.close(g)
 	}
 	for _, f := range e.Files {
@@ -103,6 +117,9 @@ func (s *State) applyFiles(e *Entry) {
 			}
 		}
 		s.Files[f.Path] = s.Files[f.Path].Then(f)
+		if s.Times.Since[f.Path] == 0 {
+			s.Times.Since[f.Path] = s.tick()
+		}
 	}
 	for _, f := range e.Staged {
 		s.Staged[f.Path] = append(s.Staged[f.Path], f)
@@ -111,11 +128,17 @@ func (s *State) applyFiles(e *Entry) {
 		if r.Gen == 0 {
 			delete(s.Closed, r.Path)
 			delete(s.Retired, r.Path)
+			delete(s.Times.Since, r.Path)
 			s.Forgotten = true
 			continue
 		}
 		s.Retired[r.Path] = max(s.Retired[r.Path], r.Gen)
-		s.Closed[r.Path] = slices.DeleteFunc(s.Closed[r.Path], func(g Generation) bool { return g.Gen <= r.Gen })
+		s.Closed[r.Path] = slices.DeleteFunc(s.Closed[r.Path], func(g Generation) bool {
+			if g.Gen <= r.Gen {
+				s.Times.Since[r.Path], s.Times.Expired = max(s.Times.Since[r.Path], g.Until), max(s.Times.Expired, g.Until)
+			}
+			return g.Gen <= r.Gen
+		})
 	}
 	s.Forgotten = s.Forgotten || e.Forgotten
 }

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 )
 
 // The journal's lines. The first one says what it is, and the version of the format:
@@ -53,7 +53,9 @@ type Entry struct {
 	Closed    []Generation `json:"closed,omitempty"`
 	Retired   []Retired    `json:"retired,omitempty"`
 	Forgotten bool         `json:"forgotten,omitempty"` // retention has deleted all files of some path
-	// RolledBack is, by run, how far commits went that recovery took back. A run leaves it when it is there again.
+	Times     *Times       `json:"times,omitempty"`     // in the first entry; later ones change it by their own time
+	// RolledBack is, by run, how far commits went that recovery took back. A run leaves it when it is there again,
+	// or with a 0 when it is settled.
 	RolledBack map[string]uint64 `json:"rolled_back,omitempty"`
 	// History is what the verdict needs beside the runs.
 	History *verdict.History `json:"history,omitempty"`

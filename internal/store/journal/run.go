@@ -1,5 +1,7 @@
 package journal
 
+import "github.com/logbraid/logbraid/internal/base/verdict"
+
 // Run is what the collector knows of one run.
 type Run struct {
 	// Subject is the subject that the run is bound to.
@@ -10,6 +12,8 @@ type Run struct {
 	Dropped uint64 `json:"dropped,omitempty"`
 	Lost    uint64 `json:"lost,omitempty"`
 	Excess  uint64 `json:"excess,omitempty"`
+	// Early are those of the lost that are the run's first.
+	Early uint64 `json:"early,omitempty"`
 	// Unseen were given out before this log saw the run, and are not among the written ones either.
 	Unseen uint64 `json:"unseen,omitempty"`
 	// Alive: the run has promised heartbeats. Vanished: they have stopped, and the run has not ended.
@@ -25,6 +29,12 @@ type Run struct {
 	Gone bool `json:"gone,omitempty"`
 	// Seen is when the run was last heard of, in Unix seconds. The Dir sets it.
 	Seen int64 `json:"seen,omitempty"`
+
+	Settled verdict.Settled `json:"settled,omitzero"`
+	// Found is the time of the last loss that is not settled, see [State.Stamp]; 0: there is none, or it has no time yet.
+	Found int64 `json:"found,omitempty"`
+	// Quiet is since when an open run has not answered, likewise; 0: it answers.
+	Quiet int64 `json:"quiet,omitempty"`
 }
 
 // RunState is a run by its id.

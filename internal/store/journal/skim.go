@@ -36,11 +36,18 @@ func Skim(text []byte, path string) *State {
 		needed, appended = append(needed, line), appends
 	}
 	for _, line := range needed {
-		e, ok := ParseEntry(line)
-		if !ok {
+		var e struct {
+			Entry
+			Runs ignored `json:"runs"` // thousands, and most of the work
+		}
+		if parseLine(line, &e) != nil || e.N == 0 {
 			return NewState()
 		}
-		s.Apply(e)
+		s.Apply(&e.Entry)
 	}
 	return s
 }
+
+type ignored struct{}
+
+func (*ignored) UnmarshalJSON([]byte) error { return nil }

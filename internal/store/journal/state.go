@@ -4,8 +4,9 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 )
 
 // State is what the entries up to one of them say together.
@@ -23,6 +24,9 @@ type State struct {
 	Closed    map[string][]Generation
 	Retired   map[string]uint64
 	Forgotten bool
+	Times     Times
+
+	now time.Time // of the last entry
 }
 
 // NewState is that of a new log.
@@ -30,6 +34,7 @@ func NewState() *State {
 	return &State{
 		Runs: map[string]Run{}, Files: map[string]File{}, Staged: map[string][]File{},
 		Closed: map[string][]Generation{}, Retired: map[string]uint64{}, RolledBack: map[string]uint64{},
+		Times: Times{Since: map[string]int64{}},
 	}
 }
 
@@ -48,7 +53,19 @@ func (s *State) Apply(e *Entry) {
 			delete(s.RolledBack, r.ID)
 		}
 	}
-	maps.Copy(s.RolledBack, e.RolledBack)
+	for id, last := range e.RolledBack {
+		s.RolledBack[id] = last
+		if last == 0 {
+			delete(s.RolledBack, id)
+		}
+	}
+	if !e.Time.IsZero() {
+		s.now = e.Time
+	}
+	if t := e.Times; t != nil {
+		s.Times.Latest, s.Times.Expired = t.Latest, t.Expired
+		maps.Copy(s.Times.Since, t.Since)
+	}
 	s.applyFiles(e)
 	if e.Position != nil {
 		s.Position = *e.Position
@@ -80,5 +97,8 @@ func (s *State) Entry() *Entry {
 		e.Runs = append(e.Runs, RunState{id, s.Runs[id]})
 	}
 	s.stateFiles(e)
+	if s.Times.Latest > 0 {
+		e.Times = &s.Times
+	}
 	return e
 }

@@ -7,13 +7,14 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
 // Committed returns how far a log, named below its directory, is committed. It reads only the journal's end, so it can be
 // polled. The Place is zero if the journal does not know the log; the error is fs.ErrNotExist if there is no journal.
 func Committed(dir, name string) (Place, error) {
-	f, err := os.Open(State(dir, Journal))
+	f, err := filesystem.Open(State(dir, Journal))
 	if err != nil {
 		return Place{}, err
 	}

@@ -3,6 +3,7 @@ package layout
 import (
 	"encoding/hex"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -71,7 +72,8 @@ func FuzzFileName(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, a, b string) {
 		name := FileName(a)
-		if name == "" || len(name) > maxFileName || name[0] == '.' || strings.HasSuffix(name, ".") || !filepath.IsLocal(name) ||
+		local := filepath.IsLocal(name) || runtime.GOOS == "windows" // there con and aux are devices: their records go to %other
+		if name == "" || len(name) > maxFileName || name[0] == '.' || strings.HasSuffix(name, ".") || !local ||
 			filepath.Base(name) != name || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.%") != "" {
 			t.Fatalf("FileName(%q) = %q", a, name)
 		}

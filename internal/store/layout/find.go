@@ -7,6 +7,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/program"
 )
 
 var (
@@ -65,7 +68,7 @@ func Logs(dir string) ([]Log, error) {
 
 // notedLog is the main log of a directory whose outputs are not noted.
 func notedLog(dir string) string {
-	if name, _ := os.ReadFile(State(dir, logName)); filepath.IsLocal(string(name)) {
+	if name, _ := filesystem.ReadFile(State(dir, logName)); filepath.IsLocal(string(name)) {
 		return string(name)
 	}
 	return DefaultLog
@@ -99,6 +102,6 @@ func Find(dir string) (Log, error) {
 	if len(names) > 10 {
 		names = append(names[:10], "...")
 	}
-	return Log{}, fmt.Errorf("%s has %w: add the handler json://%[1]s/app.jsonl, or name one to \"collector logs\": %[3]s",
+	return Log{}, fmt.Errorf(program.Hint("%s has %w: add the handler json://%[1]s/app.jsonl, or name one to \"logbraid logs\": %[3]s"),
 		dir, ErrSeveral, strings.Join(names, ", "))
 }

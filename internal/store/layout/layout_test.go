@@ -166,7 +166,8 @@ func TestOneDefinition(t *testing.T) {
 	module := os.DirFS("../../..")
 	for _, top := range []string{"cmd", "internal", "pkg"} {
 		must(t, fs.WalkDir(module, top, func(name string, _ fs.DirEntry, err error) error {
-			if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") || strings.HasPrefix(name, "internal/store/layout/") {
+			if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") || strings.HasPrefix(name, "internal/store/layout/") ||
+				name == "internal/base/statefile/statefile.go" {
 				return err
 			}
 			text, err := fs.ReadFile(module, name)

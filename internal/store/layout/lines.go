@@ -53,6 +53,29 @@ func (l *Lines) Next() ([]byte, error) {
 	}
 }
 
+// Buffered returns the next whole lines that begin before an offset, as they stand in the text and valid until the next call.
+// It reads nothing: where it returns none, call Next.
+func (l *Lines) Buffered(before int64) []byte {
+	text := l.buf[l.r:l.w]
+	if l.skipped > 0 || before <= l.Offset {
+		return nil
+	}
+	n := 0
+	if last := before - l.Offset - 1; last < int64(len(text)) {
+		if i := bytes.IndexByte(text[last:], '\n'); i >= 0 {
+			n = int(last) + i + 1
+		}
+	}
+	if n == 0 {
+		n = bytes.LastIndexByte(text, '\n') + 1
+	}
+	l.r, l.Offset = l.r+n, l.Offset+int64(n)
+	return text[:n]
+}
+
+// Unread takes back the line that Next has just returned.
+func (l *Lines) Unread() { l.r, l.Offset, l.raw = l.r-len(l.raw), l.Offset-int64(len(l.raw)), nil }
+
 // makeSpace moves the unfinished line to the front of the buffer, and grows that or gives the line up.
 func (l *Lines) makeSpace() {
 	if l.r > 0 {

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 // A File is one file of a log.
@@ -31,7 +33,7 @@ type File struct {
 // is one. A log that does not exist has no files. The caller calls Close.
 func List(path string) ([]File, error) {
 	for {
-		active, err := os.Open(path)
+		active, err := filesystem.Open(path)
 		if ignoreGone(err) != nil {
 			return nil, fmt.Errorf("open the log: %w", err)
 		}
@@ -203,7 +205,7 @@ func (f File) openAnyForm() (*os.File, error) {
 		}
 	}
 	for _, path := range paths {
-		h, err := os.Open(path)
+		h, err := filesystem.Open(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}

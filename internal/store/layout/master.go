@@ -1,8 +1,9 @@
 package layout
 
 import (
-	"os"
 	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 // Names in StateDir that only an embedded master writes.
@@ -15,7 +16,7 @@ const (
 // another machine's disk.
 func BufferDirs(dir string) []string {
 	dirs := []string{State(dir, Buffers)}
-	text, _ := os.ReadFile(State(dir, OtherBuffers)) // most logs have none
+	text, _ := filesystem.ReadFile(State(dir, OtherBuffers)) // most logs have none
 	for line := range strings.Lines(string(text)) {
 		dirs = append(dirs, strings.TrimSuffix(line, "\n"))
 	}

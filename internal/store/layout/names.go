@@ -4,6 +4,7 @@
 //	filename.go  the file name for a logger, app or worker
 //	rotated.go   names of rotated files: ours and logrotate's
 //	list.go      the files of one log, oldest first
+//	match.go     those files against the journal's catalog
 //	place.go     cursors, and the generation of a file that logrotate has renamed
 //	outputs.go   which handlers write to the directory
 //	find.go      which log of a directory to read
@@ -11,11 +12,15 @@
 //	lines.go     the line reader
 package layout
 
-import "path/filepath"
+import (
+	"path/filepath"
+
+	"github.com/logbraid/logbraid/internal/base/statefile"
+)
 
 // Names in the log directory.
 const (
-	StateDir   = ".logbraid"
+	StateDir   = statefile.DirName
 	DefaultLog = "app.jsonl"
 	Rejected   = "rejected.jsonl" // messages that failed validation
 )
@@ -33,6 +38,7 @@ const (
 	Tokens      = "tokens"
 	Buffers     = "buffer"
 	Stream      = "stream"
+	Settlement  = "accept.json" // from "verify --accept", until the collector has committed it
 
 	outputsName = "outputs.json"
 	logName     = "log-name" // what outputsName replaces; older readers still use it

@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/statefile"
 )
 
 // An Output is a handler that writes files in a log directory, or did at an earlier start.
@@ -93,8 +95,7 @@ type outputsFile struct {
 // as in a directory of an older collector, or for a user who may read the log files only.
 func ReadOutputs(dir string) (outputs []Output, ok bool) {
 	var f outputsFile
-	text, err := os.ReadFile(State(dir, outputsName))
-	if err != nil || json.Unmarshal(text, &f) != nil || f.Version != outputsVersion {
+	if _, err := statefile.Load(State(dir, outputsName), outputsVersion, &f); err != nil || f.Version != outputsVersion {
 		return nil, false
 	}
 	return slices.DeleteFunc(f.Outputs, func(o Output) bool { return !filepath.IsLocal(o.Path) }), true
@@ -102,6 +103,7 @@ func ReadOutputs(dir string) (outputs []Output, ok bool) {
 
 // WriteOutputs notes the file handlers of a start, before it writes anything. Only the holder of the directory's lock calls it.
 func WriteOutputs(dir string, outputs []Output) error {
+	statefile.Sweep(State(dir))
 	outputs = slices.Clone(outputs)
 	before, noted := ReadOutputs(dir)
 	if !noted {
@@ -110,7 +112,7 @@ func WriteOutputs(dir string, outputs []Output) error {
 	main := ""
 	for i := range outputs {
 		o := &outputs[i]
-		o.Changed = (noted || len(before) > 0) && !slices.ContainsFunc(before, func(b Output) bool {
+		o.Changed = o.Changed || (noted || len(before) > 0) && !slices.ContainsFunc(before, func(b Output) bool {
 			return b.Path == o.Path && b.Filter == o.Filter && b.JSON == o.JSON && !b.Former && !b.Changed
 		})
 		o.Retention = o.Retention || slices.ContainsFunc(before, func(b Output) bool { return b.Path == o.Path && b.Retention })
@@ -126,7 +128,7 @@ func WriteOutputs(dir string, outputs []Output) error {
 	}
 	text, err := json.Marshal(outputsFile{outputsVersion, outputs})
 	if err == nil {
-		err = errors.Join(replaceFile(State(dir, outputsName), append(text, '\n')), replaceFile(State(dir, logName), []byte(main)))
+		err = errors.Join(saveChanged(State(dir, outputsName), append(text, '\n')), saveChanged(State(dir, logName), []byte(main)))
 	}
 	if err != nil {
 		return fmt.Errorf("note the handlers: %w", err)
@@ -165,20 +167,12 @@ func OutputOf(outputs []Output, name string) (best Output, ok bool) {
 	return best, ok
 }
 
-// replaceFile replaces a file's text in one step, unless it is the same.
-func replaceFile(path string, text []byte) error {
+// saveChanged spares a start the fsync of a file that is as it was.
+func saveChanged(path string, text []byte) error {
 	if old, _ := os.ReadFile(path); bytes.Equal(old, text) {
 		return nil
 	}
-	f, err := os.OpenFile(path+".tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(text)
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
+	return statefile.Save(path, text, statefile.Shared)
 }
 
 // Whole returns the output whose JSON files have received every record of the directory, preferring the main one.

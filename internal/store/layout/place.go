@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
@@ -50,7 +51,7 @@ func DirOf(path string) (dir, name string, ok bool) {
 
 // ReadJournal reads a log directory's journal, also while a collector writes it. The error is one of the file system.
 func ReadJournal(dir string) (*journal.History, error) {
-	text, err := os.ReadFile(State(dir, Journal))
+	text, err := filesystem.ReadFile(State(dir, Journal))
 	if err != nil {
 		return nil, err
 	}
@@ -107,4 +108,16 @@ func catalogOf(path string) (known map[uint32]uint64, oldest uint64) {
 		}
 	}
 	return known, oldest
+}
+
+// AtEnd reports whether the journal shows that a place in the log at path is behind the last record of its generation.
+func AtEnd(path string, at Place) bool {
+	dir, name, ok := DirOf(path)
+	if !ok || at.Offset == 0 {
+		return false
+	}
+	h, err := ReadJournal(dir)
+	return err == nil && slices.ContainsFunc(h.Latest().Closed[name], func(g journal.Generation) bool {
+		return g.Gen == at.Generation && g.Size == at.Offset
+	})
 }

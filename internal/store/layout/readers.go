@@ -6,7 +6,9 @@ import (
 	"errors"
 	"io"
 	"os"
-	"path/filepath"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/statefile"
 )
 
 // Names in StateDir of what only readers need.
@@ -26,7 +28,7 @@ func AppendNote(dir, name string, note any) error {
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(State(dir, name), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
+	f, err := filesystem.OpenFile(State(dir, name), os.O_WRONLY|os.O_CREATE|os.O_APPEND, statefile.Shared)
 	if err != nil {
 		return err
 	}
@@ -35,17 +37,17 @@ func AppendNote(dir, name string, note any) error {
 	if err = errors.Join(err, f.Close()); err != nil || size < maxNotes {
 		return err
 	}
-	text, err := os.ReadFile(f.Name())
+	text, err := filesystem.ReadFile(f.Name())
 	if err != nil {
 		return err
 	}
 	_, newer, _ := bytes.Cut(text[len(text)/2:], []byte{'\n'})
-	return replaceFile(f.Name(), newer)
+	return statefile.Save(f.Name(), newer, statefile.Shared)
 }
 
 // ReadNotes returns the notes that can be read, oldest first.
 func ReadNotes[T any](dir, name string) (notes []T) {
-	text, _ := os.ReadFile(State(dir, name)) // a reader does without
+	text, _ := filesystem.ReadFile(State(dir, name)) // a reader does without
 	for line := range bytes.Lines(text) {
 		var note T
 		if json.Unmarshal(line, &note) == nil {
@@ -53,13 +55,4 @@ func ReadNotes[T any](dir, name string) (notes []T) {
 		}
 	}
 	return notes
-}
-
-// SaveJSON replaces a file by v, in one step and synced. It makes the directory again if somebody has removed the log.
-func SaveJSON(path string, v any) error {
-	text, err := json.Marshal(v)
-	if err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700)); err != nil {
-		return err
-	}
-	return replaceFile(path, append(text, '\n'))
 }

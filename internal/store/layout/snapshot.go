@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 // A Snapshot lists many logs with one listing of each directory. It is for directories that nobody writes to.
@@ -25,7 +27,7 @@ func (s Snapshot) List(path string) ([]File, error) {
 		}
 	}
 	all := rotatedAmong(path, s[dir][filepath.Base(path)])
-	active, err := os.Open(path)
+	active, err := filesystem.Open(path)
 	if err != nil {
 		return all, ignoreGone(err)
 	}

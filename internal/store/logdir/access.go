@@ -5,7 +5,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 // Whatever file takes over a log's records, by rotation, compression or keeping aside, gets its mode and owner.

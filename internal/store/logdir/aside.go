@@ -8,7 +8,7 @@ import (
 	"io/fs"
 	"path"
 
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 

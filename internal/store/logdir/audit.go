@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
@@ -21,15 +22,20 @@ func (d *Dir) audit() *journal.Entry {
 		if len(closed) == 0 {
 			continue
 		}
-		c := census{numbers: map[uint64]bool{}, heads: map[uint32]bool{}, sizes: map[uint32]int64{}}
-		err := c.add(d, first, name)
-		if err == nil && slices.ContainsFunc(closed, func(g journal.Generation) bool { return !g.Missed && c.find(g) == journal.Gone }) {
-			err = c.add(d, second, name) // it may just have been renamed or compressed
+		files, err := d.measure(first, name)
+		expected, retired := layout.MatchFiles(closed, journal.File{}, files)
+		if err == nil && (retired > 0 || slices.ContainsFunc(expected, func(m layout.Match) bool { return !m.Missed && m.File == nil })) {
+			var again []layout.Measured
+			again, err = d.measure(second, name) // it may just have been renamed or compressed
+			expected, retired = layout.MatchFiles(closed, journal.File{}, append(files, again...))
 		}
 		if err != nil {
 			continue
 		}
-		if files, lines := c.compare(e, closed); files > 0 {
+		if retired > 0 {
+			e.Retired = append(e.Retired, journal.Retired{Path: name, Gen: retired})
+		}
+		if files, lines := compare(e, expected); files > 0 {
 			d.opts.Report(Event{Kind: FilesMissing, Path: d.join(name), Missing: !redundant()(name),
 				Detail: fmt.Sprintf("%d of its files, with %d lines, were deleted, truncated or moved away", files, lines)})
 		}
@@ -38,18 +44,13 @@ func (d *Dir) audit() *journal.Entry {
 }
 
 // compare adds to e what has changed about the closed files of a log, and returns how much is newly missing.
-func (c *census) compare(e *journal.Entry, closed []journal.Generation) (files, lines uint64) {
-	name := closed[0].Path
-	expected, retired := journal.Expected(closed, c.find)
-	if retired > 0 {
-		e.Retired = append(e.Retired, journal.Retired{Path: name, Gen: retired})
-	}
-	for _, before := range expected {
-		g := before
-		if size, known := c.sizes[g.Head]; known {
-			g.Short = size < g.Size
+func compare(e *journal.Entry, expected []layout.Match) (files, lines uint64) {
+	for _, m := range expected {
+		before, g := m.Generation, m.Generation
+		if m.File != nil && m.File.Bytes != layout.Unmeasured {
+			g.Short = m.File.Short(g)
 		}
-		g.Moved, g.Missed = g.Moved || c.heads[g.Head], c.find(g) == journal.Gone || g.Short
+		g.Moved, g.Missed = g.Moved || m.Where == journal.WithLogrotate, m.File == nil || g.Short
 		if g != before {
 			e.Closed = append(e.Closed, g)
 		}
@@ -61,13 +62,15 @@ func (c *census) compare(e *journal.Entry, closed []journal.Generation) (files, 
 }
 
 // Intact reports whether no committed record was missing from the files at the last audit. What was missing before has
-// then been restored, or retention has passed it.
+// then been restored or accepted, or retention has passed it.
 func (d *Dir) Intact() bool { return d.intact }
 
 // audited follows an audit whose entry has been applied.
 func (d *Dir) audited() {
 	s, redundant := d.h.Base, sync.OnceValue(d.redundant)
-	damaged := func(g journal.Generation) bool { return g.Missed || g.Cut }
+	damaged := func(g journal.Generation) bool {
+		return (g.Missed || g.Cut) && s.History.Excused(verdict.FilesMissing, g.Key()) == 0
+	}
 	d.intact = len(s.RolledBack) == 0 && !slices.ContainsFunc(s.Paths(), func(name string) bool {
 		return slices.ContainsFunc(s.Generations(name), damaged) && !redundant()(name)
 	})
@@ -93,61 +96,38 @@ func (d *Dir) redundant() func(name string) bool {
 // measured is of how many of a log's newest files an audit checks the size: the writer waits meanwhile.
 const measured = 1000
 
-// A census is which generations of one log are there.
-type census struct {
-	numbers map[uint64]bool  // in the names that we gave
-	heads   map[uint32]bool  // of the other files; true for those with logrotate's names
-	sizes   map[uint32]int64 // by head, of files that are not compressed
-}
-
-func (c *census) find(g journal.Generation) journal.Whereabouts {
-	switch moved, there := c.heads[g.Head]; {
-	case moved:
-		return journal.WithLogrotate
-	case there || c.numbers[g.Gen]:
-		return journal.InPlace
-	}
-	return journal.Gone
-}
-
-func (c *census) add(d *Dir, l listing, name string) error {
+// measure returns the files that a log's closed generations may be in.
+func (d *Dir) measure(l listing, name string) (all []layout.Measured, err error) {
 	files, err := l.rotated(name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if _, known := d.h.Base.Files[name]; !known {
 		files = append(files, layout.File{Path: name}) // closed by recovery, and not yet written to again
 	}
-	expected, missed := map[uint64]uint32{}, map[uint32]bool{}
-	for _, g := range d.h.Base.Closed[name] {
-		expected[g.Gen], missed[g.Head] = g.Head, g.Missed
-	}
-	oldest := d.h.Base.Closed[name][0].Gen
+	closed := d.h.Base.Closed[name]
+	missed := slices.DeleteFunc(slices.Clone(closed), func(g journal.Generation) bool { return !g.Missed })
 	for i, f := range files {
-		head := expected[f.Number]
-		byNumber := f.Numbered() && head != 0 || f.Scheme == layout.Own && f.Number < oldest
-		if !byNumber {
-			if head, err = d.head(f.Path); err != nil {
-				return err
+		m := layout.Measured{File: f, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
+		if !f.Identifies(closed) {
+			if m.Head, err = d.head(f.Path); err != nil {
+				return nil, err
 			}
-			c.heads[head] = c.heads[head] || f.Scheme > layout.Own
 		}
-		if len(files)-i <= measured || missed[head] {
+		if len(files)-i <= measured || slices.ContainsFunc(missed, func(g journal.Generation) bool { return g.Gen == f.Number || g.Head == m.Head }) {
 			switch info, err := d.root.Lstat(f.Path); {
 			case err != nil:
 			case f.Compression != layout.NoCompression:
 				if info.Size == 0 {
 					continue // as good as gone; any other size proves nothing
 				}
-			case f.Scheme != layout.Counted || d.stillBegins(f.Path, head):
-				c.sizes[head] = max(c.sizes[head], info.Size)
+			case f.Scheme != layout.Counted || d.stillBegins(f.Path, m.Head):
+				m.Bytes = info.Size
 			}
 		}
-		if byNumber {
-			c.numbers[f.Number] = true
-		}
+		all = append(all, m)
 	}
-	return nil
+	return all, nil
 }
 
 // stillBegins reports whether logrotate has not given a name to another file.

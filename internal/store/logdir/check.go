@@ -46,7 +46,7 @@ func (d *Dir) check() error {
 		if err := f.look(); err != nil {
 			return err
 		}
-		if f.known && f.overdue(now) {
+		if f.known && f.overdue(now) && f.mayRotate() {
 			rotate = append(rotate, f)
 		} else if known && !f.known && f.h != nil {
 			changed = append(changed, f) // still there: the catalog learns what is left of it

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
@@ -22,6 +22,7 @@ type Commit struct {
 	Runs     []RunState
 	Position *Position        // nil: as before
 	History  *verdict.History // likewise
+	Settled  []string         // runs that leave RolledBack; only together with History
 }
 
 // Commit writes what was appended since the last Commit, all of it or nothing. When it returns nil that survives the process; with
@@ -65,6 +66,9 @@ func (d *Dir) commit(c Commit) error {
 		if f.opts.Rotate > 0 {
 			fits = fitting(f.lines, f.opts.Rotate-f.st.To)
 		}
+		if fits < len(f.lines) && !f.mayRotate() {
+			fits = len(f.lines)
+		}
 		if e.Files[i] = appended(f.st, f.lines[:fits]); fits < len(f.lines) {
 			staged, err := f.stage(f.lines[fits:], now)
 			if err != nil {
@@ -79,6 +83,12 @@ func (d *Dir) commit(c Commit) error {
 	}
 	if c.History != nil {
 		e.History = new(*c.History)
+	}
+	if len(c.Settled) > 0 {
+		e.RolledBack = map[string]uint64{}
+	}
+	for _, id := range c.Settled {
+		e.RolledBack[id] = 0
 	}
 	d.h.Later = append(d.h.Later, e)
 	if err := d.journal.append(e, d.h.Synced); err != nil {
@@ -119,7 +129,7 @@ func (d *Dir) committed(size int64, staged bool) error {
 		d.since = time.Now()
 	}
 	d.unsynced += size
-	full := d.journal.size >= 2*d.journal.first+d.opts.journal
+	full := d.journal.size >= 2*d.journal.first+d.opts.journal && !d.pinned(journalName)
 	if full || staged || d.opts.Sync == Always {
 		if err := d.syncAll(); err != nil {
 			return err
@@ -143,7 +153,7 @@ func (d *Dir) prepare(now time.Time) error {
 		switch {
 		case !f.known:
 			begin = append(begin, f)
-		case f.due(now):
+		case f.due(now) && f.mayRotate():
 			rotate = append(rotate, f)
 		}
 	}
@@ -156,7 +166,7 @@ func (d *Dir) prepare(now time.Time) error {
 		}
 	}
 	// A file that was taken as it is may be full already.
-	return d.change(slices.DeleteFunc(begin, func(f *File) bool { return !f.due(now) }), nil)
+	return d.change(slices.DeleteFunc(begin, func(f *File) bool { return !f.due(now) || !f.mayRotate() }), nil)
 }
 
 // Discard forgets what was appended since the last Commit.

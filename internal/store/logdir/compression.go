@@ -9,7 +9,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -17,7 +17,9 @@ import (
 func pack(ctx context.Context, out filesystem.Handle, in io.Reader, c layout.Compression) (err error) {
 	var z io.WriteCloser = gzip.NewWriter(out)
 	if c == layout.Zstd {
-		if z, err = zstd.NewWriter(out, zstd.WithEncoderConcurrency(1)); err != nil {
+		// Log lines repeat what stands close before them, so a higher level or a larger window gains next to nothing.
+		z, err = zstd.NewWriter(out, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(1<<20))
+		if err != nil {
 			return err
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
@@ -88,8 +88,13 @@ func (d *Dir) start(ctx context.Context) (err error) {
 	if s.Shared = s.Shared || d.opts.Shared; s.Shared {
 		s.DoubtRuns()
 	}
+	s.MarkQuiet(d.opts.Clock())
 	migrated := d.h.Binary
-	if err := d.resume(); err != nil {
+	err = d.resume()
+	if errors.Is(err, errNewJournal) && d.makeRoom() {
+		err = d.renewJournal()
+	}
+	if err != nil {
 		return err
 	}
 	if migrated {
@@ -114,7 +119,11 @@ func (d *Dir) resume() error {
 // NoteOutputs leaves a note of the file handlers for readers, and again whenever the directory has to be recreated.
 func (d *Dir) NoteOutputs(outputs []layout.Output) error {
 	d.outputs = outputs
-	return layout.WriteOutputs(d.path, outputs)
+	err := layout.WriteOutputs(d.path, outputs)
+	if all, ok := layout.ReadOutputs(d.path); ok && err == nil {
+		d.outputs = all // with the former handlers, whose files the catalog still lists
+	}
+	return err
 }
 
 // restore brings runs and files to the last commit, or makes the table of runs anew.
@@ -207,13 +216,13 @@ func (d *Dir) release() {
 
 // renewJournal begins a new journal with everything that is known, all of which is on the disk.
 func (d *Dir) renewJournal() error {
+	if d.journal != nil {
+		_ = d.journal.h.Close() // first: on FAT and SMB, Windows replaces no open file. After an error, recovery makes another
+	}
 	s := d.h.Base
 	j, err := newJournal(d.root, d.opts.FS.Boot(d.path), s, d.opts.Clock())
 	if err != nil {
 		return err
-	}
-	if d.journal != nil {
-		_ = d.journal.h.Close()
 	}
 	d.journal, d.last, d.position = j, j.n, s.Position
 	d.h = &journal.History{Base: s, Synced: j.n, Boot: d.opts.FS.Boot(d.path)}

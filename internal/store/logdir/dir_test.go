@@ -12,7 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/tests/needs"
 )
 
 // stage is a directory of the real file system, and what was reported of it.
@@ -98,12 +100,15 @@ func TestOthersTouchFiles(t *testing.T) {
 		old  string // where the first record is then
 	}{
 		{"renamed", func(p string) error { return os.Rename(p, p+".1") }, Renamed, "app.log.1"},
-		{"deleted", os.Remove, Deleted, ""},
+		{"deleted", filesystem.Remove, Deleted, ""},
 		{"emptied", func(p string) error { return os.Truncate(p, 0) }, Emptied, ""},
 		{"replaced", func(p string) error { return errors.Join(os.Rename(p, p+".1"), os.WriteFile(p, nil, 0o640)) }, Renamed, "app.log.1"},
 	} {
 		for _, down := range []bool{false, true} {
 			t.Run(fmt.Sprint(c.name, "/down=", down), func(t *testing.T) {
+				if c.name == "replaced" && !down {
+					needs.Unix(t, "expect a file to be told from another of its name")
+				}
 				s := newStage(t, Options{})
 				s.write("a", 1, "app.log")
 				if down {
@@ -171,6 +176,7 @@ func TestTornLine(t *testing.T) {
 
 // TestDeletedFileStaysAway: a log file that a cron job deletes does not come back before there is something to write.
 func TestDeletedFileStaysAway(t *testing.T) {
+	needs.Unix(t, "remove a directory with an open file")
 	s := newStage(t, Options{})
 	s.write("a", 1, "w1/app.log", "app.log")
 	s.must(os.RemoveAll(filepath.Join(s.at, "w1")))
@@ -306,6 +312,7 @@ func TestJournalOfKilledCollector(t *testing.T) {
 
 // TestDirectoryReplaced: the directory is deleted under the collector. What is known of the runs stays.
 func TestDirectoryReplaced(t *testing.T) {
+	needs.Unix(t, "remove a directory that is open")
 	s := newStage(t, Options{})
 	s.write("a", 1, "app.jsonl")
 	s.must(os.RemoveAll(s.at))

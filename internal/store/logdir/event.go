@@ -40,6 +40,8 @@ const (
 	Appended EventKind = "log file written by someone else"
 	// DirectoryLost: the directory is gone, or another is in its place. It is made anew.
 	DirectoryLost EventKind = "log directory lost"
+	// RotationPostponed: another program has the file open, and on Windows that can prevent a rename.
+	RotationPostponed EventKind = "rotation postponed"
 	// HousekeepingFailed: a rotated file could not be compressed or removed.
 	HousekeepingFailed EventKind = "housekeeping failed"
 )

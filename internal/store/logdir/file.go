@@ -11,7 +11,7 @@ import (
 	"path"
 	"path/filepath"
 
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
@@ -35,6 +35,8 @@ type File struct {
 	h     filesystem.Handle // nil: not open
 	dirty bool              // written since the last sync began: it is in dir.dirty
 	lines []byte            // appended since the last commit
+
+	pinned bool // its rotation is postponed, which has been reported
 }
 
 // File gives the log file at path, relative to the directory, with slashes. It and the directories above it are made where they are missing. Asking

@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
@@ -29,19 +29,21 @@ type journalFile struct {
 	line  []byte
 }
 
+var errNewJournal = errors.New("make journal")
+
 // newJournal replaces the journal by one that begins with s, all of which must be on the disk. The new one is, too, before it takes the old
 // one's place.
 func newJournal(root filesystem.Root, boot string, s *journal.State, now time.Time) (_ *journalFile, err error) {
 	const temporary = journalName + ".tmp"
 	h, err := root.Open(temporary, os.O_RDWR|os.O_CREATE|os.O_TRUNC|os.O_APPEND)
 	if err != nil {
-		return nil, fmt.Errorf("make journal: %w", err)
+		return nil, fmt.Errorf("%w: %w", errNewJournal, err)
 	}
 	j := &journalFile{h: h}
 	defer func() {
 		if err != nil {
 			_ = h.Close()
-			err = fmt.Errorf("make journal: %w", err)
+			err = fmt.Errorf("%w: %w", errNewJournal, err)
 		}
 	}()
 	if j.line, err = journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version, Boot: boot}); err != nil {

@@ -11,7 +11,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -109,7 +109,7 @@ func (k *keeper) tend(j *job) error {
 	if ignoreGone(err) != nil {
 		return err
 	}
-	if old, err = k.prune(j, old); err != nil || k.ctx.Err() != nil || j.compress == layout.NoCompression {
+	if old, err = j.prune(old); err != nil || k.ctx.Err() != nil || j.compress == layout.NoCompression {
 		return err
 	}
 	for _, g := range old {
@@ -171,7 +171,7 @@ func (j *job) list() ([]generation, error) {
 }
 
 // prune removes what retention says, the oldest first, and returns what is left.
-func (k *keeper) prune(j *job, old []generation) ([]generation, error) {
+func (j *job) prune(old []generation) ([]generation, error) {
 	before := len(old)
 	for ; len(old) > 0 && old[0].Number <= j.expire; old = old[1:] {
 		if err := j.root.Remove(old[0].name); ignoreGone(err) != nil {

@@ -10,7 +10,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 

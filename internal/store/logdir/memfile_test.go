@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 // memRoot is a directory of the disk, with all that is below it.
@@ -103,6 +103,9 @@ func (r *memRoot) List(name string) (names []string, err error) {
 }
 
 func (r *memRoot) Rename(oldname, newname string) error {
+	if r.mount.disk.pinned[oldname] || r.mount.disk.pinned[newname] {
+		return errors.New("sharing violation")
+	}
 	return r.do("rename", oldname, func(dir *node, base string) error {
 		n := dir.entries[base]
 		if n == nil {

@@ -7,12 +7,13 @@ import (
 	"maps"
 	"math/rand/v2"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 // disk is a file system in memory that remembers what has been synced. It can
@@ -27,6 +28,7 @@ type disk struct {
 	inodes uint64
 	room   int64 // bytes that may still be written; negative: no limit
 	locks  map[string]*mount
+	pinned map[string]bool // names below the log directory that cannot be renamed
 	now    time.Time
 	cuts   int    // of power
 	device uint64 // the number of the disk, for as long as there is power
@@ -285,7 +287,11 @@ func (m *mount) call(what, name string, do func(o outcome) error) error {
 	return nil
 }
 
+// onDisk is an absolute path without what Windows adds to it.
+func onDisk(name string) string { return filepath.ToSlash(name[len(filepath.VolumeName(name)):]) }
+
 func (m *mount) Open(name string) (filesystem.Root, error) {
+	name = onDisk(name)
 	err := m.call("opendir", name, func(outcome) error {
 		n := m.disk.makeDir(m.disk.root, name)
 		for d := m.disk.root; d != nil && d != n; { // its way is on the disk
@@ -331,6 +337,7 @@ func (n *node) towards(to *node) *node {
 }
 
 func (m *mount) Stat(name string) (info filesystem.Info, err error) {
+	name = onDisk(name)
 	err = m.call("stat", name, func(outcome) error {
 		n, err := m.disk.find(name, true)
 		if err == nil {
@@ -342,6 +349,8 @@ func (m *mount) Stat(name string) (info filesystem.Info, err error) {
 }
 
 func (m *mount) Boot(string) string { return fmt.Sprint("boot ", m.disk.cuts) }
+
+func (m *mount) SameBoot(path, boot string) bool { return boot == m.Boot(path) }
 
 func (d *disk) info(n *node) filesystem.Info {
 	i := filesystem.Info{Size: int64(len(n.data)), ID: filesystem.FileID{Device: d.device, Inode: n.inode}, ModTime: n.time, Mode: 0o640}
@@ -355,6 +364,7 @@ func (d *disk) info(n *node) filesystem.Info {
 }
 
 func (m *mount) Lock(name string) (filesystem.Lock, error) {
+	name = onDisk(name)
 	var out filesystem.Lock
 	err := m.call("lock", name, func(outcome) error {
 		if m.disk.locks[name] != nil {

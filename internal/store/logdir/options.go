@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/units"
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -24,10 +24,15 @@ type Options struct {
 	Report func(Event)
 	// Shared: other logs get a part of the records.
 	Shared bool
+	// Retention has the options of the files that will be written, by their handlers' paths. Open applies it if it cannot
+	// write the journal otherwise.
+	Retention map[string]FileOptions
 	// For tests:
 	inline  bool  // everything happens in the caller's goroutine, in a fixed order
 	journal int64 // see journalLimit
 	maxOpen int   // how many log files are open at a time; zero: what the system allows, up to 4,096
+
+	pinned func(path string) bool // nil: filesystem.Pinned
 }
 
 func (o Options) complete() Options {
@@ -39,6 +44,9 @@ func (o Options) complete() Options {
 	}
 	if o.Report == nil {
 		o.Report = func(Event) {}
+	}
+	if o.pinned == nil {
+		o.pinned = filesystem.Pinned
 	}
 	o.journal = cmp.Or(o.journal, journalLimit)
 	o.maxOpen = cmp.Or(o.maxOpen, filesystem.MaxOpen())

@@ -9,7 +9,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
@@ -152,7 +152,7 @@ func (r *recovery) lastGen(st journal.File) uint64 {
 
 // noPowerCut reports whether everything that was written before is there: the system has run ever since.
 func (r *recovery) noPowerCut() bool {
-	return r.h.Boot != "" && r.h.Boot == r.dir.opts.FS.Boot(r.dir.path)
+	return r.dir.opts.FS.SameBoot(r.dir.path, r.h.Boot)
 }
 
 // torn reports whether a commit that is not whole is as a kill leaves it: some of its bytes were never written, or are cut off already.

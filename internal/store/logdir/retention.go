@@ -189,7 +189,7 @@ func (d *Dir) closeIdle(e *journal.Entry, name string, family Family, l listing)
 	if errors.Is(err, fs.ErrNotExist) {
 		d.forget(e, name, l)
 	}
-	if age := family.Options.MaxAge; err != nil || !info.Mode.IsRegular() || age == 0 || d.opts.Clock().Sub(info.ModTime) <= age {
+	if age := family.Options.MaxAge; err != nil || !info.Mode.IsRegular() || age == 0 || d.opts.Clock().Sub(info.ModTime) <= age || d.pinned(name) {
 		return false, nil
 	}
 	if err := d.syncAll(); err != nil {

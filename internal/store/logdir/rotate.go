@@ -35,6 +35,20 @@ func (f *File) overdue(now time.Time) bool {
 	return now.Unix()/every > f.st.Born/every
 }
 
+// pinned reports whether another program keeps a file from being renamed or replaced.
+func (d *Dir) pinned(name string) bool { return d.opts.pinned(d.join(name)) }
+
+// mayRotate reports whether the file can be renamed now. While another program prevents that, the file grows beyond its
+// limit and its age: better than a log that stands still.
+func (f *File) mayRotate() bool {
+	pinned := f.dir.pinned(f.path)
+	if pinned && !f.pinned {
+		f.dir.opts.Report(Event{Kind: RotationPostponed, Path: f.dir.join(f.path), Detail: "another program has the file open; it grows until that program closes it"})
+	}
+	f.pinned = pinned
+	return !pinned
+}
+
 // rotate gives the file that is being written its number.
 func (f *File) rotate(l listing) error {
 	f.close()

@@ -1,6 +1,7 @@
 package logdir
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -20,4 +21,58 @@ func TestRotateByTime(t *testing.T) {
 	s.holds("a.log.000001", "r", 1, 2)
 	s.holds("a.log.000002", "r", 3)
 	s.holds("a.log", "r")
+}
+
+// TestRotationPostponed: while another program pins a file, each reason for a rename gives way. One warning says so, writing
+// goes on, also over a restart, and the rotation follows when the file is free.
+func TestRotationPostponed(t *testing.T) {
+	size := int64(len(line("r", 1)))
+	for name, c := range map[string]struct {
+		options FileOptions
+		records uint64 // in each commit
+	}{
+		"size":                    {FileOptions{Rotate: size}, 1},
+		"age":                     {FileOptions{Every: time.Hour}, 1},
+		"commit beyond the limit": {FileOptions{Rotate: size}, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			disk := newDisk()
+			pinned := func(path string) bool { return disk.pinned[strings.TrimPrefix(onDisk(path), logDir+"/")] }
+			s := newStage(t, Options{FS: disk.mount(), journal: 1, pinned: pinned})
+			var seq uint64
+			var written string
+			commit := func() {
+				t.Helper()
+				f, err := s.File("a.log", c.options)
+				s.must(err)
+				for range c.records {
+					seq++
+					written += line("r", seq)
+					f.Append([]byte(line("r", seq)))
+				}
+				s.must(s.Commit(Commit{Runs: []RunState{{ID: "r", Run: Run{Subject: "logs.x.r", Last: seq}}}}))
+			}
+			disk.pinned = map[string]bool{"a.log": true, journalName: true}
+			for range 3 {
+				commit()
+				s.now = s.now.Add(time.Hour)
+				s.must(s.Check())
+			}
+			s.told(RotationPostponed)
+
+			s.must(s.Close())
+			delete(disk.pinned, journalName)
+			s.open()
+			commit()
+			s.told(RotationPostponed)
+
+			clear(disk.pinned)
+			grown := written
+			commit()
+			s.told()
+			if got, err := disk.content(logDir + "/a.log.000001"); err != nil || !strings.HasPrefix(got, grown) {
+				t.Errorf("the rotated file: %v\n%swant\n%s", err, got, grown)
+			}
+		})
+	}
 }

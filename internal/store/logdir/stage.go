@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
 // syncBytes begin a sync before its time. So much takes a disk some ten milliseconds. It also bounds what recovery reads

@@ -3,49 +3,44 @@ package verify
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
-	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/store/undelivered"
 )
 
-// stuckAfter is how long a buffer may release nothing while a collector runs.
-const stuckAfter = 3 * time.Second
-
-// checkBuffers counts the records in the directory's buffer files that no journal has.
-func (d *directory) checkBuffers(ctx context.Context, accounts map[string]account) {
-	ctx, cancel := context.WithTimeout(ctx, stuckAfter)
-	defer cancel()
-	var files []ring.Listed
-	for _, dir := range layout.BufferDirs(d.path) {
-		listed, _ := ring.List(dir, "") // only an embedded master has them
-		files = append(files, listed...)
+// checkBuffers counts the records in the directory's buffer files that none of the journals has.
+func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
+	var patience time.Duration
+	if d.running {
+		patience = undelivered.Patience
 	}
-	for _, f := range files {
-		if f.Err != nil {
-			if errors.Is(f.Err, ring.ErrSetAside) || !d.running && !errors.Is(f.Err, ring.ErrUnfinished) {
-				d.unproven("%v", f.Err)
+	stuck, unreadable := undelivered.Find(ctx, d.path, func(id string) (furthest journal.Run) {
+		for _, d := range all {
+			if r := d.state.Runs[id]; r.Last > furthest.Last {
+				furthest = r
 			}
-			continue
 		}
-		waiting := min(f.Stats.Held, less(f.Stats.Last, accounts[f.Info.Identity.Run].last))
-		if waiting > 0 && !(d.running && moves(ctx, f)) {
-			d.findings = append(d.findings, verdict.Finding{Cause: verdict.Undelivered, Count: waiting, Detail: "in " + f.Path})
+		return furthest
+	}, patience)
+	for _, b := range stuck {
+		d.find(b.Key(), verdict.Finding{Cause: verdict.Undelivered, Count: b.Records, Detail: "in " + b.Path})
+	}
+	for _, f := range unreadable {
+		aside := errors.Is(f.Err, ring.ErrSetAside)
+		if aside && !d.expired(f.Path) || !aside && !d.running && !errors.Is(f.Err, ring.ErrUnfinished) {
+			d.unproven(filepath.Base(f.Path), "%v", f.Err)
 		}
 	}
 }
 
-// moves reports whether a buffer releases records before ctx ends: then they are only on their way.
-func moves(ctx context.Context, f ring.Listed) bool {
-	for {
-		if f.Remaining() < f.Stats.Held {
-			return true
-		}
-		select {
-		case <-ctx.Done():
-			return false
-		case <-time.After(20 * time.Millisecond):
-		}
-	}
+// expired reports whether a file was last written before the retained log begins.
+func (d *directory) expired(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.ModTime().UnixMilli() <= layout.Horizon(d.state, d.outputs)
 }

@@ -1,35 +1,36 @@
 package verify
 
 import (
-	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// checkFiles holds the files that were read against the journal's catalog, and returns how many records they lack.
+// checkFiles holds the files that were read against the journal's catalog, and returns how many records they lack, and how many
+// of those are not accepted.
 // This needs no sequence numbers, so it also covers filtered files, and runs that lay wholly in a deleted file.
-func (d *directory) checkFiles(v *verifier) (removed uint64) {
+func (d *directory) checkFiles(v *verifier) (removed lack) {
 	now := d.state
 	if h, err := layout.ReadJournal(d.path); d.running && err == nil {
 		now = h.Latest() // retention has gone on meanwhile
 	}
-	loose := map[uint32]File{} // files that were moved to an archive, and named beside the directory
+	var loose []layout.Measured // files that were moved to an archive, and named beside the directory
 	for i, f := range v.report.Files {
 		if v.sources[i].loose {
-			loose[f.head] = f
+			loose = append(loose, f.measured(layout.File{Path: f.Name}))
 		}
 	}
-	byHandler := map[string]uint64{} // two handlers may have the same records
+	byHandler := map[string]lack{} // two handlers may have the same records
 	for _, l := range d.logs {
 		c := check{directory: d, log: l, retired: now.Retired[l.Name], partial: v.Partial}
 		c.older()
 		if lines := c.catalogued(loose); l.Output.JSON {
-			byHandler[l.Output.Path] += lines
-			removed = max(removed, byHandler[l.Output.Path])
+			sum := byHandler[l.Output.Path].plus(lines)
+			byHandler[l.Output.Path], removed = sum, lack{max(removed.all, sum.all), max(removed.unaccepted, sum.unaccepted)}
 		}
 		several := layout.Placeholder.MatchString(l.Output.Path)
 		if c.expired = c.expired || c.retired > 0 || several && now.Forgotten; c.expired && !several {
@@ -46,6 +47,15 @@ func (d *directory) checkFiles(v *verifier) (removed uint64) {
 	return removed
 }
 
+// A lack is a number of records.
+type lack struct{ all, unaccepted uint64 }
+
+func (l lack) plus(more lack) lack { return lack{l.all + more.all, l.unaccepted + more.unaccepted} }
+
+func (f File) measured(as layout.File) layout.Measured {
+	return layout.Measured{File: as, Head: f.head, Bytes: f.Bytes, Lines: int64(f.counted)}
+}
+
 // A check is that of one log.
 type check struct {
 	*directory
@@ -58,32 +68,45 @@ type check struct {
 }
 
 func (c *check) missing(files uint64, example string) {
-	c.findings = append(c.findings, verdict.Finding{Cause: verdict.FilesMissing, Count: files, Detail: example})
+	c.damaged = c.damaged || files > 0
+	c.find(filepath.Base(example), verdict.Finding{Cause: verdict.FilesMissing, Count: files, Detail: example})
 }
 
 // catalogued checks the generations that the catalog has, and returns how many lines they lack.
-func (c *check) catalogued(loose map[uint32]File) (lines uint64) {
+func (c *check) catalogued(loose []layout.Measured) (lines lack) {
 	all := slices.DeleteFunc(c.state.Generations(c.Name), func(g journal.Generation) bool { return g.Gen <= c.retired })
-	found := c.match(all, loose)
-	expected, _ := journal.Expected(all, func(g journal.Generation) journal.Whereabouts { return found[g.Gen].where })
+	files := slices.Clone(loose)
+	for i, f := range c.files {
+		files = append(files, c.log.read[i].measured(f))
+	}
+	expected, _ := layout.MatchFiles(all, c.state.Files[c.Name], files)
 	c.expired = c.expired || len(expected) < len(all)
 	// Where logrotate and the writer have both rotated, each deletes its own oldest files, which leaves holes.
 	if (len(expected) < len(all) || c.retired > 0) && c.mixed(all) && c.Output.JSON {
 		c.reach = orderOnly
 	}
 	if c.partial {
-		expected = expected[max(0, slices.IndexFunc(expected, func(g journal.Generation) bool { return found[g.Gen].Lines > 0 })):]
+		expected = expected[max(0, slices.IndexFunc(expected, func(m layout.Match) bool { return m.File != nil && m.File.Bytes > 0 })):]
 	}
-	for _, g := range expected {
-		if g.Head == 0 {
-			g.Base = g.Size // of a journal without a catalog
+	for _, m := range expected {
+		if m.Head == 0 {
+			m.Base = m.Size // of a journal without a catalog
 		}
-		c.uncounted = c.uncounted || g.Base > 0
-		if f, ok := found[g.Gen]; !ok || g.Cut || f.counted < g.Lines || f.Bytes < g.Base {
-			name := fmt.Sprintf("generation %d of %s", g.Gen, c.Path)
-			c.missing(1, cmp.Or(f.Name, name))
-			lines += less(g.Lines, f.counted)
+		c.uncounted = c.uncounted || m.Base > 0
+		name, gone := fmt.Sprintf("generation %d of %s", m.Gen, c.Path), m.Lines
+		if m.File != nil {
+			name, gone = m.File.Path, less(m.Lines, uint64(m.File.Lines))
 		}
+		if !m.Lacking() && !m.Missed {
+			continue
+		}
+		// The file counts as one more than its lines, since those may be uncounted.
+		beyond := c.excuses.beyond(verdict.FilesMissing, m.Key(), 1+gone)
+		c.damaged = c.damaged || m.Lacking()
+		if m.Lacking() && beyond > 0 {
+			c.findings = append(c.findings, verdict.Finding{Cause: verdict.FilesMissing, Count: 1, Detail: name})
+		}
+		lines = lines.plus(lack{gone, min(gone, beyond)})
 	}
 	return lines
 }
@@ -93,44 +116,6 @@ func (c *check) mixed(all []journal.Generation) bool {
 	i := slices.IndexFunc(c.files, func(f layout.File) bool { return f.Scheme > layout.Own })
 	return i >= 0 && (slices.ContainsFunc(c.files, func(f layout.File) bool { return f.Scheme == layout.Own }) ||
 		!slices.ContainsFunc(all, func(g journal.Generation) bool { return g.Head == c.log.read[i].head }))
-}
-
-// located is the file of a generation.
-type located struct {
-	File
-	where journal.Whereabouts
-}
-
-// match finds the file of each generation: by its first line, or else by its name.
-func (c *check) match(all []journal.Generation, loose map[uint32]File) map[uint64]located {
-	found := map[uint64]located{}
-	heads, numbers := map[uint32]uint64{}, map[uint64]uint32{}
-	for _, g := range all {
-		heads[g.Head], numbers[g.Gen] = g.Gen, g.Head
-		if f, ok := loose[g.Head]; ok {
-			found[g.Gen] = located{f, journal.InPlace}
-		}
-	}
-	active := c.state.Files[c.Name]
-	for i, f := range c.files {
-		read, gen := located{c.log.read[i], journal.InPlace}, f.Generation
-		switch {
-		case f.Active != nil:
-			gen = active.Gen
-		case f.Scheme != layout.Own:
-			if read.where = journal.WithLogrotate; active.Head == 0 && read.Bytes == active.To {
-				gen = active.Gen // of a journal without a catalog
-			}
-		}
-		byHead := read.head != 0 && heads[read.head] > 0
-		if byHead && numbers[gen] != read.head {
-			gen = heads[read.head]
-		}
-		if old, ok := found[gen]; !ok || byHead && (old.head != read.head || read.counted > old.counted) {
-			found[gen] = read
-		}
-	}
-	return found
 }
 
 // older checks, by their numbers, the files that were rotated before the catalog began.
@@ -175,7 +160,7 @@ func (c *check) older() {
 		c.expired = true
 	case !c.noted:
 		c.reach = max(c.reach, noBeginnings)
-		c.unproven("the oldest %d files of %s are gone, and nothing records why; if retention deleted them, use --partial", gone, c.Path)
+		c.unproven(c.Name, "the oldest %d files of %s are gone, and nothing records why; if retention deleted them, use --partial", gone, c.Path)
 	default:
 		c.missing(gone, layout.RotatedName(c.Path, c.retired+1))
 	}

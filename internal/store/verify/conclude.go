@@ -5,39 +5,53 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // conclude turns what was read, and what the directories know, into the report and its verdict.
 func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
-	accounts := accountsOf(dirs)
-	var removed uint64
+	accounts := verdict.Accounts(sharesOf(dirs))
+	x := &v.excuses
+	x.dirs = dirs
+	var removed lack
 	for _, d := range dirs {
-		removed += d.checkFiles(v)
-		d.checkBuffers(ctx, accounts)
+		d.excuses = x
+		removed = removed.plus(d.checkFiles(v))
+		d.checkBuffers(ctx, dirs)
 	}
 	reach := v.reach(dirs)
-	t := v.tally(accounts, reach)
+	t := v.tally(accounts, reach, dirs)
 	r := v.report
+	for _, f := range r.Files {
+		t.corrupt += x.beyond(verdict.Corrupt, fmt.Sprintf("%08x", f.head), f.Torn)
+	}
 	r.sum()
 	r.Part = v.Filtered || t.gaps >= 10 && t.gaps >= r.Records/100 && !slices.ContainsFunc(dirs, func(d *directory) bool { return d.noted })
+	var accepted *verdict.Acceptance
 	for _, d := range dirs {
 		t.addEvicted(d.state.History, reach, len(dirs) > 1)
 		if d.uncounted && reach == orderOnly && !v.Filtered && (d.state.Rebuilt || !d.journaled) {
-			d.unproven("the journal that counted the records in %s is gone, and no file holds them all", d.path)
+			d.unproven("uncounted", "the journal that counted the records in %s is gone, and no file holds them all", d.path)
 		}
 		t.findings = slices.Concat(t.findings, d.findings, d.history(accounts))
-		r.Notes = append(r.Notes, d.notes...)
+		r.Notes, accepted = append(r.Notes, d.notes...), accepted.And(d.state.History.Accepted)
 	}
 	// The catalog also counts what gaps cannot show, and explains the gaps of runs that no journal lists.
-	t.unexplained = less(t.unexplained, less(removed, t.removed))
-	t.removed = max(t.removed, removed)
-	r.Lost = max(r.Lost, add(t.lost+t.unseen+t.removed, t.unexplained))
+	t.unexplained = less(t.unexplained, less(removed.all, t.removed))
+	r.Lost = max(r.Lost, add(t.lost+t.unseen+max(t.removed, removed.all), t.unexplained))
 	r.Missing = add(r.Lost, r.Dropped)
+	t.removed = max(x.beyond(verdict.Removed, "", t.removed), removed.unaccepted)
+	unexplained := verdict.Finding{Cause: verdict.Lost, Count: x.beyond(verdict.Lost, "", t.unexplained)}
+	if reach == orderOnly { // gaps do not show now, but may once the collector has stopped
+		x.keep(verdict.Removed, removed.all)
+		x.keep(verdict.Lost, 0)
+		x.keep(verdict.Dropped, 0)
+	}
 	if v.excerpt && !v.Partial {
-		t.unseen, t.unexplained = add(t.unseen, t.unexplained), 0
+		unexplained.Cause = verdict.Unseen
 	}
 	if t.removed > 0 && !slices.ContainsFunc(dirs, (*directory).explainsGaps) {
 		t.findings = append(t.findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: fmt.Sprintf(
@@ -57,16 +71,22 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 	}
 	slices.Sort(r.Notes)
 	r.Notes = slices.Compact(r.Notes)
-	r.Verdict = verdict.Of(append(t.findings,
-		verdict.Finding{Cause: verdict.Lost, Count: add(t.lost, t.unexplained)},
+	r.Verdict = verdict.Of(append(t.findings, unexplained,
 		verdict.Finding{Cause: verdict.Removed, Count: t.removed},
-		verdict.Finding{Cause: verdict.Unseen, Count: t.unseen},
-		verdict.Finding{Cause: verdict.Dropped, Count: add(t.dropped, max(t.droppedUnlisted, t.droppedEvicted))},
-		verdict.Finding{Cause: verdict.Corrupt, Count: r.Torn + r.Duplicates + r.Disorder},
+		verdict.Finding{Cause: verdict.Dropped, Count: x.beyond(verdict.Dropped, "", add(t.droppedTold, less(t.droppedUnlisted, t.droppedEvicted)))},
+		verdict.Finding{Cause: verdict.Corrupt, Count: t.corrupt},
 	)...)
+	r.Verdict.Accepted = accepted
 	// An empty file proves something only where a journal says that all records were filtered out or have expired.
-	if r.Records == 0 && r.Verdict.Complete() && (len(accounts) == 0 || r.Text > 0) {
+	if r.Records == 0 && r.Verdict.Complete() && accepted == nil && (len(accounts) == 0 || r.Text > 0) {
 		r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "the files hold no record"})
+	}
+	for i, row := range r.Runs { // they are accepted by their sum, so each counts while that does
+		for _, f := range t.holes[row.Run] {
+			if f.Count > 0 && (accepted == nil && !r.Verdict.Complete() || r.Verdict.Count(f.Cause) > 0) {
+				r.Runs[i].Findings = append(r.Runs[i].Findings, f)
+			}
+		}
 	}
 	r.OK = r.Verdict.Without(verdict.Dropped).Complete()
 }
@@ -97,48 +117,66 @@ func (v *verifier) reach(dirs []*directory) reach {
 
 // A tally is what is missing of all runs, by cause.
 type tally struct {
-	lost, unseen, removed, dropped uint64
-	unexplained, droppedUnlisted   uint64 // of runs that no journal lists
-	droppedEvicted                 uint64
-	gaps                           uint64 // places in runs that have lost records
-	unvouched                      uint64 // runs that a rebuilt journal knows from their lines alone
-	active                         int
-	findings                       []verdict.Finding
+	findings []verdict.Finding // what the journals count, and is not settled
+	corrupt  uint64            // torn lines, likewise
+
+	lost, unseen, removed        uint64 // settled or not
+	droppedTold                  uint64 // by records in the files, beyond what the journals count
+	unexplained, droppedUnlisted uint64 // of runs that no journal lists
+	droppedEvicted               uint64
+	gaps                         uint64 // places in runs that have lost records
+	unvouched                    uint64 // runs that a rebuilt journal knows from their lines alone
+	active                       int
+
+	holes map[string][]verdict.Finding // by run: what the files lack beyond what the journals explain
 }
 
 // tally makes the report's rows.
-func (v *verifier) tally(accounts map[string]account, reach reach) (t tally) {
+func (v *verifier) tally(accounts map[string]verdict.Account, reach reach, dirs []*directory) (t tally) {
 	for id, a := range accounts {
 		if v.runs[id] == nil {
-			app, worker := a.identity()
+			app, worker, _ := strings.Cut(a.Name, "/")
 			v.run(app, worker, id)
 		}
 	}
+	t.holes = map[string][]verdict.Finding{}
 	o := Options{Partial: reach == noBeginnings, Filtered: reach == orderOnly}
 	for _, id := range slices.Sorted(maps.Keys(v.runs)) {
 		run := v.runs[id]
 		a, listed := accounts[id]
-		run.committed = a.last
+		run.committed = a.Last
 		row := run.report(o, v.sources)
+		holes := verdict.Finding{Cause: verdict.Lost, Count: row.Lost}
 		if listed {
-			lost, unseen, removed := a.explain(&row, reach, v.Partial)
-			t.lost, t.unseen, t.removed, t.dropped = add(t.lost, lost), add(t.unseen, unseen), add(t.removed, removed), add(t.dropped, row.Dropped)
+			var removed uint64
+			a, removed = explain(a, &row, reach, v.Partial)
+			t.lost, t.unseen, t.removed = add(t.lost, a.Lost), add(t.unseen, a.Unseen), add(t.removed, removed)
+			t.droppedTold, holes = add(t.droppedTold, row.Dropped-a.Dropped), verdict.Finding{Cause: verdict.Removed, Count: removed}
+			if a.Open != "" {
+				a.Name = row.App + "/" + row.Worker // the subject may have them in another spelling
+			}
+			row.Findings = a.Findings()
 		} else {
 			t.unexplained, t.droppedUnlisted = add(t.unexplained, row.Lost), add(t.droppedUnlisted, row.Dropped)
+		}
+		if n := v.excuses.beyond(verdict.Corrupt, id, row.Duplicates+row.Disorder); n > 0 {
+			row.Findings = append(row.Findings, verdict.Finding{Cause: verdict.Corrupt, Count: n})
+		}
+		t.findings = append(t.findings, row.Findings...)
+		if dropped := less(row.Dropped, a.Dropped); holes.Count+dropped > 0 {
+			t.holes[id] = []verdict.Finding{holes, {Cause: verdict.Dropped, Count: dropped}}
 		}
 		if row.Lost > 0 {
 			t.gaps += run.gaps
 		}
-		if listed && a.name == "" && row.Count > 0 && (row.App != layout.OwnApp || row.Worker != layout.OwnWorker) {
+		settled := func(d *directory) bool { return d.state.Runs[id].Settled.End }
+		if listed && a.Name == "" && row.Count > 0 && (row.App != layout.OwnApp || row.Worker != layout.OwnWorker) && !slices.ContainsFunc(dirs, settled) {
 			t.unvouched++
 		}
-		if a.active {
+		if a.Active {
 			t.active++
 		}
-		if a.open != "" {
-			t.findings = append(t.findings, verdict.Finding{Cause: a.open, Count: 1, Detail: row.App + "/" + row.Worker})
-		}
-		if !listed || row.Count > 0 || row.Missing > 0 {
+		if !listed || row.Count > 0 || row.Missing > 0 || len(row.Findings) > 0 {
 			v.report.Runs = append(v.report.Runs, row)
 		}
 	}
@@ -155,4 +193,9 @@ func (t *tally) addEvicted(h verdict.History, reach reach, several bool) {
 	}
 	t.lost, t.unseen, t.unexplained = add(t.lost, e.Lost), add(t.unseen, e.Unseen), less(t.unexplained, e.Lost+e.Unseen)
 	t.droppedEvicted = add(t.droppedEvicted, less(e.Dropped, e.Excess))
+	counts := verdict.Of(h.Findings()...)
+	t.findings = append(t.findings,
+		verdict.Finding{Cause: verdict.Lost, Count: counts.Count(verdict.Lost)},
+		verdict.Finding{Cause: verdict.Dropped, Count: counts.Count(verdict.Dropped)},
+		verdict.Finding{Cause: verdict.Unseen, Count: min(e.Unseen, counts.Count(verdict.Unseen))})
 }

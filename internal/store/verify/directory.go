@@ -12,8 +12,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
-	"github.com/logbraid/logbraid/internal/store/filesystem"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
@@ -29,12 +30,17 @@ type directory struct {
 	journaled   bool // state is from a journal
 	noted       bool // the handlers are known
 	running     bool
+	started     bool  // the running collector has begun its journal
 	since       int64 // when the running collector started, in Unix seconds
 	interrupted bool  // the last commit is unfinished
 
+	outputs   []layout.Output
+	excuses   *excuses
 	logs      []*log
+	copies    []*log // not among logs, since another log has all their records
 	reach     reach
 	uncounted bool // the catalog does not know the lines of some files
+	damaged   bool // files are missing, accepted or not
 	findings  []verdict.Finding
 	notes     []string
 }
@@ -55,19 +61,36 @@ type log struct {
 	read  []File // of each of files
 }
 
-func (d *directory) unproven(format string, args ...any) {
-	d.findings = append(d.findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: fmt.Sprintf(format, args...)})
+// find adds a finding, less what is accepted under its key. One without a key ends with the next start, and cannot be accepted.
+func (d *directory) find(key string, f verdict.Finding) {
+	if key != "" {
+		f.Count = d.excuses.beyond(f.Cause, key, f.Count)
+	}
+	d.findings = append(d.findings, f)
+}
+
+func (d *directory) unproven(key, format string, args ...any) {
+	d.find(key, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: fmt.Sprintf(format, args...)})
 }
 
 // explainsGaps reports whether a gap cannot be a filter's doing: the handlers are known, or files are damaged.
 func (d *directory) explainsGaps() bool {
-	return d.noted || verdict.Of(d.findings...).Count(verdict.FilesMissing) > 0
+	return d.noted || d.damaged
 }
 
-func (d *directory) open() error {
+func (d *directory) open(ctx context.Context) error {
 	holder, running := filesystem.HolderOf(layout.State(d.path, layout.Lock))
 	d.running, d.since = running, holder.Since
 	err := d.readJournal()
+	for err == nil && d.awaitsRollCall() {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(100 * time.Millisecond):
+		}
+		_, d.running = filesystem.HolderOf(layout.State(d.path, layout.Lock))
+		err = d.readJournal()
+	}
 	for tries := 0; d.running && len(d.state.Staged) > 0 && tries < 200; tries++ {
 		time.Sleep(5 * time.Millisecond) // the files are getting their names
 		err = d.readJournal()
@@ -75,15 +98,15 @@ func (d *directory) open() error {
 	_, noState := os.Stat(layout.State(d.path))
 	switch {
 	case errors.Is(noState, fs.ErrNotExist) && d.all:
-		d.unproven("%s has no journal, so records missing at the end of a run cannot be detected; name its files to check only those", d.path)
+		d.unproven("", "%s has no journal, so records missing at the end of a run cannot be detected; name its files to check only those", d.path)
 	case errors.Is(noState, fs.ErrNotExist):
 		d.notes = append(d.notes, fmt.Sprintf("%s has no journal, so records missing at the end of a run cannot be detected", d.path))
 	case errors.Is(err, fs.ErrPermission):
-		d.unproven("the journal of %s is not readable; run verify as the collector's user", d.path)
+		d.unproven("", "the journal of %s is not readable; run verify as the collector's user", d.path)
 	case err != nil:
-		d.unproven("the journal of %s cannot be used (%v); the next start rebuilds it", d.path, err)
+		d.unproven("", "the journal of %s cannot be used (%v); the next start rebuilds it", d.path, err)
 	case d.interrupted && !d.running || len(d.state.Staged) > 0:
-		d.unproven("the last commit in %s is unfinished; start the collector to recover", d.path)
+		d.unproven("", "the last commit in %s is unfinished; start the collector to recover", d.path)
 	}
 	if stream := d.state.Position.Stream; stream != "" && !d.running {
 		d.notes = append(d.notes, "no collector is running; records that may wait in the stream "+stream+" are not checked")
@@ -94,8 +117,24 @@ func (d *directory) open() error {
 	return d.chooseLogs()
 }
 
+// rollCall is how long after a collector's start a living worker has answered, unless it must reconnect first.
+const rollCall = wire.HeartbeatEvery + 2*time.Second
+
+// awaitsRollCall reports whether the collector has just started, and some open run may be about to answer it.
+func (d *directory) awaitsRollCall() bool {
+	if !d.running || time.Since(time.Unix(d.since, 0)).Abs() >= rollCall {
+		return false
+	}
+	for _, r := range d.state.Runs {
+		if r.Alive && !r.Vanished && !r.Silent && !r.Settled.End && !d.hears(r) {
+			return true
+		}
+	}
+	return false
+}
+
 func (d *directory) readJournal() error {
-	d.state, d.journaled = journal.NewState(), false
+	d.state, d.journaled, d.started = journal.NewState(), false, false
 	h, err := layout.ReadJournal(d.path)
 	if err != nil {
 		return err
@@ -103,6 +142,7 @@ func (d *directory) readJournal() error {
 	if h.Damage != nil {
 		return h.Damage
 	}
+	d.started = d.running && h.Last.Unix() >= d.since
 	last := len(h.Later) - 1
 	if d.interrupted = last >= 0 && !layout.Written(d.path, h.Later[last]); d.interrupted {
 		h.Later = h.Later[:last]
@@ -126,7 +166,10 @@ func (d *directory) chooseLogs() error {
 	var outputs []layout.Output
 	if outputs, d.noted = layout.ReadOutputs(d.path); !d.noted {
 		outputs = d.assumeOutputs(names)
+	} else {
+		outputs = withUnnoted(outputs, d.state.Paths())
 	}
+	d.outputs = outputs
 	whole, hasWhole := layout.Whole(outputs)
 	for _, o := range outputs {
 		if !o.Former && !layout.Placeholder.MatchString(o.Path) {
@@ -136,15 +179,19 @@ func (d *directory) chooseLogs() error {
 	slices.Sort(names)
 	redundant := layout.Redundant(d.path, outputs)
 	for _, name := range slices.Compact(names) {
-		switch o, ok := layout.OutputOf(outputs, name); {
+		o, ok := layout.OutputOf(outputs, name)
+		l := &log{Log: layout.Log{Path: filepath.Join(d.path, name), Name: name, Output: o}}
+		switch {
 		case !ok:
 		case slices.Contains(d.named, name) || d.all && (!d.noted || !redundant(name)):
-			d.logs = append(d.logs, &log{Log: layout.Log{Path: filepath.Join(d.path, name), Name: name, Output: o}})
+			d.logs = append(d.logs, l)
 			if lacks := o.Lacks(); lacks != "" && (!hasWhole || !d.all) {
 				d.notes = append(d.notes, lacks)
 			}
 		case o == whole:
 			hasWhole = false
+		case d.all:
+			d.copies = append(d.copies, l)
 		}
 	}
 	if !hasWhole {
@@ -154,6 +201,17 @@ func (d *directory) chooseLogs() error {
 		return fmt.Errorf("%w in %s", layout.ErrNoLog, d.path)
 	}
 	return nil
+}
+
+// withUnnoted adds a former handler for each log of the catalog that no handler explains. A note of the handlers that was
+// deleted and written anew lacks the former ones.
+func withUnnoted(outputs []layout.Output, catalog []string) []layout.Output {
+	for _, name := range catalog {
+		if _, ok := layout.OutputOf(outputs, name); !ok && name != layout.Rejected {
+			outputs = append(outputs, layout.Output{Path: name, JSON: filepath.Ext(name) == ".jsonl", Former: true})
+		}
+	}
+	return outputs
 }
 
 // assumeOutputs stands in for the note of the handlers: the main log, or all JSON logs together, have every record.

@@ -151,6 +151,15 @@ func TestArchivedFiles(t *testing.T) {
 	says(t, "complete", Options{}, s.path, archived)
 }
 
+func TestLogThatTheNoteOfHandlersLacks(t *testing.T) {
+	s := newSite(t, "", 0, false)
+	s.shortRuns()
+	s.must(os.WriteFile(layout.State(s.path, "outputs.json"), []byte(`{"version":1,"outputs":[{"path":"new.jsonl","json":true,"retention":true}]}`), 0o600))
+	says(t, "complete", Options{}, s.path)
+	s.must(os.Remove(s.generation(3)))
+	says(t, "incomplete: 10 records missing from the log files; 1 log file", Options{}, s.path)
+}
+
 func TestTruncatedTextLog(t *testing.T) {
 	s := newSite(t, "", 0, false)
 	s.must(s.dir.NoteOutputs([]layout.Output{{Path: "app.log"}}))

@@ -12,14 +12,20 @@ import (
 // Paths verifies log directories and files as one log. A file that a handler writes stands for its rotated files as
 // well, and is held against what its directory knows. Errors are as those of Files.
 func Paths(ctx context.Context, paths []string, o Options) (*Report, error) {
-	dirs, loose, err := resolve(paths)
+	r, err := Examine(ctx, paths, o)
+	return r.Report, err
+}
+
+// Examine is Paths for a caller that goes on from the report.
+func Examine(ctx context.Context, paths []string, o Options) (Result, error) {
+	dirs, loose, err := resolve(ctx, paths)
 	if err != nil {
-		return nil, err
+		return Result{}, err
 	}
 	v := newVerifier(o)
 	for _, path := range loose {
 		if err := v.readPath(ctx, path); err != nil {
-			return nil, err
+			return Result{}, err
 		}
 		if r, rotated := layout.ParseRotated(filepath.Base(path)); rotated && len(dirs) == 0 {
 			log := filepath.Join(filepath.Dir(path), r.Base)
@@ -34,15 +40,15 @@ func Paths(ctx context.Context, paths []string, o Options) (*Report, error) {
 	}
 	for _, d := range dirs {
 		if err := d.read(ctx, v); err != nil {
-			return nil, err
+			return Result{}, err
 		}
 	}
 	v.conclude(ctx, dirs)
-	return v.report, nil
+	return Result{v.report, dirs, v.excuses.found}, nil
 }
 
 // resolve sorts the arguments into directories, each once, and files that belong to none of their logs.
-func resolve(paths []string) (dirs []*directory, loose []string, err error) {
+func resolve(ctx context.Context, paths []string) (dirs []*directory, loose []string, err error) {
 	open := func(path string) *directory {
 		i := slices.IndexFunc(dirs, func(d *directory) bool { return canonical(d.path) == canonical(path) })
 		if i < 0 {
@@ -79,7 +85,7 @@ func resolve(paths []string) (dirs []*directory, loose []string, err error) {
 		}
 	}
 	for _, d := range dirs {
-		if err := d.open(); err != nil {
+		if err := d.open(ctx); err != nil {
 			return nil, nil, err
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/logbraid/logbraid/internal/admin/verdict"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 )
 
 // A Report says what of a log is there. Its JSON is what "collector verify --json" writes.
@@ -67,6 +67,9 @@ type Run struct {
 	Disorder   uint64  `json:"disorder"`         // lines behind a later one, and files that overlap
 	Copies     uint64  `json:"copies,omitempty"` // lines that another log has too; no fault, and not in Count
 	Gaps       []Range `json:"gaps,omitempty"`   // the first 8
+
+	// Findings are what counts against the verdict for this run. The counts above include what is accepted or has expired.
+	Findings []verdict.Finding `json:"findings,omitempty"`
 }
 
 const (
@@ -120,13 +123,22 @@ func (r *Report) sum() {
 // add stops at the highest number.
 func add(a, b uint64) uint64 { return a + min(b, math.MaxUint64-a) }
 
-// WriteTable writes the report for people: a line per run, what is torn, and the verdict.
+// WriteTable writes the report for people: a line for each run with a finding, what is torn, and the verdict.
 func (r *Report) WriteTable(w io.Writer) error {
+	return r.writeTable(w, slices.DeleteFunc(slices.Clone(r.Runs), func(s Run) bool { return len(s.Findings) == 0 }))
+}
+
+// WriteFullTable is WriteTable with a line for every run.
+func (r *Report) WriteFullTable(w io.Writer) error { return r.writeTable(w, r.Runs) }
+
+func (r *Report) writeTable(w io.Writer, runs []Run) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "APP\tWORKER\tRUN\tFIRST\tLAST\tLINES\tDROPPED\tLOST\tTWICE\tDISORDER\tGAPS")
-	for _, s := range r.Runs {
-		fmt.Fprintf(t, "%s\t%s\t%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%s\n",
-			name(s.App), name(s.Worker), name(s.Run), s.First, s.Last, s.Count, s.Dropped, s.Lost, s.Duplicates, s.Disorder, s.gaps())
+	if len(runs) > 0 {
+		fmt.Fprintln(t, "APP\tWORKER\tRUN\tFIRST\tLAST\tLINES\tDROPPED\tLOST\tTWICE\tDISORDER\tGAPS\tFINDINGS")
+	}
+	for _, s := range runs {
+		fmt.Fprintf(t, "%s\t%s\t%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%s\t%s\n",
+			name(s.App), name(s.Worker), name(s.Run), s.First, s.Last, s.Count, s.Dropped, s.Lost, s.Duplicates, s.Disorder, s.gaps(), s.causes())
 	}
 	if err := t.Flush(); err != nil {
 		return err
@@ -150,6 +162,14 @@ func name(s string) string {
 		return q
 	}
 	return s
+}
+
+func (s Run) causes() string {
+	var causes []string
+	for _, f := range s.Findings {
+		causes = append(causes, string(f.Cause))
+	}
+	return cmp.Or(strings.Join(causes, ","), "-")
 }
 
 func (s Run) gaps() string {
@@ -178,6 +198,8 @@ func (r *Report) verdict() string {
 	switch {
 	case r.Records == 0 && r.Torn+r.Lost == 0 && !r.OK:
 		b.WriteString("nothing to verify")
+	case r.OK && r.Lost+r.Duplicates+r.Disorder+r.Torn > 0:
+		fmt.Fprintf(&b, "%d lost, %d twice, %d out of order, %d torn; all of that is accepted or has expired", r.Lost, r.Duplicates, r.Disorder, r.Torn)
 	case r.OK && r.Part:
 		b.WriteString("a part of the log, in order, each once")
 	case r.Part && r.Lost > 0 && r.Verdict.Count(verdict.FilesMissing) == 0:

@@ -7,6 +7,7 @@
 //	catalog.go    every file that the journal lists is there, with all its lines
 //	accounts.go   what the journals count as dropped, lost, unseen or unfinished
 //	buffers.go    records that wait in buffer files
+//	accept.go     what a person has accepted of that
 //	conclude.go   all of that as findings for the verdict
 //
 // The lines are read once, one after another. Memory grows with the runs, and with the places where one
@@ -23,12 +24,12 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"unicode"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -77,6 +78,7 @@ type verifier struct {
 	most      int    // beyond which they are shrunk
 	excerpt   bool   // the files are some of a log that has more
 	shrunk    bool
+	excuses   excuses
 	text      bool // the last line was one of text
 }
 
@@ -98,7 +100,7 @@ type source struct {
 func (v *verifier) readPath(ctx context.Context, path string) error {
 	in := v.Stdin
 	if path != "-" {
-		h, err := os.Open(path)
+		h, err := filesystem.Open(path)
 		if err != nil {
 			return fmt.Errorf("read %s: %w", path, err)
 		}
@@ -264,6 +266,8 @@ func (v *verifier) told(r *run, line []byte, seq uint64) {
 	case t.Msg == wire.MsgDropped:
 		// What does not say where they were means any place before it.
 		r.dropped = append(r.dropped, span{cmp.Or(t.First, 1), cmp.Or(t.Last, seq), t.Count})
+	case r.App != layout.OwnApp || r.Worker != layout.OwnWorker: // a wrapped command may print another log
+		return
 	case t.Msg == wire.MsgLost && t.Run != "" && t.First > 0 && t.First <= t.Last:
 		r = v.run(t.App, t.Worker, t.Run)
 		r.lost = append(r.lost, span{t.First, t.Last, t.Count})

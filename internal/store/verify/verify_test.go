@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -149,10 +149,13 @@ func TestReport(t *testing.T) {
 	if err := r.WriteTable(&table); err != nil {
 		t.Fatal(err)
 	}
-	got := strings.ReplaceAll(table.String(), filepath.Dir(r.Files[0].Name)+"/", "")
-	const want = `APP  WORKER        RUN         FIRST  LAST  LINES  DROPPED  LOST  TWICE  DISORDER  GAPS
-etl  "w\x1b[2J 3"  CCCCCCCCCC  1      11    7      0        5     1      0         2,4-5,8,...
-etl  w1            AAAAAAAAAA  1      12    5      6        1     0      0         4-9,11
+	got := table.String()
+	for _, f := range r.Files {
+		got = strings.ReplaceAll(got, name(f.Name), filepath.Base(f.Name))
+	}
+	const want = `APP  WORKER        RUN         FIRST  LAST  LINES  DROPPED  LOST  TWICE  DISORDER  GAPS         FINDINGS
+etl  "w\x1b[2J 3"  CCCCCCCCCC  1      11    7      0        5     1      0         2,4-5,8,...  corrupt,lost
+etl  w1            AAAAAAAAAA  1      12    5      6        1     0      0         4-9,11       lost,dropped
 f1:6: torn: not a JSON object
 f2:8: torn: no newline at the end
 12 records, 2 runs, 14 lines: NOT whole: 6 lost, 1 twice, 0 out of order, 2 torn; 6 dropped (reported by the publisher)

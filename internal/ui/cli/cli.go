@@ -1,6 +1,6 @@
 // Package cli is what the commands have in common: settings as flags, help, exit codes.
 //
-// It is apart from internal/admin/settings so that a worker, which has settings but no flags of ours, does not link a flag library.
+// It is apart from internal/config/settings so that a worker, which has settings but no flags of ours, does not link a flag library.
 package cli
 
 import (
@@ -17,9 +17,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
-	"github.com/logbraid/logbraid/internal/admin/settings"
-	"github.com/logbraid/logbraid/internal/admin/version"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/version"
+	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
 // The exit codes, beside those of a command that is run for its user.
@@ -76,7 +77,7 @@ func Run(ctx context.Context, root *cobra.Command, args []string) int {
 		return Usage
 	case usage:
 		if example, _, _ := strings.Cut(strings.TrimSpace(c.Example), "\n"); len(example) > len(root.Name()) {
-			fmt.Fprintf(root.ErrOrStderr(), "For example: %s\n", example)
+			fmt.Fprintf(root.ErrOrStderr(), "For example: %s\n", program.HintFor(root.Name(), example))
 		}
 		fmt.Fprintf(root.ErrOrStderr(), "For help: %s --help\n", c.CommandPath())
 		return Usage
@@ -88,7 +89,11 @@ func Run(ctx context.Context, root *cobra.Command, args []string) int {
 func prepare(root *cobra.Command) {
 	root.SilenceErrors, root.SilenceUsage = true, true
 	v := version.Get()
-	text := fmt.Sprintf("logbraid %s %s (go %s, nats.go %s, %s/%s)\n", root.Name(), v.Version, v.Go, v.NATS, runtime.GOOS, runtime.GOARCH)
+	name := root.Name()
+	if name != "logbraid" {
+		name = "logbraid " + name
+	}
+	text := fmt.Sprintf("%s %s (go %s, nats.go %s, %s/%s)\n", name, v.Version, v.Go, v.NATS, runtime.GOOS, runtime.GOARCH)
 	root.SetVersionTemplate(text)
 	root.SetHelpFunc(func(c *cobra.Command, _ []string) { _, _ = io.WriteString(c.OutOrStdout(), Help(c)) })
 	root.SetFlagErrorFunc(flagError)

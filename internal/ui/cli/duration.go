@@ -3,7 +3,7 @@ package cli
 import (
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/units"
+	"github.com/logbraid/logbraid/internal/codec/units"
 )
 
 // Duration is a flag that takes what settings of that kind take, such as 90s or 1d.

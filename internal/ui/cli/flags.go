@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
 // AddSettings defines a flag for every setting of the Configs that has one. Flags take any text: [settings.Load]

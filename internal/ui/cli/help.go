@@ -7,7 +7,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
 const helpWidth = 100 // columns
@@ -16,7 +17,9 @@ const helpWidth = 100 // columns
 const FlagsOf = "flags of"
 
 // Help is what --help shows: examples first, and the flags in the sections of docs/settings.md.
-func Help(c *cobra.Command) string {
+func Help(c *cobra.Command) string { return program.HintFor(c.Root().Name(), help(c)) }
+
+func help(c *cobra.Command) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s.\n\n", strings.TrimSuffix(c.Short, "."))
 	if c.Example != "" {
@@ -54,7 +57,7 @@ func writeFlags(b *strings.Builder, c *cobra.Command, title string) {
 			group.AddFlag(f)
 		}
 	})
-	if group.HasFlags() {
+	if group.HasAvailableFlags() {
 		fmt.Fprintf(b, "\n%s:\n%s", title, group.FlagUsagesWrapped(helpWidth))
 	}
 }

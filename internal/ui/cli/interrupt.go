@@ -8,6 +8,9 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/platform"
+	"github.com/logbraid/logbraid/internal/worker/output"
 )
 
 // UntilInterrupted calls do until it returns, or the program is interrupted, or nobody reads its output any more. The last two
@@ -19,7 +22,7 @@ func UntilInterrupted(ctx context.Context, stdout io.Writer, do func(ctx context
 	signal.Ignore(syscall.SIGPIPE)
 	if f, ok := stdout.(*os.File); ok {
 		go func() {
-			if hungUp(f) {
+			if output.HungUp(f) {
 				stop()
 			}
 		}()
@@ -35,7 +38,7 @@ func UntilInterrupted(ctx context.Context, stdout io.Writer, do func(ctx context
 		case <-time.After(time.Second): // the terminal was stopped with Ctrl-S
 		}
 	}
-	if errors.Is(err, syscall.EPIPE) || ctx.Err() != nil && errors.Is(err, context.Canceled) {
+	if platform.IsBrokenPipe(err) || ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		return nil
 	}
 	return err

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/term"
+	"github.com/logbraid/logbraid/internal/base/platform"
 )
 
 // Live keeps some lines at the end of a terminal up to date, below what is written to it. Elsewhere it only passes on
@@ -27,7 +27,7 @@ func NewLive(out io.Writer) *Live {
 	l := &Live{out: out, fd: ^uintptr(0)}
 	if f, ok := out.(interface{ Fd() uintptr }); ok {
 		l.fd = f.Fd()
-		l.terminal = term.IsTerminal(int(l.fd))
+		l.terminal = platform.EnableEscapes(l.fd)
 	}
 	return l
 }

@@ -9,9 +9,10 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
-	"github.com/logbraid/logbraid/internal/admin/settings"
-	"github.com/logbraid/logbraid/internal/worker/process"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/wrap/process"
+	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
 // FindCommand finds the program that a user wants to run. The error ends ours with the exit code that a shell would have.
@@ -29,6 +30,8 @@ func FindCommand(name string) (path string, err error) {
 
 // WrapFlags are the flags that say how a command is wrapped.
 var WrapFlags = []struct{ Name, Usage string }{
+	{"tee", "also pass the command's output on to standard output and error"},
+	{"no-log-stdout", "leave standard output, such as a stream of data, to the command and out of the log"},
 	{"no-parse", "leave the command's lines as they are: no levels, no JSON, no stack traces"},
 	{"tty", "give the command a terminal, so that it prints each line at once"},
 	{"per-process", "assemble each process's output apart and add its pid, in any language (Linux; /dev/stdout cannot be opened)"},
@@ -49,6 +52,7 @@ func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Comma
 	on := func(name string) bool { is, _ := fs.GetBool(name); return is }
 	c := process.Command{Args: args, Env: os.Environ(), SignalGroup: on("signal-group")}
 	c.Plain, c.TTY, c.PerProcess, c.NoPythonHook = on("no-parse"), on("tty"), on("per-process"), on("no-python-hook")
+	c.Tee, c.NoLogStdout = on("tee"), on("no-log-stdout")
 	for _, s := range settings.Settings(config) {
 		if texts := Given(fs)(s.FlagName()); texts != nil {
 			c.Env = append(c.Env, s.Variable+"="+texts[len(texts)-1])
@@ -58,5 +62,29 @@ func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Comma
 	if err := c.Validate(); err != nil {
 		l.Add("--per-process", "", err.Error(), "")
 	}
+	if c.NoLogStdout && c.TTY {
+		l.Add("--no-log-stdout", "", "cannot be combined with --tty: a terminal carries both streams", "")
+	}
 	return c, l.Err()
+}
+
+// SendingCommand is [WrappedCommand] with its Path, for a command whose records go to a log elsewhere. The error lists
+// other problems of the caller's too.
+func SendingCommand(fs *pflag.FlagSet, args []string, other error) (process.Command, publisher.Config, error) {
+	command, wrongFlags := WrappedCommand(fs, args, new(publisher.Config))
+	cfg, err := publisher.ConfigFromEnv(command.Env)
+	// What a flag gave is to be named by the flag.
+	err = settings.Load(settings.Source{Flag: Given(fs)}, new(publisher.Config)).Check(err, wrongFlags, other)
+	if err == nil {
+		command.Path, err = FindCommand(args[0])
+	}
+	return command, cfg, err
+}
+
+// StartFailure gives a file that is no program the exit code that a shell would have.
+func StartFailure(err error) error {
+	if e, ok := errors.AsType[*fs.PathError](err); ok && e.Op == "fork/exec" {
+		return &Exit{Code: 126, Err: err}
+	}
+	return err
 }

@@ -5,10 +5,12 @@ package cmdref
 import (
 	"flag"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
@@ -41,16 +43,49 @@ func Part(t *testing.T, path, name, want string) {
 	}
 }
 
-func render(c *cobra.Command) string {
-	level := "## "
-	if c.HasParent() {
-		level = "### "
+// render lists each command's help. A flag that several have in the same words stands once: a setting in settings.md, any
+// other at the top.
+func render(root *cobra.Command) string {
+	commands := slices.DeleteFunc(slices.Clone(root.Commands()), func(c *cobra.Command) bool { return !c.IsAvailableCommand() })
+	words := func(f *pflag.Flag) string { return f.Name + f.Shorthand + f.Usage + f.DefValue }
+	uses := map[string]int{}
+	for _, c := range commands {
+		c.Flags().VisitAll(func(f *pflag.Flag) { uses[words(f)]++ })
 	}
-	text := "\n" + level + c.CommandPath() + "\n\n```text\n" + cli.Help(c) + "```\n"
-	for _, sub := range c.Commands() {
-		if sub.IsAvailableCommand() && sub.Name() != "help" {
-			text += render(sub)
+	shared, sections := pflag.NewFlagSet("shared", pflag.ContinueOnError), ""
+	top := section("## ", root)
+	for _, c := range commands {
+		var settings, others []string
+		c.Flags().VisitAll(func(f *pflag.Flag) {
+			switch listed := shared.Lookup(f.Name); {
+			case f.Hidden || uses[words(f)] < 2:
+				return
+			case strings.Contains(f.Usage, "[$LOGBRAID_") && f.Name != "dir":
+				settings = append(settings, "`--"+f.Name+"`")
+			case listed == nil && shared.ShorthandLookup(f.Shorthand) == nil:
+				visible := *f
+				shared.AddFlag(&visible)
+				fallthrough
+			case listed != nil && words(listed) == words(f):
+				others = append(others, "`--"+f.Name+"`")
+			default: // the name means something else here
+				return
+			}
+			f.Hidden = true
+		})
+		sections += section("### ", c)
+		if len(others) > 0 {
+			sections += "\n[Shared flags](#shared-flags): " + strings.Join(others, ", ") + ".\n"
+		}
+		if len(settings) > 0 {
+			sections += "\n[Settings](settings.md): " + strings.Join(settings, ", ") + ".\n"
 		}
 	}
-	return text
+	return top + "\n### Shared flags\n\n```text\n" + shared.FlagUsagesWrapped(100) + "```\n" + sections
+}
+
+func section(heading string, c *cobra.Command) string {
+	c.InitDefaultHelpFlag()
+	c.Flags().Lookup("help").Hidden = c.HasParent()
+	return "\n" + heading + c.CommandPath() + "\n\n```text\n" + cli.Help(c) + "```\n"
 }

@@ -3,18 +3,20 @@ package drain
 
 import (
 	"context"
+	"errors"
 	"io"
+	"io/fs"
 	"log/slog"
 	"os"
 	"os/signal"
 	"sync/atomic"
 	"syscall"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
-	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/store/undelivered"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
@@ -27,20 +29,16 @@ func Load(from settings.Source, dir string) (sender.DrainConfig, error) {
 	if token, err := join.Read(cfg.NATS.Join, cfg.NATS.JoinFile); err == nil && natsconn.Joins(cfg.NATS) {
 		cfg.Prefix, cfg.Stream = token.Prefix, token.Stream
 	}
-	// A master keeps its workers' buffers here.
-	if buffers := layout.State(dir, layout.Buffers); isDir(buffers) {
-		cfg.Dir = buffers
-	}
 	var noDir error
-	if !isDir(cfg.Dir) {
+	switch dirs, err := undelivered.Dirs(dir, join.BuffersPrefix); {
+	case errors.Is(err, undelivered.ErrSeveralLogs):
+		noDir = problem.Problem{Setting: "DIR", Value: dir, Reason: err.Error() + ": name the log directory", Example: "logs"}
+	case err != nil && !errors.Is(err, fs.ErrPermission): // draining reports that
 		noDir = problem.Problem{Setting: "DIR", Value: dir, Reason: "is not a directory", Example: "/var/lib/etl/buffer"}
+	default:
+		cfg.Dir, cfg.More = dirs[0], dirs[1:]
 	}
 	return cfg, loaded.Check(loaded.Unknown.Err(), noDir, cfg.Validate())
-}
-
-func isDir(path string) bool {
-	st, err := os.Stat(path)
-	return err == nil && st.IsDir()
 }
 
 // Options say when to drain and how to report.

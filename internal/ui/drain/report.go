@@ -45,6 +45,9 @@ func show(w io.Writer, r sender.Report, asJSON bool) error {
 		if run.Crash != "" {
 			who += ": " + text.Printable(run.Crash)
 		}
+		if run.PowerLoss {
+			who += ": open during a reboot or power loss, so its last records may be missing"
+		}
 		if run.Damage != "" {
 			who += ": damaged, set aside as " + text.Printable(run.SetAside)
 		}

@@ -12,9 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/text"
-	"github.com/logbraid/logbraid/internal/query/overview"
-	"github.com/logbraid/logbraid/internal/store/reader"
+	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -54,8 +55,9 @@ type lister struct {
 func Run(ctx context.Context, o Options) (err error) {
 	level := cmp.Or(o.Request.Filter.Level, record.Warn)
 	l := &lister{Options: o, groups: overview.NewGroups(level), before: overview.NewGroups(level)}
+	l.groups.Causes = o.New && o.Follow
 	l.narrowed, l.Request.Filter.Level = o.New || !reflect.ValueOf(o.Request).IsZero(), level
-	if l.log, err = reader.Open(o.Dirs...); err != nil {
+	if l.log, err = reader.OpenWithPipes(o.Dirs...); err != nil {
 		return err
 	}
 	for _, caveat := range l.log.Caveats() {
@@ -116,17 +118,41 @@ func (l *lister) count(f reader.Found) error {
 			return l.count(reader.Found{Missed: "invalid records are left out; the first: " + text.Printable(err.Error())})
 		}
 	}
-	if !l.listed || g == nil || g.Told {
+	if !l.listed || g == nil || g.Told && g.NewCauses() == nil {
 		return nil
 	}
-	switch g.Told = true; {
-	case l.before.Has(g):
+	shown, told := g.Copy(), g.Told
+	g.MarkTold()
+	if told { // only what has just become new, if the job before did not have it either
+		shown.Messages = shown.NewCauses()
+		shown.Count = shown.Messages[0].Count
+	}
+	switch known, _ := l.before.Compare(&shown); {
+	case known && shown.NewCauses() == nil:
 		return nil
 	case l.JSON:
-		return cli.WriteJSON(l.Out, []*overview.Group{g})
+		return cli.WriteJSON(l.Out, []overview.Group{shown.Copy()})
 	}
-	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n", overview.Clock(g.Last, time.Now()), g.Who(), g.ID, g.What())
+	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n", overview.Clock(g.Last, time.Now()), g.Who(), g.ID, shown.What())
 	return err
+}
+
+// onlyNew leaves out the groups that the job before had with all their causes.
+func (l *lister) onlyNew(list []overview.Group) ([]overview.Group, error) {
+	news, unsure := []overview.Group{}, []string{}
+	for _, g := range list {
+		known, maybe := l.before.Compare(&g)
+		if maybe {
+			unsure = append(unsure, g.ID)
+		}
+		if !known || g.NewCauses() != nil {
+			news = append(news, g.Copy())
+		}
+	}
+	if len(unsure) == 0 {
+		return news, nil
+	}
+	return news, l.count(reader.Found{Missed: "too many different messages to tell a new cause in: " + strings.Join(unsure, ", ")})
 }
 
 func (l *lister) listOnce(ctx context.Context) error {
@@ -140,14 +166,17 @@ func (l *lister) listOnce(ctx context.Context) error {
 	}
 	list, forgotten := l.groups.List()
 	for _, g := range l.groups.All() {
-		g.Told = true
+		g.MarkTold()
 	}
 	all := len(list)
-	list = slices.DeleteFunc(list, func(g overview.Group) bool { return l.before.Has(&g) })
+	list, err := l.onlyNew(list)
+	if err != nil {
+		return err
+	}
 	if l.Most {
 		slices.SortStableFunc(list, func(a, b overview.Group) int { return cmp.Compare(b.Count, a.Count) })
 	}
-	if len(list) == 0 {
+	if len(list) == 0 && !l.log.Foreign() {
 		ctx, cancel := context.WithTimeout(ctx, verifyTime)
 		defer cancel()
 		if v := overview.Verdict(ctx, l.Dirs); !v.Complete() { // I11
@@ -168,8 +197,10 @@ func (l *lister) listOnce(ctx context.Context) error {
 		empty = "nothing new: the job before had each group of this one"
 	case l.narrowed:
 		empty = "no warnings or errors match the filters"
+	case l.log.Foreign():
+		empty = "no line was recognised as a warning or an error"
 	}
-	_, err := fmt.Fprintln(l.Out, empty)
+	_, err = fmt.Fprintln(l.Out, empty)
 	return err
 }
 
@@ -177,13 +208,14 @@ func (l *lister) showGroup(ctx context.Context) error {
 	all := l.groups.All()
 	i := slices.IndexFunc(all, func(g *overview.Group) bool { return g.ID == l.ID })
 	if i < 0 {
-		return fmt.Errorf(`no group %s among these records; "collector errors" lists them, and --dir names a log directory`, text.Printable(l.ID))
+		return overview.NoGroup(l.ID)
 	}
 	g := all[i]
 	if !l.JSON {
-		_ = overview.WriteGroups(l.Out, []overview.Group{*g}, 0, time.Now()) // Flush has the error
-		fmt.Fprintf(l.Out, "\napp: %s\nworkers: %s\nnewest runs: %s\n\n",
-			text.Printable(g.App), text.Printable(strings.Join(g.Workers, " ")), text.Printable(strings.Join(g.Runs, " ")))
+		_ = overview.WriteGroup(l.Out, *g, time.Now()) // Flush has the error
+		fmt.Fprintf(l.Out, "\napp: %s\nworkers: %s\nnewest runs: %s\n%s\n\n",
+			text.Printable(g.App), text.Printable(strings.Join(g.Workers, " ")), text.Printable(strings.Join(g.Runs, " ")),
+			fmt.Sprintf(program.Hint(`all its records: "logbraid logs --group %s" on the same log`), g.ID))
 	}
 	return overview.Context(ctx, l.log, g.Ref(), contextRecords, l.Show)
 }

@@ -6,19 +6,23 @@ import (
 	"fmt"
 	"log/slog"
 
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
 
 // FromNATS writes the records that are published, and says what is missing.
 func (o *Printer) FromNATS(ctx context.Context, cfg consumer.Config, wanted *filter.Matcher) error {
-	say := func(format string, args ...any) { fmt.Fprintf(o.stderr, "collector: "+format+"\n", args...) }
+	say := func(format string, args ...any) { fmt.Fprintf(o.stderr, program.Name()+": "+format+"\n", args...) }
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(o.stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	c, err := consumer.Start(ctx, cfg)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
+	if err := o.Notes(filter.Misfits(wanted)...); err != nil { // what the filter shows by itself
+		return err
+	}
 	var missed, dropped uint64
 	for rec, err := range c.Records(ctx) {
 		var gap *consumer.Gap

@@ -10,9 +10,12 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/logbraid/logbraid/internal/base/platform"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/format/csvline"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
-	"github.com/logbraid/logbraid/internal/store/reader"
-	"github.com/logbraid/logbraid/internal/ui/table"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -25,6 +28,9 @@ type Printer struct {
 	color    bool
 	text     []byte // of one record
 
+	extraction *filter.Extraction
+	extended   []byte
+
 	// Of CSV.
 	columns []string
 	cells   *jsonline.Picker
@@ -36,7 +42,7 @@ func NewPrinter(w, stderr io.Writer, json, color bool) *Printer {
 	o := &Printer{w: bufio.NewWriterSize(w, 64<<10), stderr: stderr, json: json}
 	if f, ok := w.(*os.File); ok {
 		o.terminal = term.IsTerminal(int(f.Fd()))
-		o.color = o.terminal && color
+		o.color = color && platform.EnableEscapes(f.Fd())
 	}
 	return o
 }
@@ -48,7 +54,7 @@ func (o *Printer) Write(p []byte) (int, error) { return o.w.Write(p) }
 func (o *Printer) Notes(notes ...string) error {
 	err := o.Flush()
 	for _, note := range notes {
-		fmt.Fprintln(o.stderr, "collector:", note)
+		fmt.Fprintln(o.stderr, program.Name()+":", note)
 	}
 	return err
 }
@@ -75,7 +81,7 @@ func (o *Printer) Found(f reader.Found) error {
 // UseCSV has records written as CSV with these columns, if there are any, and writes the header.
 func (o *Printer) UseCSV(columns []string) {
 	if o.columns, o.cells, o.filled = columns, jsonline.NewPicker(columns...), make([]bool, len(columns)); columns != nil {
-		o.w.Write(table.AppendCSVHeader(nil, columns))
+		o.w.Write(csvline.AppendHeader(nil, columns))
 	}
 }
 
@@ -89,13 +95,26 @@ func (o *Printer) EmptyColumns() (names []string) {
 	return names
 }
 
+// UseExtraction has records written with the fields that x makes, unless it is nil.
+func (o *Printer) UseExtraction(x *filter.Extraction) { o.extraction = x }
+
+// Extended returns a line with those fields. It is valid until the next record.
+func (o *Printer) Extended(line []byte) []byte {
+	if o.extraction == nil {
+		return line
+	}
+	o.extended = o.extraction.Append(o.extended[:0], line)
+	return o.extended
+}
+
 func (o *Printer) record(line []byte) error {
+	line = o.Extended(line)
 	if o.columns != nil {
 		o.cells.Pick(line)
 		for i, cell := range o.cells.Values {
 			o.filled[i] = o.filled[i] || cell != nil
 		}
-		o.text = table.AppendCSV(o.text[:0], o.cells.Values, o.terminal)
+		o.text = csvline.Append(o.text[:0], o.cells.Values, o.terminal)
 	} else if o.json {
 		o.text = append(append(o.text[:0], line...), '\n')
 	} else {

@@ -41,3 +41,17 @@ func TestTextOnATerminal(t *testing.T) {
 		t.Errorf("%v\n%s", err, &out)
 	}
 }
+
+func TestBarsStandBesideTheirColumn(t *testing.T) {
+	table := Table{Columns: []string{"k", "count", "sum"}, Keys: 1, Bar: 1}
+	table.Add("a", 2, -9)
+	table.Add("b", 1, 5)
+	var out strings.Builder
+	const want = `k  count          sum
+a      2  ██████   -9
+b      1  ███       5
+`
+	if err := table.writeText(&out, 22); err != nil || out.String() != want {
+		t.Errorf("%v\n%s", err, &out)
+	}
+}

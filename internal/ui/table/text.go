@@ -7,6 +7,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -37,30 +38,29 @@ func terminalWidth(w io.Writer) int {
 // WriteText writes aligned columns, numbers to the right. A terminal also gets bars, and long cells cut.
 func (t *Table) WriteText(w io.Writer) error { return t.writeText(w, terminalWidth(w)) }
 
+// IsTerminal reports whether w is one.
+func IsTerminal(w io.Writer) bool { return terminalWidth(w) > 0 }
+
 func (t *Table) writeText(w io.Writer, screen int) error {
-	lines := make([]string, 1+len(t.Rows))
-	free := screen
+	columns, free := make([][]string, len(t.Columns)), screen
 	for i := range t.Columns {
 		cells, right := t.column(i)
-		width := 0
-		for n := range cells {
-			if screen > 0 {
-				cells[n] = ansi.Truncate(cells[n], maxCell, "...")
-			}
-			width = max(width, min(ansi.StringWidth(cells[n]), maxCell))
+		for n := 0; screen > 0 && n < len(cells); n++ {
+			cells[n] = ansi.Truncate(cells[n], maxCell, "...")
 		}
-		for n, cell := range cells {
-			if pad := strings.Repeat(" ", max(0, width-ansi.StringWidth(cell))); right {
-				lines[n] += pad + cell + "  "
-			} else {
-				lines[n] += cell + pad + "  "
-			}
-		}
-		free -= width + 2
+		columns[i], free = cells, free-align(cells, right)-2
 	}
 	if t.Bar > 0 && free > minBar {
-		for n, bar := range t.bars(min(free-1, maxBar)) {
-			lines[1+n] += bar
+		if bars := t.bars(min(free-1, maxBar)); bars != nil {
+			bars = slices.Insert(bars, 0, "")
+			align(bars, false)
+			columns = slices.Insert(columns, t.Bar+1, bars) // beside the numbers that they draw
+		}
+	}
+	lines := make([]string, 1+len(t.Rows))
+	for _, cells := range columns {
+		for n, cell := range cells {
+			lines[n] += cell + "  "
 		}
 	}
 	out := bufio.NewWriter(w)
@@ -68,6 +68,21 @@ func (t *Table) writeText(w io.Writer, screen int) error {
 		out.WriteString(strings.TrimRight(line, " ") + "\n")
 	}
 	return out.Flush()
+}
+
+// align pads cells to one width, which it returns.
+func align(cells []string, right bool) (width int) {
+	for _, cell := range cells {
+		width = max(width, min(ansi.StringWidth(cell), maxCell))
+	}
+	for n, cell := range cells {
+		if pad := strings.Repeat(" ", max(0, width-ansi.StringWidth(cell))); right {
+			cells[n] = pad + cell
+		} else {
+			cells[n] = cell + pad
+		}
+	}
+	return width
 }
 
 // column returns the heading and the cells of a column, and whether it holds numbers only.

@@ -9,8 +9,9 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"github.com/charmbracelet/x/ansi"
 
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/text"
-	"github.com/logbraid/logbraid/internal/query/overview"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -90,7 +91,7 @@ func (s *topScreen) overview() (lines []string, keys string) {
 	}
 	add("")
 	if len(s.dirs) > 0 && !v.Now.IsZero() {
-		add(`%swhat went wrong: %d in the last %.0f minutes; "collector errors" reads all`, quiet, v.AllGroups, v.Now.Sub(v.Since).Minutes())
+		add(program.Hint(`%swhat went wrong: %d in the last %.0f minutes; "logbraid errors" reads all`), quiet, v.AllGroups, v.Now.Sub(v.Since).Minutes())
 	}
 	for _, g := range v.Groups {
 		color := red

@@ -4,15 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"slices"
 	"strings"
 	"sync"
 
+	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/filter"
-	"github.com/logbraid/logbraid/internal/query/overview"
-	"github.com/logbraid/logbraid/internal/store/reader"
+	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -97,6 +96,8 @@ func (l *workerLog) follow(ctx context.Context, log *reader.Log) error {
 	}, func() error { l.redraw(); return nil })
 }
 
+var errFound = errors.New("the error is found")
+
 // jump searches the files for the error before another one, or for the next, and shows it in the middle of the screen.
 func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, next bool, page int) error {
 	q, none := reader.Request{Filter: filter.Filter{Filter: l.worker, Until: from.Time}, Last: 1}, "no earlier error"
@@ -111,9 +112,9 @@ func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, 
 			return nil
 		}
 		at = reader.Ref{Time: r.Time, Run: r.Run, Seq: r.Seq}
-		return io.EOF
+		return errFound
 	})
-	if !errors.Is(err, io.EOF) {
+	if !errors.Is(err, errFound) {
 		return cmp.Or(err, errors.New(none))
 	}
 	var text []string

@@ -13,9 +13,10 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/logbraid/logbraid/internal/admin/control"
+	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/admin/status"
-	"github.com/logbraid/logbraid/internal/query/overview"
-	"github.com/logbraid/logbraid/internal/store/reader"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
 // Run takes over the terminal until the user quits or ctx ends. It shows the collectors of dirs, of which one must be running;
@@ -40,7 +41,7 @@ func Run(ctx context.Context, client *control.Client, dirs []string) error {
 	}
 	if _, running := report(); !running {
 		if _, err := ask(); err != nil {
-			return fmt.Errorf(`%w; "collector serve" shows a finished log`, err)
+			return fmt.Errorf(program.Hint(`%w; "logbraid serve" shows a finished log`), err)
 		}
 	}
 	watch := overview.Config{Dirs: dirs, Since: time.Now().Add(-overview.Window), Report: report}.Start()

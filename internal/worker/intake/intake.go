@@ -5,7 +5,7 @@ package intake
 import (
 	"log/slog"
 
-	"github.com/logbraid/logbraid/internal/format/encode"
+	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 

@@ -1,7 +1,8 @@
 // Package output reads what a command and its descendants print, and publishes it.
 //
 //	command ── stdout, stderr (ends.go) ──────────────┐
-//	each Python process ── own pipes (socket_unix.go) ┴─> watcher ─> frames ─> parse.Merger ─> publisher
+//	each Python process ── own pipes (socket_unix.go) ┴─> watcher ─> frames ─┬─> parse.Merger ─> publisher
+//	                                                                       └─> our own stdout, stderr (tee.go)
 //
 // One goroutine reads all streams (reader.go), so that records stand in the order of their arrival.
 package output
@@ -20,6 +21,9 @@ type Options struct {
 	TTY          bool // give the command a terminal, which carries both streams
 	PerProcess   bool // give it sockets, on which the kernel names the writer of each byte
 	NoPythonHook bool // leave Python processes on the pipes that they inherit
+	Tee          bool // pass the output on; see [Tee]
+	// OutputTTY makes stdout and stderr terminals that carry output alone, byte for byte. Input and /dev/tty stay ours.
+	OutputTTY bool
 }
 
 // Validate reports whether PerProcess can be had.
@@ -39,6 +43,8 @@ type End struct {
 	Stderr bool
 	// Writer identifies the other end, as "device:inode".
 	Writer string
+	// Terminal takes the place of Writer for a terminal, which Python's hook is not to replace.
+	Terminal string
 }
 
 // Connect sets those of cmd.Stdout and cmd.Stderr that are nil. The caller closes theirs once cmd has started.
@@ -48,14 +54,21 @@ func Connect(cmd *exec.Cmd, o Options) (ours []End, theirs []*os.File, err error
 		if err != nil {
 			return nil, nil, fmt.Errorf("open terminal: %w", err)
 		}
-		return []End{{File: r}}, []*os.File{w}, nil
+		return []End{{File: r, Terminal: identity(w)}}, []*os.File{w}, nil
 	}
 	open := os.Pipe
-	if o.PerProcess {
+	switch {
+	case o.PerProcess:
 		open = credentialSockets
+	case o.OutputTTY:
+		open = outputTerminal
 	}
 	for i, free := range []bool{cmd.Stdout == nil, cmd.Stderr == nil} {
 		if !free {
+			continue
+		}
+		if o.OutputTTY && len(theirs) == 1 && sameFile(os.Stdout, os.Stderr) {
+			cmd.Stderr = cmd.Stdout // which keeps their order
 			continue
 		}
 		r, w, err := open()
@@ -70,7 +83,18 @@ func Connect(cmd *exec.Cmd, o Options) (ours []End, theirs []*os.File, err error
 		} else {
 			cmd.Stderr = w
 		}
-		ours, theirs = append(ours, End{r, i == 1, identity(w)}), append(theirs, w)
+		end := End{File: r, Stderr: i == 1}
+		if o.OutputTTY {
+			end.Terminal = identity(w)
+		} else {
+			end.Writer = identity(w)
+		}
+		ours, theirs = append(ours, end), append(theirs, w)
 	}
 	return ours, theirs, nil
 }
+
+// Identity names the pipe or file behind f, as End.Writer does.
+func Identity(f *os.File) string { return identity(f) }
+
+func sameFile(a, b *os.File) bool { return identity(a) != "" && identity(a) == identity(b) }

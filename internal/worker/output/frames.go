@@ -10,17 +10,20 @@ import (
 // with the text of a logging call that has several lines, also on stderr.
 //
 //	8 bytes  frameMark, whose last byte is the version; no UTF-8 text contains it
-//	1 byte   frameFirst and frameLast: the frame begins, ends a record; frameText: it is the hook's
+//	1 byte   frameFirst and frameLast: the frame begins, ends a record; frameText: it is the hook's;
+//	         frameShow: text to pass on and not to log, to stdout or with frameStderr to stderr
 //	2 bytes  length of the payload, big-endian
 //
 // A frame is one atomic write. Text of other threads and children may stand between the frames of a record, and so may
 // a whole record that a signal handler logs.
 const (
-	frameMark  = "\x00\xffbraid\x01"
-	frameHead  = len(frameMark) + 3
-	frameFirst = 1
-	frameLast  = 2
-	frameText  = 4
+	frameMark   = "\x00\xffbraid\x01"
+	frameHead   = len(frameMark) + 3
+	frameFirst  = 1
+	frameLast   = 2
+	frameText   = 4
+	frameShow   = 8
+	frameStderr = 16
 
 	// maxNested bounds the records that are begun and not ended. KeyboardInterrupt can abandon one.
 	maxNested = 8
@@ -31,6 +34,7 @@ type receiver interface {
 	Feed(text []byte)
 	Record(raw []byte)
 	Call(text []byte)
+	Show(text []byte, stderr bool)
 }
 
 // frames separates records from text, however the stream was cut into reads.
@@ -76,6 +80,10 @@ func nextFrame(b []byte) int {
 }
 
 func (f *frames) take(flags byte, payload []byte, to receiver) {
+	if flags&frameShow != 0 {
+		to.Show(payload, flags&frameStderr != 0)
+		return
+	}
 	begun, give := &f.records, receiver.Record
 	if flags&frameText != 0 {
 		begun, give = &f.calls, receiver.Call

@@ -2,6 +2,7 @@ package output
 
 import (
 	"encoding/binary"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -16,6 +17,9 @@ type separated struct {
 func (s *separated) Feed(text []byte)  { s.text += string(text) }
 func (s *separated) Record(raw []byte) { s.records = append(s.records, string(raw)) }
 func (s *separated) Call(text []byte)  { s.Record(append([]byte("call "), text...)) }
+func (s *separated) Show(text []byte, stderr bool) {
+	s.Record(fmt.Appendf(nil, "show %s %t", text, stderr))
+}
 
 func frame(flags byte, payload string) string {
 	return string(binary.BigEndian.AppendUint16(append([]byte(frameMark), flags), uint16(len(payload)))) + payload
@@ -25,7 +29,7 @@ func TestFramesHoweverTheStreamIsCut(t *testing.T) {
 	stream := "a\x00\xffb" + strings.Repeat(frame(frameFirst, "interrupted"), 2*maxNested) +
 		frame(frameFirst, "ou") + "c\n" + frame(frameFirst, "in") + frame(frameText|frameFirst, "te") +
 		frame(frameLast, "ner") + frame(0, "t") + frame(frameText|frameLast, "xt") +
-		frame(frameFirst|frameLast, "short") + "\x00" + frame(frameLast, "er") + frame(frameFirst, "killed") + "d\x00\xff"
+		frame(frameFirst|frameLast, "short") + "\x00" + frame(frameLast, "er") + frame(frameFirst, "killed") + frame(frameShow|frameStderr, "it") + "d\x00\xff"
 	for seed := range uint64(300) {
 		chance := rand.New(rand.NewPCG(seed, 0))
 		var f frames
@@ -37,7 +41,7 @@ func TestFramesHoweverTheStreamIsCut(t *testing.T) {
 			rest = rest[n:]
 		}
 		f.end(&got)
-		if got.text != "a\x00\xffbc\n\x00d\x00\xff" || !slices.Equal(got.records, []string{"inner", "call text", "short", "outer"}) || len(f.records) > maxNested {
+		if got.text != "a\x00\xffbc\n\x00d\x00\xff" || !slices.Equal(got.records, []string{"inner", "call text", "short", "outer", "show it true"}) || len(f.records) > maxNested {
 			t.Fatalf("seed %d: %q, %d begun", seed, got, len(f.records))
 		}
 	}

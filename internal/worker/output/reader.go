@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/parse"
+	"github.com/logbraid/logbraid/internal/codec/parse"
 	"github.com/logbraid/logbraid/internal/worker/intake"
 )
 
@@ -30,22 +30,27 @@ type Reader struct {
 	busy    atomic.Bool   // publishing, which may wait for the collector
 	closing atomic.Bool
 	module  atomic.Bool // a process has used the Python module
+	called  atomic.Bool // tasks has some
+	teeErr  atomic.Pointer[error]
 
 	mu      sync.Mutex
 	streams map[*stream]bool
 	writers map[string]*stream // by End.Writer
 	dir     string             // of ServePython
+	tasks   []func()           // see do
 
 	// Of the reading goroutine.
-	pacer     pacer
-	merger    parse.Merger
-	waiting   map[*source]bool // for check
-	nextCheck time.Time        // zero: none
-	err       error
+	stdout, stderr destination
+	binary         map[string]bool // streams that have had their note
+	pacer          pacer
+	merger         parse.Merger
+	waiting        map[*source]bool // for check
+	nextCheck      time.Time        // zero: none
+	err            error
 }
 
-// Start reads ends, which are the Reader's to close from now on.
-func Start(to intake.Intake, ends []End, o Options) (*Reader, error) {
+// Start reads ends, which are the Reader's to close from now on. tee is for Options.Tee.
+func Start(to intake.Intake, ends []End, tee Tee, o Options) (*Reader, error) {
 	w, err := newWatcher()
 	if err != nil {
 		return nil, fmt.Errorf("watch output: %w", err)
@@ -53,6 +58,7 @@ func Start(to intake.Intake, ends []End, o Options) (*Reader, error) {
 	r := &Reader{
 		intake: to, options: o, watcher: w, done: make(chan struct{}), ended: make(chan struct{}, 1),
 		streams: map[*stream]bool{}, writers: map[string]*stream{}, waiting: map[*source]bool{},
+		stdout: destination{file: tee.Stdout}, stderr: destination{file: tee.Stderr}, binary: map[string]bool{},
 	}
 	for _, e := range ends {
 		err = errors.Join(err, r.add(&stream{End: e, credentials: o.PerProcess}))
@@ -61,6 +67,7 @@ func Start(to intake.Intake, ends []End, o Options) (*Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("watch output: %w", errors.Join(err, r.Close()))
 	}
+	r.watchDestinations()
 	to.WatchLevels(r.levelsChanged)
 	return r, nil
 }
@@ -88,13 +95,52 @@ func (r *Reader) open() []*stream {
 func (r *Reader) run() {
 	defer close(r.done)
 	for !r.closing.Load() {
-		r.step()
-	}
-	// What was printed before Close is read; a process that goes on printing does not hold it up.
-	for _, s := range r.open() {
-		for until := s.read + int64(s.pending()); s.sources != nil && s.read < until; {
+		if r.called.Swap(false) {
+			r.runTasks()
+		} else {
 			r.step()
 		}
+	}
+	r.finish(r.open())
+}
+
+// do has the reading goroutine call task between two reads, unless the Reader is closed first.
+func (r *Reader) do(task func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.closing.Load() {
+		r.tasks = append(r.tasks, task)
+		r.called.Store(true)
+		r.watcher.wake()
+	}
+}
+
+func (r *Reader) runTasks() {
+	r.mu.Lock()
+	tasks := r.tasks
+	r.tasks = nil
+	r.mu.Unlock()
+	for _, task := range tasks {
+		task()
+	}
+}
+
+// catchUp reads what the streams hold. A process that goes on printing does not hold it up.
+func (r *Reader) catchUp(streams []*stream) {
+	for _, s := range streams {
+		if s.sources == nil {
+			continue
+		}
+		for until := s.read + int64(s.pending()); s.sources != nil && s.read < until && s.pending() > 0; {
+			r.step()
+		}
+	}
+}
+
+// finish publishes what the streams hold, and closes them.
+func (r *Reader) finish(streams []*stream) {
+	r.catchUp(streams)
+	for _, s := range streams {
 		if s.sources != nil {
 			r.end(s)
 		}
@@ -166,13 +212,44 @@ func (r *Reader) Await(ctx context.Context, d time.Duration) State {
 	return Ended
 }
 
+// Flush passes on and publishes what has been printed so far, without waiting for more of a record.
+func (r *Reader) Flush(ctx context.Context) error {
+	flushed := make(chan struct{})
+	r.do(func() {
+		defer close(flushed)
+		r.catchUp(r.open())
+		for src := range r.waiting {
+			src.Expire()
+		}
+	})
+	select {
+	case <-flushed:
+	case <-r.done:
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	return nil
+}
+
+// StopIfEnded reports whether no stream is open. If so, no process gets a new one, which Close would cut off.
+func (r *Reader) StopIfEnded() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.streams) == 0 {
+		r.closing.Store(true)
+	}
+	return len(r.streams) == 0
+}
+
 // Close publishes what has been printed so far and stops reading. A process that prints later gets EPIPE. Call it once.
 func (r *Reader) Close() error {
 	if r.socket != nil {
 		_ = r.socket.Close()
 	}
+	r.mu.Lock()
 	r.closing.Store(true)
 	r.watcher.wake()
+	r.mu.Unlock()
 	<-r.done
 	r.watcher.close()
 	return r.err

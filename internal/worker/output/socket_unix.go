@@ -24,11 +24,17 @@ import (
 // replace: "1 2", or "12" after 2>&1. What was redirected away from us is not replaced. To "records" it is "stdout" if
 // that is the process's own pipe already, else "pipe".
 //
+// A Go program that prints copies of its records asks for a pipe that is passed on in place of STREAM, and not logged.
+// The answer is "pipe", or empty if we do not read STREAM.
+//
+//	unlogged PID STREAM -
+//
 // We make the pipes, so that a process never writes to one that we had no descriptor left for. After an empty answer or
 // none it keeps what it has.
 
 const (
 	requestTimeout = time.Minute
+	drainTimeout   = 2 * time.Second
 	acceptRetry    = 10 * time.Millisecond
 
 	// spareFiles are descriptors that pipes leave for the publisher's connection and files.
@@ -71,13 +77,23 @@ func (r *Reader) answer(conn *net.UnixConn) {
 	stdout, stderr, open := r.writers[stdoutID], r.writers[stderrID], len(r.streams)
 	r.mu.Unlock()
 
+	if what == "streams" && r.options.Tee && !(r.drained(stdout) && r.drained(stderr)) {
+		stdout, stderr = nil, nil
+	}
+
 	var a answer
 	switch {
 	case what == "records" && stdout != nil && stdout.pid == pid:
 		a.words = []string{"stdout"}
 	case !filesLeft(open):
 	case what == "records":
-		a.offer(r, "pipe", pid, &stream{})
+		a.offer(r, "pipe", pid, &stream{records: true})
+	case what == "unlogged":
+		for _, s := range r.open() {
+			if s.Writer == stdoutID || s.Terminal == stdoutID {
+				a.offer(r, "pipe", pid, &stream{End: s.End, unlogged: true})
+			}
+		}
 	case what == "streams" && stdout == stderr:
 		a.offer(r, "12", pid, stdout)
 	case what == "streams":
@@ -88,6 +104,24 @@ func (r *Reader) answer(conn *net.UnixConn) {
 		r.module.Store(true)
 	}
 	a.send(conn)
+}
+
+// drained waits until what s holds now has been read. Otherwise the new pipe of a Python process could overtake what was
+// printed before it started, or be overtaken by what follows its end. It gives up while nobody takes the output.
+func (r *Reader) drained(s *stream) bool {
+	if s == nil {
+		return true
+	}
+	enough := s.reads.Load() + 2 // the first may be under way; each empties the pipe
+	for began := time.Now(); time.Since(began) < drainTimeout; time.Sleep(nap) {
+		r.mu.Lock()
+		empty := !r.streams[s] || s.pending() == 0
+		r.mu.Unlock()
+		if empty || s.reads.Load() >= enough {
+			return true
+		}
+	}
+	return false
 }
 
 func filesLeft(streams int) bool {
@@ -109,7 +143,8 @@ func (a *answer) offer(r *Reader, word string, pid int, replaced *stream) {
 	if err != nil {
 		return
 	}
-	if r.add(&stream{End: End{ours, replaced.Stderr, identity(theirs)}, pid: pid}) != nil {
+	end := End{File: ours, Stderr: replaced.Stderr, Writer: identity(theirs)}
+	if r.add(&stream{End: end, pid: pid, records: replaced.records, unlogged: replaced.unlogged}) != nil {
 		_ = theirs.Close()
 		return
 	}

@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/encode"
-	"github.com/logbraid/logbraid/internal/format/parse"
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/codec/parse"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -16,12 +16,18 @@ type stream struct {
 	watched
 	pid         int  // of the Python process that asked for it; 0: inherited by any
 	credentials bool // a socket that names the writer of each chunk
+	records     bool // the Python module's own pipe, which is neither stdout nor stderr
+	unlogged    bool // of publisher.Unlogged: it is only passed on
+	reads       atomic.Uint64
 
 	// Of the reading goroutine.
 	read    int64 // bytes
 	frames  frames
 	sources map[int]*source // by pid
 }
+
+// kernelHolds is the most that a pipe or terminal is taken to hold where the system does not tell.
+const kernelHolds = 64 << 10
 
 // A chunk is what one read gave. Its data is valid until the next.
 type chunk struct {
@@ -39,12 +45,40 @@ type source struct {
 	mark int64 // see caughtUp; 0: not set
 	dead bool  // the process was seen to be gone
 
-	module *atomic.Bool // the Reader's
+	reader *Reader
+	binary binaryFilter
+}
+
+// Feed takes what the process has printed.
+func (src *source) Feed(text []byte) {
+	r := src.reader
+	if src.of.unlogged {
+		src.Show(text, src.of.Stderr)
+		return
+	}
+	if !r.options.Tee {
+		src.Stream.Feed(text)
+		return
+	}
+	r.passOn(src.of.Stderr, text)
+	if src.binary.feed(text, src.Stream.Feed) {
+		r.noteBinary(src.of.Stderr)
+	}
+}
+
+// Call takes the text of a logging call. An empty one only ends the record before it.
+func (src *source) Call(text []byte) {
+	if len(text) == 0 {
+		src.Stream.Feed([]byte{'\n'})
+		return
+	}
+	src.reader.passOn(src.of.Stderr, text)
+	src.Stream.Call(text)
 }
 
 // Record notes the use of the module by a process that could not reach the socket to say so.
 func (src *source) Record(raw []byte) {
-	src.module.Store(true)
+	src.reader.module.Store(true)
 	src.Stream.Record(raw)
 }
 
@@ -63,7 +97,7 @@ func (r *Reader) source(c chunk) *source {
 	if c.pid != 0 {
 		attrs = append(attrs, slog.Int("pid", c.pid))
 	}
-	src := &source{of: c.from, pid: c.pid, module: &r.module}
+	src := &source{of: c.from, pid: c.pid, reader: r}
 	src.Stream = r.merger.Stream(c.pid, o, func(l *encode.Line) { r.intake.Emit(l, attrs) })
 	c.from.sources[c.pid] = src
 	return src
@@ -72,6 +106,7 @@ func (r *Reader) source(c chunk) *source {
 func (r *Reader) feed(c chunk) {
 	src := r.source(c)
 	c.from.read += int64(len(c.data))
+	c.from.reads.Add(1)
 	src.mark, src.dead = 0, false
 	if c.from.pid != 0 {
 		c.from.frames.feed(c.data, src)

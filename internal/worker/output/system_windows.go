@@ -5,11 +5,15 @@ import (
 	"io"
 	"os"
 	"os/exec"
+
+	"github.com/logbraid/logbraid/internal/base/platform"
 )
 
 func terminal(*exec.Cmd) (ours, theirs *os.File, err error) { return nil, nil, errors.ErrUnsupported }
 
-func identity(*os.File) string { return "" }
+func outputTerminal() (ours, theirs *os.File, err error) { return nil, nil, errors.ErrUnsupported }
+
+func identity(f *os.File) string { return platform.PipeIdentity(f) }
 
 func gone(int) bool { return false }
 

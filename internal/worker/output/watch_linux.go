@@ -1,6 +1,7 @@
 package output
 
 import (
+	"encoding/binary"
 	"errors"
 	"io"
 	"os"
@@ -21,10 +22,17 @@ type watcher struct {
 // watched is the watcher's part of a stream.
 type watched struct{ fd int }
 
-// pending returns how many bytes wait to be read.
-func (w *watched) pending() int {
-	n, _ := unix.IoctlGetUint32(w.fd, unix.TIOCINQ)
-	return int(n)
+// pending returns how many bytes wait to be read at most, and 0 if none do.
+func (s *stream) pending() int {
+	if s.Terminal == "" {
+		n, _ := unix.IoctlGetUint32(s.fd, unix.TIOCINQ)
+		return int(n)
+	}
+	// TIOCINQ counts a terminal's first 4 KiB only, and misses what the kernel has yet to move there.
+	if n, _ := unix.Poll([]unix.PollFd{{Fd: int32(s.fd), Events: unix.POLLIN}}, 0); n > 0 {
+		return kernelHolds
+	}
+	return 0 // also after EINTR, which comes only if nothing is ready
 }
 
 func newWatcher() (_ *watcher, err error) {
@@ -78,6 +86,11 @@ func (w *watcher) next(deadline time.Time) chunk {
 	if n, _ := unix.EpollWait(w.epoll, events[:], timeout); n < 1 {
 		return chunk{}
 	}
+	if int(events[0].Fd) == w.waker {
+		_, _ = unix.Read(w.waker, w.buf[:8])
+		_ = w.arm(unix.EPOLL_CTL_MOD, w.waker)
+		return chunk{}
+	}
 	s, ok := w.streams.Load(int(events[0].Fd))
 	if !ok {
 		return chunk{}
@@ -122,8 +135,8 @@ func (w *watcher) receive(fd int) (n, pid int, err error) {
 	return n, pid, nil
 }
 
-// wake makes next return, once.
-func (w *watcher) wake() { _, _ = unix.Write(w.waker, []byte{1, 0, 0, 0, 0, 0, 0, 1}) }
+// wake makes next return.
+func (w *watcher) wake() { _, _ = unix.Write(w.waker, binary.NativeEndian.AppendUint64(nil, 1)) }
 
 func (w *watcher) close() {
 	_ = unix.Close(w.waker)

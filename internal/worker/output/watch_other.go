@@ -22,8 +22,13 @@ type watched struct {
 	removed chan struct{}
 }
 
-// pending returns how many bytes are known to wait.
-func (w *watched) pending() int { return int(w.ahead.Load()) }
+// pending returns how many bytes wait to be read at most, and 0 if none are known to.
+func (s *stream) pending() int {
+	if n := s.ahead.Load(); n > 0 {
+		return int(n) + kernelHolds
+	}
+	return 0
+}
 
 func newWatcher() (*watcher, error) {
 	return &watcher{chunks: make(chan chunk), woken: make(chan struct{}, 1)}, nil
@@ -72,8 +77,13 @@ func (w *watcher) next(deadline time.Time) chunk {
 	return chunk{}
 }
 
-// wake makes next return, once.
-func (w *watcher) wake() { w.woken <- struct{}{} }
+// wake makes next return.
+func (w *watcher) wake() {
+	select {
+	case w.woken <- struct{}{}:
+	default:
+	}
+}
 
 func (w *watcher) close() {}
 

@@ -14,11 +14,12 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/logbraid/logbraid/internal/admin/problem"
-	"github.com/logbraid/logbraid/internal/admin/settings"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -26,6 +27,8 @@ import (
 type DrainConfig struct {
 	// Dir is the buffer directory.
 	Dir string
+	// More are further ones.
+	More []string
 	// Target's server is nats://127.0.0.1:4222 if none is set. A connection is made when there is
 	// something to deliver.
 	Target
@@ -66,6 +69,8 @@ type Run struct {
 	Crash    string    `json:"crash,omitempty"`  // message of the crash record, if there was a crash output
 	Damage   string    `json:"damage,omitempty"` // what was wrong with the file; it was then set aside under SetAside
 	SetAside string    `json:"set_aside,omitempty"`
+	// PowerLoss: the file was open when its machine or disk went down, so the run may have gone further than Last.
+	PowerLoss bool `json:"power_loss,omitempty"`
 
 	Fields string    `json:"-"` // constant fields of the process
 	Ended  time.Time `json:"-"` // when its buffer was last written
@@ -109,7 +114,7 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 	d := drainer{cfg: cfg, report: &report, told: map[string]bool{}, refused: map[string]error{}}
 	defer d.close()
 	for {
-		paths, err := bufferFiles(cfg.Dir)
+		paths, err := bufferFiles(append([]string{cfg.Dir}, cfg.More...))
 		errs, again := []error{err}, false
 		report.InUse, report.Leased = 0, 0
 		for _, path := range paths {
@@ -129,12 +134,16 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 	}
 }
 
-// bufferFiles lists the files in dir, the oldest first, so that the runs of a worker
+// bufferFiles lists the files in dirs, the oldest first, so that the runs of a worker
 // reach the log in their order. Some of them may be in use.
-func bufferFiles(dir string) ([]string, error) {
-	files, err := ring.List(dir, "")
-	if err != nil {
-		return nil, fmt.Errorf("drain buffers: %w", err)
+func bufferFiles(dirs []string) ([]string, error) {
+	var files []ring.Listed
+	for _, dir := range dirs {
+		listed, err := ring.List(dir, "")
+		if err != nil {
+			return nil, fmt.Errorf("drain buffers: %w", err)
+		}
+		files = append(files, listed...)
 	}
 	slices.SortStableFunc(files, func(a, b ring.Listed) int { return a.Info.Created.Compare(b.Info.Created) })
 	var paths []string
@@ -247,7 +256,7 @@ func (d *drainer) tell(err error) {
 	case errors.As(err, &refusal):
 		d.refused[kept.Path] = err
 		text = "the NATS server does not let this user deliver what a dead worker left: it is kept"
-		do = "start a worker that may publish to " + refusal.Subject + ", or run: collector drain " + d.cfg.Dir
+		do = "start a worker that may publish to " + refusal.Subject + program.Hint(", or run: logbraid drain ") + d.cfg.Dir
 	case errors.As(err, new(*RefusedError)): // the sender has logged it
 		d.refused[kept.Path] = err
 	case errors.Is(err, errSilent):
@@ -287,6 +296,10 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 		if run.Crash, err = addLastWords(r); err == nil {
 			err = d.all(ctx, s)
 		}
+	}
+	run.PowerLoss = !before.Sealed && info.MayLackEnd(r.Path())
+	if err == nil && run.PowerLoss {
+		err = s.reportPowerLoss(ctx)
 	}
 	if err == nil {
 		err = s.End(ctx.Done())

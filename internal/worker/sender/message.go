@@ -3,11 +3,11 @@ package sender
 import (
 	"cmp"
 	"errors"
-	"math/rand/v2"
 	"time"
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
@@ -20,8 +20,8 @@ type delivery struct {
 	inDoubt    bool // it was published, and nobody has said that it was not taken
 	tries      int  // with the next so many rejections it is given up
 
-	lost    backoff // until it is published again, without an answer
-	refused backoff // the same, when nobody is there or not this one is wanted
+	lost    backoff.Backoff // until it is published again, without an answer
+	refused backoff.Backoff // the same, when nobody is there or not this one is wanted
 }
 
 // deliver publishes one message until there is an acknowledgement of its first record at least, or
@@ -33,8 +33,8 @@ func (s *Sender) deliver(out *outgoing, tries int, stop <-chan struct{}) (wire.A
 	defer s.timer.Stop()
 	d := delivery{
 		Sender: s, out: out, tries: tries,
-		lost:    backoff{first: cmp.Or(s.Timeout, time.Second), most: max(s.Timeout, 5*time.Second)},
-		refused: backoff{first: 10 * time.Millisecond, most: time.Second / 2},
+		lost:    backoff.Backoff{First: cmp.Or(s.Timeout, time.Second), Max: max(s.Timeout, 5*time.Second)},
+		refused: backoff.Backoff{First: 10 * time.Millisecond, Max: time.Second / 2},
 	}
 	if s.waiting.IsZero() {
 		s.waiting = time.Now()
@@ -96,7 +96,7 @@ func (d *delivery) publish() error {
 
 // wait is for an answer that ends the delivery. Without one it returns when it is time to publish again.
 func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error) {
-	d.retryAfter(d.lost.next())
+	d.retryAfter(d.lost.Jittered())
 	for {
 		select {
 		case m := <-d.link.answers:
@@ -114,7 +114,7 @@ func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error)
 				d.probe = true // all other workers may be connecting now, too
 				return wire.Ack{}, false, nil
 			}
-			d.timer.Reset(d.refused.next()) // then there is another connection
+			d.timer.Reset(d.refused.Jittered()) // then there is another connection
 		case <-stop:
 			return wire.Ack{}, false, errAborted
 		}
@@ -142,8 +142,8 @@ func (d *delivery) answered(m *nats.Msg) (a wire.Ack, done bool) {
 	// comes before: it gets the oldest that we hold, which is this.
 	d.unanswered, d.inDoubt = 0, false
 	d.probe = d.probe || a.Kind == 0 || a.Kind == ackRefused
-	d.retryAfter(d.refused.next())
-	if a.Kind == 0 && time.Since(d.waiting) >= d.refused.most && d.quiet.due() {
+	d.retryAfter(d.refused.Jittered())
+	if a.Kind == 0 && time.Since(d.waiting) >= d.refused.Max && d.quiet.due() {
 		d.diag.Warn("no collector is listening: records are kept, and sent again", "subject", d.subject)
 	}
 	return a, false
@@ -164,14 +164,6 @@ func (s *Sender) read(m *nats.Msg, reply string, b wire.Batch) (a wire.Ack, ours
 		return wire.Ack{}, false
 	}
 	return s.readStored(m.Data, b)
-}
-
-// backoff doubles a pause, with jitter, so that many publishers do not act as one.
-type backoff struct{ first, most, now time.Duration }
-
-func (b *backoff) next() time.Duration {
-	b.now = min(max(b.first, 2*b.now), b.most)
-	return b.now + rand.N(b.now/2)
 }
 
 // notice keeps a message that could be repeated for ever to one in 30 seconds.

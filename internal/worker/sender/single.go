@@ -5,14 +5,22 @@ import (
 	"errors"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/encode"
-	"github.com/logbraid/logbraid/internal/worker/ring"
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // SendRun delivers a run that consists of one record. The collector writes a run's record once, so a caller that keeps
 // the run id may repeat the call after a crash.
 func (l *Link) SendRun(ctx context.Context, id record.Identity, line *encode.Line) error {
+	err := l.sendRun(ctx, id, line, func(*Sender) {})
+	if errors.Is(err, errAborted) {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+func (l *Link) sendRun(ctx context.Context, id record.Identity, line *encode.Line, adjust func(*Sender)) error {
 	r, err := ring.New(4*maxCrashRecord, id)
 	if err != nil {
 		return err
@@ -23,14 +31,12 @@ func (l *Link) SendRun(ctx context.Context, id record.Identity, line *encode.Lin
 	}
 	s := l.Sender(r)
 	s.Rejected, s.Silent = func() {}, func(time.Duration) {}
+	adjust(s)
 	for sent := true; sent && err == nil; {
 		sent, err = s.Send(ctx.Done())
 	}
 	if err == nil {
 		err = s.End(ctx.Done())
-	}
-	if errors.Is(err, errAborted) {
-		return context.Cause(ctx)
 	}
 	return err
 }

@@ -78,16 +78,14 @@ func (j Job) Each(log func(msg string, i int)) {
 // mark is what a message begins with: the check looks for it in the lines of every contestant, whatever their format.
 const mark = "rec w"
 
-// Message appends what record i of a worker says: 80 bytes that differ from record to record.
+// Message appends what record i of a worker says: about 80 bytes that differ from record to record.
 func Message(dst []byte, worker, i int) []byte {
-	const filler = " row loaded from the staging table and handed on to the next step of the job...."
-	start := len(dst)
 	dst = append(dst, mark...)
 	dst = strconv.AppendInt(dst, int64(worker), 10)
 	dst = append(dst, '#')
 	dst = strconv.AppendInt(dst, int64(i), 10)
-	dst = append(dst, ';')
-	return append(dst, filler[:80-(len(dst)-start)]...)
+	texts := Texts()
+	return append(append(dst, "; "...), texts[(1000*worker+i)%len(texts)]...)
 }
 
 // inPlace is a message as the string that it is logged as, without a copy: garbage of the load's own, the same for all,
@@ -134,6 +132,7 @@ func CalledAt(line []byte) (time.Time, bool) {
 
 // Await says "ready" and waits for "go".
 func Await() error {
+	Texts() // before the clock runs
 	fmt.Println("ready")
 	_, err := bufio.NewReader(os.Stdin).ReadString('\n')
 	return err

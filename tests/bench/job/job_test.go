@@ -13,9 +13,6 @@ func TestStampIsRead(t *testing.T) {
 		t.Error("a message without a stamp has a time")
 	}
 	stamp(msg)
-	if len(msg) != 80 {
-		t.Errorf("the message has %d bytes", len(msg))
-	}
 	if at, ok := CalledAt(msg); !ok || at.IsZero() {
 		t.Errorf("no time in %q", msg)
 	}

@@ -47,17 +47,22 @@ func (w worker) withPublisher(work func(log logger) error) error {
 			named = append(named, pub.Logger(name))
 		}
 	}
-	warnings := os.Getenv("BENCH_WARNINGS") != ""
 	log := func(msg string, i int) {
 		level := record.Info
-		if warnings && i%1000 == 0 {
+		if job.IsWarning(i) {
 			level = record.Warn
 		}
 		named[i%len(named)].Log(level, msg, slog.Int("rows", i), slog.String("table", "orders"), slog.Float64("took", 0.25))
 	}
 	if os.Getenv("BENCH_SLOG") != "" {
 		slog.SetDefault(slog.New(pub.SlogHandler()))
-		log = func(msg string, i int) { slog.Info(msg, "rows", i, "table", "orders", "took", 0.25) }
+		log = func(msg string, i int) {
+			level := slog.LevelInfo
+			if job.IsWarning(i) {
+				level = slog.LevelWarn
+			}
+			slog.Log(ctx, level, msg, "rows", i, "table", "orders", "took", 0.25)
+		}
 	}
 	if err := work(log); err != nil {
 		return err

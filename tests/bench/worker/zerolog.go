@@ -20,7 +20,11 @@ func (worker) zerologTo(w io.Writer) zerolog.Logger {
 }
 
 func (w worker) log(l *zerolog.Logger, msg string, i int) {
-	l.Info().Int("rows", i).Str("table", "orders").Float64("took", 0.25).
+	level := zerolog.InfoLevel
+	if job.IsWarning(i) {
+		level = zerolog.WarnLevel
+	}
+	l.WithLevel(level).Int("rows", i).Str("table", "orders").Float64("took", 0.25).
 		Str("app", "bench").Int("worker", w.Worker).Str("run", "4fK9xQ2LmP").Int("seq", i+1).Msg(msg)
 }
 

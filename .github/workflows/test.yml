@@ -1,0 +1,31 @@
+# The README's two commands, on each system. .ci/run is the whole suite, and needs Debian.
+name: test
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  readme:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    env:
+      CI: '' # as on a laptop: with CI=true the tests that need .ci/run's packages run too
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # tests/compat reads the releases
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: 1.26.x
+      - run: go run ./cmd/logbraid demo
+      - run: go test ./...

@@ -1,0 +1,12 @@
+// Logbraid gives a program of many processes one complete, ordered log, and answers questions about it.
+package main
+
+import (
+	"context"
+	"os"
+
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/ui/logbraid"
+)
+
+func main() { os.Exit(cli.Run(context.Background(), logbraid.Command(), os.Args[1:])) }

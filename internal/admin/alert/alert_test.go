@@ -1,0 +1,390 @@
+package alert
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/handler/export"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A log takes records at the time that it is; sent are the messages.
+type log struct {
+	t    *testing.T
+	dir  string
+	seq  uint64
+	late time.Duration // how old records are when they arrive
+
+	causes bool   // Config.Causes
+	fields string // of each record, as JSON behind a comma
+
+	retryAfter time.Duration // of a failure
+	said       bytes.Buffer  // diagnostics
+
+	mu           sync.Mutex
+	sent         []string
+	file         collector.HandlerStats
+	whileSending []byte // what alerts.json held
+	fail         int    // so many messages more cannot be sent
+}
+
+func newLog(t *testing.T) *log {
+	dir := t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, ".logbraid"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	l := &log{t: t, dir: dir, file: collector.HandlerStats{Name: "json://logs/app.jsonl", File: "app.jsonl", To: collector.Place{Generation: 1}}}
+	return l
+}
+
+func (l *log) start() *Alert {
+	l.file.From = l.file.To
+	stats := func() collector.Stats {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		return collector.Stats{Dir: l.dir, Handlers: []collector.HandlerStats{l.file}}
+	}
+	return start(Config{Causes: l.causes, Stats: stats, Diagnostics: slog.New(slog.NewTextHandler(&l.said, nil))}, func(_ context.Context, text string) error {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if l.fail > 0 {
+			l.fail--
+			return export.Answer{Status: 429, RetryAfter: l.retryAfter}
+		}
+		l.sent = append(l.sent, text)
+		l.whileSending, _ = os.ReadFile(filepath.Join(l.dir, ".logbraid", "alerts.json"))
+		return nil
+	})
+}
+
+func (l *log) error(format string, args ...any) {
+	l.t.Helper()
+	l.seq++
+	line := encode.GetLine()
+	defer line.Free()
+	line.Start(time.Now().Add(-l.late), record.Error, "orders", fmt.Sprintf(format, args...))
+	id := record.Identity{App: "shop", Worker: fmt.Sprint("w", l.seq%2), Run: fmt.Sprint("RUN000000", l.seq%2)}
+	text := wire.AppendEnd(wire.AppendTail(bytes.Clone(line.Finish(1<<16)), id), l.seq)
+	text = bytes.Replace(text, []byte(`,"app"`), []byte(l.fields+`,"app"`), 1)
+	f, err := os.OpenFile(filepath.Join(l.dir, "app.jsonl"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	if err == nil {
+		_, err = f.Write(text)
+		f.Close()
+	}
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.file.To.Offset += int64(len(text))
+}
+
+func (l *log) failNext(messages int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.fail = messages
+}
+
+// want are texts, one in each message since the last call.
+func (l *log) want(texts ...string) {
+	l.t.Helper()
+	l.mu.Lock()
+	sent := l.sent
+	l.sent = nil
+	l.mu.Unlock()
+	if len(sent) != len(texts) {
+		l.t.Fatalf("sent %q, want %q", sent, texts)
+	}
+	for i, text := range texts {
+		if !strings.Contains(sent[i], text) {
+			l.t.Errorf("sent %q, want %q", sent[i], text)
+		}
+	}
+}
+
+// Each kind of error is told once, with how often it came, over failures to send it and new starts, and again after an hour of silence.
+func TestToldOnce(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		a := l.start()
+		time.Sleep(time.Second)
+		for i := range 47 {
+			l.error("timeout after %d ms", i)
+			time.Sleep(100 * time.Millisecond)
+		}
+		time.Sleep(15 * time.Second)
+		l.want("shop: 47 times in 5 seconds on w0, w1: ERROR orders[w1] timeout after 46 ms")
+		l.error("timeout after 5 ms")
+		time.Sleep(2 * time.Minute)
+		l.want()
+
+		l.failNext(3)
+		l.error("disk full")
+		time.Sleep(5 * time.Minute)
+		l.want("ERROR orders[w1] disk full")
+
+		l.error("told by the next start")
+		time.Sleep(time.Second)
+		l.failNext(1)
+		a.Close()
+		l.want()
+		l.error("while nobody read")
+		time.Sleep(time.Minute)
+		a = l.start()
+		l.error("timeout after 6 ms")
+		time.Sleep(time.Minute)
+		l.want("told by the next start\nshop: ERROR orders[w1] while nobody read")
+
+		time.Sleep(2 * time.Hour)
+		l.error("timeout after 7 ms")
+		time.Sleep(time.Minute)
+		l.want("shop: ERROR orders[w1] timeout after 7 ms")
+		a.Close()
+		a = l.start()
+		time.Sleep(time.Minute)
+		l.want()
+		a.Close()
+	})
+}
+
+// The place in the log decides what is new, not a clock. And a crash while a message is on its way does not repeat it.
+func TestNewStart(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		l.error("before there were alerts")
+		a := l.start()
+		l.error("the end of the job")
+		a.Close()
+		l.want("the end of the job")
+		if bytes.Contains(l.whileSending, []byte("before there")) {
+			t.Error("the first start tells of earlier ones")
+		}
+		if err := os.WriteFile(a.path(), l.whileSending, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		l.start().Close()
+		l.want()
+
+		a, l.late = l.start(), 24*time.Hour
+		l.error("last words of a worker that died yesterday")
+		a.Close()
+		l.want("last words")
+	})
+}
+
+// What the last version has told is not told again.
+func TestStateOfLastVersion(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		old := fmt.Appendf(nil, `{"through":%q,"told":[{"app":"shop","logger":"orders","level":"error","text":"disk full","count":1,"last":%[1]q}]}`,
+			time.Now().Format(time.RFC3339))
+		if err := os.WriteFile(filepath.Join(l.dir, ".logbraid", "alerts.json"), old, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		a := l.start()
+		l.error("disk full")
+		time.Sleep(time.Minute)
+		l.want()
+		l.error("something new")
+		a.Close()
+		l.want("something new")
+	})
+}
+
+// Many new groups make one message a minute, which Discord takes whole. Each is in one of them.
+func TestManyGroups(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		a := l.start()
+		for i := range 20 {
+			l.error("fault%s%s", strings.Repeat("zz", 100-i), strings.Repeat(" z", i))
+		}
+		time.Sleep(100 * time.Second)
+		l.mu.Lock()
+		if len(l.sent) != 2 || len(l.sent[0]) > 2000 || !strings.Contains(l.sent[0], "and 12 more") {
+			t.Errorf("%q", l.sent)
+		}
+		l.mu.Unlock()
+		a.Close()
+		if n := strings.Count(strings.Join(l.sent, ""), "fault"); n != 20 {
+			t.Errorf("%d of 20 are told", n)
+		}
+	})
+}
+
+// Neither a message that is new each time nor one that was told before hides a new error.
+func TestNothingHidesNews(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		a := l.start()
+		for i := range 100 {
+			l.error("account %[1]s of %[1]s", strings.Repeat("z", i+1))
+		}
+		time.Sleep(time.Second)
+		l.error("cannot reach cache")
+		time.Sleep(3 * time.Hour)
+		l.want("(and 99 more groups of this logger)\nshop: ERROR orders[w1] cannot reach cache")
+		for _, name := range strings.Fields("postgres kafka redis vault mail ldap storage") {
+			l.error("cannot reach %s", name)
+		}
+		a.Close()
+		l.want("cannot reach storage")
+	})
+}
+
+func TestRetryAfter(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		l.retryAfter = time.Minute
+		a := l.start()
+		l.failNext(1)
+		l.error("disk full")
+		time.Sleep(70 * time.Second)
+		l.want()
+		time.Sleep(20 * time.Second)
+		l.want("disk full")
+		l.failNext(1)
+		l.error("at the end")
+		a.Close()
+		if l.want(); !strings.Contains(l.said.String(), "unsent=1") {
+			t.Error(l.said.String())
+		}
+		l.retryAfter = 2 * time.Second
+		l.failNext(1)
+		l.start().Close()
+		l.want("at the end")
+	})
+}
+
+func TestFilteredFileIsReported(t *testing.T) {
+	for options, want := range map[string]bool{"": false, "?level=warn": false, "?level=error": true, "?logger=orders": true} {
+		l := newLog(t)
+		l.file.Name += options
+		a := l.start()
+		l.error("disk full")
+		a.Close()
+		if l.want("disk full"); strings.Contains(l.said.String(), "can never fire") != want {
+			t.Errorf("%q: %s", options, &l.said)
+		}
+	}
+}
+
+// The earlier rules put all of logrus's text lines into one group. What it held stays quiet, and what it would have hidden alerts.
+func TestGroupsOfEarlierRules(t *testing.T) {
+	l := newLog(t)
+	synctest.Test(t, func(t *testing.T) {
+		both := func() {
+			l.error(`level=error msg="disk full"`)
+			l.error(`level=error msg="no route to host"`)
+		}
+		both()
+		group := fmt.Sprintf(`"app":"shop","logger":"orders","level":"error","count":1,"first":%q,"last":%[1]q`, time.Now().Format(time.RFC3339))
+		old := fmt.Appendf(nil, `{"version":1,"file":"app.jsonl","place":{"generation":1,"offset":%d},"groups":[
+			{%s,"text":"level=# msg=#","run":"RUN0000000","seq":2,"told":true},
+			{%[2]s,"text":"deleted on Monday after # ms","told":true},
+			{%[2]s,"text":"pending","example":"time pending"}]}`, l.file.To.Offset, group)
+		if err := os.WriteFile(filepath.Join(l.dir, ".logbraid", "alerts.json"), old, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		l.start().Close()
+		l.want("pending")
+		a := l.start()
+		both()
+		l.error("deleted on Friday after 2 s")
+		time.Sleep(time.Minute)
+		l.want()
+		l.error(`level=error msg="out of memory"`)
+		a.Close()
+		l.want("out of memory")
+	})
+}
+
+const stackField = `,"stack":"Traceback (most recent call last):\n  File \"job.py\", line 1, in save\n    f.write(x)\nOSError: no"`
+
+// With the option, a new cause in a known group is told once, over a failure to send it and a new start. Other ids are not.
+func TestNewCause(t *testing.T) {
+	for _, causes := range []bool{false, true} {
+		l := newLog(t)
+		l.causes, l.fields = causes, stackField
+		synctest.Test(t, func(t *testing.T) {
+			a := l.start()
+			l.error("file 1: name too long")
+			l.error("file 2: no such file")
+			time.Sleep(2 * time.Minute)
+			l.want("2 times in a second on w0, w1, with different messages, the last: ERROR orders[w0] file 2")
+			l.error("file 3: name too long")
+			time.Sleep(2 * time.Minute)
+			l.want()
+			l.failNext(1)
+			l.error("file 4: no space left")
+			a.Close()
+			l.failNext(0)
+			a = l.start()
+			time.Sleep(2 * time.Minute)
+			if causes {
+				l.want("1 x file 4: no space left: OSError: no (OSError in save (job.py))")
+			}
+			l.error("file 5: no space left")
+			a.Close()
+			l.want()
+		})
+	}
+}
+
+// The groups that the rules before had told stay quiet, with or without their records: they knew neither messages nor err.
+func TestUpgradeTellsNoOldGroupAgain(t *testing.T) {
+	for _, recordsGone := range []bool{false, true} {
+		l := newLog(t)
+		l.causes = true
+		synctest.Test(t, func(t *testing.T) {
+			usual := func(name string) {
+				l.fields = stackField
+				l.error("name too long")
+				l.error("no such file")
+				l.fields = `,"err":"connection refused"`
+				l.error("job failed")
+				l.fields = ""
+				l.error("no price for %s", name)
+			}
+			if !recordsGone {
+				usual("ann")
+			}
+			group := fmt.Sprintf(`"app":"shop","logger":"orders","level":"error","count":9,"told":true,"first":%q,"last":%[1]q`, time.Now().Format(time.RFC3339))
+			old := fmt.Appendf(nil, `{"version":1,"rules":1,"file":"app.jsonl","place":{"generation":1,"offset":%d},"groups":[
+				{%s,"text":"*","type":"OSError","trace":"983a5f9a9037c353","run":"RUN0000000","seq":2},
+				{%[2]s,"text":"job failed","run":"RUN0000001","seq":3},
+				{%[2]s,"text":"no price for *","run":"RUN0000000","seq":4}]}`, l.file.To.Offset, group)
+			if err := os.WriteFile(filepath.Join(l.dir, ".logbraid", "alerts.json"), old, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Minute)
+			a := l.start()
+			usual("bob")
+			time.Sleep(time.Minute)
+			l.want()
+			l.fields = `,"err":"permission denied"`
+			l.error("job failed")
+			time.Sleep(2 * time.Minute)
+			l.want("permission denied")
+			l.fields = stackField
+			l.error("no space left")
+			if a.Close(); !recordsGone {
+				l.want("new cause")
+			}
+			l.want()
+		})
+	}
+}

@@ -1,0 +1,69 @@
+package alert
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	typed "github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/format/text"
+)
+
+const (
+	maxMessage = 1850 // bytes; Discord takes 2,000 characters
+	maxLine    = 400
+)
+
+// message says what is new, for people. It returns the groups that have found room in it.
+func message(news [][]*overview.Group) (string, []*overview.Group) {
+	var b strings.Builder
+	for i, alike := range news {
+		g := alike[0]
+		line := text.Clip(text.Printable(g.App)+": "+describe(g), maxLine)
+		if g.Where != "" { // two bugs may have the same message
+			line += text.Clip(text.Printable(" ("+strings.TrimSpace(g.Type+" in "+g.Where)+")"), maxLine/3)
+		}
+		if len(alike) > 1 {
+			line += fmt.Sprintf(" (and %d more groups of this logger)", len(alike)-1)
+		}
+		if b.Len()+len(line) > maxMessage {
+			return b.String() + fmt.Sprintf(typed.Hint(`and %d more; "logbraid errors" lists them`), len(news)-i), slices.Concat(news[:i]...)
+		}
+		b.WriteString(line + "\n")
+	}
+	return strings.TrimSuffix(b.String(), "\n"), slices.Concat(news...)
+}
+
+// describe gives a new group's count and newest record, or a known group's new causes.
+func describe(g *overview.Group) string {
+	if g.Told {
+		var causes []string
+		for _, m := range g.NewCauses() {
+			causes = append(causes, fmt.Sprintf("%d x %s", m.Count, text.Printable(m.String())))
+		}
+		return fmt.Sprintf("new cause in group %s: %s", g.ID, strings.Join(causes, "; "))
+	}
+	_, line, _ := strings.Cut(g.Example, " ") // without its time
+	if g.Count == 1 {
+		return line
+	}
+	others := ""
+	if len(g.Messages) > 1 { // the count is not that of the record shown
+		others = ", with different messages, the last"
+	}
+	return fmt.Sprintf("%d times in %s on %s%s: %s", g.Count, inWords(g.Last.Sub(g.First)), g.Who(), others, line)
+}
+
+func inWords(d time.Duration) string {
+	switch {
+	case d < 1500*time.Millisecond:
+		return "a second"
+	case d < 2*time.Minute:
+		return fmt.Sprintf("%.0f seconds", d.Seconds())
+	case d < 2*time.Hour:
+		return fmt.Sprintf("%.0f minutes", d.Minutes())
+	}
+	return fmt.Sprintf("%.0f hours", d.Hours())
+}

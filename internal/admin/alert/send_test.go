@@ -1,0 +1,101 @@
+package alert
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/handler/export"
+	"github.com/logbraid/logbraid/tests/needs"
+)
+
+func TestWebhookFailures(t *testing.T) {
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		status, err := strconv.Atoi(r.URL.RawQuery)
+		if err != nil {
+			fmt.Fprint(w, "<html>Sign in</html>")
+			return
+		}
+		w.Header().Set("Location", "/login")
+		w.Header().Set("Retry-After", "60")
+		w.WriteHeader(status)
+		fmt.Fprint(w, "no_service at ", r.URL.Path)
+	}))
+	defer s.Close()
+	for status, want := range map[int]string{200: "<nil>", 301: "redirect", 302: "redirect", 307: "web page", 404: "404 Not Found: no_service", 429: "429"} {
+		err := sender(fmt.Sprint(s.URL, "/hooks/secret?", status))(t.Context(), "x")
+		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "secret") || status == 429 && export.RetryAfter(err) != time.Minute {
+			t.Errorf("%d: %v", status, err)
+		}
+	}
+	s.Close()
+	if err := sender(s.URL+"/secret")(t.Context(), ""); err == nil || strings.Contains(err.Error(), "secret") || strings.Contains(err.Error(), "127.") {
+		t.Errorf("a webhook that is away: %v", err)
+	}
+}
+
+func TestLogTextStaysText(t *testing.T) {
+	var got struct {
+		Text, Content string
+		Flags         int
+		Mentions      json.RawMessage `json:"allowed_mentions"`
+	}
+	if err := json.Unmarshal(payload("Foo.__init__()\n```\n![open](https://a.test) <!channel> @here `"), &got); err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range []string{got.Text, got.Content} {
+		if !strings.HasPrefix(text, "```\nFoo.__init__()") || !strings.HasSuffix(text, "\n```") || strings.Count(text, "`") != 6 {
+			t.Errorf("not one code block: %q", text)
+		}
+	}
+	if strings.Contains(got.Text, "<") || strings.Contains(got.Text, "://") || strings.Contains(got.Text, "@here") || got.Flags != 4 || string(got.Mentions) != `{"parse":[]}` {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestCommand(t *testing.T) {
+	needs.Program(t, "sh")
+	path := filepath.Join(t.TempDir(), "got")
+	if err := sender("cat > "+path)(t.Context(), "a\nb"); err != nil {
+		t.Fatal(err)
+	}
+	if text, _ := os.ReadFile(path); string(text) != "a\nb\n" {
+		t.Errorf("%q", text)
+	}
+	err := sender("echo no https://a.test/secret key=secret0123456789; exit 3")(t.Context(), "")
+	if err == nil || !strings.HasSuffix(err.Error(), "no xxxxx key=xxxxx") {
+		t.Error(err)
+	}
+}
+
+func TestCheck(t *testing.T) {
+	needs.Program(t, "sh")
+	for _, to := range []string{
+		`"https://a.test/secret"`, `'https://a.test/secret`, `https://a.test/secret"`, "<https://a.test/secret>", "a.test/secret", "a.test/x?k=secret&v=1",
+		"https:/a.test/secret", "htps://a.test/secret", "https://a.test/secret%", "https://me:secret/x@a.test", "https:///secret", "URL=https://a.test/secret",
+		`"cat > secret"`, "no-such-program secret", `echo "secret`,
+	} {
+		if err := Check(to, 0, nil); err == nil || strings.Contains(err.Error(), "secret") {
+			t.Errorf("%s: %v", to, err)
+		}
+	}
+	for _, to := range []string{"", "HTTPS://a.test/x?k=v", "cat>>x", `"cat" | tee x`, "URL=https://a.test cat", "$HOME/notify", "(cat; echo) >x", "while read -r x; do :; done"} {
+		if err := Check(to, 0, []string{"otlp://a.test"}); err != nil {
+			t.Errorf("%s: %v", to, err)
+		}
+	}
+	if err := Check("cat", 0, []string{"file://logs/app.log", "json://logs/{worker}.jsonl"}); err == nil || !strings.Contains(err.Error(), "JSON file") {
+		t.Errorf("with nothing to read: %v", err)
+	}
+	t.Setenv("PATH", t.TempDir())
+	if err := Check("cat", 0, nil); err == nil || !strings.Contains(err.Error(), "needs sh") {
+		t.Errorf("without a shell: %v", err)
+	}
+}

@@ -1,0 +1,68 @@
+package alert
+
+import (
+	"path/filepath"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/base/statefile"
+	"github.com/logbraid/logbraid/internal/handler/export"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const version = 1
+
+// state is what a new start must know.
+type state struct {
+	Version int              `json:"version"`
+	File    string           `json:"file"`
+	Place   layout.Place     `json:"place"`
+	Groups  []overview.Group `json:"groups"`
+	Sending string           `json:"sending,omitempty"` // a message that is on its way
+
+	Rules   int              `json:"rules"`             // overview.Rules by which Groups were formed
+	Earlier []overview.Group `json:"earlier,omitempty"` // see regroup
+
+	Told []overview.Group `json:"told,omitempty"` // version 0 has these instead of Groups, and no Place
+}
+
+func (a *Alert) path() string { return layout.State(a.dir, layout.Alerts) }
+
+// load goes on where the last start has ended. Without its state it begins where this start has begun to write.
+func (a *Alert) load(began layout.Place) {
+	var s state
+	if _, err := statefile.Load(a.path(), version, &s); err != nil {
+		a.Diagnostics.Warn("cannot read which alerts were sent; each group counts as new", "error", err)
+		s = state{}
+	}
+	if s.Sending != "" {
+		a.Diagnostics.Warn("the last start ended while it sent an alert; it may not have arrived", "alert", s.Sending)
+	}
+	for _, g := range s.Told {
+		g.Told = true
+		s.Groups = append(s.Groups, g)
+	}
+	a.earlier = s.Earlier
+	if s.Rules != overview.Rules {
+		a.regroup(s.Groups, s.Rules)
+	} else {
+		for _, g := range s.Groups {
+			a.groups.Put(&g)
+		}
+	}
+	if s.File != a.file {
+		s.Place = began
+	}
+	a.tail = export.Resume(filepath.Join(a.dir, a.file), record.Filter{Level: a.Level}, s.Place, began)
+	a.save("")
+}
+
+func (a *Alert) save(sending string) {
+	a.saved = time.Now()
+	groups, _ := a.groups.List()
+	s := state{Version: version, File: a.file, Place: a.tail.Place, Groups: groups, Sending: sending, Rules: overview.Rules, Earlier: a.earlier}
+	if err := statefile.SaveJSON(a.path(), s, statefile.Private); err != nil {
+		a.Diagnostics.Warn("cannot save which alerts were sent; a restart may send them again", "error", err)
+	}
+}

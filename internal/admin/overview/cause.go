@@ -1,0 +1,148 @@
+package overview
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// maxMessages is how many different messages a group keeps. It leaves room to see that two neighbouring words vary.
+const maxMessages = 3 * maxVariants
+
+// A Message counts the records of a group that say the same but for ids and counts.
+type Message struct {
+	Text    string `json:"text"`    // of the first of them: message and error, as logged
+	Pattern string `json:"pattern"` // with # for a value and * for words that vary
+	Varies  bool   `json:"varies"`  // not all of them have that Text
+	Count   uint64 `json:"count"`
+	// New marks a cause that a known group did not have: before it was Told, or in an earlier job.
+	New bool `json:"new,omitempty"`
+
+	words []string // of Pattern
+	said  string   // from which Text and Pattern were made; kept only outside of groups
+}
+
+// String returns what is true of all its records, unless that would say nothing.
+func (m Message) String() string {
+	switch {
+	case !m.Varies:
+		return m.Text
+	case readable.in(m.Pattern):
+		return m.Pattern
+	}
+	return m.Text + " and the like"
+}
+
+var readable = mustCompile(`\pL\pL`)
+
+// cause returns the words that decide whether two messages of a group have one cause. Without a stack the group has compared
+// all but the details.
+func (m *Message) cause(byStack bool) []string {
+	var words []string
+	for _, word := range m.words {
+		if isDetail(word) {
+			words = append(words, word)
+		} else if byStack {
+			words = append(words, numbered.ReplaceAllString(string(fold(nil, word)), variable))
+		}
+	}
+	return normalize(strings.Join(words, " "))
+}
+
+var numbered = mustCompile(`\pL+#`)
+
+// Unlisted counts the records whose message the group has not kept: there were too many different ones, or an older version has
+// counted them.
+func (g *Group) Unlisted() uint64 {
+	n := g.Count
+	for _, m := range g.Messages {
+		n -= min(n, m.Count)
+	}
+	return n
+}
+
+// mayHave reports whether a message's cause is, or may be, among those of the group.
+func (g *Group) mayHave(m *Message) bool {
+	if g.Unlisted() > 0 || slices.ContainsFunc(g.Messages, func(known Message) bool { return overlap(known.words, m.words) }) {
+		return true
+	}
+	cause := m.cause(g.byStack())
+	return slices.ContainsFunc(g.Messages, func(known Message) bool { return overlap(known.cause(g.byStack()), cause) })
+}
+
+// addMessage counts a message, before its records are in g.Count. With mark, one of a new cause becomes New.
+func (g *Group) addMessage(m Message, mark bool) {
+	i := slices.IndexFunc(g.Messages, func(known Message) bool { return known.Pattern == m.Pattern })
+	if i < 0 {
+		m.words = splitPattern(m.Pattern)
+		i = slices.IndexFunc(g.Messages, func(known Message) bool { return fits(known.words, m.words) })
+	}
+	if i >= 0 {
+		g.Messages[i].join(&m)
+		return
+	}
+	m.New = m.New || mark && !g.mayHave(&m)
+	if len(m.words) > 1 {
+		m.words = widen(m.words, g.Messages, func(known Message) []string { return known.words })
+		m.Pattern = strings.Join(m.words, " ")
+	}
+	g.Messages = slices.DeleteFunc(g.Messages, func(known Message) bool {
+		same := fits(m.words, known.words)
+		if same {
+			m.join(&known)
+			m.New = m.New && known.New
+		}
+		return same
+	})
+	if len(g.Messages) >= maxMessages {
+		rarest := slices.MinFunc(g.Messages, func(a, b Message) int { return cmp.Compare(a.Count, b.Count) })
+		g.Messages = slices.DeleteFunc(g.Messages, func(known Message) bool { return known.Pattern == rarest.Pattern })
+	}
+	m.said = ""
+	g.Messages = append(g.Messages, m)
+}
+
+func (m *Message) join(other *Message) {
+	m.Count += other.Count
+	m.Varies = m.Varies || other.Varies || m.Text != other.Text
+}
+
+// byCount returns the messages, the new ones first and then the commonest.
+func (g *Group) byCount() []Message {
+	return slices.SortedStableFunc(slices.Values(g.Messages), func(a, b Message) int {
+		switch {
+		case a.New == b.New:
+			return cmp.Compare(b.Count, a.Count)
+		case a.New:
+			return -1
+		}
+		return 1
+	})
+}
+
+// NewCauses returns the messages that are New, the commonest first.
+func (g *Group) NewCauses() []Message {
+	if !slices.ContainsFunc(g.Messages, func(m Message) bool { return m.New }) {
+		return nil
+	}
+	return slices.DeleteFunc(g.byCount(), func(m Message) bool { return !m.New })
+}
+
+// MarkTold notes that people know of the group, with all its causes so far.
+func (g *Group) MarkTold() {
+	g.Told = true
+	for i := range g.Messages {
+		g.Messages[i].New = false
+	}
+}
+
+// Compare looks for a group of another reading among these. If they have it, it marks as New the messages whose cause they have
+// not; unsure says that they had too many different messages to tell.
+func (g *Groups) Compare(group *Group) (has, unsure bool) {
+	same := g.same(group)
+	for i := range group.Messages {
+		m := &group.Messages[i]
+		m.New = len(same) > 0 && !slices.ContainsFunc(same, func(known *Group) bool { return known.mayHave(m) })
+	}
+	return len(same) > 0, len(same) > 0 && group.Unlisted() > 0 || slices.ContainsFunc(same, func(known *Group) bool { return known.Unlisted() > 0 })
+}

@@ -1,0 +1,239 @@
+package overview
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// with adds a field to a line.
+func with(line []byte, key string, value any) []byte {
+	text, _ := json.Marshal(value)
+	return bytes.Replace(line, []byte(`,"app"`), fmt.Appendf(nil, `,%q:%s,"app"`, key, text), 1)
+}
+
+// grouped groups errors. With stack they are exceptions of one statement.
+func grouped(stack bool, texts ...string) *Groups {
+	g := NewGroups(record.Warn)
+	for i, text := range texts {
+		if stack {
+			g.Add(with(line(1, uint64(i+1), record.Error, "a", "step failed", nil), "stack", python("/v1", 1, "f", "g()", text)))
+		} else {
+			g.Add(line(1, uint64(i+1), record.Error, "a", text, nil))
+		}
+	}
+	return g
+}
+
+// name returns one of a million words.
+func name(random *rand.Rand) string {
+	word := []byte("Z.....")
+	for i := range word[1:] {
+		word[i+1] = byte('g' + random.IntN(20))
+	}
+	return string(word)
+}
+
+func TestNewCause(t *testing.T) {
+	names := []any{"ann", "bob", "cy", "di", "ed", "flo", "gus", "hal"}
+	for _, tt := range []struct {
+		stack  bool
+		before []string
+		now    string
+		isNew  bool
+	}{
+		{true, []string{"OSError: [Errno 36] File name too long: 'n'"}, "OSError: [Errno 28] No space left on device", true},
+		{true, []string{"CalledProcessError: Command '('false',)' returned non-zero exit status 1."}, "CalledProcessError: Command '('sh',)' died with <Signals.SIGKILL: 9>.", true},
+		{true, []string{"CalledProcessError: exit status 1."}, "CalledProcessError: exit status 137.", true},
+		{true, []string{"sqlite3.OperationalError: database is locked"}, "sqlite3.OperationalError: database or disk is full", true},
+		{true, []string{"OSError: " + strings.Repeat("while doing it ", 50) + "refused"}, "OSError: " + strings.Repeat("while doing it ", 50) + "denied", true},
+		{false, []string{"ORA-00942"}, "ORA-01653", true},
+		{false, []string{"query failed: ORA-00942"}, "query failed: ORA-01653", true},
+		{false, []string{`upload failed: "connection refused"`}, `upload failed: "access denied"`, true},
+		{false, []string{"child 7 ended: exit status 1"}, "child 7 ended: exit status 137", true},
+		{false, []string{"child ended exit_code=1"}, "child ended exit_code=2", true},
+
+		{true, []string{"KeyError: 'price'"}, "KeyError: 'qty'", false},
+		{true, []string{"KeyError: 17"}, "KeyError: 404", false},
+		{true, []string{"OSError: [Errno 2] No such file: '/in/a.csv'"}, "OSError: [Errno 2] No such file: 'b.csv'", false},
+		{true, []string{"ValueError: 1 row of order ORD-17 took 5 ms on Monday"}, "ValueError: 30 rows of order ORD-18 took 2 s on Friday", false},
+		{true, []string{"ValueError: bad ids [1, 2] of user12"}, "ValueError: bad ids [1, 2, 3, 4, 5] of xk7", false},
+		{true, []string{"ValueError: request 3f2b8c1e-77aa user=ann"}, "ValueError: request 9d3c1b2a-0000 user=bob", false},
+		{true, each("Denied: no account for %s", names...), "Denied: no account for zed", false},
+		{false, each("no price for %s", names...), "no price for zed", false},
+		{false, each(`cannot parse "the %s text"`, names...), `cannot parse "one more text here"`, false},
+		{false, []string{`no customer "Ann Lee" in "a.csv"`}, `no customer "Bob" in "b.csv"`, false},
+		{false, []string{"child 7 ended: exit status 1"}, "child 8 ended: exit status 1", false},
+	} {
+		now := grouped(tt.stack, tt.now).All()[0]
+		has, unsure := grouped(tt.stack, tt.before...).Compare(now)
+		if !has || unsure || (now.NewCauses() != nil) != tt.isNew {
+			t.Errorf("%q after %q: known group %v, unsure %v, %+v", tt.now, tt.before, has, unsure, now.Messages)
+		}
+	}
+}
+
+func TestGroupShowsItsMessages(t *testing.T) {
+	for want, g := range map[string]*Groups{
+		"ERROR a ORA-00942 (and 1 other message)|2 x ORA-00942|1 x ORA-01653": grouped(false, "ORA-01653", "ORA-00942", "ORA-00942"),
+		`ERROR a no key #|1 x no key "a"|1 x no key "b"`:                      grouped(false, `no key "a"`, `no key "b"`),
+		"ERROR a timeout after # ms":                                          grouped(false, "timeout after 5 ms", "timeout after 6 ms"),
+		"ERROR a timeout after 5 ms":                                          grouped(false, "timeout after 5 ms", "timeout after 5 ms"),
+		"ERROR a 137 and the like":                                            grouped(false, "137", "1"),
+		"ERROR a step failed: E: x # (and 4 other messages) in f (job.py)|2 x step failed: E: x #|1 x step failed: E: a|1 x step failed: E: b|2 x other messages": grouped(true, "E: a", "E: b", "E: c", "E: d", "E: x 1", "E: x 2"),
+	} {
+		group := g.All()[0]
+		if got := strings.Join(append([]string{group.What()}, group.messageLines(listedMessages)...), "|"); got != want || len(g.All()) != 1 {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	}
+	random := rand.New(rand.NewPCG(1, 2))
+	junk := []string{"E: the usual", "E: the usual"}
+	for range 200 {
+		junk = append(junk, "E: "+name(random)+" "+name(random)+" "+name(random)+" "+name(random))
+	}
+	g := grouped(true, junk...)
+	group := g.All()[0].Copy()
+	if _, unsure := g.Compare(grouped(true, "E: another").All()[0]); !unsure || len(group.Messages) != maxMessages || group.Messages[0].Count != 2 || group.Unlisted() != 177 {
+		t.Errorf("unsure %v, %d unlisted, %+v", unsure, group.Unlisted(), group.Messages)
+	}
+}
+
+func TestErrIsTheError(t *testing.T) {
+	g := NewGroups(record.Warn)
+	for i, err := range []any{"connection refused", map[string]string{"message": "connection refused"}, "permission denied", nil, "<nil>"} {
+		g.Add(with(line(1, uint64(i+1), record.Error, "a", "job failed", nil), "err", err))
+	}
+	var got []string
+	for _, group := range g.All() {
+		got = append(got, fmt.Sprint(group.Count, " ", group.Text))
+	}
+	if want := []string{"2 job failed", "1 job failed: permission denied", "2 job failed: connection refused"}; !slices.Equal(got, want) {
+		t.Errorf("%q", got)
+	}
+}
+
+func TestSeveralVaryingWords(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for format, want := range map[string]int{
+		"customer %s in %s has no postcode%.0s": 1,
+		"user %s %s has logged out%.0s":         1,
+		"cannot move %s from %s to %s today":    1,
+		"%s %s%.0s":                             100, // behind "job failed:" these may be reasons
+	} {
+		var texts []string
+		for range 100 {
+			texts = append(texts, fmt.Sprintf(format, name(random), name(random), name(random)))
+		}
+		if n := count(texts...); n != want {
+			t.Errorf("%q: %d groups, want %d", format, n, want)
+		}
+	}
+	// One word that varies does not take another with it.
+	texts := append(each("user %s has opened the door", "a", "b", "c", "d", "e", "f", "g"), "user h has closed the door")
+	if n := count(texts...); n != len(texts) {
+		t.Errorf("%d groups", n)
+	}
+}
+
+func writeLog(t *testing.T, lines [][]byte) (dir string) {
+	dir = t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), append(bytes.Join(lines, []byte("\n")), '\n'), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// Each group lists as many records as it counts, and each record is in one list.
+func TestRecordsOfGroup(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	var lines [][]byte
+	g := NewGroups(record.Warn)
+	for seq := range uint64(300) {
+		text := []string{"no price for " + name(random), name(random) + " has no way to " + name(random), fmt.Sprint("took ", seq, " ms"), "disk full"}[random.IntN(4)]
+		l := line(1, seq+1, record.Warn+record.Level(random.IntN(2)), "a", text, nil)
+		if seq%7 == 0 {
+			l = with(l, "stack", python("/v1", 1, "f", "g()", "OSError: "+text))
+		}
+		lines = append(lines, l)
+		g.Add(l)
+	}
+	log, err := reader.Open(writeLog(t, lines))
+	if err != nil {
+		t.Fatal(err)
+	}
+	listed := map[string]bool{}
+	for _, group := range g.All() {
+		req, err := OfGroup(t.Context(), log, reader.Request{}, group.ID)
+		if err != nil {
+			t.Fatal(err)
+		}
+		n := uint64(0)
+		err = log.Read(t.Context(), req, func(f reader.Found) error {
+			n, listed[string(f.Line)] = n+1, true
+			return nil
+		})
+		if err != nil || n != group.Count {
+			t.Errorf("%s: %d of %d records, %v", group.What(), n, group.Count, err)
+		}
+	}
+	if _, err := OfGroup(t.Context(), log, reader.Request{}, "nosuch"); err == nil || len(listed) != len(lines) || len(g.All()) != 9 {
+		t.Errorf("%d records in %d groups; an unknown ID: %v", len(listed), len(g.All()), err)
+	}
+}
+
+// In a flood the summary ends early and says so. It still has the errors, each once.
+func TestSummaryIsBounded(t *testing.T) {
+	lines := [][]byte{line(1, 1, record.Error, "a", "first", nil)}
+	for seq := range uint64(400) {
+		lines = append(lines, with(line(1, seq+2, record.Warn, "a", "flood", nil), "pad", strings.Repeat("x", 10_000)))
+	}
+	dir := writeLog(t, append(lines, line(1, 402, record.Error, "a", "last", nil)))
+	for took, cut := range map[time.Duration]bool{0: false, time.Second: true} {
+		synctest.Test(t, func(t *testing.T) {
+			var req reader.Request
+			req.Filter.Test = func(line []byte) bool {
+				if bytes.HasSuffix(line, []byte(`"seq":2}`)) {
+					time.Sleep(took)
+				}
+				return true
+			}
+			list, partial, err := Summarize(t.Context(), dir, req)
+			if err != nil || len(list) != 3 || list[0].Count+list[2].Count != 2 || (list[1].Count < 400) != cut || (partial != "") != cut ||
+				cut && !strings.Contains(partial, fmt.Sprintf("all errors, but only the first %d warnings", list[1].Count)) {
+				t.Errorf("%d groups, %q, %v", len(list), partial, err)
+			}
+		})
+	}
+}
+
+// What is remembered by shape changes no group and no message.
+func TestShapesChangeNothing(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	formats := []string{"took %d ms", "exit status %d", "ORA-%05d", "GET /a: %d", "abc%d failed", "12:00:%d ERROR disk full", "code 0x%d"}
+	quick, plain := NewGroups(record.Warn), NewGroups(record.Warn)
+	for seq := range uint64(500) {
+		text := func() string {
+			return fmt.Sprintf(formats[random.IntN(len(formats))], []int{1, 2, 137, 404, 500}[random.IntN(5)])
+		}
+		l := with(line(1, seq+1, record.Error, "a", text(), nil), "err", []string{"", text()}[random.IntN(2)])
+		plain.texts.known, plain.messages.known = nil, nil
+		quick.Add(l)
+		plain.Add(l)
+	}
+	got, _ := json.Marshal(quick.All())
+	if want, _ := json.Marshal(plain.All()); !bytes.Equal(got, want) {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}

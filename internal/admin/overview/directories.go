@@ -1,0 +1,108 @@
+package overview
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/control"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/store/verify"
+)
+
+// AskTimeout is how long a collector may take to give its numbers.
+const AskTimeout = 3 * time.Second
+
+// ask returns the reports of the collectors that run in directories, and the directories where none answers.
+func ask(ctx context.Context, dirs []string) (reports []status.Report, finished []string) {
+	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
+	defer cancel()
+	for _, dir := range dirs {
+		if r, err := (&control.Client{Dir: dir}).Stats(ctx); err == nil {
+			reports = append(reports, r)
+		} else {
+			finished = append(finished, dir)
+		}
+	}
+	return reports, finished
+}
+
+// Verdict returns that of the directories' collectors if all of them run, and otherwise that of their files.
+func Verdict(ctx context.Context, dirs []string) verdict.Verdict {
+	if reports, finished := ask(ctx, dirs); len(finished) == 0 {
+		return status.Merge(reports).Stats.Verdict
+	}
+	return stored(ctx, dirs).Verdict
+}
+
+func stored(ctx context.Context, dirs []string) verdict.Log {
+	if log, err := reader.Open(dirs...); err == nil && log.Foreign() {
+		return unproven("another program has written this log")
+	}
+	r, err := verify.Examine(ctx, dirs, verify.Options{})
+	switch {
+	case err == nil:
+		return r.Log()
+	case ctx.Err() != nil:
+		return unproven(program.Hint(`the files were not verified; "logbraid verify" does that`))
+	}
+	return unproven(err.Error())
+}
+
+func unproven(why string) verdict.Log {
+	return verdict.Log{Verdict: verdict.Of(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: why})}
+}
+
+// Reporter returns a Config.Report for directories whose collectors are other processes, and may come and go. Directories
+// without one are verified in the background, until ctx ends, and again whenever their files have changed.
+func Reporter(ctx context.Context, dirs []string) func() (status.Report, bool) {
+	var c checker
+	return func() (r status.Report, running bool) {
+		reports, finished := ask(ctx, dirs)
+		if running = len(reports) > 0; !running {
+			r.Stats.Verdict = c.log(ctx, finished).Verdict
+		} else if r = status.Merge(reports); len(finished) > 0 {
+			r.Stats.Verdict = status.Verdict(reports, c.log(ctx, finished))
+			r.SinceStart = r.Stats.Verdict // the others have no start
+		}
+		return r, running
+	}
+}
+
+// A checker keeps the verdict of files.
+type checker struct {
+	mu    sync.Mutex
+	busy  bool
+	files string // names and sizes that last is about
+	seen  string // at the last call
+	last  verdict.Log
+}
+
+func (c *checker) log(ctx context.Context, dirs []string) verdict.Log {
+	now := fmt.Sprint(dirs, files(dirs))
+	for _, dir := range dirs {
+		now += fmt.Sprint(" ", sizeOf(dir)) // it may name one file
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	growing := c.seen != "" && c.seen != now // such as under a collector of another user or machine
+	switch c.seen = now; {
+	case now == c.files:
+		return c.last
+	case growing:
+		return unproven("the files are changing")
+	case !c.busy:
+		c.busy = true
+		go func() {
+			v := stored(ctx, dirs)
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			c.busy, c.files, c.last = false, now, v
+		}()
+	}
+	return unproven("the files are being verified")
+}

@@ -1,0 +1,187 @@
+package overview
+
+import (
+	"bytes"
+	"regexp"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// variable stands for what differs between records that say the same thing.
+const variable = "#"
+
+// maxText is as much of a message as is compared, in bytes.
+const maxText = 300
+
+// wordsOf returns what a record says: its message and its error, folded.
+func wordsOf(r *record.Record) []string {
+	text := fold(nil, r.Msg)
+	if r.Error != "" && !strings.Contains(r.Msg, r.Error) {
+		if len(text) > 0 {
+			text = append(text, ':')
+		}
+		text = fold(text, r.Error)
+	}
+	words := withoutHead(strings.Split(string(text), " "))
+	if len(words) == 1 && words[0] == variable && strings.Contains(r.Msg, `"`) { // the quotes hold the message, not a value
+		return wordsOf(&record.Record{Msg: strings.ReplaceAll(r.Msg, `"`, "")})
+	}
+	return words
+}
+
+// errorType returns what a field says of the error's type, or else a name such as KeyError that the record has.
+func errorType(r *record.Record) string {
+	if bytes.Contains(r.Line, []byte(`type"`)) {
+		for _, key := range []string{"error_type", "error.type", "exception.type", "exc_type"} {
+			if name, ok := r.Str(key); ok {
+				return name
+			}
+		}
+	}
+	stack := strings.TrimSpace(r.Stack)
+	if strings.HasPrefix(stack, "Traceback") { // Python names it last, others first
+		stack = lastLine(stack)
+	}
+	stack, _, _ = strings.Cut(stack, "\n")
+	for _, text := range []string{r.Error, r.Msg, stack} {
+		if !strings.Contains(text, "Error") && !strings.Contains(text, "Exception") {
+			continue
+		}
+		for word := range strings.FieldsFuncSeq(text[:min(len(text), maxText)], func(c rune) bool { return !unicode.IsLetter(c) }) {
+			if word != "Error" && strings.HasSuffix(word, "Error") || word != "Exception" && strings.HasSuffix(word, "Exception") {
+				return word
+			}
+		}
+	}
+	return ""
+}
+
+// withoutHead takes away the time and the level in front of what another program has printed: the record has them itself.
+func withoutHead(words []string) []string {
+	for i, word := range words[:len(words)-1] {
+		word = strings.Trim(word, "[]():-|")
+		if isLevel(word) {
+			return words[i+1:]
+		}
+		if strings.Trim(word, variable+"TZ,.") != "" {
+			break
+		}
+	}
+	if len(words) > 2 && words[0] == variable && words[1] == variable { // a date and a time
+		return words[2:]
+	}
+	return words
+}
+
+func isLevel(word string) bool {
+	if len(word) < 4 || word != strings.ToUpper(word) {
+		return false
+	}
+	_, err := record.ParseLevel(word)
+	return err == nil
+}
+
+// fold appends the words of a text, with one space between them and # for what is a value: numbers, ids, addresses, paths,
+// what is quoted, and what stands behind a '='. Only the first line counts.
+//
+//	connect to 10.0.0.7:443: timeout after 5000 ms   ->  connect to #: timeout after # ms
+//	cannot open "orders.csv" (worker w3)             ->  cannot open # (worker w#)
+func fold(dst []byte, text string) []byte {
+	text, _, _ = strings.Cut(strings.TrimSpace(text), "\n")
+	begin := len(dst)
+	for word := range strings.FieldsSeq(unquoted(text[:min(len(text), 10*maxText)])) {
+		if len(dst) > 0 {
+			dst = append(dst, ' ')
+		}
+		if plain(word) && len(dst)+len(word) <= begin+maxText {
+			dst = append(dst, word...)
+			continue
+		}
+		// Brackets and commas around a word are not part of it.
+		rest := strings.TrimLeft(word, "([{<,;")
+		core := strings.TrimRight(rest, ")]}>,;:.!?")
+		dst = append(dst, word[:len(word)-len(rest)]...)
+		dst = append(append(dst, foldWord(core)...), rest[len(core):]...)
+		if bytes.HasSuffix(dst, []byte(" #, #, #,")) || bytes.HasSuffix(dst, []byte(" # # # #")) { // a long list must not reach the cut
+			dst = dst[:bytes.LastIndexByte(dst, ' ')]
+		}
+		if len(dst) > begin+maxText { // cut after folding, so that a longer value does not move the cut
+			return bytes.ToValidUTF8(dst[:begin+maxText], nil)
+		}
+	}
+	return dst
+}
+
+// plain reports whether a word is only letters, and too short or not hexadecimal enough for an id. Most words are, and stay.
+func plain(word string) bool {
+	hex := len(word) >= 6
+	for _, c := range []byte(word) {
+		if (c|0x20)-'a' > 'z'-'a' {
+			return false
+		}
+		hex = hex && 'a' <= c && c <= 'f'
+	}
+	return !hex
+}
+
+// unquoted puts # in place of what is quoted. A quote behind a letter begins nothing: it is an apostrophe.
+func unquoted(text string) string {
+	for i := 0; i < len(text); i++ {
+		if c := text[i]; c != '"' && c != '\'' && c != '`' || c == '\'' && i > 0 && letters(text[i-1:i]) {
+			continue
+		}
+		for end := i + 1; end < len(text); end++ {
+			if text[end] == '\\' {
+				end++
+			} else if text[end] == text[i] {
+				return text[:i] + variable + unquoted(text[end+1:])
+			}
+		}
+	}
+	return text
+}
+
+// foldWord returns what stays of a word without spaces.
+func foldWord(word string) string {
+	if strings.Contains(word, "://") || strings.Contains(word, "@") || isPath(word) {
+		return variable
+	}
+	if key, value, ok := strings.Cut(word, "="); ok && key != "" && value != "" {
+		return foldWord(key) + "=" + variable
+	}
+	if len(word) >= 6 && strings.Trim(word, "0123456789abcdef") == "" {
+		return variable // an id, which may happen to have no digit
+	}
+	if strings.IndexFunc(word, func(r rune) bool { return r >= utf8.RuneSelf && r != 'µ' }) >= 0 {
+		return digits.ReplaceAllString(word, variable) // some languages have no spaces between their words
+	}
+	first := strings.IndexAny(word, "0123456789")
+	switch {
+	case first < 0:
+		return word
+	case strings.HasSuffix(word, "%"):
+		return variable + "%"
+	case strings.Trim(word[:first], "abcdefghijklmnopqrstuvwxyz") == "" && strings.Trim(word[first:], "0123456789") == "":
+		return word[:first] + variable // w3, x509
+	}
+	return variable // a number with a sign or a unit, an id, a time, an address
+}
+
+var digits = regexp.MustCompile(`[0-9][0-9.]*`)
+
+func isPath(word string) bool {
+	slashes := strings.Count(word, "/")
+	return slashes > 1 || slashes == 1 && (word[0] == '/' || strings.ContainsAny(word, ".~")) || strings.Contains(word, `:\`)
+}
+
+func letters(s string) bool {
+	for _, r := range s {
+		if !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || r >= utf8.RuneSelf) {
+			return false
+		}
+	}
+	return true
+}

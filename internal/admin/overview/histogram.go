@@ -1,0 +1,111 @@
+package overview
+
+import (
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const maxBars = 240
+
+// widths are those of bars, in milliseconds. Each divides the next, so bars merge exactly; beyond a day they double.
+var widths = []int64{1, 5, 10, 50, 100, 500, 1000, 5000, 10_000, 30_000, 60_000, 300_000, 600_000, 1_800_000, 3_600_000, 21_600_000, 86_400_000}
+
+// A Histogram counts records by time and level in one pass, without knowing their span: its bars widen as that grows.
+// The zero value is empty.
+type Histogram struct {
+	width, first, last int64 // Unix milliseconds
+	bars               map[int64]*Levels
+
+	at  [len("2006-01-02T15:04:05.000")]byte // of the last record
+	bar *Levels
+}
+
+// Bars are the result of a Histogram.
+type Bars struct {
+	From   int64    `json:"from"`  // Unix milliseconds
+	Width  int64    `json:"width"` // milliseconds
+	Levels []Levels `json:"levels"`
+}
+
+// Add counts a line of the log.
+func (h *Histogram) Add(line []byte) {
+	level, _ := jsonline.ScanLevel(line)
+	if level == 0 {
+		return
+	}
+	if at := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]; string(at[:len(h.at)]) != string(h.at[:]) {
+		t, err := time.Parse(time.RFC3339Nano, string(at))
+		if err != nil {
+			return
+		}
+		copy(h.at[:], at)
+		h.span(t.UnixMilli())
+		h.bar = h.barAt(t.UnixMilli())
+	}
+	h.bar.add(record.Level(level))
+}
+
+func (h *Histogram) span(ms int64) {
+	if h.bars == nil {
+		h.width, h.first, h.last, h.bars = widths[0], ms, ms, map[int64]*Levels{}
+	}
+	for h.first, h.last = min(h.first, ms), max(h.last, ms); (h.last-h.floor(h.first))/h.width >= maxBars; {
+		if i, _ := slices.BinarySearch(widths, h.width+1); i < len(widths) {
+			h.width = widths[i]
+		} else {
+			h.width *= 2
+		}
+		narrow := h.bars
+		h.bars = map[int64]*Levels{}
+		for at, levels := range narrow {
+			for i, n := range levels {
+				h.barAt(at)[i] += n
+			}
+		}
+	}
+}
+
+// join adds the counts of another histogram.
+func (h *Histogram) join(other *Histogram) {
+	if other.bars == nil {
+		return
+	}
+	h.span(other.first)
+	h.span(other.last) // so the bars here are at least as wide
+	for at, levels := range other.bars {
+		for i, n := range levels {
+			h.barAt(at)[i] += n
+		}
+	}
+	clear(h.at[:])
+}
+
+func (h *Histogram) floor(ms int64) int64 { return ms - (ms%h.width+h.width)%h.width }
+
+func (h *Histogram) barAt(ms int64) *Levels {
+	if ms = h.floor(ms); h.bars[ms] == nil {
+		h.bars[ms] = &Levels{}
+	}
+	return h.bars[ms]
+}
+
+// Bars returns the counts from since to until, or to the records' ends where those are zero. Nothing may be added afterwards.
+func (h *Histogram) Bars(since, until time.Time) Bars {
+	if !since.IsZero() {
+		h.span(since.UnixMilli())
+	}
+	if !until.IsZero() {
+		h.span(until.UnixMilli() - 1)
+	}
+	b := Bars{Width: h.width, Levels: []Levels{}}
+	if h.bars != nil {
+		b.From = h.floor(h.first)
+		for at := b.From; at <= h.last; at += h.width {
+			b.Levels = append(b.Levels, *h.barAt(at))
+		}
+	}
+	return b
+}

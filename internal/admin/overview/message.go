@@ -1,0 +1,160 @@
+package overview
+
+import (
+	"bytes"
+	"cmp"
+	"net/http"
+	"regexp/syntax"
+	"strconv"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/format/textline"
+	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// What stands before the message in a line that a program has printed.
+var (
+	loguruHead = mustCompile(`^[^|\n]{0,80}\| [A-Z]+ *\| \S+:\d+ - `)    // Loguru's default format
+	logrusHead = mustCompile(`^(?:WARN|ERRO|FATA|PANI)\[[^\]]*\] *`)     // logrus on a terminal
+	levelHead  = mustCompile(`^.{0,80}?\b(?:WARN|ERROR|CRITICAL|FATAL)`) // any other
+)
+
+// unwrap reduces a line of text to what the program has passed to its logger, so that it groups as a structured record would.
+func unwrap(r *record.Record) {
+	if unwrapLogfmt(r) || unwrapRequest(r) {
+		return
+	}
+	if !strings.ContainsAny(r.Msg, "AE=") { // no level in capitals, no pair
+		return
+	}
+	switch head := r.Msg[:min(len(r.Msg), 100)]; {
+	case strings.Contains(head, "| ") && loguruHead.in(r.Msg):
+		r.Msg = r.Msg[len(loguruHead.FindString(r.Msg)):]
+	case strings.IndexByte(head, '[') == len("WARN") && logrusHead.in(head):
+		r.Msg = r.Msg[len(logrusHead.FindString(head)):]
+	case levelHead.in(head) && !strings.Contains(r.Msg, "\n"):
+		r.Msg = record.SplitText(r.Line).Msg
+	}
+	for _, key := range []string{" err=", " error="} { // behind the message, as slog's default logger prints it
+		if i := strings.Index(r.Msg, key); i > 0 {
+			if p, _, ok := textline.CutPair([]byte(r.Msg[i+1:])); ok {
+				r.Msg, r.Error = r.Msg[:i], string(p.Value())
+			}
+		}
+	}
+}
+
+// unwrapRequest reduces a line of an access log file to its method and path. Stored records keep the groups that they had.
+func unwrapRequest(r *record.Record) bool {
+	if r.App != reader.ForeignApp {
+		return false
+	}
+	method, _ := r.Str("method")
+	path, _ := r.Str("path")
+	found := method != "" && strings.Contains(r.Msg, `"`+method+" "+path)
+	if found {
+		r.Msg = "request failed: " + method + " " + path
+	}
+	return found
+}
+
+// unwrapLogfmt replaces a message that is a line of logrus's or slog's text output by the message, error and stack in it. It
+// reads the line, not the record's fields, which older logs lack.
+func unwrapLogfmt(r *record.Record) bool {
+	if !strings.Contains(r.Msg, "msg=") && !strings.Contains(r.Msg, "message=") && !strings.Contains(r.Msg, "event=") {
+		return false
+	}
+	pairs := map[string]string{}
+	for rest := []byte(r.Msg); len(rest) > 0; {
+		p, after, ok := textline.CutPair(rest)
+		switch {
+		case ok:
+			pairs[string(p.Key)], rest = string(p.Value()), after
+		case len(pairs) == 0 && !bytes.Contains(rest, []byte("level=")):
+			return false // a sentence with a pair in it
+		default: // a prefix, such as a container's name
+			_, rest, _ = bytes.Cut(rest, []byte(" "))
+		}
+	}
+	if msg := cmp.Or(pairs["msg"], pairs["message"], pairs["event"]); msg != "" {
+		r.Msg, r.Error, r.Stack = msg, cmp.Or(pairs["error"], pairs["err"], r.Error), cmp.Or(r.Stack, pairs["stack"])
+		return true
+	}
+	return false
+}
+
+// errorOf returns a record's error. Many programs call the field err, and the log keeps that name.
+func errorOf(r *record.Record) string {
+	if r.Error != "" || !bytes.Contains(r.Line, []byte(`,"err`)) {
+		return r.Error
+	}
+	message, _ := r.Str("err.message")
+	if text, _ := r.Str("err"); text != "<nil>" {
+		return cmp.Or(text, message)
+	}
+	return ""
+}
+
+// stackOf returns a record's stack trace, wherever its logger has put it.
+func stackOf(r *record.Record) string {
+	if r.Stack != "" || !bytes.Contains(r.Line, []byte(`\n`)) {
+		return r.Stack
+	}
+	for _, key := range []string{"exception", "exc_info", "stacktrace", "traceback", "exception.stacktrace", "err.stack", "error.stack", "error", "err", "msg"} {
+		if text, _ := r.Str(key); strings.Contains(text, "\n") {
+			return text
+		}
+	}
+	return ""
+}
+
+var (
+	namesStatus = mustCompile(`(?i)(?:status|status[ _-]?code|\bcode|http(?:/[\d.]+)?|http ?error|response)(?: was| of)?[ :="'(\[]+$`)
+	hintsStatus = mustCompile(`\b(?i:returned|answered|responded|replied|said|(?:responded|failed) with|error|20\d,? got|re(?:quest|sponse) failed):? \(?$|` +
+		`(?:\b(?:GET|POST|PUT|PATCH|DELETE|HEAD) |https?://)\S+ (?:-> |failed: |got )?$`)
+	gotStatus  = mustCompile(`(?i)\b(?:got|received)(?: an?)? $`)
+	endsNumber = mustCompile(`^(?:$|[.,:;)](?: |$)| (?:for|from|on|in|after|at|[-(\d]))`)
+)
+
+// statusOf returns the HTTP error status that a record names, or 0. Unlike other numbers it says what went wrong.
+func statusOf(r *record.Record) int {
+	if bytes.Contains(r.Line, []byte("status")) {
+		for _, key := range []string{"status", "status_code", "statusCode", "http_status", "http.status_code", "http.response.status_code"} {
+			value, _ := r.Get(key)
+			if n, _ := strconv.Atoi(strings.Trim(string(value), `"`)); 400 <= n && n < 600 {
+				return n
+			}
+		}
+	}
+	for _, text := range []string{r.Error, r.Msg, lastLine(r.Stack)} {
+		text = text[:min(len(text), 10*maxText)]
+		for _, at := range statusNumbers(text) {
+			before, after := text[max(0, at-maxText):at], text[at+3:]
+			n, _ := strconv.Atoi(text[at : at+3])
+			phrase, rest := http.StatusText(n), strings.TrimLeft(after, " :(")
+			if namesStatus.in(before) || strings.HasPrefix(rest, "Client Error") || strings.HasPrefix(rest, "Server Error") ||
+				phrase != "" && (strings.HasPrefix(rest, phrase) || endsNumber.in(after) && hintsStatus.in(before) ||
+					(strings.HasPrefix(after, " from ") || strings.HasPrefix(after, " response")) && gotStatus.in(before)) {
+				return n
+			}
+		}
+	}
+	return 0
+}
+
+// statusNumbers returns where the first ten numbers from 400 to 599 begin that are words of their own.
+func statusNumbers(text string) (found []int) {
+	inWord := func(i int) bool { return 0 <= i && i < len(text) && syntax.IsWordChar(rune(text[i])) }
+	for i := 0; i+3 <= len(text) && len(found) < 10; i++ {
+		if text[i]-'4' <= 1 && text[i+1]-'0' <= 9 && text[i+2]-'0' <= 9 && !inWord(i-1) && !inWord(i+3) {
+			found = append(found, i)
+		}
+	}
+	return found
+}
+
+func lastLine(text string) string {
+	text = strings.TrimSpace(text)
+	return text[strings.LastIndexByte(text, '\n')+1:]
+}

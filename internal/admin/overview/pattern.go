@@ -1,0 +1,143 @@
+package overview
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// said returns all that a record says of what went wrong: its message, its error, and the errors that only its stack names.
+func said(r *record.Record, o origin) string {
+	all := firstLine(r.Msg)
+	add := func(separator, more string) {
+		more = firstLine(more)
+		if all == "" {
+			all = more
+		} else if !strings.Contains(all, more) {
+			all += separator + more
+		}
+	}
+	add(": ", r.Error)
+	if r.Error == "" && o.fingerprint != "" {
+		add(": ", errorLine(r.Stack, o.errorType))
+	}
+	add(", caused by ", errorLine(r.Stack, o.cause))
+	return all
+}
+
+func firstLine(s string) string {
+	s, _, _ = strings.Cut(strings.TrimSpace(s), "\n")
+	return strings.TrimSpace(s[:min(len(s), 10*maxText)])
+}
+
+// errorLine returns a stack from where it gives the text of an error of some type.
+func errorLine(stack, errorType string) string {
+	if errorType == "" {
+		return ""
+	}
+	if at := strings.LastIndex(stack, errorType+": "); at >= 0 {
+		return stack[at:]
+	}
+	return ""
+}
+
+// newMessage returns the Message of one record. Its pattern loses less than fold does: quoted words and error codes stay.
+//
+//	job 17 failed: "disk full" (exit status 137)  ->  job # failed: "disk full" (exit status 137)
+func newMessage(said string) Message {
+	raw := strings.Fields(said)
+	if len(raw) == 0 {
+		return Message{Count: 1}
+	}
+	folded, previous := make([]string, len(raw)), ""
+	for i, word := range raw {
+		folded[i], previous = foldValue(word, previous, len(raw) == 1)
+	}
+	folded = withoutHead(folded)
+	raw = raw[len(raw)-len(folded):]
+	// A list of numbers is one value, whatever its length.
+	folded = slices.CompactFunc(folded, func(a, b string) bool { return a == b && (a == variable || a == variable+",") })
+	return Message{Text: shorten(raw), Pattern: shorten(folded), Count: 1, said: said}
+}
+
+// foldValue folds one word, given the one before it without its punctuation. It returns that for the next.
+func foldValue(word, previous string, alone bool) (folded, core string) {
+	if plain(word) {
+		return word, word
+	}
+	rest := strings.TrimLeft(word, "([{<,;\"'`")
+	core = strings.TrimRight(rest, ")]}>,;:.!?\"'`")
+	before, after := word[:len(word)-len(rest)], rest[len(core):]
+	if key, value, ok := strings.Cut(core, "="); ok && key != "" && value != "" && !strings.ContainsAny(key, "/?") && !strings.Contains(value, "=") {
+		value, _ = foldValue(value, key, false)
+		return before + foldWord(key) + "=" + value + after, ""
+	}
+	folded = foldWord(core)
+	if folded == core || isCode(core, previous, alone) {
+		return word, core
+	}
+	return before + folded + after, core
+}
+
+var (
+	// Small numbers behind these words say what went wrong, as in "exit status 137".
+	namesNumber = mustCompile(`^(?i:(?:exit|error|status|return)?_?(?:code|status)|errno|signal|exit|rc|sqlstate)$`)
+	smallNumber = mustCompile(`^(?:-?\d{1,4}|0x[[:xdigit:]]{1,8})$`)
+	// ORA-00942 and E1101 look like the number of an order, so they need one of these words before them.
+	namesCode = mustCompile(`(?i:error|exception|^failed|^fatal|^warn(?:ing)?)$`)
+	lettered  = mustCompile(`^[A-Z]{1,8}[-_]?\d{1,6}$`)
+)
+
+// isCode tells an error code from an id or a count.
+func isCode(word, previous string, alone bool) bool {
+	if namesNumber.in(previous) {
+		return smallNumber.in(word) || lettered.in(word) || len(word) == 5 && strings.EqualFold(previous, "sqlstate")
+	}
+	return 'A' <= word[0] && word[0] <= 'Z' && lettered.in(word) && (alone || namesCode.in(previous))
+}
+
+// shorten joins words. Of a long text it leaves out the middle: the reason often stands at the end.
+func shorten(words []string) string {
+	const front, back, longest = 2 * maxText / 3, maxText / 3, maxText / 3
+	if all := strings.Join(words, " "); len(all) <= maxText {
+		return all
+	}
+	for i, word := range words {
+		words[i] = text.Clip(word, longest-1)
+	}
+	from, to := 0, len(words)
+	for size := 0; from < to && size+len(words[from]) < front; from++ {
+		size += len(words[from]) + 1
+	}
+	for size := 0; from < to && size+len(words[to-1]) < back; to-- {
+		size += len(words[to-1]) + 1
+	}
+	if from < to {
+		words = slices.Concat(words[:from], []string{"..."}, words[to:])
+	}
+	return strings.Join(words, " ")
+}
+
+// splitPattern splits at the spaces that are not between quotes.
+func splitPattern(pattern string) []string {
+	words, begin := make([]string, 0, strings.Count(pattern, " ")+1), 0
+	for i := 0; i < len(pattern); i++ {
+		if c := pattern[i]; c == ' ' {
+			words, begin = append(words, pattern[begin:i]), i+1
+		} else if c == '"' || c == '`' || c == '\'' && (i == 0 || !letters(pattern[i-1:i])) {
+			i += strings.IndexByte(pattern[i+1:], c) + 1
+		}
+	}
+	return append(words, pattern[begin:])
+}
+
+// phrase is a quoted reason, such as "connection refused". One quoted word is more often a name or a key.
+var phrase = mustCompile("[\"'`]\\pL[\\p{Ll}']*(?:[,:]? (?:[\\p{Ll}']+|#))+\\.?[\"'`]|^(?:reason|cause)=")
+
+// isDetail reports whether a word of a pattern tells causes apart, although fold takes it for a value.
+func isDetail(word string) bool { return hasCode(word) || phrase.in(word) }
+
+// hasCode reports whether a pattern has an error code. It has no other digits.
+func hasCode(pattern string) bool { return strings.ContainsAny(pattern, "0123456789") }

@@ -1,0 +1,197 @@
+package overview
+
+import (
+	"cmp"
+	"fmt"
+	"hash/fnv"
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/format/text"
+)
+
+// A trace is what identifies a bug in a stack trace of Python, Go, Java, .NET, Node, Rust or Ruby. It has no line numbers,
+// directories or messages, which change with an edit, a deployment and the input.
+type trace struct {
+	types  []string // of the error and its causes, the outermost first
+	frames []frame  // the innermost first
+}
+
+type frame struct {
+	function, file string
+	source         string // Python: the statement
+}
+
+const maxFrames = 200
+
+var (
+	pythonFrame = lazyregexp.New(`^File "(.*)", line \d+(?:, in (.+))?$`)
+	goPlace     = lazyregexp.New(`^(.+\.(?:go|s)):\d+(?: \+0x.*| fp=.*)?$`)
+	atFrame     = lazyregexp.New(`^at (?:async )?(?:(.*?) ?\((.*?)(?::\d+)*\)|(\S+?)(?::\d+)+$)`)
+	rubyFrame   = lazyregexp.New("^(?:from )?(\\S+):\\d+:in [`'](.+?)'")
+	typeLine    = lazyregexp.New(`^(?:Caused by: |\[cause\]: |---> |Exception in thread ".*" |Unhandled exception\. |Uncaught )?([\pL_][\pL\d_.$<>]*(?: \[\w+\])?)(?::|$)`)
+
+	runtimeFile     = lazyregexp.New(`(?i)^<frozen |^node:|^/rustc/|/lib(?:64)?/python[\d.]*/|/python\d+/lib/|/lib/ruby/`)
+	runtimeFunction = lazyregexp.New(`^(?:javax?|jdk|sun|kotlinx?|scala|System|Microsoft|runtime|testing|reflect|sync|net/http|log/slog|runtime/debug)\.|^panic$`)
+	libraryFile     = lazyregexp.New(`/(?:site-packages|dist-packages|node_modules|vendor|gems|\.cargo)/|@v\d`)
+	generated       = lazyregexp.New(`(\.func|\.gowrap|\$|Proxy|Accessor|-input-)[\d.]+|0x[0-9a-f]+`)
+)
+
+func parseTrace(stack string) (t trace) {
+	python, inFrames, previous := false, false, ""
+	for raw := range strings.Lines(stack) {
+		line := strings.TrimSpace(strings.TrimLeft(raw, " \t|+")) // Python draws a box around an exception group
+		if len(t.frames) > 0 && (strings.HasPrefix(line, "goroutine ") || strings.HasPrefix(line, "Thread 0x")) {
+			break // bystanders
+		}
+		if f, ok := parseFrame(line, previous); ok {
+			python, inFrames = python || strings.HasPrefix(line, `File "`), true
+			f.function, f.file = generated.ReplaceAllString(f.function, "$1"), strings.ReplaceAll(f.file, `\`, "/")
+			if f.function == "panic" && strings.HasSuffix(f.file, "runtime/panic.go") {
+				t.frames = t.frames[:0] // deferred functions that handle the panic, such as Publisher.Close
+			}
+			t.frames = append(t.frames, f)
+		} else if python && indented(raw) {
+			if last := &t.frames[len(t.frames)-1]; inFrames && last.source == "" {
+				last.source = line
+			}
+		} else if name := typeIn(line, python && inFrames); name != "" && (inFrames || len(t.frames) == 0) {
+			t.types, inFrames = append(t.types, name), !python
+		}
+		previous = line
+	}
+	if python {
+		slices.Reverse(t.types)
+		slices.Reverse(t.frames)
+	}
+	t.types, t.frames = unique(t.types), unique(t.frames) // the depth of a recursion or of retries does not count
+	return t
+}
+
+func indented(raw string) bool {
+	if boxed, ok := strings.CutPrefix(strings.TrimLeft(raw, " "), "| "); ok {
+		raw = boxed
+	}
+	return strings.HasPrefix(raw, " ")
+}
+
+func parseFrame(line, previous string) (frame, bool) {
+	if !strings.HasPrefix(line, "at ") && !strings.ContainsAny(line, `":`) {
+		return frame{}, false
+	}
+	if m := pythonFrame.FindStringSubmatch(line); m != nil {
+		return frame{function: m[2], file: m[1]}, true
+	}
+	if m := atFrame.FindStringSubmatch(line); m != nil {
+		if number, name, ok := strings.Cut(previous, ": "); ok && m[1] == "" && strings.Trim(number, "0123456789") == "" {
+			m[1] = name // Rust
+		}
+		return frame{function: m[1], file: cmp.Or(m[2], m[3])}, true
+	}
+	if strings.Contains(line, ".go:") || strings.Contains(line, ".s:") {
+		if m := goPlace.FindStringSubmatch(line); m != nil && !strings.HasPrefix(previous, "created by ") {
+			if open := strings.LastIndexByte(previous, '('); open > 0 && strings.HasSuffix(previous, ")") {
+				previous = previous[:open] // arguments
+			}
+			return frame{function: previous, file: m[1]}, true
+		}
+	}
+	if m := rubyFrame.FindStringSubmatch(line); m != nil {
+		return frame{function: m[2], file: m[1]}, true
+	}
+	return frame{}, false
+}
+
+// typeIn returns the error type with which a line begins. Behind Python's frames any name is one.
+func typeIn(line string, expected bool) string {
+	if strings.HasPrefix(line, "panic: runtime error: ") || strings.HasPrefix(line, "fatal error: ") {
+		line, _, _ = strings.Cut(strings.TrimPrefix(line, "panic: "), " [")
+		return string(fold(nil, line))
+	}
+	m := typeLine.FindStringSubmatch(line)
+	if m != nil && (expected || m[1] == "panic" || strings.HasPrefix(line, "Caused by: ") || strings.Contains(m[1], "Error") || strings.Contains(m[1], "Exception")) {
+		return m[1]
+	}
+	return ""
+}
+
+func unique[T comparable](all []T) (once []T) {
+	for _, v := range all {
+		if len(once) < maxFrames && !slices.Contains(once, v) {
+			once = append(once, v)
+		}
+	}
+	return once
+}
+
+// ofLibrary knows logbraid by name: after a replace directive its path has no version.
+func (f frame) ofLibrary() bool {
+	return libraryFile.MatchString(f.file) || strings.HasPrefix(f.function, "github.com/logbraid/logbraid/pkg/")
+}
+
+func (f frame) ofRuntime() bool {
+	return !f.ofLibrary() && (runtimeFile.MatchString(f.file) || runtimeFunction.MatchString(f.function))
+}
+
+func (f frame) isLauncher() bool {
+	return f.function == "<module>" && strings.Contains(f.file, "/bin/")
+}
+
+func (f frame) String() string {
+	file := generated.ReplaceAllString(f.file[strings.LastIndexByte(f.file, '/')+1:], "$1")
+	if f.function == "" {
+		return file
+	}
+	return f.function[strings.LastIndexByte(f.function, '/')+1:] + " (" + file + ")"
+}
+
+// own returns the application's frames. An installed application stands among the libraries, behind a launcher at most.
+func (t trace) own() []frame {
+	for _, foreign := range []func(frame) bool{
+		func(f frame) bool { return f.ofRuntime() || f.ofLibrary() || f.isLauncher() },
+		frame.ofRuntime,
+	} {
+		if own := slices.DeleteFunc(slices.Clone(t.frames), foreign); len(own) > 0 {
+			return own
+		}
+	}
+	return t.frames
+}
+
+// An origin is what a group keeps of a trace. It is zero for a text without frames.
+type origin struct {
+	fingerprint string
+	errorType   string
+	cause       string // the type of the error that began the chain
+	where       string // the innermost of the application's frames
+}
+
+func originOf(stack string) origin {
+	t := parseTrace(stack)
+	if len(t.frames) == 0 {
+		return origin{}
+	}
+	own := t.own()
+	o := origin{where: text.Clip(own[0].String(), maxText)}
+	if len(t.types) > 0 {
+		o.errorType = text.Clip(t.types[0], maxText)
+	}
+	if n := len(t.types); n > 1 {
+		o.cause = text.Clip(t.types[n-1], maxText)
+	}
+	var names []string
+	for _, f := range own {
+		names = append(names, f.String())
+	}
+	// The statement separates two bugs in one function, such as a script's top level. A recursion ends at any statement.
+	statement := digits.ReplaceAllString(unquoted(own[0].source), variable)
+	if statement, _, _ = strings.Cut(statement, "  #"); o.errorType == "RecursionError" || o.errorType == "KeyboardInterrupt" {
+		statement = ""
+		slices.Sort(names)
+	}
+	h := fnv.New64a()
+	fmt.Fprintln(h, t.types, unique(names), statement)
+	o.fingerprint = fmt.Sprintf("%016x", h.Sum64())
+	return o
+}

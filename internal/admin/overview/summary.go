@@ -1,0 +1,93 @@
+package overview
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A job's end waits for its summary, so that has limits.
+const (
+	// A pass over the log ends when it has grouped summaryBytes and taken summaryTime. So a short list is whole on a slow machine too.
+	summaryBytes = 2 << 20
+	summaryTime  = 300 * time.Millisecond
+	summaryLimit = 5 * time.Second // for all of it, such as a search for few errors in a huge log
+)
+
+var errCutShort = errors.New("the summary takes too long")
+
+// WentWrong is [Summarize] for the records from a time on.
+func WentWrong(ctx context.Context, dir string, since time.Time) (list []Group, partial string, err error) {
+	return Summarize(ctx, dir, reader.Request{Filter: filter.Filter{Since: since}})
+}
+
+// Summarize returns the groups of the warnings and errors that a request selects in a log directory, the newest first. It takes
+// well under a second, however many they are. If some may be missing from the groups, partial says why.
+func Summarize(ctx context.Context, dir string, req reader.Request) (list []Group, partial string, err error) {
+	source, err := reader.Locate(dir)
+	if err != nil || source.Output.Former {
+		return nil, "errors are not listed: that needs one JSON file that gets them all", nil
+	}
+	var notes []string
+	level, notLevel := record.ParseLevel(strings.TrimPrefix(source.Output.Filter, "level="))
+	if source.Output.Filter != "" && (notLevel != nil || level > record.Warn) {
+		notes = append(notes, "the list of errors may be incomplete: "+source.Output.Lacks())
+	}
+	ctx, cancel := context.WithTimeout(ctx, summaryLimit)
+	defer cancel()
+	s := summary{log: source.Alone(), req: req, groups: NewGroups(record.Warn)}
+	cut := ""
+	if err = s.pass(ctx, record.Warn); errors.Is(err, errCutShort) {
+		// The error that has ended the job must not hide behind a flood of warnings.
+		cut = "all errors, but only the first " + text.Count(s.warnings) + " warnings"
+		err = s.pass(ctx, record.Error)
+	}
+	if errors.Is(err, errCutShort) || err != nil && ctx.Err() != nil {
+		cut, err = "only the first "+text.Count(s.warnings)+" warnings and "+text.Count(s.errors)+" errors", nil
+	}
+	if cut != "" {
+		notes = append(notes, "the list is cut short: it counts "+cut+program.Hint(`; "logbraid errors" counts all`))
+	}
+	list, _ = s.groups.List()
+	return list, strings.Join(notes, "; "), err
+}
+
+type summary struct {
+	log              *reader.Log
+	req              reader.Request
+	groups           *Groups
+	warnings, errors uint64 // that are in the groups
+}
+
+// pass groups the records of a level and above, but for the errors that an earlier pass has had.
+func (s *summary) pass(ctx context.Context, level record.Level) error {
+	req, had, bytes, began := s.req, s.errors, 0, time.Now()
+	req.Filter.Level, req.SkipBelow = level, level
+	return s.log.Read(ctx, req, func(f reader.Found) error {
+		severity, _ := jsonline.ScanLevel(f.Line)
+		switch {
+		case f.Missed != "":
+			return nil
+		case had > 0:
+			had--
+			return nil
+		case bytes > summaryBytes && time.Since(began) > summaryTime:
+			return errCutShort
+		case record.Level(severity) == record.Warn:
+			s.warnings++
+		default:
+			s.errors++
+		}
+		bytes += len(f.Line)
+		s.groups.Add(f.Line)
+		return nil
+	})
+}

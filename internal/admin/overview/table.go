@@ -1,0 +1,93 @@
+package overview
+
+import (
+	"fmt"
+	"io"
+	"text/tabwriter"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/text"
+)
+
+// listedMessages is how many messages stand below a group in a table.
+const listedMessages = 3
+
+// WriteGroups writes groups as a table for people, each with its commonest messages. more is how many the list lacks.
+func WriteGroups(w io.Writer, list []Group, more int, now time.Time) error {
+	return writeGroups(w, list, more, listedMessages, now)
+}
+
+// WriteGroup writes one group with all its messages.
+func WriteGroup(w io.Writer, g Group, now time.Time) error {
+	return writeGroups(w, []Group{g}, 0, maxMessages, now)
+}
+
+func writeGroups(w io.Writer, list []Group, more, messages int, now time.Time) error {
+	if len(list) == 0 {
+		return nil // whether nothing went wrong depends on the verdict
+	}
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "COUNT\tFIRST\tLAST\tWORKERS\tID\tWHAT")
+	for _, g := range list {
+		fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\n", g.Count, Clock(g.First, now), Clock(g.Last, now), g.Who(), g.ID, g.What())
+		for _, line := range g.messageLines(messages) {
+			fmt.Fprintf(t, "\t\t\t\t\t  %s\n", line)
+		}
+	}
+	if more > 0 {
+		fmt.Fprintf(t, "and %d more\n", more)
+	}
+	return t.Flush()
+}
+
+// messageLines lists the new messages and the commonest others, unless the title says it all.
+func (g *Group) messageLines(most int) (lines []string) {
+	all, rest := g.byCount(), g.Count
+	if len(all) == 0 || len(all) == 1 && !all[0].New && g.Unlisted() == 0 {
+		return nil
+	}
+	if len(all) == most+1 && g.Unlisted() == 0 { // as short as saying that there is more
+		most++
+	}
+	width := len(fmt.Sprint(g.Count))
+	for i, m := range all {
+		if m.New {
+			lines = append(lines, fmt.Sprintf("%*d x NEW %s", width, m.Count, text.Printable(m.String())))
+		} else if i < most {
+			lines = append(lines, fmt.Sprintf("%*d x %s", width, m.Count, text.Printable(m.String())))
+		} else {
+			break
+		}
+		rest -= m.Count
+	}
+	if rest > 0 {
+		lines = append(lines, fmt.Sprintf("%*d x other messages", width, rest))
+	}
+	return lines
+}
+
+// Progress says how a job goes, in one line, and the newest error in another.
+func (v View) Progress() []string {
+	lines := []string{fmt.Sprintf("workers: %d   records/s: %.0f   errors so far: %d", v.Active, v.Rate, v.Errors)}
+	if v.Missed != "" {
+		lines[0] += " or more"
+	}
+	if !v.OK {
+		lines[0] += "   " + text.Printable(v.Verdict)
+	}
+	if v.Newest != "" {
+		lines = append(lines, "newest: "+v.Newest)
+	}
+	return lines
+}
+
+// Clock shows a time as briefly as it can be understood now. It is in UTC, like the records beside it.
+func Clock(t, now time.Time) string {
+	switch t, now = t.UTC(), now.UTC(); {
+	case t.Year() != now.Year():
+		return t.Format("2006-01-02 15:04Z")
+	case t.YearDay() != now.YearDay():
+		return t.Format("01-02 15:04Z")
+	}
+	return t.Format("15:04:05Z")
+}

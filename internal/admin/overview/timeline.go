@@ -1,0 +1,175 @@
+package overview
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const (
+	// maxRunsKept bounds the memory of a Timeline. Beyond it the oldest runs that ended well are left out.
+	maxRunsKept = 50_000
+
+	// A run keeps the times of so many errors, spread over its life; fewer when all runs together have many.
+	maxMarks, fewMarks, manyMarks = 256, 8, 200_000
+)
+
+// A Timeline collects the runs of a log: when each logged, when it logged errors, and how it ended. The zero value is empty.
+type Timeline struct {
+	runs    map[string]*Run
+	marks   int
+	omitted int
+
+	// The last answers: records that follow each other are mostly of one run, and often of one second.
+	tail   jsonline.TailScanner
+	run    *Run
+	at     [len("2006-01-02T15:04:05")]byte
+	second int64
+}
+
+// A Run is one life of a worker. Its times are Unix milliseconds.
+type Run struct {
+	ID      string  `json:"id"`
+	First   int64   `json:"first"`
+	Last    int64   `json:"last"` // of its last record, or of its death
+	Records uint64  `json:"records"`
+	Errors  uint64  `json:"errors,omitempty"`
+	Marks   []int64 `json:"marks,omitempty"`   // when errors came; of those close together, the first
+	Failure string  `json:"failure,omitempty"` // as in [Worker]
+
+	app, worker string
+	gap         int64 // between two marks, at least
+}
+
+// A Lane is a worker with its runs, in the order of their beginnings. Its Worker has no numbers of the collector.
+type Lane struct {
+	Worker
+	Runs []*Run `json:"runs"`
+}
+
+// Add counts a line of the log.
+func (t *Timeline) Add(line []byte) {
+	severity, _ := jsonline.ScanLevel(line)
+	if severity == 0 || !t.tail.Scan(line) {
+		return
+	}
+	at, ok := t.timeOf(line)
+	if !ok {
+		return
+	}
+	level, own := record.Level(severity), string(t.tail.App) == wire.OwnLogger
+	var end ending
+	if level >= record.Warn || own {
+		end = endingOf(level, line)
+	}
+	if own {
+		if end.run != "" {
+			run := t.runOf(end.run, end.app, end.worker, at)
+			run.Failure = end.after(run.Failure)
+		}
+		return
+	}
+	run := t.run
+	if end.run != "" { // the record of a death is a run of its own, which would be a bar without a process
+		run = t.runOf(end.run, string(t.tail.App), string(t.tail.Worker), at)
+	} else if run == nil || run.ID != string(t.tail.Run) {
+		run = t.runOf(string(t.tail.Run), string(t.tail.App), string(t.tail.Worker), at)
+	}
+	t.run, run.Failure = run, end.after(run.Failure)
+	run.First, run.Last = min(run.First, at), max(run.Last, at)
+	run.Records++
+	if level >= record.Error {
+		run.Errors++
+		t.mark(run, at)
+	}
+}
+
+func (t *Timeline) timeOf(line []byte) (ms int64, ok bool) {
+	text := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
+	if string(text[:len(t.at)]) != string(t.at[:]) {
+		at, err := time.Parse(time.RFC3339Nano, string(text))
+		if err != nil {
+			return 0, false
+		}
+		copy(t.at[:], text)
+		t.second = at.Unix()
+	}
+	for _, digit := range text[len(t.at)+1:][:3] {
+		ms = 10*ms + int64(digit-'0')
+	}
+	return 1000*t.second + ms, true
+}
+
+func (t *Timeline) runOf(id, app, worker string, at int64) *Run {
+	if run := t.runs[id]; run != nil {
+		return run
+	}
+	if t.runs == nil {
+		t.runs = map[string]*Run{}
+	} else if len(t.runs) >= maxRunsKept {
+		t.evict()
+	}
+	t.runs[id] = &Run{ID: id, First: at, Last: at, app: app, worker: worker, gap: 1}
+	return t.runs[id]
+}
+
+// evict forgets a tenth of the runs: those that ended well first, and of these the oldest.
+func (t *Timeline) evict() {
+	runs := slices.SortedFunc(maps.Values(t.runs), func(a, b *Run) int {
+		return cmp.Or(cmp.Compare(min(len(a.Failure), 1), min(len(b.Failure), 1)), cmp.Compare(a.Last, b.Last))
+	})
+	for _, run := range runs[:len(runs)/10] {
+		delete(t.runs, run.ID)
+		t.marks -= len(run.Marks)
+		t.omitted++
+	}
+	t.run = nil
+}
+
+// mark notes an error. When a run has too many marks, they move further apart.
+func (t *Timeline) mark(run *Run, at int64) {
+	near := func(a, b int64) bool { return max(a-b, b-a) < run.gap }
+	if n := len(run.Marks); n > 0 && near(run.Marks[n-1], at) {
+		return
+	}
+	limit := maxMarks
+	if t.marks > manyMarks {
+		limit = fewMarks
+	}
+	t.marks -= len(run.Marks)
+	for run.Marks = append(run.Marks, at); len(run.Marks) > limit; {
+		run.gap *= 2
+		kept := run.Marks[:1]
+		for _, mark := range run.Marks[1:] {
+			if !near(kept[len(kept)-1], mark) {
+				kept = append(kept, mark)
+			}
+		}
+		run.Marks = kept
+	}
+	t.marks += len(run.Marks)
+}
+
+// Lanes returns the workers by name, and how many runs they lack.
+func (t *Timeline) Lanes() (lanes []Lane, omitted int) {
+	lanes = []Lane{}
+	for _, run := range slices.SortedFunc(maps.Values(t.runs), func(a, b *Run) int {
+		return cmp.Or(cmp.Compare(a.app, b.app), natural(a.worker, b.worker), cmp.Compare(a.First, b.First), cmp.Compare(a.ID, b.ID))
+	}) {
+		if n := len(lanes); n == 0 || lanes[n-1].App != run.app || lanes[n-1].Name != run.worker {
+			lanes = append(lanes, Lane{Worker: Worker{App: run.app, Name: run.worker}})
+		}
+		l := &lanes[len(lanes)-1]
+		l.Runs, l.Run, l.Failure = append(l.Runs, run), run.ID, cmp.Or(run.Failure, l.Failure)
+		l.Records, l.Errors = l.Records+run.Records, l.Errors+run.Errors
+		if last := time.UnixMilli(run.Last).UTC(); last.After(l.Seen) {
+			l.Seen = last
+		}
+	}
+	return lanes, t.omitted
+}

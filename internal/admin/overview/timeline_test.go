@@ -1,0 +1,77 @@
+package overview
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// at returns a record so many milliseconds after noon. what is its JSON from the level on.
+func at(ms int, what, app, worker, run string) []byte {
+	return fmt.Appendf(nil, `{"time":%q,"level":%s,"app":%q,"worker":%q,"run":%q,"seq":1}`,
+		noon.Add(time.Duration(ms)*time.Millisecond).Format(jsonline.TimeLayout), what, app, worker, run)
+}
+
+const anInfo, anError = `"info","logger":"","msg":"m"`, `"error","logger":"","msg":"m"`
+
+func TestTimeline(t *testing.T) {
+	about := func(level, msg, run string) string {
+		return fmt.Sprintf(`%q,"logger":"logbraid","msg":%q,"of_app":"a","of_worker":"w10","of_run":%q`, level, msg, run)
+	}
+	var timeline Timeline
+	for _, line := range [][]byte{
+		at(0, anInfo, "a", "w10", "C"), at(1, anInfo, "a", "w10", "D"),
+		at(5, anInfo, "a", "w2", "A"), at(1007, anError, "a", "w2", "A"),
+		at(2000, `"fatal","logger":"logbraid","msg":"worker killed","dead_run":"A"`, "a", "w2", "X"),
+		at(3000, anInfo, "a", "w2", "B"),
+		at(3001, about("warn", wire.MsgVanished, "B"), "a", "w2", "B"), // printed by a command
+		at(9000, about("warn", wire.MsgVanished, "C"), "logbraid", "collector", "Y"),
+		at(9000, about("warn", wire.MsgVanished, "D"), "logbraid", "collector", "Y"),
+		at(9500, about("info", wire.MsgHeardAgain, "D"), "logbraid", "collector", "Y"),
+	} {
+		timeline.Add(line)
+	}
+	var got []string
+	lanes, _ := timeline.Lanes()
+	for _, l := range lanes {
+		for _, r := range l.Runs {
+			got = append(got, fmt.Sprint(l.Name, " ", r.ID, " ", r.First-noon.UnixMilli(), r.Last-noon.UnixMilli(), r.Records, len(r.Marks), " ", r.Failure))
+		}
+	}
+	if want := []string{"w2 A 5 2000 3 2 killed", "w2 B 3000 3001 2 0 ", "w10 C 0 0 1 0 vanished", "w10 D 1 1 1 0 "}; !slices.Equal(got, want) {
+		t.Errorf("%q", got)
+	}
+}
+
+func TestTimelineIsBounded(t *testing.T) {
+	var timeline Timeline
+	timeline.Add(at(0, `"fatal","logger":"","msg":"panic"`, "a", "w1", "FIRST"))
+	for i := range maxRunsKept {
+		timeline.Add(at(i, anInfo, "a", "w2", fmt.Sprint("R", i)))
+		if i%10 == 0 {
+			timeline.Add(at(i, anError, "a", "w3", "LONG"))
+		}
+	}
+	lanes, omitted := timeline.Lanes()
+	marks := lanes[2].Runs[0].Marks
+	if lanes[0].Failure != "crashed" || omitted == 0 || omitted+len(lanes[1].Runs) != maxRunsKept ||
+		len(marks) > maxMarks || len(marks) < maxMarks/4 || marks[len(marks)-1]-marks[0] < maxRunsKept*9/10 {
+		t.Errorf("%d omitted, %d marks", omitted, len(marks))
+	}
+}
+
+// A common value survives any number of rare ones.
+func TestValuesOfVariedField(t *testing.T) {
+	var values Values
+	for i := range 5000 {
+		values.Add(at(0, fmt.Sprintf(`%s,"request":{"id":%d}`, anInfo, []int{i, i, -1}[i%3]), "a", "w1", "R"))
+	}
+	f := values.fields["request.id"]
+	if top := f.Commonest()[0]; top != (Value{"-1", 1666}) || !f.Many || len(f.values) > maxValues || f.Min != -1 || f.Max != 4999 {
+		t.Errorf("%+v of %d, %v to %v", top, len(f.values), f.Min, f.Max)
+	}
+}

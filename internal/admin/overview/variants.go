@@ -1,0 +1,121 @@
+package overview
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+)
+
+const (
+	// maxVariants is how many values a word may take in texts that are otherwise the same. Then it is taken for a value, such
+	// as a name, and the texts become one, with anyWord in its place.
+	maxVariants = 8
+	anyWord     = "*"
+
+	// maxVarying is how many words of a text may change together.
+	maxVarying = 3
+)
+
+// places are the positions of the words in which two texts differ.
+type places struct {
+	n  int // above maxVarying: too many
+	at [maxVarying]int
+}
+
+// difference compares a text with a pattern, which may have anyWord.
+func difference(pattern, words []string) (p places) {
+	if len(pattern) != len(words) {
+		return places{n: maxVarying + 1}
+	}
+	for i, word := range words {
+		if pattern[i] == word || pattern[i] == anyWord {
+			continue
+		}
+		if p.n == maxVarying {
+			return places{n: maxVarying + 1}
+		}
+		p.at[p.n] = i
+		p.n++
+	}
+	return p
+}
+
+func fits(pattern, words []string) bool {
+	return slices.EqualFunc(pattern, words, func(x, y string) bool { return x == y || x == anyWord })
+}
+
+// overlap reports whether one text could fit two patterns.
+func overlap(a, b []string) bool {
+	return slices.EqualFunc(a, b, func(x, y string) bool { return x == y || x == anyWord || y == anyWord })
+}
+
+// widen returns a copy of a text with anyWord for what varies between it and the others; the text itself if nothing has varied
+// often enough.
+func widen[T any](words []string, others []T, wordsOf func(T) []string) []string {
+	variants := map[places][][]string{}
+	var order []places
+	for _, other := range others {
+		p := difference(wordsOf(other), words)
+		if p.n == 0 || p.n > maxVarying || p.n > 1 && !mostStays(words, p) {
+			continue
+		}
+		if variants[p] == nil {
+			order = append(order, p)
+		}
+		variants[p] = append(variants[p], wordsOf(other))
+	}
+	slices.SortFunc(order, func(a, b places) int {
+		if a.n != b.n {
+			return a.n - b.n
+		}
+		return slices.Compare(a.at[:], b.at[:])
+	})
+	i := slices.IndexFunc(order, func(p places) bool { return varies(p, words, variants[p]) })
+	if i < 0 {
+		return words
+	}
+	wide := slices.Clone(words)
+	for _, other := range variants[order[i]] {
+		for at, word := range other {
+			if word != words[at] {
+				wide[at] = anyWord
+			}
+		}
+	}
+	return wide
+}
+
+// mostStays reports whether a text still says something without some words. "job failed: * *" would hide every reason.
+func mostStays(words []string, p places) bool {
+	stay := 0
+	for i, word := range words {
+		if !slices.Contains(p.at[:p.n], i) && strings.ContainsFunc(word, unicode.IsLetter) {
+			stay++
+		}
+	}
+	return stay >= 3 && stay > p.n
+}
+
+// varies reports whether each of some places has had enough values. Neighbours need twice as many: they are more often a reason,
+// such as "disk full", than a name.
+func varies(p places, words []string, others [][]string) bool {
+	need := maxVariants
+	for i := 1; i < p.n; i++ {
+		if p.at[i] == p.at[i-1]+1 {
+			need = 2 * maxVariants
+		}
+	}
+	if len(others)+1 < need || p.n == 1 {
+		return len(others)+1 >= need
+	}
+	for _, at := range p.at[:p.n] {
+		values := map[string]bool{words[at]: true}
+		for _, other := range others {
+			values[other[at]] = true
+		}
+		if len(values) < need {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,130 @@
+package overview
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/pkg/collector"
+)
+
+// A View is what there is to see of a running log at a moment. The status page and "collector top" show it.
+type View struct {
+	OK      bool      `json:"ok"`
+	Verdict string    `json:"verdict"`
+	Started time.Time `json:"started"`
+	Now     time.Time `json:"now"`
+	Rate    float64   `json:"rate"` // records per second
+	Written uint64    `json:"written"`
+	Dropped uint64    `json:"dropped"`
+	Lost    uint64    `json:"lost"`
+	Active  int       `json:"active"` // workers that have logged in the last minute
+	Errors  uint64    `json:"errors"` // records at error and above
+	Newest  string    `json:"newest"` // of these, as text
+
+	Completeness verdict.Verdict `json:"completeness"`   // of which Verdict is the sentence
+	Finished     bool            `json:"finished"`       // no collector runs; Written and Completeness are those of the files
+	Connected    int             `json:"connected"`      // runs that are alive, also silent ones
+	Since        time.Time       `json:"since,omitzero"` // workers and groups count no earlier record; zero: the whole log
+	AllWorkers   int             `json:"all_workers"`
+
+	// Half and Most are the time from the log call to the file that 50 % and 99 % of the newest records took at most.
+	Half time.Duration `json:"half"`
+	Most time.Duration `json:"most"`
+
+	Slot      int                    `json:"slot"` // seconds that a bar of the chart stands for
+	Chart     [Slots]Levels          `json:"chart"`
+	Rates     [len(Levels{})]float64 `json:"rates"`      // records per second, by level
+	Workers   []Worker               `json:"workers"`    // the failed ones first
+	Groups    []Group                `json:"groups"`     // the one that appeared last is the first
+	AllGroups int                    `json:"all_groups"` // how many there are
+	Files     []File                 `json:"files"`
+	Free      uint64                 `json:"free"`   // bytes on the disk; 0: not known
+	Missed    string                 `json:"missed"` // why chart, workers and groups do not count all records; "": they do
+}
+
+const (
+	maxShown = 50                     // groups in a View
+	fresh    = 900 * time.Millisecond // how old a View may be: several who look cost what one does
+)
+
+// View returns what there is to see now. It must not be changed.
+func (w *Watch) View() View {
+	w.viewing.Lock()
+	defer w.viewing.Unlock()
+	now := time.Now()
+	since := now.Sub(w.last.Now)
+	if since < fresh {
+		return w.last
+	}
+	r, ready := w.Report()
+	v := View{Now: now, Since: w.Since, Slot: 1, Verdict: "No collector answers", Completeness: r.Stats.Verdict.With(), Files: files(w.Dirs)}
+	if len(w.Dirs) == 1 {
+		v.Free, _ = filesystem.Free(w.Dirs[0])
+	}
+	w.checkCaveats()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	v.Errors, v.Newest, v.Missed = w.errors, w.newest, w.missedLocked()
+	if v.Finished = !ready && r.Stats.Verdict.State != ""; v.Finished {
+		v.OK, v.Written, v.Verdict = v.Completeness.Complete(), w.activity.records, "No collector is running. The log is "
+		if v.Completeness.State == verdict.Unknown {
+			v.Verdict = "No collector answers. Completeness is "
+		}
+		v.Verdict += v.Completeness.String()
+	} else if ready {
+		v.Connected = int(r.Active)
+		v.Verdict, v.OK = r.Headline()
+		v.Started, v.Written, v.Dropped, v.Lost = r.Started, r.Written+r.Foreign, r.Dropped, r.Lost
+		if v.Written > w.last.Written && v.Started.Equal(w.last.Started) {
+			v.Rate = float64(v.Written-w.last.Written) / since.Seconds()
+		}
+		if !v.Started.Equal(w.last.Started) {
+			w.delays = collector.Delays{} // another collector
+		}
+		v.Half, v.Most = w.last.Half, w.last.Most // stay while nothing is logged
+		if newest := r.Delays.Since(w.delays); newest.Within(1) > 0 {
+			v.Half, v.Most = newest.Within(0.5), newest.Within(0.99)
+		}
+		w.delays = r.Delays
+	}
+	if now.Sub(v.Started) > Slots*time.Second {
+		v.Slot = int(Slot.Seconds())
+	}
+	v.Chart, v.Rates, v.Workers = w.activity.Chart(now, v.Slot), w.activity.Rates(now), w.activity.Workers(now)
+	v.addRuns(r, len(w.Dirs) == 0)
+	// Not by their last record: groups that go on would change places all the time.
+	groups, forgotten := w.groups.List()
+	slices.SortFunc(groups, func(a, b Group) int { return cmp.Or(b.Since.Compare(a.Since), cmp.Compare(a.ID, b.ID)) })
+	v.Groups, v.AllGroups = groups[:min(len(groups), maxShown)], len(groups)+forgotten
+	w.last = v
+	return v
+}
+
+// addRuns adds what the collector knows of the workers. Of those without a record in the view it adds the open and the
+// troubled ones, or all.
+func (v *View) addRuns(r status.Report, all bool) {
+	index := map[[2]string]int{}
+	for i, w := range v.Workers {
+		if index[[2]string{w.App, w.Name}] = i; v.Now.Sub(w.Seen) < time.Minute {
+			v.Active++
+		}
+	}
+	for _, runs := range r.Workers() {
+		i, known := index[[2]string{runs.App, runs.Worker}]
+		if !known {
+			if !all && runs.Ended && runs.Lost+runs.Dropped == 0 {
+				continue
+			}
+			i, v.Workers = len(v.Workers), append(v.Workers, Worker{App: runs.App, Name: runs.Worker})
+		}
+		w := &v.Workers[i]
+		if w.Dropped, w.Lost, w.Buffer = runs.Dropped, runs.Lost, runs.Full; runs.Vanished {
+			w.Failure = cmp.Or(w.Failure, vanished)
+		}
+	}
+	v.Workers, v.AllWorkers = SortWorkers(v.Workers, ""), len(v.Workers)
+}

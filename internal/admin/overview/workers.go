@@ -1,0 +1,130 @@
+package overview
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const vanished = "vanished"
+
+// failures are the records that say how a worker ended badly.
+var failures = map[string]string{"worker killed": "killed", "worker died": "died", "worker failed": "failed", "command failed": "failed"}
+
+// An ending is what a record says of how a run ended.
+type ending struct {
+	failure string
+	back    bool   // a run that had vanished is heard from again
+	run     string // of which it says that; "": the record's own
+
+	app, worker string // of that run, if the record is the collector's
+}
+
+// endingOf reads a record that is a warning or worse, or the collector's own.
+func endingOf(level record.Level, line []byte) (e ending) {
+	if level >= record.Fatal {
+		e.failure = "crashed"
+	}
+	if head, _ := jsonline.ScanHead(line); string(head.Logger) != wire.OwnLogger && string(head.Logger) != "exec" {
+		return e
+	}
+	r, _ := record.Parse(line)
+	e.failure = cmp.Or(failures[r.Msg], e.failure)
+	e.run, _ = r.Str("dead_run")
+	// A command that prints another log has such records too, but under its own name.
+	if r.App == wire.OwnLogger && (r.Msg == wire.MsgVanished || r.Msg == wire.MsgHeardAgain) {
+		e.run, _ = r.Str("of_run")
+		e.app, _ = r.Str("of_app")
+		e.worker, _ = r.Str("of_worker")
+		e.back = r.Msg == wire.MsgHeardAgain
+		if !e.back {
+			e.failure = vanished
+		}
+	}
+	return e
+}
+
+// after returns the failure of a run or a worker, given that so far. A known cause says more than that it has vanished.
+func (e ending) after(failure string) string {
+	switch {
+	case e.back && failure == vanished:
+		return ""
+	case e.failure == vanished:
+		return cmp.Or(failure, vanished)
+	}
+	return cmp.Or(e.failure, failure)
+}
+
+// noteFailure looks at a record of w that is an error or the collector's own.
+func (a *Activity) noteFailure(w *worker, level record.Level, line []byte) {
+	e := endingOf(level, line)
+	if e.worker != "" {
+		w = a.worker(e.app, e.worker)
+	}
+	w.Failure = e.after(w.Failure)
+}
+
+// evictWorkers forgets a tenth of the workers: healthy ones first, and of these the longest silent.
+func (a *Activity) evictWorkers() {
+	keys := slices.SortedFunc(maps.Keys(a.workers), func(x, y string) int {
+		v, w := a.workers[x], a.workers[y]
+		return cmp.Or(cmp.Compare(v.trouble(), w.trouble()), bytes.Compare(v.seen[:], w.seen[:]))
+	})
+	for _, key := range keys[:len(keys)/10] {
+		delete(a.workers, key)
+	}
+	a.who = nil
+}
+
+// trouble ranks a worker by how much attention it needs. It is coarse, so that rows do not change places all the time.
+func (w *Worker) trouble() int {
+	switch {
+	case w.Failure != "":
+		return 3
+	case w.Lost+w.Dropped > 0:
+		return 2
+	case w.Errors > 0:
+		return 1
+	}
+	return 0
+}
+
+// SortWorkers returns the workers ordered by one of their JSON keys, the largest first; a leading "-" reverses that. Any other
+// order puts the failed ones first.
+func SortWorkers(workers []Worker, order string) []Worker {
+	key, reverse := strings.CutPrefix(order, "-")
+	sorted := append([]Worker{}, workers...)
+	slices.SortFunc(sorted, func(a, b Worker) int {
+		var first int
+		switch key {
+		case "name":
+		case "rate":
+			first = cmp.Compare(b.Rate, a.Rate)
+		case "records":
+			first = cmp.Compare(b.Records, a.Records)
+		case "errors":
+			first = cmp.Compare(b.Errors, a.Errors)
+		case "dropped":
+			first = cmp.Compare(b.Dropped, a.Dropped)
+		case "lost":
+			first = cmp.Compare(b.Lost, a.Lost)
+		case "buffer":
+			first = cmp.Compare(b.Buffer, a.Buffer)
+		case "seen":
+			first = b.Seen.Compare(a.Seen)
+		default:
+			first = cmp.Compare(b.trouble(), a.trouble())
+		}
+		return cmp.Or(first, cmp.Compare(a.App, b.App), natural(a.Name, b.Name))
+	})
+	if reverse {
+		slices.Reverse(sorted)
+	}
+	return sorted
+}

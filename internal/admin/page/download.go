@@ -1,0 +1,85 @@
+package page
+
+import (
+	"bufio"
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/csvline"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/reader"
+)
+
+// serveDownload sends all matches as a file: with format=json as they are stored, with format=csv as "logs --csv" writes them,
+// and with each "column" behind the usual ones.
+func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
+	format := cmp.Or(r.URL.Query().Get("format"), "json")
+	if format != "json" && format != "csv" {
+		http.Error(w, "format: must be json or csv", http.StatusBadRequest)
+		return
+	}
+	log, req, err := p.open(r)
+	if err != nil {
+		refuse(w, err)
+		return
+	}
+	file := &attachment{w: w, name: "log.jsonl", kind: "application/jsonl"}
+	out := bufio.NewWriterSize(file, 64<<10)
+	write := func(line []byte) []byte { return append(append(out.AvailableBuffer(), line...), '\n') }
+	if format == "csv" {
+		file.name, file.kind = "log.csv", "text/csv; charset=utf-8"
+		columns := strings.Split(csvline.RecordColumns, ",")
+		for _, name := range columnsOf(r) {
+			if !slices.Contains(columns, name) {
+				columns = append(columns, name)
+			}
+		}
+		cells := jsonline.NewPicker(columns...)
+		write = func(line []byte) []byte {
+			cells.Pick(line)
+			return csvline.Append(out.AvailableBuffer(), cells.Values, false)
+		}
+		_, _ = out.Write(csvline.AppendHeader(nil, columns)) // Flush has the error
+	}
+	err = log.Read(r.Context(), req, func(f reader.Found) (err error) {
+		if f.Missed == "" { // the page shows those notes for the same search
+			_, err = out.Write(write(f.Line))
+		}
+		return err
+	})
+	if err == nil {
+		err = out.Flush()
+	}
+	switch {
+	case err == nil:
+		file.begin()
+	case !file.begun:
+		refuse(w, err)
+	default:
+		panic(http.ErrAbortHandler) // net/http's way to break the connection: half a file must not look whole
+	}
+}
+
+// An attachment is a response that becomes a file with its first byte. Until then it can still be an error.
+type attachment struct {
+	w          http.ResponseWriter
+	name, kind string
+	begun      bool
+}
+
+func (a *attachment) begin() {
+	if !a.begun {
+		a.w.Header().Set("Content-Type", a.kind)
+		a.w.Header().Set("Content-Disposition", `attachment; filename="`+a.name+`"`)
+	}
+	a.begun = true
+	_ = http.NewResponseController(a.w).SetWriteDeadline(time.Now().Add(time.Minute))
+}
+
+func (a *attachment) Write(p []byte) (int, error) {
+	a.begin()
+	return a.w.Write(p)
+}

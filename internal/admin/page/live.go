@@ -1,0 +1,131 @@
+package page
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/query/reader"
+)
+
+// events are server-sent events: https://html.spec.whatwg.org/multipage/server-sent-events.html
+type events struct {
+	w  http.ResponseWriter
+	rc *http.ResponseController
+}
+
+func newEvents(w http.ResponseWriter) *events {
+	w.Header().Set("Content-Type", "text/event-stream")
+	w.Header().Set("X-Accel-Buffering", "no") // nginx would wait for more
+	return &events{w, http.NewResponseController(w)}
+}
+
+// send writes one event. A browser that takes nothing for ten seconds is left.
+func (e *events) send(v any) error {
+	text, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	if err := e.rc.SetWriteDeadline(time.Now().Add(10 * time.Second)); err != nil {
+		return err
+	}
+	if _, err := fmt.Fprintf(e.w, "data: %s\n\n", text); err != nil {
+		return err
+	}
+	return e.rc.Flush()
+}
+
+// maxWorkers is how many workers a view has: the first in the order that is asked for.
+const maxWorkers = 500
+
+func (p *Page) serveView(w http.ResponseWriter, r *http.Request) {
+	for s := newEvents(w); ; {
+		v := p.watch.View()
+		if order := r.URL.Query().Get("sort"); order != "" {
+			v.Workers = overview.SortWorkers(v.Workers, order)
+		}
+		if v.Workers = v.Workers[:min(len(v.Workers), maxWorkers)]; s.send(v) != nil {
+			return
+		}
+		select {
+		case <-r.Context().Done():
+			return
+		case <-time.After(time.Second):
+		}
+	}
+}
+
+// maxLines is how many records an event has: more than a person reads in the time between two.
+const maxLines = 100
+
+// lastLines keeps the last records that it is given.
+type lastLines struct {
+	raw     [][]byte // record n is at n modulo its length
+	n       int
+	columns []string
+}
+
+func newLastLines(most int, columns []string) *lastLines {
+	return &lastLines{raw: make([][]byte, most), columns: columns}
+}
+
+func (l *lastLines) add(raw []byte) {
+	at := l.n % len(l.raw)
+	l.raw[at] = append(l.raw[at][:0], raw...)
+	l.n++
+}
+
+// take returns the records and how many came before them, and forgets them.
+func (l *lastLines) take() (records []line, skipped int) {
+	records, skipped = []line{}, max(0, l.n-len(l.raw))
+	for i := skipped; i < l.n; i++ {
+		records = append(records, newLine(l.raw[i%len(l.raw)], maxLive, l.columns))
+	}
+	l.n = 0
+	clear(l.raw)
+	return records, skipped
+}
+
+// lines is an event of the live log.
+type lines struct {
+	Missed  string `json:"missed"`  // says that part of the log was not read
+	Skipped int    `json:"skipped"` // records before these that were too many to show
+	Records []line `json:"records"`
+}
+
+func (p *Page) serveLive(w http.ResponseWriter, r *http.Request) {
+	log, req, err := p.open(r)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	req.Last, req.Light, req.Progress = maxLines, true, nil
+	s := newEvents(w)
+	last := newLastLines(maxLines, columnsOf(r))
+	missed, sent := "", time.Time{}
+	err = log.Follow(r.Context(), req, func(f reader.Found) error { // ends with the browser's connection
+		if f.Missed != "" {
+			missed = f.Missed
+		} else {
+			last.add(f.Line)
+		}
+		return nil
+	}, func() error {
+		pause := 250 * time.Millisecond
+		if last.n == 0 && missed == "" {
+			pause = 15 * time.Second // proxies close a connection that is silent for long
+		}
+		if time.Since(sent) < pause {
+			return nil
+		}
+		event := lines{Missed: missed}
+		event.Records, event.Skipped = last.take()
+		missed, sent = "", time.Now()
+		return s.send(event)
+	})
+	if err != nil && sent.IsZero() {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+	}
+}

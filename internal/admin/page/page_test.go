@@ -1,0 +1,95 @@
+package page
+
+import (
+	"bufio"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/pkg/collector"
+)
+
+const record1 = `{"time":"2026-11-21T10:00:00.123456789Z","level":"error","logger":"etl","msg":"<b>","app":"etl","worker":"w1","run":"RUN0000001","seq":1}`
+
+// newPage serves the page of a log with one record.
+func newPage(t *testing.T, token string) *httptest.Server {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), []byte(record1+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p := Start(overview.Config{Dirs: []string{dir}, Report: func() (status.Report, bool) {
+		return status.NewReport(collector.Stats{Connected: true, Dir: dir}), true
+	}})
+	s := httptest.NewServer(p.Handler(token))
+	t.Cleanup(func() { p.Close(); s.Close() }) // in this order: Close ends what is being sent
+	return s
+}
+
+func get(t *testing.T, url string, change func(*http.Request)) *http.Response {
+	t.Helper()
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if change != nil {
+		change(r)
+	}
+	answer, err := http.DefaultClient.Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { answer.Body.Close() })
+	return answer
+}
+
+// Who may see the page: this machine, by its own name; others with the token, which a cookie keeps.
+func TestWhoMaySeeThePage(t *testing.T) {
+	local := newPage(t, "")
+	if a := get(t, local.URL, nil); a.StatusCode != http.StatusOK || !strings.Contains(a.Header.Get("Content-Security-Policy"), "script-src 'self'") {
+		t.Errorf("%s, %v", a.Status, a.Header)
+	}
+	if a := get(t, local.URL, func(r *http.Request) { r.Host = "evil.example" }); a.StatusCode != http.StatusForbidden {
+		t.Errorf("another site's name: %s", a.Status)
+	}
+	open := newPage(t, "secret")
+	for _, query := range []string{"", "?token=", "?token=guess"} {
+		if a := get(t, open.URL+query, nil); a.StatusCode != http.StatusForbidden {
+			t.Errorf("%q: %s", query, a.Status)
+		}
+	}
+	a := get(t, open.URL+"?token=secret", nil)
+	if a.StatusCode != http.StatusOK || len(a.Cookies()) != 1 {
+		t.Fatalf("with the token: %s, %v", a.Status, a.Cookies())
+	}
+	if b := get(t, open.URL+"/page.js", func(r *http.Request) { r.AddCookie(a.Cookies()[0]) }); b.StatusCode != http.StatusOK {
+		t.Errorf("with the cookie: %s", b.Status)
+	}
+}
+
+func TestLiveAndAround(t *testing.T) {
+	s := newPage(t, "")
+	line, err := bufio.NewReader(get(t, s.URL+"/live?level=error&worker=w*&text=%3CB", nil).Body).ReadString('\n')
+	if err != nil || !strings.Contains(line, `"text":"etl[w1] \u003cb\u003e"`) || strings.Contains(line, "<b>") {
+		t.Errorf("%v: %s", err, line)
+	}
+	around, err := bufio.NewReader(get(t, s.URL+"/around?run=RUN0000001&seq=1&time=2026-11-21T10:00:00Z", nil).Body).ReadString('\n')
+	if err != nil || !strings.Contains(around, `"seq":"1"}]`) {
+		t.Errorf("%v: %s", err, around)
+	}
+	if a := get(t, s.URL+"/live?level=loud", nil); a.StatusCode != http.StatusBadRequest {
+		t.Error(a.Status)
+	}
+}
+
+func TestAddress(t *testing.T) {
+	for text, want := range map[string]string{"": "", "9464": "127.0.0.1:9464", ":9464": "127.0.0.1:9464", "0.0.0.0:80": "0.0.0.0:80", "[::1]:http": "[::1]:http", "host": "", "1:2:3": ""} {
+		if got, err := Address(text); got != want || (err == nil) != (want != "" || text == "") {
+			t.Errorf("%q: %q, %v", text, got, err)
+		}
+	}
+}

@@ -1,0 +1,126 @@
+package page
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const (
+	maxNotes   = 10
+	maxColumns = 20
+	scanTurn   = 100 * time.Millisecond
+)
+
+// open reads a request's filters. Times without a zone are UTC, as everything on the page.
+func (p *Page) open(r *http.Request) (*reader.Log, reader.Request, error) {
+	v := r.URL.Query()
+	f, err := filter.SpecFromURL(v).Parse(time.Now().UTC())
+	if err != nil {
+		return nil, reader.Request{}, err
+	}
+	req := reader.Request{Filter: f, Job: v.Get("job")}
+	if !p.watch.Since.IsZero() {
+		req.Progress = halfTime()
+	}
+	log, err := reader.Open(p.watch.Dirs...)
+	if id := v.Get("group"); id != "" && err == nil {
+		req, err = p.groups.narrow(r.Context(), log, req, id)
+	}
+	return log, req, err
+}
+
+// columnsOf returns the fields that a request wants as columns.
+func columnsOf(r *http.Request) []string {
+	names := r.URL.Query()["column"]
+	return names[:min(len(names), maxColumns)]
+}
+
+// groupTests remembers which records a group's ID stands for. Finding that out reads the log, and each panel asks.
+type groupTests struct {
+	mu    sync.Mutex
+	tests map[string]func([]byte) bool
+}
+
+func (g *groupTests) narrow(ctx context.Context, log *reader.Log, req reader.Request, id string) (reader.Request, error) {
+	g.mu.Lock()
+	req.Filter.Test, req.Filter.Level = g.tests[id], cmp.Or(req.Filter.Level, record.Warn)
+	g.mu.Unlock()
+	if req.Filter.Test != nil {
+		return req, nil
+	}
+	req, err := overview.OfGroup(ctx, log, req, id)
+	if err != nil {
+		return req, err
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.tests == nil || len(g.tests) >= 8 {
+		g.tests = map[string]func([]byte) bool{}
+	}
+	g.tests[id] = req.Filter.Test
+	return req, nil
+}
+
+// A question is answered from the files.
+type question func(*http.Request, *reader.Log, reader.Request) (any, error)
+
+// A turn lets the questions that share it read one at a time.
+type turn chan struct{}
+
+func newTurn() turn { return make(turn, 1) }
+
+// scan serves a question.
+func (p *Page) scan(turn turn, answer question) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		select {
+		case turn <- struct{}{}:
+		case <-r.Context().Done():
+			return
+		}
+		result, err := func() (any, error) {
+			defer func() { <-turn }() // before the response: a slow browser holds up nobody
+			log, req, err := p.open(r)
+			if err != nil {
+				return nil, err
+			}
+			return answer(r, log, req)
+		}()
+		if err != nil {
+			refuse(w, err)
+			return
+		}
+		w.Header().Set("Content-Type", "application/json")
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(time.Minute))
+		_ = json.NewEncoder(w).Encode(result) // fails only when the browser has gone
+	}
+}
+
+func refuse(w http.ResponseWriter, err error) {
+	if _, disk := errors.AsType[*fs.PathError](err); disk {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+	} else {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+	}
+}
+
+// halfTime makes a long scan inside a collector rest as long as it works.
+func halfTime() func(done, total int64) {
+	began := time.Now()
+	return func(int64, int64) {
+		if worked := time.Since(began); worked >= scanTurn {
+			time.Sleep(min(worked, time.Second))
+			began = time.Now()
+		}
+	}
+}

@@ -1,0 +1,153 @@
+package page
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/codec/units"
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/query/aggregate"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/reader"
+)
+
+const (
+	maxGroups = 20_000 // of a query: the page may share its process with the writer
+	maxBars   = 50     // rows of a query without time
+	maxPage   = 1000   // records of one search
+)
+
+// found is the answer to a search.
+type found struct {
+	Total   int           `json:"total"`
+	Earlier int           `json:"earlier"` // matches before Records; as the parameter "before" it asks for the page before
+	Records []line        `json:"records"`
+	Chart   overview.Bars `json:"chart"`
+	Notes   []string      `json:"notes"`
+}
+
+// search counts all matches, and returns the last ones before a position among them: 100, or as many as "limit" says.
+func search(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
+	before, badBefore := number(r, "before", math.MaxInt)
+	limit, badLimit := number(r, "limit", maxLines)
+	if err := errors.Join(badBefore, badLimit); err != nil {
+		return nil, err
+	}
+	var result found
+	var histogram overview.Histogram
+	var err error
+	last := newLastLines(min(max(limit, 1), maxPage), columnsOf(r))
+	result.Notes, err = each(r, log, req, func(line []byte) {
+		histogram.Add(line)
+		result.Total++
+		if result.Total <= before {
+			last.add(line)
+		}
+	})
+	result.Records, result.Earlier = last.take()
+	result.Chart = histogram.Bars(req.Filter.Since, req.Filter.Until)
+	return result, err
+}
+
+func number(r *http.Request, name string, otherwise int) (int, error) {
+	given := r.URL.Query().Get(name)
+	if given == "" {
+		return otherwise, nil
+	}
+	n, err := strconv.Atoi(given)
+	if err != nil || n < 0 {
+		return 0, errors.New(name + ": not a number of records")
+	}
+	return n, nil
+}
+
+// table is the answer to a query. Its cells are text, since JavaScript would round long numbers.
+type table struct {
+	Columns []string `json:"columns"`
+	Keys    int      `json:"keys"`
+	Every   int64    `json:"every"` // milliseconds; not 0: the first column is the time
+	Rows    [][]part `json:"rows"`
+	Notes   []string `json:"notes"`
+}
+
+// splitFunctions splits at the spaces and commas that are outside of brackets.
+func splitFunctions(text string) (functions []string) {
+	for {
+		text = strings.TrimLeft(text, " \t,")
+		if text == "" {
+			return functions
+		}
+		end := strings.IndexAny(text+" ", " \t,(")
+		if rest := strings.TrimLeft(text[end:], " \t"); strings.HasPrefix(rest, "(") {
+			end = len(text)
+			if closed := filter.BracketEnd(rest); closed >= 0 {
+				end += closed - len(rest)
+			}
+		}
+		functions, text = append(functions, text[:end]), text[end:]
+	}
+}
+
+// query answers as "collector query" does; without time, with the largest rows.
+func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
+	v := r.URL.Query()
+	spec := aggregate.Spec{Funcs: splitFunctions(strings.Join(v["func"], " ")), By: v["by"], Every: v.Get("every"), MaxGroups: maxGroups}
+	if len(spec.Funcs) == 0 {
+		spec.Funcs = []string{"count"}
+	}
+	if spec.Every == "" {
+		spec.Sort = spec.Funcs[0]
+	}
+	q, err := spec.Parse()
+	if err != nil {
+		return nil, err
+	}
+	result, err := aggregate.Run(r.Context(), log, req, q)
+	if err != nil {
+		return nil, err
+	}
+	every, _ := units.ParseDuration(spec.Every)
+	t := table{Columns: result.Columns, Keys: result.Keys, Every: every.Milliseconds(), Rows: [][]part{}, Notes: result.Notes}
+	if n := len(result.Rows); every == 0 && n > maxBars {
+		result.Rows, t.Notes = result.Rows[:maxBars], append(t.Notes, fmt.Sprintf("the largest %d of %s groups", maxBars, text.Count(uint64(n))))
+	}
+	for _, cells := range result.Rows {
+		row := make([]part, len(cells))
+		for i, cell := range cells {
+			row[i] = newCell(t.Columns[i], cell)
+			if i >= t.Keys || every != 0 || strings.HasSuffix(t.Columns[i], ")") { // no field has that value
+				row[i] = part{Text: row[i].Text}
+			}
+			if string(cell) == "null" {
+				row[i] = part{}
+			}
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	return t, nil
+}
+
+// around answers with the context of a record, which run, seq and time name.
+func around(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
+	seq, badSeq := strconv.ParseUint(r.URL.Query().Get("seq"), 10, 64)
+	at, badTime := time.Parse(time.RFC3339Nano, r.URL.Query().Get("time"))
+	if badSeq != nil || badTime != nil || req.Filter.Run == "" {
+		return nil, errors.New("run, seq and time must name a record")
+	}
+	lines := []line{}
+	err := overview.Context(r.Context(), log, reader.Ref{Time: at, Run: req.Filter.Run, Seq: seq}, 10, func(f reader.Found) error {
+		if f.Missed == "" {
+			l := newLine(f.Line, math.MaxInt, nil)
+			l.Match = f.Match
+			lines = append(lines, l)
+		}
+		return nil
+	})
+	return lines, err
+}

@@ -1,0 +1,147 @@
+package page
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+var noon = time.Date(2020, 11, 21, 12, 0, 0, 0, time.UTC)
+
+// history serves a finished log with a record a minute, each of another worker. w600 has failed.
+func history(t *testing.T) (address string) {
+	var log []byte
+	for i := range 700 {
+		what := `"info","logger":"trades","msg":"closed"`
+		if i == 600 {
+			what = `"error","logger":"logbraid","msg":"worker failed"`
+		}
+		log = fmt.Appendf(log, `{"time":"%s","level":%s,"id":%d,"a=\"b":"<%d \"","gain":%d,"app":"etl","worker":"w%[4]d","run":"RUN%07[4]d","seq":1}`+"\n",
+			noon.Add(time.Duration(i)*time.Minute).Format("2006-01-02T15:04:05.000000000Z"), what, int64(i)+1790000000000000000, i, i-10)
+	}
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s, err := ServeDirs(t.Context(), Listener{Address: "127.0.0.1:0"}, []string{dir})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { s.Close() })
+	return s.URL
+}
+
+// answer decodes a response, or the first event of a stream.
+func answer[T any](t *testing.T, url string) (v T) {
+	t.Helper()
+	body := get(t, url, nil).Body
+	defer body.Close()
+	text, _ := bufio.NewReader(body).ReadString('\n')
+	if err := json.Unmarshal([]byte(strings.TrimPrefix(text, "data: ")), &v); err != nil {
+		t.Fatalf("%s: %s", url, text)
+	}
+	return v
+}
+
+func until(t *testing.T, what string, done func() bool) {
+	t.Helper()
+	for end := time.Now().Add(time.Minute); !done(); <-time.After(50 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatal("waited in vain for ", what)
+		}
+	}
+}
+
+func TestSearchAndQuery(t *testing.T) {
+	address := history(t)
+	f := answer[found](t, address+"search?before=600")
+	if c := f.Chart; f.Total != 700 || f.Earlier != 500 || len(f.Records) != 100 || f.Records[99].Run != "RUN0000599" ||
+		c.From != noon.UnixMilli() || c.Width != 300_000 || len(c.Levels) != 140 || c.Levels[0] != (overview.Levels{0, 5}) || c.Levels[120] != (overview.Levels{0, 4, 0, 1}) {
+		t.Fatalf("%d, %d earlier, %+v", f.Total, f.Earlier, c)
+	}
+	for _, p := range slices.Delete(f.Records[7].Parts, 2, 3)[1:] { // a click on the worker or any field finds this record alone
+		for _, query := range []string{"where=" + url.QueryEscape(p.Where), "filter=" + url.QueryEscape(p.Filter)} {
+			if one := answer[found](t, address+"search?"+query); one.Total != 1 || one.Records[0].Run != "RUN0000507" {
+				t.Errorf("%s finds %d", query, one.Total)
+			}
+		}
+	}
+	if f = answer[found](t, address+"search?since=2020-11-21T12:05&until=2020-11-21T13:00:00.000Z&where=gain<=0"); f.Total != 6 {
+		t.Errorf("%d in a range", f.Total)
+	}
+	q := answer[table](t, address+"query?func=sum(gain)+count&by=id")
+	if got := fmt.Sprint(q.Rows[0], len(q.Rows), q.Notes); got != "[{1790000000000000699 id id=1790000000000000699 id=1790000000000000699} {689   } {1   }] 50 [the largest 50 of 700 groups]" {
+		t.Error(got)
+	}
+	if q = answer[table](t, address+"query?every=1h"); q.Every != 3_600_000 || len(q.Rows) != 12 || q.Rows[0][1].Text != "60" {
+		t.Errorf("%+v", q)
+	}
+	for _, wrong := range []string{"search?where=gain", "search?before=-1", "search?since=soon", "query?func=sum(", "query?every=0", "around", "live?job=none"} {
+		if a := get(t, address+wrong, nil); a.StatusCode != http.StatusBadRequest {
+			t.Errorf("%s: %s", wrong, a.Status)
+		}
+	}
+}
+
+func TestFailedWorkerIsFirstAmongMany(t *testing.T) {
+	t.Parallel()
+	address := history(t)
+	until(t, "all workers", func() bool { return answer[overview.View](t, address+"view").AllWorkers == 700 })
+	for order, want := range map[string]string{"": "w600failed", "name": "w0", "seen": "w699", "-name": "w699"} {
+		if w := answer[overview.View](t, address+"view?sort="+order).Workers; len(w) != maxWorkers || w[0].Name+w[0].Failure != want {
+			t.Errorf("%q: %d workers, from %+v", order, len(w), w[0])
+		}
+	}
+}
+
+func TestStreamsAreCapped(t *testing.T) {
+	s := newPage(t, "")
+	var last *http.Response
+	for range maxReaders {
+		last = get(t, s.URL+"/live", nil)
+	}
+	refused := get(t, s.URL+"/view", nil)
+	if text, _ := io.ReadAll(io.LimitReader(refused.Body, 16)); last.StatusCode != http.StatusOK || refused.StatusCode != http.StatusServiceUnavailable || string(text) != "too many viewers" {
+		t.Errorf("%s, then %s: %s", last.Status, refused.Status, text)
+	}
+	last.Body.Close()
+	until(t, "a free stream", func() bool { return get(t, s.URL+"/view", nil).StatusCode == http.StatusOK })
+}
+
+func TestTokenSurvivesRestarts(t *testing.T) {
+	dir := t.TempDir()
+	if _, err := URL(dir, ""); err == nil || os.Mkdir(layout.State(dir), 0o700) != nil {
+		t.Fatal("an address before there was a page")
+	}
+	token := ""
+	for range 2 {
+		s, err := Serve(Listener{Address: "127.0.0.1:0"}, dir, func() (status.Report, bool) { return status.Report{}, false }, http.NotFoundHandler())
+		if err != nil {
+			t.Fatal(err)
+		}
+		token, s.access.Address = cmp.Or(token, s.access.Token), "[::]:9464" // as in a container
+		if err := errors.Join(s.Remember(), s.Close()); err != nil {
+			t.Fatal(err)
+		}
+		for host, want := range map[string]string{"": "127.0.0.1:9464", "a.test": "a.test:9464", "a.test:80": "a.test:80", "::1": "[::1]:9464"} {
+			if got, err := URL(dir, host); got != "http://"+want+"/?token="+token || len(token) < 26 {
+				t.Errorf("%q: %s, %v", host, got, err)
+			}
+		}
+	}
+}

@@ -1,0 +1,111 @@
+package page
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/statefile"
+	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// Address completes what LOGBRAID_HTTP holds: a port alone is on the loopback interface, so that nobody shows their log to the
+// network by leaving something out. "" stays.
+func Address(text string) (string, error) {
+	if text == "" {
+		return "", nil
+	}
+	address := text
+	if !strings.Contains(address, ":") {
+		address = ":" + address
+	}
+	host, port, err := net.SplitHostPort(address)
+	if err == nil && port == "" {
+		err = errors.New("there is no port in it")
+	}
+	if err == nil {
+		_, err = net.LookupPort("tcp", port)
+	}
+	if err != nil {
+		return "", problem.Problem{Setting: "LOGBRAID_HTTP", Value: text, Reason: err.Error(), Example: "127.0.0.1:9464"}
+	}
+	if host == "" {
+		host = "127.0.0.1"
+	}
+	return net.JoinHostPort(host, port), nil
+}
+
+// A Listener says where the page is served, and to whom.
+type Listener struct {
+	Address string // that [Address] has completed
+	Auth    bool   // the token is needed on a loopback address too; on any other it always is
+}
+
+// OpenWarning is said at the start of a page that is [Server.Open].
+const OpenWarning = "every account of this machine can read the log on the status page; LOGBRAID_HTTP_AUTH=true, --http-auth or Config.HTTPAuth makes it ask for a token"
+
+// A Server serves the page and the collector's other endpoints until Close.
+type Server struct {
+	URL    string // to open in a browser, with the token if one is needed
+	access access
+	page   *Page
+	http   *status.Server
+}
+
+// Serve serves a collector's own page. endpoints answers the paths below, for which no token is needed.
+func Serve(at Listener, dir string, report func() (status.Report, bool), endpoints http.Handler) (*Server, error) {
+	mux := http.NewServeMux()
+	for _, path := range []string{"/metrics", "/livez", "/readyz", "/healthz", "/stats"} {
+		mux.Handle(path, endpoints)
+	}
+	return serve(at, overview.Config{Dirs: []string{dir}, Since: time.Now().Add(-overview.Window), Report: report}, mux)
+}
+
+// ServeDirs serves the page for all of the log in directories, and writes nothing there. ctx ends their verification.
+func ServeDirs(ctx context.Context, at Listener, dirs []string) (*Server, error) {
+	if _, err := reader.Open(dirs...); err != nil {
+		return nil, err
+	}
+	return serve(at, overview.Config{Dirs: dirs, Report: overview.Reporter(ctx, dirs)}, http.NewServeMux())
+}
+
+func serve(at Listener, log overview.Config, mux *http.ServeMux) (*Server, error) {
+	l, err := net.Listen("tcp", at.Address)
+	if err != nil {
+		return nil, fmt.Errorf("serve the status page: %w; choose another address with --http", err)
+	}
+	s := &Server{page: Start(log), access: access{Version: accessVersion, Token: rand.Text(), Address: l.Addr().String(), Auth: at.Auth}}
+	// One directory's token must not open the others. And between two starts any local account can take a loopback port, where
+	// a tab that was left open hands it the old token.
+	reuse := len(log.Dirs) == 1 && !(at.Auth && s.access.loopback())
+	if kept, err := loadAccess(log.Dirs[0]); err == nil && kept.Token != "" && reuse {
+		s.access.Token = kept.Token
+	}
+	s.URL = s.access.url("")
+	mux.Handle("/", s.page.Handler(s.access.needed()))
+	s.http = status.Serve(l, mux)
+	return s, nil
+}
+
+// Open reports whether the page needs no token.
+func (s *Server) Open() bool { return s.access.needed() == "" }
+
+// Remember keeps address and token in the log directory, for the next start and for [URL]. Only the holder of its lock calls it.
+func (s *Server) Remember() error {
+	return statefile.SaveJSON(layout.State(s.page.watch.Dirs[0], layout.Page), s.access, statefile.Private)
+}
+
+// Close ends everything that is being served.
+func (s *Server) Close() error {
+	s.page.Close()
+	return s.http.Close()
+}

@@ -1,0 +1,119 @@
+// Charts over time: their axes, zooming, and the records by level.
+
+import {$, draw, make, tip} from "./dom.js"
+import {clock, count, day, iso, short} from "./format.js"
+import {go, state} from "./state.js"
+
+const levelNames = ["debug", "info", "warn", "error"]
+
+// scale maps a range of time to the pixels of an element. The margins hold the workers' names and a scrollbar.
+export function scale(element, {from, to, step}) {
+  const width = element.clientWidth, left = width < 600 ? 58 : 84, right = width - 18
+  return {
+    from, to, step, width, left, right,
+    x: time => left + (time - from) / (to - from) * (right - left),
+    time: x => from + (x - left) / (right - left) * (to - from),
+  }
+}
+
+// nice returns the next round number.
+function nice(n) {
+  const power = 10 ** Math.floor(Math.log10(n))
+  return n > 0 ? [1, 2, 3, 4, 5, 6, 8, 10].find(f => f * power >= n) * power : 0
+}
+
+const tickSteps = [[1, 2, 5, 10, 20, 50, 100, 200, 500], [1, 2, 5, 10, 15, 30].map(n => n * 1e3), [1, 2, 5, 10, 15, 30].map(n => n * 6e4),
+  [1, 2, 3, 6, 12].map(n => n * 36e5), [1, 2, 7, 14, 28].map(n => n * 864e5)].flat()
+
+// ticks returns round times with their labels. A label has the date where the day is another than before.
+function ticks({from, to, left, right}) {
+  const least = (to - from) / Math.max(4, (right - left) / 105)
+  const step = tickSteps.find(step => step >= least) || nice(least / 864e5) * 864e5
+  const end = step < 100 ? 23 : step < 1e3 ? 21 : step < 6e4 ? 19 : 16, all = []
+  for (let time = Math.ceil(from / step) * step, last = day(Date.now()); time <= to; last = day(time), time += step) {
+    const date = day(time) === last ? "" : day(time).slice(5) + " "
+    all.push({time, label: step >= 864e5 ? day(time) : date + iso(time).slice(11, end)})
+  }
+  return all
+}
+
+// axes returns an empty chart for values from low to high, and its vertical scale.
+export function axes(s, {height, low, high}) {
+  const bottom = height - 19, top = 8
+  low = -nice(-low) || 0
+  high = nice(high) || (low ? 0 : 1)
+  const y = n => bottom - (n - low) / (high - low) * (bottom - top)
+  const svg = draw("svg", {width: s.width, height})
+  for (const n of height < 40 ? [] : new Set([low, 0, high])) {
+    svg.append(draw("line", {x1: s.left, x2: s.right, y1: y(n), y2: y(n)}), draw("text", {x: s.left - 8, y: y(n) + 4, "text-anchor": "end"}, short(n)))
+  }
+  for (const {time, label} of ticks(s)) {
+    const x = s.x(time), room = 3.2 * label.length
+    svg.append(draw("line", {x1: x, x2: x, y1: top, y2: bottom + 4}), draw("text", {x: Math.min(x, s.width - room), y: height - 4, "text-anchor": "middle"}, label))
+  }
+  return {svg, y}
+}
+
+// zoomable makes dragging over an element zoom, to whole steps of its present scale. So does a click, unless clicked takes it.
+export function zoomable(element, present, clicked) {
+  const xOf = event => event.clientX - element.getBoundingClientRect().left
+  element.onpointerdown = down => {
+    const s = present()
+    if (!s || down.button || !down.target.closest("svg") || xOf(down) < s.left - 4) return
+    const stepAt = event => Math.floor(Math.max(s.from, Math.min(s.to - 1, s.time(xOf(event)))) / s.step) * s.step
+    const range = event => [Math.min(stepAt(down), stepAt(event)), Math.max(stepAt(down), stepAt(event)) + s.step]
+    const selection = element.appendChild(make("div", "selection")), dragging = new AbortController()
+    const on = (type, listener) => addEventListener(type, listener, {signal: dragging.signal})
+    const end = event => {
+      dragging.abort()
+      selection.remove()
+      if (event.type !== "pointerup" || Math.abs(event.clientX - down.clientX) < 4 && clicked?.(down)) return
+      const [since, until] = range(event).map(iso)
+      go(() => { state.set("since", since); state.set("until", until) })
+    }
+    on("pointermove", event => {
+      const [since, until] = range(event).map(s.x)
+      Object.assign(selection.style, {left: since + "px", width: until - since + "px"})
+    })
+    on("pointerup", end)
+    on("pointercancel", end)
+  }
+}
+
+// chartLevels draws a bar for each step, its levels one upon the other, divided by per. Without bars it draws the axis alone.
+export function chartLevels(s, bars, per = 1) {
+  const {from, width: step, levels} = bars || {levels: []}
+  const high = Math.max(2, ...levels.map(bar => bar.reduce((a, b) => a + b) / per))
+  const {svg, y} = axes(s, {height: bars ? 76 : 22, low: 0, high})
+  const room = s.x(from + step) - s.x(from), width = Math.max(1, room * .8, room - 1.5), paths = levelNames.map(() => "")
+  levels.forEach((bar, i) => {
+    const x = s.x(from + i * step)
+    let top = y(0)
+    bar.forEach((n, level) => {
+      if (!n || x < s.left - 1 || x > s.right) return
+      const height = Math.max(y(0) - y(n / per), level > 1 ? 2 : .5) // one error among thousands of records can be seen
+      top -= height
+      paths[level] += `M${x} ${top}h${width}v${height}h${-width}z`
+    })
+  })
+  svg.append(...paths.map((d, level) => draw("path", {class: "filled " + levelNames[level], d})))
+  svg.onpointermove = event => {
+    const i = Math.floor((s.time(event.clientX - svg.getBoundingClientRect().left) - from) / step)
+    const numbers = (levels[i] || []).flatMap((n, level) => n ? [`${count(n)} ${levelNames[level]}`] : []).reverse()
+    tip(event, numbers.length && `${clock(from + i * step, step < 1000 ? 23 : 19)}\n${numbers.join(", ")}`)
+  }
+  $("chart").replaceChildren(svg)
+}
+
+// sparkline draws a group's records over the range of the chart.
+export function sparkline({from, width: step, counts}, range) {
+  const cells = Array(36).fill(0), svg = draw("svg", {class: "spark", viewBox: "0 0 72 20", "aria-hidden": "true"})
+  counts.forEach((n, i) => {
+    const at = Math.floor((from + (i + .5) * step - range.from) / (range.to - range.from) * cells.length)
+    if (at >= 0) cells[Math.min(at, cells.length - 1)] += n
+  })
+  const highest = Math.max(1, ...cells)
+  svg.append(draw("line", {x1: 0, x2: 72, y1: 19.5, y2: 19.5}),
+    draw("path", {class: "filled", d: cells.map((n, i) => n ? `M${2 * i} 20h1.5v${-3 - 17 * n / highest}h-1.5z` : "").join("")}))
+  return svg
+}

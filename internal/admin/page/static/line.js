@@ -1,0 +1,93 @@
+// One record as a line of the log, and the dialog with its context.
+
+import {$, ask, button, make} from "./dom.js"
+import {counted, cut, iso, kind} from "./format.js"
+import {go, parameters, pick, recordKeys, state, writeAddress} from "./state.js"
+
+// searched returns an expression for the words and quoted texts of the search, or nothing.
+export function searched() {
+  const terms = (state.get("filter") || "").match(/(?:"(?:\\.|[^"\\])*"|[^\s()"])+/g) || []
+  const texts = terms.filter(term => /^"[^"]+"$|^[^"=<>~!]+$/.test(term) && !/^(and|or|not)$/i.test(term)).map(term => term.replaceAll('"', ""))
+  const all = [...texts, ...state.getAll("text")].filter(Boolean).map(text => text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"))
+  return all.length ? new RegExp(`(${all.join("|")})`, "i") : undefined
+}
+
+function marked(text, words) {
+  const parts = document.createDocumentFragment()
+  parts.append(...words ? text.split(words).map((part, i) => i % 2 ? make("mark", "", part) : part) : [text])
+  return parts
+}
+
+// hue gives a worker the same colour every time.
+const hue = name => "s" + [...name].reduce((sum, c) => (sum * 31 + c.codePointAt(0)) % 7, 0)
+
+// line returns a record's element. Options: whole keeps all digits, words are marked, and columns are left out of the fields.
+export function line(r, {whole, words, columns = []}) {
+  const [logger, worker, message, ...fields] = r.parts, shown = part => ({...part, text: marked(whole ? part.text : cut(part.text), words)})
+  const time = Object.assign(make("time", "", iso(r.time).slice(11, 23)), {title: r.time})
+  const text = make("span", "text", marked(message.text, words),
+    ...fields.filter(f => !columns.includes(f.key)).flatMap(f => [" ", pick(shown(f), ["error", "err"].includes(f.key) ? "field cause" : "field")]))
+  const e = make("div", `line ${kind(r.level)}${r.match ? " here" : ""}`, time, make("b", "", r.level.toUpperCase()),
+    pick(worker, "worker " + hue(worker.text)), pick(logger, "logger"), ...(r.cells || []).map((cell, i) => {
+      const e = pick(shown(cell), /^-?\d/.test(cell.text) && isFinite(cell.text) ? "cell number" : "cell")
+      e.style.width = `var(--column${i})`
+      return e
+    }), text)
+  if (r.stack) {
+    const stack = r.stack.trimEnd()
+    e.append(button("fold", counted(stack.split("\n").length, "line"), "Unfold or fold the stack", event => {
+      event.stopPropagation()
+      e.classList.toggle("flipped")
+    }), make("pre", "stack", marked(stack, words)))
+  }
+  e.tabIndex = -1
+  e.onclick = () => { if (!String(getSelection())) around(r) }
+  return e
+}
+
+// align makes the columns of a log wide enough for some records and for their heads. They only grow, unless anew.
+export function align(log, records, {heads = [], anew}) {
+  const fit = (name, texts, most) => {
+    const before = anew ? 0 : parseInt(log.style.getPropertyValue(name)) || 0
+    log.style.setProperty(name, Math.min(most, Math.max(before, ...texts.map(text => text.length))) + "ch")
+  }
+  fit("--worker", [heads.length ? "worker" : "", ...records.map(r => r.parts[1].text)], 14)
+  fit("--logger", [heads.length ? "logger" : "", ...records.map(r => r.parts[0].text)], 16)
+  heads.forEach((head, i) => fit("--column" + i, [head + " ×", ...records.map(r => cut(r.cells?.[i]?.text || ""))], 28))
+}
+
+// move takes the focus to the next or the previous line of a log; at first to the last one in sight.
+export function move(log, step) {
+  const lines = [...log.querySelectorAll(".line")], at = lines.indexOf(document.activeElement.closest(".line"))
+  const bottom = log.getBoundingClientRect().bottom
+  const next = at < 0 ? lines.findLast(e => e.getBoundingClientRect().bottom <= bottom + 1) : lines[at + step]
+  next?.focus({preventScroll: true})
+  next?.scrollIntoView({block: "nearest"})
+}
+
+export function around(record) {
+  const log = $("around-log"), say = text => log.replaceChildren(make("p", "note", text))
+  for (const key of recordKeys) state.set(key, record[key])
+  writeAddress()
+  say("Searching ...")
+  if (!$("around").open) $("around").showModal()
+  log.focus() // not a button: the key that has opened the dialog would press it
+  ask(log, "around?" + parameters(recordKeys), {fail: say, show: records => {
+    if (!records.length) return say("This record is no longer in the log files.")
+    align(log, records, {anew: true})
+    log.replaceChildren(...records.map(r => line(r, {whole: true})))
+    log.querySelector(".here")?.focus()
+    $("whole-run").value = records[0].run // of a death, that is the dead run
+  }})
+}
+
+$("around").onclose = () => {
+  if ($("around").open) return
+  for (const key of recordKeys) state.delete(key)
+  writeAddress()
+}
+
+$("whole-run").onclick = ({target}) => go(() => {
+  for (const key of new Set(state.keys())) if (!["column", "hide", "tall"].includes(key)) state.delete(key)
+  state.set("inrun", target.value)
+})

@@ -1,0 +1,144 @@
+// The page's entry: the toolbar, the keys, and what a change of the state refreshes. Browsers load the modules as they are.
+//
+//   state.js     filters and columns, in the address
+//   verdict.js   the headline
+//   records.js   the log; line.js has one record, and its context
+//   panels.js    the data for chart.js, timeline.js and side.js
+//   query.js     aggregates
+//   dom.js, format.js
+
+import {$, ask, button, visible} from "./dom.js"
+import {clock, counted, day, iso} from "./format.js"
+import {around, move} from "./line.js"
+import {onView, refreshPanels, setChart} from "./panels.js"
+import {hasQuery, refreshQuery} from "./query.js"
+import {jump, listen, pause, search, tend} from "./records.js"
+import {chipKeys, follow, go, mode, parameters, queryKeys, selection, set, setDefaultMode, state, timeKeys, toggle, withColumns} from "./state.js"
+import {watch} from "./verdict.js"
+
+let shownRecords, shownFilter
+
+function refresh(again) {
+  showToolbar()
+  if (state.has("seq")) around(Object.fromEntries(state))
+  else $("around").close()
+  if (!mode()) return
+  const records = mode() + withColumns()
+  if (records !== shownRecords || again) {
+    if (mode() === "live") listen()
+    else search({charted: setChart})
+  }
+  shownRecords = records
+  refreshPanels(again)
+  refreshQuery(again)
+}
+
+// choose selects an option, and adds it if an address names one that the list lacks.
+function choose(select, value) {
+  if (![...select.options].some(option => option.value === value)) select.add(new Option(value, value))
+  select.value = value
+}
+
+// timeRange writes since and until briefly, if they are times of a zoom.
+function timeRange() {
+  const [since, until] = timeKeys.map(key => state.get(key)), exact = text => /^\d{4}-.*Z$/.test(text) && isFinite(Date.parse(text))
+  const shown = text => exact(text) ? clock(text, 23).replace(".000", "") : text
+  if (!since || !until) return since ? "since " + shown(since) : "until " + shown(until)
+  return `${shown(since)} to ${exact(since) && exact(until) && day(since) === day(until) ? shown(until).split(" ").pop() : shown(until)}`
+}
+
+function showToolbar() {
+  const filter = state.get("filter") || ""
+  if (filter !== shownFilter) $("filter").value = shownFilter = filter // or else what is being typed stays
+  for (const id of ["level", "job"]) choose($(id), state.get(id) || "")
+  for (const key of timeKeys) $("times").elements[key].value = state.get(key) || ""
+  for (const format of ["json", "csv"]) $(format).href = `download?${format === "csv" ? withColumns() : selection()}&format=${format}`
+  const chip = (text, remove) => button("", visible(text), "Remove this filter", () => go(remove))
+  $("chips").replaceChildren(...[...parameters(chipKeys, "inrun")].map(([key, value]) =>
+    chip(key === "where" ? value : `${key === "inrun" ? "run" : key} ${value}`, () => state.delete(key, value))))
+  if (parameters(timeKeys).size) $("chips").append(chip(timeRange(), () => setTimes("", "")))
+  for (const e of $("toggles").children) e.ariaPressed = e.dataset.panel === "query" ? hasQuery() : !state.has("hide", e.dataset.panel)
+}
+
+function setTimes(since, until) {
+  set("since", since)
+  set("until", until)
+  state.set("mode", "history")
+}
+
+// listJobs reads the whole log, so it waits until somebody reaches for the list.
+function listJobs() {
+  const select = $("job")
+  if (select.request || Date.now() - select.listed < 30000) return
+  ask(select, "jobs", {quiet: true, fail: problem => { select.title = problem }, show: jobs => {
+    select.listed = Date.now()
+    select.length = 2
+    select.append(...jobs.map(job => new Option(`Job ${job.number} · ${clock(job.started, 16)} · ${visible(job.apps.slice(0, 3).join(", "))} · `
+      + counted(job.records, "record") + (job.errors ? ", " + counted(job.errors, "error") : ""), job.id)))
+    choose(select, state.get("job") || "")
+  }})
+}
+
+function closeMenus(but) {
+  for (const menu of document.querySelectorAll(".menu")) if (!menu.contains(but)) menu.open = false
+}
+
+$("filters").onsubmit = event => {
+  event.preventDefault()
+  go(() => set("filter", $("filter").value), true)
+}
+for (const id of ["level", "job"]) $(id).onchange = () => go(() => set(id, $(id).value))
+$("job").onpointerenter = $("job").onfocus = listJobs
+$("times").onclick = ({target}) => {
+  if (target.type !== "button") return
+  closeMenus(null)
+  go(() => setTimes(target.value && iso(Math.floor(Date.now() / 1000 - target.value) * 1000), ""))
+}
+$("times").onsubmit = event => {
+  event.preventDefault()
+  closeMenus(null)
+  go(() => setTimes(...timeKeys.map(key => event.target.elements[key].value)))
+}
+$("toggles").onclick = ({target: {dataset: {panel}}}) => {
+  if (panel !== "query") return panel && toggle("hide", panel)
+  go(() => {
+    if (hasQuery()) return queryKeys.forEach(key => state.delete(key))
+    state.set("func", "count")
+    state.set("by", "level")
+  })
+}
+document.addEventListener("click", ({target}) => closeMenus(target.download === "" ? null : target))
+
+// The keys are those of less.
+document.addEventListener("keydown", event => {
+  const {key, target} = event, dialog = $("around").open, log = $(dialog ? "around-log" : "live")
+  if (key === "Escape" && !dialog) {
+    closeMenus(null)
+    if (target === $("filter")) log.focus()
+  }
+  if (event.ctrlKey || event.metaKey || event.altKey || target.matches("input, select")) return
+  const step = n => () => { pause(); move(log, n) }, inLog = log.contains(target)
+  const action = {
+    j: step(1), k: step(-1), ArrowDown: inLog && step(1), ArrowUp: inLog && step(-1),
+    Enter: target.matches(".line") && (() => target.click()),
+    ...dialog ? {} : {
+      "/": () => $("filter").select(), "?": () => { $("help").open = !$("help").open },
+      g: () => jump(true), G: () => jump(false), Home: inLog && (() => jump(true)), End: inLog && (() => jump(false)),
+      f: () => $("pause").click(), s: () => log.classList.toggle("unfolded"),
+    },
+  }[key]
+  if (!action) return
+  event.preventDefault()
+  action()
+})
+
+setInterval(tend, 2000)
+document.addEventListener("visibilitychange", tend)
+
+let known = false
+follow(refresh)
+watch(view => {
+  if (!known) setDefaultMode(view.finished ? "history" : "live")
+  known = true
+  onView()
+})

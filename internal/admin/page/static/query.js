@@ -1,0 +1,85 @@
+// The query: an aggregate of the matches, as bars or as lines over time.
+
+import {axes, scale, zoomable} from "./chart.js"
+import {$, ask, cancel, draw, make, note} from "./dom.js"
+import {clock, count, natural} from "./format.js"
+import {go, parameters, pick, queryKeys, selection, set, state} from "./state.js"
+
+let asked
+
+export const hasQuery = () => parameters(queryKeys).size > 0
+
+// refreshQuery runs the query if the state has changed it, or again.
+export function refreshQuery(again) {
+  const result = $("result"), url = hasQuery() && `query?${selection()}&${parameters(queryKeys)}`
+  if (url === asked && !again) return
+  asked = url
+  for (const key of queryKeys) $("query").elements[key].value = state.get(key) || ""
+  $("query-panel").hidden = !url
+  cancel(result)
+  if (!url) return result.replaceChildren()
+  note("query-note", "Reading ...")
+  ask(result, url, {show: table => {
+    table.notes = table.notes || []
+    result.replaceChildren(...!table.rows.length ? [make("p", "note", "No record matches.")] : table.every ? chartSeries(table) : chartRows(table))
+    note("query-note", table.notes.join("; "))
+  }, fail: problem => {
+    result.replaceChildren()
+    note("query-note", problem, true)
+  }})
+}
+
+$("query").onsubmit = event => {
+  event.preventDefault()
+  go(() => {
+    for (const key of queryKeys) set(key, event.target.elements[key].value)
+    if (!state.has("func")) state.set("func", "count")
+  })
+}
+
+const value = cell => cell.text ? Number(cell.text) : NaN
+const rounded = cell => cell.text.includes(".") && isFinite(cell.text) ? value(cell).toLocaleString("en",
+  {maximumSignificantDigits: 4, maximumFractionDigits: 2, roundingPriority: "morePrecision", useGrouping: false}) : cell.text || "-"
+
+// chartRows draws a table with a bar beside the first function.
+function chartRows({columns, keys, rows}) {
+  const values = rows.map(row => value(row[keys]) || 0), low = Math.min(0, ...values), range = Math.max(0, ...values) - low || 1
+  const withBar = (cells, bar) => make("tr", "", ...cells.slice(0, keys + 1), bar, ...cells.slice(keys + 1))
+  const body = rows.map((row, i) => {
+    const bar = draw("svg", {height: 12, "aria-hidden": "true"}), n = values[i]
+    bar.append(draw("rect", {class: n < 0 ? "s1" : "s0", x: (Math.min(0, n) - low) / range * 100 + "%", width: Math.abs(n) / range * 100 + "%", height: 12}))
+    return withBar(row.map((cell, c) => c < keys ? make("td", "left", cell.text ? pick(cell) : "-") : make("td", "", rounded(cell))), make("td", "bar", keys ? bar : ""))
+  })
+  const head = withBar(columns.map((name, c) => make("th", c < keys ? "left" : "", name)), make("th"))
+  return [make("div", "scroll", make("table", "", make("thead", "", head), make("tbody", "", ...body)))]
+}
+
+// chartSeries draws a line for each group and function. An interval without records is a gap.
+function chartSeries({columns, keys, every, rows, notes}) {
+  const all = new Map(), most = 8
+  for (const row of rows) {
+    for (let c = keys; c < columns.length; c++) {
+      const name = [...row.slice(1, keys).map(cell => cell.text || "-"), ...keys === 1 || columns.length > keys + 1 ? [columns[c]] : []].join(" ")
+      const time = Date.parse(row[0].text), n = value(row[c])
+      if (!isFinite(time + n)) continue
+      if (!all.has(name)) all.set(name, {name, points: [], weight: 0})
+      all.get(name).points.push({time, n, text: rounded(row[c])})
+      all.get(name).weight += Math.abs(n)
+    }
+  }
+  if (!all.size) return [make("p", "note", "No numbers to chart.")]
+  if (all.size > most) notes.push(`the largest ${most} of ${count(all.size)} series`)
+  const series = [...all.values()].sort((a, b) => b.weight - a.weight).slice(0, most).sort((a, b) => natural(a.name, b.name))
+  const extreme = (f, key) => f(...series.map(s => f(...s.points.map(p => p[key]))))
+  const times = scale($("query-panel"), {from: extreme(Math.min, "time"), to: extreme(Math.max, "time") + every, step: every}), {x} = times
+  const {svg, y} = axes(times, {height: 130, low: extreme(Math.min, "n"), high: extreme(Math.max, "n")}), chart = make("div", "zoomable", svg)
+  zoomable(chart, () => times)
+  series.forEach(({name, points}, s) => {
+    const joined = i => points[i]?.time - points[i - 1]?.time <= every
+    svg.append(draw("path", {class: "s" + s, d: points.map((p, i) => `${joined(i) ? "L" : "M"}${x(p.time + every / 2)} ${y(p.n)}`).join("")}))
+    for (const p of points.filter((_, i) => points.length <= 100 || !joined(i) && !joined(i + 1))) {
+      svg.appendChild(draw("circle", {class: "s" + s, cx: x(p.time + every / 2), cy: y(p.n), r: 2})).append(draw("title", {}, `${clock(p.time)} ${name}: ${p.text}`))
+    }
+  })
+  return [chart, make("p", "legend", ...series.map(({name}, s) => make("span", "key s" + s, name)))]
+}

@@ -1,0 +1,80 @@
+// Filters, columns, query and the open record stand in the page's address, so that it can be shared and Back undoes a step.
+
+import {make, visible} from "./dom.js"
+
+export const timeKeys = ["since", "until"], queryKeys = ["func", "by", "every"], recordKeys = ["run", "seq", "time"]
+// These have no control of their own, and show as chips. Links of earlier versions have most of them.
+export const chipKeys = ["group", "text", "worker", "logger", "where", "app", "grep"]
+const filterKeys = ["filter", "level", "job", ...timeKeys, ...chipKeys]
+
+export let state = new URLSearchParams()
+let changed, defaultMode
+
+export const parameters = (...keys) => new URLSearchParams([...state].filter(([key]) => keys.flat().includes(key)))
+export const isFiltered = () => parameters(filterKeys, "inrun").size > 0
+export const set = (key, value) => value.trim() ? state.set(key, value) : state.delete(key)
+
+// mode returns "live" or "history"; nothing until it is known whether the log is finished.
+export const mode = () => [...timeKeys, "job", "inrun"].some(key => state.has(key)) ? "history" : state.get("mode") || defaultMode
+
+export function setDefaultMode(mode) {
+  defaultMode = mode
+  changed()
+}
+
+// aroundRun returns the filters but for the chosen run, so that the timeline keeps showing the other runs.
+export const aroundRun = () => parameters(filterKeys)
+
+// selection returns all filters. A run includes the records in which others tell of its end.
+export function selection() {
+  const all = aroundRun(), run = JSON.stringify(state.get("inrun"))
+  if (state.has("inrun")) all.append("filter", `run=${run} or dead_run=${run} or of_run=${run}`)
+  return all
+}
+
+export const withColumns = () => new URLSearchParams([...selection(), ...parameters("column")])
+
+export const writeAddress = (how = "replaceState") => history[how](null, "", location.pathname + location.search + (state.size ? "#" + state : ""))
+
+// follow calls back now, and whenever the state has changed.
+export function follow(callback) {
+  changed = callback
+  window.onhashchange = () => {
+    state = new URLSearchParams(location.hash.slice(1))
+    changed()
+  }
+  window.onhashchange()
+}
+
+// go changes the state, as a step in the browser's history. With again, what has not changed is read again too.
+export function go(change, again) {
+  const before = String(state)
+  change()
+  for (const key of recordKeys) state.delete(key)
+  if (String(state) !== before) writeAddress("pushState")
+  changed(again)
+}
+
+export const toggle = (key, value) => go(() => state.has(key, value) ? state.delete(key, value) : state.append(key, value))
+
+// narrow adds a condition to the search box. "not" also keeps the records that lack the field, which "!=" would not.
+export function narrow(condition, without) {
+  const before = (state.get("filter") || "").trim(), term = (without ? "not " : "") + condition
+  if (` ${before} `.includes(` ${term} `) && !/\b(or|not)\b/i.test(before.replace(term, ""))) return
+  const bare = before.replace(/"(\\.|[^"\\])*"/g, "").replace(/\([^()]*\)/g, "")
+  go(() => state.set("filter", (/\bor\b/i.test(bare) ? `(${before}) ${term}` : `${before} ${term}`).trim()))
+}
+
+// pick returns a text that adds its condition to the search when it is clicked.
+export function pick({text, filter}, className = "") {
+  if (!filter) return make("span", className, text)
+  const e = make("span", className + " pick", text)
+  e.title = visible(filter) + "\nClick: only these. Alt+click: all others."
+  e.onclick = event => {
+    event.stopPropagation()
+    if (!String(getSelection())) narrow(filter, event.altKey)
+  }
+  return e
+}
+
+export const ofWorker = name => ({text: visible(name), filter: "worker=" + (/^[a-z]+\d[\w-]*$/i.test(name) ? name : JSON.stringify(name))})

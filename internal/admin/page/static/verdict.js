@@ -1,0 +1,71 @@
+// The headline, from a view that the server sends each second.
+
+import {$, make, refusal} from "./dom.js"
+import {clock, count, plural, rate, size, span} from "./format.js"
+
+export let latest // view
+let stream, listener, order = "", heard = Date.now(), refused = ""
+
+// watch calls back with each view. Its workers are the first ones in an order.
+export function watch(callback = listener, newOrder = order) {
+  listener = callback
+  order = newOrder
+  stream?.close()
+  stream = new EventSource("view?sort=" + order)
+  stream.onerror = async () => { refused = await refusal(stream) }
+  stream.onmessage = message => {
+    heard = Date.now()
+    refused = ""
+    latest = JSON.parse(message.data)
+    show(latest)
+    listener(latest)
+  }
+}
+
+// A page that hears nothing must not go on saying that all is well. A browser gives up after an error of a proxy; we don't.
+setInterval(() => {
+  if (document.hidden) return
+  if (Date.now() - heard > 4000) {
+    document.body.classList.add("stale")
+    headline("bad", refused || `No answer since ${clock(heard)} UTC: the program has ended, or cannot be reached`)
+  }
+  if (stream.readyState === EventSource.CLOSED) watch()
+}, 2000)
+
+// A tab that nobody sees costs the writer nothing.
+document.addEventListener("visibilitychange", () => {
+  if (document.hidden) return stream.close()
+  if (!document.body.classList.contains("stale")) heard = Date.now()
+  watch()
+})
+
+// headline shows a sentence, with its reasons in smaller type.
+function headline(className, text) {
+  $("verdict").className = className
+  if ($("verdict").textContent === text) return
+  const [, main, reasons] = text.match(/^(.*?)((?:[:.,] .*)?)$/s)
+  $("verdict").replaceChildren(main, make("span", "", reasons))
+}
+
+const delay = ns => ns < 1e9 ? ns / 1e6 + " ms" : span(ns / 1e9)
+
+function show(v) {
+  const b = text => make("b", "", text), number = (n, noun) => [b(count(n)), " " + plural(n, noun)]
+  const [, aside, verdict] = v.verdict.match(/^(?:(No collector is running|No collector answers|No worker is connected)\. )?(.*)$/s) // the verdict comes first
+  document.body.classList.remove("stale")
+  headline(v.ok ? "good" : verdict.startsWith("Completeness is unknown") ? "unknown" : "bad", verdict)
+  let numbers = []
+  if (v.finished) {
+    numbers = [number(v.written, "record"), number(v.errors, "error"), number(v.all_workers, "worker")]
+  } else if (Date.parse(v.started) > 0) {
+    numbers = [number(v.connected, "worker"), [b(rate(v.rate)), " records/s"], [b(count(v.written)), " written"],
+      [b(count(v.dropped)), " dropped"], [b(count(v.lost)), " lost"], ...v.most ? [[b(delay(v.half)), ` from call to file (99 %: ${delay(v.most)})`]] : [],
+      ["running for ", b(span((Date.parse(v.now) - Date.parse(v.started)) / 1000))]]
+  }
+  if (aside && v.finished) numbers.push([aside.toLowerCase()])
+  $("numbers").replaceChildren(...numbers.flatMap((parts, i) => [i ? " · " : "", make("span", "", ...parts)]))
+  $("missed").textContent = v.missed
+  $("free").textContent = [v.free && size(v.free) + " free on the disk", v.files.length > 50 && `the largest 50 of ${v.files.length}`].filter(Boolean).join(", ")
+  $("files").replaceChildren(...v.files.slice(0, 50).map(f => make("p", "", make("span", "", f.name),
+    make("small", "", size(f.size) + (f.rotated ? `, and ${f.rotated} rotated: ${size(f.total)} in all` : "")))))
+}

@@ -1,0 +1,164 @@
+package page
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const (
+	maxShownGroups = 50
+	maxShownValues = 10
+	maxLanes       = 2000
+	maxJobs        = 200
+
+	// liveRecords is how many of the newest matches a live page reads for its panels, again and again.
+	liveRecords = 50_000
+)
+
+// each calls add for the records that a request selects, and returns notes on what was not read. With the parameter "live" it
+// reads only the newest, so that its cost does not grow with the log.
+func each(r *http.Request, log *reader.Log, req reader.Request, add func(line []byte)) (notes []string, err error) {
+	if r.URL.Query().Has("live") {
+		req.Last, req.Light = liveRecords, true
+	}
+	n, notes := 0, []string{}
+	err = log.Read(r.Context(), req, func(f reader.Found) error {
+		if f.Missed != "" {
+			notes = append(notes[:min(len(notes), maxNotes-1)], f.Missed)
+		} else {
+			n++
+			add(f.Line)
+		}
+		return nil
+	})
+	if req.Light && n >= liveRecords {
+		notes = append(notes, "only the newest "+text.Count(liveRecords)+" records")
+	}
+	return notes, err
+}
+
+// summary is what the records of a search have in common.
+type summary struct {
+	Total     uint64        `json:"total"`
+	Chart     overview.Bars `json:"chart"`
+	Groups    []group       `json:"groups"` // the most severe first, then the commonest
+	AllGroups int           `json:"all_groups"`
+	Fields    []field       `json:"fields"`
+	Unlisted  bool          `json:"unlisted"` // there are more fields
+	Notes     []string      `json:"notes"`
+}
+
+type group struct {
+	overview.Group
+	Chart []uint64 `json:"chart"` // its records in each bar of the summary's chart
+}
+
+type field struct {
+	Name     string      `json:"name"`
+	Count    uint64      `json:"count"`
+	Distinct int         `json:"distinct"` // 0: too many to count, and the counts of Values are lower bounds
+	Range    *[2]float64 `json:"range,omitempty"`
+	Values   []value     `json:"values"` // the commonest
+}
+
+type value struct {
+	part
+	Count uint64 `json:"count"`
+}
+
+func summarize(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
+	s := summary{Groups: []group{}, Fields: []field{}}
+	var histogram overview.Histogram
+	var values overview.Values
+	groups := overview.NewGroups(record.Warn)
+	groups.Charts = true
+	var err error
+	s.Notes, err = each(r, log, req, func(line []byte) {
+		s.Total++
+		histogram.Add(line)
+		values.Add(line)
+		groups.Add(line)
+	})
+	s.Chart, s.Unlisted = histogram.Bars(req.Filter.Since, req.Filter.Until), values.Unlisted
+	list, forgotten := groups.List()
+	slices.SortFunc(list, func(a, b overview.Group) int {
+		return cmp.Or(cmp.Compare(b.Level, a.Level), cmp.Compare(b.Count, a.Count), cmp.Compare(a.ID, b.ID))
+	})
+	s.AllGroups = len(list) + forgotten
+	for _, g := range list[:min(len(list), maxShownGroups)] {
+		s.Groups = append(s.Groups, group{g, g.Over(s.Chart)})
+	}
+	for _, f := range values.Fields() {
+		s.Fields = append(s.Fields, newField(f))
+	}
+	return s, err
+}
+
+func newField(f *overview.Field) field {
+	all := f.Commonest()
+	shown := field{Name: f.Name, Count: f.Count, Values: []value{}}
+	if !f.Many {
+		shown.Distinct = len(all)
+	}
+	if f.Numbers > 0 {
+		shown.Range = &[2]float64{f.Min, f.Max}
+	}
+	for _, v := range all[:min(len(all), maxShownValues)] {
+		shown.Values = append(shown.Values, value{newCell(f.Name, jsonline.Bytes(v.JSON)), v.Count})
+	}
+	return shown
+}
+
+// runs are the workers and the runs of a search.
+type runs struct {
+	Lanes    []overview.Lane `json:"lanes"` // by name; of too many, the failed ones and then those that logged last
+	AllLanes int             `json:"all_lanes"`
+	Notes    []string        `json:"notes"`
+}
+
+func timeline(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
+	var t overview.Timeline
+	notes, err := each(r, log, req, t.Add)
+	lanes, omitted := t.Lanes()
+	if omitted > 0 {
+		notes = append(notes, fmt.Sprintf("%s older runs are left out; zoom in or pick a job", text.Count(uint64(omitted))))
+	}
+	result := runs{Lanes: lanes, AllLanes: len(lanes), Notes: notes}
+	if len(lanes) > maxLanes {
+		rank := func(a, b overview.Lane) int {
+			return cmp.Or(cmp.Compare(min(len(b.Failure), 1), min(len(a.Failure), 1)), b.Seen.Compare(a.Seen), cmp.Compare(a.Run, b.Run))
+		}
+		last := slices.SortedFunc(slices.Values(lanes), rank)[maxLanes-1]
+		result.Lanes = slices.DeleteFunc(lanes, func(l overview.Lane) bool { return rank(l, last) > 0 })
+	}
+	return result, err
+}
+
+// job is a line of the job picker.
+type job struct {
+	Number  int       `json:"number"`
+	ID      string    `json:"id"`
+	Started time.Time `json:"started"`
+	Records uint64    `json:"records"`
+	Errors  uint64    `json:"errors"`
+	Apps    []string  `json:"apps"`
+}
+
+// jobs answers with the newest jobs of the whole log, the newest first.
+func jobs(r *http.Request, log *reader.Log, _ reader.Request) (any, error) {
+	all, err := log.Jobs(r.Context(), nil)
+	list := []job{}
+	for _, j := range slices.Backward(all[max(0, len(all)-maxJobs):]) {
+		list = append(list, job{j.Number, j.ID, j.Started, j.Records, j.Errors, j.Apps})
+	}
+	return list, err
+}

@@ -1,0 +1,90 @@
+package page
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"crypto/subtle"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/statefile"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// admit reports whether a request has the token, and leaves it in a cookie.
+func admit(w http.ResponseWriter, r *http.Request, token string) bool {
+	cookie := fmt.Sprintf("logbraid-%.4x", sha256.Sum256([]byte(token))) // pages on several ports of a host share their cookies
+	same := func(given string) bool { return subtle.ConstantTimeCompare([]byte(given), []byte(token)) == 1 }
+	if c, err := r.Cookie(cookie); err == nil && same(c.Value) {
+		return true
+	}
+	if !same(r.URL.Query().Get("token")) {
+		return false
+	}
+	http.SetCookie(w, &http.Cookie{Name: cookie, Value: token, HttpOnly: true, SameSite: http.SameSiteStrictMode})
+	return true
+}
+
+const accessVersion = 1
+
+// access is what a log directory keeps of its page, readable by its owner alone.
+type access struct {
+	Version int    `json:"version"`
+	Token   string `json:"token"`
+	Address string `json:"address"`        // that was listened on last
+	Auth    bool   `json:"auth,omitempty"` // see Listener
+}
+
+func loadAccess(dir string) (a access, err error) {
+	_, err = statefile.Load(layout.State(dir, layout.Page), accessVersion, &a)
+	return a, err
+}
+
+func (a access) loopback() bool {
+	at, err := netip.ParseAddrPort(a.Address)
+	return err == nil && at.Addr().IsLoopback()
+}
+
+// needed returns the token, or "" if the page is open to this machine.
+func (a access) needed() string {
+	if a.loopback() && !a.Auth {
+		return ""
+	}
+	return a.Token
+}
+
+// url is the address to open. host, with or without a port, replaces the one that is listened on.
+func (a access) url(host string) string {
+	name, port, _ := net.SplitHostPort(a.Address)
+	if net.ParseIP(name).IsUnspecified() {
+		name = "127.0.0.1"
+	}
+	if _, _, err := net.SplitHostPort(host); err != nil {
+		host = net.JoinHostPort(cmp.Or(strings.Trim(host, "[]"), name), port)
+	}
+	if a.needed() == "" {
+		return "http://" + host + "/"
+	}
+	return "http://" + host + "/?token=" + a.Token
+}
+
+// URL returns the address at which a log directory's collector has last served its page, with the token if it needs one.
+// host replaces the host, or host and port, unless it is empty.
+func URL(dir, host string) (string, error) {
+	if strings.ContainsAny(host, "/?#@ ") {
+		return "", problem.Problem{Setting: "--host", Value: host, Reason: "is not HOST or HOST:PORT", Example: "logs.example.com:9464"}
+	}
+	a, err := loadAccess(dir)
+	switch {
+	case err != nil:
+		return "", fmt.Errorf("read the page's address: %w", err)
+	case a.Address == "":
+		return "", fmt.Errorf(program.Hint(`no collector has served a page for %s: start it with --http 9464, or use "logbraid serve"`), dir)
+	}
+	return a.url(host), nil
+}

@@ -1,0 +1,5 @@
+//go:build !linux && !darwin && !windows
+
+package filesystem
+
+func bootID() string { return "" }

@@ -1,0 +1,19 @@
+//go:build linux || darwin || windows
+
+package filesystem
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// Without a boot id, recovery takes every kill for a power cut. A path that is not there has no mount id, like any path
+// on Linux before 6.8.
+func TestBootIsKnownWithoutAMountID(t *testing.T) {
+	dir := t.TempDir()
+	alone, mounted := OS{}.Boot(filepath.Join(dir, "none")), OS{}.Boot(dir)
+	if alone == "" || alone != ThisMachine().Boot || !strings.HasPrefix(mounted, alone) {
+		t.Errorf("boot %q, with the mount %q; the machine has %q", alone, mounted, ThisMachine().Boot)
+	}
+}

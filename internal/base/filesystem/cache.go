@@ -1,0 +1,35 @@
+package filesystem
+
+import (
+	"sync"
+	"time"
+)
+
+// A file that grows by burstSize in less than burstTime gives back the page cache of those bytes once they are on the disk, so
+// that the kernel need not find new memory for each write. In a virtual machine that is a third of a saturated writer's work.
+// A slower writer leaves the cache to the readers.
+const (
+	burstSize = 32 << 20
+	burstTime = time.Second
+)
+
+// growth measures how fast a file grows.
+type growth struct {
+	mu   sync.Mutex
+	from int64
+	at   time.Time // when the file had that size
+}
+
+// synced takes the size of the file after an fsync. If that ends a burst, it returns the offset at which the burst began.
+func (g *growth) synced(size int64, now time.Time) (from int64, burst bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	from = min(g.from, size) // it may have been cut
+	if size-from < burstSize {
+		g.from = from
+		return 0, false
+	}
+	burst = float64(size-from)/burstSize > float64(now.Sub(g.at))/float64(burstTime)
+	g.from, g.at = size, now
+	return from, burst
+}

@@ -1,0 +1,34 @@
+package filesystem
+
+import (
+	"testing"
+	"time"
+)
+
+func TestOnlyABurstGivesBackItsCache(t *testing.T) {
+	const mb = 1 << 20
+	for _, c := range []struct {
+		name        string
+		every       time.Duration
+		step, share int64 // bytes between two fsyncs; percent given back
+	}{
+		{"slow", time.Second, 1000, 0},
+		{"100,000 records/s", time.Second, 25 * mb, 0},
+		{"a slow writer that syncs rarely", time.Minute, 100 * mb, 0},
+		{"saturated", time.Second, 300 * mb, 100},
+		{"saturated, FSYNC=always", 10 * time.Millisecond, 4 * mb, 100},
+	} {
+		const start, syncs = 1000 * mb, 80
+		now := time.Now()
+		g, size, givenBack := &growth{from: start, at: now}, int64(start), int64(0)
+		for range syncs {
+			size, now = size+c.step, now.Add(c.every)
+			if from, burst := g.synced(size, now); burst {
+				givenBack += size - from
+			}
+		}
+		if want := syncs * c.step * c.share / 100; givenBack != want {
+			t.Errorf("%s: %d bytes given back, want %d", c.name, givenBack, want)
+		}
+	}
+}

@@ -1,0 +1,176 @@
+package filesystem
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+)
+
+var (
+	// ErrLocked comes when another process, or another part of this one, has the lock. The error's text says who.
+	ErrLocked = errors.New("the log directory is locked")
+	// ErrTaken comes from Lock.Check when another machine has taken the lock from us.
+	ErrTaken = errors.New("the log directory was taken over")
+)
+
+// A Lock is a lock that was taken.
+type Lock interface {
+	// Check returns ErrTaken once another process holds the lock. It does I/O only when a heartbeat is overdue.
+	Check() error
+	Close() error
+}
+
+// A network file system may keep locks on each machine, so that two machines both get the same one. The holder therefore
+// also writes a heartbeat into the lock file. Another machine watches that, and compares no clocks.
+const (
+	beatEvery = time.Second
+	leaseTime = 10 * time.Second // without a heartbeat, after which another machine takes over
+	// settleTime is how long two machines that start at once get to see each other's claim.
+	settleTime = 250 * time.Millisecond
+)
+
+// Lock takes the lock file at path, two directories below the one that it guards, and writes into it who holds it.
+//
+// The lock belongs to the open file, not to the process: a second caller in the same process is refused too, and a child does not
+// inherit it. The kernel frees it when the holder dies, however it does. If that was on another machine, Lock waits out its lease.
+func (OS) Lock(path string) (Lock, error) { return takeLock(path, holderAt(path), tryLock) }
+
+// fileLock reads and writes through the descriptor that is locked: SMB refuses any other.
+type fileLock struct {
+	path string
+
+	mu        sync.Mutex
+	file      *os.File // nil: closed
+	me        Holder
+	confirmed time.Time // when the file last named us
+	taken     error
+	timer     *time.Timer
+}
+
+func takeLock(path string, me Holder, try func(f *os.File, exclusive bool) (bool, error)) (Lock, error) {
+	f, err := OpenFile(path, os.O_CREATE|os.O_RDWR|openFlags, 0o640)
+	if err != nil {
+		return nil, fmt.Errorf("lock %s: %w", path, err)
+	}
+	l := &fileLock{path: path, file: f, me: me}
+	ok, err := try(f, true)
+	for tries := 0; !ok && err == nil && tries < 5; tries++ {
+		time.Sleep(10 * time.Millisecond) // HolderOf takes it for a moment
+		ok, err = try(f, true)
+	}
+	switch {
+	case noLocks(err):
+		err = fmt.Errorf("lock %s: %w; its file system has no working file locks: put the log directory (LOGBRAID_DIR) "+
+			"on a local disk, or mount it with locks (NFS: run the lock daemon or use local_lock=flock; Lustre: flock or localflock)", path, err)
+	case err != nil:
+		err = fmt.Errorf("lock %s: %w", path, err)
+	case !ok:
+		err = l.heldBy(ErrLocked, l.read())
+	default:
+		err = l.claim()
+	}
+	if err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.timer = time.AfterFunc(beatEvery, l.beat)
+	return l, nil
+}
+
+func (l *fileLock) heldBy(err error, h Holder) error {
+	return fmt.Errorf("%w by %s: %s", err, h, filepath.Dir(filepath.Dir(l.path)))
+}
+
+// claim writes our name into the file, once its last holder is known to be gone.
+func (l *fileLock) claim() error {
+	last := l.read()
+	for end := time.Now().Add(leaseTime); l.me.cannotSee(last) && time.Now().Before(end); {
+		time.Sleep(beatEvery / 10)
+		now := l.read()
+		if now.ID != "" && now != last {
+			return l.heldBy(ErrLocked, now)
+		}
+		last = now
+	}
+	if err := l.write(); err != nil {
+		return fmt.Errorf("write holder of lock %s: %w", l.path, err)
+	}
+	if l.me.Shared {
+		time.Sleep(settleTime)
+		if now := l.read(); now.ID != "" && now.ID != l.me.ID {
+			return l.heldBy(ErrLocked, now)
+		}
+	}
+	l.confirmed = time.Now().Round(0)
+	return nil
+}
+
+// read returns who the file names now.
+func (l *fileLock) read() Holder {
+	if l.me.Shared { // opening a file makes NFS and FUSE drop what they have cached of it
+		if f, err := os.OpenFile(l.path, os.O_RDONLY|openFlags, 0); err == nil {
+			f.Close()
+		}
+	}
+	return readHolder(l.file)
+}
+
+func (l *fileLock) write() error {
+	_, err := l.file.WriteAt(l.me.text(), textAt)
+	if err == nil && l.me.Shared {
+		err = l.file.Sync()
+	}
+	return err
+}
+
+func (l *fileLock) beat() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.renewLocked() {
+		l.timer.Reset(beatEvery)
+	}
+}
+
+// renewLocked writes a heartbeat, and reports whether the lock is still ours.
+func (l *fileLock) renewLocked() bool {
+	if l.file == nil || l.taken != nil {
+		return false
+	}
+	began := time.Now().Round(0) // by the wall clock, which also counts the time that the machine was suspended
+	if now := l.read(); now.ID != "" && now.ID != l.me.ID {
+		l.taken = l.heldBy(ErrTaken, now)
+		return false
+	}
+	if l.me.Beat++; l.write() == nil { // the writer meets a failing disk itself
+		l.confirmed = began
+	}
+	return true
+}
+
+func (l *fileLock) Check() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if time.Since(l.confirmed).Abs() > leaseTime/2 {
+		l.renewLocked() // the process was stopped, perhaps for longer than its lease
+	}
+	return l.taken
+}
+
+// Close says in the file that the lock is free, so that the next machine need not wait.
+func (l *fileLock) Close() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.file == nil {
+		return nil
+	}
+	l.timer.Stop()
+	l.me.Released = true
+	l.renewLocked()
+	f := l.file
+	l.file = nil
+	return errors.Join(unlock(f), f.Close()) // a child that is about to exec still shares the descriptor
+}

@@ -1,0 +1,28 @@
+//go:build unix
+
+package filesystem
+
+import (
+	"io/fs"
+	"os"
+	"syscall"
+)
+
+// NoFollow is a flag of OpenFile: a symbolic link at the end of the path is not followed.
+const NoFollow = syscall.O_NOFOLLOW
+
+func openFile(path string, flag int, mode fs.FileMode) (*os.File, error) {
+	return os.OpenFile(path, flag, mode)
+}
+
+func lstat(path string) (fs.FileInfo, error) { return os.Lstat(path) }
+
+// An open file is in nobody's way here.
+
+func retryWhileOpen(do func() error) error { return do() }
+
+func unlink(name string, _ func(from, to string) error, remove func(string) error) error {
+	return remove(name)
+}
+
+func pinned(string) bool { return false }

@@ -1,0 +1,196 @@
+package filesystem
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"syscall"
+	"time"
+)
+
+// OS is the operating system's file system.
+type OS struct{}
+
+// Open is as FS says.
+func (OS) Open(path string) (Root, error) {
+	if err := makeDir(path); err != nil {
+		return nil, err
+	}
+	root, err := os.OpenRoot(path)
+	if err != nil {
+		return nil, err
+	}
+	return osRoot{root}, nil
+}
+
+// makeDir is os.MkdirAll, with what it makes on the disk when it returns.
+func makeDir(path string) error {
+	if fi, err := os.Stat(path); err == nil && fi.IsDir() {
+		return nil
+	}
+	parent := filepath.Dir(path)
+	if parent != path {
+		if err := makeDir(parent); err != nil {
+			return err
+		}
+	}
+	if err := os.Mkdir(path, 0o750); err != nil && !os.IsExist(err) {
+		return err
+	}
+	f, err := os.Open(parent)
+	if errors.Is(err, fs.ErrPermission) {
+		return nil // we may make something there, and not look
+	}
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return syncDir(f)
+}
+
+// Stat is as FS says.
+func (OS) Stat(path string) (Info, error) {
+	entry, err := os.Lstat(path)
+	if err != nil {
+		return Info{}, err
+	}
+	info, err := infoOf(os.Stat(path))
+	info.Mode |= entry.Mode() & fs.ModeSymlink
+	return info, err
+}
+
+// osRoot is an os.Root, so that no name leads out of it.
+type osRoot struct{ *os.Root }
+
+func (r osRoot) Open(name string, flag int) (Handle, error) {
+	f, err := r.openRegular(name, flag, 0o640)
+	if err != nil {
+		return nil, err
+	}
+	info, err := f.Stat()
+	if err != nil {
+		f.Close()
+		return nil, err
+	}
+	return osHandle{f, &growth{from: info.Size(), at: time.Now()}}, nil
+}
+
+func (r osRoot) SetAccess(name string, mode fs.FileMode, owner Owner) error {
+	f, err := r.openRegular(name, os.O_RDONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	now, err := infoOf(f.Stat())
+	if err != nil {
+		return err
+	}
+	if now.Owner.Group != owner.Group && f.Chown(-1, owner.Group) != nil {
+		mode = mode&^0o070 | mode&0o007<<3 // another group gets no more than everybody
+	}
+	_ = f.Chmod(mode.Perm()) // some file systems have no modes
+	if now.Owner.User != owner.User {
+		_ = f.Chown(owner.User, -1) // only root may
+	}
+	return nil
+}
+
+func (r osRoot) openRegular(name string, flag int, mode fs.FileMode) (*os.File, error) {
+	// O_NONBLOCK is among openFlags so that a FIFO in the file's place cannot hang us.
+	f, err := openOwned(r.Root, name, flag|openFlags, mode)
+	if flag&os.O_CREATE != 0 && errors.Is(err, fs.ErrNotExist) {
+		if err := mkdirOwned(r.Root, path.Dir(name), 0o750); err != nil {
+			return nil, err
+		}
+		f, err = openOwned(r.Root, name, flag|openFlags, mode)
+	}
+	if err != nil {
+		return nil, err
+	}
+	// os.Root follows links that stay inside. Comparing the entry with what was opened shows one.
+	opened, err := f.Stat()
+	if err == nil {
+		var entry fs.FileInfo
+		if entry, err = r.Root.Lstat(name); err == nil && (!entry.Mode().IsRegular() || !os.SameFile(opened, entry)) {
+			err = &fs.PathError{Op: "open", Path: name, Err: ErrNotRegular}
+		}
+	}
+	if err != nil {
+		f.Close()
+		return nil, err
+	}
+	return f, nil
+}
+
+// ErrNotRegular comes from Open for what is no regular file.
+var ErrNotRegular = fmt.Errorf("not a regular file (a symbolic link is not followed): %w", syscall.EINVAL)
+
+func (r osRoot) Mkdir(name string) error {
+	err := r.mkdirPrivate(name)
+	if errors.Is(err, fs.ErrExist) {
+		return nil
+	}
+	if owner, ok := otherOwner(r.Root, path.Dir(name)); ok && err == nil {
+		giveName(r.Root, name, owner)
+	}
+	return err
+}
+
+func (r osRoot) Lstat(name string) (Info, error) { return infoOf(r.Root.Lstat(name)) }
+
+func (r osRoot) List(dir string) ([]string, error) {
+	f, err := r.Root.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return f.Readdirnames(-1)
+}
+
+func (r osRoot) Rename(oldname, newname string) error {
+	return retryWhileOpen(func() error { return r.Root.Rename(oldname, newname) })
+}
+
+func (r osRoot) Remove(name string) error {
+	return unlink(name, r.Root.Rename, r.Root.Remove)
+}
+
+func (r osRoot) SetTime(name string, t time.Time) error { return r.Chtimes(name, t, t) }
+
+func (r osRoot) Sync(dir string) error {
+	f, err := r.Root.Open(dir)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return syncDir(f)
+}
+
+type osHandle struct {
+	*os.File
+	growth *growth
+}
+
+func (h osHandle) Stat() (Info, error) { return infoOf(h.File.Stat()) }
+
+func (h osHandle) Sync() error {
+	if err := h.File.Sync(); err != nil {
+		return err
+	}
+	if info, err := h.File.Stat(); err == nil {
+		if from, burst := h.growth.synced(info.Size(), time.Now()); burst {
+			forgetPages(h.File, from)
+		}
+	}
+	return nil
+}
+
+func infoOf(fi fs.FileInfo, err error) (Info, error) {
+	if err != nil {
+		return Info{}, err
+	}
+	return Info{Size: fi.Size(), Mode: fi.Mode(), ModTime: fi.ModTime(), ID: identity(fi), Owner: ownerOf(fi)}, nil
+}

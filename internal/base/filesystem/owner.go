@@ -1,0 +1,113 @@
+package filesystem
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// What root creates in another user's log directory belongs to that user, so that one run with sudo does not lock a
+// service out of its own log.
+
+// OpenFile is os.OpenFile. A file that it creates belongs to the owner of its directory. On Windows too, a mode without
+// rights for group and others makes it private, and it can be renamed or removed while it is open.
+func OpenFile(path string, flag int, mode fs.FileMode) (*os.File, error) {
+	return openOwned(hostDir{}, path, flag, mode)
+}
+
+// Touch creates a private, empty file as OpenFile does, for another library to open. That one reports what is wrong.
+func Touch(path string) {
+	if f, err := OpenFile(path, os.O_RDONLY|os.O_CREATE|os.O_EXCL, 0o600); err == nil {
+		_ = f.Close()
+	}
+}
+
+// MkdirAll is os.MkdirAll. The directories that it creates belong to the owner of their parent. On Windows too, mode
+// 0700 makes them private.
+func MkdirAll(path string, mode fs.FileMode) error { return mkdirOwned(hostDir{}, path, mode) }
+
+// GiveTree gives root's files and directories below dir to the owner of dir. It is for what other libraries create.
+func GiveTree(dir string) {
+	owner, ok := otherOwner(hostDir{}, dir)
+	if !ok {
+		return
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return
+	}
+	defer root.Close()
+	_ = fs.WalkDir(root.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && (entry.IsDir() || entry.Type().IsRegular()) {
+			giveName(root, name, owner)
+		}
+		return nil
+	})
+}
+
+// namespace is an os.Root, or the whole file system.
+type namespace interface {
+	OpenFile(name string, flag int, mode fs.FileMode) (*os.File, error)
+	MkdirAll(name string, mode fs.FileMode) error
+	Stat(name string) (fs.FileInfo, error)
+}
+
+type hostDir struct{}
+
+func (hostDir) OpenFile(name string, flag int, mode fs.FileMode) (*os.File, error) {
+	return openFile(name, flag, mode)
+}
+func (hostDir) MkdirAll(name string, mode fs.FileMode) error { return mkdirAll(name, mode) }
+func (hostDir) Stat(name string) (fs.FileInfo, error)        { return os.Stat(name) }
+
+// otherOwner returns the owner of a directory, if this process is root and that owner is not.
+func otherOwner(in namespace, dir string) (Owner, bool) {
+	if os.Geteuid() != 0 {
+		return Owner{}, false
+	}
+	info, err := infoOf(in.Stat(dir))
+	return info.Owner, err == nil && info.Owner.User != 0
+}
+
+func openOwned(in namespace, name string, flag int, mode fs.FileMode) (*os.File, error) {
+	if flag&os.O_CREATE == 0 {
+		return in.OpenFile(name, flag, mode)
+	}
+	owner, ok := otherOwner(in, filepath.Dir(name))
+	if !ok {
+		return in.OpenFile(name, flag, mode)
+	}
+	f, err := in.OpenFile(name, flag|os.O_EXCL, mode)
+	if errors.Is(err, fs.ErrExist) { // it keeps its owner
+		return in.OpenFile(name, flag, mode)
+	}
+	if err == nil {
+		give(f, owner)
+	}
+	return f, err
+}
+
+func mkdirOwned(in namespace, name string, mode fs.FileMode) error {
+	parent := filepath.Dir(name)
+	if _, err := in.Stat(name); !errors.Is(err, fs.ErrNotExist) || os.Geteuid() != 0 || parent == name {
+		return in.MkdirAll(name, mode)
+	}
+	if err := mkdirOwned(in, parent, mode); err != nil {
+		return err
+	}
+	if err := in.MkdirAll(name, mode); err != nil {
+		return err
+	}
+	if owner, ok := otherOwner(in, parent); ok {
+		giveName(in, name, owner)
+	}
+	return nil
+}
+
+func giveName(in namespace, name string, owner Owner) {
+	if f, err := in.OpenFile(name, os.O_RDONLY|openFlags, 0); err == nil {
+		give(f, owner)
+		_ = f.Close()
+	}
+}

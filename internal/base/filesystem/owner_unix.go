@@ -1,0 +1,24 @@
+//go:build unix
+
+package filesystem
+
+import (
+	"io/fs"
+	"os"
+	"syscall"
+)
+
+// give changes the owner of a file of root's. A file with a second name may be a link to one outside the log directory.
+func give(f *os.File, to Owner) {
+	info, err := f.Stat()
+	if err != nil {
+		return
+	}
+	if st, ok := info.Sys().(*syscall.Stat_t); ok && st.Uid == 0 && (info.IsDir() || st.Nlink == 1) {
+		_ = f.Chown(to.User, to.Group) // some file systems have no owners
+	}
+}
+
+func mkdirAll(path string, mode fs.FileMode) error { return os.MkdirAll(path, mode) }
+
+func (r osRoot) mkdirPrivate(name string) error { return r.Root.Mkdir(name, 0o700) }

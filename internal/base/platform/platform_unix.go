@@ -1,0 +1,12 @@
+//go:build unix
+
+package platform
+
+import "syscall"
+
+var (
+	brokenPipe = []error{syscall.EPIPE, syscall.ECONNRESET} // some shells make their pipes of sockets
+	refused    = []error{syscall.ECONNREFUSED}
+)
+
+func enableEscapes(uintptr) bool { return true }

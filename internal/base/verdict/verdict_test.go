@@ -1,0 +1,44 @@
+package verdict
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"strings"
+	"testing"
+)
+
+func TestOf(t *testing.T) {
+	for _, c := range []struct {
+		v       Verdict
+		text    string
+		missing uint64
+	}{
+		{Of(), "complete", 0},
+		{Of(Finding{Lost, 0, "w1"}), "complete", 0},
+		{Of(Finding{FilesMissing, 1, "a"}, Finding{FilesMissing, 1, "b"}), "incomplete: 2 log files deleted or truncated (such as a)", 0},
+		{Verdict{}, "unknown: no verdict was reported", 0},
+		{Verdict{}.Without(Lost), "unknown: no verdict was reported", 0},
+		{Of(Finding{StreamGap, 1, ""}, Finding{Lost, 1200, ""}, Finding{Lost, 34, "w\x1b1"}), "incomplete: 1,234 records lost (w\ufffd1); 1 gap in the stream", 1234},
+		{Of(Finding{Lost, 1, ""}).With(Finding{Unproven, 1, "no JSON file"}), "incomplete: 1 record lost; no JSON file", 1},
+		{Of(Finding{Lost, 1, ""}, Finding{"newer", 2, ""}).Without(Lost), "unknown: 2 cases of newer", 0},
+		{Of(Finding{Lost, math.MaxUint64, ""}, Finding{Lost, 1, ""}), "incomplete: 18,446,744,073,709,551,615 records lost", math.MaxUint64},
+	} {
+		if c.v.String() != c.text || c.v.Missing != c.missing || (c.v.ExitCode() == 0) != (c.text == "complete") {
+			t.Errorf("%q, %d missing, exit %d; want %q, %d", c.v, c.v.Missing, c.v.ExitCode(), c.text, c.missing)
+		}
+	}
+}
+
+func TestEveryCauseCountsAndIsDocumented(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/verdict.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, cause := range Causes() {
+		v := Of(Finding{Cause: cause, Count: 1})
+		if row := fmt.Sprintf("| `%s` | %s |", cause, v.State); v.ExitCode() != 3 || !strings.Contains(string(page), row) {
+			t.Errorf("exit %d; verdict.md needs the row %s", v.ExitCode(), row)
+		}
+	}
+}

@@ -1,0 +1,141 @@
+package decode
+
+import (
+	"bytes"
+	"encoding/json"
+	"io"
+	"iter"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/codec/parse"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// maxRecord is the length at which a foreign record is cut and marked.
+const maxRecord = 256 << 10
+
+// Foreign yields the records of a message without the Logbraid header, each up to its identity and valid until the next.
+// at is the time of those that state none.
+//
+//	JSON array of objects or strings    a record for each element
+//	JSON objects, one after the other   a record for each; a damaged line among them is a record of text
+//	anything else                       one record, so a stack trace stays together
+func Foreign(payload []byte, at time.Time) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		l := encode.GetLine()
+		defer l.Free()
+		split(payload, func(raw []byte) bool {
+			parse.Adopt(l, raw, parse.Defaults{Time: at, Level: record.Info, Foreign: true})
+			return yield(l.Finish(maxRecord))
+		})
+	}
+}
+
+func split(payload []byte, yield func([]byte) bool) {
+	payload = bytes.TrimPrefix(payload, []byte("\ufeff"))
+	text := bytes.TrimSpace(payload)
+	parts, ok := objectLines(text)
+	if !ok {
+		parts, ok = elements(text)
+	}
+	if !ok && bytes.IndexByte(text, '\n') >= 0 {
+		if parts, ok = objects(text); !ok {
+			parts, ok = damagedLines(text)
+		}
+	}
+	if !ok {
+		yield(payload)
+		return
+	}
+	for _, part := range parts {
+		if !yield(part) {
+			return
+		}
+	}
+}
+
+// objectLines splits the usual batch, one object on each of several lines, at a fraction of the cost of [objects].
+func objectLines(text []byte) (parts [][]byte, ok bool) {
+	for at := 0; at < len(text); {
+		end, problem := jsonline.ScanValue(text, at, jsonline.MaxDepth)
+		if text[at] != '{' || problem != "" || end < len(text) && text[end] != '\n' {
+			return nil, false
+		}
+		parts, at = append(parts, text[at:end]), end+1
+	}
+	return parts, len(parts) > 1
+}
+
+// finite returns text with numbers of the same length in place of NaN and Infinity, which Python's json module writes and
+// JSON lacks. It serves to find where values begin and end, so it need not spare strings.
+func finite(text []byte) []byte {
+	for _, word := range []string{"NaN", "Infinity"} {
+		if bytes.Contains(text, []byte(word)) {
+			text = bytes.ReplaceAll(text, []byte(word), bytes.Repeat([]byte("1"), len(word)))
+		}
+	}
+	return text
+}
+
+// next returns the next value of a decoder that reads finite(text), as text has it.
+func next(d *json.Decoder, text []byte) ([]byte, error) {
+	var value json.RawMessage
+	if err := d.Decode(&value); err != nil {
+		return nil, err
+	}
+	end := int(d.InputOffset())
+	return text[end-len(value) : end], nil
+}
+
+// elements splits an array. One with neither an object nor a string, such as [1,2,3], is a value that somebody logged.
+func elements(text []byte) (parts [][]byte, ok bool) {
+	if !bytes.HasPrefix(text, []byte("[")) {
+		return nil, false
+	}
+	d := json.NewDecoder(bytes.NewReader(finite(text)))
+	_, _ = d.Token() // the bracket
+	for d.More() {
+		value, err := next(d, text)
+		if err != nil {
+			return nil, false
+		}
+		ok = ok || value[0] == '{' || value[0] == '"'
+		var s string
+		if value[0] == '"' && json.Unmarshal(value, &s) == nil {
+			value = []byte(s)
+		}
+		parts = append(parts, value)
+	}
+	_, err := d.Token()
+	return parts, (ok || len(parts) == 0) && err == nil && int(d.InputOffset()) == len(text)
+}
+
+// objects splits a sequence of objects, each on one line or on several.
+func objects(text []byte) (parts [][]byte, ok bool) {
+	d := json.NewDecoder(bytes.NewReader(finite(text)))
+	for {
+		value, err := next(d, text)
+		if err != nil || value[0] != '{' {
+			return parts, err == io.EOF
+		}
+		parts = append(parts, value)
+	}
+}
+
+// damagedLines splits JSON lines of which some are not JSON: the first line is an object, or most are.
+func damagedLines(text []byte) (parts [][]byte, ok bool) {
+	valid := 0
+	for line := range bytes.Lines(text) {
+		if len(bytes.TrimSpace(line)) == 0 {
+			continue
+		}
+		if line[0] == '{' && json.Valid(finite(line)) {
+			ok = ok || len(parts) == 0
+			valid++
+		}
+		parts = append(parts, line)
+	}
+	return parts, ok || 2*valid > len(parts)
+}

@@ -1,0 +1,375 @@
+package encode
+
+import (
+	"bytes"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A Line builds the body of one record, append-style:
+//
+//	l := encode.GetLine()
+//	l.Start(time.Now(), record.Info, "etl.load", "row loaded")
+//	l.Int("rows", 120)
+//	body := l.Finish(256 << 10)
+//	...
+//	l.Free()
+//
+// The body is the record without what wire.AppendTail and wire.AppendEnd add. Keys never come twice:
+// a key of ours becomes fields.KEY, a repeated one KEY#2, KEY#3. A Line is not for concurrent
+// use. Start, fields of basic types and Finish allocate nothing.
+type Line struct {
+	// Parsed says that the record was made from a line of text, whose fields may stand in the message. Start clears it.
+	Parsed bool
+
+	buf   []byte
+	level record.Level
+	keys
+	prefix *Prefix
+	cache  keyCache
+	skip   int  // groups opened beyond maxGroups, which write nothing
+	head   head // the last record's
+
+	// Kept back until Finish, as JSON, so that they close the body in a fixed order.
+	err, stack, caller []byte
+	time               []byte // what Start was given, where the key time cannot say it
+	foreign            bool
+
+	cut []byte // the result of a cut
+}
+
+const (
+	maxGroups = 64       // deeper groups write into the last one
+	keepSize  = 64 << 10 // a Line that has grown beyond is not pooled
+)
+
+var lines = sync.Pool{New: func() any { return &Line{buf: make([]byte, 0, 1024)} }}
+
+// GetLine takes a Line from the pool. Call Start first, Free last.
+func GetLine() *Line { return lines.Get().(*Line) }
+
+// Free gives l back to the pool; neither l nor what Finish returned may be used afterwards.
+func (l *Line) Free() {
+	if cap(l.buf)+cap(l.cut)+cap(l.head.text)+cap(l.stack)+cap(l.err)+16*cap(l.names) <= keepSize {
+		lines.Put(l)
+	}
+}
+
+func (l *Line) reset() {
+	l.buf, l.err, l.stack, l.caller, l.time = l.buf[:0], l.err[:0], l.stack[:0], l.caller[:0], l.time[:0]
+	l.keys.reset()
+	l.cache.same, l.prefix = 0, nil
+	l.skip, l.foreign, l.Parsed = 0, false, false
+}
+
+// Level returns what Start was given, Info for a level that was not set.
+func (l *Line) Level() record.Level { return l.level }
+
+// Logger returns the name of the logger that Start was given. It may alias l.
+func (l *Line) Logger() []byte {
+	h, _ := jsonline.ScanHead(l.buf)
+	return h.Logger
+}
+
+// Start begins a record. A level that is none becomes Info. A time outside the years 0 to 9999 is moved to
+// the nearest one in them, and kept in full in the field fields.time.
+func (l *Line) Start(t time.Time, level record.Level, logger, msg string) {
+	l.reset()
+	if level < record.Trace || level > record.Panic {
+		level = record.Info
+	}
+	l.level = level
+	b, ok := l.head.append(l.buf, t, level, logger)
+	if !ok {
+		l.time = appendTime(l.time, t)
+	}
+	l.buf = jsonline.AppendString(b, msg)
+}
+
+// A head keeps the beginning of the record before, up to the message: the next one mostly differs in the
+// nanoseconds. This saves a fifth of a short record's time.
+type head struct {
+	sec    int64
+	level  record.Level
+	logger []byte // a copy: what Start is given may be overwritten
+	text   []byte
+}
+
+// The years 0 to 9999, in seconds since 1970.
+const (
+	minSec = -62167219200
+	maxSec = 253402300799
+)
+
+// append appends a record's beginning, with t in UTC and nine digits. It reports whether t could be said so.
+func (h *head) append(dst []byte, t time.Time, level record.Level, logger string) ([]byte, bool) {
+	sec, nsec := t.Unix(), uint32(t.Nanosecond())
+	ok := true
+	if sec < minSec {
+		sec, nsec, ok = minSec, 0, false
+	} else if sec > maxSec {
+		sec, nsec, ok = maxSec, 999999999, false
+	}
+	if sec != h.sec || level != h.level || logger != string(h.logger) {
+		h.sec, h.level, h.logger = sec, level, append(h.logger[:0], logger...)
+		b := time.Unix(sec, 0).UTC().AppendFormat(h.text[:0], jsonline.HeadOpen+"2006-01-02T15:04:05.000000000Z")
+		b = append(append(b, jsonline.HeadLevel...), jsonline.LevelNames[level]...)
+		b = jsonline.AppendString(append(b, jsonline.HeadLogger...), logger)
+		h.text = append(b, jsonline.HeadMsg...)
+	}
+	at := len(dst) + len(jsonline.HeadOpen+"2006-01-02T15:04:05.")
+	dst = append(dst, h.text...)
+	nine := dst[at : at+9]
+	for i := 7; i > 0; i -= 2 {
+		nine[i], nine[i+1] = byte('0'+nsec%100/10), byte('0'+nsec%10)
+		nsec /= 100
+	}
+	nine[0] = byte('0' + nsec)
+	return dst, ok
+}
+
+// value writes a key, and returns the text that its value belongs behind. The first error has a place of
+// its own.
+func (l *Line) value(key string) *[]byte {
+	if key == "error" && len(l.groups) == 0 && len(l.err) == 0 {
+		return &l.err
+	}
+	n := len(l.names) - l.cache.behind(l.prefix)
+	if len(l.groups) == 0 {
+		if text := l.cache.next(n, key); text != nil {
+			l.take(key, 0)
+			l.buf = append(l.buf, text...)
+			return &l.buf
+		}
+		if jsonline.Reserved(key) && key != "error" { // a second error becomes error#2
+			key = "fields." + key
+		}
+	}
+	name := l.unique(key)
+	if len(l.groups) == 0 && name == key && jsonline.PlainEnd(jsonline.Bytes(key), 0) == len(key) {
+		l.cache.learn(n, key)
+	}
+	if l.buf[len(l.buf)-1] != '{' {
+		l.buf = append(l.buf, ',')
+	}
+	l.buf = append(jsonline.AppendString(l.buf, name), ':')
+	return &l.buf
+}
+
+// Str adds a string. The first one that is called stack, outside any group, is the record's stack trace.
+func (l *Line) Str(key, v string) {
+	if key == "stack" && len(l.groups) == 0 && len(l.stack) == 0 {
+		l.Stack(v)
+		return
+	}
+	b := l.value(key)
+	*b = jsonline.AppendString(*b, v)
+}
+
+// Int adds a whole number.
+func (l *Line) Int(key string, v int64) {
+	b := l.value(key)
+	*b = strconv.AppendInt(*b, v, 10)
+}
+
+// Uint adds a whole number.
+func (l *Line) Uint(key string, v uint64) {
+	b := l.value(key)
+	*b = strconv.AppendUint(*b, v, 10)
+}
+
+// Float adds a number; NaN and the infinities become the strings "NaN", "+Inf", "-Inf".
+func (l *Line) Float(key string, v float64) {
+	b := l.value(key)
+	*b = appendFloat(*b, v, 64)
+}
+
+// Bool adds true or false.
+func (l *Line) Bool(key string, v bool) {
+	b := l.value(key)
+	*b = strconv.AppendBool(*b, v)
+}
+
+// Time adds a time as an RFC 3339 string with the zone that it has.
+func (l *Line) Time(key string, v time.Time) {
+	b := l.value(key)
+	*b = appendTime(*b, v)
+}
+
+// Duration adds a number of seconds with all its digits, as 1.5.
+func (l *Line) Duration(key string, v time.Duration) {
+	b := l.value(key)
+	*b = appendSeconds(*b, v)
+}
+
+func appendSeconds(dst []byte, d time.Duration) []byte {
+	ns := uint64(d)
+	if d < 0 {
+		dst, ns = append(dst, '-'), -ns
+	}
+	dst = strconv.AppendUint(dst, ns/1e9, 10)
+	if ns %= 1e9; ns == 0 {
+		return dst
+	}
+	var buf [10]byte
+	digits := strconv.AppendUint(buf[:0], 1e9+ns, 10) // the 1 keeps the zeros
+	digits[0] = '.'
+	return append(dst, bytes.TrimRight(digits, "0")...)
+}
+
+// Any adds any value, see [AppendValue].
+func (l *Line) Any(key string, v any) {
+	if s, ok := v.(string); ok {
+		l.Str(key, s)
+		return
+	}
+	b := l.value(key)
+	*b = AppendValue(*b, v)
+}
+
+// Printed is Any, but wherever fmt would ask a value for its text, that text is added: such a method may hide a
+// secret. Times, durations and json.Number keep their form.
+func (l *Line) Printed(key string, v any) {
+	switch v.(type) {
+	case nil, string, bool, int, int64, float64, time.Time, time.Duration:
+		l.Any(key, v)
+	default:
+		b := l.value(key)
+		if err, ok := v.(error); ok {
+			*b = appendError(*b, err)
+		} else {
+			*b = appendAny(*b, v, true)
+		}
+	}
+}
+
+// Raw adds a value that is JSON already. It is checked and made compact; what is not valid JSON,
+// or nested deeper than 100, is added as a string.
+func (l *Line) Raw(key string, json []byte) {
+	b := l.value(key)
+	at := len(*b)
+	*b = uniqueKeys(jsonline.AppendRaw(*b, json), at)
+}
+
+// Err sets the record's error; nil sets nothing. A second one becomes the field error#2, or error
+// of the open group.
+func (l *Line) Err(err error) {
+	if err == nil {
+		return
+	}
+	b := &l.err
+	if len(l.err) > 0 {
+		b = l.value("error")
+	}
+	*b = appendError(*b, err)
+}
+
+// Stack sets the record's stack trace; an empty one sets nothing, a later one replaces.
+func (l *Line) Stack(s string) {
+	l.stack = l.stack[:0]
+	if s != "" {
+		l.stack = jsonline.AppendString(l.stack, s)
+	}
+}
+
+// Caller sets the place of the call, as "load/load.go:88": the file's last two elements.
+// An empty file sets nothing.
+func (l *Line) Caller(file string, line int) {
+	l.caller = l.caller[:0]
+	if file == "" {
+		return
+	}
+	file = strings.ReplaceAll(file, `\`, "/")
+	if i := strings.LastIndexByte(file, '/'); i > 0 {
+		file = file[strings.LastIndexByte(file[:i], '/')+1:]
+	}
+	l.caller = jsonline.AppendString(l.caller, file)
+	if line > 0 {
+		l.caller = append(l.caller[:len(l.caller)-1], ':')
+		l.caller = append(strconv.AppendInt(l.caller, int64(line), 10), '"')
+	}
+}
+
+// Foreign marks the record as one that no publisher of ours made.
+func (l *Line) Foreign() { l.foreign = true }
+
+// OpenGroup begins a nested object: the fields that follow go into it, until CloseGroup or
+// Finish. A group that stays empty is left out.
+func (l *Line) OpenGroup(key string) {
+	if len(l.groups) == maxGroups {
+		l.skip++
+		return
+	}
+	start := len(l.buf)
+	if key == "error" && len(l.groups) == 0 {
+		key = "fields.error" // the error's own place takes one value
+	}
+	l.value(key)
+	l.buf = append(l.buf, '{')
+	l.open(start)
+}
+
+// CloseGroup ends the innermost group. Without one it does nothing.
+func (l *Line) CloseGroup() {
+	switch {
+	case l.skip > 0:
+		l.skip--
+	case len(l.groups) == 0:
+	case l.buf[len(l.buf)-1] == '{':
+		l.buf = l.buf[:l.close(true)]
+	default:
+		l.close(false)
+		l.buf = append(l.buf, '}')
+	}
+}
+
+// CloseGroups ends all groups, and reports whether there was one.
+func (l *Line) CloseGroups() bool {
+	open := len(l.groups) > 0
+	for l.skip = 0; len(l.groups) > 0; {
+		l.CloseGroup()
+	}
+	return open
+}
+
+// TailRoom is what Finish leaves free of max for the identity tail, the seq and the newline. A
+// publisher whose tail is longer than TailRoom-EndLen gives a smaller max.
+const TailRoom = 512
+
+// Finish closes the groups, adds error, stack and caller, and cuts the body so that it takes at
+// most max-TailRoom bytes, but never fewer than 512. It returns the body, without the closing
+// brace; it is valid until Free, Start or another call on l.
+func (l *Line) Finish(max int) []byte {
+	if len(l.groups) > 0 { // the call alone costs a short record several percent
+		l.CloseGroups()
+	}
+	if len(l.time)+len(l.err)+len(l.stack)+len(l.caller) > 0 {
+		if len(l.time) > 0 {
+			b := l.value("time")
+			*b = append(*b, l.time...)
+		}
+		l.buf = appendLate(l.buf, `,"error":`, l.err)
+		l.buf = appendLate(l.buf, `,"stack":`, l.stack)
+		l.buf = appendLate(l.buf, `,"caller":`, l.caller)
+	}
+	if l.foreign {
+		l.buf = append(l.buf, `,"foreign":true`...)
+	}
+	if max -= TailRoom; len(l.buf) > max && len(l.buf) > minBody {
+		l.cut = cutBody(l.cut[:0], l.buf, max)
+		l.buf, l.cut = l.cut, l.buf
+	}
+	return l.buf
+}
+
+func appendLate(dst []byte, key string, value []byte) []byte {
+	if len(value) == 0 {
+		return dst
+	}
+	return append(append(dst, key...), value...)
+}

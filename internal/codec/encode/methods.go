@@ -1,0 +1,112 @@
+package encode
+
+import (
+	"bytes"
+	"encoding"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"reflect"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// byMethod writes a value that knows how to write itself, by the methods that slog and encoding/json know,
+// and an error's.
+func (w *valueWriter) byMethod(dst []byte, v reflect.Value, depth int) (out []byte, ok bool) {
+	if v.CanAddr() && v.Kind() != reflect.Pointer {
+		v = v.Addr() // it has the value's methods, and its own
+	}
+	if !v.CanInterface() {
+		return dst, false
+	}
+	defer guard(&out, dst)
+	ok = true
+	value := v.Interface()
+	if w.printed {
+		if text, has := printedText(value); has {
+			return appendText(dst, value, text), ok
+		}
+	}
+	if resolved, is := slogValue(value); is {
+		return w.logValue(dst, resolved, depth), ok
+	}
+	var text []byte
+	var err error
+	switch x := value.(type) {
+	case json.Marshaler:
+		if text, err = x.MarshalJSON(); err == nil {
+			return jsonline.AppendRawDepth(dst, jsonline.Bytes(RedactURLs(string(text))), maxValueDepth-depth), ok
+		}
+	case error:
+		return appendText(dst, x, x.Error()), ok
+	case encoding.TextMarshaler:
+		if text, err = x.MarshalText(); err == nil {
+			return appendText(dst, x, string(text)), ok
+		}
+	default:
+		return dst, false
+	}
+	return jsonline.AppendString(dst, "!ERROR: "+err.Error()), ok
+}
+
+// hides reports whether a type has a method that says what is logged in its place.
+func (w *valueWriter) hides(t reflect.Type) bool {
+	return t.Implements(reflect.TypeFor[slog.LogValuer]()) || w.printed &&
+		(t.Implements(reflect.TypeFor[error]()) || t.Implements(reflect.TypeFor[fmt.Formatter]()) || t.Implements(reflect.TypeFor[fmt.Stringer]()))
+}
+
+// printedText returns what fmt prints of a value that has a method for that.
+func printedText(v any) (text string, has bool) {
+	switch v := v.(type) {
+	case *time.Time, *time.Duration, *json.Number, slog.Value, *slog.Value:
+		return "", false
+	case error:
+		return v.Error(), true
+	case fmt.Formatter:
+		return fmt.Sprint(v), true
+	case fmt.Stringer:
+		return v.String(), true
+	}
+	return "", false
+}
+
+func slogValue(v any) (slog.Value, bool) {
+	switch v := v.(type) {
+	case slog.LogValuer, slog.Value:
+		return slog.AnyValue(v), true
+	case *slog.Value:
+		return *v, true
+	}
+	return slog.Value{}, false
+}
+
+// logValue writes a value of slog. Each counts as a level of nesting: a LogValuer may return itself in a group.
+func (w *valueWriter) logValue(dst []byte, v slog.Value, depth int) []byte {
+	if depth++; depth > maxValueDepth {
+		return append(dst, `"!DEPTH: nested deeper than 100"`...)
+	}
+	if v = v.Resolve(); v.Kind() != slog.KindGroup {
+		return w.value(dst, reflect.ValueOf(v.Any()), depth)
+	}
+	at := len(dst)
+	dst = append(dst, '{')
+	for _, a := range v.Group() {
+		if w.full(dst) {
+			break
+		}
+		if a.Equal(slog.Attr{}) {
+			continue
+		}
+		start := len(dst)
+		dst = w.logValue(append(jsonline.AppendString(dst, a.Key), ':'), a.Value, depth)
+		if members, inline := bytes.CutPrefix(dst[start:], []byte(`"":{`)); inline {
+			dst = append(dst[:start], members[:len(members)-1]...)
+		}
+		if len(dst) > start {
+			dst = append(dst, ',')
+		}
+	}
+	return uniqueKeys(append(bytes.TrimSuffix(dst, []byte{','}), '}'), at)
+}

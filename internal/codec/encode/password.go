@@ -1,0 +1,64 @@
+package encode
+
+import (
+	"net/url"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// redacted is what url.URL.Redacted puts in the place of a password.
+const redacted = "xxxxx"
+
+// RedactURLs returns text without the passwords of the URLs in it. It is for text that was made from values of any
+// type: a *url.URL may be among them, or inside one. text may be JSON, which stays valid.
+func RedactURLs(text string) string {
+	var out []byte
+	copied := 0
+	for at := 0; ; at++ {
+		next := strings.IndexByte(text[at:], '@')
+		if next < 0 {
+			break
+		}
+		at += next
+		start := userinfoStart(text[:at])
+		colon := strings.IndexByte(text[start:at], ':')
+		digest := strings.HasPrefix(text[at:], "@sha256:") // docker://alpine:3@sha256:...
+		if colon >= 0 && strings.HasSuffix(text[:start], "//") && !digest {
+			out = append(append(out, text[copied:start+colon+1]...), redacted...)
+			copied = at
+		}
+	}
+	if out == nil {
+		return text
+	}
+	return string(out) + text[copied:]
+}
+
+// userinfoStart returns where the run of characters begins that ends text and that a URL's userinfo may have; see
+// RFC 3986, section 3.2.1.
+func userinfoStart(text string) int {
+	for i := len(text) - 1; i >= 0; i-- {
+		c := text[i]
+		alphanumeric := '0' <= c && c <= '9' || 'a' <= c|0x20 && c|0x20 <= 'z'
+		ampersand := c == '\\' && strings.HasPrefix(strings.TrimLeft(text[i:], `\`), "u0026") // as encoding/json writes it
+		if !alphanumeric && !ampersand && strings.IndexByte("-._~%!$&'()*+,;=:", c) < 0 {
+			return i + 1
+		}
+	}
+	return 0
+}
+
+// appendText appends the text that a method of v has returned.
+func appendText(dst []byte, v any, text string) []byte {
+	if user, ok := v.(interface {
+		Username() string
+		Password() (string, bool)
+	}); ok { // a *url.Userinfo prints without the URL around it
+		if password, set := user.Password(); set {
+			name := user.Username()
+			text = strings.ReplaceAll(text, url.UserPassword(name, password).String(), url.UserPassword(name, redacted).String())
+		}
+	}
+	return jsonline.AppendString(dst, RedactURLs(text))
+}

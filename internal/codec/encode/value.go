@@ -1,0 +1,376 @@
+package encode
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"math"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// AppendValue appends any value as JSON. It writes what encoding/json writes, except that
+//
+//   - an error is its text, a time.Time is always RFC 3339, a time.Duration is seconds, and a value that has no exported fields is
+//     what its String method says;
+//   - a [slog.LogValuer] is resolved, at any depth;
+//   - text that a value's method returns has no passwords of URLs, see [RedactURLs];
+//   - keys of maps may be of any type; text is escaped as by [jsonline.AppendString], not for HTML;
+//   - what JSON cannot say does not spoil the rest: NaN and the infinities become "NaN", "+Inf"
+//     and "-Inf", a function or a channel "!TYPE: func()", a value inside itself "!CYCLE: *T",
+//     one nested deeper than 100 "!DEPTH: ...", one that comes after 4 MiB "!SIZE: ...", and a
+//     method that panics or fails "!PANIC: ..." or "!ERROR: ...".
+//
+// It never panics.
+func AppendValue(dst []byte, v any) []byte {
+	switch v := v.(type) {
+	case nil:
+		return append(dst, "null"...)
+	case string:
+		return jsonline.AppendString(dst, v)
+	case bool:
+		return strconv.AppendBool(dst, v)
+	case int:
+		return strconv.AppendInt(dst, int64(v), 10)
+	case int64:
+		return strconv.AppendInt(dst, v, 10)
+	case float64:
+		return appendFloat(dst, v, 64)
+	case time.Time:
+		return appendTime(dst, v)
+	case time.Duration:
+		return appendSeconds(dst, v)
+	case slog.LogValuer, json.Marshaler: // rather than an error
+	case error:
+		return appendError(dst, v)
+	}
+	return appendAny(dst, v, false)
+}
+
+func appendAny(dst []byte, v any, printed bool) (out []byte) {
+	defer guard(&out, dst)
+	w := valueWriter{start: len(dst), printed: printed}
+	out = w.value(dst, reflect.ValueOf(v), 0)
+	_, resolved := v.(slog.LogValuer)
+	if s, ok := v.(fmt.Stringer); ok && !resolved && string(out[len(dst):]) == "{}" {
+		out = appendText(dst, v, s.String())
+	}
+	return out
+}
+
+const (
+	maxValueDepth = jsonline.MaxValueDepth
+	// maxValue bounds what one value may grow to: with shared pointers a small value can print as an
+	// endless one, without any cycle.
+	maxValue = 4 << 20
+)
+
+// guard, deferred, has a panic's text stand behind dst: methods of values are not ours, and a value that is
+// changed meanwhile can be anything.
+func guard(out *[]byte, dst []byte) {
+	if r := recover(); r != nil {
+		*out = jsonline.AppendString(dst, "!PANIC: "+panicSays(r))
+	}
+}
+
+// panicSays returns what a panic said. Its value may have a method that panics in its turn, and fmt
+// gives up at the second panic.
+func panicSays(r any) (text string) {
+	defer func() {
+		if recover() != nil {
+			text = fmt.Sprintf("a value of type %T, which panics as well", r)
+		}
+	}()
+	switch r := r.(type) {
+	case string:
+		return r
+	case error:
+		return r.Error()
+	case fmt.Stringer:
+		return r.String()
+	}
+	return fmt.Sprintf("a value of type %T", r)
+}
+
+// appendError appends err's text.
+func appendError(dst []byte, err error) (out []byte) {
+	defer guard(&out, dst)
+	if v := reflect.ValueOf(err); v.Kind() == reflect.Pointer && v.IsNil() {
+		return append(dst, `"<nil>"`...) // a nil *T in an error: what fmt prints
+	}
+	return appendText(dst, err, err.Error())
+}
+
+func appendTime(dst []byte, t time.Time) []byte {
+	dst = t.AppendFormat(append(dst, '"'), time.RFC3339Nano)
+	return append(dst, '"')
+}
+
+// appendFloat writes what encoding/json writes, and strings for what it refuses.
+func appendFloat(dst []byte, f float64, bits int) []byte {
+	abs := math.Abs(f)
+	if math.IsNaN(f) || abs > math.MaxFloat64 {
+		dst = strconv.AppendFloat(append(dst, '"'), f, 'g', -1, bits)
+		return append(dst, '"')
+	}
+	format := byte('f')
+	if abs != 0 && (abs < 1e-6 || abs >= 1e21) {
+		format = 'e'
+	}
+	dst = strconv.AppendFloat(dst, f, format, -1, bits)
+	if n := len(dst); format == 'e' && string(dst[n-4:n-1]) == "e-0" {
+		dst = append(dst[:n-2], dst[n-1]) // e-09 to e-9
+	}
+	return dst
+}
+
+// A valueWriter walks one value.
+type valueWriter struct {
+	start int     // where the value begins in dst
+	open  []visit // the pointers, maps and slices that it is in, outermost first
+
+	printed bool // see Line.Printed
+}
+
+type visit struct {
+	typ reflect.Type
+	ptr uintptr
+	len int // of a slice: a part of it is another value
+}
+
+var (
+	byteType   = reflect.TypeFor[byte]()
+	timeType   = reflect.TypeFor[time.Time]()
+	numberType = reflect.TypeFor[json.Number]()
+
+	durationType = reflect.TypeFor[time.Duration]()
+)
+
+func (w *valueWriter) full(dst []byte) bool { return len(dst)-w.start > maxValue }
+
+func (w *valueWriter) value(dst []byte, v reflect.Value, depth int) []byte {
+	if v.Kind() == reflect.Interface {
+		v = v.Elem()
+	}
+	switch v.Kind() {
+	case reflect.Invalid:
+		return append(dst, "null"...)
+	case reflect.Pointer, reflect.Func, reflect.Chan, reflect.Map, reflect.Slice:
+		if v.IsNil() {
+			return append(dst, "null"...)
+		}
+	}
+	if w.full(dst) {
+		return append(dst, `"!SIZE: more than 4 MiB"`...)
+	}
+	switch t := v.Type(); {
+	case t == timeType && v.CanInterface():
+		return appendTime(dst, v.Interface().(time.Time))
+	case t == durationType:
+		return appendSeconds(dst, time.Duration(v.Int()))
+	case t == numberType:
+		return jsonline.AppendRaw(dst, []byte(v.String()))
+	case t.NumMethod() > 0 || v.CanAddr():
+		if out, ok := w.byMethod(dst, v, depth); ok {
+			return out
+		}
+	}
+	switch v.Kind() {
+	case reflect.Bool:
+		return strconv.AppendBool(dst, v.Bool())
+	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
+		return strconv.AppendInt(dst, v.Int(), 10)
+	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64, reflect.Uintptr:
+		return strconv.AppendUint(dst, v.Uint(), 10)
+	case reflect.Float32, reflect.Float64:
+		return appendFloat(dst, v.Float(), v.Type().Bits())
+	case reflect.Complex64, reflect.Complex128:
+		return jsonline.AppendString(dst, strconv.FormatComplex(v.Complex(), 'g', -1, v.Type().Bits()))
+	case reflect.String:
+		return jsonline.AppendString(dst, v.String())
+	case reflect.Pointer, reflect.Struct, reflect.Map, reflect.Slice, reflect.Array:
+		return w.nested(dst, v, depth)
+	}
+	return jsonline.AppendString(dst, "!TYPE: "+v.Type().String())
+}
+
+// nested writes a value that holds others, unless it is inside itself, or too deep. A pointer adds no depth
+// to the JSON, but a long chain of pointers is a nesting, too.
+func (w *valueWriter) nested(dst []byte, v reflect.Value, depth int) []byte {
+	in := visit{typ: v.Type()}
+	switch v.Kind() {
+	case reflect.Slice:
+		in.len = v.Len()
+		fallthrough
+	case reflect.Pointer, reflect.Map:
+		in.ptr = v.Pointer()
+	}
+	if v.Kind() != reflect.Pointer {
+		depth++
+	}
+	if depth > maxValueDepth || len(w.open) > 2*maxValueDepth {
+		return append(dst, `"!DEPTH: nested deeper than 100"`...)
+	}
+	if in.ptr != 0 && slices.Contains(w.open, in) {
+		return jsonline.AppendString(dst, "!CYCLE: "+in.typ.String())
+	}
+	w.open = append(w.open, in)
+	defer func() { w.open = w.open[:len(w.open)-1] }()
+	switch v.Kind() {
+	case reflect.Pointer:
+		return w.value(dst, v.Elem(), depth)
+	case reflect.Struct:
+		return w.fields(dst, v, depth)
+	case reflect.Map:
+		return w.entries(dst, v, depth)
+	}
+	if v.Kind() == reflect.Slice && in.typ.Elem() == byteType {
+		dst = base64.StdEncoding.AppendEncode(append(dst, '"'), v.Bytes())
+		return append(dst, '"')
+	}
+	dst = append(dst, '[')
+	for i := range v.Len() {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = w.value(dst, v.Index(i), depth)
+		if w.full(dst) {
+			break // the last one, or what came before it, says so
+		}
+	}
+	return append(dst, ']')
+}
+
+func (w *valueWriter) entries(dst []byte, v reflect.Value, depth int) []byte {
+	type entry struct {
+		key   string
+		value reflect.Value
+	}
+	entries := make([]entry, 0, v.Len())
+	for it := v.MapRange(); it.Next(); {
+		entries = append(entries, entry{w.key(it.Key(), depth), it.Value()})
+	}
+	slices.SortFunc(entries, func(a, b entry) int { return strings.Compare(a.key, b.key) })
+	dst = append(dst, '{')
+	for i, e := range entries {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = append(jsonline.AppendString(dst, e.key), ':')
+		dst = w.value(dst, e.value, depth)
+		if w.full(dst) {
+			break
+		}
+	}
+	return append(dst, '}')
+}
+
+// key returns the text of a map's key, which can be of any type.
+func (w *valueWriter) key(k reflect.Value, depth int) string {
+	if k.Kind() == reflect.String && !w.hides(k.Type()) {
+		return k.String()
+	}
+	inner := valueWriter{open: w.open, printed: w.printed}
+	return jsonline.Text(inner.value(nil, k, depth))
+}
+
+func (w *valueWriter) fields(dst []byte, v reflect.Value, depth int) []byte {
+	dst = append(dst, '{')
+	n := len(dst)
+	for _, f := range w.fieldsOf(v.Type()) {
+		fv, err := v.FieldByIndexErr(f.index)
+		if err != nil || f.omitEmpty && empty(fv) || f.omitZero && zero(fv) {
+			continue // an error: it is in an embedded struct that is not there
+		}
+		if len(dst) > n {
+			dst = append(dst, ',')
+		}
+		dst = append(jsonline.AppendString(dst, f.name), ':')
+		at := len(dst)
+		dst = w.value(dst, fv, depth)
+		if f.quoted && string(dst[at:]) != "null" {
+			dst = jsonline.AppendQuoted(dst[:at], slices.Clone(dst[at:]))
+		}
+	}
+	return append(dst, '}')
+}
+
+// empty is what omitempty leaves out.
+func empty(v reflect.Value) bool {
+	switch v.Kind() {
+	case reflect.Array, reflect.Map, reflect.Slice, reflect.String:
+		return v.Len() == 0
+	case reflect.Struct:
+		return false
+	}
+	return v.IsZero()
+}
+
+// zero is what omitzero leaves out: by the value's own IsZero, if it has one.
+func zero(v reflect.Value) bool {
+	if z, ok := v.Interface().(interface{ IsZero() bool }); ok && (v.Kind() != reflect.Pointer || !v.IsNil()) {
+		return z.IsZero()
+	}
+	return v.IsZero()
+}
+
+// A structField is a field as its json tag has it.
+type structField struct {
+	name                        string
+	index                       []int
+	omitEmpty, omitZero, quoted bool
+}
+
+var fieldCache, printedFieldCache sync.Map // reflect.Type -> []structField
+
+func (w *valueWriter) fieldsOf(t reflect.Type) []structField {
+	cache := &fieldCache
+	if w.printed {
+		cache = &printedFieldCache
+	}
+	if f, ok := cache.Load(t); ok {
+		return f.([]structField)
+	}
+	var fields []structField
+	var whole []int // an embedded struct that is one field, or none: its own fields are not ours
+	for _, sf := range reflect.VisibleFields(t) {
+		if n := len(whole); n > 0 && len(sf.Index) > n && slices.Equal(sf.Index[:n], whole) {
+			continue
+		}
+		tag := sf.Tag.Get("json")
+		name, options, _ := strings.Cut(tag, ",")
+		inner := sf.Type
+		if inner.Kind() == reflect.Pointer {
+			inner = inner.Elem()
+		}
+		if sf.Anonymous && inner.Kind() == reflect.Struct {
+			// Of two embedded structs with the same method, t has neither. Each still hides its own fields.
+			if name == "" && !(sf.IsExported() && w.hides(sf.Type)) {
+				continue // its fields follow
+			}
+			whole = sf.Index
+		}
+		if !sf.IsExported() || tag == "-" {
+			continue
+		}
+		f := structField{name: name, index: sf.Index}
+		if name == "" {
+			f.name = sf.Name
+		}
+		for option := range strings.SplitSeq(options, ",") {
+			f.omitEmpty = f.omitEmpty || option == "omitempty"
+			f.omitZero = f.omitZero || option == "omitzero"
+			f.quoted = f.quoted || option == "string" && (inner.Kind() <= reflect.Float64 || inner.Kind() == reflect.String)
+		}
+		fields = append(fields, f)
+	}
+	cache.Store(t, fields)
+	return fields
+}

@@ -1,0 +1,43 @@
+package parse
+
+import (
+	"bytes"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+)
+
+// A request is what a line of an access log says. The Common Log Format and its relatives share this part:
+//
+//	"GET /orders?page=2 HTTP/1.1" 200 2326
+type request struct {
+	method, path []byte
+	status, size int // size is -1 if the line has none
+}
+
+func readRequest(line []byte) (r request, ok bool) {
+	at := bytes.Index(line, []byte(" HTTP/"))
+	if at < 0 {
+		return r, false
+	}
+	before, text, _ := bytes.Cut(line[:at], []byte(` "`))
+	_, behind, _ := bytes.Cut(line[at:], []byte(`" `))
+	r.method, text, _ = bytes.Cut(text, []byte(" "))
+	r.path, _, _ = bytes.Cut(text, []byte("?"))
+	status, behind, _ := bytes.Cut(behind, []byte(" "))
+	size, _, _ := bytes.Cut(behind, []byte(" "))
+	r.size, ok = wholeNumber(size)
+	if !ok {
+		r.size = -1
+	}
+	r.status, ok = wholeNumber(status)
+	return r, ok && len(status) == 3 && isUpper(r.method) && (hasSuffix(before, "]") || hasSuffix(before, " -"))
+}
+
+func (r request) addFields(dst *encode.Line) {
+	dst.Str("method", textOf(r.method))
+	dst.Str("path", textOf(validText(r.path)))
+	dst.Int("status", int64(r.status))
+	if r.size >= 0 {
+		dst.Int("size", int64(r.size))
+	}
+}

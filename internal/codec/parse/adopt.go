@@ -1,0 +1,119 @@
+package parse
+
+import (
+	"bytes"
+	"cmp"
+	"regexp"
+	"time"
+	"unicode/utf8"
+	"unsafe"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// Defaults are what a line gets for what it does not say.
+type Defaults struct {
+	Time    time.Time // when it came
+	Level   record.Level
+	Logger  string
+	Foreign bool // mark the record "foreign":true
+}
+
+// Adopt starts dst as the record that raw, one line of another program's log, stands for. dst is then
+// ready for more fields, or for Finish. It takes any bytes.
+//
+// The fields of a JSON object become the record's, see jsonKeys. Any other line becomes the message as
+// it is, but for its colours; its level, logger and time are read from its head, see readHead. A line
+// that Docker or Kubernetes wrapped is read as what it was before.
+func Adopt(dst *encode.Line, raw []byte, d Defaults) {
+	raw = withoutColours(bytes.TrimRight(raw, "\r\n"))
+	e, inner, wrapped := openCRI(raw)
+	if wrapped {
+		d.Time, raw = e.time, inner
+	}
+	if !d.startJSON(dst, raw) {
+		h := readHead(raw)
+		d.start(dst, h, raw)
+		h.addFields(dst, raw)
+	}
+	e.addFields(dst)
+}
+
+// colours are the sequences that only colour text: ESC [ ... m, and the ESC [ K that some programs put behind each. All
+// others may move or hide text, and are kept.
+var colours = regexp.MustCompile("\x1b\\[([0-9;:]*m|K)")
+
+// withoutColours returns line without its colours.
+func withoutColours(line []byte) []byte {
+	if bytes.IndexByte(line, 0x1b) < 0 {
+		return line
+	}
+	return colours.ReplaceAll(line, nil)
+}
+
+// controls are a byte order mark and terminal commands at the start of a line. They stay in a message, but hide no head.
+var controls = regexp.MustCompile("^(\ufeff|\x1b\\[[0-?]*[ -/]*[@-~]|\x1b\\][^\a\x1b]*(\a|\x1b\\\\)|\x1b[ -/]*[0-~])+")
+
+func withoutLeadingControls(line []byte) []byte {
+	if len(line) == 0 || line[0] != 0x1b && line[0] != 0xef {
+		return line
+	}
+	return line[len(controls.Find(line)):]
+}
+
+// startJSON starts dst with a line that is a JSON object. It returns false for any other.
+func (d Defaults) startJSON(dst *encode.Line, raw []byte) bool {
+	text := trimSpace(withoutLeadingControls(raw))
+	if !hasPrefix(text, "{") {
+		return false
+	}
+	if adoptLoguru(dst, text, d) || adoptJSON(dst, text, d) {
+		return true
+	}
+	quoted, found := quoteNonFinite(text)
+	return found && d.startJSON(dst, quoted)
+}
+
+// start begins a record with what the line says of itself, and the defaults for the rest.
+func (d Defaults) start(dst *encode.Line, h head, msg []byte) {
+	if h.level == 0 {
+		if h.level = d.Level; h.timed && h.level > record.Info {
+			// It is from a log, and a log would say if it were worse; what merely stands on standard
+			// error is for somebody to see.
+			h.level = record.Info
+		}
+	}
+	if h.msg != nil {
+		msg = h.msg
+	}
+	if len(h.logger) == 0 {
+		h.logger = jsonline.Bytes(d.Logger)
+	}
+	dst.Start(cmp.Or(h.time, d.Time), h.level, textOf(h.logger), textOf(validText(msg)))
+	if d.Foreign {
+		dst.Foreign()
+	}
+}
+
+// validText returns line with every byte that is not UTF-8 as the character that Latin-1 has for it, so
+// that nothing is lost.
+func validText(line []byte) []byte {
+	if utf8.Valid(line) {
+		return line
+	}
+	text := make([]byte, 0, len(line)+len(line)/4)
+	for i := 0; i < len(line); {
+		r, n := utf8.DecodeRune(line[i:])
+		if r == utf8.RuneError && n == 1 {
+			r = rune(line[i])
+		}
+		text = utf8.AppendRune(text, r)
+		i += n
+	}
+	return text
+}
+
+// textOf shares b's bytes, for a callee that copies them.
+func textOf(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }

@@ -1,0 +1,159 @@
+package parse
+
+import (
+	"bytes"
+	"cmp"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/textline"
+)
+
+// An envelope is what a container runtime or a launcher has put around a program's line.
+type envelope struct {
+	time   time.Time // zero: it has none
+	stream string    // stdout or stderr, of a container
+	attrs  string    // Docker's, as JSON
+	prefix string    // a launcher's, as it was printed
+
+	source string // equal for the lines of one process
+	piece  bool   // the line goes on in the next envelope of this source
+}
+
+// openEnvelope returns a line's envelope and what is in it.
+func openEnvelope(line []byte) (e envelope, inner []byte, ok bool) {
+	if hasPrefix(line, "{") {
+		return openDocker(line)
+	}
+	if e, inner, ok = openCRI(line); ok {
+		return e, inner, true
+	}
+	start, end := findPrefix(line)
+	if end == 0 {
+		return envelope{}, nil, false
+	}
+	e.prefix = string(line[:end])
+	e.source = strings.TrimSpace(e.prefix[start:])
+	return e, line[end:], true
+}
+
+// openCRI reads what Kubernetes' runtimes write: "2026-12-22T10:00:00.123456789Z stdout F the line". P marks a piece.
+func openCRI(line []byte) (e envelope, inner []byte, ok bool) {
+	if len(line) < len("2006-01-02T15:04:05Z stdout F") || line[10] != 'T' {
+		return e, nil, false
+	}
+	stamp, rest, _ := bytes.Cut(line, []byte(" "))
+	stream, rest, _ := bytes.Cut(rest, []byte(" "))
+	tag, inner, _ := bytes.Cut(rest, []byte(" "))
+	if string(stream) != "stdout" && string(stream) != "stderr" || string(tag) != "F" && string(tag) != "P" {
+		return e, nil, false
+	}
+	if e.time, ok = textline.ParseTime(stamp); ok {
+		e.stream, e.piece = string(stream), tag[0] == 'P'
+		e.source = e.stream
+	}
+	return e, inner, ok
+}
+
+// openDocker reads what Docker's json-file driver writes. A piece has no newline. An object with other keys is from a
+// log shipper, which has joined the pieces.
+func openDocker(line []byte) (e envelope, inner []byte, ok bool) {
+	ok = hasPrefix(line, `{"log":"`)
+	whole := ok && jsonline.ScanObject(line, func(key, value []byte) {
+		switch {
+		case string(key) == "log" && inner == nil:
+			inner = content(value)
+		case string(key) == "stream":
+			e.stream = string(content(value))
+		case string(key) == "time":
+			e.time, _ = textline.ParseTime(content(value))
+		case string(key) == "attrs":
+			e.attrs = string(value)
+		default:
+			ok = false
+		}
+	})
+	inner, ended := bytes.CutSuffix(inner, []byte("\n"))
+	e.source, e.piece = e.stream, !ended
+	return e, inner, ok && whole && e.stream != "" && !e.time.IsZero()
+}
+
+// prefixes are what launchers put before each line of their processes. The time of day is no part of the source.
+var prefixes = regexp.MustCompile(`^(?:` + strings.Join([]string{
+	`\([^()]*pid=\d+[^()]*\)`,                               // Ray
+	`\[[A-Za-z_]+ ?\d+\]:`,                                  // torchrun
+	`\[\d+,\d+\]<std(?:out|err)>:`,                          // mpirun --tag-output
+	`\[(?:\d{1,2}|pod/\S+)\](?: |$)`,                        // concurrently, kubectl logs --prefix
+	`\d{1,4}:(?: |$)`,                                       // srun --label
+	`(?:\d\d:\d\d:\d\d )?(?:\d+\|)?[a-z][\w.-]* +\|(?: |$)`, // Compose, pm2, Foreman
+}, "|") + `)`)
+
+// findPrefix returns where the source's name begins in a launcher's prefix, and where the prefix ends: at 0 if there is none.
+func findPrefix(line []byte) (start, end int) {
+	b := line[:min(len(line), 120)]
+	if !mayHavePrefix(b) {
+		return 0, 0
+	}
+	if end = len(prefixes.Find(b)); end == 0 {
+		return 0, 0
+	}
+	if b[end-1] != ' ' && hasPrefix(b[end:], " ") && !hasPrefix(b[end:], `  File "`) {
+		end++
+	}
+	if end > 9 && b[2] == ':' {
+		start = len("15:04:05 ")
+	}
+	if name, piped := bytes.CutSuffix(bytes.TrimSpace(b[start:end]), []byte("|")); piped {
+		name = bytes.TrimSpace(name)
+		numbered := isDigit(name[0]) || isDigit(name[len(name)-1]) && bytes.ContainsAny(name, "-._")
+		if levelByWord(name) != 0 || !numbered && bytes.Contains(line[end:], []byte(" |")) {
+			return 0, 0 // a column of a head or of a table
+		}
+	}
+	return start, end
+}
+
+// mayHavePrefix spares most lines the regular expression.
+func mayHavePrefix(b []byte) bool {
+	switch n := digits(b); {
+	case len(b) < 2:
+		return false
+	case b[0] == '(' || b[0] == '[':
+		return digits(b[1:]) < 4 && !hasPrefix(b[2:], " ")
+	case n > 0 && (hasPrefix(b[n:], ": ") || string(b[n:]) == ":"):
+		return true
+	case n == 4: // a year
+		return false
+	}
+	return bytes.IndexByte(b, '|') > 0
+}
+
+// within returns e as part of the envelope around it.
+func (e envelope) within(outer envelope) envelope {
+	e.time, e.stream, e.attrs = cmp.Or(e.time, outer.time), cmp.Or(e.stream, outer.stream), cmp.Or(e.attrs, outer.attrs)
+	e.prefix = outer.prefix + e.prefix
+	return e
+}
+
+// asPrinted puts the prefix back: the message of a text line is the whole line.
+func (e *envelope) asPrinted(message []byte) []byte {
+	if e.prefix == "" {
+		return message
+	}
+	return append([]byte(e.prefix), message...)
+}
+
+func (e *envelope) addFields(dst *encode.Line) {
+	if e.stream != "" {
+		dst.Str("stream", e.stream)
+	}
+	if e.attrs != "" {
+		dst.Raw("attrs", []byte(e.attrs))
+	}
+	if e.prefix != "" {
+		dst.Str("prefix", strings.TrimSpace(e.prefix))
+	}
+}

@@ -1,0 +1,110 @@
+package parse
+
+import (
+	"regexp"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// The limits of a File, in bytes.
+const (
+	maxFileRecord = 1 << 20
+	maxFileObject = 64 << 20
+)
+
+// A File makes records of a log that was written earlier. Nothing in it depends on how its bytes arrive. A record has the time
+// that its line shows, local if that has no zone, or else the time of the record before.
+type File struct {
+	sink  *sink
+	emit  func(line []byte)
+	clock stampReader
+	last  time.Time // of the last record that showed one
+	line  []byte
+}
+
+// NewFile gives emit each record as a JSON object that is valid during the call. changed tells when the text was last written
+// to: that completes a time without year or date, and stands in until a line shows a time.
+func NewFile(changed func() time.Time, emit func(line []byte)) *File {
+	f := &File{emit: emit, clock: stampReader{changed: changed}}
+	never := func() time.Time { return time.Time{} }
+	f.sink = newSink(Options{Level: record.Info, MaxRecord: maxFileRecord, MaxObject: maxFileObject, Now: never, file: f}, f.finish)
+	return f
+}
+
+// Feed takes the next bytes.
+func (f *File) Feed(b []byte) { f.sink.splitter.Feed(b, f.sink.line) }
+
+// Flush gives out the records that wait for more lines, unless the next line has begun.
+func (f *File) Flush() {
+	if f.sink.splitter.Idle() {
+		f.sink.each(func(lane *sink) { lane.joiner.flush() })
+	}
+}
+
+// End gives out all that is left, also a line without its newline.
+func (f *File) End() { f.sink.end() }
+
+// Dated reports whether any line has shown a time.
+func (f *File) Dated() bool { return !f.last.IsZero() }
+
+// fallback is the time of a record that shows none.
+func (f *File) fallback() time.Time {
+	if f.Dated() {
+		return f.last
+	}
+	return f.clock.standIn()
+}
+
+func (f *File) finish(l *encode.Line) {
+	f.line = append(append(f.line[:0], l.Finish(maxFileObject)...), '}')
+	l.Free()
+	f.give()
+}
+
+func (f *File) give() {
+	t, err := time.Parse(time.RFC3339Nano, textOf(f.line[len(jsonline.HeadOpen):][:jsonline.TimeLen]))
+	if err == nil && !t.Equal(f.clock.stoodIn) {
+		f.last = t
+	}
+	f.emit(f.line)
+}
+
+// keeps gives out a block as it is, if it is a record in our layout or near it. So it keeps its keys and its identity.
+func (f *File) keeps(b *block) (kept bool) {
+	line := withoutLeadingControls(b.message)
+	if len(b.rest) > 0 || b.envelope.source != "" || !hasPrefix(line, "{") || jsonline.Lookup(line, "msg") == nil {
+		return false
+	}
+	f.line, kept = jsonline.Canonical(f.line[:0], line)
+	if kept {
+		f.give()
+	}
+	return kept
+}
+
+// levelThenDate is a head that has ended, at its level, before its time: "INFO 2026-12-22 10:00:00".
+var levelThenDate = regexp.MustCompile(`^\W*[A-Za-z]+\W+\d\d`)
+
+// complete adds to a block's head what only counts in a file: any time that it shows, the message of a logfmt line, and
+// the level of a failed request.
+func (f *File) complete(b *block) {
+	if b.head.logfmt {
+		b.head.msg = logfmtMessage(b.message)
+	}
+	r, isRequest := readRequest(b.message)
+	if isRequest && r.status >= 500 && b.head.level == 0 {
+		b.head.level = record.Error
+	}
+	stamped := b.head.timed || b.head.shaped || isRequest || b.head.level != 0 && levelThenDate.Match(b.message)
+	if !stamped || !b.head.time.IsZero() || !b.envelope.time.IsZero() {
+		return
+	}
+	if digits(b.head.stamp) < len("1000000000") {
+		b.head.time = f.clock.read(b.message, b.head.timed)
+	} else if t, ok := parseEpoch(textOf(b.head.stamp)); ok {
+		b.head.time = t
+	}
+}

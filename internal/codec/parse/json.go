@@ -1,0 +1,367 @@
+package parse
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A slot is a part of a record that a field of a JSON line can fill.
+type slot int8
+
+const (
+	noSlot slot = iota // the key only tells who wrote the line
+	slotTime
+	slotLevel
+	slotMsg
+	slotLogger
+	slotError
+	slotStack
+	slotCaller
+	slots
+)
+
+// A dialect is what some loggers write, and is known by keys of theirs. Keys that other programs use
+// for fields of their own count only there.
+type dialect uint16
+
+const (
+	python  dialect = 1 << iota // logging with a JSON formatter
+	bunyan                      // also pino
+	logrus                      //
+	syslog                      // GELF and journald: levels from 0, the worst, to 7
+	docker                      // holds a line that a container printed
+	dotnet                      // Serilog, and the console of .NET
+	monolog                     // PHP
+	mongodb                     //
+)
+
+type jsonKey struct {
+	slot  slot
+	key   string // in lower case; any case is taken
+	shows dialect
+	needs dialect // one of these; 0: any line's
+}
+
+// jsonKeys are the keys that may fill each slot. The first of them counts that is there and usable.
+// All other fields are kept as they are, in their order.
+var jsonKeys = [...]jsonKey{
+	{slotTime, "time", 0, 0}, {slotTime, "ts", 0, 0}, {slotTime, "timestamp", 0, 0}, {slotTime, "@timestamp", 0, 0},
+	{slotTime, "asctime", python, 0}, {slotTime, "@t", dotnet, 0}, {slotTime, "datetime", 0, 0}, {slotTime, "instant", 0, 0},
+	{slotTime, "t", 0, mongodb}, {slotTime, "__realtime_timestamp", syslog, 0},
+
+	{slotLevel, "level", 0, 0}, {slotLevel, "severity", 0, 0}, {slotLevel, "levelname", python, 0}, {slotLevel, "lvl", 0, 0},
+	{slotLevel, "log.level", 0, 0}, {slotLevel, "@level", 0, 0}, {slotLevel, "@l", dotnet, 0}, {slotLevel, "level_name", monolog, 0},
+	{slotLevel, "loglevel", dotnet, 0}, {slotLevel, "priority", 0, syslog}, {slotLevel, "s", 0, mongodb},
+	{slotLevel, "levelno", python, 0},
+
+	{slotMsg, "msg", 0, 0}, {slotMsg, "message", 0, 0}, {slotMsg, "@message", 0, 0}, {slotMsg, "short_message", syslog, 0},
+	{slotMsg, "@m", dotnet, 0}, {slotMsg, "renderedmessage", dotnet, 0}, {slotMsg, "@mt", dotnet, 0}, {slotMsg, "messagetemplate", dotnet, 0},
+	{slotMsg, "event", 0, 0}, {slotMsg, "textpayload", 0, 0}, {slotMsg, "log", 0, docker}, {slotMsg, "fields", 0, 0},
+
+	{slotLogger, "logger", 0, 0}, {slotLogger, "logger_name", 0, 0}, {slotLogger, "loggername", 0, 0}, {slotLogger, "log.logger", 0, 0},
+	{slotLogger, "@module", 0, 0}, {slotLogger, "sourcecontext", 0, 0}, {slotLogger, "name", 0, python | bunyan},
+	{slotLogger, "category", 0, dotnet}, {slotLogger, "channel", 0, monolog}, {slotLogger, "c", 0, mongodb},
+
+	{slotError, "error", 0, 0}, {slotError, "err", 0, 0}, {slotError, "thrown", 0, 0},
+
+	{slotStack, "stack", 0, 0}, {slotStack, "stacktrace", 0, 0}, {slotStack, "stack_trace", 0, 0}, {slotStack, "exc_info", python, 0},
+	{slotStack, "exception", 0, 0}, {slotStack, "@x", dotnet, 0},
+
+	{slotCaller, "caller", 0, 0}, {slotCaller, "source", 0, 0}, {slotCaller, "file", 0, logrus},
+	{slotCaller, "pathname", 0, python}, {slotCaller, "filename", 0, python},
+
+	{noSlot, "lineno", python, 0}, {noSlot, "hostname", bunyan, 0}, {noSlot, "func", logrus, 0}, {noSlot, "stream", docker, 0},
+	{noSlot, "syslog_identifier", syslog, 0}, {noSlot, "ctx", mongodb, 0},
+}
+
+// keysByLen has the places in jsonKeys by the keys' lengths: few share one.
+var keysByLen = func() (byLen [24][]int) {
+	for i, k := range jsonKeys {
+		byLen[len(k.key)] = append(byLen[len(k.key)], i)
+	}
+	return byLen
+}()
+
+// place returns where in jsonKeys a key stands, or -1.
+func place(key []byte) int {
+	if len(key) < len(keysByLen) {
+		for _, i := range keysByLen[len(key)] {
+			if k := jsonKeys[i].key; k == string(key) || bytes.EqualFold(key, jsonline.Bytes(k)) {
+				return i
+			}
+		}
+	}
+	return -1
+}
+
+// An object is one JSON line.
+type object struct {
+	found   [len(jsonKeys)][]byte // the values of jsonKeys, as JSON
+	used    [len(jsonKeys)]bool   // which of them have filled a slot
+	dialect dialect
+	rivals  [slots]int // how many keys could fill each slot
+
+	head
+	msg    []byte
+	err    []byte // JSON
+	stack  []byte
+	file   []byte
+	line   int
+	spread []byte // an object whose fields become the record's own
+}
+
+// adoptJSON starts dst as the record that raw stands for. It returns false if raw is no JSON object.
+func adoptJSON(dst *encode.Line, raw []byte, d Defaults) bool {
+	var o object
+	if !jsonline.ScanObject(raw, o.note) {
+		return false
+	}
+	o.preferOwnKeys(raw)
+	o.fill()
+	if inner := o.inner(); inner != nil {
+		d.Time = cmp.Or(o.time, d.Time)
+		Adopt(dst, inner, d)
+	} else {
+		d.start(dst, o.head, withoutColours(o.msg))
+	}
+	o.fields(dst, raw)
+	if o.err == nil && o.stack != nil {
+		if said := saidByPython(o.stack); said != nil {
+			o.err = jsonline.AppendString(nil, textOf(said))
+		}
+	}
+	if o.err != nil {
+		dst.Raw("error", o.err)
+	}
+	dst.Stack(textOf(o.stack))
+	dst.Caller(textOf(o.file), o.line)
+	return true
+}
+
+// levelOfObject returns the level of a JSON line of which only the beginning is there.
+func levelOfObject(raw []byte) record.Level {
+	var o object
+	jsonline.ScanObject(raw, o.note)
+	o.fill()
+	return o.level
+}
+
+func (o *object) note(key, value []byte) {
+	i := place(jsonline.Unescape(key))
+	if i < 0 {
+		return
+	}
+	if o.rivals[jsonKeys[i].slot]++; o.found[i] == nil {
+		o.found[i] = value
+		o.dialect |= jsonKeys[i].shows
+	}
+}
+
+// fill fills the slots.
+func (o *object) fill() {
+	var filled [slots]bool
+	for i, v := range &o.found {
+		if v == nil {
+			continue
+		}
+		if k := jsonKeys[i]; k.slot != noSlot && !filled[k.slot] && (k.needs == 0 || k.needs&o.dialect != 0) {
+			filled[k.slot] = o.take(k, v)
+			o.used[i] = filled[k.slot]
+		}
+	}
+}
+
+// take fills k's slot with v. It returns false if v is of no use there, or is more than the slot can
+// hold, so that it has to stay a field.
+func (o *object) take(k jsonKey, v []byte) bool {
+	text := content(v)
+	switch k.slot {
+	case slotTime:
+		o.time, o.timed = timeOf(v)
+		return o.timed
+	case slotLevel:
+		o.level = o.levelOf(text)
+		return o.level != 0
+	case slotError:
+		return o.takeError(v)
+	case slotCaller:
+		return o.takeCaller(k.key, v)
+	case slotMsg:
+		switch {
+		case k.key == "fields": // Rust's tracing has the message in there
+			if text = member(v, "message"); text == nil {
+				return false
+			}
+			o.spread = v
+		case v[0] == '{' || v[0] == '[':
+			return false
+		}
+		o.msg = text
+		return true
+	}
+	if v[0] != '"' {
+		return false
+	}
+	if k.slot == slotLogger {
+		o.logger = text
+	} else {
+		o.stack = text
+	}
+	return true
+}
+
+// levelOf reads a level by name or number. The same number means different things: 50 is an error to
+// pino and fatal to Python, 3 an error to syslog.
+func (o *object) levelOf(v []byte) record.Level {
+	n, number := wholeNumber(v)
+	switch {
+	case o.dialect&mongodb != 0 && len(v) > 0:
+		return levelByLetter(v[0]) // also D1 to D5
+	case !number || o.dialect&python != 0:
+		l, _ := record.ParseLevel(textOf(v))
+		return l
+	case o.dialect&syslog != 0:
+		if n <= 7 {
+			return levelBySeverity(n)
+		}
+	case n >= 10 && n < 70:
+		return record.Trace + record.Level(n/10-1)
+	}
+	return 0
+}
+
+// takeError takes an error: a text, or an object with its type, its message and its stack.
+func (o *object) takeError(v []byte) bool {
+	if string(v) == "null" {
+		return true
+	}
+	o.err = v
+	message := member(v, "message")
+	if message == nil {
+		return true // a text, or any object: it is the error, as it is
+	}
+	kind, stack := member(v, "type", "name"), member(v, "stack", "stack_trace", "extendedStackTrace")
+	taken := 1
+	if kind != nil {
+		taken++
+		message = slices.Concat(kind, []byte(": "), message)
+	}
+	o.err = jsonline.AppendQuoted(nil, message)
+	if stack != nil {
+		taken++
+		if o.stack == nil {
+			o.stack = stack
+		}
+	}
+	jsonline.ScanObject(v, func(_, _ []byte) { taken-- })
+	return taken == 0
+}
+
+// takeCaller takes "load/load.go:88", slog's object, or Python's path with its lineno.
+func (o *object) takeCaller(key string, v []byte) bool {
+	file, line := content(v), []byte(nil)
+	switch {
+	case key == "source":
+		if file, line = member(v, "file"), member(v, "line"); file == nil || line == nil {
+			return false
+		}
+	case v[0] != '"':
+		return false
+	case key == "pathname" || key == "filename":
+		i := place([]byte("lineno"))
+		line, o.used[i] = o.found[i], o.found[i] != nil
+	}
+	o.file = file
+	o.line, _ = wholeNumber(line)
+	return true
+}
+
+// inner returns the line that a container printed, where this one only wraps it.
+func (o *object) inner() []byte {
+	if i := place([]byte("log")); o.used[i] {
+		return o.msg
+	}
+	return nil
+}
+
+// fields adds what has filled no slot.
+func (o *object) fields(dst *encode.Line, raw []byte) {
+	jsonline.ScanObject(raw, func(key, value []byte) {
+		key = jsonline.Unescape(key)
+		if i := place(key); i >= 0 && o.used[i] && &value[0] == &o.found[i][0] { // of a key that comes twice only one is used
+			if o.spread != nil && &value[0] == &o.spread[0] {
+				jsonline.ScanObject(value, func(key, value []byte) {
+					if string(key) != "message" {
+						dst.Raw(string(jsonline.Unescape(key)), value)
+					}
+				})
+			}
+			return
+		}
+		if string(key) == "error" { // its place is taken, or will be
+			key = []byte("fields.error")
+		}
+		dst.Raw(textOf(key), value)
+	})
+}
+
+// member returns the content of an object's first member with one of the names, or nil.
+func member(object []byte, names ...string) (found []byte) {
+	if object[0] != '{' {
+		return nil
+	}
+	jsonline.ScanObject(object, func(key, value []byte) {
+		if found == nil && slices.Contains(names, string(key)) {
+			found = content(value)
+		}
+	})
+	return found
+}
+
+// content returns a string's text, and any other value's JSON, without a copy where it can.
+func content(v []byte) []byte {
+	if v[0] == '"' {
+		return jsonline.Unescape(v[1 : len(v)-1])
+	}
+	return v
+}
+
+// timeOf reads a text, a number, MongoDB's {"$date":...} or Log4j's {"epochSecond":...}.
+func timeOf(v []byte) (time.Time, bool) {
+	if v[0] != '{' {
+		return parseTime(textOf(content(v)))
+	}
+	if date := member(v, "$date"); date != nil {
+		return parseTime(textOf(date))
+	}
+	t, ok := parseTime(textOf(member(v, "epochSecond")))
+	nanos, _ := wholeNumber(member(v, "nanoOfSecond"))
+	return t.Add(time.Duration(nanos)), ok
+}
+
+// wholeNumber reads up to nine digits.
+func wholeNumber(v []byte) (int, bool) {
+	if len(v) == 0 || len(v) > 9 || digits(v) != len(v) {
+		return 0, false
+	}
+	n := 0
+	for _, c := range v {
+		n = n*10 + int(c-'0')
+	}
+	return n, true
+}
+
+// digits returns how many digits b begins with.
+func digits(b []byte) int {
+	i := 0
+	for i < len(b) && '0' <= b[i] && b[i] <= '9' {
+		i++
+	}
+	return i
+}

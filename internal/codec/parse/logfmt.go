@@ -1,0 +1,95 @@
+package parse
+
+import (
+	"bytes"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/textline"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// readLogfmt reads a line that begins with key=value pairs, which have level, time and logger in any order. It reports
+// whether it is a log line: it has a level, or nothing but pairs, two at least.
+func readLogfmt(line []byte) (h head, ok bool) {
+	pairs := 0
+	for {
+		p, rest, more := textline.CutPair(line)
+		if !more {
+			h.logfmt = h.level != 0 || pairs > 1 && len(rest) == 0
+			return h, h.logfmt
+		}
+		h.takePair(p)
+		line, pairs = rest, pairs+1
+	}
+}
+
+// takePair reports whether the pair has filled a part of the head that was empty.
+func (h *head) takePair(p textline.Pair) bool {
+	switch slot := p.Slot(); {
+	case slot == "level" && h.level == 0:
+		h.level, _ = record.ParseLevel(textOf(p.Value()))
+		return h.level != 0
+	case slot == "time" && !h.timed && textline.ScanTime(p.Value()) > 0:
+		h.setTime(p.Value())
+		return true
+	case slot == "logger" && h.logger == nil:
+		h.logger = p.Value()
+		return true
+	}
+	return false
+}
+
+// logfmtMessage returns the value of a line's message; nil if the record would lack a part of the line with only that.
+func logfmtMessage(line []byte) (msg []byte) {
+	for line = withoutLeadingControls(line); len(line) > 0; {
+		p, rest, ok := textline.CutPair(line)
+		if !ok || p.Slot() == "msg" && msg != nil {
+			return nil
+		}
+		if p.Slot() == "msg" {
+			msg = p.Value()
+		}
+		line = rest
+	}
+	return msg
+}
+
+// addFields makes fields of what a text line holds in a known form.
+func (h head) addFields(dst *encode.Line, line []byte) {
+	switch {
+	case h.logfmt:
+		addPairs(dst, line)
+	case h.tabbed:
+		addZapFields(dst, line)
+	default:
+		if r, ok := readRequest(line); ok {
+			r.addFields(dst)
+		}
+	}
+}
+
+// addPairs makes fields of the pairs of a logfmt line, but for those that are its head or its message.
+func addPairs(dst *encode.Line, line []byte) {
+	var taken head
+	for p, rest, ok := textline.CutPair(validText(withoutLeadingControls(line))); ok; p, rest, ok = textline.CutPair(rest) {
+		switch key := textOf(p.Key); {
+		case taken.takePair(p), p.Slot() == "msg":
+		case key == "caller":
+			dst.Caller(textOf(p.Value()), 0)
+		case isLiteral(p.Raw):
+			dst.Raw(key, p.Raw)
+		default:
+			dst.Str(key, textOf(p.Value()))
+		}
+	}
+}
+
+// isLiteral reports whether a value is a number or a boolean as JSON spells them. 007 is text, and so is 12e345, a hash.
+func isLiteral(v []byte) bool {
+	if len(v) == 0 || !isDigit(v[0]) && v[0] != '-' {
+		return string(v) == "true" || string(v) == "false"
+	}
+	end, bad := jsonline.ScanNumber(v, 0)
+	return bad == "" && end == len(v) && (!bytes.ContainsAny(v, "eE") || bytes.ContainsAny(v, ".+-"))
+}

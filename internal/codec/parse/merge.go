@@ -1,0 +1,187 @@
+package parse
+
+import (
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+)
+
+// How much may queue behind a record that is still being assembled.
+const (
+	maxQueued      = 1024 // records
+	maxQueuedBytes = 1 << 20
+)
+
+// A Merger assembles the records of several streams apart, and gives them out in the order in which their first lines
+// arrived. A line waits a moment for a stack trace that may follow it; what other streams bring meanwhile queues behind
+// it. The zero value is ready. A Merger and its streams belong to one goroutine.
+type Merger struct {
+	now     time.Time // of the call at hand; never the same twice
+	holders []*Stream // that hold a complete line, other than the one at hand
+	oldest  *Stream   // of the holders; nil if there is none
+	queue   []queued  // by arrival
+	bytes   int       // of input that the queue stands for
+}
+
+type queued struct {
+	line  *encode.Line
+	from  *Stream
+	at    time.Time
+	bytes int
+}
+
+// A Stream is the standard output or standard error of one process.
+type Stream struct {
+	m       *Merger
+	sink    *sink
+	process int
+	emit    func(*encode.Line)
+	since   time.Time // when the line that it holds arrived; zero: it is no holder
+	last    time.Time // arrival of its last record
+	bytes   int       // fed since then
+	cut     bool      // see End
+}
+
+// Stream adds a stream of a process. The Line is emit's, to finish and to free.
+func (m *Merger) Stream(process int, o Options, emit func(*encode.Line)) *Stream {
+	s := &Stream{m: m, process: process, emit: emit}
+	o.Now = func() time.Time { return m.now }
+	s.sink = newSink(o, func(l *encode.Line) {
+		if at, ok := s.sink.held(); !ok {
+			s.last = m.now
+		} else if at.After(s.last) {
+			s.last = at
+		}
+		if s.cut {
+			l.Bool("unfinished", true)
+		}
+		m.put(s, l, s.last)
+	})
+	return s
+}
+
+// Feed takes what the process has printed.
+func (s *Stream) Feed(b []byte) {
+	s.bytes += len(b)
+	s.step(func() { s.sink.feed(b) })
+}
+
+// Record takes a record of the Python module; see adoptExact. One that is malformed is kept as text.
+func (s *Stream) Record(raw []byte) {
+	s.m.tick()
+	s.bytes += len(raw)
+	l := encode.GetLine()
+	if !adoptExact(l, raw) {
+		l.Start(s.m.now, s.sink.o.Level, s.sink.o.Logger, textOf(validText(raw)))
+	}
+	s.m.put(s, l, s.m.now)
+}
+
+// Call takes the text of one logging call, which is one record however its lines look.
+func (s *Stream) Call(text []byte) {
+	s.bytes += len(text)
+	s.step(func() { s.sink.call(text) })
+}
+
+// Due returns until when the stream waits for more of a record, if it does.
+func (s *Stream) Due() (time.Time, bool) { return s.sink.due() }
+
+// Expire ends that wait.
+func (s *Stream) Expire() { s.step(s.sink.expire) }
+
+// End gives out all that the stream holds. The last line of a known process is marked if it has no newline: the process
+// may have been killed while it wrote it.
+func (s *Stream) End() {
+	if s.process != 0 && !blank(s.sink.splitter.buf) && !s.sink.joiner.trace {
+		s.step(s.sink.joiner.flush)
+		s.cut = true
+	}
+	s.step(s.sink.end)
+}
+
+func (s *Stream) step(do func()) {
+	s.m.tick()
+	s.hold(time.Time{})
+	do()
+	if at, ok := s.sink.held(); ok {
+		s.hold(at)
+	}
+	s.m.release()
+}
+
+// hold makes s a holder, or with the zero time no longer one.
+func (s *Stream) hold(since time.Time) {
+	m := s.m
+	if s.since.Equal(since) {
+		return
+	}
+	m.holders = slices.DeleteFunc(m.holders, func(h *Stream) bool { return h == s })
+	if s.since = since; !since.IsZero() {
+		m.holders = append(m.holders, s)
+	}
+	if m.oldest = nil; len(m.holders) > 0 {
+		m.oldest = slices.MinFunc(m.holders, func(a, b *Stream) int { return a.since.Compare(b.since) })
+	}
+}
+
+func (m *Merger) tick() {
+	if now := time.Now(); now.After(m.now) {
+		m.now = now
+	} else {
+		m.now = m.now.Add(1)
+	}
+}
+
+// blocked reports whether a line that arrived before at is still held.
+func (m *Merger) blocked(at time.Time) bool { return m.oldest != nil && m.oldest.since.Before(at) }
+
+func (m *Merger) full() bool { return len(m.queue) > maxQueued || m.bytes > maxQueuedBytes }
+
+func (m *Merger) put(s *Stream, l *encode.Line, at time.Time) {
+	q := queued{l, s, at, s.bytes}
+	s.bytes = 0
+	if len(m.queue) == 0 && !m.blocked(at) {
+		s.emit(l)
+		return
+	}
+	l.Detach()
+	i := len(m.queue)
+	for i > 0 && m.queue[i-1].at.After(at) {
+		i--
+	}
+	m.queue, m.bytes = slices.Insert(m.queue, i, q), m.bytes+q.bytes
+	if m.full() {
+		m.unblock(s.process)
+	}
+	// s may have more that belongs before the later ones.
+	for len(m.queue) > 0 && !m.queue[0].at.After(at) && (m.full() || !m.blocked(m.queue[0].at)) {
+		m.pop()
+	}
+}
+
+// unblock ends the wait of a line whose own process has gone on to fill the queue. A stack trace that has begun, and
+// the lines of other processes, are overtaken instead: whole records matter more than their order.
+func (m *Merger) unblock(process int) {
+	i := slices.IndexFunc(m.holders, func(h *Stream) bool {
+		return h.process == process && !h.sink.joiner.trace && h.sink.splitter.Idle()
+	})
+	if i >= 0 {
+		h := m.holders[i]
+		h.hold(time.Time{})
+		h.sink.joiner.flush()
+	}
+}
+
+func (m *Merger) release() {
+	for len(m.queue) > 0 && !m.blocked(m.queue[0].at) {
+		m.pop()
+	}
+}
+
+func (m *Merger) pop() {
+	q := m.queue[0]
+	m.queue[0] = queued{}
+	m.queue, m.bytes = m.queue[1:], m.bytes-q.bytes
+	q.from.emit(q.line)
+}

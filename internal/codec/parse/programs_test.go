@@ -1,0 +1,257 @@
+//go:build linux
+
+package parse
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A program is started by the tests below, if the machine has it.
+type program struct {
+	*exec.Cmd
+	t    *testing.T
+	seen func(record.Record) // called with each record; nil: not
+}
+
+func start(t *testing.T, name string, args ...string) *program {
+	t.Helper()
+	path, err := exec.LookPath(name)
+	if err != nil {
+		t.Skipf("no %s on this machine", name)
+	}
+	p := &program{Cmd: exec.Command(path, args...), t: t}
+	p.Dir = t.TempDir()
+	return p
+}
+
+// file writes a file into the program's directory.
+func (p *program) file(name, text string) {
+	if err := os.WriteFile(filepath.Join(p.Dir, name), []byte(text), 0o644); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+// want runs the program to its end. Its records have to include the given ones, each as "level message",
+// in this order; what a message begins with is enough.
+func (p *program) want(want ...string) []record.Record {
+	p.t.Helper()
+	r, w, err := os.Pipe()
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	p.Stderr = w
+	if p.Stdout == nil {
+		p.Stdout = w
+	}
+	if err := p.Start(); err != nil {
+		p.t.Fatal(err)
+	}
+	w.Close()
+	var all []record.Record
+	o := Options{MaxRecord: 256 << 10}
+	if p.seen == nil {
+		o.TraceWait = time.Hour // a pause of the machine's ends no trace
+	}
+	err = Read(context.Background(), r, o, func(l *encode.Line) {
+		rec, err := record.Parse(append(append([]byte(nil), l.Finish(1<<20)...), '}'))
+		if err != nil {
+			p.t.Error(err)
+		}
+		l.Free()
+		all = append(all, rec)
+		if p.seen != nil {
+			p.seen(rec)
+		}
+	})
+	if err != nil {
+		p.t.Error(err)
+	}
+	_ = p.Wait() // most are meant to fail
+	n := 0
+	for _, rec := range all {
+		if n < len(want) && strings.HasPrefix(fmt.Sprintf("%v %s", rec.Level, rec.Msg), want[n]) {
+			n++
+		}
+	}
+	if n < len(want) {
+		p.t.Errorf("%q is missing in", want[n])
+		for _, rec := range all {
+			p.t.Logf("  %v %.150s", rec.Level, rec.Msg)
+		}
+	}
+	return all
+}
+
+func TestPython(t *testing.T) {
+	p := start(t, "python3", "x.py")
+	p.file("x.py", `
+import logging, multiprocessing
+from concurrent.futures import ProcessPoolExecutor
+def work(row):
+    return 1 / row
+if __name__ == "__main__":
+    logging.basicConfig(level=logging.DEBUG)
+    log = logging.getLogger("etl.load")
+    log.debug("begin")
+    try:
+        work(0)
+    except ZeroDivisionError:
+        log.exception("row 0 is bad")
+    p = multiprocessing.Process(target=work, args=(0,), name="loader")
+    p.start()
+    p.join()
+    log.warning("exit code %d", p.exitcode)
+    with ProcessPoolExecutor(1) as pool:
+        list(pool.map(work, [1, 0]))
+`)
+	all := p.want("debug DEBUG:etl.load:begin", "error ERROR:etl.load:row 0 is bad", "error ZeroDivisionError: division by zero",
+		"warn WARNING:etl.load:exit code 1", "error ZeroDivisionError: division by zero")
+	if len(all) != 5 || !strings.Contains(all[1].Stack, "line 5, in work") || !strings.HasPrefix(all[2].Stack, "Process loader:") || all[0].Logger != "etl.load" {
+		t.Errorf("%d records: %v", len(all), all)
+	}
+}
+
+func TestJava(t *testing.T) {
+	p := start(t, "java", "-Xshare:auto", "X.java")
+	p.file("X.java", `
+import java.util.logging.*;
+class X {
+  static void load() { throw new IllegalStateException("bad row\nof two lines", new java.io.IOException("disk full")); }
+  public static void main(String[] a) {
+    Logger log = Logger.getLogger("app");
+    log.info("begin");
+    try { load(); } catch (RuntimeException e) { log.log(Level.SEVERE, "cannot load", e); }
+    System.out.println("goes on");
+    load();
+  }
+}`)
+	all := p.want("info ", "error ", "info goes on", `error Exception in thread "main" java.lang.IllegalStateException: bad row`)
+	if len(all) != 4 || !strings.Contains(all[3].Stack, "Caused by: java.io.IOException: disk full") || !strings.HasSuffix(all[1].Msg, "SEVERE: cannot load") {
+		t.Errorf("%d records: %v", len(all), all)
+	}
+}
+
+func TestNode(t *testing.T) {
+	p := start(t, "node", "x.js")
+	p.file("x.js", `
+console.log('begin');
+function load() { throw new TypeError('bad row', { cause: new Error('disk full') }); }
+try { load(); } catch (e) { console.error('cannot load:', e); }
+console.log(JSON.stringify({ level: 40, msg: 'from pino' }));
+load();
+`)
+	if all := p.want("info begin", "error cannot load: TypeError: bad row", "warn from pino", "error TypeError: bad row"); len(all) != 4 {
+		t.Errorf("%d records: %v", len(all), all)
+	}
+}
+
+func TestGoPanicWithManyGoroutines(t *testing.T) {
+	p := start(t, os.Args[0], "-test.run=^TestPanics$")
+	p.Env = append(os.Environ(), "LINES_TEST_PANIC=1", "GOTRACEBACK=all")
+	all := p.want("fatal panic: bad row")
+	var dump strings.Builder
+	for i, r := range all {
+		// On a busy machine the program may pause while it prints. What comes after that is a record of its own.
+		later := i > 0 && strings.HasPrefix(r.Msg, "goroutine ")
+		if r.Level != record.Fatal && !later {
+			t.Fatalf("record %d: %v %.200s", i, r.Level, r.Msg)
+		}
+		if later {
+			dump.WriteString("\n" + r.Msg + "\n")
+		}
+		dump.WriteString(r.Stack + "\n")
+	}
+	if n := strings.Count(dump.String(), "\ngoroutine "); n < 3000 {
+		t.Errorf("%d goroutines in %d parts", n, len(all))
+	}
+}
+
+// TestPanics is the program of the test before.
+func TestPanics(t *testing.T) {
+	if os.Getenv("LINES_TEST_PANIC") == "" {
+		t.Skip("only as a program")
+	}
+	for range 3000 {
+		go func() { select {} }()
+	}
+	done := make(chan bool)
+	go func() { panic("bad row") }()
+	<-done
+}
+
+func TestNginx(t *testing.T) {
+	p := start(t, "nginx", "-e", "stderr", "-c", "nginx.conf")
+	p.Args = append(p.Args, "-p", p.Dir)
+	p.file("nginx.conf", "daemon off; master_process off; pid x.pid; error_log stderr info; events {}\n"+
+		"http { access_log off; server { listen unix:"+p.Dir+"/socket; root none; } }")
+	client := http.Client{Transport: &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) {
+		return net.Dial("unix", p.Dir+"/socket")
+	}}}
+	p.seen = func(r record.Record) {
+		if strings.Contains(r.Msg, "getrlimit") { // the last word before it serves: the socket is there
+			go func() {
+				if resp, err := client.Get("http://nginx/missing"); err != nil {
+					t.Error(err)
+				} else {
+					resp.Body.Close()
+				}
+				_ = p.Process.Signal(syscall.SIGQUIT)
+			}()
+		}
+	}
+	year := time.Now().Format("2006/")
+	p.want("info "+year, "error "+year)
+}
+
+func TestRedis(t *testing.T) {
+	p := start(t, "redis-server", "--port", "0", "--unixsocket", "s", "--save", "", "--maxclients", "1000000")
+	p.seen = func(r record.Record) {
+		if strings.Contains(r.Msg, "Ready to accept") || strings.Contains(r.Msg, "ready to accept") {
+			_ = p.Process.Signal(syscall.SIGTERM)
+		}
+	}
+	p.want("warn ", "info ")
+}
+
+func TestPostgres(t *testing.T) {
+	p := start(t, "postgres", "--single", "-D", "data", "postgres")
+	initdb := start(t, "initdb", "-N", "-D", "data")
+	initdb.Dir = p.Dir
+	if os.Getuid() == 0 { // which PostgreSQL refuses
+		u, err := user.Lookup("postgres")
+		if err != nil {
+			t.Skip("no user postgres on this machine")
+		}
+		uid, _ := strconv.Atoi(u.Uid)
+		gid, _ := strconv.Atoi(u.Gid)
+		as := &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
+		p.SysProcAttr, initdb.SysProcAttr = as, as
+		for dir := p.Dir; dir != os.TempDir() && dir != "/"; dir = filepath.Dir(dir) {
+			if err := os.Chown(dir, uid, gid); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	if out, err := initdb.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	p.Stdin, p.Stdout = strings.NewReader("selec 1\n"), io.Discard // where the prompt is
+	year := time.Now().UTC().Format("2006-")
+	p.want("error " + year)
+}

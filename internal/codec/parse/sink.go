@@ -1,0 +1,184 @@
+package parse
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A sink makes records of bytes:
+//
+//	bytes -> splitter -> lines -> joiner -> blocks -> records
+type sink struct {
+	o        Options
+	emit     func(*encode.Line)
+	splitter Splitter
+	joiner   joiner
+	now      time.Time    // when the bytes at hand came
+	level    record.Level // of the line whose parts are coming
+
+	reads, lastRead int // counts the reads; the one that brought the joiner's last line
+	unfinished      unfinished
+	lanes           []*sink // one for each source whose lines come in envelopes
+	source          string  // of a lane
+	depth           int     // of a lane
+}
+
+func newSink(o Options, emit func(*encode.Line)) *sink {
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	if o.TraceWait <= 0 {
+		o.TraceWait = defaultTraceWait
+	}
+	s := &sink{o: o, emit: emit, splitter: Splitter{Max: o.MaxRecord, MaxObject: o.MaxObject, Terminal: !o.Plain}}
+	s.joiner = joiner{max: o.MaxRecord / 2, wait: o.TraceWait, give: s.block, stderr: o.Level >= record.Warn, marksCrashes: o.MarksCrashes,
+		stored: o.file != nil}
+	return s
+}
+
+func (s *sink) feed(b []byte) {
+	s.now = s.o.Now()
+	if s.splitter.Idle() { // otherwise a write was cut between two reads
+		s.reads++
+	}
+	s.splitter.Feed(b, s.line)
+	// While emit waits nothing is read, so that time is no silence of the program's.
+	fed := s.o.Now()
+	s.each(func(lane *sink) {
+		if j := &lane.joiner; j.open() {
+			j.last = j.last.Add(fed.Sub(s.now))
+		}
+	})
+	s.unfinished.note(len(b), fed, len(s.splitter.buf) > 0)
+}
+
+// due returns when expire is to be called if nothing is fed before, and false if nothing waits.
+func (s *sink) due() (time.Time, bool) {
+	due := s.unfinished.due()
+	s.each(func(lane *sink) {
+		if j := &lane.joiner; j.open() && (due.IsZero() || j.due().Before(due)) {
+			due = j.due()
+		}
+	})
+	return due, !due.IsZero()
+}
+
+// expire gives out what is due first.
+func (s *sink) expire() {
+	due, ok := s.due()
+	s.each(func(lane *sink) {
+		if j := &lane.joiner; j.open() && !j.due().After(due) {
+			j.close()
+		}
+	})
+	if ok && due.Equal(s.unfinished.due()) {
+		s.preview()
+	}
+}
+
+// held returns when the oldest complete line came that is not given out yet.
+func (s *sink) held() (oldest time.Time, ok bool) {
+	s.each(func(lane *sink) {
+		if j := &lane.joiner; j.open() && (!ok || j.at.Before(oldest)) {
+			oldest, ok = j.at, true
+		}
+	})
+	return oldest, ok
+}
+
+// end gives out what waits for more.
+func (s *sink) end() {
+	s.splitter.Rest(s.line)
+	for _, lane := range s.lanes {
+		lane.end()
+	}
+	s.joiner.endText()
+	s.joiner.flush()
+}
+
+// whole takes a complete line that is to be parsed.
+func (s *sink) whole(line []byte) {
+	if bar, behind := cutBar(line); behind != nil {
+		s.joiner.add(bar, s.now)
+		line = behind
+	}
+	if s.route(line) {
+		return
+	}
+	s.settleLanes(s)
+	s.joiner.together, s.lastRead = s.lastRead == s.reads, s.reads
+	s.joiner.add(line, s.now)
+}
+
+// line takes a line from the splitter, or part number part of an endless one.
+func (s *sink) line(line []byte, part int) {
+	if s.unfinished.finish(line) {
+		return
+	}
+	if !s.o.Plain {
+		line = withoutColours(line)
+		if part == 0 {
+			s.whole(line)
+			return
+		}
+	}
+	s.joiner.flush()
+	if part == 1 && !s.o.Plain {
+		s.level = levelOfStart(line)
+	}
+	if blank(line) {
+		return
+	}
+	level := s.o.Level
+	if part > 0 {
+		level = cmp.Or(s.level, level)
+	}
+	l := encode.GetLine()
+	l.Start(s.timeOf(s.now), level, s.o.Logger, textOf(validText(line)))
+	if part > 0 {
+		l.Int("part", int64(part))
+	}
+	s.emit(l)
+}
+
+// timeOf returns the time of a record that shows none.
+func (s *sink) timeOf(arrival time.Time) time.Time {
+	if s.o.file != nil {
+		return s.o.file.fallback()
+	}
+	return arrival
+}
+
+// levelOfStart returns the level of a line of which only the beginning is there.
+func levelOfStart(line []byte) record.Level {
+	if line = withoutLeadingControls(line); hasPrefix(line, "{") {
+		return levelOfObject(line)
+	}
+	return readHead(line).level
+}
+
+// block takes the lines of one record from the joiner.
+func (s *sink) block(b *block) {
+	if f := s.o.file; f != nil {
+		if f.keeps(b) {
+			return
+		}
+		f.complete(b)
+	}
+	l := encode.GetLine()
+	d := Defaults{Time: cmp.Or(b.envelope.time, s.timeOf(b.at)), Level: s.o.Level, Logger: s.o.Logger}
+	if len(b.rest) > 0 || !d.startJSON(l, b.message) {
+		d.startBlock(l, b)
+		if b.head.level == 0 && !b.head.logfmt && len(b.rest) == 0 {
+			b.envelope.prefix = "" // nothing shows that it is one
+		}
+	}
+	b.envelope.addFields(l)
+	if b.part > 0 {
+		l.Int("part", int64(b.part))
+	}
+	s.emit(l)
+}

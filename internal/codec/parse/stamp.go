@@ -1,0 +1,148 @@
+package parse
+
+import (
+	"bytes"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// A stampReader reads the time in the head of a line, and supplies what it lacks: the local zone, and the year or the date
+// that puts it before the file's last change.
+type stampReader struct {
+	changed func() time.Time
+	stoodIn time.Time // what standIn returned last
+
+	before string // what stood before the last time of day; most lines have the same
+	date   date
+}
+
+// A date has 0 for what is not known.
+type date struct{ year, month, day int }
+
+const months = "JanFebMarAprMayJunJulAugSepOctNovDec"
+
+// dateForms match the end of what stands before the time of day. 03/04/2026 is not among them: it has two meanings.
+var dateForms = func() (forms []*regexp.Regexp) {
+	const name = `(?P<m>Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)`
+	for _, form := range []string{
+		`(?P<y>\d{4})[-/.](?P<m>\d\d?)[-/.](?P<d>\d\d?)`,
+		`(?P<y>\d{4})(?P<m>\d\d)(?P<d>\d\d)`,              // glog
+		`(?P<d>\d\d?)[-/ ]` + name + `[-/ ](?P<y>\d{4})`,  // access logs, Redis, BIND
+		name + ` +(?P<d>\d\d?)(?:,? (?P<y>\d{4}))?`,       // syslog, java.util.logging
+		`(?:^[IWEF]|^|\[|[A-Z] )(?P<m>\d\d)-?(?P<d>\d\d)`, // klog, logcat, log15
+		`^\[[A-Z] (?P<y>\d\d)(?P<m>\d\d)(?P<d>\d\d)`,      // Tornado
+	} {
+		forms = append(forms, regexp.MustCompile(form+`[T ,:_|-]+$`))
+	}
+	return forms
+}()
+
+// clockForm is a time of day, and what may follow it: a fraction, AM or PM, a zone, a year.
+var clockForm = regexp.MustCompile(`^(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9})\d*)?)?(?: ?([AP]M))?(?: ?(Z\b|UTC|GMT|[+-]\d\d:?\d\d\b))?(?: (\d{4})\])?`)
+
+func (s *stampReader) standIn() time.Time {
+	s.stoodIn = s.changed()
+	return s.stoodIn
+}
+
+// read returns the zero time if the line shows none. A time of day without a date counts only if bare is set.
+func (s *stampReader) read(line []byte, bare bool) time.Time {
+	at := findClock(line[:min(len(line), headBytes)])
+	if at < 0 {
+		return time.Time{}
+	}
+	if s.before != string(line[:at]) {
+		s.before = string(line[:at])
+		s.date = readDate(s.before)
+	}
+	c := clockForm.FindStringSubmatch(textOf(line[at:min(len(line), at+48)]))
+	if c == nil || s.date.day == 0 && (!bare || strings.ContainsAny(s.before, "0123456789")) {
+		return time.Time{}
+	}
+	d, hour := s.date, number(c[1])
+	if c[5] != "" {
+		hour = hour%12 + 12*strings.Count(c[5], "P")
+	}
+	if d.year == 0 {
+		d.year = number(c[7])
+	}
+	if hour > 23 || number(c[2]) > 59 || number(c[3]) > 60 {
+		return time.Time{}
+	}
+	zone := zoneOf(c[6])
+	on := func(d date) time.Time {
+		return time.Date(d.year, time.Month(d.month), d.day, hour, number(c[2]), number(c[3]), number((c[4] + "000000000")[:9]), zone)
+	}
+	if d.year != 0 && d.day != 0 {
+		return on(d)
+	}
+	changed := s.changed().In(zone)
+	earlier, slack := date{changed.Year() - 1, d.month, d.day}, 48*time.Hour // the writer may be in another zone
+	d.year = changed.Year()
+	if d.day == 0 {
+		d.month, d.day = int(changed.Month()), changed.Day()
+		earlier, slack = date{d.year, d.month, d.day - 1}, time.Minute
+	}
+	if on(d).After(changed.Add(slack)) {
+		return on(earlier)
+	}
+	return on(d)
+}
+
+// findClock returns where the first time of day begins; -1 if there is none. In 2026:13:55:36 it is behind the year.
+func findClock(b []byte) int {
+	for i := 0; i < len(b); i++ {
+		n := digits(b[i:])
+		address := i > 0 && b[i-1] == '.' // 10.0.0.1:80
+		if 0 < n && n <= 2 && !address && hasPrefix(b[i+n:], ":") && digits(b[i+n+1:]) == 2 && !bytes.HasSuffix(b[:i], []byte("::")) {
+			return i
+		}
+		i += n
+	}
+	return -1
+}
+
+func readDate(text string) date {
+	for _, form := range dateForms {
+		parts := form.FindStringSubmatch(text)
+		if parts == nil {
+			continue
+		}
+		month := parts[form.SubexpIndex("m")]
+		d := date{month: number(month), day: number(parts[form.SubexpIndex("d")])}
+		if !isDigit(month[0]) {
+			d.month = strings.Index(months, month)/3 + 1
+		}
+		if i := form.SubexpIndex("y"); i >= 0 && parts[i] != "" {
+			d.year = number(("20" + parts[i])[len(parts[i])-2:])
+		}
+		if 1 <= d.month && d.month <= 12 && 1 <= d.day && d.day <= 31 {
+			return d
+		}
+	}
+	return date{}
+}
+
+func zoneOf(text string) *time.Location {
+	switch text {
+	case "":
+		return time.Local
+	case "Z", "UTC", "GMT":
+		return time.UTC
+	}
+	east := 3600*number(text[1:3]) + 60*number(text[len(text)-2:])
+	if text[0] == '-' {
+		east = -east
+	}
+	return time.FixedZone("", east)
+}
+
+// number reads digits; "" is 0.
+func number(text string) (n int) {
+	if text != "" {
+		n, _ = strconv.Atoi(text) // a regular expression has checked it
+	}
+	return n
+}

@@ -1,0 +1,79 @@
+package parse
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A Statement is what the text of one logging call says of itself, where that is a warning or worse.
+type Statement struct {
+	Level   record.Level // 0: it says nothing of the kind, and the other fields are empty
+	Message string
+	Stack   string // Go's stack trace, or the indented lines that follow the first
+	Panic   bool   // Stack is a stack trace
+}
+
+var goroutineHead = regexp.MustCompile(`\n+(goroutine \d+ [^\n]*\]:\n)`)
+
+// Stated reads the text of one logging call of a Go program as it would be read if the program had printed it.
+func Stated(text string) Statement {
+	first, rest, several := strings.Cut(text, "\n")
+	s := Statement{Level: statedLevel(first), Message: text}
+	if several {
+		if at := goroutineHead.FindStringSubmatchIndex(text); at != nil && at[0] > 0 {
+			// The program has recovered, or it could not log this.
+			s = Statement{min(cmp.Or(s.Level, record.Error), record.Error), text[:at[0]], text[at[2]:], true}
+		} else if indented(rest) {
+			s.Message, s.Stack = first, rest
+		}
+	}
+	if s.Level < record.Warn {
+		return Statement{}
+	}
+	return s
+}
+
+// statedLevel also finds a level that counts only behind a time, which package log leaves out for a slog handler.
+func statedLevel(line string) record.Level {
+	if isSentence(line) {
+		return 0
+	}
+	text := withoutColours(jsonline.Bytes(line))
+	if level := levelOfStart(text); level != 0 {
+		return level
+	}
+	s := headScanner{head: head{timed: true}, rest: text[:min(len(text), headBytes)], last: stamp}
+	for range headItems {
+		s.rest = trimSpace(s.rest)
+		if len(s.rest) == 0 || !s.item() {
+			break
+		}
+	}
+	return s.level
+}
+
+// isSentence reports whether a line begins with two plain words, as most text of package log does. That has no head.
+func isSentence(line string) bool {
+	words, from := 0, 0
+	for i := 0; i < len(line) && words < 2; i++ {
+		if c := line[i]; c == ' ' && i > from {
+			words, from = words+1, i+1
+		} else if !isLetter(c) || c < 'a' && i > from {
+			return false
+		}
+	}
+	return true
+}
+
+func indented(lines string) bool {
+	for line := range strings.Lines(lines) {
+		if !isSpace(line[0]) && line[0] != '\n' {
+			return false
+		}
+	}
+	return true
+}

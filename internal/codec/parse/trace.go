@@ -1,0 +1,96 @@
+package parse
+
+import (
+	"bytes"
+	"cmp"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const (
+	pythonTrace = "Traceback (most recent call last):"
+	pythonStack = "Stack (most recent call last):" // of stack_info, where nothing was raised
+)
+
+// startBlock begins the record of a block. Its message is the first line, and the others are the stack. A
+// trace whose first line says nothing, such as Python's "Traceback", has what happened as its message, and
+// the whole of it in the stack.
+func (d Defaults) startBlock(l *encode.Line, b *block) {
+	h, message, stack := b.head, b.message, bytes.TrimLeft(b.rest, "\n")
+	if !b.trace || hasPrefix(stack, pythonStack) {
+		if h.level == 0 && d.Level > record.Info && isProgress(message) {
+			h.level = record.Info // progress is no warning, though it is drawn on standard error
+		}
+		d.start(l, h, b.envelope.asPrinted(message))
+		l.Stack(textOf(validText(stack)))
+		h.addFields(l, message)
+		return
+	}
+	said := b.said()
+	if bytes.HasPrefix(message, said) {
+		said = message
+	}
+	if h.level == 0 && !h.timed && !bytes.Equal(said, message) {
+		if b.part <= 1 {
+			stack = append(append(bytes.Clone(message), '\n'), stack...)
+		}
+		message, h.level = said, max(readHead(said).level, record.Error)
+	} else {
+		message = b.envelope.asPrinted(message)
+	}
+	h.level = cmp.Or(h.level, record.Error)
+	d.start(l, h, message)
+	first, _, _ := bytes.Cut(stack, []byte("\n"))
+	if !h.tabbed || !isFunction(first) { // zap's stack says where the call was, not what went wrong
+		l.Str("error", textOf(validText(said)))
+	}
+	l.Stack(textOf(validText(stack)))
+	h.addFields(l, b.message)
+}
+
+// said returns the line of a trace that says what happened: the last exception of a chain of Python's,
+// which is the one that got away, and the first of any other language's, which names its causes later.
+func (b *block) said() []byte {
+	text, _, _ := bytes.Cut(append(bytes.Clone(b.message), b.rest...), []byte("\n"+pythonStack))
+	text, _, _ = bytes.Cut(text, []byte("\nCall stack:\n")) // of a logging call that failed
+	if i := bytes.Index(text, []byte("+ Exception Group Traceback")); i >= 0 {
+		for line := range bytes.SplitSeq(text[i:], []byte("\n")) {
+			if rest, ok := bytes.CutPrefix(bytes.TrimLeft(line, " "), []byte("| ")); ok && !blank(rest) && rest[0] != ' ' {
+				return rest
+			}
+		}
+	}
+	if i := bytes.LastIndex(text, []byte(pythonTrace)); i >= 0 {
+		if said := saidByPython(text[i:]); said != nil {
+			return said
+		}
+		return b.message
+	}
+	for line := range bytes.SplitSeq(text, []byte("\n")) {
+		if len(line) > 0 && (isThrown(line) && line[0] != '/' || hasPrefix(line, "fatal error: ") || hasPrefix(line, "WARNING: DATA RACE")) {
+			return bytes.TrimPrefix(line, []byte("Next "))
+		}
+	}
+	return b.message
+}
+
+// saidByPython returns what a traceback ends with: the exception and its message, which may have more
+// than one line. It returns nil for any other text.
+func saidByPython(stack []byte) []byte {
+	if !hasPrefix(stack, pythonTrace) {
+		return nil
+	}
+	stack = bytes.TrimRight(stack, "\n")
+	rest := stack[max(0, bytes.LastIndex(stack, []byte("\n  File "))+1):]
+	for {
+		line, after, more := bytes.Cut(rest, []byte("\n"))
+		switch {
+		case len(line) > 0 && !hasPrefix(line, "  ") && !hasPrefix(line, "> File ") && !hasPrefix(line, "Traceback"):
+			return rest
+		case !more:
+			return nil // the trace broke off
+		}
+		rest = after
+	}
+}

@@ -1,0 +1,77 @@
+package parse
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+var update = flag.Bool("update", false, "write the golden files anew")
+
+// joined returns what Read makes of a text: of each record its level and its message, and how its stack
+// begins and ends.
+func joined(t *testing.T, text string, max int) string {
+	var b strings.Builder
+	o := Options{MaxRecord: max, TraceWait: time.Hour, Now: func() time.Time { return noon }}
+	err := Read(context.Background(), strings.NewReader(text), o, func(l *encode.Line) {
+		r, err := record.Parse(append(l.Finish(1<<30), '}'))
+		if err != nil {
+			t.Fatal(err)
+		}
+		part := ""
+		if p, ok := r.Get("part"); ok {
+			part = " part " + string(p)
+		}
+		fmt.Fprintf(&b, "%-5s%s %s\n", r.Level, part, r.Msg)
+		if r.Error != "" && r.Error != r.Msg {
+			fmt.Fprintf(&b, "      error %s\n", r.Error)
+		}
+		if r.Stack != "" {
+			lines := strings.Split(r.Stack, "\n")
+			fmt.Fprintf(&b, "      stack of %d lines\n        %s\n        %s\n", len(lines), lines[0], lines[len(lines)-1])
+		}
+		l.Free()
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+// The inputs are what CPython 3.11, Go 1.26, OpenJDK 17 and Node 20 printed.
+func TestTracesOfRealPrograms(t *testing.T) {
+	inputs, err := filepath.Glob("testdata/traces/*.txt")
+	if err != nil || len(inputs) == 0 {
+		t.Fatal("no inputs", err)
+	}
+	for _, name := range inputs {
+		t.Run(strings.TrimSuffix(filepath.Base(name), ".txt"), func(t *testing.T) {
+			text, err := os.ReadFile(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			got := joined(t, string(text), 1<<20)
+			golden := strings.TrimSuffix(name, ".txt") + ".want"
+			if *update {
+				if err := os.WriteFile(golden, []byte(got), 0o644); err != nil {
+					t.Fatal(err)
+				}
+			}
+			want, err := os.ReadFile(golden)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got != string(want) {
+				t.Errorf("got\n%s\nwant\n%s", got, want)
+			}
+		})
+	}
+}

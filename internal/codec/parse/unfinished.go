@@ -1,0 +1,76 @@
+package parse
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+)
+
+// A line without its newline, such as a prompt or a progress bar, is shown after a while as a preview, with
+// "unfinished":true. It stays in the splitter, so that a pause never tears a line. The pause between previews doubles.
+const (
+	firstPreview = 2 * time.Second
+	lastPreview  = time.Minute
+	stdioBlock   = 1024 // buffers of standard libraries are multiples of it
+)
+
+type unfinished struct {
+	since   time.Time     // the line's start, or its last preview; zero: there is none
+	pause   time.Duration // until the next preview, if longer than the first
+	changed bool          // since the last preview
+	shown   []byte        // the last preview, if it said all that the finished line would
+}
+
+// note is told of each read. One of whole blocks is from a buffer that ran full: the program has finished that line.
+func (u *unfinished) note(n int, now time.Time, waiting bool) {
+	if n == 0 {
+		return
+	}
+	if u.changed = waiting && n%stdioBlock != 0; u.changed && u.since.IsZero() {
+		u.since = now
+	}
+}
+
+// due is the time of the next preview, or zero.
+func (u *unfinished) due() time.Time {
+	if !u.changed {
+		return time.Time{}
+	}
+	return u.since.Add(max(u.pause, firstPreview))
+}
+
+// finish takes the finished line, and reports whether a preview has shown just that.
+func (u *unfinished) finish(line []byte) bool {
+	if u.since.IsZero() {
+		return false
+	}
+	shown := u.shown
+	*u = unfinished{}
+	return len(shown) > 0 && bytes.Equal(shown, line)
+}
+
+func (s *sink) preview() {
+	u := &s.unfinished
+	u.since, u.changed, u.pause = s.o.Now(), false, min(2*max(u.pause, firstPreview), lastPreview)
+	line := bytes.Clone(s.splitter.buf)
+	if !s.o.Plain {
+		line = condense(line)
+	}
+	if blank(line) || bytes.Equal(line, u.shown) {
+		return
+	}
+	s.joiner.flush()
+	l := encode.GetLine()
+	d := Defaults{Time: u.since, Level: s.o.Level, Logger: s.o.Logger}
+	if text := withoutColours(line); s.o.Plain {
+		d.start(l, head{}, line)
+	} else if !d.startJSON(l, text) {
+		d.startBlock(l, &block{message: text, head: readHead(text)})
+	}
+	l.Bool("unfinished", true)
+	s.emit(l)
+	if s.splitter.part == 0 {
+		u.shown = line
+	}
+}

@@ -1,0 +1,91 @@
+package units
+
+import (
+	"math/big"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// unitWords are the last words of field names that state a unit. "min" and "m" are absent: they are more often a minimum or metres.
+var unitWords = map[time.Duration][]string{
+	time.Nanosecond:  {"ns", "nsec", "nanos", "nanoseconds"},
+	time.Microsecond: {"us", "µs", "usec", "micros", "microseconds"},
+	time.Millisecond: {"ms", "msec", "msecs", "millis", "milliseconds"},
+	time.Second:      {"s", "sec", "secs", "seconds"},
+	time.Minute:      {"mins", "minutes"},
+	time.Hour:        {"h", "hrs", "hours"},
+	Day:              {"days"},
+}
+
+// FieldUnit returns the unit of time that a field's name ends in: duration_ms, elapsedMillis, p99(took_us). Without one it
+// returns seconds, in which logbraid stores durations, and false.
+func FieldUnit(name string) (unit time.Duration, stated bool) {
+	name = strings.TrimRight(name, ") ")
+	start, before := 0, ' '
+	for i, r := range name {
+		if unicode.IsLetter(r) && (!unicode.IsLetter(before) || unicode.IsUpper(r) && unicode.IsLower(before)) {
+			start = i
+		}
+		before = r
+	}
+	for unit, words := range unitWords {
+		for _, word := range words {
+			if strings.EqualFold(name[start:], word) {
+				return unit, true
+			}
+		}
+	}
+	return time.Second, false
+}
+
+// AppendIn appends a duration as a JSON number of some unit, exactly where that unit is a second or less.
+func AppendIn(dst []byte, d, unit time.Duration) []byte {
+	text := strconv.FormatInt(int64(d/unit), 10)
+	if d%unit != 0 {
+		text = strings.TrimRight(big.NewRat(int64(d), int64(unit)).FloatString(18), "0")
+	}
+	return append(dst, text...)
+}
+
+// clock is how Python prints a timedelta: 0:00:01.500000, "-1 day, 23:59:59".
+var clock = regexp.MustCompile(`^(?:(-?\d+) days?,? )?(-?\d+):(\d\d):(\d\d(?:\.\d+)?)$`)
+
+// AppendNumber appends the JSON number that a text stands for: 1.50, or a duration such as 1.5s or 0:00:01.5 in some unit. It
+// reports whether the text was a duration, and appends nothing if it is neither.
+func AppendNumber(dst, text []byte, unit time.Duration) (out []byte, duration bool) {
+	if number, ok := jsonline.ParseDecimal(text); ok {
+		return number.Append(dst), false
+	}
+	if len(text) == 0 || len(text) > 64 || text[0] > '9' {
+		return dst, false
+	}
+	d, err := ParseDuration(string(text))
+	if err != nil {
+		d, err = parseClock(string(text))
+	}
+	if err != nil {
+		return dst, false
+	}
+	return AppendIn(dst, d, unit), true
+}
+
+func parseClock(text string) (time.Duration, error) {
+	parts := clock.FindStringSubmatch(text)
+	if parts == nil {
+		return 0, errDuration
+	}
+	d, err := time.ParseDuration(parts[2] + "h" + parts[3] + "m" + parts[4] + "s")
+	if err != nil || parts[1] == "" {
+		return d, err
+	}
+	days, err := ParseDuration(parts[1] + "d")
+	if sum := days + d; err == nil && (sum >= days) == (d >= 0) {
+		return sum, nil
+	}
+	return 0, errDuration
+}

@@ -1,0 +1,39 @@
+package settings
+
+import (
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/problem"
+)
+
+// CheckSubjects finds what is wrong with the settings that publishers, collector and readers must have in common.
+// The defaults have been filled in.
+func CheckSubjects(l *problem.List, prefix, stream string) {
+	if !validPrefix(prefix) {
+		l.Add(Prefix+"PREFIX", prefix, "not the beginning of a subject: words of letters, digits, '-' and '_', separated by dots", "logs")
+	}
+	switch {
+	case stream == "" || len(stream) > 64: // the server takes longer ones; this keeps the headers of a batch short
+		l.Add(Prefix+"STREAM", stream, "must have 1 to 64 characters", "LOGS")
+	case strings.ContainsFunc(stream, func(r rune) bool { return r <= ' ' || r >= 0x7f || strings.ContainsRune(`.*>/\`, r) }):
+		l.Add(Prefix+"STREAM", stream, "no spaces, dots, wildcards or slashes, and ASCII only", "LOGS")
+	}
+}
+
+// CheckChoice adds a problem if value is none of the two.
+func CheckChoice(l *problem.List, variable, value, one, other string) {
+	if value != one && value != other {
+		l.Add(variable, value, "must be "+one+" or "+other, one)
+	}
+}
+
+func validPrefix(s string) bool {
+	for token := range strings.SplitSeq(s, ".") {
+		if token == "" || strings.ContainsFunc(token, func(r rune) bool {
+			return !('0' <= r && r <= '9' || 'A' <= r && r <= 'Z' || 'a' <= r && r <= 'z' || r == '-' || r == '_')
+		}) {
+			return false
+		}
+	}
+	return len(s) <= 255
+}

@@ -1,0 +1,109 @@
+package settings_test
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/input/otlpin"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/consumer"
+	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/pkg/publisher"
+)
+
+//go:generate go test . -run TestReference -update
+var update = flag.Bool("update", false, "write docs/settings.md")
+
+func TestReferenceIsCurrent(t *testing.T) {
+	const path = "../../../docs/settings.md"
+	want := reference()
+	if *update {
+		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, err := os.ReadFile(path); err != nil || string(got) != want {
+		t.Errorf("docs/settings.md differs from the settings (%v): run go generate ./internal/config/settings", err)
+	}
+}
+
+// reference renders docs/settings.md.
+func reference() string {
+	var b strings.Builder
+	b.WriteString(`# Settings
+
+<!-- Generated from internal/config/settings by "go generate ./internal/config/settings". -->
+
+Every setting is an environment variable. All but secrets are also flags of the commands that read them. The flag wins over the variable, the
+variable over the default. Set but empty means not set. ` + "`collector config`" + ` shows what applies, and where it comes from.
+
+All problems are reported at once, with exit code 2, and nothing is started. A misspelt ` + "`LOGBRAID_`" + ` variable is one of them for the
+collector and the embedded command. For a worker it is a warning, since a newer master may have set it. Commands that read the log ignore it.
+
+Sizes are written ` + "`4096`, `256KiB`, `100MiB` or `1GiB`; durations `500ms`, `5s`, `15m`, `24h`, `7d` or `2w`" + `.
+`)
+	code := func(text string) string {
+		if text == "" {
+			return ""
+		}
+		return "`" + text + "`"
+	}
+	for _, section := range settings.All {
+		fmt.Fprintf(&b, "\n## %s\n\n", section.Title)
+		if section.Text != "" {
+			fmt.Fprintf(&b, "%s\n\n", section.Text)
+		}
+		b.WriteString("| variable | flag | meaning | default | example |\n|---|---|---|---|---|\n")
+		for _, s := range section.Settings {
+			name := s.FlagName()
+			if name != "" {
+				name = "--" + name
+			}
+			if s.Short != "" {
+				name = "-" + s.Short + " " + name
+			}
+			fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", s.Variable, code(name), s.Desc, s.Default, code(s.Example))
+		}
+	}
+	return b.String()
+}
+
+// Those of the commands alone.
+var ofCommands = []string{"LOGBRAID_DIAGNOSTICS", "LOGBRAID_HTTP", "LOGBRAID_WORKERS"}
+
+func TestEverySettingIsRead(t *testing.T) {
+	read := map[string]bool{}
+	for _, s := range settings.Settings(new(publisher.Config), new(collector.Config), new(consumer.Config), new(embedded.Config), new(otlpin.Settings)) {
+		read[s.Variable] = true
+	}
+	flags := map[string]string{}
+	for _, section := range settings.All {
+		for _, s := range section.Settings {
+			if !read[s.Variable] && !slices.Contains(ofCommands, s.Variable) {
+				t.Errorf("no Config has a field for %s", s.Variable)
+			}
+			if s.Desc == "" || strings.HasSuffix(s.Desc, ".") {
+				t.Errorf("%s needs one sentence without its full stop", s.Variable)
+			}
+			if strings.HasSuffix(s.Variable, "_PORT") {
+				t.Errorf("%s: Kubernetes sets variables that end in _PORT", s.Variable)
+			}
+			for _, name := range []string{s.FlagName(), s.Short} {
+				if other := flags[name]; name != "" && other != "" {
+					t.Errorf("%s and %s have the same flag", s.Variable, other)
+				}
+				flags[name] = s.Variable
+			}
+		}
+	}
+	for _, s := range []string{"LOGBRAID_NATS_TOKEN", "LOGBRAID_NATS_PASSWORD"} {
+		if flags["nats-"+strings.ToLower(strings.TrimPrefix(s, "LOGBRAID_NATS_"))] != "" || !read[s+"_FILE"] {
+			t.Errorf("%s must have no flag, but a file", s)
+		}
+	}
+}

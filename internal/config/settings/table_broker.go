@@ -1,0 +1,51 @@
+package settings
+
+var natsSection = Section{"The NATS server",
+	"Workers, collector and readers. Each falls back to the same name without `LOGBRAID_`, as the `nats` program reads it, " +
+		"but credentials are not mixed: one that is set here hides all the fallbacks' credentials, and where a server and a credential " +
+		"are set here, no fallback is read. Files are read again at each reconnect. There is no flag for a secret.",
+	[]Setting{
+		{Variable: "LOGBRAID_NATS_URL", Kind: "url", Default: "nats://127.0.0.1:4222; workers: none, they write to their console", Example: "nats://127.0.0.1:4222", Short: "s",
+			Desc: "The NATS server, or several separated by commas. Don't put a password into the flag, `ps` shows it: use the variable or a file"},
+		{Variable: "LOGBRAID_NATS_URL_FILE", Kind: "file", Example: "/run/logbraid/address",
+			Desc: "File that holds the server's URL; read again before each connection attempt"},
+		{Variable: "LOGBRAID_JOIN", Kind: "secret", Desc: "Join token of an embedded master, from `logbraid join-token`; workers only. It replaces all other NATS settings"},
+		{Variable: "LOGBRAID_JOIN_FILE", Kind: "file", Example: "/run/secrets/logbraid-join", Desc: "File with the join token"},
+		{Variable: "LOGBRAID_NATS_CREDS", Kind: "file", Example: "/run/secrets/collector.creds", Desc: "Credentials file (user JWT and seed)"},
+		{Variable: "LOGBRAID_NATS_NKEY", Kind: "file", Example: "/run/secrets/collector.nk", Desc: "File with an nkey user seed"},
+		{Variable: "LOGBRAID_NATS_TOKEN", Kind: "secret", Desc: "Authentication token; better in a file"},
+		{Variable: "LOGBRAID_NATS_TOKEN_FILE", Kind: "file", Example: "/run/secrets/nats-token", Desc: "File with the authentication token"},
+		{Variable: "LOGBRAID_NATS_USER", Kind: "name", Example: "collector", Desc: "User name"},
+		{Variable: "LOGBRAID_NATS_PASSWORD", Kind: "secret", Desc: "The user's password; better in a file"},
+		{Variable: "LOGBRAID_NATS_PASSWORD_FILE", Kind: "file", Example: "/run/secrets/nats-password", Desc: "File with the user's password"},
+		{Variable: "LOGBRAID_NATS_CERT", Kind: "file", Example: "/run/secrets/client.pem", Desc: "Client certificate for mutual TLS (PEM)"},
+		{Variable: "LOGBRAID_NATS_KEY", Kind: "file", Example: "/run/secrets/client-key.pem", Desc: "Private key of the client certificate (PEM)"},
+		{Variable: "LOGBRAID_NATS_CA", Kind: "file", Example: "/run/secrets/ca.pem", Desc: "Certificate authority that signed the server's certificate (PEM)"},
+		{Variable: "LOGBRAID_NATS_TLS_FIRST", Kind: "true|false", Default: "false", Example: "true", Desc: "Start TLS before the server's greeting, for a server with handshake_first"},
+		{Variable: "LOGBRAID_NATS_DOMAIN", Kind: "name", Example: "hub", Desc: "JetStream domain of the stream, for a collector or reader behind a leaf node"},
+		{Variable: "LOGBRAID_NATS_INBOX", Kind: "subject", Example: "_INBOX_w3", Desc: "Prefix of this connection's reply subjects, where the NATS server gives each user its own"},
+	}}
+
+var deliverySection = Section{"Delivery",
+	"Workers, collector, embedded master and readers. Prefix and stream must be the same for all of them, the delivery for collector and readers.",
+	[]Setting{
+		{Variable: "LOGBRAID_PREFIX", Kind: "subject", Default: "logs", Desc: "First part of the subjects that records travel on: PREFIX.app.worker"},
+		{Variable: "LOGBRAID_DELIVERY", Kind: "direct|stream", Default: "direct",
+			Desc: "Who acknowledges records: the collector, once they are in the files (direct), or JetStream, which stores them until the collector has them (stream). Workers take either"},
+		{Variable: "LOGBRAID_STREAM", Kind: "name", Default: "LOGS", Desc: "Name of the JetStream stream, in stream delivery; the same for workers, collector and readers"},
+		{Variable: "LOGBRAID_PARTITIONS", Kind: "list/total", Example: "0-3/12",
+			Desc: "Partitions that this collector takes, where NATS spreads the workers over several; none/12 hands all over and exits. Not for an embedded master"},
+		{Variable: "LOGBRAID_CLOSE_TIMEOUT", Kind: "duration", Default: "5s; embedded master: 10s", Example: "5s",
+			Desc: "How long the end of a program waits without progress: a worker for acknowledgements, a collector for its last commit, an embedded master for its workers' records"},
+	}}
+
+var streamSection = Section{"The stream",
+	"Collector and embedded master, in stream delivery. The collector makes the stream if there is none. One that you have made keeps its own size limit and compression, and is refused if its settings could lose records.",
+	[]Setting{
+		{Variable: "LOGBRAID_STREAM_MAX_BYTES", Kind: "size", Default: "1GiB", Desc: "Maximum stream size; while it is full, workers buffer their records"},
+		{Variable: "LOGBRAID_STREAM_KEEP", Kind: "limits", Default: "nothing", Example: "24h 512MiB", Desc: "Retention in the stream, for readers, of what is already in the log: a duration, a size, or both as upper bounds"},
+		{Variable: "LOGBRAID_STREAM_REPLICAS", Kind: "number", Default: "1", Example: "3", Desc: "On how many servers of a NATS cluster the stream is; with 3 it survives the loss of one"},
+		{Variable: "LOGBRAID_STREAM_FORGET", Kind: "duration", Default: "24h", Desc: "How long the stream keeps records for another collector or a durable consumer that is gone; at most a minute when it is nearly full"},
+		{Variable: "LOGBRAID_STREAM_DUPLICATES", Kind: "duration", Default: "10s", Desc: "JetStream's deduplication window, about 130 bytes of server memory per message in it; the collector drops later copies"},
+		{Variable: "LOGBRAID_STREAM_COMPRESSION", Kind: "none|s2", Default: "none", Desc: "How JetStream compresses the stream's files"},
+	}}

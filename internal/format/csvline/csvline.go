@@ -1,0 +1,58 @@
+// Package csvline writes JSON values as CSV, for the commands and the status page.
+package csvline
+
+import (
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/text"
+)
+
+// RecordColumns are the fields that records are written with, unless others are asked for.
+const RecordColumns = "time,level,logger,worker,msg,error"
+
+// AppendHeader appends a line of names.
+func AppendHeader(dst []byte, names []string) []byte {
+	row := make([][]byte, len(names))
+	for i, name := range names {
+		row[i] = jsonline.AppendString(nil, name)
+	}
+	return Append(dst, row, false)
+}
+
+// Append appends JSON values as one record of RFC 4180, ending in LF. Text that a spreadsheet would run as a formula gets an
+// apostrophe in front; for a terminal, control characters are escaped.
+//
+// Unlike encoding/csv it also quotes semicolons and tabs, at which some spreadsheets split, and an empty record, which readers
+// would skip.
+func Append[Cell ~[]byte](dst []byte, row []Cell, terminal bool) []byte {
+	for i, cell := range row {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		s := ""
+		if len(cell) > 0 && string(cell) != "null" {
+			s = jsonline.Text(cell)
+		}
+		if isFormula(s) {
+			s = "'" + s
+		}
+		if terminal {
+			s = text.Printable(s)
+		}
+		if strings.ContainsAny(s, ",;\t\"\r\n") || s == "" && len(row) == 1 {
+			s = `"` + strings.ReplaceAll(s, `"`, `""`) + `"`
+		}
+		dst = append(dst, s...)
+	}
+	return append(dst, '\n')
+}
+
+func isFormula(s string) bool {
+	first, _ := utf8.DecodeRuneInString(strings.TrimLeftFunc(s, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }))
+	_, number := jsonline.ParseDecimal(jsonline.Bytes(s))
+	negative := number && strings.HasPrefix(s, "-")
+	return strings.ContainsRune("=+-@＝＋－＠", first) && !negative || strings.HasPrefix(s, "\t") || strings.HasPrefix(s, "\r")
+}

@@ -1,0 +1,53 @@
+package wire
+
+import (
+	"os"
+	"strings"
+)
+
+// Jobs that share a log directory are told apart by their run IDs, which are JOB-RANDOM. So a record, a buffer file and
+// a row of the collector's table each name their job, and no format has a field for it.
+
+// JobVariable gives a worker the ID of its job. Older versions ignore it.
+const JobVariable = "_LOGBRAID_JOB"
+
+// MsgJobStarted is the first record of a job that has joined a running master.
+const MsgJobStarted = "logbraid job started"
+
+// InJob makes a run ID of [NewRun] one of a job, whose ID is also of NewRun. With any other job it stays as it is.
+func InJob(job, run string) string {
+	if len(job) != RunLen || !isBase32(job) {
+		return run
+	}
+	return job + "-" + run
+}
+
+// JobOf returns the job of a run ID; it is empty for a run that names none.
+func JobOf[T string | []byte](run T) T {
+	if len(run) != 2*RunLen+1 || run[RunLen] != '-' || !isBase32(run[:RunLen]) {
+		return run[:0]
+	}
+	return run[:RunLen]
+}
+
+func isBase32[T string | []byte](text T) bool {
+	for i := range len(text) {
+		if c := text[i]; (c < 'A' || c > 'Z') && (c < '2' || c > '7') {
+			return false
+		}
+	}
+	return true
+}
+
+// JobFromEnv returns the value of JobVariable in environ, or with nil in that of this process.
+func JobFromEnv(environ []string) (job string) {
+	if environ == nil {
+		environ = os.Environ()
+	}
+	for _, entry := range environ {
+		if value, ok := strings.CutPrefix(entry, JobVariable+"="); ok {
+			job = value
+		}
+	}
+	return job
+}

@@ -1,0 +1,219 @@
+package otlpin
+
+import (
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"iter"
+	"math"
+	"strconv"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// The messages are read by hand: the module of their generated types requires gRPC, which a master would have to link.
+
+// A tag is a field's number and wire type. A known number with another type is skipped like an unknown one, as protobuf's own readers do.
+type tag uint64
+
+const (
+	varint  = tag(protowire.VarintType)
+	fixed64 = tag(protowire.Fixed64Type)
+	sized   = tag(protowire.BytesType)
+)
+
+// The tags, by message (opentelemetry-proto: logs/v1, resource/v1, common/v1).
+const (
+	requestResources = 1<<3 | sized
+
+	resourcesResource  = 1<<3 | sized
+	resourcesScopes    = 2<<3 | sized
+	resourceAttributes = 1<<3 | sized
+
+	scopesScope     = 1<<3 | sized
+	scopesRecords   = 2<<3 | sized
+	scopeName       = 1<<3 | sized
+	scopeAttributes = 3<<3 | sized
+
+	recordTime         = 1<<3 | fixed64
+	recordSeverity     = 2<<3 | varint
+	recordSeverityText = 3<<3 | sized
+	recordBody         = 5<<3 | sized
+	recordAttributes   = 6<<3 | sized
+	recordTraceID      = 9<<3 | sized
+	recordSpanID       = 10<<3 | sized
+	recordObserved     = 11<<3 | fixed64
+	recordEvent        = 12<<3 | sized
+
+	pairKey   = 1<<3 | sized
+	pairValue = 2<<3 | sized
+
+	valueString = 1<<3 | sized
+	valueBool   = 2<<3 | varint
+	valueInt    = 3<<3 | varint
+	valueDouble = 4<<3 | fixed64
+	valueArray  = 5<<3 | sized
+	valueObject = 6<<3 | sized
+	valueBytes  = 7<<3 | sized
+
+	listValues = 1<<3 | sized // of an array and of an object
+)
+
+const (
+	maxDepth      = 100    // of a value
+	maxAttributes = 10_000 // of a record, a scope or a resource
+)
+
+// A field is one of a message, or the one that an AnyValue has; the zero field is null.
+type field struct {
+	tag    tag
+	number uint64
+	bytes  []byte
+}
+
+// A pair is a KeyValue.
+type pair struct {
+	key   string
+	value field
+}
+
+// A reader keeps its first error, after which every message looks empty.
+type reader struct{ err error }
+
+func (r *reader) fail(err error) {
+	if r.err == nil {
+		r.err = err
+	}
+}
+
+func (r *reader) fields(message []byte) iter.Seq[field] {
+	return func(yield func(field) bool) {
+		for len(message) > 0 && r.err == nil {
+			f, n := nextField(message)
+			if n < 0 {
+				r.fail(fmt.Errorf("not protobuf: %w", protowire.ParseError(n)))
+				return
+			}
+			message = message[n:]
+			if !yield(f) {
+				return
+			}
+		}
+	}
+}
+
+// nextField returns a negative length for an error.
+func nextField(b []byte) (f field, length int) {
+	number, kind, head := protowire.ConsumeTag(b)
+	if head < 0 {
+		return f, head
+	}
+	f.tag = tag(protowire.EncodeTag(number, kind))
+	switch kind {
+	case protowire.VarintType:
+		f.number, length = protowire.ConsumeVarint(b[head:])
+	case protowire.Fixed64Type:
+		f.number, length = protowire.ConsumeFixed64(b[head:])
+	case protowire.BytesType:
+		f.bytes, length = protowire.ConsumeBytes(b[head:])
+	default:
+		length = protowire.ConsumeFieldValue(number, kind, b[head:])
+	}
+	if length < 0 {
+		return f, length
+	}
+	return f, head + length
+}
+
+// value reads an AnyValue.
+func (r *reader) value(message []byte) (v field) {
+	for f := range r.fields(message) {
+		switch f.tag {
+		case valueString, valueBool, valueInt, valueDouble, valueArray, valueObject, valueBytes:
+			v = f
+		}
+	}
+	return v
+}
+
+func (r *reader) pair(message []byte) (p pair) {
+	for f := range r.fields(message) {
+		switch f.tag {
+		case pairKey:
+			p.key = string(f.bytes)
+		case pairValue:
+			p.value = r.value(f.bytes)
+		}
+	}
+	return p
+}
+
+// appendPairs appends the KeyValues that a message has under a tag.
+func (r *reader) appendPairs(dst []pair, message []byte, at tag) []pair {
+	for f := range r.fields(message) {
+		if f.tag == at {
+			dst = r.appendPair(dst, f.bytes)
+		}
+	}
+	return dst
+}
+
+func (r *reader) appendPair(dst []pair, message []byte) []pair {
+	if len(dst) >= maxAttributes {
+		r.fail(errors.New("more than 10,000 attributes in one place"))
+		return dst
+	}
+	return append(dst, r.pair(message))
+}
+
+// appendJSON appends a value. Bytes become base64.
+func (r *reader) appendJSON(dst []byte, v field, depth int) []byte {
+	switch v.tag {
+	case valueString:
+		return jsonline.AppendQuoted(dst, v.bytes)
+	case valueBool:
+		return strconv.AppendBool(dst, v.number != 0)
+	case valueInt:
+		return strconv.AppendInt(dst, int64(v.number), 10)
+	case valueDouble:
+		return encode.AppendValue(dst, math.Float64frombits(v.number))
+	case valueBytes:
+		return append(base64.StdEncoding.AppendEncode(append(dst, '"'), v.bytes), '"')
+	case valueArray, valueObject:
+		return r.appendList(dst, v, depth+1)
+	}
+	return append(dst, "null"...)
+}
+
+func (r *reader) appendList(dst []byte, list field, depth int) []byte {
+	if depth > maxDepth {
+		r.fail(errors.New("a value is nested more than 100 deep"))
+	}
+	brackets := "[]"
+	if list.tag == valueObject {
+		brackets = "{}"
+	}
+	dst = append(dst, brackets[0])
+	first := len(dst)
+	for f := range r.fields(list.bytes) {
+		if f.tag != listValues {
+			continue
+		}
+		if len(dst) > maxRecords {
+			r.fail(errTooMany)
+		}
+		if len(dst) > first {
+			dst = append(dst, ',')
+		}
+		if list.tag == valueArray {
+			dst = r.appendJSON(dst, r.value(f.bytes), depth)
+			continue
+		}
+		p := r.pair(f.bytes)
+		dst = r.appendJSON(append(jsonline.AppendString(dst, p.key), ':'), p.value, depth)
+	}
+	return append(dst, brackets[1])
+}

@@ -1,0 +1,225 @@
+package otlpin
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/hex"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/parse"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A logRecord is the protocol's, without its attributes.
+type logRecord struct {
+	time, observed     uint64
+	severity           uint64
+	severityText       []byte
+	body               field
+	trace, span, event []byte
+}
+
+// record returns a LogRecord as a line without its closing brace, valid until the next call.
+func (c *converter) record(message []byte) []byte {
+	var r logRecord
+	c.attributes = c.attributes[:0]
+	for f := range c.fields(message) {
+		switch f.tag {
+		case recordTime:
+			r.time = f.number
+		case recordObserved:
+			r.observed = f.number
+		case recordSeverity:
+			r.severity = f.number
+		case recordSeverityText:
+			r.severityText = f.bytes
+		case recordBody:
+			r.body = c.value(f.bytes)
+		case recordAttributes:
+			c.attributes = c.appendPair(c.attributes, f.bytes)
+		case recordTraceID:
+			r.trace = f.bytes
+		case recordSpanID:
+			r.span = f.bytes
+		case recordEvent:
+			r.event = f.bytes
+		}
+	}
+	exact := c.takeExact()
+	c.start(&r, exact)
+	c.addFields(exact)
+	c.addID("trace_id", r.trace)
+	c.addID("span_id", r.span)
+	if len(r.event) > 0 {
+		c.line.Str("event.name", string(r.event))
+	}
+	return c.line.Finish(c.maxMessage)
+}
+
+// start begins the line. The members of a body that is a map become attributes.
+func (c *converter) start(r *logRecord, exact map[string]exactField) {
+	at := c.now
+	if nanos := cmp.Or(r.time, r.observed); nanos != 0 {
+		at = time.Unix(int64(nanos/1e9), int64(nanos%1e9))
+	}
+	if own, ok := exact[""]; ok {
+		_ = at.UnmarshalJSON(own.value)
+	}
+	level, msg := levelOf(r.severity, r.severityText), r.event
+	switch r.body.tag {
+	case valueString:
+		msg = r.body.bytes
+		if level == 0 && c.adopt(msg, at) {
+			return
+		}
+	case valueObject:
+		first := len(c.attributes)
+		c.attributes = c.appendPairs(c.attributes, r.body.bytes, listValues)
+		if i := slices.IndexFunc(c.attributes[first:], isMessage); i >= 0 {
+			msg = c.attributes[first+i].value.bytes
+			c.attributes = slices.Delete(c.attributes, first+i, first+i+1)
+		}
+	case 0:
+	default:
+		msg = []byte(jsonline.Text(c.appendJSON(nil, r.body, 0)))
+	}
+	c.line.Start(at, level, c.logger, string(msg))
+}
+
+func isMessage(p pair) bool {
+	return (p.key == "msg" || p.key == "message") && p.value.tag == valueString
+}
+
+// adopt begins the line with a body that an agent has read from a file and not parsed. It is read as a printed line is.
+func (c *converter) adopt(body []byte, at time.Time) bool {
+	parse.Adopt(c.line, body, parse.Defaults{Time: at, Level: record.Info, Logger: c.logger})
+	return string(c.line.Logger()) != wire.OwnLogger
+}
+
+// levelOf returns 0 for a record that states no severity.
+func levelOf(number uint64, text []byte) record.Level {
+	switch {
+	case number == 0 || number > 24:
+		return record.Level(jsonline.LevelOf(text))
+	case number > 21 && string(text) == "panic": // as our export sends it
+		return record.Panic
+	}
+	return record.Trace + record.Level((number-1)/4)
+}
+
+// ownKey returns the key of ours that an attribute of the semantic conventions stands for; "" if there is none.
+func ownKey(attribute string) string {
+	switch attribute {
+	case "exception.message":
+		return "error"
+	case "exception.type":
+		return "error_type"
+	case "exception.stacktrace":
+		return "stack"
+	case "host.name":
+		return "host"
+	case "process.pid":
+		return "pid"
+	}
+	return ""
+}
+
+// addFields adds the record's attributes, then those of resource and scope.
+func (c *converter) addFields(exact map[string]exactField) {
+	own := len(c.attributes)
+	c.attributes = append(c.attributes, c.shared...)
+	all, hasErr, hasError := c.attributes, false, false
+	renamed := map[string]bool{}
+	for i, p := range all {
+		if e, ok := exact[p.key]; ok && i < own && p.key != "" {
+			c.line.Raw(e.key, e.value)
+			continue
+		}
+		if key := ownKey(p.key); key != "" && !renamed[key] {
+			renamed[key] = true
+			same := slices.IndexFunc(all, func(o pair) bool { return o.key == key || key == "error" && o.key == "err" && o.value.equal(p.value) })
+			if same < 0 {
+				p.key = key
+			} else if all[same].value.equal(p.value) {
+				continue // our export sends both
+			}
+		}
+		hasErr, hasError = hasErr || p.key == "err" || p.key == "thrown", hasError || p.key == "error"
+		c.addField(p)
+	}
+	if file := cmp.Or(textOf(all, "code.file.path"), textOf(all, "code.filepath")); file != "" && textOf(all, "caller") == "" {
+		c.line.Caller(file, lineOf(all))
+	}
+	// The collector takes a foreign record's "err" for its error unless it has one, even a null.
+	if hasErr && !hasError {
+		c.line.Raw("error", []byte("null"))
+	}
+}
+
+func (f field) equal(o field) bool {
+	return f.tag == o.tag && f.number == o.number && bytes.Equal(f.bytes, o.bytes)
+}
+
+func lineOf(attributes []pair) int {
+	for _, p := range attributes {
+		if p.key == "code.line.number" || p.key == "code.lineno" {
+			return int(min(p.value.number, math.MaxInt32))
+		}
+	}
+	return 0
+}
+
+func (c *converter) addField(p pair) {
+	switch v := p.value; {
+	case v.tag == valueString && p.key == "caller":
+		c.line.Caller(string(v.bytes), 0)
+	case v.tag == valueString:
+		c.line.Str(p.key, string(v.bytes))
+	case v.tag == valueInt:
+		c.line.Int(p.key, int64(v.number))
+	case v.tag == valueDouble:
+		c.line.Float(p.key, math.Float64frombits(v.number))
+	case v.tag == valueBool && p.key == "foreign": // the collector says that itself
+	default:
+		c.scratch = c.appendJSON(c.scratch[:0], v, 0)
+		c.line.Raw(p.key, c.scratch)
+	}
+}
+
+// addID leaves out an id of zeros, which stands for none.
+func (c *converter) addID(key string, id []byte) {
+	if len(bytes.Trim(id, "\x00")) > 0 {
+		c.line.Str(key, hex.EncodeToString(id))
+	}
+}
+
+// An exactField is a field of a record that our export could not send as it was.
+type exactField struct {
+	key   string
+	value []byte // JSON
+}
+
+// takeExact removes the attribute wire.OTLPExact, and returns its fields by the keys under which they were sent.
+func (c *converter) takeExact() (exact map[string]exactField) {
+	i := slices.IndexFunc(c.attributes, func(p pair) bool { return p.key == wire.OTLPExact })
+	if i < 0 || c.attributes[i].value.tag != valueString {
+		return nil
+	}
+	exact = map[string]exactField{}
+	valid := jsonline.ScanObject(c.attributes[i].value.bytes, func(sent, member []byte) {
+		jsonline.ScanObject(member, func(key, value []byte) {
+			if len(exact) < maxAttributes {
+				exact[string(jsonline.Unescape(sent))] = exactField{string(jsonline.Unescape(key)), value}
+			}
+		})
+	})
+	if !valid {
+		return nil
+	}
+	c.attributes = slices.Delete(c.attributes, i, i+1)
+	return exact
+}

@@ -1,0 +1,91 @@
+package otlpin
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// ackTimeout is below the ten seconds after which SDKs give a request up.
+const ackTimeout = 8 * time.Second
+
+// A sender is shared by all requests.
+type sender struct {
+	Config
+	nc      *nats.Conn
+	failing atomic.Bool // the last message was not acknowledged
+}
+
+// maxMessage is what the server takes, with room for a stream's headers. Before the first connection nothing can be sent.
+func (s *sender) maxMessage() int {
+	if limit := int(s.nc.MaxPayload()); limit > 0 {
+		return min(limit, 1<<20) - 256
+	}
+	return 1 << 20
+}
+
+// send returns when every message is acknowledged. One is in flight at a time, which keeps their order.
+func (s *sender) send(ctx context.Context, messages []message) error {
+	for _, m := range messages {
+		err := s.request(ctx, m)
+		failed := err != nil && ctx.Err() == nil
+		if s.failing.Swap(failed) != failed && failed {
+			s.Diagnostics.Warn("the OTLP input asks its senders to retry", "error", err)
+		}
+		if err != nil {
+			return &refusal{http.StatusServiceUnavailable, "the records are not acknowledged: " + err.Error()}
+		}
+	}
+	return nil
+}
+
+func (s *sender) request(ctx context.Context, m message) error {
+	// A stalled collector keeps each copy of a foreign message, and would write them all.
+	if s.failing.Load() && s.Stalled() {
+		return errors.New("the collector cannot write the log")
+	}
+	ctx, cancel := context.WithTimeout(ctx, ackTimeout)
+	defer cancel()
+	reply, err := s.nc.RequestWithContext(ctx, wire.Subject(s.Prefix, m.app, m.worker), m.lines)
+	switch {
+	case err == nil:
+		return s.readAck(reply.Data)
+	case !s.nc.IsConnected():
+		return errors.New("there is no connection to NATS")
+	case errors.Is(err, nats.ErrNoResponders):
+		return fmt.Errorf("no collector or stream takes the app %q", m.app)
+	case errors.Is(s.nc.LastError(), nats.ErrPermissionViolation):
+		return fmt.Errorf("%w; give the input a user that may publish records (LOGBRAID_OTLP_NATS_USER)", s.nc.LastError())
+	}
+	return err
+}
+
+// readAck accepts the collector's answer to a foreign message, and that of the stream which the collector reads.
+func (s *sender) readAck(data []byte) error {
+	var ack struct {
+		Committed *uint64
+		Stream    string
+		Seq       uint64
+		Error     *struct{ Description string }
+	}
+	_ = json.Unmarshal(data, &ack) // what is no JSON acknowledges nothing
+	own, _, _ := strings.Cut(s.Stream, "@")
+	stream, _, _ := strings.Cut(ack.Stream, "@")
+	switch {
+	case ack.Error != nil:
+		return fmt.Errorf("the stream refuses them: %s", ack.Error.Description)
+	case ack.Committed != nil, ack.Seq > 0 && stream == own:
+		return nil
+	}
+	return fmt.Errorf("the answer is not from the collector or its stream: %q", jsonline.Clip(string(data), 128))
+}

@@ -1,0 +1,196 @@
+package otlpin
+
+import (
+	"bytes"
+	"compress/gzip"
+	"io"
+	"log/slog"
+	"net/http"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/tests/natsserver"
+)
+
+// A rig is an input, with the test in the collector's place.
+type rig struct {
+	*Server
+	t               *testing.T
+	config          Config
+	endpoint, token string
+	nc              *nats.Conn
+	stalled         atomic.Bool
+}
+
+func newRig(t *testing.T) *rig {
+	url := natsserver.Start(t, nil).ClientURL()
+	nc, err := nats.Connect(url, nats.Timeout(time.Minute))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(nc.Close)
+	r := &rig{t: t, nc: nc}
+	r.config = Config{
+		Settings: Settings{Listen: "0"}, Dir: t.TempDir(), NATS: natsconn.Config{URL: url}, Prefix: "logs", Stream: "LOGS",
+		Stalled: r.stalled.Load, Diagnostics: slog.New(slog.DiscardHandler),
+	}
+	if err := os.Mkdir(layout.State(r.config.Dir), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	r.start()
+	return r
+}
+
+func (r *rig) start() {
+	var err error
+	if r.Server, err = Start(r.config); err != nil {
+		r.t.Fatal(err)
+	}
+	r.t.Cleanup(func() { r.Close(r.t.Context()) })
+	if !r.sender.nc.IsConnected() { // a busy machine
+		_ = r.sender.nc.FlushTimeout(time.Minute)
+	}
+	if r.endpoint, r.token, err = Access(r.config.Dir, r.config.Token); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// answerWith takes the messages, and counts them.
+func (r *rig) answerWith(answer *atomic.Value) *atomic.Int64 {
+	var n atomic.Int64
+	_, err := r.nc.Subscribe("logs.>", func(m *nats.Msg) { n.Add(1); _ = m.Respond([]byte(answer.Load().(string))) })
+	if err != nil || r.nc.Flush() != nil {
+		r.t.Fatal(err)
+	}
+	return &n
+}
+
+// post sends JSON with the token. change is pairs of a header and its value; "path" is appended to the URL.
+func (r *rig) post(body []byte, change ...string) (status int, text string, header http.Header) {
+	r.t.Helper()
+	req, _ := http.NewRequest(http.MethodPost, r.endpoint, bytes.NewReader(body))
+	req.Header = http.Header{"Authorization": {"Bearer " + r.token}, "Content-Type": {"application/json; charset=utf-8"}, "Expect": {"100-continue"}}
+	for i := 0; i < len(change); i += 2 {
+		if req.Header.Set(change[i], change[i+1]); change[i] == "path" {
+			req.URL.Path = change[i+1]
+		}
+	}
+	client := http.Client{Transport: &http.Transport{ExpectContinueTimeout: time.Minute, DisableKeepAlives: true}}
+	response, err := client.Do(req)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	defer response.Body.Close()
+	answer, _ := io.ReadAll(response.Body)
+	return response.StatusCode, string(answer), response.Header
+}
+
+func zipped(text []byte) []byte {
+	var b bytes.Buffer
+	z, _ := gzip.NewWriterLevel(&b, gzip.BestSpeed)
+	_, _ = z.Write(text)
+	_ = z.Close()
+	return b.Bytes()
+}
+
+var one = []byte(request("", "", `{"body":{"stringValue":"m"}}`))
+
+func TestSuccessNeedsAnAcknowledgement(t *testing.T) {
+	r := newRig(t)
+	if status, text, header := r.post(one); status != 503 || header.Get("Retry-After") == "" || !strings.Contains(text, "no collector") {
+		t.Errorf("without a collector: %d %s %v", status, text, header)
+	}
+	var answer atomic.Value
+	taken := r.answerWith(&answer)
+	for _, c := range []struct {
+		answer string
+		status int
+	}{
+		{`{"committed":1}`, 200}, {`{"stream":"LOGS@2","seq":4}`, 200}, {`{"stream":"OTHER","seq":4}`, 503},
+		{`{"stream":"LOGS","seq":0,"error":{"description":"maximum bytes exceeded"}}`, 503}, {`ok`, 503},
+	} {
+		answer.Store(c.answer)
+		if status, text, _ := r.post(one); status != c.status {
+			t.Errorf("%s: %d %s", c.answer, status, text)
+		}
+	}
+	r.stalled.Store(true)
+	if status, _, _ := r.post(one); status != 503 || taken.Load() != 5 {
+		t.Errorf("a stalled collector: %d, and it got %d messages", status, taken.Load())
+	}
+	r.stalled.Store(false)
+	answer.Store(`{"committed":1}`)
+	r.held.Add(maxHeld)
+	if status, _, header := r.post(one); status != 503 || header.Get("Retry-After") == "" {
+		t.Errorf("overload: %d %v", status, header)
+	}
+	r.held.Add(-maxHeld)
+	body, _ := fromJSON(one)
+	if status, text, header := r.post(zipped(body), "Content-Type", typeProtobuf, "Content-Encoding", "gzip"); status != 200 || text != "" || header.Get("Content-Type") != typeProtobuf {
+		t.Errorf("protobuf: %d %q %v", status, text, header)
+	}
+}
+
+func TestRefusals(t *testing.T) {
+	r := newRig(t)
+	var answer atomic.Value
+	answer.Store(`{"committed":1}`)
+	taken := r.answerWith(&answer)
+	good, _ := fromJSON(one)
+	many := request(text("a", strings.Repeat("x", 100_000)), "", strings.Repeat("{},", 400)+"{}")
+	for _, c := range []struct {
+		body   []byte
+		change []string
+		status int
+		says   string
+	}{
+		{one, []string{"Authorization", ""}, 401, "Bearer"},
+		{one, []string{"Authorization", "Bearer x" + r.token}, 401, "Bearer"},
+		{one, []string{"path", "/v1/traces"}, 404, "/v1/logs"},
+		{one, []string{"Content-Type", "application/grpc"}, 415, "no gRPC"},
+		{one, []string{"Content-Encoding", "br"}, 415, "gzip"},
+		{one, []string{"Content-Encoding", "gzip"}, 400, "gzip"},
+		{one[:len(one)-1], nil, 400, "not a JSON object"},
+		{[]byte(`{"resource_logs":[]}`), nil, 400, "lowerCamelCase"},
+		{[]byte(request("", "", `{}`, `{"traceId":"x"}`)), nil, 400, "logRecords: traceId: not hexadecimal"},
+		{append(good, 0x0a, 0x7f), []string{"Content-Type", typeProtobuf}, 400, "not protobuf"},
+		{make([]byte, maxBody+1), nil, 413, "16 MiB"},
+		{zipped(make([]byte, maxBody+1)), []string{"Content-Encoding", "gzip"}, 413, "16 MiB"},
+		{[]byte(many), nil, 413, "32 MiB"},
+		{[]byte(`{}`), nil, 200, "{}"},
+	} {
+		if status, text, _ := r.post(c.body, c.change...); status != c.status || !strings.Contains(text, c.says) {
+			t.Errorf("%.40q %q: %d %s", c.body, c.change, status, text)
+		}
+	}
+	if taken.Load() != 0 {
+		t.Errorf("%d messages of refused requests", taken.Load())
+	}
+}
+
+func TestTokenIsKeptUnlessItIsGiven(t *testing.T) {
+	r := newRig(t)
+	first := r.token
+	r.Close(t.Context())
+	r.config.Token = "one/that+the=user;chose"
+	r.start()
+	kept, _ := os.ReadFile(layout.State(r.config.Dir, accessName))
+	if status, _, _ := r.post([]byte("{}"), "Authorization", "Bearer "+first); status != 401 || bytes.Contains(kept, []byte(r.config.Token)) {
+		t.Errorf("the kept token: %d; kept is %s", status, kept)
+	}
+	r.Close(t.Context())
+	r.config.Token = ""
+	if r.start(); r.token != first || len(first) < minToken || !strings.HasPrefix(r.endpoint, "http://127.0.0.1:") {
+		t.Errorf("token %q, then %q, at %s", first, r.token, r.endpoint)
+	}
+	if l := (Settings{Listen: "host:", Token: "short", User: "u"}).Problems(); len(l) != 3 {
+		t.Errorf("problems: %v", l)
+	}
+}

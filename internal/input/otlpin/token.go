@@ -1,0 +1,94 @@
+package otlpin
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"os"
+
+	"github.com/logbraid/logbraid/internal/base/statefile"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+const (
+	accessName    = "input.json"
+	accessVersion = 1
+)
+
+// access is what a log directory keeps of its input. A token that a setting gives is not kept.
+type access struct {
+	Version int    `json:"version"`
+	Token   string `json:"token"`
+	Address string `json:"address"` // that was listened on last
+}
+
+func loadAccess(dir string) (a access, err error) {
+	_, err = statefile.Load(layout.State(dir, accessName), accessVersion, &a)
+	return a, err
+}
+
+// open listens, and returns the token. Port 0 is the port of the last start if that is free, so that running senders
+// find the next master.
+func (c Config) open() (l net.Listener, token string, err error) {
+	kept, err := loadAccess(c.Dir)
+	if errors.Is(err, statefile.ErrDamaged) {
+		c.Diagnostics.Warn("the OTLP input has a new token", "error", err)
+	} else if err != nil {
+		return nil, "", fmt.Errorf("read its token: %w", err)
+	}
+	address, _ := c.address()
+	host, port, _ := net.SplitHostPort(address)
+	if _, last, _ := net.SplitHostPort(kept.Address); port == "0" && last != "" {
+		l, _ = net.Listen("tcp", net.JoinHostPort(host, last))
+	}
+	if l == nil {
+		l, err = net.Listen("tcp", address)
+		if err != nil {
+			return nil, "", fmt.Errorf("%w; choose another address with --otlp-listen", err)
+		}
+	}
+	now := access{accessVersion, cmp.Or(kept.Token, rand.Text()), l.Addr().String()}
+	if now != kept {
+		if err := statefile.SaveJSON(layout.State(c.Dir, accessName), now, statefile.Private); err != nil {
+			return nil, "", errors.Join(fmt.Errorf("save its token: %w", err), l.Close())
+		}
+	}
+	return l, cmp.Or(c.Token, now.Token), nil
+}
+
+// Access returns the URL at which a log directory's input has last listened, and its token: the given one, or else the kept one.
+func Access(dir, given string) (endpoint, token string, err error) {
+	a, err := loadAccess(dir)
+	if err != nil {
+		return "", "", fmt.Errorf("read the OTLP input's token: %w", err)
+	}
+	host, port, err := net.SplitHostPort(a.Address)
+	if err != nil {
+		return "", "", fmt.Errorf("no OTLP input has run for %s: start its master or collector with --otlp-listen 4318; a collector listens once it has reached its NATS server", dir)
+	}
+	if net.ParseIP(host).IsUnspecified() {
+		host = "127.0.0.1"
+	}
+	return "http://" + net.JoinHostPort(host, port) + logsPath, cmp.Or(given, a.Token), nil
+}
+
+// Variables are those by which an OpenTelemetry SDK finds an input.
+func Variables(endpoint, token string) []string {
+	return []string{
+		"OTEL_EXPORTER_OTLP_LOGS_ENDPOINT=" + endpoint,
+		"OTEL_EXPORTER_OTLP_LOGS_HEADERS=Authorization=Bearer%20" + url.QueryEscape(token),
+		"OTEL_EXPORTER_OTLP_LOGS_PROTOCOL=http/protobuf",
+	}
+}
+
+// VariablesFromEnv are the [Variables] of a directory's input for a child of this process; none if the user has set an endpoint.
+func VariablesFromEnv(dir, given string) []string {
+	endpoint, token, err := Access(dir, given)
+	if err != nil || os.Getenv("OTEL_EXPORTER_OTLP_LOGS_ENDPOINT")+os.Getenv("OTEL_EXPORTER_OTLP_ENDPOINT") != "" {
+		return nil
+	}
+	return Variables(endpoint, token)
+}

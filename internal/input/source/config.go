@@ -1,0 +1,174 @@
+package source
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/broker/streams"
+	"github.com/logbraid/logbraid/internal/codec/units"
+	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// Keep is how much stays in the stream for analysts when the log files hold it; 0 sets no limit by age, or by size.
+// With both, a message goes as soon as one of them is reached.
+type Keep struct {
+	Age   time.Duration
+	Bytes int64
+}
+
+// ParseKeep reads a duration, a size, or both, separated by a space or a comma. "" and "0" mean nothing is kept.
+func ParseKeep(text string) (Keep, error) {
+	var k Keep
+	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == ',' }) {
+		if n, err := strconv.ParseInt(word, 10, 64); err == nil && n == 0 {
+			continue
+		}
+		if age, err := units.ParseDuration(word); err == nil && age > 0 && k.Age == 0 {
+			k.Age = age
+		} else if size, err := settings.ParseSize(word); err == nil && size > 0 && k.Bytes == 0 {
+			k.Bytes = int64(size)
+		} else {
+			return Keep{}, errors.New("neither a duration nor a size")
+		}
+	}
+	return k, nil
+}
+
+// Subjects are what a collector takes: everything under the prefix, or only some apps.
+func Subjects(prefix string, apps []string) []string {
+	if len(apps) == 0 {
+		return []string{prefix + ".>"}
+	}
+	var subjects []string
+	for _, app := range apps {
+		subjects = append(subjects, prefix+"."+wire.Token(strings.TrimSpace(app))+".>")
+	}
+	slices.Sort(subjects)
+	return slices.Compact(subjects)
+}
+
+// A RefusedError says that there is a stream of the name whose settings could lose records.
+type RefusedError struct {
+	Stream string
+	Reason string
+	Do     string // "": what can be done about most
+}
+
+func (e *RefusedError) Error() string {
+	do := cmp.Or(e.Do, "change it (nats stream edit "+e.Stream+"), or let the collector make one under another LOGBRAID_STREAM")
+	return fmt.Sprintf("stream %s could lose records: %s; %s", e.Stream, e.Reason, do)
+}
+
+// madeBy marks the streams that a collector made: those it may change when its settings change.
+const madeBy = "made-by"
+
+func isMade(c jetstream.StreamConfig) bool { return c.Metadata[madeBy] == "logbraid" }
+
+// config is the stream that the collector makes: it never deletes what the log files do not hold. When it is full it says
+// so to the publisher, which keeps its records.
+func (o StreamOptions) config() jetstream.StreamConfig {
+	c := jetstream.StreamConfig{
+		Name:        o.Name,
+		Description: "log records on their way to the collector",
+		Subjects:    Subjects(o.Prefix, o.Apps),
+		Retention:   jetstream.LimitsPolicy,
+		Storage:     jetstream.FileStorage,
+		Discard:     jetstream.DiscardNew,
+		MaxBytes:    o.MaxBytes,
+		Replicas:    o.Replicas,
+		Duplicates:  o.Duplicates,
+		Metadata:    map[string]string{madeBy: "logbraid"},
+	}
+	if o.Compression == "s2" {
+		c.Compression = jetstream.S2Compression
+	}
+	return c
+}
+
+// adapted is a stream's configuration with what follows our settings: whether it is open or closed (see Finish); and of one
+// that a collector made, room, compression and replicas, and if it is ours the subjects.
+func (o StreamOptions) adapted(c, want jetstream.StreamConfig, ours bool) (_ jetstream.StreamConfig, changed bool) {
+	old := c
+	if ours || isClosed(c) != isClosed(want) {
+		c.Subjects, c.NoAck = want.Subjects, want.NoAck
+	}
+	if isMade(c) && o.refuse(c, want) == nil {
+		c.MaxBytes, c.Compression, c.Replicas = want.MaxBytes, want.Compression, cmp.Or(want.Replicas, c.Replicas)
+		c.Duplicates = cmp.Or(want.Duplicates, c.Duplicates)
+	}
+	return c, !slices.Equal(c.Subjects, old.Subjects) || c.MaxBytes != old.MaxBytes || c.Compression != old.Compression || c.Replicas != old.Replicas ||
+		c.Duplicates != old.Duplicates
+}
+
+// refuse says which settings of a stream could lose a record that it has acknowledged, or keep it from being
+// written: all of them at once.
+func (o StreamOptions) refuse(c, want jetstream.StreamConfig) error {
+	covered := slices.Equal(c.Subjects, want.Subjects)
+	if !isMade(c) && len(o.Apps) == 0 && !streams.Partitioned(want) { // an operator's may have others' messages, too
+		covered = slices.ContainsFunc(c.Subjects, func(subject string) bool { return covers(subject, want.Subjects[0]) })
+	}
+	var reasons []string
+	for _, r := range []struct {
+		wrong  bool
+		reason string
+	}{
+		{!covered, fmt.Sprintf("it takes %s, and this collector %s (LOGBRAID_PREFIX, LOGBRAID_APPS)", strings.Join(c.Subjects, " "), strings.Join(want.Subjects, " "))},
+		{c.Discard != jetstream.DiscardNew, "it discards old messages when it is full (discard must be new)"},
+		{c.Retention != jetstream.LimitsPolicy, fmt.Sprintf("its retention is %s, not limits", strings.ToLower(c.Retention.String()))},
+		{c.Storage != jetstream.FileStorage, "it is stored in memory"},
+		{c.MaxAge > 0, fmt.Sprintf("messages expire after %s (max age)", c.MaxAge)},
+		{c.MaxMsgs > 0, fmt.Sprintf("it is limited to %d messages, however small (limit its bytes instead)", c.MaxMsgs)},
+		{c.MaxMsgsPerSubject > 0, fmt.Sprintf("it is limited to %d messages of one worker", c.MaxMsgsPerSubject)},
+		{c.MaxMsgSize > 0, fmt.Sprintf("it takes no message above %d bytes, and a worker does not know that (limit the server's max_payload instead)", c.MaxMsgSize)},
+		{c.PersistMode == jetstream.AsyncPersistMode, "it acknowledges before it has written (persist mode async)"},
+		{c.AllowRollup, "a message may replace all others (rollup)"},
+		{c.AllowMsgTTL, "a message may bring its own end (per-message TTL)"},
+		{c.AllowMsgCounter, "its messages are counters"},
+		{c.AllowMsgSchedules, "its messages are schedules"},
+		{c.NoAck && !want.NoAck, "it does not acknowledge"},
+		{c.MaxConsumers > 0 && c.MaxConsumers < consumersNeeded, fmt.Sprintf("it allows %d consumers and a collector needs %d (max_consumers)", c.MaxConsumers, consumersNeeded)},
+		{c.Sealed, "it is sealed"},
+		{c.DenyPurge, "it does not allow to be purged, so it runs full"},
+		{c.Mirror != nil || len(c.Sources) > 0, "it takes its messages from other streams"},
+		{c.SubjectTransform != nil, "it changes subjects"},
+	} {
+		if r.wrong {
+			reasons = append(reasons, r.reason)
+		}
+	}
+	if len(reasons) == 0 {
+		return nil
+	}
+	return &RefusedError{Stream: c.Name, Reason: strings.Join(reasons, "; ")}
+}
+
+// meet reports whether a message may be of both.
+func meet(some, others []string) bool {
+	return slices.ContainsFunc(some, func(a string) bool {
+		return slices.ContainsFunc(others, func(b string) bool { return covers(a, b) || covers(b, a) })
+	})
+}
+
+// covers reports whether a subject with wildcards takes in all that another one does.
+func covers(wide, narrow string) bool {
+	w, n := strings.Split(wide, "."), strings.Split(narrow, ".")
+	for i, token := range w {
+		switch {
+		case i >= len(n):
+			return false
+		case token == ">":
+			return true
+		case n[i] == ">" || token != "*" && token != n[i]:
+			return false
+		}
+	}
+	return len(w) == len(n)
+}

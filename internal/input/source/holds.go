@@ -1,0 +1,105 @@
+package source
+
+import (
+	"cmp"
+	"math"
+	"strconv"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/broker/streams"
+)
+
+// holds is how durable consumers hold back the purge. Unlike a collector, a reader must never cause backpressure on
+// the workers, so it holds three quarters of the stream at most. Owned by tend.
+type holds struct {
+	seen     map[string]sighting // by name
+	needs    map[string]uint64   // the first seq that each has not read, unless it is forgotten
+	overrun  map[string]bool     // reported as losing messages
+	purged   uint64              // where the last purge ended
+	previous uint64              // how far our log was a round ago
+}
+
+// mergeWithin is how long one of several streams waits for a live reader: to find it when it is new, and to go on when the
+// reader waits for another stream.
+const mergeWithin = 10 * time.Second
+
+// heldFrom returns the first seq that a durable consumer still needs. at is how far our log is.
+func (s *Stream) heldFrom(info *jetstream.StreamInfo, consumers []*jetstream.ConsumerInfo, at uint64) uint64 {
+	from := uint64(math.MaxUint64)
+	next := holds{seen: map[string]sighting{}, needs: map[string]uint64{}, overrun: map[string]bool{}, purged: s.holds.purged, previous: at}
+	several := streams.Base(s.Name) != s.Name
+	s.mu.Lock()
+	replaced := time.Since(s.replaced) < mergeWithin // live readers have yet to find the new stream
+	s.mu.Unlock()
+	if replaced || several && info.TimeStamp.Sub(info.Created) < mergeWithin {
+		from = 0
+	}
+	for _, c := range consumers {
+		if several && c.Config.Durable == "" && c.Config.Description != ownConsumer && info.TimeStamp.Sub(*cmp.Or(c.Delivered.Last, &c.Created)) < mergeWithin {
+			from = min(from, c.Delivered.Stream+1)
+		}
+		if c.Config.Durable == "" || c.Config.AckPolicy == jetstream.AckNonePolicy {
+			continue
+		}
+		read, ok := streams.Checkpoint(c)
+		if !ok { // of an earlier release, or of another client
+			read = c.AckFloor.Stream
+			if c.NumPending == 0 && c.NumAckPending == 0 && !c.TimeStamp.IsZero() && (c.Cluster == nil || c.Cluster.Leader != "") {
+				read = max(read, s.holds.previous) // not at: the server counts pending messages a moment after it stores them
+			}
+		}
+		// A purge moves the ack floor too, so deliveries are the sign of life, or having nothing to read.
+		seen := s.holds.seen[c.Name]
+		if life := strconv.FormatUint(c.Delivered.Consumer, 10) + " " + c.Config.Metadata[streams.CheckpointKey]; life != seen.time || read >= at {
+			seen = sighting{time: life, since: time.Now()}
+		}
+		next.seen[c.Name] = seen
+		if time.Since(seen.since) > s.Forget {
+			if next.overrun[c.Name] = true; !s.holds.overrun[c.Name] {
+				s.warnOverrun(c.Name, "it has read nothing for "+s.Forget.String())
+			}
+			continue
+		}
+		from, next.needs[c.Name] = min(from, read+1), read+1
+		next.overrun[c.Name] = s.holds.overrun[c.Name] && read+1 < next.purged
+	}
+	s.holds = next
+	return from
+}
+
+// after returns the nearest seq behind first from which a consumer needs the stream.
+func (h *holds) after(first uint64) uint64 {
+	nearest := uint64(math.MaxUint64)
+	for _, from := range h.needs {
+		if from > first {
+			nearest = min(nearest, from)
+		}
+	}
+	return nearest
+}
+
+// reportOverrun names the consumers that a purge has passed, once until they have caught up.
+func (s *Stream) reportOverrun(until uint64) {
+	s.holds.purged = until
+	for name, from := range s.holds.needs {
+		if from < until && !s.holds.overrun[name] {
+			s.holds.overrun[name] = true
+			s.warnOverrun(name, "it is behind by more than three quarters of LOGBRAID_STREAM_MAX_BYTES")
+		}
+	}
+}
+
+func (s *Stream) warnOverrun(consumer, reason string) {
+	s.Diagnostics.Warn("the stream no longer retains all that a durable consumer has not read", "stream", s.Name, "consumer", consumer, "reason", reason)
+}
+
+// fitsFrom estimates, by the mean size of a message, from which seq on the stream takes at most so many bytes; 0 is no limit.
+// It rounds up: a full stream of a few large messages would otherwise never lose one.
+func fitsFrom(state jetstream.StreamState, bytes int64) uint64 {
+	if excess := int64(state.Bytes) - bytes; bytes > 0 && excess > 0 {
+		return state.FirstSeq + uint64(math.Ceil(float64(excess)/float64(state.Bytes)*float64(state.Msgs)))
+	}
+	return state.FirstSeq
+}

@@ -1,0 +1,227 @@
+package source
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/statefile"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// This file is several collectors on one stream, such as a hot standby, each with a complete log of its own. Each leaves a mark in the
+// stream that says how far its log is, and deletes nothing that another log lacks, unless that one's collector is gone for too long.
+//
+// A mark is a consumer that never gets a message. The server keeps it with the stream, and only its own collector writes it.
+
+const (
+	// markEvery is how often a mark is written anew, so that the others see that its collector is there.
+	markEvery = 10 * time.Second
+	// shortOfRoom is how long one may be gone when the stream is 7/8 full. Then it costs the workers their room.
+	shortOfRoom = time.Minute
+)
+
+// markPrefix begins the name of every mark.
+const markPrefix = "log-"
+
+// markName matches what a mark's file holds. Anything else is damage, such as the zeros that a power cut leaves, and the log gets a new mark.
+var markName = regexp.MustCompile(`^` + markPrefix + `[\w-]+$`)
+
+// Keys of a mark's metadata.
+const (
+	markAt   = "logbraid-at"   // seq up to which the log has everything
+	markDir  = "logbraid-log"  // host and directory, for people
+	markTime = "logbraid-time" // makes each writing differ
+)
+
+// marks are owned by tend, from Start on.
+type marks struct {
+	name    string // of our own
+	dir     string
+	used    string // a file that exists while the log has a stream that it has not drained
+	at      uint64 // that it says
+	written time.Time
+	others  map[string]sighting // by name
+}
+
+// sighting is since when a mark has been as it is: another host's clock does not count.
+type sighting struct {
+	time  string
+	since time.Time
+	at    uint64
+}
+
+// newMarks finds the name of a log's mark, which stays in the log directory.
+func newMarks(dir string) (marks, error) {
+	host, _ := os.Hostname()
+	m := marks{dir: host + ":" + dir}
+	path := layout.State(dir, layout.Mark)
+	if err := filesystem.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return m, fmt.Errorf("name the log for its stream: %w", err)
+	}
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && !markName.Match(text) {
+		text = []byte(markPrefix + rand.Text()[:10])
+		err = statefile.Save(path, text, statefile.Private)
+	}
+	if err != nil {
+		return m, fmt.Errorf("name the log for its stream: %w", err)
+	}
+	m.name, m.used = string(text), layout.State(dir, layout.StreamUsed)
+	return m, nil
+}
+
+// mark says in the stream that our log has everything up to a seq.
+func (s *Stream) mark(ctx context.Context, at uint64) error {
+	if s.oldServer() {
+		return nil // only Finish gets here, for a stream that an earlier release made and could not read
+	}
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	_, err := s.js.CreateOrUpdateConsumer(ctx, s.Name, jetstream.ConsumerConfig{
+		Durable: s.marks.name, Description: "how far a log is", AckPolicy: jetstream.AckNonePolicy, DeliverPolicy: jetstream.DeliverNewPolicy,
+		FilterSubject: closedSubject(s.Name), // nothing comes there
+		Metadata:      map[string]string{markAt: strconv.FormatUint(at, 10), markDir: s.marks.dir, markTime: time.Now().UTC().Format(time.RFC3339Nano)},
+	})
+	if err != nil {
+		return fmt.Errorf("mark how far the log is: %w", explain(err, s.config))
+	}
+	s.marks.at, s.marks.written = at, time.Now()
+	return nil
+}
+
+// consumers lists the stream's consumers. A cluster leaves out those whose server does not answer and names them as missing,
+// which nats.go does not pass on. Such a one is taken as it was seen last; a mark that was never seen, as having nothing.
+func (s *Stream) consumers(ctx context.Context) ([]*jetstream.ConsumerInfo, error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	listed := map[string]*jetstream.ConsumerInfo{}
+	s.mu.Lock()
+	before := s.listed
+	s.mu.Unlock()
+	for offset, more := 0, true; more; {
+		var page struct {
+			Error        *jetstream.APIError
+			Total, Limit int
+			Consumers    []*jetstream.ConsumerInfo
+			Missing      []string
+		}
+		answer, err := s.nc.RequestWithContext(ctx, s.api("CONSUMER.LIST."+s.Name), fmt.Appendf(nil, `{"offset":%d}`, offset))
+		if err == nil {
+			err = json.Unmarshal(answer.Data, &page)
+		}
+		if err == nil && page.Error != nil {
+			err = page.Error
+		}
+		if err != nil {
+			return nil, fmt.Errorf("list the stream's consumers: %w", err)
+		}
+		for _, name := range page.Missing {
+			if c := before[name]; c != nil {
+				listed[name] = c
+			} else if strings.HasPrefix(name, markPrefix) {
+				listed[name] = &jetstream.ConsumerInfo{Name: name, Config: jetstream.ConsumerConfig{Metadata: map[string]string{markAt: "0", markTime: "unknown"}}}
+			}
+		}
+		for _, c := range page.Consumers {
+			if c.Name != "" { // else a placeholder for a missing one
+				listed[c.Name] = c
+			}
+		}
+		offset += page.Limit
+		more = page.Limit > 0 && offset < page.Total
+	}
+	s.mu.Lock()
+	s.listed = listed
+	s.mu.Unlock()
+	return slices.Collect(maps.Values(listed)), nil
+}
+
+// eachMark calls do for each log's mark.
+func eachMark(consumers []*jetstream.ConsumerInfo, do func(name string, mark map[string]string)) {
+	for _, c := range consumers {
+		if c.Config.Metadata[markAt] != "" {
+			do(c.Name, c.Config.Metadata)
+		}
+	}
+}
+
+// share tells the other collectors how far our log is, and returns up to where all of theirs are.
+func (s *Stream) share(ctx context.Context, info *jetstream.StreamInfo, consumers []*jetstream.ConsumerInfo, at uint64) (_ uint64, err error) {
+	patience := s.Forget
+	if room := info.Config.MaxBytes; room > 0 && info.State.Bytes > uint64(room)/8*7 {
+		patience = min(patience, shortOfRoom)
+	}
+	least, others := uint64(math.MaxUint64), map[string]sighting{}
+	marked := false
+	eachMark(consumers, func(name string, mark map[string]string) {
+		if name == s.marks.name {
+			marked = true
+			return
+		}
+		theirs, _ := strconv.ParseUint(mark[markAt], 10, 64)
+		seen := s.marks.others[name]
+		if seen.time != mark[markTime] {
+			seen = sighting{mark[markTime], time.Now(), theirs}
+		}
+		// Host and directory do not identify a log: a cloned machine has the same. A mark of our own deleted state expires like any other.
+		if time.Since(seen.since) <= patience {
+			others[name], least = seen, min(least, theirs)
+			return
+		}
+		if err := s.js.DeleteConsumer(ctx, s.Name, name); err == nil && theirs < info.State.LastSeq {
+			s.Report("another collector is gone: the stream no longer keeps for it what its log lacks",
+				"stream", s.Name, "log", mark[markDir], "log_at", theirs, "last", info.State.LastSeq, "gone_for", patience.String())
+		}
+	})
+	if info.Config.ConsumerLimits.InactiveThreshold > 0 { // the server deletes marks by itself
+		for name, seen := range s.marks.others {
+			if _, listed := others[name]; !listed && time.Since(seen.since) <= patience {
+				others[name], least = seen, min(least, seen.at)
+			}
+		}
+	}
+	s.marks.others = others
+	// A collector that cannot write its log is as good as gone.
+	there := at != s.marks.at || s.queue.Stats().Messages == 0
+	if there && (!marked || time.Since(s.marks.written) > min(markEvery, s.Forget/4)) || len(others) > 0 && at != s.marks.at {
+		err = s.mark(ctx, at)
+	}
+	return least, err
+}
+
+// readers say whose the stream is, to a collector that is about to close it or to change its subjects.
+type readers struct {
+	any  bool  // some log has read it and may lack something
+	ours bool  // our log has read it
+	busy error // another collector reads it now
+}
+
+func (s *Stream) readers(ctx context.Context) (r readers, err error) {
+	consumers, err := s.consumers(ctx)
+	eachMark(consumers, func(name string, mark map[string]string) {
+		r.any = true
+		written, _ := time.Parse(time.RFC3339Nano, mark[markTime])
+		if name == s.marks.name || mark[markDir] == s.marks.dir {
+			r.ours = true
+		} else if time.Since(written) < shortOfRoom {
+			r.busy = fmt.Errorf("another collector reads it, for the log in %s: stop that one, or give both the same LOGBRAID_DELIVERY, LOGBRAID_PREFIX and LOGBRAID_APPS", mark[markDir])
+		}
+	})
+	return r, err
+}

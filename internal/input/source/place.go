@@ -1,0 +1,78 @@
+package source
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/broker/streams"
+)
+
+// streamChanged is the message of the record that reports a gap.
+const streamChanged = "the stream is not as the log left it; reading what it holds"
+
+// place finds out from where to read on, and reports when that is not where the log files left off.
+func (s *Stream) place(ctx context.Context, info *jetstream.StreamInfo) (from uint64, reading int, err error) {
+	s.mu.Lock()
+	at, reading := s.at, s.reading
+	s.mu.Unlock()
+	p, err := s.locator.Locate(streams.Position(at), info, func(seq uint64) (time.Time, error) { return s.storedAt(ctx, seq) })
+	if err != nil {
+		return 0, 0, err
+	}
+	from, reason, missed := p.From, p.Reason, p.Missed
+	s.mu.Lock()
+	if s.reading != reading {
+		s.mu.Unlock()
+		return 0, 0, errRewound
+	}
+	if reason != "" {
+		s.reading++
+		s.at = Position{Stream: info.Config.Name, Created: info.Created, Seq: from - 1}
+		s.done, s.purgedEnd = s.at, span{}
+		if missed == 0 {
+			s.replaced = time.Now()
+		}
+	}
+	s.placed, reading = true, s.reading
+	s.mu.Unlock()
+	if reason != "" {
+		fields := []any{"stream", info.Config.Name, "reason", reason, "first", from, "last", info.State.LastSeq, "log_at", at.Seq}
+		if missed > 0 {
+			fields = append(fields, "missed", missed)
+		}
+		s.Gap(missed, reason)
+		s.Report(streamChanged, fields...)
+	}
+	return from, reading, nil
+}
+
+// storedAt is when the message of a seq was stored; zero when there is none.
+func (s *Stream) storedAt(ctx context.Context, seq uint64) (time.Time, error) {
+	at, stored, err := s.first(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: seq})
+	if at != seq {
+		return time.Time{}, err
+	}
+	return stored, err
+}
+
+// first gives the seq and time of the message with which a consumer would begin; zero when there is none. Only its headers
+// are read: it may be long.
+func (s *Stream) first(ctx context.Context, config jetstream.ConsumerConfig) (seq uint64, stored time.Time, err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("look at a message of the stream: %w", err)
+		}
+	}()
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	config.HeadersOnly = true
+	c, err := s.consumer(ctx, config)
+	if err != nil {
+		return 0, time.Time{}, err
+	}
+	defer s.forget(c)
+	return streams.First(ctx, c)
+}

@@ -1,0 +1,74 @@
+package source
+
+import (
+	"time"
+
+	"github.com/nats-io/nats.go"
+)
+
+// refusals notices a stream that stores nothing although workers send, as when its server has reached a storage limit.
+// Only the workers get those errors, so while the stream stands still the collector samples what is sent to it. Owned by tend.
+type refusals struct {
+	last    uint64    // the stream's last seq
+	stored  time.Time // when that changed
+	samples []*nats.Subscription
+	first   time.Time // when a message was first seen since then
+	latest  time.Time
+}
+
+// sampleAfter spares a busy stream the sampling.
+const sampleAfter = 3 * time.Second
+
+// check is called once a second or more often, and reports whether messages were sent in vain for stillAfter.
+func (r *refusals) check(nc *nats.Conn, subjects []string, last uint64) bool {
+	now := time.Now()
+	if last != r.last || r.stored.IsZero() {
+		r.stop()
+		r.last, r.stored = last, now
+	}
+	if now.Sub(r.stored) < sampleAfter || !nc.IsConnected() {
+		return false
+	}
+	if r.seen() {
+		r.unsubscribe()
+		if now.Sub(r.latest) > stillAfter {
+			r.first = now
+		}
+		r.latest = now
+	}
+	if r.samples == nil {
+		r.subscribe(nc, subjects)
+	}
+	return r.latest.Sub(r.first) >= stillAfter && now.Sub(r.latest) <= stillAfter
+}
+
+func (r *refusals) subscribe(nc *nats.Conn, subjects []string) {
+	for _, subject := range subjects {
+		if sub, err := nc.SubscribeSync(subject); err == nil {
+			_ = sub.AutoUnsubscribe(1)
+			r.samples = append(r.samples, sub)
+		}
+	}
+}
+
+func (r *refusals) seen() bool {
+	for _, sub := range r.samples {
+		if n, _, _ := sub.Pending(); n > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func (r *refusals) unsubscribe() {
+	for _, sub := range r.samples {
+		_ = sub.Unsubscribe()
+	}
+	r.samples = nil
+}
+
+// stop ends the sampling, and forgets what was seen.
+func (r *refusals) stop() {
+	r.unsubscribe()
+	*r = refusals{}
+}

@@ -1,0 +1,67 @@
+package source
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+// The test sets the times back instead of waiting.
+func TestStreamThatStoresNothingIsTrouble(t *testing.T) {
+	_, nc := connect(t)
+	s := unstarted(t, nc)
+	s.still.restart()
+	r := &s.still.refusals
+	// after lets time pass, in which a worker sends a message or not, and returns what the collector then says.
+	after := func(d time.Duration, sends bool, last uint64) string {
+		t.Helper()
+		for _, at := range []*time.Time{&r.stored, &r.first, &r.latest} {
+			if !at.IsZero() {
+				*at = at.Add(-d)
+			}
+		}
+		if sends {
+			_ = nc.Publish("logs.etl.w1", nil)
+		}
+		if err := nc.Flush(); err != nil {
+			t.Fatal(err)
+		}
+		s.done.Seq, s.info = last, &jetstream.StreamInfo{State: jetstream.StreamState{LastSeq: last}}
+		s.checkProgress(t.Context(), nil)
+		return s.Stats().Trouble
+	}
+	for i, step := range []struct {
+		sends bool
+		last  uint64
+		want  bool
+	}{
+		{last: 1}, {last: 1}, {last: 1}, {last: 1}, {last: 1}, // idle
+		{sends: true, last: 2}, {sends: true, last: 3}, {sends: true, last: 4}, {sends: true, last: 5}, {sends: true, last: 6}, // slow
+		{last: 6}, {sends: true, last: 6}, {sends: true, last: 6}, {sends: true, last: 6},
+		{sends: true, last: 6, want: true},
+		{sends: true, last: 7},
+	} {
+		if got := after(6*time.Second, step.sends, step.last); strings.Contains(got, "stores nothing") != step.want || !step.want && got != "" {
+			t.Errorf("step %d: %q", i, got)
+		}
+	}
+	if n := nc.NumSubscriptions(); n != 0 {
+		t.Errorf("%d subscriptions on a stream that moves", n)
+	}
+}
+
+// A cloned machine has the same host name and directory.
+func TestStandbyOfTheSameNameHoldsBackThePurge(t *testing.T) {
+	_, nc := connect(t)
+	s := unstarted(t, nc)
+	marks := []*jetstream.ConsumerInfo{
+		{Name: "log-standby", Config: jetstream.ConsumerConfig{Metadata: map[string]string{markAt: "7", markTime: "t", markDir: s.marks.dir}}},
+		{Name: s.marks.name, Config: jetstream.ConsumerConfig{Metadata: map[string]string{markAt: "0"}}},
+	}
+	s.marks.written = time.Now()
+	if least, err := s.share(t.Context(), new(jetstream.StreamInfo), marks, 0); least != 7 || err != nil {
+		t.Errorf("all logs have up to %d, %v; want 7", least, err)
+	}
+}

@@ -1,0 +1,84 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+// stillAfter is how long reading or purging may make no progress before the collector is unhealthy. A cluster elects
+// a leader in less.
+const stillAfter = 15 * time.Second
+
+// leastRoom is what a stream needs for the longest record, by default.
+const leastRoom = 256 << 10
+
+// standstill notices that the stream does not move, whatever the cause. Owned by tend.
+type standstill struct {
+	at     Position  // that was committed
+	moved  time.Time // when that last changed, or nothing was behind it
+	purged time.Time // when a round of purging last succeeded
+	first  uint64    // the seq behind what is purged
+	freed  time.Time // when that last changed, or there was room
+
+	refusals refusals
+}
+
+// restart lets all periods begin now.
+func (s *standstill) restart() {
+	now := time.Now()
+	s.moved, s.purged, s.freed = now, now, now
+	s.refusals.stop()
+}
+
+// checkProgress is called after each round of purging, with its result.
+func (s *Stream) checkProgress(ctx context.Context, purging error) {
+	s.mu.Lock()
+	done, state, limit := s.done, s.info.State, s.info.Config.MaxBytes
+	s.mu.Unlock()
+	still, now := &s.still, time.Now()
+	if purging == nil {
+		still.purged = now
+	}
+	if done != still.at || state.Msgs == 0 || state.LastSeq <= done.Seq || now.Sub(still.moved) > stillAfter && s.nothingAfter(ctx, done.Seq) {
+		still.at, still.moved = done, now
+	}
+	full := limit > 0 && limit-int64(state.Bytes) < min(leastRoom, limit/16)
+	if first := max(state.FirstSeq, s.holds.purged); !full || first != still.first {
+		still.first, still.freed = first, now
+	}
+	refusing := !isClosed(s.config) && still.refusals.check(s.nc, s.config.Subjects, state.LastSeq)
+	var stuck error
+	switch {
+	case now.Sub(still.moved) > stillAfter:
+		stuck = fmt.Errorf("its backlog of %d messages has not moved for %s", min(state.Msgs, state.LastSeq-done.Seq), now.Sub(still.moved).Round(time.Second))
+	case now.Sub(still.purged) > stillAfter:
+		stuck = fmt.Errorf("it cannot be purged and will fill up: %w", purging)
+	case now.Sub(still.freed) > stillAfter:
+		stuck = errors.New("it is full of messages that another collector has not written, or that are on other subjects; " +
+			"workers keep their records: start that collector, or raise the stream's size")
+	case refusing:
+		stuck = errors.New("it stores nothing of what workers send; they keep their records: " +
+			"free disk space on the NATS server, raise its max_file_store, or restart it")
+	}
+	s.mu.Lock()
+	before := s.stuck
+	s.stuck = stuck
+	s.mu.Unlock()
+	if stuck != nil && before == nil && ctx.Err() == nil {
+		s.Diagnostics.Error("the stream is stalled", "stream", s.Name, "error", stuck)
+	}
+}
+
+// nothingAfter reports whether all that follows a seq is deleted or on others' subjects.
+func (s *Stream) nothingAfter(ctx context.Context, seq uint64) bool {
+	c, err := s.consumer(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: seq + 1})
+	if err != nil {
+		return false
+	}
+	defer s.forget(c)
+	return c.CachedInfo().NumPending == 0
+}

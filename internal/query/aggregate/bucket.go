@@ -1,0 +1,67 @@
+package aggregate
+
+import (
+	"errors"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/codec/units"
+)
+
+// A bucket groups numbers into intervals of one width, which count from 0. The width is digits/scale, so that with 0.1 an edge
+// is the float of 0.3, and not three times that of 0.1.
+type bucket struct {
+	digits, scale float64
+	guessed       bool // the width is a duration, and the field's name states no unit
+}
+
+// parseKey reads a term, or bucket(TERM, WIDTH).
+func parseKey(text string) (term, error) {
+	arguments, ok := cutCall(text, "bucket")
+	if !ok {
+		return parseTerm(text)
+	}
+	errBucket := errors.New("needs a field and a width above 0: 'bucket(duration_ms,100)'")
+	parts := SplitNames([]string{arguments})
+	t, err := parseTerm(parts[0])
+	if err != nil || len(parts) != 2 {
+		return t, errBucket
+	}
+	if t.field == "time" {
+		return t, errors.New("is for numbers; --every groups by time")
+	}
+	unit, stated := units.FieldUnit(t.field)
+	number, duration := units.AppendNumber(nil, []byte(parts[1]), unit)
+	width, err := strconv.ParseFloat(string(number), 64)
+	if err != nil || width < 1e-100 {
+		return t, errBucket
+	}
+	_, fraction, _ := strings.Cut(strconv.FormatFloat(width, 'f', -1, 64), ".")
+	scale := math.Pow10(len(fraction))
+	t.bucket, t.numeric = &bucket{digits: math.Round(width * scale), scale: scale, guessed: duration && !stated && t.unit == 0}, true
+	return t, nil
+}
+
+func (b *bucket) edge(n float64) float64 { return n * b.digits / b.scale }
+
+// index returns the number of the interval that x is in.
+func (b *bucket) index(x float64) float64 {
+	n := math.Floor(x * b.scale / b.digits)
+	if b.edge(n+1) <= x {
+		return n + 1
+	} else if b.edge(n) > x {
+		return n - 1
+	}
+	return n
+}
+
+// appendKey appends the lower edge of an interval.
+func (b *bucket) appendKey(dst []byte, n float64) []byte {
+	edge := b.edge(n)
+	if math.IsInf(edge, 0) {
+		return append(dst, null...)
+	}
+	var text [32]byte
+	return appendNormal(dst, strconv.AppendFloat(text[:0], edge, 'g', -1, 64))
+}

@@ -1,0 +1,113 @@
+package aggregate
+
+import (
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/query/filter"
+)
+
+// maxShownEmpty is how many rows Spec.ShowEmpty adds at most.
+const maxShownEmpty = 1000
+
+// intervalKey returns the first key whose values are intervals; -1 if there is none.
+func (q *Query) intervalKey() int {
+	if q.every > 0 {
+		return 0
+	}
+	return slices.IndexFunc(q.terms[:q.keys], func(t term) bool { return t.bucket != nil })
+}
+
+// fillIn adds an empty group for each interval that some combination of the other keys lacks.
+func (g *groups) fillIn(f filter.Filter) (notes []string, err error) {
+	column := g.intervalKey()
+	if column < 0 || !g.fill && !g.showEmpty {
+		return nil, nil
+	}
+	var present []string
+	others := map[[2]string]bool{} // what stands before and behind the interval in a key
+	for key := range g.byKey {
+		cells := strings.SplitAfter(key, "\t")
+		if interval := strings.TrimSuffix(cells[column], "\t"); interval != null {
+			present = append(present, interval)
+			others[[2]string{strings.Join(cells[:column], ""), "\t" + strings.Join(cells[column+1:], "")}] = true
+		}
+	}
+	room := g.maxGroups - len(g.byKey)
+	if !g.fill {
+		room, f = min(room, maxShownEmpty), filter.Filter{}
+	} else if g.keys == 1 {
+		others[[2]string{"", "\t\n"}] = true // also without any record
+	}
+	if len(others) == 0 {
+		return nil, nil
+	}
+	intervals := g.times(present, f.Since, f.Until)
+	if g.every == 0 {
+		intervals = g.terms[column].bucket.between(present)
+	}
+	var missing []string
+	for interval := range intervals {
+		for around := range others {
+			if key := around[0] + string(interval) + around[1]; g.byKey[key] == nil {
+				missing = append(missing, key)
+			}
+		}
+		if len(missing) > room && g.fill {
+			return nil, fmt.Errorf("%w: --fill makes more than %s groups; choose wider intervals, or raise --max-groups",
+				ErrTooLarge, text.Count(uint64(g.maxGroups)))
+		} else if len(missing) > room {
+			return []string{"intervals without records are not shown, as there are many; --fill shows them"}, nil
+		}
+	}
+	for _, key := range missing {
+		g.group([]byte(key))
+	}
+	return nil, nil
+}
+
+// times yields the keys of all intervals from the earliest to the latest, and out to since and until unless they are zero.
+func (q *Query) times(present []string, since, until time.Time) iter.Seq[[]byte] {
+	var ends []time.Time
+	if len(present) > 0 {
+		from, _ := time.Parse(`"`+time.RFC3339+`"`, slices.Min(present)) // appendTimeKey wrote them
+		to, _ := time.Parse(`"`+time.RFC3339+`"`, slices.Max(present))
+		const cut = time.Millisecond - 1 // a key has no more digits
+		ends = append(ends, from.Add(cut), to.Add(cut))
+	}
+	if !since.IsZero() {
+		ends = append(ends, since)
+	}
+	if !until.IsZero() {
+		ends = append(ends, until.Add(-1))
+	}
+	return func(yield func([]byte) bool) {
+		if len(ends) == 0 {
+			return
+		}
+		t, last := q.intervalStart(slices.MinFunc(ends, time.Time.Compare).UTC()), slices.MaxFunc(ends, time.Time.Compare)
+		for !t.After(last) && yield(q.appendTimeKey(nil, t)) {
+			t = t.Add(q.every)
+		}
+	}
+}
+
+// between yields the keys of all intervals from the lowest to the highest.
+func (b *bucket) between(present []string) iter.Seq[[]byte] {
+	first, last := math.Inf(1), math.Inf(-1)
+	for _, key := range present {
+		edge, _ := strconv.ParseFloat(key, 64) // appendKey wrote it
+		first, last = min(first, b.index(edge)), max(last, b.index(edge))
+	}
+	return func(yield func([]byte) bool) {
+		for n := first; n <= last && n+1 > n && yield(b.appendKey(nil, n)); { // beyond 2^53 a float cannot count
+			n++
+		}
+	}
+}

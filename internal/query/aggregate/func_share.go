@@ -1,0 +1,20 @@
+package aggregate
+
+import "encoding/json"
+
+// share is the fraction of a group's records for which a condition holds. It is given every record.
+type share struct{ all, held uint64 }
+
+func (s *share) add(v *value) {
+	s.all++
+	if v.raw != nil {
+		s.held++
+	}
+}
+
+func (s *share) result() json.RawMessage {
+	if s.all == 0 {
+		return nil
+	}
+	return floatJSON(float64(s.held) / float64(s.all))
+}

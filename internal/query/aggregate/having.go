@@ -1,0 +1,53 @@
+package aggregate
+
+import (
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/filter"
+)
+
+// havingColumn finds a column for --having. A function that is not among them becomes one that is not shown.
+func (q *Query) havingColumn(name string) (string, error) {
+	if i := q.column(name); i >= 0 {
+		return q.columns[i], nil
+	}
+	f, err := parseFunction(name)
+	if errors.Is(err, errFunction) {
+		return "", errors.New("neither a function nor one of the columns: " + strings.Join(q.columns[:q.shown], ", "))
+	} else if err != nil {
+		return "", err
+	}
+	q.add(name, f)
+	return name, nil
+}
+
+// applyHaving returns the rows that pass, with the columns that are shown.
+func (q *Query) applyHaving(rows [][]json.RawMessage) (kept [][]json.RawMessage, notes []string) {
+	if q.having == nil {
+		return rows, nil
+	}
+	m := filter.NewMatcher(filter.Filter{Expr: q.having})
+	kept = slices.DeleteFunc(rows, func(row []json.RawMessage) bool { return !m.MatchRow(q.object(row)) })
+	for i := range kept {
+		kept[i] = kept[i][:q.shown]
+	}
+	return kept, filter.Misfits(m)
+}
+
+// object is a row as a record would have it.
+func (q *Query) object(row []json.RawMessage) (object []byte) {
+	for i, cell := range row {
+		if i == 0 && q.every > 0 {
+			t, _ := time.Parse(time.RFC3339, jsonline.Text(cell))
+			cell = jsonline.AppendString(nil, t.Format(jsonline.TimeLayout))
+		}
+		object = append(append(jsonline.AppendString(append(object, ','), q.columns[i]), ':'), cell...)
+	}
+	object[0] = '{'
+	return append(object, '}')
+}

@@ -1,0 +1,85 @@
+package aggregate
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// A Top keeps the records with the largest or smallest values of a number, or of time. It holds at most twice as many as are
+// asked for. Of equal values the one that was added first wins.
+type Top struct {
+	term
+	sign  int // -1: largest first
+	limit int
+
+	kept    []ranked
+	full    bool // kept[:limit] is sorted, and what does not beat its last is of no interest
+	tally   tally
+	scratch []byte
+}
+
+type ranked struct {
+	value
+	line []byte
+}
+
+// NewTop ranks by FIELD or number(FIELD).
+func NewTop(field string, limit int, smallest bool) (*Top, error) {
+	by, err := parseTerm(field)
+	t := &Top{term: by, sign: -1, limit: limit}
+	if smallest {
+		t.sign = 1
+	}
+	return t, err
+}
+
+// Add takes a record. It does not keep line.
+func (t *Top) Add(line []byte) {
+	t.scratch = t.scratch[:0]
+	v := parseValue(t.read(jsonline.Lookup(line, t.field), &t.scratch))
+	t.tally.add(&v)
+	if !v.isNumber && t.field != "time" || t.full && t.compare(ranked{value: v}, t.kept[t.limit-1]) >= 0 {
+		return
+	}
+	v.raw = bytes.Clone(v.raw)
+	t.kept = append(t.kept, ranked{v, bytes.Clone(line)})
+	if len(t.kept)/2 >= t.limit {
+		t.trim()
+	}
+}
+
+func (t *Top) compare(a, b ranked) int {
+	if order := cmp.Compare(a.number, b.number); order != 0 || bytes.Equal(a.raw, b.raw) {
+		return t.sign * order
+	}
+	return t.sign * compareValues(a.raw, b.raw)
+}
+
+func (t *Top) trim() {
+	slices.SortStableFunc(t.kept, t.compare)
+	t.kept = slices.Delete(t.kept, min(t.limit, len(t.kept)), len(t.kept))
+	t.full = len(t.kept) == t.limit
+}
+
+// Result returns the records in order, how many were ranked, and what was left out.
+func (t *Top) Result() (lines [][]byte, ranked uint64, notes []string) {
+	t.trim()
+	for _, r := range t.kept {
+		lines = append(lines, r.line)
+	}
+	if t.field == "time" {
+		return lines, t.tally.others, nil
+	}
+	return lines, t.tally.numbers, t.tally.notes(&t.term)
+}
+
+// Absent returns the field if no record had it.
+func (t *Top) Absent() []string {
+	if t.tally.numbers+t.tally.others > 0 {
+		return nil
+	}
+	return []string{t.field}
+}

@@ -1,0 +1,163 @@
+package filter
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/needle"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A clue is something that a line must have to pass a filter, or to be counted by Misfits. It is true of lines that begin
+// as the collector writes them and have no \u escape. The zero value says nothing.
+type clue struct {
+	needle *needle.Needle
+	levels levelSet // not 0: the line is at one of them
+	all    []clue
+	oneOf  []clue
+}
+
+// A levelSet has a bit for each level.
+type levelSet uint8
+
+func cluesOf(f Filter) clue {
+	if f.mentions != nil {
+		return oneOf(f.mentions, keyClue)
+	}
+	all := []clue{textClue(f.Run), namesClue(f.Loggers), namesClue(f.Apps), namesClue(f.Workers), grepClue(f.Grep), exprClue(f.Expr)}
+	if f.Level > record.Trace {
+		all = append(all, levelClue(func(l record.Level) bool { return l >= f.Level }))
+	}
+	for _, c := range f.Where {
+		all = append(all, comparisonClue(&comparison{key: c.key, values: []Condition{c}}))
+	}
+	return clue{all: all}
+}
+
+func oneOf[E any](list []E, clueOf func(E) clue) (c clue) {
+	for _, e := range list {
+		c.oneOf = append(c.oneOf, clueOf(e))
+	}
+	return c
+}
+
+func exprClue(e *Expr) (c clue) {
+	switch {
+	case e == nil:
+	case e.op == exprAnd:
+		c.all = oneOf(e.subs, exprClue).oneOf
+	case e.op == exprOr:
+		c = oneOf(e.subs, exprClue)
+	case e.op == exprField:
+		c = comparisonClue(e.field)
+	case e.op == exprText:
+		c = grepClue(e.text)
+	}
+	return c
+}
+
+func comparisonClue(c *comparison) clue {
+	if c.key == "level" {
+		t := newFieldTest(c)
+		return levelClue(func(l record.Level) bool { return t.test(jsonline.AppendString(nil, l.String())) != no })
+	}
+	if c.negated || c.asNumber || c.regexp != nil {
+		return keyClue(c.key)
+	}
+	values := oneOf(c.values, valueClue)
+	for _, parts := range c.patterns {
+		values.oneOf = append(values.oneOf, textClue(strings.Join(parts, " ")))
+	}
+	return clue{all: []clue{keyClue(c.key), values}}
+}
+
+func levelClue(passes func(record.Level) bool) clue {
+	c := clue{levels: 1} // the bit of no level keeps an empty set from saying nothing
+	for l := record.Trace; l <= record.Panic; l++ {
+		if passes(l) {
+			c.levels |= 1 << l
+		}
+	}
+	return c
+}
+
+func keyClue(key string) clue {
+	if strings.HasPrefix(key, "fields.") { // every record has what follows
+		return textClue("fields")
+	}
+	key = key[strings.LastIndexByte(key, '.')+1:]
+	switch {
+	case key == "msg": // a line without one is given one
+		return clue{}
+	case strings.ContainsFunc(key, mayDiffer):
+		return textClue(key)
+	}
+	return wordClue([]byte(key + `"`))
+}
+
+func valueClue(c Condition) clue {
+	if c.op != "=" || c.guessed { // Misfits tells of a guess also if no value is equal
+		return clue{}
+	}
+	texts := slices.Compact([]string{c.text, c.typed})
+	if c.number == nil {
+		return oneOf(texts, textClue)
+	}
+	plain := c.number.Append(nil)
+	if bytes.ContainsRune(plain, 'e') {
+		return clue{}
+	}
+	spellings := oneOf(slices.DeleteFunc(texts, func(text string) bool { return text == string(plain) }), textClue)
+	spellings.oneOf = append(spellings.oneOf, numberClues(bytes.TrimPrefix(plain, []byte("-")))...)
+	return spellings
+}
+
+// numberClues covers all JSON for a number: it begins with the digits of the shortest spelling, or it has an exponent.
+func numberClues(plain []byte) []clue {
+	const digits = "0123456789"
+	digit := needle.AnyOf([]byte(digits)...)
+	sets := []needle.Set{needle.AnyOf([]byte(digits + ".")...).Not()}
+	for _, c := range plain {
+		sets = append(sets, needle.AnyOf(c))
+	}
+	if !bytes.ContainsRune(plain, '.') {
+		sets = append(sets, digit.Not())
+	}
+	return []clue{{needle: needle.New(sets...)}, {needle: needle.New(digit, needle.AnyOf('e', 'E'), needle.AnyOf([]byte(digits+"+-")...))}}
+}
+
+func namesClue(patterns []string) clue {
+	wanted := slices.DeleteFunc(slices.Clone(patterns), func(p string) bool { return strings.HasPrefix(p, "!") })
+	return oneOf(wanted, func(p string) clue { return textClue(strings.NewReplacer("*", " ", "?", " ", ".", " ").Replace(p)) })
+}
+
+func grepClue(re *regexp.Regexp) (c clue) {
+	for _, list := range newSieve(Filter{Grep: re}).words {
+		c.all = append(c.all, oneOf(list, wordClue))
+	}
+	return c
+}
+
+// textClue is the clue of a string's text, or of any other value's JSON.
+func textClue(text string) (c clue) {
+	for piece := range strings.FieldsFuncSeq(text, mayDiffer) {
+		c.all = append(c.all, wordClue([]byte(piece)))
+	}
+	return c
+}
+
+// mayDiffer reports whether JSON has a short escape for a character, or permits spaces around it.
+func mayDiffer(r rune) bool { return r <= ' ' || r == '\ufffd' || strings.ContainsRune(`"\/{}[]:,`, r) }
+
+// wordClue is the clue of some bytes in any case, as foldCase sees it.
+func wordClue(w word) clue {
+	const enough = 32
+	var sets []needle.Set
+	for _, c := range w[:min(len(w), enough)] {
+		sets = append(sets, needle.AnyOf(c|0x20, c&^0x20))
+	}
+	return clue{needle: needle.New(sets...)}
+}

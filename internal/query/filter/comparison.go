@@ -1,0 +1,149 @@
+package filter
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/units"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A comparison is a leaf of an expression: a field, an operator, and what follows that. It holds if one of values, patterns
+// and regexp matches the field or, of a list, one of its elements. It never holds for a record without the field.
+type comparison struct {
+	key      string
+	asNumber bool        // number(key)
+	negated  bool        // != and !~: the field is there, and nothing matches
+	values   []Condition // any number with "=", or one that orders
+	patterns [][]string  // each cut at its stars
+	regexp   *regexp.Regexp
+}
+
+func (c *comparison) add(op, value string, quoted bool, now time.Time) error {
+	v := Equal(c.key, value)
+	v.op = op
+	if err := v.interpret(quoted, now); err != nil {
+		return err
+	}
+	if v.number == nil && !quoted && !v.orders() {
+		v.readDuration()
+	}
+	if c.key == "level" {
+		if _, err := record.ParseLevel(value); err != nil {
+			return err
+		}
+	}
+	if c.asNumber && v.number == nil {
+		return fmt.Errorf("%q is neither a number nor a duration", value)
+	}
+	c.values = append(c.values, v)
+	return nil
+}
+
+// A truth is the value of an expression. It is unknown if it depends on a field that cannot be ordered against its value.
+type truth int8
+
+const (
+	no truth = iota - 1
+	unknown
+	yes
+)
+
+// A fieldTest applies a comparison, for one matcher.
+type fieldTest struct {
+	*comparison
+	tally
+	dfa    *dfa
+	unit   time.Duration
+	number []byte
+}
+
+func newFieldTest(c *comparison) *fieldTest {
+	t := &fieldTest{comparison: c}
+	t.unit, _ = units.FieldUnit(c.key)
+	if c.regexp != nil {
+		t.dfa = newDFA(c.regexp)
+	}
+	return t
+}
+
+// test takes the field's JSON; nil if it is missing.
+func (t *fieldTest) test(value []byte) truth {
+	switch {
+	case value == nil || t.negated && string(value) == "null":
+		return no
+	case t.negated:
+		return -t.any(value)
+	}
+	return t.any(value)
+}
+
+func (t *fieldTest) any(value []byte) truth {
+	result := t.one(value)
+	if value[0] != '[' || result == yes {
+		return result
+	}
+	result = no
+	for at := jsonline.SkipSpace(value, 1); result != yes && at < len(value)-1; {
+		end, bad := jsonline.ScanValue(value, at, jsonline.MaxDepth)
+		if bad != "" {
+			break
+		}
+		result = max(result, t.one(value[at:end]))
+		at = jsonline.SkipSpace(value, jsonline.SkipSpace(value, end)+1)
+	}
+	return result
+}
+
+func (t *fieldTest) one(value []byte) truth {
+	text, duration := value, false
+	if value[0] == '"' {
+		text = jsonline.Unescape(value[1 : len(value)-1])
+	}
+	if t.asNumber && value[0] == '"' {
+		t.number, duration = units.AppendNumber(t.number[:0], text, t.unit)
+		if len(t.number) == 0 {
+			return unknown
+		}
+		value, text = t.number, t.number
+	}
+	result := no
+	for i := range t.values {
+		c := &t.values[i]
+		t.guessed = t.guessed || c.guessed && !duration && isNumber(value)
+		if holds, fits := c.test(value); holds {
+			return yes
+		} else if !fits && c.orders() {
+			result = unknown
+		}
+	}
+	if string(value) == "null" {
+		return result
+	}
+	// The brackets and quotes of a list's JSON are not its text; only a lone * matches it as a whole.
+	matches := func(parts []string) bool {
+		return (value[0] != '[' || len(parts) == 2 && parts[0]+parts[1] == "") && matchPattern(parts, text)
+	}
+	if slices.ContainsFunc(t.patterns, matches) || t.dfa != nil && value[0] != '[' && t.dfa.match(text) {
+		return yes
+	}
+	return result
+}
+
+// matchPattern reports whether text consists of the parts, with anything between them.
+func matchPattern(parts []string, text []byte) bool {
+	text, ok := bytes.CutPrefix(text, jsonline.Bytes(parts[0]))
+	for _, part := range parts[1 : len(parts)-1] {
+		if ok {
+			_, text, ok = bytes.Cut(text, jsonline.Bytes(part))
+		}
+	}
+	return ok && bytes.HasSuffix(text, jsonline.Bytes(parts[len(parts)-1]))
+}
+
+func isNumber(value []byte) bool { return strings.IndexByte("-0123456789", value[0]) >= 0 }

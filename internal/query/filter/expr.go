@@ -1,0 +1,84 @@
+package filter
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// An Expr is a parsed filter expression. It does not change, so matchers share it. A nil Expr passes everything.
+type Expr struct {
+	op    exprOp
+	subs  []*Expr        // two or more of exprAnd and exprOr, one of exprNot
+	field *comparison    // of exprField
+	text  *regexp.Regexp // of exprText: matches the record as it is shown, as Filter.Grep does
+	word  string         // of exprText, if it was typed without quotes
+}
+
+type exprOp uint8
+
+const (
+	exprAnd exprOp = iota
+	exprOr
+	exprNot
+	exprField
+	exprText
+)
+
+// And returns the expression that holds where all of its arguments do.
+func And(all ...*Expr) *Expr { return join(exprAnd, all) }
+
+func join(op exprOp, all []*Expr) *Expr {
+	e := &Expr{op: op}
+	for _, sub := range all {
+		if sub != nil && sub.op == op {
+			e.subs = append(e.subs, sub.subs...)
+		} else if sub != nil {
+			e.subs = append(e.subs, sub)
+		}
+	}
+	switch len(e.subs) {
+	case 0:
+		return nil
+	case 1:
+		return e.subs[0]
+	}
+	return e
+}
+
+// walk calls visit for e and for everything below it.
+func (e *Expr) walk(visit func(*Expr)) {
+	if e == nil {
+		return
+	}
+	visit(e)
+	for _, sub := range e.subs {
+		sub.walk(visit)
+	}
+}
+
+// Fields returns the names that the expression compares.
+func (e *Expr) Fields() (names []string) {
+	e.walk(func(e *Expr) {
+		if e.op == exprField {
+			names = append(names, e.field.key)
+		}
+	})
+	return names
+}
+
+var plainText = lazyregexp.New(`^[\pL_/][\pL\pN_./:@-]*$`)
+
+// Quote spells a field's name, a string value or a text to search for so that an expression takes it literally.
+func Quote(text string) string {
+	if plainText.MatchString(text) && !isKeyword(text) && !strings.EqualFold(text, "in") {
+		return text
+	}
+	return string(jsonline.AppendString(nil, text))
+}
+
+func isKeyword(word string) bool {
+	return strings.EqualFold(word, "and") || strings.EqualFold(word, "or") || strings.EqualFold(word, "not")
+}

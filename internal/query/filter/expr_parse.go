@@ -1,0 +1,218 @@
+package filter
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+// The limits of an expression. They bound the stack of the parser and the tables of a matcher.
+const (
+	MaxExprLength = 8192 // bytes
+	MaxExprDepth  = 32   // brackets and "not" within each other
+	maxRegexps    = 32
+)
+
+// ParseExpr reads a filter expression, with times relative to now and in its zone. A blank one gives nil. The error is a
+// [*SyntaxError].
+//
+//	or     = and { "or" and }
+//	and    = term { ["and"] term }
+//	term   = "not" term | "(" or ")" | field op values | [field] "~" regexp | field "!~" regexp | word | quoted
+//	field  = word | quoted | "number(" field ")"
+//	op     = "=" | "!=" | "<" | "<=" | ">" | ">="
+//	values = value { "," value }
+func ParseExpr(text string, now time.Time) (*Expr, error) {
+	return (&parser{scanner: scanner{text: text}, now: now}).parse()
+}
+
+// ParseRowExpr reads an expression about the rows of a table, for [Matcher.MatchRow]. column returns the key under which a row
+// has what a name such as sum(gain) stands for.
+func ParseRowExpr(text string, now time.Time, column func(name string) (key string, err error)) (*Expr, error) {
+	return (&parser{scanner: scanner{text: text}, now: now, column: column}).parse()
+}
+
+// A parser keeps its first error, and skips to the end of the text with it.
+type parser struct {
+	scanner
+	now            time.Time
+	column         func(name string) (string, error) // nil: the expression is about records
+	depth, regexps int
+}
+
+func (p *parser) parse() (*Expr, error) {
+	var e *Expr
+	switch {
+	case len(p.text) > MaxExprLength:
+		p.fail(MaxExprLength, fmt.Sprintf("longer than %d bytes", MaxExprLength))
+	case !utf8.ValidString(p.text):
+		p.fail(0, "not UTF-8")
+	case !p.atEnd():
+		e = p.or()
+	}
+	if !p.atEnd() {
+		p.fail(p.at, `")" without "("`)
+	}
+	if p.err != nil {
+		return nil, p.err
+	}
+	return e, nil
+}
+
+func (p *parser) or() *Expr {
+	all := []*Expr{p.and()}
+	for p.acceptKeyword("or") {
+		all = append(all, p.and())
+	}
+	return join(exprOr, all)
+}
+
+func (p *parser) and() *Expr {
+	all := []*Expr{p.term()}
+	for p.acceptKeyword("and") || !p.atEnd() && !p.sees(")") && !p.seesKeyword("or") {
+		all = append(all, p.term())
+	}
+	return join(exprAnd, all)
+}
+
+func (p *parser) term() *Expr {
+	if p.atEnd() || p.sees(")") || p.seesKeyword("and") || p.seesKeyword("or") {
+		p.fail(p.at, "expected a comparison or a word")
+		return nil
+	}
+	if !p.sees("(") && !p.seesKeyword("not") {
+		return p.leaf()
+	}
+	start := p.at
+	p.depth++
+	defer func() { p.depth-- }()
+	if p.depth > MaxExprDepth {
+		p.fail(start, fmt.Sprintf("nested more than %d deep", MaxExprDepth))
+		return nil
+	}
+	if p.acceptKeyword("not") {
+		return &Expr{op: exprNot, subs: []*Expr{p.term()}}
+	}
+	p.accept("(")
+	e := p.or()
+	if !p.accept(")") {
+		p.fail(start, `"(" without ")"`)
+	}
+	return e
+}
+
+var sqlList = regexp.MustCompile(`^(?i:(not\s+)?in)\s*[(\[]`)
+
+// leaf reads a comparison or a search.
+func (p *parser) leaf() *Expr {
+	start := p.at
+	if p.sees(",") {
+		p.fail(start, `write "and" or "or" between conditions`)
+		return nil
+	}
+	if p.column == nil && p.accept("~") {
+		return &Expr{op: exprText, text: p.regexp()}
+	}
+	name := p.name()
+	op := p.operator()
+	if name.text == "" && !name.quoted {
+		p.fail(start, "expected a field before "+op)
+	} else if op != "" {
+		return &Expr{op: exprField, field: p.comparison(name, op)}
+	}
+	switch {
+	case sqlList.MatchString(p.text[p.at:]):
+		p.fail(p.at, "write a list as FIELD=A,B or FIELD!=A,B")
+	case p.column != nil:
+		p.fail(start, "expected a comparison, such as count>10")
+	case name.quoted:
+		return &Expr{op: exprText, text: regexp.MustCompile("(?i)" + regexp.QuoteMeta(name.text))}
+	case strings.HasPrefix(name.text, "-") || strings.HasPrefix(name.text, "!"):
+		p.fail(start, `write "not" to exclude, or put the text in quotes`)
+	default:
+		p.refuseOperators(name)
+		pattern := strings.ReplaceAll(regexp.QuoteMeta(strings.Trim(name.text, "*")), `\*`, ".*")
+		return &Expr{op: exprText, text: regexp.MustCompile("(?i)" + pattern), word: name.text}
+	}
+	return nil
+}
+
+// refuseOperators keeps the operators of other languages from being taken as text, which would silently match nothing.
+func (p *parser) refuseOperators(t token) {
+	if i := strings.IndexByte(t.text, '|'); i >= 0 {
+		p.fail(t.at+i, `write "or", a list with commas, or ~ before a regular expression; or put the text in quotes`)
+	} else if i := strings.Index(t.text, "&&"); i >= 0 || t.text == "&" {
+		p.fail(t.at+max(i, 0), `write "and", or put the text in quotes`)
+	} else if i := strings.IndexAny(t.text, `=<>"`); i >= 0 {
+		p.fail(t.at+i, fmt.Sprintf("a value with %c must be in quotes", t.text[i]))
+	}
+}
+
+func (p *parser) comparison(name token, op string) *comparison {
+	c := p.field(name)
+	c.negated = op[0] == '!'
+	if strings.HasSuffix(op, "~") {
+		c.regexp = p.regexp()
+		return c
+	}
+	if c.negated {
+		op = "="
+	}
+	for more := true; more; more = p.accept(",") {
+		v := p.value(false)
+		if !v.quoted && v.text != "" && strings.Contains("([{", v.text[:1]) {
+			p.fail(v.at, "write a list as A,B without brackets, or put the value in quotes")
+		} else if !v.quoted {
+			p.refuseOperators(v)
+		}
+		pattern := !v.quoted && strings.Contains(v.text, "*")
+		if op != "=" && (pattern || len(c.values) > 0) {
+			p.fail(v.at, "lists and * work with = and != only")
+		} else if pattern {
+			c.patterns = append(c.patterns, strings.Split(v.text, "*"))
+		} else if err := c.add(op, v.text, v.quoted, p.now); err != nil {
+			p.fail(v.at, err.Error())
+		}
+	}
+	return c
+}
+
+func (p *parser) field(name token) *comparison {
+	c := &comparison{key: name.text}
+	function, argument, call := strings.Cut(name.text, "(")
+	switch {
+	case p.column != nil:
+		var err error
+		if c.key, err = p.column(name.text); err != nil {
+			p.fail(name.at, err.Error())
+		}
+	case name.quoted:
+	case call:
+		c.key, _ = unquote(strings.TrimSpace(strings.TrimSuffix(argument, ")")))
+		c.asNumber = true
+		if !strings.EqualFold(function, "number") || c.key == "" || !strings.HasSuffix(argument, ")") {
+			p.fail(name.at, "the only function of a filter is number(FIELD)")
+		}
+	case name.text[0] == '!' || name.text[0] == '-':
+		p.fail(name.at, `write "not" to exclude, or put the name in quotes`)
+	default:
+		p.refuseOperators(name)
+	}
+	return c
+}
+
+func (p *parser) regexp() *regexp.Regexp {
+	v := p.value(true)
+	p.regexps++
+	if p.regexps > maxRegexps {
+		p.fail(v.at, fmt.Sprintf("more than %d regular expressions", maxRegexps))
+		return nil
+	}
+	re, err := regexp.Compile(v.text)
+	if err != nil {
+		p.fail(v.at, err.Error())
+	}
+	return re
+}

@@ -1,0 +1,74 @@
+package filter
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// An Extraction makes fields of parts of a record's message or error.
+type Extraction struct {
+	patterns []*regexp.Regexp
+
+	// then has the conditions of the filter. They may be about the new fields, so nothing follows from them for a stored line.
+	then Filter
+}
+
+func parseExtraction(text string) (*regexp.Regexp, error) {
+	re, err := regexp.Compile(text)
+	if err != nil {
+		return nil, err
+	}
+	err = errors.New("has no named group")
+	for _, name := range re.SubexpNames() {
+		if jsonline.Reserved(name) {
+			return nil, fmt.Errorf("%q is a reserved key; give the group another name", name)
+		} else if name != "" {
+			err = nil
+		}
+	}
+	return re, err
+}
+
+// Append appends a line with a field for each named group that matches. A field that the record has already stays as it is.
+func (x *Extraction) Append(dst, line []byte) []byte {
+	end := len(line) - 1
+	if tail, ok := jsonline.ScanTail(line); ok {
+		end = tail.Start
+	}
+	start := len(dst)
+	dst = append(dst, line[:end]...)
+	for _, re := range x.patterns {
+		text, groups := findGroups(re, line)
+		for i, name := range re.SubexpNames() {
+			if groups == nil || name == "" || groups[2*i] < 0 || jsonline.Lookup(append(dst, '}')[start:], name) != nil {
+				continue
+			}
+			dst = append(jsonline.AppendString(append(dst, ','), name), ':')
+			dst = appendValue(dst, text[groups[2*i]:groups[2*i+1]])
+		}
+	}
+	return append(dst, line[end:]...)
+}
+
+func findGroups(re *regexp.Regexp, line []byte) (text []byte, groups []int) {
+	for _, key := range [...]string{"msg", "error"} {
+		if value := jsonline.Lookup(line, key); groups == nil && value != nil && value[0] == '"' {
+			text = jsonline.Unescape(value[1 : len(value)-1])
+			groups = re.FindSubmatchIndex(text)
+		}
+	}
+	return text, groups
+}
+
+// number is narrower than JSON's: 007 is a code, and 12e345 a hash.
+var number = regexp.MustCompile(`^-?(0|[1-9]\d*)(\.\d+([eE]\d+)?|(\.\d+)?[eE][-+]\d+)?$`)
+
+func appendValue(dst, text []byte) []byte {
+	if number.Match(text) {
+		return append(dst, text...)
+	}
+	return jsonline.AppendString(dst, string(text))
+}

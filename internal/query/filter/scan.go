@@ -1,0 +1,194 @@
+package filter
+
+import (
+	"bytes"
+	"encoding/binary"
+	"iter"
+	"math"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/needle"
+)
+
+// A Scan searches blocks of stored lines for those that a Matcher has to see, for one goroutine. Of all that the filter
+// demands it looks for what is cheapest in a sample of the log. See docs/adr/0018.
+type Scan struct {
+	clue     clue
+	escape   *needle.Needle // \u can stand for any character
+	watch    *watch         // nil, or lines that may have one of its keys are candidates too
+	narrowed bool           // the lines that names picks are candidates, whatever they have
+	names    lineSample
+
+	plan    plan
+	planFor int      // bytes until the next sample
+	watched []string // the keys that the plan looks for
+
+	// Of the current block.
+	newlines []int32
+	needles  []*needle.Needle
+	hits     []int // of each needle, the next
+}
+
+// NewScan prepares a filter.
+func NewScan(f Filter) *Scan {
+	return &Scan{clue: cluesOf(f), escape: needle.New(needle.AnyOf('\\'), needle.AnyOf('u')),
+		watch: f.watch, narrowed: f.mentions != nil}
+}
+
+// Candidates yields the offsets at which some lines of a block begin, and of their newlines: the lines that may pass the filter,
+// and those that do not begin and end as the collector writes them. The block consists of whole lines.
+func (s *Scan) Candidates(block []byte) iter.Seq2[int, int] {
+	return func(yield func(begin, end int) bool) {
+		if s.planFor <= 0 || len(s.watched) != len(s.watch.keys()) {
+			s.replan(block)
+		}
+		s.planFor -= len(block)
+		var escapes bool
+		s.newlines, escapes = needle.Newlines(s.newlines[:0], block)
+		s.needles, s.hits = append(s.needles[:0], s.plan.needles...), s.hits[:0]
+		if escapes && len(s.needles) > 0 {
+			s.needles = append(s.needles, s.escape)
+		}
+		for range s.needles {
+			s.hits = append(s.hits, -1)
+		}
+		if len(s.watched) > 0 {
+			s.sampleNames(block)
+		}
+		begin, hit, levels := 0, s.nextHit(block, 0), s.plan.levels|1
+		for _, newline := range s.newlines {
+			end := int(newline)
+			if levels == allLevels || hit <= end || levels>>storedLevel(block[begin:end])&1 != 0 || s.narrowed && s.names.picks(block[begin:end]) {
+				if !yield(begin, end) {
+					return
+				}
+				if hit <= end {
+					hit = s.nextHit(block, end+1)
+				}
+			}
+			begin = end + 1
+		}
+	}
+}
+
+func (s *Scan) sampleNames(block []byte) {
+	begin := 0
+	for _, newline := range s.newlines {
+		if line := block[begin:newline]; s.names.picks(line) {
+			s.watch.addNames(line)
+		}
+		begin = int(newline) + 1
+	}
+}
+
+// nextHit returns the first occurrence of any needle from an offset on; len(block) if there is none.
+func (s *Scan) nextHit(block []byte, from int) int {
+	first := len(block)
+	for i, n := range s.needles {
+		if s.hits[i] < from {
+			s.hits[i] = from + n.Index(block[from:])
+		}
+		first = min(first, s.hits[i])
+	}
+	return first
+}
+
+// A plan makes a line a candidate if it has one of the needles, or is at one of the levels.
+type plan struct {
+	needles []*needle.Needle
+	levels  levelSet
+	cost    float64 // for the sample, in candidates
+}
+
+const (
+	allLevels  levelSet = 0xff
+	sampleSize          = 32 << 10
+	// bytesPerCandidate is how much text a needle searches in the time that a Matcher needs for a line.
+	bytesPerCandidate = 3000
+)
+
+// A sample is some lines of the log.
+type sample struct {
+	text    []byte
+	counts  *needle.Counts
+	byLevel [len(jsonline.LevelNames)]float64
+}
+
+func (s *Scan) replan(block []byte) {
+	sample := &sample{text: block[:min(len(block), sampleSize)]}
+	sample.counts = needle.Count(sample.text)
+	for line := range bytes.Lines(sample.text) {
+		sample.byLevel[storedLevel(line[:len(line)-1])]++
+	}
+	s.watched = s.watch.keys()
+	wanted := oneOf(s.watched, keyClue)
+	wanted.oneOf = append(wanted.oneOf, s.clue)
+	s.plan, s.planFor = sample.cheapest(clue{all: []clue{{levels: allLevels}, wanted}}), 2000*len(sample.text)
+}
+
+func (s *sample) cheapest(c clue) (p plan) {
+	switch {
+	case c.needle != nil:
+		c.needle.Tune(s.counts)
+		p.needles = []*needle.Needle{c.needle}
+		p.cost = float64(len(s.text))/bytesPerCandidate + 1/float64(c.needle.Len()) // a long one is rarer in the rest of the log
+		for rest, n := s.text, 0; n < sampleSize/100; n++ {
+			at := c.needle.Index(rest)
+			if at == len(rest) {
+				break
+			}
+			_, rest, _ = bytes.Cut(rest[at:], []byte("\n"))
+			p.cost++
+		}
+	case c.levels != 0:
+		p.levels = c.levels
+		for level, n := range s.byLevel {
+			p.cost += n * float64(c.levels>>level&1)
+		}
+	case c.oneOf != nil:
+		for _, sub := range c.oneOf {
+			q := s.cheapest(sub)
+			p = plan{append(p.needles, q.needles...), p.levels | q.levels, p.cost + q.cost}
+		}
+	default:
+		p.cost = math.Inf(1)
+		for _, sub := range c.all {
+			if q := s.cheapest(sub); q.cost < p.cost {
+				p = q
+			}
+		}
+	}
+	return p
+}
+
+const levelAt = len(jsonline.HeadOpen) + jsonline.TimeLen + len(jsonline.HeadLevel)
+
+// storedLevel returns the level of a line that begins and ends as the collector writes it, and 0 for any other. It runs for each
+// line of the log, so it compares only what tells a record from one that was rewritten or torn.
+func storedLevel(line []byte) uint8 {
+	const zoneAt = len(jsonline.HeadOpen) + jsonline.TimeLen - 1
+	if len(line) < levelAt+16 {
+		return 0
+	}
+	l, end := &levelsByLetter[line[levelAt]], line[len(line)-2:]
+	if string(line[:8]) != `{"time":` || line[len(`{"time":"2006-01-02`)] != 'T' || string(line[zoneAt:zoneAt+8]) != `Z","leve` ||
+		binary.LittleEndian.Uint64(line[zoneAt+8:]) != l.text[0] || binary.LittleEndian.Uint64(line[zoneAt+16:]) != l.text[1] ||
+		end[0]-'0' > 9 || end[1] != '}' {
+		return 0
+	}
+	return l.level
+}
+
+// levelsByLetter has, by a level's first letter, the 16 bytes from the last letter of the key on.
+var levelsByLetter = func() (table [256]struct {
+	text  [2]uint64
+	level uint8
+}) {
+	for level, name := range jsonline.LevelNames[1:] {
+		text := []byte(strings.TrimPrefix(jsonline.HeadLevel, `","leve`) + name + jsonline.HeadLogger)
+		table[name[0]].text = [2]uint64{binary.LittleEndian.Uint64(text), binary.LittleEndian.Uint64(text[8:])}
+		table[name[0]].level = uint8(level + 1)
+	}
+	return table
+}()

@@ -1,0 +1,147 @@
+// Package needle searches blocks of text with vector instructions: AVX2 on amd64, those of package bytes elsewhere.
+package needle
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+)
+
+// A Set is the bytes that may stand at one position of a needle.
+type Set [256]bool
+
+// AnyOf returns the set of some bytes.
+func AnyOf(members ...byte) (s Set) {
+	for _, c := range members {
+		s[c] = true
+	}
+	return s
+}
+
+// Not returns the set of all other bytes.
+func (s Set) Not() Set {
+	for c := range s {
+		s[c] = !s[c]
+	}
+	return s
+}
+
+// A Needle is a sequence of sets. The search looks for its rarest positions, and compares the others only where those fit.
+// It is for one goroutine.
+type Needle struct {
+	positions []position
+	probes    [3]probe  // what AVX2 looks for
+	anchor    *position // what package bytes looks for
+}
+
+type position struct {
+	probe
+	set     Set
+	members []byte
+	count   int // in the sample
+}
+
+// A probe holds for a byte c if c&mask == value: for all members of a set, and perhaps for others. The assembly reads it.
+type probe struct {
+	offset      int32
+	mask, value byte
+}
+
+// New returns the needle of one or more sets, none of them empty.
+func New(sets ...Set) *Needle {
+	n := &Needle{positions: make([]position, len(sets))}
+	for i, set := range sets {
+		p := &n.positions[i]
+		p.set, p.offset, p.mask = set, int32(i), 0xff
+		for c := range set {
+			if set[c] {
+				p.members = append(p.members, byte(c))
+				p.mask &^= p.members[0] ^ byte(c)
+			}
+		}
+		p.value = p.members[0] & p.mask
+	}
+	n.Tune(new(Counts))
+	return n
+}
+
+// Len is the number of positions.
+func (n *Needle) Len() int { return len(n.positions) }
+
+// Counts says how often each byte occurs in a sample of the text.
+type Counts [256]int
+
+// Count counts the bytes of a sample.
+func Count(sample []byte) *Counts {
+	var counts Counts
+	for _, c := range sample {
+		counts[c]++
+	}
+	return &counts
+}
+
+// Tune chooses the positions to look for. It changes the speed of Index, never its result.
+func (n *Needle) Tune(counts *Counts) {
+	for i := range n.positions {
+		p := &n.positions[i]
+		p.count = 0
+		for _, c := range p.members {
+			p.count += counts[c] + 1
+		}
+	}
+	slices.SortFunc(n.positions, func(a, b position) int { return cmp.Compare(a.count, b.count) })
+	for i := range n.probes {
+		n.probes[i] = n.positions[i%len(n.positions)].probe
+	}
+	n.anchor = &n.positions[0]
+}
+
+// Index returns where the needle first occurs in text; len(text) if it does not.
+func (n *Needle) Index(text []byte) int {
+	at := 0
+	for starts := len(text) - n.Len() + 1; useAVX2 && starts-at >= stride; at++ {
+		skipped, hit := probeAVX2(text[at:starts], &n.probes)
+		at += skipped
+		if !hit {
+			break
+		}
+		if n.standsAt(text, at) {
+			return at
+		}
+	}
+	return at + n.indexPortable(text[at:])
+}
+
+// indexPortable goes window by window, so that a member of the anchor that is absent is not sought to the end for each hit of another.
+func (n *Needle) indexPortable(text []byte) int {
+	const window = 4 << 10
+	anchors, starts := text[min(len(text), int(n.anchor.offset)):], len(text)-n.Len()+1
+	for from := 0; from < starts; from += window {
+		first, end := len(text), min(from+window, starts)
+		for _, c := range n.anchor.members {
+			for at := from; at < end; at++ {
+				i := bytes.IndexByte(anchors[at:end], c)
+				if i < 0 {
+					break
+				}
+				at += i
+				if n.standsAt(text, at) {
+					first, end = at, at
+				}
+			}
+		}
+		if first < len(text) {
+			return first
+		}
+	}
+	return len(text)
+}
+
+func (n *Needle) standsAt(text []byte, at int) bool {
+	for i := range n.positions {
+		if p := &n.positions[i]; !p.set[text[at+int(p.offset)]] {
+			return false
+		}
+	}
+	return true
+}

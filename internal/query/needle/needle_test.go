@@ -1,0 +1,79 @@
+package needle
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+)
+
+// check compares each path that this processor has with a search byte by byte.
+func check(t *testing.T, text []byte, sets []Set) {
+	t.Helper()
+	want, newlines := len(text), []int32{-1}
+	for at := len(text) - len(sets); at >= 0; at-- {
+		i := 0
+		for i < len(sets) && sets[i][text[at+i]] {
+			i++
+		}
+		if i == len(sets) {
+			want = at
+		}
+	}
+	for at, c := range text {
+		if c == '\n' {
+			newlines = append(newlines, int32(at))
+		}
+	}
+	has := useAVX2
+	defer func() { useAVX2 = has }()
+	n := New(sets...)
+	for _, useAVX2 = range []bool{false, has, has} {
+		if got := n.Index(text); got != want {
+			t.Fatalf("AVX2 %v: found at %d, want %d in %q", useAVX2, got, want, text)
+		}
+		if got, escapes := Newlines([]int32{-1}, text); !slices.Equal(got, newlines) || escapes != slices.Contains(text, '\\') {
+			t.Fatalf("AVX2 %v: newlines at %v, want %v; escapes %v", useAVX2, got, newlines, escapes)
+		}
+		n.Tune(Count(text[:len(text)/2]))
+	}
+}
+
+func TestAllPathsFindTheFirst(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	for range 2000 {
+		alphabet := []byte("\naAb\x00\xff1e")[:1+r.IntN(8)]
+		one := func() byte { return alphabet[r.IntN(len(alphabet))] }
+		text := make([]byte, r.IntN(1<<r.IntN(15)))
+		for i := range text {
+			text[i] = one()
+		}
+		sets := make([]Set, 1+r.IntN(8))
+		for i := range sets {
+			sets[i] = []Set{AnyOf(one()), AnyOf(one()), AnyOf(one(), one()), AnyOf(one()).Not()}[r.IntN(4)]
+		}
+		check(t, text, sets)
+	}
+}
+
+// The bytes behind a text may well complete the needle.
+func TestEveryOffsetAndLength(t *testing.T) {
+	for at := range 3 * stride {
+		text := slices.Concat(make([]byte, at), []byte("a\nc\\"), make([]byte, stride+1))
+		for _, end := range []int{at + 2, at + 3, len(text)} {
+			check(t, text[:end], []Set{AnyOf('a'), AnyOf('\n'), AnyOf('c')})
+		}
+	}
+}
+
+func FuzzIndex(f *testing.F) {
+	f.Add([]byte("connect to the exchange: connection Refused, and again: connection refused\nby the peer\n"), "refused")
+	f.Fuzz(func(t *testing.T, text []byte, word string) {
+		var sets []Set
+		for _, c := range []byte(word) {
+			sets = append(sets, AnyOf(c, c^0x20))
+		}
+		if sets != nil {
+			check(t, text, sets)
+		}
+	})
+}

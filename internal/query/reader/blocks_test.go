@@ -1,0 +1,204 @@
+package reader
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/url"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+func oneOf[E any](r *rand.Rand, all ...E) E { return all[r.IntN(len(all))] }
+
+// rareLine is a line that a search for literal bytes would get wrong.
+func rareLine(r *rand.Rand, n int) string {
+	text := line(oneOf(r, "w1", "w2", "rare"), n, oneOf(r, record.Debug, record.Info, record.Warn, record.Error, record.Fatal), "MSG")
+	msg := oneOf(r, `refused`, `REFUSED`, `\u0072efused`, `re\nfused`, `Ärger`, `\u00c4rger`, `a\/b`, `a/b`, `say \"no\"`, `x`, `1717`)
+	if r.IntN(300) == 0 {
+		msg = strings.Repeat("long ", 60_000) + msg
+	}
+	field := oneOf(r, `"x":`, `"x":`, `"x" : `, `"\u0078":`, `"y":`, `"a\/b":`) + oneOf(r, `1717`, `1717.0`, `1.717e3`, `17170E-1`, `171.7e+1`, `"1717"`,
+		`17171`, `-1717`, `0.25`, `25e-2`, `0`, `-0.0`, `1e30`, `1000000000000000000000000000000`, `[1, 1717]`, `{"x":1717}`, `{"k": 1}`,
+		`true`, `"True"`, `null`, `"a\/b"`, `"250ms"`, `"\u0031717"`, `""`)
+	text = strings.Replace(text, `"MSG"`, `"`+msg+`",`+field, 1)
+	edits := [][2]string{{`"fatal"`, `"CRITICAL"`}, {`"warn"`, `"W"`}, {`"level":"info",`, ""}, {`T12`, ` 12`}, {`000000Z`, `0+01:00`}, {"}\n", "}\r\n"},
+		{`{"time"`, "\ufeff{\"time\""}, {`"app":"etl",`, ""}, {`"msg"`, `"said"`}, {"etl.load", "db.sql"}, {"}\n", "}\n\n"}, {`{"time"`, `text {"time"`}}
+	switch i := r.IntN(3 * len(edits)); {
+	case i < len(edits):
+		return strings.Replace(text, edits[i][0], edits[i][1], 1)
+	case i == len(edits):
+		return text[:r.IntN(len(text)-2)] + oneOf(r, "", "\n")
+	}
+	return text
+}
+
+func randomLog(r *rand.Rand, size, rareOneIn int) []byte {
+	var text []byte
+	for n := 1; len(text) < size; n++ {
+		if r.IntN(rareOneIn) == 0 {
+			text = append(text, rareLine(r, n)...)
+		} else {
+			text = append(text, line("w1", n, record.Info, "row loaded"+strings.Repeat(".", r.IntN(400)))...)
+		}
+	}
+	return append(text, line("w1", 1<<20, record.Info, "the last")...)
+}
+
+var searches = []filter.Spec{
+	{}, {Grep: "refused"}, {Grep: "(?i)refused|ärger"}, {Grep: "Ärger"}, {Grep: `a/b`}, {Grep: `say "no"`}, {Grep: `FATAL`}, {Grep: `21T1[12]:.*rare`},
+	{Grep: `INFO .*rare`}, {Text: "REFUSED"}, {Level: "warn"}, {Level: "fatal", Grep: "x"}, {Workers: []string{"ra*", "w2"}}, {Loggers: []string{"*.sql"}},
+	{Workers: []string{"!w1"}}, {Run: "RUN0000rare"}, {Where: []string{"x=1717"}}, {Where: []string{"x=01717"}}, {Where: []string{"x=-1717"}},
+	{Where: []string{"x=0.25"}}, {Where: []string{"x=0"}}, {Where: []string{"x=1e30"}}, {Where: []string{"x=True"}}, {Where: []string{"x=null"}},
+	{Where: []string{"x=a/b"}}, {Where: []string{"a/b!=1"}}, {Where: []string{"x>1000"}}, {Where: []string{"x.x=1717"}}, {Where: []string{`x={"k":1}`}},
+	{Where: []string{"msg="}}, {Where: []string{"x="}}, {Where: []string{"level=debug"}}, {Where: []string{"n=17"}},
+	{Filters: []string{"x=1717,0 or refused"}}, {Filters: []string{"level>=error or (x=a/* and not x)"}}, {Filters: []string{"not (loaded or y=0)"}},
+	{Filters: []string{"x=250ms"}}, {Filters: []string{"number(x)=0.25"}}, {Filters: []string{`x~^17 level!=info`}}, {Filters: []string{"y>0 or ärger"}},
+	{Filters: []string{"z=r*"}, Extract: []string{`(?<z>r.f)`}},
+}
+
+// plainly answers a request line by line.
+func plainly(text []byte, req Request) (shown, misfits []string) {
+	s := newShower(req, output{skipped: new(skipped), show: func(f Found) error { shown = append(shown, describe(f)); return nil }})
+	for stored := range bytes.Lines(text) {
+		if line, _ := new(canonicalizer).record(layout.Trim(stored[:len(stored)-1])); line != nil {
+			_ = s.line(line) // show does not fail
+		}
+	}
+	return shown, filter.Misfits(s.matcher)
+}
+
+func describe(f Found) string { return fmt.Sprint(f.Match, f.Apart, string(f.Line)) }
+
+func sameAsPlainly(t *testing.T, path string, text []byte, req Request) (notes, wantNotes []string) {
+	t.Helper()
+	var got []string
+	err := open(t, path).run(t.Context(), req, output{skipped: new(skipped), show: func(f Found) error {
+		if f.Missed != "" {
+			notes = append(notes, f.Missed)
+		} else {
+			got = append(got, describe(f))
+		}
+		return nil
+	}})
+	want, wantNotes := plainly(text, req)
+	if req.Last > 0 {
+		want = want[max(0, len(want)-req.Last):]
+	}
+	for i := range max(len(got), len(want)) {
+		if err != nil || i == len(got) || i == len(want) || got[i] != want[i] {
+			t.Fatalf("%+v: %v; %d records, want %d; they differ at\n%.300q\n%.300q", req, err, len(got), len(want), got[i:min(i+1, len(got))], want[i:min(i+1, len(want))])
+		}
+	}
+	return notes, wantNotes
+}
+
+// The log is large enough for all processors, and its rare lines fall on the borders of blocks and tasks.
+func TestBlockScanSelectsWhatLinesDo(t *testing.T) {
+	for seed := range uint64(long.Or(1, 20)) {
+		r := rand.New(rand.NewPCG(seed, 44))
+		text, l := randomLog(r, 7*taskSize/2, 12), newLog(t)
+		packed := l.path + ".1.zst.jsonl"
+		z, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest))
+		l.must(errors.Join(os.WriteFile(l.path, text, 0o600), os.WriteFile(packed, z.EncodeAll(text, nil), 0o600)))
+		for i, spec := range searches {
+			f, err := spec.Parse(time.Now())
+			l.must(err)
+			if notes, want := sameAsPlainly(t, l.path, text, Request{Filter: f}); !slices.Equal(notes, want) {
+				t.Errorf("%+v: notes %q, want %q", spec, notes, want)
+			}
+			switch (i + int(seed)) % 4 {
+			case 0:
+				sameAsPlainly(t, packed, text, Request{Filter: f})
+			case 1:
+				sameAsPlainly(t, l.path, text, Request{Filter: f, Around: 1 + r.IntN(3)})
+			case 2:
+				sameAsPlainly(t, l.path, text, Request{Filter: f, Last: 1 + r.IntN(200)})
+			case 3:
+				sameAsPlainly(t, l.path, text, Request{Filter: f, Committed: true})
+			}
+		}
+	}
+}
+
+func TestDamageWithoutAHitIsReported(t *testing.T) {
+	l, filler := newLog(t), strings.Repeat(numbered(1000, 1), 1200)
+	torn := line("w1", 2, record.Info, "connection refused")
+	for _, damaged := range []string{torn[:90] + "\n", torn[:70] + torn, "\x00\x00\n", torn[:len(torn)-2] + "\n", torn[20:]} {
+		l.appendTo(l.path, filler+damaged)
+	}
+	f := filter.Filter{Grep: regexp.MustCompile("refused")}
+	if notes := wantRead(t, open(t, l.path), Request{Filter: f}, missed); !strings.HasPrefix(notes, "5 lines skipped") {
+		t.Error(notes)
+	}
+}
+
+func TestAnErrorOfShowEndsTheSearch(t *testing.T) {
+	l := newLog(t)
+	l.appendTo(l.path, strings.Repeat(numbered(1000, 1), 10_000))
+	for _, req := range []Request{{}, {Around: 1}, {Committed: true}} {
+		for _, last := range []int{1, 2000} {
+			shown := 0
+			err := open(t, l.path).Read(t.Context(), req, func(Found) error {
+				shown++
+				if shown == last {
+					return io.EOF // not to be taken for the end of the file
+				}
+				return nil
+			})
+			if err != io.EOF || shown != last {
+				t.Errorf("%+v: %v after %d records, want %d", req, err, shown, last)
+			}
+		}
+	}
+}
+
+func TestAbsentFieldIsExplainedFromTheWholeLog(t *testing.T) {
+	l, early := newLog(t), numbered(1, 1)
+	late := strings.Replace(early, `"n":1`, `"user_id":1`, 1)
+	l.appendTo(l.path, strings.Repeat(early, 101_000)+strings.Repeat(late, 200)+strings.Replace(early, `"n":1`, `"once":1`, 1))
+	notes, err := open(t, l.path).Explain(t.Context(), filter.NewHints(filter.Filter{}, "once", "userid"))
+	if err != nil || len(notes) != 1 || !strings.Contains(notes[0], `did you mean "user_id"?`) {
+		t.Errorf("%q, %v", notes, err)
+	}
+}
+
+func FuzzBlockScan(f *testing.F) {
+	r := rand.New(rand.NewPCG(4, 4))
+	for _, spec := range searches {
+		f.Add(rareLine(r, 1)+rareLine(r, 2), spec.Grep, strings.Join(spec.Where, ""), strings.Join(spec.Filters, ""))
+	}
+	common := strings.Repeat(line("w0", 1, record.Info, "-"), 20)
+	f.Fuzz(func(t *testing.T, lines, grep, where, expression string) {
+		filled, err := filter.SpecFromURL(url.Values{"grep": {grep}, "where": {where}, "filter": {expression}}).Parse(noon)
+		for line := range strings.SplitSeq(lines, "\n") {
+			if bad := jsonline.Valid([]byte(line)); err != nil || bad != nil && strings.Contains(bad.Error(), "twice") { // no record has a key twice
+				return
+			}
+		}
+		text, req := []byte(common+lines+"\n"), Request{Filter: filled}
+		want, _ := plainly(text, req)
+		var got []string
+		s := newShower(req, output{show: func(f Found) error { got = append(got, describe(f)); return nil }})
+		search, found := &searcher{scan: filter.NewScan(filled), matcher: s.matcher}, s.batch()
+		search.search(text[:len(common)], found, new(skipped)) // the plan is made for these
+		search.search(text[len(common):], found, new(skipped))
+		if err := found.Flush(); err != nil || !slices.Equal(got, want) {
+			t.Errorf("found %q, want %q", got, want)
+		}
+	})
+}

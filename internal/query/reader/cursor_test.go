@@ -1,0 +1,57 @@
+package reader
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// A consumer gets every record with its cursor, and loses no match by passing over those that are ruled out.
+func TestSiftRulesOutNoMatch(t *testing.T) {
+	text, l := randomLog(rand.New(rand.NewPCG(1, 44)), taskSize/2, 3), newLog(t)
+	l.appendTo(l.path, string(text))
+	var want []Cursor
+	head, offset := part{layout.File{Path: l.path}}.head(), int64(0)
+	for raw := range bytes.Lines(text) {
+		offset += int64(len(raw))
+		if line, _ := plainly(raw, Request{}); line != nil {
+			want = append(want, cursorBehind(head, offset, raw))
+		}
+	}
+	var filters []filter.Filter
+	for _, spec := range searches {
+		f, err := spec.Parse(noon)
+		l.must(err)
+		filters = append(filters, f)
+	}
+	for _, value := range []string{"1717", "0.25", "true", "a/b", ""} {
+		filters = append(filters, filter.Filter{Where: []filter.Condition{filter.Equal("x", value)}})
+	}
+	ruledOut := 0
+	for _, sift := range filters {
+		var got []Cursor
+		matcher := filter.NewMatcher(sift)
+		l.must(open(t, l.path).Read(t.Context(), Request{Committed: true, Sift: sift}, func(f Found) error {
+			if f.Missed == "" {
+				got = append(got, f.At)
+			}
+			if f.RuledOut {
+				ruledOut++
+			}
+			if f.RuledOut && matcher.Match(f.Line) {
+				t.Errorf("%+v: ruled out %.300s", sift, f.Line)
+			}
+			return nil
+		}))
+		if !slices.Equal(got, want) {
+			t.Fatalf("%+v: %d cursors differ from the %d of the lines", sift, len(got), len(want))
+		}
+	}
+	if ruledOut < len(filters)*len(want)/3 {
+		t.Errorf("%d filters ruled out only %d of %d records each", len(filters), ruledOut/len(filters), len(want))
+	}
+}

@@ -1,0 +1,22 @@
+// Package reader reads a log from its JSON files: the rotated and compressed ones first, then the one that is being
+// written, and on as it grows. It changes no log file and takes no lock, and it needs no running program.
+//
+//	log.go      one or several directories as one log, and what can be asked of it
+//	caveats.go  why the files may be only a part of the log; shortened.go compares them with the journal
+//	strays.go   files of the log under names that are not read
+//	part.go     one file
+//	lines.go    its records, however another tool has rewritten them
+//	foreign.go  the log of another program; foreign_file.go reads a file, pipe.go standard input
+//	start.go    where the records begin that are asked for
+//	guess.go    the same for readers that must be quick in a log without a time index
+//	jobs.go     the list of jobs; job_marks.go finds where each begins
+//	walk.go     from there through all files
+//	blocks.go   many lines at a time; parallel.go: on all processors
+//	follow.go   and on into what is still written
+//	pace.go     how a reader leaves the processors to the writer
+//	show.go     a record that is asked for, with its context
+//	merge.go    several logs by time, each run in order; seen.go: each record once
+//	around.go   one record and its context
+//	cursor.go   for consumers: committed records only, from where the last reader stopped
+//	tail.go     for the collector's own exporters, whom it tells what is committed
+package reader

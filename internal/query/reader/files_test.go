@@ -1,0 +1,242 @@
+package reader
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/timeindex"
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/needs"
+)
+
+func open(t *testing.T, paths ...string) *Log {
+	t.Helper()
+	log, err := Open(paths...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return log
+}
+
+// newLog is an empty log in a directory that has a place for state.
+func newLog(t *testing.T) *liveLog {
+	l := &liveLog{t: t, path: filepath.Join(t.TempDir(), "app.jsonl"), each: func() {}}
+	l.must(os.Mkdir(layout.State(l.dir()), 0o700))
+	l.write()
+	return l
+}
+
+func (l *liveLog) dir() string { return filepath.Dir(l.path) }
+
+// wantRead checks the records that a request finds, and returns the notes.
+func wantRead(t *testing.T, log *Log, req Request, want ...int) (notes string) {
+	t.Helper()
+	var got []int
+	err := log.Read(t.Context(), req, func(f Found) error {
+		notes += f.Missed
+		return shown(&got)(f)
+	})
+	if err != nil || !slices.Equal(got, want) {
+		t.Fatalf("%+v: %v, %q, %v; want %v", req, got, notes, err, want)
+	}
+	return notes
+}
+
+func TestRewrittenLog(t *testing.T) {
+	sorted := func(text string) (out string) {
+		for l := range strings.Lines(text) {
+			var keys map[string]json.RawMessage
+			_ = json.Unmarshal([]byte(l), &keys)
+			again, _ := json.Marshal(keys)
+			out += string(again) + "\n"
+		}
+		return out
+	}
+	text := line("w1", 1, record.Info, "a") + line("w2", 2, record.Warn, "b") + line("w1", 3, record.Warn, "c")
+	for name, text := range map[string]string{
+		"CRLF":         strings.ReplaceAll(text, "\n", "\r\n"),
+		"BOM":          "\ufeff" + text,
+		"sorted keys":  sorted(text),
+		"spaces":       strings.NewReplacer(`":`, `": `, `,"`, `, "`).Replace(text),
+		"other zone":   strings.NewReplacer("T12", "T13", ".000000000Z", "+01:00").Replace(text),
+		"strftime":     strings.ReplaceAll(text, "000Z", "+0000"),
+		"blank lines":  strings.ReplaceAll(text, "\n", "\n\n"),
+		"last newline": strings.TrimSpace(text),
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLog(t)
+			l.appendTo(l.path, text)
+			log := open(t, l.dir())
+			wantRead(t, log, Request{}, 1, 2, 3)
+			wantRead(t, log, Request{Last: 2}, 2, 3)
+			wantRead(t, log, Request{Filter: filter.Filter{Until: noon.Add(2 * time.Second)}}, 1)
+			wantRead(t, log, Request{Filter: filter.Filter{Filter: record.Filter{Level: record.Warn, Workers: []string{"w1"}}}}, 3)
+		})
+	}
+}
+
+func TestSkippedLinesAreCounted(t *testing.T) {
+	l := newLog(t)
+	l.write(1)
+	l.must(os.Truncate(l.path, layout.MaxLine+1<<20))
+	torn := numbered(100, 9)[:120]
+	l.appendTo(l.path, "\ntext\n{}\n"+torn+numbered(1, 8, 2)+torn)
+	notes := wantRead(t, open(t, l.path), Request{}, 1, 2, missed, missed)
+	if !strings.Contains(notes, "4 lines skipped: not a JSON record") || !strings.Contains(notes, "1 line skipped: longer than") {
+		t.Error(notes)
+	}
+}
+
+func TestLogrotateNames(t *testing.T) {
+	for _, suffixes := range [][]string{{".3", ".2", ".1"}, {"-20261130", "-20261201", "-20261209"}, {".1798191350", ".1798277750", ".1798364150"}} {
+		l := newLog(t)
+		for i, suffix := range append(suffixes, "", ".bak") {
+			l.appendTo(l.path+suffix, numbered(1, i+1))
+		}
+		l.pack(l.path + suffixes[0])
+		wantRead(t, open(t, l.dir()), Request{}, 1, 2, 3, 4)
+		wantRead(t, open(t, l.dir()), Request{Last: 3}, 2, 3, 4)
+	}
+}
+
+func TestFollowLogrotate(t *testing.T) {
+	needs.Unix(t, "act as logrotate does")
+	for _, copytruncate := range []bool{false, true} {
+		withLog(t, func(l *liveLog) {
+			rotate := func() {
+				for n := 9; n > 0; n-- {
+					_ = os.Rename(fmt.Sprint(l.path, ".", n, ".gz"), fmt.Sprint(l.path, ".", n+1, ".gz"))
+				}
+				if text, _ := os.ReadFile(l.path); copytruncate {
+					l.appendTo(l.path+".1", string(text))
+					l.must(os.Truncate(l.path, 0))
+				} else {
+					l.must(os.Rename(l.path, l.path+".1"))
+				}
+				l.pack(l.path + ".1")
+			}
+			l.write(1)
+			rotate()
+			l.write(2, 3)
+			l.follow(Request{Last: 1})
+			l.want(3)
+			for n := 4; n <= 6; n++ {
+				l.write(n)
+				rotate()
+			}
+			l.want(4, 5, 6)
+			l.write(7)
+			l.want(7)
+		})
+	}
+}
+
+func TestCompressedAfterListing(t *testing.T) {
+	l := newLog(t)
+	for n := 1; n <= 3; n++ {
+		l.write(n)
+		l.rotate(n)
+	}
+	var got []int
+	l.must(open(t, l.path).Read(t.Context(), Request{Last: 3}, func(f Found) error {
+		if len(got) == 0 {
+			l.compress(2)
+		}
+		return shown(&got)(f)
+	}))
+	if !slices.Equal(got, []int{1, 2, 3}) {
+		t.Error(got)
+	}
+}
+
+// A backtest logs its simulated times, and now and then an error with the real one.
+func TestSinceAmongHistoricTimes(t *testing.T) {
+	l := newLog(t)
+	for n := 1; n <= 6; n++ {
+		l.write(n, 1000+n, 10+n)
+		l.rotate(n)
+	}
+	log := open(t, l.path)
+	wantRead(t, log, Request{Filter: filter.Filter{Since: noon.Add(time.Minute)}}, upTo(1001, 1006)...)
+	var got []int
+	l.must(log.Around(t.Context(), Ref{noon.Add(1001 * time.Second), "RUN0000w1001", 1001}, 1, shown(&got)))
+	if !slices.Equal(got, []int{1001}) {
+		t.Errorf("around: %v", got)
+	}
+}
+
+// Whatever happens to the writer, the time index hides no record that is asked for.
+func TestTimeIndexChangesNoAnswer(t *testing.T) {
+	for seed := range uint64(25) {
+		r, l := rand.New(rand.NewPCG(seed, 1)), newLog(t)
+		index, at := timeindex.NewWriter(l.dir(), "app.jsonl"), layout.Place{Generation: 1}
+		var all []int
+		for n := 100; n < 140; n++ {
+			number := n + 800*(r.IntN(10)/9)
+			text := numbered(1, number)
+			l.appendTo(l.path, text)
+			index.Wrote(at, []byte(text))
+			if r.IntN(3) == 0 {
+				index.Flush()
+			}
+			if r.IntN(8) == 0 { // killed
+				index = timeindex.NewWriter(l.dir(), "app.jsonl")
+			}
+			if r.IntN(8) == 0 { // rolled back
+				l.must(os.Truncate(l.path, at.Offset))
+				continue
+			}
+			if all, at.Offset = append(all, number), at.Offset+int64(len(text)); r.IntN(6) == 0 {
+				if l.rotate(int(at.Generation)); r.IntN(2) == 0 {
+					l.compress(int(at.Generation))
+				}
+				at = layout.Place{Generation: at.Generation + 1}
+			}
+		}
+		since := 100 + r.IntN(50)
+		want := slices.DeleteFunc(all, func(n int) bool { return n < since })
+		wantRead(t, open(t, l.dir()), Request{Filter: filter.Filter{Since: noon.Add(time.Duration(since) * time.Second)}}, want...)
+	}
+}
+
+// A line that is no record shows whether its zone was read.
+func TestTimeIndexSparesReading(t *testing.T) {
+	l := newLog(t)
+	index := timeindex.NewWriter(l.dir(), "app.jsonl")
+	for n := 1; n <= 3; n++ {
+		text := numbered(1, n) + "text\n"
+		l.appendTo(l.path, text)
+		index.Wrote(layout.Place{Generation: uint64(n)}, []byte(text))
+		l.rotate(n)
+	}
+	index.Flush()
+	l.compress(1)
+	l.write(100)
+	req := Request{Filter: filter.Filter{Since: noon.Add(time.Minute)}}
+	wantRead(t, open(t, l.dir()), req, 100)
+	l.must(os.WriteFile(l.name(2), []byte(numbered(1, 2, 99)), 0o600))
+	wantRead(t, open(t, l.dir()), req, 99, 100)
+}
+
+func TestIndexSparesZonesBelowALevel(t *testing.T) {
+	l := newLog(t)
+	index := timeindex.NewWriter(l.dir(), "app.jsonl")
+	for n, level := range []record.Level{record.Info, record.Warn, record.Debug, record.Fatal} {
+		text := line("w1", 2*n+1, level, "") + line("w1", 2*n+2, record.Info, "")
+		l.appendTo(l.path, text)
+		index.Wrote(layout.Place{Generation: uint64(n + 1)}, []byte(text))
+		l.rotate(n + 1)
+	}
+	index.Flush()
+	l.write(100)
+	wantRead(t, open(t, l.dir()), Request{Filter: filter.Filter{Since: noon}, SkipBelow: record.Warn}, 3, 4, 7, 8, 100)
+}

@@ -1,0 +1,271 @@
+package reader
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/needs"
+)
+
+// A liveLog is one that a test writes while a reader follows it, in virtual time.
+type liveLog struct {
+	t    *testing.T
+	path string
+	each func() // is called for each record that the reader shows
+
+	mu  sync.Mutex
+	got []int
+}
+
+// missed stands for a reader's word that it has left something out.
+const missed = 0
+
+func withLog(t *testing.T, test func(l *liveLog)) {
+	path := filepath.Join(t.TempDir(), "app.jsonl")
+	synctest.Test(t, func(t *testing.T) { test(&liveLog{t: t, path: path, each: func() {}}) })
+}
+
+func (l *liveLog) must(err error) {
+	l.t.Helper()
+	if err != nil {
+		l.t.Fatal(err)
+	}
+}
+
+// numbered returns records that have the same length, and each a run of its own.
+func numbered(size int, numbers ...int) string {
+	var b strings.Builder
+	for _, n := range numbers {
+		b.WriteString(line(fmt.Sprint("w", n), n, record.Info, strings.Repeat("x", size)))
+	}
+	return b.String()
+}
+
+func (l *liveLog) appendTo(path, text string) {
+	f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	l.must(err)
+	_, err = f.WriteString(text)
+	l.must(errors.Join(err, f.Close()))
+}
+
+func (l *liveLog) write(numbers ...int) { l.appendTo(l.path, numbered(1000, numbers...)) }
+
+func (l *liveLog) name(generation int) string { return fmt.Sprintf("%s.%06d", l.path, generation) }
+
+func (l *liveLog) rotate(generation int) {
+	l.must(os.Rename(l.path, l.name(generation)))
+	l.write()
+}
+
+func (l *liveLog) compress(generation int) { l.pack(l.name(generation)) }
+
+func (l *liveLog) pack(path string) {
+	text, err := os.ReadFile(path)
+	l.must(err)
+	var packed bytes.Buffer
+	z := gzip.NewWriter(&packed)
+	z.Write(text)
+	z.Close()
+	l.appendTo(path+".gz", packed.String())
+	l.must(os.Remove(path))
+}
+
+func (l *liveLog) follow(q Request, others ...string) {
+	log := open(l.t, append(others, l.path)...)
+	ended := make(chan error)
+	go func() {
+		ended <- log.Follow(l.t.Context(), q, func(f Found) error {
+			l.each()
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			return shown(&l.got)(f)
+		}, func() error { return nil })
+	}()
+	l.t.Cleanup(func() {
+		if err := <-ended; !errors.Is(err, context.Canceled) {
+			l.t.Error(err)
+		}
+	})
+	synctest.Wait()
+}
+
+// after returns what the reader has shown since the last call, when some more time has passed.
+func (l *liveLog) after(d time.Duration) []int {
+	time.Sleep(d)
+	synctest.Wait()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	got := l.got
+	l.got = nil
+	return got
+}
+
+func (l *liveLog) want(numbers ...int) {
+	l.t.Helper()
+	if got := l.after(time.Second); !slices.Equal(got, numbers) {
+		l.t.Errorf("shown: %v, want %v", got, numbers)
+	}
+}
+
+func TestRotationBringsNoOldRecords(t *testing.T) {
+	withLog(t, func(l *liveLog) {
+		l.write(1)
+		l.rotate(1)
+		l.write(upTo(2, 80)...)
+		l.follow(Request{Last: 1})
+		l.want(80)
+		l.write(81)
+		l.rotate(2)
+		l.compress(2)
+		l.write(82)
+		l.want(81, 82)
+	})
+}
+
+func TestFollowTellsOfDeletedFiles(t *testing.T) {
+	withLog(t, func(l *liveLog) {
+		l.write(1)
+		l.follow(Request{})
+		for n := 1; n <= 3; n++ {
+			l.rotate(n)
+			l.write(n + 1)
+		}
+		l.must(errors.Join(os.Remove(l.name(1)), os.Remove(l.name(2))))
+		l.want(1, missed, 3, 4)
+
+		// The one that the reader has open is not missed.
+		l.rotate(4)
+		l.write(5)
+		l.rotate(5)
+		l.must(errors.Join(os.Remove(l.name(3)), os.Remove(l.name(4))))
+		l.want(5)
+	})
+}
+
+// The collector writes on into a file that logrotate has renamed, until it notices.
+func TestFollowRenamedByAnother(t *testing.T) {
+	withLog(t, func(l *liveLog) {
+		l.write(1)
+		l.follow(Request{})
+		l.must(os.Rename(l.path, l.path+".1"))
+		l.write()
+		l.want(1)
+		l.appendTo(l.path+".1", numbered(10, 2))
+		l.write(3)
+		l.want(2, 3)
+	})
+}
+
+// A collector was killed in a commit. Then the reader begins, and then a new collector cuts off more than the reader has shown.
+func TestFollowCutBeforeItsBeginning(t *testing.T) {
+	withLog(t, func(l *liveLog) {
+		l.write(upTo(1, 99)...)
+		l.follow(Request{Last: 1})
+		l.want(99)
+		l.must(os.Truncate(l.path, int64(len(numbered(1000, 1, 2)))))
+		l.write(100)
+		l.write(upTo(3, 99)...)
+		l.want(100)
+	})
+}
+
+func TestFollowNewDirectory(t *testing.T) {
+	needs.Unix(t, "remove a directory with an open file")
+	withLog(t, func(l *liveLog) {
+		l.write(1)
+		l.rotate(1)
+		l.write(2)
+		l.follow(Request{})
+		l.must(os.RemoveAll(filepath.Dir(l.path)))
+		l.want(1, 2)
+		l.must(os.Mkdir(filepath.Dir(l.path), 0o700))
+		l.write(3)
+		l.rotate(1)
+		l.write(4)
+		l.want(3, 4)
+	})
+}
+
+// A file may begin with an old record: its worker was cut off for a while.
+func TestSinceWithLateRecord(t *testing.T) {
+	withLog(t, func(l *liveLog) {
+		l.write(2, 5)
+		l.rotate(1)
+		l.write(1, 6)
+		l.follow(Request{Filter: filter.Filter{Since: noon.Add(5 * time.Second)}})
+		l.want(5, 6)
+	})
+}
+
+// A reader that can keep up is never held back. One that cannot pauses, and shows everything later.
+func TestFollowStepsBack(t *testing.T) {
+	for faster, want := range map[int][2]int{1: {195, 200}, 3: {30, 70}} { // records shown in two seconds
+		withLog(t, func(l *liveLog) {
+			const each, size = 10 * time.Millisecond, 10_000
+			l.each = func() { time.Sleep(each) }
+			n := 50
+			l.appendTo(l.path, numbered(size, upTo(1, n)...))
+			l.follow(Request{})
+			var got []int
+			for range 200 {
+				l.appendTo(l.path, numbered(size, upTo(n+1, n+faster)...))
+				n += faster
+				got = append(got, l.after(each)...)
+			}
+			if len(got) < want[0] || len(got) > want[1] {
+				t.Errorf("the log grows %d times as fast as it is read: %d records shown, want %d to %d", faster, len(got), want[0], want[1])
+			}
+			if got = append(got, l.after(10*time.Second)...); !slices.Equal(got, upTo(1, n)) {
+				t.Errorf("in the end %d of %d records are shown", len(got), n)
+			}
+		})
+	}
+}
+
+// A Light reader reads no large file whole, rotated or not.
+func TestLightLeavesOut(t *testing.T) {
+	withLog(t, func(l *liveLog) {
+		large := func(n int) { // mostly holes
+			l.write(n)
+			for size := int64(1 << 20); size < maxBehind+2<<20; size += 1 << 20 {
+				l.must(os.Truncate(l.path, size))
+				l.appendTo(l.path, "\n")
+			}
+		}
+		large(1)
+		l.write(2)
+		l.follow(Request{Light: true, Last: 10})
+		l.want(missed, 2, missed) // the last counts the lines of holes
+		l.rotate(1)
+		large(3)
+		l.rotate(2)
+		large(4)
+		l.write(5)
+		l.want(missed, missed, 5, missed)
+	})
+}
+
+func TestCompressedFileCutOff(t *testing.T) {
+	withLog(t, func(l *liveLog) {
+		l.write(1)
+		l.rotate(1)
+		l.compress(1)
+		l.must(os.Truncate(l.name(1)+".gz", 40))
+		l.write(2)
+		l.follow(Request{})
+		l.want(missed, 2)
+	})
+}

@@ -1,0 +1,124 @@
+package reader
+
+import (
+	"context"
+	"fmt"
+	"hash/fnv"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/parse"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A foreign file is another program's log. It is parsed while it is read, always from its beginning. Each file is one run of a
+// worker that has its name.
+
+// ForeignApp is the app of a foreign file's records.
+const ForeignApp = "file"
+
+const chunkSize = 64 << 10
+
+// Foreign reports whether the log has only files of other programs. There is no verdict on those.
+func (l *Log) Foreign() bool {
+	for _, s := range l.sources {
+		if !s.foreign {
+			return false
+		}
+	}
+	return true
+}
+
+// A foreignReader shows the records of one foreign source.
+type foreignReader struct {
+	*shower
+	tail *newest
+	err  error // of showing a record
+}
+
+func (s Source) walkForeign(ctx context.Context, req Request, out output) error {
+	tail := &newest{last: max(0, req.Last), show: out.show}
+	r := &foreignReader{tail: tail}
+	if req.Last != 0 {
+		out.match, out.show = nil, r.hold
+	}
+	r.shower = newShower(req, out)
+	var err error
+	if s.pipe != nil {
+		err = r.readPipe(ctx, s.pipe)
+	} else {
+		err = r.readFiles(ctx, s.Path)
+	}
+	if err == nil {
+		err = r.caughtUp()
+	}
+	if err != nil {
+		return err
+	}
+	return showNotes(r.show, filter.Misfits(r.matcher))
+}
+
+// hold keeps back the records until it is known which are the last.
+func (r *foreignReader) hold(f Found) error {
+	if f.Missed != "" {
+		return r.tail.show(f)
+	} else if r.Last < 0 {
+		return nil
+	}
+	if keep := (r.Last + 1) * (2*r.Around + 1); r.Last > 0 && len(r.tail.held)/2 > keep {
+		r.tail.held = append(r.tail.held[:0], r.tail.held[len(r.tail.held)-keep:]...)
+	}
+	return r.tail.add(f)
+}
+
+// caughtUp is called at the end of what has been written so far.
+func (r *foreignReader) caughtUp() error {
+	r.Last = 0
+	if r.err != nil {
+		return r.err
+	}
+	return r.tail.flush()
+}
+
+// pause is caughtUp for a reader that follows.
+func (r *foreignReader) pause(d time.Duration) error {
+	if err := r.caughtUp(); err != nil {
+		return err
+	}
+	return r.wait(d)
+}
+
+func (r *foreignReader) take(line []byte) {
+	if r.err == nil {
+		r.err = r.line(line)
+	}
+}
+
+// newParser returns a parser whose records have an identity. Those that have a part of one stay as they are.
+func newParser(worker, source string, changed func() time.Time, emit func(line []byte)) *parse.File {
+	hash := fnv.New64a()
+	hash.Write([]byte(source))
+	tail := wire.AppendTail(nil, record.Identity{App: ForeignApp, Worker: worker, Run: fmt.Sprintf("%010x", hash.Sum64()>>24)})
+	var seq uint64
+	var whole []byte
+	return parse.NewFile(changed, func(line []byte) {
+		if !hasIdentity(line) {
+			seq++
+			whole = wire.AppendEnd(append(append(whole[:0], line[:len(line)-1]...), tail...), seq)
+			line = whole[:len(whole)-1]
+		}
+		emit(line)
+	})
+}
+
+func hasIdentity(line []byte) bool {
+	for key := range jsonline.Fields(line) {
+		switch string(key) {
+		case "app", "worker", "run", "seq":
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,177 @@
+package reader
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/parse"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// isForeign reports whether the newest file of a log that has any text begins without a record of ours. Of an empty
+// log the name decides.
+func isForeign(path string) bool {
+	all, done, _ := openParts(path) // whoever reads the files meets the error
+	defer done()
+	for i := len(all) - 1; i >= 0; i-- {
+		text, done, err := all[i].unpacked()
+		if err != nil {
+			return false
+		}
+		ours, empty := beginsAsOurs(layout.NewLines(text))
+		if done(); !empty {
+			return !ours
+		}
+	}
+	return len(all) > 0 && !strings.Contains(filepath.Base(path), "json")
+}
+
+// beginsAsOurs looks past the first lines, which may be torn.
+func beginsAsOurs(in *layout.Lines) (ours, empty bool) {
+	for in.Offset < chunkSize {
+		line, err := in.Next()
+		if err != nil {
+			return false, in.Offset+in.Rest() == 0
+		}
+		if line, ok := jsonline.Canonical(nil, line); ok && jsonline.Lookup(line, "run") != nil && jsonline.Lookup(line, "seq") != nil {
+			return true, false
+		}
+	}
+	return false, false
+}
+
+// unpacked returns the text of a file. Reading a plain one goes on behind its end when it has grown.
+func (p part) unpacked() (text io.Reader, done func(), err error) {
+	f, release, err := p.Open()
+	if err != nil {
+		return nil, nil, err
+	}
+	stored := io.NewSectionReader(f, 0, math.MaxInt64)
+	if !layout.Packed(f) {
+		return stored, release, nil
+	}
+	unpacked, err := layout.Unpack(stored)
+	if err != nil {
+		release()
+		return nil, nil, fmt.Errorf("%s %w (%v)", p.Path, errDamaged, err)
+	}
+	return unpacked, func() { unpacked.Close(); release() }, nil
+}
+
+// readFiles reads a file behind its rotated ones, and follows it over rotations.
+func (r *foreignReader) readFiles(ctx context.Context, path string) error {
+	all, done, err := openParts(path)
+	if err != nil {
+		return err
+	}
+	for i := 0; err == nil && i < len(all); i++ {
+		err = r.readFile(ctx, all[i], 0)
+	}
+	done()
+	for rotations := 1; err == nil && r.wait != nil; rotations++ {
+		if f, gone := os.Open(path); gone == nil {
+			err = r.readFile(ctx, part{layout.File{Path: path, Active: f}}, rotations)
+			f.Close()
+		} else {
+			err = r.pause(pollEvery)
+		}
+	}
+	return err
+}
+
+func (r *foreignReader) readFile(ctx context.Context, p part, rotations int) error {
+	text, done, err := p.unpacked()
+	if errors.Is(err, errDamaged) || errors.Is(err, os.ErrNotExist) {
+		return r.missed("records are missing here: " + err.Error())
+	} else if err != nil {
+		return err
+	}
+	defer done()
+	f := &foreignFile{part: p, text: text, changed: time.Now(), buf: make([]byte, chunkSize)}
+	if info, err := os.Stat(p.Path); err == nil {
+		f.changed = info.ModTime()
+	}
+	absolute, _ := filepath.Abs(p.Path)
+	f.parser = newParser(filepath.Base(p.Path), fmt.Sprint(absolute, rotations), func() time.Time { return f.changed }, r.take)
+	if _, packed := p.stat(); packed && p.Active != nil {
+		r.wait = nil // a compressed file that was named does not grow
+	}
+	err = r.feed(ctx, f)
+	if err == nil && p.Active != nil && r.wait != nil {
+		err = r.follow(ctx, f)
+	}
+	if err != nil && !errors.Is(err, errDamaged) {
+		return err
+	}
+	f.parser.End()
+	switch {
+	case r.err != nil:
+		return r.err
+	case err != nil:
+		return r.missed("records are missing here: " + err.Error())
+	case f.read > 0 && !f.parser.Dated():
+		return r.missed("no time was recognised in " + p.Path + "; its records have the time of its last change")
+	}
+	return nil
+}
+
+// A foreignFile is one that is being read.
+type foreignFile struct {
+	part
+	text    io.Reader
+	parser  *parse.File
+	changed time.Time
+	read    int64 // bytes of text
+	buf     []byte
+}
+
+// feed parses up to the end of what is written.
+func (r *foreignReader) feed(ctx context.Context, f *foreignFile) error {
+	size := f.part.text()
+	for r.err == nil && ctx.Err() == nil {
+		n, err := f.text.Read(f.buf)
+		f.parser.Feed(f.buf[:n])
+		f.read += int64(n)
+		if r.Progress != nil {
+			r.Progress(min(f.read, size), size)
+		}
+		var system *os.PathError
+		switch {
+		case err == io.EOF:
+			return r.err
+		case errors.As(err, &system):
+			return fmt.Errorf("read the log: %w", err)
+		case err != nil:
+			return fmt.Errorf("%s %w (%v)", f.Path, errDamaged, err)
+		}
+	}
+	return cmp.Or(r.err, ctx.Err())
+}
+
+// follow goes on until the file is emptied, or another has its name.
+func (r *foreignReader) follow(ctx context.Context, f *foreignFile) error {
+	for before, left := f.read, false; !left; {
+		if f.read == before { // or else a stack trace may be half written
+			f.parser.Flush()
+		}
+		if err := r.pause(pollEvery); err != nil {
+			return err
+		}
+		_, gone := os.Stat(f.Path)
+		left = gone == nil && !layout.SameFile(f.Path, f.Active) || f.size() < f.read // asked first: what was written until then is read below
+		before, f.changed = f.read, time.Now()
+		if err := r.feed(ctx, f); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,94 @@
+package reader
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/filter"
+)
+
+// foreignLines are logfmt, each logged in the second of its number.
+func foreignLines(numbers ...int) (text string) {
+	for _, n := range numbers {
+		text += fmt.Sprintf("time=2026-12-22T22:00:%02dZ level=info n=%[1]d\n", n)
+	}
+	return text
+}
+
+// numbersInto notes the field n of each record, and each note.
+func numbersInto(got *[]string) func(Found) error {
+	return func(f Found) error {
+		*got = append(*got, f.Missed+string(jsonline.Lookup(f.Line, "n")))
+		return nil
+	}
+}
+
+func TestForeignFiles(t *testing.T) {
+	l := &liveLog{t: t, path: filepath.Join(t.TempDir(), "web.log"), each: func() {}}
+	other := filepath.Join(l.dir(), "db.txt")
+	l.appendTo(l.path+".2", foreignLines(1, 2))
+	l.pack(l.path + ".2")
+	l.appendTo(l.path+".1", foreignLines(4, 5))
+	l.appendTo(l.path, strings.TrimSpace(foreignLines(7, 8)))
+	l.appendTo(other, foreignLines(1, 6))
+	before, _ := os.ReadDir(l.dir())
+	five := filter.Filter{Where: []filter.Condition{filter.Equal("n", "5")}}
+	for _, c := range []struct {
+		paths []string
+		req   Request
+		want  string
+	}{
+		{[]string{l.path}, Request{}, "1 2 4 5 7 8"},
+		{[]string{l.path}, Request{Last: 1}, "8"},
+		{[]string{l.path}, Request{Last: 1, Around: 1, Filter: five}, "4 5 7"},
+		{[]string{l.path}, Request{Filter: filter.Filter{Since: time.Date(2026, 12, 22, 22, 0, 5, 0, time.UTC)}}, "5 7 8"},
+		{[]string{l.path, other, l.path + ".1"}, Request{}, "1 1 2 4 5 6 7 8"},
+		{[]string{l.path, other}, Request{Last: 3}, "6 7 8"},
+	} {
+		var got []string
+		log := open(t, c.paths...)
+		if err := log.Read(t.Context(), c.req, numbersInto(&got)); err != nil || strings.Join(got, " ") != c.want || !log.Foreign() {
+			t.Errorf("%+v: %v, %v", c, got, err)
+		}
+	}
+	if after, _ := os.ReadDir(l.dir()); len(after) != len(before) {
+		t.Errorf("reading has written files: %v", after)
+	}
+}
+
+func TestFollowForeignFile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := &liveLog{t: t, path: filepath.Join(t.TempDir(), "web.log"), each: func() {}}
+		l.appendTo(l.path, foreignLines(1, 2, 3))
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		var got []string
+		log := open(t, l.path)
+		go func() { _ = log.Follow(ctx, Request{Last: 2}, numbersInto(&got), func() error { return nil }) }()
+		want := func(numbers string) {
+			t.Helper()
+			time.Sleep(time.Second + pollEvery/3)
+			synctest.Wait()
+			if strings.Join(got, " ") != numbers {
+				t.Fatalf("%q, want %s", got, numbers)
+			}
+		}
+		want("2 3")
+		half := foreignLines(4)
+		l.appendTo(l.path, half[:10])
+		want("2 3")
+		l.appendTo(l.path, half[10:]+foreignLines(5))
+		l.must(os.Rename(l.path, l.path+".1"))
+		l.appendTo(l.path, foreignLines(6, 7))
+		want("2 3 4 5 6 7")
+		l.must(os.WriteFile(l.path, []byte(foreignLines(8)), 0o600))
+		want("2 3 4 5 6 7 8")
+	})
+}

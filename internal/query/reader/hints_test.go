@@ -1,0 +1,74 @@
+package reader
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// manyLines is more than the hints parse before they narrow, and enough for all processors.
+var manyLines = strings.Repeat(numbered(100, 1), 3*taskSize/200)
+
+func withField(level record.Level, field string) string {
+	return strings.Replace(line("w2", 2, level, "rare"), `"n":2`, field, 1)
+}
+
+func where(t *testing.T, conditions ...string) filter.Filter {
+	t.Helper()
+	f, err := filter.Spec{Where: conditions}.Parse(noon)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
+
+// The note on the damaged line comes between the search and the hint. Only a second scan would find what is written then.
+func TestAbsentFieldTakesNoSecondScan(t *testing.T) {
+	l := newLog(t)
+	l.appendTo(l.path, manyLines+withField(record.Warn, `"users":"user"`)+manyLines+"damaged\n")
+	var notes []string
+	l.must(open(t, l.path).Read(t.Context(), Request{Filter: where(t, "n=1", "user=bob")}, func(f Found) error {
+		l.appendTo(l.path, withField(record.Info, `"user":"ann"`))
+		notes = append(notes, f.Missed)
+		return nil
+	}))
+	if want := `no record has the field "user"; did you mean "users"?`; len(notes) != 2 || notes[1] != want {
+		t.Errorf("notes %q, want %q last", notes, want)
+	}
+}
+
+// One record has the field, and the search has no reason of its own to look at it.
+func TestRareFieldIsNotCalledAbsent(t *testing.T) {
+	rare := withField(record.Info, `"user":"ann"`)
+	for name, text := range map[string]string{
+		"plain":     rare,
+		"escaped":   withField(record.Info, `"\u0075ser":"ann"`),
+		"rewritten": `{"user" : "ann", ` + rare[1:],
+	} {
+		l := newLog(t)
+		l.appendTo(l.path, manyLines+text+manyLines)
+		f := where(t, "n=99", "user=bob", "absent=1")
+		ofWorker, later := f, f
+		ofWorker.Workers, later.Since = []string{"w1"}, noon.Add(time.Hour)
+		for i, req := range []Request{{Filter: f}, {Filter: f, Last: 3}, {Filter: ofWorker}, {Filter: ofWorker, Around: 1}, {Filter: later}} {
+			notes := wantRead(t, open(t, l.path), req, missed)
+			if !strings.HasPrefix(notes, `no record has the field "absent"`) {
+				t.Errorf("%s, request %d: %s", name, i, notes)
+			}
+		}
+	}
+}
+
+func TestRareFieldOfAnotherProgramIsNotCalledAbsent(t *testing.T) {
+	l, other := newLog(t), filepath.Join(t.TempDir(), "other.log")
+	l.appendTo(l.path, manyLines)
+	l.must(os.WriteFile(other, []byte("time=2026-01-02T03:04:05Z level=info msg=hello user=ann\n"), 0o600))
+	f := where(t, "user=bob")
+	f.Level = record.Error
+	wantRead(t, open(t, l.path, other), Request{Filter: f})
+}

@@ -1,0 +1,222 @@
+package reader
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// errDamaged ends a compressed file that cannot be read to its end.
+var errDamaged = errors.New("is cut off or damaged")
+
+// errEndOfText means that a file has no whole line any more. It is not io.EOF where a caller's function might return that too.
+var errEndOfText = errors.New("end of the text")
+
+func endOfText(err error) error {
+	if err == io.EOF {
+		return errEndOfText
+	}
+	return err
+}
+
+// lines reads the records of one file, and brings those that another tool has rewritten into the collector's layout.
+type lines struct {
+	file   *os.File
+	stored *io.SectionReader // of file
+	text   io.Reader         // stored, decompressed
+	packed bool
+	in     *layout.Lines
+	close  func()
+
+	final   bool // nothing more is expected, so the last line needs no newline
+	drained bool // text is at its end
+	skipped skipped
+
+	canonicalizer
+	read int
+	last []byte // the end of the last line, as it stood in the text
+}
+
+// A canonicalizer brings one line after another into the collector's layout.
+type canonicalizer struct {
+	tail      jsonline.TailScanner
+	rewritten []byte
+}
+
+// record returns a line's record, valid until the next call; nil if the line is blank or damaged.
+func (c *canonicalizer) record(line []byte) (record []byte, damaged bool) {
+	if c.tail.IsCanonical(line) {
+		return line, false
+	}
+	var ok bool
+	c.rewritten, ok = jsonline.Canonical(c.rewritten[:0], line)
+	if ok {
+		return c.rewritten, false
+	}
+	return nil, len(bytes.TrimSpace(line)) > 0
+}
+
+// lines opens a file at an offset of its text, at which a line begins.
+func (p part) lines(offset int64) (*lines, error) {
+	f, done, err := p.Open()
+	if err != nil {
+		return nil, err
+	}
+	l := &lines{file: f, close: done, packed: layout.Packed(f)}
+	if l.in = layout.NewLines(l); !l.packed {
+		l.seek(offset, math.MaxInt64)
+		return l, nil
+	}
+	l.stored = io.NewSectionReader(f, 0, math.MaxInt64)
+	text, err := layout.Unpack(l.stored)
+	if err == nil {
+		l.text, l.in.Offset, l.close = text, offset, func() { text.Close(); done() }
+		_, err = io.CopyN(io.Discard, text, offset)
+	}
+	if err != nil && err != io.EOF {
+		l.close()
+		return nil, l.failed(err)
+	}
+	return l, nil
+}
+
+// seek goes on between two offsets of a file that is not compressed.
+func (l *lines) seek(from, to int64) {
+	l.stored = io.NewSectionReader(l.file, 0, to)
+	_, _ = l.stored.Seek(from, io.SeekStart) // fails only for a negative offset
+	l.text, l.drained, l.last = l.stored, false, l.last[:0]
+	l.in.Reset(l, from)
+}
+
+// Read gives l.in the text and, if that is final, a newline behind it.
+func (l *lines) Read(p []byte) (int, error) {
+	if l.drained {
+		return 0, io.EOF
+	}
+	n, err := l.text.Read(p)
+	if err != io.EOF || !l.final {
+		return n, err
+	}
+	if l.drained = n == 0; l.drained && l.in.Rest() > 0 {
+		n = copy(p, "\n")
+	}
+	return n, nil
+}
+
+// next returns the next record, without its newline and valid until the next call; nil for a line that is none. io.EOF means
+// that there is no whole line any more.
+func (l *lines) next(ctx context.Context) ([]byte, error) {
+	if l.read++; l.read%1024 == 1 && ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	line, err := l.in.Next()
+	if err == nil || err == layout.ErrTooLong {
+		l.noteEnd(l.in.Raw())
+	}
+	switch {
+	case err == layout.ErrTooLong:
+		l.skipped.long++
+		return nil, nil
+	case err != nil:
+		return nil, l.failed(err)
+	}
+	line, damaged := l.record(line)
+	if damaged && !(l.drained && l.beingWritten()) {
+		l.skipped.invalid++
+	}
+	return line, nil
+}
+
+// blocks calls see with the lines that begin before an offset, many at a time and as they stand in the text.
+func (l *lines) blocks(ctx context.Context, before int64, see func(block []byte) error) error {
+	for l.in.Offset < before && ctx.Err() == nil {
+		block := l.in.Buffered(before)
+		if len(block) == 0 { // next reads on, and deals with a line that is too long or not finished
+			line, err := l.next(ctx)
+			if err != nil {
+				return endOfText(err)
+			} else if line != nil {
+				l.in.Unread()
+			}
+			continue
+		}
+		l.noteEnd(block)
+		if err := see(block); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+func (l *lines) noteEnd(text []byte) {
+	if !l.final {
+		l.last = append(l.last[:0], text[max(0, len(text)-endSize):]...)
+	}
+}
+
+// end returns what stood before the offset when it was read.
+func (l *lines) end() []byte {
+	if len(l.last) < endSize {
+		return endAt(l.file, l.in.Offset)
+	}
+	return l.last
+}
+
+// beingWritten tells a last line that the collector is still writing from a torn one.
+func (l *lines) beingWritten() bool {
+	for tries := 0; tries < 5 && !l.packed; tries++ {
+		if info, err := l.file.Stat(); err == nil && info.Size() >= l.in.Offset {
+			return true
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+	return false
+}
+
+func (l *lines) failed(err error) error {
+	var system *os.PathError
+	switch {
+	case err == io.EOF:
+		return err
+	case errors.As(err, &system) || errors.Is(err, errors.ErrUnsupported):
+		return fmt.Errorf("read the log %s: %w", l.file.Name(), err)
+	}
+	return fmt.Errorf("%s %w (%v)", l.file.Name(), errDamaged, err)
+}
+
+// ignoreEnd takes away the errors of a file that ends, also in the middle of a compressed block.
+func ignoreEnd(err error) error {
+	if err == io.EOF || errors.Is(err, errDamaged) {
+		return nil
+	}
+	return err
+}
+
+// skipped counts the lines that are not records.
+type skipped struct{ invalid, long int }
+
+// take moves another count into s.
+func (s *skipped) take(from *skipped) {
+	s.invalid, s.long, *from = s.invalid+from.invalid, s.long+from.long, skipped{}
+}
+
+func (s skipped) notes() (notes []string) {
+	add := func(n int, why string) {
+		if n == 1 {
+			notes = append(notes, "1 line skipped: "+why)
+		} else if n > 1 {
+			notes = append(notes, fmt.Sprintf("%d lines skipped: %s", n, why))
+		}
+	}
+	add(s.invalid, "not a JSON record in UTF-8 with a valid time and level")
+	add(s.long, fmt.Sprintf("longer than %d MiB", layout.MaxLine>>20))
+	return notes
+}

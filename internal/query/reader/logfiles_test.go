@@ -1,0 +1,267 @@
+package reader
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+var noon = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
+
+// line is record n of a run; it is n seconds past noon.
+func line(worker string, n int, level record.Level, msg string) string {
+	l := encode.GetLine()
+	defer l.Free()
+	l.Start(noon.Add(time.Duration(n)*time.Second), level, "etl.load", msg)
+	l.Int("n", int64(n))
+	id := record.Identity{App: "etl", Worker: worker, Run: "RUN0000" + worker}
+	return string(wire.AppendEnd(wire.AppendTail(bytes.Clone(l.Finish(1<<16)), id), uint64(n)))
+}
+
+// writeLog makes a log of three files, the oldest compressed, with records 1 to 30 of w1 and a warning at each tenth.
+func writeLog(t *testing.T) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "app.jsonl")
+	for i, name := range []string{".000001.gz", ".000002", ""} {
+		var text bytes.Buffer
+		for n := i*10 + 1; n <= i*10+10; n++ {
+			level, msg := record.Info, "row loaded"
+			if n%10 == 0 {
+				level, msg = record.Warn, "row skipped"
+			}
+			text.WriteString(line("w1", n, level, msg))
+		}
+		if strings.HasSuffix(name, ".gz") {
+			var packed bytes.Buffer
+			z := gzip.NewWriter(&packed)
+			z.Write(text.Bytes())
+			z.Close()
+			text = packed
+		}
+		if err := os.WriteFile(path+name, text.Bytes(), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return path
+}
+
+// shown collects the numbers of records: 7 for a match, -7 for one around it.
+func shown(list *[]int) func(Found) error {
+	return func(f Found) error {
+		if f.Line == nil {
+			*list = append(*list, missed)
+			return nil
+		}
+		r, err := record.Parse(f.Line)
+		n, _ := r.Int("n")
+		if !f.Match {
+			n = -n
+		}
+		*list = append(*list, int(n))
+		return err
+	}
+}
+
+func upTo(first, last int) (all []int) {
+	for n := first; n <= last; n++ {
+		all = append(all, n)
+	}
+	return all
+}
+
+func TestRead(t *testing.T) {
+	path := writeLog(t)
+	for name, tt := range map[string]struct {
+		q    Request
+		want []int
+	}{
+		"all":               {Request{}, upTo(1, 30)},
+		"newest":            {Request{Last: 3}, upTo(28, 30)},
+		"newest of two":     {Request{Last: 15}, upTo(16, 30)},
+		"none":              {Request{Last: -1}, nil},
+		"around the newest": {Request{Last: 1, Around: 1, Filter: filter.Filter{Where: []filter.Condition{filter.Equal("n", "21")}}}, []int{-20, 21, -22}},
+		"more than all":     {Request{Last: 100}, upTo(1, 30)},
+		"newest warnings":   {Request{Last: 2, Filter: filter.Filter{Filter: record.Filter{Level: record.Warn}}}, []int{20, 30}},
+		"since":             {Request{Filter: filter.Filter{Since: noon.Add(19 * time.Second)}}, upTo(19, 30)},
+		"between":           {Request{Filter: filter.Filter{Since: noon.Add(5 * time.Second), Until: noon.Add(12 * time.Second)}}, upTo(5, 11)},
+		"newest until":      {Request{Last: 2, Filter: filter.Filter{Until: noon.Add(12 * time.Second)}}, upTo(10, 11)},
+		"grep":              {Request{Filter: filter.Filter{Grep: regexp.MustCompile(`skipped n=[12]0$`)}}, []int{10, 20}},
+		"grep in any case":  {Request{Filter: filter.Filter{Grep: regexp.MustCompile(`(?i)SKIPPED`)}}, []int{10, 20, 30}},
+		"around":            {Request{Around: 2, Filter: filter.Filter{Grep: regexp.MustCompile(`n=(10|12)$`)}}, []int{-8, -9, 10, -11, 12, -13, -14}},
+		"field":             {Request{Filter: filter.Filter{Where: []filter.Condition{filter.Equal("n", "7")}}}, []int{7}},
+		"another logger":    {Request{Filter: filter.Filter{Filter: record.Filter{Loggers: []string{"web"}}}}, []int{0}}, // only the hint
+		"another worker":    {Request{Filter: filter.Filter{Filter: record.Filter{Workers: []string{"w2"}}}}, []int{0}},  // only the hint
+		"run":               {Request{Last: 1, Filter: filter.Filter{Run: "RUN0000w1"}}, []int{30}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var got []int
+			if err := open(t, path).Read(t.Context(), tt.q, shown(&got)); err != nil || !slices.Equal(got, tt.want) {
+				t.Errorf("%v, %v; want %v", got, err, tt.want)
+			}
+		})
+	}
+}
+
+// A start is found in a file of any size; so are the newest records, and those since a time. What reading everything gives is
+// right by its simplicity.
+func TestStartOfLargeLog(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "app.jsonl")
+	var text strings.Builder
+	random := rand.New(rand.NewPCG(1, 2))
+	const count = 20_000
+	for n := 1; n <= count; n++ {
+		level, msg := record.Info, strings.Repeat("x", random.IntN(300))
+		if random.IntN(3000) == 0 {
+			level, msg = record.Error, strings.Repeat("long ", 30_000)
+		}
+		text.WriteString(line("w1", n, level, msg))
+	}
+	if err := os.WriteFile(path, []byte(text.String()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for range 8 {
+		n := 1 + random.IntN(count)
+		var newest, since []int
+		if err := errors.Join(open(t, path).Read(t.Context(), Request{Last: n}, shown(&newest)),
+			open(t, path).Read(t.Context(), Request{Filter: filter.Filter{Since: noon.Add(time.Duration(n) * time.Second)}}, shown(&since))); err != nil {
+			t.Fatal(err)
+		}
+		if !slices.Equal(newest, upTo(count-n+1, count)) || !slices.Equal(since, upTo(n, count)) {
+			t.Fatalf("%d: %d newest, %d since", n, len(newest), len(since))
+		}
+	}
+}
+
+// A reader that follows sees each record once, whatever is done to the files: rotated, rotated twice before it looks,
+// compressed, deleted, and cut back by a collector that recovers.
+func TestFollow(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "app.jsonl")
+	appendText := func(text string) {
+		t.Helper()
+		f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+		if err == nil {
+			_, err = f.WriteString(text)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		f.Close()
+	}
+	rotate := func(generation int) {
+		t.Helper()
+		if err := os.Rename(path, fmt.Sprintf("%s.%06d", path, generation)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		var got []int
+		appendText(line("w1", 1, record.Info, "") + line("w1", 2, record.Info, ""))
+		ended := make(chan error)
+		go func() { ended <- open(t, path).Follow(ctx, Request{Last: 1}, shown(&got), func() error { return nil }) }()
+		next := 3
+		for _, step := range []func(n int){
+			func(int) {},
+			func(n int) { appendText(line("w1", n, record.Info, "")) },
+			func(n int) { // half a line, then the rest
+				text := line("w1", n, record.Info, "")
+				appendText(text[:50])
+				time.Sleep(2 * pollEvery)
+				appendText(text[50:])
+			},
+			func(n int) { appendText(line("w1", n, record.Info, "")); rotate(1) },
+			func(n int) { appendText(line("w1", n, record.Info, "")) },
+			func(n int) {
+				rotate(2)
+				appendText(line("w1", n, record.Info, ""))
+				rotate(3)
+			},
+			func(n int) { appendText(line("w1", n, record.Info, "")) },
+			func(n int) { // what was not committed is cut off, and comes again behind another worker's records
+				cut := line("w1", n, record.Info, "")
+				appendText(cut)
+				time.Sleep(2 * pollEvery)
+				text, _ := os.ReadFile(path)
+				if err := os.Truncate(path, int64(len(text)-len(cut))); err != nil {
+					t.Error(err)
+				}
+				appendText(line("w2", n, record.Info, strings.Repeat("long ", 100)) + cut)
+			},
+			func(n int) {
+				if err := os.Remove(path); err != nil {
+					t.Error(err)
+				}
+				time.Sleep(2 * pollEvery)
+				appendText(line("w1", n, record.Info, ""))
+			},
+		} {
+			step(next)
+			next++
+			time.Sleep(3 * pollEvery)
+		}
+		cancel()
+		if err := <-ended; !errors.Is(err, context.Canceled) {
+			t.Error(err)
+		}
+		if want := []int{2, 4, 5, 6, 7, 8, 9, 10, 10, 11}; !slices.Equal(got, want) {
+			t.Errorf("%v, want %v", got, want)
+		}
+	})
+}
+
+func TestFind(t *testing.T) {
+	for _, tt := range []struct {
+		files []string
+		want  string
+	}{
+		{[]string{"app.log", "app.jsonl", "orders.jsonl"}, "app.jsonl"},
+		{[]string{"app.log", "all.jsonl.000003.gz", "rejected.jsonl"}, "all.jsonl"},
+		{[]string{"a.jsonl", "b.jsonl"}, ""},
+		{[]string{"app.log"}, ""},
+	} {
+		dir := t.TempDir()
+		for _, name := range tt.files {
+			if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		found, err := Locate(dir)
+		path := found.Path
+		if (err == nil) != (tt.want != "") || tt.want != "" && filepath.Base(path) != tt.want {
+			t.Errorf("%v: %s, %v", tt.files, path, err)
+		}
+	}
+}
+
+func TestFollowTellsOfValuesOfAnotherType(t *testing.T) {
+	log := open(t, writeLog(t))
+	f, err := filter.Spec{Where: []string{"msg>5"}}.Parse(noon)
+	if err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		var notes []string
+		_ = log.Follow(ctx, Request{Filter: f}, func(f Found) error { notes = append(notes, f.Missed); return nil }, func() error { return nil })
+		if want := `records left out because "msg" is not a number: 30; number(msg) in --filter reads text such as 1.50 and 1.5s`; !slices.Equal(notes, []string{want}) {
+			t.Errorf("%q, want %s", notes, want)
+		}
+	})
+}

@@ -1,0 +1,245 @@
+package reader
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// A feed is one source of a merge, stopped at a record.
+type feed struct {
+	next    func() (Found, bool) // an empty Found: it has nothing now
+	err     error                // why it ended
+	ended   bool
+	foreign bool      // its runs do not go on in another feed
+	due     time.Time // when it may be asked again, after it had nothing
+
+	head  Found // no Line: it has none
+	tail  jsonline.TailScanner
+	ahead map[string]*seqQueue // by run, what the survey found and was not taken yet
+	// When head was read, and when the feed last began a look that found nothing, by the merger's count.
+	readAt, emptyAt uint64
+}
+
+// A merger shows the oldest of its feeds' heads, unless that would overtake an earlier record of the same run. Times cannot
+// decide this: a program may log any time, and a log is in the order of its commits.
+type merger struct {
+	feeds []*feed
+	count uint64
+	// lastFrom has the feed of each run's latest record, for the records that came after the survey.
+	lastFrom map[string]*feed
+}
+
+// merge reads several sources as one log. It reads each twice: first to learn which records it holds.
+func merge(ctx context.Context, sources []Source, req Request, out output) error {
+	m := &merger{lastFrom: map[string]*feed{}}
+	for _, s := range sources {
+		ahead, err := s.survey(ctx, req)
+		if err != nil && (out.wait == nil || !errors.Is(err, ErrNoLog)) {
+			return err
+		}
+		f := &feed{ahead: ahead, foreign: s.foreign}
+		var stop func()
+		f.next, stop = iter.Pull(func(yield func(Found) bool) { f.err = s.walk(ctx, req, f.output(yield, out)) })
+		defer stop()
+		m.feeds = append(m.feeds, f)
+	}
+	newest, seen := &newest{last: max(0, req.Last), show: out.show}, newSeen(0)
+	for show := seen.once(newest.add); ; {
+		if err := m.drain(show, newest); err != nil {
+			return err
+		}
+		if err := newest.flush(); err != nil || !slices.ContainsFunc(m.feeds, func(f *feed) bool { return !f.ended }) {
+			return err
+		}
+		seen.limit = maxFollowed
+		if err := out.wait(pollEvery); err != nil {
+			return err
+		}
+	}
+}
+
+// output has a walk hand its records and its pauses to the merger.
+func (f *feed) output(yield func(Found) bool, merged output) output {
+	out := output{skipped: merged.skipped, oneProcessor: true, show: func(found Found) error {
+		if !yield(found) {
+			return errEnough
+		}
+		return nil
+	}}
+	if merged.wait != nil {
+		out.wait = func(d time.Duration) error {
+			f.due = time.Now().Add(d)
+			return out.show(Found{})
+		}
+	}
+	return out
+}
+
+// drain shows records until no feed has one.
+func (m *merger) drain(show func(Found) error, newest *newest) error {
+	for {
+		for _, f := range m.feeds {
+			if err := m.fill(f, newest.show); err != nil {
+				return err
+			}
+		}
+		f, again := m.choose()
+		if again {
+			continue
+		} else if f == nil {
+			return nil
+		}
+		if m.take(f); len(newest.held)/len(m.feeds) > newest.last+maxHeld {
+			if err := newest.flush(); err != nil { // the logs grow too fast ever to pause
+				return err
+			}
+		}
+		if err := show(f.head); err != nil {
+			return err
+		}
+		f.head = Found{}
+	}
+}
+
+// fill gives a feed its next head, if it has one now.
+func (m *merger) fill(f *feed, note func(Found) error) error {
+	for f.head.Line == nil && !f.ended && (f.due.IsZero() || !time.Now().Before(f.due)) {
+		fresh := !f.due.IsZero()
+		f.due = time.Time{}
+		found, more := f.next()
+		switch m.count++; {
+		case !more:
+			f.ended = true
+			return f.err
+		case found.Missed != "":
+			if err := note(found); err != nil {
+				return err
+			}
+		case found.Line != nil:
+			if f.head, f.readAt = found, m.count; !f.tail.Scan(found.Line) {
+				f.tail = jsonline.TailScanner{}
+			}
+		case fresh:
+			f.emptyAt = m.count
+		}
+	}
+	return nil
+}
+
+// choose returns the feed whose head comes next; nil if none has one. again means that a feed must be asked first.
+func (m *merger) choose() (best *feed, again bool) {
+	var oldest *feed
+	for _, f := range m.feeds {
+		if f.head.Line == nil {
+			continue
+		}
+		if oldest == nil || f.olderThan(oldest) {
+			oldest = f
+		}
+		if best != nil && !f.olderThan(best) {
+			continue
+		}
+		if other := m.blocker(f); other == nil {
+			best = f
+		} else if other.head.Line == nil && other.emptyAt < f.readAt {
+			other.due = time.Now()
+			return nil, true
+		}
+	}
+	if best == nil { // the logs contradict each other, or a file was deleted since the survey
+		best = oldest
+	}
+	return best, false
+}
+
+func (f *feed) olderThan(g *feed) bool {
+	const end = len(jsonline.HeadOpen) + jsonline.TimeLen
+	return bytes.Compare(f.head.Line[:end], g.head.Line[:end]) < 0
+}
+
+// blocker returns a feed that has, or may have, an earlier record of the run of f's head.
+func (m *merger) blocker(f *feed) *feed {
+	if f.foreign {
+		return nil
+	}
+	for _, other := range m.feeds {
+		if q := other.ahead[string(f.tail.Run)]; other != f && !other.ended && q != nil && q.first < f.tail.Seq {
+			return other
+		}
+	}
+	if f.ahead[string(f.tail.Run)] != nil || f.tail.Seq <= 1 {
+		return nil
+	}
+	// A run moves only when its earlier records are committed, so they are there once the other log has been read to its end.
+	from := m.lastFrom[string(f.tail.Run)]
+	for _, other := range m.feeds {
+		if other.foreign {
+			continue
+		}
+		sameRun := other.head.Line != nil && bytes.Equal(other.tail.Run, f.tail.Run)
+		if sameRun && other.tail.Seq < f.tail.Seq {
+			return other
+		}
+		if (from == nil || from == other) && !sameRun && !other.ended && other.emptyAt < f.readAt {
+			return other
+		}
+	}
+	return nil
+}
+
+// take notes that f's head is shown.
+func (m *merger) take(f *feed) {
+	run := f.tail.Run
+	if q := f.ahead[string(run)]; q != nil && !q.dropThrough(f.tail.Seq) {
+		delete(f.ahead, string(run))
+	}
+	if m.lastFrom[string(run)] != f {
+		if len(m.lastFrom) >= maxFollowed {
+			clear(m.lastFrom)
+		}
+		m.lastFrom[string(run)] = f
+	}
+}
+
+// maxHeld bounds the context and the live records that newest holds back, for each feed.
+const maxHeld = 100_000
+
+// newest keeps the last matches of the merged log, of which each feed has brought as many.
+type newest struct {
+	last int // 0: it passes everything on
+	show func(Found) error
+	held []Found
+}
+
+func (n *newest) add(f Found) error {
+	if n.last == 0 {
+		return n.show(f)
+	}
+	f.Line = bytes.Clone(f.Line)
+	n.held = append(n.held, f)
+	return nil
+}
+
+func (n *newest) flush() error {
+	from := len(n.held)
+	for ; from > 0 && (n.last > 0 || !n.held[from-1].Match && !n.held[from].Apart); from-- {
+		if n.held[from-1].Match {
+			n.last--
+		}
+	}
+	held := n.held[from:]
+	n.held, n.last = nil, 0
+	for i, f := range held {
+		f.Apart = f.Apart && i > 0
+		if err := n.show(f); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,190 @@
+package reader
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"math"
+	"os"
+	"runtime"
+	"sync"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+const (
+	taskSize   = 1 << 20
+	maxWorkers = 8
+	// tasksAhead is how many tasks may wait for the reader, for each worker. Their matches bound the memory of a search.
+	tasksAhead = 4
+)
+
+// A pool searches stretches of a file on all processors, and flushes their batches in the order of the file. Each worker reads
+// its own stretch, since that copy is most of the work of a search; only a compressed file is read by the reader.
+type pool struct {
+	shower  *shower
+	workers []*worker
+	todo    chan *task // nil: the workers are not running
+	running sync.WaitGroup
+	queue   []*task // oldest first
+	free    []*task
+}
+
+type worker struct {
+	searcher
+	lines lines
+}
+
+// A task is some whole lines: a stretch of a file, or text.
+type task struct {
+	file     *os.File
+	from, to int64
+	text     []byte
+
+	done    sync.WaitGroup // the rest is the worker's until then
+	found   Batch
+	skipped skipped
+	err     error
+}
+
+// usePool reports whether the next piece is searched on all processors. A small log is not worth it, and a reader that follows
+// leaves them to the writer.
+func (r *reader) usePool() bool {
+	if r.read < taskSize || r.wait != nil || r.Light || r.oneProcessor || r.Around > 0 || r.ref.Seq > 0 {
+		return false
+	}
+	if r.pool == nil {
+		r.pool = newPool(r.shower)
+	}
+	return true
+}
+
+func newPool(s *shower) *pool {
+	p := &pool{shower: s}
+	for range min(runtime.GOMAXPROCS(0), maxWorkers) {
+		w := &worker{searcher: searcher{scan: filter.NewScan(s.Filter), matcher: filter.NewMatcher(s.Filter)}}
+		w.lines.in = layout.NewLines(nil)
+		p.workers = append(p.workers, w)
+	}
+	return p
+}
+
+// searchAhead gives the pool the next lines of a file that begin before end.
+func (r *reader) searchAhead(ctx context.Context, l *lines, end int64) (err error) {
+	end = min(end, l.in.Offset+taskSize)
+	if end <= l.in.Offset {
+		return nil
+	}
+	t := r.pool.newTask()
+	if l.packed {
+		err = l.blocks(ctx, end, func(block []byte) error {
+			t.text = append(t.text, block...)
+			return nil
+		})
+		return cmp.Or(r.pool.start(ctx, t), err)
+	}
+	if to, ok := l.lineFrom(end); ok {
+		t.file, t.from, t.to = l.file, l.in.Offset, to
+		l.seek(to, math.MaxInt64)
+		return r.pool.start(ctx, t)
+	}
+	if err := r.pool.flush(); err != nil {
+		return err
+	}
+	r.pool.free = append(r.pool.free, t)
+	return r.searchPiece(ctx, l, end) // the end of the file, which may grow, or lack its newline
+}
+
+func (p *pool) start(ctx context.Context, t *task) error {
+	if p.todo == nil {
+		todo := make(chan *task, tasksAhead*len(p.workers))
+		for _, w := range p.workers {
+			p.running.Go(func() {
+				for t := range todo {
+					t.err = w.do(ctx, t)
+					t.done.Done()
+				}
+			})
+		}
+		p.todo = todo
+	}
+	t.done.Add(1)
+	p.queue = append(p.queue, t)
+	p.todo <- t
+	if len(p.queue) < cap(p.todo) {
+		return nil
+	}
+	return p.flushOldest()
+}
+
+// stop ends the workers, and gives up the tasks that were not flushed.
+func (p *pool) stop() {
+	if p != nil && p.todo != nil {
+		close(p.todo)
+		p.running.Wait()
+		p.todo, p.queue = nil, nil
+	}
+}
+
+func (p *pool) newTask() *task {
+	if len(p.free) == 0 {
+		return &task{found: p.shower.batch()}
+	}
+	t := p.free[len(p.free)-1]
+	p.free, t.file, t.text = p.free[:len(p.free)-1], nil, t.text[:0]
+	return t
+}
+
+func (w *worker) do(ctx context.Context, t *task) error {
+	search := func(block []byte) error {
+		w.search(block, t.found, &t.skipped)
+		return nil
+	}
+	if t.file == nil {
+		return search(t.text)
+	}
+	defer t.skipped.take(&w.lines.skipped)
+	w.lines.file = t.file
+	w.lines.seek(t.from, t.to)
+	if err := w.lines.blocks(ctx, t.to, search); err != errEndOfText { // somebody has cut the file
+		return err
+	}
+	return nil
+}
+
+// flushOldest waits for the oldest task and passes its matches on. After an error the later tasks are given up.
+func (p *pool) flushOldest() error {
+	t := p.queue[0]
+	t.done.Wait()
+	p.queue, p.free = p.queue[1:], append(p.free, t)
+	p.shower.skipped.take(&t.skipped)
+	err := cmp.Or(t.found.Flush(), t.err)
+	if err != nil {
+		p.stop()
+	}
+	return err
+}
+
+// flush ends all tasks. A nil pool has none.
+func (p *pool) flush() error {
+	for p != nil && len(p.queue) > 0 {
+		if err := p.flushOldest(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// lineFrom returns where the first line from an offset on begins; false if the file has no newline there.
+func (l *lines) lineFrom(offset int64) (int64, bool) {
+	var near [2 << 10]byte
+	for at := offset - 1; ; at += int64(len(near)) {
+		n, err := l.file.ReadAt(near[:], at)
+		if i := bytes.IndexByte(near[:n], '\n'); i >= 0 {
+			return at + int64(i) + 1, true
+		} else if err != nil { // reading the lines meets it again
+			return 0, false
+		}
+	}
+}

@@ -1,8 +1,0 @@
-//go:build !linux && !darwin
-
-package filesystem
-
-import "errors"
-
-// Free is not known on this system.
-func Free(string) (uint64, error) { return 0, errors.ErrUnsupported }

@@ -1,7 +1,0 @@
-//go:build !unix
-
-package filesystem
-
-import "os"
-
-func giveToDirOwner(*os.File) {}

@@ -1,6 +1,0 @@
-//go:build !linux && !darwin
-
-package filesystem
-
-// MayBeShared reports whether other machines may have the file system of path mounted. Here that is not known.
-func MayBeShared(string) bool { return true }

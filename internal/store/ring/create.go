@@ -1,0 +1,69 @@
+package ring
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+)
+
+// createLocked makes an empty file and locks it. Between the two a drainer may have taken it for one that
+// a dead process has left, and removed it: then once more.
+func createLocked(path string) (*os.File, error) {
+	for {
+		f, err := filesystem.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+		if err != nil {
+			return nil, err
+		}
+		if err := lock(f, true); err != nil {
+			_ = os.Remove(path)
+			_ = f.Close()
+			return nil, err
+		}
+		if same, err := filesystem.IsAt(f, path); err == nil && same {
+			return f, nil
+		}
+		_ = f.Close()
+	}
+}
+
+// create gives the segment a new, locked file that begins with start and has the lines that it holds. It maps
+// the file as long as it may become. After an error the segment is as it was.
+func (s *segment) create(start []byte) (err error) {
+	l := s.layout
+	if l.size() > uint64(maxInt) {
+		return fmt.Errorf("%w: %d bytes", ErrNoMemory, l.size())
+	}
+	f, err := createLocked(s.name)
+	if err != nil {
+		return explain(err, s.name)
+	}
+	defer func() {
+		if err != nil {
+			_ = os.Remove(s.name)
+			_ = f.Close()
+			err = explain(err, s.name)
+		}
+	}()
+	allowHoles(f)
+	if _, err := f.WriteAt(start, 0); err != nil { // in one write: who finds a header finds all of it
+		return err
+	}
+	if _, err := f.WriteAt(s.data[:s.lineRoom.have], int64(l.data())); err != nil {
+		return err
+	}
+	index := room{file: f, base: pageSize, have: s.indexRoom.have, size: l.data() - pageSize}
+	lines := room{file: f, base: l.data(), have: s.lineRoom.have, size: l.capacity}
+	if err := cmp.Or(index.reach(1), lines.reach(1)); err != nil {
+		return err
+	}
+	mem, unmap, err := mapFile(f, int(l.size()))
+	if err != nil {
+		return err
+	}
+	s.use(mem)
+	s.file, s.indexRoom, s.lineRoom = f, index, lines
+	s.frees, s.opened = append(s.frees, unmap), append(s.opened, f)
+	return nil
+}

@@ -1,0 +1,102 @@
+package ring
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const (
+	// Suffix ends the name of a ring's file.
+	Suffix = ".ring"
+
+	damagedSuffix = ".damaged" // when it was set aside
+)
+
+// FileName is the name of the file of a run, in the buffer directory. The worker
+// is there for whoever looks; the run makes it unique, so a long name is cut.
+func FileName(id record.Identity) string {
+	token := wire.Token(id.Worker)
+	return token[:min(len(token), 128)] + "-" + id.Run + Suffix
+}
+
+// Create returns a ring in a new file at path, with up to size bytes for lines; if the owner wants it unlimited,
+// that is the size of each segment. The file takes the room that its records need. It is locked for as long as
+// the process lives. Whoever finds it finds a ring, or an empty file if the process died before it could write
+// the header.
+func Create(path string, size int, owner Owner) (*Ring, error) {
+	info, err := newInfo(size, owner)
+	if err != nil {
+		return nil, fmt.Errorf("create buffer file: %w", err)
+	}
+	info.Machine, info.mount = filesystem.ThisMachine(), mountOf(filepath.Dir(path))
+	info.session = filesystem.Session(filepath.Dir(path))
+	r := newRing(info, path)
+	header, err := info.header()
+	if err == nil {
+		err = r.create(header)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("create buffer file: %w", err)
+	}
+	r.sums, r.numbers = true, numbersIn(r.mem)
+	return r, nil
+}
+
+// Close ends the use of the ring. A file is left in place, as a leftover, and its lock is released. Stats
+// stays usable; the sender must have ended, and what Next returned is gone: the memory goes back to the
+// system.
+func (r *Ring) Close() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err := errors.Join(r.freeLocked(), r.newest().close(), r.segment.close(), r.base.close()); err != nil {
+		return fmt.Errorf("close buffer: %w", err)
+	}
+	return nil
+}
+
+// freeLocked gives back the memory and the mappings. The files stay open and locked.
+func (r *Ring) freeLocked() error {
+	numbers := new([numAll]uint64) // outlive the memory
+	if r.numbers != nil {
+		*numbers = *r.numbers
+	}
+	r.numbers, r.sealed = numbers, true
+	return errors.Join(r.newest().free(), r.segment.free(), r.base.free())
+}
+
+// Remove deletes the file, if there is one, and closes the ring.
+func (r *Ring) Remove() error {
+	if r.Path() == "" {
+		return r.Close()
+	}
+	r.mu.Lock()
+	names := append([]string{r.Path(), r.name}, r.stale...)
+	for _, s := range r.later {
+		names = append(names, s.name)
+	}
+	unmapped := r.freeLocked() // Windows removes no file that is mapped
+	r.mu.Unlock()
+	// Still locked: nobody takes it for a leftover. The header goes first: without its segments it would look damaged.
+	for _, name := range slices.Compact(names) {
+		if err := filesystem.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return errors.Join(fmt.Errorf("remove buffer file: %w", err), r.Close())
+		}
+	}
+	return errors.Join(unmapped, r.Close())
+}
+
+// SetAside gives a damaged file a name under which nobody drains it again, and returns it.
+func SetAside(path string) (string, error) {
+	name := path + damagedSuffix
+	if err := filesystem.Rename(path, name); err != nil {
+		return "", fmt.Errorf("set damaged buffer file aside: %w", err)
+	}
+	return name, nil
+}

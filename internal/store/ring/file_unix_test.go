@@ -1,0 +1,73 @@
+//go:build unix
+
+package ring
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+)
+
+// An empty file is of a process that died when it had made it, or is about to go on.
+func TestUnfinishedIsRemoved(t *testing.T) {
+	path := filepath.Join(t.TempDir(), FileName(testID))
+	making, err := createLocked(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := Glance(path); !errors.Is(err, ErrUnfinished) {
+		t.Errorf("a file that is being made: %v", err)
+	}
+	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrOwned) {
+		t.Errorf("a file that is being made: %v", err)
+	}
+	if err := making.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrUnfinished) {
+		t.Errorf("a file whose owner died: %v", err)
+	}
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("a file whose owner died is left: %v", err)
+	}
+}
+
+// Workers that start at once make their files while others take up what the dead have left: nobody's start may fail of it.
+func TestCreateWhileOthersDrain(t *testing.T) {
+	path := filepath.Join(t.TempDir(), FileName(testID))
+	stop := make(chan struct{})
+	var drainers sync.WaitGroup
+	for range 4 {
+		drainers.Go(func() {
+			for {
+				select {
+				case <-stop:
+					return
+				default:
+					if r, _, err := OpenLeftover(path); err == nil {
+						t.Error("a living process's file was taken")
+						_ = r.Close()
+					}
+				}
+			}
+		})
+	}
+	for range 400 {
+		r, err := Create(path, minCapacity, Owner{Identity: testID, Prefix: "logs"})
+		if err != nil {
+			t.Error(err)
+			break
+		}
+		if err := r.Remove(); err != nil {
+			t.Error(err)
+		}
+	}
+	close(stop)
+	drainers.Wait()
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("left behind: %v", err)
+	}
+}

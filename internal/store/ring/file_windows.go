@@ -1,0 +1,85 @@
+package ring
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/windows"
+)
+
+// allowHoles makes the file sparse, since a mapping extends it to its full length. On FAT it takes all that space.
+func allowHoles(f *os.File) {
+	var n uint32
+	_ = windows.DeviceIoControl(windows.Handle(f.Fd()), windows.FSCTL_SET_SPARSE, nil, 0, nil, 0, &n, nil)
+}
+
+// mapFile maps size bytes of f. What is stored there outlives the process: the pages are the file cache's.
+func mapFile(f *os.File, size int) (mem []byte, unmap func() error, err error) {
+	mapping, err := windows.CreateFileMapping(windows.Handle(f.Fd()), nil, windows.PAGE_READWRITE, uint32(uint64(size)>>32), uint32(size), nil)
+	if err != nil {
+		return nil, nil, os.NewSyscallError("CreateFileMapping", err)
+	}
+	defer windows.CloseHandle(mapping) // the view keeps it
+	address, err := windows.MapViewOfFile(mapping, windows.FILE_MAP_WRITE, 0, 0, uintptr(size))
+	if errors.Is(err, windows.ERROR_NOT_ENOUGH_MEMORY) {
+		err = fmt.Errorf("%w: %d bytes: %w", ErrNoMemory, size, err)
+	}
+	if err != nil {
+		return nil, nil, os.NewSyscallError("MapViewOfFile", err)
+	}
+	return bytesAt(address, size), func() error { return windows.UnmapViewOfFile(address) }, nil
+}
+
+// allocate takes memory from the system, and tells how it is given back.
+func allocate(size int) (mem []byte, free func() error, err error) {
+	address, err := windows.VirtualAlloc(0, uintptr(size), windows.MEM_RESERVE|windows.MEM_COMMIT, windows.PAGE_READWRITE)
+	if err != nil {
+		return nil, nil, os.NewSyscallError("VirtualAlloc", err)
+	}
+	return bytesAt(address, size), func() error { return windows.VirtualFree(address, 0, windows.MEM_RELEASE) }, nil
+}
+
+// bytesAt is memory outside Go's heap.
+func bytesAt(address uintptr, size int) []byte {
+	return unsafe.Slice((*byte)(unsafe.Add(nil, address)), size)
+}
+
+// explain adds to a file system's error what a user can do about it.
+func explain(err error, path string) error {
+	var call *os.SyscallError
+	switch {
+	case errors.Is(err, windows.ERROR_DISK_FULL), errors.Is(err, windows.ERROR_HANDLE_DISK_FULL), errors.Is(err, windows.ERROR_DISK_QUOTA_EXCEEDED):
+		return fmt.Errorf("%w %s: %w", ErrNoSpace, path, err)
+	case errors.As(err, &call) && !errors.Is(err, ErrNoMemory):
+		return fmt.Errorf("%w: buffers need file locks and file mappings, which the file system of %s does not provide: set LOGBRAID_BUFFER_DIR to a directory on a local disk", err, filepath.Dir(path))
+	}
+	return err
+}
+
+// touch sets the modification time, which stores to a mapping do not.
+func touch(f *os.File) {
+	now := windows.NsecToFiletime(time.Now().UnixNano())
+	_ = windows.SetFileTime(windows.Handle(f.Fd()), nil, nil, &now)
+}
+
+// deviceOf is the same for all network drives: their locks are the server's, however it is connected.
+func deviceOf(string) string { return "network" }
+
+// lock takes the file for this process; if another one has it, it waits or returns ErrOwned. No child inherits the
+// lock, and the system releases it when the process is killed. It covers one byte far behind the end of the file,
+// because others cannot read a byte that is locked.
+func lock(f *os.File, wait bool) error {
+	how := uint32(windows.LOCKFILE_EXCLUSIVE_LOCK)
+	if !wait {
+		how |= windows.LOCKFILE_FAIL_IMMEDIATELY
+	}
+	err := windows.LockFileEx(windows.Handle(f.Fd()), how, 0, 1, 0, &windows.Overlapped{OffsetHigh: 1 << 30})
+	if errors.Is(err, windows.ERROR_LOCK_VIOLATION) {
+		return ErrOwned
+	}
+	return os.NewSyscallError("LockFileEx", err)
+}

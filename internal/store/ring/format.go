@@ -1,0 +1,268 @@
+package ring
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"strings"
+	"sync/atomic"
+	"time"
+	"unsafe"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// The memory of a ring, which is also its file, version 4, little endian:
+//
+//	header    4096 bytes
+//	index     slots x 24 bytes, rounded up to 4096
+//	data      capacity bytes: lines, each whole, none across the end
+//
+// The file has holes where nothing was written yet, and ends behind what was; on Windows it has its full length.
+//
+// header:
+//
+//	   0  8  magic "lbring", version u16
+//	   8  8  capacity
+//	  16  8  created, nanoseconds since 1970
+//	  24  4  process id of the owner
+//	  28 12  lengths of app, worker, run, prefix, secret, fields, u16 each
+//	  40  n  app, worker, run, prefix, secret, fields
+//	         then boot id, host, mount and session of the owner, each ended by a zero byte; all may be empty
+//	2044  4  CRC-32C of the bytes before
+//	2048     numbers, 8 bytes each: 48 bits, and 16 that check them
+//	         0 head, 8 tail, 9 state, 10 reported drops, 11 reported up to,
+//	         16.. dropped by level and reason
+//
+// slot, of the record with ordinal o (records are counted 0, 1, 2, ... as they are admitted) at index
+// (o - first) % slots, where first is 0 but in the later segments of an unlimited ring (grow.go):
+//
+//	 0  8  seq
+//	 8  4  ordinal, low 32 bits
+//	12  4  offset in data
+//	16  4  length
+//	20  4  CRC-32C of the line's body and of the slot's bytes before
+//
+// head is the ordinal of the oldest record held, tail the one that comes next. Because a dropped record
+// uses up a seq and no ordinal, seq - ordinal - 1 is the number of records dropped before it, and no drop
+// needs a place in the index.
+//
+// Each number changes in one store, and tail last, so a process that is killed between any two
+// instructions leaves a file that is whole. A power cut may not: then numbers or checksums do not fit.
+const (
+	version          = 4
+	versionUnlimited = 5 // the same, but continued in other files, which a reader of version 4 would miss
+	pageSize         = 4096
+	slotSize         = 24
+	sumAt            = 20   // in a slot
+	staticSize       = 2048 // with its CRC
+	namesAt          = 40
+	maxNames         = staticSize - 4 - namesAt
+
+	numHead         = 0
+	numTail         = 8 // a cache line of its own
+	numState        = 9
+	numReported     = 10
+	numReportedUpTo = 11
+	numDrops        = 16
+	numAll          = numDrops + levels*reasons
+
+	stateSealed = 1 // 0: open
+
+	levels  = 8 // record.Level, and 0 for unknown
+	reasons = 8 // room for more than are named
+
+	// A slot for every so many bytes of data. The shortest line a publisher makes is about this long, so
+	// the data runs out first.
+	bytesPerSlot = 128
+	minCapacity  = 4 * pageSize
+	maxCapacity  = 1<<31 - pageSize // an int also where that is 32 bits
+)
+
+var (
+	magic      = [6]byte{'l', 'b', 'r', 'i', 'n', 'g'}
+	castagnoli = crc32.MakeTable(crc32.Castagnoli)
+)
+
+// layout is where things are.
+type layout struct{ capacity, slots uint64 }
+
+func layoutFor(size uint64) layout {
+	c := (size + pageSize - 1) / pageSize * pageSize
+	return layout{capacity: c, slots: c / bytesPerSlot}
+}
+
+func (l layout) data() uint64 {
+	return pageSize + (l.slots*slotSize+pageSize-1)/pageSize*pageSize
+}
+func (l layout) size() uint64 { return l.data() + l.capacity }
+
+func (l layout) valid() bool { return l.capacity >= minCapacity && l.capacity <= maxCapacity }
+
+// An Owner is the run that a ring is made for.
+type Owner struct {
+	Identity record.Identity
+	Prefix   string // of the subject
+	Fields   string // constant fields of the process, as it was given them
+
+	Unlimited bool // the ring grows on disk
+}
+
+// Info is the part of a header that never changes.
+type Info struct {
+	Owner
+	Secret  string // that only the run knows; it stands in the ids of its messages
+	Created time.Time
+	PID     int                // of the owner
+	Machine filesystem.Machine // of the owner; zero: not known
+
+	mount     string // see mountOf
+	session   string // filesystem.Session of the file
+	layout    layout
+	otherSums bool // an earlier version has written it, whose checksums are not known any more
+}
+
+func newInfo(size int, owner Owner) (Info, error) {
+	info := Info{
+		Owner: owner, Secret: rand.Text(), Created: time.Now(), PID: os.Getpid(),
+		layout: layoutFor(uint64(size)),
+	}
+	if size <= 0 || !info.layout.valid() {
+		return Info{}, fmt.Errorf("%d bytes: not between %d and %d", size, minCapacity, maxCapacity)
+	}
+	return info, nil
+}
+
+// MayLackEnd reports whether the kernel in which the owner wrote the file at path, or its mount, may have gone down since. What
+// had not reached the disk is then missing without a trace, unless the ring was sealed.
+func (i Info) MayLackEnd(path string) bool {
+	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
+	return differ(i.Machine.Boot, filesystem.ThisMachine().Boot) || differ(i.session, filesystem.Session(path))
+}
+
+// names are what a header holds, in its order.
+func (i *Info) names() []*string {
+	return []*string{&i.Identity.App, &i.Identity.Worker, &i.Identity.Run, &i.Prefix, &i.Secret, &i.Fields}
+}
+
+// header returns the first page of an empty ring.
+func (i Info) header() ([]byte, error) {
+	page := make([]byte, pageSize)
+	for n := range numAll {
+		numbersIn(page)[n] = pack(0)
+	}
+	le := binary.LittleEndian
+	at, lengths := namesAt, page[28:namesAt]
+	for _, s := range i.names() {
+		if at+len(*s) > staticSize-4 {
+			return nil, fmt.Errorf("app, worker, run, prefix and fields are longer than %d bytes", maxNames)
+		}
+		le.PutUint16(lengths, uint16(len(*s)))
+		lengths = lengths[2:]
+		at += copy(page[at:], *s)
+	}
+	copy(page[at:staticSize-4], i.Machine.Boot+"\x00"+i.Machine.Host+"\x00"+i.mount+"\x00"+i.session)
+	copy(page, magic[:])
+	le.PutUint16(page[6:], version)
+	if i.Unlimited {
+		le.PutUint16(page[6:], versionUnlimited)
+	}
+	le.PutUint64(page[8:], i.layout.capacity)
+	le.PutUint64(page[16:], uint64(i.Created.UnixNano()))
+	le.PutUint32(page[24:], uint32(i.PID))
+	le.PutUint32(page[staticSize-4:], crc32.Checksum(page[:staticSize-4], castagnoli))
+	return page, nil
+}
+
+// decodeInfo reads a header, of this version or of versions 2 and 3. Version 2 has the number of slots at 16, so
+// that the rest comes 8 bytes later, neither secret nor fields, and one more page at the end of the file. Version 3
+// was written with and without the fields.
+func decodeInfo(page []byte) (Info, error) {
+	le := binary.LittleEndian
+	if len(page) < pageSize || [6]byte(page[:6]) != magic || le.Uint32(page[staticSize-4:]) != crc32.Checksum(page[:staticSize-4], castagnoli) {
+		return Info{}, ErrUnreadable
+	}
+	i := Info{layout: layoutFor(le.Uint64(page[8:]))}
+	rest, names := page[16:staticSize-4], i.names()
+	switch v := le.Uint16(page[6:]); v {
+	case version:
+	case versionUnlimited:
+		i.Unlimited = true
+	case 2, 3:
+		if i.otherSums = true; v == 2 {
+			rest, names = rest[8:], names[:4]
+		} else if le.Uint16(page[namesAt-2:]) > maxNames { // no length, but the app's first letters
+			names = names[:5]
+		}
+	default:
+		return Info{}, ErrVersion
+	}
+	i.Created, i.PID = time.Unix(0, int64(le.Uint64(rest))), int(int32(le.Uint32(rest[8:])))
+	lengths, text := rest[12:], rest[12+2*len(names):]
+	for _, s := range names {
+		n := int(le.Uint16(lengths))
+		if n > len(text) {
+			return Info{}, ErrUnreadable
+		}
+		*s, text, lengths = string(text[:n]), text[n:], lengths[2:]
+	}
+	if where := strings.SplitN(string(text), "\x00", 4); len(where) == 4 && !i.otherSums {
+		i.Machine, i.mount = filesystem.Machine{Boot: where[0], Host: where[1]}, where[2]
+		i.session, _, _ = strings.Cut(where[3], "\x00")
+	}
+	i.Secret = cmp.Or(i.Secret, i.Identity.Run) // by which version 2 named its messages
+	if !i.layout.valid() {
+		return Info{}, ErrUnreadable
+	}
+	return i, nil
+}
+
+// numbersIn returns the header's numbers.
+func numbersIn(mem []byte) *[numAll]uint64 {
+	return (*[numAll]uint64)(unsafe.Pointer(&mem[staticSize]))
+}
+
+func (r *Ring) get(i int) uint64 { return r.numbers[i] >> 16 }
+
+// set changes a number in one store, behind all that was written before. (A run that logged a million
+// records a second would fill 48 bits in nine years.)
+func (r *Ring) set(i int, v uint64) { atomic.StoreUint64(&r.numbers[i], pack(v)) }
+
+func pack(v uint64) uint64 { return v<<16 | uint64(check(v)) }
+
+func unpack(w uint64) (v uint64, ok bool) {
+	v = w >> 16
+	return v, uint16(w) == check(v)
+}
+
+// check is a multiplicative hash: a change of any one byte of v changes it, see the test. The constant
+// added makes a word of zeros invalid.
+func check(v uint64) uint16 { return uint16(v*0x9E3779B97F4A7C15>>48) + 0xA5C3 }
+
+// A slot is an entry of the index.
+type slot struct {
+	seq      uint64
+	off, len uint32
+}
+
+func decodeSlot(b []byte) slot {
+	_ = b[slotSize-1]
+	return slot{
+		seq: binary.LittleEndian.Uint64(b),
+		off: binary.LittleEndian.Uint32(b[12:]),
+		len: binary.LittleEndian.Uint32(b[16:]),
+	}
+}
+
+// encode writes the slot of the record with this ordinal, but for its checksum.
+func (s slot) encode(b []byte, ordinal uint64) {
+	_ = b[slotSize-1]
+	binary.LittleEndian.PutUint64(b, s.seq)
+	binary.LittleEndian.PutUint32(b[8:], uint32(ordinal))
+	binary.LittleEndian.PutUint32(b[12:], s.off)
+	binary.LittleEndian.PutUint32(b[16:], s.len)
+}

@@ -1,0 +1,151 @@
+package ring
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+)
+
+// An unlimited ring is a queue of segments, each a file:
+//
+//	w3-RUN.ring          the header with all numbers, the lock, and the first segment
+//	w3-RUN.ring.33012    the records from ordinal 33012 on
+//	w3-RUN.ring.66020    ...
+//
+// Only the oldest, which the sender reads, and the newest, which takes records, are in memory.
+
+func segmentName(path string, first uint64) string { return path + "." + strconv.FormatUint(first, 10) }
+
+// newest is the segment that takes records.
+func (r *Ring) newest() *segment {
+	if n := len(r.later); n > 0 {
+		return r.later[n-1]
+	}
+	return r.segment
+}
+
+// frontEnd is the ordinal behind the last record of the oldest segment.
+func (r *Ring) frontEnd() uint64 {
+	if len(r.later) > 0 {
+		return r.later[0].first
+	}
+	return r.get(numTail)
+}
+
+func (r *Ring) grows() bool { return r.info.Unlimited && r.base.file != nil && r.fault == nil }
+
+// growLocked adds a segment whose first record has this ordinal.
+func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
+	s := &segment{layout: r.info.layout, first: ordinal, name: segmentName(r.Path(), ordinal)}
+	if err := s.create(r.base.mem[:staticSize]); err != nil {
+		r.exhausted = true
+		return nil, ErrFull
+	}
+	if len(r.later) > 0 {
+		_ = r.newest().close() // Advance reads it again, and checks each record
+	}
+	r.later = append(r.later, s)
+	return s, nil
+}
+
+// Advance gives back the disk space of segments that are released, and reads the next one. The sender calls
+// it before Next. After an error nothing is lost, and it can be called again.
+func (r *Ring) Advance() error {
+	r.naming.Lock()
+	defer r.naming.Unlock()
+	for r.info.Unlimited {
+		r.mu.Lock()
+		if len(r.later) == 0 || r.get(numHead) < r.later[0].first || r.base.mem == nil {
+			r.mu.Unlock()
+			break
+		}
+		done, next, head, end := r.segment, r.later[0], r.get(numHead), r.get(numTail)
+		if len(r.later) > 1 {
+			end = r.later[1].first
+		}
+		if next.mem == nil { // so nobody else uses it, and log calls need not wait for the disk
+			next = &segment{layout: next.layout, first: next.first, name: next.name}
+			r.mu.Unlock()
+			if err := next.open(); err != nil {
+				return fmt.Errorf("read buffer file: %w", errors.Join(err, next.close()))
+			}
+			r.examine(next, head, end)
+			r.mu.Lock()
+		}
+		r.segment, r.later = next, r.later[1:]
+		r.damaged += len(next.bad)
+		_ = r.write(func() { r.set(numHead, r.skipBad(head, end)) })
+		r.mu.Unlock()
+		r.retire(done)
+	}
+	return nil
+}
+
+// open reads the segment's file. Of one that is gone, all records count as damaged.
+func (s *segment) open() error {
+	f, err := filesystem.OpenFile(s.name, os.O_RDONLY|filesystem.NoFollow, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return s.read(bytes.NewReader(nil))
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { _ = f.Close() }()
+	return s.read(f)
+}
+
+// retire frees a segment whose records are released. A file that cannot go now is left to Remove.
+func (r *Ring) retire(s *segment) {
+	saved := r.saveProgress()
+	if s == r.base {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if s.file != nil && saved {
+			s.indexRoom.have, s.lineRoom.have = 0, 0
+			_ = s.file.Truncate(pageSize) // Windows refuses, since it is mapped: one segment more stays on the disk
+		}
+		return
+	}
+	_ = s.close()
+	if len(s.bad) > 0 {
+		_, _ = SetAside(s.name)
+	} else if !saved || os.Remove(s.name) != nil {
+		r.stale = append(r.stale, s.name)
+	}
+}
+
+// saveProgress reports whether the file's header says what is released. A drainer writes it here, so that a
+// backlog shrinks as it is delivered, and the next drainer goes on from there. It has added no record yet.
+func (r *Ring) saveProgress() bool {
+	if r.leftover == nil {
+		return r.Fault() == nil
+	}
+	numbers, _ := binary.Append(nil, binary.NativeEndian, r.numbers[:])
+	_, err := r.leftover.WriteAt(numbers, staticSize)
+	_ = os.Chtimes(r.Path(), r.modified, r.modified) // it stands for the owner's death
+	return err == nil
+}
+
+// laterSegments finds the files that continue the one at path.
+func laterSegments(path string, l layout) ([]*segment, error) {
+	entries, err := os.ReadDir(filepath.Dir(path))
+	var later []*segment
+	for _, e := range entries {
+		number, ours := strings.CutPrefix(e.Name(), filepath.Base(path)+".")
+		if first, err := strconv.ParseUint(number, 10, 48); ours && err == nil {
+			later = append(later, &segment{layout: l, first: first, name: path + "." + number})
+		}
+	}
+	slices.SortFunc(later, func(a, b *segment) int { return cmp.Compare(a.first, b.first) })
+	return later, err
+}

@@ -1,0 +1,178 @@
+package ring
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/needs"
+)
+
+func unlimitedIn(t *testing.T, dir string) *Ring {
+	t.Helper()
+	r, err := Create(filepath.Join(dir, FileName(testID)), minCapacity, Owner{Identity: testID, Unlimited: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = r.Close() })
+	return r
+}
+
+// take releases up to so many batches, and returns their lines.
+func take(t *testing.T, r *Ring, batches int) (all []byte) {
+	t.Helper()
+	for range batches {
+		if err := r.Advance(); err != nil {
+			t.Fatal(err)
+		}
+		lines, b, ok := r.Next(5000, 100)
+		if !ok {
+			break
+		}
+		all = append(all, lines...)
+		r.Release(b.Last)
+	}
+	return all
+}
+
+func reopen(t *testing.T, r *Ring) *Ring {
+	t.Helper()
+	_ = r.Close()
+	r, _, err := OpenLeftover(r.Path())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = r.Close() })
+	return r
+}
+
+// The owner appends and releases at random and dies; so do its drainers.
+func TestUnlimitedKeepsEverything(t *testing.T) {
+	for seed := range uint64(8) {
+		random, dir := rand.New(rand.NewPCG(seed, 5)), t.TempDir()
+		r := unlimitedIn(t, dir)
+		var held []byte
+		for range 10 {
+			var ok bool
+			if held, ok = bytes.CutPrefix(held, take(t, r, random.IntN(40))); !ok {
+				t.Fatalf("seed %d: other lines come out than went in", seed)
+			}
+			for range random.IntN(150) {
+				b := body(record.Info, random.IntN(2000), "m")
+				held = append(held, line(b, mustAppend(t, r, b))...)
+			}
+		}
+		if _, s, err := Glance(r.Path()); err != nil || int(s.Held) != bytes.Count(held, []byte("\n")) {
+			t.Fatalf("seed %d: a glance finds %d, %v", seed, s.Held, err)
+		}
+		for delivered := 0; delivered < len(held); {
+			r = reopen(t, r)
+			got := take(t, r, 12)
+			at := bytes.Index(held, got)
+			if at < 0 || at > delivered || at+len(got) <= delivered || r.Damaged() > 0 {
+				t.Fatalf("seed %d: after %d bytes a drainer sends %d from %d on", seed, delivered, len(got), at)
+			}
+			delivered = at + len(got)
+		}
+		if files, _ := os.ReadDir(dir); len(files) > 2 {
+			t.Errorf("seed %d: %d files for no record", seed, len(files))
+		}
+		if err := errors.Join(r.Remove(), os.Remove(dir)); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestMissingSegmentCostsOnlyItsRecords(t *testing.T) {
+	for _, dead := range []bool{false, true} {
+		r := unlimitedIn(t, t.TempDir())
+		for i := range 200 {
+			mustAppend(t, r, body(record.Info, 500, fmt.Sprint(i)))
+		}
+		missing := int(r.later[3].first - r.later[2].first)
+		if err := os.Remove(r.later[2].name); err != nil {
+			t.Fatal(err)
+		}
+		if dead {
+			r = reopen(t, r)
+		}
+		if n := bytes.Count(take(t, r, 1000), []byte("\n")); n != 200-missing || r.Damaged() != missing {
+			t.Errorf("%d records and %d damaged, of which %d were removed", n, r.Damaged(), missing)
+		}
+	}
+}
+
+// Closing the ring frees the lock, which is how a living owner looks where locks are local to each machine.
+func TestLeaseOfAnotherMachine(t *testing.T) {
+	here, there := filesystem.ThisMachine(), filesystem.Machine{Boot: "another", Host: "node7"}
+	for name, c := range map[string]struct {
+		machine                filesystem.Machine
+		mount                  string
+		silent, sealed, leased bool
+	}{
+		"another machine":        {machine: there, leased: true},
+		"another mount":          {machine: here, mount: "1", leased: true},
+		"another machine, dead":  {machine: there, silent: true},
+		"another machine, ended": {machine: there, sealed: true},
+		"a replica on this host": {machine: here},
+	} {
+		dir := t.TempDir()
+		r := createIn(t, dir)
+		r.info.Machine, r.info.mount = c.machine, deviceOf(dir)+c.mount
+		header, _ := r.info.header()
+		copy(r.mem, header)
+		if c.sealed {
+			r.Seal()
+		}
+		err := os.Chtimes(r.Path(), time.Time{}, time.Now().Add(-Lease))
+		if !c.silent {
+			_, err = r.Check()
+		}
+		if err := errors.Join(err, r.Close()); err != nil {
+			t.Fatal(err)
+		}
+		if r, _, err = OpenLeftover(r.Path()); err == nil {
+			err = r.Close()
+		}
+		if errors.Is(err, ErrLeased) != c.leased || !c.leased && err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+type lockedBySMB struct{}
+
+func (lockedBySMB) ReadAt([]byte, int64) (int, error) { return 0, os.ErrPermission }
+
+func TestMandatoryLockMeansInUse(t *testing.T) {
+	if _, _, err := readHeader(lockedBySMB{}); !errors.Is(err, ErrOwned) {
+		t.Error(err)
+	}
+}
+
+func TestUnlimitedIsRestored(t *testing.T) {
+	needs.Unix(t, "remove a file that is mapped")
+	r := unlimitedIn(t, t.TempDir())
+	var held []byte
+	for range 200 {
+		b := body(record.Info, 500, "m")
+		held = append(held, line(b, mustAppend(t, r, b))...)
+	}
+	sent := take(t, r, 6)
+	if err := errors.Join(os.Remove(r.Path()), os.Remove(r.newest().name)); err != nil {
+		t.Fatal(err)
+	}
+	if restored, err := r.Check(); !restored {
+		t.Fatal(err)
+	}
+	if got := append(sent, take(t, reopen(t, r), 1000)...); !bytes.Equal(got, held) {
+		t.Errorf("%d bytes of %d", len(got), len(held))
+	}
+}

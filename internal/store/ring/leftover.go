@@ -1,0 +1,183 @@
+package ring
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/program"
+)
+
+// ErrUnreadable comes from OpenLeftover and Glance for a file whose header is damaged: nothing in it can be
+// trusted.
+var ErrUnreadable = errors.New("not a buffer file, or its header is damaged")
+
+// ErrVersion comes from them for a file that another version of logbraid has written, later than this one.
+var ErrVersion = errors.New(program.Hint("a newer version of logbraid has written this buffer file: deliver it with that version's logbraid drain"))
+
+// ErrUnfinished comes from them for the empty file of a process that is about to write the header, or died
+// before it could: OpenLeftover then removes the file.
+var ErrUnfinished = errors.New("buffer file is empty")
+
+// Glance tells whose ring the file is and how full, while its owner, if it lives, goes on using it. It
+// takes no lock and changes nothing. The numbers are those of one moment each: Held may be off by what
+// was appended or released between two of them. Used is not told.
+func Glance(path string) (Info, Stats, error) {
+	f, err := filesystem.OpenFile(path, os.O_RDONLY|filesystem.NoFollow, 0)
+	if err != nil {
+		return Info{}, Stats{}, fmt.Errorf("open buffer file: %w", err)
+	}
+	defer func() { _ = f.Close() }()
+	info, numbers, err := readHeader(f)
+	if err != nil {
+		return info, Stats{}, fmt.Errorf("read buffer file %s: %w", path, err)
+	}
+	return info, statsOf(info, numbers), nil
+}
+
+func readHeader(f io.ReaderAt) (Info, *[numAll]uint64, error) {
+	page := make([]byte, pageSize)
+	if n, err := f.ReadAt(page, 0); n == 0 && err == io.EOF {
+		return Info{}, nil, ErrUnfinished
+	} else if errors.Is(err, fs.ErrPermission) { // on SMB a lock keeps other descriptors from reading
+		return Info{}, nil, ErrOwned
+	} else if err != nil && err != io.EOF {
+		return Info{}, nil, err
+	}
+	info, err := decodeInfo(page)
+	if err != nil {
+		return Info{}, nil, err
+	}
+	numbers := new([numAll]uint64)
+	for i := range numbers {
+		numbers[i] = binary.NativeEndian.Uint64(page[staticSize+8*i:])
+		unused := i > numHead && i < numTail || i > numReportedUpTo && i < numDrops
+		if _, ok := unpack(numbers[i]); !ok && !unused {
+			return info, nil, ErrUnreadable
+		}
+	}
+	if numbers[numHead]>>16 > numbers[numTail]>>16 {
+		return info, nil, ErrUnreadable
+	}
+	return info, numbers, nil
+}
+
+// OpenLeftover takes the file of an owner that is gone. It returns ErrOwned while the owner lives or
+// another drainer has it, fs.ErrNotExist when another one has drained it. damaged is how many records the
+// file should hold and does not: they are lost, and the others are whole. Of an unlimited ring it covers the
+// first segment; see Damaged.
+//
+// The ring that it returns is a copy in memory; no record in the file changes; it is locked, and removed in
+// the end. So a drainer that dies in the middle leaves what it found, and the next one sends the same
+// bytes under the same seqs, those that it adds included: the collector knows them.
+func OpenLeftover(path string) (r *Ring, damaged int, err error) {
+	f, err := filesystem.OpenFile(path, os.O_RDWR|filesystem.NoFollow, 0)
+	if err != nil {
+		return nil, 0, fmt.Errorf("open buffer file: %w", err)
+	}
+	if r, damaged, err = openLeftover(f, path); err != nil {
+		_ = f.Close()
+	}
+	return r, damaged, err
+}
+
+func openLeftover(f *os.File, path string) (*Ring, int, error) {
+	if err := lock(f, false); err != nil {
+		return nil, 0, fmt.Errorf("lock buffer file: %w", explain(err, path))
+	}
+	// Between open and lock another drainer may have removed it.
+	if same, err := filesystem.IsAt(f, path); err != nil || !same {
+		return nil, 0, fmt.Errorf("open buffer file: %w", fs.ErrNotExist)
+	}
+	st, err := f.Stat()
+	if err != nil {
+		return nil, 0, fmt.Errorf("read buffer file: %w", err)
+	}
+	if st.Size() == 0 {
+		return nil, 0, removeUnfinished(path, st.ModTime())
+	}
+	info, numbers, err := readHeader(f)
+	if err != nil {
+		return nil, 0, fmt.Errorf("read buffer file %s: %w", path, err)
+	}
+	if !statsOf(info, numbers).Sealed && info.leased(path, st.ModTime()) {
+		return nil, 0, fmt.Errorf("%w (%s)", ErrLeased, info.Machine.Host)
+	}
+	var later []*segment
+	if info.Unlimited {
+		if later, err = laterSegments(path, info.layout); err != nil {
+			return nil, 0, fmt.Errorf("find buffer files: %w", err)
+		}
+	}
+	r, damaged, err := load(f, later...)
+	if err != nil {
+		return nil, 0, fmt.Errorf("read buffer file %s: %w", path, err)
+	}
+	r.path.Store(&path)
+	r.name, r.leftover, r.modified = path, f, st.ModTime()
+	r.opened = append(r.opened, f)
+	return r, damaged, nil
+}
+
+// Modified is when the leftover was last written: about when its owner died.
+func (r *Ring) Modified() time.Time { return r.modified }
+
+// load reads a whole file, and finds out which of its records are whole.
+func load(f io.ReaderAt, later ...*segment) (r *Ring, damaged int, err error) {
+	info, _, err := readHeader(f)
+	if err != nil {
+		return nil, 0, err
+	}
+	r = newRing(info, "")
+	if err := r.read(f); err != nil {
+		return nil, 0, errors.Join(err, r.Close())
+	}
+	r.numbers = numbersIn(r.mem)
+	for _, s := range later {
+		if s.first <= r.get(numTail) { // after a power cut the header may be the older
+			r.later = append(r.later, s)
+		}
+	}
+	oldest, end := r.get(numHead), r.frontEnd()
+	if !info.Unlimited && end-oldest > info.layout.slots {
+		return nil, 0, errors.Join(ErrUnreadable, r.Close())
+	}
+	r.examine(r.segment, oldest, end)
+	r.set(numHead, r.skipBad(oldest, end))
+	s := statsOf(info, r.numbers)
+	r.dropped, r.damaged = s.Last-s.Admitted, len(r.bad)
+	return r, r.damaged, nil
+}
+
+// examine finds out which records of a segment that was read from disk are damaged, and where its lines end.
+func (r *Ring) examine(in *segment, oldest, end uint64) {
+	in.bad = map[uint64]bool{}
+	for o := oldest; o < end; o++ {
+		if r.intact(in, o) {
+			s := in.slotOf(o)
+			in.end = uint64(s.off) + uint64(s.len)
+		} else {
+			in.bad[o] = true
+		}
+	}
+}
+
+// Damaged is how many records were found damaged so far.
+func (r *Ring) Damaged() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.damaged
+}
+
+// skipBad is the first ordinal from o on whose record is whole, or end.
+func (s *segment) skipBad(o, end uint64) uint64 {
+	for o < end && s.bad[o] {
+		o++
+	}
+	return o
+}

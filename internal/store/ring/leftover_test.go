@@ -1,0 +1,390 @@
+package ring
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+// Damage of any one byte in a cell's number must be noticed. check is linear but
+// for a carry, so a change of byte j by d changes it by d*256^j*K, or one more:
+// that this is never 0 can be tried out for all d and j.
+func TestCheckFindsAnyByte(t *testing.T) {
+	for j := range 6 {
+		for d := 1; d < 256; d++ {
+			for _, delta := range []uint64{uint64(d) << (8 * j), -(uint64(d) << (8 * j))} {
+				if h := uint16(delta * 0x9E3779B97F4A7C15 >> 48); h == 0 || h == 0xffff {
+					t.Errorf("byte %d, difference %#x: not found", j, d)
+				}
+			}
+		}
+	}
+	if _, ok := unpack(0); ok {
+		t.Error("a page of zeros is valid")
+	}
+	for _, v := range []uint64{0, 1, 1<<48 - 1} {
+		if got, ok := unpack(pack(v)); !ok || got != v {
+			t.Errorf("%d becomes %d, %v", v, got, ok)
+		}
+	}
+}
+
+// lived returns a ring that has been around its end, with some records released,
+// some dropped, and what it holds.
+func lived(t *testing.T) (r *Ring, held map[uint64][]byte) {
+	t.Helper()
+	r, err := New(minCapacity, testID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = r.Close() })
+	r.sums = true
+	held = map[uint64][]byte{}
+	random := rand.New(rand.NewPCG(1, 2))
+	for i := range 60 {
+		b := body(record.Info, 200+random.IntN(600), fmt.Sprint("message ", i))
+		seq, err := r.Append(b, 100)
+		if errors.Is(err, ErrFull) {
+			_, batch, _ := r.Next(1<<20, 5)
+			r.Release(batch.Last)
+			for s := range held {
+				if s <= batch.Last {
+					delete(held, s)
+				}
+			}
+			continue
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		held[seq] = line(b, seq)
+		if i%7 == 0 {
+			if _, err := r.Drop(record.Debug, Full); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	return r, held
+}
+
+// found is what a drainer sends: every batch, and the closing statement.
+func found(t *testing.T, r *Ring) (lines map[uint64][]byte, end wire.Batch) {
+	t.Helper()
+	lines = map[uint64][]byte{}
+	var prev wire.Batch
+	for {
+		p, b, ok := r.Next(1500, 100)
+		if !ok {
+			return lines, r.Seal()
+		}
+		b.CRC = wire.Checksum(p)
+		if err := b.Check(p, wire.AppendTail(nil, testID)); err != nil {
+			t.Fatalf("batch %+v: %v", b, err)
+		}
+		if prev.Count > 0 && (b.First <= prev.Last || b.Dropped < prev.Dropped || b.Last-b.Dropped < prev.Last-prev.Dropped) {
+			t.Fatalf("batch %+v after %+v", b, prev)
+		}
+		prev = b
+		for l := range bytes.Lines(p) {
+			tail, ok := jsonline.ScanTail(l)
+			if !ok {
+				t.Fatalf("line %q", l)
+			}
+			lines[tail.Seq] = bytes.Clone(l)
+		}
+		r.Release(b.Last)
+	}
+}
+
+// Whatever byte is damaged, no record comes out that is not as it was, and what is missing is told.
+func TestEveryByteDamaged(t *testing.T) {
+	r, held := lived(t)
+	wantEnd := r.Seal()
+	unreadable, damaged := 0, 0
+	for at := range r.mem {
+		if at > pageSize && at%long.Or(19, 1) != 0 {
+			continue // of the records, some bytes
+		}
+		for _, flip := range []byte{0x01, 0x80, 0xff}[at%3:] {
+			mem := bytes.Clone(r.mem)
+			mem[at] ^= flip
+			o, n, err := load(bytes.NewReader(mem))
+			if err != nil {
+				if !errors.Is(err, ErrUnreadable) || at >= pageSize {
+					t.Fatalf("byte %d ^ %#x: %v", at, flip, err)
+				}
+				unreadable++
+				continue
+			}
+			lines, end := found(t, o)
+			_ = o.Close()
+			for seq, got := range lines {
+				if want := held[seq]; want == nil || !bytes.Equal(got, want) {
+					t.Fatalf("byte %d ^ %#x: seq %d is %q, was %q", at, flip, seq, got, want)
+				}
+			}
+			if len(held)-len(lines) != n || n > 1 || end != wantEnd {
+				t.Fatalf("byte %d ^ %#x: %d of %d records, %d damaged, end %+v, was %+v", at, flip, len(lines), len(held), n, end, wantEnd)
+			}
+			damaged += n
+		}
+	}
+	if unreadable < staticSize || damaged < len(r.data)/long.Or(40, 2) {
+		t.Errorf("noticed %d times in the header and %d times in records", unreadable, damaged)
+	}
+}
+
+func TestCutAnywhere(t *testing.T) {
+	r, held := lived(t)
+	for n := 0; n < len(r.mem); n += 97 {
+		o, damaged, err := load(bytes.NewReader(r.mem[:n]))
+		if n < staticSize+8*numAll {
+			if !errors.Is(err, ErrUnreadable) && (n > 0 || !errors.Is(err, ErrUnfinished)) {
+				t.Fatalf("cut to %d: %v", n, err)
+			}
+			continue
+		}
+		if err != nil {
+			t.Fatalf("cut to %d: %v", n, err)
+		}
+		lines, _ := found(t, o)
+		_ = o.Close()
+		for seq, got := range lines {
+			if !bytes.Equal(got, held[seq]) {
+				t.Fatalf("cut to %d: seq %d is %q", n, seq, got)
+			}
+		}
+		if len(held)-len(lines) != damaged {
+			t.Fatalf("cut to %d: %d of %d records, %d damaged", n, len(lines), len(held), damaged)
+		}
+	}
+}
+
+func createIn(t *testing.T, dir string) *Ring {
+	t.Helper()
+	r, err := Create(filepath.Join(dir, FileName(testID)), minCapacity, Owner{Identity: testID, Prefix: "logs"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func TestOwnedWhileItsOwnerLives(t *testing.T) {
+	dir := t.TempDir()
+	r := createIn(t, dir)
+	path := r.Path()
+	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrOwned) {
+		t.Fatalf("open with a living owner: %v", err)
+	}
+	info, _, err := Glance(path)
+	if err != nil || info.Identity != testID || info.Prefix != "logs" || info.PID != os.Getpid() {
+		t.Fatalf("glance: %+v, %v", info, err)
+	}
+	mustAppend(t, r, body(record.Warn, 0, "left behind"))
+	if err := r.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if s := r.Stats(); s.Held != 1 || s.Last != 1 {
+		t.Errorf("stats after close: %+v", s)
+	}
+	if _, err := r.Append([]byte("{"), 100); !errors.Is(err, ErrSealed) {
+		t.Errorf("append after close: %v", err)
+	}
+	if r.Fill() != 0 {
+		t.Errorf("fill after close: %d", r.Fill())
+	}
+
+	o, d, err := OpenLeftover(path)
+	if err != nil || d != 0 {
+		t.Fatalf("open: %v, %v", err, d)
+	}
+	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrOwned) {
+		t.Errorf("a second drainer: %v", err)
+	}
+	// What a drainer adds gets the next seq, and is not in the file.
+	if seq := mustAppend(t, o, body(record.Fatal, 0, "crashed")); seq != 2 {
+		t.Errorf("added record has seq %d", seq)
+	}
+	if err := o.Close(); err != nil {
+		t.Fatal(err)
+	}
+	o, _, err = OpenLeftover(path)
+	if err != nil {
+		t.Fatalf("open after a drainer died: %v", err)
+	}
+	if s := o.Stats(); s.Held != 1 {
+		t.Errorf("the next drainer finds %+v", s)
+	}
+	if err := o.Remove(); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := OpenLeftover(path); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("open after removal: %v", err)
+	}
+}
+
+// File systems take names of 255 bytes.
+func TestFileNameFits(t *testing.T) {
+	for _, worker := range []string{"w3", strings.Repeat("w", 255), strings.Repeat("\xff", 255), ""} {
+		name := FileName(record.Identity{App: "etl", Worker: worker, Run: wire.NewRun()})
+		if len(name)+len(damagedSuffix) > 255 || strings.ContainsAny(name, "/\x00") {
+			t.Errorf("worker of %d bytes: %s", len(worker), name)
+		}
+	}
+}
+
+// A drainer that opened the file before another removed it must not send it again.
+func TestRemovedBetweenOpenAndLock(t *testing.T) {
+	dir := t.TempDir()
+	r := createIn(t, dir)
+	path := r.Path()
+	f, err := filesystem.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = f.Close() }()
+	if err := r.Remove(); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := openLeftover(f, path); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("open: %v", err)
+	}
+}
+
+func TestUnreadableIsSetAside(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, FileName(testID))
+	if err := os.WriteFile(path, bytes.Repeat([]byte("garbage "), 10_000), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrUnreadable) {
+		t.Fatalf("open: %v", err)
+	}
+	if _, _, err := Glance(path); !errors.Is(err, ErrUnreadable) {
+		t.Fatalf("glance: %v", err)
+	}
+	name, err := SetAside(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := os.Stat(name); err != nil || filepath.Ext(name) == Suffix {
+		t.Errorf("set aside as %s: %v", name, err)
+	}
+}
+
+// What versions 2 and 3 have left is read, and what a later one may leave stays where it is.
+func TestOtherVersions(t *testing.T) {
+	r, held := lived(t)
+	end := r.Seal()
+	header := func(version uint16, change func(static []byte)) []byte {
+		mem := bytes.Clone(r.mem)
+		change(mem[:staticSize])
+		binary.LittleEndian.PutUint16(mem[6:], version)
+		binary.LittleEndian.PutUint32(mem[staticSize-4:], crc32.Checksum(mem[:staticSize-4], castagnoli))
+		return mem
+	}
+	old := header(2, func(static []byte) {
+		lengths, names := bytes.Clone(static[28:36]), bytes.Clone(static[namesAt:staticSize-8])
+		copy(static[24:], bytes.Clone(static[16:28])) // created, process id
+		copy(static[36:], lengths)
+		copy(static[44:], names)
+	})
+	clear(old[staticSize+8 : staticSize+8*numTail]) // numbers without a meaning
+	o, damaged, err := load(bytes.NewReader(old))
+	if err != nil || damaged != 0 {
+		t.Fatalf("version 2: %d damaged, %v", damaged, err)
+	}
+	defer func() { _ = o.Close() }()
+	if i := o.Info(); i.Identity != testID || i.PID != os.Getpid() || !i.Created.Equal(r.Info().Created) || i.Secret != testID.Run {
+		t.Errorf("version 2: %+v", i)
+	}
+	if lines, got := found(t, o); len(lines) != len(held) || got != end {
+		t.Errorf("version 2: %d of %d records, end %+v", len(lines), len(held), got)
+	}
+	for form, change := range map[string]func([]byte){
+		"with fields":    func([]byte) {},
+		"without fields": func(static []byte) { copy(static[namesAt-2:], static[namesAt:staticSize-4]) },
+	} {
+		o, damaged, err := load(bytes.NewReader(header(3, change)))
+		if err != nil || damaged != 0 {
+			t.Fatalf("version 3 %s: %d damaged, %v", form, damaged, err)
+		}
+		if lines, _ := found(t, o); len(lines) != len(held) || o.Info().Identity != testID || o.Info().Secret != r.Info().Secret {
+			t.Errorf("version 3 %s: %d of %d records, %+v", form, len(lines), len(held), o.Info())
+		}
+		_ = o.Close()
+	}
+	if _, _, err := load(bytes.NewReader(header(versionUnlimited+1, func([]byte) {}))); !errors.Is(err, ErrVersion) {
+		t.Errorf("a later version: %v", err)
+	}
+}
+
+func TestSymlinkIsNotFollowed(t *testing.T) {
+	dir := t.TempDir()
+	r := createIn(t, dir)
+	path := r.Path()
+	if err := r.Close(); err != nil {
+		t.Fatal(err)
+	}
+	link := filepath.Join(dir, "w-0000000000"+Suffix)
+	if err := os.Symlink(path, link); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := OpenLeftover(link); err == nil {
+		t.Error("a symlink was opened")
+	}
+}
+
+func FuzzLoad(f *testing.F) {
+	r, err := New(minCapacity, testID)
+	if err != nil {
+		f.Fatal(err)
+	}
+	r.sums = true
+	for i := range 5 {
+		if _, err := r.Append(body(record.Info, 100, fmt.Sprint(i)), 100); err != nil {
+			f.Fatal(err)
+		}
+	}
+	f.Add(0, []byte("x"))
+	f.Add(staticSize, []byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff})
+	f.Add(pageSize+8, []byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff})
+	f.Fuzz(func(t *testing.T, at int, patch []byte) {
+		mem := bytes.Clone(r.mem)
+		if at < 0 || at >= len(mem) {
+			return
+		}
+		copy(mem[at:], patch)
+		o, _, err := load(bytes.NewReader(mem))
+		if err != nil {
+			return
+		}
+		defer func() { _ = o.Close() }()
+		for {
+			_, b, ok := o.Next(1000, 10)
+			if !ok {
+				break
+			}
+			if o.Release(b.Last) == 0 {
+				t.Fatal("nothing released")
+			}
+		}
+		if _, err := o.Append(body(record.Fatal, 0, "crashed"), 100); err != nil {
+			t.Fatal(err)
+		}
+	})
+}

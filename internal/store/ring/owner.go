@@ -1,0 +1,111 @@
+package ring
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+)
+
+// A shared file system may keep locks on each machine, or in each mount. There a free lock does not prove that
+// the owner is gone. So the owner renews a lease, the file's modification time, and others wait until it has expired.
+const (
+	// CheckEvery is how often an owner calls Check.
+	CheckEvery = time.Second
+	// Lease allows for attribute caches, and for clocks that differ somewhat.
+	Lease = time.Minute
+)
+
+// ErrLeased comes from OpenLeftover for a file whose lock is free while its owner may live elsewhere. It is
+// an ErrOwned.
+var ErrLeased = fmt.Errorf("%w on another machine", ErrOwned)
+
+// mountOf names the mount of a shared file system, within one machine. It is empty for a local one.
+func mountOf(path string) string {
+	if !filesystem.MayBeShared(path) {
+		return ""
+	}
+	return deviceOf(path)
+}
+
+// leased reports whether the owner of a file may be alive though its lock is free.
+func (i Info) leased(path string, modified time.Time) bool {
+	if time.Since(modified) >= Lease {
+		return false
+	}
+	if i.mount == "" {
+		return !i.Machine.LockProvesDeath(path)
+	}
+	return !i.Machine.Same(filesystem.ThisMachine()) || i.mount != deviceOf(filepath.Dir(path))
+}
+
+// Check renews the owner's lease, and makes sure that the ring's file is still there. If somebody has removed
+// it, Check writes it again, with another Path, and reports true. An error means that it is gone and cannot be written.
+func (r *Ring) Check() (restored bool, err error) {
+	r.mu.Lock()
+	f, faulty := r.base.file, r.fault != nil
+	r.mu.Unlock()
+	if f == nil {
+		return false, nil
+	}
+	touch(f) // on a local disk too: others may have that mounted
+	there, err := filesystem.IsAt(f, r.Path())
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ESTALE) {
+		return false, nil // the file system does not answer now
+	}
+	if there || faulty {
+		r.gone.Store(!there)
+		return false, nil
+	}
+	err = r.restore()
+	r.gone.Store(err != nil)
+	return err == nil, err
+}
+
+// restore writes the files under a new name. A file system that knows files by name, as FUSE may, would take
+// one with the old name for the file that we still have locked and mapped.
+func (r *Ring) restore() (err error) {
+	r.naming.Lock()
+	defer r.naming.Unlock()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	was := r.Path()
+	name := fmt.Sprintf("%s-%x%s", strings.TrimSuffix(FileName(r.info.Identity), Suffix), time.Now().UnixNano(), Suffix)
+	path := filepath.Join(filepath.Dir(was), name)
+	rewrite := func(s *segment) error { return s.create(s.mem[:pageSize+s.indexRoom.have]) }
+	r.base.name = path
+	if err := rewrite(r.base); err != nil {
+		r.base.name = was
+		return err
+	}
+	r.path.Store(&path)
+	r.numbers = numbersIn(r.base.mem)
+	for _, s := range append([]*segment{r.segment}, r.later...) {
+		if s == r.base {
+			continue
+		}
+		old := s.name
+		s.name = segmentName(path, s.first)
+		if os.Rename(old, s.name) != nil && s.file != nil { // otherwise Advance finds it missing
+			err = errors.Join(err, rewrite(s))
+		}
+	}
+	return err
+}
+
+// Durable reports whether a file holds all that the ring does.
+func (r *Ring) Durable() bool { return r.Path() != "" && !r.gone.Load() && r.Fault() == nil }
+
+// removeUnfinished removes the empty file of a process that died before it wrote the header.
+func removeUnfinished(path string, modified time.Time) error {
+	if time.Since(modified) < Lease && filesystem.MayBeShared(path) {
+		return ErrUnfinished
+	}
+	return errors.Join(ErrUnfinished, os.Remove(path))
+}

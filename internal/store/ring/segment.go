@@ -1,0 +1,126 @@
+package ring
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+)
+
+// A segment is a circular store of lines with their index. A bounded ring is one segment. An unlimited one
+// adds another whenever the newest is full (grow.go).
+type segment struct {
+	layout layout
+	first  uint64 // ordinal of the first record that it took
+
+	name string   // of its file; empty: memory only
+	file *os.File // while it is mapped
+
+	mem, index, data    []byte          // nil while it is on disk only
+	end                 uint64          // offset in data behind the newest line
+	bad                 map[uint64]bool // ordinals of damaged records, in what was read from disk
+	indexRoom, lineRoom room            // what the file has room for
+	frees               []func() error  // of all the memory that it has had
+	opened              []*os.File
+}
+
+const maxInt = int(^uint(0) >> 1)
+
+// allocate takes the memory from the system and not from Go's heap: when there is none, the runtime
+// would end the program and not return an error.
+func (s *segment) allocate() ([]byte, error) {
+	size := s.layout.size()
+	if size > uint64(maxInt) {
+		return nil, fmt.Errorf("%w: %d bytes", ErrNoMemory, size)
+	}
+	mem, free, err := allocate(int(size))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %d bytes: %w", ErrNoMemory, size, err)
+	}
+	s.frees = append(s.frees, free)
+	return mem, nil
+}
+
+// use makes mem the segment's memory. What it had before stays valid until close: the sender may be reading it.
+func (s *segment) use(mem []byte) {
+	s.mem, s.index, s.data = mem, mem[pageSize:s.layout.data()], mem[s.layout.data():s.layout.size()]
+}
+
+// read makes the segment a copy of f in memory.
+func (s *segment) read(f io.ReaderAt) error {
+	mem, err := s.allocate()
+	if err != nil {
+		return err
+	}
+	if _, err := f.ReadAt(mem, 0); err != nil && err != io.EOF { // the file ends behind its last line
+		return err
+	}
+	s.use(mem)
+	s.indexRoom, s.lineRoom = room{}, room{}
+	return nil
+}
+
+// free gives back the memory.
+func (s *segment) free() error {
+	var errs []error
+	for _, free := range s.frees {
+		errs = append(errs, free())
+	}
+	s.mem, s.index, s.data, s.file, s.frees = nil, nil, nil, nil, nil
+	return errors.Join(errs...)
+}
+
+// close gives back memory, descriptors and lock. The file stays.
+func (s *segment) close() error {
+	errs := []error{s.free()}
+	for _, f := range s.opened {
+		errs = append(errs, f.Close())
+	}
+	s.opened = nil
+	return errors.Join(errs...)
+}
+
+// slotOf returns the index entry of the record with this ordinal.
+func (s *segment) slotOf(ordinal uint64) slot { return decodeSlot(s.entry(ordinal)) }
+
+func (s *segment) entry(ordinal uint64) []byte {
+	at := s.entryAt(ordinal)
+	return s.index[at : at+slotSize]
+}
+
+func (s *segment) entryAt(ordinal uint64) uint64 {
+	return (ordinal - s.first) % s.layout.slots * slotSize
+}
+
+// place finds n contiguous bytes for the record with this ordinal. oldest is the first that s holds.
+func (s *segment) place(oldest, ordinal, n, share uint64) (off uint64, err error) {
+	size := uint64(len(s.data))
+	if n > size {
+		return 0, ErrTooLong
+	}
+	if oldest == ordinal {
+		// Empty: begin again at the front. A worker that keeps up uses the same few pages for ever.
+		return 0, nil
+	}
+	if (ordinal-oldest+1)*100 > s.layout.slots*share {
+		return 0, ErrFull
+	}
+	begin := uint64(s.slotOf(oldest).off)
+	off, used := s.end, s.end-begin+n
+	switch {
+	case begin < s.end && s.end+n > size: // the line does not fit behind: go to the front
+		off, used = 0, size-begin+n
+		if n > begin {
+			return 0, ErrFull
+		}
+	case begin >= s.end: // the lines go around the end
+		used = size - begin + s.end + n
+		if s.end+n > begin {
+			return 0, ErrFull
+		}
+	}
+	if used*100 > size*share {
+		return 0, ErrFull
+	}
+	return off, nil
+}

@@ -1,0 +1,100 @@
+package verify
+
+import (
+	"context"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/store/journal"
+)
+
+// excuses holds what shows in the files alone against what a person has accepted of it.
+type excuses struct {
+	dirs  []*directory
+	found []verdict.Excuse // accepted or not
+}
+
+// beyond notes a finding, and returns how much of its count is not accepted.
+func (x *excuses) beyond(cause verdict.Cause, key string, count uint64) uint64 {
+	if count == 0 {
+		return 0
+	}
+	x.found = append(x.found, verdict.Excuse{Cause: cause, Key: key, Count: count})
+	return less(count, x.accepted(cause, key))
+}
+
+// keep notes a sum that cannot be measured now: what is accepted of it, or at least so much.
+func (x *excuses) keep(cause verdict.Cause, least uint64) {
+	x.beyond(cause, "", max(least, x.accepted(cause, "")))
+}
+
+func (x *excuses) accepted(cause verdict.Cause, key string) (n uint64) {
+	for _, d := range x.dirs {
+		n = max(n, d.state.History.Excused(cause, key))
+	}
+	return n
+}
+
+// A Result is a report with what other parts of logbraid need to go on from it.
+type Result struct {
+	*Report
+	dirs    []*directory
+	excuses []verdict.Excuse
+}
+
+// Log returns the verdict with its runs, for [verdict.Merge].
+func (r Result) Log() verdict.Log { return verdict.Log{Verdict: r.Verdict, Runs: sharesOf(r.dirs)} }
+
+// Settlements returns, by directory, what accepts all that was found. It is empty if nothing counts against the verdict, be it
+// verify's or a collector's.
+func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[string]journal.Settlement, error) {
+	a.Findings = r.Verdict.Findings
+	all, needed := map[string]journal.Settlement{}, !r.Verdict.Complete()
+	for _, d := range r.dirs {
+		h := d.state.History
+		s := journal.Settlement{
+			Version: journal.SettlementVersion, Acceptance: a, Runs: map[string]journal.RunSettlement{}, RolledBack: d.state.RolledBack,
+			History: verdict.History{Evicted: h.Evicted, Incidents: h.Incidents, Rejections: h.Rejections},
+		}
+		for id, run := range d.state.Runs {
+			if settled := d.share(id, run).All(); settled != run.Settled {
+				s.Runs[id] = journal.RunSettlement{Last: run.Last, Settled: settled}
+			}
+		}
+		damaged := slices.ContainsFunc(h.Incidents, func(f verdict.Finding) bool { return f.Cause == verdict.Damaged })
+		all[d.path], needed = s, needed || len(s.Runs) > 0 || damaged
+	}
+	if !needed {
+		return nil, nil
+	}
+	excuses, err := r.excusesWithCopies(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for path, s := range all {
+		s.History.Excuses = excuses
+		all[path] = s
+	}
+	return all, nil
+}
+
+// excusesWithCopies adds the damage of logs that only repeat another one. It is no finding today, but would become one
+// when retention or logrotate begins to delete the other log's files.
+func (r Result) excusesWithCopies(ctx context.Context) ([]verdict.Excuse, error) {
+	all := slices.Clone(r.excuses)
+	for _, d := range r.dirs {
+		v, copies := newVerifier(Options{Filtered: true}), *d
+		copies.logs, copies.findings, copies.notes = d.copies, nil, nil
+		if err := copies.read(ctx, v); err != nil {
+			return nil, err
+		}
+		v.conclude(ctx, []*directory{&copies})
+		for _, e := range v.excuses.found {
+			// One without a key is a sum, and would also excuse a later loss in the other log.
+			if e.Key != "" && !slices.ContainsFunc(r.excuses, func(old verdict.Excuse) bool { return old.Cause == e.Cause && old.Key == e.Key }) {
+				all = append(all, e)
+			}
+		}
+	}
+	return all, nil
+}

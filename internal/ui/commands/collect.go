@@ -1,0 +1,146 @@
+package commands
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/logbraid/logbraid/internal/admin"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/progress"
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/input/source"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/pkg/collector"
+)
+
+// Collect is the command "logbraid collect", which is "collector run" too.
+func Collect() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "collect",
+		Short: "Collect until interrupted",
+		Long: `Collects records until SIGINT or SIGTERM. It then commits and acknowledges what
+has arrived and prints its verdict. A second signal quits at once; workers keep
+and resend what is not acknowledged. A file that another program has renamed is
+reopened within a second; SIGHUP does nothing.
+
+The exit code is 3 if records since this start are or may be missing. Runs that
+are still open, or that began in another log, do not count against it.`,
+		Example: `  logbraid collect --nats-url nats://127.0.0.1:4222 --handler json://logs/app.jsonl --handler 'console://stderr?level=warn'
+  LOGBRAID_NATS_URL=nats://nats:4222 LOGBRAID_NATS_CREDS=/run/secrets/collector.creds logbraid collect`,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			p, _, err := loadCollectOptions(c.Flags())
+			if err != nil {
+				return err
+			}
+			return p.run(c.Context(), c.Root().Name(), c.OutOrStdout(), c.ErrOrStderr())
+		},
+	}
+	cli.AddSettings(c.Flags(), new(collectOptions))
+	return c
+}
+
+// samePress is how soon a second signal still counts as the first: a terminal
+// sends Ctrl-C to a whole process group, whose parent may send it on.
+const samePress = 300 * time.Millisecond
+
+// run is the life of the process: start, collect until the first signal to end, and close.
+func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io.Writer) error {
+	// For good: when this returns all is said, and one more signal must not turn the exit code into a death.
+	stopping, _ := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	// Log rotation by other programs sends SIGHUP. A reader of our standard output that goes away must not take the
+	// log with it: the console handler gets an error instead.
+	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE)
+
+	log := slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: p.Diagnostics}))
+	p.Config.Diagnostics = log
+	p.Config.ConsoleOut, p.Config.ConsoleErr = stdout, stderr
+
+	service, err := admin.Start(stopping, p.Config, p.options())
+	if err != nil {
+		if stopping.Err() != nil {
+			err = fmt.Errorf("interrupted while starting: %w", err)
+		}
+		return err
+	}
+	c := service.Collector
+	if p.Config.Partitions != "" {
+		log = log.With("partitions", p.Config.Partitions)
+	}
+	log.Info("collecting", "subjects", strings.Join(source.Subjects(p.Config.Prefix, p.Config.Apps), " "), "dir", p.Config.Dir, "pid", os.Getpid())
+	if err := admin.NotifySystemd(os.Getenv("NOTIFY_SOCKET"), "READY=1"); err != nil {
+		log.Warn("cannot notify systemd that the collector is ready", "error", err)
+	}
+
+	if !p.Config.Retires() { // otherwise Start has handed over its partitions, and nothing is left to do
+		<-stopping.Done()
+	}
+	signals := make(chan os.Signal, 16)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	first := time.Now()
+	fmt.Fprintln(stderr, name+": stopping: writing what has arrived (interrupt again to quit at once)")
+	closed := make(chan error, 1)
+	go func() {
+		ctx, cancel := progress.Context(context.WithoutCancel(ctx), max(p.CloseTimeout, 1), service.Progress)
+		defer cancel()
+		service.StopInput(ctx)
+		err := c.Close(ctx)
+		service.Close()
+		closed <- err
+	}()
+	for {
+		select {
+		case <-signals:
+			if time.Since(first) < samePress {
+				continue
+			}
+			return errors.New("quit without waiting; what was not acknowledged, publishers will send again")
+		case err := <-closed:
+			p.summary(stderr, name, c)
+			if err != nil {
+				return fmt.Errorf("stop: %w", err)
+			}
+			fmt.Fprintln(stderr, name+": all that it took is written")
+			return exitByVerdict(stderr, name, c.Stats())
+		}
+	}
+}
+
+// exitByVerdict prints the verdict. Workers outlive a collector and partitions move to others, so runs of which it saw
+// only a part do not make it fail.
+func exitByVerdict(w io.Writer, name string, s collector.Stats) error {
+	v, open := s.SinceStart, ""
+	if v.Complete() && s.Active > 0 {
+		open = fmt.Sprintf(" so far; runs still open: %d", s.Active)
+	}
+	fmt.Fprintf(w, "%s: verdict since the start: %s%s\n", name, v, open)
+	if code := v.Without(verdict.Unseen, verdict.Unfinished).ExitCode(); code != 0 {
+		return &cli.Exit{Code: code}
+	}
+	return nil
+}
+
+// mostWorkers is how many the summary lists one by one.
+const mostWorkers = 40
+
+func (p *collectOptions) summary(w io.Writer, name string, c *collector.Collector) {
+	r := status.NewReport(c.Stats())
+	workers := r.Workers()
+	if len(workers) > mostWorkers {
+		fmt.Fprintf(w, "%s: %d workers\n", name, len(workers))
+		workers = nil
+	}
+	_ = status.WriteRuns(w, workers, r.Totals)
+	_, _ = io.WriteString(w, r.Notes())
+	fmt.Fprintf(w, "%s: stopped after %s\n", name, time.Since(r.Started).Round(time.Millisecond))
+}

@@ -1,0 +1,364 @@
+//go:build unix
+
+package commands
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go/micro"
+
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/freeport"
+	"github.com/logbraid/logbraid/tests/harness"
+)
+
+// collecting starts a server and the program, and waits until it collects.
+func collecting(t *testing.T, env []string, args ...string) (p *harness.Process, server *harness.Server, dir string) {
+	t.Helper()
+	server = harness.StartServer(t, harness.ServerSpec{})
+	dir = t.TempDir()
+	p = startProgram(t, dir, append([]string{"LOGBRAID_NATS_URL=" + server.URL}, env...), args...)
+	untilStderr(t, p, "msg=collecting")
+	return p, server, dir
+}
+
+func untilStderr(t *testing.T, p *harness.Process, text string) {
+	t.Helper()
+	harness.Until(t, fmt.Sprintf("%q on standard error", text), func() bool {
+		return strings.Contains(p.Stderr(), text) || p.Exited()
+	})
+	if !strings.Contains(p.Stderr(), text) {
+		t.Fatalf("ended without %q:\n%s", text, p.Output())
+	}
+}
+
+func untilFile(t *testing.T, path, text string) {
+	t.Helper()
+	harness.Until(t, fmt.Sprintf("%q in %s", text, path), func() bool {
+		b, _ := os.ReadFile(path)
+		return strings.Contains(string(b), text)
+	})
+}
+
+// With nothing but a server's address there are a JSON file, a text file and
+// warnings on the console; SIGTERM ends the program in good order and says so.
+func TestRun(t *testing.T) {
+	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
+		t.Run(sig.String(), func(t *testing.T) {
+			p, server, dir := collecting(t, nil)
+			publish(t, server.Connect(), "logs.etl.w1", `{"msg":"row loaded","level":"info"}`, `{"msg":"disk nearly full","level":"warn"}`)
+			untilFile(t, filepath.Join(dir, "logs", "app.jsonl"), `"msg":"disk nearly full"`)
+			untilFile(t, filepath.Join(dir, "logs", "app.log"), "row loaded")
+			untilStderr(t, p, "disk nearly full")
+			// What is published before the signal is in the files afterwards.
+			publish(t, server.Connect(), "logs.etl.w1", `{"msg":"the last one"}`)
+			p.Signal(sig)
+			p.WaitOK()
+			untilFile(t, filepath.Join(dir, "logs", "app.jsonl"), `"msg":"the last one"`)
+			for _, want := range []string{"stopping: writing what has arrived", "3 foreign records", "total", "stopped after"} {
+				if !strings.Contains(p.Stderr(), want) {
+					t.Errorf("%q is missing in:\n%s", want, p.Stderr())
+				}
+			}
+			if p.Stdout() != "" {
+				t.Errorf("on standard output: %s", p.Stdout())
+			}
+		})
+	}
+}
+
+// Without its server the program waits, says why, and can be interrupted.
+func TestRunWithoutServer(t *testing.T) {
+	url := fmt.Sprintf("nats://127.0.0.1:%d", freeport.Get(t))
+	p := startProgram(t, t.TempDir(), nil, "run", "--nats-url", url)
+	untilStderr(t, p, "NATS connection")
+	p.Signal(syscall.SIGINT)
+	if code := p.Wait(); code != 1 || !strings.Contains(p.Stderr(), "interrupted while starting") {
+		t.Errorf("exit code %d:\n%s", code, p.Stderr())
+	}
+}
+
+// A signal that comes later, while the program is still busy with its end, quits at
+// once.
+func TestSecondSignalQuits(t *testing.T) {
+	p, server, _ := collecting(t, []string{"LOGBRAID_CLOSE_TIMEOUT=10m"})
+	server.Pause() // so that the end of the subscription is never confirmed
+	p.Signal(syscall.SIGINT)
+	untilStderr(t, p, "stopping")
+	began := time.Now()
+	harness.Until(t, "the program to quit", func() bool {
+		if time.Since(began) > 2*samePress {
+			p.Signal(syscall.SIGTERM)
+		}
+		return p.Exited()
+	})
+	if code := p.Wait(); code != 1 || !strings.Contains(p.Stderr(), "quit without waiting") {
+		t.Errorf("exit code %d:\n%s", code, p.Stderr())
+	}
+}
+
+// A service of the type notify: systemd waits until the collector says that it is ready.
+func TestSystemdIsTold(t *testing.T) {
+	socket := filepath.Join(t.TempDir(), "notify")
+	systemd, err := net.ListenPacket("unixgram", socket)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer systemd.Close()
+	collecting(t, []string{"NOTIFY_SOCKET=" + socket})
+	b := make([]byte, 100)
+	if n, _, err := systemd.ReadFrom(b); err != nil || string(b[:n]) != "READY=1" {
+		t.Errorf("systemd is told %q, %v", b[:n], err)
+	}
+}
+
+// A storm of signals ends the program as one does.
+//
+// What comes within samePress counts as one, by the program's own clock. On a busy
+// machine it may come to read the last of the storm later than that, and then it
+// has to quit; so it may try again.
+func TestStormOfSignals(t *testing.T) {
+	for range 20 {
+		if p := storm(t); p.ProcessState().Success() {
+			return
+		} else if !strings.Contains(p.Stderr(), "quit without waiting") {
+			t.Fatalf("%v:\n%s", p.State(), p.Stderr())
+		}
+	}
+	t.Error("a storm of signals makes the program quit")
+}
+
+func storm(t *testing.T) *harness.Process {
+	t.Helper()
+	p, server, dir := collecting(t, nil)
+	publish(t, server.Connect(), "logs.etl.w1", `{"msg":"before the storm"}`)
+	for range 20 {
+		p.Signal(syscall.SIGHUP)
+	}
+	for range 5 {
+		p.Signal(syscall.SIGTERM)
+		p.Signal(syscall.SIGHUP)
+		p.Signal(syscall.SIGINT)
+	}
+	if p.Wait() == 0 {
+		untilFile(t, filepath.Join(dir, "logs", "app.jsonl"), "before the storm")
+	}
+	return p
+}
+
+func TestHealthcheck(t *testing.T) {
+	dir := t.TempDir()
+	if code, _, stderr := runProgram(t, dir, nil, "healthcheck"); code != 1 || !strings.Contains(stderr, "no collector is running on logs") {
+		t.Errorf("without a collector: %d, %s", code, stderr)
+	}
+	p, server, dir := collecting(t, []string{"LOGBRAID_DIR=var/log"})
+	env := []string{"LOGBRAID_DIR=var/log"}
+	if code, stdout, stderr := runProgram(t, dir, env, "healthcheck"); code != 0 || stdout != "ok" {
+		t.Errorf("with a collector: %d, %q, %s", code, stdout, stderr)
+	}
+	server.Kill()
+	harness.Until(t, "an unhealthy collector", func() bool {
+		code, _, stderr := runProgram(t, dir, env, "healthcheck")
+		return code == 1 && strings.Contains(stderr, "not connected to NATS")
+	})
+	server.Restart()
+	harness.Until(t, "a healthy collector", func() bool {
+		code, _, _ := runProgram(t, dir, env, "healthcheck")
+		return code == 0
+	})
+	p.Kill()
+	if code, _, stderr := runProgram(t, dir, env, "healthcheck"); code != 1 || !strings.Contains(stderr, "no collector is running") {
+		t.Errorf("after kill -9: %d, %s", code, stderr)
+	}
+}
+
+func TestStats(t *testing.T) {
+	p, server, dir := collecting(t, nil, "--http", "0")
+	pub, err := publisher.New(publisher.Config{App: "etl", Worker: "w1", NATS: natsconn.Config{URL: server.URL}, CloseTimeout: harness.Guard})
+	if err != nil {
+		t.Fatal(err)
+	}
+	log := pub.Logger("load")
+	for range 10 {
+		log.Info("row loaded")
+	}
+	if err := pub.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	publish(t, server.Connect(), "logs.etl.w1", `{"msg":"one"}`, `{"msg":"two"}`)
+	var r status.Report
+	var began time.Time // as the first answer has it
+	harness.Until(t, "two foreign records in the stats, and a writer that comes round", func() bool {
+		code, stdout, stderr := runProgram(t, dir, nil, "stats", "--json")
+		if code != 0 {
+			t.Fatalf("exit code %d: %s", code, stderr)
+		}
+		if err := json.Unmarshal([]byte(stdout), &r); err != nil {
+			t.Fatalf("%v in %s", err, stdout)
+		}
+		if began.IsZero() {
+			began = r.Turned
+		}
+		return r.Foreign == 2 && r.Turned.After(began)
+	})
+	resolved, _ := filepath.EvalSymlinks(dir) // on a Mac, TMPDIR lies behind a link
+	if r.PID != p.Pid() || r.Dir != filepath.Join(resolved, "logs") || !r.Connected || len(r.Handlers) != 3 {
+		t.Errorf("report %+v", r)
+	}
+	if want := (collector.Totals{Logged: 10, Written: 10}); r.Totals != want || len(r.Runs) != 1 || r.Runs[0].Totals != want {
+		t.Errorf("of ten records: %+v, %+v", r.Totals, r.Runs)
+	}
+	_, table, _ := runProgram(t, dir, nil, "stats")
+	if !strings.Contains(table, "etl/w1 "+pub.Identity().Run+" (ended)") || !strings.Contains(table, "json://logs/app.jsonl") || !strings.Contains(table, "2 foreign records") {
+		t.Errorf("table:\n%s", table)
+	}
+
+	// The same from elsewhere, by NATS, which also tells who can be asked.
+	nc := server.Connect()
+	var found micro.Ping
+	var there status.Report
+	for subject, answer := range map[string]any{"$SRV.PING.logbraid": &found, "logs-stats": &there} {
+		m, err := nc.Request(subject, nil, harness.Guard)
+		if err != nil {
+			t.Fatalf("ask %s: %v", subject, err)
+		}
+		if err := json.Unmarshal(m.Data, answer); err != nil {
+			t.Errorf("%v in %s", err, m.Data)
+		}
+	}
+	if found.Name != "logbraid" || there.PID != r.PID || there.Totals != r.Totals {
+		t.Errorf("by NATS: %+v, %+v", found, there)
+	}
+
+	// And by the address of the status page.
+	m := regexp.MustCompile(`serving the status page and metrics" address=http://(\S+)/`).FindStringSubmatch(p.Stderr())
+	if m == nil {
+		t.Fatalf("no metrics address on loopback in:\n%s", p.Stderr())
+	}
+	if code, _, stderr := runProgram(t, t.TempDir(), nil, "stats", "--http", m[1]); code != 0 {
+		t.Errorf("by address: %d, %s", code, stderr)
+	}
+	get := func(path string) (int, string) {
+		resp, err := http.Get("http://" + m[1] + path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer resp.Body.Close()
+		body, _ := io.ReadAll(resp.Body)
+		return resp.StatusCode, string(body)
+	}
+	for _, path := range []string{"/livez", "/readyz"} {
+		if code, body := get(path); code != http.StatusOK || body != "ok\n" {
+			t.Errorf("%s: %d %s", path, code, body)
+		}
+	}
+	code, body := get("/metrics")
+	for _, want := range []string{
+		"\nlogbraid_records_foreign_total 2\n", "\nlogbraid_connected 1\n", "\nlogbraid_stalled 0\n",
+		"\nlogbraid_records_written_total 10\n", "\nlogbraid_delay_seconds_count 10\n",
+		"logbraid_handler_records_total{handler=\"json://logs/app.jsonl\"} ", "process_open_fds", "go_goroutines",
+	} {
+		if !strings.Contains(body, want) {
+			t.Errorf("/metrics (%d) lacks %q", code, want)
+		}
+	}
+}
+
+// An address that is taken is found out before anything is started.
+func TestPageAddressTaken(t *testing.T) {
+	first, server, _ := collecting(t, nil, "--http", "0")
+	m := regexp.MustCompile(`serving the status page and metrics" address=http://(\S+)/`).FindStringSubmatch(first.Stderr())
+	dir := t.TempDir()
+	code, _, stderr := runProgram(t, dir, nil, "--nats-url", server.URL, "--http", m[1])
+	if code != 1 || !strings.Contains(stderr, m[1]) {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+	if entries, _ := os.ReadDir(dir); len(entries) != 0 {
+		t.Errorf("something was made: %v", entries)
+	}
+}
+
+// A reader of standard output that goes away does not take the log with it.
+func TestClosedStandardOutput(t *testing.T) {
+	server := harness.StartServer(t, harness.ServerSpec{})
+	dir := t.TempDir()
+	exe, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := harness.Start(t, harness.Command{
+		Name: "collector | true",
+		Args: []string{"sh", "-c", `"$0" run --handler console://stdout --handler json://logs/app.jsonl | true; echo done`, exe},
+		Env:  []string{asProgram + "=1", "LOGBRAID_NATS_URL=" + server.URL},
+		Dir:  dir,
+	})
+	untilStderr(t, p, "msg=collecting")
+	for i := range 20 {
+		publish(t, server.Connect(), "logs.etl.w1", fmt.Sprintf(`{"msg":"record %d"}`, i))
+		untilFile(t, filepath.Join(dir, "logs", "app.jsonl"), fmt.Sprintf("record %d", i))
+	}
+	if code, _, stderr := runProgram(t, dir, nil, "healthcheck"); code != 0 {
+		t.Errorf("healthcheck: %d, %s", code, stderr)
+	}
+	var r status.Report
+	_, stdout, _ := runProgram(t, dir, nil, "stats", "--json")
+	if err := json.Unmarshal([]byte(stdout), &r); err != nil {
+		t.Fatal(err)
+	}
+	collector, err := os.FindProcess(r.PID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := collector.Signal(syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	p.WaitOK()
+}
+
+// No credential appears in anything that the program prints or leaves behind.
+func TestNoCredentialInOutput(t *testing.T) {
+	const secret = "s3cr3t"
+	server := harness.StartServer(t, harness.ServerSpec{Args: []string{"--user", "u", "--pass", secret}})
+	dir := t.TempDir()
+	url := strings.Replace(server.URL, "nats://", "nats://u:"+secret+"@", 1)
+	p := startProgram(t, dir, []string{"LOGBRAID_NATS_URL=" + url}, "run", "--diagnostics", "debug")
+	untilStderr(t, p, "msg=collecting")
+	server.Kill()
+	untilStderr(t, p, "NATS connection")
+	_, stats, _ := runProgram(t, dir, nil, "stats", "--json")
+	_, config, _ := runProgram(t, dir, []string{"LOGBRAID_NATS_URL=" + url, "LOGBRAID_NATS_TOKEN=" + secret}, "config")
+	p.Signal(syscall.SIGTERM)
+	p.Wait()
+	for what, text := range map[string]string{"stderr": p.Stderr(), "stats": stats, "config": config} {
+		if strings.Contains(text, secret) {
+			t.Errorf("%s holds the password:\n%s", what, text)
+		}
+	}
+	err := filepath.WalkDir(dir, func(path string, d os.DirEntry, err error) error {
+		if err != nil || !d.Type().IsRegular() {
+			return err
+		}
+		b, err := os.ReadFile(path)
+		if strings.Contains(string(b), secret) {
+			t.Errorf("%s holds the password", path)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,75 @@
+package commands
+
+import (
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+)
+
+// dirSetting is the log directory of every command that reads or controls a log.
+type dirSetting struct {
+	Dir string `envconfig:"LOGBRAID_DIR"`
+}
+
+// addDirFlag defines --dir, and the flags of other settings.
+func addDirFlag(fs *pflag.FlagSet, others ...any) {
+	cli.AddSettings(fs, append(others, new(dirSetting))...)
+}
+
+// addDirsFlag is addDirFlag for a command that reads several logs as one.
+func addDirsFlag(fs *pflag.FlagSet, others ...any) {
+	addDirFlag(fs, others...)
+	fs.Lookup("dir").Usage = "The log directory, or a log file of any program. Several are read as one log. [$LOGBRAID_DIR]"
+}
+
+// loadDirs returns every --dir, or else LOGBRAID_DIR or the default, and loads the other settings. The caller checks loaded.
+func loadDirs(fs *pflag.FlagSet, others ...any) (dirs []string, loaded *settings.Loaded) {
+	s := dirSetting{Dir: "logs"}
+	loaded = settings.Load(settings.Source{Flag: cli.Given(fs)}, append([]any{&s}, others...)...)
+	dirs = slices.Clone(cli.Given(fs)("dir"))
+	if len(dirs) < 2 {
+		return []string{s.Dir}, loaded
+	}
+	for i, dir := range dirs {
+		if path, err := settings.Path(dir); err == nil && dir != reader.Stdin { // or else opening it says that there is no such log
+			dirs[i] = path
+		}
+	}
+	return dirs, loaded
+}
+
+// loadDir is loadDirs for a command that takes one directory: the last.
+func loadDir(fs *pflag.FlagSet, others ...any) (dir string, loaded *settings.Loaded) {
+	dirs, loaded := loadDirs(fs, others...)
+	return dirs[len(dirs)-1], loaded
+}
+
+// cutFiles separates the arguments that name logs from the others. A word that isOther takes, or that has neither a dot nor
+// a slash and names nothing, is one of the others.
+func cutFiles(args []string, isOther func(string) bool) (files, others []string) {
+	for _, arg := range args {
+		_, missing := os.Stat(arg)
+		if arg == reader.Stdin || !isOther(arg) && (missing == nil || strings.ContainsAny(arg, `./\`)) {
+			files = append(files, arg)
+		} else {
+			others = append(others, arg)
+		}
+	}
+	return files, others
+}
+
+// openLog opens directories as one log, and says what their files lack.
+func openLog(dirs []string, stderr io.Writer) (*reader.Log, error) {
+	log, err := reader.OpenWithPipes(dirs...)
+	if err == nil {
+		printNotes(stderr, log.Caveats()...)
+	}
+	return log, err
+}

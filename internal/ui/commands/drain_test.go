@@ -1,0 +1,140 @@
+//go:build unix
+
+package commands
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/broker/join"
+	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/ui/drain"
+	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/harness"
+)
+
+// leftover leaves the buffer of a worker that logged n records and was killed
+// while no collector was there.
+func leftover(t *testing.T, url, buffers string, n int) {
+	t.Helper()
+	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true}, harness.PlainEnv(url, "w1", "LOGBRAID_BUFFER_DIR="+buffers))
+	w.Log(n)
+	w.Kill()
+	if left := bufferFiles(t, buffers); len(left) != 1 {
+		t.Fatalf("the worker left %v", left)
+	}
+}
+
+func bufferFiles(t *testing.T, dir string) []string {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(dir, "*.ring"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+func TestDrain(t *testing.T) {
+	p, server, dir := collecting(t, nil)
+	p.Signal(syscall.SIGTERM)
+	p.WaitOK()
+	buffers := t.TempDir()
+	leftover(t, server.URL, buffers, 500)
+
+	// Without a collector it waits, and can be interrupted.
+	waiting := startProgram(t, t.TempDir(), nil, "drain", "--nats-url", server.URL, buffers)
+	untilStderr(t, waiting, "connected to NATS")
+	waiting.Signal(syscall.SIGINT)
+	if code := waiting.Wait(); code != 1 || !strings.Contains(waiting.Stderr(), "stays for the next drain") {
+		t.Errorf("interrupted: %d\n%s", code, waiting.Stderr())
+	}
+
+	again := startProgram(t, dir, []string{"LOGBRAID_NATS_URL=" + server.URL})
+	untilStderr(t, again, "msg=collecting")
+	atEnd := startProgram(t, t.TempDir(), []string{"LOGBRAID_NATS_URL=" + server.URL}, "drain", "--at-end", "--json", buffers)
+	untilStderr(t, atEnd, "on SIGTERM")
+	if left := bufferFiles(t, buffers); len(left) != 1 {
+		t.Errorf("drained before the end: %v", left)
+	}
+	atEnd.Signal(syscall.SIGTERM)
+	code := atEnd.Wait()
+	var report sender.Report
+	if err := json.Unmarshal([]byte(atEnd.Stdout()), &report); code != 0 || err != nil || len(report.Runs) != 1 {
+		t.Fatalf("exit code %d, %v:\n%s", code, err, atEnd.Output())
+	}
+	if run := report.Runs[0]; run.App != "etl" || run.Worker != "w1" || run.Sent != 500 || run.Last < 500 {
+		t.Errorf("%+v", run)
+	}
+	if left := bufferFiles(t, buffers); len(left) != 0 {
+		t.Errorf("left: %v", left)
+	}
+	text, err := os.ReadFile(filepath.Join(dir, "logs", "app.jsonl"))
+	if n := strings.Count(string(text), `"worker":"w1"`); err != nil || n < 500 {
+		t.Errorf("%d records in the log, %v", n, err)
+	}
+
+	code, stdout, _ := runProgram(t, t.TempDir(), nil, "drain", "--nats-url", server.URL, buffers)
+	if code != 0 || !strings.Contains(stdout, "nothing to drain") {
+		t.Errorf("again: %d, %s", code, stdout)
+	}
+}
+
+// A master with --buffer-dir keeps its buffers in a directory of its own below that one.
+func TestDrainFindsTheBuffersOfAMaster(t *testing.T) {
+	shared, log := t.TempDir(), t.TempDir()
+	own := filepath.Join(shared, join.BuffersPrefix+"1")
+	leave := func(dir string) {
+		r, err := ring.Create(filepath.Join(dir, "w1.ring"), 64<<10, ring.Owner{Identity: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRun()}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = r.Close()
+	}
+	err := errors.Join(os.MkdirAll(layout.State(log, layout.Buffers), 0o700), os.Mkdir(own, 0o700), os.Mkdir(own+"2", 0o700))
+	if err := errors.Join(err, os.WriteFile(layout.State(log, layout.OtherBuffers), []byte(own+"\n"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	from := settings.Source{Environ: []string{}}
+	leave(own)
+	for _, dir := range []string{log, shared} {
+		if cfg, err := drain.Load(from, dir); err != nil || !slices.Contains(cfg.More, own) {
+			t.Errorf("%s: %s and %v, %v", dir, cfg.Dir, cfg.More, err)
+		}
+	}
+	leave(own + "2") // of another log
+	if _, err := drain.Load(from, shared); err == nil || !strings.Contains(err.Error(), "name the log directory") {
+		t.Errorf("buffers of two logs: %v", err)
+	}
+}
+
+// What cannot be read is set aside, and the program says by its exit code that
+// records may be missing.
+func TestDrainDamaged(t *testing.T) {
+	_, server, _ := collecting(t, nil)
+	buffers := t.TempDir()
+	if err := os.WriteFile(filepath.Join(buffers, "w1.ring"), []byte("this is no buffer"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	code, stdout, stderr := runProgram(t, t.TempDir(), nil, "drain", "--nats-url", server.URL, buffers)
+	if code != 3 || !strings.Contains(stdout, "set aside") || !strings.Contains(stderr, "records may be missing") {
+		t.Errorf("exit code %d:\n%s\n%s", code, stdout, stderr)
+	}
+}
+
+func TestDrainUsage(t *testing.T) {
+	for _, args := range [][]string{{"drain"}, {"drain", "a", "b"}, {"drain", "no-such-directory"}, {"drain", "--nats-url", "x://", "."}} {
+		if code, _, stderr := runProgram(t, t.TempDir(), nil, args...); code != 2 {
+			t.Errorf("%q: exit code %d\n%s", args, code, stderr)
+		}
+	}
+}

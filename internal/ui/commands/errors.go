@@ -1,0 +1,74 @@
+package commands
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/ui/errorlist"
+)
+
+var groupID = regexp.MustCompile(`^[0-9a-f]{6}$`)
+
+func newErrorsCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "errors [FILE...] [ID]",
+		Short: "Show what went wrong, one line for each group of errors",
+		Long: `Errors groups the warnings and errors of a log; --level changes which records it
+takes. Records with a stack trace are grouped by error type, causes and the
+application's frames; others by logger, level and the message without its values.
+Below a group stand its commonest different messages. Times are in UTC. FILE is
+the log file of any program, or - for standard input.
+
+With a group's ID it shows all its messages, its workers and runs, and the newest
+record with its stack and context. For a worker that died, the context is its
+last records. "logbraid logs --group ID" lists all records of a group.`,
+		Example: `  logbraid errors
+  logbraid errors --new
+  logbraid errors --since 1h --level error --most
+  logbraid errors --job last -f
+  logbraid errors /var/log/nginx/error.log
+  logbraid errors a7a5cd`,
+		Args: cobra.ArbitraryArgs,
+	}
+	var chosen selection
+	var o errorlist.Options
+	fs := c.Flags()
+	chosen.addFlags(fs)
+	fs.BoolVar(&o.New, "new", false, "only the groups of the last job, or of --job, that the job before it did not have, or not with this cause")
+	fs.BoolVar(&o.Most, "most", false, "the most frequent first, not the newest")
+	fs.BoolVarP(&o.Follow, "follow", "f", false, "go on, with a line for each group that is new or comes back after an hour")
+	fs.BoolVar(&o.JSON, "json", false, "write JSON instead of a table")
+	addDirsFlag(fs)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		dirs, loaded := loadDirs(fs)
+		var wrong problem.List
+		files, ids := cutFiles(args, groupID.MatchString)
+		if len(files) > 0 {
+			dirs = files
+		}
+		if len(ids) > 1 {
+			wrong.Add("ID", strings.Join(ids, " "), "is one group's; no file has such a name", "")
+		}
+		o.Dirs, o.Request, o.ID = dirs, chosen.request(&wrong, time.Now()), strings.Join(ids, "")
+		if o.Follow && o.ID != "" {
+			wrong.Add("--follow", "", "shows all groups; leave out the ID", "")
+		}
+		if err := loaded.Check(wrong.Err()); err != nil {
+			return err
+		}
+		printNotes(c.ErrOrStderr(), chosen.overridden...)
+		out := newPrinter(c, o.JSON)
+		o.Out, o.Show, o.Flush = out, out.Found, out.Flush
+		return cli.UntilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
+			return errors.Join(errorlist.Run(ctx, o), out.Flush())
+		})
+	}
+	return c
+}

@@ -1,0 +1,71 @@
+package commands
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/wrap/process"
+	"github.com/logbraid/logbraid/pkg/publisher"
+)
+
+func newExecCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "exec [flags] -- COMMAND [ARGUMENT...]",
+		Short: "Run a command and publish what it prints",
+		Long: `Exec runs a command, in any language, and publishes what it prints: each line
+with the level that it shows, JSON with its fields, a stack trace as one record.
+A line that shows no level is logged at info, and at warn if it comes from
+standard error and is not from a log. A command that is a logbraid worker itself
+finds the same settings in its environment, and publishes beside that.
+
+The output of each Python process is assembled apart and carries its pid, and
+"import logbraid" works without installation. Signals go to the command, Ctrl-C
+to its process group; a second Ctrl-C kills it.
+
+Undelivered records stay in the buffer directory: by default one for each server
+and prefix in $XDG_STATE_HOME/logbraid (~/.local/state/logbraid). They are sent
+by "logbraid drain" or by the next worker that starts there, which waits for
+them at its end until nothing is acknowledged for --close-timeout.
+
+The exit code is the command's (128 + N for signal N, 126 and 127 if it cannot
+be run), or 2 when something is wrong with the settings.`,
+		Example: `  logbraid exec --app etl --nats-url nats://10.0.0.7:4222 -- python3 load.py --all`,
+		Args:    needsCommand,
+	}
+	cli.AddSettings(c.Flags(), new(publisher.Config))
+	cli.AddWrapFlags(c.Flags())
+	c.Flags().Lookup("app").DefValue = "the command's name"
+	c.Flags().Lookup("buffer-dir").DefValue = "see above"
+	c.RunE = runExec
+	return c
+}
+
+func runExec(c *cobra.Command, args []string) error {
+	command, cfg, err := cli.SendingCommand(c.Flags(), args, nil)
+	if err != nil {
+		return err
+	}
+	end, err := process.Exec(c.Context(), command, cfg, c.ErrOrStderr())
+	if err != nil {
+		return err
+	}
+	if end.Output.TeeError != "" {
+		end.Err = errors.Join(end.Err, errors.New(end.Output.TeeError))
+	}
+	if code := process.ExitCode(end.State); code != 0 {
+		return &cli.Exit{Code: code, Err: end.Err}
+	}
+	return end.Err
+}
+
+// needsCommand wants the command behind "--", so that its flags and ours cannot
+// be mixed up.
+func needsCommand(c *cobra.Command, args []string) error {
+	if len(args) == 0 || c.ArgsLenAtDash() != 0 {
+		return errors.New(program.Hint("the command to run stands behind --, as in: logbraid exec --app etl -- python3 load.py"))
+	}
+	return nil
+}

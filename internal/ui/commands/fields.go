@@ -1,0 +1,54 @@
+package commands
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/aggregate"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/ui/table"
+)
+
+func newFieldsCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "fields [FILE...]",
+		Short: "List the fields that records have, with types, counts and examples",
+		Long: `Fields lists the names that --filter, --by, --columns and the functions of
+"logbraid query" take, the most frequent first. Nested fields have dots in their
+names. It takes the files and the filters of "logbraid logs".`,
+		Example: `  logbraid fields
+  logbraid fields --logger trades --job last`,
+		Args: cobra.ArbitraryArgs,
+	}
+	var q question
+	q.addFlags(c.Flags())
+	q.addTableFlags(c.Flags())
+	c.RunE = func(c *cobra.Command, args []string) error {
+		q.files = args
+		log, req, err := q.open(c, nil)
+		if err != nil {
+			return err
+		}
+		stop := showProgress(c.ErrOrStderr(), &req)
+		fields, notes, err := aggregate.Fields(c.Context(), log, req)
+		if stop(); err != nil {
+			return err
+		}
+		defer printNotes(c.ErrOrStderr(), notes...)
+		if q.json {
+			return cli.WriteJSON(c.OutOrStdout(), fields)
+		}
+		t := &table.Table{Columns: []string{"name", "types", "count", "examples"}}
+		for _, f := range fields {
+			var examples []string
+			for _, e := range f.Examples {
+				examples = append(examples, jsonline.Text(e))
+			}
+			t.Add(f.Name, strings.Join(f.Types, ", "), f.Count, strings.Join(examples, ", "))
+		}
+		return q.write(c.OutOrStdout(), t)
+	}
+	return c
+}

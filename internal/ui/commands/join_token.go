@@ -1,0 +1,63 @@
+package commands
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/broker/join"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+func newJoinTokenCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "join-token",
+		Short: "Print the token with which workers on other machines join an embedded master",
+		Long: `Join-token prints one value for LOGBRAID_JOIN: the address of the master on this log
+directory, the fingerprint of its certificate, and a secret. The master must have
+been started with --listen HOST:PORT; it need not be running.
+
+The token's holder may publish records for the master's app, and read none. It stays
+valid across restarts. --revoke invalidates all tokens and prints a new one. Joined
+workers are then disconnected within seconds and keep their records buffered.`,
+		Example: `  logbraid join-token --dir logs
+  logbraid join-token --dir logs | ssh node2 'umask 077; cat > join-token'
+  logbraid join-token --dir logs --revoke`,
+		Args: cobra.NoArgs,
+	}
+	addDirFlag(c.Flags())
+	revoke := c.Flags().Bool("revoke", false, "invalidate all earlier tokens")
+	address := c.Flags().String("address", "", "the `host:port` that workers dial, if it is not the one that the master listens on")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		var wrong problem.List
+		if err := join.CheckAddress(*address); *address != "" && err != nil {
+			wrong.Add("--address", *address, err.Error(), "node1:4222")
+		}
+		dir, loaded := loadDir(c.Flags())
+		if err := loaded.Check(wrong.Err()); err != nil {
+			return err
+		}
+		keys := join.KeysIn(layout.State(dir))
+		if *revoke {
+			if err := keys.Revoke(); err != nil {
+				return fmt.Errorf("%s: %w", dir, err)
+			}
+			fmt.Fprintln(c.ErrOrStderr(), program.Name()+": all earlier join tokens are revoked")
+		}
+		token, err := keys.Token()
+		switch {
+		case *revoke && errors.Is(err, join.ErrNotListening):
+			return nil
+		case err != nil:
+			return fmt.Errorf("no join token in %s: %w", dir, err)
+		case *address != "":
+			token.Addresses = []string{*address}
+		}
+		_, err = fmt.Fprintln(c.OutOrStdout(), token.Encode())
+		return err
+	}
+	return c
+}

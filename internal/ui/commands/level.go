@@ -1,0 +1,61 @@
+package commands
+
+import (
+	"log/slog"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/logbraid/logbraid/internal/admin/control"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+)
+
+func newLevelCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "level LEVELS|reset",
+		Short: "Change what running workers log, for a while",
+		Long: `Level sets the levels of running workers, as LOGBRAID_LEVELS does at their start. It
+lists the workers that confirmed the change and names those that have not yet. It
+finds a collector or master on this machine by its log directory. With --nats-url it
+reaches all collectors of that server; the user must be allowed to publish to
+PREFIX-change-levels and to read the log.
+
+Each worker reverts the change when it expires; "reset" ends all changes now. Both
+are logged. A wrapped program decides itself what it prints: level can only filter
+its output, unless it uses the Go publisher or the Python module.`,
+		Example: `  logbraid level debug --for 1m
+  logbraid level etl.load=debug,etl.sql=info --worker 'w*'
+  logbraid level reset
+  logbraid level debug --nats-url nats://logs.example.com`,
+		Args: cobra.ExactArgs(1),
+	}
+	var change control.LevelRequest
+	fs := c.Flags()
+	change.For, change.Wait = 10*time.Minute, 10*time.Second
+	fs.Var((*cli.Duration)(&change.For), "for", "how long the change lasts")
+	fs.StringSliceVar(&change.Apps, "app", nil, "applications, as `patterns`")
+	fs.StringSliceVarP(&change.Workers, "worker", "w", nil, "workers, as `patterns`")
+	fs.Var((*cli.Duration)(&change.Wait), "wait", "how long to wait for a running worker that has not answered")
+	addControlFlags(fs)
+	_ = fs.MarkHidden("http") // read-only
+	c.RunE = func(c *cobra.Command, args []string) error {
+		client, err := controlClient(fs)
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		change.Levels = args[0]
+		if err := change.Validate(); err != nil {
+			return &cli.Exit{Code: cli.Usage, Err: err}
+		}
+		if client.NATS != nil {
+			client.NATS.Diagnostics = slog.New(slog.NewTextHandler(c.ErrOrStderr(), &slog.HandlerOptions{Level: slog.LevelWarn}))
+		}
+		answers, err := client.ChangeLevels(c.Context(), change)
+		if err != nil || change.Levels == "reset" {
+			return err
+		}
+		return answers.Write(c.OutOrStdout(), c.ErrOrStderr())
+	}
+	return c
+}

@@ -1,0 +1,45 @@
+package commands
+
+import (
+	"log/slog"
+	"os"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/logbraid/logbraid/internal/admin"
+	"github.com/logbraid/logbraid/internal/base/version"
+	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/input/otlpin"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// collectOptions is what "collector run" reads.
+type collectOptions struct {
+	Config       collector.Config
+	CloseTimeout time.Duration `envconfig:"LOGBRAID_CLOSE_TIMEOUT"`
+	Diagnostics  slog.Level    `envconfig:"LOGBRAID_DIAGNOSTICS"`
+	HTTP         string        `envconfig:"LOGBRAID_HTTP"`
+	HTTPAuth     bool          `envconfig:"LOGBRAID_HTTP_AUTH"`
+	Alert        string        `envconfig:"LOGBRAID_ALERT"`
+	AlertLevel   record.Level  `envconfig:"LOGBRAID_ALERT_LEVEL"`
+	AlertCauses  bool          `envconfig:"LOGBRAID_ALERT_CAUSES"`
+	OTLP         otlpin.Settings
+}
+
+// loadCollectOptions reads flags and environment. The error lists everything that is wrong; what could be read is
+// returned all the same.
+func loadCollectOptions(fs *pflag.FlagSet) (*collectOptions, []settings.Value, error) {
+	p := &collectOptions{
+		Config:       collector.Config{Dir: "logs", Prefix: "logs", Version: version.Get().Version, NoColor: os.Getenv("NO_COLOR") != ""},
+		CloseTimeout: 5 * time.Second,
+	}
+	loaded := settings.Load(settings.Source{Flag: cli.Given(fs)}, p)
+	return p, loaded.Values, loaded.Check(loaded.Unknown.Err(), p.options().Validate(p.Config))
+}
+
+func (p *collectOptions) options() admin.Options {
+	return admin.Options{HTTP: p.HTTP, HTTPAuth: p.HTTPAuth, Alert: p.Alert, AlertLevel: p.AlertLevel, AlertCauses: p.AlertCauses, OTLP: p.OTLP, Endpoints: newEndpoints}
+}

@@ -1,0 +1,181 @@
+package commands
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/format/csvline"
+	"github.com/logbraid/logbraid/internal/query/aggregate"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/ui/records"
+	"github.com/logbraid/logbraid/pkg/consumer"
+)
+
+// logsFlags are what "logs" is asked for, as it was given.
+type logsFlags struct {
+	selection
+	follow, json, csv bool
+	columns           []string
+	last, around      int
+	group             string
+	ranking           ranking
+	logsSettings
+}
+
+type logsSettings struct {
+	Consumer consumer.Config
+}
+
+func newLogsCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "logs [FILE...]",
+		Short: "Show the log: what was written, and what is being written",
+		Long: `Logs reads the JSON files of a log directory, rotated and compressed ones too. It
+needs no running collector, and does not slow one down. FILE is one of several
+JSON logs, such as logs/orders.jsonl, the log file of any other program, or - for
+standard input. Several files or directories are merged by time, each run in order
+and each record once. Times are shown in UTC. Skipped lines and deleted files are
+reported on standard error.
+
+--filter takes comparisons (status>=500, status=500,502, route=/api/*, msg~^GET),
+words and "quoted text" to search for in any case, and, or, not and brackets.
+
+With --nats-url it shows records from any machine, while they are logged. Records
+that did not reach it, it counts on standard error. In stream delivery --since
+shows older ones first, as far as the stream still has them.`,
+		Example: `  logbraid logs -f
+  logbraid logs --level warn --since 10m
+  logbraid logs --grep 'timeout|refused' -C 3 --worker w3
+  logbraid logs --filter 'level>=error or (status=500,502 and not "health check")'
+  logbraid logs --sort duration_ms --limit 10
+  kubectl logs web | logbraid logs --level warn -
+  logbraid logs --job last --filter trial=17 --json | jq .msg
+  logbraid logs --filter 'gain<=0' --csv --columns time,trial,gain
+  logbraid logs --nats-url nats://logs.example.com --logger 'etl.*'`,
+		Args: cobra.ArbitraryArgs,
+	}
+	var l logsFlags
+	fs := c.Flags()
+	fs.BoolVarP(&l.follow, "follow", "f", false, "go on with what is logged from now on")
+	fs.IntVarP(&l.last, "tail", "n", 0, "the newest `number` of records only; with --follow alone 10")
+	l.selection.addFlags(fs)
+	fs.StringVar(&l.group, "group", "", "the records of one error group, by its `ID` from \"logbraid errors\"")
+	fs.IntVarP(&l.around, "context", "C", 0, "show this `number` of records before and after each one, too")
+	l.ranking.addFlags(fs)
+	fs.BoolVar(&l.json, "json", false, "write the records as they are")
+	fs.BoolVar(&l.csv, "csv", false, "write CSV with a header")
+	fs.StringArrayVar(&l.columns, "columns", nil, "the `fields` for --csv (default "+defaultColumns+")")
+	addDirsFlag(fs, &l.logsSettings)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		out := newPrinter(c, l.json)
+		return cli.UntilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
+			return errors.Join(l.show(ctx, fs, args, out), out.Flush())
+		})
+	}
+	return c
+}
+
+const defaultColumns = csvline.RecordColumns
+
+// check reads the flags, and adds to wrong what is wrong with them.
+func (l *logsFlags) check(fs *pflag.FlagSet, wrong *problem.List) reader.Request {
+	req := l.request(wrong, time.Now())
+	if req.Last, req.Around = l.last, l.around; l.last < 0 || l.around < 0 {
+		wrong.Add("--tail, --context", fmt.Sprintf("%d, %d", l.last, l.around), "are numbers of records", "100")
+	}
+	l.ranking.check(fs, wrong)
+	if l.csv && l.columns == nil {
+		l.columns = []string{defaultColumns}
+	}
+	if l.columns = aggregate.SplitNames(l.columns); slices.Contains(l.columns, "") {
+		wrong.Add("--columns", "", "has an empty field name", "time,worker,gain")
+	}
+	if l.json && l.columns != nil {
+		wrong.Add("--json", "", "cannot be combined with --csv or --columns", "")
+	}
+	if until := req.Filter.Until; !until.IsZero() && until.Before(time.Now()) {
+		l.follow = false
+	}
+	switch {
+	case l.last != 0:
+	case fs.Changed("tail"):
+		req.Last = -1
+	case l.follow && req.Filter.Since.IsZero() && req.Job == "":
+		req.Last = 10
+	}
+	return req
+}
+
+func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string, out *records.Printer) error {
+	dirs, loaded := loadDirs(fs, &l.logsSettings)
+	var wrong problem.List
+	req, named := l.check(fs, &wrong), len(files) > 0 || fs.Changed("dir")
+	if len(files) == 0 {
+		files = dirs
+	}
+	log, missing := reader.OpenWithPipes(files...)
+	out.UseExtraction(req.Filter.Extract)
+	if err := out.Notes(l.overridden...); err != nil {
+		return err
+	}
+	if fs.Changed("nats-url") || errors.Is(missing, reader.ErrNoLog) && l.Consumer.NATS.URL != "" && !named {
+		l.overNATS(&wrong, req.Filter)
+		if l.group != "" {
+			wrong.Add("--group", l.group, "needs the log's files, and cannot be combined with --nats-url", "")
+		}
+		if err := loaded.Check(wrong.Err(), l.Consumer.Validate()); err != nil {
+			return err
+		}
+		out.UseCSV(l.columns)
+		return out.FromNATS(ctx, l.Consumer, filter.NewMatcher(req.Filter))
+	}
+	if err := loaded.Check(wrong.Err()); err != nil {
+		return err
+	} else if missing != nil {
+		return missing
+	}
+	if err := out.Notes(log.Caveats()...); err != nil {
+		return err
+	}
+	if l.group != "" {
+		var err error
+		if req, err = overview.OfGroup(ctx, log, req, l.group); err != nil {
+			return err
+		}
+	}
+	if log.Piped() && !fs.Changed("tail") {
+		req.Last = 0
+	}
+	out.UseCSV(l.columns)
+	found, err := l.ranking.read(ctx, log, req, out, l.follow)
+	if err != nil || l.follow || log.Piped() && found == l.ranking.limit && found > 0 { // more may never come
+		return err
+	}
+	var absent []string
+	if fs.Changed("columns") {
+		absent = out.EmptyColumns()
+	}
+	if l.ranking.top != nil {
+		absent = append(absent, l.ranking.top.Absent()...)
+	}
+	if found == 0 { // the reader has explained the filter
+		req.Filter = filter.Filter{}
+	}
+	notes, err := log.Explain(ctx, filter.NewHintsForAnswer(req.Filter, absent...))
+	return errors.Join(err, out.Notes(notes...))
+}
+
+func newPrinter(c *cobra.Command, json bool) *records.Printer {
+	return records.NewPrinter(c.OutOrStdout(), c.ErrOrStderr(), json, os.Getenv("NO_COLOR") == "")
+}

@@ -1,0 +1,148 @@
+//go:build unix
+
+package commands
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/harness"
+)
+
+// jobWithHandler runs a master that has one JSON handler in dir/logs.
+func jobWithHandler(t *testing.T, dir, file string, work func(*publisher.Publisher)) {
+	t.Helper()
+	logs := filepath.Join(dir, "logs")
+	m, err := embedded.Start(t.Context(), embedded.Config{Dir: logs, FSync: "never", Handlers: []string{"json://" + logs + "/" + file}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer m.Close(context.Background())
+	p, err := m.Publisher("w1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	work(p)
+}
+
+func TestReadersSayWhatTheFileLacks(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	for i, file := range []string{"app.jsonl", "app.jsonl?level=warn", "app.jsonl?level=warn"} {
+		jobWithHandler(t, dir, file, func(p *publisher.Publisher) { p.Logger("etl").Error(fmt.Sprint("job ", i+1)) })
+	}
+	for job, want := range map[string]string{"last": "job 3", "previous": "job 2", "1": "job 1"} {
+		code, stdout, stderr := runProgram(t, dir, nil, "logs", "--job", job, "--logger", "etl")
+		if code != 0 || strings.Contains(stdout, "\n") || !strings.Contains(stdout, want) || !strings.Contains(stderr, "level=warn") {
+			t.Errorf("--job %s: exit code %d\n%s%s", job, code, stdout, stderr)
+		}
+	}
+	jobWithHandler(t, dir, "{worker}.jsonl", func(p *publisher.Publisher) { p.Logger("etl").Error("job 4") })
+	for _, command := range []string{"logs", "query", "errors"} {
+		if code, stdout, stderr := runProgram(t, dir, nil, command); code != 1 || !strings.Contains(stderr, "none with all records") {
+			t.Errorf("%s: exit code %d\n%s%s", command, code, stdout, stderr)
+		}
+	}
+	if _, stdout, stderr := runProgram(t, dir, nil, "logs", "--logger", "etl", "logs/app.jsonl", "logs/w1.jsonl"); strings.Count(stdout, " job ") != 4 {
+		t.Error(stdout, stderr)
+	}
+}
+
+func TestReadersMissTheNewestRotatedFile(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	jobWithHandler(t, dir, "app.jsonl?rotate=64KiB", func(p *publisher.Publisher) {
+		for range 4 {
+			p.Logger("etl").Info(strings.Repeat("x", 40_000))
+		}
+	})
+	if _, _, stderr := runProgram(t, dir, nil, "query"); stderr != "" {
+		t.Errorf("of a whole log: %s", stderr)
+	}
+	if err := os.Remove(dir + "/logs/app.jsonl.000003"); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, stderr := runProgram(t, dir, nil, "query"); !strings.Contains(stderr, "a log file was deleted") {
+		t.Errorf("stderr: %q", stderr)
+	}
+}
+
+func TestReadersMentionUndeliveredBuffers(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	m := harness.StartMaster(t, harness.MasterSpec{Dir: filepath.Join(dir, "logs")})
+	env := m.WorkerEnv("w1")
+	m.Kill()
+	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true}, env)
+	w.Log(10)
+	w.Kill()
+	if code, _, stderr := runProgram(t, dir, nil, "query"); code != 0 || !strings.Contains(stderr, "10 records are not in the log yet") {
+		t.Errorf("exit code %d, %s", code, stderr)
+	}
+}
+
+// Under the real logrotate each record is read once: by logs, by an exporter's cursor that keeps up, and by one that comes back later.
+func TestReadersUnderLogrotate(t *testing.T) {
+	logrotate, err := exec.LookPath("/usr/sbin/logrotate")
+	if err != nil {
+		t.Skip("needs logrotate")
+	}
+	t.Parallel()
+	for name, options := range map[string]string{"counted": "create", "copied": "copytruncate", "stamped": "nocreate\ndateext\ndateformat .17981N1350"} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			path, etl := filepath.Join(dir, "logs", "app.jsonl"), record.Filter{Loggers: []string{"etl"}}
+			live, late := reader.NewTail(path, etl, layout.Place{}), reader.NewTail(path, etl, layout.Place{})
+			got := map[*reader.Tail]string{}
+			drain := func(tail *reader.Tail) {
+				committed, err := layout.Committed(filepath.Dir(path), "app.jsonl")
+				for err == nil {
+					var line []byte
+					line, err = tail.Next(t.Context(), committed)
+					r, _ := record.Parse(line)
+					got[tail] += r.Msg
+				}
+				if err != io.EOF {
+					t.Fatal(err)
+				}
+			}
+			jobWithHandler(t, dir, "app.jsonl", func(p *publisher.Publisher) {
+				for _, n := range []string{"1", "2", "3", "4"} {
+					p.Logger("etl").Info(n)
+					config := fmt.Sprintf("%q {\nrotate 9\ncompress\ndelaycompress\n%s\n}\n", path, strings.Replace(options, "N", n, 1))
+					if err := errors.Join(p.Flush(t.Context()), os.WriteFile(dir+"/config", []byte(config), 0o600)); err != nil {
+						t.Fatal(err)
+					}
+					if drain(live); n == "1" {
+						drain(late)
+						late.Close()
+					}
+					if out, err := exec.Command(logrotate, "-f", "-s", dir+"/state", dir+"/config").CombinedOutput(); err != nil {
+						t.Fatalf("%v: %s", err, out)
+					}
+				}
+			})
+			for _, tail := range []*reader.Tail{live, late} {
+				if drain(tail); got[tail] != "1234" || tail.Missed != 0 {
+					t.Errorf("cursor (late: %v): %q, %d files missed", tail == late, got[tail], tail.Missed)
+				}
+				tail.Close()
+			}
+			if _, stdout, stderr := runProgram(t, dir, nil, "logs", "--logger", "etl", "--columns", "msg"); stdout != "msg\n1\n2\n3\n4" || stderr != "" {
+				t.Error(stdout, stderr)
+			}
+		})
+	}
+}

@@ -1,0 +1,95 @@
+package commands
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/spf13/pflag"
+
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/query/aggregate"
+	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/ui/records"
+)
+
+// defaultRanked is how many records --sort shows without --limit.
+const defaultRanked = 20
+
+// A ranking says which of the matching records "logs" shows: the first, or those with the largest values of a field.
+type ranking struct {
+	field   string
+	reverse bool
+	limit   int
+
+	top *aggregate.Top // nil without field
+}
+
+func (r *ranking) addFlags(fs *pflag.FlagSet) {
+	fs.StringVar(&r.field, "sort", "", "the records with the largest values of a numeric `field`, largest first")
+	fs.BoolVar(&r.reverse, "reverse", false, "with --sort: the smallest first")
+	fs.IntVar(&r.limit, "limit", 0, fmt.Sprintf("the first `number` of records only; with --sort alone %d", defaultRanked))
+}
+
+func (r *ranking) check(fs *pflag.FlagSet, wrong *problem.List) {
+	if r.limit < 1 && fs.Changed("limit") {
+		wrong.Add("--limit", strconv.Itoa(r.limit), "is a number of records, at least 1", "10")
+	}
+	if r.reverse && r.field == "" {
+		wrong.Add("--reverse", "", "needs --sort", "--sort time")
+	}
+	for _, pair := range [][2]string{{"sort", "follow"}, {"sort", "tail"}, {"sort", "context"}, {"limit", "tail"}, {"limit", "context"}} {
+		if fs.Changed(pair[0]) && fs.Changed(pair[1]) {
+			wrong.Add("--"+pair[0], "", "cannot be combined with --"+pair[1], "")
+		}
+	}
+	if fs.Changed("sort") {
+		var err error
+		if r.top, err = aggregate.NewTop(r.field, cmp.Or(r.limit, defaultRanked), r.reverse); err != nil {
+			wrong.Add("--sort", r.field, err.Error(), "duration_ms")
+		}
+	}
+}
+
+var errLimit = errors.New("enough records were shown")
+
+// read shows what req finds. It returns how many records it has found.
+func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request, out *records.Printer, follow bool) (found int, err error) {
+	var idle func() error
+	if follow {
+		idle = out.Flush
+	}
+	err = log.Follow(ctx, req, func(f reader.Found) error {
+		if f.Line == nil {
+			return out.Found(f)
+		}
+		found++
+		if r.top != nil {
+			r.top.Add(out.Extended(f.Line))
+			return nil
+		}
+		err := out.Found(f)
+		if err == nil && found == r.limit {
+			return errLimit
+		}
+		return err
+	}, idle)
+	if errors.Is(err, errLimit) {
+		return found, nil
+	} else if err != nil || r.top == nil {
+		return found, err
+	}
+	lines, ranked, notes := r.top.Result()
+	for _, line := range lines {
+		if err := out.Found(reader.Found{Line: line, Match: true}); err != nil {
+			return found, err
+		}
+	}
+	if r.limit == 0 && ranked > defaultRanked {
+		notes = append(notes, fmt.Sprintf("the first %d of %s records; --limit shows more", defaultRanked, text.Count(ranked)))
+	}
+	return found, out.Notes(notes...)
+}

@@ -1,0 +1,24 @@
+package commands
+
+import (
+	"net/http"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/common/expfmt"
+
+	"github.com/logbraid/logbraid/internal/admin/status"
+)
+
+// newEndpoints is what status offers, with the usual go_ and process_ metrics behind ours.
+func newEndpoints(report func() (status.Report, bool)) *http.ServeMux {
+	ours, mux := status.Mux(report), http.NewServeMux()
+	mux.Handle("/", ours)
+	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
+		ours.ServeHTTP(w, r)
+		families, _ := prometheus.DefaultGatherer.Gather() // returns what it could read
+		for _, family := range families {
+			_, _ = expfmt.MetricFamilyToText(w, family) // fails only when the client has gone
+		}
+	})
+	return mux
+}

@@ -1,0 +1,107 @@
+package commands
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/ui/cmdref"
+	"github.com/logbraid/logbraid/pkg/collector"
+)
+
+// scrape is what /metrics answers of a collector that has everything, trouble too.
+func scrape(t *testing.T) string {
+	t.Helper()
+	stats := collector.Stats{
+		Dir: t.TempDir(), Stream: &collector.StreamStats{Trouble: "gone"}, Handlers: []collector.HandlerStats{{Name: "json://app.jsonl"}},
+		Totals: collector.Totals{Lost: 5}, Before: collector.Totals{Lost: 3}, Runs: []collector.RunStats{{Full: 50}, {Full: 20}},
+	}
+	w := httptest.NewRecorder()
+	newEndpoints(func() (status.Report, bool) { return status.NewReport(stats), true }).
+		ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	return w.Body.String()
+}
+
+func TestMetricsReference(t *testing.T) {
+	page := "\n| metric | kind | meaning |\n|---|---|---|\n"
+	for _, m := range regexp.MustCompile(`(?m)^# HELP (logbraid_\w+) (.*)\n# TYPE \w+ (\w+)$`).FindAllStringSubmatch(scrape(t), -1) {
+		page += fmt.Sprintf("| `%s` | %s | %s |\n", m[1], m[3], m[2])
+	}
+	cmdref.Part(t, "../../../docs/metrics.md", "metrics", page+"\n")
+}
+
+func TestMetricsForAlerts(t *testing.T) {
+	metrics := scrape(t)
+	if !strings.Contains(metrics, "\ngo_goroutines ") {
+		t.Error("the metrics of Go are missing")
+	}
+	for _, want := range []string{"records_lost_total 2", "buffer_full_ratio 0.5", "stream_unreadable 1", "disk_free_bytes [1-9]"} {
+		if !regexp.MustCompile("(?m)^logbraid_" + want).MatchString(metrics) {
+			t.Errorf("%s is missing in\n%s", want, metrics)
+		}
+	}
+}
+
+// A renamed metric would leave an alert that never comes.
+func TestAlertsAndDashboard(t *testing.T) {
+	metrics := scrape(t)
+	const alerts, dashboard = "../../../deploy/prometheus/alerts.yml", "../../../deploy/grafana/logbraid.json"
+	for _, path := range []string{alerts, dashboard} {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		names := regexp.MustCompile(`logbraid_\w+`).FindAllString(string(text), -1)
+		for _, name := range names {
+			if !regexp.MustCompile(`(?m)^` + name + `[ {]`).MatchString(metrics) {
+				t.Errorf("%s: there is no metric %s", path, name)
+			}
+		}
+		if len(names) < 8 {
+			t.Errorf("%s names %d metrics", path, len(names))
+		}
+	}
+
+	promtool := func(dir, in string, args ...string) {
+		t.Helper()
+		cmd := exec.Command("promtool", args...)
+		cmd.Dir, cmd.Stdin = dir, strings.NewReader(in)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Errorf("promtool %v: %v\n%s", args, err, out)
+		}
+	}
+	if _, err := exec.LookPath("promtool"); err != nil {
+		t.Skip("the rest needs promtool")
+	}
+	promtool(filepath.Dir(alerts), "", "check", "config", "prometheus.yml")
+	promtool(filepath.Dir(alerts), "", "test", "rules", "alerts_test.yml")
+	promtool(".", metrics, "check", "metrics")
+
+	// What the dashboard asks, as rules: promtool can check those.
+	var board struct {
+		Panels []struct{ Targets []struct{ Expr string } }
+	}
+	text, _ := os.ReadFile(dashboard)
+	if err := json.Unmarshal(text, &board); err != nil {
+		t.Fatal(err)
+	}
+	rules := "groups:\n- name: dashboard\n  rules:\n"
+	for i, panel := range board.Panels {
+		for j, target := range panel.Targets {
+			rules += fmt.Sprintf("  - {record: 'panel:%d:%d', expr: '%s'}\n", i, j, strings.ReplaceAll(target.Expr, "$__rate_interval", "5m"))
+		}
+	}
+	path := filepath.Join(t.TempDir(), "rules.yml")
+	if err := os.WriteFile(path, []byte(rules), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	promtool(".", "", "check", "rules", path)
+}

@@ -1,0 +1,74 @@
+package commands
+
+import (
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/logbraid/logbraid/internal/query/aggregate"
+	"github.com/logbraid/logbraid/internal/ui/table"
+)
+
+// isFunction tells an argument of query from a file such as "app (1).log".
+func isFunction(arg string) bool {
+	_, missing := os.Stat(arg)
+	return strings.EqualFold(arg, "count") || missing != nil && strings.Contains(arg, "(")
+}
+
+func newQueryCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "query [FUNCTION...] [FILE...]",
+		Short: "Aggregate records: counts, sums and percentiles, by field or over time",
+		Long: `Query streams through a running or finished log, rotated and compressed files
+too. It takes the files and the filters of "logbraid logs". The functions are:
+
+  count             records (the default); count(FIELD) those that have the field
+  count_if(EXPR)    records that pass an expression, written as for --filter
+  share(EXPR)       those as a fraction of all, from 0 to 1
+  sum(FIELD)        also avg, min and max
+  p99(FIELD)        any percentile from p0 to p100, within 1 %
+  distinct(FIELD)   the number of different values
+  first(FIELD)      the value of the earliest record that has one; also last
+  span(FIELD)       max minus min; span(time) is in seconds
+
+Values that are not numbers are left out and counted on standard error; number(FIELD)
+reads text such as 1.50 and 1.5s. Times are shown in UTC. "logbraid fields" lists
+the fields.`,
+		Example: `  logbraid query count 'sum(gain)' --logger trades --by trial --sort 'sum(gain)' --limit 10
+  logbraid query 'p50(bars)' 'p99(bars)' --by worker --csv
+  logbraid query count 'share(level>=error)' --every 1m
+  logbraid query 'span(time)' --by trial --having 'count>100'
+  logbraid query count --by status access.log`,
+	}
+	var q question
+	var spec aggregate.Spec
+	fs := c.Flags()
+	fs.StringArrayVar(&spec.By, "by", nil, "a row for each value of these `fields`: worker,level, or 'bucket(duration_ms,100)'")
+	fs.StringVar(&spec.Every, "every", "", "a row for each `interval` of time: 1m, 1h, 1d")
+	fs.BoolVar(&spec.Fill, "fill", false, "a row for each interval without records too; a terminal gets them unasked")
+	fs.StringArrayVar(&spec.Having, "having", nil, "only the rows that pass an `expression`: 'count>100 and p99(took)>2'")
+	fs.StringVar(&spec.Sort, "sort", "", "sort by a `column`: a function largest first, a --by field smallest first")
+	fs.BoolVar(&spec.Reverse, "reverse", false, "sort the other way")
+	fs.IntVar(&spec.Limit, "limit", 0, "show this `number` of rows at most")
+	fs.IntVar(&spec.MaxGroups, "max-groups", aggregate.DefaultMaxGroups, "refuse a query with more than this `number` of groups")
+	q.addFlags(fs)
+	q.addTableFlags(fs)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		q.files, spec.Funcs = cutFiles(args, isFunction)
+		spec.ShowEmpty = !q.json && !q.csv && table.IsTerminal(c.OutOrStdout())
+		query, wrong := spec.Parse()
+		log, req, err := q.open(c, wrong)
+		if err != nil {
+			return err
+		}
+		stop := showProgress(c.ErrOrStderr(), &req)
+		r, err := aggregate.Run(c.Context(), log, req, query)
+		if stop(); err != nil {
+			return err
+		}
+		defer printNotes(c.ErrOrStderr(), r.Notes...)
+		return q.write(c.OutOrStdout(), &table.Table{Columns: r.Columns, Rows: r.Rows, Keys: r.Keys, Bar: query.Charted()})
+	}
+	return c
+}

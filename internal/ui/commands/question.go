@@ -1,0 +1,67 @@
+package commands
+
+import (
+	"fmt"
+	"io"
+	"sync/atomic"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/ui/table"
+)
+
+// A question is what query, fields and jobs share: they read a log to its end and answer with a table.
+type question struct {
+	selection
+	json, csv bool
+	files     []string // named as arguments, in place of --dir
+}
+
+func (q *question) addTableFlags(fs *pflag.FlagSet) {
+	fs.BoolVar(&q.json, "json", false, "write JSON instead of a table")
+	fs.BoolVar(&q.csv, "csv", false, "write CSV with a header instead of a table")
+	addDirsFlag(fs)
+}
+
+// open checks the flags, together with what else is wrong, and opens the log.
+func (q *question) open(c *cobra.Command, also error) (*reader.Log, reader.Request, error) {
+	dirs, loaded := loadDirs(c.Flags())
+	var wrong problem.List
+	req := q.request(&wrong, time.Now())
+	if q.json && q.csv {
+		wrong.Add("--csv", "", "cannot be combined with --json", "")
+	}
+	if err := loaded.Check(also, wrong.Err()); err != nil {
+		return nil, req, err
+	}
+	printNotes(c.ErrOrStderr(), q.overridden...)
+	if len(q.files) > 0 {
+		dirs = q.files
+	}
+	log, err := openLog(dirs, c.ErrOrStderr())
+	return log, req, err
+}
+
+func (q *question) write(w io.Writer, t *table.Table) error {
+	switch {
+	case q.json:
+		return t.WriteJSON(w)
+	case q.csv:
+		return t.WriteCSV(w)
+	}
+	return t.WriteText(w)
+}
+
+// showProgress has a long scan show how far it is, on a terminal, until stop is called.
+func showProgress(stderr io.Writer, req *reader.Request) (stop func()) {
+	var done, total atomic.Int64
+	req.Progress = func(d, t int64) { done.Store(d); total.Store(t) }
+	return cli.NewLive(stderr).Watch(func() string {
+		return fmt.Sprintf("reading the log: %d%% of %d MB", 100*done.Load()/max(1, total.Load()), total.Load()/1e6)
+	})
+}

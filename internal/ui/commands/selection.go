@@ -1,0 +1,71 @@
+package commands
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/reader"
+)
+
+// A selection says which records a command is to look at, as it was given.
+type selection struct {
+	spec       filter.Spec
+	job        string
+	overridden []string // a note for each value that a later one has replaced
+}
+
+// A lastValue is a flag of which only the last value counts.
+type lastValue struct {
+	value *string
+	name  string
+	notes *[]string
+}
+
+func (v lastValue) String() string { return *v.value }
+func (v lastValue) Type() string   { return "string" }
+
+func (v lastValue) Set(text string) error {
+	if *v.value != "" && *v.value != text {
+		*v.notes = append(*v.notes, fmt.Sprintf(`--%s %q is ignored: only the last --%[1]s counts; --filter combines conditions with "and" and "or"`, v.name, *v.value))
+	}
+	*v.value = text
+	return nil
+}
+
+func (s *selection) addFlags(fs *pflag.FlagSet) {
+	single := func(value *string, name, shorthand, usage string) {
+		fs.VarP(lastValue{value, name, &s.overridden}, name, shorthand, usage)
+	}
+	fs.StringArrayVar(&s.spec.Filters, "filter", nil,
+		"an `expression` with and, or, not, comparisons and words to search for: 'level>=error or status=500,502 route=/api/*'")
+	single(&s.spec.Level, "level", "l", "this `level` and above")
+	single(&s.spec.Since, "since", "", "from a `time` on: 15m, 2w, yesterday, 10:30, 2026-11-22T10:00; local unless it ends in Z or an offset")
+	single(&s.spec.Until, "until", "", "before a `time`, written as for --since")
+	single(&s.job, "job", "", "one `job`: last, previous, or a number or ID from \"logbraid jobs\"")
+	fs.StringArrayVar(&s.spec.Loggers, "logger", nil, "loggers, as `patterns`: etl.*, !etl.sql")
+	fs.StringArrayVar(&s.spec.Apps, "app", nil, "applications, as `patterns`")
+	fs.StringArrayVarP(&s.spec.Workers, "worker", "w", nil, "workers, as `patterns`")
+	single(&s.spec.Run, "run", "", "one run of a worker, by its `id`")
+	fs.StringArrayVar(&s.spec.Where, "where", nil, "a `condition` on a field, with = != < <= > >=: trial=17, 'request.status>=500'; several all apply")
+	single(&s.spec.Grep, "grep", "e", "records whose text matches this regular `expression`")
+	fs.StringArrayVar(&s.spec.Extract, "extract", nil, "make fields of the named groups of a regular `expression` on the message: 'took (?<ms>\\d+) ms'")
+}
+
+// request reads what was given, and adds to wrong what is wrong with it.
+func (s *selection) request(wrong *problem.List, now time.Time) reader.Request {
+	f, err := s.spec.Parse(now)
+	*wrong = append(*wrong, problem.In(err)...)
+	return reader.Request{Filter: f, Job: s.job}
+}
+
+func printNotes(stderr io.Writer, notes ...string) {
+	for _, note := range notes {
+		fmt.Fprintln(stderr, program.Name()+":", note)
+	}
+}

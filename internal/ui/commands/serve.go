@@ -1,0 +1,53 @@
+package commands
+
+import (
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/logbraid/logbraid/internal/admin/page"
+)
+
+func newServeCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "serve",
+		Short: "Browse a finished or running log: search, charts, error groups",
+		Long: `Serve shows the status page for log directories, with or without a running
+collector, until it is interrupted. It writes no file. Open the URL that it
+prints: it holds the token, if the page needs one.`,
+		Example: `  logbraid serve --dir logs
+  logbraid serve --dir a --dir b --http 8080`,
+		Args: cobra.NoArgs,
+	}
+	s := struct {
+		HTTP string `envconfig:"LOGBRAID_HTTP"`
+		Auth bool   `envconfig:"LOGBRAID_HTTP_AUTH"`
+	}{HTTP: "9464"}
+	fs := c.Flags()
+	addDirsFlag(fs, &s)
+	flag := fs.Lookup("http")
+	flag.DefValue, flag.Usage = s.HTTP, "Where to listen; a port alone is on this machine only, and 0 picks a free one [$LOGBRAID_HTTP]"
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		dirs, loaded := loadDirs(fs, &s)
+		address, wrong := page.Address(s.HTTP)
+		if err := loaded.Check(wrong); err != nil {
+			return err
+		}
+		ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
+		defer stop()
+		server, err := page.ServeDirs(ctx, page.Listener{Address: address, Auth: s.Auth}, dirs)
+		if err != nil {
+			return err
+		}
+		if server.Open() {
+			c.PrintErrln(c.Root().Name()+": warning:", page.OpenWarning)
+		}
+		fmt.Fprintln(c.OutOrStdout(), server.URL)
+		<-ctx.Done()
+		return server.Close()
+	}
+	return c
+}

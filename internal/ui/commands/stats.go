@@ -1,0 +1,105 @@
+package commands
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/logbraid/logbraid/internal/admin/control"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+)
+
+// askTimeout bounds a question to a running collector.
+const askTimeout = 5 * time.Second
+
+func newStatsCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "stats",
+		Short: "Show the counters and the verdict of a running collector",
+		Long: `Stats shows what a running collector has written, per run and per handler, and
+its verdict: complete, incomplete or unknown. It finds a local collector by its
+log directory, a remote one by its status page (--http), and all collectors of
+a NATS server with --nats-url. Repeat --dir to sum up several local ones.
+
+At every moment logged + excess = written + dropped + lost + unseen. More than
+40 runs are summed up by worker, those with missing records first. In stream
+delivery it also shows the stream's backlog and free space.
+
+The time from the log call to the file is that of the oldest record of each batch.
+When a worker's clock is ahead of the collector's, it counts as 0.`,
+		Example: `  logbraid stats --dir /var/log/etl
+  logbraid stats --http 10.0.0.7:9464 --json | jq .totals`,
+		Args: cobra.NoArgs,
+	}
+	asJSON := addJSONFlag(c.Flags())
+	all := c.Flags().Bool("all", false, "list every run, however many there are")
+	addControlFlags(c.Flags())
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		var reports []status.Report
+		err := askCollectors(c, func(ctx context.Context, t *control.Client) error {
+			r, err := t.Stats(ctx)
+			reports = append(reports, r)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		r := status.Merge(reports)
+		if *asJSON {
+			return cli.WriteJSON(c.OutOrStdout(), r)
+		}
+		if *all {
+			return r.WriteFullTable(c.OutOrStdout())
+		}
+		return r.WriteTable(c.OutOrStdout())
+	}
+	return c
+}
+
+func newHealthcheckCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "healthcheck",
+		Short: "Exit with 0 if a collector is healthy",
+		Long: `Healthcheck exits with 0 when the collector has started, is connected to NATS,
+receives and accepts records, and can write. Otherwise it exits with 1 and the
+reason. Health is about the present: "logbraid stats" shows whether the log is
+complete. It finds the collector as stats does, so a container's health check
+needs no settings of its own.`,
+		Example: `  HEALTHCHECK CMD ["collector", "healthcheck"]`,
+		Args:    cobra.NoArgs,
+	}
+	addControlFlags(c.Flags())
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if err := askCollectors(c, func(ctx context.Context, t *control.Client) error { return t.Health(ctx) }); err != nil {
+			return err
+		}
+		_, err := fmt.Fprintln(c.OutOrStdout(), "ok")
+		return err
+	}
+	return c
+}
+
+// askCollectors puts a question to the collectors that the flags lead to.
+func askCollectors(c *cobra.Command, question func(context.Context, *control.Client) error) error {
+	client, err := controlClient(c.Flags())
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(c.Context(), askTimeout)
+	defer cancel()
+	dirs, _ := loadDirs(c.Flags())
+	if len(dirs) < 2 || client.Dir == "" {
+		return question(ctx, client)
+	}
+	for _, dir := range slices.Compact(slices.Sorted(slices.Values(dirs))) {
+		if err := question(ctx, &control.Client{Dir: dir}); err != nil {
+			return fmt.Errorf("%s: %w", dir, err)
+		}
+	}
+	return nil
+}

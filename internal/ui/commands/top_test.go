@@ -1,0 +1,37 @@
+//go:build unix
+
+package commands
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/harness"
+)
+
+// Top on a real terminal, beside an embedded master: the worker is there, and enter shows its log.
+func TestTop(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "logs")
+	m := harness.StartMaster(t, harness.MasterSpec{Dir: dir})
+	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true}, m.WorkerEnv("w1"))
+	w.Log(1)
+
+	exe, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), exe, "top", "--dir", dir)
+	cmd.Env = append(os.Environ(), asProgram+"=1")
+	terminal := harness.OnTerminal(t, cmd)
+	terminal.Shows("arriving")
+	terminal.Press("/w1\r")
+	terminal.Shows("etl/w1")
+	terminal.Press("\r")
+	terminal.Shows("etl.load")
+	terminal.Press("q")
+	if err := cmd.Wait(); err != nil {
+		t.Error(err)
+	}
+}

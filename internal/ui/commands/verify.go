@@ -1,0 +1,141 @@
+package commands
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"os/user"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+
+	"github.com/spf13/cobra"
+
+	"github.com/logbraid/logbraid/internal/admin/accept"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/verify"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+)
+
+func newVerifyCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "verify [DIR|FILE...]",
+		Short: "Check that a log is complete: no gap, duplicate, disorder or torn line",
+		Long: `Verify reads a log and gives its verdict: complete; incomplete, with count and
+cause; or unknown, with cause. Before that it lists the runs with a finding. The
+collector may be running. The default is LOGBRAID_DIR, or logs.
+
+The verdict covers the retained log: a finding ends when retention has deleted the
+records of its time. --accept ends today's findings now, and writes who, when, why
+and what into the log. The verdict then names them, and any new loss counts again.
+
+Given a log directory, it checks the files against the journal, the handlers and
+the buffer files. Retention, filters and logrotate are no loss and need no flag.
+A handler's file, such as logs/app.jsonl, stands for its rotated files too.
+Several directories are checked as one log; a record may be in more than one.
+
+Other JSON files (plain, gzip or zstd; "-" for standard input) are checked by
+their sequence numbers alone, which cannot show that the end of a run is missing.
+For those, --partial allows for deleted old files and --filtered for a filter.
+
+A line counts as whole when it begins and ends as a record does and none begins
+inside it; --full parses every line.
+
+Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
+3 records are or may be missing, duplicated, out of order or torn.`,
+		Example: `  logbraid verify logs
+  logbraid verify --accept "host rebooted, job was run again" logs
+  logbraid verify --dir logs-0 --dir logs-1
+  zcat -f old/*.gz | logbraid verify --json - | jq '.runs[] | select(.lost > 0)'`,
+	}
+	asJSON := addJSONFlag(c.Flags())
+	addDirsFlag(c.Flags())
+	var lines atomic.Uint64
+	o := verify.Options{Progress: &lines}
+	c.Flags().BoolVar(&o.Partial, "partial", false, "ignore gaps before each run's first retained record")
+	c.Flags().BoolVar(&o.Filtered, "filtered", false, "the files hold a selection of the records: ignore all gaps")
+	c.Flags().BoolVar(&o.Full, "full", false, "parse every line (slower)")
+	all := c.Flags().Bool("all", false, "list every run, not only those with a finding")
+	reason := c.Flags().String("accept", "", "accept the present findings of log directories, for this `reason`")
+	c.Args = cobra.ArbitraryArgs
+	c.RunE = func(c *cobra.Command, paths []string) error {
+		if len(paths) == 0 || c.Flags().Changed("dir") {
+			dirs, loaded := loadDirs(c.Flags())
+			if err := loaded.Check(); err != nil {
+				return err
+			}
+			paths = slices.Concat(dirs, paths)
+		}
+		accepting := c.Flags().Changed("accept")
+		if err := checkAccept(*reason, paths, o); accepting && err != nil {
+			return &cli.Exit{Code: cli.Usage, Err: err}
+		}
+		o.Stdin = c.InOrStdin()
+		stop := cli.NewLive(c.ErrOrStderr()).Watch(func() string { return "verify: " + cli.Count(lines.Load()) + " lines read" })
+		var report *verify.Report
+		var changed bool
+		var err error
+		if accepting {
+			report, changed, err = accept.Findings(c.Context(), paths, whoAmI(), strings.TrimSpace(*reason), o)
+		} else {
+			report, err = verify.Paths(c.Context(), paths, o)
+		}
+		stop()
+		if err != nil {
+			return err
+		}
+		if accepting && !changed {
+			printNotes(c.ErrOrStderr(), "there is nothing to accept")
+		}
+		switch {
+		case *asJSON:
+			err = cli.WriteJSON(c.OutOrStdout(), report)
+		case *all:
+			err = report.WriteFullTable(c.OutOrStdout())
+		default:
+			err = report.WriteTable(c.OutOrStdout())
+		}
+		switch {
+		case err != nil || report.Verdict.Complete():
+			return err
+		case report.OnlyText():
+			return errors.New("nothing is proven: all files are text")
+		}
+		return &cli.Exit{Code: report.Verdict.ExitCode()}
+	}
+	return c
+}
+
+// maxReason bounds the reason of an acceptance, in bytes: it stands in every verdict.
+const maxReason = 500
+
+func checkAccept(reason string, paths []string, o verify.Options) error {
+	reason = strings.TrimSpace(reason)
+	if reason == "" || len(reason) > maxReason {
+		return fmt.Errorf(`--accept needs a reason of up to %d bytes, such as --accept "host rebooted"`, maxReason)
+	}
+	if info, err := os.Stat(layout.State(reason)); err == nil && info.IsDir() {
+		return fmt.Errorf(`--accept takes a reason, and %[1]s is a log directory: write --accept "host rebooted" %[1]s`, reason)
+	}
+	if o.Partial || o.Filtered {
+		return errors.New("--accept checks the whole log: leave out --partial and --filtered")
+	}
+	for _, path := range paths {
+		if info, err := os.Stat(path); path == "-" || err == nil && !info.IsDir() {
+			return fmt.Errorf("--accept needs log directories, and %s is not one", path)
+		}
+	}
+	return nil
+}
+
+// whoAmI is user@host. Under sudo it is the person, not root.
+func whoAmI() string {
+	name := "uid " + strconv.Itoa(os.Getuid())
+	if u, err := user.Current(); err == nil {
+		name = u.Username
+	}
+	host, _ := os.Hostname()
+	return cmp.Or(os.Getenv("SUDO_USER"), name) + "@" + host
+}

@@ -1,0 +1,13 @@
+package logbraid
+
+import (
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/ui/cmdref"
+)
+
+//go:generate go test . -run TestCommandReference -update
+
+func TestCommandReferenceIsCurrent(t *testing.T) {
+	cmdref.Test(t, "../../../docs/commands.md", Command())
+}

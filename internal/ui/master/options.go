@@ -1,0 +1,99 @@
+package master
+
+import (
+	"log/slog"
+	"os"
+	"strconv"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/version"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/wrap/process"
+	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/pkg/publisher"
+)
+
+// options are everything that the program reads.
+type options struct {
+	Workers     int `envconfig:"LOGBRAID_WORKERS"`
+	Config      embedded.Config
+	Diagnostics slog.Level `envconfig:"LOGBRAID_DIAGNOSTICS"`
+
+	json    bool
+	command process.Command // without Args: the search
+	trials  int             // of the search
+	seed    uint64          // likewise
+}
+
+// commandSettings names the settings of a worker that the master does not pass on by itself. They are flags here as they
+// are for "collector exec", and reach the command and its relay as variables.
+type commandSettings struct {
+	Fields       string        `envconfig:"LOGBRAID_FIELDS"`
+	Caller       bool          `envconfig:"LOGBRAID_CALLER"`
+	Overflow     string        `envconfig:"LOGBRAID_OVERFLOW"`
+	BlockTimeout time.Duration `envconfig:"LOGBRAID_BLOCK_TIMEOUT"`
+	Batch        int           `envconfig:"LOGBRAID_BATCH"`
+	MaxRecord    int           `envconfig:"LOGBRAID_MAX_RECORD"`
+}
+
+// newOptions has the defaults of this program, which depend on whether a command is wrapped.
+func newOptions(command []string) *options {
+	o := &options{
+		Workers:     4,
+		Config:      embedded.Config{Dir: "logs", App: "search", HTTP: "127.0.0.1:0"},
+		Diagnostics: slog.LevelWarn, // the log's console shows what matters already
+	}
+	if len(command) > 0 {
+		o.Workers, o.Config.HTTP = 1, ""
+		o.Config.App = process.AppName(command[0])
+	}
+	o.Config.Version = version.Get().Version
+	o.Config.NoEnvWarning = true // a flag may override a variable
+	o.Config.NoColor = os.Getenv("NO_COLOR") != ""
+	return o
+}
+
+// loadOptions reads flags and environment. The error lists everything that is wrong with them; nothing has been
+// started by then.
+func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
+	o := newOptions(command)
+	o.json, _ = fs.GetBool("json")
+	var wrongFlags error
+	o.command, wrongFlags = cli.WrappedCommand(fs, command, new(commandSettings))
+	o.trials, _ = fs.GetInt("trials")
+	o.seed, _ = fs.GetUint64("seed")
+	var worker publisher.Config // the workers read the same environment: what is wrong with it is told before they start
+	loaded := settings.Load(settings.Source{Flag: cli.Given(fs)}, o, &worker)
+	o.Config.Share = o.Config.Share && len(command) > 0
+	worker.NATS = natsconn.Config{} // the master tells them where it is
+	var l problem.List
+	if o.Workers < 1 {
+		l.Add("LOGBRAID_WORKERS", strconv.Itoa(o.Workers), "must be 1 at least", "4")
+	}
+	if o.trials < 1 && len(command) == 0 {
+		l.Add("--trials", strconv.Itoa(o.trials), "must be 1 at least", "240")
+	}
+	needsCommand := func(name string) {
+		if fs.Changed(name) && len(command) == 0 {
+			l.Add("--"+name, "", "is for a command, and there is none", "embedded -- python3 worker.py")
+		}
+	}
+	needsCommand("share")
+	for _, f := range cli.WrapFlags {
+		needsCommand(f.Name)
+	}
+	for _, s := range settings.Settings(new(commandSettings)) {
+		needsCommand(s.FlagName())
+	}
+	for _, name := range []string{"seed", "trials"} {
+		if fs.Changed(name) && len(command) > 0 {
+			l.Add("--"+name, "", "is for the search, which runs without a command", "embedded --"+name+" 7")
+		}
+	}
+	return o, loaded.Check(loaded.Unknown.Err(), l.Err(), wrongFlags, o.Config.Validate(), worker.Validate())
+}

@@ -1,0 +1,143 @@
+package master
+
+import (
+	"errors"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/ui/session"
+	"github.com/logbraid/logbraid/pkg/publisher"
+)
+
+// Run is the command "logbraid run".
+func Run() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "run [flags] -- COMMAND [ARGUMENT...]",
+		Short: "Run a command as it runs alone, and log what it prints",
+		Long: `Run starts a command, in any language. Its output, input, terminal, signals and
+exit status stay its own. What it prints is also logged: each line with the level
+that it shows, JSON with its fields, a stack trace as one record.
+
+The log is in ./logs or --dir. Jobs that overlap share the directory. With
+LOGBRAID_JOIN or LOGBRAID_NATS_URL, and without --dir, the records are sent there
+instead; the connection flags of "logbraid exec" work too.
+
+At the end one line on standard error counts the records. More is said only if
+something went wrong.
+
+The exit status is the command's; 126 or 127 if it cannot be run, 2 for usage or
+settings, 1 if the log cannot be opened or the output not be written.`,
+		Example: `  logbraid run -- python3 report.py >out.csv
+  logbraid run --quiet --dir /var/log/backup -- ./backup.sh
+  logbraid run --no-log-stdout -- pg_dump shop | gzip >shop.sql.gz
+  logbraid run -n 4 -- ./worker`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return errors.New("there is no command to run")
+			}
+			return nil
+		},
+		RunE: runGuest,
+
+		DisableFlagsInUseLine: true,
+	}
+	fs := c.Flags()
+	fs.SetInterspersed(false)
+	cli.AddSettings(fs, new(options), new(commandSettings), new(publisher.Config))
+	for _, name := range flagsOnlyOf(new(publisher.Config), new(options), new(commandSettings)) {
+		fs.Lookup(name).Hidden = true
+	}
+	for name, text := range map[string]string{ // see newOptions
+		"app": "the command's name", "workers": "1", "level": "info, or the command's own", "diagnostics": "warn", "close-timeout": "10s",
+		"buffer": "16MiB; unlimited for a command's output", "buffer-dir": "in the log directory",
+	} {
+		fs.Lookup(name).DefValue = text
+	}
+	cli.AddWrapFlags(fs)
+	fs.Lookup("tee").Hidden, fs.Lookup("share").Hidden = true, true // always on
+	fs.BoolP("quiet", "q", false, "say nothing at the end unless something went wrong with the log")
+	fs.Bool("strict", false, "exit with 3 if the command succeeds but records are or may be missing")
+	fs.Bool("json", false, "write the full report as JSON to standard error, instead of one line")
+	return c
+}
+
+func runGuest(c *cobra.Command, args []string) error {
+	fs := c.Flags()
+	var ending session.Ending
+	ending.Quiet, _ = fs.GetBool("quiet")
+	ending.Strict, _ = fs.GetBool("strict")
+	if sendsElsewhere(fs) {
+		return runElsewhere(c, args, ending)
+	}
+	misplaced := refuse(fs, flagsOnlyOf(new(publisher.Config), new(options), new(commandSettings)),
+		"is for sending to a log elsewhere, and this command writes a log directory")
+	o, err := loadOptions(fs, args)
+	if err := problem.Join(misplaced, err).Err(); err != nil {
+		return err
+	}
+	if o.command.Path, err = cli.FindCommand(args[0]); err != nil {
+		return err
+	}
+	o.command.Guest, o.command.Tee, o.Config.Share = true, true, true
+	cfg := session.Config{Master: o.Config, Command: o.command, Workers: o.Workers, Diagnostics: o.Diagnostics, JSON: o.json, Ending: ending}
+	return session.Run(c.Context(), cfg, c.OutOrStdout(), c.ErrOrStderr())
+}
+
+// sendsElsewhere ignores NATS_URL, which people set for the nats program. A flag overrides a variable, here as elsewhere.
+func sendsElsewhere(fs *pflag.FlagSet) bool {
+	if fs.Changed("dir") || fs.Changed("listen") {
+		return false
+	}
+	return namesServer(fs) || slices.ContainsFunc(serverVariables, func(name string) bool { return strings.TrimSpace(os.Getenv(name)) != "" })
+}
+
+var serverVariables = []string{"LOGBRAID_JOIN", "LOGBRAID_JOIN_FILE", "LOGBRAID_NATS_URL", "LOGBRAID_NATS_URL_FILE"}
+
+func namesServer(fs *pflag.FlagSet) bool {
+	return slices.ContainsFunc(settings.Settings(new(publisher.Config)), func(s settings.Setting) bool {
+		return slices.Contains(serverVariables, s.Variable) && fs.Changed(s.FlagName())
+	})
+}
+
+func runElsewhere(c *cobra.Command, args []string, ending session.Ending) error {
+	fs := c.Flags()
+	local := slices.DeleteFunc(flagsOnlyOf(new(options), new(publisher.Config)), func(name string) bool {
+		return name == "http-auth" || name == "share" || name == "diagnostics" // the first is always set
+	})
+	misplaced := refuse(fs, append(local, "json"),
+		"is for a log directory, and LOGBRAID_JOIN or LOGBRAID_NATS_URL sends the records elsewhere; add --dir to write one")
+	command, cfg, err := cli.SendingCommand(fs, args, misplaced)
+	if err != nil {
+		return err
+	}
+	command.Guest, command.Tee, command.Nested = true, true, !namesServer(fs)
+	return session.Send(c.Context(), command, cfg, ending, c.ErrOrStderr())
+}
+
+// flagsOnlyOf lists the flags for the settings of config that none of the others has.
+func flagsOnlyOf(config any, others ...any) (names []string) {
+	common := settings.Settings(others...)
+	for _, s := range settings.Settings(config) {
+		if s.FlagName() != "" && !slices.ContainsFunc(common, func(o settings.Setting) bool { return o.FlagName() == s.FlagName() }) {
+			names = append(names, s.FlagName())
+		}
+	}
+	return names
+}
+
+func refuse(fs *pflag.FlagSet, names []string, reason string) error {
+	var l problem.List
+	for _, name := range names {
+		if fs.Changed(name) {
+			l.Add("--"+name, "", reason, "")
+		}
+	}
+	return l.Err()
+}

@@ -1,0 +1,86 @@
+package pymodule
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+
+	"github.com/spf13/cobra"
+
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/pkg/consumer"
+)
+
+// readCommand is logbraid.read. Each line of its output is a record, ["gap", TEXT] or ["hint", TEXT].
+//
+// With --durable it waits for a byte of input after each record and gap, which says that the program has handled it. A
+// checkpoint that moved when a line was written, as in a pipeline, would pass what still waits in the pipe.
+func readCommand() *cobra.Command {
+	c := &cobra.Command{Use: "read", Short: "Write the records of a log directory", Args: cobra.NoArgs}
+	var cfg consumer.Config
+	fs := c.Flags()
+	fs.StringVar(&cfg.Dir, "dir", "logs", "the log directory")
+	fs.StringVar(&cfg.FilterExpr, "filter", "", "the records to write")
+	fs.BoolVar(&cfg.Follow, "follow", false, "wait for more records")
+	fs.StringVar(&cfg.Durable, "durable", "", "the name of a checkpoint")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if cfg.Dir == "" {
+			return &cli.Exit{Code: cli.Usage, Err: errors.New("dir is empty")}
+		}
+		if err := cfg.Validate(); err != nil {
+			return &cli.Exit{Code: cli.Usage, Err: err}
+		}
+		out := bufio.NewWriterSize(c.OutOrStdout(), 64<<10)
+		cfg.Diagnostics = slog.New(sentences{slog.LevelWarn, func(text string) { writeNote(out, "hint", text) }})
+		log, err := consumer.Start(c.Context(), cfg)
+		if err != nil {
+			return err
+		}
+		err = cli.UntilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
+			return errors.Join(read(ctx, log, cfg, bufio.NewReadWriter(bufio.NewReader(c.InOrStdin()), out)), out.Flush())
+		})
+		// An interrupted read is abandoned after a moment, but the checkpoint must be saved however slow the disk is.
+		return errors.Join(err, log.Close())
+	}
+	return c
+}
+
+func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, program *bufio.ReadWriter) error {
+	handled, out := bytesOf(program), program.Writer
+	for rec, err := range c.Records(ctx) {
+		if gap, ok := errors.AsType[*consumer.Gap](err); ok {
+			writeNote(out, "gap", gap.Error())
+		} else if err != nil {
+			return err
+		} else {
+			_, _ = out.Write(rec.Line) // Flush has the error
+			_ = out.WriteByte('\n')
+		}
+		if cfg.Follow || cfg.Durable != "" {
+			if err := out.Flush(); err != nil {
+				return err
+			}
+		}
+		if cfg.Durable == "" {
+			continue
+		}
+		select {
+		case _, ok := <-handled:
+			if !ok {
+				return nil
+			}
+		case <-ctx.Done():
+			return nil
+		}
+	}
+	return nil
+}
+
+func writeNote(out io.Writer, kind, text string) {
+	line, _ := json.Marshal([]string{kind, text})
+	fmt.Fprintf(out, "%s\n", line)
+}

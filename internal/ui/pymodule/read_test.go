@@ -1,0 +1,59 @@
+package pymodule
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gofrs/flock"
+)
+
+type writerFunc func([]byte) (int, error)
+
+func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
+
+// The read is abandoned while it hangs, here in a write.
+func TestInterruptedReadSavesItsCheckpoint(t *testing.T) {
+	dir, log := t.TempDir(), ""
+	for seq := 1; seq <= 4; seq++ {
+		log += fmt.Sprintf(`{"time":"2026-11-21T10:00:00Z","level":"info","logger":"a","msg":"row %d","app":"etl","worker":"w","run":"AAAAAAAAAA","seq":%[1]d}`+"\n", seq)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), []byte(log), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	run := func(ctx context.Context, out io.Writer) {
+		c := readCommand()
+		c.SetArgs([]string{"--dir", dir, "--durable", "a"})
+		c.SetIn(strings.NewReader("...."))
+		c.SetOut(out)
+		if err := c.ExecuteContext(ctx); err != nil {
+			t.Fatal(err)
+		}
+	}
+	ctx, interrupt := context.WithCancel(t.Context())
+	resume := make(chan struct{})
+	run(ctx, writerFunc(func(p []byte) (int, error) {
+		if bytes.Contains(p, []byte("row 4")) {
+			interrupt()
+			<-resume
+		}
+		return len(p), nil
+	}))
+	saved, err := os.ReadFile(filepath.Join(dir, ".logbraid", "consumers", "a.json"))
+	if err != nil || !bytes.Contains(saved, []byte(`"seq":3`)) {
+		t.Errorf("the checkpoint is not behind the third record: %s %v", saved, err)
+	}
+
+	// The abandoned loop saves again before it gives up the lock; only then can the directory be removed.
+	close(resume)
+	lock := flock.New(filepath.Join(dir, ".logbraid", "consumers", "a.lock"))
+	if err := errors.Join(lock.Lock(), lock.Close()); err != nil {
+		t.Error(err)
+	}
+}

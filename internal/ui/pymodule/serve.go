@@ -1,0 +1,137 @@
+package pymodule
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/logbraid/logbraid/internal/base/version"
+	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/wrap/relay"
+	"github.com/logbraid/logbraid/pkg/embedded"
+)
+
+// Standard input is the lifeline, a pipe that the script and the children that it forks hold open. The command ends when
+// that and all pipes for records are closed. The script writes requests of one byte there, and reads replies as lines
+// on standard error:
+//
+//	     ready DIR   at the start; DIR is the relay's directory
+//	f    done f      the files have what was logged so far
+//	l    done l      the same, when the script has closed its pipes. Without other processes the command ends instead
+//
+// Any other line is a message for the user.
+const leaveRequest = 'l'
+
+const (
+	startTimeout = time.Minute
+
+	// leaveWait is how long it may take to see that the last pipe is closed.
+	leaveWait = 50 * time.Millisecond
+
+	// maxMessages between two replies fit into the pipe, which the script reads only while it waits for one.
+	maxMessages, maxMessageBytes = 16, 1000
+)
+
+// serveCommand is setup_logging(dir=...): the relay of one job, and the master of the directory or a share in it.
+func serveCommand() *cobra.Command {
+	c := &cobra.Command{Use: "serve", Short: "Write the log of a Python program", Args: cobra.NoArgs}
+	fs := c.Flags()
+	cli.AddSettings(fs, new(embedded.Config))
+	script := fs.String("script", "python", "the default of --app")
+	console := fs.UintSlice("console", nil, "the descriptors of the program's stdout and stderr")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		relay.Detach()
+		out := &replies{to: c.ErrOrStderr()}
+		cfg := embedded.Config{App: *script}
+		loaded := settings.Load(settings.Source{Flag: cli.Given(fs)}, &cfg)
+		if err := loaded.Check(cfg.Validate()); err != nil {
+			return &cli.Exit{Code: cli.Usage, Err: err}
+		}
+		cfg.Share, cfg.HTTPAuth, cfg.NoEnvWarning, cfg.NoColor = true, true, true, os.Getenv("NO_COLOR") != ""
+		cfg.Version, cfg.Diagnostics = version.Get().Version, slog.New(sentences{slog.LevelWarn, out.say})
+		cfg.ConsoleOut, cfg.ConsoleErr = io.Discard, io.Discard // the program has its own console handlers
+		if fds := *console; len(fds) == 2 {
+			cfg.ConsoleOut, cfg.ConsoleErr = os.NewFile(uintptr(fds[0]), "stdout"), os.NewFile(uintptr(fds[1]), "stderr")
+		}
+		return serve(c.Context(), cfg, bytesOf(c.InOrStdin()), out)
+	}
+	return c
+}
+
+func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *replies) (err error) {
+	starting, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	master, err := embedded.Start(starting, cfg)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, master.Close(ctx)) }()
+	// The relay warns when the directory changes hands, which is over by the time the script reads of it.
+	module, err := relay.ServeModule(append(os.Environ(), master.WorkerEnv("w1")...), slog.New(sentences{slog.LevelError, out.say}))
+	if err != nil {
+		return err
+	}
+	out.reply("ready " + module.Dir())
+	flush := func(request byte) {
+		if err := module.Flush(ctx, cmp.Or(max(cfg.CloseTimeout, 0), embedded.DefaultCloseTimeout)); err != nil {
+			out.say(err.Error())
+		}
+		out.reply("done " + string(request))
+	}
+	finished := false
+	for request := range requests {
+		if request != leaveRequest {
+			flush(request)
+			continue
+		}
+		select {
+		case <-requests: // its end: nobody else sends requests
+			finished = module.Finish(ctx, leaveWait)
+		case <-time.After(leaveWait):
+		}
+		if !finished {
+			flush(request)
+		}
+	}
+	for !finished {
+		finished = module.Finish(ctx, time.Hour)
+	}
+	result, err := module.Close(ctx)
+	if result.Dropped > 0 {
+		out.say(fmt.Sprintf("%d records were dropped: the buffer was full", result.Dropped))
+	}
+	return err
+}
+
+// replies writes to the script. It is for concurrent use.
+type replies struct {
+	mu   sync.Mutex
+	to   io.Writer
+	said int // messages since the last reply
+}
+
+func (r *replies) say(text string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.said++
+	if r.said <= maxMessages {
+		fmt.Fprintln(r.to, strings.ToValidUTF8(text[:min(len(text), maxMessageBytes)], ""))
+	}
+}
+
+func (r *replies) reply(line string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.said = 0
+	fmt.Fprintln(r.to, line)
+}

@@ -1,0 +1,166 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/wrap/host"
+	"github.com/logbraid/logbraid/internal/wrap/relay"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// report puts together what the relays said, what the collector has, and what is left in the buffers.
+func (s *session) report(closeErr error) *report {
+	stats := s.master.Stats()
+	r := &report{Job: s.master.Job(), Directory: s.Master.Dir, DirectoryVerdict: stats.Collector.Verdict}
+	var undelivered map[record.Identity]uint64
+	if e, ok := errors.AsType[*embedded.UndeliveredError](closeErr); ok {
+		undelivered = e.Runs
+		// What a daemon prints after the command's end is not late.
+		maps.DeleteFunc(undelivered, func(id record.Identity, _ uint64) bool {
+			return slices.ContainsFunc(s.members, func(m *member) bool { return m.Output.Run == id.Run && m.Output.Left && m.Output.Buffered == 0 })
+		})
+		if len(undelivered) == 0 && closeErr.Error() == e.Error() {
+			closeErr = nil
+		}
+	}
+	r.account(s.members, stats, undelivered)
+	for _, h := range stats.Collector.Handlers {
+		r.Handlers = append(r.Handlers, handler{h, h.Name})
+	}
+	r.Verdict = stats.Collector.SinceStart.With(verdict.Finding{Cause: verdict.Unfinished, Count: s.unfinished(stats)})
+	if r.Verdict.Count(verdict.RelayKilled) <= endedEarlierRuns(stats) {
+		// A job that is started again after a crash does not fail for it. The directory's verdict keeps the finding.
+		r.Verdict = r.Verdict.Without(verdict.RelayKilled)
+	}
+	for _, m := range s.members {
+		logged := errors.Is(m.Err, relay.ErrKilled) && r.Verdict.Count(verdict.RelayKilled) > 0
+		if m.Err != nil && !logged {
+			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "output of " + m.name + ": " + m.Err.Error()})
+		}
+	}
+	if closeErr != nil {
+		r.Problems = append(r.Problems, closeErr.Error())
+	}
+	r.finish(time.Since(s.began))
+	return r
+}
+
+// listErrors adds what went wrong since the start.
+func (s *session) listErrors(ctx context.Context, r *report) {
+	var err error
+	own := reader.OfJob(s.master.Job(), host.Of(s.master).Joined())
+	r.Errors, r.ErrorsPartial, err = overview.Summarize(ctx, r.Directory, reader.Request{Filter: filter.Filter{Since: s.began, Test: own}})
+	switch {
+	case ctx.Err() != nil:
+		r.ErrorsPartial = "the list of errors is incomplete: a signal has ended the reading"
+	case err != nil:
+		r.Problems = append(r.Problems, err.Error())
+	}
+}
+
+// unfinished counts the runs that are still open. Workers of a killed master may outlive this job too, and do not fail it: their
+// buffer files show whether they hold undelivered records.
+func (s *session) unfinished(stats embedded.Stats) (n uint64) {
+	for _, run := range stats.Collector.Runs {
+		if run.Active && !s.earlier[run.Run] && !s.livesOn(run.Worker) {
+			n++
+		}
+	}
+	return n
+}
+
+// livesOn reports whether a worker has left a daemon behind, whose output goes to the next start.
+func (s *session) livesOn(worker string) bool {
+	return slices.ContainsFunc(s.members, func(m *member) bool { return m.name == worker && m.Output.Left })
+}
+
+// bufferedRuns returns the runs that have a buffer file for a log directory.
+func bufferedRuns(dir string) map[string]bool {
+	runs := map[string]bool{}
+	for _, f := range ring.Readable(layout.BufferDirs(dir), "") {
+		runs[f.Info.Identity.Run] = true
+	}
+	return runs
+}
+
+// endedEarlierRuns counts the runs of earlier starts whose last records this one has delivered.
+func endedEarlierRuns(stats embedded.Stats) (n uint64) {
+	for _, run := range stats.Collector.Runs {
+		if was, earlier := stats.Earlier[run.Run]; earlier && run.Ended && run.Logged > was.Logged {
+			n++
+		}
+	}
+	return n
+}
+
+// account fills the rows. A relay has said what it accepted. One that was killed could not, but its buffer did; and a
+// command that publishes by itself says it with the end of its run.
+func (r *report) account(members []*member, stats embedded.Stats, undelivered map[record.Identity]uint64) {
+	r.Workers, r.Earlier, r.Others = make([]row, len(members)), row{Worker: "earlier starts"}, row{Worker: "other runs"}
+	rows := map[string]*row{}
+	for i, m := range members {
+		r.Workers[i] = row{Worker: m.name, Seconds: m.Took.Seconds()}
+		if !m.State.Success() {
+			r.Workers[i].Ended = m.State.String()
+		}
+		rows[m.name] = &r.Workers[i]
+	}
+	rowOf := func(worker, run string) *row {
+		if _, earlier := stats.Earlier[run]; earlier {
+			return &r.Earlier
+		} else if w := rows[worker]; w != nil {
+			return w
+		}
+		return &r.Others
+	}
+	counted := map[string]uint64{} // as accepted, by run
+	evicted := since(stats.Collector.Totals, stats.Collector.Before)
+	for _, run := range stats.Collector.Runs {
+		t := since(run.Totals, stats.Earlier[run.Run])
+		rowOf(run.Worker, run.Run).add(t)
+		counted[run.Run], evicted = t.Logged, since(evicted, t)
+	}
+	r.Others.add(evicted)
+	for id, n := range undelivered {
+		w := rowOf(id.Worker, id.Run)
+		w.Accepted, w.Undelivered = w.Accepted+n, w.Undelivered+n
+		counted[id.Run] += n
+	}
+	for _, m := range members {
+		n, known := counted[m.Output.Run]
+		if m.Output.Left && n > m.Output.Logged { // its daemon has printed more since
+			continue
+		}
+		if (m.Err == nil || m.Output.Logged > 0) && (known || evicted.Logged < m.Output.Logged) {
+			rows[m.name].Accepted += m.Output.Logged - n
+		}
+	}
+}
+
+func since(now, before collector.Totals) collector.Totals {
+	less := func(a, b uint64) uint64 { return a - min(a, b) }
+	return collector.Totals{
+		Logged: less(now.Logged, before.Logged), Written: less(now.Written, before.Written), Dropped: less(now.Dropped, before.Dropped),
+		Lost: less(now.Lost, before.Lost), Unseen: less(now.Unseen, before.Unseen), Excess: less(now.Excess, before.Excess),
+	}
+}
+
+func (r *row) add(t collector.Totals) {
+	r.Accepted += t.Logged
+	r.Written += t.Written
+	r.Dropped += t.Dropped - min(t.Dropped, t.Excess) // given up by the publisher, but written all the same
+	r.Lost += t.Lost
+	r.Unseen += t.Unseen
+}

@@ -1,0 +1,105 @@
+package session
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/wrap/process"
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// An Ending says how "logbraid run" ends.
+type Ending struct {
+	Quiet  bool // without its line
+	Strict bool // with the exit code of the verdict, if the command's is 0
+}
+
+// writeLine is the report of "logbraid run": one line, and one more for each thing that went wrong with the log.
+func (r *report) writeLine(out io.Writer, quiet bool) error {
+	var lines []string
+	if !quiet {
+		lines = append(lines, records(r.Total.Written-r.Earlier.Written)+" in "+shortPath(r.Directory)+r.errorCounts())
+	}
+	lines = append(lines, r.Problems...)
+	if !r.Verdict.Complete() {
+		lines = append(lines, strings.Split(r.verdict(), "\n")...)
+	}
+	var b strings.Builder
+	for _, line := range lines {
+		fmt.Fprintln(&b, "logbraid:", line)
+	}
+	_, err := io.WriteString(out, b.String())
+	return err
+}
+
+// errorCounts leaves out warnings: each line on standard error is one, and the user has seen it.
+func (r *report) errorCounts() string {
+	var n uint64
+	for _, g := range r.Errors {
+		if g.Level >= record.Error {
+			n += uint64(g.Count)
+		}
+	}
+	command := "logbraid errors"
+	if shortPath(r.Directory) != "logs" {
+		command += " --dir " + shortPath(r.Directory)
+	}
+	switch {
+	case n == 0:
+		return ""
+	case r.ErrorsPartial != "":
+		return fmt.Sprintf(", %s or more of them errors: see %s", cli.Count(n), command)
+	case n == 1:
+		return ", 1 of them an error: see " + command
+	}
+	return fmt.Sprintf(", %s of them errors: see %s", cli.Count(n), command)
+}
+
+// shortPath is relative for a directory below the working directory.
+func shortPath(dir string) string {
+	here, _ := os.Getwd()
+	if rel, err := filepath.Rel(here, dir); err == nil && filepath.IsLocal(rel) {
+		return rel
+	}
+	return dir
+}
+
+// Send is "logbraid run" with a log elsewhere. An exit code other than 0 is a [*cli.Exit].
+func Send(ctx context.Context, command process.Command, cfg publisher.Config, ending Ending, stderr io.Writer) error {
+	end, err := process.Exec(ctx, command, cfg, stderr)
+	if err != nil {
+		return cli.StartFailure(err)
+	}
+	out := end.Output
+	findings := []verdict.Finding{{Cause: verdict.Dropped, Count: out.Dropped}, {Cause: verdict.Undelivered, Count: out.Buffered}}
+	if end.Err != nil {
+		findings = append(findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: end.Err.Error()})
+	}
+	v, code := verdict.Of(findings...), process.ExitCode(end.State)
+	if !ending.Quiet {
+		fmt.Fprintln(stderr, "logbraid:", records(out.Logged-min(out.Logged, out.Dropped+out.Buffered)), "sent")
+	}
+	if !v.Complete() {
+		fmt.Fprintln(stderr, "logbraid:", v)
+	}
+	if out.TeeError != "" {
+		fmt.Fprintln(stderr, "logbraid:", out.TeeError)
+		code = cmp.Or(code, cli.Failure)
+	}
+	if ending.Strict {
+		code = cmp.Or(code, v.ExitCode())
+	}
+	process.DieAs(end.State)
+	if code != 0 {
+		return &cli.Exit{Code: code}
+	}
+	return nil
+}

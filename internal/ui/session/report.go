@@ -1,0 +1,186 @@
+package session
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/pkg/collector"
+)
+
+// report is what a session came to. Accepted comes from the workers (their own
+// publishers, over a pipe), written, dropped and lost come from the collector:
+// two parties that know nothing of each other's counts have to agree.
+type report struct {
+	Directory string `json:"directory"`
+	Job       string `json:"job"` // for --job
+	Workers   []row  `json:"workers"`
+	// Earlier is what runs that began before this session had left behind, such as workers of a master that was
+	// killed, and what became of it now.
+	Earlier row `json:"earlier"`
+	// Others are workers that the session did not start, such as those of other machines, and runs that the collector
+	// no longer lists one by one.
+	Others      row              `json:"others"`
+	Total       row              `json:"total"`
+	Handlers    []handler        `json:"handlers"` // the collector's own records are among theirs
+	Problems    []string         `json:"problems,omitempty"`
+	Errors      []overview.Group `json:"errors,omitempty"` // what went wrong since this start, the newest first
+	Accounted   bool             `json:"accounted"`
+	Interrupted bool             `json:"interrupted,omitempty"`
+	Exit        int              `json:"exit"`
+	Undelivered uint64           `json:"undelivered"` // Total's, under its first name
+
+	ErrorsPartial string `json:"errors_partial,omitempty"` // why Errors may lack some
+
+	Verdict          verdict.Verdict `json:"verdict"`           // on this session
+	DirectoryVerdict verdict.Verdict `json:"directory_verdict"` // on all that the directory knows
+}
+
+type handler struct {
+	collector.HandlerStats
+	Handler string `json:"handler"` // Name, under its first name
+}
+
+// row is one worker's part.
+type row struct {
+	Worker      string  `json:"worker"`
+	Accepted    uint64  `json:"accepted"`
+	Written     uint64  `json:"written"`
+	Dropped     uint64  `json:"dropped"`
+	Lost        uint64  `json:"lost"`
+	Unseen      uint64  `json:"unseen,omitempty"`
+	Undelivered uint64  `json:"undelivered"` // still in the buffers, for the next start
+	Seconds     float64 `json:"seconds"`
+	Ended       string  `json:"ended,omitempty"` // how its process ended, when not with status 0
+}
+
+// mostErrors is how many groups the table shows.
+const mostErrors = 8
+
+// missing is how many accepted records nobody knows anything of; less than 0 if there are too many.
+func (r row) missing() int64 { return int64(r.Accepted - r.Written - r.Dropped - r.Undelivered) }
+
+// rows are those of the table, but for the total.
+func (r *report) rows() []row {
+	rows := slices.Clip(r.Workers)
+	for _, w := range []row{r.Earlier, r.Others} {
+		if w != (row{Worker: w.Worker}) {
+			rows = append(rows, w)
+		}
+	}
+	return rows
+}
+
+// finish adds up the rows and adds to the collector's verdict what only they show.
+func (r *report) finish(elapsed time.Duration) {
+	r.Total = row{Worker: "total", Seconds: elapsed.Seconds()}
+	r.Accounted = true
+	for _, w := range r.rows() {
+		r.Total.Accepted += w.Accepted
+		r.Total.Written += w.Written
+		r.Total.Dropped += w.Dropped
+		r.Total.Lost += w.Lost
+		r.Total.Undelivered += w.Undelivered
+		r.Total.Unseen += w.Unseen
+		r.Accounted = r.Accounted && w.missing() == 0
+		switch n := w.missing() - int64(w.Lost+w.Unseen); {
+		case n > 0:
+			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Lost, Count: uint64(n), Detail: w.Worker})
+		case n < 0:
+			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "more records written than accepted for " + w.Worker})
+		}
+	}
+	r.Undelivered = r.Total.Undelivered
+	r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Undelivered, Count: r.Undelivered})
+}
+
+// code is the exit code that the log deserves.
+func (r *report) code() int {
+	if r.Verdict.Complete() && len(r.Problems) > 0 {
+		return cli.Failure
+	}
+	return r.Verdict.ExitCode()
+}
+
+// write prints the table.
+func (r *report) write(out io.Writer) error {
+	var b strings.Builder
+	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', tabwriter.AlignRight)
+	fmt.Fprintln(t, "worker\taccepted\twritten\tdropped\tlost\ttime\t")
+	for _, w := range append(r.rows(), r.Total) {
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%.2f s\t", w.Worker, cli.Count(w.Accepted), cli.Count(w.Written), cli.Count(w.Dropped), cli.Count(w.Lost), w.Seconds)
+		if w.Ended != "" {
+			fmt.Fprint(t, "  ", w.Ended)
+		}
+		fmt.Fprintln(t)
+	}
+	_ = t.Flush() // into memory
+	b.WriteByte('\n')
+	t.Init(&b, 0, 0, 2, ' ', 0)
+	for _, h := range r.Handlers {
+		fmt.Fprintf(t, "  %s\t%s, %s", h.Name, records(h.Records), size(h.Bytes))
+		if h.Skipped > 0 {
+			fmt.Fprintf(t, ", %s more left out", cli.Count(h.Skipped))
+		}
+		fmt.Fprintln(t)
+	}
+	_ = t.Flush()
+	if n := len(r.Errors); n > 0 {
+		b.WriteByte('\n')
+		_ = overview.WriteGroups(&b, r.Errors[:min(n, mostErrors)], n-mostErrors, time.Now())
+		b.WriteByte('\n')
+	}
+	if r.Total.Accepted == 0 {
+		fmt.Fprintln(&b, "the command printed nothing; what it writes to files of its own does not reach this log")
+	}
+	if r.ErrorsPartial != "" {
+		fmt.Fprintln(&b, r.ErrorsPartial)
+	}
+	for _, p := range r.Problems {
+		fmt.Fprintln(&b, p)
+	}
+	fmt.Fprintln(&b, r.verdict())
+	_, err := io.WriteString(out, b.String())
+	return err
+}
+
+// verdict says in words what the numbers come to.
+func (r *report) verdict() string {
+	var bad []string
+	for _, w := range r.rows() {
+		if n := w.missing(); n != 0 {
+			bad = append(bad, fmt.Sprintf("%s %+d", w.Worker, -n))
+		}
+	}
+	switch {
+	case len(bad) > 0:
+		return "NOT ACCOUNTED FOR: " + strings.Join(bad, ", ") + "\n" + r.Verdict.String()
+	case r.Undelivered > 0:
+		return records(r.Undelivered) + " of those accepted are not in the log yet: the next start on this directory delivers them\n" + r.Verdict.String()
+	case !r.Verdict.Complete():
+		return r.Verdict.String()
+	case len(r.DirectoryVerdict.Findings) > 0:
+		return "this start is complete; the directory as a whole is " + r.DirectoryVerdict.String()
+	}
+	return "complete: every accepted record is in the log"
+}
+
+func records(n uint64) string {
+	if n == 1 {
+		return "1 record"
+	}
+	return cli.Count(n) + " records"
+}
+
+func size(n uint64) string {
+	if n < 1e6 {
+		return fmt.Sprintf("%.1f kB", float64(n)/1e3)
+	}
+	return fmt.Sprintf("%.1f MB", float64(n)/1e6)
+}

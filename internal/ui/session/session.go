@@ -1,0 +1,216 @@
+// Package session is "logbraid run" and "embedded -- COMMAND": a master, copies of a command, and a report on their records.
+//
+//	signals ─> process.Supervisor ── starts ──> command ─ output ─> relay
+//	                                               └─ own records ─┬──┘
+//	embedded.Master: server <──────────────────────────────────────┘ ─> collector ─> files, console
+//	account.go: accepted = written + dropped?
+package session
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/wrap/host"
+	"github.com/logbraid/logbraid/internal/wrap/process"
+	"github.com/logbraid/logbraid/pkg/embedded"
+)
+
+// Config says what to run.
+type Config struct {
+	Master      embedded.Config
+	Command     process.Command
+	Workers     int // copies of the command
+	Diagnostics slog.Level
+	JSON        bool // the report's form
+	Ending           // with Command.Guest
+}
+
+type session struct {
+	Config
+	master  *embedded.Master
+	stderr  *cli.Live
+	members []*member
+	began   time.Time
+	earlier map[string]bool // runs that had a buffer file before the start
+	failed  int             // the first exit code that is not 0
+	name    string          // of this program
+}
+
+// A member is a worker of the session.
+type member struct {
+	name   string
+	exited func(host.End) // has the master log its death
+	process.End
+}
+
+// Run ends when the commands have, and writes the report. An exit code other than 0 is a [*cli.Exit].
+func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
+	s := &session{Config: cfg, name: "embedded", stderr: cli.NewLive(stderr), began: time.Now()}
+	if cfg.Command.Guest {
+		s.name = "logbraid"
+	}
+	log := slog.New(slog.NewTextHandler(s.stderr, &slog.HandlerOptions{Level: cfg.Diagnostics}))
+	supervisor := process.New(cfg.Command, log, s.say)
+	s.Master.ConsoleOut, s.Master.ConsoleErr, s.Master.Diagnostics = stdout, s.stderr, log
+	if err := s.startMaster(ctx, supervisor); err != nil {
+		return err
+	}
+	s.greet()
+	if err := s.start(supervisor); err != nil {
+		supervisor.Kill()
+		err = errors.Join(err, supervisor.Run(ctx, s.ended, s.master.Close))
+		if cfg.Command.Guest {
+			return cli.StartFailure(err)
+		}
+		return err
+	}
+	hide := s.showProgress()
+	closeErr := supervisor.Run(ctx, s.ended, s.master.Close)
+	hide()
+	code, err := s.finish(ctx, supervisor, closeErr, stdout)
+	if s.single() {
+		process.DieAs(s.members[0].State)
+	}
+	switch {
+	case err != nil && !cfg.Command.Guest:
+		return fmt.Errorf("write report: %w", err)
+	case code != 0:
+		return &cli.Exit{Code: code}
+	}
+	return nil
+}
+
+// single reports whether this process stands in for one command.
+func (s *session) single() bool { return s.Command.Guest && s.Workers == 1 }
+
+// startMaster gives up on a stop signal. The command is not started then.
+func (s *session) startMaster(ctx context.Context, supervisor *process.Supervisor) error {
+	var err error
+	stop, finished := supervisor.Interruptible(ctx, func(ctx context.Context) {
+		s.earlier = bufferedRuns(s.Master.Dir)
+		s.master, err = embedded.Start(ctx, s.Master)
+	})
+	if stop == nil {
+		return err
+	}
+	if finished && err == nil {
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		_ = s.master.Close(ctx) // it has no records of ours
+	}
+	return &cli.Exit{Code: process.SignalCode(stop), Err: fmt.Errorf("%s during the start: the command was not run", process.SignalName(stop))}
+}
+
+// finish writes the report and returns the exit code. A signal cuts the report short, and leaves the code as it is.
+func (s *session) finish(ctx context.Context, supervisor *process.Supervisor, closeErr error, stdout io.Writer) (code int, err error) {
+	r := s.report(closeErr)
+	r.Interrupted, r.Exit = supervisor.Signal != nil, s.failed
+	for _, m := range s.members {
+		if m.Output.TeeError != "" {
+			r.Problems, r.Exit = append(r.Problems, m.Output.TeeError), cmp.Or(r.Exit, cli.Failure)
+		}
+	}
+	if r.Interrupted && supervisor.Quit && !s.single() {
+		r.Exit = process.SignalCode(supervisor.Signal)
+	}
+	judge := func() int {
+		if !s.Command.Guest || s.Strict {
+			r.Exit = cmp.Or(r.Exit, r.code())
+		}
+		return r.Exit
+	}
+	code = judge()
+	var written error
+	_, finished := supervisor.Interruptible(ctx, func(ctx context.Context) {
+		if !s.Quiet || s.JSON {
+			s.listErrors(ctx, r)
+			judge()
+		}
+		written = s.write(r, stdout)
+	})
+	if !finished {
+		return code, nil
+	}
+	return r.Exit, written
+}
+
+func (s *session) write(r *report, stdout io.Writer) error {
+	switch {
+	case s.Command.Guest && s.JSON:
+		return cli.WriteJSON(s.stderr, r)
+	case s.Command.Guest:
+		return r.writeLine(s.stderr, s.Quiet)
+	case s.JSON:
+		return cli.WriteJSON(stdout, r)
+	}
+	return r.write(stdout)
+}
+
+func (s *session) say(text string) { fmt.Fprintln(s.stderr, s.name+":", text) }
+
+func (s *session) greet() {
+	if !s.Command.Guest {
+		s.say(fmt.Sprintf("%d x %s; the log is in %s", s.Workers, s.Command.Args[0], s.Master.Dir))
+	}
+	if url := s.master.PageURL(); url != "" {
+		s.say("watch it in a browser: " + url)
+	}
+	if hint := s.master.JoinHint(); hint != "" {
+		s.say(hint)
+	}
+}
+
+// start starts the workers. What one prints is logged under the name under which it publishes, if it does.
+func (s *session) start(supervisor *process.Supervisor) error {
+	if s.Command.Tee {
+		supervisor.Ready = host.Of(s.master).Shown
+	}
+	for i := range s.Workers {
+		name := fmt.Sprintf("w%d", i+1)
+		child, err := supervisor.Start(s.master.WorkerEnv(name), nil, s.Workers == 1)
+		if err != nil {
+			return err
+		}
+		s.members = append(s.members, &member{name: name, exited: host.Of(s.master).Supervise(name, child.Cmd)})
+	}
+	return nil
+}
+
+func (s *session) ended(i int, e process.End) {
+	m := s.members[i]
+	m.End, s.failed = e, cmp.Or(s.failed, process.ExitCode(e.State))
+	if e.Left {
+		if pub, err := s.master.Publisher(m.name); err == nil {
+			pub.Logger("embedded").Warn(process.LeftBehind)
+		} else {
+			s.say(m.name + ": " + process.LeftBehind)
+		}
+	}
+	m.exited(host.End{OutputRun: e.Output.Run, Asked: e.Asked, Shown: s.single()})
+}
+
+// showProgress keeps a terminal up to date.
+func (s *session) showProgress() (hide func()) {
+	if !s.stderr.Terminal() || s.Command.Tee || s.master.Collector() == nil {
+		return func() {}
+	}
+	watch := overview.Start(s.Master.Dir, s.began, status.Of(s.master.Collector()))
+	stop := s.stderr.Watch(func() string {
+		stats := s.master.Stats()
+		return fmt.Sprintf("embedded: %.0f s, %s in the log, %s in flight\n  %s", time.Since(s.began).Seconds(),
+			records(stats.Collector.Written-stats.Collector.Before.Written), cli.Count(stats.Buffered), strings.Join(watch.View().Progress(), "\n  "))
+	})
+	return func() {
+		stop()
+		watch.Close()
+	}
+}

@@ -1,0 +1,72 @@
+package output
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"runtime"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/worker/intake"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A slowIntake counts records, and holds up the reader after its first read.
+type slowIntake struct {
+	intake.Intake
+	resume  chan struct{}
+	records int
+}
+
+func (in *slowIntake) Emit(l *encode.Line, _ []slog.Attr)            { in.records++; l.Free() }
+func (in *slowIntake) Throttle()                                     { <-in.resume }
+func (*slowIntake) MaxRecord() int                                   { return 1 << 20 }
+func (*slowIntake) WatchLevels(func(map[string]record.Level) string) {}
+
+// A terminal holds more than the kernel admits to.
+func TestCloseReadsAllThatATerminalHolds(t *testing.T) {
+	ours, theirs, err := outputTerminal()
+	if err != nil {
+		t.Skip(err)
+	}
+	defer theirs.Close()
+	in := &slowIntake{resume: make(chan struct{})}
+	end := End{File: ours, Terminal: identity(theirs)}
+	lines := fill(t, theirs)
+	r, err := Start(in, []End{end}, Tee{}, Options{Plain: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		for !r.closing.Load() {
+			runtime.Gosched()
+		}
+		close(in.resume)
+	}()
+	if err := r.Close(); err != nil || in.records != lines {
+		t.Errorf("%d records of %d lines, %v", in.records, lines, err)
+	}
+}
+
+// fill writes lines until the terminal is full. The last may be cut.
+func fill(t *testing.T, terminal *os.File) (lines int) {
+	fd := int(terminal.Fd())
+	if err := unix.SetNonblock(fd, true); err != nil {
+		t.Fatal(err)
+	}
+	for line := []byte(strings.Repeat("x", 99) + "\n"); ; lines++ {
+		n, err := unix.Write(fd, line)
+		switch {
+		case errors.Is(err, unix.EAGAIN):
+			return lines
+		case err != nil:
+			t.Fatal(err)
+		case n < len(line):
+			return lines + 1
+		}
+	}
+}

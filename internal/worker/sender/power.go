@@ -1,0 +1,27 @@
+package sender
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/base32"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// reportPowerLoss says in the log that a leftover may lack its last records. The record has a run of its own: the
+// file may be older than what the collector has, and then the leftover's next seq is taken. Whoever says it says the same.
+func (s *Sender) reportPowerLoss(ctx context.Context) error {
+	info := s.ring.Info()
+	id, sum := info.Identity, sha256.Sum256([]byte("power loss of "+info.Identity.Run))
+	id.Run = base32.StdEncoding.EncodeToString(sum[:])[:wire.RunLen]
+	line := encode.GetLine()
+	defer line.Free()
+	line.Start(s.ring.Modified(), record.Error, wire.OwnLogger, wire.MsgPowerLoss)
+	line.Any("of_run", info.Identity.Run)
+	line.Any("host", info.Machine.Host)
+	fields, _ := encode.ParseFields(info.Fields) // the worker has checked them
+	line.Attrs(fields)
+	return s.link.sendRun(ctx, id, line, func(own *Sender) { own.subject, own.Silent = s.subject, s.Silent })
+}

@@ -1,0 +1,46 @@
+package process
+
+import (
+	"context"
+	"os"
+	"slices"
+	"time"
+)
+
+// Interruptible calls do, while no command runs that signals could go to, and returns nil or the stop signal that came.
+// That ends do's context. If do does not return within a second it is abandoned, and finished is false: the caller must
+// touch nothing that do does. Other signals are kept for the commands.
+func (s *Supervisor) Interruptible(ctx context.Context, do func(context.Context)) (stop os.Signal, finished bool) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		do(ctx)
+	}()
+	var kept []os.Signal
+	defer func() {
+		for _, sig := range kept {
+			select {
+			case s.signals.c <- sig:
+			default:
+			}
+		}
+	}()
+	var giveUp <-chan time.Time
+	for {
+		select {
+		case <-done:
+			return stop, true
+		case <-giveUp:
+			return stop, false
+		case sig := <-s.signals.c:
+			if !slices.Contains(StopSignals, sig) || s.signals.wasIgnored(sig) {
+				kept = append(kept, sig)
+			} else if stop == nil {
+				stop, giveUp = sig, time.After(quitTimeout)
+				cancel()
+			}
+		}
+	}
+}

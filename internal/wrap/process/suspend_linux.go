@@ -1,0 +1,83 @@
+package process
+
+import (
+	"os"
+	"os/signal"
+	"runtime"
+	"sync"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// A suspension makes Ctrl-Z stop this process after the command, and only if it stops the command. The shell waits for
+// us, and must not get the terminal back while the command still reads it or restores its settings.
+type suspension struct {
+	caught bool // set before the command starts
+
+	mu      sync.Mutex
+	pending bool // TSTP has come, and we have not stopped for it
+}
+
+// catch sends TSTP to c, unless there is no terminal or the command has to inherit the signal as ignored.
+func (s *suspension) catch(c chan<- os.Signal) {
+	if _, err := foreground(); err != nil {
+		return
+	}
+	if old, err := setAction(syscall.SIGTSTP, nil); err == nil && old.handler != sigIgnore {
+		s.caught = true
+		signal.Notify(c, syscall.SIGTSTP)
+	}
+}
+
+// note is called with each signal, once the command has it too.
+func (s *suspension) note(sig os.Signal, came time.Time, command *Child) {
+	if sig != syscall.SIGTSTP || !s.caught {
+		return
+	}
+	s.mu.Lock()
+	s.pending = true
+	s.mu.Unlock()
+	exited := command.exitTime()
+	if exited.IsZero() {
+		s.follow(command)
+	} else if came.Sub(exited) > SamePress { // only delivery is left; sooner, it may have ended the command
+		stopIf(func() bool { return true })
+	}
+}
+
+// follow is called whenever the command may have stopped.
+func (s *suspension) follow(command *Child) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	stopped := func() bool { return waitid(unix.P_PID, command.Cmd.Process.Pid, unix.WSTOPPED|unix.WNOWAIT).pid != 0 }
+	if !s.pending || !stopped() {
+		return
+	}
+	s.pending = false
+	stopIf(stopped)
+	if stopped() { // CONT was sent to us alone
+		_ = command.signal(syscall.SIGCONT, false)
+	}
+}
+
+// stopIf stops this process by TSTP if the condition holds, and returns when it is continued. The signal is pending
+// before the condition is checked, so a CONT that comes in between cancels it.
+func stopIf(condition func() bool) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	var tstp, mask unix.Sigset_t
+	tstp.Val[0] = 1 << (syscall.SIGTSTP - 1)
+	_ = unix.PthreadSigmask(unix.SIG_BLOCK, &tstp, &mask)
+	_ = unix.Tgkill(os.Getpid(), unix.Gettid(), syscall.SIGTSTP)
+	action := sigaction{handler: sigIgnore}
+	if condition() {
+		action.handler = sigDefault
+	}
+	caught, err := setAction(syscall.SIGTSTP, &action)
+	_ = unix.PthreadSigmask(unix.SIG_SETMASK, &mask, nil)
+	if err == nil {
+		_, _ = setAction(syscall.SIGTSTP, &caught)
+	}
+}

@@ -1,0 +1,62 @@
+package process
+
+import (
+	"syscall"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+const getTermios = unix.TCGETS
+
+// childInfo is the siginfo_t of waitid(2).
+type childInfo struct {
+	_      [3]int32
+	_      [0]uintptr // the union is aligned as a pointer
+	pid    int32
+	_      uint32
+	status int32
+	_      [128]byte
+}
+
+func waitid(which, id, options int) (info childInfo) {
+	_ = unix.Waitid(which, id, (*unix.Siginfo)(unsafe.Pointer(&info)), options|unix.WNOHANG, nil) // pid stays 0
+	return info
+}
+
+// stoppedAtTerminal reports, once for each stop, that a child has tried to use a terminal from the background.
+func stoppedAtTerminal(pid int) bool {
+	sig := syscall.Signal(waitid(unix.P_PID, pid, unix.WSTOPPED).status)
+	return sig == syscall.SIGTTIN || sig == syscall.SIGTTOU
+}
+
+// zombie returns a child that has ended and was not waited for, or 0.
+func zombie() int { return int(waitid(unix.P_ALL, 0, unix.WEXITED|unix.WNOWAIT).pid) }
+
+// makeFatal takes a signal from the Go runtime, which would ignore it or print a stack trace. The command has left its
+// own core file, if any.
+func makeFatal(sig syscall.Signal) bool {
+	_, err := setAction(sig, &sigaction{handler: sigDefault})
+	return sig == syscall.SIGKILL || err == nil && unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0) == nil
+}
+
+// sigaction is the kernel's struct of that name.
+type sigaction struct {
+	handler uintptr
+	Rest    [3]uint64 // flags, restorer and mask
+}
+
+// The handlers SIG_DFL and SIG_IGN.
+const (
+	sigDefault = 0
+	sigIgnore  = 1
+)
+
+// setAction bypasses os/signal, which cannot give a signal its default action back. With nil it changes nothing.
+func setAction(sig syscall.Signal, action *sigaction) (old sigaction, err error) {
+	_, _, errno := unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(sig), uintptr(unsafe.Pointer(action)), uintptr(unsafe.Pointer(&old)), 8, 0, 0)
+	if errno != 0 {
+		return old, errno
+	}
+	return old, nil
+}

@@ -1,0 +1,225 @@
+package relay
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"runtime"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/intake"
+	"github.com/logbraid/logbraid/internal/worker/output"
+	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/pkg/publisher"
+)
+
+// A job is what a relay is to read.
+type job struct {
+	Options output.Options
+	Ends    []output.End
+	Tee     output.Tee
+	Env     []string // of the command
+}
+
+func (j job) closeEnds() {
+	for _, e := range j.Ends {
+		_ = e.File.Close()
+	}
+}
+
+// ready is what a relay that has started tells its supervisor.
+type ready struct {
+	Run string
+	Env []string // for the command
+}
+
+// local is a relay in this process.
+type local struct {
+	output *output.Reader
+	pub    *publisher.Publisher
+	intake intake.Intake
+	owned  bool   // pub is ours to close
+	will   string // see writeWill
+	dir    *scratch
+}
+
+// openLocal reads into pub, or with nil into a publisher with the command's settings.
+func openLocal(j job, pub *publisher.Publisher, log *slog.Logger) (_ *local, err error) {
+	l := &local{pub: pub, owned: pub == nil}
+	if l.owned {
+		if l.pub, err = newPublisher(j.Env, log); err != nil {
+			return nil, err
+		}
+	}
+	in := intake.Of(l.pub)
+	l.intake = in
+	if l.output, err = output.Start(in, j.Ends, j.Tee, j.Options); err != nil {
+		return nil, errors.Join(err, l.closePublisher(context.Background()))
+	}
+	if err := l.writeWill(in.BufferPath()); err != nil {
+		log.Warn("a kill of the relay will not be logged", "error", err)
+	}
+	return l, nil
+}
+
+// startLocal is openLocal, with the files and variables that a command needs.
+func startLocal(j job, pub *publisher.Publisher, log *slog.Logger) (*local, ready, error) {
+	l, err := openLocal(j, pub, log)
+	if err != nil {
+		return nil, ready{}, err
+	}
+	env := environment(j.Env).withoutOuterRelay().withStreams(j.Ends).withTee(j.Options.Tee)
+	if runtime.GOOS == "windows" {
+		env = env.withConsolePython()
+	}
+	if l.dir, err = newScratch(env.get("LOGBRAID_BUFFER_DIR"), l.output.ServePython); err != nil {
+		log.Warn("no Python hook and no Python module: set TMPDIR to a writable directory with a short path", "error", err)
+	} else {
+		sources, err := installSources(!j.Options.NoPythonHook, env.get("LOGBRAID_BUFFER_DIR"))
+		if err != nil {
+			log.Warn("no Python hook and no Python module: set XDG_CACHE_HOME to a directory of your own", "error", err)
+		}
+		env = env.withPython(l.dir.path, sources)
+	}
+	if env, err = env.withoutSecrets(l.dir); err != nil {
+		log.Warn("the command gets no NATS credentials: give them as a file if it publishes by itself", "error", err)
+	}
+	return l, ready{l.pub.Identity().Run, env}, nil
+}
+
+func newPublisher(env environment, log *slog.Logger) (*publisher.Publisher, error) {
+	cfg, err := publisher.ConfigFromEnv(env)
+	if err != nil {
+		return nil, err
+	}
+	// The master may be gone for the rest of the command's life. Who has chosen a limit, or what happens at it, gets one.
+	if cfg.Buffer == 0 && cfg.Overflow == "" && cfg.BufferDir != "" {
+		cfg.Buffer = publisher.Unlimited
+	}
+	cfg.Diagnostics, cfg.NoCrashOutput = log, true
+	return publisher.New(cfg)
+}
+
+// writeWill puts the record of our own death where the Go runtime would put a panic. Whoever delivers the buffer of a
+// relay that was killed logs it, once.
+func (l *local) writeWill(buffer string) error {
+	if buffer == "" {
+		return nil
+	}
+	l.will = sender.CrashPath(buffer)
+	return os.WriteFile(l.will, []byte(wire.OutputMissing+"\n"), 0o600)
+}
+
+func (l *local) await(ctx context.Context, d time.Duration) output.State {
+	return l.output.Await(ctx, d)
+}
+
+// flushTimeout is how long flush waits for the collector. The relay goes on delivering afterwards.
+const flushTimeout = 2 * time.Second
+
+func (l *local) flush(ctx context.Context, failed bool) (Result, error) {
+	err := l.output.Flush(ctx)
+	if failed {
+		l.intake.Failed()
+	}
+	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
+	defer cancel()
+	_ = l.pub.Flush(ctx) // the result counts what is left
+	return l.result(), err
+}
+
+func (l *local) close(ctx context.Context, failed bool) (Result, error) {
+	err := l.closeOutput(ctx)
+	if failed {
+		l.intake.Failed()
+	}
+	if l.will != "" && err == nil && l.pub.Stats().Refused == 0 {
+		_ = os.Remove(l.will)
+	}
+	l.dir.remove()
+	err = errors.Join(err, l.closePublisher(ctx))
+	return l.result(), err
+}
+
+func (l *local) closeOutput(ctx context.Context) error {
+	closed := make(chan error, 1)
+	go func() { closed <- l.output.Close() }()
+	select {
+	case err := <-closed:
+		return err
+	case <-ctx.Done():
+	}
+	_ = l.deliver(ctx) // the reader may be waiting for a full buffer, which only the publisher's end interrupts
+	select {
+	case err := <-closed:
+		return err
+	case <-time.After(time.Second):
+		return errors.New("nobody reads the command's output")
+	}
+}
+
+func (l *local) result() Result {
+	stats := l.pub.Stats()
+	r := Result{Run: l.pub.Identity().Run, Logged: stats.Logged, Dropped: stats.Dropped, Buffered: stats.Buffered, HungUp: l.output.HungUp()}
+	if err := l.output.TeeError(); err != nil {
+		r.TeeError = err.Error()
+	}
+	return r
+}
+
+func (l *local) closePublisher(ctx context.Context) error {
+	if !l.owned {
+		return nil
+	}
+	err := l.deliver(ctx)
+	if unacked, ok := errors.AsType[*publisher.UnackedError](err); ok && unacked.Kept != "" {
+		return nil // the master's to deliver and to count
+	}
+	return err
+}
+
+// LastChance returns ctx, or a moment if that has ended. Here that means "quit at once", while the Close of a publisher
+// or master gives such a context its whole close timeout.
+func LastChance(ctx context.Context) (context.Context, context.CancelFunc) {
+	if ctx.Err() != nil {
+		return context.WithTimeout(context.Background(), 100*time.Millisecond)
+	}
+	return context.WithCancel(ctx)
+}
+
+func (l *local) deliver(ctx context.Context) error {
+	ctx, cancel := LastChance(ctx)
+	defer cancel()
+	return l.pub.Close(ctx)
+}
+
+func (l *local) release() { go l.readToEnd() }
+
+// readToEnd is for a relay that nobody waits for.
+func (l *local) readToEnd() {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	for l.await(ctx, time.Hour) != output.Ended {
+	}
+	if l.will != "" { // the next master delivers the buffer file
+		go l.cancelWhenDisconnected(ctx, cancel)
+	}
+	_, _ = l.close(ctx, false)
+}
+
+// cancelWhenDisconnected keeps a relay from waiting for a master that has gone: until the relay ends, whoever reads the
+// output that it passes on sees no end of it.
+func (l *local) cancelWhenDisconnected(ctx context.Context, cancel func()) {
+	for tick := time.Tick(moment); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick:
+			if !l.pub.Stats().Connected {
+				cancel()
+			}
+		}
+	}
+}

@@ -1,0 +1,53 @@
+package relay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/progress"
+	"github.com/logbraid/logbraid/internal/worker/output"
+)
+
+// A Module is a relay without a command. It reads the pipes that processes with the Python module ask it for.
+type Module struct{ l *local }
+
+// Detach makes this process deaf to the signals that end a job, as a relay process is.
+func Detach() { detach() }
+
+// ServeModule starts a relay in this process, with a publisher that has the settings of env.
+func ServeModule(env []string, log *slog.Logger) (*Module, error) {
+	l, err := openLocal(job{Env: env}, nil, log)
+	if err != nil {
+		return nil, err
+	}
+	if l.dir, err = newScratch(environment(env).get("LOGBRAID_BUFFER_DIR"), l.output.ServePython); err != nil {
+		_, closeErr := l.close(context.Background(), false)
+		return nil, errors.Join(err, closeErr)
+	}
+	return &Module{l}, nil
+}
+
+// Dir has the socket and the levels.
+func (m *Module) Dir() string { return m.l.dir.path }
+
+// Flush waits until what was logged so far is acknowledged, or nothing has been for patience.
+func (m *Module) Flush(ctx context.Context, patience time.Duration) error {
+	ctx, cancel := progress.Context(ctx, patience, func() uint64 { return m.l.pub.Stats().Acked })
+	defer cancel()
+	if errors.Join(m.l.output.Flush(ctx), m.l.pub.Flush(ctx)) != nil {
+		return fmt.Errorf("%d records are not in the files yet; they stay buffered", m.l.pub.Stats().Buffered)
+	}
+	return nil
+}
+
+// Finish waits up to d for the last pipe to be closed, and reports whether it was. From then on no process gets a new
+// one, and only Close is left to call.
+func (m *Module) Finish(ctx context.Context, d time.Duration) bool {
+	return m.l.output.Await(ctx, d) == output.Ended && m.l.output.StopIfEnded()
+}
+
+// Close ends the relay as [Relay.Close] does.
+func (m *Module) Close(ctx context.Context) (Result, error) { return m.l.close(ctx, false) }

@@ -1,0 +1,222 @@
+package relay
+
+import (
+	"bufio"
+	"context"
+	"encoding/gob"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"os"
+	"runtime/debug"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/worker/output"
+)
+
+// Supervisor and relay are the same executable, and talk gob over two pipes: each request gets one reply. The end of
+// the requests means that the relay is on its own. Its standard error carries diagnostics as JSON lines.
+const (
+	requestFile = iota
+	replyFile
+	firstEndFile
+)
+
+// A request has one of its fields set.
+type request struct {
+	Start *wireJob
+	Await time.Duration
+	Flush bool
+	Close bool
+
+	Failed bool // with Flush and Close: the command's exit status is not 0
+}
+
+// A wireJob is a job whose files are inherited: the ends, then with Options.Tee stdout and stderr.
+type wireJob struct {
+	Options output.Options
+	Ends    []wireEnd
+	Env     []string
+}
+
+type wireEnd struct {
+	Stderr           bool
+	Writer, Terminal string
+}
+
+type reply struct {
+	Ready  ready
+	State  output.State
+	Result Result
+	Error  string
+}
+
+// startTimeout is for a program with an init function that hangs when it runs a second time.
+const startTimeout = 30 * time.Second
+
+var errNoProcess = errors.New("cannot start a relay process")
+
+// remote is the supervisor's side of a relay process.
+type remote struct {
+	requests *os.File
+	encoder  *gob.Encoder
+	replies  chan reply  // closed when the process has ended
+	err      error       // why there will be no more replies
+	left     atomic.Bool // its diagnostics, such as that the master has closed, are no news any more
+}
+
+// canStartSelf is false in a library that another program has loaded: starting that would run its main function.
+func canStartSelf() bool {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, s := range info.Settings {
+			if s.Key == "-buildmode" {
+				return s.Value == "exe" || s.Value == "pie"
+			}
+		}
+	}
+	return true
+}
+
+func startRemote(j job, log *slog.Logger) (reader, ready, error) {
+	r, process, err := spawn(j, log)
+	if err != nil {
+		return nil, ready{}, fmt.Errorf("%w: %w", errNoProcess, err)
+	}
+	start := &wireJob{Options: j.Options, Env: j.Env}
+	for _, e := range j.Ends {
+		start.Ends = append(start.Ends, wireEnd{e.Stderr, e.Writer, e.Terminal})
+	}
+	limit := time.AfterFunc(startTimeout, func() { _ = process.Kill() })
+	defer limit.Stop()
+	answer, err := r.call(context.Background(), request{Start: start})
+	if r.err != nil {
+		err = fmt.Errorf("%w: it ended before it was ready", errNoProcess)
+	}
+	if err != nil {
+		r.release()
+		return nil, ready{}, err
+	}
+	j.closeEnds()
+	return r, answer.Ready, nil
+}
+
+func spawn(j job, log *slog.Logger) (_ *remote, _ *os.Process, err error) {
+	cmd, err := selfCommand(environment(j.Env).get("LOGBRAID_WORKER"))
+	if err != nil {
+		return nil, nil, err
+	}
+	theirRequests, requests, err1 := os.Pipe()
+	replies, theirReplies, err2 := os.Pipe()
+	diagnostics, theirStderr, err3 := os.Pipe()
+	defer closeAll(theirRequests, theirReplies, theirStderr)
+	// Without a tee nothing of ours is inherited: who reads the supervisor's output sees its end when that is killed.
+	cmd.Stderr = theirStderr
+	files := []*os.File{theirRequests, theirReplies}
+	for _, e := range j.Ends {
+		files = append(files, e.File)
+	}
+	if j.Options.Tee {
+		files = append(files, j.Tee.Stdout, j.Tee.Stderr)
+	}
+	if err = errors.Join(err1, err2, err3); err == nil {
+		err = startWith(cmd, files)
+	}
+	if err != nil {
+		closeAll(requests, replies, diagnostics)
+		return nil, nil, err
+	}
+	r := &remote{requests: requests, encoder: gob.NewEncoder(requests), replies: make(chan reply, 1)}
+	forwarded := make(chan struct{})
+	go func() { r.forwardDiagnostics(diagnostics, log); close(forwarded) }()
+	go func() {
+		defer close(r.replies)
+		defer replies.Close()
+		for decoder := gob.NewDecoder(replies); ; {
+			var answer reply
+			if decoder.Decode(&answer) != nil {
+				_ = cmd.Wait()
+				select {
+				case <-forwarded:
+				case <-time.After(time.Second): // a child of some init function holds it
+				}
+				return
+			}
+			r.replies <- answer
+		}
+	}()
+	return r, cmd.Process, nil
+}
+
+func closeAll(files ...*os.File) {
+	for _, f := range files {
+		_ = f.Close()
+	}
+}
+
+func (r *remote) call(ctx context.Context, q request) (reply, error) {
+	if r.err != nil {
+		return reply{}, r.err
+	}
+	_ = r.encoder.Encode(q) // if the process is gone, replies says so
+	select {
+	case answer, ok := <-r.replies:
+		if answer.Error != "" {
+			return answer, errors.New(answer.Error)
+		} else if ok {
+			return answer, nil
+		}
+		r.err = ErrKilled
+	case <-ctx.Done():
+		r.err = context.Cause(ctx)
+	}
+	return reply{}, r.err
+}
+
+// await says Ended where there is no reply; close has the reason.
+func (r *remote) await(ctx context.Context, d time.Duration) output.State {
+	answer, _ := r.call(ctx, request{Await: d})
+	return answer.State
+}
+
+func (r *remote) flush(ctx context.Context, failed bool) (Result, error) {
+	answer, err := r.call(ctx, request{Flush: true, Failed: failed})
+	return answer.Result, err
+}
+
+func (r *remote) close(ctx context.Context, failed bool) (Result, error) {
+	defer r.release()
+	answer, err := r.call(ctx, request{Close: true, Failed: failed})
+	if r.err == nil {
+		<-r.replies // no zombie is left to a container's first process
+	}
+	return answer.Result, err
+}
+
+func (r *remote) release() { _ = r.requests.Close() }
+
+func (r *remote) forwardDiagnostics(from *os.File, log *slog.Logger) {
+	defer from.Close()
+	for lines := bufio.NewReader(from); ; {
+		line, err := lines.ReadBytes('\n')
+		if err != nil || r.left.Load() {
+			return
+		}
+		var fields map[string]any
+		var level slog.Level
+		if json.Unmarshal(line, &fields) != nil || level.UnmarshalText(fmt.Append(nil, fields["level"])) != nil {
+			_, _ = os.Stderr.Write(line) // records that could be neither delivered nor kept, or a panic
+			continue
+		}
+		var attrs []slog.Attr
+		for _, key := range slices.Sorted(maps.Keys(fields)) {
+			if key != "time" && key != "level" && key != "msg" {
+				attrs = append(attrs, slog.Any(key, fields[key]))
+			}
+		}
+		log.LogAttrs(context.Background(), level, fmt.Sprint(fields["msg"]), attrs...)
+	}
+}

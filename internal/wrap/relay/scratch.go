@@ -1,0 +1,61 @@
+package relay
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+)
+
+// A scratch directory holds the files that a command needs from its relay, for as long as that runs.
+type scratch struct {
+	path string
+	lock *os.File
+}
+
+// newScratch makes the directory in the first place where fill succeeds. A container's /tmp may be read-only, and
+// TMPDIR too long for the address of a socket.
+func newScratch(bufferDir string, fill func(dir string) error) (*scratch, error) {
+	var errs []error
+	for _, base := range slices.Compact([]string{os.TempDir(), "/tmp", "/dev/shm", bufferDir}) {
+		if !filepath.IsAbs(base) {
+			continue
+		}
+		path, err := os.MkdirTemp(base, "logbraid-relay-")
+		if err == nil {
+			s := &scratch{filepath.Clean(path), keepFromCleaner(path)}
+			// A server that drops its privileges can still read the levels.
+			if err = errors.Join(fill(s.path), os.Chmod(path, 0o755)); err == nil {
+				return s, nil
+			}
+			s.remove()
+		}
+		errs = append(errs, err)
+	}
+	return nil, errors.Join(append(errs, errNoScratch)...)
+}
+
+var errNoScratch = errors.New("no temporary directory")
+
+// writeSecret makes a file that only this user can read.
+func (s *scratch) writeSecret(name, text string) (path string, err error) {
+	if s == nil {
+		return "", errNoScratch
+	}
+	path = filepath.Join(s.path, name)
+	f, err := filesystem.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return path, err
+	}
+	_, err = f.WriteString(text)
+	return path, errors.Join(err, f.Close())
+}
+
+func (s *scratch) remove() {
+	if s != nil {
+		_ = os.RemoveAll(s.path)
+		_ = s.lock.Close()
+	}
+}

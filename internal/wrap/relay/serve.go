@@ -1,0 +1,78 @@
+package relay
+
+import (
+	"context"
+	"encoding/gob"
+	"log/slog"
+	"os"
+	"runtime"
+	"syscall"
+
+	"github.com/logbraid/logbraid/internal/worker/output"
+	"github.com/logbraid/logbraid/internal/wrap/relay/skipinit"
+)
+
+// processName is the relay's argv[0].
+const processName = "logbraid-relay"
+
+// The relay takes over before main, so that a program that embeds a master needs neither a call of ours in its main
+// function nor a logbraid binary.
+func init() {
+	if len(os.Args) > 0 && os.Args[0] == processName {
+		done := make(chan struct{})
+		go func() { serve(); close(done) }() // init is locked to its thread
+		<-done
+		syscall.Exit(0) // the program's exit hooks, for coverage and the race detector, are not for a relay
+	}
+}
+
+// serve is the life of a relay process.
+func serve() {
+	detach()
+	runtime.GOMAXPROCS(min(2, runtime.GOMAXPROCS(0))) // one reads, one sends; each more costs memory
+	requests, replies := gob.NewDecoder(inherited(requestFile, "requests")), gob.NewEncoder(inherited(replyFile, "replies"))
+	answer := func(r reply, err error) {
+		if err != nil {
+			r.Error = err.Error()
+		}
+		_ = replies.Encode(r) // the supervisor may be gone
+	}
+
+	var q request
+	if requests.Decode(&q) != nil || q.Start == nil {
+		return
+	}
+	j := job{Options: q.Start.Options, Env: q.Start.Env}
+	for i, e := range q.Start.Ends {
+		file := inherited(firstEndFile+i, "output")
+		j.Ends = append(j.Ends, output.End{File: file, Stderr: e.Stderr, Writer: e.Writer, Terminal: e.Terminal})
+	}
+	if next := firstEndFile + len(j.Ends); j.Options.Tee {
+		j.Tee = output.Tee{Stdout: inherited(next, "stdout"), Stderr: inherited(next+1, "stderr")}
+	}
+	log := slog.New(slog.NewJSONHandler(os.Stderr, nil))
+	if !skipinit.Done() {
+		log.Warn("package initializers of this program have run again in the relay process: upgrade logbraid", "go", runtime.Version())
+	}
+	l, is, err := startLocal(j, nil, log)
+	if answer(reply{Ready: is}, err); err != nil {
+		return
+	}
+	for {
+		var q request
+		switch {
+		case requests.Decode(&q) != nil:
+			l.readToEnd()
+			return
+		case q.Close:
+			result, err := l.close(context.Background(), q.Failed)
+			answer(reply{Result: result}, err)
+			return
+		case q.Flush:
+			result, err := l.flush(context.Background(), q.Failed)
+			answer(reply{Result: result}, err)
+		default:
+			answer(reply{State: l.await(context.Background(), q.Await)}, nil)
+		}
+	}
+}

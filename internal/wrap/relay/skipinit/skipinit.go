@@ -1,0 +1,68 @@
+// Package skipinit keeps a relay process from running the package initializers of the program that it is a copy of.
+// They may create files, take locks or be slow; see docs/adr/0008.
+//
+// Go initializes, of the packages whose imports are done, the one whose path sorts first. This one imports only syscall,
+// so it comes before os and before all that imports os. It must not import more. In any other process than a relay it
+// looks up one variable and does nothing else.
+package skipinit
+
+import "syscall"
+
+// Variable is set in the environment of a relay process.
+const Variable = "_LOGBRAID_SKIP_INIT"
+
+// Done reports whether this process skips the initializers that a relay does not need.
+func Done() bool { return done }
+
+var done bool
+
+func init() {
+	if _, set := syscall.Getenv(Variable); !set {
+		return
+	}
+	_ = syscall.Unsetenv(Variable)
+	tasks := initTasks()
+	for _, t := range tasks {
+		if t.state != pending {
+			continue
+		}
+		pkg := t.pkg()
+		if pkg == module+"internal/wrap/relay" { // whose initializer never returns
+			break
+		}
+		if !needed(pkg) {
+			t.state = finished
+		}
+	}
+	done = len(tasks) > 0
+}
+
+const module = "github.com/logbraid/logbraid/"
+
+// trees have every package that a relay imports. They import nothing from outside themselves: a package must not be
+// initialized without its imports. A test checks both.
+var trees = [...]string{
+	"archive", "bufio", "bytes", "cmp", "compress", "container", "context", "crypto", "database", "debug", "embed",
+	"encoding", "errors", "expvar", "flag", "fmt", "go", "hash", "html", "image", "index", "internal", "io", "iter", "log",
+	"maps", "math", "mime", "net", "os", "path", "plugin", "reflect", "regexp", "runtime", "slices", "sort", "strconv",
+	"strings", "structs", "sync", "syscall", "testing", "text", "time", "unicode", "unique", "unsafe", "vendor", "weak",
+
+	"github.com/creack/pty", "github.com/gofrs/flock", "github.com/kelseyhightower/envconfig",
+	"github.com/klauspost/compress", "github.com/nats-io/nkeys", "github.com/nats-io/nuid", "github.com/sirupsen/logrus",
+	"github.com/nats-io/nats.go", "github.com/nats-io/nats%2ego", // as symbol names spell it
+	"golang.org/x/crypto", "golang.org/x/sys", "golang.org/x/term",
+
+	module + "internal/base", module + "internal/broker", module + "internal/codec", module + "internal/config",
+	module + "internal/format", module + "internal/store", module + "internal/worker", module + "internal/wrap",
+	module + "pkg/natsserver", module + "pkg/publisher", module + "pkg/record", module + "python",
+}
+
+// needed reports whether a package is initialized in a relay.
+func needed(pkg string) bool {
+	for _, root := range trees {
+		if n := len(root); pkg == root || len(pkg) > n && pkg[:n] == root && pkg[n] == '/' {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,37 @@
+package skipinit
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/needs"
+)
+
+// A package that a relay uses and that is not initialized would fail in ways that are hard to trace.
+func TestTreesAreComplete(t *testing.T) {
+	needs.Program(t, "go")
+	out, err := exec.Command("go", "list", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`, module+"cmd/...").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !needed(module + "internal/wrap/relay") {
+		t.Error("the relay itself is skipped")
+	}
+	for line := range strings.Lines(string(out)) {
+		names := strings.Fields(line)
+		for _, imported := range names[1:] {
+			if needed(names[0]) && !needed(imported) && imported != "C" {
+				t.Errorf("%s imports %s: add that to trees", names[0], imported)
+			}
+		}
+	}
+}
+
+func TestProgramsAreSkipped(t *testing.T) {
+	for _, pkg := range []string{"main", "myapp/report", "go.uber.org/zap", "network/dial", "example.com/os", module + "pkg/collector"} {
+		if needed(pkg) {
+			t.Errorf("%s is initialized in a relay", pkg)
+		}
+	}
+}

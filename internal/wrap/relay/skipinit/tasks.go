@@ -1,0 +1,75 @@
+package skipinit
+
+import (
+	"runtime"
+	"unsafe"
+)
+
+// A task is the runtime's initTask (runtime/proc.go): the initializers of one package.
+type task struct {
+	state uint32
+	_     uint32  // how many functions
+	first uintptr // the code of the first
+}
+
+// The states of a task.
+const (
+	pending = iota
+	running
+	finished
+)
+
+// pkg returns the task's import path.
+func (t *task) pkg() string {
+	// FuncForPC may name a function that was inlined there. Its Entry cannot tell, but the outermost frame does.
+	var frame runtime.Frame
+	for frames, more := runtime.CallersFrames([]uintptr{t.first + 1, 0}), true; more && frame.Func == nil; {
+		frame, more = frames.Next()
+	}
+	name := frame.Function
+	end := len(name)
+	for i := end - 1; i >= 0 && name[i] != '/'; i-- {
+		if name[i] == '.' {
+			end = i
+		}
+	}
+	return name[:end]
+}
+
+// moduleData is the runtime's description of the executable (runtime/symtab.go), as words. Go has promised to keep the
+// variable (go.dev/issue/67401), but not the order of the fields.
+//
+//go:linkname moduleData runtime.lastmoduledatap
+var moduleData *[96]uintptr
+
+// uninitialized lies behind the executable's initialized data.
+var uninitialized byte
+
+// initTasks returns the tasks of all packages, or nil if this version of Go keeps them in another form. Their list is
+// recognized by what it holds, not by its place: it is the slice that has this package's task, and that task is running.
+//
+//go:nocheckptr
+func initTasks() []*task {
+	code, _, _, _ := runtime.Caller(0)
+	inImage := func(p uintptr) bool {
+		return p > code && p < uintptr(unsafe.Pointer(&uninitialized)) && p%unsafe.Alignof(p) == 0
+	}
+	for i := range len(moduleData) - 2 {
+		data, length, capacity := moduleData[i], moduleData[i+1], moduleData[i+2]
+		if !inImage(data) || length != capacity || length > 1<<16 {
+			continue
+		}
+		for n, address := range *(*[]uintptr)(unsafe.Pointer(&moduleData[i])) {
+			if !inImage(address) {
+				break
+			}
+			tasks := *(*[]*task)(unsafe.Pointer(&moduleData[i]))
+			if t := tasks[n]; t.state == running && t.pkg() == module+"internal/wrap/relay/skipinit" {
+				return tasks
+			} else if t.state != finished {
+				break
+			}
+		}
+	}
+	return nil
+}

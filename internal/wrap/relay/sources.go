@@ -1,0 +1,157 @@
+package relay
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/logbraid/logbraid/python"
+)
+
+// sourcesPrefix begins the name of the directory on PYTHONPATH; the hash of its files follows.
+const sourcesPrefix = "logbraid-python-"
+
+// installSources returns a directory with the Python module and, if asked, the start-up hook.
+//
+// A daemon or a batch job keeps the command's PYTHONPATH long after we have ended, and runs whatever it finds there. So
+// the directory is never removed, and lies where no other account can put one in its place.
+func installSources(hook bool, bufferDir string) (string, error) {
+	files, err := pythonSources(hook)
+	if err != nil {
+		return "", err
+	}
+	sum := sha256.New()
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		fmt.Fprintf(sum, "%s %d %s", name, len(files[name]), files[name])
+	}
+	var errs []error
+	for _, base := range sourcePlaces(bufferDir) {
+		if !filepath.IsAbs(base) {
+			continue
+		}
+		dir := filepath.Join(base, fmt.Sprintf("%s%.8x", sourcesPrefix, sum.Sum(nil)))
+		dir, err := writeSources(dir, files)
+		if err == nil {
+			return dir, nil
+		}
+		errs = append(errs, err)
+	}
+	return "", errors.Join(errs...)
+}
+
+// sourcePlaces are in order of preference. Root's come first, since a command that drops its privileges cannot enter
+// root's home. The temporary ones are for a container with a read-only file system.
+func sourcePlaces(bufferDir string) (places []string) {
+	if os.Geteuid() == 0 {
+		places = append(places, "/var/cache/logbraid", "/run/logbraid-cache")
+	}
+	if cache, err := os.UserCacheDir(); err == nil {
+		places = append(places, filepath.Join(cache, "logbraid"))
+	}
+	for _, base := range []string{os.Getenv("XDG_RUNTIME_DIR"), os.TempDir(), "/tmp", "/dev/shm", bufferDir} {
+		places = append(places, filepath.Join(base, fmt.Sprintf("logbraid-%d", os.Geteuid())))
+	}
+	return places
+}
+
+// pythonSources returns the files by the names under which they are installed.
+func pythonSources(hook bool) (map[string][]byte, error) {
+	sources := map[string]string{}
+	if hook {
+		sources["sitecustomize.py"] = "hook/sitecustomize.py"
+		sources["usercustomize.py"] = "hook/sitecustomize.py"
+		sources["_logbraid_relay.py"] = "logbraid/_relay.py"
+		sources["_logbraid_calls.py"] = "hook/calls.py"
+	}
+	module, _ := fs.Glob(python.Files, "logbraid/*")
+	for _, name := range module {
+		sources[name] = name
+	}
+	files := map[string][]byte{}
+	for name, source := range sources {
+		text, err := python.Files.ReadFile(source)
+		if err != nil {
+			return nil, err
+		}
+		files[name] = text
+	}
+	return files, nil
+}
+
+// writeSources adds what dir lacks, and returns its path without symbolic links. Other relays may be doing the same.
+func writeSources(dir string, files map[string][]byte) (string, error) {
+	name := filepath.Base(dir)
+	dir, err := makeProtected(dir)
+	if err != nil {
+		return "", err
+	}
+	if filepath.Base(dir) != name {
+		return "", fmt.Errorf("%s is a symbolic link to %s", name, dir)
+	}
+	// Python would make its caches by the umask, which may let everybody write to them.
+	for _, sub := range []string{"__pycache__", "logbraid", "logbraid/__pycache__"} {
+		if err := makeReadable(filepath.Join(dir, sub)); err != nil {
+			return "", err
+		}
+	}
+	for name, text := range files {
+		path := filepath.Join(dir, name)
+		if there, err := os.ReadFile(path); err == nil && bytes.Equal(there, text) {
+			continue
+		}
+		if err := replaceFile(path, text); err != nil {
+			return "", err
+		}
+	}
+	return dir, nil
+}
+
+// makeProtected makes a directory and its parents, each in one where no other account can replace it.
+func makeProtected(dir string) (resolved string, err error) {
+	resolved, err = filepath.EvalSymlinks(dir)
+	if errors.Is(err, fs.ErrNotExist) && filepath.Dir(dir) != dir {
+		if resolved, err = makeProtected(filepath.Dir(dir)); err != nil {
+			return "", err
+		}
+		resolved = filepath.Join(resolved, filepath.Base(dir))
+		err = makeReadable(resolved)
+	}
+	if err != nil {
+		return "", err
+	}
+	return resolved, checkProtected(resolved)
+}
+
+// makeReadable makes a directory that all can read and only we can write, whatever the umask.
+func makeReadable(dir string) error {
+	err := os.Mkdir(dir, 0o755)
+	switch {
+	case errors.Is(err, fs.ErrExist):
+		return nil
+	case err != nil:
+		return err
+	}
+	return os.Chmod(dir, 0o755)
+}
+
+func replaceFile(path string, text []byte) error {
+	f, err := os.CreateTemp(filepath.Dir(path), ".new-")
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(text)
+	err = errors.Join(err, f.Chmod(0o644), f.Close())
+	if err == nil {
+		err = os.Rename(f.Name(), path)
+	}
+	if err != nil {
+		_ = os.Remove(f.Name())
+	}
+	return err
+}

@@ -1,0 +1,63 @@
+//go:build unix
+
+package relay
+
+import (
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+)
+
+var someSources = map[string][]byte{"sitecustomize.py": []byte("ours"), "logbraid/__init__.py": nil}
+
+func TestSourcesWhateverTheUmask(t *testing.T) {
+	for _, umask := range []int{0, 0o027, 0o077} {
+		base := t.TempDir()
+		was := syscall.Umask(umask)
+		dir, err := writeSources(filepath.Join(base, "cache", "sources"), someSources)
+		syscall.Umask(was)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for name, want := range map[string]os.FileMode{"..": 0o755, ".": 0o755, "logbraid/__pycache__": 0o755, "sitecustomize.py": 0o644} {
+			if info, err := os.Stat(filepath.Join(dir, name)); err != nil || info.Mode().Perm() != want {
+				t.Errorf("umask %03o: %s: %v, %v", umask, name, info.Mode(), err)
+			}
+		}
+	}
+}
+
+func TestSourcesAreRepaired(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "sources")
+	for range 2 {
+		_, err := writeSources(dir, someSources)
+		if text, _ := os.ReadFile(dir + "/sitecustomize.py"); err != nil || string(text) != "ours" {
+			t.Fatalf("%q, %v", text, err)
+		}
+		if err := os.Truncate(dir+"/sitecustomize.py", 1); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestSourcesAreNotPutWhereOthersCanWrite(t *testing.T) {
+	for name, spoil := range map[string]func(base string) error{
+		"writable for all": func(base string) error { return os.Chmod(base, 0o777) },
+		"of another account": func(base string) error {
+			if os.Geteuid() != 0 {
+				return os.Chmod(base, 0o770)
+			}
+			return os.Chown(base, 4711, 4711)
+		},
+		"a link elsewhere": func(base string) error { return os.Symlink(t.TempDir(), base+"/sources") },
+	} {
+		base := t.TempDir()
+		if err := spoil(base); err != nil {
+			t.Fatal(err)
+		}
+		if dir, err := writeSources(base+"/sources", someSources); err == nil {
+			t.Errorf("%s: the sources are in %s", name, dir)
+		}
+	}
+}

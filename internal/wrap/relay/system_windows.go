@@ -1,0 +1,68 @@
+package relay
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"golang.org/x/sys/windows"
+	"golang.org/x/term"
+
+	"github.com/logbraid/logbraid/internal/wrap/relay/skipinit"
+)
+
+// handlesVariable lists the handles that a relay has inherited. They have no fixed numbers, as descriptors do.
+const handlesVariable = "_LOGBRAID_RELAY_HANDLES"
+
+// selfCommand is the command of a relay. The worker's name is for process lists.
+func selfCommand(worker string) (*exec.Cmd, error) {
+	path, err := os.Executable()
+	return &exec.Cmd{Path: path, Args: []string{processName, worker}, Env: append(os.Environ(), skipinit.Variable+"=1")}, err
+}
+
+// startWith starts a relay that inherits files. It is out of the reach of Ctrl-C, and of the console unless it writes to that.
+func startWith(cmd *exec.Cmd, files []*os.File) error {
+	attr := &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP | windows.DETACHED_PROCESS}
+	var numbers []string
+	for _, f := range files {
+		var inheritable windows.Handle
+		self := windows.CurrentProcess()
+		if err := windows.DuplicateHandle(self, windows.Handle(f.Fd()), self, &inheritable, 0, true, windows.DUPLICATE_SAME_ACCESS); err != nil {
+			return fmt.Errorf("pass on %s: %w", f.Name(), err)
+		}
+		defer windows.CloseHandle(inheritable)
+		attr.AdditionalInheritedHandles = append(attr.AdditionalInheritedHandles, syscall.Handle(inheritable))
+		numbers = append(numbers, fmt.Sprint(uintptr(inheritable)))
+		if term.IsTerminal(int(f.Fd())) {
+			attr.CreationFlags &^= windows.DETACHED_PROCESS
+		}
+	}
+	cmd.SysProcAttr, cmd.Env = attr, append(cmd.Env, handlesVariable+"="+strings.Join(numbers, " "))
+	return cmd.Start()
+}
+
+// inherited is one of the files of startWith, in the relay. It is nil if there is no such file.
+func inherited(index int, name string) *os.File {
+	numbers := strings.Fields(os.Getenv(handlesVariable))
+	if index >= len(numbers) {
+		return nil
+	}
+	handle, err := strconv.ParseUint(numbers[index], 10, 64)
+	if err != nil {
+		return nil
+	}
+	return os.NewFile(uintptr(handle), name)
+}
+
+// detach makes the relay end with the command's output only. When its console is closed, it has some seconds for that.
+// With signal.Ignore the system would end it at once.
+func detach() { signal.Notify(make(chan os.Signal, 1), os.Interrupt, syscall.SIGTERM) }
+
+func keepFromCleaner(string) *os.File { return nil }
+
+// checkProtected trusts the user's profile, in which both the cache and the temporary directory lie.
+func checkProtected(string) error { return nil }

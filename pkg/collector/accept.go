@@ -1,0 +1,149 @@
+package collector
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/base/statefile"
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// "verify --accept" leaves a journal.Settlement in the state directory. The writer commits it and removes the file.
+
+// settle commits what is due: a settlement, and a review.
+func (w *writer) settle() {
+	w.settlement, w.reviewing = w.readSettlement(), w.needsReview()
+	if w.settlement == nil && !w.reviewing {
+		return
+	}
+	asked := w.settlement != nil
+	w.step()
+	w.settlement, w.reviewing = nil, false // after a failure, a later look finds them again
+	if w.retry == nil && (asked || w.settled) {
+		w.settled = false
+		w.distrust(w.dir.Audit())
+	}
+	if w.retry == nil && asked && w.isRepaired() {
+		w.repaired = true
+		w.step()
+	}
+	if w.retry == nil && asked {
+		_ = os.Remove(layout.State(w.dir.Path(), layout.Settlement)) // if it stays, accept knows it by its time
+	}
+}
+
+func (w *writer) readSettlement() *journal.Settlement {
+	var s journal.Settlement
+	found, err := statefile.Load(layout.State(w.dir.Path(), layout.Settlement), journal.SettlementVersion, &s)
+	if found && err != nil {
+		w.notes.diagnose(slog.LevelWarn, "findings cannot be accepted", "", "error", err)
+	}
+	if !found || err != nil {
+		return nil
+	}
+	return &s
+}
+
+// accept commits a settlement with the group, unless an earlier group has.
+func (w *writer) accept(g *group, s *journal.Settlement) error {
+	if done := w.history(g).Accepted; done != nil && done.Time.Equal(s.Time) {
+		return nil
+	}
+	for id, as := range s.Runs {
+		r := w.table.runs[id]
+		if r == nil {
+			continue
+		}
+		next := r.now
+		old := next.standing.settled
+		next.standing.settled = capped(verdict.Settled{
+			Lost: max(old.Lost, as.Lost), Dropped: max(old.Dropped, as.Dropped), Unseen: max(old.Unseen, as.Unseen),
+			End: old.End || as.End && as.Last == next.last && next.standing.quiet != 0,
+		}, next.share().All())
+		g.advance(r, next)
+	}
+	for id, last := range w.dir.RolledBack() {
+		if last <= s.RolledBack[id] {
+			g.forgotten = append(g.forgotten, id)
+		}
+	}
+	h := w.changeHistory(g)
+	for _, f := range s.History.Findings() {
+		*h = h.Settle(f.Cause, s.History)
+	}
+	h.Found = nil // or a later finding of the same count would take the time of an accepted one
+	accepted := s.Acceptance
+	accepted.Findings = h.Accepted.And(&s.Acceptance).Findings
+	h.Accepted, h.AcceptedAt = &accepted, w.dir.Stamp()
+	h.Excuses = slices.SortedFunc(slices.Values(s.History.Excuses), verdict.Excuse.Compare)
+	return w.writeNote(g, ownBody(record.Warn, wire.MsgAccepted, "by", s.By, "reason", s.Reason, "findings", verdict.Describe(s.Findings)))
+}
+
+// Recover does for a log directory what a start does, without connecting or taking records: it undoes an interrupted
+// commit, rebuilds a lost journal, and commits what "logbraid verify --accept" has left. Its own records go to the
+// directory's JSON files. It fails like Start if a collector runs there.
+func Recover(ctx context.Context, dir string) error {
+	p, err := Config{Dir: dir}.plan()
+	if err != nil {
+		return err
+	}
+	if err := p.planJSONFiles(); err != nil {
+		return err
+	}
+	w, err := newWriter(ctx, p)
+	if err != nil {
+		return err
+	}
+	// Damage to the active files shows when they are first written to.
+	w.notes.record(record.Info, "log directory recovered")
+	w.step()
+	if w.retry == nil {
+		w.distrust(w.dir.Audit())
+	}
+	if w.retry == nil {
+		w.step()
+	}
+	if w.retry == nil {
+		w.settle()
+	}
+	if _, err = w.health.stall(); err != nil {
+		err = fmt.Errorf("write the log: %w", err)
+	}
+	return errors.Join(err, w.router.close(ctx), w.dir.Close())
+}
+
+// planJSONFiles replaces the default handlers by the directory's JSON files that get every record, or else by one with a
+// filter. They neither rotate nor expire.
+func (p *plan) planJSONFiles() error {
+	outputs, noted := layout.ReadOutputs(p.dir)
+	if !noted {
+		main, err := layout.Find(p.dir)
+		if err != nil {
+			return err
+		}
+		outputs = []layout.Output{{Path: main.Name, JSON: true}}
+	}
+	outputs = slices.DeleteFunc(outputs, func(o layout.Output) bool { return !o.JSON || o.Former })
+	if len(outputs) == 0 {
+		return fmt.Errorf("%w in %s", layout.ErrNoLog, p.dir)
+	}
+	chosen := slices.DeleteFunc(slices.Clone(outputs), func(o layout.Output) bool { return o.Filter != "" })
+	if len(chosen) == 0 {
+		chosen = outputs[:1]
+	}
+	spec := p.handlers[0]
+	p.handlers = nil
+	for _, o := range chosen {
+		spec.Place, spec.URL = o.Path, "json://"+o.Path
+		p.handlers = append(p.handlers, spec)
+	}
+	return nil
+}

@@ -1,0 +1,61 @@
+package collector
+
+import (
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/store/undelivered"
+)
+
+// buffersEvery is the pause between two looks at the directory's buffer files. A look takes 50 us for each.
+const buffersEvery = 10 * time.Second
+
+// watchBuffers finds the records that dead workers of this directory's masters have left, and that nobody delivers. It ends
+// with the collector.
+func (w *writer) watchBuffers() {
+	t := w.table
+	for {
+		found, _ := undelivered.Find(w.abort, w.dir.Path(), func(id string) logdir.Run {
+			t.mu.Lock()
+			defer t.mu.Unlock()
+			return t.deliveredLocked(id)
+		}, undelivered.Patience)
+		if w.abort.Err() != nil {
+			return
+		}
+		var stuck []ring.Listed
+		for _, b := range found {
+			stuck = append(stuck, b.Listed)
+		}
+		t.mu.Lock()
+		t.stuck = stuck
+		t.mu.Unlock()
+		select {
+		case <-time.After(buffersEvery):
+		case <-w.abort.Done():
+			return
+		}
+	}
+}
+
+// deliveredLocked returns how far a run is committed. What a worker holds that answers is in flight, so all of it counts.
+func (t *table) deliveredLocked(id string) logdir.Run {
+	switch r := t.runs[id]; {
+	case r == nil:
+		return logdir.Run{}
+	case r.active():
+		return logdir.Run{Last: 1<<63 - 1}
+	default:
+		return logdir.Run{Last: r.done.last, Dropped: r.done.dropped, Excess: r.done.excess}
+	}
+}
+
+func (t *table) undeliveredLocked() (findings []Finding) {
+	for _, f := range t.stuck {
+		b := undelivered.Buffer{Listed: f, Records: undelivered.Count(f, t.deliveredLocked(f.Info.Identity.Run))}
+		findings = append(findings, Finding{Cause: verdict.Undelivered, Count: less(b.Records, t.history.Excused(verdict.Undelivered, b.Key())), Detail: "in " + f.Path})
+	}
+	return findings
+}

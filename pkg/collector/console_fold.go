@@ -1,0 +1,147 @@
+package collector
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"hash/maphash"
+	"io"
+	"time"
+
+	"golang.org/x/term"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A terminal shows foldAfter repeats of a record in one foldWindow, and the number of the others at its end.
+const (
+	foldAfter  = 10
+	foldWindow = time.Second
+)
+
+func isTerminal(out io.Writer) bool {
+	f, ok := out.(interface{ Fd() uintptr })
+	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+// A folder stands between a console's outlet and its terminal. It counts after the commit, since a record whose commit
+// has failed is rendered again. So each rendered record travels behind a frame head: its key and its length.
+type folder struct {
+	console *console
+	seed    maphash.Seed
+
+	// Of the outlet's goroutine.
+	due    time.Time // the end of the window
+	seen   map[uint64]*repeats
+	folded []*repeats // those of seen that have a count, in order of appearance
+}
+
+type repeats struct {
+	key           uint64
+	shown, folded int
+	last          []byte // the first line of the latest that was folded
+}
+
+const foldHead = 8 + 4
+
+// foldRepeats puts a folder into a console that is not started yet.
+func (c *console) foldRepeats() {
+	f := &folder{console: c, seed: maphash.MakeSeed(), seen: map[uint64]*repeats{}}
+	render := c.render
+	if render == nil {
+		render = renderAsIs
+	}
+	c.render = func(dst, line []byte) []byte {
+		at := len(dst)
+		dst = render(append(dst, make([]byte, foldHead)...), line)
+		binary.LittleEndian.PutUint64(dst[at:], f.key(line))
+		binary.LittleEndian.PutUint32(dst[at+8:], uint32(len(dst)-at-foldHead))
+		return dst
+	}
+	c.outlet.deliver = f.deliver
+	c.outlet.finish = func() { c.deliver(f.endWindow(nil), 0, 0) }
+}
+
+// key is the same for repeats. A failure in a loop differs in its numbers and fields, and a printed one has its time in
+// the message. Below warn those are what the reader has asked for, so only equal records are repeats.
+func (f *folder) key(line []byte) uint64 {
+	var h maphash.Hash
+	h.SetSeed(f.seed)
+	head, _ := jsonline.ScanHead(line)
+	severe := record.Level(head.Level) >= record.Warn
+	for key, value := range jsonline.Fields(line) {
+		switch name := string(key); {
+		case name == "time", name == "run", name == "seq", name == "worker" && severe:
+		case !severe, name == "level", name == "logger", name == "app":
+			_, _ = h.Write(key)
+			_, _ = h.Write(value)
+		case name == "msg", name == "error", name == "err":
+			for _, c := range value {
+				if c < '0' || c > '9' {
+					_ = h.WriteByte(c)
+				}
+			}
+		}
+	}
+	return h.Sum64()
+}
+
+func (f *folder) deliver(data []byte, records, skipped int) {
+	var out []byte
+	now := time.Now()
+	if !now.Before(f.due) {
+		out = f.endWindow(out)
+		if now.Sub(f.due) > foldWindow { // no flood goes on
+			clear(f.seen)
+		}
+		f.due = now.Add(foldWindow)
+	}
+	for len(data) > 0 {
+		key, end := binary.LittleEndian.Uint64(data), foldHead+int(binary.LittleEndian.Uint32(data[8:]))
+		if text := data[foldHead:end]; !f.fold(key, text) {
+			out = append(out, text...)
+		}
+		data = data[end:]
+	}
+	f.console.deliver(out, records, skipped)
+}
+
+// fold counts a record, and reports whether it is one too many to show.
+func (f *folder) fold(key uint64, text []byte) bool {
+	r := f.seen[key]
+	if r == nil {
+		r = &repeats{key: key}
+		f.seen[key] = r
+	}
+	if r.shown < foldAfter {
+		r.shown++
+		return false
+	}
+	if len(f.folded) == 0 {
+		time.AfterFunc(time.Until(f.due), f.console.nudge)
+	}
+	if r.folded == 0 {
+		f.folded = append(f.folded, r)
+	}
+	first, _, _ := bytes.Cut(text, newline)
+	r.folded, r.last = r.folded+1, append(r.last[:0], first...)
+	return true
+}
+
+// endWindow appends the counts. A flood stays folded in the next window.
+func (f *folder) endWindow(out []byte) []byte {
+	clear(f.seen)
+	for _, r := range f.folded {
+		if f.console.json {
+			out = fmt.Appendf(out, `{"level":"warn","logger":"logbraid","msg":"repeats folded","count":%d,"last":%s}`+"\n", r.folded, r.last)
+		} else {
+			out = fmt.Appendf(out, "-- %d more like this: %s\n", r.folded, r.last)
+		}
+		if r.folded >= foldAfter {
+			f.seen[r.key] = &repeats{key: r.key, shown: foldAfter}
+		}
+	}
+	f.folded = nil
+	return out
+}

@@ -1,0 +1,58 @@
+package collector
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestFoldsRepeats(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out output
+		c := &console{outlet: &outlet{limit: consoleLimit}, out: &out, json: true}
+		c.foldRepeats()
+		c.start()
+		log := func(n int, level, rest string) {
+			g := &group{parts: make([]part, 1)}
+			for i := range n {
+				line := fmt.Sprintf(`{"time":"2026-11-21T10:00:00.123456789Z","level":%q,"logger":"","msg":%s,"seq":%d}`+"\n",
+					level, strings.ReplaceAll(rest, "N", fmt.Sprint(i)), i)
+				if err := c.outlet.take(g, []byte(line), 1, nil); err != nil {
+					t.Fatal(err)
+				}
+			}
+			c.committed(g)
+			synctest.Wait()
+		}
+		shows := func(want map[string]int) {
+			t.Helper()
+			synctest.Wait()
+			for text, n := range want {
+				if got := strings.Count(out.String(), text); got != n {
+					t.Errorf("%s is there %d times, want %d", text, got, n)
+				}
+			}
+		}
+		log(1000, "error", `"row N failed","try":N,"error":"refused"`)
+		log(1, "error", `"row 1 failed","error":"disk full"`)
+		log(30, "info", `"loaded","rows":N`)
+		log(30, "info", `"tick"`)
+		shows(map[string]int{"refused": foldAfter, "disk full": 1, "loaded": 30, "tick": foldAfter, "count": 0})
+
+		time.Sleep(foldWindow) // the counts come without another record
+		shows(map[string]int{`"count":990,`: 1, "row 999 failed": 1, `"count":20,`: 1})
+		log(500, "error", `"row N failed","error":"refused"`)
+		time.Sleep(foldWindow)
+		shows(map[string]int{`"count":500,`: 1, "refused": foldAfter + 2})
+
+		time.Sleep(time.Minute)
+		log(foldAfter+7, "error", `"row N failed","error":"refused"`)
+		if err := c.close(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		shows(map[string]int{`"count":7,`: 1, "refused": 2*foldAfter + 3})
+		time.Sleep(foldWindow)
+	})
+}

@@ -1,0 +1,51 @@
+//go:build unix
+
+package collector
+
+import (
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/creack/pty"
+
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// onTerminal keeps what is written, and has a terminal's descriptor.
+type onTerminal struct {
+	output
+	fd uintptr
+}
+
+func (o *onTerminal) Fd() uintptr { return o.fd }
+
+func TestOnlyATerminalFolds(t *testing.T) {
+	ours, terminal, err := pty.Open()
+	if err != nil {
+		t.Skipf("no terminal: %v", err)
+	}
+	defer ours.Close()
+	defer terminal.Close()
+	for _, tt := range []struct {
+		url   string
+		out   io.Writer
+		lines int
+	}{
+		{"console://stdout", &onTerminal{fd: terminal.Fd()}, foldAfter + 1},
+		{"console://stdout?repeats=all", &onTerminal{fd: terminal.Fd()}, 100},
+		{"console://stdout", &output{}, 100},
+	} {
+		r := newRigWith(t, Config{Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl", tt.url}, ConsoleOut: tt.out})
+		p := newPublisher("etl", "w1")
+		p.log(100, record.Error, "l", "refused")
+		r.give(p, 1, 100)
+		r.step()
+		if err := r.router.close(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if shown := tt.out.(interface{ String() string }).String(); strings.Count(shown, "refused") != tt.lines {
+			t.Errorf("%s on a %T:\n%s", tt.url, tt.out, shown)
+		}
+	}
+}

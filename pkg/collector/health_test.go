@@ -1,0 +1,24 @@
+package collector
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/store/logdir"
+)
+
+// A collector that is frozen in the middle of a check sees the other's journal before it sees the other's lock.
+func TestTakeoverReplacesTheCauseOfAStall(t *testing.T) {
+	var h health
+	taken := fmt.Errorf("recover: %w", filesystem.ErrTaken)
+	for i, step := range []struct {
+		err, cause error
+		logged     bool
+	}{{logdir.ErrLost, logdir.ErrLost, true}, {taken, taken, true}, {taken, taken, false}} {
+		_, logged := h.failed(step.err)
+		if _, cause := h.stall(); cause != step.cause || logged != step.logged {
+			t.Errorf("failure %d: cause %v, logged %v", i+1, cause, logged)
+		}
+	}
+}

@@ -1,0 +1,175 @@
+package consumer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/broker/streams"
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// A durable consumer's checkpoint is in the metadata of its consumer on the server. With ManualCommit that consumer
+// delivers nothing and only holds the checkpoint: it would deliver no second message before the first is acknowledged.
+
+// checkpointEvery is as often as the collector purges.
+const checkpointEvery = time.Second
+
+// takenKey is where the metadata says how far a commit went into the message behind the checkpoint, as "RUN:SEQ".
+const takenKey = "logbraid-taken"
+
+// A runSeq stands for the records of a run up to a seq.
+type runSeq struct {
+	run string
+	seq uint64
+}
+
+func parseRunSeq(text string) runSeq {
+	run, number, _ := strings.Cut(text, ":")
+	seq, _ := strconv.ParseUint(number, 10, 64) // 0 skips nothing
+	return runSeq{run, seq}
+}
+
+// trim removes those records from a part.
+func (r runSeq) trim(p part) part {
+	if r.run == "" || p.gap != nil || p.from.id.Run != r.run || p.prev >= r.seq {
+		return p
+	}
+	p.lines, p.n = wire.LinesAfter(p.lines, r.seq)
+	p.prev = min(r.seq, p.last)
+	return p
+}
+
+// commit saves the checkpoints behind all that the reader has taken. rest is what it has left of the last part.
+func (s *stream) commit(ctx context.Context, rest part) error {
+	var taken runSeq
+	switch {
+	case s.current == nil:
+	case len(rest.lines) == 0 && len(s.ready) == 0:
+		if err := s.current.answer(func(m jetstream.Msg) error { return m.DoubleAck(ctx) }); err != nil {
+			return err
+		}
+		s.current.done()
+		s.current = nil
+	case rest.gap == nil && rest.from != nil:
+		taken = runSeq{rest.from.id.Run, rest.prev}
+	}
+	s.uncommitted.Store(false)
+	for _, f := range s.allFeeds() {
+		if err := f.checkpoint(ctx, taken); err != nil {
+			return fmt.Errorf("stream %s: %w", f.name, err)
+		}
+	}
+	return nil
+}
+
+// keep tells the server that a message is still being read, and the collector what it may purge.
+func (f *feed) keep() {
+	for {
+		select {
+		case <-time.After(checkpointEvery):
+		case <-f.life.Done():
+			return
+		}
+		_ = f.answer(jetstream.Msg.InProgress)
+		if !f.of.uncommitted.Load() {
+			_ = f.checkpoint(f.life, runSeq{}) // an old one only retains more
+		}
+	}
+}
+
+func (f *feed) lockDurable(ctx context.Context) error {
+	select {
+	case f.saving <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (f *feed) unlockDurable() { <-f.saving }
+
+// checkpoint moves the checkpoint behind the finished messages, but never past a gap of which the reader has not heard.
+func (f *feed) checkpoint(ctx context.Context, taken runSeq) error {
+	ctx, cancel := context.WithTimeout(ctx, ackWait/2)
+	defer cancel()
+	if err := f.lockDurable(ctx); err != nil {
+		return err
+	}
+	defer f.unlockDurable()
+	c, err := f.stream.Consumer(ctx, f.durable)
+	if err != nil {
+		return err
+	}
+	info := c.CachedInfo()
+	read, idle := f.finished(ctx, info)
+	stream, err := f.info(ctx) // last, so that it shows any purge that has moved the ack floor
+	if err != nil {
+		return err
+	}
+	saved, _ := streams.Checkpoint(info)
+	removed := streams.Removed(stream.State)
+
+	f.mu.Lock()
+	if !stream.Created.Equal(f.last.Created) {
+		f.mu.Unlock()
+		return errors.New("it was deleted and made anew")
+	}
+	if idle {
+		read = max(read, f.stored) // all on others' subjects
+	}
+	f.stored, f.got = stream.State.LastSeq, max(f.got, saved)
+	f.skipLocked(removed)
+	read = max(read, removed)
+	if f.head != nil {
+		read = min(read, f.head.seq-1)
+	}
+	f.got = max(f.got, read)
+	unheard := f.purged > 0 || f.changed != ""
+	f.mu.Unlock()
+
+	config := info.Config
+	config.Metadata = map[string]string{}
+	maps.Copy(config.Metadata, info.Config.Metadata)
+	// Asked last: a record counts as uncommitted before its message is finished.
+	if read > saved && !unheard && !f.of.uncommitted.Load() {
+		config.Metadata[streams.CheckpointKey] = strconv.FormatUint(read, 10)
+	}
+	if taken.run != "" {
+		config.Metadata[takenKey] = taken.run + ":" + strconv.FormatUint(taken.seq, 10)
+	}
+	if !maps.Equal(config.Metadata, info.Config.Metadata) {
+		_, err = f.stream.UpdateConsumer(ctx, config)
+	}
+	return err
+}
+
+// finished returns up to which seq the messages were pulled or acknowledged, and whether none is left for this feed.
+func (f *feed) finished(ctx context.Context, durable *jetstream.ConsumerInfo) (seq uint64, idle bool) {
+	if f.acks {
+		return durable.AckFloor.Stream, durable.NumPending == 0 && durable.NumAckPending == 0
+	}
+	f.mu.Lock()
+	seq, name, pulled := f.got, f.cursor.name, f.cursor.pulled
+	f.mu.Unlock()
+	c, err := f.stream.Consumer(ctx, name)
+	return seq, err == nil && c.CachedInfo().NumPending == 0 && c.CachedInfo().Delivered.Consumer == pulled
+}
+
+// leave gives back the message in hand, so that the next process need not wait for it.
+func (f *feed) leave(ctx context.Context) {
+	if f.durable != "" {
+		f.mu.Lock()
+		c := f.cursor
+		f.mu.Unlock()
+		c.messages.Stop()
+		_ = f.checkpoint(ctx, runSeq{})
+		_ = f.answer(jetstream.Msg.Nak)
+	}
+}

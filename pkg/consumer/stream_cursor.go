@@ -1,0 +1,270 @@
+package consumer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/broker/streams"
+)
+
+const (
+	// ackWait is when the server gives a message to another member of a group, or to the next process of a
+	// durable consumer. While a reader takes its time, the message is kept in progress.
+	ackWait = 6 * time.Second
+	// prefetch is how many messages of a stream wait in this process; a message is a batch.
+	prefetch = 16
+	// heartbeat is how often an idle stream says that it is there. Silence of two ends a cursor.
+	heartbeat = 2 * time.Second
+)
+
+// A cursor reads through one consumer of the server, until anything is wrong or the connection is made again.
+// The ordered consumer of nats.go will not do: it goes on by seq in whatever stream has the name by then.
+type cursor struct {
+	name     string // of a consumer without acknowledgements; "": it is the durable one
+	messages jetstream.MessagesContext
+	life     context.Context
+	end      context.CancelFunc
+	pulled   uint64 // messages; only pull changes it, under feed.mu
+}
+
+func (c *cursor) next() (jetstream.Msg, *jetstream.MsgMetadata, error) {
+	m, err := c.messages.Next(jetstream.NextContext(c.life))
+	if err != nil {
+		return nil, nil, err
+	}
+	meta, err := m.Metadata()
+	if err == nil && c.name != "" && meta.Sequence.Consumer != c.pulled+1 {
+		err = errors.New("messages are missing between the server and us")
+	}
+	return m, meta, err
+}
+
+// An origin says where a cursor begins, unless a durable consumer knows better.
+type origin struct {
+	after   uint64
+	time    time.Time // if not zero, the first message from then on
+	first   bool      // the feed is new
+	changed string    // why the stream is not the one that the feed has read
+}
+
+func (f *feed) consumerConfig(from origin) jetstream.ConsumerConfig {
+	if !from.time.IsZero() {
+		return jetstream.ConsumerConfig{FilterSubject: f.subject, DeliverPolicy: jetstream.DeliverByStartTimePolicy, OptStartTime: &from.time}
+	}
+	return jetstream.ConsumerConfig{FilterSubject: f.subject, DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: from.after + 1}
+}
+
+// attach gives the feed a cursor in the stream that info describes.
+func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from origin) (err error) {
+	c := &cursor{}
+	var consumer jetstream.Consumer
+	var taken runSeq
+	removed := streams.Removed(info.State)
+	if f.durable != "" {
+		if consumer, err = f.resume(ctx, from); err != nil {
+			return err
+		}
+		at := consumer.CachedInfo()
+		saved, known := streams.Checkpoint(at)
+		if !known { // of an earlier release
+			saved = max(at.AckFloor.Stream, removed)
+		}
+		if from.first {
+			from.after, taken = saved, parseRunSeq(at.Config.Metadata[takenKey])
+		}
+		from.after, from.time = max(from.after, saved), time.Time{}
+	}
+	var purged uint64
+	if f.exact || f.durable != "" {
+		purged = removed - min(removed, from.after)
+	}
+	from.after = max(from.after, removed, begins(consumer))
+	batch := 1 // what one member holds no other can have
+	if !f.acks {
+		if consumer, err = f.ephemeral(ctx, info, f.consumerConfig(from)); err != nil {
+			return err
+		}
+		batch, c.name, from.after = prefetch, consumer.CachedInfo().Name, max(from.after, begins(consumer))
+	}
+	// The consumer goes away with its stream. But it may be of a stream that was made after info.
+	if now, err := f.info(ctx); err != nil {
+		return err
+	} else if !now.Created.Equal(info.Created) {
+		return fmt.Errorf("it was made anew meanwhile: %w", jetstream.ErrStreamNotFound)
+	}
+	c.messages, err = consumer.Messages(jetstream.PullMaxMessages(streams.Batch(consumer, batch)),
+		jetstream.PullHeartbeat(heartbeat), jetstream.WithMessagesErrOnMissingHeartbeat(true))
+	if err != nil {
+		return err
+	}
+	c.life, c.end = context.WithCancel(f.life)
+	context.AfterFunc(c.life, c.messages.Stop)
+
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if from.first {
+		f.taken = taken
+	}
+	if from.changed != "" {
+		f.changed, f.stored, f.last = from.changed, 0, streams.Position{Stream: f.name, Created: info.Created}
+	}
+	f.cursor, f.got, f.purged = c, from.after, f.purged+purged
+	f.of.kick()
+	return nil
+}
+
+// begins returns the seq behind which a consumer delivers next; 0 if it has a message to deliver again, or is nil.
+func begins(c jetstream.Consumer) uint64 {
+	if c == nil || c.CachedInfo().NumAckPending > 0 {
+		return 0
+	}
+	return c.CachedInfo().Delivered.Stream
+}
+
+// ephemeral makes a consumer that keeps nothing on the disk and gives every message once.
+func (f *feed) ephemeral(ctx context.Context, info *jetstream.StreamInfo, c jetstream.ConsumerConfig) (jetstream.Consumer, error) {
+	c.AckPolicy, c.MemoryStorage, c.Replicas = jetstream.AckNonePolicy, true, 1
+	c.InactiveThreshold = streams.Inactive(info.Config, 5*time.Minute)
+	return f.stream.CreateConsumer(ctx, c)
+}
+
+// A misfitError says that a durable consumer exists with other settings. Retrying does not help.
+type misfitError struct{ error }
+
+// resume finds the durable consumer, or creates it.
+func (f *feed) resume(ctx context.Context, from origin) (jetstream.Consumer, error) {
+	alone := f.of.cfg.Durable != ""
+	if alone && from.changed != "" { // if it has outlived the change, its place means nothing
+		if err := f.stream.DeleteConsumer(ctx, f.durable); err != nil && !errors.Is(err, jetstream.ErrConsumerNotFound) {
+			return nil, err
+		}
+	}
+	c, err := f.stream.Consumer(ctx, f.durable)
+	if errors.Is(err, jetstream.ErrConsumerNotFound) {
+		want := f.consumerConfig(from)
+		want.Durable, want.AckPolicy, want.AckWait = f.durable, jetstream.AckExplicitPolicy, ackWait
+		want.Metadata = map[string]string{streams.CheckpointKey: strconv.FormatUint(from.after, 10)}
+		if alone {
+			// One at a time: what is unread when a process ends comes again before anything newer.
+			want.MaxAckPending = 1
+		}
+		if c, err = f.stream.CreateConsumer(ctx, want); errors.Is(err, jetstream.ErrConsumerExists) { // another member was quicker
+			c, err = f.stream.Consumer(ctx, f.durable)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	info := c.CachedInfo()
+	switch have := info.Config; {
+	case have.AckPolicy != jetstream.AckExplicitPolicy || alone && have.MaxAckPending != 1:
+		return nil, misfitError{fmt.Errorf("consumer %s was not made by logbraid in this way: it acknowledges differently; take another name, or delete it", info.Name)}
+	case have.FilterSubject != f.subject:
+		return nil, misfitError{fmt.Errorf("consumer %s reads %q, not %q: take another name, or delete it", info.Name, have.FilterSubject, f.subject)}
+	case have.InactiveThreshold > 0 && from.first:
+		f.of.cfg.Diagnostics.Warn("the server forgets this consumer's position when it is away for longer than the stream's inactive_threshold",
+			"consumer", info.Name, "inactive_threshold", have.InactiveThreshold)
+	}
+	return c, nil
+}
+
+// reattach replaces a cursor that has failed. It waits for the server and the stream; an error is final.
+func (f *feed) reattach(old *cursor) (*cursor, error) {
+	old.end()
+	told := ""
+	pause := backoff.Backoff{First: retryAfter / 20, Max: retryAfter}
+	for {
+		select {
+		case <-time.After(pause.Next()):
+		case <-f.life.Done():
+			return nil, errClosed
+		}
+		err := f.relocate(old)
+		switch {
+		case err == nil:
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			return f.cursor, nil
+		case f.life.Err() != nil:
+			return nil, errClosed
+		case f.of.nc.IsClosed():
+			return nil, errors.Join(nats.ErrConnectionClosed, f.of.nc.LastError())
+		case errors.As(err, new(misfitError)), errors.Is(err, jetstream.ErrStreamNotFound) && len(f.of.allFeeds()) > 1:
+			return nil, err
+		case !errors.Is(err, streams.ErrDoubted):
+			f.locator.Reset()
+		}
+		if err.Error() != told && f.of.nc.IsConnected() {
+			told = err.Error()
+			f.of.cfg.Diagnostics.Warn("the stream cannot be read; retrying", "stream", f.name, "error", err)
+		}
+	}
+}
+
+// relocate finds the feed's place in the stream as it is now, and attaches there.
+func (f *feed) relocate(old *cursor) error {
+	ctx, cancel := context.WithTimeout(f.life, 2*askTimeout)
+	defer cancel()
+	if err := f.lockDurable(ctx); err != nil {
+		return err
+	}
+	defer f.unlockDurable()
+	info, err := f.info(ctx)
+	if err != nil {
+		return err
+	}
+	if old.name != "" {
+		f.forget(ctx, old.name)
+	}
+	f.mu.Lock()
+	at := f.last
+	if at.Seq < f.got {
+		at.Seq, at.Time = f.got, time.Time{}
+	}
+	from := origin{after: f.got}
+	f.mu.Unlock()
+	place, err := f.locator.Locate(at, info, func(seq uint64) (time.Time, error) { return f.storedAt(ctx, info, seq) })
+	if err != nil {
+		return err
+	}
+	if place.Reason != "" && place.Missed == 0 { // attach counts a purge
+		from = origin{after: place.From - 1, changed: place.Reason}
+	}
+	return f.attach(ctx, info, from)
+}
+
+func (f *feed) storedAt(ctx context.Context, info *jetstream.StreamInfo, seq uint64) (time.Time, error) {
+	config := f.consumerConfig(origin{after: seq - 1})
+	config.HeadersOnly = true
+	c, err := f.ephemeral(ctx, info, config)
+	if err != nil {
+		return time.Time{}, err
+	}
+	defer f.forget(ctx, c.CachedInfo().Name)
+	first, stored, err := streams.First(ctx, c)
+	if first != seq {
+		return time.Time{}, err
+	}
+	return stored, err
+}
+
+// forget deletes an ephemeral consumer. If that fails, the server does it in a while.
+func (f *feed) forget(ctx context.Context, name string) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	_ = f.stream.DeleteConsumer(ctx, name)
+}
+
+// interrupt ends the feed's cursor, so that it looks at the stream again.
+func (f *feed) interrupt() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.cursor.end()
+}

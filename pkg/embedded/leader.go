@@ -1,0 +1,106 @@
+package embedded
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	logreader "github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// Every master answers standbys on the control socket; see share.go. Requests and answers only ever gain keys.
+const (
+	joinRoute  = "/share/v1/join"
+	statsRoute = "/share/v1/stats"
+)
+
+type joinRequest struct {
+	Job  string    `json:"job"`
+	App  string    `json:"app"`
+	PID  int       `json:"pid"`
+	Time time.Time `json:"time"`
+}
+
+type joinAnswer struct {
+	Terms terms           `json:"terms"`
+	Page  string          `json:"page,omitempty"`
+	Stats collector.Stats `json:"stats"`
+}
+
+type statsRequest struct {
+	Job    string `json:"job"`
+	Settle bool   `json:"settle,omitempty"` // the job is ending
+}
+
+func (m *Master) shareRoutes(mux *http.ServeMux) {
+	route(m, mux, joinRoute, m.admit)
+	route(m, mux, statsRoute, func(ctx context.Context, q statsRequest) (collector.Stats, error) {
+		if !q.Settle {
+			return m.statsOf(q.Job), nil
+		}
+		m.leftovers.scanNow()
+		err := m.collector.CatchUp(ctx)
+		return m.statsOf(q.Job), err
+	})
+}
+
+func route[Request, Answer any](m *Master, mux *http.ServeMux, path string, do func(context.Context, Request) (Answer, error)) {
+	mux.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) {
+		var request Request
+		var answer Answer
+		err := json.NewDecoder(r.Body).Decode(&request)
+		switch {
+		case !m.leads.Load():
+			err = errors.New("the master is starting")
+		case err == nil:
+			answer, err = do(r.Context(), request)
+		}
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+		_ = json.NewEncoder(w).Encode(answer) // fails only when the standby has gone
+	})
+}
+
+// admit marks the start of a job in the log, ahead of its records.
+func (m *Master) admit(ctx context.Context, q joinRequest) (joinAnswer, error) {
+	switch {
+	case m.isClosing():
+		return joinAnswer{}, ErrClosed
+	case time.Since(q.Time) > askTimeout:
+		return joinAnswer{}, errors.New("the job has begun without an answer")
+	}
+	if err := logreader.NoteSharedJob(ctx, m.state.log, q.Job); err != nil {
+		m.cfg.Diagnostics.Warn("--job may not find a job that shares the directory", "error", err)
+	}
+	link, err := sender.Connect(m.leftovers.target(), natsconn.Hooks{})
+	if err != nil {
+		return joinAnswer{}, err
+	}
+	defer link.Close()
+	line := encode.GetLine()
+	defer line.Free()
+	line.Start(q.Time, record.Info, wire.OwnLogger, wire.MsgJobStarted)
+	line.Str("of_app", q.App)
+	line.Int("pid", int64(q.PID))
+	err = link.SendRun(ctx, record.Identity{App: layout.OwnApp, Worker: ownName, Run: wire.InJob(q.Job, wire.NewRun())}, line)
+	return joinAnswer{Terms: m.terms(), Page: m.PageURL(), Stats: m.statsOf(q.Job)}, err
+}
+
+// statsOf lists the runs of one job only: a directory of cron jobs knows thousands.
+func (m *Master) statsOf(job string) collector.Stats {
+	s := m.collector.Stats()
+	s.Runs = slices.DeleteFunc(s.Runs, func(r collector.RunStats) bool { return wire.JobOf(r.Run) != job })
+	return s
+}

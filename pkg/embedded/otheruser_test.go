@@ -1,0 +1,40 @@
+//go:build unix
+
+package embedded
+
+import (
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+)
+
+// A worker that may not read its token logs through standard error, and its records keep their fields.
+func TestWorkerOfAnotherUser(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("needs root")
+	}
+	t.Parallel()
+	dir := t.TempDir()
+	m := start(t, testConfig(dir))
+	cmd := m.Command(t.Context(), "w1", os.Args[0])
+	cmd.Env = append(cmd.Env, "EMBEDDED_TEST_ROLE=worker", "LOGBRAID_FIELDS=trial=17")
+	public, err := os.MkdirTemp("", "worker") // only its owner may enter the test's directories
+	must(t, err)
+	defer os.RemoveAll(public)
+	cmd.Path, cmd.Dir = filepath.Join(public, "worker"), public
+	must(t, os.Chmod(public, 0o755))
+	if os.Link(os.Args[0], cmd.Path) != nil {
+		t.Skip("cannot link the test binary into the temporary directory")
+	}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
+	must(t, os.Chmod(cmd.Path, 0o755))
+	must(t, cmd.Run())
+	must(t, m.Close(bounded(t)))
+	all := readLog(t, dir)
+	if count(all, func(e entry) bool {
+		return e.Worker == "w1" && e.Logger == "work" && e.Level == "info" && e.Msg == "step" && e.I != nil && e.Trial == 17
+	}) != 10 || count(all, func(e entry) bool { return e.Level != "info" }) != 0 {
+		t.Errorf("%+v", all)
+	}
+}

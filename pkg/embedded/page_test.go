@@ -1,0 +1,48 @@
+package embedded_test
+
+import (
+	"bytes"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/admin/page"
+	"github.com/logbraid/logbraid/pkg/embedded"
+)
+
+// On loopback the page is open and says so, or needs a token that is new at each start. Probes and metrics need none.
+func TestPageTokenOnLoopback(t *testing.T) {
+	dir, tokens := t.TempDir(), map[string]bool{}
+	for _, auth := range []bool{false, true, true} {
+		var stderr bytes.Buffer
+		m, err := embedded.Start(t.Context(), embedded.Config{
+			Dir: dir, Handlers: []string{"json://" + dir + "/app.jsonl"}, FSync: "never", HTTP: "0", HTTPAuth: auth, ConsoleErr: &stderr,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		address, token, _ := strings.Cut(m.PageURL(), "?")
+		if kept, err := page.URL(dir, ""); kept != m.PageURL() || tokens[token] || (token != "") != auth {
+			t.Errorf("auth %v: %s; the directory has %s, %v", auth, m.PageURL(), kept, err)
+		}
+		tokens[token] = true
+		for path, open := range map[string]bool{
+			"": !auth, "search": !auth, "query": !auth, "live": !auth, "view": !auth, "search?" + token: true, "metrics": true, "livez": true, "readyz": true,
+		} {
+			response, err := http.Get(address + path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			response.Body.Close()
+			if (response.StatusCode != http.StatusForbidden) != open {
+				t.Errorf("auth %v: /%s: %s", auth, path, response.Status)
+			}
+		}
+		if err := m.Close(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if warned := strings.Contains(stderr.String(), "every account of this machine"); warned == auth {
+			t.Errorf("auth %v: standard error has %q", auth, &stderr)
+		}
+	}
+}

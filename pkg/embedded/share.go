@@ -1,0 +1,240 @@
+package embedded
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/collector"
+)
+
+// With Config.Share a directory has one leader, the master that holds its lock, and any number of standbys:
+//
+//	standby ── tokens, notes on exits (files) ──> leader: server, collector, leftovers
+//	        ── join, settle (control socket) ───>
+//	its workers ── records (NATS) ──────────────>
+//
+// A standby waits for the lock. Its workers need not know: they wait for the next master anyway, and find it by the
+// address file. See docs/adr/0011-jobs-share-a-directory.md.
+
+const (
+	// standbyEvery is how often a standby looks whether the directory is free.
+	standbyEvery = 50 * time.Millisecond
+
+	// askTimeout is how long a leader may take to answer. One that is stopped (Ctrl-Z) never does.
+	askTimeout = 5 * time.Second
+
+	// joinTimeout is how long the holder of the lock may be starting or closing.
+	joinTimeout = time.Minute
+
+	// portGrace is how long a port may be held by another master that is about to take the lock, or has just freed it.
+	portGrace = 2 * time.Second
+)
+
+// A standby is the part of a master that has joined another.
+type standby struct {
+	url    string // of the leader's server, as it was at the start
+	page   string
+	cancel context.CancelFunc // ends the wait for the lock
+	done   chan struct{}
+
+	// The first leader, and its findings before this job.
+	leader string
+	before verdict.Verdict
+
+	mu     sync.Mutex
+	last   collector.Stats // the last answer
+	closed bool
+}
+
+// share leads the directory if it is free, and joins its leader otherwise.
+func (m *Master) share(ctx context.Context) error {
+	pause := backoff.Backoff{First: 2 * time.Millisecond, Max: standbyEvery}
+	for began := time.Now(); ; {
+		var err error
+		var retry bool
+		holder, held := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
+		if held || natsconn.Announced(m.state.address()) {
+			retry, err = m.join(ctx, holder, held)
+		} else {
+			m.job = wire.NewRun() // the run of a collector, which is never used twice
+			err = m.lead(ctx, m.job)
+			fixedPort := m.cfg.HTTP != "" || m.cfg.Listen != "" || m.cfg.OTLPListen != "" || m.cfg.Port != 0
+			retry = errors.Is(err, ErrRunning) || fixedPort && time.Since(began) < portGrace
+		}
+		if err == nil || !retry || time.Since(began) > joinTimeout {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return errors.Join(context.Cause(ctx), err)
+		case <-time.After(pause.Jittered()):
+		}
+	}
+}
+
+// join makes this master a standby. retry says that the directory may be changing hands.
+func (m *Master) join(ctx context.Context, holder filesystem.Holder, held bool) (retry bool, err error) {
+	refused := func(why string) error {
+		return runningError(m.cfg.Dir, fmt.Errorf("%s has %s, and %s", holder, m.state.log, why))
+	}
+	if held && holder.ID != "" && !holder.Machine.Same(filesystem.ThisMachine()) {
+		return false, refused("only jobs on its machine can share it: send this one's records there with LOGBRAID_JOIN")
+	}
+	m.job = wire.NewRun()
+	var answer joinAnswer
+	err = m.askLeader(ctx, joinRoute, joinRequest{Job: m.job, App: m.cfg.App, PID: os.Getpid(), Time: time.Now()}, &answer)
+	switch {
+	case err == nil:
+		m.adopt(answer.Terms)
+	case errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil && natsconn.Announced(m.state.address()):
+		m.given.warnings().Warn("the master of the log directory does not answer; records wait in their buffers", "master", holder.String())
+	case errors.Is(err, os.ErrPermission):
+		return false, refused("only jobs of its account can share it")
+	case strings.HasPrefix(err.Error(), "404 "):
+		return false, refused("is a collector or an older master, which cannot be shared: set LOGBRAID_NATS_URL to its server, or name another directory")
+	default:
+		return true, refused("cannot be joined: " + err.Error())
+	}
+	address, _ := os.ReadFile(m.state.address())
+	waiting, cancel := context.WithCancel(context.Background())
+	m.standby = &standby{
+		url: strings.TrimSpace(string(address)), page: answer.Page, cancel: cancel, done: make(chan struct{}),
+		leader: answer.Stats.Run, before: answer.Stats.SinceStart, last: answer.Stats,
+	}
+	go m.standBy(waiting)
+	return false, nil
+}
+
+func (m *Master) askLeader(ctx context.Context, route string, request, answer any) error {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	return status.Target{Dir: m.state.log}.Call(ctx, route, request, answer)
+}
+
+// standBy takes the directory as soon as it is free, or ends with ctx. The last leader's server must be gone too: two
+// must not have the stream's store.
+func (m *Master) standBy(ctx context.Context) {
+	defer close(m.standby.done)
+	failures := backoff.Backoff{First: 2 * standbyEvery, Max: 2 * time.Second}
+	var failing time.Time
+	told := false
+	for pause := standbyEvery; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pause):
+		}
+		pause = standbyEvery
+		_, held := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
+		if held || natsconn.Announced(m.state.address()) {
+			failing = time.Time{}
+			continue
+		}
+		err := m.lead(ctx, m.newRun())
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		if errors.Is(err, ErrRunning) {
+			continue
+		}
+		if failing.IsZero() {
+			failing = time.Now()
+			failures.Reset()
+		}
+		if !told && time.Since(failing) > portGrace {
+			m.given.warnings().Warn("cannot take over the log directory; retrying", "error", err)
+			told = true
+		}
+		pause = failures.Jittered()
+	}
+}
+
+// newRun returns a run ID of this master's job.
+func (m *Master) newRun() string { return wire.InJob(m.job, wire.NewRun()) }
+
+// closeStandby waits until this job's records are in the log, whoever leads, and stops waiting for the lock. It reports
+// whether this master leads by then, and still has to be closed as such.
+func (m *Master) closeStandby(ctx context.Context) (leads bool, err error) {
+	buffers := m.ownBuffers()
+	ctx, stop := m.patient(ctx, func() uint64 { return delivered(buffers) })
+	defer stop()
+	err = m.closePublishers(ctx)
+	m.awaitDelivery(ctx, buffers)
+	unsettled := m.settle(ctx)
+	m.standby.cancel()
+	<-m.standby.done
+	if m.leads.Load() {
+		return true, nil
+	}
+	m.standby.mu.Lock()
+	m.standby.closed = true
+	m.standby.mu.Unlock()
+	if undelivered := m.undelivered(context.Cause(ctx)); undelivered != nil {
+		unsettled = undelivered
+	}
+	return false, errors.Join(err, unsettled)
+}
+
+// settle waits until the leader has logged how this job's workers ended and has committed what its stream holds, or
+// until this master leads.
+func (m *Master) settle(ctx context.Context) error {
+	pause := backoff.Backoff{First: time.Millisecond, Max: standbyEvery}
+	for began := time.Now(); !m.leads.Load(); {
+		// A note stays for as long as a process has the worker's buffer.
+		logged := time.Since(began) > askTimeout || !m.leftovers.notes.hasJob(m.job)
+		err := m.refresh(ctx, true)
+		if err == nil && logged {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			if err == nil {
+				return nil
+			}
+			return fmt.Errorf("close master: the master that has the directory does not answer: %w", err)
+		case <-time.After(pause.Next()):
+		}
+	}
+	return nil
+}
+
+// refresh gets the job's numbers from the leader.
+func (m *Master) refresh(ctx context.Context, settle bool) error {
+	var stats collector.Stats
+	if err := m.askLeader(ctx, statsRoute, statsRequest{Job: m.job, Settle: settle}, &stats); err != nil {
+		return err
+	}
+	m.standby.mu.Lock()
+	defer m.standby.mu.Unlock()
+	m.standby.last = stats
+	return nil
+}
+
+// collectorStats are those of whoever leads. A standby's list only its own runs, and stay as they are after its Close.
+func (m *Master) collectorStats() collector.Stats {
+	if m.leads.Load() {
+		return m.collector.Stats()
+	}
+	s := m.standby
+	s.mu.Lock()
+	closed := s.closed
+	s.mu.Unlock()
+	if !closed {
+		_ = m.refresh(context.Background(), false) // between two leaders the last answer stands
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.last
+}

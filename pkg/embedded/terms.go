@@ -1,0 +1,74 @@
+package embedded
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	kinds "github.com/logbraid/logbraid/internal/config/handler"
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
+	"github.com/logbraid/logbraid/pkg/collector"
+)
+
+// terms are the settings of a leader, which hold for the jobs that share its directory.
+type terms struct {
+	// What workers must agree on. A standby keeps these when it takes over.
+	Prefix     string   `json:"prefix"`
+	Stream     string   `json:"stream"`
+	BufferDirs []string `json:"buffer_dirs"`
+
+	Handlers []string `json:"handlers"` // without consoles and secrets
+	// Others has a hash of each further setting that is not at its default, by its variable.
+	Others map[string]string `json:"others"`
+}
+
+func (m *Master) terms() terms {
+	c := m.cfg
+	t := terms{Prefix: c.Prefix, Stream: c.Stream.Name, BufferDirs: m.state.bufferDirs, Others: map[string]string{}}
+	for _, url := range handlerurl.WithDefaults(c.Dir, c.Handlers) {
+		h, _ := handlerurl.Parse(url) // Validate has asked
+		name := h.URL
+		if path, err := handlerurl.Below(m.state.log, h.Place); h.WritesFiles() && err == nil {
+			_, options, _ := strings.Cut(h.URL, "?")
+			name = strings.TrimSuffix(h.Kind+"://"+path+"?"+options, "?")
+		}
+		if h.Target() != kinds.Stream {
+			t.Handlers = append(t.Handlers, name)
+		}
+	}
+	for _, extra := range c.Extra {
+		t.Handlers = append(t.Handlers, extra.Name)
+	}
+	slices.Sort(t.Handlers)
+	host, port, _ := c.listen()
+	for variable, v := range map[string]struct{ value, byDefault string }{
+		"LOGBRAID_DELIVERY": {c.Delivery, collector.DeliveryDirect}, "LOGBRAID_FSYNC": {cmp.Or(c.FSync, "1s"), "1s"},
+		"LOGBRAID_PREFIX": {c.Prefix, "logs"}, "LOGBRAID_STREAM": {c.Stream.Name, "LOGS"}, "LOGBRAID_BUFFER_DIR": {c.BufferDir, ""},
+		"LOGBRAID_LISTEN": {host + ":" + strconv.Itoa(port), ":0"}, "LOGBRAID_HTTP": {c.HTTP, ""},
+		"LOGBRAID_HUB": {c.Hub, ""}, "LOGBRAID_ALERT": {c.Alert, ""}, "LOGBRAID_OTLP_LISTEN": {c.OTLPListen, ""}, "LOGBRAID_OTLP_TOKEN": {c.OTLPToken, ""},
+	} {
+		if v.value != v.byDefault {
+			t.Others[variable] = fmt.Sprintf("%.8x", sha256.Sum256([]byte(v.value)))
+		}
+	}
+	return t
+}
+
+// adopt takes from the leader what workers must agree on, and warns of settings that have no effect while it leads.
+func (m *Master) adopt(leader terms) {
+	own, log := m.terms(), m.given.warnings()
+	if !slices.Equal(own.Handlers, leader.Handlers) {
+		log.Warn("the master that has the log directory has other handlers; they get this job's records for as long as it runs",
+			"its", strings.Join(leader.Handlers, " "), "ours", strings.Join(own.Handlers, " "))
+	}
+	maps.DeleteFunc(own.Others, func(variable, value string) bool { return leader.Others[variable] == value })
+	if len(own.Others) > 0 {
+		log.Warn("the master that has the log directory has other settings; its own hold for as long as it runs",
+			"settings", strings.Join(slices.Sorted(maps.Keys(own.Others)), ","))
+	}
+	m.cfg.Prefix, m.cfg.Stream.Name, m.state.bufferDirs = leader.Prefix, leader.Stream, leader.BufferDirs
+}

@@ -1,0 +1,59 @@
+package publisher
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+)
+
+type fieldsKey struct{}
+
+// WithFields returns a context whose fields stand in the record of each log call that is given it, or a context
+// derived from it: slog's InfoContext and the like, and logrus's WithContext. args are as for [slog.Logger.With].
+//
+//	ctx = publisher.WithFields(ctx, "trial", 17)
+//	slog.InfoContext(ctx, "epoch done", "loss", 0.25) // has trial=17
+//
+// A field replaces one of the same key that ctx has. Fields stand outside any group. If the log call has the key with
+// another value, that keeps the key, and the context's is stored as KEY#2.
+func WithFields(ctx context.Context, args ...any) context.Context {
+	fields := slices.Clone(fieldsOf(ctx))
+	for _, a := range slog.Group("", args...).Value.Group() {
+		i := slices.IndexFunc(fields, func(old slog.Attr) bool { return old.Key == a.Key && a.Key != "" })
+		if i < 0 {
+			fields = append(fields, a)
+		} else {
+			fields[i] = a
+		}
+	}
+	return context.WithValue(ctx, fieldsKey{}, fields)
+}
+
+func fieldsOf(ctx context.Context) []slog.Attr {
+	fields, _ := ctx.Value(fieldsKey{}).([]slog.Attr)
+	return fields
+}
+
+// addContext adds what a call's context has for the record. No field may follow: it closes the groups.
+func (p *Publisher) addContext(line *encode.Line, ctx context.Context) {
+	if ctx == nil {
+		return
+	}
+	if p.cfg.ContextAttrs != nil {
+		attrs := p.cfg.ContextAttrs(ctx)
+		line.Attrs(attrs)
+		if line.CloseGroups() { // queries and the export look for a trace outside of them
+			for i, a := range attrs {
+				if a.Key == "trace_id" || a.Key == "span_id" {
+					line.Defaults(attrs[i : i+1])
+				}
+			}
+		}
+	}
+	if fields := fieldsOf(ctx); len(fields) > 0 {
+		line.CloseGroups()
+		line.Defaults(fields)
+	}
+}

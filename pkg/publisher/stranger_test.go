@@ -1,0 +1,63 @@
+package publisher
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/tests/natsserver"
+)
+
+type diagnosed chan string
+
+func (d diagnosed) Write(b []byte) (int, error) {
+	select {
+	case d <- string(b):
+	default:
+	}
+	return len(b), nil
+}
+
+// On the program's own bus somebody may subscribe to everything, so the server does not say "no responders".
+func TestNATSURLWithoutCollectorIsTold(t *testing.T) {
+	t.Parallel()
+	s := natsserver.Start(t, func(*server.Options) {})
+	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(time.Minute))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer nc.Close()
+	if _, err := nc.SubscribeSync(">"); err != nil || nc.Flush() != nil {
+		t.Fatal(err)
+	}
+	cfg, err := ConfigFromEnv([]string{"NATS_URL=" + s.ClientURL()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	said := make(diagnosed, 10)
+	cfg.Diagnostics, cfg.Console = warningsTo(said), discardConsole{}
+	p, err := New(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	defer func() {
+		soon, cancel := context.WithTimeout(ctx, time.Millisecond)
+		defer cancel()
+		_ = p.Close(soon)
+	}()
+	slog.New(p.SlogHandler()).Info("m")
+	for text := ""; !strings.Contains(text, "no collector answers at NATS_URL"); {
+		select {
+		case text = <-said:
+		case <-ctx.Done():
+			t.Fatal("nothing was said")
+		}
+	}
+}

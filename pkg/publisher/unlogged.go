@@ -1,0 +1,81 @@
+package publisher
+
+import (
+	"io"
+	"log/slog"
+	"os"
+	"reflect"
+	"sync"
+)
+
+// Unlogged returns a writer for a second copy of your records on f, which is os.Stdout or os.Stderr:
+//
+//	text := slog.NewTextHandler(publisher.Unlogged(os.Stderr), nil)
+//	slog.SetDefault(slog.New(slog.NewMultiHandler(text, pub.SlogHandler())))
+//
+// A master or "logbraid run" logs what its workers print, so a copy on f itself would put each record into the log
+// twice. What is written here goes wherever the process's output is shown, and not into the log. If nobody logs f,
+// Unlogged returns f. It is for concurrent use, and so is the writer.
+func Unlogged(f *os.File) io.Writer {
+	if f != os.Stdout && f != os.Stderr {
+		return f
+	}
+	open, known := unlogged.Load(f)
+	if !known {
+		open, _ = unlogged.LoadOrStore(f, sync.OnceValue(func() io.Writer { return openUnlogged(f) }))
+	}
+	return open.(func() io.Writer)()
+}
+
+// relayVariable names the directory of the relay that reads this process's output.
+const relayVariable = "_LOGBRAID_RELAY"
+
+var unlogged sync.Map // *os.File to a function that returns its writer
+
+// unloggedInPlaceOf returns what Unlogged does if out is a stream that is logged, and nil otherwise.
+func unloggedInPlaceOf(out io.Writer) io.Writer {
+	if f, ok := out.(*os.File); ok {
+		if w := Unlogged(f); w != out {
+			return w
+		}
+	}
+	return nil
+}
+
+// warnOfCopies looks whether slog's default logger prints each record into the log a second time. Unlike a logrus hook, a
+// slog handler has no say in what another one prints.
+func (p *Publisher) warnOfCopies() {
+	multi, ok := slog.Default().Handler().(*slog.MultiHandler)
+	if !ok {
+		return
+	}
+	for _, f := range []*os.File{os.Stdout, os.Stderr} {
+		if holds(reflect.ValueOf(multi), f) && unloggedInPlaceOf(f) != nil {
+			p.cfg.Diagnostics.Warn("records are logged twice, since a slog handler prints them and the output is logged too: "+
+				"give that handler publisher.Unlogged of the stream", "stream", f.Name())
+		}
+	}
+}
+
+// holds reports whether f is in v. It looks into the handlers of package slog only, which never change.
+func holds(v reflect.Value, f *os.File) bool {
+	switch v.Kind() {
+	case reflect.Pointer:
+		return v.Pointer() == reflect.ValueOf(f).Pointer() || v.Type().Elem().PkgPath() == "log/slog" && holds(v.Elem(), f)
+	case reflect.Interface:
+		return holds(v.Elem(), f)
+	case reflect.Struct:
+		for i := range v.NumField() {
+			if holds(v.Field(i), f) {
+				return true
+			}
+		}
+	case reflect.Slice:
+		for i := range v.Len() {
+			if holds(v.Index(i), f) {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,60 @@
+//go:build unix
+
+package publisher
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+)
+
+// relayTimeout is how long the relay of this process's output may take to answer.
+const relayTimeout = 10 * time.Second
+
+// openUnlogged asks the relay for a pipe that it does not log; see internal/worker/output for the protocol.
+func openUnlogged(f *os.File) io.Writer {
+	if pipe := askRelay(f); pipe != nil {
+		return pipe
+	}
+	// The relay is an older one, or another user's.
+	if f == originalStderr && stderrIsLogged(nil) && os.Getenv("_LOGBRAID_TEE") == "" {
+		return io.Discard
+	}
+	return f
+}
+
+func askRelay(f *os.File) *os.File {
+	dir := os.Getenv(relayVariable)
+	info, err := f.Stat()
+	if dir == "" || err != nil {
+		return nil
+	}
+	conn, err := net.DialTimeout("unix", filepath.Join(dir, "socket"), relayTimeout)
+	if err != nil {
+		return nil
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(relayTimeout))
+	st := info.Sys().(*syscall.Stat_t)
+	if _, err := fmt.Fprintf(conn, "unlogged %d %d:%d -\n", os.Getpid(), st.Dev, st.Ino); err != nil {
+		return nil
+	}
+	control := make([]byte, syscall.CmsgSpace(4))
+	_, n, _, _, err := conn.(*net.UnixConn).ReadMsgUnix(make([]byte, 16), control)
+	if err != nil {
+		return nil
+	}
+	messages, _ := syscall.ParseSocketControlMessage(control[:n])
+	if len(messages) == 0 {
+		return nil
+	}
+	fds, _ := syscall.ParseUnixRights(&messages[0])
+	if len(fds) == 0 {
+		return nil
+	}
+	return os.NewFile(uintptr(fds[0]), f.Name())
+}

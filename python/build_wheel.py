@@ -1,0 +1,154 @@
+"""The build backend (PEP 517): a wheel with the module and, where Go can build it, the logbraid program.
+
+It needs no other package, so it works offline. A release packs a program that is built already:
+
+    python3 build_wheel.py PROGRAM GOOS GOARCH VERSION OUTPUT_DIRECTORY
+"""
+from __future__ import annotations
+
+import base64
+import hashlib
+import io
+import json
+import os
+import platform
+import re
+import subprocess
+import sys
+import tarfile
+import tempfile
+import zipfile
+from pathlib import Path
+from typing import Any
+
+HERE = Path(__file__).resolve().parent
+
+# The program is linked statically, so it suits every C library. Go sets the oldest macOS.
+PLATFORMS = {
+    ("linux", "amd64"): ["manylinux2014_x86_64", "manylinux_2_17_x86_64", "musllinux_1_1_x86_64"],
+    ("linux", "arm64"): ["manylinux2014_aarch64", "manylinux_2_17_aarch64", "musllinux_1_1_aarch64"],
+    ("darwin", "amd64"): ["macosx_12_0_x86_64"],
+    ("darwin", "arm64"): ["macosx_12_0_arm64"],
+    ("windows", "amd64"): ["win_amd64"],
+    ("windows", "arm64"): ["win_arm64"],
+}
+ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
+
+
+def _project() -> dict[str, Any]:
+    """Read the last table of pyproject.toml. tomllib came with Python 3.11."""
+    table = (HERE / "pyproject.toml").read_text("utf-8").partition("\n[project]\n")[2]
+    return {key: json.loads(value) for key, value in re.findall(r"(?m)^([\w-]+) = (.*)$", table)}
+
+
+def _metadata(version: str) -> bytes:
+    project = _project()
+    lines = ["Metadata-Version: 2.1", "Name: logbraid", f"Version: {version}", f"Summary: {project['description']}",
+             *(f"Classifier: {each}" for each in project["classifiers"]),
+             f"Requires-Python: {project['requires-python']}", "Description-Content-Type: text/markdown", "", ""]
+    return "\n".join(lines).encode() + (HERE / "README.md").read_bytes()
+
+
+def _module() -> dict[str, bytes]:
+    paths = [*sorted(HERE.glob("logbraid/*.py")), HERE / "logbraid" / "py.typed"]
+    return {f"logbraid/{path.name}": path.read_bytes() for path in paths}
+
+
+def _target() -> tuple[str, str]:
+    machine = platform.machine().lower()
+    return platform.system().lower(), ARCHITECTURES.get(machine, machine)
+
+
+def _compile() -> bytes | None:
+    """Return the program for this machine, or say why there is none."""
+    system, architecture = _target()
+    environment = dict(os.environ, CGO_ENABLED="0", GOOS=system, GOARCH=architecture)
+    try:
+        if not (HERE.parent / "cmd" / "logbraid").is_dir():
+            raise OSError("its source is not beside this directory")
+        if _target() not in PLATFORMS:
+            raise OSError(f"there is no wheel for {system}/{architecture}")
+        with tempfile.TemporaryDirectory() as scratch:
+            program = Path(scratch, "logbraid")
+            subprocess.run(["go", "build", "-ldflags=-s -w", "-o", str(program), "./cmd/logbraid"],
+                           cwd=HERE.parent, env=environment, check=True)
+            return program.read_bytes()
+    except (OSError, subprocess.CalledProcessError) as error:
+        reason = "Go is not installed" if getattr(error, "filename", None) == "go" else error
+        _say(f"logbraid: building the module without the logbraid program: {reason}. It will look for one in PATH.\n")
+        return None
+
+
+def _say(text: str) -> None:
+    sys.stderr.write(text)
+    if not sys.stderr.isatty():  # pip shows a build's output only with -v
+        try:
+            with open(os.open("/dev/tty", os.O_WRONLY), "w") as terminal:
+                terminal.write("\n" + text)
+        except OSError:
+            pass
+
+
+def _digest(data: bytes) -> str:
+    return base64.urlsafe_b64encode(hashlib.sha256(data).digest()).decode().rstrip("=")
+
+
+def _write(directory: str, files: dict[str, bytes], version: str, program: bytes | None,
+           target: tuple[str, str]) -> str:
+    platforms = PLATFORMS[target] if program else ["any"]
+    info, scripts = f"logbraid-{version}.dist-info", f"logbraid-{version}.data/scripts/"
+    if program:
+        files[scripts + ("logbraid.exe" if target[0] == "windows" else "logbraid")] = program
+    if (HERE.parent / "LICENSE").is_file():
+        files[f"{info}/LICENSE"] = (HERE.parent / "LICENSE").read_bytes()
+    files[f"{info}/METADATA"] = _metadata(version)
+    files[f"{info}/WHEEL"] = "".join([
+        "Wheel-Version: 1.0\nGenerator: logbraid\n", f"Root-Is-Purelib: {json.dumps(not program)}\n",
+        *(f"Tag: py3-none-{each}\n" for each in platforms)]).encode()
+    record = [f"{name},sha256={_digest(data)},{len(data)}" for name, data in files.items()]
+    files[f"{info}/RECORD"] = "\n".join([*record, f"{info}/RECORD,,", ""]).encode()
+    wheel = f"logbraid-{version}-py3-none-{'.'.join(platforms)}.whl"
+    os.makedirs(directory, exist_ok=True)
+    with zipfile.ZipFile(os.path.join(directory, wheel), "w") as archive:
+        for name, data in files.items():
+            entry = zipfile.ZipInfo(name)  # with a fixed time, so that the same files give the same wheel
+            entry.create_system, entry.external_attr = 3, (0o100755 if name.startswith(scripts) else 0o100644) << 16
+            archive.writestr(entry, data, zipfile.ZIP_DEFLATED)
+    return wheel
+
+
+def build_wheel(wheel_directory: str, config_settings: object = None, metadata_directory: object = None) -> str:
+    return _write(wheel_directory, _module(), _project()["version"], _compile(), _target())
+
+
+def build_editable(wheel_directory: str, config_settings: object = None, metadata_directory: object = None) -> str:
+    link = {"logbraid.pth": os.fsencode(HERE) + b"\n"}
+    return _write(wheel_directory, link, _project()["version"], _compile(), _target())
+
+
+def build_sdist(sdist_directory: str, config_settings: object = None) -> str:
+    """Pack the module alone."""
+    version = _project()["version"]
+    files = {name: (HERE / name).read_bytes() for name in ("pyproject.toml", "README.md", "build_wheel.py")}
+    with tarfile.open(os.path.join(sdist_directory, f"logbraid-{version}.tar.gz"), "w:gz") as archive:
+        for name, data in {**files, **_module(), "PKG-INFO": _metadata(version)}.items():
+            entry = tarfile.TarInfo(f"logbraid-{version}/{name}")
+            entry.size = len(data)
+            archive.addfile(entry, io.BytesIO(data))
+    return f"logbraid-{version}.tar.gz"
+
+
+def _python_version(tag: str) -> str:
+    """Return 1.2.3 as it is, 1.2.3-rc.1 as 1.2.3rc1, and a snapshot as a development release (PEP 440)."""
+    release, _, rest = tag.lstrip("v").partition("-")
+    pre = re.fullmatch(r"(a|b|rc)(?:lpha|eta)?\.?(\d+)", rest)
+    if pre or not rest:
+        return release + ("".join(pre.groups()) if pre else "")
+    return f"{release}.dev0+{'.'.join(re.findall('[a-z0-9]+', rest.lower()))}"
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 6 or tuple(sys.argv[2:4]) not in PLATFORMS:
+        sys.exit(__doc__)
+    _, built, goos, goarch, release_tag, output = sys.argv
+    print(_write(output, _module(), _python_version(release_tag), Path(built).read_bytes(), (goos, goarch)))

@@ -1,0 +1,19 @@
+"""Finds the logbraid program."""
+from __future__ import annotations
+
+import os
+import sys
+
+
+def find() -> str:
+    """Prefer the one that pip installed with this module: cron, systemd and kernels do not activate a venv."""
+    site = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+    name = "logbraid.exe" if os.name == "nt" else "logbraid"
+    places = [os.path.join(site, "bin")]  # pip install --target
+    if os.path.basename(site) in ("site-packages", "dist-packages"):  # PREFIX/lib/python3.X/site-packages
+        places.append(os.path.join(site, "..", "..", "Scripts" if os.name == "nt" else os.path.join("..", "bin")))
+    for place in places + [os.path.dirname(sys.executable or "/")] + os.get_exec_path():
+        path = os.path.abspath(os.path.join(place, name))
+        if os.path.isfile(path) and os.access(path, os.X_OK):
+            return path
+    raise FileNotFoundError("the logbraid program is not in PATH; install a wheel that has it, or a release archive")

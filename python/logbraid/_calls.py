@@ -1,0 +1,185 @@
+"""Makes each logging call one record, whichever handlers the program and its libraries add or replace.
+
+Logger.callHandlers is wrapped, and sends the record after the program's handlers have had it. Handler.handle is
+wrapped to note which filters have run by then, and to keep the console's text from being logged as well.
+"""
+from __future__ import annotations
+
+import functools
+import logging
+import sys
+from typing import Any, Callable
+
+from . import _console, _listener, _masks, _notice, _pipe
+from ._encode import SENT
+from ._handler import Handler, chain, handler
+
+last_error = 0  # the id of the exception that was logged last
+
+_FILTERS_REPLACE = sys.version_info >= (3, 12)
+_installed = False
+
+
+class _Call:
+    """A record on its way through the handlers."""
+
+    def __init__(self, record: logging.LogRecord) -> None:
+        self.record = record  # so that its id stays taken, even in a child that another thread has forked
+        self.applied: list[_masks.Filter] = []  # filters that have had the record itself, not a copy
+        self.taker: Handler | None = None  # the first of logbraid's handlers that has accepted it
+
+
+_calls: dict[int, _Call] = {}  # by the record's id: an attribute would show in other handlers' JSON
+
+
+def install() -> None:
+    global _installed
+    if not _installed:
+        _installed = True
+        setattr(logging.Logger, "callHandlers", _wrap_call_handlers(logging.Logger.callHandlers))
+        setattr(logging.Handler, "handle", _wrap_handle(logging.Handler.handle))
+        setattr(logging, "basicConfig", _wrap_basic_config(logging.basicConfig))
+
+
+def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any], None]:
+    root, alone, unwrapped = logging.root, [handler], plain.__globals__ is vars(logging)
+
+    def callHandlers(self: logging.Logger, record: logging.LogRecord) -> None:
+        global last_error
+        if record.exc_info:
+            last_error = id(record.exc_info[1])
+        top: Any = self
+        while top.propagate and top.parent and not top.handlers:
+            top = top.parent
+        if top is root and root.handlers == alone and unwrapped and not (
+                handler.filters or _masks.detached or _listener.active or _calls or SENT in record.__dict__):
+            if record.levelno >= handler.level:  # the usual set-up has nothing to note
+                handler.emit(record)
+        elif id(record) not in _calls and _reaches_log(self, record):
+            dispatch(record, self, lambda: plain(self, record))
+        else:
+            plain(self, record)
+
+    return callHandlers
+
+
+def _reaches_log(logger: logging.Logger, record: logging.LogRecord) -> bool:
+    """A logger that neither propagates to the root nor writes to the console may be kept apart on purpose."""
+    loggers, handlers = chain(logger)
+    if loggers[-1] is logging.root or not handlers or any(
+            isinstance(each, Handler) or _console.is_console(each) for each in handlers):
+        return True
+    places = [getattr(each, "baseFilename", type(each).__name__) for each in handlers
+              if record.levelno >= each.level and not isinstance(each, logging.NullHandler)]
+    if places and _pipe.expected():
+        _notice.once(f"the records of the logger {loggers[-1].name!r} are not in the log: it does not propagate, and"
+                     f" writes to {', '.join(map(str, places))}")
+    return False
+
+
+def dispatch(record: logging.LogRecord, logger: logging.Logger, run_handlers: Callable[[], object]) -> None:
+    """Run the program's handlers, then give the record to the log as their filters would have it."""
+    loggers, handlers = chain(logger)
+    returned = SENT in record.__dict__
+    for each in handlers + _listener.handlers():
+        if _pipe.expected():
+            _masks.check(each)
+        if _masks.is_queue(each):
+            setattr(record, SENT, True)
+    call = _calls[id(record)] = _Call(record)
+    try:
+        run_handlers()
+    finally:  # the record is logged even if a handler raises
+        try:
+            if not returned:
+                _finish(record, call, loggers, handlers)
+        finally:
+            del _calls[id(record)]
+
+
+def _finish(record: logging.LogRecord, call: _Call, loggers: list[logging.Logger],
+            handlers: list[logging.Handler]) -> None:
+    if not any(isinstance(each, Handler) for each in handlers) and record.levelno >= handler.level:
+        handler.handle(record)
+    filters = list(_masks.of_handlers([*handlers, handler]))
+    if _masks.detached:
+        filters += _masks.missing([each for one in loggers for each in _masks.detached.get(one.name, ())], filters)
+    masked = _masks.apply(record, filters, call.applied)
+    if _listener.active:
+        _listener.forward(masked)
+        if _listener.handlers():
+            call.applied += run_apart(masked, _listener.handle)
+        masked = _masks.apply(masked, [*_masks.of_handlers(_listener.handlers()), *_masks.of_listener], call.applied)
+    if call.taker:
+        call.taker.emit(masked)
+
+
+def run_apart(record: logging.LogRecord, run_handlers: Callable[[logging.LogRecord], None]) -> list[_masks.Filter]:
+    """Run handlers on a record that gets into the log elsewhere, and return the filters that were applied."""
+    key, call = id(record), _Call(record)
+    outer, _calls[key] = _calls.get(key), call
+    try:
+        run_handlers(record)
+    finally:
+        del _calls[key]
+        if outer:
+            _calls[key] = outer
+    return call.applied
+
+
+def _wrap_handle(plain: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:
+    def handle(self: logging.Handler, record: logging.LogRecord) -> Any:
+        call = _calls.get(id(record))
+        if call is None:
+            if isinstance(self, Handler):  # called directly, as a sink of loguru
+                dispatch(record, logging.root, lambda: handle(self, record))
+                return True
+            if SENT not in record.__dict__:
+                return plain(self, record)
+            call = _Call(record)  # behind a QueueListener
+        passed = _filter(self, record, call)
+        if passed and isinstance(self, Handler):
+            call.taker = call.taker or self
+        elif passed:
+            self.acquire()
+            try:
+                _console.emit(self, passed if isinstance(passed, logging.LogRecord) and _FILTERS_REPLACE else record)
+            finally:
+                self.release()
+        return passed
+
+    return handle
+
+
+def _filter(of: logging.Handler, record: logging.LogRecord, call: _Call) -> Any:
+    """Do what Handler.filter does, and note each filter."""
+    if getattr(of.filter, "__func__", None) is not logging.Filterer.filter:
+        passed: Any = of.filter(record)
+        call.applied += of.filters if passed is True or passed is record else []
+        return passed
+    current = record
+    for each in of.filters:
+        result = _masks.run(each, current)
+        if isinstance(result, logging.LogRecord) and _FILTERS_REPLACE:
+            current = result
+        if current is record:
+            call.applied.append(each)
+        if not result:
+            return False
+    return current if _FILTERS_REPLACE else True
+
+
+def _wrap_basic_config(plain: Callable[..., None]) -> Callable[..., None]:
+    @functools.wraps(plain)
+    def basicConfig(**arguments: Any) -> None:
+        """With dir=, logbraid's handler does not count as a configuration that is there already."""
+        hidden = bool(_pipe.job) and logging.root.handlers == [handler]
+        if hidden:
+            logging.root.removeHandler(handler)
+        try:
+            plain(**arguments)
+        finally:
+            if hidden:
+                logging.root.addHandler(handler)
+
+    return basicConfig

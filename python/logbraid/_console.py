@@ -1,0 +1,109 @@
+"""Handlers that write to the console. A wrapper logs what it reads there, so their text is shown by another way."""
+from __future__ import annotations
+
+import io
+import logging
+import os
+import stat
+import sys
+from typing import Any
+
+from . import _pipe, _relay
+
+PASSED_ON = os.environ.get("_LOGBRAID_TEE") == "1"  # the wrapper shows the program's output
+
+
+def _stream(handler: logging.Handler) -> Any:
+    if hasattr(getattr(handler, "console", None), "capture"):  # Rich
+        return getattr(handler, "console").file
+    stream = getattr(handler, "stream", None)
+    return stream.stream if isinstance(stream, _Unlogged) else stream  # while another thread emits
+
+
+def _fd(stream: Any) -> int:
+    """Return 1 or 2 for a plain stream on stdout or stderr, else 0."""
+    try:
+        fd = stream.fileno() if isinstance(stream, io.TextIOWrapper) else 0
+    except (OSError, ValueError):
+        return 0
+    return {"/dev/stdout": 1, "/dev/stderr": 2}.get(getattr(stream, "name", ""), fd if fd in (1, 2) else 0) if fd else 0
+
+
+def is_console(handler: logging.Handler) -> bool:
+    """Report whether a handler writes to the process's stdout or stderr."""
+    stream = _stream(handler)
+    return stream is not None and (stream is sys.stderr or stream is sys.stdout or bool(_fd(stream)))
+
+
+def _logged(stream: Any) -> bool:
+    """Report whether what is written to a stream would become a record."""
+    fd = _fd(stream) if _relay.WRAPPER else 0
+    if not fd or not _pipe.wrapped():
+        return False
+    hook = sys.modules.get("_logbraid_relay")
+    if hook and (hook.is_hooked(1) or hook.is_hooked(2)):
+        return bool(hook.is_hooked(fd))
+    return os.isatty(fd) or not hook and stat.S_IFMT(os.fstat(fd).st_mode) in (stat.S_IFIFO, stat.S_IFSOCK)
+
+
+class _Unlogged:
+    """Stands in for a stream that is logged."""
+
+    def __init__(self, stream: io.TextIOWrapper) -> None:
+        self.stream = stream
+
+    def write(self, text: str) -> int:
+        if PASSED_ON and text:
+            fd, data = _fd(self.stream), text.encode(self.stream.encoding, self.stream.errors or "strict")
+            kind = _relay.SHOW | (_relay.STDERR if fd == 2 else 0)
+            self.stream.flush()
+            hook = sys.modules.get("_logbraid_relay")
+            if hook and hook.owns(fd):
+                _relay.send(fd, data, kind)  # in order with its prints
+            elif not _pipe.send(data, kind):
+                self.stream.write(text)
+        return len(text)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.stream, name)
+
+    def __eq__(self, other: object) -> bool:
+        return other is self or other is self.stream  # tqdm looks for its bars on the stream
+
+
+def write(text: str) -> None:
+    """Show the text of a record on stderr."""
+    stream: Any = sys.stderr
+    if stream:
+        (_Unlogged(stream) if _logged(stream) else stream).write(text)
+        stream.flush()
+
+
+def emit(handler: logging.Handler, record: logging.LogRecord) -> None:
+    """Have a handler, whose lock is held, emit a record that the log gets by itself."""
+    stream = _stream(handler) if _relay.WRAPPER else None
+    if stream is None or not _logged(stream):
+        return handler.emit(record)
+    stand_in = _Unlogged(stream)
+    if vars(handler).get("stream") is stream:
+        vars(handler)["stream"] = stand_in
+        try:
+            handler.emit(record)
+        finally:
+            vars(handler)["stream"] = stream
+    elif hasattr(handler, "stream"):  # a property, as of logging.lastResort
+        logging.StreamHandler.emit(_With(handler, stand_in), record)  # type: ignore[arg-type]
+    else:
+        with getattr(handler, "console").capture() as captured:
+            handler.emit(record)
+        stand_in.write(captured.get())
+
+
+class _With:
+    """A handler with another stream."""
+
+    def __init__(self, handler: logging.Handler, stream: _Unlogged) -> None:
+        self._handler, self.stream = handler, stream
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._handler, name)

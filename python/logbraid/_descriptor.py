@@ -1,0 +1,42 @@
+"""A file descriptor in a process that is not ours."""
+from __future__ import annotations
+
+import os
+
+
+class Descriptor:
+    """Knows which file it is. A daemon closes all descriptors, and the number may be one of its files by now."""
+
+    # The methods also run while the interpreter shuts down, when the names of modules are gone.
+    _fstat, _close = staticmethod(os.fstat), staticmethod(os.close)
+
+    def __init__(self) -> None:
+        self.fd = -1
+        self._inode = self._device = 0
+
+    def adopt(self, fd: int) -> Descriptor:
+        """Take over fd, under a number that is not inherited and not that of a closed stdin, stdout or stderr."""
+        low = [fd]
+        try:
+            while low[-1] < 3 or len(low) == 1:
+                low.append(os.dup(fd))
+            self.close()
+            self.fd = low.pop()
+        finally:
+            for each in low:
+                os.close(each)
+        status = os.fstat(self.fd)
+        self._inode, self._device = status.st_ino, status.st_dev
+        return self
+
+    def intact(self) -> bool:
+        try:
+            status = self._fstat(self.fd)
+        except OSError:
+            return False
+        return status.st_ino == self._inode and status.st_dev == self._device
+
+    def close(self) -> None:
+        if self.intact():
+            self._close(self.fd)
+        self.fd = -1

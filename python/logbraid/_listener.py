@@ -1,0 +1,230 @@
+"""Runs the logging.Handlers of handlers= in the main process, for the records of all its children.
+
+Children send a line of JSON for each record over a Unix socket. The log cannot serve here: it lacks attributes that
+formatters use, such as processName and lineno.
+"""
+from __future__ import annotations
+
+import collections
+import json
+import logging
+import os
+import threading
+from typing import TYPE_CHECKING, Callable
+
+from . import _masks, _notice
+from ._console import is_console
+from ._descriptor import Descriptor
+from ._encode import forwarded
+
+if TYPE_CHECKING:
+    import socket
+
+UNCAUGHT = "uncaught"  # the logger of exceptions that Python has printed itself
+
+active = False  # this process, or its main process, has handlers
+address = ""  # of the main process's socket
+
+_handlers: list[logging.Handler] = []  # in the main process
+_server: _Server | None = None
+_client: _Client | None = None
+
+
+def handlers() -> list[logging.Handler]:
+    return _handlers
+
+
+def start(new: list[logging.Handler], receive: Callable[[logging.LogRecord], object]) -> None:
+    """Make this the main process. receive gets the records of children, in a thread."""
+    global active, address, _handlers, _server
+    if active and not _handlers:
+        return  # a child that runs its parent's set-up again
+    active, _handlers = True, new
+    if os.name != "posix":
+        _notice.once("on this system handlers= gets the records of the main process only")
+    elif not _server:
+        from multiprocessing import util
+
+        _server = _Server(receive)
+        address = _server.address
+        getattr(util, "Finalize")(None, _close_server, exitpriority=-100)  # after the children are joined
+
+
+def join(parents: str) -> None:
+    """Make this a child of the process that listens at an address."""
+    global active, address, _handlers
+    _close_server()
+    active, address, _handlers = True, parents, []
+
+
+def stop() -> None:
+    """Let the handlers have all that was logged so far, and nothing after that."""
+    global active, address, _handlers
+    if _handlers:
+        _close_server()
+        for handler in _handlers:
+            handler.flush()
+        active, address, _handlers = False, "", []
+
+
+def _close_server() -> None:
+    global _server
+    server, _server = _server, None
+    if server:
+        server.close()
+
+
+def handle(record: logging.LogRecord) -> None:
+    for handler in _handlers:
+        if record.levelno >= handler.level and not (record.name == UNCAUGHT and is_console(handler)):
+            handler.handle(record)
+
+
+def forward(record: logging.LogRecord) -> None:
+    """In a child, send a record to the main process."""
+    global _client
+    if address and not _handlers:
+        client = _client = _client or _Client()
+        client.send(forwarded(record) + b"\n")
+
+
+class _Client:
+    def __init__(self) -> None:
+        self.connection = Descriptor()
+        self._lock, self._busy, self._gone = threading.RLock(), False, False
+        self._waiting: collections.deque[bytes] = collections.deque()
+
+    def send(self, line: bytes) -> None:
+        with self._lock:
+            self._waiting.append(line)
+            if self._busy:
+                return  # a signal handler, in the middle of another line
+            self._busy = True
+            try:
+                while self._waiting:
+                    self._write(self._waiting.popleft())
+            finally:
+                self._busy = False
+
+    def _write(self, line: bytes) -> None:
+        import _socket
+
+        if self._gone:
+            return
+        fresh = not self.connection.intact()
+        # Lent for this call: a socket object would close the descriptor at its end, whose it may be by then.
+        lent = _socket.socket(_socket.AF_UNIX, _socket.SOCK_STREAM, 0, None if fresh else self.connection.fd)
+        try:
+            lent.setblocking(True)
+            if fresh:
+                lent.connect(address)
+                self.connection.adopt(os.dup(lent.fileno()))
+            lent.sendall(b"\n" + line, getattr(_socket, "MSG_NOSIGNAL", 0))  # an exception may have cut the last one
+        except OSError:
+            self._gone = True  # the block has ended, or the main process
+        finally:
+            if fresh:
+                lent.close()
+            else:
+                lent.detach()
+
+
+class _Server:
+    def __init__(self, receive: Callable[[logging.LogRecord], object]) -> None:
+        import socket
+        import tempfile
+
+        short = len(os.fsencode(tempfile.gettempdir())) < 70  # the address of a socket has about 100 bytes
+        self.address = os.path.join(tempfile.mkdtemp(prefix="logbraid-", dir=None if short else "/tmp"), "socket")
+        self._receive = receive
+        self._listener = socket.socket(socket.AF_UNIX)
+        self._listener.bind(self.address)
+        self._listener.listen(socket.SOMAXCONN)
+        self._listener.setblocking(False)
+        self._woken, self._wake = socket.socketpair()
+        self._unread: dict[socket.socket, bytes] = {}  # by connection
+        self._thread = threading.Thread(target=self._run, name="logbraid-handlers", daemon=True)
+        self._thread.start()
+
+    def close(self) -> None:
+        self._wake.send(b".")
+        self._thread.join()
+        self.close_sockets()
+        try:
+            os.remove(self.address)
+            os.rmdir(os.path.dirname(self.address))
+        except OSError:
+            pass
+
+    def close_sockets(self) -> None:
+        for each in (self._listener, self._wake, self._woken, *self._unread):
+            each.close()
+
+    def _run(self) -> None:
+        import selectors
+        import socket
+
+        with selectors.PollSelector() as selector:
+            selector.register(self._listener, selectors.EVENT_READ)
+            selector.register(self._woken, selectors.EVENT_READ)
+            while True:
+                ready = [key.fileobj for key, _ in selector.select()]
+                if self._woken in ready:
+                    break
+                for connection in self._accept() if self._listener in ready else ():
+                    selector.register(connection, selectors.EVENT_READ)
+                for connection in [each for each in self._unread if each in ready]:
+                    if not self._read(connection):
+                        selector.unregister(connection)
+                        del self._unread[connection]
+                        connection.close()
+        self._accept()
+        for connection in self._unread:
+            connection.setblocking(False)
+            try:
+                connection.shutdown(socket.SHUT_RD)  # a child that goes on logging does not hold up the end
+            except OSError:
+                pass
+            while self._read(connection):
+                pass
+
+    def _accept(self) -> list[socket.socket]:
+        new = []
+        try:
+            while True:
+                new.append(self._listener.accept()[0])
+                self._unread[new[-1]] = b""
+        except OSError:
+            return new
+
+    def _read(self, connection: socket.socket) -> bool:
+        """Handle the whole lines of one read, and report whether there may be more."""
+        try:
+            data = connection.recv(1 << 20)
+        except OSError:
+            return False
+        *lines, self._unread[connection] = (self._unread[connection] + data).split(b"\n")
+        for line in filter(None, lines):
+            try:
+                record = logging.makeLogRecord(json.loads(line))
+            except ValueError:
+                continue  # its logging call never returned
+            try:
+                self._receive(record)
+            except Exception as error:
+                _notice.once(f"a handler of handlers= has raised {type(error).__name__}")
+        return bool(data)
+
+
+def _after_fork() -> None:
+    global _client, _handlers, _server
+    if _server:
+        _server.close_sockets()  # or children would wait for ever for a parent that was killed
+    if _client:
+        _client.connection.close()
+    _masks.of_listener += _masks.of_handlers(_handlers)
+    _client, _handlers, _server = None, [], None
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_after_fork)

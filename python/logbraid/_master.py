@@ -1,0 +1,127 @@
+"""Starts "logbraid python serve": the relay of this job, and the master of its directory unless another job is.
+
+The protocol is described in internal/ui/pymodule/serve.go.
+"""
+from __future__ import annotations
+
+import os
+import sys
+from typing import NamedTuple
+
+from . import _binary, _notice
+from ._descriptor import Descriptor
+
+
+class Job(NamedTuple):
+    """What any process of the job needs to start it."""
+
+    dir: str
+    urls: tuple[str, ...]
+    cwd: str  # of the paths in urls
+    app: str
+
+
+def new_job(directory: str, urls: tuple[str, ...]) -> Job:
+    script = sys.argv[0] if getattr(sys, "argv", None) else ""
+    if os.path.basename(script) == "__main__.py":
+        script = os.path.dirname(script)
+    app = os.path.splitext(os.path.basename(script))[0]
+    return Job(os.path.abspath(directory), urls, os.getcwd() if urls else "/", app if app[:1].isalnum() else "python")
+
+
+class Master:
+    """The process that start has made. It runs while any process has a pipe to it or, after a fork, the lifeline."""
+
+    # leave also runs while the interpreter shuts down, when the names of modules are gone.
+    _getpid, _read, _write = staticmethod(os.getpid), staticmethod(os.read), staticmethod(os.write)
+
+    def __init__(self, job: Job, pipe: Descriptor) -> None:
+        """Return when it is ready, or raise OSError. pipe is this process's pipe for records, which leave closes."""
+        self._pid, self._pipe, self._unread = os.getpid(), pipe, b""
+        # With the lifeline's reading end open here too, a request to a dead process raises no SIGPIPE.
+        self._requests, self._lifeline, self._replies, theirs = Descriptor(), Descriptor(), Descriptor(), Descriptor()
+        if os.name != "posix":
+            raise OSError("dir= does not work on this system yet")
+        try:
+            try:
+                for ends in (self._requests, self._lifeline), (self._replies, theirs):
+                    for end, fd in zip(ends, os.pipe()):
+                        end.adopt(fd)
+                self._spawn(job, theirs.fd)
+            finally:
+                theirs.close()
+            messages, self.directory = self._await(b"ready ")
+            if not self.directory:
+                raise OSError(" ".join(messages).replace("logbraid: ", "", 1) or "it ended at once")
+        except BaseException:
+            self._close()
+            raise
+        for message in messages:
+            _notice.once(message)
+
+    def _spawn(self, job: Job, replies: int) -> None:
+        import fcntl
+        import subprocess
+
+        command = [_binary.find(), "python", "serve", f"--dir={job.dir}", f"--script={job.app}"]
+        command += [f"--handler={url}" for url in job.urls]
+        console: list[int] = []
+        if any(url.lower().startswith("console:") for url in job.urls):
+            console = [fcntl.fcntl(fd, fcntl.F_DUPFD, 10) for fd in (1, 2)]  # above the shell's own
+            command += [f"--console={fd}" for fd in console]
+        try:
+            # In a session of its own, it gets no signals from the terminal. Through a shell that exits at once, it is
+            # no child for os.wait or psutil to find.
+            subprocess.call(["/bin/sh", "-c", 'exec 3<&0; "$@" <&3 3<&- &', "sh", *command],
+                            stdin=self._requests.fd, stdout=subprocess.DEVNULL, stderr=replies, pass_fds=console,
+                            cwd=job.cwd, start_new_session=True)
+        finally:
+            for fd in console:
+                os.close(fd)
+
+    def _await(self, word: bytes) -> tuple[list[str], str]:
+        """Return the messages before a reply and the rest of its line, which is empty if the process has ended."""
+        messages: list[str] = []
+        while True:
+            line, newline, rest = self._unread.partition(b"\n")
+            if not newline:
+                data = self._read(self._replies.fd, 65536)
+                if not data:
+                    return messages, ""
+                self._unread += data
+                continue
+            self._unread = rest
+            if line.startswith(word):
+                return messages, line[len(word):].decode("utf-8", "surrogateescape")
+            if line.strip() and not line.startswith(b"done "):
+                messages.append(line.decode("utf-8", "replace").strip())
+
+    def _usable(self) -> bool:
+        return self._pid == self._getpid() and self._lifeline.intact() and self._replies.intact()
+
+    def flush(self) -> bool:
+        """Wait until the files have what the job has logged so far. Report whether the process is still there."""
+        if not self._usable():
+            return True
+        self._write(self._lifeline.fd, b"f")
+        messages, done = self._await(b"done ")
+        for message in messages:
+            _notice.once(message)
+        return bool(done)
+
+    def leave(self) -> None:
+        """Like flush; if no other process of the job is left, also wait until the log is closed."""
+        if self._usable():
+            self._pipe.close()
+            self._write(self._lifeline.fd, b"l")
+            self._lifeline.close()
+            for message in self._await(b"done ")[0]:
+                self._write(2, b"logbraid: %b\n" % message.encode())
+        self._close()
+
+    def __del__(self) -> None:
+        self.leave()
+
+    def _close(self) -> None:
+        for descriptor in self._requests, self._lifeline, self._replies:
+            descriptor.close()

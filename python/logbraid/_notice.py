@@ -1,0 +1,30 @@
+"""The module's own messages. They avoid the warnings module, which programs silence or turn into exceptions."""
+from __future__ import annotations
+
+import os
+import sys
+import zlib
+
+from . import _relay
+
+_said: set[str] = set()
+
+
+def once(text: str) -> None:
+    """Write a line to stderr, unless a process of this job has."""
+    if text in _said:
+        return
+    _said.add(text)
+    if _relay.DIRECTORY:
+        marker = os.path.join(_relay.DIRECTORY, f"said-{zlib.crc32(ascii(text).encode())}")
+        try:
+            os.close(os.open(marker, os.O_CREAT | os.O_EXCL, 0o600))
+        except FileExistsError:
+            return
+        except OSError:
+            pass
+    try:
+        sys.stderr.write(f"logbraid: {text}\n")
+        sys.stderr.flush()
+    except (AttributeError, OSError, ValueError):  # there is no stderr
+        pass

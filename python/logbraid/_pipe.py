@@ -1,0 +1,176 @@
+"""This process's pipe to the relay, which is a wrapper's or, with dir=, one that the module has started."""
+from __future__ import annotations
+
+import _signal  # type: ignore[import]  # signal.getsignal takes longer than the write
+import atexit
+import os
+import signal
+import sys
+import threading
+
+from . import _levels, _notice, _relay
+from ._descriptor import Descriptor
+from ._master import Job, Master
+
+job: Job | None = None  # with dir=
+failed = False  # job cannot be started, or was killed; records go to stderr
+
+_lock = threading.RLock()
+_pipe = Descriptor()
+_pid = 0  # of the process that last tried to open it
+_SIGPIPE = getattr(_signal, "SIGPIPE", 0)
+_IGNORED = _signal.SIG_IGN
+_KILLED = "its process was killed"
+
+
+def expected() -> bool:
+    """Report whether records are meant to reach a relay."""
+    return bool(_relay.DIRECTORY or job)
+
+
+def wrapped() -> bool:
+    """Report whether records go to a relay that also reads this process's output."""
+    return bool(_relay.WRAPPER) and connect() and _relay.DIRECTORY == _relay.WRAPPER
+
+
+def use(new: Job, directory: str = "") -> None:
+    """Make new the job of this process. directory is its relay's, if a parent has started one."""
+    global job, failed
+    with _lock:
+        if job and job.dir == new.dir and directory in ("", _relay.DIRECTORY) and not failed:
+            if new.urls and new.urls != job.urls:
+                _notice.once(f"the log in {job.dir} is open already: its handler URLs stay as they are")
+            return
+        _leave()
+        disconnect()
+        job, failed, _relay.DIRECTORY = new, False, directory or _relay.WRAPPER
+
+
+def connect() -> bool:
+    """Make sure that this process has its pipe, and report whether there is a relay."""
+    global _pid
+    with _lock:
+        if _pid == os.getpid() and (_pipe.fd < 0 or _pipe.intact()):
+            return _pipe.fd >= 0
+        _pipe.close()
+        _pid = os.getpid()
+        try:
+            if expected() and not failed:
+                _open()
+        except OSError as error:
+            _give_up(str(error))
+        except BaseException:  # Ctrl-C during the start; the next record tries again
+            _pid = 0
+            raise
+        if _relay.DIRECTORY and _relay.trusted():
+            _levels.follow(_relay.DIRECTORY)
+        return _pipe.fd >= 0
+
+
+def disconnect() -> None:
+    """Give up the pipe; the next record opens another."""
+    global _pid
+    _pipe.close()
+    _pid = 0
+
+
+def _open() -> None:
+    try:
+        if _relay.DIRECTORY and _request():
+            return
+    except ConnectionRefusedError:
+        if _relay.DIRECTORY != _relay.WRAPPER:
+            raise OSError(_KILLED) from None
+    except OSError:
+        pass
+    if job:  # there was no relay yet, or it ended when the processes that it knew had
+        _start(job)
+        if not _request():
+            raise OSError("it has no file descriptors left")
+
+
+def _give_up(reason: str) -> None:
+    global failed
+    if job and not failed:
+        failed = True
+        _notice.once(f"cannot write the log in {job.dir}: {reason}; logging to stderr")
+
+
+def _request() -> bool:
+    try:
+        words, pipes = _relay.request("records")
+    except PermissionError:  # a server's worker has changed its user, and may have its own pipe from before
+        hook = sys.modules.get("_logbraid_relay")
+        words, pipes = ["stdout"] if hook and hook.owns(1) else [], []
+    if pipes or words == ["stdout"]:
+        _pipe.adopt(pipes[0] if pipes else os.dup(1))
+    return _pipe.fd >= 0
+
+
+def _start(new: Job) -> None:
+    from multiprocessing import util
+
+    _leave()
+    master = Master(new, _pipe)
+    _relay.DIRECTORY = master.directory
+    # Exit handlers and destructors still log. The attributes of sys go last, and with them the master's only reference.
+    setattr(sys, "_logbraid_master", master)
+    # This runs after multiprocessing has joined the children, also in a child, which ends without a shutdown.
+    getattr(util, "Finalize")(None, flush, exitpriority=-200)
+    if sys.implementation.name != "cpython":
+        atexit.register(_leave)
+
+
+def _leave() -> None:
+    master = vars(sys).pop("_logbraid_master", None)
+    if master:
+        master.leave()
+
+
+def flush() -> None:
+    """Wait until the files have the job's records, if this process has started it."""
+    with _lock:
+        master = getattr(sys, "_logbraid_master", None)
+        if master and not master.flush():
+            _give_up(_KILLED)
+            disconnect()
+
+
+def send(data: bytes, kind: int = 0, pid: int | None = None) -> bool:
+    """Write frames, and report whether a relay has them. pid, that of a LogRecord, saves a system call."""
+    with _lock:
+        if not (pid == _pid and _pipe.intact() or connect()):
+            return False
+        try:
+            if _signal.getsignal(_SIGPIPE) == _IGNORED:
+                _relay.send(_pipe.fd, data, kind)
+            else:
+                _send_without_sigpipe(data, kind)
+            return True
+        except BrokenPipeError:
+            _give_up(_KILLED)
+            disconnect()
+            return False
+
+
+def _send_without_sigpipe(data: bytes, kind: int) -> None:
+    """The program wants to end when the reader of its output does, not when the relay does."""
+    blocked = signal.pthread_sigmask(signal.SIG_BLOCK, [_SIGPIPE])
+    try:
+        _relay.send(_pipe.fd, data, kind)
+    except BrokenPipeError:
+        if _SIGPIPE in signal.sigpending():
+            signal.sigwait([_SIGPIPE])
+        raise
+    finally:
+        signal.pthread_sigmask(signal.SIG_SETMASK, blocked)
+
+
+def _after_fork() -> None:
+    global _lock
+    _lock = threading.RLock()
+    disconnect()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_after_fork)

@@ -1,0 +1,103 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"strconv"
+)
+
+// A Bar is one figure that logbraid is held to. The project's own bars say how far ahead it wants to be.
+type Bar struct {
+	What   string
+	Got    float64
+	Limit  float64 // 0 without AtMost: none
+	AtMost bool    // Limit is the most, not the least
+	Detail string  // the figures behind Got, unless Pair has them
+	Pair
+}
+
+// A Pair is logbraid's figure beside a peer's.
+type Pair struct {
+	Peer         string // "": there is none
+	Ours, Theirs float64
+	Unit         string
+}
+
+// versus returns the bar for the ratio of two costs.
+func versus(what string, p Pair, limit float64) Bar {
+	return Bar{What: what, Got: p.Ours / p.Theirs, Limit: limit, AtMost: true, Pair: p}
+}
+
+// noLimit is the limit of a cost that is only shown.
+var noLimit = math.Inf(1)
+
+// Held reports whether the bar is reached.
+func (b Bar) Held() bool {
+	if b.AtMost {
+		return b.Got <= b.Limit
+	}
+	return b.Got >= b.Limit
+}
+
+// cells returns the columns logbraid, peer and better.
+func (b Bar) cells() string {
+	if b.Peer == "" {
+		return fmt.Sprintf("%s (%s) | |", digits(b.Got), b.Detail)
+	}
+	lead := b.Got
+	if b.AtMost {
+		lead = 1 / lead
+	}
+	return fmt.Sprintf("%s %s | %s: %s %[2]s | %[5]s", digits(b.Ours), b.Unit, b.Peer, digits(b.Theirs), better(lead, b.Peer))
+}
+
+// better names the winner, given how many times as good logbraid is.
+func better(lead float64, peer string) string {
+	switch {
+	case lead > 1.05:
+		return fmt.Sprintf("logbraid, %s times", factor(lead))
+	case lead < 1/1.05:
+		return fmt.Sprintf("%s, %s times", peer, factor(1/lead))
+	}
+	return "even"
+}
+
+func factor(v float64) string {
+	if v < 10 {
+		return fmt.Sprintf("%.1f", v)
+	}
+	return fmt.Sprintf("%.0f", v)
+}
+
+// digits gives three significant digits, without an exponent.
+func digits(v float64) string {
+	rounded, _ := strconv.ParseFloat(fmt.Sprintf("%.3g", v), 64) // it is a number
+	return strconv.FormatFloat(rounded, 'f', -1, 64)
+}
+
+// writeBars writes the bars as a table, with their targets.
+func writeBars(w io.Writer, bars []Bar) {
+	if len(bars) == 0 {
+		return
+	}
+	fmt.Fprint(w, "\n| measure | logbraid | peer | better | measured | target | held |\n|---|---:|---|---|---:|---|---|\n")
+	for _, b := range bars {
+		target, held := fmt.Sprintf("at least %.3g", b.Limit), "yes"
+		if b.AtMost {
+			target = fmt.Sprintf("at most %.3g", b.Limit)
+		}
+		if !b.Held() {
+			held = "**no**"
+		}
+		if b.Limit == noLimit || b.Limit == 0 && !b.AtMost {
+			target, held = "", ""
+		}
+		fmt.Fprintf(w, "| %s | %s | %s | %s | %s |\n", b.What, b.cells(), digits(b.Got), target, held)
+	}
+}
+
+// rates returns the bar for the ratio of two throughputs.
+func rates(what string, ours, theirs *Row, peer string, limit float64) Bar {
+	return Bar{What: what, Got: ratio(ours.figures, theirs.figures), Limit: limit, Pair: Pair{peer, ours.Rate / 1e3, theirs.Rate / 1e3, "k/s"}}
+}

@@ -1,0 +1,92 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"time"
+)
+
+// A cost is what the runs of one command took.
+type cost struct {
+	cpu, wall []float64 // seconds
+	memory    float64   // the most, in MB
+	fromDisk  int64     // bytes, in the last run
+	output    []byte    // of the last run
+}
+
+func (c *cost) run(ctx context.Context, dir string, args []string) error {
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
+	cmd.Dir, cmd.Stderr, cmd.Env = dir, &stderr, append(os.Environ(), "LC_ALL=C") // where grep is fastest
+	began := time.Now()
+	out, err := cmd.Output()
+	if err != nil {
+		return fmt.Errorf("%v: %w: %s", args, err, &stderr)
+	}
+	state := cmd.ProcessState
+	c.wall, c.cpu = append(c.wall, time.Since(began).Seconds()), append(c.cpu, (state.UserTime()+state.SystemTime()).Seconds())
+	// Linux counts this process's peak as the child's least, so it must stay small.
+	usage := state.SysUsage().(*syscall.Rusage)
+	c.memory, c.fromDisk, c.output = max(c.memory, float64(usage.Maxrss)*1024/1e6), usage.Inblock*512, out
+	return nil
+}
+
+// inTurns runs commands one after another, once for each round.
+func (b *Bench) inTurns(ctx context.Context, dir string, commands ...[]string) ([]cost, error) {
+	costs := make([]cost, len(commands))
+	for range b.Rounds {
+		for i, args := range commands {
+			if err := costs[i].run(ctx, dir, args); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return costs, nil
+}
+
+func (c *cost) cpuBeside(peer string, theirs *cost) Pair {
+	return Pair{peer, median(c.cpu), median(theirs.cpu), "s"}
+}
+
+func (c *cost) wallBeside(peer string, theirs *cost) Pair {
+	return Pair{peer, median(c.wall), median(theirs.wall), "s"}
+}
+
+// command builds one of the project's commands, once.
+func (b *Bench) command(ctx context.Context, name string) (path string, err error) {
+	path = filepath.Join(b.Dir, name)
+	if _, err := os.Stat(path); err == nil {
+		return path, nil
+	}
+	if out, err := exec.CommandContext(ctx, "go", "-C", "../..", "build", "-o", path, "./cmd/"+name).CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build %s: %w: %s", name, err, out)
+	}
+	return path, nil
+}
+
+// await polls until something has happened.
+func await(ctx context.Context, what string, done func() bool) error {
+	for end := time.Now().Add(2 * time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
+		if ctx.Err() != nil || time.Now().After(end) {
+			return fmt.Errorf("gave up waiting for %s", what)
+		}
+	}
+	return nil
+}
+
+// ownCPU returns the CPU seconds of a process without its children, by proc_pid_stat(5); also of one that is not yet waited for.
+func ownCPU(pid int) (float64, error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	if err != nil {
+		return 0, err
+	}
+	const userAt, ticksPerSecond = 11, 100 // behind the name
+	var user, system float64
+	_, err = fmt.Sscan(string(bytes.Join(bytes.Fields(text[bytes.LastIndexByte(text, ')')+1:])[userAt:], []byte(" "))), &user, &system)
+	return (user + system) / ticksPerSecond, err
+}

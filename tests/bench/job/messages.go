@@ -1,0 +1,58 @@
+package job
+
+import (
+	"math/rand/v2"
+	"strconv"
+	"strings"
+	"sync"
+)
+
+// templates are what the records of a load say. # stands for a number, $ for an id and @ for a name.
+var templates = []string{
+	"row # loaded from the staging table @ and handed on to the next step",
+	"GET /api/v2/orders/$?expand=items answered 200 with # bytes in # ms",
+	"batch # of customer @ committed: # rows inserted, # updated",
+	"cache miss for key session:$, fetching it from replica #",
+	"uploaded part # of s3://exports/@/$.parquet (# bytes)",
+	"task $ picked up from the queue @ after waiting for # ms",
+	"checkpoint # written to /var/lib/etl/@/state-$.bin",
+	"connection to 10.0.#.#:5432 returned to the pool, # of them are idle",
+	"epoch # step #: loss 0.#, learning rate 0.000#, # samples a second",
+	"invoice $ for @ in @ was converted to EUR at the rate of 1.#",
+	"schema of the source @ is unchanged since revision $, skipping the migration",
+	"row # of customer @ in @ has no postcode, using the default of the region",
+	"retrying request $ to the pricing service in # ms (attempt #)",
+}
+
+// Texts returns the ends of all messages, the same in each process. Making them beforehand keeps their cost out of the figures.
+var Texts = sync.OnceValue(func() []string {
+	r, texts := rand.New(rand.NewPCG(1, 2)), make([]string, 4093)
+	for i := range texts {
+		texts[i] = Text(r)
+	}
+	return texts
+})
+
+// Text makes the end of a message.
+func Text(r *rand.Rand) string {
+	var b strings.Builder
+	for _, c := range []byte(templates[r.IntN(len(templates))]) {
+		switch c {
+		case '#':
+			b.WriteString(strconv.Itoa(r.IntN(1 << (4 + r.IntN(14)))))
+		case '$':
+			b.WriteString(strconv.FormatUint(r.Uint64N(1<<47)+1<<47, 16))
+		case '@':
+			for range 3 {
+				b.WriteByte("bcdfglmnprst"[r.IntN(12)])
+				b.WriteByte("aeiou"[r.IntN(5)])
+			}
+		default:
+			b.WriteByte(c)
+		}
+	}
+	return b.String()
+}
+
+// IsWarning reports whether record i of a worker is a warning: one in a hundred.
+func IsWarning(i int) bool { return i%100 == 0 }

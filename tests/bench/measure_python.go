@@ -1,0 +1,84 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+)
+
+// pythonScript measures a script that calls setup_logging(dir=...), installed from the wheel, from its start to its end.
+func pythonScript(ctx context.Context, b *Bench) ([]Bar, error) {
+	const python = "/usr/bin/python3" // which has the system's packages
+	if exec.CommandContext(ctx, python, "-c", "import pip, loguru, concurrent_log_handler").Run() != nil {
+		fmt.Fprintln(b.Progress, "skipped:", python, "needs pip, loguru, concurrent-log-handler and portalocker")
+		return nil, nil
+	}
+	dir := filepath.Join(b.Dir, "python")
+	defer os.RemoveAll(dir)
+	here, err := os.Getwd()
+	if err != nil {
+		return nil, err
+	}
+	wheel, err := installWheel(ctx, python, dir)
+	if err != nil {
+		return nil, err
+	}
+	script := func(name string, each int, args ...string) wrappedJob {
+		start := []string{python, here + "/script.py", "reap", "env", "PYTHONPATH=site", python, here + "/" + name}
+		return wrappedJob{slices.Concat(start, args, []string{strconv.Itoa(each)}), 4 * each}
+	}
+	each := max(1, b.Load.Records/20)
+	var bars []Bar
+	for _, rival := range []struct {
+		name string
+		job  wrappedJob
+	}{
+		{"QueueHandler and QueueListener", script("design.py", each, "logs/app.jsonl", "4")},
+		{"loguru with enqueue=True", script("script.py", each, "loguru")},
+		{"concurrent-log-handler", script("script.py", each, "concurrent_log_handler")},
+	} {
+		bar, err := raceJobs(ctx, b, dir, script("script.py", each, "logbraid"), rival.job)
+		if err != nil {
+			return nil, err
+		}
+		bar.What, bar.Peer, bar.Limit = "records/s of four processes with dir=", rival.name, 2
+		bars = append(bars, bar)
+	}
+
+	var cpu [2][]time.Duration
+	for range b.Rounds {
+		for i, system := range []string{"logbraid", "logging"} {
+			f, err := script("script.py", 1, system).run(ctx, dir)
+			if err != nil {
+				return nil, err
+			}
+			cpu[i] = append(cpu[i], f.CPU)
+		}
+	}
+	slices.Sort(cpu[0])
+	slices.Sort(cpu[1])
+	with, without := cpu[0][b.Rounds/2].Seconds(), cpu[1][b.Rounds/2].Seconds()
+	return append(bars,
+		Bar{What: "CPU s that start and end add", Got: with - without, Limit: 0.25, AtMost: true,
+			Detail: fmt.Sprintf("%.2f, and %.2f with a FileHandler", with, without)},
+		Bar{What: "size of the wheel, MB", Got: float64(wheel) / 1e6, Limit: 15, AtMost: true, Detail: "with the logbraid program"}), nil
+}
+
+// installWheel builds the wheel, installs it into dir/site, and returns its size.
+func installWheel(ctx context.Context, python, dir string) (int64, error) {
+	const steps = `"$0" -m pip wheel --no-index -w "$1" ../../python && "$0" -m pip install --no-index --target "$1/site" "$1"/*.whl`
+	if text, err := exec.CommandContext(ctx, "sh", "-c", steps, python, dir).CombinedOutput(); err != nil {
+		return 0, fmt.Errorf("install the wheel: %w: %s", err, text)
+	}
+	wheels, _ := filepath.Glob(dir + "/*.whl")
+	info, err := os.Stat(wheels[0])
+	if err != nil {
+		return 0, err
+	}
+	return info.Size(), nil
+}

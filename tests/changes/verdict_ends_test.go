@@ -1,0 +1,129 @@
+//go:build unix
+
+package changes
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/accept"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/store/verify"
+	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/harness"
+)
+
+// How a saga's worker loses power, and how findings end.
+
+// cutPower leaves a worker's buffer file as it was some records before its end, even before some that are in the log, and has it
+// delivered after a reboot.
+func (s *saga) cutPower() {
+	s.say("cut a worker's power")
+	buffers, proxy := s.TempDir(), harness.StartProxy(s, strings.TrimPrefix(s.url, "nats://"))
+	w := s.newWorker(func(c *publisher.Config) {
+		c.BufferDir, c.NATS.URL, c.CloseTimeout = buffers, proxy.URL(), time.Millisecond
+	})
+	s.log(w, 5)
+	files, _ := filepath.Glob(filepath.Join(buffers, "*.ring"))
+	onDisk, err := os.ReadFile(files[0])
+	s.must(err)
+	s.log(w, 5)
+	proxy.Close()
+	if s.oneIn(2) {
+		w.Logger("a").Warn("written back in time")
+		onDisk, err = os.ReadFile(files[0])
+		s.must(err)
+	}
+	w.Logger("a").Warn("never on the disk")
+	ctx, cancel := context.WithTimeout(s.Context(), time.Millisecond)
+	defer cancel()
+	_ = w.Close(ctx)
+
+	boot := []byte(filesystem.ThisMachine().Boot)
+	copy(onDisk[bytes.Index(onDisk, boot):], bytes.Repeat([]byte("0"), len(boot)))
+	binary.LittleEndian.PutUint32(onDisk[2044:], crc32.Checksum(onDisk[:2044], crc32.MakeTable(crc32.Castagnoli)))
+	cfg := sender.DrainConfig{Dir: s.TempDir()}
+	cfg.NATS.URL = s.url
+	s.must(os.WriteFile(filepath.Join(cfg.Dir, filepath.Base(files[0])), onDisk, 0o600))
+	report, err := sender.Drain(s.Context(), cfg)
+	if err != nil || len(report.Runs) != 1 || !report.Runs[0].PowerLoss {
+		s.Fatalf("drain: %+v, %v", report, err)
+	}
+	s.await(w.Identity().Run, func(r collector.RunStats) bool { return r.Ended })
+	s.must(s.collector.CatchUp(s.Context()))
+	s.harmed, s.lost, s.lostAt = true, true, s.logged
+	s.powerCuts++
+}
+
+// lossIsRetained reports whether records were lost, and the present handlers' files still cover their time.
+func (s *saga) lossIsRetained() bool {
+	if !s.lost || !s.expiring {
+		return s.lost
+	}
+	present := slices.DeleteFunc(s.jsonFiles(), func(path string) bool {
+		return !slices.ContainsFunc(s.setup.handlers, func(h string) bool {
+			name, _, _ := strings.Cut(h[strings.Index(h, "DIR")+3:], "?")
+			pattern := regexp.MustCompile(`{\w+}`).ReplaceAllString(name, "*") + "*"
+			ok, _ := filepath.Match(s.dir+pattern, path)
+			return ok
+		})
+	})
+	there := s.messages(present...)
+	own := func(path string) bool { return strings.Contains(path, "app.jsonl.0") }
+	if len(s.rotation.files) > 0 && slices.ContainsFunc(present, own) {
+		// The handler and logrotate each delete only their own files, so older records can outlive those of the loss's time.
+		before := slices.DeleteFunc(slices.Clone(s.expected), func(msg string) bool { return numberOf(msg) > s.lostAt })
+		return len(before) > 0 && there[before[len(before)-1]]
+	}
+	return oldestOf(there) <= s.lostAt
+}
+
+// accept takes all that is missing now out of the ledger.
+func (s *saga) accept() {
+	report, changed, err := accept.Findings(s.Context(), []string{s.dir}, "tester", "known", verify.Options{})
+	s.must(err)
+	s.say("accept, collector running:", s.collector != nil, report.Verdict)
+	if !changed { // a copy is damaged, or retention has passed the loss
+		s.judge()
+		return
+	}
+	// A record that is left only in a filtered copy was accepted as missing, too.
+	there := s.messages(slices.DeleteFunc(s.jsonFiles(), func(path string) bool {
+		return !s.expiring && !s.setup.onlyWarn && filepath.Base(path) == "warn.jsonl"
+	})...)
+	s.accepted = map[string]bool{}
+	for _, msg := range s.expected {
+		s.accepted[msg] = !there[msg]
+	}
+	s.harmed, s.lost, s.killed, s.wounds = false, false, false, nil
+	s.acceptances++
+	s.judge()
+}
+
+// passRetention logs until no file of before is left.
+func (s *saga) passRetention() {
+	for n := range 2 + s.rotation.keep {
+		s.start()
+		if s.workers = append(s.workers, s.newWorker()); s.setup.logrotate || n < 3 {
+			s.log(s.workers[0], 200)
+		}
+		s.closeWorkers()
+		s.logrotate()
+		s.stop()
+	}
+	s.start() // to see what logrotate has deleted
+	s.harmed, s.lost, s.wounds = false, false, nil
+	s.stop()
+	s.judge()
+	s.expiries++
+}

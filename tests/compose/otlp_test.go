@@ -1,0 +1,48 @@
+//go:build linux
+
+package compose
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/freeport"
+	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+// With OTLP_LISTEN another service of the project logs through the collector, for an app that APPS does not name.
+func TestOTLPInput(t *testing.T) {
+	long.Only(t) // it builds images
+	if err := exec.Command("docker", "version").Run(); err != nil {
+		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
+	}
+	commands := composes(t)
+	if len(commands) == 0 {
+		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
+	}
+	standIns(t)
+	dir := buildContext(t)
+	for version, command := range commands {
+		t.Run(version, func(t *testing.T) {
+			p := &project{
+				t: t, name: fmt.Sprintf("lbtest%08x", rand.Uint32()), dir: dir, compose: command,
+				env: []string{
+					fmt.Sprintf("NATS_PORT=%d", freeport.Get(t)), fmt.Sprintf("METRICS_PORT=%d", freeport.Get(t)),
+					"OTLP_LISTEN=0.0.0.0:4318", "LOGBRAID_DELIVERY=" + *delivery, oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0",
+				},
+			}
+			t.Cleanup(p.remove)
+			p.do("up", "--detach", "--build", "collector")
+			p.healthy("collector", 1)
+			token := strings.TrimSpace(p.do("exec", "-T", "collector", "logbraid", "otlp-env", "--token"))
+			const request = `{"resourceLogs":[{"scopeLogs":[{"logRecords":[{"body":{"stringValue":"sent as OTLP"}}]}]}]}`
+			p.do("exec", "-T", "nats", "wget", "-qO-", "--header", "Authorization: Bearer "+token, "--header", "Content-Type: application/json",
+				"--post-data", request, "http://collector:4318/v1/logs")
+			harness.Until(t, "the record", func() bool { return strings.Contains(p.printed("collector"), "sent as OTLP") })
+		})
+	}
+}

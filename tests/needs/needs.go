@@ -1,0 +1,56 @@
+// Package needs skips tests that the system cannot run, and says why.
+package needs
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"testing"
+)
+
+// Unix skips a test on Windows. what completes "on Windows a test cannot ...".
+func Unix(t testing.TB, what string) {
+	t.Helper()
+	if runtime.GOOS == "windows" {
+		t.Skip("on Windows a test cannot", what)
+	}
+}
+
+// Linux skips a test on other systems. what is what they lack.
+func Linux(t testing.TB, what string) {
+	t.Helper()
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux has", what)
+	}
+}
+
+// Sockets skips a test where there are no Unix sockets, as under Wine.
+func Sockets(t testing.TB) {
+	t.Helper()
+	if runtime.GOOS != "windows" {
+		return
+	}
+	dir, err := os.MkdirTemp("", "s")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	l, err := net.Listen("unix", filepath.Join(dir, "s"))
+	if err != nil {
+		t.Skip("no Unix sockets:", err)
+	}
+	l.Close()
+}
+
+// Program skips a test where a program is not in PATH. Under Wine that is so for go itself.
+func Program(t testing.TB, name string) {
+	t.Helper()
+	if _, err := exec.LookPath(name); err != nil {
+		t.Skip(err)
+	}
+}
+
+// Modes reports whether files have Unix permissions. On Windows they have ACLs, which package filesystem tests.
+func Modes() bool { return runtime.GOOS != "windows" }

@@ -1,0 +1,58 @@
+// Package opentelemetry has the real SDK log into the OTLP input. It is a module of its own, so that ours does not require it.
+package opentelemetry
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestWrappedProgramWithTheSDK(t *testing.T) {
+	bin := t.TempDir()
+	for _, args := range [][]string{{"build", "-o", bin, "./sdk"}, {"-C", "../..", "build", "-o", bin, "./cmd/logbraid"}} {
+		if out, err := exec.Command("go", args...).CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+	}
+	for delivery, compression := range map[string]string{"direct": "gzip", "stream": "none"} {
+		dir := t.TempDir()
+		job := exec.Command(filepath.Join(bin, "logbraid"), "run", "--strict", "--dir", dir, "--delivery", delivery, "--otlp-listen", "0", "--", filepath.Join(bin, "sdk"))
+		job.Env = []string{"HOME=" + t.TempDir(), "OTEL_SERVICE_NAME=shop", "OTEL_RESOURCE_ATTRIBUTES=service.instance.id=i1,region=eu", "OTEL_EXPORTER_OTLP_COMPRESSION=" + compression}
+		if out, err := job.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		text, _ := os.ReadFile(filepath.Join(dir, "app.jsonl"))
+		orders, last := 0, ""
+		for line := range bytes.Lines(text) {
+			var r struct {
+				App, Worker, Logger, Msg string
+				N                        int
+			}
+			if err := json.Unmarshal(line, &r); err != nil || r.App != "shop" {
+				continue
+			}
+			if last = string(line); r.Msg == "order placed" {
+				if got := fmt.Sprint(r.Worker, " ", r.Logger, " ", r.N); got != fmt.Sprint("i1 orders ", orders) {
+					t.Fatalf("%s: in place %d stands %s", delivery, orders, line)
+				}
+				orders++
+			}
+		}
+		if orders != 2000 {
+			t.Errorf("%s: %d of 2000 orders", delivery, orders)
+		}
+		for _, part := range []string{
+			`"level":"error"`, `"id":9007199254740993`, `"card":{"valid":false}`, `"error_type":"Declined"`, `"error":"no funds"`, `"stack":"at pay\nat main"`,
+			`"trace_id":"00000000000000000000000000000001"`, `"span_id":"0000000000000002"`, `"region":"eu"`,
+		} {
+			if !strings.Contains(last, part) {
+				t.Errorf("%s: no %s in %s", delivery, part, last)
+			}
+		}
+	}
+}

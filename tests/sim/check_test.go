@@ -1,0 +1,133 @@
+package sim
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing/synctest"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/verify"
+	"github.com/logbraid/logbraid/pkg/collector"
+)
+
+// written reads the workers' records in a directory's active file. Those of a run must be in order, each once.
+func (w *world) written(dir string) map[id]bool {
+	text, err := os.ReadFile(filepath.Join(dir, layout.DefaultLog))
+	w.must(err)
+	records, last := map[id]bool{}, map[string]int{}
+	for line := range bytes.Lines(text) {
+		var r struct {
+			Run string
+			N   int
+		}
+		w.must(json.Unmarshal(line, &r))
+		if r.N == 0 {
+			continue
+		}
+		if r.N <= last[r.Run] {
+			w.Fatalf("%s: record %d of run %s follows %d", dir, r.N, r.Run, last[r.Run])
+		}
+		records[id{r.Run, r.N}], last[r.Run] = true, r.N
+	}
+	return records
+}
+
+// told counts the records with a message in the present directory.
+func (w *world) told(msg string) (n int) {
+	paths, _ := filepath.Glob(filepath.Join(w.socket.dir, layout.DefaultLog+"*"))
+	for _, path := range paths {
+		text, _ := os.ReadFile(path) // retention may have taken it
+		n += bytes.Count(text, []byte(`"msg":"`+msg+`"`))
+	}
+	return n
+}
+
+// calm returns when all has arrived that can, and the collector knows who lives.
+func (w *world) calm() {
+	w.Helper()
+	w.disk.full.Store(false)
+	living := slices.DeleteFunc(slices.Clone(w.workers), func(k *worker) bool { return !k.lives() })
+	w.flush(living...)
+	w.until("the collector to know who lives", func() bool {
+		s := w.collector.Stats()
+		return s.Connected && s.Stalled == "" && !slices.ContainsFunc(s.Runs, func(r collector.RunStats) bool {
+			return r.Active != slices.ContainsFunc(living, func(k *worker) bool { return k.run() == r.Run })
+		})
+	})
+	time.Sleep(time.Second + time.Millisecond) // findings are dated
+}
+
+// agreed returns the verdict over some directories, on which verify, the page, "errors" and "stats" must agree.
+func (w *world) agreed(dirs ...string) verdict.Verdict {
+	w.Helper()
+	report, err := verify.Paths(w.Context(), dirs, verify.Options{Full: true})
+	w.must(err)
+	same := func(who string, v verdict.Verdict) {
+		w.Helper()
+		sameCount := func(a, b verdict.Finding) bool { return a.Cause == b.Cause && a.Count == b.Count }
+		if v.State != report.Verdict.State || !slices.EqualFunc(v.Findings, report.Verdict.Findings, sameCount) || (v.Accepted == nil) != (report.Verdict.Accepted == nil) {
+			w.Fatalf("%d directories\nverify: %s\n%s: %s", len(dirs), report.Verdict, who, v)
+		}
+	}
+	if w.collector != nil {
+		stats := status.NewReport(w.collector.Stats())
+		w.socket.report.Store(&stats)
+		defer w.socket.report.Store(nil)
+		if slices.Equal(dirs, []string{w.socket.dir}) {
+			same("stats", stats.Verdict)
+		}
+	}
+	same("errors", overview.Verdict(w.Context(), dirs))
+	for page := overview.Reporter(w.Context(), dirs); ; synctest.Wait() {
+		if r, _ := page(); !strings.Contains(r.Verdict.String(), "are being verified") {
+			same("page", r.Verdict)
+			break
+		}
+	}
+	w.say("verdict of", len(dirs), "directories:", report.Verdict)
+	return report.Verdict
+}
+
+// shows expects the verdict on the present directory to begin with a text.
+func (w *world) shows(want string) {
+	w.Helper()
+	if got := w.agreed(w.socket.dir).String(); !strings.HasPrefix(got, want) || want == "complete" && got != want {
+		w.Fatalf("the verdict is %q, want %q", got, want)
+	}
+}
+
+// missing returns the records that were logged and are in no directory. Runs of which nothing arrived are left out: no log
+// can know of them.
+func (w *world) missing() (missing []id) {
+	written, known := map[id]bool{}, map[string]bool{}
+	for _, dir := range w.dirs {
+		for record := range w.written(dir) {
+			written[record] = true
+		}
+		h, err := layout.ReadJournal(dir)
+		w.must(err)
+		for run := range h.Latest().Runs {
+			known[run] = true
+		}
+	}
+	for _, k := range w.workers {
+		for n := 1; n <= k.logged; n++ {
+			switch record := (id{k.run(), n}); {
+			case written[record]:
+			case !k.killed && !w.replaced:
+				w.Fatalf("record %d of %s is lost", n, k.Identity().Worker)
+			case known[record.run]:
+				missing = append(missing, record)
+			}
+		}
+	}
+	return missing
+}

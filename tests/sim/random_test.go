@@ -1,0 +1,208 @@
+package sim
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/accept"
+	"github.com/logbraid/logbraid/internal/store/verify"
+	"github.com/logbraid/logbraid/pkg/consumer"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+var (
+	seeds     = flag.Int("seeds", 0, "how many seeds TestSimulation runs; 0: 8, 50 with CI, 5,000 with TEST_LONG")
+	firstSeed = flag.Int("seed", 1, "the first of them")
+)
+
+// TestSimulation cuts links, restarts collector and server, replaces the stream, fills the disk, kills workers and moves to a new log
+// directory, at random. Every record is then in the files once and in order, or the verdict says that some are missing; all who
+// give a verdict agree; and consumers have stored all that they should.
+func TestSimulation(t *testing.T) {
+	n := 8
+	if os.Getenv("CI") != "" {
+		n = 50
+	}
+	for seed := range cmp.Or(*seeds, long.Or(n, 5000)) {
+		seed := uint64(*firstSeed + seed)
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			simulate(t, []string{"direct", "stream"}[seed%2], "", func(w *world) {
+				(&trial{world: w, rand: rand.New(rand.NewPCG(seed, 0)), seed: seed}).play()
+			})
+		})
+	}
+}
+
+// A trial is one seed.
+type trial struct {
+	*world
+	rand *rand.Rand
+	seed uint64
+
+	follower *reader            // over NATS
+	sinks    map[string]*reader // of each directory
+	before   map[string]int     // by run, the records that were logged before the present stream was there
+	accepted []id
+}
+
+func (t *trial) play() {
+	t.sinks, t.before = map[string]*reader{}, map[string]int{}
+	cfg := consumer.Config{Delivery: t.delivery, NATS: t.newLink().config()}
+	if kind := t.rand.IntN(3); t.delivery == "stream" && kind > 0 {
+		cfg.Since, cfg.Durable, cfg.ManualCommit = time.Unix(0, 0), "sink", kind == 2
+	}
+	t.follower = newReader("the follower", cfg, t.seed)
+	t.follower.follow(t.world)
+	defer t.follower.stop()
+	t.newWorker()
+	t.newWorker()
+	for range 10 {
+		for _, k := range t.living() {
+			k.log(t.rand.IntN(8))
+		}
+		time.Sleep(t.upTo(20 * time.Millisecond)) // so that a fault may come in the middle of a batch
+		t.fault()
+		time.Sleep(t.upTo(time.Second))
+	}
+	for _, k := range t.living() {
+		k.log(3)
+	}
+	t.judge()
+	t.checkReaders()
+	for _, k := range t.living() {
+		t.close(k)
+	}
+	t.flush()
+	t.stopCollector()
+	t.checkLedger()
+}
+
+func (t *trial) upTo(d time.Duration) time.Duration {
+	return time.Duration(t.rand.Int64N(int64(d))).Round(time.Millisecond)
+}
+
+func (t *trial) living() []*worker {
+	return slices.DeleteFunc(slices.Clone(t.workers), func(k *worker) bool { return !k.lives() })
+}
+
+func (t *trial) fault() {
+	some := t.living()[t.rand.IntN(len(t.living()))]
+	switch t.rand.IntN(20) {
+	case 0, 1, 2, 3:
+		i, d := t.rand.IntN(len(t.links)), t.upTo(8*time.Second)
+		if t.rand.IntN(8) == 0 {
+			d += 17 * time.Second // a worker vanishes and comes back
+		}
+		t.say("link", i, "is cut for", d)
+		t.links[i].cut(d)
+	case 4, 5:
+		t.stopCollector()
+		some.log(5)
+		time.Sleep(t.upTo(3 * time.Second))
+		t.startCollector()
+	case 6:
+		t.restartServer(t.upTo(2*time.Second), false)
+	case 7, 8:
+		t.restartServer(t.upTo(2*time.Second), true)
+		for _, k := range t.workers {
+			t.before[k.run()] = k.logged
+		}
+	case 9:
+		t.say("the disk is full")
+		t.disk.full.Store(true)
+		some.log(5)
+		time.Sleep(t.upTo(2 * time.Second))
+		t.disk.full.Store(false)
+	case 10, 11:
+		if len(t.sockets) > 0 {
+			t.nextDirectory()
+		}
+	case 12:
+		t.kill(some.log(2))
+		t.newWorker()
+	case 13:
+		t.close(some)
+		t.newWorker()
+	case 14:
+		if t.harmed {
+			t.accept()
+		}
+	case 15, 16, 17:
+		t.sink(t.socket.dir).once(t.world)
+	}
+}
+
+func (t *trial) sink(dir string) *reader {
+	if t.sinks[dir] == nil {
+		t.sinks[dir] = newReader("the sink of "+dir, consumer.Config{Dir: dir, Durable: "sink", ManualCommit: t.rand.IntN(2) == 0}, t.seed)
+	}
+	return t.sinks[dir]
+}
+
+func (t *trial) accept() {
+	t.judge()
+	report, _, err := accept.Findings(t.Context(), t.dirs, "tester", "known", verify.Options{})
+	t.must(err)
+	t.say("accepted:", report.Verdict)
+	if !t.agreed(t.dirs...).Complete() {
+		t.Fatal("not complete after accepting")
+	}
+	t.accepted, t.harmed = t.missing(), false
+}
+
+func (t *trial) judge() {
+	t.calm()
+	if len(t.dirs) > 1 {
+		t.agreed(t.socket.dir)
+	}
+	t.checkLedger()
+}
+
+func (t *trial) checkLedger() {
+	v := t.agreed(t.dirs...)
+	missing := slices.DeleteFunc(t.missing(), func(record id) bool { return slices.Contains(t.accepted, record) })
+	switch {
+	case len(missing) > 0 && v.Complete():
+		t.Fatal("complete, although these are missing:", missing)
+	case !t.harmed && !v.Complete():
+		t.Fatal("after harmless faults:", v)
+	}
+}
+
+func (t *trial) checkReaders() {
+	all := map[id]bool{}
+	for _, dir := range t.dirs {
+		sink, written := t.sink(dir), t.written(dir)
+		for !sink.once(t.world) {
+		}
+		if record, lacks := sink.lacks(written); lacks || len(sink.stored) != len(written) {
+			t.Fatalf("%s has stored %d of %d records, and not %v", sink.name, len(sink.stored), len(written), record)
+		}
+		maps.Copy(all, written)
+	}
+	if t.delivery == "stream" {
+		later := maps.Clone(all)
+		maps.DeleteFunc(later, func(record id, _ bool) bool { return record.n <= t.before[record.run] })
+		t.until("the follower to have all of the present stream", func() bool {
+			_, failure := t.follower.state()
+			t.must(failure)
+			_, lacks := t.follower.lacks(later)
+			return !lacks
+		})
+	}
+	if t.follower.cfg.Durable == "" { // one that was not running cannot know that its stream is another
+		t.until("the follower to have all records, or a gap", func() bool {
+			gaps, failure := t.follower.state()
+			t.must(failure)
+			_, lacks := t.follower.lacks(all)
+			return !lacks || gaps > 0
+		})
+	}
+}

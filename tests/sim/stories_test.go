@@ -1,0 +1,269 @@
+package sim
+
+import (
+	"bytes"
+	"encoding/binary"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/accept"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/verify"
+	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/pkg/publisher"
+)
+
+func both(t *testing.T, options string, story func(*world)) {
+	for _, delivery := range []string{"direct", "stream"} {
+		t.Run(delivery, func(t *testing.T) { simulate(t, delivery, options, story) })
+	}
+}
+
+const expiring = "?rotate=4KiB&keep=2"
+
+// passRetention logs until no file of before is left.
+func (w *world) passRetention() {
+	k := w.newWorker().log(120)
+	w.close(k)
+	w.calm()
+}
+
+func (w *world) accept(reason string) {
+	w.Helper()
+	report, changed, err := accept.Findings(w.Context(), []string{w.socket.dir}, "ops@host", reason, verify.Options{})
+	w.must(err)
+	if !changed || report.Verdict.ExitCode() != 0 {
+		w.Fatal("after accepting:", report.Verdict)
+	}
+}
+
+func (w *world) drain(dir string) {
+	w.Helper()
+	_, err := sender.Drain(w.Context(), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: w.newLink().config()}})
+	w.must(err)
+	w.flush()
+}
+
+func TestWorkersVanish(t *testing.T) {
+	both(t, "", func(w *world) {
+		buffers := filepath.Join(w.root, "buffers")
+		idle, bufferless, cut := w.newWorker(), w.newWorker(), w.newWorker()
+		buffered := w.newWorker(func(c *publisher.Config) { c.BufferDir = buffers })
+		w.flush(idle.log(1), bufferless.log(1), cut.log(1), buffered.log(1))
+		cut.link.cut(time.Hour)
+		for _, k := range []*worker{bufferless, buffered} {
+			k.link.cut(time.Hour)
+			w.kill(k.log(100))
+		}
+		time.Sleep(20 * time.Second)
+		w.shows("unknown: 3 workers vanished")
+		w.drain(buffers)
+		w.close(idle)
+		w.flush()
+		r := status.NewReport(w.collector.Stats())
+		if text, _ := r.Headline(); !strings.Contains(text, "No worker is connected") || !strings.Contains(text, "2 workers vanished") || r.Health() != nil || r.Written != 104 {
+			w.Errorf("%d written; headline: %s", r.Written, text)
+		}
+		if gone, back := w.told(wire.MsgVanished), w.told(wire.MsgHeardAgain); gone != 3 || back != 1 {
+			w.Errorf("%d vanished, %d heard again", gone, back)
+		}
+	})
+}
+
+func TestServerOutageMakesNobodyVanish(t *testing.T) {
+	both(t, "", func(w *world) {
+		idle, witness := w.newWorker(), w.newWorker()
+		w.flush(idle.log(1), witness.log(1))
+		w.kill(witness)
+		w.restartServer(22*time.Second, false)
+		w.calm()
+		w.shows("unknown: 1 worker vanished")
+		if n := w.told(wire.MsgVanished); n != 1 {
+			w.Errorf("%d workers vanished", n)
+		}
+	})
+}
+
+func TestVerifyWaitsForTheRollCall(t *testing.T) {
+	both(t, "", func(w *world) {
+		idle, dead := w.newWorker(), w.newWorker()
+		w.flush(idle.log(1), dead.log(1))
+		w.stopCollector()
+		w.startCollector() // so soon that the workers skip the first roll call
+		w.shows("complete")
+		w.stopCollector()
+		w.kill(dead)
+		w.startCollector()
+		w.shows("unknown: 1 run not closed")
+	})
+}
+
+// A power cut leaves an earlier state of the buffer file, and the next boot has another id.
+func TestBufferOfAnotherBootProvesNoEnd(t *testing.T) {
+	boot := []byte(filesystem.ThisMachine().Boot)
+	if len(boot) == 0 {
+		t.Skip("this system has no boot id")
+	}
+	both(t, "", func(w *world) {
+		buffers := filepath.Join(w.root, "buffers")
+		k := w.newWorker(func(c *publisher.Config) { c.BufferDir = buffers })
+		w.flush(k.log(5))
+		k.link.cut(time.Hour)
+		k.log(5)
+		files, _ := filepath.Glob(filepath.Join(buffers, "*.ring"))
+		onDisk, err := os.ReadFile(files[0])
+		w.must(err)
+		w.kill(k.log(50))
+
+		const checksumAt = 2044 // of the header
+		copy(onDisk[bytes.Index(onDisk, boot):], bytes.Repeat([]byte("0"), len(boot)))
+		binary.LittleEndian.PutUint32(onDisk[checksumAt:], crc32.Checksum(onDisk[:checksumAt], crc32.MakeTable(crc32.Castagnoli)))
+		rebooted := w.TempDir()
+		w.must(os.WriteFile(filepath.Join(rebooted, filepath.Base(files[0])), onDisk, 0o600))
+		w.drain(rebooted)
+		w.calm()
+		if n := len(w.missing()); n != 50 {
+			w.Errorf("%d records are missing, want the 50 that were never on the disk", n)
+		}
+		w.shows("unknown: 1 worker cut off by a reboot or power loss")
+		if n := w.told(wire.MsgPowerLoss); n != 1 {
+			w.Errorf("%d records about the power loss", n)
+		}
+	})
+}
+
+func TestFindingsExpireWithTheRecordsOfTheirTime(t *testing.T) {
+	simulate(t, "direct", expiring, func(w *world) {
+		dead := w.newWorker()
+		shedding := w.newWorker(func(c *publisher.Config) { c.Overflow, c.Buffer = "shed", 64<<10 })
+		w.flush(dead.log(1), shedding.log(1))
+		w.kill(dead)
+		shedding.link.cut(time.Second)
+		shedding.log(700)
+		w.calm()
+		if v := w.agreed(w.socket.dir); v.Count(verdict.Dropped) == 0 {
+			w.Fatal(v)
+		}
+		w.stopCollector()
+		w.startCollector()
+		w.calm()
+		w.shows("incomplete")
+		w.passRetention()
+		w.shows("complete") // although the run that dropped goes on
+		if w.told(wire.MsgExpired) == 0 || w.collector.Stats().Dropped == 0 {
+			w.Error("the log does not say that findings have expired, or the counts have changed")
+		}
+
+		late := w.newWorker()
+		w.flush(late.log(1))
+		w.kill(late)
+		w.calm()
+		time.Sleep(time.Minute)
+		w.shows("unknown: 1 worker vanished")
+		w.passRetention()
+		w.shows("complete")
+	})
+}
+
+func TestNewLogBesideLivingWorkersBecomesComplete(t *testing.T) {
+	for name, settle := range map[string]func(*world){
+		"complete":            (*world).passRetention,
+		"complete, except as": func(w *world) { w.accept("a new log") },
+	} {
+		simulate(t, "direct", expiring, func(w *world) {
+			k := w.newWorker()
+			w.flush(k.log(5))
+			w.nextDirectory()
+			k.log(1)
+			w.calm()
+			w.shows("unknown: 5 records not seen here")
+			if v := w.agreed(w.dirs...); !v.Complete() {
+				w.Error("with the old log:", v)
+			}
+			settle(w)
+			w.shows(name)
+		})
+	}
+}
+
+func TestAcceptedFindingsAreNamedAndTheNextLossCounts(t *testing.T) {
+	for _, running := range []bool{true, false} {
+		simulate(t, "direct", "?rotate=4KiB", func(w *world) {
+			dead, away := w.newWorker(), w.newWorker()
+			w.flush(dead.log(80), away.log(1))
+			w.kill(dead)
+			away.link.cut(time.Minute)
+			file := func(n uint64) string { return layout.RotatedName(filepath.Join(w.socket.dir, layout.DefaultLog), n) }
+			w.must(os.Remove(file(2)))
+			time.Sleep(20 * time.Second)
+			if !running {
+				w.stopCollector()
+			}
+			w.accept("disk replaced")
+			w.shows("complete, except as accepted by ops@host on ")
+			got := w.agreed(w.socket.dir).String()
+			for _, part := range []string{"(disk replaced)", "records missing from the log files", "1 log file deleted", "2 workers vanished"} {
+				if !strings.Contains(got, part) || w.told(wire.MsgAccepted) != 1 {
+					w.Errorf("%d records of it; %q lacks %q", w.told(wire.MsgAccepted), got, part)
+				}
+			}
+			w.stopCollector()
+			w.startCollector()
+			w.calm() // it has come back
+			w.shows("complete, except")
+			w.kill(away)
+			w.calm()
+			w.shows("unknown: 1 worker vanished")
+			w.accept("again")
+			w.stopCollector()
+			w.must(os.Remove(file(1)))
+			w.shows("incomplete")
+		})
+	}
+}
+
+func TestUndeliveredRecordsCountEverywhere(t *testing.T) {
+	simulate(t, "direct", "", func(w *world) {
+		buffers := layout.State(w.socket.dir, layout.Buffers)
+		k := w.newWorker(func(c *publisher.Config) { c.BufferDir = buffers })
+		w.flush(k.log(1))
+		k.link.cut(time.Hour)
+		w.kill(k.log(50))
+		time.Sleep(40 * time.Second)
+		w.shows("incomplete: 50 records not delivered yet")
+		w.drain(buffers)
+		w.shows("complete")
+	})
+}
+
+// The second gap has the cause and the count of the first, and comes before the collector has looked at its findings.
+func TestFindingAfterAnAcceptedOneHasItsOwnTime(t *testing.T) {
+	simulate(t, "stream", expiring, func(w *world) {
+		w.close(w.newWorker().log(1))
+		w.flush()
+		w.restartServer(0, true)
+		time.Sleep(10 * time.Second)
+		w.close(w.newWorker().log(1))
+		w.flush()
+		w.shows("unknown: 1 gap")
+		w.stopCollector()
+		w.accept("known")
+		w.restartServer(0, true)
+		w.startCollector()
+		time.Sleep(2 * time.Second)
+		w.shows("unknown: 1 gap")
+		h, err := layout.ReadJournal(w.socket.dir)
+		w.must(err)
+		if history := h.Latest().History; history.Found[verdict.StreamGap].Time < history.AcceptedAt {
+			w.Errorf("%+v is older than the acceptance", history.Found)
+		}
+	})
+}

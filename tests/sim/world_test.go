@@ -1,0 +1,426 @@
+// Package sim runs the whole system in virtual time (testing/synctest): real publishers, nats-server, collector, files and
+// consumers in one process. A seed repeats the faults, but not the order of the goroutines. Kills of processes, mmap and
+// signals are for tests/faults.
+//
+//	world_test.go     the parts, and what can be done to them
+//	readers_test.go   consumers that fail and restart
+//	check_test.go     the ledger, and that all who give a verdict agree
+//	random_test.go    random faults
+//	stories_test.go   chosen ones that need minutes
+//	timeouts_test.go  pings, heartbeats, leases and other periods that run out
+package sim
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"reflect"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+	"unsafe"
+
+	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats-server/v2/server/ats"
+
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/natsserver"
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/needs"
+)
+
+func TestMain(m *testing.M) {
+	ats.Register() // JetStream's clock has a global channel, so it must run outside the bubbles
+	// Killed workers print what they could not deliver. Panics still reach the descriptor.
+	stderr := os.Stderr
+	os.Stderr, _ = os.OpenFile(os.DevNull, os.O_WRONLY, 0)
+	m.Run()
+	runtime.KeepAlive(stderr)
+}
+
+// A world is one simulation.
+type world struct {
+	*testing.T
+	delivery string
+	options  string                  // of the JSON handler
+	settings func(*collector.Config) // changes the collector's; may be nil
+	root     string
+	began    time.Time
+	story    []string
+
+	server    atomic.Pointer[server.Server]
+	stores    int // that the server has had
+	links     []*link
+	disk      *disk
+	collector *collector.Collector // nil: stopped
+	socket    *socket              // of the directory that it writes
+	sockets   []*socket            // of the directories that are left for it
+	dirs      []string             // that it has written
+	workers   []*worker
+	closers   []func() // of other clients
+
+	replaced bool // the stream was, so records may be lost
+	harmed   bool // the verdict may have findings
+}
+
+// A socket answers "stats" and the page for one directory. It listens outside the bubble, where it would stop the clock.
+type socket struct {
+	dir    string
+	report atomic.Pointer[status.Report]
+}
+
+// simulate runs a story in a new world whose collector has started.
+func simulate(t *testing.T, delivery, options string, story func(*world)) {
+	needs.Sockets(t)
+	w := &world{delivery: delivery, options: options, root: t.TempDir(), disk: &disk{FS: filesystem.OS{}}}
+	for _, name := range []string{"old", "new"} {
+		s := &socket{dir: filepath.Join(w.root, name)}
+		if err := os.MkdirAll(layout.State(s.dir), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		l, err := status.Listen(s.dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer status.Serve(l, status.Mux(func() (status.Report, bool) {
+			if r := s.report.Load(); r != nil {
+				return *r, true
+			}
+			return status.Report{}, false
+		})).Close()
+		w.sockets = append(w.sockets, s)
+	}
+	runtime.GC() // twice, to empty the pool in which nats.go keeps timers of the last bubble
+	runtime.GC()
+	now := time.Now()
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(now)) // recovery compares the journal's time with that of the files
+		w.T, w.began = t, time.Now()
+		defer w.end()
+		w.startServer()
+		w.newLink() // the collector's
+		w.nextDirectory()
+		story(w)
+	})
+}
+
+func (w *world) end() {
+	gone, cancel := context.WithTimeout(context.Background(), time.Millisecond)
+	defer cancel()
+	for _, k := range w.workers {
+		_ = k.Close(gone)
+	}
+	for _, stop := range w.closers {
+		stop()
+	}
+	w.disk.full.Store(false)
+	w.stopCollector()
+	w.stopServer()
+	time.Sleep(time.Minute) // for goroutines that wait for a timer
+	if w.Failed() {
+		w.Logf("%s delivery:\n%s", w.delivery, strings.Join(w.story, ""))
+	}
+}
+
+func (w *world) say(what ...any) {
+	w.story = append(w.story, fmt.Sprintf("%6.2f s  %s", time.Since(w.began).Seconds(), fmt.Sprintln(what...)))
+}
+
+func (w *world) must(err error) {
+	w.Helper()
+	if err != nil {
+		w.Fatal(err)
+	}
+}
+
+// until waits up to two minutes.
+func (w *world) until(what string, done func() bool) {
+	w.Helper()
+	for end := time.Now().Add(2 * time.Minute); !done(); time.Sleep(time.Second / 2) {
+		if time.Now().After(end) {
+			w.Fatal("waited in vain for", what)
+		}
+	}
+}
+
+func (w *world) startServer() {
+	s, err := server.NewServer(&server.Options{
+		DontListen: true, NoSigs: true, NoLog: true, NoSystemAccount: w.delivery != "stream",
+		JetStream: w.delivery == "stream", StoreDir: filepath.Join(w.root, fmt.Sprint("store", w.stores)), JetStreamMaxStore: 2 << 30,
+	})
+	w.must(err)
+	s.Start()
+	if !s.ReadyForConnections(time.Minute) {
+		w.Fatal("the server does not start")
+	}
+	w.server.Store(s)
+}
+
+func (w *world) stopServer() {
+	if s := w.server.Swap(nil); s != nil {
+		for _, l := range w.links {
+			l.cut(0)
+		}
+		s.Shutdown()
+		s.WaitForShutdown()
+	}
+}
+
+// restartServer has the server come back after a while, with its store or an empty one.
+func (w *world) restartServer(after time.Duration, empty bool) {
+	w.say("server away for", after, "and comes back empty:", empty)
+	w.stopServer()
+	if empty && w.delivery == "stream" {
+		w.stores, w.replaced, w.harmed = w.stores+1, true, true
+	}
+	time.Sleep(after)
+	w.startServer()
+}
+
+func (w *world) startCollector() {
+	w.say("collector starts in", filepath.Base(w.socket.dir))
+	cfg := collector.Config{
+		Dir: w.socket.dir, Delivery: w.delivery, FSync: "never", NATS: w.links[0].config(),
+		Handlers: []string{"json://" + filepath.ToSlash(filepath.Join(w.socket.dir, layout.DefaultLog)) + w.options},
+		Stream:   collector.StreamConfig{Keep: "1h"},
+	}
+	if w.settings != nil {
+		w.settings(&cfg)
+	}
+	fs := reflect.ValueOf(&cfg).Elem().FieldByName("fs") // it is for tests alone
+	*(*filesystem.FS)(unsafe.Pointer(fs.UnsafeAddr())) = w.disk
+	w.disk.full.Store(false)
+	ctx, cancel := context.WithTimeout(w.Context(), 2*time.Minute)
+	defer cancel()
+	var err error
+	w.collector, err = collector.Start(ctx, cfg)
+	w.must(err)
+}
+
+func (w *world) stopCollector() {
+	if w.collector == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
+	defer cancel()
+	w.say("collector stops:", w.collector.Close(ctx))
+	w.collector = nil
+}
+
+// reconfigure restarts the collector with other settings.
+func (w *world) reconfigure(change func(*collector.Config)) {
+	w.stopCollector()
+	w.settings = change
+	w.startCollector()
+}
+
+// nextDirectory has the collector go on in a new log.
+func (w *world) nextDirectory() {
+	w.stopCollector()
+	w.socket, w.sockets = w.sockets[0], w.sockets[1:]
+	w.dirs = append(w.dirs, w.socket.dir)
+	w.startCollector()
+}
+
+// A worker is one run, and its part of the ledger.
+type worker struct {
+	*publisher.Publisher
+	link   *link
+	logged int // its records are 1 to logged, in the field n
+
+	closed, killed bool
+}
+
+func (w *world) newWorker(change ...func(*publisher.Config)) *worker {
+	k := &worker{link: w.newLink()}
+	cfg := publisher.Config{
+		App: "sim", Worker: fmt.Sprint("w", len(w.workers)), NATS: k.link.config(), Buffer: 128 << 10, NoCrashOutput: true, CloseTimeout: 2 * time.Minute,
+	}
+	for _, c := range change {
+		c(&cfg)
+	}
+	var err error
+	k.Publisher, err = publisher.New(cfg)
+	w.must(err)
+	w.workers = append(w.workers, k)
+	w.say(cfg.Worker, "starts", k.run())
+	return k
+}
+
+func (k *worker) run() string { return k.Identity().Run }
+
+func (k *worker) lives() bool { return !k.closed && !k.killed }
+
+func (k *worker) log(n int, more ...slog.Attr) *worker {
+	for range n {
+		k.logged++
+		k.Logger("sim").Info("row", append([]slog.Attr{slog.Int("n", k.logged)}, more...)...)
+	}
+	return k
+}
+
+func (w *world) flush(workers ...*worker) {
+	w.Helper()
+	ctx, cancel := context.WithTimeout(w.Context(), 2*time.Minute)
+	defer cancel()
+	for _, k := range workers {
+		w.must(k.Flush(ctx))
+	}
+	if w.collector != nil {
+		w.must(w.collector.CatchUp(ctx))
+	}
+}
+
+func (w *world) close(k *worker) {
+	w.Helper()
+	k.closed = true
+	w.must(k.Close(w.Context()))
+	w.say(k.Identity().Worker, "has closed after", k.logged)
+}
+
+// kill is one as far as the others can tell. A buffer file stays.
+func (w *world) kill(k *worker) {
+	w.say(k.Identity().Worker, "is killed after", k.logged)
+	k.link.cut(time.Hour)
+	k.killed, w.harmed = true, true
+	gone, cancel := context.WithTimeout(context.Background(), time.Millisecond)
+	defer cancel()
+	_ = k.Close(gone)
+}
+
+// A link is one client's way to the server.
+type link struct {
+	server *atomic.Pointer[server.Server]
+
+	mu    sync.Mutex
+	conns []*conn
+	dials int       // that succeeded
+	until time.Time // it is down
+}
+
+func (w *world) newLink() *link {
+	l := &link{server: &w.server}
+	w.links = append(w.links, l)
+	return l
+}
+
+func (l *link) config() natsserver.Config { return natsserver.Config{InProcess: l} }
+
+func (l *link) InProcessConn() (net.Conn, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	s := l.server.Load()
+	if s == nil || time.Now().Before(l.until) {
+		return nil, syscall.ECONNREFUSED
+	}
+	c, err := s.InProcessConn()
+	if err != nil {
+		return nil, err
+	}
+	dialed := &conn{Conn: c}
+	l.conns = append(l.conns, dialed)
+	l.dials++
+	return dialed, nil
+}
+
+func (l *link) dialed() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.dials
+}
+
+// hang lets nothing more through the present connections, and tells neither end.
+func (l *link) hang() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, c := range l.conns {
+		c.hangs.Store(true)
+	}
+}
+
+// cut ends the connections, and refuses new ones for a while.
+func (l *link) cut(d time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, c := range l.conns {
+		_ = c.Close()
+	}
+	l.conns = nil
+	if until := time.Now().Add(d); until.After(l.until) {
+		l.until = until
+	}
+}
+
+// A conn drops all bytes once it hangs. It does not block the writer: nats.go writes under a mutex, and waiting for a mutex
+// stops the virtual clock.
+type conn struct {
+	net.Conn
+	hangs atomic.Bool
+}
+
+func (c *conn) Write(p []byte) (int, error) {
+	if c.hangs.Load() {
+		return len(p), nil
+	}
+	return c.Conn.Write(p)
+}
+
+func (c *conn) Read(p []byte) (int, error) {
+	for {
+		n, err := c.Conn.Read(p)
+		if err != nil || !c.hangs.Load() {
+			return n, err
+		}
+	}
+}
+
+// A disk is the collector's file system. While it is full, half of each write fits.
+type disk struct {
+	filesystem.FS
+	full atomic.Bool
+}
+
+func (d *disk) Open(path string) (filesystem.Root, error) {
+	r, err := d.FS.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	return diskRoot{r, d}, nil
+}
+
+type diskRoot struct {
+	filesystem.Root
+	disk *disk
+}
+
+func (r diskRoot) Open(name string, flag int) (filesystem.Handle, error) {
+	h, err := r.Root.Open(name, flag)
+	if err != nil {
+		return nil, err
+	}
+	return diskFile{h, r.disk}, nil
+}
+
+type diskFile struct {
+	filesystem.Handle
+	disk *disk
+}
+
+func (f diskFile) Write(p []byte) (int, error) {
+	if f.disk.full.Load() {
+		n, _ := f.Handle.Write(p[:len(p)/2])
+		return n, syscall.ENOSPC
+	}
+	return f.Handle.Write(p)
+}
