@@ -176,13 +176,13 @@ const abortWait = 100 * time.Millisecond
 // release lets go of everything once the writer has ended.
 func (c *Collector) release(ctx context.Context) error {
 	c.abort()
+	if c.conn != nil {
+		natsconn.Close(c.conn)
+	}
 	if ctx.Err() != nil { // a console that nobody reads must not hold up the end, but one that works is no error
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), abortWait)
 		defer cancel()
-	}
-	if c.conn != nil {
-		c.conn.Close()
 	}
 	return errors.Join(c.writer.router.close(ctx), c.writer.dir.Close())
 }

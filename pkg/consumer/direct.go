@@ -51,7 +51,7 @@ func newDirect(ctx context.Context, cfg Config) (source, error) {
 		}
 	}
 	if err != nil {
-		d.nc.Close()
+		natsconn.Close(d.nc)
 		return nil, failed(err)
 	}
 	return d, nil
@@ -161,5 +161,5 @@ func (d *direct) next(ctx context.Context) (part, error) { return d.queue.next(c
 
 func (d *direct) close() {
 	d.queue.end(errClosed)
-	d.nc.Close()
+	natsconn.Close(d.nc)
 }

@@ -237,5 +237,5 @@ func (s *stream) close() {
 		}
 		_ = s.nc.FlushTimeout(time.Second)
 	}
-	s.nc.Close()
+	natsconn.Close(s.nc)
 }

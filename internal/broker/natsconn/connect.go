@@ -44,7 +44,7 @@ var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interva
 // blame.
 //
 // The connection buffers nothing while it is down: Publish then fails with
-// nats.ErrReconnectBufExceeded. Close it with nc.Close; nc.Drain would discard
+// nats.ErrReconnectBufExceeded. Close it with [Close]; nc.Drain would discard
 // what it holds when it is called while disconnected.
 func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 	if !cfg.Configured() {
@@ -53,7 +53,7 @@ func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 	if err := Problems(cfg).Err(); err != nil {
 		return nil, err
 	}
-	e := &events{log: log, hooks: hooks, joins: Joins(cfg)}
+	e := &events{log: log, hooks: hooks, joins: Joins(cfg), over: make(chan struct{})}
 	var pin []nats.Option
 	if e.joins {
 		var err error
@@ -74,6 +74,19 @@ func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 	d.conn.Store(nc)
 	return nc, nil
 }
+
+// Close ends a connection from [Connect] and waits for its last event, so that neither log nor hooks are called
+// afterwards: nats.go queues its callbacks, and nc.Close leaves them running. A hook must not call it.
+func Close(nc *nats.Conn) {
+	nc.Close()
+	select {
+	case <-nc.Opts.CustomDialer.(*dialer).events.over:
+	case <-time.After(lastEventWait):
+	}
+}
+
+// lastEventWait keeps a log that blocks, such as a pipe that nobody reads, from holding up the program's end.
+const lastEventWait = time.Second
 
 // options also returns the list of servers, without credentials.
 func options(cfg config, d *dialer) ([]nats.Option, string, error) {
@@ -113,10 +126,9 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 		opts = append(opts, nats.CustomInboxPrefix(cfg.Inbox))
 	}
 
+	opts = append(opts, nats.SetCustomDialer(d)) // in process too, where it dials nothing: Close finds the events by it
 	if cfg.InProcess != nil {
 		opts = append(opts, nats.InProcessServer(d))
-	} else {
-		opts = append(opts, nats.SetCustomDialer(d))
 	}
 	if cfg.URLFile != "" {
 		// nats.go would look up the host name that the file held at the start.

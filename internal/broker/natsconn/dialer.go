@@ -20,6 +20,7 @@ type dialer struct {
 	secure, websocket bool
 	next              int                       // rotates over the URL file's servers
 	conn              atomic.Pointer[nats.Conn] // set once Connect has returned
+	last              net.Conn                  // of the attempt before
 	events            *events
 }
 
@@ -37,10 +38,27 @@ func (d *dialer) tellHandshake() {
 	}
 }
 
-// Dial implements nats.CustomDialer. Without a URL file it dials the address
-// that nats.go chose. With one the file decides, each time.
-func (d *dialer) Dial(network, address string) (net.Conn, error) {
+// attempt begins an attempt to connect. When a handshake fails as it reconnects, nats.go drops the socket without
+// closing it; it would stay open, here and in the server, until the garbage collector finds it.
+func (d *dialer) attempt(open func() (net.Conn, error)) (conn net.Conn, err error) {
+	if d.last != nil {
+		_ = d.last.Close() // closed already, unless its handshake failed
+	}
 	d.refreshNKey()
+	d.last = nil
+	if conn, err = open(); err == nil {
+		d.last = conn
+	}
+	return conn, err
+}
+
+// Dial implements nats.CustomDialer.
+func (d *dialer) Dial(network, address string) (net.Conn, error) {
+	return d.attempt(func() (net.Conn, error) { return d.dial(network, address) })
+}
+
+// dial dials the address that nats.go chose. With a URL file the file decides, each time.
+func (d *dialer) dial(network, address string) (net.Conn, error) {
 	nd := net.Dialer{Timeout: connectTimeout, KeepAliveConfig: keepAlive}
 	if d.cfg.URLFile == "" {
 		return nd.Dial(network, address)
@@ -69,8 +87,7 @@ func (d *dialer) Dial(network, address string) (net.Conn, error) {
 
 // InProcessConn implements nats.InProcessConnProvider.
 func (d *dialer) InProcessConn() (net.Conn, error) {
-	d.refreshNKey()
-	return d.cfg.InProcess.InProcessConn()
+	return d.attempt(d.cfg.InProcess.InProcessConn)
 }
 
 // refreshNKey follows a seed file that came to hold another key. The signature

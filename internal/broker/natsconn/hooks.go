@@ -119,7 +119,8 @@ func isRemoteAlert(err error) bool {
 type events struct {
 	log   *slog.Logger
 	hooks Hooks
-	joins bool // with a join token
+	joins bool          // with a join token
+	over  chan struct{} // closed after the last event
 
 	mu   sync.Mutex
 	last string // failure that was logged, since the connection was there
@@ -179,6 +180,7 @@ func (e *events) failed(nc *nats.Conn, sub *nats.Subscription, err error) {
 }
 
 func (e *events) closed(nc *nats.Conn) {
+	defer close(e.over)
 	if err := nc.LastError(); err != nil {
 		e.log.Warn("connection to NATS closed", "error", err)
 	}

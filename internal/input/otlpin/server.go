@@ -68,7 +68,7 @@ func Start(c Config) (*Server, error) {
 	}
 	l, token, err := c.open()
 	if err != nil {
-		nc.Close()
+		natsconn.Close(nc)
 		return nil, fmt.Errorf("start the OTLP input: %w", err)
 	}
 	s := &Server{token: sha256.Sum256([]byte(token)), sender: &sender{Config: c, nc: nc}}
@@ -85,7 +85,7 @@ func Start(c Config) (*Server, error) {
 func (s *Server) Close(ctx context.Context) {
 	_ = s.http.Shutdown(ctx)
 	_ = s.http.Close()
-	s.sender.nc.Close()
+	natsconn.Close(s.sender.nc)
 }
 
 // ServeHTTP answers with success only when all records of the request are acknowledged.

@@ -65,7 +65,7 @@ func (l *Link) connect() error {
 	// known for what it is. One is expected at a time; the others are answers to what was sent again.
 	inbox, answers := nc.NewInbox(), make(chan *nats.Msg, 64)
 	if _, err := nc.ChanSubscribe(inbox+".*", answers); err != nil {
-		nc.Close()
+		natsconn.Close(nc)
 		return fmt.Errorf("subscribe to acknowledgements: %w", err)
 	}
 	l.nc, l.inbox, l.answers = nc, inbox, answers
@@ -136,4 +136,4 @@ func (l *Link) checkLimit() error {
 }
 
 // Close ends the connection.
-func (l *Link) Close() { l.nc.Close() }
+func (l *Link) Close() { natsconn.Close(l.nc) }

@@ -1,0 +1,73 @@
+package natsconn
+
+import (
+	"io"
+	"net"
+	"runtime/debug"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/nats-io/nats.go"
+)
+
+// noServer refuses every connection.
+type noServer struct{}
+
+func (noServer) InProcessConn() (net.Conn, error) { return nil, io.ErrClosedPipe }
+
+func TestCloseWaitsForTheLastEvent(t *testing.T) {
+	for name, c := range map[string]struct{ hook, want time.Duration }{
+		"a slow hook":        {lastEventWait / 2, lastEventWait / 2},
+		"a hook that blocks": {time.Hour, lastEventWait},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				nc, err := Connect(Config{InProcess: noServer{}}, silent, Hooks{Closed: func(*nats.Conn) { time.Sleep(c.hook) }})
+				if err != nil {
+					t.Fatal(err)
+				}
+				begin := time.Now()
+				Close(nc)
+				if took := time.Since(begin); took != c.want {
+					t.Errorf("Close returned after %v, want %v", took, c.want)
+				}
+				time.Sleep(c.hook) // no goroutine may outlive the bubble
+			})
+		})
+	}
+}
+
+func TestFailedHandshakeLeavesNoSocket(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a finalizer would close it
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	greeted := make(chan net.Conn, 3)
+	go func() {
+		defer l.Close()
+		for range cap(greeted) {
+			conn, err := l.Accept()
+			if err != nil {
+				return
+			}
+			_, _ = io.WriteString(conn, "not NATS\r\n")
+			greeted <- conn
+		}
+	}()
+	nc, err := Connect(Config{URL: "nats://" + l.Addr().String()}, silent, Hooks{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer Close(nc)
+	for attempt := range cap(greeted) {
+		conn := wait(t, "attempt", greeted)
+		defer conn.Close()
+		_ = conn.SetReadDeadline(time.Now().Add(time.Minute))
+		if _, err := io.Copy(io.Discard, conn); err != nil {
+			t.Fatalf("the socket of attempt %d is still open: %v", attempt+1, err)
+		}
+	}
+}
