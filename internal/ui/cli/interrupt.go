@@ -18,12 +18,15 @@ import (
 func UntilInterrupted(ctx context.Context, stdout io.Writer, do func(ctx context.Context) error) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	// Not stop: the signal that comes with a closed output would then kill the program before it has saved its state.
+	ctx, hangUp := context.WithCancel(ctx)
+	defer hangUp()
 	// A reader who has enough is an error of the write, and no more.
 	signal.Ignore(syscall.SIGPIPE)
 	if f, ok := stdout.(*os.File); ok {
 		go func() {
 			if output.HungUp(f) {
-				stop()
+				hangUp()
 			}
 		}()
 	}
