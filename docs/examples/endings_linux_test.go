@@ -101,7 +101,9 @@ func commandEnds(t *testing.T, program string, e ending, bufferDir bool) {
 	}
 	log := closeAndRead(t, m, dir)
 	// Without a buffer file, an error whose acknowledgement is late is also copied to standard error.
-	copied := !bufferDir && slices.ContainsFunc(log, func(r record.Record) bool { return r.Logger == "stderr" && r.Msg == "[w1] "+e.cause() })
+	copied := !bufferDir && slices.ContainsFunc(log, func(r record.Record) bool {
+		return r.Logger == "stderr" && strings.HasSuffix(r.Msg, " [w1] "+e.cause()) // behind its time and level
+	})
 	if n := naming(log, e.cause()); n != e.records() && !(copied && n == e.records()+1) {
 		t.Errorf("%d records name the cause:\n%s", n, log)
 	}
