@@ -3,6 +3,7 @@ package natsconn
 import (
 	"io"
 	"net"
+	"os"
 	"runtime/debug"
 	"testing"
 	"testing/synctest"
@@ -66,7 +67,7 @@ func TestFailedHandshakeLeavesNoSocket(t *testing.T) {
 		conn := wait(t, "attempt", greeted)
 		defer conn.Close()
 		_ = conn.SetReadDeadline(time.Now().Add(time.Minute))
-		if _, err := io.Copy(io.Discard, conn); err != nil {
+		if _, err := io.Copy(io.Discard, conn); os.IsTimeout(err) { // a reset is a close too
 			t.Fatalf("the socket of attempt %d is still open: %v", attempt+1, err)
 		}
 	}
