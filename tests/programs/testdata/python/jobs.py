@@ -104,7 +104,7 @@ def celery():
     os.mkdir("queue")
     app = celery.Celery("jobs", broker="filesystem://", broker_transport_options={
         "data_folder_in": "queue", "data_folder_out": "queue", "polling_interval": 0.05})
-    # No worker_max_tasks_per_child. With this broker a thread forks the replacements, and Celery then hangs now and then:
+    # No worker_max_tasks_per_child. With this broker a thread forks the replacements, and Celery sometimes hangs:
     # a child inherits the lock of stderr's buffer, or the pool's shutdown waits for a lock of its queue.
     app.conf.update(worker_enable_remote_control=False, worker_prefetch_multiplier=30)
 
