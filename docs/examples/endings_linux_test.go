@@ -15,6 +15,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/hermetic"
 )
 
 // An ending is a way in which a program ends; see testdata/endings.go.
@@ -74,7 +75,7 @@ func TestEveryEnding(t *testing.T) {
 func masterEnds(t *testing.T, program string, e ending, bufferDir bool) {
 	dir := t.TempDir()
 	cmd := exec.Command(program)
-	cmd.Env = []string{"ENDING=" + e.name, "LOGBRAID_DIR=" + dir}
+	cmd.Env = []string{hermetic.Env(t), "ENDING=" + e.name, "LOGBRAID_DIR=" + dir}
 	if bufferDir {
 		cmd.Env = append(cmd.Env, "LOGBRAID_BUFFER_DIR="+t.TempDir())
 	}

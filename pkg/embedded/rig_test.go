@@ -18,13 +18,14 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/freeport"
+	"github.com/logbraid/logbraid/tests/hermetic"
 )
 
 // TestMain makes this binary the other processes that some tests need.
 func TestMain(m *testing.M) {
 	switch role := os.Getenv("EMBEDDED_TEST_ROLE"); role {
 	case "":
-		os.Exit(m.Run())
+		hermetic.Run(m.Run)
 	case "master":
 		roleMaster()
 	default:
@@ -94,7 +95,7 @@ func startRole(t *testing.T, role string, env ...string) *process {
 		t.Fatal(err)
 	}
 	cmd := exec.Command(self)
-	cmd.Env = append(append(os.Environ(), "EMBEDDED_TEST_ROLE="+role), env...)
+	cmd.Env = append(append(os.Environ(), "EMBEDDED_TEST_ROLE="+role, hermetic.Env(t)), env...)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/sirupsen/logrus"
+
+	"github.com/logbraid/logbraid/tests/hermetic"
 )
 
 // Tests of how a process ends run this program again, with the variable childEnv saying as what.
@@ -24,7 +26,7 @@ func TestMain(m *testing.M) {
 		runChild(child)
 		return
 	}
-	os.Exit(m.Run())
+	hermetic.Run(m.Run)
 }
 
 func runChild(as string) {

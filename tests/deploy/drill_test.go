@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/hermetic"
 	"github.com/logbraid/logbraid/tests/long"
 )
 
@@ -37,7 +38,7 @@ func TestDrill(t *testing.T) {
 	// In a network of its own, where the usual ports are free.
 	bash := exec.Command("unshare", "--net", "--mount", "bash")
 	bash.Dir = dir
-	bash.Env = []string{"HOME=" + dir, "PATH=" + bin + ":" + os.Getenv("PATH")}
+	bash.Env = []string{hermetic.Env(t), "HOME=" + dir, "PATH=" + bin + ":" + os.Getenv("PATH")}
 	in, err := bash.StdinPipe()
 	if err != nil {
 		t.Fatal(err)

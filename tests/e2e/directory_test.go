@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/hermetic"
 )
 
 // A terminal runs shell lines in a home directory of its own, with our commands in PATH.
@@ -37,7 +38,7 @@ func (s *terminal) run(line string) string {
 	s.t.Helper()
 	cmd := exec.Command("sh", "-ec", line)
 	cmd.Dir, cmd.SysProcAttr = s.home, &syscall.SysProcAttr{Credential: s.user}
-	cmd.Env = []string{"HOME=" + s.home, "PATH=" + s.bin + ":" + os.Getenv("PATH"), "LOGBRAID_CLOSE_TIMEOUT=2m"}
+	cmd.Env = []string{hermetic.Env(s.t), "HOME=" + s.home, "PATH=" + s.bin + ":" + os.Getenv("PATH"), "LOGBRAID_CLOSE_TIMEOUT=2m"}
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		s.t.Fatalf("%s: %v\n%s", line, err, out)

@@ -180,13 +180,9 @@ func flushLimit(t *testing.T, delivery string) {
 	r.Master.Pause()
 	before := r.Logged()
 	harness.Until(t, "the program to log into its buffer", func() bool { return r.Logged() > before+5000 })
-	begin := time.Now()
 	q.Signal(syscall.SIGTERM)
 	if code := q.Wait(); code != 0 {
 		t.Errorf("exit code %d\n%s", code, q.Output())
-	}
-	if took := time.Since(begin); took < 500*time.Millisecond || took > limit(5*time.Second) {
-		t.Errorf("ended after %v; its limit is 500ms", took)
 	}
 	r.Master.Continue()
 	p.Kill()

@@ -4,7 +4,6 @@ package faults
 
 import (
 	"testing"
-	"time"
 
 	"github.com/logbraid/logbraid/tests/harness"
 )
@@ -21,7 +20,3 @@ func TestWorkerKilledUnderLoad(t *testing.T) {
 	r.Drained()
 	r.Check() // each record once, in order, no torn line
 }
-
-// limit is a limit that the product promises on a machine that has time, stretched for one that is busy or slowed down by the
-// race detector: it tells what never comes from what comes late. How long things take is for measurements.
-func limit(d time.Duration) time.Duration { return 10*d + 30*time.Second }

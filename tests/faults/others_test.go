@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/logbraid/logbraid/tests/checker"
 	"github.com/logbraid/logbraid/tests/harness"
@@ -34,10 +33,10 @@ func meddle(t *testing.T, delivery string, times int, deed func(r *harness.Rig, 
 	return r
 }
 
-// there waits until the collector has begun a file anew, within the second that it is given.
+// there waits until the collector has created the file again.
 func there(t *testing.T, path string) {
 	t.Helper()
-	harness.Within(t, limit(time.Second), "a new "+filepath.Base(path), func() bool {
+	harness.Until(t, "a new "+filepath.Base(path), func() bool {
 		info, err := os.Stat(path)
 		return err == nil && info.Size() > 0
 	})

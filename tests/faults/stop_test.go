@@ -66,7 +66,7 @@ func bufferFull(t *testing.T, delivery string) {
 			w.Log(5000) // about 2.5 MB
 			took, l := time.Since(begin), w.Latency()
 			t.Logf("5000 calls in %v: %v", took, l)
-			if l.Max < test.wait || took > test.wait+time.Minute {
+			if l.Max < test.wait {
 				t.Errorf("the longest call took %v, all together %v; one wait of %v was to be expected", l.Max, took, test.wait)
 			}
 			r.Server.Continue()

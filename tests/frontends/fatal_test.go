@@ -21,6 +21,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/hermetic"
 )
 
 const childEnv = "FRONTENDS_TEST_CHILD"
@@ -41,7 +42,7 @@ func TestMain(m *testing.M) {
 		lastWords[name](p)
 		os.Exit(8) // it should have ended
 	}
-	os.Exit(m.Run())
+	hermetic.Run(m.Run)
 }
 
 // lastWords end the process in each library's way, and nobody closes the publisher.

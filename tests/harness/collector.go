@@ -35,16 +35,14 @@ type CollectorSpec struct {
 
 // A CollectorStart is what a collector says when it is ready.
 type CollectorStart struct {
-	Took time.Duration // from the beginning of collector.Start: lock, recovery, connection
-	PID  int
+	PID int
 }
 
 // A Collector is pkg/collector in a process of its own.
 type Collector struct {
 	*Process
-	Dir  string
-	Took time.Duration // see CollectorStart; of the present life
-	PID  int           // of the collector itself, where Pid is that of a tracer
+	Dir string
+	PID int // of the collector itself, where Pid is that of a tracer
 }
 
 // StartCollector starts a collector and waits until it is subscribed.
@@ -73,7 +71,7 @@ func (c *Collector) ready() {
 	c.t.Helper()
 	var s CollectorStart
 	c.Ready(&s)
-	c.Took, c.PID = s.Took, s.PID
+	c.PID = s.PID
 }
 
 // Stats asks for the collector's counters.
@@ -116,7 +114,6 @@ func playCollector(r *Role) error {
 		clock.Store(&spec.Clock)
 		clock.tell = func() time.Time { return *clock.Load() }
 	}
-	begin := time.Now()
 	c, err := collector.Start(context.Background(), collector.Config{
 		Dir: spec.Dir, Handlers: spec.Handlers, FSync: spec.FSync, Prefix: spec.Prefix, Delivery: spec.Delivery,
 		Stream: collector.StreamConfig{Name: spec.Stream, MaxBytes: spec.MaxBytes, Replicas: spec.Replicas, Duplicates: spec.Duplicates},
@@ -127,7 +124,7 @@ func playCollector(r *Role) error {
 	if err != nil {
 		return err
 	}
-	r.Ready(CollectorStart{Took: time.Since(begin), PID: os.Getpid()})
+	r.Ready(CollectorStart{PID: os.Getpid()})
 	return serve(r, func(word, rest string) (any, error) {
 		if word == "clock" && clock.tell != nil {
 			to, err := time.Parse(time.RFC3339Nano, rest)

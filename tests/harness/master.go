@@ -9,7 +9,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/embedded"
@@ -58,7 +57,6 @@ func playMaster(r *Role) error {
 	if err := r.Spec(&spec); err != nil {
 		return err
 	}
-	begin := time.Now()
 	m, err := embedded.Start(context.Background(), embedded.Config{
 		Dir: spec.Dir, App: "etl", Handlers: spec.Handlers, FSync: spec.FSync, Port: spec.Port, Hub: spec.Hub,
 		Delivery: spec.Delivery, Stream: collector.StreamConfig{MaxBytes: spec.MaxBytes},
@@ -67,7 +65,7 @@ func playMaster(r *Role) error {
 	if err != nil {
 		return err
 	}
-	r.Ready(CollectorStart{Took: time.Since(begin), PID: os.Getpid()})
+	r.Ready(CollectorStart{PID: os.Getpid()})
 	return serve(r, func(word, rest string) (any, error) {
 		if word == "env" {
 			return m.WorkerEnv(rest), nil

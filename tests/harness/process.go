@@ -10,11 +10,15 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/tests/hermetic"
 )
 
 // A Command is a process to be started: a role of this binary, or a program.
@@ -23,7 +27,7 @@ type Command struct {
 	Role  string
 	Spec  any      // for the role, as JSON
 	Args  []string // the program and its arguments, when there is no role; with a role, a wrapper in front of it (strace ...)
-	Env   []string // added to the test's own environment, which is stripped of LOGBRAID_ and NATS_ variables
+	Env   []string // added to the test's own environment
 	Dir   string
 	Group *Group // nil: a process group of its own
 }
@@ -32,9 +36,12 @@ type Command struct {
 type Process struct {
 	t       testing.TB
 	command Command
+	mark    string // from hermetic.Env
 	cmd     *exec.Cmd
 	stdin   io.WriteCloser
 	done    chan struct{} // closed when the process is reaped and its output read
+
+	expected atomic.Bool // the test has caused the exit, or has seen it
 
 	mu     sync.Mutex
 	lines  []string // standard output
@@ -53,13 +60,20 @@ func Start(t testing.TB, c Command) *Process {
 			p.command.Name = c.Args[0]
 		}
 	}
-	p.start()
 	t.Cleanup(func() {
+		if p.cmd == nil { // it did not start
+			return
+		}
+		running.Delete(p)
 		p.end()
 		if t.Failed() {
 			t.Logf("%s (pid %d, %v):\n%s", p.command.Name, p.Pid(), p.State(), p.Output())
 		}
 	})
+	// After the clean-up above, so that it runs first: end waits for the output pipes, which a descendant may hold.
+	p.mark = hermetic.Env(t)
+	p.start()
+	running.Store(p, t.Name())
 	return p
 }
 
@@ -76,6 +90,7 @@ func (p *Process) Relaunch() {
 	p.read = len(p.lines)
 	p.done = make(chan struct{})
 	p.mu.Unlock()
+	p.expected.Store(false)
 	p.start()
 }
 
@@ -83,7 +98,9 @@ func (p *Process) start() {
 	p.t.Helper()
 	c := p.command
 	args := c.Args
-	env := append(cleanEnv(), c.Env...)
+	// A program that ends gives up after CLOSE_TIMEOUT. A test that is about this sets its own; for all others a slow machine
+	// must not decide.
+	env := slices.Concat(os.Environ(), []string{"LOGBRAID_CLOSE_TIMEOUT=5m", p.mark}, c.Env)
 	if c.Role != "" {
 		self, err := os.Executable()
 		if err != nil {
@@ -142,9 +159,12 @@ func (p *Process) follow(cmd *exec.Cmd, stdout io.Reader, done chan struct{}) {
 	close(done)
 }
 
-// end kills what still runs and waits for it.
+// end kills the process and its own group, if they still run, and waits for them.
 func (p *Process) end() {
 	if !p.Exited() {
+		if p.command.Group == nil {
+			syscall.Kill(-p.Pid(), syscall.SIGKILL)
+		}
 		p.cmd.Process.Kill()
 		p.cmd.Process.Signal(syscall.SIGCONT)
 	}
@@ -165,7 +185,11 @@ func (p *Process) Line(word string) string {
 		}
 		return found
 	}
-	within(Guard, func() bool { return take() || p.Exited() && (take() || true) })
+	// What a role waits for in turn may have exited, such as its server.
+	err := poll(p.t, func() bool { return take() || p.Exited() && (take() || true) })
+	if err != nil {
+		p.t.Fatalf("%s said no %q: %v", p.command.Name, word, err)
+	}
 	if !found {
 		p.t.Fatalf("%s said no %q (%v):\n%s", p.command.Name, word, p.State(), p.Output())
 	}
@@ -235,7 +259,10 @@ func (p *Process) Send(line string) {
 func (p *Process) TrySend(line string) { io.WriteString(p.stdin, line+"\n") }
 
 // CloseInput closes the process's standard input: a program sees its end, a role ends.
-func (p *Process) CloseInput() { p.stdin.Close() }
+func (p *Process) CloseInput() {
+	p.expected.Store(true)
+	p.stdin.Close()
+}
 
 // Stop asks a role to end in good order and waits until it has, with success.
 func (p *Process) Stop() {
@@ -267,6 +294,9 @@ func (p *Process) Continue() {
 // Signal sends sig. A process that has already ended is no error.
 func (p *Process) Signal(sig syscall.Signal) {
 	p.t.Helper()
+	if sig != syscall.SIGSTOP && sig != syscall.SIGCONT {
+		p.expected.Store(true)
+	}
 	if err := p.cmd.Process.Signal(sig); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		p.t.Fatalf("send %v to %s: %v", sig, p.command.Name, err)
 	}
@@ -275,6 +305,7 @@ func (p *Process) Signal(sig syscall.Signal) {
 // Wait waits for the end of the process and returns its exit code, -1 after a signal.
 func (p *Process) Wait() int {
 	p.t.Helper()
+	p.expected.Store(true)
 	select {
 	case <-p.done:
 	case <-time.After(Guard):
@@ -297,12 +328,16 @@ func (p *Process) WaitOK() {
 }
 
 // Done is closed when the process has ended.
-func (p *Process) Done() <-chan struct{} { return p.done }
+func (p *Process) Done() <-chan struct{} {
+	p.expected.Store(true)
+	return p.done
+}
 
 // Exited says whether the process has ended.
 func (p *Process) Exited() bool {
 	select {
 	case <-p.done:
+		p.expected.Store(true)
 		return true
 	default:
 		return false
@@ -386,18 +421,6 @@ func stopped(pid int) bool {
 		}
 	}
 	return true
-}
-
-// cleanEnv is the test's environment without what would configure the product. A program that ends gives up after
-// CLOSE_TIMEOUT; a test that is about this sets its own, for all others a slow machine must not decide.
-func cleanEnv() []string {
-	env := []string{"LOGBRAID_CLOSE_TIMEOUT=5m"}
-	for _, e := range os.Environ() {
-		if !strings.HasPrefix(e, "LOGBRAID_") && !strings.HasPrefix(e, "NATS_") && !strings.HasPrefix(e, "BRAIDTEST_") {
-			env = append(env, e)
-		}
-	}
-	return env
 }
 
 // tail keeps the last 64 KiB that are written to it.

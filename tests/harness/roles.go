@@ -12,6 +12,8 @@ import (
 	"runtime"
 	"strconv"
 	"sync"
+
+	"github.com/logbraid/logbraid/tests/hermetic"
 )
 
 const (
@@ -33,7 +35,7 @@ func roles() map[string]Play {
 	}
 }
 
-// Main runs the role that the environment asks for, or else run, and exits. Call it from TestMain. own are further roles,
+// Main runs the role that the environment asks for, or else the tests with hermetic.Run, and exits. Call it from TestMain. own are further roles,
 // of the test package.
 func Main(run func() int, own map[string]Play) {
 	name := os.Getenv(roleVariable)
@@ -42,7 +44,7 @@ func Main(run func() int, own map[string]Play) {
 		if err := flag.Set("test.parallel", strconv.Itoa(max(12, runtime.GOMAXPROCS(0)))); err != nil {
 			panic(err)
 		}
-		os.Exit(run())
+		hermetic.Run(run)
 	}
 	if name == "trace" { // it passes its standard input on, so it must not read it
 		if err := trace(os.Getenv(specVariable)); err != nil {

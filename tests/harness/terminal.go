@@ -7,9 +7,12 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/creack/pty"
+
+	"github.com/logbraid/logbraid/tests/hermetic"
 )
 
 // A Terminal is a real one, with a program in it.
@@ -17,12 +20,13 @@ type Terminal struct {
 	t      testing.TB
 	file   *os.File
 	output tail
+	closed atomic.Bool // no process has the terminal open any more, and its output is read
 }
 
 // OnTerminal starts a command on a terminal of 40 lines and 130 columns.
 func OnTerminal(t testing.TB, cmd *exec.Cmd) *Terminal {
 	t.Helper()
-	cmd.Env = append(cmd.Environ(), "TERM=xterm-256color")
+	cmd.Env = append(cmd.Environ(), "TERM=xterm-256color", hermetic.Env(t))
 	file, err := pty.StartWithSize(cmd, &pty.Winsize{Rows: 40, Cols: 130})
 	if err != nil {
 		t.Fatal(err)
@@ -33,14 +37,21 @@ func OnTerminal(t testing.TB, cmd *exec.Cmd) *Terminal {
 			t.Logf("the terminal got %q", term.output.String())
 		}
 	})
-	go io.Copy(&term.output, file)
+	go func() {
+		io.Copy(&term.output, file)
+		term.closed.Store(true)
+	}()
 	return term
 }
 
 // Shows waits until the program has written a text.
 func (term *Terminal) Shows(text string) {
 	term.t.Helper()
-	Until(term.t, "the terminal to show "+text, func() bool { return strings.Contains(term.output.String(), text) })
+	shown := func() bool { return strings.Contains(term.output.String(), text) }
+	Until(term.t, "the terminal to show "+text, func() bool { return term.closed.Load() || shown() })
+	if !shown() {
+		term.t.Fatalf("the program has exited without showing %q", text)
+	}
 }
 
 // Press types keys.

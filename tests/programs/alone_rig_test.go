@@ -20,6 +20,7 @@ import (
 	"github.com/creack/pty"
 
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/hermetic"
 )
 
 // A wiring is what a program's standard streams are.
@@ -101,7 +102,7 @@ func (s stage) play(wrapper ...string) outcome {
 	args := slices.Concat(wrapper, s.args)
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Dir, cmd.SysProcAttr = s.path("work"), &syscall.SysProcAttr{Setsid: true, Credential: s.user}
-	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + s.dir, "LC_ALL=C.UTF-8", "TERM=dumb", "PYTHONDONTWRITEBYTECODE=1"}, s.env...)
+	cmd.Env = append([]string{hermetic.Env(s.T), "PATH=" + os.Getenv("PATH"), "HOME=" + s.dir, "LC_ALL=C.UTF-8", "TERM=dumb", "PYTHONDONTWRITEBYTECODE=1"}, s.env...)
 	var stdout, stderr capture
 	var keyboard *os.File
 	var reading sync.WaitGroup

@@ -20,9 +20,9 @@ func aloneAndWrapped(t *testing.T, test func(j *job, wrapper []string)) {
 
 func TestCtrlZHandlerKeepsTheTerminal(t *testing.T) {
 	aloneAndWrapped(t, func(j *job, wrapper []string) {
-		// The loop has no system call: a shell can miss a trap that comes right before it blocks.
+		// The loop never blocks: a shell can miss a trap that comes right before it blocks.
 		shell, terminal := j.atPrompt(wrapper, `trap 'echo sure; read a; read b; echo "got $a $b"; kill -STOP $$; back=1' TSTP
-			echo $((6*7)); until [ "$back" ]; do :; done; exit 5`)
+			echo $((6*7)); until [ "$back" ] || ! [ -e job.sh ]; do :; done; exit 5`)
 		terminal.Press("\x1a")
 		terminal.Shows("sure")
 		terminal.Press("one\ntwo\n")
@@ -48,7 +48,7 @@ func TestIgnoredCtrlZStopsNothing(t *testing.T) {
 func TestSuspendByProcessID(t *testing.T) {
 	j := newJob(t)
 	shell, terminal := j.atPrompt(j.logbraid("run", "--quiet", "--"),
-		`echo $$ $PPID >pids; echo $((6*7)); until [ -e go ]; do :; done; echo $((7*8)) back`)
+		`echo $$ $PPID >pids; echo $((6*7)); until [ -e go ] || ! [ -e job.sh ]; do :; done; echo $((7*8)) back`)
 	var command, wrapper int
 	_, err := fmt.Sscan(j.read("pids"), &command, &wrapper)
 	j.equal("pids", err, nil)

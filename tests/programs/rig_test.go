@@ -8,26 +8,17 @@ import (
 	"encoding/json"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/harness"
 )
 
-func TestMain(m *testing.M) {
-	for _, sig := range []os.Signal{syscall.SIGHUP, syscall.SIGINT} {
-		if signal.Ignored(sig) { // under nohup; the programs are not to inherit that
-			signal.Notify(make(chan os.Signal, 1), sig)
-		}
-	}
-	harness.Main(m.Run, nil)
-}
+func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
 
 // A job is a working directory with a log in it.
 type job struct {
@@ -38,7 +29,7 @@ type job struct {
 
 func newJob(t *testing.T, env ...string) *job {
 	t.Parallel()
-	return &job{t, t.TempDir(), append([]string{"PYTHONUNBUFFERED=", "PYTHONPATH=", "LOGBRAID_CLOSE_TIMEOUT=2m", "LOGBRAID_FSYNC=never"}, env...)}
+	return &job{t, t.TempDir(), append([]string{"PYTHONPATH=", "LOGBRAID_CLOSE_TIMEOUT=2m", "LOGBRAID_FSYNC=never"}, env...)}
 }
 
 func (j *job) path(name string) string { return filepath.Join(j.dir, name) }

@@ -7,6 +7,7 @@
 //	check_test.go     the ledger, and that all who give a verdict agree
 //	random_test.go    random faults
 //	stories_test.go   chosen ones that need minutes
+//	deadlines_test.go promises of the kind "within a second"
 //	timeouts_test.go  pings, heartbeats, leases and other periods that run out
 package sim
 
@@ -37,16 +38,18 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/hermetic"
 	"github.com/logbraid/logbraid/tests/needs"
 )
 
 func TestMain(m *testing.M) {
 	ats.Register() // JetStream's clock has a global channel, so it must run outside the bubbles
 	// Killed workers print what they could not deliver. Panics still reach the descriptor.
-	stderr := os.Stderr
-	os.Stderr, _ = os.OpenFile(os.DevNull, os.O_WRONLY, 0)
-	m.Run()
-	runtime.KeepAlive(stderr)
+	hermetic.Run(func() int {
+		defer runtime.KeepAlive(os.Stderr)
+		os.Stderr, _ = os.OpenFile(os.DevNull, os.O_WRONLY, 0)
+		return m.Run()
+	})
 }
 
 // A world is one simulation.

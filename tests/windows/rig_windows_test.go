@@ -19,12 +19,13 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/ui/logbraid"
 	embeddedProgram "github.com/logbraid/logbraid/internal/ui/master"
+	"github.com/logbraid/logbraid/tests/hermetic"
 )
 
 // TestMain makes the test binary every program that the tests start: one of roles, embedded, or else logbraid.
 func TestMain(m *testing.M) {
 	if len(os.Args) < 2 || strings.HasPrefix(os.Args[1], "-test.") {
-		os.Exit(m.Run())
+		hermetic.Run(m.Run)
 	}
 	if role := roles[os.Args[1]]; role != nil {
 		role(os.Args[2:])

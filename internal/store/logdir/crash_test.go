@@ -5,13 +5,13 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/hermetic"
 	"github.com/logbraid/logbraid/tests/long"
 )
 
@@ -23,7 +23,7 @@ var step = long.Or(7, 1)
 // Each run makes compressors anew, and keeps nothing: most of the time would be spent on collecting that.
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(1000)
-	os.Exit(m.Run())
+	hermetic.Run(m.Run)
 }
 
 var policies = []Policy{Never, Policy(0), Always}

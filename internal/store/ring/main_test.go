@@ -1,0 +1,9 @@
+package ring
+
+import (
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/hermetic"
+)
+
+func TestMain(m *testing.M) { hermetic.Run(m.Run) }

@@ -1,0 +1,11 @@
+//go:build !unix
+
+package commands
+
+import (
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/hermetic"
+)
+
+func TestMain(m *testing.M) { hermetic.Run(m.Run) }

@@ -1,0 +1,60 @@
+// Package hermetic is the start of every test package. It makes the tests independent of the shell that started them, and ends
+// the processes that they leave behind.
+//
+//	func TestMain(m *testing.M) { hermetic.Run(m.Run) }
+package hermetic
+
+import (
+	"crypto/rand"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+)
+
+// markVariable identifies one run of a test binary. Every process that the tests start inherits it, or a longer mark from Env.
+const markVariable = "HERMETIC_RUN"
+
+// Run runs the tests and exits with their exit code. It first removes logbraid's and NATS's settings from the environment, gives
+// children the default action for every signal, and sets the umask to 022.
+//
+// A test binary that a test starts again keeps its environment, signals and umask, since that test chose them.
+func Run(tests func() int) {
+	sweepIfAsked()
+	if os.Getenv(markVariable) != "" {
+		os.Exit(tests())
+	}
+	for _, entry := range os.Environ() {
+		if name, _, _ := strings.Cut(entry, "="); isSetting(name) {
+			os.Unsetenv(name)
+		}
+	}
+	resetProcess()
+	mark := rand.Text()
+	sweep, err := startSweeper(mark)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "start the process that cleans up after the tests:", err)
+		os.Exit(1)
+	}
+	os.Setenv(markVariable, mark)
+	code := tests()
+	sweep()
+	os.Exit(code)
+}
+
+// Env returns an environment entry that ties a process and all its descendants to a test: if the test fails, they are killed at its
+// end. A process whose environment is built from nothing needs the entry, or it is not found at all.
+func Env(t testing.TB) string {
+	mark := os.Getenv(markVariable) + "." + rand.Text()
+	t.Cleanup(func() {
+		if t.Failed() {
+			killMarked(mark)
+		}
+	})
+	return markVariable + "=" + mark
+}
+
+func isSetting(name string) bool {
+	name = strings.TrimPrefix(name, "_") // what a wrapper passes to its own children
+	return strings.HasPrefix(name, "LOGBRAID_") || strings.HasPrefix(name, "NATS_") || name == "PYTHONUNBUFFERED"
+}

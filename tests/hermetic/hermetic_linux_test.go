@@ -1,0 +1,94 @@
+package hermetic
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestMain(m *testing.M) { Run(m.Run) }
+
+const scenario = "HERMETIC_SCENARIO"
+
+// again returns a command that runs the calling test as a new run of this binary, after a line of shell.
+func again(t *testing.T, setup, name string) *exec.Cmd {
+	cmd := exec.Command("sh", "-c", setup+`; exec "$0" -test.run="^$1\$"`, os.Args[0], t.Name())
+	cmd.Env = append(os.Environ(), markVariable+"=", scenario+"="+name)
+	return cmd
+}
+
+func TestChildrenInheritNothing(t *testing.T) {
+	if os.Getenv(scenario) != "" {
+		child := exec.Command("sh", "-c", `umask; grep SigIgn /proc/self/status; echo "[$LOGBRAID_LEVELS$_LOGBRAID_X$NATS_URL$OTHER]"`)
+		child.Stdout = os.Stdout
+		if err := child.Run(); err != nil {
+			t.Fatal(err)
+		}
+		return
+	}
+	setup := `trap '' HUP INT QUIT PIPE TSTP TTIN TTOU; umask 077; export LOGBRAID_LEVELS=warn _LOGBRAID_X=1 NATS_URL=x OTHER=kept`
+	out, err := again(t, setup, "child").Output()
+	// Signals from 32 on belong to the C library.
+	got := strings.Fields(string(out))
+	if err != nil || len(got) < 4 || got[0] != "0022" || !slices.Contains([]string{"00000000", "80000000"}, got[2][8:]) || got[3] != "[kept]" {
+		t.Errorf("%v:\n%s", err, out)
+	}
+}
+
+func TestNoProcessIsLeft(t *testing.T) {
+	if name := os.Getenv(scenario); name != "" {
+		leaveOrphan(t, name)
+		return
+	}
+	for _, name := range []string{"pass", "fail", "panic", "kill"} {
+		cmd := again(t, ":", name)
+		r, w, err := os.Pipe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer r.Close()
+		cmd.Stdout = w
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		w.Close()
+		out := bufio.NewReader(r)
+		if line, err := out.ReadString('\n'); line != "started\n" {
+			t.Fatalf("%s: %q, %v", name, line, err)
+		}
+		if name == "kill" {
+			cmd.Process.Kill()
+		}
+		// The orphan holds the pipe, so the output ends only when it does.
+		if rest, _ := io.ReadAll(out); strings.Contains(string(rest), "survived") {
+			t.Errorf("%s: %s", name, rest)
+		}
+		if err := cmd.Wait(); (err == nil) != (name == "pass") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// leaveOrphan starts a process in a session of its own that outlives its parent, then ends the test as named.
+func leaveOrphan(t *testing.T, name string) {
+	cmd := exec.Command("sh", "-c", `exec 3>&1; x=$(setsid sh -c 'exec >&3; sleep 120; echo survived' &)`)
+	cmd.Env, cmd.Stdout = append(os.Environ(), Env(t)), os.Stdout
+	if err := cmd.Run(); err != nil {
+		t.Fatal(err)
+	}
+	fmt.Println("started")
+	switch name {
+	case "fail":
+		t.Fail()
+	case "panic":
+		go panic("as on a timeout")
+		fallthrough
+	case "kill":
+		_ = exec.Command("sleep", "120").Run()
+	}
+}
