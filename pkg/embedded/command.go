@@ -103,7 +103,7 @@ func (c *Cmd) Start() error {
 		c.m.ending.Add(1)
 		defer c.m.ending.Add(-1)
 		var stopped error
-		linger := relay.Linger
+		linger := c.m.linger
 		if c.err != nil && c.ctx.Err() != nil { // also after exit status 0, exec reports that it has cancelled
 			stopped, linger = context.Cause(c.ctx), stoppedLinger
 		}
@@ -138,7 +138,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 	err = c.Cmd.Start()
 	output.Started()
 	if err != nil {
-		c.finish(output, relay.Linger)
+		c.finish(output, c.m.linger)
 	}
 	return output, err
 }

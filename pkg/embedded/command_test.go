@@ -20,7 +20,6 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/logbraid/logbraid/internal/wrap/relay"
 	_ "github.com/logbraid/logbraid/pkg/embedded/testdata/initcount"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
@@ -124,7 +123,7 @@ func TestCommandOutlivesItsMaster(t *testing.T) {
 	dir, fifo := t.TempDir(), filepath.Join(t.TempDir(), "fifo")
 	must(t, syscall.Mkfifo(fifo, 0o600))
 	const lines = 20000
-	master := startRole(t, "master", "LOGBRAID_DIR="+dir, fmt.Sprintf("SCRIPT=cat %[1]s; seq %d; : >%[1]s", fifo, lines))
+	master := startRole(t, "master", "LOGBRAID_DIR="+dir, "FIFO="+fifo, fmt.Sprintf(`SCRIPT=cat "$FIFO"; seq %d; : >"$FIFO"`, lines))
 	master.line()
 	must(t, master.cmd.Process.Kill())
 	master.wait()
@@ -159,14 +158,12 @@ func TestCommandAfterCtrlC(t *testing.T) {
 func TestOwnErrorIsShownAtOnce(t *testing.T) {
 	for _, delivery := range []string{"direct", "stream"} {
 		console := make(messages, 100)
-		pub, err := start(t, Config{Dir: t.TempDir(), Delivery: delivery, ConsoleErr: console}).Publisher("master")
+		m := start(t, Config{Dir: t.TempDir(), Delivery: delivery, ConsoleErr: console})
+		m.showTimeout = guard
+		pub, err := m.Publisher("master")
 		must(t, err)
 		for i := range showBurst {
-			began := time.Now()
 			pub.Logger("").Error("no input")
-			if time.Since(began) >= showTimeout {
-				t.Skip("the machine is too busy: the call has given up waiting")
-			}
 			if len(console) <= i {
 				t.Fatalf("%s: error %d is not on the console", delivery, i)
 			}
@@ -243,6 +240,7 @@ func TestStoppedWorkerHasTheCause(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
+	m.linger = time.Hour
 	for name, script := range map[string]string{
 		"worker stopped":         "trap 'exit 0' TERM; echo up; while sleep 0.02; do :; done",
 		"worker failed":          "trap 'exit 3' TERM; echo up; while sleep 0.02; do :; done",
@@ -258,10 +256,10 @@ func TestStoppedWorkerHasTheCause(t *testing.T) {
 		must(t, errors.Join(err, cmd.Start()))
 		_, err = bufio.NewReader(out).ReadString('\n')
 		must(t, err)
-		began := time.Now()
 		cancel(errors.New("out of time"))
-		if err := cmd.Wait(); err == nil || time.Since(began) >= relay.Linger {
-			t.Errorf("%s: %v after %v", name, err, time.Since(began))
+		hangs := time.AfterFunc(guard, func() { closeAll(hold) })
+		if err := cmd.Wait(); err == nil || !hangs.Stop() {
+			t.Errorf("%s: Wait returned %v, or waited for the process that was left behind", name, err)
 		}
 	}
 	must(t, m.Close(bounded(t)))
@@ -291,16 +289,14 @@ func TestBurstOfErrorsDoesNotHideTheLast(t *testing.T) {
 	}
 
 	console := make(messages, 1000)
-	pub, err := start(t, Config{Dir: t.TempDir(), ConsoleErr: console}).Publisher("master")
+	m := start(t, Config{Dir: t.TempDir(), ConsoleErr: console})
+	m.showTimeout = guard
+	pub, err := m.Publisher("master")
 	must(t, err)
-	began := time.Now()
 	for range 500 {
 		pub.Logger("").Error("bad row")
 	}
 	pub.Logger("").Error("giving up")
-	if time.Since(began) >= showTimeout {
-		t.Skip("the machine is too busy: a call may have given up waiting")
-	}
 	var shown string
 	for len(console) > 0 {
 		shown += <-console

@@ -16,13 +16,14 @@ import (
 
 func TestConfigFromEnv(t *testing.T) {
 	dir := t.TempDir()
+	handler := "json://" + strings.ReplaceAll(dir, " ", "%20") + "/a.jsonl" // spaces separate the handlers
 	got, err := configFromEnv([]string{
-		"LOGBRAID_DIR=" + dir, "LOGBRAID_HANDLERS=json://" + dir + "/a.jsonl console://stderr", "LOGBRAID_FSYNC=always",
+		"LOGBRAID_DIR=" + dir, "LOGBRAID_HANDLERS=" + handler + " console://stderr", "LOGBRAID_FSYNC=always",
 		"LOGBRAID_PREFIX=p", "LOGBRAID_LISTEN=127.0.0.1:4333", "LOGBRAID_CLOSE_TIMEOUT=3s",
 		"LOGBRAID_APP=etl", "LOGBRAID_LEVELS=info,a=debug", "LOGBRAID_BUFFER=1MiB", "LOGBRAID_BATCH_COMPRESSION=s2", "PATH=/bin",
 	})
 	want := Config{
-		Dir: dir, App: "etl", Handlers: []string{"json://" + dir + "/a.jsonl", "console://stderr"}, FSync: "always",
+		Dir: dir, App: "etl", Handlers: []string{handler, "console://stderr"}, FSync: "always",
 		Prefix: "p", Listen: "127.0.0.1:4333", Port: 4333, CloseTimeout: 3 * time.Second, Levels: "info,a=debug", Buffer: 1 << 20, BatchCompression: "s2",
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {

@@ -74,7 +74,7 @@ func TestResetIsRepeated(t *testing.T) {
 // A job that ends right after its error tells of it, and the next one does not again.
 func TestAlertOfShortJobs(t *testing.T) {
 	cfg, told := testConfig(t.TempDir()), filepath.Join(t.TempDir(), "told")
-	cfg.Alert, cfg.AlertLevel = "cat >> "+told, record.Error
+	cfg.Alert, cfg.AlertLevel = "cat >> '"+told+"'", record.Error
 	cfg.Handlers = []string{"json://" + cfg.Dir + "/{worker}.jsonl", "json://" + cfg.Dir + "/all/log.jsonl?rotate=64KiB"}
 	for _, msg := range []string{"row 1 is bad", "row 2 is bad", "disk full"} {
 		m := start(t, cfg)

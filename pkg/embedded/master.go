@@ -12,11 +12,13 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/admin"
 	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -36,6 +38,8 @@ type Master struct {
 	leftovers *leftovers
 	job       string   // in the IDs of its runs; "" without Config.Share
 	standby   *standby // nil: the directory was free
+
+	showTimeout, linger time.Duration // the constant showTimeout and relay.Linger; tests raise them
 
 	// Set by lead; others read them once leads is true.
 	leads     atomic.Bool
@@ -77,6 +81,7 @@ func Start(ctx context.Context, cfg Config) (*Master, error) {
 		return nil, fmt.Errorf("start master: %w", err)
 	}
 	m := &Master{cfg: cfg, given: given, state: state, publishers: map[string]*publisher.Publisher{}}
+	m.showTimeout, m.linger = showTimeout, relay.Linger
 	m.auth = newAuth(m.state.tokens(), cfg.Prefix)
 	m.auth.keys = m.state.keys()
 	m.leftovers = newLeftovers(m)

@@ -47,7 +47,7 @@ func (s *showErrors) wait() {
 	if p == nil || !s.m.leads.Load() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), showTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), s.m.showTimeout)
 	defer cancel()
 	if p.Flush(ctx) == nil && s.m.collector.CatchUp(ctx) == nil {
 		_ = s.m.collector.FlushConsole(ctx)
