@@ -25,7 +25,7 @@ func catchSignals() *signals {
 	if signal.Ignored(syscall.SIGINT) {
 		signal.Ignore(syscall.SIGQUIT)
 	}
-	for sig := syscall.Signal(1); sig <= 64; sig++ {
+	for sig := syscall.Signal(1); sig <= lastSignal; sig++ {
 		switch sig {
 		case syscall.SIGCHLD, syscall.SIGURG: // our children's, and the runtime's own
 		case syscall.SIGTSTP, syscall.SIGCONT, syscall.SIGTTIN, syscall.SIGTTOU: // see catchIgnored

@@ -11,6 +11,9 @@ import (
 
 const getTermios = unix.TIOCGETA
 
+// lastSignal is the highest signal number. On macOS, signal.Ignored panics beyond it.
+const lastSignal = 31
+
 // stoppedAtTerminal needs waitid, which Go lacks here.
 func stoppedAtTerminal(int) bool { return false }
 

@@ -9,6 +9,9 @@ import (
 
 const getTermios = unix.TCGETS
 
+// lastSignal is the highest signal number, SIGRTMAX.
+const lastSignal = 64
+
 // childInfo is the siginfo_t of waitid(2).
 type childInfo struct {
 	_      [3]int32

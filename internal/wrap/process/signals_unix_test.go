@@ -1,0 +1,34 @@
+//go:build unix
+
+package process
+
+import (
+	"os"
+	"os/exec"
+	"syscall"
+	"testing"
+)
+
+// Catching signals changes the whole process, so this test runs in one of its own.
+func TestCatchSignalsUpToTheLastOfTheSystem(t *testing.T) {
+	const inChild = "TEST_CATCH_SIGNALS"
+	if os.Getenv(inChild) == "" {
+		cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.timeout=2m")
+		cmd.Env = append(os.Environ(), inChild+"=1")
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		return
+	}
+	s := catchSignals()
+	s.catchIgnored(false)
+	last := syscall.Signal(lastSignal)
+	if err := syscall.Kill(os.Getpid(), last); err != nil {
+		t.Fatal(err)
+	}
+	for sig := range s.c {
+		if sig == last {
+			return
+		}
+	}
+}
