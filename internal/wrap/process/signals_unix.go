@@ -11,6 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// sigInfo is what a terminal sends on Ctrl-T. It is 0 on Linux, which has no such signal.
+var sigInfo = unix.SignalNum("SIGINFO")
+
 // signals are those that are meant for the commands.
 type signals struct {
 	c       chan os.Signal
@@ -70,7 +73,7 @@ func forGroup(sig os.Signal) bool {
 	switch sig {
 	case syscall.SIGINT, syscall.SIGTSTP, syscall.SIGCONT:
 		return true
-	case syscall.SIGQUIT, syscall.SIGWINCH:
+	case syscall.SIGQUIT, syscall.SIGWINCH, sigInfo:
 		is, _ := foreground()
 		return is
 	}

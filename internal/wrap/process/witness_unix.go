@@ -71,7 +71,7 @@ func (w *witness) stop() *os.ProcessState {
 func (w *witness) reached(sig os.Signal, command *os.Process) bool {
 	inFront, _ := foreground()
 	switch sig {
-	case syscall.SIGWINCH:
+	case syscall.SIGWINCH, sigInfo: // the witness ignores them
 		return inFront
 	case syscall.SIGCONT, syscall.SIGTTIN, syscall.SIGTTOU: // caught only without a terminal
 		return false
