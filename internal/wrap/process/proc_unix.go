@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"runtime"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -43,10 +44,15 @@ func signalGroup(p *os.Process, sig os.Signal) error {
 	if !ok {
 		return errors.ErrUnsupported
 	}
-	if err := syscall.Kill(-p.Pid, s); err != nil && !errors.Is(err, syscall.ESRCH) {
-		return err
+	err := syscall.Kill(-p.Pid, s)
+	if runtime.GOOS == "darwin" && errors.Is(err, syscall.EPERM) {
+		// macOS also says so of a group that has only zombies left. A leader that we may not signal says it again.
+		err = syscall.Kill(p.Pid, 0)
 	}
-	return nil
+	if errors.Is(err, syscall.ESRCH) {
+		return nil
+	}
+	return err
 }
 
 // endedBy reports whether a process has ended of sig, or with its exit code.

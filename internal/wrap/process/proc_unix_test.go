@@ -1,0 +1,30 @@
+//go:build unix
+
+package process
+
+import (
+	"bytes"
+	"os/exec"
+	"strconv"
+	"syscall"
+	"testing"
+)
+
+// A signal may come between the end of a command and the wait for it.
+func TestSignalToAGroupOfZombiesIsNoError(t *testing.T) {
+	cmd := exec.Command("sh", "-c", "exit")
+	ownGroup(cmd)
+	g, err := startGroup(cmd)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = cmd.Wait() }()
+	for state := []byte(nil); !bytes.Contains(state, []byte("Z")); {
+		if state, err = exec.Command("ps", "-o", "stat=", "-p", strconv.Itoa(cmd.Process.Pid)).Output(); err != nil {
+			t.Skip("needs ps:", err)
+		}
+	}
+	if err := g.signal(syscall.SIGTERM); err != nil {
+		t.Error(err)
+	}
+}
