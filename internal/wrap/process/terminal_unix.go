@@ -27,9 +27,9 @@ type terminalProxy struct {
 	closed  sync.Once
 }
 
-// keyWait is how often the proxy looks up from the keyboard, in milliseconds. A blocking read would take the first line
-// that is typed for the shell.
-const keyWait = 50
+// keyWait is how often the proxy looks up from the keyboard. A blocking read would take the first line that is typed for
+// the shell.
+const keyWait = 50 * time.Millisecond
 
 func canProxyTerminal() bool {
 	inFront, _ := foreground()
@@ -80,11 +80,12 @@ func (p *terminalProxy) start(command *os.Process) {
 				_ = pty.InheritSize(os.Stdin, p.theirs)
 			default:
 			}
-			var wait []unix.PollFd
+			var wait unix.FdSet
 			if p.takeKeyboard() {
-				wait = []unix.PollFd{{Fd: 0, Events: unix.POLLIN}}
+				wait.Set(0)
 			}
-			if n, _ := unix.Poll(wait, keyWait); n < 1 {
+			timeout := unix.NsecToTimeval(keyWait.Nanoseconds())
+			if n, _ := unix.Select(1, &wait, nil, nil, &timeout); n < 1 { // macOS cannot poll /dev/tty
 				continue
 			}
 			n, err := os.Stdin.Read(keys)
