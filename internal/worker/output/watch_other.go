@@ -5,45 +5,42 @@ package output
 import (
 	"errors"
 	"os"
-	"slices"
-	"sync/atomic"
 	"time"
 )
 
-// A watcher reads each stream in a goroutine. add and wake are for any goroutine.
+// A watcher has a goroutine for each stream, which waits until that is readable. Only next reads, so every byte is
+// either in the kernel, where pending counts it, or with the Reader. add and wake are for any goroutine.
 type watcher struct {
-	chunks chan chunk
-	woken  chan struct{}
+	ready chan *stream
+	woken chan struct{}
+	buf   []byte
 }
 
 // watched is the watcher's part of a stream.
 type watched struct {
-	ahead   atomic.Int64 // bytes that were read and not taken
+	input   *input
+	taken   chan struct{} // next has read: wait again
 	removed chan struct{}
 }
 
-// pending returns how many bytes wait to be read at most, and 0 if none are known to.
-func (s *stream) pending() int {
-	if n := s.ahead.Load(); n > 0 {
-		return int(n) + kernelHolds
-	}
-	return 0
-}
+// pending returns how many bytes wait to be read at most, and 0 if none do.
+func (s *stream) pending() int { return s.input.pending() }
 
 func newWatcher() (*watcher, error) {
-	return &watcher{chunks: make(chan chunk), woken: make(chan struct{}, 1)}, nil
+	return &watcher{ready: make(chan *stream), woken: make(chan struct{}, 1), buf: make([]byte, 64<<10)}, nil
 }
 
-func (w *watcher) add(s *stream) error {
-	s.removed = make(chan struct{})
+func (w *watcher) add(s *stream) (err error) {
+	if s.input, err = newInput(s.End); err != nil {
+		return err
+	}
+	s.taken, s.removed = make(chan struct{}, 1), make(chan struct{})
 	go func() {
-		buf := make([]byte, 64<<10)
-		for err := error(nil); err == nil; {
-			var n int
-			n, err = s.File.Read(buf)
-			s.ahead.Add(int64(n))
+		for {
+			s.input.await()
 			select {
-			case w.chunks <- chunk{s, s.pid, slices.Clone(buf[:n]), err}:
+			case w.ready <- s:
+				<-s.taken
 			case <-s.removed:
 				return
 			}
@@ -54,7 +51,7 @@ func (w *watcher) add(s *stream) error {
 
 func (w *watcher) remove(s *stream) {
 	close(s.removed)
-	_ = s.File.Close()
+	s.input.close()
 }
 
 // next returns the next chunk, or an empty one by the deadline, unless that is zero.
@@ -64,17 +61,23 @@ func (w *watcher) next(deadline time.Time) chunk {
 		timeout = time.After(time.Until(deadline))
 	}
 	select {
-	case c := <-w.chunks:
-		select {
-		case <-c.from.removed:
-		default:
-			c.from.ahead.Add(-int64(len(c.data)))
-			return c
-		}
+	case s := <-w.ready:
+		return w.read(s)
 	case <-timeout:
 	case <-w.woken:
 	}
 	return chunk{}
+}
+
+func (w *watcher) read(s *stream) chunk {
+	defer func() { s.taken <- struct{}{} }()
+	select {
+	case <-s.removed:
+		return chunk{}
+	default:
+	}
+	n, err := s.input.read(w.buf)
+	return chunk{from: s, pid: s.pid, data: w.buf[:n], err: err}
 }
 
 // wake makes next return.

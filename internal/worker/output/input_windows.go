@@ -1,0 +1,85 @@
+package output
+
+import (
+	"io"
+	"os"
+	"runtime"
+	"sync"
+	"unsafe"
+
+	"golang.org/x/sys/windows"
+)
+
+var peekNamedPipe = windows.NewLazySystemDLL("kernel32.dll").NewProc("PeekNamedPipe")
+
+// An input is the reading end of an anonymous pipe. Windows runs one call at a time on such a handle: PeekNamedPipe
+// would wait behind a blocked read. So every other call first interrupts await.
+type input struct {
+	file   *os.File
+	handle windows.Handle
+
+	mu     sync.Mutex // held during each call on handle
+	closed bool
+}
+
+// newInput takes over e.File.
+func newInput(e End) (*input, error) {
+	return &input{file: e.File, handle: windows.Handle(e.File.Fd())}, nil
+}
+
+// await returns when there is something to read, the input has ended or it is closed. It may return earlier.
+func (in *input) await() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if !in.closed {
+		var n uint32
+		_ = windows.ReadFile(in.handle, nil, &n, nil) // a read of no bytes waits for data and leaves it in the pipe
+	}
+}
+
+// interrupt takes the lock from await. It cancels repeatedly, since the read may not have begun yet.
+func (in *input) interrupt() {
+	for !in.mu.TryLock() {
+		_ = windows.CancelIoEx(in.handle, nil)
+		runtime.Gosched()
+	}
+}
+
+// peek returns how many bytes the pipe holds. It is for the reading goroutine, as are read and close.
+func (in *input) peek() (int, error) {
+	in.interrupt()
+	defer in.mu.Unlock()
+	if in.closed {
+		return 0, os.ErrClosed
+	}
+	var n uint32
+	ok, _, err := peekNamedPipe.Call(uintptr(in.handle), 0, 0, 0, uintptr(unsafe.Pointer(&n)), 0)
+	switch {
+	case ok != 0:
+		return int(n), nil
+	case err == windows.ERROR_BROKEN_PIPE:
+		return 0, io.EOF
+	}
+	return 0, os.NewSyscallError("PeekNamedPipe", err)
+}
+
+// read never blocks: it returns 0 and no error if there is nothing yet. It is not called during await.
+func (in *input) read(buf []byte) (int, error) {
+	n, err := in.peek()
+	if n == 0 {
+		return 0, err
+	}
+	return in.file.Read(buf)
+}
+
+func (in *input) pending() int {
+	n, _ := in.peek()
+	return n
+}
+
+func (in *input) close() {
+	in.interrupt()
+	defer in.mu.Unlock()
+	in.closed = true
+	_ = in.file.Close()
+}
