@@ -5,27 +5,30 @@ package output
 import (
 	"errors"
 	"os"
+	"runtime"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 )
 
 // HungUp returns true when the reader of a pipe has gone, also while nothing is written to it; false at
-// once where f is no pipe.
+// once where f is no pipe. Only on Linux does a socket count as one: macOS reports a hang-up also for
+// a peer that has shut down its writing half and still reads.
 func HungUp(f *os.File) bool {
+	pipe := os.ModeNamedPipe
+	if runtime.GOOS == "linux" {
+		pipe |= os.ModeSocket
+	}
 	st, err := f.Stat()
-	if err != nil || st.Mode()&(os.ModeNamedPipe|os.ModeSocket) == 0 {
+	if err != nil || st.Mode()&pipe == 0 {
 		return false
 	}
-	fds := []unix.PollFd{{Fd: int32(f.Fd())}} // errors and hang-ups are always told
+	// Linux reports errors and hang-ups unasked; macOS does not watch a descriptor without events.
+	fds := []unix.PollFd{{Fd: int32(f.Fd()), Events: unix.POLLHUP}}
 	for {
 		n, err := unix.Poll(fds, -1)
-		switch {
-		case errors.Is(err, syscall.EINTR) || errors.Is(err, syscall.EAGAIN):
-		case err != nil:
-			return false
-		case n > 0:
-			return true
+		if !errors.Is(err, syscall.EINTR) && !errors.Is(err, syscall.EAGAIN) {
+			return n > 0
 		}
 	}
 }
