@@ -9,6 +9,7 @@ import collections
 import json
 import logging
 import os
+import sys
 import threading
 from typing import TYPE_CHECKING, Callable
 
@@ -17,6 +18,9 @@ from ._console import is_console
 from ._descriptor import Descriptor
 from ._encode import forwarded
 
+if os.name == "posix":
+    import fcntl
+    import termios
 if TYPE_CHECKING:
     import socket
 
@@ -162,7 +166,6 @@ class _Server:
 
     def _run(self) -> None:
         import selectors
-        import socket
 
         with selectors.PollSelector() as selector:
             selector.register(self._listener, selectors.EVENT_READ)
@@ -180,13 +183,16 @@ class _Server:
                         connection.close()
         self._accept()
         for connection in self._unread:
-            connection.setblocking(False)
-            try:
-                connection.shutdown(socket.SHUT_RD)  # a child that goes on logging does not hold up the end
-            except OSError:
-                pass
-            while self._read(connection):
-                pass
+            self._drain(connection)
+
+    def _drain(self, connection: socket.socket) -> None:
+        """Handle what a connection holds now, so that a child that goes on logging does not hold up the end.
+
+        Shutting down its reading half would do on Linux, but macOS discards what it holds.
+        """
+        left = int.from_bytes(fcntl.ioctl(connection, termios.FIONREAD, bytes(4)), sys.byteorder)
+        while left > 0:
+            left -= self._read(connection) or left
 
     def _accept(self) -> list[socket.socket]:
         new = []
@@ -197,12 +203,12 @@ class _Server:
         except OSError:
             return new
 
-    def _read(self, connection: socket.socket) -> bool:
-        """Handle the whole lines of one read, and report whether there may be more."""
+    def _read(self, connection: socket.socket) -> int:
+        """Handle the whole lines of one read. Return its size, which is 0 at the end."""
         try:
             data = connection.recv(1 << 20)
         except OSError:
-            return False
+            return 0
         *lines, self._unread[connection] = (self._unread[connection] + data).split(b"\n")
         for line in filter(None, lines):
             try:
@@ -213,7 +219,7 @@ class _Server:
                 self._receive(record)
             except Exception as error:
                 _notice.once(f"a handler of handlers= has raised {type(error).__name__}")
-        return bool(data)
+        return len(data)
 
 
 def _after_fork() -> None:

@@ -12,6 +12,9 @@ from . import _levels, _notice, _relay
 from ._descriptor import Descriptor
 from ._master import Job, Master
 
+if sys.platform == "darwin":
+    import fcntl
+
 job: Job | None = None  # with dir=
 failed = False  # job cannot be started, or was killed; records go to stderr
 
@@ -20,6 +23,7 @@ _pipe = Descriptor()
 _pid = 0  # of the process that last tried to open it
 _SIGPIPE = getattr(_signal, "SIGPIPE", 0)
 _IGNORED = _signal.SIG_IGN
+_F_SETNOSIGPIPE = 73  # of <sys/fcntl.h> on macOS
 _KILLED = "its process was killed"
 
 
@@ -155,6 +159,12 @@ def send(data: bytes, kind: int = 0, pid: int | None = None) -> bool:
 
 def _send_without_sigpipe(data: bytes, kind: int) -> None:
     """The program wants to end when the reader of its output does, not when the relay does."""
+    if sys.platform == "darwin":  # there the signal goes to any thread that does not block it
+        fcntl.fcntl(_pipe.fd, _F_SETNOSIGPIPE, 1)
+        try:
+            return _relay.send(_pipe.fd, data, kind)
+        finally:
+            fcntl.fcntl(_pipe.fd, _F_SETNOSIGPIPE, 0)  # the pipe may be stdout too
     blocked = signal.pthread_sigmask(signal.SIG_BLOCK, [_SIGPIPE])
     try:
         _relay.send(_pipe.fd, data, kind)
