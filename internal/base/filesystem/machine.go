@@ -27,7 +27,7 @@ func (OS) Boot(path string) string {
 	return boot + mountID(path)
 }
 
-// SameBoot takes the id of the mount also where there is a session: journals up to ab8a8a2 hold it on every file system.
+// SameBoot takes the id of the mount also where there is a session: journals up to 0.3.0 hold it on every file system.
 func (o OS) SameBoot(path, boot string) bool {
 	return bootID() != "" && (boot == o.Boot(path) || boot == bootID()+mountID(path))
 }
