@@ -11,8 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/logbraid/logbraid/tests/long"
 )
 
 // exported returns the file in which apidiff has noted a tree's API.
@@ -20,11 +18,11 @@ func exported(t *testing.T, v tree) string {
 	if _, err := exec.LookPath("apidiff"); err != nil {
 		t.Skip("needs golang.org/x/exp/cmd/apidiff, which .ci/run installs")
 	}
-	path := filepath.Join(scratch, v.name+".api")
-	if _, err := os.Stat(path); err != nil {
+	return once("api "+v.name, func() string {
+		path := filepath.Join(scratch, v.name+".api")
 		shell(t, v.src, `apidiff -m -w "$1" github.com/logbraid/logbraid`, path)
-	}
-	return path
+		return path
+	})
 }
 
 var (
@@ -45,17 +43,43 @@ func apiBreaks(t *testing.T, old, now tree) (breaks []string) {
 	return slices.Compact(breaks)
 }
 
-func TestGoAPI(t *testing.T) {
-	eachRelease(t, func(t *testing.T, old tree) {
+func TestReleaseGoAPI(t *testing.T) {
+	eachRelease(t, "", func(t *testing.T, old tree) {
 		report(t, old, func(now tree) []string { return apiBreaks(t, old, now) })
 	})
 }
 
 // apidiff does not look into internal packages.
-func TestAliasedTypes(t *testing.T) {
-	long.Only(t)
-	old := newest(t)
-	report(t, old, func(now tree) []string { return surfaceBreaks(t, old, now, "aliases", (*surface).aliases) })
+func TestReleaseAliasedTypes(t *testing.T) {
+	numbers, _ := releases(t)
+	eachRelease(t, numbers[len(numbers)-1], func(t *testing.T, old tree) {
+		report(t, old, func(now tree) []string { return surfaceBreaks(t, old, now, "aliases", (*surface).aliases) })
+	})
+}
+
+func TestReleasePythonAPI(t *testing.T) {
+	eachRelease(t, "0.3.0", func(t *testing.T, old tree) {
+		report(t, old, func(now tree) []string { return surfaceBreaks(t, old, now, "python", (*surface).python) })
+	})
+}
+
+func needsPython(t *testing.T) {
+	t.Helper()
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip("needs python3")
+	}
+}
+
+// python adds the public names of the Python module, and their signatures.
+func (s *surface) python() {
+	needsPython(s.t)
+	r := s.tree.sh(s.t, s.dir, "", `PYTHONPATH="$SITE" python3 "$TESTDATA/python/names.py"`)
+	if r.code != 0 {
+		s.t.Fatal(r.stderr)
+	}
+	for line := range strings.Lines(r.stdout) {
+		s.add("python %s", strings.TrimSpace(line))
+	}
 }
 
 // aliases adds the fields and methods of each type that is an alias in the release.

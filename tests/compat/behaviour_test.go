@@ -4,25 +4,21 @@ package compat
 
 import (
 	"bytes"
-	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/logbraid/logbraid/tests/harness"
 )
 
 // A script is run with a release, and with today's code, each time in an empty directory. Its PATH has the commands, the
-// release's examples and testdata/host, all built with that code. The exit code of each line, the output of those that
-// begin with "=", the types of the records in ./logs (random ones go elsewhere) and the files must agree.
+// release's examples and the Go programs of testdata, built with that code. The exit code of each line, the output of
+// those that begin with "=", the types of the records in ./logs (random ones go elsewhere) and the files must agree.
+// A line with "=" prints neither logbraid's own records nor its text for people, since those may change.
 type script struct {
 	name, needs string // needs: a program of PATH, without which the release has no such script
 	lines       []string
@@ -41,19 +37,55 @@ var scripts = []script{
 		`embedded -- sh -c 'exit 7'`, `embedded -- sh -c 'kill -9 $$'`, "embedded -- no-such-program", "embedded --fsync sometimes -- true",
 		`=embedded -- echo unseen | grep -c '^unseen'`, `=echo input | embedded -- sh -c 'cat >stdin.txt' >/dev/null; cat stdin.txt`,
 		"collector verify nowhere", "collector logs --dir nowhere", "collector stats", "collector healthcheck", "collector nonsense",
-		`sed -i 3d logs/app.jsonl; collector verify logs`,
+		`sed -i '/"logger":"stdout".*failed/d' logs/app.jsonl; collector verify logs`,
 	}},
-	{"signal", "embedded", []string{`echo 'trap "echo >child-got-term" TERM; echo >ready; until [ -e stop ]; do sleep 0.1; done 2>/dev/null' >child.sh
+	{"signal", "embedded", []string{`echo 'trap "echo >child-got-term" TERM; echo >ready; until [ -e stop ] || [ ! -e child.sh ]; do sleep 0.1; done 2>/dev/null' >child.sh
 		echo 'trap "echo >stop" TERM; sh child.sh & wait; wait' >job.sh
-		embedded -- sh job.sh & until [ -e ready ]; do sleep 0.1; done; kill $!; wait $!`}},
+		embedded -- sh job.sh & until [ -e ready ] || [ ! -e job.sh ]; do sleep 0.1; done; kill $!; wait $!`}},
 	{"values", "host", []string{"host values"}},
+	{"stdlog", "host", []string{"host stdlog"}},
+	{"paging", "pager", []string{"embedded -- seq 9", "=pager 3; pager 3", "=pager 1; pager 1"}},
 	{"crash", "host", []string{"host crash; code=$?; rm -r logs; exit $code", "=test -s crash.txt && echo the crash output of the host is kept; rm crash.txt"}},
 	{"deadline", "host", []string{"=echo nats://127.0.0.1:1 >address; touch address.lock; LOGBRAID_CLOSE_TIMEOUT=5s LOGBRAID_NATS_URL_FILE=address host deadline"}},
 	{"shed", "host", []string{"LOGBRAID_OVERFLOW=shed LOGBRAID_BUFFER=64KiB LOGBRAID_MAX_RECORD=4KiB LOGBRAID_BATCH=4KiB embedded --dir shed -- host flood", "collector verify shed", "rm -r shed"}},
 }
 
-func TestBehaviour(t *testing.T) {
-	eachRelease(t, func(t *testing.T, old tree) {
+// python runs a program of testdata/python with the tree's module, as if that were installed.
+const python = `PYTHONPATH="$SITE" python3 "$TESTDATA"/python/`
+
+// laterScripts are those that need a certain release, by its number.
+var laterScripts = map[string][]script{
+	"0.3.0": {
+		{"module", "embedded", []string{`embedded -- python3 "$TESTDATA/python/calls.py"`, "=" + python + `calls.py 2>&1 | grep -c 'order placed'`}},
+	},
+	"0.4.0": {
+		{"run", "logbraid", []string{
+			`=logbraid run -- sh -c 'echo plain; echo warning >&2; echo "ERROR failed"; echo "level=info msg=pairs n=1 ok=true d=1.5s"; echo data >out.txt'`,
+			`=logbraid run -- echo '{"level":"warn","msg":"json","n":1,"f":1.5,"s":"1","err":"no","o":{"a":[1]}}'`,
+			`=logbraid run --quiet -- sh -c 'echo out; echo err >&2' 2>&1 >/dev/null`,
+			`=printf 'input\nno newline' | logbraid run -- cat`,
+			`=logbraid run --no-log-stdout -- echo unlogged; logbraid logs --json --logger stdout --grep unlogged`,
+			`=logbraid run --no-parse --app load --fields shard=3 -- echo "ERROR as it is"`,
+			`=logbraid run -n 2 -- echo twice`,
+			`=logbraid run -- logbraid run -- echo nested`,
+			`=logbraid query count --logger stdout --by level --csv | cut -d, -f1,2`,
+			`logbraid run -- sh -c 'exit 7'`, `logbraid run -- sh -c 'kill -9 $$'`, "logbraid run -- no-such-program", "logbraid run -- ./out.txt",
+			"logbraid run", "logbraid run --fsync sometimes -- true", "logbraid run --dir out.txt/logs -- true", "logbraid run --strict -- true",
+			"logbraid verify logs", "logbraid verify nowhere", "logbraid logs --dir nowhere", "logbraid stats", "logbraid healthcheck", "logbraid nonsense",
+			`sed -i '/"logger":"stdout".*failed/d' logs/app.jsonl; logbraid verify logs`, "logbraid verify --accept tested logs", "logbraid verify logs",
+		}},
+		{"run-signal", "logbraid", []string{`echo 'trap "echo got TERM; exit 5" TERM; echo >ready; while [ -e job.sh ]; do sleep 0.1; done' >job.sh`,
+			`=logbraid run -- sh job.sh & until [ -e ready ] || [ ! -e job.sh ]; do sleep 0.1; done; kill $!; wait $!`}},
+		{"run-module", "logbraid", []string{`=logbraid run -- python3 "$TESTDATA/python/calls.py"`, `=logbraid run -- python3 "$TESTDATA/python/orders.py" crash`}},
+		{"module-dir", "logbraid", []string{
+			"=" + python + "orders.py pool", "=" + python + "orders.py handlers", "=" + python + "orders.py crash", "=" + python + "orders.py exit",
+			"=" + python + "reader.py", "logbraid verify logs",
+		}},
+	},
+}
+
+func TestReleaseBehaviour(t *testing.T) {
+	eachRelease(t, "", func(t *testing.T, old tree) {
 		report(t, old, func(now tree) []string { return behaviourBreaks(t, old, now) })
 	})
 }
@@ -64,17 +96,24 @@ func behaviourBreaks(t *testing.T, old, now tree) []string {
 		for _, script := range scripts {
 			s.play(script, path)
 		}
+		for first, scripts := range laterScripts {
+			if s.old.since(s.t, first) {
+				for _, script := range scripts {
+					s.play(script, path)
+				}
+			}
+		}
 		s.defaults()
 		s.documented(path)
 	})
 }
 
-// programs builds the release's examples and testdata/host with the tree's code, and returns a PATH. What does not compile
-// is missing there.
+// programs builds the release's examples and the Go programs of testdata with the tree's code, and returns a PATH. What does
+// not compile is missing there.
 func (s *surface) programs() (path string) {
-	bin, overlay, packages := s.t.TempDir(), map[string]string{}, []string{"build", "-ldflags=-w", "-overlay", "", "-o", ""}
+	bin, overlay, packages := s.t.TempDir(), map[string]string{}, []string{"build", "-ldflags=-s -w", "-overlay", "", "-o", "", "-buildvcs=false"}
 	dirs := must(filepath.Glob(filepath.Join(s.old.src, "docs/examples/*/main.go")))
-	for _, main := range append(dirs, must(filepath.Abs("testdata/host/main.go"))) {
+	for _, main := range append(dirs, must(filepath.Glob(must(filepath.Abs("testdata"))+"/*/main.go"))...) {
 		dir := filepath.Dir(main)
 		pkg := "./released/" + filepath.Base(dir)
 		for _, file := range must(filepath.Glob(dir + "/*.go")) {
@@ -98,21 +137,6 @@ func (s *surface) programs() (path string) {
 	return bin + ":" + s.tree.bin
 }
 
-// sh runs a line as a user's shell does, and returns the exit code and stdout.
-func (s *surface) sh(dir, path, line string) (int, string) {
-	ctx, cancel := context.WithTimeout(s.t.Context(), harness.Guard)
-	defer cancel()
-	stdout := must(os.CreateTemp(s.t.TempDir(), "stdout"))
-	defer stdout.Close()
-	cmd := exec.CommandContext(ctx, "sh", "-c", line)
-	cmd.Dir, cmd.Stdout = dir, stdout
-	cmd.Env = []string{"PATH=" + path + ":" + os.Getenv("PATH"), "HOME=" + s.t.TempDir(), "LOGBRAID_CLOSE_TIMEOUT=1m"}
-	if err := cmd.Run(); cmd.ProcessState == nil || ctx.Err() != nil {
-		s.t.Fatalf("%s %s: %v", s.tree.name, line, err)
-	}
-	return cmd.ProcessState.ExitCode(), string(must(os.ReadFile(stdout.Name())))
-}
-
 func (s *surface) play(script script, path string) {
 	if !slices.ContainsFunc(filepath.SplitList(path), func(dir string) bool { _, err := os.Stat(filepath.Join(dir, script.needs)); return err == nil }) {
 		return
@@ -120,10 +144,10 @@ func (s *surface) play(script script, path string) {
 	dir := s.t.TempDir()
 	for i, line := range script.lines {
 		line, exact := strings.CutPrefix(line, "=")
-		code, stdout := s.sh(dir, path, line)
-		s.add("%s line %d exits %d", script.name, i+1, code)
+		r := s.tree.sh(s.t, dir, path, line)
+		s.add("%s line %d exits %d", script.name, i+1, r.code)
 		if exact {
-			s.add("%s line %d prints %q", script.name, i+1, stdout)
+			s.add("%s line %d prints %q", script.name, i+1, r.stdout)
 		}
 		s.records(script.name, filepath.Join(dir, "logs", "app.jsonl"))
 	}
@@ -157,76 +181,17 @@ func (s *surface) records(name, path string) {
 
 // defaults adds the value of each setting that nobody has set.
 func (s *surface) defaults() {
-	var all []struct{ Variable, Value string }
-	if err := json.Unmarshal([]byte(s.run("collector config --json").stdout), &all); err != nil {
-		s.t.Fatal(err)
+	programs := map[string]string{"collector": "default"}
+	if s.old.since(s.t, "0.4.0") {
+		programs["logbraid"] = "logbraid default"
 	}
-	for _, v := range all {
-		s.add("default %s=%s", v.Variable, v.Value)
-	}
-}
-
-var (
-	// question matches a documented command that reads a log, without its comment.
-	question = regexp.MustCompile(`(?m)^[$ ]*(collector (?:logs|query|errors|fields|jobs|verify)\b[^#|\n]*?) *(?:#.*)?$`)
-	// endless matches those that follow or need a server, and synopses.
-	endless = regexp.MustCompile(` -f\b|--follow|--nats-url|\[|\\$`)
-)
-
-// documented runs the release's documented questions on one directory, which the release's demo has written. Their exit codes
-// and machine-readable answers must agree in full; keys may be added.
-func (s *surface) documented(path string) {
-	dir := demoOf(s.t, s.old)
-	lines := matches(question.String(), shell(s.t, s.old.src, `cat README.md docs/*.md docs/how-to/*.md`))
-	if _, err := os.Stat(filepath.Join(s.old.src, "docs/examples/losses")); err == nil {
-		lines = append(lines, "losses")
-	}
-	for _, line := range slices.DeleteFunc(lines, endless.MatchString) {
-		text := line == "losses" || strings.Contains(line, "--csv")
-		if !text && !strings.Contains(line, "--json") {
-			line += " --json"
+	for program, fact := range programs {
+		var all []struct{ Variable, Value string }
+		if err := json.Unmarshal([]byte(s.run(program+" config --json").stdout), &all); err != nil {
+			s.t.Fatal(err)
 		}
-		code, stdout := s.sh(dir, path, line)
-		s.add("%s exits %d", line, code)
-		if text || strings.HasPrefix(line, "collector logs") {
-			s.answer(line, "", fmt.Sprintf("%.8x", sha256.Sum256([]byte(stdout))))
-			continue
+		for _, v := range all {
+			s.add("%s %s=%s", fact, v.Variable, v.Value)
 		}
-		var v any
-		_ = json.Unmarshal([]byte(stdout), &v) // nil after an error
-		s.answer(line, "", v)
 	}
-}
-
-// answer adds each value of a JSON document. What follows " = " differs from demo to demo, and is no part of an exception.
-func (s *surface) answer(line, path string, v any) {
-	switch v := v.(type) {
-	case nil:
-	case map[string]any:
-		for key, member := range v {
-			s.answer(line, path+"."+key, member)
-		}
-	case []any:
-		for i, element := range v {
-			s.answer(line, fmt.Sprintf("%s[%d]", path, i), element)
-		}
-	default:
-		s.add("answer %s: %s = %#v", line, path, v)
-	}
-}
-
-// demos has the directory of each release's demo.
-var demos = map[string]string{}
-
-func demoOf(t *testing.T, old tree) string {
-	if demos[old.name] == "" {
-		dir := must(os.MkdirTemp(scratch, "demo"))
-		line := "embedded"
-		if strings.Contains(old.page("commands.md"), "--trials") {
-			line += " --trials 30"
-		}
-		old.run(t, dir, line, "LOGBRAID_CLOSE_TIMEOUT=1m")
-		demos[old.name] = dir
-	}
-	return demos[old.name]
 }

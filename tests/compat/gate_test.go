@@ -8,13 +8,11 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/logbraid/logbraid/tests/long"
 )
 
 // The gate is given a copy of this tree with one break of each kind.
 func TestGateNoticesBreaks(t *testing.T) {
-	long.Only(t)
+	longTest(t)
 	old, broken := newest(t), tree{"broken", t.TempDir(), t.TempDir()}
 	shell(t, "../..", `git ls-files -z | xargs -0 tar -c | tar -x -C "$1"`, broken.src)
 	for _, edit := range [][3]string{
@@ -24,6 +22,9 @@ func TestGateNoticesBreaks(t *testing.T) {
 		{"internal/ui/cli/wrap.go", `code := 127`, `code := 1`},
 		{"pkg/collector/collector.go", `"runs", runs,`, `"runs", runs > 0,`},
 		{"internal/ui/commands/dirs.go", `Dir: "logs"`, `Dir: "log"`},
+		{"internal/ui/master/run.go", `(o.command.Tee, o.Config.Share = true), true`, `$1, false`},
+		{"python/logbraid/_encode.py", `"error_type"`, `"error_class"`},
+		{"python/logbraid/__init__.py", `(def configure_worker\()queue`, `${1}log_queue`},
 	} {
 		path := filepath.Join(broken.src, edit[0])
 		pattern, text := regexp.MustCompile(edit[1]), must(os.ReadFile(path))
@@ -34,20 +35,30 @@ func TestGateNoticesBreaks(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	shell(t, broken.src, `go build -o "$1/" ./cmd/collector ./cmd/embedded`, broken.bin)
-	wantBreaks(t, surfaceBreaks(t, old, broken, "flags", (*surface).flags), "flag collector logs --follow")
+	shell(t, broken.src, `go build -buildvcs=false -ldflags='-s -w' -o "$1/" ./cmd/...`, broken.bin)
+	wantBreaks(t, surfaceBreaks(t, old, broken, "flags", (*surface).flags), "flag collector logs --follow", "flag logbraid logs --follow")
+	wantBreaks(t, surfaceBreaks(t, old, broken, "python", (*surface).python), "configure_worker takes queue by name")
 	wantBreaks(t, apiBreaks(t, old, broken), "pkg/consumer.ConfigFromEnv: changed")
 	wantBreaks(t, storedBreaks(t, old, broken, "app.jsonl", "direct"), "rows of 6000")
 	wantBreaks(t, behaviourBreaks(t, old, broken),
-		"printed line 6 exits 127", `"logbraid collector started": .runs float64`, "collector jobs --json exits 0")
+		"printed line 6 exits 127", `"logbraid collector started": .runs float64`, "logbraid jobs --json exits 0",
+		`run line 2 prints`, `key module-dir error orders "payment failed": .error_type string`)
 }
 
-// ab8a8a2 changed five behaviours of 79b64cc, and no name.
+// 0.3.0 changed five behaviours of 0.2.0, and no name.
 func TestGateSeesTheChangesBetweenTwoReleases(t *testing.T) {
-	long.Only(t)
-	wantBreaks(t, behaviourBreaks(t, release(t, "79b64cc"), release(t, "ab8a8a2")),
+	longTest(t)
+	wantBreaks(t, behaviourBreaks(t, release(t, "0.2.0"), release(t, "0.3.0")),
 		`"logrus state": .state float64`, "the crash output of the host is kept", "waited for the close timeout: false",
 		"child-got-term", "shed line 1 exits 0")
+}
+
+// 0.4.0 changed the level of text from package log, and where a durable consumer resumes after it has left its loop.
+func TestGateSeesChangedLevelsAndCheckpoints(t *testing.T) {
+	longTest(t)
+	wantBreaks(t, behaviourBreaks(t, release(t, "0.3.0"), release(t, "0.4.0")),
+		`key stdlog info  "err: <nil>"`, `key stdlog info  "alert: sent to 3 subscribers"`,
+		`paging line 2 prints "1\n2\n3\n4\n5\n6\n"`, `paging line 3 prints "7\n8\n"`)
 }
 
 func wantBreaks(t *testing.T, breaks []string, all ...string) {

@@ -3,7 +3,11 @@
 // Package compat is the compatibility gate. It builds each release in releases.txt from git history, and checks that what
 // the release offered is still there and behaves as it did, and that what it stored opens whole.
 //
-//	TEST_LONG=1 go test ./tests/compat
+//	TEST_LONG=1 go test -timeout 30m ./tests/compat
+//
+// Building the releases takes most of that time. This checks the newest release in full, and the directories of all:
+//
+//	TEST_LONG=1 go test ./tests/compat -run 'TestStored|TestRelease.*/newest'
 package compat
 
 import (
@@ -15,7 +19,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
+
+	"github.com/gofrs/flock"
 
 	"github.com/logbraid/logbraid/tests/harness"
 	"github.com/logbraid/logbraid/tests/long"
@@ -32,7 +39,7 @@ func TestMain(m *testing.M) {
 	}, nil)
 }
 
-// A tree is a version's source, and its built commands.
+// A tree is a version's source, and its built commands. A release is named by its number.
 type tree struct{ name, src, bin string }
 
 func (v tree) command(name string) string { return filepath.Join(v.bin, name) }
@@ -54,27 +61,113 @@ func listed(path string) []string {
 	return slices.DeleteFunc(strings.Split(string(text), "\n"), func(line string) bool { return line == "" || line[0] == '#' })
 }
 
-func eachRelease(t *testing.T, test func(*testing.T, tree)) {
-	long.Only(t) // .ci/run has a step for it
-	commits := listed("releases.txt")
-	if len(commits) == 0 {
+// releases returns the numbers in releases.txt, oldest first, and the commit of each.
+func releases(t *testing.T) (numbers []string, commits map[string]string) {
+	commits = map[string]string{}
+	for _, line := range listed("releases.txt") {
+		number, commit, _ := strings.Cut(line, " ")
+		numbers, commits[number] = append(numbers, number), commit
+	}
+	if len(numbers) == 0 {
 		t.Fatal("releases.txt lists no release")
 	}
-	for _, commit := range commits {
-		t.Run(commit, func(t *testing.T) { test(t, release(t, commit)) })
+	return numbers, commits
+}
+
+// since reports whether the tree is that release or a later one.
+func (v tree) since(t *testing.T, number string) bool {
+	numbers, _ := releases(t)
+	return slices.Contains(numbers[slices.Index(numbers, number):], v.name)
+}
+
+// longTest begins a test that builds releases. Such tests run in parallel, and their subtests do not: a few at once keep
+// the processors busy, and more would only bring their processes closer to a timeout.
+func longTest(t *testing.T) {
+	t.Helper()
+	long.Only(t)
+	if _, err := os.Stat("../../.git"); err != nil {
+		t.Skip("builds releases from git history, and this tree is no clone")
+	}
+	out, err := exec.Command("git", "rev-parse", "--is-shallow-repository").CombinedOutput()
+	if err != nil {
+		t.Skipf("builds releases from git history, which git cannot read: %v\n%s", err, out)
+	}
+	if strings.TrimSpace(string(out)) == "true" {
+		t.Skip("builds releases from git history, and this clone is shallow")
+	}
+	t.Parallel()
+}
+
+// eachRelease runs a subtest for each release from the given one on, or for all. "-run /newest" selects the last.
+func eachRelease(t *testing.T, first string, test func(*testing.T, tree)) {
+	longTest(t)
+	numbers, _ := releases(t)
+	for i, number := range slices.Backward(numbers) {
+		name := number
+		if i == len(numbers)-1 {
+			name += "-newest"
+		}
+		t.Run(name, func(t *testing.T) { test(t, release(t, number)) })
+		if number == first {
+			break
+		}
 	}
 }
 
-// release builds a commit, once: the result is kept in the user's cache directory.
-func release(t *testing.T, commit string) tree {
+func release(t *testing.T, number string) tree {
 	t.Helper()
-	cache := filepath.Join(must(os.UserCacheDir()), "logbraid-releases")
-	dir := filepath.Join(cache, commit)
-	if _, err := os.Stat(dir); err != nil {
-		shell(t, "../..", `mkdir -p "$1"; new=$(mktemp -d "$1/new.XXXXXX"); mkdir "$new/src"; git archive "$2" | tar -x -C "$new/src"
-			go -C "$new/src" build -o ../bin/ ./cmd/...; mv "$new" "$1/$2"`, cache, commit)
+	_, commits := releases(t)
+	v := built(t, commits[number])
+	v.name = number
+	return v
+}
+
+// built builds a commit, once: the result is kept in the user's cache directory. Go's build cache goes by path, so the
+// source is compiled where it stays, and apidiff and the examples reuse the packages. -trimpath would not share more:
+// it would compile the dependencies a second time.
+func built(t *testing.T, commit string) tree {
+	t.Helper()
+	cache, err := os.UserCacheDir()
+	if err != nil { // no home directory
+		cache = scratch
 	}
-	return tree{commit, filepath.Join(dir, "src"), filepath.Join(dir, "bin")}
+	dir := filepath.Join(cache, "logbraid-releases", commit)
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	lock := flock.New(filepath.Join(dir, "lock"))
+	if err := lock.Lock(); err != nil {
+		t.Fatal(err)
+	}
+	defer lock.Close()
+	v := tree{commit, filepath.Join(dir, "src"), filepath.Join(dir, "bin")}
+	if _, err := os.Stat(v.bin); err != nil {
+		shell(t, "../..", `rm -rf "$1/src" "$1/new"; mkdir "$1/src"; git archive "$2" | tar -x -C "$1/src"`, dir, commit)
+		shell(t, v.src, `go build -buildvcs=false -ldflags='-s -w' -o ../new/ ./cmd/...; mv ../new ../bin`)
+	}
+	return v
+}
+
+// computed has an entry for each key of [once].
+var computed sync.Map
+
+// once returns what compute has returned for the key. Unlike with [sync.OnceValue] compute may fail its test; the next
+// caller then computes again.
+func once[V any](key string, compute func() V) V {
+	type entry struct {
+		sync.Mutex
+		done  bool
+		value V
+	}
+	stored, _ := computed.LoadOrStore(key, new(entry))
+	e := stored.(*entry)
+	e.Lock()
+	defer e.Unlock()
+	if !e.done {
+		e.value = compute()
+		e.done = true
+	}
+	return e.value
 }
 
 func shell(t *testing.T, dir, script string, args ...string) string {
@@ -95,7 +188,8 @@ type result struct {
 	stdout, stderr string
 }
 
-// run runs a command line of the tree, such as "collector stats", to its end.
+// run runs a command line of the tree, such as "collector stats", to its end. The line is split at spaces, so paths
+// in it must be relative to dir.
 func (v tree) run(t *testing.T, dir, line string, env ...string) result {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), harness.Guard)
@@ -108,6 +202,43 @@ func (v tree) run(t *testing.T, dir, line string, env ...string) result {
 		t.Fatalf("%s %s: %v\n%s", v.name, line, err, &stderr)
 	}
 	return result{cmd.ProcessState.ExitCode(), stdout.String(), stderr.String()}
+}
+
+// sh runs a line as a user's shell does, with the tree's commands and those in path, which may be empty. "$SITE" is a
+// directory for PYTHONPATH with the tree's module, and "$TESTDATA" is ./testdata.
+func (v tree) sh(t *testing.T, dir, path, line string) result {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), harness.Guard)
+	defer cancel()
+	home := t.TempDir()
+	// Files, since a process that outlives the line would hold a pipe open.
+	stdout, stderr := must(os.Create(filepath.Join(home, "stdout"))), must(os.Create(filepath.Join(home, "stderr")))
+	defer stdout.Close()
+	defer stderr.Close()
+	cmd := exec.CommandContext(ctx, "sh", "-c", line)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, stdout, stderr
+	cmd.Env = []string{
+		"PATH=" + strings.TrimPrefix(path+":"+v.bin+":"+os.Getenv("PATH"), ":"), "HOME=" + home, "LOGBRAID_CLOSE_TIMEOUT=1m",
+		"SITE=" + v.site(t), "TESTDATA=" + must(filepath.Abs("testdata")), "PYTHONDONTWRITEBYTECODE=1",
+	}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	err := cmd.Run()
+	r := result{cmd.ProcessState.ExitCode(), string(must(os.ReadFile(stdout.Name()))), string(must(os.ReadFile(stderr.Name())))}
+	if cmd.ProcessState == nil || ctx.Err() != nil {
+		t.Fatalf("%s %s: %v\n%s", v.name, line, err, r.stderr)
+	}
+	return r
+}
+
+// site lays the tree's Python module and commands out as "pip install --target" does. The module then prefers these
+// commands to any that are installed.
+func (v tree) site(t *testing.T) string {
+	return once("site "+v.src, func() string {
+		dir := must(os.MkdirTemp(scratch, "site"))
+		shell(t, dir, `ln -s "$1/python/logbraid" logbraid; ln -s "$2" bin`, v.src, v.bin)
+		return dir
+	})
 }
 
 func (v tree) start(t *testing.T, dir, line string, env ...string) *harness.Process {
@@ -138,8 +269,8 @@ func (v tree) page(name string) string {
 
 // newest is the release that wins a conflict.
 func newest(t *testing.T) tree {
-	releases := listed("releases.txt")
-	return release(t, releases[len(releases)-1])
+	numbers, _ := releases(t)
+	return release(t, numbers[len(numbers)-1])
 }
 
 // exception is a break as the lists name it: without values and positions, which differ from run to run.

@@ -21,7 +21,6 @@ import (
 
 	"github.com/logbraid/logbraid/tests/checker"
 	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
 )
 
 const rows = 6000
@@ -50,7 +49,7 @@ func filesText(path string) string {
 // the last third is in the buffer file.
 func killedMidway(t *testing.T, old tree, file string, env []string) (dir string) {
 	dir = t.TempDir()
-	shell(t, dir, `mkfifo rows; echo "echo \$\$ >pid; exec '$1' exec -- cat rows >/dev/null 2>&1" >job.sh`, old.command("collector"))
+	shell(t, dir, `mkfifo rows; ln -s "$1" collector; echo 'echo $$ >pid; exec ./collector exec -- cat rows >/dev/null 2>&1' >job.sh`, old.command("collector"))
 	master := old.start(t, dir, "embedded -- sh job.sh", env...)
 	fifo := must(os.OpenFile(filepath.Join(dir, "rows"), os.O_RDWR, 0))
 	defer fifo.Close()
@@ -101,7 +100,7 @@ func storedBreaks(t *testing.T, old, now tree, file, delivery string) (breaks []
 	if len(found) != rows {
 		breaks = append(breaks, fmt.Sprintf("%d rows of %d", len(found), rows))
 	}
-	// Since ab8a8a2 the killed worker leaves a note that it was a relay, and that is a true finding.
+	// Since 0.3.0 the killed worker leaves a note that it was a relay, and that is a true finding.
 	killedRelay := regexp.MustCompile(`(?m)^unknown: 1 relay killed[^;]*\(job/w1\)\n\z`)
 	if r := now.run(t, dir, "collector verify logs"); file == "app.jsonl" && r.code != 0 && !killedRelay.MatchString(r.stdout) {
 		breaks = append(breaks, "verify: "+r.stdout+r.stderr)
@@ -121,12 +120,12 @@ func opensWhole(t *testing.T, old tree) {
 	}
 }
 
-func TestStoredDirectories(t *testing.T) { eachRelease(t, opensWhole) }
+func TestStoredDirectories(t *testing.T) { eachRelease(t, "", opensWhole) }
 
 // These commits wrote buffer files of versions 2, 3 and 4 and the first JSON journal, before and between the releases.
 func TestFormatsBetweenReleases(t *testing.T) {
-	long.Only(t)
+	longTest(t)
 	for _, commit := range []string{"7c70603", "fd7baf9", "5038e67", "2102552"} {
-		t.Run(commit, func(t *testing.T) { opensWhole(t, release(t, commit)) })
+		t.Run(commit, func(t *testing.T) { opensWhole(t, built(t, commit)) })
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -32,19 +33,14 @@ func (s *surface) add(format string, args ...any) {
 
 func (s *surface) run(line string, env ...string) result { return s.tree.run(s.t, s.dir, line, env...) }
 
-// probed has the facts that were found so far, by release, tree and probe.
-var probed = map[[3]string][]string{}
-
 // surfaceBreaks returns the facts of old that do not hold for now.
 func surfaceBreaks(t *testing.T, old, now tree, name string, probe func(*surface)) []string {
 	facts := func(v tree) []string {
-		key := [3]string{old.name, v.name, name}
-		if probed[key] == nil {
+		return once(fmt.Sprintln("facts", old.name, v.name, name), func() []string {
 			s := &surface{t: t, old: old, tree: v, dir: t.TempDir()}
 			probe(s)
-			probed[key] = slices.Compact(slices.Sorted(slices.Values(s.facts)))
-		}
-		return probed[key]
+			return slices.Compact(slices.Sorted(slices.Values(s.facts)))
+		})
 	}
 	was, is := facts(old), facts(now)
 	if len(was) < 10 {
@@ -53,8 +49,8 @@ func surfaceBreaks(t *testing.T, old, now tree, name string, probe func(*surface
 	return slices.DeleteFunc(slices.Clone(was), func(f string) bool { _, found := slices.BinarySearch(is, f); return found })
 }
 
-func TestSurface(t *testing.T) {
-	eachRelease(t, func(t *testing.T, old tree) {
+func TestReleaseSurface(t *testing.T) {
+	eachRelease(t, "", func(t *testing.T, old tree) {
 		for name, probe := range map[string]func(*surface){
 			"flags": (*surface).flags, "variables": (*surface).variables, "handlers": (*surface).handlers, "tags": (*surface).tags, "running": (*surface).running,
 		} {
@@ -65,29 +61,60 @@ func TestSurface(t *testing.T) {
 	})
 }
 
+// helpFlag matches the short name, the name and the value of a flag in a help text.
+var helpFlag = regexp.MustCompile(`(?m)^(?:  (-\w), |      )(--[\w-]+)( [\w|-]+)?  +\S`)
+
+// flags adds the release's commands and their flags. A process for each flag would take a minute, so only those that
+// the help does not show are tried.
 func (s *surface) flags() {
-	commands := []string{"embedded", "collector"}
-	for _, name := range matches(`(?m)^### ((?:collector|logbraid) [a-z-]+)$`, s.old.page("commands.md")) {
-		if strings.Contains(s.run(name+" --help").stdout, "Usage:\n  "+name) {
-			s.add("command %s", name)
+	programs, commands := []string{"embedded", "collector"}, matches(`(?m)^### ((?:collector|logbraid) [a-z-]+)$`, s.old.page("commands.md"))
+	if s.old.since(s.t, "0.4.0") { // its manual has only the commands of logbraid
+		programs = append(programs, "logbraid")
+		for _, name := range matches(`(?m)^([a-z-]+)\t`, s.old.sh(s.t, s.dir, "", `collector __complete ""`).stdout) {
+			commands = append(commands, "collector "+name)
 		}
-		commands = append(commands, name)
 	}
-	for _, c := range commands {
-		for _, flag := range matches(`(?m)^(-[\w-]+)`, s.old.run(s.t, s.dir, strings.Replace(c+" -", " ", " __complete ", 1)).stdout) {
-			switch r := s.run(c + " --help " + flag); {
-			case r.code == 0:
-				s.add("flag %s %s", c, flag)
-			case strings.Contains(r.stderr, "needs an argument"):
+	for _, c := range append(programs, commands...) {
+		help, shown := s.run(c+" --help").stdout, map[string]bool{}
+		if slices.Contains(commands, c) && strings.Contains(help, "Usage:\n  "+c) {
+			s.add("command %s", c)
+		}
+		for _, m := range helpFlag.FindAllStringSubmatch(help, -1) {
+			shown[m[1]], shown[m[2]] = m[3] != "", m[3] != ""
+		}
+		offered := once("flags "+s.old.name+" "+c, func() []string {
+			return matches(`(?m)^(-[\w-]+)`, s.old.run(s.t, s.dir, strings.Replace(c+" -", " ", " __complete ", 1)).stdout)
+		})
+		for _, flag := range offered {
+			takesValue, known := shown[flag]
+			if !known {
+				r := s.run(c + " --help " + flag)
+				takesValue = strings.Contains(r.stderr, "needs an argument")
+				known = takesValue || r.code == 0
+			}
+			switch {
+			case takesValue:
 				s.add("flag %s %s VALUE", c, flag)
+			case known:
+				s.add("flag %s %s", c, flag)
 			}
 		}
 	}
 }
 
+// variables sets them all at once: the command lists every problem.
 func (s *surface) variables() {
-	for _, name := range matches(`(LOGBRAID_[A-Z_]+)`, s.old.page("settings.md")) {
-		if !strings.Contains(s.run("collector config", name+"=1").stderr, "no such setting") {
+	names, env := matches(`(LOGBRAID_[A-Z_]+)`, s.old.page("settings.md")), []string{"LOGBRAID_UNHEARD_OF=1"}
+	for _, name := range names {
+		env = append(env, name+"=1")
+	}
+	problems := s.run("collector config", env...).stderr
+	unknown := matches(`(LOGBRAID_[A-Z_]+).*no such setting`, problems)
+	if !slices.Contains(unknown, "LOGBRAID_UNHEARD_OF") {
+		s.t.Fatalf("%s does not report an unknown variable:\n%s", s.tree.name, problems)
+	}
+	for _, name := range names {
+		if !slices.Contains(unknown, name) {
 			s.add("variable %s", name)
 		}
 	}

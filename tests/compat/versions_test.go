@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -14,5 +15,30 @@ func TestFormatVersions(t *testing.T) {
 	if want := strings.Join(listed("testdata/versions.txt"), "\n") + "\n"; got != want {
 		t.Errorf("format versions differ from testdata/versions.txt. Test that the former version still opens, "+
 			"then update that file and docs/upgrading.md:\n%s", got)
+	}
+}
+
+func TestOTLPTokenOfVersion1Opens(t *testing.T) {
+	dir := t.TempDir()
+	shell(t, dir, `mkdir -p logs/.logbraid; echo '{"version":1,"token":"KEPT","address":"127.0.0.1:4318"}' >logs/.logbraid/input.json`)
+	if r := current(t).run(t, dir, "logbraid otlp-env --token"); r.code != 0 || r.stdout != "KEPT\n" {
+		t.Errorf("%+v", r)
+	}
+}
+
+// releases.txt has the numbers. The changelog begins with the next one, which is the wheel's.
+func TestNumbersAgree(t *testing.T) {
+	numbers, _ := releases(t)
+	table := shell(t, "../..", "sed -nE 's/^\\| ([0-9.]+) \\| `([0-9a-f]+)` \\|$/\\1 \\2/p' docs/upgrading.md")
+	if want := strings.Join(listed("releases.txt"), "\n") + "\n"; table != want {
+		t.Errorf("docs/upgrading.md has the releases\n%sand releases.txt has\n%s", table, want)
+	}
+	sections := strings.Fields(shell(t, "../..", `sed -n 's/^## //p' CHANGELOG.md`))
+	wheel := strings.TrimSpace(shell(t, "../..", `sed -nE 's/^version = "(.*)"$/\1/p' python/pyproject.toml`))
+	want := append(numbers, wheel)
+	slices.Reverse(want)
+	// The changelog has no sections for the first two releases.
+	if want = want[:len(want)-2]; !slices.Equal(sections, want) {
+		t.Errorf("CHANGELOG.md has the sections %q; by python/pyproject.toml and releases.txt they are %q", sections, want)
 	}
 }

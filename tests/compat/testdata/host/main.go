@@ -1,5 +1,5 @@
-// Host is a program as users wrote it against 79b64cc. It does what the examples do not: awkward values, a crash output of
-// its own, a deadline that has passed, a flood.
+// Host is a program as users wrote it against 0.2.0. It does what the examples do not: awkward values, text through
+// package log, a crash output of its own, a deadline that has passed, a flood.
 package main
 
 import (
@@ -23,7 +23,7 @@ import (
 
 func main() {
 	ctx := context.Background()
-	map[string]func(context.Context){"values": values, "crash": crash, "deadline": deadline, "flood": flood}[os.Args[1]](ctx)
+	map[string]func(context.Context){"values": values, "stdlog": stdlog, "crash": crash, "deadline": deadline, "flood": flood}[os.Args[1]](ctx)
 }
 
 func must[V any](v V, err error) V {
@@ -59,6 +59,18 @@ func values(ctx context.Context) {
 		slog.Default().WithGroup("g").Info("group "+name, name, v)
 	}
 	log.Print("package log")
+}
+
+// stdlog logs text that begins like a level.
+func stdlog(ctx context.Context) {
+	m := must(embedded.Start(ctx, embedded.Config{}))
+	defer m.Close(ctx)
+	slog.SetDefault(slog.New(must(m.Publisher("master")).SlogHandler()))
+	log.Print("table loaded")
+	log.Println("err:", nil)
+	log.Printf("error: %.4f", 0.0132)
+	log.Print("alert: sent to 3 subscribers")
+	log.Print("Critical: path has 12 tasks")
 }
 
 func crash(ctx context.Context) {

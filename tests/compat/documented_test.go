@@ -1,0 +1,145 @@
+//go:build unix
+
+package compat
+
+import (
+	"crypto/sha256"
+	"encoding/csv"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	// question matches a documented command that reads a log, without its comment.
+	question = regexp.MustCompile(`(?m)^[$ ]*((?:collector|logbraid) (?:logs|query|errors|fields|jobs|verify)\b[^#|\n]*?) *(?:#.*)?$`)
+	// unsuitable matches those that follow, need a server, change the log or read a file of this machine, and synopses.
+	unsuitable = regexp.MustCompile(` -f\b|--follow|--nats-url|--accept| /|\[|\\$`)
+	// recently matches a span that the demo's records may leave between the two answers.
+	recently = regexp.MustCompile(`--since \d+[smh]\b`)
+)
+
+// documented runs the release's documented questions on one directory, which the release's demo has written, and those
+// about the sample log on that. Their exit codes and machine-readable answers must agree in full; keys and columns may be added.
+func (s *surface) documented(path string) {
+	lines := matches(question.String(), shell(s.t, s.old.src, `cat README.md docs/*.md docs/how-to/*.md`))
+	if _, err := os.Stat(filepath.Join(s.old.src, "docs/examples/losses")); err == nil {
+		lines = append(lines, "losses")
+	}
+	var aboutSample []string
+	if s.old.since(s.t, "0.4.0") {
+		aboutSample = matches(question.String(), s.old.page("how-to/questions.md"))
+	}
+	for _, line := range slices.DeleteFunc(lines, unsuitable.MatchString) {
+		if slices.Contains(aboutSample, line) {
+			s.ask(s.old.src, path, "LOGBRAID_DIR=docs/examples/questions/shop.log "+line)
+			continue
+		}
+		s.ask(demoOf(s.t, s.old), path, recently.ReplaceAllString(line, "--since 1000h"))
+	}
+}
+
+func (s *surface) ask(dir, path, line string) {
+	isCSV := strings.Contains(line, "--csv") || strings.Contains(line, "--columns") && !strings.Contains(line, "--json")
+	if line != "losses" && !isCSV && !strings.Contains(line, "--json") {
+		line += " --json"
+	}
+	r := s.tree.sh(s.t, dir, path, line)
+	s.add("%s exits %d", line, r.code)
+	switch {
+	case line == "losses":
+		s.answer(line, "", digest(r.stdout))
+	case isCSV:
+		s.columns(line, csvRows(r.stdout))
+	case strings.Contains(line, "collector logs") || strings.Contains(line, "logbraid logs"):
+		s.columns(line, jsonRows(r.stdout))
+	default:
+		var v any
+		_ = json.Unmarshal([]byte(r.stdout), &v) // nil after an error
+		s.answer(line, "", v)
+	}
+}
+
+func digest(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }
+
+// A row has the text of each column or key.
+type row map[string]string
+
+func csvRows(text string) (rows []row) {
+	table, err := csv.NewReader(strings.NewReader(text)).ReadAll()
+	if err != nil {
+		return []row{{"not CSV": text}}
+	}
+	for n := 1; n < len(table); n++ {
+		r := row{}
+		for i, name := range table[0] {
+			r[name] = table[n][i]
+		}
+		rows = append(rows, r)
+	}
+	return rows
+}
+
+func jsonRows(text string) (rows []row) {
+	for line := range strings.Lines(text) {
+		var members map[string]json.RawMessage
+		r := row{}
+		if json.Unmarshal([]byte(line), &members) != nil {
+			r["not JSON"] = line
+		}
+		for key, value := range members {
+			r[key] = string(value)
+		}
+		rows = append(rows, r)
+	}
+	return rows
+}
+
+// columns adds the number of rows and a digest of each column, so that a new column changes no fact.
+func (s *surface) columns(line string, rows []row) {
+	s.answer(line, "rows", len(rows))
+	columns := map[string][]byte{}
+	for n, r := range rows {
+		for name, value := range r {
+			columns[name] = fmt.Appendln(columns[name], n, value)
+		}
+	}
+	for name, values := range columns {
+		s.answer(line, "."+name, digest(string(values)))
+	}
+}
+
+// answer adds each value of a JSON document. What follows " = " differs from demo to demo, and is no part of an exception.
+func (s *surface) answer(line, path string, v any) {
+	switch v := v.(type) {
+	case nil:
+	case map[string]any:
+		for key, member := range v {
+			s.answer(line, path+"."+key, member)
+		}
+	case []any:
+		for i, element := range v {
+			s.answer(line, fmt.Sprintf("%s[%d]", path, i), element)
+		}
+	default:
+		s.add("answer %s: %s = %#v", line, path, v)
+	}
+}
+
+// demoOf returns the directory in which the release's demo has run.
+func demoOf(t *testing.T, old tree) string {
+	return once("demo "+old.name, func() string {
+		dir := must(os.MkdirTemp(scratch, "demo"))
+		line := "embedded"
+		if strings.Contains(old.page("commands.md"), "--trials") {
+			line += " --trials 30"
+		}
+		old.run(t, dir, line, "LOGBRAID_CLOSE_TIMEOUT=1m")
+		return dir
+	})
+}
