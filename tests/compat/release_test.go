@@ -25,6 +25,7 @@ import (
 	"github.com/gofrs/flock"
 
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/hermetic"
 	"github.com/logbraid/logbraid/tests/long"
 )
 
@@ -197,7 +198,7 @@ func (v tree) run(t *testing.T, dir, line string, env ...string) result {
 	args := strings.Fields(line)
 	var stdout, stderr strings.Builder
 	cmd := exec.CommandContext(ctx, v.command(args[0]), args[1:]...)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir}, env...), &stdout, &stderr
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, hermetic.Env(t)}, env...), &stdout, &stderr
 	if err := cmd.Run(); cmd.ProcessState == nil || ctx.Err() != nil {
 		t.Fatalf("%s %s: %v\n%s", v.name, line, err, &stderr)
 	}
@@ -219,7 +220,7 @@ func (v tree) sh(t *testing.T, dir, path, line string) result {
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, stdout, stderr
 	cmd.Env = []string{
 		"PATH=" + strings.TrimPrefix(path+":"+v.bin+":"+os.Getenv("PATH"), ":"), "HOME=" + home, "LOGBRAID_CLOSE_TIMEOUT=1m",
-		"SITE=" + v.site(t), "TESTDATA=" + must(filepath.Abs("testdata")), "PYTHONDONTWRITEBYTECODE=1",
+		"SITE=" + v.site(t), "TESTDATA=" + must(filepath.Abs("testdata")), "PYTHONDONTWRITEBYTECODE=1", hermetic.Env(t),
 	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
