@@ -152,8 +152,18 @@ func (j *joiner) leadsToTrace() bool {
 // isThrown reports whether a line tells of an exception, so that more of its message may follow before
 // the first frame.
 func isThrown(line []byte) bool {
-	return hasPrefix(line, "panic: ") || hasPrefix(line, "Exception in thread ") || isRustPanic(line) || isException(line) ||
-		line[0] == '/' && isDigit(line[len(line)-1]) && bytes.IndexByte(line, ' ') < 0 // V8 begins with file:line
+	return hasPrefix(line, "panic: ") || hasPrefix(line, "Exception in thread ") || isRustPanic(line) || isException(line) || isScriptLine(line)
+}
+
+// isScriptLine recognizes the "/path/file.js:3" with which V8 begins an uncaught exception. A path with a space needs a
+// script's extension, to tell it from a sentence.
+func isScriptLine(line []byte) bool {
+	if line[0] != '/' || !isDigit(line[len(line)-1]) {
+		return false
+	}
+	file := bytes.TrimRight(line, "0123456789")
+	return bytes.IndexByte(line, ' ') < 0 ||
+		hasSuffix(file, ".js:") || hasSuffix(file, ".cjs:") || hasSuffix(file, ".mjs:") || hasSuffix(file, ".ts:")
 }
 
 // frames are what a line of some language's stack begins with, without its indentation, and what it holds.

@@ -148,8 +148,8 @@ class X {
 }
 
 func TestNode(t *testing.T) {
-	p := start(t, "node", "x.js")
-	p.file("x.js", `
+	p := start(t, "node", "my script.js")
+	p.file("my script.js", `
 console.log('begin');
 function load() { throw new TypeError('bad row', { cause: new Error('disk full') }); }
 try { load(); } catch (e) { console.error('cannot load:', e); }
