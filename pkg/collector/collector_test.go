@@ -54,9 +54,10 @@ func TestFromPublisherToFile(t *testing.T) {
 	if err != nil || first.Msg != "logbraid collector started" || first.Level != record.Info || first.App != ownApp || first.Worker != ownWorker || first.Run != s.Run || first.Seq != 1 {
 		t.Errorf("the first record: %s, %v", lines[0], err)
 	}
+	inURL := strings.ReplaceAll(dir, " ", "%20")
 	for key, want := range map[string]string{
 		"version": `"v1.2.3"`, "delivery": `"direct"`, "directory": fmt.Sprintf("%q", dir), "fsync": `"1s"`,
-		"handlers": fmt.Sprintf("[%q,%q,%q]", "json://"+dir+"/app.jsonl", "file://"+dir+"/app.log", "console://stderr?level=warn"),
+		"handlers": fmt.Sprintf("[%q,%q,%q]", "json://"+inURL+"/app.jsonl", "file://"+inURL+"/app.log", "console://stderr?level=warn"),
 	} {
 		if got, _ := first.Get(key); string(got) != want && runtime.GOOS != "windows" {
 			t.Errorf("%s is %s, want %s", key, got, want)

@@ -63,7 +63,7 @@ func TestLogTextStaysText(t *testing.T) {
 func TestCommand(t *testing.T) {
 	needs.Program(t, "sh")
 	path := filepath.Join(t.TempDir(), "got")
-	if err := sender("cat > "+path)(t.Context(), "a\nb"); err != nil {
+	if err := sender("cat > '"+path+"'")(t.Context(), "a\nb"); err != nil {
 		t.Fatal(err)
 	}
 	if text, _ := os.ReadFile(path); string(text) != "a\nb\n" {

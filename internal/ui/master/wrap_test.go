@@ -274,5 +274,5 @@ func TestWorkerOfAKilledMasterDoesNotFailTheNextJob(t *testing.T) {
 		t.Errorf("exit code %d\n%s%s", code, stdout, stderr)
 	}
 	// The last master sees the worker end, so that nothing writes into the directory afterwards.
-	run(t, dir, "--", "sh", "-c", `rm go; until [ "$(ls logs/.logbraid/buffer/*.ring | wc -l)" = 1 ]; do sleep 0.02; done`)
+	run(t, dir, "--", "sh", "-c", `rm go; until [ $(ls logs/.logbraid/buffer/*.ring | wc -l) -eq 1 ]; do sleep 0.02; done`)
 }
