@@ -23,7 +23,7 @@ func TestGateNoticesBreaks(t *testing.T) {
 		{"pkg/collector/collector.go", `"runs", runs,`, `"runs", runs > 0,`},
 		{"internal/ui/commands/dirs.go", `Dir: "logs"`, `Dir: "log"`},
 		{"internal/ui/master/run.go", `(o.command.Tee, o.Config.Share = true), true`, `$1, false`},
-		{"python/logbraid/_encode.py", `"error_type"`, `"error_class"`},
+		{"python/logbraid/_encode.py", `value = (attributes\[key\])`, `value = str($1)`},
 		{"python/logbraid/__init__.py", `(def configure_worker\()queue`, `${1}log_queue`},
 	} {
 		path := filepath.Join(broken.src, edit[0])
@@ -42,7 +42,7 @@ func TestGateNoticesBreaks(t *testing.T) {
 	wantBreaks(t, storedBreaks(t, old, broken, "app.jsonl", "direct"), "rows of 6000")
 	wantBreaks(t, behaviourBreaks(t, old, broken),
 		"printed line 6 exits 127", `"logbraid collector started": .runs float64`, "logbraid jobs --json exits 0",
-		`run line 2 prints`, `key module-dir error orders "payment failed": .error_type string`)
+		`run line 2 prints`, `key module-dir info orders "order placed": .id float64`)
 }
 
 // 0.3.0 changed five behaviours of 0.2.0, and no name.
