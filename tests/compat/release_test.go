@@ -5,9 +5,9 @@
 //
 //	TEST_LONG=1 go test -timeout 30m ./tests/compat
 //
-// Building the releases takes most of that time. This checks the newest release in full, and the directories of all:
+// Building the releases takes most of that time. This checks only the newest release, in full:
 //
-//	TEST_LONG=1 go test ./tests/compat -run 'TestStored|TestRelease.*/newest'
+//	TEST_LONG=1 go test ./tests/compat -run 'Test(Release|Stored)/newest'
 package compat
 
 import (
