@@ -17,7 +17,7 @@ func TestEmbeddingRuns(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
-	shell(t, ".", nil, "go build -o "+dir+" ./embedding ./worker")
+	shell(t, ".", nil, "go build -o '"+dir+"' ./embedding ./worker")
 	out := shell(t, dir, nil, "./embedding; cat logs/app.log")
 	for _, want := range []string{"w1 needs attention: worker failed", "loading", "exit_status=7", "trial=17", "[master] trial skipped", "[w2] table loaded"} {
 		if !strings.Contains(out, want) {
@@ -31,7 +31,7 @@ func TestTutorialRuns(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
-	shell(t, ".", nil, "go build -o "+dir+"/jobs ./tutorial")
+	shell(t, ".", nil, "go build -o '"+dir+"/jobs' ./tutorial")
 	page, err := os.ReadFile("../tutorial.md")
 	if err != nil {
 		t.Fatal(err)

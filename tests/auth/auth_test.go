@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -47,7 +48,7 @@ func startRoles(t *testing.T, config string, options ...harness.Option) *harness
 	t.Helper()
 	return harness.StartServer(t, harness.ServerSpec{Args: []string{
 		"-c", shipped(config), "-m", fmt.Sprint(freeport.Get(t)),
-	}}, append([]harness.Option{rolesEnv("STORE_DIR=" + t.TempDir())}, options...)...)
+	}}, append([]harness.Option{rolesEnv("STORE_DIR=" + strconv.Quote(t.TempDir()))}, options...)...)
 }
 
 // user is the environment of a program that connects as one of the users of nats.conf.

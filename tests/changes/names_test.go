@@ -43,7 +43,7 @@ func leftByProgram(t *testing.T, program, ledgers, buffers, app, worker string, 
 		t.Fatal(err)
 	}
 	args := []string{program, "exec", "--nats-url", "nats://127.0.0.1:1", "--buffer-dir", buffers, "--app", app, "--worker", worker}
-	p := harness.Start(t, harness.Command{Name: worker, Args: append(append(args, flags...), "--", "sh", "-c", "cat "+text+"; exec cat")})
+	p := harness.Start(t, harness.Command{Name: worker, Args: append(append(args, flags...), "--", "sh", "-c", `cat "$0"; exec cat`, text)})
 	harness.Until(t, "the records in the buffer", func() bool { return held(buffers, p.Pid()) == n })
 	p.Kill()
 	// It stands for a worker that publishes by itself. A killed relay makes the verdict unknown; tests/programs shows that.
@@ -137,9 +137,9 @@ func TestBufferThatMayNotBeDelivered(t *testing.T) {
 func jobMaster(t *testing.T, dir string, flags ...string) (p *harness.Process, env []string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "env")
-	job := "env > " + file + ".new; mv " + file + ".new " + file + "; trap 'exit 0' TERM; while kill -0 $PPID; do sleep 0.1; done"
+	job := `env >"$0.new"; mv "$0.new" "$0"; trap 'exit 0' TERM; while kill -0 $PPID; do sleep 0.1; done`
 	args := append([]string{harness.Program(t, "embedded"), "--dir", dir}, flags...)
-	p = harness.Start(t, harness.Command{Name: "master", Args: append(args, "--", "sh", "-c", job)})
+	p = harness.Start(t, harness.Command{Name: "master", Args: append(args, "--", "sh", "-c", job, file)})
 	harness.Until(t, "the worker's environment", func() bool { _, err := os.Stat(file); return err == nil })
 	text, err := os.ReadFile(file)
 	if err != nil {

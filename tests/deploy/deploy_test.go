@@ -70,7 +70,7 @@ func TestSystemdUnit(t *testing.T) {
 
 func TestSystemdUnitRotates(t *testing.T) {
 	dir := t.TempDir()
-	text, _ := os.ReadFile(adapted(t, "systemd/logbraid-collector.service", "/var/log/logbraid", dir, "\\\n", " "))
+	text, _ := os.ReadFile(adapted(t, "systemd/logbraid-collector.service", "/var/log/logbraid", strings.ReplaceAll(dir, " ", "%20"), "\\\n", " "))
 	_, value, _ := strings.Cut(string(text), `Environment="LOGBRAID_HANDLERS=`)
 	value, _, _ = strings.Cut(value, `"`)
 	handlers := strings.Fields(value)

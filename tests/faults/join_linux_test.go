@@ -136,7 +136,7 @@ func TestJoinWithInheritedEnvironment(t *testing.T) {
 		}
 	}
 	job("shared", "")
-	job("exported", "mount -t tmpfs -o ro none "+dir+"; ", "LOGBRAID_JOIN="+joinToken(t, dir))
+	job("exported", "mount -t tmpfs -o ro none '"+dir+"'; ", "LOGBRAID_JOIN="+joinToken(t, dir))
 }
 
 // The listings of docs/how-to/second-machine.md. ssh and srun are scripts that enter the other namespace, the first with an

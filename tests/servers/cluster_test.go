@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os/exec"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -26,7 +27,7 @@ const password = "secret"
 
 // serverEnv is what the shipped configurations read.
 func serverEnv(t *testing.T) []string {
-	env := []string{"STORE_DIR=" + t.TempDir()}
+	env := []string{"STORE_DIR=" + strconv.Quote(t.TempDir())}
 	for _, user := range []string{"COLLECTOR", "ANALYST", "OPERATOR", "WORKER", "W1", "ROUTE"} {
 		env = append(env, user+"_PASSWORD="+password)
 	}

@@ -200,7 +200,7 @@ sys.stdout.write("no newline")
 // together, under one name, as two runs.
 func TestCommandThatPublishes(t *testing.T) {
 	dir := t.TempDir()
-	code, stdout, stderr := run(t, dir, "-n", "2", "--", "sh", "-c", "echo printed; exec "+harness.Program(t, "collector")+" exec -- seq 1 100")
+	code, stdout, stderr := run(t, dir, "-n", "2", "--", "sh", "-c", `echo printed; exec "$0" exec -- seq 1 100`, harness.Program(t, "collector"))
 	if code != 0 {
 		t.Fatalf("exit code %d\n%s%s", code, stdout, stderr)
 	}
