@@ -35,7 +35,7 @@ var cluster = flag.Bool("cluster", false, "also start deploy/cluster, as the lon
 
 // The file is accepted by each Compose that is here, and keeps its promises: not root, read-only, loopback only.
 func TestCompose(t *testing.T) {
-	long.Costly(t) // it builds images
+	long.Full(t) // it builds images
 	if err := exec.Command("docker", "version").Run(); err != nil {
 		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
 	}

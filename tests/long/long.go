@@ -30,7 +30,16 @@ func Costly(t testing.TB) {
 	}
 }
 
-func thorough() bool { return Wanted() || os.Getenv("CI") != "" }
+// Full skips a test that is too slow for .ci/run, or that depends on races inside another program, unless TEST_FULL is set, as
+// .ci/full has it.
+func Full(t testing.TB) {
+	t.Helper()
+	if !Wanted() && os.Getenv("TEST_FULL") == "" {
+		t.Skip("with TEST_FULL=1, as .ci/full has it, or with TEST_LONG=1")
+	}
+}
+
+func thorough() bool { return Wanted() || os.Getenv("CI") != "" || os.Getenv("TEST_FULL") != "" }
 
 // Deliveries are the kinds of delivery that a test of something else goes through: by default direct alone.
 func Deliveries() []string {

@@ -63,6 +63,9 @@ func TestWheel(t *testing.T) {
 	j.equal("read", err, nil)
 	for _, p := range programs {
 		t.Run(p.args, func(t *testing.T) {
+			if slices.Contains([]string{"celery", "distributed", "ipykernel"}, p.module) {
+				long.Full(t)
+			}
 			each := newJob(t, "PATH=/nonexistent", "OPENBLAS_NUM_THREADS=1")
 			if each.python(p.module) != each.python("pip") {
 				t.Skip("no python3 with pip and " + p.module + " on this machine")
