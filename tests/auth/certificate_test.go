@@ -5,6 +5,7 @@ package auth
 import (
 	"fmt"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -82,8 +83,8 @@ func TestRolesOverTLS(t *testing.T) {
 	file := func(name, text string) string { return write(t, filepath.Join(dir, name), text) }
 	serverCert, serverKey := a.Issue(t, "127.0.0.1")
 	clientCert, clientKey := a.Issue(t, "")
-	server := startRoles(t, "tls.conf", harness.Env("NATS_TLS_CERT="+file("server.pem", serverCert),
-		"NATS_TLS_KEY="+file("server-key.pem", serverKey), "NATS_TLS_CA="+file("ca.pem", a.PEM)))
+	server := startRoles(t, "tls.conf", harness.Env("NATS_TLS_CERT="+strconv.Quote(file("server.pem", serverCert)),
+		"NATS_TLS_KEY="+strconv.Quote(file("server-key.pem", serverKey)), "NATS_TLS_CA="+strconv.Quote(file("ca.pem", a.PEM))))
 	env := []string{"LOGBRAID_NATS_CA=" + filepath.Join(dir, "ca.pem"),
 		"LOGBRAID_NATS_CERT=" + file("client.pem", clientCert), "LOGBRAID_NATS_KEY=" + file("client-key.pem", clientKey)}
 	s := newSite(t, server, append(user("collector", collectorPassword), env...)...)
