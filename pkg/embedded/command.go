@@ -2,7 +2,6 @@ package embedded
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -89,9 +88,7 @@ func (c *Cmd) Start() error {
 	if err != nil {
 		c.closePipes(0)
 		if !errors.Is(err, ErrClosed) && !errors.Is(err, context.Canceled) {
-			// The name itself may be what is wrong.
-			name := cmp.Or(c.name[:min(len(c.name), 255)], ownName)
-			c.m.exited(note{Worker: name, Fields: fieldsOf(c.Cmd), Exit: &exit{Status: -1, Error: err.Error()}})
+			c.m.notStarted(c.name, fieldsOf(c.Cmd), err)
 		}
 		return fmt.Errorf("start worker %q: %w", c.name, err)
 	}

@@ -3,7 +3,6 @@ package embedded
 import (
 	"cmp"
 	"context"
-	"errors"
 	"os"
 	"os/exec"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/internal/wrap/ending"
 	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -36,7 +36,7 @@ const (
 // master is killed right after the call. Exited does not wait for the record. [Master.Command] needs no such call.
 func (m *Master) Exited(name string, st *os.ProcessState) {
 	if st != nil {
-		m.exited(note{Worker: name, PID: st.Pid(), Exit: exitOf(st)})
+		m.exited(note{Worker: name, PID: st.Pid(), Exit: ending.Of(st)})
 	}
 }
 
@@ -59,7 +59,7 @@ func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(end host.End
 	return func(end host.End, stopped error) {
 		once.Do(func() {
 			if st := cmd.ProcessState; st != nil {
-				n.Run, n.Exit, n.Shown = end.OutputRun, exitOf(st), end.Shown
+				n.Run, n.Exit, n.Shown = end.OutputRun, ending.Of(st), end.Shown
 				n.Exit.Polite = n.Exit.Polite || end.Asked
 				n.Exit.Expected = st.Success()
 				if stopped != nil {
@@ -70,6 +70,12 @@ func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(end host.End
 			m.exited(n)
 		})
 	}
+}
+
+// notStarted logs that a worker's command could not be started.
+func (m *Master) notStarted(name, fields string, err error) {
+	// The name itself may be what is wrong.
+	m.exited(note{Worker: cmp.Or(name[:min(len(name), 255)], ownName), Fields: fields, Exit: ending.NotStarted(err)})
 }
 
 func fieldsOf(cmd *exec.Cmd) (fields string) {
@@ -139,7 +145,7 @@ func (l *leftovers) report(ctx context.Context, last bool) {
 
 // write puts the record of a death into the log, if it was one, behind what this process has logged for the worker.
 func (l *leftovers) write(ctx context.Context, w *worker) error {
-	if w.exit != nil && w.exit.Exit.Cause == "" && (w.exit.Exit.Expected || w.exit.Exit.success() && !w.unclosed()) {
+	if w.exit != nil && w.exit.Exit.Cause == "" && (w.exit.Exit.Expected || w.exit.Exit.Success() && !w.unclosed()) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
@@ -176,7 +182,7 @@ func (l *leftovers) send(ctx context.Context, id record.Identity, line *encode.L
 // death is the record that says how a worker ended. Its own run is not the dead one: that is over, and its seqs are its own.
 func (w *worker) death(line *encode.Line, at time.Time) {
 	end := cmp.Or(w.exit, &note{})
-	level, msg := end.Exit.describe()
+	level, msg := end.Exit.Describe()
 	line.Start(at, level, wire.OwnLogger, msg)
 	if w.pid != 0 {
 		line.Int("pid", int64(w.pid))
@@ -188,57 +194,7 @@ func (w *worker) death(line *encode.Line, at time.Time) {
 		line.Uint("last_seq", w.drain.Last)
 		line.Uint("recovered", w.drain.Recovered)
 	}
-	switch {
-	case end.Exit == nil:
-	case end.Exit.Error != "":
-		line.Err(errors.New(end.Exit.Error))
-	case end.Exit.Signal != "":
-		line.Str("signal", end.Exit.Signal)
-	default:
-		line.Int("exit_status", int64(end.Exit.Status))
-	}
-	if end.Exit != nil && end.Exit.Cause != "" {
-		line.Err(errors.New(end.Exit.Cause))
-	}
+	end.Exit.AddFields(line)
 	fields, _ := encode.ParseFields(cmp.Or(w.fields, end.Fields)) // the worker has checked them
 	line.Attrs(fields)
-}
-
-// An exit is how a process ended.
-type exit struct {
-	Status   int    `json:"status"`
-	Signal   string `json:"signal,omitempty"`
-	Error    string `json:"error,omitempty"`    // why it never started
-	Polite   bool   `json:"polite,omitempty"`   // the signal was a request to end
-	Expected bool   `json:"expected,omitempty"` // no death, even if its publisher was not closed
-	Cause    string `json:"cause,omitempty"`    // of the context that stopped it
-	Shutdown bool   `json:"shutdown,omitempty"` // that cause is a plain cancellation or a signal, not a failure
-}
-
-func exitOf(st *os.ProcessState) *exit {
-	sig, _ := signalOf(st)
-	return &exit{Status: st.ExitCode(), Signal: sig.name, Polite: sig.polite}
-}
-
-func (e *exit) success() bool { return e.Status == 0 && e.Signal == "" }
-
-// describe gives level and message of the record. e is nil if nobody has seen the exit.
-func (e *exit) describe() (record.Level, string) {
-	switch {
-	case e == nil:
-		return record.Error, "worker died"
-	case e.Error != "":
-		return record.Error, "worker failed to start"
-	case e.Polite: // it was asked to end; that it did is no alarm
-		return record.Warn, "worker ended by signal"
-	case e.Signal != "":
-		return record.Fatal, "worker killed"
-	case !e.success():
-		return record.Error, "worker failed"
-	case e.Shutdown:
-		return record.Info, "worker stopped"
-	case e.Cause != "":
-		return record.Warn, "worker stopped"
-	}
-	return record.Warn, "worker ended without closing its publisher"
 }

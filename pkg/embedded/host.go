@@ -22,6 +22,8 @@ func (in inside) Supervise(name string, cmd *exec.Cmd) func(host.End) {
 	return func(e host.End) { exited(e, nil) }
 }
 
+func (in inside) NotStarted(name string, err error) { in.m.notStarted(name, "", err) }
+
 // forConsole reports whether the console handlers get the records of a run. Those of other jobs do not belong on
 // this one's standard error.
 func (m *Master) forConsole(id record.Identity) bool {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
@@ -37,21 +36,9 @@ type joinAnswer struct {
 	Stats collector.Stats `json:"stats"`
 }
 
-type statsRequest struct {
-	Job    string `json:"job"`
-	Settle bool   `json:"settle,omitempty"` // the job is ending
-}
-
 func (m *Master) shareRoutes(mux *http.ServeMux) {
 	route(m, mux, joinRoute, m.admit)
-	route(m, mux, statsRoute, func(ctx context.Context, q statsRequest) (collector.Stats, error) {
-		if !q.Settle {
-			return m.statsOf(q.Job), nil
-		}
-		m.leftovers.scanNow()
-		err := m.collector.CatchUp(ctx)
-		return m.statsOf(q.Job), err
-	})
+	route(m, mux, statsRoute, m.answerStats)
 }
 
 func route[Request, Answer any](m *Master, mux *http.ServeMux, path string, do func(context.Context, Request) (Answer, error)) {
@@ -96,11 +83,4 @@ func (m *Master) admit(ctx context.Context, q joinRequest) (joinAnswer, error) {
 	line.Int("pid", int64(q.PID))
 	err = link.SendRun(ctx, record.Identity{App: layout.OwnApp, Worker: ownName, Run: wire.InJob(q.Job, wire.NewRun())}, line)
 	return joinAnswer{Terms: m.terms(), Page: m.PageURL(), Stats: m.statsOf(q.Job)}, err
-}
-
-// statsOf lists the runs of one job only: a directory of cron jobs knows thousands.
-func (m *Master) statsOf(job string) collector.Stats {
-	s := m.collector.Stats()
-	s.Runs = slices.DeleteFunc(s.Runs, func(r collector.RunStats) bool { return wire.JobOf(r.Run) != job })
-	return s
 }

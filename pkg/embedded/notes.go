@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/wrap/ending"
 )
 
 // A note is one half of what the master learns of a worker's end: its buffer was drained, or its process has exited.
@@ -36,8 +37,8 @@ type note struct {
 	Recovered uint64 `json:"recovered,omitempty"` // records that were still in its buffer
 	Closed    bool   `json:"-"`                   // its publisher was: such a note is not saved
 
-	Exit  *exit `json:"exit,omitempty"` // nil: the note is of a buffer
-	Shown bool  `json:"-"`              // its record is not for the console
+	Exit  *ending.End `json:"exit,omitempty"` // nil: the note is of a buffer
+	Shown bool        `json:"-"`              // its record is not for the console
 }
 
 const (

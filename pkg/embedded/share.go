@@ -6,17 +6,14 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
-	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
-	"github.com/logbraid/logbraid/pkg/collector"
 )
 
 // With Config.Share a directory has one leader, the master that holds its lock, and any number of standbys:
@@ -49,13 +46,7 @@ type standby struct {
 	cancel context.CancelFunc // ends the wait for the lock
 	done   chan struct{}
 
-	// The first leader, and its findings before this job.
-	leader string
-	before verdict.Verdict
-
-	mu     sync.Mutex
-	last   collector.Stats // the last answer
-	closed bool
+	leaderStats
 }
 
 // share leads the directory if it is free, and joins its leader otherwise.
@@ -111,7 +102,7 @@ func (m *Master) join(ctx context.Context, holder filesystem.Holder, held bool) 
 	waiting, cancel := context.WithCancel(context.Background())
 	m.standby = &standby{
 		url: strings.TrimSpace(string(address)), page: answer.Page, cancel: cancel, done: make(chan struct{}),
-		leader: answer.Stats.Run, before: answer.Stats.SinceStart, last: answer.Stats,
+		leaderStats: leaderStats{leader: answer.Stats.Run, before: answer.Stats.SinceStart, last: answer.Stats},
 	}
 	go m.standBy(waiting)
 	return false, nil
@@ -208,33 +199,4 @@ func (m *Master) settle(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// refresh gets the job's numbers from the leader.
-func (m *Master) refresh(ctx context.Context, settle bool) error {
-	var stats collector.Stats
-	if err := m.askLeader(ctx, statsRoute, statsRequest{Job: m.job, Settle: settle}, &stats); err != nil {
-		return err
-	}
-	m.standby.mu.Lock()
-	defer m.standby.mu.Unlock()
-	m.standby.last = stats
-	return nil
-}
-
-// collectorStats are those of whoever leads. A standby's list only its own runs, and stay as they are after its Close.
-func (m *Master) collectorStats() collector.Stats {
-	if m.leads.Load() {
-		return m.collector.Stats()
-	}
-	s := m.standby
-	s.mu.Lock()
-	closed := s.closed
-	s.mu.Unlock()
-	if !closed {
-		_ = m.refresh(context.Background(), false) // between two leaders the last answer stands
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.last
 }

@@ -11,8 +11,20 @@ import (
 // JobVariable gives a worker the ID of its job. Older versions ignore it.
 const JobVariable = "_LOGBRAID_JOB"
 
-// MsgJobStarted is the first record of a job that has joined a running master.
-const MsgJobStarted = "logbraid job started"
+// The records of a job's life. They have the app and logger "logbraid"; docs/own-records.md lists their fields.
+const (
+	// MsgCollectorStarted begins a job that found the directory free. It also marks a takeover by a job that had joined.
+	MsgCollectorStarted = "logbraid collector started"
+	// MsgJobStarted begins a job that has joined a running master.
+	MsgJobStarted = "logbraid job started"
+	// MsgJobEnded says how a job ended, as far as that is known.
+	MsgJobEnded = "logbraid job ended"
+	// MsgJobDied is written for a job that went away without an end, by a master that saw it go.
+	MsgJobDied = "logbraid job died"
+)
+
+// JobWorker is the worker name of the records that a job which has joined a master writes about itself.
+const JobWorker = "master"
 
 // InJob makes a run ID of [NewRun] one of a job, whose ID is also of NewRun. With any other job it stays as it is.
 func InJob(job, run string) string {

@@ -11,6 +11,8 @@ type Master interface {
 	Joined() bool
 	// Supervise is the master's method of that name, with more to say about the end.
 	Supervise(name string, cmd *exec.Cmd) (exited func(End))
+	// NotStarted logs that a command could not be started.
+	NotStarted(name string, err error)
 }
 
 // An End is what a supervisor knows of a command's end beyond its exit status.

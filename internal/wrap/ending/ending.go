@@ -1,0 +1,71 @@
+// Package ending classifies how a process ended. Every record of an ending takes its level and fields from here.
+package ending
+
+import (
+	"errors"
+	"os"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// An End is how a process ended. Its JSON is stored in death notes.
+type End struct {
+	Status   int    `json:"status"`
+	Signal   string `json:"signal,omitempty"`
+	Error    string `json:"error,omitempty"`    // why it never started
+	Polite   bool   `json:"polite,omitempty"`   // the signal was a request to end
+	Expected bool   `json:"expected,omitempty"` // no death, even if its publisher was not closed
+	Cause    string `json:"cause,omitempty"`    // of the context that stopped it
+	Shutdown bool   `json:"shutdown,omitempty"` // that cause is a plain cancellation or a signal, not a failure
+}
+
+// Of is the end of a process that was waited for.
+func Of(st *os.ProcessState) *End {
+	sig, _ := signalOf(st)
+	return &End{Status: st.ExitCode(), Signal: sig.name, Polite: sig.polite}
+}
+
+// NotStarted is the end of a process that could not be started.
+func NotStarted(err error) *End { return &End{Status: -1, Error: err.Error()} }
+
+// Success reports whether the process exited with status 0.
+func (e *End) Success() bool { return e.Status == 0 && e.Signal == "" }
+
+// Describe returns the level and message of the record. e is nil if the exit was not observed.
+func (e *End) Describe() (record.Level, string) {
+	switch {
+	case e == nil:
+		return record.Error, "worker died"
+	case e.Error != "":
+		return record.Error, "worker failed to start"
+	case e.Polite: // it was asked to end; that it did is no alarm
+		return record.Warn, "worker ended by signal"
+	case e.Signal != "":
+		return record.Fatal, "worker killed"
+	case !e.Success():
+		return record.Error, "worker failed"
+	case e.Shutdown:
+		return record.Info, "worker stopped"
+	case e.Cause != "":
+		return record.Warn, "worker stopped"
+	}
+	return record.Warn, "worker ended without closing its publisher"
+}
+
+// AddFields adds what is known of the end to a record: exit_status, signal or error. e may be nil.
+func (e *End) AddFields(line *encode.Line) {
+	switch {
+	case e == nil:
+		return
+	case e.Error != "":
+		line.Err(errors.New(e.Error))
+	case e.Signal != "":
+		line.Str("signal", e.Signal)
+	default:
+		line.Int("exit_status", int64(e.Status))
+	}
+	if e.Cause != "" {
+		line.Err(errors.New(e.Cause))
+	}
+}
