@@ -41,6 +41,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err != nil {
 		return nil, err
 	}
+	reserveHeap() // before recovery makes garbage: Go clears a block that overlaps used memory, and so touches all of it
 	begin := time.Now()
 	w, err := newWriter(ctx, p)
 	if err != nil {
@@ -50,7 +51,6 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if cfg.Locked != nil {
 		cfg.Locked()
 	}
-	reserveHeap()
 	c := &Collector{writer: w, about: Stats{
 		PID: os.Getpid(), Version: p.Version, Dir: p.dir, Started: time.Now(), Run: w.self.id.Run, Delivery: p.Delivery,
 	}}
