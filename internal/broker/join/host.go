@@ -6,9 +6,10 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 )
 
 // hostID is the same for processes that share a loopback interface. Outside Linux the host's name has to do.
@@ -105,7 +106,7 @@ func StateDir(name string) (string, error) {
 }
 
 func makeDir(base, name string) (string, error) {
-	name = regexp.MustCompile(`[^A-Za-z0-9._]+`).ReplaceAllString(name, "-")
+	name = lazyregexp.New(`[^A-Za-z0-9._]+`).ReplaceAllString(name, "-")
 	dir := filepath.Join(base, name[:min(len(name), 200)])
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", fmt.Errorf("create buffer directory: %w", err)

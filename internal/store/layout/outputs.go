@@ -8,10 +8,10 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 	"github.com/logbraid/logbraid/internal/base/statefile"
 )
 
@@ -29,7 +29,7 @@ type Output struct {
 }
 
 // Placeholder matches a part of a handler's path that each record fills in.
-var Placeholder = regexp.MustCompile(`\{(logger|app|worker)\}`)
+var Placeholder = lazyregexp.New(`\{(logger|app|worker)\}`)
 
 // Lacks says which records are not in the output's files; "" if it got them all.
 func (o Output) Lacks() string {
