@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/wrap/ending"
 	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 )
@@ -83,12 +84,13 @@ func (c *Cmd) Start() error {
 	if c.done != nil {
 		return fmt.Errorf("start worker %q: already started", c.name)
 	}
+	watch := ending.WatchChild()
 	output, err := c.start()
 	c.closePipes(1)
 	if err != nil {
 		c.closePipes(0)
 		if !errors.Is(err, ErrClosed) && !errors.Is(err, context.Canceled) {
-			c.m.notStarted(c.name, fieldsOf(c.Cmd), err)
+			c.m.notStarted(note{Worker: c.name, Fields: fieldsOf(c.Environ())}, err)
 		}
 		return fmt.Errorf("start worker %q: %w", c.name, err)
 	}
@@ -99,12 +101,13 @@ func (c *Cmd) Start() error {
 		c.err = c.Cmd.Wait()
 		c.m.ending.Add(1)
 		defer c.m.ending.Add(-1)
-		var stopped error
-		linger := c.m.linger
-		if c.err != nil && c.ctx.Err() != nil { // also after exit status 0, exec reports that it has cancelled
-			stopped, linger = context.Cause(c.ctx), stoppedLinger
+		how, linger := watch.Of(c.ProcessState), c.m.linger
+		if how != nil && c.err != nil && c.ctx.Err() != nil { // also after exit status 0, exec reports that it has cancelled
+			cause := context.Cause(c.ctx)
+			how.Cause, linger = cause.Error(), stoppedLinger
+			how.Shutdown = cause == context.Canceled || strings.HasSuffix(how.Cause, signalReceived)
 		}
-		exited(host.End{OutputRun: c.finish(output, linger)}, stopped)
+		exited(host.End{OutputRun: c.finish(output, linger), How: how})
 	}()
 	return nil
 }

@@ -44,42 +44,39 @@ func (m *Master) Exited(name string, st *os.ProcessState) {
 // of its death waits for that, has the LOGBRAID_FIELDS of its environment, and exit status 0 is no death. Call exited
 // after cmd.Wait, with the run in which the command's output was logged, or "".
 func (m *Master) Supervise(name string, cmd *exec.Cmd) (exited func(outputRun string)) {
-	report := m.supervise(name, cmd)
-	return func(outputRun string) { report(host.End{OutputRun: outputRun}, nil) }
+	report, watch := m.supervise(name, cmd), ending.WatchProcess(cmd.Process.Pid)
+	return func(outputRun string) { report(host.End{OutputRun: outputRun, How: watch.Of(cmd.ProcessState)}) }
 }
 
-// supervise is Supervise for a command that its context may stop. stopped is the cause then.
-func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(end host.End, stopped error)) {
-	n := note{Worker: name, PID: cmd.Process.Pid, Fields: fieldsOf(cmd)}
+// supervise is Supervise for a caller that knows more of the end than its exit status.
+func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.End)) {
+	n := note{Worker: name, PID: cmd.Process.Pid, Fields: fieldsOf(cmd.Environ())}
 	l := m.leftovers
 	l.mu.Lock()
 	l.supervised[n.PID] = name
 	l.mu.Unlock()
 	var once sync.Once
-	return func(end host.End, stopped error) {
+	return func(end host.End) {
 		once.Do(func() {
-			if st := cmd.ProcessState; st != nil {
-				n.Run, n.Exit, n.Shown = end.OutputRun, ending.Of(st), end.Shown
-				n.Exit.Polite = n.Exit.Polite || end.Asked
-				n.Exit.Expected = st.Success()
-				if stopped != nil {
-					n.Exit.Cause = stopped.Error()
-					n.Exit.Shutdown = stopped == context.Canceled || strings.HasSuffix(n.Exit.Cause, signalReceived)
-				}
+			if cmd.ProcessState != nil && end.How != nil {
+				how := *end.How
+				how.Expected = how.Success()
+				n.Run, n.Exit, n.Shown = end.OutputRun, &how, end.Shown
 			}
 			m.exited(n)
 		})
 	}
 }
 
-// notStarted logs that a worker's command could not be started.
-func (m *Master) notStarted(name, fields string, err error) {
-	// The name itself may be what is wrong.
-	m.exited(note{Worker: cmp.Or(name[:min(len(name), 255)], ownName), Fields: fields, Exit: ending.NotStarted(err)})
+// notStarted logs that the command of the note's worker could not be started.
+func (m *Master) notStarted(n note, err error) {
+	n.Worker = cmp.Or(n.Worker[:min(len(n.Worker), 255)], ownName) // the name itself may be what is wrong
+	n.Exit = ending.NotStarted(err)
+	m.exited(n)
 }
 
-func fieldsOf(cmd *exec.Cmd) (fields string) {
-	for _, variable := range cmd.Environ() {
+func fieldsOf(env []string) (fields string) {
+	for _, variable := range env {
 		if value, ok := strings.CutPrefix(variable, "LOGBRAID_FIELDS="); ok {
 			fields = value
 		}

@@ -18,11 +18,12 @@ func (in inside) Shown(run string) { in.m.shown.Store(run, true) }
 func (in inside) Joined() bool { return in.m.standby != nil }
 
 func (in inside) Supervise(name string, cmd *exec.Cmd) func(host.End) {
-	exited := in.m.supervise(name, cmd)
-	return func(e host.End) { exited(e, nil) }
+	return in.m.supervise(name, cmd)
 }
 
-func (in inside) NotStarted(name string, err error) { in.m.notStarted(name, "", err) }
+func (in inside) NotStarted(name string, env []string, err error) {
+	in.m.notStarted(note{Worker: name, Fields: fieldsOf(env), Shown: true}, err)
+}
 
 // forConsole reports whether the console handlers get the records of a run. Those of other jobs do not belong on
 // this one's standard error.

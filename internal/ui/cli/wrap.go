@@ -2,7 +2,6 @@ package cli
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -14,19 +13,6 @@ import (
 	"github.com/logbraid/logbraid/internal/wrap/process"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
-
-// FindCommand finds the program that a user wants to run. The error ends ours with the exit code that a shell would have.
-func FindCommand(name string) (path string, err error) {
-	path, err = exec.LookPath(name)
-	if err == nil {
-		return path, nil
-	}
-	code := 127 // there is none
-	if errors.Is(err, fs.ErrPermission) {
-		code = 126 // it cannot be run
-	}
-	return "", &Exit{Code: code, Err: fmt.Errorf("run command: %w", err)}
-}
 
 // WrapFlags are the flags that say how a command is wrapped.
 var WrapFlags = []struct{ Name, Usage string }{
@@ -46,8 +32,8 @@ func AddWrapFlags(fs *pflag.FlagSet) {
 	}
 }
 
-// WrappedCommand reads WrapFlags; the Path is left for [FindCommand]. The flags for the settings of config become
-// variables, since they are meant for the command as well.
+// WrappedCommand reads WrapFlags. The flags for the settings of config become variables, since they are meant for the
+// command as well.
 func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Command, error) {
 	on := func(name string) bool { is, _ := fs.GetBool(name); return is }
 	c := process.Command{Args: args, Env: os.Environ(), SignalGroup: on("signal-group")}
@@ -68,22 +54,27 @@ func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Comma
 	return c, l.Err()
 }
 
-// SendingCommand is [WrappedCommand] with its Path, for a command whose records go to a log elsewhere. The error lists
-// other problems of the caller's too.
+// SendingCommand is [WrappedCommand] for a command whose records go to a log elsewhere. The error lists other
+// problems of the caller's too.
 func SendingCommand(fs *pflag.FlagSet, args []string, other error) (process.Command, publisher.Config, error) {
 	command, wrongFlags := WrappedCommand(fs, args, new(publisher.Config))
 	cfg, err := publisher.ConfigFromEnv(command.Env)
 	// What a flag gave is to be named by the flag.
 	err = settings.Load(settings.Source{Flag: Given(fs)}, new(publisher.Config)).Check(err, wrongFlags, other)
-	if err == nil {
-		command.Path, err = FindCommand(args[0])
-	}
 	return command, cfg, err
 }
 
-// StartFailure gives a file that is no program the exit code that a shell would have.
-func StartFailure(err error) error {
-	if e, ok := errors.AsType[*fs.PathError](err); ok && e.Op == "fork/exec" {
+// StartFailure gives the error of a command that could not be started the exit code that a shell would have. A file that
+// the kernel refuses, such as a script whose interpreter is gone, has that code only under "logbraid run".
+func StartFailure(command process.Command, err error) error {
+	if lookup, ok := errors.AsType[*exec.Error](err); ok {
+		code := 127 // there is none
+		if errors.Is(lookup, fs.ErrPermission) {
+			code = 126 // it cannot be run
+		}
+		return &Exit{Code: code, Err: err}
+	}
+	if e, ok := errors.AsType[*fs.PathError](err); ok && e.Op == "fork/exec" && command.Guest {
 		return &Exit{Code: 126, Err: err}
 	}
 	return err

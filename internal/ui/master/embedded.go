@@ -74,9 +74,6 @@ signal N, 126 and 127 if it cannot be run). Otherwise 0 all is well, 1 failure,
 		if len(args) == 0 {
 			return o.search(c)
 		}
-		if o.command.Path, err = cli.FindCommand(args[0]); err != nil {
-			return err
-		}
 		cfg := session.Config{Master: o.Config, Command: o.command, Workers: o.Workers, Diagnostics: o.Diagnostics, JSON: o.json}
 		return session.Run(c.Context(), cfg, c.OutOrStdout(), c.ErrOrStderr())
 	}

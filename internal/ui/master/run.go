@@ -82,9 +82,6 @@ func runGuest(c *cobra.Command, args []string) error {
 	if err := problem.Join(misplaced, err).Err(); err != nil {
 		return err
 	}
-	if o.command.Path, err = cli.FindCommand(args[0]); err != nil {
-		return err
-	}
 	o.command.Guest, o.command.Tee, o.Config.Share = true, true, true
 	cfg := session.Config{Master: o.Config, Command: o.command, Workers: o.Workers, Diagnostics: o.Diagnostics, JSON: o.json, Ending: ending}
 	return session.Run(c.Context(), cfg, c.OutOrStdout(), c.ErrOrStderr())

@@ -76,7 +76,7 @@ func shortPath(dir string) string {
 func Send(ctx context.Context, command process.Command, cfg publisher.Config, ending Ending, stderr io.Writer) error {
 	end, err := process.Exec(ctx, command, cfg, stderr)
 	if err != nil {
-		return cli.StartFailure(err)
+		return cli.StartFailure(command, err)
 	}
 	out := end.Output
 	findings := []verdict.Finding{{Cause: verdict.Dropped, Count: out.Dropped}, {Cause: verdict.Undelivered, Count: out.Buffered}}

@@ -67,11 +67,7 @@ func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
 	s.greet()
 	if err := s.start(supervisor); err != nil {
 		supervisor.Kill()
-		err = errors.Join(err, supervisor.Run(ctx, s.ended, s.master.Close))
-		if cfg.Command.Guest {
-			return cli.StartFailure(err)
-		}
-		return err
+		return cli.StartFailure(cfg.Command, errors.Join(err, supervisor.Run(ctx, s.ended, s.master.Close)))
 	}
 	hide := s.showProgress()
 	closeErr := supervisor.Run(ctx, s.ended, s.master.Close)
@@ -178,6 +174,7 @@ func (s *session) start(supervisor *process.Supervisor) error {
 		name := fmt.Sprintf("w%d", i+1)
 		child, err := supervisor.Start(s.master.WorkerEnv(name), nil, s.Workers == 1)
 		if err != nil {
+			host.Of(s.master).NotStarted(name, s.Command.Env, err)
 			return err
 		}
 		s.members = append(s.members, &member{name: name, exited: host.Of(s.master).Supervise(name, child.Cmd)})
@@ -195,7 +192,7 @@ func (s *session) ended(i int, e process.End) {
 			s.say(m.name + ": " + process.LeftBehind)
 		}
 	}
-	m.exited(host.End{OutputRun: e.Output.Run, Asked: e.Asked, Shown: s.single()})
+	m.exited(host.End{OutputRun: e.Output.Run, How: e.How, Shown: s.single()})
 }
 
 // showProgress keeps a terminal up to date.

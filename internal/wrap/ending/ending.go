@@ -3,6 +3,7 @@ package ending
 
 import (
 	"errors"
+	"log/slog"
 	"os"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
@@ -18,6 +19,8 @@ type End struct {
 	Expected bool   `json:"expected,omitempty"` // no death, even if its publisher was not closed
 	Cause    string `json:"cause,omitempty"`    // of the context that stopped it
 	Shutdown bool   `json:"shutdown,omitempty"` // that cause is a plain cancellation or a signal, not a failure
+
+	OOMKills uint64 `json:"oom_kills,omitempty"` // with SIGKILL: out-of-memory kills in its cgroup while it ran
 }
 
 // Of is the end of a process that was waited for.
@@ -53,7 +56,8 @@ func (e *End) Describe() (record.Level, string) {
 	return record.Warn, "worker ended without closing its publisher"
 }
 
-// AddFields adds what is known of the end to a record: exit_status, signal or error. e may be nil.
+// AddFields adds what is known of the end to a record: exit_status, signal (perhaps with oom_kills) or error.
+// e may be nil.
 func (e *End) AddFields(line *encode.Line) {
 	switch {
 	case e == nil:
@@ -61,11 +65,22 @@ func (e *End) AddFields(line *encode.Line) {
 	case e.Error != "":
 		line.Err(errors.New(e.Error))
 	case e.Signal != "":
-		line.Str("signal", e.Signal)
+		line.Attrs(e.SignalAttrs())
 	default:
 		line.Int("exit_status", int64(e.Status))
 	}
 	if e.Cause != "" {
 		line.Err(errors.New(e.Cause))
 	}
+}
+
+// SignalAttrs are the fields signal and oom_kills, as far as they apply.
+func (e *End) SignalAttrs() (attrs []slog.Attr) {
+	if e.Signal != "" {
+		attrs = append(attrs, slog.String("signal", e.Signal))
+	}
+	if e.OOMKills > 0 {
+		attrs = append(attrs, slog.Uint64("oom_kills", e.OOMKills))
+	}
+	return attrs
 }

@@ -1,7 +1,11 @@
 // Package host is what the commands that wrap a program need from an embedded master beyond its public API.
 package host
 
-import "os/exec"
+import (
+	"os/exec"
+
+	"github.com/logbraid/logbraid/internal/wrap/ending"
+)
 
 // A Master is the inside of an embedded master. It is for concurrent use.
 type Master interface {
@@ -11,15 +15,15 @@ type Master interface {
 	Joined() bool
 	// Supervise is the master's method of that name, with more to say about the end.
 	Supervise(name string, cmd *exec.Cmd) (exited func(End))
-	// NotStarted logs that a command could not be started.
-	NotStarted(name string, err error)
+	// NotStarted logs that a command could not be started. The caller shows the error, so the console does not.
+	NotStarted(name string, env []string, err error)
 }
 
-// An End is what a supervisor knows of a command's end beyond its exit status.
+// An End is what a supervisor knows of a command's end.
 type End struct {
 	OutputRun string
-	Asked     bool // it has obeyed a stop signal, which is no error
-	Shown     bool // the user learns of it by the supervisor's own exit status
+	How       *ending.End // nil: the command was not waited for
+	Shown     bool        // the user learns of it by the supervisor's own exit status
 }
 
 // Of returns the inside of an *embedded.Master. That package sets it.

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/worker/output"
+	"github.com/logbraid/logbraid/internal/wrap/ending"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 )
 
@@ -27,6 +28,7 @@ type Child struct {
 	Cmd        *exec.Cmd
 	group      group
 	relay      *relay.Relay
+	watch      ending.Watch
 	began      time.Time
 	foreground bool          // its process group is not ours to signal
 	linger     time.Duration // relay.Linger; tests do not wait for so long
@@ -41,6 +43,7 @@ type Child struct {
 // An End says how a command has ended.
 type End struct {
 	State *os.ProcessState
+	How   *ending.End // for its record; Polite includes Asked
 	Took  time.Duration
 	// Left: descendants held the output open without printing, and were ended or cut off.
 	Left bool
@@ -54,18 +57,20 @@ type End struct {
 
 // start calls ready with the run of the output, right before the command starts.
 func start(cmd *exec.Cmd, o relay.Options, ready func(run string)) (*Child, error) {
+	name := cmd.Args[0]
 	r, err := relay.Attach(cmd, o)
 	if err != nil {
-		return nil, fmt.Errorf("start %s: %w", cmd.Args[0], err)
+		return nil, fmt.Errorf("start %s: %w", name, err)
 	}
 	ready(r.Run())
+	watch := ending.WatchChild()
 	g, err := startGroup(cmd)
 	r.Started()
 	if err != nil {
 		_, closeErr := r.Close(context.Background())
-		return nil, fmt.Errorf("start %s: %w", cmd.Args[0], errors.Join(err, closeErr))
+		return nil, fmt.Errorf("start %s: %w", name, errors.Join(err, closeErr))
 	}
-	return &Child{Cmd: cmd, group: g, relay: r, began: time.Now(), linger: relay.Linger}, nil
+	return &Child{Cmd: cmd, group: g, relay: r, watch: watch, began: time.Now(), linger: relay.Linger}, nil
 }
 
 // wait returns when the command has ended and its output is published. ctx ends the wait for the output.
@@ -78,6 +83,7 @@ func (c *Child) wait(ctx context.Context) End {
 	if e.State == nil {
 		e.State = &os.ProcessState{}
 	}
+	e.How = c.watch.Of(e.State)
 	c.mu.Lock()
 	c.exited = time.Now()
 	stopped := c.stopping || hungUp(e.State)
@@ -99,6 +105,7 @@ func (c *Child) wait(ctx context.Context) End {
 	defer c.mu.Unlock()
 	e.Asked = slices.ContainsFunc(c.asked, func(sig os.Signal) bool { return endedBy(sig, e.State) })
 	e.Asked = e.Asked || e.Output.HungUp && ExitCode(e.State) == SignalCode(syscall.SIGPIPE)
+	e.How.Polite = e.How.Polite || e.Asked
 	return e
 }
 

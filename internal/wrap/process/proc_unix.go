@@ -30,7 +30,7 @@ type group struct{ leader *os.Process }
 
 // startGroup starts cmd.
 func startGroup(cmd *exec.Cmd) (group, error) {
-	err := cmd.Start()
+	err := execvp(cmd)
 	return group{cmd.Process}, err
 }
 

@@ -2,6 +2,7 @@ package process
 
 import (
 	"os"
+	"os/exec"
 	"os/signal"
 	"syscall"
 
@@ -40,6 +41,9 @@ func hungUp(*os.ProcessState) bool { return false }
 func endedBy(sig os.Signal, st *os.ProcessState) bool {
 	return windows.NTStatus(st.ExitCode()) == windows.STATUS_CONTROL_C_EXIT || st.ExitCode() == SignalCode(sig)
 }
+
+// lookPath finds a program in this process's PATH.
+func lookPath(name string, _ []string) (string, error) { return exec.LookPath(name) }
 
 // ExitCode is the child's own.
 func ExitCode(st *os.ProcessState) int { return st.ExitCode() }

@@ -28,8 +28,7 @@ const (
 
 // A Command is a program to be wrapped, and how.
 type Command struct {
-	Path string
-	Args []string // Args[0] is its name
+	Args []string // Args[0] is the program, which Start looks up
 	Env  []string
 	output.Options
 	SignalGroup bool // every signal goes to its process group
@@ -62,9 +61,13 @@ func New(command Command, log *slog.Logger, say func(string)) *Supervisor {
 }
 
 // Start starts a copy with further variables. Its output goes to pub, or with nil to a relay process. A copy that is alone
-// gets our input.
+// gets our input. The error has an [*exec.Error] if the program is not found or not executable.
 func (s *Supervisor) Start(env []string, pub *publisher.Publisher, alone bool) (*Child, error) {
-	cmd := &exec.Cmd{Path: s.command.Path, Args: s.command.Args, Env: slices.Concat(s.command.Env, env)}
+	path, err := lookPath(s.command.Args[0], s.command.Env)
+	if err != nil {
+		return nil, fmt.Errorf("run command: %w", err)
+	}
+	cmd := &exec.Cmd{Path: path, Args: s.command.Args, Env: slices.Concat(s.command.Env, env)}
 	o := relay.Options{Options: s.command.Options, Publisher: pub, Diagnostics: s.log}
 	nested := s.command.Nested && !o.TTY
 	if s.command.NoLogStdout || nested && relay.Reads(cmd.Env, os.Stdout) {
@@ -94,6 +97,7 @@ func (s *Supervisor) Start(env []string, pub *publisher.Publisher, alone bool) (
 	})
 	if err != nil {
 		s.front.close()
+		s.front = nil
 		return nil, err
 	}
 	c.foreground = s.front != nil

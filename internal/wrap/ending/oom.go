@@ -1,0 +1,89 @@
+package ending
+
+import (
+	"os"
+	"path"
+	"runtime"
+	"strconv"
+	"strings"
+)
+
+// A Watch holds what is needed from a process's start to explain its end: the count of out-of-memory kills in its
+// cgroup. The zero value has no count.
+type Watch struct {
+	counter string // path of the file with the count
+	before  uint64
+}
+
+// WatchChild is called right before a process is started in this process's cgroup. It reads two small files on Linux.
+func WatchChild() Watch { return watch("self") }
+
+// WatchProcess is [WatchChild] for a process that is running already.
+func WatchProcess(pid int) Watch { return watch(strconv.Itoa(pid)) }
+
+func watch(process string) Watch {
+	if runtime.GOOS != "linux" {
+		return Watch{}
+	}
+	groups, _ := os.ReadFile("/proc/" + process + "/cgroup") // without it there is no count
+	return watchCgroup("/sys/fs/cgroup", string(groups))
+}
+
+// Of is the package's [Of] with the out-of-memory kills since the start. Call it as soon as the process has ended.
+// It returns nil for a process that was not waited for.
+func (w Watch) Of(st *os.ProcessState) *End {
+	if st == nil {
+		return nil
+	}
+	e := Of(st)
+	if e.Signal == "SIGKILL" {
+		e.OOMKills = w.kills()
+	}
+	return e
+}
+
+func (w Watch) kills() uint64 {
+	now, _ := readOOMKills(w.counter)
+	return now - min(now, w.before)
+}
+
+// watchCgroup finds the counter for the text of /proc/PID/cgroup; see cgroups(7).
+func watchCgroup(mount, groups string) Watch {
+	var group, file string
+	for line := range strings.Lines(groups) {
+		_, line, _ = strings.Cut(strings.TrimSuffix(line, "\n"), ":")
+		controllers, name, _ := strings.Cut(line, ":")
+		if strings.Contains(","+controllers+",", ",memory,") { // version 1 has the controller, so version 2 has not
+			mount, group, file = path.Join(mount, controllers), name, "memory.oom_control"
+			break
+		}
+		if controllers == "" {
+			group, file = name, "memory.events"
+		}
+	}
+	if file == "" {
+		return Watch{}
+	}
+	// A version 2 group without the controller is counted in an ancestor. A container may see the host's name for its
+	// group, which is mounted as the root.
+	for group = path.Join("/", group); ; group = path.Dir(group) {
+		counter := path.Join(mount, group, file)
+		if n, ok := readOOMKills(counter); ok {
+			return Watch{counter, n}
+		}
+		if group == "/" {
+			return Watch{}
+		}
+	}
+}
+
+func readOOMKills(counter string) (n uint64, ok bool) {
+	text, _ := os.ReadFile(counter)
+	for line := range strings.Lines(string(text)) {
+		if value, found := strings.CutPrefix(line, "oom_kill "); found {
+			n, err := strconv.ParseUint(strings.TrimSpace(value), 10, 64)
+			return n, err == nil
+		}
+	}
+	return 0, false
+}
