@@ -74,6 +74,17 @@ func (in *inside) Throttle() {
 
 func (in *inside) MaxRecord() int { return in.p.cfg.MaxRecord }
 
+func (in *inside) CloseTimeout() time.Duration { return in.p.cfg.CloseTimeout }
+
+func (in *inside) GaveUp() bool {
+	select {
+	case <-in.p.abort:
+		return true
+	default:
+		return false
+	}
+}
+
 func (in *inside) BufferPath() string {
 	if in.p.ring == nil {
 		return ""

@@ -152,6 +152,8 @@ func TestExecUsage(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "plain"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
+	_, server, _ := collecting(t, nil) // a failed start is logged
+	env := []string{"LOGBRAID_NATS_URL=" + server.URL, "XDG_STATE_HOME=" + t.TempDir()}
 	for _, tt := range []struct {
 		args []string
 		code int
@@ -165,7 +167,7 @@ func TestExecUsage(t *testing.T) {
 		{[]string{"exec", "--", "no-such-command"}, 127, "no-such-command"},
 		{[]string{"exec", "--", "./plain"}, 126, "plain"},
 	} {
-		code, _, stderr := runProgram(t, dir, nil, tt.args...)
+		code, _, stderr := runProgram(t, dir, env, tt.args...)
 		if code != tt.code || !strings.Contains(stderr, tt.want) {
 			t.Errorf("%q: exit code %d, want %d and %q:\n%s", tt.args, code, tt.code, tt.want, stderr)
 		}

@@ -4,6 +4,7 @@ package intake
 
 import (
 	"log/slog"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -22,6 +23,10 @@ type Intake interface {
 	Throttle()
 	// MaxRecord is the size in bytes beyond which a record is cut.
 	MaxRecord() int
+	// CloseTimeout is how long Close waits without an acknowledgement.
+	CloseTimeout() time.Duration
+	// GaveUp reports whether Close has stopped waiting for the collector, even if no record was left.
+	GaveUp() bool
 	// BufferPath is the buffer file, or "".
 	BufferPath() string
 	// WatchLevels calls watch with the levels that are set, now and at each remote change, one call at a time. A note

@@ -9,17 +9,24 @@ import (
 	"log/slog"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/internal/wrap/ending"
+	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/pkg/record"
 )
+
+// stalledTimeout is what the record of an ending gets once the close timeout is used up. It stays in its buffer file.
+const stalledTimeout = 100 * time.Millisecond
 
 // AppName is the default name of the app that a program logs for.
 func AppName(program string) string { return strings.TrimSuffix(filepath.Base(program), ".exe") }
 
-// Exec runs a command without a master, and logs its failure. The error is why it did not start.
+// Exec runs a command without a master, and logs its failure, also that to start. The error is why it did not start.
 //
 // This process is the command's relay, unless it is a guest: then a daemon's output has to outlive it.
 func Exec(ctx context.Context, command Command, cfg publisher.Config, stderr io.Writer) (end End, err error) {
@@ -35,49 +42,81 @@ func Exec(ctx context.Context, command Command, cfg publisher.Config, stderr io.
 		}
 		env = append(env, "LOGBRAID_WORKER="+pub.Identity().Worker)
 	}
+	logger := func() *publisher.Logger { // a guest needs a publisher only if there is something to log
+		if pub == nil {
+			var err error
+			if pub, err = publisher.New(cfg); err != nil {
+				end.Err = errors.Join(end.Err, err)
+				return nil
+			}
+		}
+		return pub.Logger("exec")
+	}
 	deliver := func(ctx context.Context) error {
 		if pub == nil {
 			return nil
 		}
-		if end.Output.Buffered > 0 && command.Guest { // the relay has waited in vain
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(ctx, quitTimeout)
-			defer cancel()
-		}
+		ctx, cancel := afterRelay(ctx, command, end.Output)
+		defer cancel()
 		return pub.Close(ctx)
 	}
-	if _, err := s.Start(env, pub, true); err != nil {
-		return end, errors.Join(err, deliver(ctx))
+	_, err = s.Start(env, pub, true)
+	if err != nil {
+		logNotStarted(logger(), command, err)
 	}
 	undelivered := s.Run(ctx, func(_ int, e End) {
 		end = e
-		if pub == nil && !e.State.Success() {
-			var err error
-			pub, err = publisher.New(cfg)
-			end.Err = errors.Join(end.Err, err)
-		}
-		if pub != nil {
-			logEnd(pub.Logger("exec"), command.Args[0], e)
+		if !command.Guest || !e.How.Success() {
+			logEnd(logger(), command, e)
 		}
 	}, deliver)
 	if undelivered != nil {
 		say(explain(undelivered))
 	}
-	return end, nil
+	return end, err
 }
 
-func logEnd(log *publisher.Logger, command string, e End) {
-	name, code := slog.String("command", command), ExitCode(e.State)
+// afterRelay shortens the wait for the record of a guest's ending if its relay has waited for the same collector in vain.
+func afterRelay(ctx context.Context, command Command, output relay.Result) (context.Context, context.CancelFunc) {
+	switch {
+	case output.Stalled:
+		return context.WithTimeout(ctx, stalledTimeout)
+	case output.Buffered > 0 && command.Guest:
+		return context.WithTimeout(ctx, quitTimeout)
+	}
+	return context.WithCancel(ctx)
+}
+
+func logNotStarted(log *publisher.Logger, command Command, err error) {
+	if log == nil {
+		return
+	}
+	level, _ := ending.NotStarted(err).Describe()
+	log.Log(level, "command failed to start", slog.String("command", command.Args[0]), slog.Any("error", err))
+}
+
+// logEnd takes the level from the same classification as a master does. The messages and fields are those of a command.
+func logEnd(log *publisher.Logger, command Command, e End) {
+	if log == nil {
+		return
+	}
+	name := slog.String("command", command.Args[0])
 	if e.Left {
 		log.Warn(LeftBehind, name)
 	}
-	how := []slog.Attr{name, slog.Int("pid", e.State.Pid()), slog.Int("exit_code", code), slog.String("state", e.State.String())}
+	if e.How.Success() {
+		return
+	}
+	level, _ := e.How.Describe()
+	msg := "command failed"
 	switch {
 	case e.Asked:
-		log.Warn("command ended by signal", how...)
-	case code != 0:
-		log.Error("command failed", how...)
+		msg = "command ended by signal"
+	case !command.Guest:
+		level = record.Error // "logbraid exec" has one level for every failure, and users' alerts rely on it
 	}
+	fields := []slog.Attr{name, slog.Int("pid", e.State.Pid()), slog.Int("exit_code", ExitCode(e.State)), slog.String("state", e.State.String())}
+	log.Log(level, msg, append(fields, e.How.SignalAttrs()...)...)
 }
 
 // execSettings completes cfg, and returns the variables with which a command that publishes by itself has the same.

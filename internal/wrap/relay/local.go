@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/progress"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/intake"
 	"github.com/logbraid/logbraid/internal/worker/output"
@@ -43,6 +44,8 @@ type local struct {
 	owned  bool   // pub is ours to close
 	will   string // see writeWill
 	dir    *scratch
+
+	stalled bool // see Result.Stalled
 }
 
 // openLocal reads into pub, or with nil into a publisher with the command's settings.
@@ -124,10 +127,19 @@ func (l *local) flush(ctx context.Context, failed bool) (Result, error) {
 	if failed {
 		l.intake.Failed()
 	}
+	l.stalled = l.awaitAcks(ctx)
+	return l.result(), err
+}
+
+// awaitAcks waits up to flushTimeout for the collector, and reports whether a whole close timeout has passed in vain.
+func (l *local) awaitAcks(ctx context.Context) (stalled bool) {
+	acked := func() uint64 { return l.pub.Stats().Acked }
+	began, before, patience := time.Now(), acked(), l.intake.CloseTimeout()
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
-	_ = l.pub.Flush(ctx) // the result counts what is left
-	return l.result(), err
+	ctx, stop := progress.Context(ctx, patience, acked)
+	defer stop()
+	return l.pub.Flush(ctx) != nil && acked() == before && time.Since(began) >= patience
 }
 
 func (l *local) close(ctx context.Context, failed bool) (Result, error) {
@@ -139,7 +151,13 @@ func (l *local) close(ctx context.Context, failed bool) (Result, error) {
 		_ = os.Remove(l.will)
 	}
 	l.dir.remove()
+	if l.stalled {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, moment)
+		defer cancel()
+	}
 	err = errors.Join(err, l.closePublisher(ctx))
+	l.stalled = l.stalled || l.intake.GaveUp()
 	return l.result(), err
 }
 
@@ -163,6 +181,7 @@ func (l *local) closeOutput(ctx context.Context) error {
 func (l *local) result() Result {
 	stats := l.pub.Stats()
 	r := Result{Run: l.pub.Identity().Run, Logged: stats.Logged, Dropped: stats.Dropped, Buffered: stats.Buffered, HungUp: l.output.HungUp()}
+	r.Stalled = l.stalled
 	if err := l.output.TeeError(); err != nil {
 		r.TeeError = err.Error()
 	}
@@ -201,6 +220,7 @@ func (l *local) release() { go l.readToEnd() }
 func (l *local) readToEnd() {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
+	l.stalled = false // the wait at its end delays no caller
 	for l.await(ctx, time.Hour) != output.Ended {
 	}
 	if l.will != "" { // the next master delivers the buffer file

@@ -43,6 +43,7 @@ type Result struct {
 	Logged            uint64 // records; 0 if the relay could not say
 	Dropped, Buffered uint64 // of those; Buffered are not acknowledged
 	Left              bool   // a descendant holds the output open; it is still being read
+	Stalled           bool   // it has waited a whole close timeout in vain, so the caller should not wait again
 	HungUp            bool   // the reader of the output that is passed on has closed its pipe
 	TeeError          string // why some output was not passed on
 }
