@@ -9,7 +9,7 @@
 //	foreign.go  the log of another program; foreign_file.go reads a file, pipe.go standard input
 //	start.go    where the records begin that are asked for
 //	guess.go    the same for readers that must be quick in a log without a time index
-//	jobs.go     the list of jobs; job_marks.go finds where each begins
+//	jobs.go     the list of jobs; job_marks.go finds where each begins, job_scope.go which records it has
 //	walk.go     from there through all files
 //	blocks.go   many lines at a time; parallel.go: on all processors
 //	follow.go   and on into what is still written

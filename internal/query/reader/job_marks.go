@@ -3,9 +3,6 @@ package reader
 import (
 	"bytes"
 	"context"
-	"errors"
-	"fmt"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -15,8 +12,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A job begins with the collector's start record. A file with a filter may not get that, so the collector notes which record
-// was its last at the start. Both kinds of mark hold however the files are renamed or rewritten.
+// A job begins with the collector's start record. A file with a filter may not get that, and the start record of a job that
+// joins a running master may arrive late. These jobs begin at their notes; see job_notes.go.
 
 // A mark is where a job begins, or where one takes over a shared directory; see job_scope.go.
 type mark struct {
@@ -24,6 +21,7 @@ type mark struct {
 	kind    markKind
 	started time.Time
 	at      position
+	late    bool // the job's note is missing, and its records may precede the mark
 }
 
 type markKind int
@@ -37,106 +35,75 @@ const (
 // collectorMark is the mark of a collector's start.
 func collectorMark(run string, when time.Time, at position) mark {
 	if job := wire.JobOf(run); job != "" {
-		return mark{job, tookOver, when, at}
+		return mark{id: job, kind: tookOver, started: when, at: at}
 	}
-	return mark{run, started, when, at}
-}
-
-const jobNoteVersion = 1
-
-// A jobNote is one line of layout.Jobs.
-type jobNote struct {
-	Version int       `json:"version"`
-	ID      string    `json:"id"`
-	Started time.Time `json:"started"`
-	Log     string    `json:"log"`
-	Run     string    `json:"after_run,omitempty"` // none: the log was empty
-	Seq     uint64    `json:"after_seq,omitempty"`
-	Joined  bool      `json:"joined,omitempty"`
-}
-
-func (n jobNote) mark(at position) mark {
-	if n.Joined {
-		return mark{n.ID, joined, n.Started, at}
-	}
-	return collectorMark(n.ID, n.Started, at)
-}
-
-// NoteJob marks the start of a job in the JSON logs that have a filter. The collector calls it with its own run, after
-// [layout.WriteOutputs] and before it writes.
-func NoteJob(ctx context.Context, dir, id string) error { return noteJob(ctx, dir, id, false) }
-
-// NoteSharedJob is NoteJob for a job that joins a running master.
-func NoteSharedJob(ctx context.Context, dir, id string) error { return noteJob(ctx, dir, id, true) }
-
-func noteJob(ctx context.Context, dir, id string, joined bool) (err error) {
-	outputs, _ := layout.ReadOutputs(dir)
-	for _, o := range outputs {
-		if o.JSON && o.Filter != "" && !o.Former && !layout.Placeholder.MatchString(o.Path) {
-			note := jobNote{Version: jobNoteVersion, ID: id, Started: time.Now().UTC(), Log: o.Path, Joined: joined}
-			err = errors.Join(err, note.write(ctx, dir))
-		}
-	}
-	if err != nil {
-		return fmt.Errorf("note the start of the job: %w", err)
-	}
-	return nil
-}
-
-func (n jobNote) write(ctx context.Context, dir string) error {
-	all, done, err := openParts(filepath.Join(dir, n.Log))
-	if err != nil {
-		return err
-	}
-	defer done()
-	err = wholeOf(all).backwards(ctx, func(line []byte, _, _ position) {
-		if tail, ok := jsonline.ScanTail(line); ok {
-			n.Run, n.Seq = string(tail.Run), tail.Seq
-		}
-	}, func(position) bool { return n.Run != "" })
-	if err != nil {
-		return err
-	}
-	return layout.AppendNote(dir, layout.Jobs, n)
+	return mark{id: run, kind: started, started: when, at: at}
 }
 
 // A markFinder is shown the records of one source.
 type markFinder struct {
-	notes []jobNote
-	bySeq map[uint64][]jobNote
-	found map[string]bool     // by the id of each note
-	ends  map[string]position // behind the last record of each job that run IDs name; of marksBack
+	filtered bool
+	notes    []jobNote // one for each ID
+	byAnchor map[anchor][]int
+	seqs     map[uint64]bool     // of the anchors
+	found    map[string]bool     // by the id of each note
+	ends     map[string]position // behind the last record of each job that run IDs name
 }
 
 func (s Source) newMarkFinder() *markFinder {
-	f := &markFinder{bySeq: map[uint64][]jobNote{}, found: map[string]bool{}, ends: map[string]position{}}
+	f := &markFinder{
+		filtered: s.Output.Filter != "",
+		byAnchor: map[anchor][]int{}, seqs: map[uint64]bool{}, found: map[string]bool{}, ends: map[string]position{},
+	}
 	for _, n := range layout.ReadNotes[jobNote](s.Dir, layout.Jobs) {
-		if n.Version == jobNoteVersion && n.Log == s.Name {
-			f.notes, f.bySeq[n.Seq], f.found[n.ID] = append(f.notes, n), append(f.bySeq[n.Seq], n), false
+		if n.Version != jobNoteVersion || n.Log != s.Name || f.noted(n.ID) {
+			continue
 		}
+		f.byAnchor[n.anchor()] = append(f.byAnchor[n.anchor()], len(f.notes))
+		f.notes, f.seqs[n.Seq], f.found[n.ID] = append(f.notes, n), true, false
 	}
 	return f
 }
 
-// startedBy returns the job of which a line is the start record, unless a note marks that job. A command that prints another
-// log has records with the same text.
-func (f *markFinder) startedBy(line []byte, at position) (marks []mark) {
-	const own = `","level":"info","logger":"logbraid","msg":"logbraid `
-	if !bytes.HasPrefix(line[len(jsonline.HeadOpen)+jsonline.TimeLen:], []byte(own)) {
-		return nil
+func (f *markFinder) noted(id string) bool {
+	_, ok := f.found[id]
+	return ok
+}
+
+// lifeRecord parses a line if it is one of logbraid's records on the start or end of a job. A command that prints another
+// log has records with the same text, but under its own app and worker.
+func lifeRecord(line []byte) (r record.Record, ok bool) {
+	rest := line[len(jsonline.HeadOpen)+jsonline.TimeLen:]
+	const own = `","logger":"logbraid","msg":"logbraid `
+	if !bytes.HasPrefix(rest, []byte(`","level":"info`+own)) && !bytes.HasPrefix(rest, []byte(`","level":"error`+own)) {
+		return r, false
 	}
 	r, err := record.Parse(line)
 	if err != nil || r.Foreign || r.App != layout.OwnApp {
+		return r, false
+	}
+	collector, standby := r.Worker == layout.OwnWorker, r.Worker == wire.JobWorker && wire.JobOf(r.Run) != ""
+	switch r.Msg {
+	case wire.MsgCollectorStarted:
+		return r, collector
+	case wire.MsgJobStarted:
+		return r, standby
+	}
+	return r, (r.Msg == wire.MsgJobEnded || r.Msg == wire.MsgJobDied) && (collector || standby)
+}
+
+// startedBy returns the job of which a line is the start record, unless a note marks that job.
+func (f *markFinder) startedBy(line []byte, at position) (marks []mark) {
+	r, ok := lifeRecord(line)
+	if !ok {
 		return nil
 	}
-	job := wire.JobOf(r.Run)
-	_, runNoted := f.found[r.Run]
-	_, jobNoted := f.found[job]
-	switch {
-	case r.Msg == "logbraid collector started" && r.Worker == layout.OwnWorker && !runNoted:
+	switch job := wire.JobOf(r.Run); {
+	case r.Msg == wire.MsgCollectorStarted && !f.noted(r.Run):
 		return []mark{collectorMark(r.Run, r.Time, at)}
-	case r.Msg == wire.MsgJobStarted && r.Worker == "master" && job != "" && !jobNoted:
-		return []mark{{job, joined, r.Time, at}}
+	case r.Msg == wire.MsgJobStarted && !f.noted(job):
+		_, late := r.Get("command") // older versions wait for this record before they start the job
+		return []mark{{id: job, kind: joined, started: r.Time, at: at, late: late}}
 	}
 	return nil
 }
@@ -146,46 +113,117 @@ func (f *markFinder) notedAfter(line []byte, at position) (marks []mark) {
 	if len(f.notes) == 0 {
 		return nil
 	}
-	seq, _, _ := jsonline.ScanSeq(line)
-	for _, n := range f.bySeq[seq] {
-		if tail, ok := jsonline.ScanTail(line); ok && string(tail.Run) == n.Run {
+	if seq, _, _ := jsonline.ScanSeq(line); !f.seqs[seq] {
+		return nil
+	}
+	tail, ok := jsonline.ScanTail(line)
+	if !ok {
+		return nil
+	}
+	for _, i := range f.byAnchor[anchor{string(tail.Run), tail.Seq}] {
+		if n := f.notes[i]; !f.found[n.ID] {
 			marks, f.found[n.ID] = append(marks, n.mark(at)), true
 		}
 	}
 	return marks
 }
 
+// noteEnd returns the job that a line's run ID names, if any.
+func (f *markFinder) noteEnd(line []byte, end position) (job []byte) {
+	tail, _ := jsonline.ScanTail(line)
+	job = wire.JobOf(tail.Run)
+	if len(job) == 0 {
+		return nil
+	}
+	if last, seen := f.ends[string(job)]; !seen || last.before(end) {
+		f.ends[string(job)] = end
+	}
+	return job
+}
+
 // earlierJob is the ID of records whose job's start is not in the files.
 const earlierJob = "earlier"
 
-// oldest returns the jobs that begin before the first record, once all records were shown. next is the first mark among them,
-// and orphans says whether records stand before that.
-func (f *markFinder) oldest(next mark, orphans bool) (marks []mark) {
-	for i, n := range f.notes {
-		if f.found[n.ID] || next.id != "" && n.Started.After(next.started) {
-			break
-		}
-		if i > 0 && (n.Run != f.notes[i-1].Run || n.Seq != f.notes[i-1].Seq) {
-			marks = nil // their records were deleted
-		}
-		marks = append(marks, n.mark(position{}))
+// complete adds to the marks that were found those of notes whose record is not in the files, once all records were shown.
+// orphans says whether records of no noted job stand before the first mark.
+func (f *markFinder) complete(found []mark, orphans bool) []mark {
+	old := slices.IndexFunc(f.notes, func(n jobNote) bool {
+		return f.found[n.ID] || len(found) > 0 && n.Started.After(found[0].started)
+	})
+	if old < 0 {
+		old = len(f.notes)
 	}
-	if marks == nil && orphans {
-		return []mark{{id: earlierJob}}
+	marks := f.oldest(f.notes[:old], orphans)
+	// The record of a later note was lost in a power cut. Its job is placed by its time.
+	for _, n := range f.notes[old:] {
+		if f.found[n.ID] || !n.Joined {
+			continue
+		}
+		for len(found) > 0 && !found[0].started.After(n.Started) {
+			marks, found = append(marks, found[0]), found[1:]
+		}
+		var at position
+		if len(marks) > 0 {
+			at = marks[len(marks)-1].at
+		}
+		marks = append(marks, n.mark(at))
+	}
+	return append(marks, found...)
+}
+
+// oldest returns the jobs that begin before the first record, from the notes before the first mark. Retention has deleted all
+// records of most of them.
+func (f *markFinder) oldest(notes []jobNote, orphans bool) (marks []mark) {
+	var last, lastLeader anchor
+	led := false
+	for _, n := range notes {
+		last = n.anchor()
+		if !n.Joined {
+			lastLeader, led = last, true
+		}
+	}
+	if orphans && !led {
+		marks = append(marks, mark{id: earlierJob})
+	}
+	for _, n := range notes {
+		keep := n.anchor() == lastLeader
+		if n.Joined {
+			_, hasRecords := f.ends[n.ID]
+			keep = hasRecords || n.anchor() == last && (f.filtered || n.Run == "" && !orphans)
+		}
+		if keep {
+			marks = append(marks, n.mark(position{}))
+		}
 	}
 	return marks
+}
+
+// settled reports whether the newest marks suffice for the job at jobs[i]: no record of it, and no mark of a later job, can
+// be further back.
+func (f *markFinder) settled(jobs []mark, i int) bool {
+	if i < 0 || jobs[i].late {
+		return false
+	}
+	for _, n := range slices.Backward(f.notes) {
+		if !n.Started.After(jobs[i].started) {
+			break
+		}
+		if n.Joined && !f.found[n.ID] {
+			return false
+		}
+	}
+	return true
 }
 
 // marksBack returns the newest marks, oldest first. It reads backwards until enough is content, or has them all.
 func (f *markFinder) marksBack(ctx context.Context, all []part, enough func([]mark) bool) ([]mark, error) {
 	whole := wholeOf(all)
 	var marks, piece []mark
-	firstRecord := whole.to
+	firstOrphan := whole.to
 	err := whole.backwards(ctx, func(line []byte, begin, end position) {
 		piece = append(append(piece, f.startedBy(line, begin)...), f.notedAfter(line, end)...)
-		f.noteEnd(line, end)
-		if begin.before(firstRecord) {
-			firstRecord = begin
+		if job := f.noteEnd(line, end); begin.before(firstOrphan) && !f.noted(string(job)) {
+			firstOrphan = begin
 		}
 	}, func(position) bool {
 		marks, piece = slices.Concat(piece, marks), nil
@@ -195,7 +233,7 @@ func (f *markFinder) marksBack(ctx context.Context, all []part, enough func([]ma
 		return marks, err
 	}
 	if len(marks) == 0 {
-		return f.oldest(mark{}, true), nil
+		return f.complete(nil, len(f.notes) == 0 || firstOrphan != whole.to), nil
 	}
-	return slices.Concat(f.oldest(marks[0], firstRecord.before(marks[0].at)), marks), nil
+	return f.complete(marks, firstOrphan.before(marks[0].at)), nil
 }

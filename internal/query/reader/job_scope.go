@@ -22,11 +22,15 @@ type jobScope struct {
 	// leads are the times in which its own collector ran, as they stand in a line; "" is no limit. A filter does not know
 	// where a line stands.
 	leads [][2]string
+	noted func(job string) bool // of the earlier job: those whose records are not its own
 }
 
 func (j jobScope) has(line []byte) bool {
 	tail, _ := jsonline.ScanTail(line)
-	if job := wire.JobOf(tail.Run); len(job) > 0 {
+	switch job := wire.JobOf(tail.Run); {
+	case j.id == earlierJob:
+		return !j.noted(string(job))
+	case len(job) > 0:
 		return string(job) == j.id
 	}
 	t := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
@@ -51,22 +55,24 @@ func both(a, b func([]byte) bool) func([]byte) bool {
 	return func(line []byte) bool { return b(line) && a(line) }
 }
 
-// jobMarks are those of marks at which a job begins.
-func jobMarks(marks []mark) []mark {
-	return slices.DeleteFunc(slices.Clone(marks), func(m mark) bool { return m.kind == tookOver })
-}
-
-func (f *markFinder) noteEnd(line []byte, end position) {
-	tail, _ := jsonline.ScanTail(line)
-	if job := wire.JobOf(tail.Run); len(job) > 0 && f.ends[string(job)].before(end) {
-		f.ends[string(job)] = end
+// jobMarks are those of marks at which a job begins: the first of each.
+func jobMarks(marks []mark) (jobs []mark) {
+	seen := make(map[string]bool, len(marks))
+	for _, m := range marks {
+		if m.kind != tookOver && !seen[m.id] {
+			jobs, seen[m.id] = append(jobs, m), true
+		}
 	}
+	return jobs
 }
 
 // findJob returns where a job stands in the source's files.
 func (s Source) findJob(ctx context.Context, all []part, job string) (jobScope, error) {
 	f := s.newMarkFinder()
-	marks, err := f.marksBack(ctx, all, func(marks []mark) bool { return pick(jobMarks(marks), job) >= 0 })
+	marks, err := f.marksBack(ctx, all, func(marks []mark) bool {
+		jobs := jobMarks(marks)
+		return f.settled(jobs, pick(jobs, job))
+	})
 	found := jobScope{span: wholeOf(all), id: strings.ToUpper(job), mixed: len(f.ends) > 0}
 	jobs := jobMarks(marks)
 	i := pick(jobs, job)
@@ -77,14 +83,18 @@ func (s Source) findJob(ctx context.Context, all []part, job string) (jobScope, 
 		return found, cmp.Or(err, noJob(job))
 	}
 	found.id, found.from = jobs[i].id, jobs[i].at
-	marks = marks[slices.Index(marks, jobs[i]):]
+	if jobs[i].late {
+		found.from = position{}
+	} else {
+		marks = marks[slices.Index(marks, jobs[i]):]
+	}
 	if found.id != earlierJob {
-		found.bound(marks, f.ends[found.id])
+		found.bound(jobs[i], marks, f.ends[found.id])
 		return found, nil
 	}
-	found.mixed = false
-	if len(marks) > 1 {
-		found.to = marks[1].at
+	found.noted = f.noted
+	if next := slices.IndexFunc(marks[1:], func(m mark) bool { return m.at != position{} }); next >= 0 {
+		found.to = marks[1+next].at
 	}
 	if job == "last" && !s.getsStarts(ctx, all) {
 		return found, fmt.Errorf("%s does not show where jobs begin, since it does not get the collector's start record; use --since", s.Path)
@@ -93,8 +103,7 @@ func (s Source) findJob(ctx context.Context, all []part, job string) (jobScope, 
 }
 
 // bound finds the end of a job, from its mark and the later ones, and the end of the last record that names it.
-func (j *jobScope) bound(marks []mark, last position) {
-	own := marks[0]
+func (j *jobScope) bound(own mark, marks []mark, last position) {
 	collectors := slices.DeleteFunc(slices.Clone(marks), func(m mark) bool { return m.kind == joined })
 	if own.kind == started && len(collectors) > 1 && !collectors[1].at.before(last) {
 		j.to, j.leads = collectors[1].at, [][2]string{{}}
@@ -118,62 +127,81 @@ func (j *jobScope) bound(marks []mark, last position) {
 
 // jobTallies count a log's records by job, from its beginning.
 type jobTallies struct {
-	dir    string
-	all    []*jobTally // in the order of their starts; the first has the records before any mark
-	byID   map[string]*jobTally
-	leader *jobTally // whose collector is writing
-	first  mark
+	finder  *markFinder
+	marks   []mark
+	byID    map[string]*jobTally
+	orphans *jobTally // the records before the first mark
+	leader  *jobTally // whose collector is writing
 }
 
-func newJobTallies(dir string) *jobTallies {
-	orphans := newJobTally(dir, mark{})
-	return &jobTallies{dir: dir, all: []*jobTally{orphans}, byID: map[string]*jobTally{}, leader: orphans}
+func newJobTallies(f *markFinder) *jobTallies {
+	orphans := newJobTally()
+	return &jobTallies{finder: f, byID: map[string]*jobTally{}, orphans: orphans, leader: orphans}
+}
+
+func (t *jobTallies) add(line []byte) {
+	t.begin(t.finder.startedBy(line, position{}))
+	t.of(line).add(line)
+	t.begin(t.finder.notedAfter(line, position{}))
 }
 
 func (t *jobTallies) begin(marks []mark) {
 	for _, m := range marks {
-		t.first = cmp.Or(t.first, m)
-		tally := t.tally(m)
+		t.marks = append(t.marks, m)
 		if m.kind != joined {
-			t.leader = tally
+			t.leader = t.tally(m.id)
 		}
 	}
 }
 
-func (t *jobTallies) tally(m mark) *jobTally {
-	if t.byID[m.id] == nil {
-		t.byID[m.id] = newJobTally(t.dir, m)
-		t.all = append(t.all, t.byID[m.id])
+func (t *jobTallies) tally(id string) *jobTally {
+	if t.byID[id] == nil {
+		t.byID[id] = newJobTally()
 	}
-	return t.byID[m.id]
+	return t.byID[id]
 }
 
 // of returns the tally that a line belongs to.
 func (t *jobTallies) of(line []byte) *jobTally {
-	tail, _ := jsonline.ScanTail(line)
-	job := wire.JobOf(tail.Run)
-	switch {
-	case len(job) == 0 || t.first.id == "":
-		return t.leader
-	case t.byID[string(job)] != nil:
-		return t.byID[string(job)]
+	job := t.finder.noteEnd(line, position{})
+	if tally := t.byID[string(job)]; tally != nil {
+		return tally
 	}
-	return t.tally(mark{id: string(job)})
+	noted := t.finder.noted(string(job))
+	if len(job) == 0 || len(t.marks) == 0 && !noted {
+		return t.leader
+	}
+	if !noted { // a place for a job whose start is not in the files
+		t.marks = append(t.marks, mark{id: string(job), kind: joined})
+	}
+	return t.tally(string(job))
 }
 
-// mergeJobs adds up the parts of a job that has records both before and behind the first mark.
-func mergeJobs(jobs []Job) (merged []Job) {
-	places := map[string]int{}
-	for _, j := range jobs {
-		i, known := places[j.ID]
-		if !known {
-			places[j.ID], merged = len(merged), append(merged, j)
-			continue
+// list returns a mark for each job, in the order of their starts, once all records were added.
+func (t *jobTallies) list() (jobs []mark) {
+	marks := t.finder.complete(t.marks, t.orphans.records > 0)
+	if t.orphans.records > 0 {
+		// They belong to the last collector that began before them.
+		owner := marks[0]
+		for _, m := range marks {
+			if len(t.marks) > 0 && m == t.marks[0] {
+				break
+			}
+			if m.kind != joined {
+				owner = m
+			}
 		}
-		m := &merged[i]
-		m.Records, m.Warnings, m.Errors = m.Records+j.Records, m.Warnings+j.Warnings, m.Errors+j.Errors
-		m.Workers, m.Ended = max(m.Workers, j.Workers), j.Ended
-		m.Apps = slices.Compact(slices.Sorted(slices.Values(append(m.Apps, j.Apps...))))
+		t.tally(owner.id).merge(t.orphans)
 	}
-	return merged
+	begins := map[string]bool{}
+	for _, m := range marks {
+		begins[m.id] = begins[m.id] || m.kind != tookOver && !m.started.IsZero()
+	}
+	listed := map[string]bool{}
+	for _, m := range marks {
+		if !listed[m.id] && (!begins[m.id] || m.kind != tookOver && !m.started.IsZero()) {
+			jobs, listed[m.id] = append(jobs, m), true
+		}
+	}
+	return jobs
 }

@@ -39,7 +39,7 @@ type Job struct {
 
 // Jobs reads the whole log and lists its jobs, oldest first. note, unless nil, learns what could not be read.
 func (l *Log) Jobs(ctx context.Context, note func(string)) ([]Job, error) {
-	jobs := []Job{}
+	jobs, places := []Job{}, map[string]int{}
 	for _, s := range l.sources {
 		more, notes, err := s.jobs(ctx)
 		if err != nil {
@@ -48,11 +48,10 @@ func (l *Log) Jobs(ctx context.Context, note func(string)) ([]Job, error) {
 		for i := 0; note != nil && i < len(notes); i++ {
 			note(notes[i])
 		}
-		known := len(jobs)
 		for _, j := range more {
 			// A copy of a directory has the same jobs, but one that was made during a job has only a part of that.
-			if i := slices.IndexFunc(jobs[:known], func(k Job) bool { return k.ID == j.ID }); i < 0 || j.ID == earlierJob {
-				jobs = append(jobs, j)
+			if i, known := places[j.ID]; !known || j.ID == earlierJob {
+				places[j.ID], jobs = len(jobs), append(jobs, j)
 			} else if j.Records > jobs[i].Records {
 				jobs[i] = j
 			}
@@ -68,74 +67,70 @@ func (l *Log) Jobs(ctx context.Context, note func(string)) ([]Job, error) {
 }
 
 func (s Source) jobs(ctx context.Context) (jobs []Job, notes []string, err error) {
-	finder, tallies := s.newMarkFinder(), newJobTallies(s.Dir)
+	tallies := newJobTallies(s.newMarkFinder())
 	notes, err = s.Alone().Scan(ctx, Request{}, func(line []byte) error {
-		tallies.begin(finder.startedBy(line, position{}))
-		tallies.of(line).add(line)
-		tallies.begin(finder.notedAfter(line, position{}))
+		tallies.add(line)
 		return nil
 	}, func() (int, error) { return 0, nil })
-	for _, t := range tallies.all {
-		jobs = append(jobs, t.job())
+	for _, m := range tallies.list() {
+		jobs = append(jobs, tallies.tally(m.id).job(s.Dir, m))
 	}
-
-	// The records before the first mark belong to the last job that began before them.
-	var oldest []Job
-	orphans := jobs[0]
-	for _, m := range finder.oldest(tallies.first, orphans.Records > 0) {
-		oldest = append(oldest, newJobTally(s.Dir, m).job())
-	}
-	if n := len(oldest) - 1; orphans.Records > 0 {
-		orphans.ID, orphans.Started = oldest[n].ID, cmp.Or(oldest[n].Started, orphans.Started)
-		oldest[n] = orphans
-	}
-	return mergeJobs(append(oldest, jobs[1:]...)), notes, err
+	return jobs, notes, err
 }
 
 // A jobTally counts the records of one job.
 type jobTally struct {
-	Job
+	records, warnings, errors uint64
+
+	first   time.Time
 	newest  []byte
-	workers map[string]map[string]bool // by app
+	workers map[[2]string]bool // app and name
 	tail    jsonline.TailScanner
 	run     string
 }
 
-func newJobTally(dir string, m mark) *jobTally {
-	return &jobTally{Job: Job{ID: m.id, Dir: dir, Started: m.started}, workers: map[string]map[string]bool{}}
-}
+func newJobTally() *jobTally { return &jobTally{workers: map[[2]string]bool{}} }
 
 func (t *jobTally) add(line []byte) {
 	head, _ := jsonline.ScanHead(line)
-	if t.Records++; t.Started.IsZero() {
-		_ = t.Started.UnmarshalText(head.Time) // or that of the next record
+	t.records++
+	if t.first.IsZero() {
+		_ = t.first.UnmarshalText(head.Time) // or that of the next record
 	}
 	if string(head.Time) > string(t.newest) {
 		t.newest = append(t.newest[:0], head.Time...)
 	}
 	if level := record.Level(head.Level); level == record.Warn {
-		t.Warnings++
+		t.warnings++
 	} else if level > record.Warn {
-		t.Errors++
+		t.errors++
 	}
 	if t.tail.Scan(line) && t.run != string(t.tail.Run) && string(t.tail.App) != wire.OwnLogger {
-		app := string(t.tail.App)
-		if t.run = string(t.tail.Run); t.workers[app] == nil {
-			t.workers[app] = map[string]bool{}
-		}
-		t.workers[app][string(t.tail.Worker)] = true
+		t.run = string(t.tail.Run)
+		t.workers[[2]string{string(t.tail.App), string(t.tail.Worker)}] = true
 	}
 }
 
-func (t *jobTally) job() Job {
-	j := t.Job
+// merge adds the records that precede t's.
+func (t *jobTally) merge(before *jobTally) {
+	t.records, t.warnings, t.errors = t.records+before.records, t.warnings+before.warnings, t.errors+before.errors
+	t.first, t.newest = before.first, []byte(max(string(t.newest), string(before.newest)))
+	maps.Copy(t.workers, before.workers)
+}
+
+func (t *jobTally) job(dir string, m mark) Job {
+	j := Job{
+		ID: m.id, Dir: dir, Started: cmp.Or(m.started, t.first),
+		Records: t.records, Warnings: t.warnings, Errors: t.errors, Workers: len(t.workers), Apps: []string{},
+	}
 	if j.Ended.UnmarshalText(t.newest) != nil || j.Ended.Before(j.Started) {
 		j.Ended = j.Started
 	}
-	j.Apps = append([]string{}, slices.Sorted(maps.Keys(t.workers))...)
-	for _, workers := range t.workers {
-		j.Workers += len(workers)
+	for worker := range t.workers {
+		j.Apps = append(j.Apps, worker[0])
 	}
+	slices.Sort(j.Apps)
+	j.Apps = slices.Compact(j.Apps)
 	return j
 }
 
@@ -155,7 +150,11 @@ func (l *Log) JobBefore(ctx context.Context, job string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		marks, err := s.newMarkFinder().marksBack(ctx, all, func(marks []mark) bool { return pick(jobMarks(marks), req.Job) > 0 })
+		f := s.newMarkFinder()
+		marks, err := f.marksBack(ctx, all, func(marks []mark) bool {
+			jobs := jobMarks(marks)
+			return f.settled(jobs, pick(jobs, req.Job)-1)
+		})
 		done()
 		marks = jobMarks(marks)
 		switch i := pick(marks, req.Job); {

@@ -13,7 +13,7 @@ import (
 
 // Names in StateDir of what only readers need.
 const (
-	Jobs      = "jobs"      // where each job begins in the files that a filter keeps the start record from
+	Jobs      = "jobs"      // where a job begins if its start record is filtered out or may come late
 	Times     = "times"     // the time index
 	Consumers = "consumers" // a directory: the cursors of durable consumers
 )
@@ -21,8 +21,8 @@ const (
 // maxNotes is the size at which a file of notes loses its older half.
 const maxNotes = 4 << 20
 
-// AppendNote adds a line of JSON to Jobs or Times. Only the holder of the directory's lock calls it. Notes are not synced, so
-// readers check them against the log files.
+// AppendNote adds a line of JSON to Jobs or Times. Several processes may call it at once. Notes are not synced, and one that is
+// added while the file is halved may be lost, so readers check them against the log files and can do without.
 func AppendNote(dir, name string, note any) error {
 	line, err := json.Marshal(note)
 	if err != nil {

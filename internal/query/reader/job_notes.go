@@ -1,0 +1,92 @@
+package reader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"path/filepath"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+const jobNoteVersion = 1
+
+// A jobNote is one line of layout.Jobs. It names the record after which a job begins, so it holds however the files are
+// renamed or rewritten.
+type jobNote struct {
+	Version int       `json:"version"`
+	ID      string    `json:"id"`
+	Started time.Time `json:"started"`
+	Log     string    `json:"log"`
+	Run     string    `json:"after_run,omitempty"` // none: the log was empty
+	Seq     uint64    `json:"after_seq,omitempty"`
+	Joined  bool      `json:"joined,omitempty"`
+}
+
+// An anchor identifies the record that a note names.
+type anchor struct {
+	run string
+	seq uint64
+}
+
+func (n jobNote) anchor() anchor { return anchor{n.Run, n.Seq} }
+
+func (n jobNote) mark(at position) mark {
+	if n.Joined {
+		return mark{id: n.ID, kind: joined, started: n.Started, at: at}
+	}
+	return collectorMark(n.ID, n.Started, at)
+}
+
+// NoteJob marks the start of a job in the JSON logs that have a filter. The collector calls it with its own run, after
+// [layout.WriteOutputs] and before it writes.
+func NoteJob(ctx context.Context, dir, id string) error { return noteJob(ctx, dir, id, false) }
+
+// NoteSharedJob marks the start of a job that joins a running master, in every JSON log. Call it before the job logs anything.
+// It needs neither the directory's lock nor an answer from its holder.
+func NoteSharedJob(ctx context.Context, dir, id string) error { return noteJob(ctx, dir, id, true) }
+
+func noteJob(ctx context.Context, dir, id string, joined bool) (err error) {
+	outputs, known := layout.ReadOutputs(dir)
+	if !known { // the directory's first master is still starting
+		outputs = []layout.Output{{Path: layout.DefaultLog, JSON: true}}
+	}
+	for _, o := range outputs {
+		if o.JSON && (joined || o.Filter != "") && !o.Former && !layout.Placeholder.MatchString(o.Path) {
+			note := jobNote{Version: jobNoteVersion, ID: id, Started: time.Now().UTC(), Log: o.Path, Joined: joined}
+			err = errors.Join(err, note.write(ctx, dir))
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("note the start of the job: %w", err)
+	}
+	return nil
+}
+
+// write names the last committed record. Recovery may cut a later one, and write it again after the job's own.
+func (n jobNote) write(ctx context.Context, dir string) error {
+	s := Source{Log: layout.Log{Path: filepath.Join(dir, n.Log), Name: n.Log}, Dir: dir}
+	all, done, err := openParts(s.Path)
+	if err != nil {
+		return err
+	}
+	defer done()
+	committed := wholeOf(all)
+	if len(all) > 0 {
+		if end := s.committed(all[len(all)-1]); end != math.MaxInt64 {
+			committed.to.offset = end
+		}
+	}
+	err = committed.backwards(ctx, func(line []byte, _, _ position) {
+		if tail, ok := jsonline.ScanTail(line); ok && len(tail.Run) > 0 {
+			n.Run, n.Seq = string(tail.Run), tail.Seq
+		}
+	}, func(position) bool { return n.Run != "" })
+	if err != nil {
+		return err
+	}
+	return layout.AppendNote(dir, layout.Jobs, n)
+}

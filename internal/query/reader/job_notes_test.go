@@ -1,0 +1,135 @@
+package reader
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+const jobA, jobB, jobC, jobD = "AAAAAAAAAA", "BBBBBBBBBB", "CCCCCCCCCC", "DDDDDDDDDD"
+
+// A jobLog is a log that jobs write now. Its records are numbered.
+type jobLog struct {
+	*liveLog
+	n int
+}
+
+func newJobLog(t *testing.T) *jobLog {
+	l := &jobLog{liveLog: newLog(t)}
+	l.must(layout.WriteOutputs(l.dir(), []layout.Output{{Path: "app.jsonl", JSON: true, Main: true}}))
+	return l
+}
+
+func inJob(job string) string { return wire.InJob(job, wire.NewRun()) }
+
+// line is one of logbraid's own if its worker is. fields begin with a comma.
+func (l *jobLog) line(run, worker, msg, fields string) string {
+	l.n++
+	app, level := "etl", "info"
+	if worker == layout.OwnWorker || worker == wire.JobWorker {
+		app = layout.OwnApp
+	}
+	if msg == wire.MsgJobDied {
+		level = "error"
+	}
+	return fmt.Sprintf(`{"time":%q,"level":%q,"logger":"logbraid","msg":%q,"n":%d%s,"app":%q,"worker":%q,"run":%q,"seq":%d}`+"\n",
+		time.Now().UTC().Format(jsonline.TimeLayout), level, msg, l.n, fields, app, worker, run, l.n)
+}
+
+func (l *jobLog) log(run, worker, msg, fields string) {
+	l.appendTo(l.path, l.line(run, worker, msg, fields))
+}
+
+const startFields = `,"command":"python3 etl.py","host":"db1","cwd":"/srv","of_app":"etl"`
+
+func (l *jobLog) lead(job string) {
+	l.log(job, layout.OwnWorker, wire.MsgCollectorStarted, startFields)
+}
+func (l *jobLog) begin(job string) {
+	l.log(inJob(job), wire.JobWorker, wire.MsgJobStarted, startFields)
+}
+func (l *jobLog) work(job string) { l.log(inJob(job), "w1", "working", "") }
+func (l *jobLog) join(job string) { l.must(NoteSharedJob(l.t.Context(), l.dir(), job)) }
+
+func TestJoinedJobHasOneMark(t *testing.T) {
+	l := newJobLog(t)
+	l.lead(jobA)
+	l.join(jobB)
+	l.join(jobB)
+	l.join(jobC)
+	wantJobs(t, open(t, l.dir()), jobA+":1 "+jobB+":0 "+jobC+":0")
+	wantRead(t, open(t, l.dir()), Request{Job: jobB})
+	l.work(jobB)
+	l.appendTo(l.path, strings.Repeat("\n", 200<<10)) // more than a reader takes at a time
+	l.begin(jobC)
+	l.begin(jobB)
+	log := open(t, l.dir())
+	wantJobs(t, log, jobA+":1 "+jobB+":2 "+jobC+":1")
+	wantRead(t, log, Request{Job: "last"}, 3)
+	wantRead(t, log, Request{Job: jobB}, 2, 4)
+
+	l.must(os.Remove(layout.State(l.dir(), layout.Jobs)))
+	wantJobs(t, log, jobA+":1 "+jobC+":1 "+jobB+":2")
+	wantRead(t, log, Request{Job: jobB}, 2, 4)
+}
+
+func TestNoteWhoseRecordIsGone(t *testing.T) {
+	l := newJobLog(t)
+	l.join(jobB) // while the first master starts
+	l.lead(jobA)
+	wantJobs(t, open(t, l.dir()), jobB+":0 "+jobA+":1")
+
+	kept, err := os.Stat(l.path)
+	l.must(err)
+	l.work(jobA)
+	l.join(jobC)
+	l.must(os.Truncate(l.path, kept.Size())) // a power cut
+	l.work(jobC)
+	log := open(t, l.dir())
+	wantRead(t, log, Request{Job: "last"}, 3)
+	l.join(jobD)
+	l.work(jobD)
+	wantJobs(t, log, jobB+":0 "+jobA+":1 "+jobC+":1 "+jobD+":1")
+	wantRead(t, log, Request{Job: "previous"}, 3)
+
+	l.rotate(1)
+	l.work(jobC)
+	l.work(jobA)
+	l.join("EEEEEEEEEE")
+	l.must(os.Remove(l.name(1)))
+	wantJobs(t, log, "earlier:1 "+jobC+":1 EEEEEEEEEE:0")
+	wantRead(t, log, Request{Job: "1"}, 6)
+	wantRead(t, log, Request{Job: "2"}, 5)
+}
+
+func BenchmarkManyJoinedJobs(b *testing.B) {
+	dir := b.TempDir()
+	_ = os.Mkdir(layout.State(dir), 0o700)
+	var l jobLog
+	var text strings.Builder
+	text.WriteString(l.line(jobA, layout.OwnWorker, wire.MsgCollectorStarted, startFields))
+	for i, last := 0, jobA; i < 20_000; i++ {
+		job := wire.NewRun()
+		_ = layout.AppendNote(dir, layout.Jobs, jobNote{jobNoteVersion, job, time.Now().UTC(), "app.jsonl", last, 1, true})
+		last, l.n = inJob(job), 0
+		text.WriteString(l.line(last, wire.JobWorker, wire.MsgJobStarted, startFields))
+	}
+	_ = os.WriteFile(dir+"/app.jsonl", []byte(text.String()), 0o600)
+	log, _ := Open(dir)
+	b.Run("last", func(b *testing.B) {
+		for b.Loop() {
+			_ = log.Read(b.Context(), Request{Job: "last"}, func(Found) error { return nil })
+		}
+	})
+	b.Run("list", func(b *testing.B) {
+		for b.Loop() {
+			_, _ = log.Jobs(b.Context(), nil)
+		}
+	})
+}
