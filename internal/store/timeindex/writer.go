@@ -21,8 +21,9 @@ type Writer struct {
 	zone       Zone // not yet in the index
 }
 
-// NewWriter indexes the log of a name below a directory.
+// NewWriter indexes the log of a name below a directory, whose lock the caller holds.
 func NewWriter(dir, name string) *Writer {
+	compact(dir)
 	return &Writer{dir: dir, zone: Zone{Version: version, Log: name}}
 }
 

@@ -1,0 +1,67 @@
+package timeindex
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+func TestManyStartsLeaveAShortIndex(t *testing.T) {
+	const starts = 600
+	dir, began := t.TempDir(), time.Date(2026, 11, 21, 0, 0, 0, 0, time.UTC)
+	path := filepath.Join(dir, layout.DefaultLog)
+	log, err := os.Create(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	if err := os.Mkdir(layout.State(dir), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	var ends []int64 // of each start's record
+	var size int64
+	for i := range starts {
+		line := fmt.Appendf(nil, `{"time":"%s","level":"info","logger":"","msg":"m","app":"a","worker":"w","run":"R%09d","seq":1}`+"\n",
+			began.Add(time.Duration(i)*time.Minute).Format(jsonline.TimeLayout), i)
+		w := NewWriter(dir, layout.DefaultLog)
+		if _, err := log.Write(line); err != nil {
+			t.Fatal(err)
+		}
+		w.Wrote(layout.Place{Generation: 1, Offset: size}, line)
+		w.Flush()
+		size += int64(len(line))
+		ends = append(ends, size)
+	}
+	for _, since := range []int{1, starts / 2, starts} {
+		zones, _ := Before(dir, layout.DefaultLog, began.Add(time.Duration(since)*time.Minute), 0).Skip(layout.File{Path: path})
+		var skipped int64
+		for _, z := range zones {
+			skipped += z.To - z.From
+		}
+		if len(zones) > starts/2 || skipped > ends[since-1] || since == starts && skipped != size {
+			t.Errorf("since start %d: %d zones skip %d bytes, and %d are older", since, len(zones), skipped, ends[since-1])
+		}
+	}
+}
+
+func TestJoin(t *testing.T) {
+	zone := func(head uint32, from, to int64, newest string, worst int8) Zone {
+		return Zone{Version: version, Head: head, From: from, To: to, End: uint32(to), Newest: newest, Worst: worst}
+	}
+	got := join([]Zone{
+		zone(1, 0, 10, "b", 5), zone(2, 0, 10, "a", 0), zone(1, 10, 20, "a", 3), zone(2, 10, 20, "c", 3),
+		zone(1, 15, 30, "d", 3), // recovery has cut the file
+		zone(1, 40, 50, "e", 3), // a killed writer has left a gap
+		zone(1, 50, 50+zoneSize, "f", 3),
+	})
+	want := []Zone{zone(1, 0, 20, "b", 5), zone(2, 0, 20, "c", 0), zone(1, 15, 30, "d", 3), zone(1, 40, 50, "e", 3), zone(1, 50, 50+zoneSize, "f", 3)}
+	if !slices.Equal(got, want) {
+		t.Errorf("got  %+v\nwant %+v", got, want)
+	}
+}
