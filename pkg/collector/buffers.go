@@ -42,7 +42,7 @@ func (w *writer) watchBuffers() {
 
 // deliveredLocked returns how far a run is committed. What a worker holds that answers is in flight, so all of it counts.
 func (t *table) deliveredLocked(id string) logdir.Run {
-	switch r := t.runs[id]; {
+	switch r := t.find(id); {
 	case r == nil:
 		return logdir.Run{}
 	case r.active():

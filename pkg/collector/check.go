@@ -18,7 +18,7 @@ func (w *writer) check(g *group, m *source.Message) (b wire.Batch, r *run, lines
 		return b, nil, nil, err
 	}
 	m.Subject = wire.Rebase(w.prefix, m.Subject)
-	r = w.table.runs[b.Run]
+	r = w.table.find(b.Run)
 	// A run that was found in the log files after the journal was lost has no subject: nothing there says which it
 	// was. It gets that of the first batch that holds together, as a new run does.
 	unbound := r != nil && r.subject == "" && !r.local
@@ -147,6 +147,9 @@ func (w *writer) takeOver(g *group, r *run, reach source.Reach, b wire.Batch) er
 func (w *writer) advance(g *group, r *run, next progress) {
 	if w.table.runs[r.id.Run] == nil {
 		w.table.add(r)
+		if r.packed {
+			w.unpack(g, r)
+		}
 	}
 	next.standing = next.standingAfter(r.now)
 	g.advance(r, next)

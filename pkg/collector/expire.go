@@ -102,7 +102,7 @@ func (v *review) history(h verdict.History, owed uint64) (_ verdict.History, cha
 // owed counts the records that recovery has taken back and that have not come again.
 func (w *writer) owed() (n uint64) {
 	for id, last := range w.dir.RolledBack() {
-		if r := w.table.runs[id]; r != nil {
+		if r := w.table.find(id); r != nil {
 			last = less(last, r.now.last)
 		}
 		n += last

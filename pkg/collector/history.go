@@ -131,7 +131,7 @@ func (w *writer) noteLastWords(g *group, r *run, lines []byte) {
 		f.Cause = verdict.PowerLoss
 		rec, _ := record.Parse(last[:len(last)-1])
 		id, _ := rec.Str("of_run")
-		if of := w.table.runs[id]; of != nil && of.subject == r.subject {
+		if of := w.table.find(id); of != nil && of.subject == r.subject {
 			if of.now.ended {
 				return // it did close: the power cut has only brought its file back
 			}

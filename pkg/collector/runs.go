@@ -7,6 +7,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -17,6 +18,8 @@ type run struct {
 	id      record.Identity
 	subject string // the only one that may use this run; "" if it is local, or was found in the log files
 	local   bool   // the collector gives its seqs. It ends with the collector, so no journal needs it
+
+	packed bool // its committed counts are among the evicted ones; the writer changes it, under table.mu
 
 	// Owned by the writer.
 	now       progress      // with everything that was appended, committed or not
@@ -37,10 +40,12 @@ type run struct {
 //
 // The writer alone changes it, so it reads without the lock; everyone else takes it.
 type table struct {
-	takes func(app, worker string) bool // whether a worker's records come to this collector
+	prefix string                        // of subjects
+	takes  func(app, worker string) bool // whether a worker's records come to this collector
 
 	mu      sync.Mutex
 	runs    map[string]*run // by id
+	packed  journal.Packed  // as committed
 	history verdict.History // as committed
 	counts  Counts          // since the start, as committed
 	pending []Finding       // incidents that wait for a commit; any goroutine adds, so the writer locks too
@@ -52,19 +57,27 @@ type table struct {
 }
 
 // recover takes over the last commit, before the writer begins.
-func (t *table) recover(prefix string, committed map[string]logdir.Run, h verdict.History) {
+func (t *table) recover(committed map[string]logdir.Run, packed journal.Packed, h verdict.History) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.runs, t.history, t.before = make(map[string]*run, len(committed)), h, evictedTotals(h.Evicted)
+	t.packed = packed
 	for id, r := range committed {
-		p := progressOf(r)
-		known := &run{id: record.Identity{Run: id}, subject: wire.Rebase(prefix, r.Subject), now: p, done: p, heard: r.Seen * int64(time.Second)}
-		known.id.App, known.id.Worker, _ = wire.ParseSubject(prefix, known.subject)
-		if t.runs[id] = known; known.subject != "" {
-			t.before.add(p)
+		known := t.runOf(id, r)
+		t.runs[id] = known
+		if known.subject != "" {
+			t.before.add(known.done)
 		}
 	}
 	t.inherited = h.With(t.pending...) // what recovery has found happened before this start
+}
+
+// runOf makes a run from what the journal keeps of it.
+func (t *table) runOf(id string, stored logdir.Run) *run {
+	p := progressOf(stored)
+	r := &run{id: record.Identity{Run: id}, subject: wire.Rebase(t.prefix, stored.Subject), now: p, done: p, heard: stored.Seen * int64(time.Second)}
+	r.id.App, r.id.Worker, _ = wire.ParseSubject(t.prefix, r.subject)
+	return r
 }
 
 func (t *table) add(r *run) {
@@ -88,6 +101,9 @@ func (t *table) committed(g *group, counts Counts) {
 	defer t.mu.Unlock()
 	for _, r := range g.runs {
 		r.done = r.now
+		if r.packed {
+			t.packed, r.packed = t.packed.Without(r.id.Run), false
+		}
 	}
 	for _, r := range g.evicted {
 		delete(t.runs, r.id.Run)
@@ -128,7 +144,7 @@ func (t *table) stats(s *Stats) {
 	s.Runs = make([]RunStats, 0, len(t.runs))
 	var open openRuns
 	for _, r := range t.runs {
-		if r.subject == "" || r.done.last == 0 && !r.done.ended {
+		if r.subject == "" || r.packed || r.done.last == 0 && !r.done.ended {
 			continue
 		}
 		s.Totals.add(r.done)

@@ -69,7 +69,7 @@ type writer struct {
 func newWriter(ctx context.Context, p *plan) (*writer, error) {
 	w := &writer{
 		prefix: p.Prefix, started: time.Now(),
-		queue: source.NewQueue(p.Backlog), notes: newNotes(p.Diagnostics), table: &table{takes: p.takes}, maxRuns: maxRuns,
+		queue: source.NewQueue(p.Backlog), notes: newNotes(p.Diagnostics), table: &table{prefix: p.Prefix, takes: p.takes}, maxRuns: maxRuns,
 		stopping: make(chan struct{}), ended: make(chan struct{}),
 		every: min(time.Second, p.policy.Interval()),
 		abort: context.Background(), strangers: make(map[string]*run),
@@ -82,6 +82,7 @@ func newWriter(ctx context.Context, p *plan) (*writer, error) {
 		Report:    w.event,
 		Shared:    p.shared(),
 		Retention: p.retention(),
+		InUse:     inUse(p.dir, p.Run),
 	})
 	if errors.Is(err, filesystem.ErrLocked) {
 		return nil, fmt.Errorf("%w; stop that process, or name another directory (--dir, LOGBRAID_DIR)", err)
@@ -94,7 +95,7 @@ func newWriter(ctx context.Context, p *plan) (*writer, error) {
 		return nil, errors.Join(err, dir.Close())
 	}
 	w.group = &group{parts: make([]part, len(w.router.handlers))}
-	w.table.recover(p.Prefix, dir.Runs(), dir.History())
+	w.table.recover(dir.Runs(), dir.Packed(), dir.History())
 	w.reported = dir.History()
 	w.self = w.addRun(record.Identity{App: ownApp, Worker: ownWorker, Run: cmp.Or(p.Run, wire.NewRun())})
 	return w, nil

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"strconv"
 	"time"
 
@@ -47,6 +48,8 @@ type Entry struct {
 	Runs     []RunState `json:"runs,omitempty"`
 	Files    []File     `json:"files,omitempty"`
 	Position *Position  `json:"source,omitempty"`
+	// Packed are the old runs that closed with nothing missing; in the first entry.
+	Packed Packed `json:"packed,omitempty"`
 	// Staged are whole generations that the commit has written ahead, and that do not have their names yet.
 	Staged []File `json:"staged,omitempty"`
 	// The catalog. A generation is also closed by an entry in Files that begins the next one.
@@ -109,7 +112,7 @@ func AppendLine(dst []byte, v any) ([]byte, error) {
 		return dst, err
 	}
 	text = text[:len(text)-1]
-	dst = append(dst, text...)
+	dst = append(slices.Grow(dst, len(text)+len(crcKey)+len("00000000\"}\n")), text...)
 	return fmt.Appendf(dst, "%s%08x\"}\n", crcKey, crc32.Checksum(text, castagnoli)), nil
 }
 

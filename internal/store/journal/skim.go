@@ -38,7 +38,8 @@ func Skim(text []byte, path string) *State {
 	for _, line := range needed {
 		var e struct {
 			Entry
-			Runs ignored `json:"runs"` // thousands, and most of the work
+			Runs   ignored `json:"runs"` // thousands, and most of the work
+			Packed ignored `json:"packed"`
 		}
 		if parseLine(line, &e) != nil || e.N == 0 {
 			return NewState()

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"maps"
 	"reflect"
 	"slices"
@@ -12,6 +13,7 @@ import (
 // State is what the entries up to one of them say together.
 type State struct {
 	Runs       map[string]Run
+	Packed     Packed
 	Files      map[string]File   // by path
 	Staged     map[string][]File // likewise
 	RolledBack map[string]uint64
@@ -48,11 +50,15 @@ func (s *State) Apply(e *Entry) {
 		if r.Seen == 0 {
 			r.Seen = e.Time.Unix()
 		}
+		if _, known := s.Runs[r.ID]; !known {
+			s.Packed = s.Packed.Without(r.ID)
+		}
 		s.Runs[r.ID] = r.Run
 		if r.Last >= s.RolledBack[r.ID] {
 			delete(s.RolledBack, r.ID)
 		}
 	}
+	s.Packed = cmp.Or(e.Packed, s.Packed)
 	for id, last := range e.RolledBack {
 		s.RolledBack[id] = last
 		if last == 0 {
@@ -78,6 +84,7 @@ func (s *State) Apply(e *Entry) {
 
 // DoubtRuns notes that each run may have come further than the table says.
 func (s *State) DoubtRuns() {
+	s.Unpack()
 	for id, r := range s.Runs {
 		r.Rebuilt = true
 		s.Runs[id] = r
@@ -86,7 +93,7 @@ func (s *State) DoubtRuns() {
 
 // Entry is the whole state as one.
 func (s *State) Entry() *Entry {
-	e := &Entry{Shared: s.Shared, Rebuilt: s.Rebuilt, RolledBack: s.RolledBack}
+	e := &Entry{Packed: s.Packed, Shared: s.Shared, Rebuilt: s.Rebuilt, RolledBack: s.RolledBack}
 	if !reflect.ValueOf(s.History).IsZero() {
 		e.History = &s.History
 	}

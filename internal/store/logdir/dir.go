@@ -89,6 +89,9 @@ func (d *Dir) start(ctx context.Context) (err error) {
 		s.DoubtRuns()
 	}
 	s.MarkQuiet(d.opts.Clock())
+	if d.opts.InUse != nil {
+		s.Pack(d.opts.Clock(), d.opts.InUse)
+	}
 	migrated := d.h.Binary
 	err = d.resume()
 	if errors.Is(err, errNewJournal) && d.makeRoom() {
@@ -344,6 +347,9 @@ func (d *Dir) History() verdict.History { return d.h.Base.History }
 // Runs is the table of the last sync, after Open and Recover that of the last commit, by run id. It is to be read only, and until the
 // next Commit.
 func (d *Dir) Runs() map[string]Run { return d.h.Base.Runs }
+
+// Packed are the runs that are known besides, as of the same commit.
+func (d *Dir) Packed() journal.Packed { return d.h.Base.Packed }
 
 // Position is the position of the last commit.
 func (d *Dir) Position() Position { return d.position }

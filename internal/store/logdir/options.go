@@ -27,6 +27,8 @@ type Options struct {
 	// Retention has the options of the files that will be written, by their handlers' paths. Open applies it if it cannot
 	// write the journal otherwise.
 	Retention map[string]FileOptions
+	// InUse names the runs that Open must not pack: see [journal.Packed]. Nil: nothing is packed.
+	InUse func(run string) bool
 	// For tests:
 	inline  bool  // everything happens in the caller's goroutine, in a fixed order
 	journal int64 // see journalLimit

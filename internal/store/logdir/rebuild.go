@@ -38,6 +38,7 @@ func (d *Dir) rebuild(ctx context.Context) error {
 		return fmt.Errorf("finish the last commit: %w", err)
 	}
 	s := d.h.Base
+	s.Unpack()
 	for id, seq := range last {
 		run, known := s.Runs[id]
 		if !known || run.Last < seq {

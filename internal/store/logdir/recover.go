@@ -255,8 +255,8 @@ func (r *recovery) reportBack(back []*journal.Entry) {
 		}
 	}
 	for id, run := range newest.Runs {
-		records += run.Last - min(run.Last, r.h.Base.Runs[id].Last)
-		if run.Last > r.h.Base.Runs[id].Last {
+		records += run.Last - min(run.Last, r.h.Base.Run(id).Last)
+		if run.Last > r.h.Base.Run(id).Last {
 			r.h.Base.RolledBack[id] = max(r.h.Base.RolledBack[id], run.Last)
 		}
 	}

@@ -77,7 +77,7 @@ func Records(dir string, patience time.Duration) (n uint64) {
 				state = h.Latest()
 			}
 		}
-		return state.Runs[run]
+		return state.Run(run)
 	}
 	stuck, _ := Find(context.Background(), dir, committed, 0)
 	if len(stuck) == 0 {

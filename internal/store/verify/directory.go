@@ -147,7 +147,9 @@ func (d *directory) readJournal() error {
 	if d.interrupted = last >= 0 && !layout.Written(d.path, h.Later[last]); d.interrupted {
 		h.Later = h.Later[:last]
 	}
-	if d.state, d.journaled = h.Latest(), true; h.Unreadable {
+	d.state, d.journaled = h.Latest(), true
+	d.state.Unpack() // each run is held against the files
+	if h.Unreadable {
 		return errors.New("some of its lines are damaged")
 	}
 	return nil

@@ -1,0 +1,72 @@
+package journal
+
+import (
+	"fmt"
+	"maps"
+	"testing"
+	"time"
+)
+
+func closedRuns(n int) *State {
+	s := NewState()
+	for i := range n {
+		s.Runs[fmt.Sprint("R", i)] = Run{Subject: "logs.a,b.w", Last: uint64(i + 1), Ended: true, Seen: int64(i + 1)}
+	}
+	return s
+}
+
+func keepNone(string) bool { return false }
+
+func TestPackingLosesNothing(t *testing.T) {
+	s := closedRuns(packAbove + 2)
+	stay := map[string]Run{
+		"open":    {Subject: "logs.a.w", Last: 1},
+		"dropped": {Subject: "logs.a.w", Last: 2, Dropped: 1, Ended: true},
+		"doubted": {Subject: "logs.a.w", Last: 1, Ended: true, Rebuilt: true},
+		"kept":    {Subject: "logs.a.w", Last: 1, Ended: true},
+	}
+	maps.Copy(s.Runs, stay)
+	all := maps.Clone(s.Runs)
+	s.Pack(time.Now(), func(run string) bool { return run == "kept" })
+	if len(s.Runs) != packAbove/2+len(stay) || s.History.Evicted.Runs != packAbove/2+2 {
+		t.Fatalf("%d runs in the table, %+v", len(s.Runs), s.History.Evicted)
+	}
+	read := NewState()
+	read.Apply(s.Entry())
+	for id, want := range all {
+		if _, packed := s.Packed.Run(id); packed == (s.Runs[id] == want) {
+			t.Errorf("%s: packed %v, in the table %+v", id, packed, s.Runs[id])
+		}
+		if got := read.Run(id); got.Last != want.Last || got.Subject != want.Subject || read.Run(id+"!") != (Run{}) {
+			t.Errorf("%s: %+v, want %+v", id, got, want)
+		}
+	}
+	s.Unpack()
+	if !maps.Equal(s.Runs, all) || s.History.Evicted.Runs+s.History.Evicted.Logged != 0 {
+		t.Errorf("%d runs of %d after unpacking, %+v", len(s.Runs), len(all), s.History.Evicted)
+	}
+}
+
+func TestPackedWithout(t *testing.T) {
+	const all Packed = "A,1,1,s AB,1,1,s C,1,1,s"
+	for id, want := range map[string]Packed{"A": "AB,1,1,s C,1,1,s", "AB": "A,1,1,s C,1,1,s", "C": "A,1,1,s AB,1,1,s", "B": all, "": all} {
+		if got := all.Without(id); got != want {
+			t.Errorf("without %q: %q", id, got)
+		}
+	}
+	if got := all.Without("C").Without("A").Without("AB").Without("A"); got != "" {
+		t.Errorf("%q is left", got)
+	}
+}
+
+func TestOldestPackedRunsAreForgotten(t *testing.T) {
+	const over = 3
+	for now, forgotten := range map[time.Time]int{time.Now(): over, time.Unix(over, 0): 0} {
+		s := closedRuns(maxPacked + packAbove/2 + over)
+		s.Pack(now, keepNone)
+		s.Unpack()
+		if _, ok := s.Runs[fmt.Sprint("R", forgotten)]; !ok || s.History.Evicted.Runs != uint64(forgotten) {
+			t.Errorf("at %v: %+v, want %d forgotten", now, s.History.Evicted, forgotten)
+		}
+	}
+}

@@ -1,0 +1,158 @@
+package collector
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const otherJobs = 500
+
+// agedRig closes the runs of old, then many others an hour later, and starts again a day after that.
+func agedRig(t *testing.T, cfg Config, old ...*publisher) *rig {
+	now := time.Now().Add(-25 * time.Hour)
+	cfg.Handlers, cfg.Clock = []string{"json://DIR/app.jsonl"}, func() time.Time { return now }
+	r := newRigWith(t, cfg)
+	whole := func(p *publisher) {
+		r.give(p, 1, uint64(len(p.lines)))
+		r.giveEnd(p)
+	}
+	for _, p := range old {
+		whole(p)
+	}
+	r.step()
+	now = now.Add(time.Hour)
+	for range otherJobs {
+		whole(logged("cron", 1))
+	}
+	r.step()
+	r.close()
+	cfg.Clock = nil
+	return newRigWith(t, cfg)
+}
+
+func listed(s Stats, p *publisher) bool {
+	return slices.ContainsFunc(s.Runs, func(r RunStats) bool { return r.Run == p.id.Run })
+}
+
+// After a power cut, or a drain that was killed at its end, the buffer file of a closed run has all its records.
+func TestLeftoverOfAPackedRunIsNotWrittenTwice(t *testing.T) {
+	p := logged("w1", 3)
+	r := agedRig(t, Config{Dir: t.TempDir()}, p)
+	for range 2 {
+		if s := r.expect(nil); listed(s, p) || len(s.Runs) > otherJobs/2 || s.Written != otherJobs+3 || s.Before != s.Totals {
+			t.Fatalf("%+v, before %+v, in %d runs", s.Totals, s.Before, len(s.Runs))
+		}
+		r.give(p, 1, 3)
+		r.giveEnd(p)
+		s := r.expect(nil)
+		for _, a := range r.answers() {
+			if a.Kind != wire.AckCommitted || a.Seq != 3 {
+				t.Errorf("answer %+v", a)
+			}
+		}
+		if got := ofRun(r.read("app.jsonl"), p.id.Run); got != p.text(1, 2, 3) || s.Duplicates != 3 || r.table.deliveredLocked(p.id.Run).Last != 3 {
+			t.Errorf("%d duplicates, and in the log:\n%s", s.Duplicates, got)
+		}
+		r = r.restart()
+	}
+
+	// The drain's record of a power cut is no finding: the run did close.
+	cut := newPublisher("etl", "w1")
+	line := makeLine(cut.id, 1, record.Error, wire.OwnLogger, wire.MsgPowerLoss)
+	cut.lines = append(cut.lines, bytes.Replace(line, []byte(`,"app":`), []byte(`,"of_run":"`+p.id.Run+`","app":`), 1))
+	r.give(cut, 1, 1)
+	r.giveEnd(cut)
+	r.expect(nil)
+	r.expectRecords(wire.MsgPowerLoss, 1)
+	r.close()
+	if v := r.verified(); !v.Complete() {
+		t.Error(v)
+	}
+}
+
+// A worker whose buffer another machine has drained may still be alive.
+func TestPackedRunGoesOn(t *testing.T) {
+	p, fs := logged("w1", 3), &faultFS{FS: filesystem.OS{}, lazy: true}
+	r := agedRig(t, Config{Dir: t.TempDir(), fs: fs}, p)
+	p.log(2, record.Info, "l", "m")
+	fs.breakWith(syscall.ENOSPC)
+	r.give(p, 2, 5)
+	if s := r.expect(nil); s.Written != otherJobs+3 {
+		t.Errorf("after a failed commit: %+v", s.Totals)
+	}
+	fs.mend()
+	r.resume()
+	r.give(p, 2, 5)
+	r.giveEnd(p)
+	for range 2 {
+		if s := r.expect(nil); !listed(s, p) || s.Written != otherJobs+5 || strings.Contains(string(r.table.packed), p.id.Run) {
+			t.Errorf("%+v; listed: %v", s.Totals, listed(s, p))
+		}
+		r = r.restart()
+	}
+	r.close()
+	if got := ofRun(r.read("app.jsonl"), p.id.Run); got != p.text(1, 2, 3, 4, 5) || !r.verified().Complete() {
+		t.Errorf("%v:\n%s", r.verified(), got)
+	}
+}
+
+func TestPackedRunsSurviveARebuild(t *testing.T) {
+	p := logged("w1", 3)
+	r := agedRig(t, Config{Dir: t.TempDir()}, p)
+	r.giveForeign("logs.etl.text", "a line")
+	r.step()
+	r.close()
+	journal := layout.State(r.at, layout.Journal)
+	text, err := os.ReadFile(journal)
+	if err == nil {
+		err = os.WriteFile(journal, append(text, "damage\n"...), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	r = r.restart()
+	r.give(p, 1, 3)
+	if s := r.expect(counts{verdict.Unproven: 1}); s.Written != otherJobs+3 || s.Duplicates != 3 {
+		t.Errorf("%+v, %d duplicates", s.Totals, s.Duplicates)
+	}
+}
+
+func TestRunsOfLivingJobsAreNotPacked(t *testing.T) {
+	dir, leader, standby, gone := t.TempDir(), wire.NewRun(), wire.NewRun(), wire.NewRun()
+	of := func(job string) string { return job + "-" + wire.NewRun() }
+	buffers := layout.State(dir, layout.Buffers)
+	if err := os.MkdirAll(buffers, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	buffer, err := ring.Create(filepath.Join(buffers, "w"+ring.Suffix), 1<<16, ring.Owner{Identity: record.Identity{App: "etl", Worker: "w", Run: of(standby)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer buffer.Close()
+	var runs []*publisher
+	for _, job := range []string{leader, standby, gone} {
+		p := newPublisher("etl", "w")
+		p.id.Run = of(job)
+		p.log(1, record.Info, "l", "m")
+		runs = append(runs, p)
+	}
+	s := agedRig(t, Config{Dir: dir, Run: of(leader)}, runs...).stats()
+	for i, want := range []bool{true, true, false} {
+		if listed(s, runs[i]) != want {
+			t.Errorf("run %d is listed: %v", i, !want)
+		}
+	}
+}
