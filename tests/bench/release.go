@@ -29,7 +29,7 @@ func buildRelease(ctx context.Context, commit string) error {
 	dir := filepath.Join(cache, "logbraid-bench", "release")
 	const script = `rm -rf "$2/src"; mkdir -p "$2/src"; git -C ../.. archive "$1" | tar -x -C "$2/src"
 		cp job/*.go "$2/src/tests/bench/job/"; cp worker/logbraid.go "$2/src/tests/bench/worker/"
-		go -C "$2/src" build -buildvcs=false -o "$2/" ./cmd/collector ./cmd/embedded
+		go -C "$2/src" build -buildvcs=false -o "$2/" ./cmd/...
 		go -C "$2/src/tests/bench" build -buildvcs=false -o "$2/" . ./worker`
 	if out, err := exec.CommandContext(ctx, "sh", "-ec", script, "sh", commit, dir).CombinedOutput(); err != nil {
 		return fmt.Errorf("build release %s: %w: %s", commit, err, out)
