@@ -74,13 +74,21 @@ type Totals struct {
 	Excess  uint64 `json:"excess"`  // are in the log, although the publisher says that it dropped them; see progress in order.go
 }
 
+// Add returns the sum of t and u.
+func (t Totals) Add(u Totals) Totals { return t.combine(u, func(a, b uint64) uint64 { return a + b }) }
+
+// Sub returns t less u. No count goes below zero.
+func (t Totals) Sub(u Totals) Totals { return t.combine(u, less) }
+
+func (t Totals) combine(u Totals, op func(a, b uint64) uint64) Totals {
+	return Totals{
+		Logged: op(t.Logged, u.Logged), Written: op(t.Written, u.Written), Dropped: op(t.Dropped, u.Dropped),
+		Lost: op(t.Lost, u.Lost), Unseen: op(t.Unseen, u.Unseen), Excess: op(t.Excess, u.Excess),
+	}
+}
+
 func (t *Totals) add(p progress) {
-	t.Logged += p.last
-	t.Written += p.written()
-	t.Dropped += p.dropped
-	t.Lost += p.lost
-	t.Unseen += p.unseen
-	t.Excess += p.excess
+	*t = t.Add(Totals{Logged: p.last, Written: p.written(), Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.excess})
 }
 
 // RunStats are the numbers of one run.

@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"reflect"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,4 +26,17 @@ func TestDelays(t *testing.T) {
 			t.Errorf("newest: %+v", newest)
 		}
 	})
+}
+
+func TestTotalsAddAndSubCoverEveryField(t *testing.T) {
+	times := func(n uint64) (totals Totals) {
+		v := reflect.ValueOf(&totals).Elem()
+		for i := range v.NumField() {
+			v.Field(i).SetUint(n * uint64(i+1))
+		}
+		return totals
+	}
+	if sum, rest, none := times(5).Add(times(2)), times(5).Sub(times(2)), times(2).Sub(times(5)); sum != times(7) || rest != times(3) || none != times(0) {
+		t.Errorf("5+2: %+v\n5-2: %+v\n2-5: %+v", sum, rest, none)
+	}
 }

@@ -48,8 +48,8 @@ func (m *Master) narrow(s *Stats) {
 	var findings []verdict.Finding
 	for _, r := range c.Runs {
 		was, earlier := s.Earlier[r.Run]
-		addTotals(&c.Totals, r.Totals)
-		addTotals(&c.Before, was)
+		c.Totals = c.Totals.Add(r.Totals)
+		c.Before = c.Before.Add(was)
 		switch name := r.App + "/" + r.Worker; {
 		case r.Ended || r.Active || earlier:
 		case r.Vanished:
@@ -76,12 +76,3 @@ func (m *Master) narrow(s *Stats) {
 }
 
 func less(a, b uint64) uint64 { return a - min(a, b) }
-
-func addTotals(sum *collector.Totals, t collector.Totals) {
-	sum.Logged += t.Logged
-	sum.Written += t.Written
-	sum.Dropped += t.Dropped
-	sum.Lost += t.Lost
-	sum.Unseen += t.Unseen
-	sum.Excess += t.Excess
-}

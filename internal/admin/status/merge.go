@@ -91,8 +91,7 @@ func mergeRuns(all *collector.Stats, disjoint bool) {
 		if b.Logged > a.Logged {
 			a, b = b, a
 		}
-		subtractTotals(&all.Totals, a.Totals)
-		subtractTotals(&all.Totals, b.Totals)
+		all.Totals = all.Totals.Sub(a.Totals).Sub(b.Totals)
 		if disjoint { // a has come furthest, and b accounts for some of what a has not seen
 			written := min(a.Unseen, b.Written)
 			lost := min(a.Unseen-written, b.Lost)
@@ -101,7 +100,7 @@ func mergeRuns(all *collector.Stats, disjoint bool) {
 			a.Totals = b.Totals
 		}
 		a.Ended = a.Ended || b.Ended
-		addTotals(&all.Totals, a.Totals)
+		all.Totals = all.Totals.Add(a.Totals)
 		runs[i] = a
 	}
 	all.Runs = runs
@@ -141,8 +140,8 @@ func addCounts(all *collector.Stats, s collector.Stats) {
 	}
 	all.Connected, all.Stalled = all.Connected && s.Connected, cmp.Or(all.Stalled, s.Stalled)
 	all.Runs, all.Handlers = append(all.Runs, s.Runs...), append(all.Handlers, s.Handlers...)
-	addTotals(&all.Totals, s.Totals)
-	addTotals(&all.Before, s.Before)
+	all.Totals = all.Totals.Add(s.Totals)
+	all.Before = all.Before.Add(s.Before)
 	all.Active += s.Active
 	all.Batches += s.Batches
 	all.Bytes += s.Bytes
@@ -162,22 +161,4 @@ func addCounts(all *collector.Stats, s collector.Stats) {
 	for i, n := range s.Delays.Records {
 		all.Delays.Records[i] += n
 	}
-}
-
-func addTotals(sum *collector.Totals, t collector.Totals) {
-	sum.Logged += t.Logged
-	sum.Written += t.Written
-	sum.Dropped += t.Dropped
-	sum.Lost += t.Lost
-	sum.Unseen += t.Unseen
-	sum.Excess += t.Excess
-}
-
-func subtractTotals(sum *collector.Totals, t collector.Totals) {
-	sum.Logged -= t.Logged
-	sum.Written -= t.Written
-	sum.Dropped -= t.Dropped
-	sum.Lost -= t.Lost
-	sum.Unseen -= t.Unseen
-	sum.Excess -= t.Excess
 }

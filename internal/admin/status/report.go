@@ -99,7 +99,7 @@ func (r Report) Workers() []collector.RunStats {
 			n++
 		}
 		w := &workers[n]
-		addTotals(&w.Totals, run.Totals)
+		w.Totals = w.Totals.Add(run.Totals)
 		w.Vanished = w.Vanished || run.Vanished
 		w.Ended = w.Ended && run.Ended
 		if !run.Ended {

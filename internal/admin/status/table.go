@@ -147,7 +147,7 @@ func writeRuns(w io.Writer, runs []collector.RunStats, totals collector.Totals, 
 	if len(rest) > 0 {
 		var sum collector.Totals
 		for _, run := range rest {
-			addTotals(&sum, run.Totals)
+			sum = sum.Add(run.Totals)
 		}
 		row(sum, fmt.Sprintf("%d more", len(rest)))
 	}

@@ -15,7 +15,7 @@ import (
 func healthy(runs ...collector.RunStats) Report {
 	s := collector.Stats{PID: 1, Connected: true, Active: 1, Runs: runs}
 	for _, r := range runs {
-		addTotals(&s.Totals, r.Totals)
+		s.Totals = s.Totals.Add(r.Totals)
 	}
 	s.Verdict = verdict.Of(verdict.Finding{Cause: verdict.Lost, Count: s.Lost}, verdict.Finding{Cause: verdict.Unseen, Count: s.Unseen})
 	s.SinceStart = s.Verdict

@@ -126,11 +126,11 @@ func (r *report) account(members []*member, stats embedded.Stats, undelivered ma
 		return &r.Others
 	}
 	counted := map[string]uint64{} // as accepted, by run
-	evicted := since(stats.Collector.Totals, stats.Collector.Before)
+	evicted := stats.Collector.Totals.Sub(stats.Collector.Before)
 	for _, run := range stats.Collector.Runs {
-		t := since(run.Totals, stats.Earlier[run.Run])
+		t := run.Totals.Sub(stats.Earlier[run.Run])
 		rowOf(run.Worker, run.Run).add(t)
-		counted[run.Run], evicted = t.Logged, since(evicted, t)
+		counted[run.Run], evicted = t.Logged, evicted.Sub(t)
 	}
 	r.Others.add(evicted)
 	for id, n := range undelivered {
@@ -146,14 +146,6 @@ func (r *report) account(members []*member, stats embedded.Stats, undelivered ma
 		if (m.Err == nil || m.Output.Logged > 0) && (known || evicted.Logged < m.Output.Logged) {
 			rows[m.name].Accepted += m.Output.Logged - n
 		}
-	}
-}
-
-func since(now, before collector.Totals) collector.Totals {
-	less := func(a, b uint64) uint64 { return a - min(a, b) }
-	return collector.Totals{
-		Logged: less(now.Logged, before.Logged), Written: less(now.Written, before.Written), Dropped: less(now.Dropped, before.Dropped),
-		Lost: less(now.Lost, before.Lost), Unseen: less(now.Unseen, before.Unseen), Excess: less(now.Excess, before.Excess),
 	}
 }
 
