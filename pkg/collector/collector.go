@@ -94,13 +94,15 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 }
 
 // Stats returns the numbers as of the last commit. It does not wait for the writer.
-func (c *Collector) Stats() Stats {
+func (c *Collector) Stats() Stats { return c.stats(nil) }
+
+func (c *Collector) stats(j *Job) Stats {
 	w := c.writer
 	s := c.about
 	s.Connected, s.Stream = c.conn.IsConnected(), (*StreamStats)(w.source.Stats())
 	s.Blocked, s.Partitions = w.sourceState()
 	s.Handlers = w.router.stats()
-	w.table.stats(&s)
+	w.table.statsOf(j, &s)
 	w.health.stats(&s)
 	q := w.queue.Stats()
 	s.Queued, s.QueuedBytes, s.Discarded, s.ForeignLost = q.Messages, q.Bytes, q.RefusedBatches, q.RefusedForeign

@@ -17,6 +17,7 @@ type standing struct {
 	settled      verdict.Settled
 	found, quiet int64
 	early        uint64
+	incident     verdict.Cause
 }
 
 // standingAfter returns the standing of a progress that follows another.

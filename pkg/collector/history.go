@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -42,6 +43,10 @@ func (w *writer) incident(cause verdict.Cause, count uint64, detail string) {
 	if len(t.pending) < maxNotes {
 		t.pending = append(t.pending, Finding{Cause: cause, Count: count, Detail: detail})
 	}
+	if t.latest == nil {
+		t.latest = map[verdict.Cause]time.Time{}
+	}
+	t.latest[cause] = time.Now()
 	t.mu.Unlock()
 	w.notes.kick()
 }
@@ -141,9 +146,14 @@ func (w *writer) noteLastWords(g *group, r *run, lines []byte) {
 		}
 		if rec.Time.Before(w.started) { // the first job after a reboot does not fail for it
 			g.earlier = append(g.earlier, f)
+			w.addIncidents(g, f)
+			return
 		}
 	default:
 		return
 	}
+	next := r.now
+	next.standing.incident = f.Cause
+	g.advance(r, next)
 	w.addIncidents(g, f)
 }

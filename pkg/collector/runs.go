@@ -32,6 +32,8 @@ type run struct {
 
 	done progress // as committed; the writer changes it, under table.mu
 
+	before Totals // at the collector's start
+
 	full    atomic.Int32 // percent of its publisher's buffer, when it sent last
 	contact atomic.Int32 // unheard, present or silent
 }
@@ -51,6 +53,10 @@ type table struct {
 	pending []Finding       // incidents that wait for a commit; any goroutine adds, so the writer locks too
 	stuck   []ring.Listed   // buffer files that released nothing when watchBuffers looked last
 
+	// For the verdicts of jobs.
+	latest   map[verdict.Cause]time.Time // of the incidents since the start
+	departed departed
+
 	// As they were at the start.
 	before    Totals
 	inherited verdict.History
@@ -69,6 +75,7 @@ func (t *table) recover(committed map[string]logdir.Run, packed journal.Packed, 
 			t.before.add(known.done)
 		}
 	}
+	t.departed.now, t.departed.before = evictedTotals(h.Evicted), evictedTotals(h.Evicted)
 	t.inherited = h.With(t.pending...) // what recovery has found happened before this start
 }
 
@@ -77,6 +84,7 @@ func (t *table) runOf(id string, stored logdir.Run) *run {
 	p := progressOf(stored)
 	r := &run{id: record.Identity{Run: id}, subject: wire.Rebase(t.prefix, stored.Subject), now: p, done: p, heard: stored.Seen * int64(time.Second)}
 	r.id.App, r.id.Worker, _ = wire.ParseSubject(t.prefix, r.subject)
+	r.before.add(p)
 	return r
 }
 
@@ -107,6 +115,7 @@ func (t *table) committed(g *group, counts Counts) {
 	}
 	for _, r := range g.evicted {
 		delete(t.runs, r.id.Run)
+		t.departed.add(r)
 	}
 	if g.history != nil {
 		t.history = *g.history
@@ -137,32 +146,41 @@ func (t *table) restore(committed map[string]logdir.Run, h verdict.History) {
 	}
 }
 
-func (t *table) stats(s *Stats) {
+func (t *table) stats(s *Stats) { t.statsOf(nil, s) }
+
+// statsOf limits the runs, the totals and SinceStart to a job. nil stands for the collector itself, which owns all runs.
+func (t *table) statsOf(j *Job, s *Stats) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	s.Totals, s.Before, s.Counts = evictedTotals(t.history.Evicted), t.before, t.counts
-	s.Runs = make([]RunStats, 0, len(t.runs))
-	var open openRuns
+	all, runs := evictedTotals(t.history.Evicted), make([]*run, 0, len(t.runs))
 	for _, r := range t.runs {
 		if r.subject == "" || r.packed || r.done.last == 0 && !r.done.ended {
 			continue
 		}
-		s.Totals.add(r.done)
-		one := RunStats{
-			App: r.id.App, Worker: r.id.Worker, Run: r.id.Run, Ended: r.done.ended, Vanished: r.done.vanished, Full: int(r.full.Load()),
-			Settled: r.done.standing.settled, LostEarly: r.done.standing.early,
+		all.add(r.done)
+		if r.active() {
+			s.Active++
 		}
-		one.add(r.done)
-		one.Active = r.active()
-		s.Runs = append(s.Runs, one)
-		if !r.done.ended && (r.done.vanished || t.awaits(r)) {
-			open.add(r)
+		if j.covers(r.id) {
+			runs = append(runs, r)
 		}
 	}
+	s.Counts, s.Runs = t.counts, make([]RunStats, len(runs))
+	for i, r := range runs {
+		s.Runs[i] = RunStats{
+			App: r.id.App, Worker: r.id.Worker, Run: r.id.Run, Ended: r.done.ended, Vanished: r.done.vanished, Full: int(r.full.Load()),
+			Active: r.active(), Settled: r.done.standing.settled, LostEarly: r.done.standing.early,
+		}
+		s.Runs[i].add(r.done)
+	}
+	s.Totals, s.Before = all, t.before
+	if j != nil {
+		runs = append(runs, t.departed.of(j)...)
+		s.Totals, s.Before = t.departed.totals(j, runs)
+	}
 	h := t.history.With(t.pending...)
-	s.Active = open.active
-	s.Verdict = t.verdictLocked(h, s.Totals)
-	s.SinceStart = verdictSince(s.Totals, t.before, h, t.inherited).With(open.heard[:]...)
+	s.Verdict = t.verdictLocked(h, all)
+	s.SinceStart = t.sinceStartLocked(j, runs, s, h)
 }
 
 // active reports whether the run is open and answers. Any goroutine may call it under table.mu.
@@ -177,7 +195,7 @@ func progressOf(r logdir.Run) progress {
 	return progress{
 		last: r.Last, dropped: r.Dropped, lost: r.Lost, unseen: r.Unseen, excess: r.Excess,
 		ended: r.Ended, alive: r.Alive, vanished: r.Vanished, silent: r.Silent, resumed: r.Rebuilt,
-		standing: standing{settled: r.Settled, found: r.Found, quiet: r.Quiet, early: r.Early},
+		standing: standing{settled: r.Settled, found: r.Found, quiet: r.Quiet, early: r.Early, incident: r.Incident},
 	}
 }
 
@@ -188,5 +206,6 @@ func (r *run) state() logdir.RunState {
 		Subject: r.subject, Last: p.last, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.excess,
 		Ended: p.ended, Alive: p.alive, Vanished: p.vanished, Silent: p.silent, Rebuilt: p.resumed,
 		Settled: p.standing.settled, Found: p.standing.found, Quiet: p.standing.quiet, Early: p.standing.early,
+		Incident: p.standing.incident,
 	}}
 }

@@ -1,11 +1,11 @@
 package collector
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // A Verdict says whether a log holds every record. The zero value counts as unknown. Its fields are:
@@ -82,48 +82,52 @@ func (p progress) share() verdict.Share {
 	}
 }
 
-// verdictSince judges what has been added to the counts and the history since an earlier moment.
-func verdictSince(now, before Totals, h, old verdict.History) Verdict {
+// sinceStartLocked is the verdict of a job, or with nil that of the collector since its start. runs are those that j covers,
+// s has their totals, and h is the history with the pending incidents.
+func (t *table) sinceStartLocked(j *Job, runs []*run, s *Stats, h verdict.History) Verdict {
+	now, before, old := s.Totals, s.Before, &t.inherited
 	findings := []Finding{
 		{Cause: verdict.Lost, Count: less(now.Lost, before.Lost)},
 		{Cause: verdict.Dropped, Count: less(less(now.Dropped, now.Excess), less(before.Dropped, before.Excess))},
-		{Cause: verdict.Unseen, Count: less(less(now.Unseen, h.HandedOver), less(before.Unseen, old.HandedOver))},
-		{Cause: verdict.Unfinished, Count: less(h.Evicted.Unfinished, old.Evicted.Unfinished)},
+		{Cause: verdict.Unseen, Count: less(less(now.Unseen, before.Unseen), less(h.HandedOver, old.HandedOver))},
+	}
+	for _, r := range runs {
+		var open verdict.Cause
+		switch {
+		case r.done.ended || r.active() || r.contact.Load() == unheard && !j.began(r.id):
+		case r.done.vanished:
+			open = verdict.Vanished
+		default:
+			open = verdict.Unfinished
+		}
+		if open != "" {
+			findings = append(findings, Finding{Cause: open, Count: 1, Detail: r.id.App + "/" + r.id.Worker})
+		}
+		if cause := r.done.standing.incident; cause != "" && j != nil && !j.inherited(r.id) {
+			findings = append(findings, Finding{Cause: cause, Count: 1, Detail: r.id.App + "/" + r.id.Worker})
+		}
 	}
 	for _, r := range h.Rejections {
-		if i := rejectionOf(&old, r.Run); i >= 0 {
+		if i := rejectionOf(old, r.Run); i >= 0 {
 			r.Records = less(r.Records, old.Rejections[i].Records)
 		}
-		findings = append(findings, Finding{Cause: verdict.Rejected, Count: r.Records, Detail: r.Reason})
+		if j.covers(record.Identity{Run: r.Run}) {
+			findings = append(findings, Finding{Cause: verdict.Rejected, Count: r.Records, Detail: r.Reason})
+		}
 	}
-	earlier := verdict.Of(old.Incidents...)
+	// Findings whose run is no longer known count only where the directory is not shared.
+	alone := j == nil || j.ID == ""
+	if alone {
+		findings = append(findings, Finding{Cause: verdict.Unfinished, Count: less(h.Evicted.Unfinished, old.Evicted.Unfinished)})
+	}
 	for _, f := range h.Incidents {
-		f.Count = less(f.Count, earlier.Count(f.Cause))
-		findings = append(findings, f)
+		f.Count = less(f.Count, Verdict{Findings: old.Incidents}.Count(f.Cause))
+		if j == nil || f.Cause.OfDirectory() && !t.latest[f.Cause].Before(j.Joined) || f.Cause == verdict.Rejected && alone {
+			findings = append(findings, f)
+		}
 	}
-	return verdict.Of(findings...)
+	return verdict.OfUnordered(findings)
 }
 
 // less is a - b, and at least 0.
 func less(a, b uint64) uint64 { return a - min(a, b) }
-
-// openRuns sums up the runs that have not closed.
-type openRuns struct {
-	active int
-	heard  [2]Finding // vanished and unfinished, of the runs that have spoken since the start
-}
-
-func (o *openRuns) add(r *run) {
-	i, cause, contact := 0, verdict.Vanished, r.contact.Load()
-	if !r.done.vanished {
-		if contact == present {
-			o.active++
-			return
-		}
-		i, cause = 1, verdict.Unfinished
-	}
-	if contact != unheard {
-		f, name := &o.heard[i], r.id.App+"/"+r.id.Worker
-		*f = Finding{Cause: cause, Count: f.Count + 1, Detail: min(cmp.Or(f.Detail, name), name)} // the same example each time
-	}
-}

@@ -36,7 +36,8 @@ type Master struct {
 	state     state
 	auth      *auth
 	leftovers *leftovers
-	job       string   // in the IDs of its runs; "" without Config.Share
+	job       string // in the IDs of its runs; "" without Config.Share
+	began     time.Time
 	standby   *standby // nil: the directory was free
 
 	showTimeout, linger time.Duration // the constant showTimeout and relay.Linger; tests raise them
@@ -80,7 +81,7 @@ func Start(ctx context.Context, cfg Config) (*Master, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start master: %w", err)
 	}
-	m := &Master{cfg: cfg, given: given, state: state, publishers: map[string]*publisher.Publisher{}}
+	m := &Master{cfg: cfg, given: given, state: state, began: time.Now(), publishers: map[string]*publisher.Publisher{}}
 	m.showTimeout, m.linger = showTimeout, relay.Linger
 	m.auth = newAuth(m.state.tokens(), cfg.Prefix)
 	m.auth.keys = m.state.keys()
@@ -250,6 +251,9 @@ type Stats struct {
 	URL string
 	// Collector's numbers, as of its last commit. Runs, totals and SinceStart leave out other jobs that share the directory.
 	Collector collector.Stats
+	// Unconfirmed reports that another master has the directory and does not answer. Collector is then its last answer,
+	// if any, and SinceStart is not complete.
+	Unconfirmed bool
 	// Earlier are the runs that began before this master, with their numbers as they
 	// were then. It must not be changed.
 	Earlier map[string]collector.Totals
@@ -259,13 +263,14 @@ type Stats struct {
 	Orphans OrphanStats
 }
 
-// Stats are of one moment each.
+// Stats are of one moment each. With Config.Share they come from the master that has the directory. If that stops
+// answering, one call waits a second for it, and later ones do not wait.
 func (m *Master) Stats() Stats {
-	s := Stats{URL: m.URL(), Collector: m.collectorStats(), Orphans: m.leftovers.orphans.stats()}
+	s := Stats{URL: m.URL(), Orphans: m.leftovers.orphans.stats()}
+	s.Collector, s.Unconfirmed = m.jobStats()
 	if m.standby == nil {
 		s.Earlier = m.earlier
 	}
-	m.narrow(&s)
 	for _, b := range m.ownBuffers() {
 		s.Buffered += b.Stats.Held
 	}

@@ -102,7 +102,6 @@ func (m *Master) join(ctx context.Context, holder filesystem.Holder, held bool) 
 	waiting, cancel := context.WithCancel(context.Background())
 	m.standby = &standby{
 		url: strings.TrimSpace(string(address)), page: answer.Page, cancel: cancel, done: make(chan struct{}),
-		leaderStats: leaderStats{leader: answer.Stats.Run, before: answer.Stats.SinceStart, last: answer.Stats},
 	}
 	go m.standBy(waiting)
 	return false, nil

@@ -40,14 +40,20 @@ func Verdict(reports []Report, stored ...verdict.Log) verdict.Verdict {
 	for _, r := range reports {
 		l := verdict.Log{Verdict: r.Verdict, Runs: make([]verdict.Share, len(r.Runs))}
 		for i, run := range r.Runs {
-			l.Runs[i] = verdict.Share{
-				Run: run.Run, Name: run.App + "/" + run.Worker, Last: run.Logged, Dropped: run.Dropped, Lost: run.Lost, Unseen: run.Unseen, Excess: run.Excess,
-				Ended: run.Ended, Vanished: run.Vanished, Active: run.Active, Shared: shared || r.Partitions != nil, Settled: run.Settled, Early: run.LostEarly,
-			}
+			l.Runs[i] = Share(run)
+			l.Runs[i].Shared = shared || r.Partitions != nil
 		}
 		logs = append(logs, l)
 	}
 	return verdict.Merge(logs...)
+}
+
+// Share is a run as the verdict takes it.
+func Share(run collector.RunStats) verdict.Share {
+	return verdict.Share{
+		Run: run.Run, Name: run.App + "/" + run.Worker, Last: run.Logged, Dropped: run.Dropped, Lost: run.Lost, Unseen: run.Unseen, Excess: run.Excess,
+		Ended: run.Ended, Vanished: run.Vanished, Active: run.Active, Settled: run.Settled, Early: run.LostEarly,
+	}
 }
 
 // disjoint reports whether no record goes to two of the collectors.

@@ -40,8 +40,17 @@ const (
 	Unproven    Cause = "unproven"     // anything else that prevents a proof; the detail says what
 )
 
+// A scope says which jobs a finding counts against.
+type scope int
+
+const (
+	ofRun       scope = iota // the job that owns the run
+	ofDirectory              // every job that was running at the time
+)
+
 type meaning struct {
 	cause      Cause
+	scope      scope
 	state      State
 	missing    bool // its count adds to Verdict.Missing
 	unit, text string
@@ -49,22 +58,22 @@ type meaning struct {
 
 // meanings is in the order in which findings are shown.
 var meanings = [...]meaning{
-	{Lost, Incomplete, true, "record", "lost"},
-	{Removed, Incomplete, true, "record", "missing from the log files"},
-	{Dropped, Incomplete, true, "record", "dropped by workers"},
-	{Rejected, Incomplete, true, "record", "rejected by the collector"},
-	{Undelivered, Incomplete, true, "record", "not delivered yet"},
-	{ForeignLost, Incomplete, true, "foreign message", "discarded under overload"},
-	{FilesMissing, Incomplete, false, "log file", "deleted or truncated"},
-	{Corrupt, Incomplete, false, "line", "torn, duplicated or out of order"},
-	{Damaged, Unknown, false, "case", "of damage to the log files"},
-	{StreamGap, Unknown, false, "gap", "in the stream"},
-	{Vanished, Unknown, false, "worker", "vanished, whose last records may be missing"},
-	{Unfinished, Unknown, false, "run", "not closed, whose last records may be missing"},
-	{RelayKilled, Unknown, false, "relay", "killed, so output of a wrapped command may be missing"},
-	{PowerLoss, Unknown, false, "worker", "cut off by a reboot or power loss, whose last records may be missing"},
-	{Unseen, Unknown, false, "record", "not seen here, possibly in another log"},
-	{Unproven, Unknown, false, "check", "not possible"},
+	{Lost, ofRun, Incomplete, true, "record", "lost"},
+	{Removed, ofDirectory, Incomplete, true, "record", "missing from the log files"},
+	{Dropped, ofRun, Incomplete, true, "record", "dropped by workers"},
+	{Rejected, ofRun, Incomplete, true, "record", "rejected by the collector"},
+	{Undelivered, ofRun, Incomplete, true, "record", "not delivered yet"},
+	{ForeignLost, ofDirectory, Incomplete, true, "foreign message", "discarded under overload"},
+	{FilesMissing, ofDirectory, Incomplete, false, "log file", "deleted or truncated"},
+	{Corrupt, ofDirectory, Incomplete, false, "line", "torn, duplicated or out of order"},
+	{Damaged, ofDirectory, Unknown, false, "case", "of damage to the log files"},
+	{StreamGap, ofDirectory, Unknown, false, "gap", "in the stream"},
+	{Vanished, ofRun, Unknown, false, "worker", "vanished, whose last records may be missing"},
+	{Unfinished, ofRun, Unknown, false, "run", "not closed, whose last records may be missing"},
+	{RelayKilled, ofRun, Unknown, false, "relay", "killed, so output of a wrapped command may be missing"},
+	{PowerLoss, ofRun, Unknown, false, "worker", "cut off by a reboot or power loss, whose last records may be missing"},
+	{Unseen, ofRun, Unknown, false, "record", "not seen here, possibly in another log"},
+	{Unproven, ofDirectory, Unknown, false, "check", "not possible"},
 }
 
 // Causes lists all causes.
@@ -83,7 +92,14 @@ func (c Cause) meaning() (meaning, int) {
 			return m, i
 		}
 	}
-	return meaning{c, Unknown, false, "case", "of " + string(c)}, len(meanings)
+	return meaning{c, ofDirectory, Unknown, false, "case", "of " + string(c)}, len(meanings)
+}
+
+// OfDirectory reports whether the cause concerns the log as a whole, and so every job that was running. Any other concerns
+// one run, and only the job that owns it.
+func (c Cause) OfDirectory() bool {
+	m, _ := c.meaning()
+	return m.scope == ofDirectory
 }
 
 // String describes the finding on one line that is safe on a terminal.

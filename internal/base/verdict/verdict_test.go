@@ -37,7 +37,8 @@ func TestEveryCauseCountsAndIsDocumented(t *testing.T) {
 	}
 	for _, cause := range Causes() {
 		v := Of(Finding{Cause: cause, Count: 1})
-		if row := fmt.Sprintf("| `%s` | %s |", cause, v.State); v.ExitCode() != 3 || !strings.Contains(string(page), row) {
+		scope := map[bool]string{false: "run", true: "directory"}[cause.OfDirectory()]
+		if row := fmt.Sprintf("| `%s` | %s | %s |", cause, v.State, scope); v.ExitCode() != 3 || !strings.Contains(string(page), row) {
 			t.Errorf("exit %d; verdict.md needs the row %s", v.ExitCode(), row)
 		}
 	}

@@ -23,6 +23,8 @@ type Run struct {
 	Silent bool `json:"silent,omitempty"`
 	// Ended: the run's closing statement was committed.
 	Ended bool `json:"ended,omitempty"`
+	// Incident is why the run's last record reports missing ones, such as a killed relay. The history has the count.
+	Incident verdict.Cause `json:"incident,omitempty"`
 	// Rebuilt: Last comes from the log files, or another log may have got records since. What was dropped or lost before the next one is not known.
 	Rebuilt bool `json:"rebuilt,omitempty"`
 	// Gone: the collector forgets the run with this commit.

@@ -1,0 +1,79 @@
+package collector
+
+import (
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A Job is one of the jobs that use a collector. The zero value is a master that does not share its directory.
+type Job struct {
+	ID      string            // begins the IDs of its runs; "": they name no job
+	Joined  time.Time         // when it began, if another job had the directory then; zero: it started the collector
+	Earlier map[string]Totals // its keys are the runs that began before the job
+}
+
+// JobStats is Stats with Runs, Totals, Before and SinceStart limited to one job.
+func (c *Collector) JobStats(j Job) Stats { return c.stats(&j) }
+
+// Owns reports whether the job answers for a run. One that names no job, such as a worker's on another machine, belongs to
+// the job that found the directory free. The records of a job's own start and end belong to none.
+func (j *Job) Owns(id record.Identity) bool {
+	job := wire.JobOf(id.Run)
+	if job == "" {
+		return j.Joined.IsZero()
+	}
+	return job == j.ID && (id.App != ownApp || id.Worker != wire.JobWorker)
+}
+
+// covers reports whether a run counts in the job's numbers. A job that shares its directory leaves out earlier runs.
+func (j *Job) covers(id record.Identity) bool {
+	return j == nil || j.Owns(id) && (j.ID == "" || !j.inherited(id))
+}
+
+func (j *Job) inherited(id record.Identity) bool {
+	_, earlier := j.Earlier[id.Run]
+	return earlier
+}
+
+// began reports whether a run names the job. All of such a run counts, also what an earlier collector has taken.
+func (j *Job) began(id record.Identity) bool {
+	return j != nil && j.ID != "" && wire.JobOf(id.Run) == j.ID
+}
+
+// departed is what the jobs' numbers keep of the runs that were evicted since the start.
+type departed struct {
+	runs        []*run // with an incident
+	now, before Totals // of the others, if they name no job
+}
+
+func (d *departed) add(r *run) {
+	switch {
+	case r.subject == "":
+	case r.done.standing.incident != "" && r.done.ended:
+		d.runs = append(d.runs, r)
+	case wire.JobOf(r.id.Run) == "":
+		d.now.add(r.done)
+		d.before = d.before.Add(r.before)
+	}
+}
+
+func (d *departed) of(j *Job) []*run {
+	return slices.DeleteFunc(slices.Clone(d.runs), func(r *run) bool { return !j.covers(r.id) })
+}
+
+// totals sums up a job's runs, and those that it has had besides.
+func (d *departed) totals(j *Job, runs []*run) (now, before Totals) {
+	if j.ID == "" {
+		now, before = d.now, d.before
+	}
+	for _, r := range runs {
+		now.add(r.done)
+		if !j.began(r.id) {
+			before = before.Add(r.before)
+		}
+	}
+	return now, before
+}

@@ -1,0 +1,60 @@
+//go:build unix
+
+package embedded
+
+import (
+	"io"
+	"syscall"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/tests/needs"
+)
+
+func TestKilledRelayCountsAgainstItsJobOnly(t *testing.T) {
+	needs.Sockets(t)
+	for victim, name := range []string{"leader", "standby"} {
+		t.Run(name, func(t *testing.T) {
+			cfg := testConfig(t.TempDir())
+			cfg.Share, cfg.ConsoleErr = true, io.Discard
+			jobs := []*Master{start(t, cfg), start(t, cfg), start(t, cfg)}
+			cmd := jobs[victim].Command(t.Context(), "w1", "sh", "-c", "echo one; exec cat")
+			input, err := cmd.StdinPipe()
+			must(t, err)
+			must(t, cmd.Start())
+			logged := func(msg string) {
+				eventually(t, cfg.Dir, func(all []entry) bool { return count(all, func(e entry) bool { return e.Msg == msg }) == 1 })
+			}
+			logged("one")
+			must(t, syscall.Kill(jobs[victim].ownBuffers()[0].Info.PID, syscall.SIGKILL))
+			logged(wire.OutputMissing)
+			must(t, input.Close())
+			_ = cmd.Wait()
+			for i, m := range jobs { // each takes over from the one before
+				must(t, m.Close(bounded(t)))
+				if v := m.Stats().Collector.SinceStart; v.Complete() == (i == victim) || i == victim && v.Count(verdict.RelayKilled) != 1 {
+					t.Errorf("job %d: %v", i, v)
+				}
+			}
+		})
+	}
+}
+
+func TestAnswerOfAnOlderLeader(t *testing.T) {
+	job := collector.Job{ID: wire.NewRun()}
+	ours := collector.Totals{Logged: 3, Written: 2, Dropped: 1}
+	s := collector.Stats{
+		Totals: collector.Totals{Logged: 90, Written: 80, Dropped: 10},
+		Runs: []collector.RunStats{
+			{App: "etl", Worker: "w1", Run: wire.InJob(job.ID, wire.NewRun()), Totals: ours, Ended: true},
+			{App: "logbraid", Worker: wire.JobWorker, Run: wire.InJob(job.ID, wire.NewRun()), Totals: collector.Totals{Logged: 1, Written: 1}},
+		},
+		SinceStart: verdict.Of(verdict.Finding{Cause: verdict.Dropped, Count: 10}, verdict.Finding{Cause: verdict.StreamGap, Count: 1}),
+	}
+	limitToJob(&s, job)
+	if s.Totals != ours || len(s.Runs) != 1 || s.SinceStart.String() != "incomplete: 1 record dropped by workers; 1 gap in the stream" {
+		t.Errorf("%+v in %d runs: %v", s.Totals, len(s.Runs), s.SinceStart)
+	}
+}
