@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -82,6 +83,32 @@ func TestJobsShareADirectory(t *testing.T) {
 		got, _ := j.shell(`logbraid logs --job ` + listed.ID + ` | wc -l`)
 		j.equal("records of "+listed.ID, got, strconv.Itoa(listed.Records))
 	}
+}
+
+// A job that ends while the master is suspended has old counts of its records. None of them is lost.
+func TestSharedJobEndsUnderASuspendedMaster(t *testing.T) {
+	j := newJob(t)
+	first := j.printer("a")
+	j.jobID("a")
+	waiting, idle := j.printer("b", "--close-timeout", "500ms"), j.printer("c", "--close-timeout", "500ms", "--quiet")
+	waiting.Send("3")
+	idle.Send("1")
+	j.await(4, "row")
+	first.Pause()
+	waiting.Send("2")
+	harness.Until(t, "the rows", func() bool { return j.printed("b") == 5 })
+	waiting.CloseInput()
+	idle.CloseInput()
+	// The master may have been suspended between a commit and its acknowledgement.
+	line := regexp.MustCompile(`^logbraid: (\d records? left in the buffer for the master of the log directory|unknown: .* has not confirmed this job's records)\n$`)
+	for _, p := range []*harness.Process{waiting, idle} {
+		code := p.Wait()
+		j.equal(p.Stderr(), code == 3 && line.MatchString(p.Stderr()), true)
+	}
+	j.equal(waiting.Stderr(), strings.Contains(waiting.Stderr(), "left in the buffer"), true)
+	first.Continue()
+	j.await(6, "row")
+	j.finish(first, "a")
 }
 
 func TestEmbeddedSharesOnRequest(t *testing.T) {

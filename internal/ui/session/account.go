@@ -23,7 +23,7 @@ import (
 // report puts together what the relays said, what the collector has, and what is left in the buffers.
 func (s *session) report(closeErr error) *report {
 	stats := s.master.Stats()
-	r := &report{Job: s.master.Job(), Directory: s.Master.Dir, DirectoryVerdict: stats.Collector.Verdict}
+	r := &report{Job: s.master.Job(), Directory: s.Master.Dir, DirectoryVerdict: stats.Collector.Verdict, Unconfirmed: stats.Unconfirmed}
 	var undelivered map[record.Identity]uint64
 	if e, ok := errors.AsType[*embedded.UndeliveredError](closeErr); ok {
 		undelivered = e.Runs
@@ -35,14 +35,10 @@ func (s *session) report(closeErr error) *report {
 			closeErr = nil
 		}
 	}
+	r.Verdict = stats.Collector.SinceStart.With(verdict.Finding{Cause: verdict.Unfinished, Count: s.unfinished(stats)})
 	r.account(s.members, stats, undelivered)
 	for _, h := range stats.Collector.Handlers {
 		r.Handlers = append(r.Handlers, handler{h, h.Name})
-	}
-	r.Verdict = stats.Collector.SinceStart.With(verdict.Finding{Cause: verdict.Unfinished, Count: s.unfinished(stats)})
-	if r.Verdict.Count(verdict.RelayKilled) <= endedEarlierRuns(stats) {
-		// A job that is started again after a crash does not fail for it. The directory's verdict keeps the finding.
-		r.Verdict = r.Verdict.Without(verdict.RelayKilled)
 	}
 	for _, m := range s.members {
 		logged := errors.Is(m.Err, relay.ErrKilled) && r.Verdict.Count(verdict.RelayKilled) > 0
@@ -50,7 +46,7 @@ func (s *session) report(closeErr error) *report {
 			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "output of " + m.name + ": " + m.Err.Error()})
 		}
 	}
-	if closeErr != nil {
+	if closeErr != nil && !(r.Unconfirmed && errors.Is(closeErr, context.DeadlineExceeded)) { // the verdict has that
 		r.Problems = append(r.Problems, closeErr.Error())
 	}
 	r.finish(time.Since(s.began))
@@ -74,7 +70,7 @@ func (s *session) listErrors(ctx context.Context, r *report) {
 // buffer files show whether they hold undelivered records.
 func (s *session) unfinished(stats embedded.Stats) (n uint64) {
 	for _, run := range stats.Collector.Runs {
-		if run.Active && !s.earlier[run.Run] && !s.livesOn(run.Worker) {
+		if run.Active && !stats.Unconfirmed && !s.earlier[run.Run] && !s.livesOn(run.Worker) {
 			n++
 		}
 	}
@@ -93,16 +89,6 @@ func bufferedRuns(dir string) map[string]bool {
 		runs[f.Info.Identity.Run] = true
 	}
 	return runs
-}
-
-// endedEarlierRuns counts the runs of earlier starts whose last records this one has delivered.
-func endedEarlierRuns(stats embedded.Stats) (n uint64) {
-	for _, run := range stats.Collector.Runs {
-		if was, earlier := stats.Earlier[run.Run]; earlier && run.Ended && run.Logged > was.Logged {
-			n++
-		}
-	}
-	return n
 }
 
 // account fills the rows. A relay has said what it accepted. One that was killed could not, but its buffer did; and a
@@ -145,6 +131,13 @@ func (r *report) account(members []*member, stats embedded.Stats, undelivered ma
 		}
 		if (m.Err == nil || m.Output.Logged > 0) && (known || evicted.Logged < m.Output.Logged) {
 			rows[m.name].Accepted += m.Output.Logged - n
+		}
+		if w := rows[m.name]; stats.Unconfirmed && w.missing() > 0 {
+			// The master's counts are old. It has acknowledged whatever the relay neither dropped nor holds.
+			dropped := min(uint64(w.missing()), m.Output.Dropped-min(m.Output.Dropped, w.Dropped))
+			w.Dropped += dropped
+			w.Written += uint64(w.missing()) - min(uint64(w.missing()), w.Lost+w.Unseen)
+			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Dropped, Count: dropped})
 		}
 	}
 }

@@ -25,7 +25,7 @@ type Ending struct {
 // writeLine is the report of "logbraid run": one line, and one more for each thing that went wrong with the log.
 func (r *report) writeLine(out io.Writer, quiet bool) error {
 	var lines []string
-	if !quiet {
+	if !quiet && !r.Unconfirmed {
 		lines = append(lines, records(r.Total.Written-r.Earlier.Written)+" in "+shortPath(r.Directory)+r.errorCounts())
 	}
 	lines = append(lines, r.Problems...)

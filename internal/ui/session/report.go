@@ -33,6 +33,7 @@ type report struct {
 	Errors      []overview.Group `json:"errors,omitempty"` // what went wrong since this start, the newest first
 	Accounted   bool             `json:"accounted"`
 	Interrupted bool             `json:"interrupted,omitempty"`
+	Unconfirmed bool             `json:"unconfirmed,omitempty"` // the master that has the directory did not answer at the end
 	Exit        int              `json:"exit"`
 	Undelivered uint64           `json:"undelivered"` // Total's, under its first name
 
@@ -161,6 +162,16 @@ func (r *report) verdict() string {
 	switch {
 	case len(bad) > 0:
 		return "NOT ACCOUNTED FOR: " + strings.Join(bad, ", ") + "\n" + r.Verdict.String()
+	case r.Unconfirmed && r.Undelivered > 0:
+		text := records(r.Undelivered) + " left in the buffer for the master of the log directory"
+		rest := r.Verdict.Without(verdict.Undelivered)
+		if rest.Count(verdict.Unproven) == 1 { // the missing answer
+			rest = rest.Without(verdict.Unproven)
+		}
+		if !rest.Complete() {
+			text += "; " + verdict.Describe(rest.Findings)
+		}
+		return text
 	case r.Undelivered > 0:
 		return records(r.Undelivered) + " of those accepted are not in the log yet: the next start on this directory delivers them\n" + r.Verdict.String()
 	case !r.Verdict.Complete():
