@@ -51,6 +51,7 @@ type Cmd struct {
 //   - Standard output and error are logged under name, unless you set Stdout or Stderr. A stack trace is one record.
 //   - A signal or an exit status other than 0 is logged as soon as the process has ended.
 //   - When ctx ends the worker gets SIGTERM, and SIGKILL after WaitDelay, which is 10 s. The log has the context's cause.
+//     If it then exits, it is logged as stopped, not as failed, whatever its status.
 //
 // The worker and its output outlive a master that is killed or closed; the next master on the directory gets the records.
 // For that a relay process reads the output: this executable, started again. It runs neither your package
@@ -84,7 +85,7 @@ func (c *Cmd) Start() error {
 	if c.done != nil {
 		return fmt.Errorf("start worker %q: already started", c.name)
 	}
-	watch := ending.WatchChild()
+	watch, stopCause := ending.WatchChild(), c.watchStop()
 	output, err := c.start()
 	c.closePipes(1)
 	if err != nil {
@@ -102,15 +103,39 @@ func (c *Cmd) Start() error {
 		c.m.ending.Add(1)
 		defer c.m.ending.Add(-1)
 		how, linger := watch.Of(c.ProcessState), c.m.linger
-		if how != nil && c.err != nil && c.ctx.Err() != nil { // also after exit status 0, exec reports that it has cancelled
-			cause := context.Cause(c.ctx)
-			how.Cause, linger = cause.Error(), stoppedLinger
-			how.Shutdown = cause == context.Canceled || strings.HasSuffix(how.Cause, signalReceived)
+		if cause := stopCause(); cause != nil && how != nil {
+			how.Cause, how.Shutdown, linger = cause.Error(), cause == context.Canceled || isSignal(cause), stoppedLinger
 		}
 		exited(host.End{OutputRun: c.finish(output, linger), How: how})
 	}()
 	return nil
 }
+
+// watchStop is called before the start. Its result, called after Wait, returns the context's cause if that has stopped
+// the worker. A worker that failed before its context ended was not stopped, even if Wait returns later.
+func (c *Cmd) watchStop() (cause func() error) {
+	cancel := c.Cancel
+	reached := cancel == nil // then only WaitDelay applies; exec calls Cancel before Wait returns, or never
+	if cancel != nil {
+		c.Cancel = func() error {
+			err := cancel()
+			reached = !errors.Is(err, os.ErrProcessDone)
+			return err
+		}
+	}
+	return func() error {
+		cause := context.Cause(c.ctx)
+		if c.err == nil || cause == nil { // also after exit status 0, exec reports that it has cancelled
+			return nil
+		}
+		if reached || isSignal(cause) { // Ctrl-C may reach the worker first
+			return cause
+		}
+		return nil
+	}
+}
+
+func isSignal(cause error) bool { return strings.HasSuffix(cause.Error(), signalReceived) }
 
 // start returns no relay if the caller takes both streams.
 func (c *Cmd) start() (*relay.Relay, error) {

@@ -241,13 +241,21 @@ func TestStoppedWorkerHasTheCause(t *testing.T) {
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
 	m.linger = time.Hour
-	for name, script := range map[string]string{
-		"worker stopped":         "trap 'exit 0' TERM; echo up; while sleep 0.02; do :; done",
-		"worker failed":          "trap 'exit 3' TERM; echo up; while sleep 0.02; do :; done",
-		"worker ended by signal": "exec 3<&0; cat <&3 & echo up; wait", // cat is left behind, and holds standard error
-	} {
+	const loop = "echo up; while sleep 0.02; do :; done"
+	workers := map[string]struct{ script, want string }{
+		"obeys":   {"trap 'exit 0' TERM; " + loop, "warn worker stopped "},
+		"exits 3": {"trap 'exit 3' TERM; " + loop, "warn worker stopped "},
+		"crashes": {"ulimit -c 0; trap 'kill -SEGV $$' TERM; " + loop, "fatal worker killed SIGSEGV"},
+		"ignores": {"trap '' TERM; " + loop, "fatal worker killed SIGKILL"},
+		// cat is left behind, and holds standard error.
+		"dies": {"exec 3<&0; cat <&3 & echo up; wait", "warn worker ended by signal SIGTERM"},
+	}
+	for name, w := range workers {
 		ctx, cancel := context.WithCancelCause(t.Context())
-		cmd := m.Command(ctx, name, "sh", "-c", script)
+		cmd := m.Command(ctx, name, "sh", "-c", w.script)
+		if name == "ignores" {
+			cmd.WaitDelay = time.Millisecond
+		}
 		stdin, hold, err := os.Pipe()
 		must(t, err)
 		defer closeAll(stdin, hold)
@@ -264,7 +272,38 @@ func TestStoppedWorkerHasTheCause(t *testing.T) {
 	}
 	must(t, m.Close(bounded(t)))
 	all := readLog(t, dir)
-	if count(all, func(e entry) bool { return e.Msg == e.Worker && e.Error == "out of time" && e.Level != "info" }) != 3 {
+	for name, w := range workers {
+		if count(all, func(e entry) bool {
+			return e.Worker == name && e.Error == "out of time" && e.Level+" "+e.Msg+" "+e.Signal == w.want
+		}) != 1 {
+			t.Errorf("%s: want %q in %+v", name, w.want, all)
+		}
+	}
+}
+
+// Wait returns after the end of the context here, because a descendant holds the captured output.
+func TestFailureBeforeTheStopIsAFailure(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	m := start(t, testConfig(dir))
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	stdin, hold, err := os.Pipe()
+	must(t, err)
+	defer closeAll(stdin, hold)
+	cmd := m.Command(ctx, "w1", "sh", "-c", "exec 3<&0; cat <&3 & exit 7")
+	cmd.Stdin, cmd.Stdout, cmd.WaitDelay = stdin, io.Discard, time.Hour
+	must(t, cmd.Start())
+	for tick := time.Tick(time.Millisecond); cmd.Process.Signal(syscall.Signal(0)) == nil; {
+		<-tick
+	}
+	cancel()
+	closeAll(hold)
+	if cmd.Wait() == nil {
+		t.Error("it did not fail")
+	}
+	must(t, m.Close(bounded(t)))
+	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Msg == "worker failed" && e.Error == "" }) != 1 {
 		t.Errorf("%+v", all)
 	}
 }

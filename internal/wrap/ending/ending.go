@@ -46,12 +46,12 @@ func (e *End) Describe() (record.Level, string) {
 		return record.Warn, "worker ended by signal"
 	case e.Signal != "":
 		return record.Fatal, "worker killed"
-	case !e.Success():
-		return record.Error, "worker failed"
-	case e.Shutdown:
+	case e.Shutdown: // with any status: many programs exit 1 when they are stopped
 		return record.Info, "worker stopped"
 	case e.Cause != "":
 		return record.Warn, "worker stopped"
+	case !e.Success():
+		return record.Error, "worker failed"
 	}
 	return record.Warn, "worker ended without closing its publisher"
 }
