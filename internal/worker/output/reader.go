@@ -41,6 +41,7 @@ type Reader struct {
 
 	// Of the reading goroutine.
 	stdout, stderr destination
+	releasing      bool            // see ReleaseTee
 	binary         map[string]bool // streams that have had their note
 	pacer          pacer
 	merger         parse.Merger
@@ -63,11 +64,11 @@ func Start(to intake.Intake, ends []End, tee Tee, o Options) (*Reader, error) {
 	for _, e := range ends {
 		err = errors.Join(err, r.add(&stream{End: e, credentials: o.PerProcess}))
 	}
+	r.watchDestinations()
 	go r.run()
 	if err != nil {
 		return nil, fmt.Errorf("watch output: %w", errors.Join(err, r.Close()))
 	}
-	r.watchDestinations()
 	to.WatchLevels(r.levelsChanged)
 	return r, nil
 }
@@ -102,6 +103,8 @@ func (r *Reader) run() {
 		}
 	}
 	r.finish(r.open())
+	r.stdout.stopWatching()
+	r.stderr.stopWatching()
 }
 
 // do has the reading goroutine call task between two reads, unless the Reader is closed first.
@@ -172,6 +175,9 @@ func (r *Reader) end(s *stream) {
 		r.endSource(src)
 	}
 	s.sources = nil
+	if r.releasing {
+		defer r.releaseUnused()
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.watcher.remove(s)

@@ -22,8 +22,9 @@ type Tee struct{ Stdout, Stderr *os.File }
 // A destination is one file of a Tee. It belongs to the reading goroutine, so a destination that blocks holds up the
 // command, as it would without us.
 type destination struct {
-	file   *os.File
-	closed atomic.Bool // nobody reads it any more
+	file    *os.File
+	closed  atomic.Bool // nobody reads it any more
+	unwatch func()      // returns when the file is no longer polled; nil: it is not
 }
 
 func (r *Reader) destination(stderr bool) *destination {
@@ -36,11 +37,56 @@ func (r *Reader) destination(stderr bool) *destination {
 // watchDestinations notices a reader that leaves while nothing is printed, so that the command's very next write fails.
 func (r *Reader) watchDestinations() {
 	for _, d := range []*destination{&r.stdout, &r.stderr} {
-		go func() {
-			if d.file != nil && HungUp(d.file) {
+		if d.file == nil {
+			continue
+		}
+		stop, stopper, err := os.Pipe()
+		if err != nil {
+			continue // the next write notices
+		}
+		done := make(chan struct{})
+		d.unwatch = func() { _ = stopper.Close(); <-done }
+		go func(file *os.File) {
+			defer close(done)
+			defer stop.Close()
+			if hungUp(file, stop) {
 				r.do(func() { r.hangUp(d) })
 			}
-		}()
+		}(d.file)
+	}
+}
+
+// ReleaseTee closes each file of the Tee from now on, once no stream leads to it. So the reader of standard output sees its
+// end although a daemon keeps standard error. The files must be the Reader's own. The last is left to this process's exit.
+func (r *Reader) ReleaseTee() {
+	r.do(func() {
+		r.releasing = true
+		r.releaseUnused()
+	})
+}
+
+func (r *Reader) releaseUnused() {
+	streams := r.open()
+	if r.options.TTY || len(streams) == 0 { // a terminal carries both streams
+		return
+	}
+	for _, d := range []*destination{&r.stdout, &r.stderr} {
+		used := slices.ContainsFunc(streams, func(s *stream) bool {
+			to := r.destination(s.Stderr)
+			return !s.records && (to == d || sameFile(to.file, d.file))
+		})
+		if d.file != nil && !used {
+			d.stopWatching() // a poll would keep the pipe open
+			_ = d.file.Close()
+			d.file = nil
+		}
+	}
+}
+
+func (d *destination) stopWatching() {
+	if d.unwatch != nil {
+		d.unwatch()
+		d.unwatch = nil
 	}
 }
 

@@ -62,6 +62,7 @@ func serve() {
 		var q request
 		switch {
 		case requests.Decode(&q) != nil:
+			l.output.ReleaseTee()
 			l.readToEnd()
 			return
 		case q.Close:
