@@ -76,11 +76,17 @@ func eachWrapper(t *testing.T, test func(j *job, wrapper []string)) {
 	})
 	t.Run("exec", func(t *testing.T) {
 		j := newJob(t)
-		j.start("--", "sh", "-c", "env | grep ^LOGBRAID_ >env.new; mv env.new env; exec cat")
-		harness.Until(t, "the master", func() bool { return j.read("env") != "" })
-		j.env = append(j.env, strings.Split(strings.TrimSpace(j.read("env")), "\n")...)
+		j.masterElsewhere()
 		test(j, []string{harness.Program(t, "collector"), "exec"})
 	})
+}
+
+// masterElsewhere starts a master, to which the job's later wrappers send their records.
+func (j *job) masterElsewhere() *harness.Process {
+	master := j.start("--", "sh", "-c", "env | grep ^LOGBRAID_ >env.new; mv env.new env; exec cat")
+	harness.Until(j.T, "the master", func() bool { return j.read("env") != "" })
+	j.env = append(j.env, strings.Split(strings.TrimSpace(j.read("env")), "\n")...)
+	return master
 }
 
 // await waits until n messages contain a text.

@@ -1,0 +1,45 @@
+//go:build unix
+
+package relay
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"testing"
+)
+
+func TestRelayReportsAWaitInVain(t *testing.T) {
+	silent, err := net.Listen("tcp", "127.0.0.1:0") // as a suspended master: the kernel accepts, and no answer comes
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer silent.Close()
+	for _, script := range []string{"echo line", "echo line; exec 3<&0; cat <&3 &"} {
+		stdin, hold, err := os.Pipe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer stdin.Close()
+		cmd := exec.Command("sh", "-c", script)
+		cmd.Stdin = stdin
+		cmd.Env = append(os.Environ(), "LOGBRAID_APP=test", "LOGBRAID_NATS_URL=nats://"+silent.Addr().String(),
+			"LOGBRAID_BUFFER_DIR="+t.TempDir(), "LOGBRAID_CLOSE_TIMEOUT=50ms")
+		r, err := Attach(cmd, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = cmd.Run()
+		r.Started()
+		if err != nil {
+			t.Fatal(err)
+		}
+		result, err := r.Leave(t.Context())
+		if err != nil || !result.Stalled || result.Buffered != 1 {
+			t.Errorf("%s: %+v, %v", script, result, err)
+		}
+		hold.Close()
+		for range r.reader.(*remote).replies { // until the relay has ended
+		}
+	}
+}
