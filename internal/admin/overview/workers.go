@@ -15,7 +15,10 @@ import (
 const vanished = "vanished"
 
 // failures are the records that say how a worker ended badly.
-var failures = map[string]string{"worker killed": "killed", "worker died": "died", "worker failed": "failed", "command failed": "failed"}
+var failures = map[string]string{
+	"worker killed": "killed", "worker died": "died", "worker failed": "failed", "command failed": "failed",
+	"worker failed to start": "failed", "command failed to start": "failed",
+}
 
 // An ending is what a record says of how a run ended.
 type ending struct {
@@ -36,6 +39,12 @@ func endingOf(level record.Level, line []byte) (e ending) {
 	}
 	r, _ := record.Parse(line)
 	e.failure = cmp.Or(failures[r.Msg], e.failure)
+	switch { // one message covers several endings of a command that is sent elsewhere
+	case r.Msg == "command failed" && level >= record.Fatal:
+		e.failure = "killed"
+	case r.Msg == "command failed" && level < record.Error:
+		e.failure = ""
+	}
 	e.run, _ = r.Str("dead_run")
 	// A command that prints another log has such records too, but under its own name.
 	if r.App == wire.OwnLogger && (r.Msg == wire.MsgVanished || r.Msg == wire.MsgHeardAgain) {
