@@ -79,3 +79,12 @@ func lock(f *os.File, wait bool) error {
 		}
 	}
 }
+
+// lockedExclusively reports whether another open file has what lock takes.
+func lockedExclusively(f *os.File) bool {
+	err := unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB)
+	if err == nil {
+		_ = unix.Flock(int(f.Fd()), unix.LOCK_UN) // closing the file does it too
+	}
+	return errors.Is(err, unix.EWOULDBLOCK)
+}

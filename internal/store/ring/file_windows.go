@@ -83,3 +83,13 @@ func lock(f *os.File, wait bool) error {
 	}
 	return os.NewSyscallError("LockFileEx", err)
 }
+
+// lockedExclusively reports whether another open file has what lock takes.
+func lockedExclusively(f *os.File) bool {
+	at := windows.Overlapped{OffsetHigh: 1 << 30}
+	err := windows.LockFileEx(windows.Handle(f.Fd()), windows.LOCKFILE_FAIL_IMMEDIATELY, 0, 1, 0, &at)
+	if err == nil {
+		_ = windows.UnlockFileEx(windows.Handle(f.Fd()), 0, 1, 0, &at) // closing the file does it too
+	}
+	return errors.Is(err, windows.ERROR_LOCK_VIOLATION)
+}

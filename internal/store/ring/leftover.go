@@ -87,7 +87,7 @@ func OpenLeftover(path string) (r *Ring, damaged int, err error) {
 }
 
 func openLeftover(f *os.File, path string) (*Ring, int, error) {
-	if err := lock(f, false); err != nil {
+	if err := lockLeftover(f); err != nil {
 		return nil, 0, fmt.Errorf("lock buffer file: %w", explain(err, path))
 	}
 	// Between open and lock another drainer may have removed it.

@@ -1,0 +1,46 @@
+package ring
+
+import (
+	"errors"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+func TestLookingDoesNotStopADrainer(t *testing.T) {
+	f := Listed{Path: filepath.Join(t.TempDir(), FileName(testID))}
+	r, err := Create(f.Path, minCapacity, Owner{Identity: testID})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = r.Append(body(record.Info, 200, "the end"), 100)
+	if !f.Owned() {
+		t.Error("a living owner is not seen")
+	}
+	if err := errors.Join(err, r.Close()); err != nil || f.Owned() {
+		t.Fatalf("%v, or the file has an owner after Close", err)
+	}
+	if lines, err := f.Peek(); err != nil || len(lines) != 1 {
+		t.Errorf("Peek: %q, %v", lines, err)
+	}
+
+	var stop atomic.Bool
+	var looking sync.WaitGroup
+	defer looking.Wait()
+	defer stop.Store(true)
+	looking.Go(func() {
+		for !stop.Load() {
+			f.Owned()
+		}
+	})
+	for range 100 {
+		leftover, _, err := OpenLeftover(f.Path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = leftover.Close()
+	}
+}
