@@ -144,6 +144,9 @@ func (r *reader) stored(text []byte) error {
 	if line == nil {
 		return nil
 	}
+	if r.watch != nil {
+		r.watch.see(line)
+	}
 	return r.line(line)
 }
 

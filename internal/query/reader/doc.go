@@ -1,5 +1,5 @@
 // Package reader reads a log from its JSON files: the rotated and compressed ones first, then the one that is being
-// written, and on as it grows. It changes no log file and takes no lock, and it needs no running program.
+// written, and on as it grows. It changes no log file and holds no lock, and it needs no running program.
 //
 //	log.go      one or several directories as one log, and what can be asked of it
 //	caveats.go  why the files may be only a part of the log; shortened.go compares them with the journal
@@ -10,6 +10,7 @@
 //	start.go    where the records begin that are asked for
 //	guess.go    the same for readers that must be quick in a log without a time index
 //	jobs.go     the list of jobs; job_marks.go finds where each begins, job_scope.go which records it has
+//	job_life.go what a job's own records say; job_status.go adds what the locks say, job_watch.go when a follower is done
 //	walk.go     from there through all files
 //	blocks.go   many lines at a time; parallel.go: on all processors
 //	follow.go   and on into what is still written

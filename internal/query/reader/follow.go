@@ -39,7 +39,7 @@ func (r *reader) newer(ctx context.Context) error {
 	}
 	unread, offset := r.unread(all)
 	if r.resume = 0; !slices.ContainsFunc(unread, func(p part) bool { return p.Active != nil || p.head() != 0 }) {
-		return r.pause(pollEvery)
+		return r.idle()
 	}
 	if len(unread) == len(all) && offset == 0 && len(r.passed) > 0 && all[0].Scheme > layout.Own && all[0].head() != 0 {
 		if err := r.fileDeleted(); err != nil { // logrotate's names do not say whether one lay between
@@ -120,7 +120,7 @@ func (r *reader) growing(ctx context.Context, p part, l *lines) error {
 		case left:
 			return nil
 		default:
-			err = r.pause(pollEvery)
+			err = r.idle()
 		}
 	}
 	return err

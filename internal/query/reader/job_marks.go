@@ -1,7 +1,6 @@
 package reader
 
 import (
-	"bytes"
 	"context"
 	"slices"
 	"time"
@@ -48,11 +47,12 @@ type markFinder struct {
 	seqs     map[uint64]bool     // of the anchors
 	found    map[string]bool     // by the id of each note
 	ends     map[string]position // behind the last record of each job that run IDs name
+	lives    lives
 }
 
 func (s Source) newMarkFinder() *markFinder {
 	f := &markFinder{
-		filtered: s.Output.Filter != "",
+		filtered: s.Output.Filter != "", lives: lives{},
 		byAnchor: map[anchor][]int{}, seqs: map[uint64]bool{}, found: map[string]bool{}, ends: map[string]position{},
 	}
 	for _, n := range layout.ReadNotes[jobNote](s.Dir, layout.Jobs) {
@@ -70,34 +70,9 @@ func (f *markFinder) noted(id string) bool {
 	return ok
 }
 
-// lifeRecord parses a line if it is one of logbraid's records on the start or end of a job. A command that prints another
-// log has records with the same text, but under its own app and worker.
-func lifeRecord(line []byte) (r record.Record, ok bool) {
-	rest := line[len(jsonline.HeadOpen)+jsonline.TimeLen:]
-	const own = `","logger":"logbraid","msg":"logbraid `
-	if !bytes.HasPrefix(rest, []byte(`","level":"info`+own)) && !bytes.HasPrefix(rest, []byte(`","level":"error`+own)) {
-		return r, false
-	}
-	r, err := record.Parse(line)
-	if err != nil || r.Foreign || r.App != layout.OwnApp {
-		return r, false
-	}
-	collector, standby := r.Worker == layout.OwnWorker, r.Worker == wire.JobWorker && wire.JobOf(r.Run) != ""
-	switch r.Msg {
-	case wire.MsgCollectorStarted:
-		return r, collector
-	case wire.MsgJobStarted:
-		return r, standby
-	}
-	return r, (r.Msg == wire.MsgJobEnded || r.Msg == wire.MsgJobDied) && (collector || standby)
-}
-
-// startedBy returns the job of which a line is the start record, unless a note marks that job.
-func (f *markFinder) startedBy(line []byte, at position) (marks []mark) {
-	r, ok := lifeRecord(line)
-	if !ok {
-		return nil
-	}
+// see takes a life record. It returns the job that the record starts, unless a note marks that job.
+func (f *markFinder) see(r record.Record, at position) (marks []mark) {
+	f.lives.add(r)
 	switch job := wire.JobOf(r.Run); {
 	case r.Msg == wire.MsgCollectorStarted && !f.noted(r.Run):
 		return []mark{collectorMark(r.Run, r.Time, at)}
@@ -221,7 +196,10 @@ func (f *markFinder) marksBack(ctx context.Context, all []part, enough func([]ma
 	var marks, piece []mark
 	firstOrphan := whole.to
 	err := whole.backwards(ctx, func(line []byte, begin, end position) {
-		piece = append(append(piece, f.startedBy(line, begin)...), f.notedAfter(line, end)...)
+		if r, ok := lifeRecord(line); ok {
+			piece = append(piece, f.see(r, begin)...)
+		}
+		piece = append(piece, f.notedAfter(line, end)...)
 		if job := f.noteEnd(line, end); begin.before(firstOrphan) && !f.noted(string(job)) {
 			firstOrphan = begin
 		}

@@ -22,14 +22,25 @@ type jobScope struct {
 	// leads are the times in which its own collector ran, as they stand in a line; "" is no limit. A filter does not know
 	// where a line stands.
 	leads [][2]string
-	noted func(job string) bool // of the earlier job: those whose records are not its own
+
+	begins mark   // without a time if its start is not in the files
+	marks  []mark // its own and the later ones, at least
+	finder *markFinder
+}
+
+// unled is the job's ID unless it has joined another's collector; see collectorsOf.
+func (j jobScope) unled() string {
+	if j.begins.kind == joined {
+		return ""
+	}
+	return j.id
 }
 
 func (j jobScope) has(line []byte) bool {
 	tail, _ := jsonline.ScanTail(line)
 	switch job := wire.JobOf(tail.Run); {
 	case j.id == earlierJob:
-		return !j.noted(string(job))
+		return !j.finder.noted(string(job))
 	case len(job) > 0:
 		return string(job) == j.id
 	}
@@ -73,7 +84,8 @@ func (s Source) findJob(ctx context.Context, all []part, job string) (jobScope, 
 		jobs := jobMarks(marks)
 		return f.settled(jobs, pick(jobs, job))
 	})
-	found := jobScope{span: wholeOf(all), id: strings.ToUpper(job), mixed: len(f.ends) > 0}
+	found := jobScope{span: wholeOf(all), id: strings.ToUpper(job), mixed: len(f.ends) > 0, marks: marks, finder: f}
+	found.begins.id = found.id
 	jobs := jobMarks(marks)
 	i := pick(jobs, job)
 	if err != nil || i < 0 {
@@ -82,7 +94,7 @@ func (s Source) findJob(ctx context.Context, all []part, job string) (jobScope, 
 		}
 		return found, cmp.Or(err, noJob(job))
 	}
-	found.id, found.from = jobs[i].id, jobs[i].at
+	found.id, found.from, found.begins = jobs[i].id, jobs[i].at, jobs[i]
 	if jobs[i].late {
 		found.from = position{}
 	} else {
@@ -92,7 +104,6 @@ func (s Source) findJob(ctx context.Context, all []part, job string) (jobScope, 
 		found.bound(jobs[i], marks, f.ends[found.id])
 		return found, nil
 	}
-	found.noted = f.noted
 	if next := slices.IndexFunc(marks[1:], func(m mark) bool { return m.at != position{} }); next >= 0 {
 		found.to = marks[1+next].at
 	}
@@ -123,85 +134,4 @@ func (j *jobScope) bound(own mark, marks []mark, last position) {
 		j.leads = append(j.leads, in)
 	}
 	j.mixed = j.mixed || own.kind == joined
-}
-
-// jobTallies count a log's records by job, from its beginning.
-type jobTallies struct {
-	finder  *markFinder
-	marks   []mark
-	byID    map[string]*jobTally
-	orphans *jobTally // the records before the first mark
-	leader  *jobTally // whose collector is writing
-}
-
-func newJobTallies(f *markFinder) *jobTallies {
-	orphans := newJobTally()
-	return &jobTallies{finder: f, byID: map[string]*jobTally{}, orphans: orphans, leader: orphans}
-}
-
-func (t *jobTallies) add(line []byte) {
-	t.begin(t.finder.startedBy(line, position{}))
-	t.of(line).add(line)
-	t.begin(t.finder.notedAfter(line, position{}))
-}
-
-func (t *jobTallies) begin(marks []mark) {
-	for _, m := range marks {
-		t.marks = append(t.marks, m)
-		if m.kind != joined {
-			t.leader = t.tally(m.id)
-		}
-	}
-}
-
-func (t *jobTallies) tally(id string) *jobTally {
-	if t.byID[id] == nil {
-		t.byID[id] = newJobTally()
-	}
-	return t.byID[id]
-}
-
-// of returns the tally that a line belongs to.
-func (t *jobTallies) of(line []byte) *jobTally {
-	job := t.finder.noteEnd(line, position{})
-	if tally := t.byID[string(job)]; tally != nil {
-		return tally
-	}
-	noted := t.finder.noted(string(job))
-	if len(job) == 0 || len(t.marks) == 0 && !noted {
-		return t.leader
-	}
-	if !noted { // a place for a job whose start is not in the files
-		t.marks = append(t.marks, mark{id: string(job), kind: joined})
-	}
-	return t.tally(string(job))
-}
-
-// list returns a mark for each job, in the order of their starts, once all records were added.
-func (t *jobTallies) list() (jobs []mark) {
-	marks := t.finder.complete(t.marks, t.orphans.records > 0)
-	if t.orphans.records > 0 {
-		// They belong to the last collector that began before them.
-		owner := marks[0]
-		for _, m := range marks {
-			if len(t.marks) > 0 && m == t.marks[0] {
-				break
-			}
-			if m.kind != joined {
-				owner = m
-			}
-		}
-		t.tally(owner.id).merge(t.orphans)
-	}
-	begins := map[string]bool{}
-	for _, m := range marks {
-		begins[m.id] = begins[m.id] || m.kind != tookOver && !m.started.IsZero()
-	}
-	listed := map[string]bool{}
-	for _, m := range marks {
-		if !listed[m.id] && (!begins[m.id] || m.kind != tookOver && !m.started.IsZero()) {
-			jobs, listed[m.id] = append(jobs, m), true
-		}
-	}
-	return jobs
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,7 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
-	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -22,116 +21,94 @@ import (
 // ErrNoJob comes when the log does not have the job that is asked for.
 var ErrNoJob = errors.New("no such job")
 
-// A Job is what was written between one start of a master or collector and the next. Of jobs that share a
+// A Job is one start of a master or collector, with what was written until the next. Of jobs that share a
 // directory, each has the records of its own workers.
 type Job struct {
 	Number   int       `json:"number"` // 1 is the oldest that is still in the files
 	ID       string    `json:"id"`     // stays the same when older files are deleted
 	Dir      string    `json:"dir"`
 	Started  time.Time `json:"started"`
-	Ended    time.Time `json:"ended"` // the newest time among its records
-	Records  uint64    `json:"records"`
+	Ended    time.Time `json:"ended"`   // without an end record, the newest time among its records
+	Records  uint64    `json:"records"` // without its end record
 	Warnings uint64    `json:"warnings"`
 	Errors   uint64    `json:"errors"` // and worse
 	Workers  int       `json:"workers"`
 	Apps     []string  `json:"apps"`
+
+	Command string `json:"command,omitempty"`
+	Host    string `json:"host,omitempty"`
+	Cwd     string `json:"cwd,omitempty"`
+	Ending
+	DurationMS int64 `json:"duration_ms"` // of a running job so far; of another without an end record, until Ended
+
+	goneBy time.Time // the latest time at which it may have run
 }
 
 // Jobs reads the whole log and lists its jobs, oldest first. note, unless nil, learns what could not be read.
 func (l *Log) Jobs(ctx context.Context, note func(string)) ([]Job, error) {
-	jobs, places := []Job{}, map[string]int{}
-	for _, s := range l.sources {
-		more, notes, err := s.jobs(ctx)
-		if err != nil {
-			return nil, err
-		}
+	jobs, err := jobsOf(l.sources, func(s Source) ([]Job, error) {
+		jobs, notes, err := s.jobs(ctx, filter.Filter{})
 		for i := 0; note != nil && i < len(notes); i++ {
 			note(notes[i])
 		}
+		return jobs, err
+	})
+	for i := range jobs {
+		jobs[i].Number = i + 1
+	}
+	return jobs, err
+}
+
+// jobsOf merges the jobs of several sources, oldest first.
+func jobsOf(sources []Source, list func(Source) ([]Job, error)) ([]Job, error) {
+	jobs, places := []Job{}, map[string]int{}
+	for _, s := range sources {
+		more, err := list(s)
+		if err != nil {
+			return nil, err
+		}
 		for _, j := range more {
-			// A copy of a directory has the same jobs, but one that was made during a job has only a part of that.
 			if i, known := places[j.ID]; !known || j.ID == earlierJob {
 				places[j.ID], jobs = len(jobs), append(jobs, j)
-			} else if j.Records > jobs[i].Records {
+			} else if j.knowsMore(jobs[i]) {
 				jobs[i] = j
 			}
 		}
 	}
-	if len(l.sources) > 1 {
+	if len(sources) > 1 {
 		slices.SortStableFunc(jobs, func(a, b Job) int { return a.Started.Compare(b.Started) })
-	}
-	for i := range jobs {
-		jobs[i].Number = i + 1
 	}
 	return jobs, nil
 }
 
-func (s Source) jobs(ctx context.Context) (jobs []Job, notes []string, err error) {
-	tallies := newJobTallies(s.newMarkFinder())
-	notes, err = s.Alone().Scan(ctx, Request{}, func(line []byte) error {
+// knowsMore compares a job in a directory and in its copy. A copy that was made during the job has only a part of it, and
+// neither its end nor its lock.
+func (j Job) knowsMore(other Job) bool {
+	rank := func(s Status) int { return -slices.Index([]Status{Running, Died, Unknown}, s) }
+	return cmp.Or(cmp.Compare(rank(j.Status), rank(other.Status)), cmp.Compare(j.Records, other.Records)) > 0
+}
+
+// jobs lists the jobs by the records that pass a filter.
+func (s Source) jobs(ctx context.Context, f filter.Filter) (jobs []Job, notes []string, err error) {
+	e, finder := s.evidence(), s.newMarkFinder()
+	tallies := newJobTallies(finder)
+	notes, err = s.Alone().Scan(ctx, Request{Filter: f}, func(line []byte) error {
 		tallies.add(line)
 		return nil
 	}, func() (int, error) { return 0, nil })
-	for _, m := range tallies.list() {
-		jobs = append(jobs, tallies.tally(m.id).job(s.Dir, m))
+	e.addWaiting(finder.lives)
+	marks, listed := tallies.list()
+	if tallies.byID[tallies.unled] == nil {
+		finder.lives[earlierJob] = finder.lives[tallies.unled]
+	}
+	collectors := collectorsOf(marks, earlierJob)
+	for _, m := range listed {
+		tally := tallies.tally(m.id)
+		j := tally.job(s.Dir, m)
+		e.describe(&j, m, collectors, finder.lives[m.id], timeOf(tally.lastOutput))
+		jobs = append(jobs, j)
 	}
 	return jobs, notes, err
-}
-
-// A jobTally counts the records of one job.
-type jobTally struct {
-	records, warnings, errors uint64
-
-	first   time.Time
-	newest  []byte
-	workers map[[2]string]bool // app and name
-	tail    jsonline.TailScanner
-	run     string
-}
-
-func newJobTally() *jobTally { return &jobTally{workers: map[[2]string]bool{}} }
-
-func (t *jobTally) add(line []byte) {
-	head, _ := jsonline.ScanHead(line)
-	t.records++
-	if t.first.IsZero() {
-		_ = t.first.UnmarshalText(head.Time) // or that of the next record
-	}
-	if string(head.Time) > string(t.newest) {
-		t.newest = append(t.newest[:0], head.Time...)
-	}
-	if level := record.Level(head.Level); level == record.Warn {
-		t.warnings++
-	} else if level > record.Warn {
-		t.errors++
-	}
-	if t.tail.Scan(line) && t.run != string(t.tail.Run) && string(t.tail.App) != wire.OwnLogger {
-		t.run = string(t.tail.Run)
-		t.workers[[2]string{string(t.tail.App), string(t.tail.Worker)}] = true
-	}
-}
-
-// merge adds the records that precede t's.
-func (t *jobTally) merge(before *jobTally) {
-	t.records, t.warnings, t.errors = t.records+before.records, t.warnings+before.warnings, t.errors+before.errors
-	t.first, t.newest = before.first, []byte(max(string(t.newest), string(before.newest)))
-	maps.Copy(t.workers, before.workers)
-}
-
-func (t *jobTally) job(dir string, m mark) Job {
-	j := Job{
-		ID: m.id, Dir: dir, Started: cmp.Or(m.started, t.first),
-		Records: t.records, Warnings: t.warnings, Errors: t.errors, Workers: len(t.workers), Apps: []string{},
-	}
-	if j.Ended.UnmarshalText(t.newest) != nil || j.Ended.Before(j.Started) {
-		j.Ended = j.Started
-	}
-	for worker := range t.workers {
-		j.Apps = append(j.Apps, worker[0])
-	}
-	slices.Sort(j.Apps)
-	j.Apps = slices.Compact(j.Apps)
-	return j
 }
 
 // JobBefore names the job that ran before another in the same directory; "" stands for the last. The error is [ErrNoJob] if
@@ -193,12 +170,7 @@ func (l *Log) withJob(ctx context.Context, req *Request) (sources []Source, err 
 		if s.foreign {
 			continue
 		}
-		all, done, err := s.open()
-		if err != nil {
-			return nil, err
-		}
-		_, err = s.findJob(ctx, all, req.Job)
-		if done(); err == nil {
+		if _, err := s.scopeOf(ctx, req.Job); err == nil {
 			sources = append(sources, s)
 		} else if !errors.Is(err, ErrNoJob) {
 			return nil, err

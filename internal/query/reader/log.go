@@ -115,6 +115,8 @@ type Request struct {
 	Committed bool
 	From      Cursor    // begin behind this record
 	SkipTo    time.Time // begin anywhere before the first record since then
+	// UntilEnd has Follow return when Job has ended or died, and all of it is read. It implies Committed.
+	UntilEnd bool
 	// Sift is the filter of a caller who needs all records and matches them itself. It leaves nothing out: see Found.RuledOut.
 	Sift filter.Filter
 
@@ -269,6 +271,12 @@ type output struct {
 }
 
 func (l *Log) run(ctx context.Context, req Request, out output) error {
+	if req.UntilEnd {
+		if err := checkUntilEnd(req, l.sources); err != nil {
+			return err
+		}
+		req.Committed = true // the journal, unlike a file's size, says that a job's last records are there to stay
+	}
 	sources, err := l.withJob(ctx, &req)
 	switch {
 	case err != nil:

@@ -38,17 +38,34 @@ func (s *span) advance(to position) {
 
 // locate finds the span that holds the records that are asked for, without reading much of what stands before them.
 func (r *reader) locate(ctx context.Context, all []part) (s span, err error) {
-	if s = wholeOf(all); r.Job != "" {
-		scope, err := r.source.findJob(ctx, all, r.Job)
-		if err != nil {
-			return s, err
-		}
-		s = scope.span
-		if scope.mixed || r.wait != nil && scope.id != earlierJob {
-			r.Filter.Test = both(r.Filter.Test, scope.has)
-			r.matcher = filter.NewMatcher(r.Filter)
-		}
+	if r.Job == "" {
+		return r.narrow(ctx, wholeOf(all))
 	}
+	scope, err := r.source.findJob(ctx, all, r.Job)
+	if err != nil {
+		return s, err
+	}
+	asked := r.Filter.Test
+	only := func(has func([]byte) bool) {
+		r.Filter.Test = both(asked, has)
+		r.matcher = filter.NewMatcher(r.Filter)
+	}
+	if scope.mixed || r.wait != nil && scope.id != earlierJob {
+		only(scope.has)
+	}
+	if r.watch == nil || r.watch.over {
+		return r.narrow(ctx, scope.span)
+	}
+	scope.to = wholeOf(all).to // a later collector may deliver what the job has left
+	s, err = r.narrow(ctx, scope.span)
+	r.watch.beginAt(scope, s.from)
+	only(r.watch.has)
+	return s, err
+}
+
+// narrow moves the beginning of a span by the request's time, cursor and number of records.
+func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
+	all := s.all
 	if since := r.Filter.Since; !since.IsZero() {
 		r.old = timeindex.Before(r.source.Dir, r.source.Name, since, r.SkipBelow)
 		if s.advance(behindOld(all, r.old)); r.Light && tooMuch(all[s.from.part:], s.from.offset) {

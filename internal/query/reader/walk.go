@@ -47,6 +47,7 @@ type reader struct {
 	passed []uint32 // heads of the newest files that it has passed
 	resume int64    // how far the last of them was read when somebody emptied it
 	turn   turn
+	watch  *jobWatch // of a Request with UntilEnd
 
 	toldMisfits bool
 }
@@ -57,12 +58,24 @@ func (s Source) walk(ctx context.Context, req Request, out output) error {
 		return s.walkForeign(ctx, req, out)
 	}
 	r := &reader{source: s, shower: newShower(req, out)}
+	if r.UntilEnd {
+		if err := r.watchJob(ctx); err != nil {
+			return err
+		}
+	}
 	err := r.first(ctx)
 	for err == nil && r.wait != nil {
 		err = r.newer(ctx)
 	}
-	if err != nil {
+	if err != nil && err != errJobOver {
 		return err
+	}
+	if r.watch != nil && r.watch.stranded {
+		if note := s.Undelivered(); note != "" {
+			if err := r.missed(note); err != nil {
+				return err
+			}
+		}
 	}
 	matchers := []*filter.Matcher{r.matcher}
 	if r.pool != nil {

@@ -1,0 +1,79 @@
+package reader
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// Matches reports whether the job has one of a filter's apps, and may have run in its time. Nothing else of the filter counts.
+func (j Job) Matches(f filter.Filter) bool {
+	if j.goneBy.Before(f.Since) || !f.Until.IsZero() && !j.Started.Before(f.Until) {
+		return false
+	}
+	apps := record.Filter{Apps: f.Apps}
+	if len(j.Apps) == 0 {
+		return apps.MatchIdentity("", "")
+	}
+	return slices.ContainsFunc(j.Apps, func(app string) bool { return apps.MatchIdentity(app, "") })
+}
+
+// BadEndings returns the jobs that failed, were killed or died, among those of a request's job, apps and time, oldest first.
+// It is several times faster than Jobs, since it reads only logbraid's own records. So the jobs have no numbers or counts.
+func (l *Log) BadEndings(ctx context.Context, req Request) ([]Job, error) {
+	sources, err := l.withJob(ctx, &req)
+	if err != nil {
+		return nil, err
+	}
+	sources = slices.DeleteFunc(slices.Clone(sources), func(s Source) bool { return s.foreign })
+	own := record.Filter{Loggers: []string{wire.OwnLogger}, Apps: []string{layout.OwnApp}}
+	jobs, err := jobsOf(sources, func(s Source) ([]Job, error) {
+		if req.Job != "" {
+			return s.oneJob(ctx, req.Job)
+		}
+		jobs, _, err := s.jobs(ctx, filter.Filter{Filter: own})
+		return jobs, err
+	})
+	jobs = slices.DeleteFunc(jobs, func(j Job) bool { return !j.Status.Bad() || !j.Matches(req.Filter) })
+	for i := range jobs {
+		jobs[i].Records, jobs[i].Warnings, jobs[i].Errors = 0, 0, 0
+	}
+	return jobs, err
+}
+
+// oneJob reads back from the end of the log only as far as the job's start.
+func (s Source) oneJob(ctx context.Context, job string) ([]Job, error) {
+	e := s.evidence()
+	scope, err := s.scopeOf(ctx, job)
+	if err != nil {
+		return nil, err
+	}
+	e.addWaiting(scope.finder.lives)
+	j := Job{ID: scope.id, Dir: s.Dir, Started: scope.begins.started}
+	e.describe(&j, scope.begins, collectorsOf(scope.marks, scope.unled()), scope.finder.lives[scope.id], time.Time{})
+	return []Job{j}, nil
+}
+
+func (s Source) scopeOf(ctx context.Context, job string) (jobScope, error) {
+	all, done, err := s.open()
+	if err != nil {
+		return jobScope{}, err
+	}
+	defer done()
+	return s.findJob(ctx, all, job)
+}
+
+// JobID returns the ID of a job that is named as in a Request, so that "last" can be asked for again.
+func (s Source) JobID(ctx context.Context, job string) (string, error) {
+	req := Request{Job: job}
+	if _, err := s.Alone().withJob(ctx, &req); err != nil || s.foreign {
+		return job, err
+	}
+	scope, err := s.scopeOf(ctx, req.Job)
+	return scope.id, err
+}

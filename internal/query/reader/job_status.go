@@ -1,0 +1,182 @@
+package reader
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// evidence is what a directory's state says about jobs that have no end in the log. A job that runs holds the directory's
+// lock or, if it has joined another's collector, a buffer file for its end record. Process IDs prove nothing: they are
+// reused, and differ between containers.
+//
+// Gather it before reading the log. A job that lets go of its lock meanwhile has written its end first.
+type evidence struct {
+	at time.Time
+
+	lockKnown bool
+	held      bool
+	heldSince int64     // in Unix seconds
+	heartbeat time.Time // the last of whoever held the lock
+
+	buffersKnown bool
+	standbys     map[string]bool // by job: whether the owner of the file for its end is alive
+	waiting      []record.Record // starts and ends that are still in buffer files
+	streams      bool            // a record that has left its buffer may be in the stream, and not yet in the log
+}
+
+func (s Source) evidence() evidence {
+	e := evidence{at: time.Now(), standbys: map[string]bool{}}
+	if !s.Output.JSON || s.Output.Former { // the rest of a job may be in another file
+		return e
+	}
+	// Buffers first: a job that has taken over removes its file before it frees the lock.
+	missing, err := e.readBuffers(s.Dir)
+	path := layout.State(s.Dir, layout.Lock)
+	holder, held := filesystem.HolderOf(path)
+	e.held, e.heldSince = held, holder.Since
+	e.lockKnown = held || holder.ID != ""
+	elsewhere := held && missing && !holder.Machine.Same(filesystem.ThisMachine())
+	e.buffersKnown = e.lockKnown && err == nil && !elsewhere
+	if info, err := os.Stat(path); err == nil {
+		e.heartbeat = info.ModTime()
+	}
+	_, err = os.Stat(layout.State(s.Dir, layout.Stream))
+	e.streams = err == nil
+	return e
+}
+
+// readBuffers looks at the files of joined jobs. missing says that a buffer directory does not exist on this machine.
+func (e *evidence) readBuffers(dir string) (missing bool, failed error) {
+	for _, dir := range layout.BufferDirs(dir) {
+		files, err := ring.List(dir, wire.JobWorker+"-")
+		if errors.Is(err, fs.ErrNotExist) {
+			missing = true
+		} else if err != nil {
+			failed = err
+		}
+		for _, f := range files {
+			if errors.Is(f.Err, fs.ErrPermission) || errors.Is(f.Err, ring.ErrOwned) {
+				failed = f.Err
+			} else if f.Err == nil && f.Info.Identity.App == layout.OwnApp {
+				e.readBuffer(f)
+			}
+		}
+	}
+	return missing, failed
+}
+
+func (e *evidence) readBuffer(f ring.Listed) {
+	job := wire.JobOf(f.Info.Identity.Run)
+	if job == "" {
+		return
+	}
+	if !f.Stats.Sealed && f.Owned() {
+		e.standbys[job] = true
+		return
+	}
+	lines, err := f.Peek() // fails if it has just been delivered
+	if err == nil && len(lines) == 0 && !f.Stats.Sealed && !e.standbys[job] {
+		e.standbys[job] = false
+	}
+	for _, line := range lines {
+		if r, ok := lifeRecord(bytes.TrimSuffix(line, []byte("\n"))); ok {
+			e.waiting = append(e.waiting, r)
+		}
+	}
+}
+
+func (e evidence) addWaiting(all lives) {
+	for _, r := range e.waiting {
+		all.add(r)
+	}
+}
+
+// status decides the status of the job that begins at a mark. leader is the newest start of a collector in the log.
+func (e evidence) status(job, leader mark, l life) Status {
+	alive, hasBuffer := e.standbys[job.id]
+	leads := leader.id == job.id
+	switch {
+	case l.end.Status != "":
+		return l.end.Status
+	case alive, leads && e.held && e.heldSince <= leader.started.Unix():
+		return Running
+	case job.started.After(e.at) && !job.started.After(time.Now()): // it began while the log was read
+		return Running
+	case hasBuffer:
+		return Died
+	case l.command == "", !e.covers(job, leader):
+		return Unknown
+	case job.kind == joined && e.held && e.streams && !leads:
+		return Running
+	}
+	return Died
+}
+
+// covers reports whether the job would show in the evidence if it were running.
+func (e evidence) covers(job, leader mark) bool {
+	if job.kind == joined {
+		return e.buffersKnown
+	}
+	return e.lockKnown || leader.id != job.id
+}
+
+// collectorsOf returns the starts of collectors among marks. If retention has left none, the collector of the job that is
+// named by unled may still run.
+func collectorsOf(marks []mark, unled string) []mark {
+	collectors := slices.DeleteFunc(slices.Clone(marks), func(m mark) bool { return m.kind == joined || m.started.IsZero() })
+	if len(collectors) == 0 {
+		return []mark{{id: unled, started: time.Now()}}
+	}
+	return collectors
+}
+
+// describe completes a job that has the times of its records. lastOutput is that of the newest which logbraid did not write.
+func (e evidence) describe(j *Job, begins mark, collectors []mark, l life, lastOutput time.Time) {
+	j.Command, j.Host, j.Cwd, j.Ending = l.command, l.host, l.cwd, l.end
+	j.Status = e.status(begins, collectors[len(collectors)-1], l)
+	if len(j.Apps) == 0 && l.app != "" {
+		j.Apps = []string{l.app}
+	}
+	if l.durationMS != nil {
+		j.Ended = l.ended
+	} else if j.Status == Died { // it may have been found dead much later
+		j.Ended = lastOutput
+	}
+	if j.Ended.Before(j.Started) {
+		j.Ended = j.Started
+	}
+	j.DurationMS, j.goneBy = j.Ended.Sub(j.Started).Milliseconds(), j.Ended
+	switch {
+	case l.durationMS != nil:
+		j.DurationMS = *l.durationMS
+	case j.Status == Running:
+		j.DurationMS, j.goneBy = max(0, e.at.Sub(j.Started).Milliseconds()), time.Now()
+	case j.Status == Died:
+		if by := e.diedBy(begins, collectors, l); by.After(j.goneBy) {
+			j.goneBy = by
+		}
+	}
+}
+
+// diedBy returns the latest time at which a job can have died.
+func (e evidence) diedBy(begins mark, collectors []mark, l life) time.Time {
+	switch next := slices.Index(collectors, begins) + 1; {
+	case l.end.Status != "":
+		return l.ended
+	case begins.kind == joined:
+		return e.at
+	case next < len(collectors):
+		return collectors[next].started
+	}
+	return e.heartbeat.Add(time.Second)
+}

@@ -1,0 +1,154 @@
+package reader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/ring"
+)
+
+// errJobOver ends the walk of a Request with UntilEnd.
+var errJobOver = errors.New("the job is over")
+
+// A jobWatch tells a follower when it has read all of a job. It sees every line that the follower reads.
+type jobWatch struct {
+	source  Source
+	job     mark
+	lives   lives
+	leader  mark // the newest start of a collector
+	leading bool // the job's collector wrote the current line
+
+	over     bool // all that will reach the log was committed when the follower last reached its end
+	stranded bool // records of the job wait in buffers, and no master is there to deliver them
+}
+
+// checkUntilEnd returns why a request cannot end with its job.
+func checkUntilEnd(req Request, sources []Source) error {
+	switch {
+	case req.Job == "":
+		return errors.New("following until the end needs a job")
+	case len(sources) != 1:
+		return errors.New("following a job until its end needs one log directory, not several")
+	case sources[0].foreign:
+		return fmt.Errorf("cannot follow a job until its end: %s is not a logbraid log", sources[0].Path)
+	}
+	return nil
+}
+
+// watchJob prepares to follow a job until its end. If it is over already, there is nothing to follow. It has to be asked before
+// the files are listed for reading.
+func (r *reader) watchJob(ctx context.Context) error {
+	e := r.source.evidence()
+	scope, err := r.source.scopeOf(ctx, r.Job)
+	if err != nil {
+		return err
+	}
+	r.Job, r.watch = scope.id, &jobWatch{source: r.source}
+	r.watch.beginAt(scope, scope.from)
+	if err := r.watch.check(e); err != nil {
+		return err
+	}
+	if r.watch.over {
+		r.wait = nil
+	}
+	return nil
+}
+
+// beginAt sets where the follower begins.
+func (w *jobWatch) beginAt(scope jobScope, from position) {
+	w.job, w.lives, w.leading = scope.begins, scope.finder.lives, scope.begins.kind != joined
+	for _, m := range collectorsOf(scope.marks, scope.unled()) {
+		w.leader = m
+		if !m.at.before(w.job.at) && !from.before(m.at) {
+			w.leading = m.id == w.job.id
+		}
+	}
+}
+
+func (w *jobWatch) see(line []byte) {
+	r, ok := lifeRecord(line)
+	if !ok {
+		return
+	}
+	if jobOf(r) == w.job.id {
+		w.lives.add(r)
+	}
+	if r.Msg == wire.MsgCollectorStarted {
+		w.leader = collectorMark(r.Run, r.Time, position{})
+		w.leading = w.leader.id == w.job.id
+	}
+}
+
+// has reports whether the current line is the job's.
+func (w *jobWatch) has(line []byte) bool {
+	tail, _ := jsonline.ScanTail(line)
+	if job := wire.JobOf(tail.Run); len(job) > 0 && w.job.id != earlierJob {
+		return string(job) == w.job.id
+	}
+	return w.leading || string(tail.Run) == w.job.id
+}
+
+// check sets over.
+func (w *jobWatch) check(e evidence) error {
+	for _, r := range e.waiting {
+		if r.Msg == wire.MsgJobStarted { // an end counts once it is in the log
+			w.lives.add(r)
+		}
+	}
+	l := w.lives[w.job.id]
+	status := e.status(w.job, w.leader, l)
+	if status == Unknown && !e.covers(w.job, w.leader) {
+		if l.command == "" {
+			return fmt.Errorf("cannot tell when job %s ends: %s has no record of its command, and the directory's lock and buffers cannot be read",
+				w.job.id, w.source.Path)
+		}
+		return nil // only its end record can tell
+	}
+	if status == Running {
+		return nil
+	}
+	waits := w.waits(l.end.Status != "")
+	delivers := e.held
+	for _, alive := range e.standbys {
+		delivers = delivers || alive // it takes over
+	}
+	w.over, w.stranded = !waits || !delivers, waits && !delivers
+	return nil
+}
+
+// waits reports whether the job has left something that a master is yet to write. After a job's end, a worker that lives on
+// with an empty buffer is not waited for.
+func (w *jobWatch) waits(ended bool) bool {
+	if slices.ContainsFunc(ring.Readable(layout.BufferDirs(w.source.Dir), ""), func(f ring.Listed) bool {
+		return wire.JobOf(f.Info.Identity.Run) == w.job.id && (!ended || f.Stats.Held > 0 || !f.Owned())
+	}) {
+		return true
+	}
+	// After the buffers: a note is saved before its buffer file is removed.
+	notes, _ := os.ReadDir(layout.State(w.source.Dir, layout.Deaths)) // another account goes by the log alone
+	return slices.ContainsFunc(notes, func(note os.DirEntry) bool {
+		id, whole := strings.CutSuffix(note.Name(), ".json")
+		return whole && wire.JobOf(id) == w.job.id
+	})
+}
+
+// idle is the pause of a follower that has reached the end of the log. Once its job is over, it reads to the end once more.
+func (r *reader) idle() error {
+	if r.watch == nil {
+		return r.pause(pollEvery)
+	}
+	if r.watch.over {
+		return errJobOver
+	}
+	if err := r.watch.check(r.source.evidence()); err != nil || r.watch.over {
+		return err
+	}
+	return r.pause(pollEvery)
+}
