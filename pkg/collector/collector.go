@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -31,7 +32,7 @@ type Collector struct {
 
 // Start validates the configuration, all problems at once; takes the lock on the log directory and
 // recovers what a crash left; connects and subscribes. When it returns without an error the collector
-// is ready: everything published from then on is taken. It waits for a server that is not there yet until
+// is ready: everything published from then on is taken, and its start is in the log unless the disk refuses it. It waits for a server that is not there yet until
 // ctx ends; after Start, ctx has no meaning any more.
 //
 // The error names each setting that is wrong, or the process that holds the log directory.
@@ -48,6 +49,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		return nil, err
 	}
 	recovered := time.Since(begin)
+	layout.IgnoreInGit(p.dir)
 	if cfg.Locked != nil {
 		cfg.Locked()
 	}
@@ -84,10 +86,11 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err := c.serve(p.Prefix); err != nil {
 		w.notes.log.Warn("nats service will not find this collector", "error", err)
 	}
-	w.notes.record(record.Info, "logbraid collector started",
+	w.notes.record(record.Info, wire.MsgCollectorStarted,
 		"version", p.Version, "delivery", p.Delivery, "handlers", w.router.names, "directory", p.dir, "fsync", p.policy.String(),
 		"runs", runs,
-		"recovery_seconds", recovered.Seconds())
+		"recovery_seconds", recovered.Seconds(), p.StartFields)
+	w.awaitNotes(ctx) // readers find the job by this record
 	go c.callRoll()
 	go w.watchBuffers()
 	return c, nil

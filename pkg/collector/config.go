@@ -82,6 +82,12 @@ type Config struct {
 
 	// Version is told in the record that a collector writes when it starts.
 	Version string
+	// StartFields are added to that record.
+	StartFields []slog.Attr
+	// LastRecord, if not nil, is called once by Close when everything else is committed. Unless msg is empty, the collector
+	// writes the result as a record of its own; it tries once. With these two a program logs what ran and how it ended, as
+	// docs/own-records.md describes.
+	LastRecord func() (level record.Level, msg string, fields []slog.Attr)
 	// Diagnostics gets what the collector has to say about itself; nil: nothing. What concerns the log
 	// itself (damage, lost records) is written into the log as well.
 	Diagnostics *slog.Logger

@@ -100,12 +100,15 @@ func (n *notes) event(e logdir.Event) {
 	n.diagnose(severity, string(e.Kind), e.Path, e.Fields()...)
 }
 
+// ownBody encodes a note. Its fields are pairs of key and value, which a []slog.Attr may follow.
 func ownBody(level record.Level, msg string, fields ...any) note {
 	l := encode.GetLine()
 	defer l.Free()
 	l.Start(time.Now(), level, wire.OwnLogger, msg)
 	for i := 0; i < len(fields); i += 2 {
-		if err, ok := fields[i+1].(error); ok {
+		if attrs, ok := fields[i].([]slog.Attr); ok {
+			l.Attrs(attrs)
+		} else if err, ok := fields[i+1].(error); ok {
 			l.Err(err)
 		} else {
 			l.Any(fields[i].(string), fields[i+1])

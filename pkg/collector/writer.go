@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
 	"time"
 
@@ -33,11 +34,13 @@ type writer struct {
 	router  *router
 	table   *table
 	started time.Time
-	every   time.Duration // how often to look at the files, and sync what waits for it
+	every   time.Duration                              // how often to look at the files, and sync what waits for it
+	last    func() (record.Level, string, []slog.Attr) // Config.LastRecord
 
-	stopping chan struct{}   // closed: write what is there, then end
-	abort    context.Context // done: end although not all is written
-	ended    chan struct{}   // closed when the goroutine has ended
+	stepNow  chan chan struct{} // asks for a commit of what waits; the channel in it is closed after the attempt
+	stopping chan struct{}      // closed: write what is there, then end
+	abort    context.Context    // done: end although not all is written
+	ended    chan struct{}      // closed when the goroutine has ended
 
 	presence presence
 	health   health // shared with Stats and Close
@@ -70,7 +73,7 @@ func newWriter(ctx context.Context, p *plan) (*writer, error) {
 	w := &writer{
 		prefix: p.Prefix, started: time.Now(),
 		queue: source.NewQueue(p.Backlog), notes: newNotes(p.Diagnostics), table: &table{prefix: p.Prefix, takes: p.takes}, maxRuns: maxRuns,
-		stopping: make(chan struct{}), ended: make(chan struct{}),
+		last: p.LastRecord, stepNow: make(chan chan struct{}), stopping: make(chan struct{}), ended: make(chan struct{}),
 		every: min(time.Second, p.policy.Interval()),
 		abort: context.Background(), strangers: make(map[string]*run),
 		health: health{calm: cmp.Or(p.calm, calm)},
@@ -121,6 +124,11 @@ func (w *writer) run() {
 			w.step()
 		case <-noted:
 			w.step()
+		case done := <-w.stepNow:
+			if w.retry == nil {
+				w.step()
+			}
+			close(done)
 		case <-w.retry:
 			w.resume()
 		case <-check.C:
@@ -132,9 +140,34 @@ func (w *writer) run() {
 		}
 		if stopping == nil && w.idle() {
 			if lastLook(); w.idle() {
+				w.writeLast()
 				return
 			}
 		}
+	}
+}
+
+// writeLast makes one attempt: a full disk must not hold up the end of a program whose records are all written.
+func (w *writer) writeLast() {
+	if w.last == nil {
+		return
+	}
+	if level, msg, fields := w.last(); msg != "" {
+		w.notes.record(level, msg, fields)
+		w.step()
+	}
+}
+
+// awaitNotes returns when the notes so far are committed, their commit has failed, or ctx has ended.
+func (w *writer) awaitNotes(ctx context.Context) {
+	done := make(chan struct{})
+	select {
+	case w.stepNow <- done:
+	case <-ctx.Done():
+	}
+	select {
+	case <-done:
+	case <-ctx.Done():
 	}
 }
 

@@ -40,6 +40,7 @@ const (
 	Stream      = "stream"
 	Settlement  = "accept.json" // from "verify --accept", until the collector has committed it
 
+	gitIgnore   = ".gitignore"
 	outputsName = "outputs.json"
 	logName     = "log-name" // what outputsName replaces; older readers still use it
 )
