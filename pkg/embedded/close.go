@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"time"
 
@@ -28,7 +29,7 @@ const lookEvery = 10 * time.Millisecond
 //     from here on stays in their buffers, for the next master on the directory.
 //  2. The publishers of this process are closed, with everything they hold.
 //  3. The collector writes what has arrived, in stream delivery everything that
-//     the stream holds by then, commits, acknowledges, and gives up the lock.
+//     the stream holds by then, and the job's end. It commits, acknowledges, and gives up the lock.
 //  4. The server stops.
 //  5. Config.Alert is told what is left to tell. That has some seconds, whatever ctx says.
 //
@@ -49,6 +50,9 @@ func (m *Master) Close(ctx context.Context) error {
 		defer panic(recovered)
 	}
 	unlogged := m.notePanic(recovered)
+	if recovered != nil || unlogged {
+		m.records.setEnd(m.records.Ended(time.Now(), slog.String("error", "panic")))
+	}
 	if ctx.Err() != nil {
 		ctx = context.WithoutCancel(ctx)
 	}
@@ -90,6 +94,7 @@ func (m *Master) close(ctx context.Context) error {
 	m.mu.Lock()
 	m.closing = true
 	m.mu.Unlock()
+	m.records.setEnd(m.records.Ended(time.Now()))
 	m.awaitEnding(ctx)
 	if m.standby != nil {
 		leads, err := m.closeStandby(ctx)
@@ -144,10 +149,10 @@ func (m *Master) awaitEnding(ctx context.Context) {
 
 // patient is a context for waiting as long as count grows, unless the caller has set a deadline.
 func (m *Master) patient(ctx context.Context, count func() uint64) (context.Context, context.CancelFunc) {
-	if _, bounded := ctx.Deadline(); bounded || m.cfg.CloseTimeout < 0 {
+	if _, bounded := ctx.Deadline(); bounded || m.closeTimeout < 0 {
 		return context.WithCancel(ctx)
 	}
-	return progress.Context(ctx, m.cfg.CloseTimeout, count)
+	return progress.Context(ctx, m.closeTimeout, count)
 }
 
 // closePublishers closes those of this process, all at once.

@@ -35,6 +35,9 @@ type Config struct {
 	// workers use that master, with its handlers, and this one takes over when that has ended or was killed. Stats and the
 	// error of Close then cover this job's records only.
 	Share bool `envconfig:"LOGBRAID_SHARE"`
+	// LogArgs puts all arguments of the program into the record of the job's start. They may hold secrets, so by default it
+	// has only the program and its script.
+	LogArgs bool `envconfig:"LOGBRAID_LOG_ARGS"`
 	// App is the name under which the workers log; "" means the program's name.
 	App string `envconfig:"LOGBRAID_APP"`
 	// Handlers are handler URLs; see [collector.Config]. Empty means

@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/internal/wrap/ending"
 	"github.com/logbraid/logbraid/internal/wrap/host"
@@ -180,6 +181,9 @@ func (l *leftovers) send(ctx context.Context, id record.Identity, line *encode.L
 func (w *worker) death(line *encode.Line, at time.Time) {
 	end := cmp.Or(w.exit, &note{})
 	level, msg := end.Exit.Describe()
+	if w.drain != nil && w.drain.App == layout.OwnApp && w.name == wire.JobWorker { // see jobRecords
+		msg = wire.MsgJobDied
+	}
 	line.Start(at, level, wire.OwnLogger, msg)
 	if w.pid != 0 {
 		line.Int("pid", int64(w.pid))

@@ -1,7 +1,9 @@
 package embedded
 
 import (
+	"log/slog"
 	"os/exec"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/wrap/host"
@@ -24,6 +26,17 @@ func (in inside) Supervise(name string, cmd *exec.Cmd) func(host.End) {
 func (in inside) NotStarted(name string, env []string, err error) {
 	in.m.notStarted(note{Worker: name, Fields: fieldsOf(env), Shown: true}, err)
 }
+
+func (in inside) Ends(at time.Time, how ...slog.Attr) {
+	in.m.records.setEnd(in.m.records.Ended(at, how...))
+}
+
+func (in inside) Died() { in.m.records.setEnd(in.m.records.Died()) }
+
+// stalledTimeout leaves Close the time to notice that the log has come back.
+const stalledTimeout = 250 * time.Millisecond
+
+func (in inside) Stalled() { in.m.closeTimeout = min(in.m.closeTimeout, stalledTimeout) }
 
 // forConsole reports whether the console handlers get the records of a run. Those of other jobs do not belong on
 // this one's standard error.

@@ -4,17 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"log/slog"
 	"net/http"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/codec/encode"
-	"github.com/logbraid/logbraid/internal/format/wire"
-	logreader "github.com/logbraid/logbraid/internal/query/reader"
-	"github.com/logbraid/logbraid/internal/store/layout"
-	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/collector"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Every master answers standbys on the control socket; see share.go. Requests and answers only ever gain keys.
@@ -28,6 +22,8 @@ type joinRequest struct {
 	App  string    `json:"app"`
 	PID  int       `json:"pid"`
 	Time time.Time `json:"time"`
+	// Marks says that the job marks its own start in the log. One of release 0.4.0 leaves that to the leader.
+	Marks bool `json:"marks,omitempty"`
 }
 
 type joinAnswer struct {
@@ -60,27 +56,17 @@ func route[Request, Answer any](m *Master, mux *http.ServeMux, path string, do f
 	})
 }
 
-// admit marks the start of a job in the log, ahead of its records.
-func (m *Master) admit(ctx context.Context, q joinRequest) (joinAnswer, error) {
+// admit answers a job that has not found the leader's terms in their file.
+func (m *Master) admit(ctx context.Context, q joinRequest) (answer joinAnswer, err error) {
 	switch {
 	case m.isClosing():
-		return joinAnswer{}, ErrClosed
+		return answer, ErrClosed
 	case time.Since(q.Time) > askTimeout:
-		return joinAnswer{}, errors.New("the job has begun without an answer")
+		return answer, errors.New("the job has begun without an answer")
+	case !q.Marks:
+		m.noteSharedJob(ctx, q.Job)
+		err = m.leaveStart(q.Job, q.Time, []slog.Attr{slog.String("of_app", q.App), slog.Int("pid", q.PID)})
+		m.leftovers.scanNow()
 	}
-	if err := logreader.NoteSharedJob(ctx, m.state.log, q.Job); err != nil {
-		m.cfg.Diagnostics.Warn("--job may not find a job that shares the directory", "error", err)
-	}
-	link, err := sender.Connect(m.leftovers.target(), natsconn.Hooks{})
-	if err != nil {
-		return joinAnswer{}, err
-	}
-	defer link.Close()
-	line := encode.GetLine()
-	defer line.Free()
-	line.Start(q.Time, record.Info, wire.OwnLogger, wire.MsgJobStarted)
-	line.Str("of_app", q.App)
-	line.Int("pid", int64(q.PID))
-	err = link.SendRun(ctx, record.Identity{App: layout.OwnApp, Worker: ownName, Run: wire.InJob(q.Job, wire.NewRun())}, line)
 	return joinAnswer{Terms: m.terms(), Page: m.PageURL(), Stats: m.statsOf(q.Job)}, err
 }

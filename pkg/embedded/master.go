@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"os"
 	"slices"
@@ -18,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/wrap/job"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -36,10 +38,12 @@ type Master struct {
 	state     state
 	auth      *auth
 	leftovers *leftovers
+	records   *jobRecords
 	job       string // in the IDs of its runs; "" without Config.Share
 	began     time.Time
 	standby   *standby // nil: the directory was free
 
+	closeTimeout        time.Duration // that of cfg, unless a wrapper has waited for so long already
 	showTimeout, linger time.Duration // the constant showTimeout and relay.Linger; tests raise them
 
 	// Set by lead; others read them once leads is true.
@@ -62,7 +66,7 @@ type Master struct {
 }
 
 // Start returns a master that is ready: what a worker publishes from then on is
-// taken. It fails, with everything undone, when the configuration is wrong (a
+// taken, and readers find its job ([Master.Job]). It fails, with everything undone, when the configuration is wrong (a
 // list of all problems), when the directory is in use ([ErrRunning]) and not shared, or
 // with the server's own reason. ctx bounds the start only.
 //
@@ -82,7 +86,9 @@ func Start(ctx context.Context, cfg Config) (*Master, error) {
 		return nil, fmt.Errorf("start master: %w", err)
 	}
 	m := &Master{cfg: cfg, given: given, state: state, began: time.Now(), publishers: map[string]*publisher.Publisher{}}
+	m.closeTimeout = cfg.CloseTimeout
 	m.showTimeout, m.linger = showTimeout, relay.Linger
+	m.records = &jobRecords{Job: job.FromContext(ctx)}
 	m.auth = newAuth(m.state.tokens(), cfg.Prefix)
 	m.auth.keys = m.state.keys()
 	m.leftovers = newLeftovers(m)
@@ -136,6 +142,15 @@ func (m *Master) lead(ctx context.Context, run string) (err error) {
 	// with its connection, which comes after that.
 	collecting := cfg.collector(m.inProcess("collector"))
 	collecting.ConsoleFilter, collecting.Run = m.forConsole, run
+	collecting.LastRecord = func() (record.Level, string, []slog.Attr) {
+		if m.standby != nil && !m.leads.Load() { // a takeover that fails does not end the job
+			return job.Record{}.Parts()
+		}
+		return m.records.last()
+	}
+	if m.standby == nil { // otherwise the job has begun already
+		collecting.StartFields = m.records.StartFields(cfg.App, cfg.LogArgs)
+	}
 	options := cfg.admin()
 	options.Control = m.shareRoutes
 	collecting.Diagnostics = given.Diagnostics // without any, alerts report their failures on standard error
@@ -174,6 +189,7 @@ func (m *Master) lead(ctx context.Context, run string) (err error) {
 		m.watched.Go(func() { m.watchHub(watching) })
 	}
 	m.leads.Store(true)
+	m.publishTerms()
 	return nil
 }
 

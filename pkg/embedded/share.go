@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/page"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
@@ -18,21 +19,27 @@ import (
 
 // With Config.Share a directory has one leader, the master that holds its lock, and any number of standbys:
 //
-//	standby ── tokens, notes on exits (files) ──> leader: server, collector, leftovers
-//	        ── join, settle (control socket) ───>
-//	its workers ── records (NATS) ──────────────>
+//	standby <── terms (a file) ─────────────────────────────── leader: server, collector, leftovers
+//	        ── tokens, its start and end, exits (files) ─────>
+//	        ── stats, settle (control socket) ───────────────>
+//	its workers ── records (NATS) ───────────────────────────>
 //
 // A standby waits for the lock. Its workers need not know: they wait for the next master anyway, and find it by the
 // address file. See docs/adr/0011-jobs-share-a-directory.md.
 
 const (
-	// standbyEvery is how often a standby looks whether the directory is free.
-	standbyEvery = 50 * time.Millisecond
+	// standbyEvery is how often a new or closing standby checks whether the directory is free. In between, the pause
+	// grows to standbyAtMost, so that an idle job costs next to nothing.
+	standbyEvery  = 50 * time.Millisecond
+	standbyAtMost = time.Second
 
 	// askTimeout is how long a leader may take to answer. One that is stopped (Ctrl-Z) never does.
 	askTimeout = 5 * time.Second
 
-	// joinTimeout is how long the holder of the lock may be starting or closing.
+	// joinWait is how long a job waits for the terms of a master that is starting or closing. Then it uses its own.
+	joinWait = time.Second
+
+	// joinTimeout is how long the lock may have a holder that is not known to be a master.
 	joinTimeout = time.Minute
 
 	// portGrace is how long a port may be held by another master that is about to take the lock, or has just freed it.
@@ -45,6 +52,7 @@ type standby struct {
 	page   string
 	cancel context.CancelFunc // ends the wait for the lock
 	done   chan struct{}
+	hurry  chan struct{} // closed when the job is ending
 
 	leaderStats
 }
@@ -57,7 +65,7 @@ func (m *Master) share(ctx context.Context) error {
 		var retry bool
 		holder, held := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
 		if held || natsconn.Announced(m.state.address()) {
-			retry, err = m.join(ctx, holder, held)
+			retry, err = m.join(ctx, holder, held, began.Add(joinWait))
 		} else {
 			m.job = wire.NewRun() // the run of a collector, which is never used twice
 			err = m.lead(ctx, m.job)
@@ -75,8 +83,9 @@ func (m *Master) share(ctx context.Context) error {
 	}
 }
 
-// join makes this master a standby. retry says that the directory may be changing hands.
-func (m *Master) join(ctx context.Context, holder filesystem.Holder, held bool) (retry bool, err error) {
+// join makes this master a standby. retry says that the directory may be changing hands. After deadline it no longer waits
+// for a master.
+func (m *Master) join(ctx context.Context, holder filesystem.Holder, held bool, deadline time.Time) (retry bool, err error) {
 	refused := func(why string) error {
 		return runningError(m.cfg.Dir, fmt.Errorf("%s has %s, and %s", holder, m.state.log, why))
 	}
@@ -84,27 +93,40 @@ func (m *Master) join(ctx context.Context, holder filesystem.Holder, held bool) 
 		return false, refused("only jobs on its machine can share it: send this one's records there with LOGBRAID_JOIN")
 	}
 	m.job = wire.NewRun()
-	var answer joinAnswer
-	err = m.askLeader(ctx, joinRoute, joinRequest{Job: m.job, App: m.cfg.App, PID: os.Getpid(), Time: time.Now()}, &answer)
+	leader, published := m.state.termsOf(holder)
+	if !published || !held {
+		leader, err = m.askTerms(ctx)
+	}
 	switch {
 	case err == nil:
-		m.adopt(answer.Terms)
-	case errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil && natsconn.Announced(m.state.address()):
-		m.given.warnings().Warn("the master of the log directory does not answer; records wait in their buffers", "master", holder.String())
+		m.adopt(leader)
 	case errors.Is(err, os.ErrPermission):
 		return false, refused("only jobs of its account can share it")
 	case strings.HasPrefix(err.Error(), "404 "):
 		return false, refused("is a collector or an older master, which cannot be shared: set LOGBRAID_NATS_URL to its server, or name another directory")
+	case ctx.Err() == nil && time.Now().After(deadline) && !m.state.deleted(): // a master has had the directory
+		m.given.warnings().Warn("the master of the log directory does not answer; records wait in their buffers", "master", holder.String())
 	default:
 		return true, refused("cannot be joined: " + err.Error())
 	}
 	address, _ := os.ReadFile(m.state.address())
 	waiting, cancel := context.WithCancel(context.Background())
-	m.standby = &standby{
-		url: strings.TrimSpace(string(address)), page: answer.Page, cancel: cancel, done: make(chan struct{}),
+	m.standby = &standby{url: strings.TrimSpace(string(address)), cancel: cancel, done: make(chan struct{}), hurry: make(chan struct{})}
+	if _, serves := leader.Others["LOGBRAID_HTTP"]; serves && m.cfg.HTTP != "" {
+		m.standby.page, _ = page.URL(m.state.log, "") // without it the job only lacks a hint
 	}
+	m.beginSharedJob(ctx)
 	go m.standBy(waiting)
 	return false, nil
+}
+
+// askTerms is for a leader that has not published its terms: it is still starting, or of an older release.
+func (m *Master) askTerms(ctx context.Context) (terms, error) {
+	ctx, cancel := context.WithTimeout(ctx, joinWait)
+	defer cancel()
+	var answer joinAnswer
+	err := m.askLeader(ctx, joinRoute, joinRequest{Job: m.job, App: m.cfg.App, PID: os.Getpid(), Time: time.Now(), Marks: true}, &answer)
+	return answer.Terms, err
 }
 
 func (m *Master) askLeader(ctx context.Context, route string, request, answer any) error {
@@ -120,13 +142,17 @@ func (m *Master) standBy(ctx context.Context) {
 	failures := backoff.Backoff{First: 2 * standbyEvery, Max: 2 * time.Second}
 	var failing time.Time
 	told := false
+	hurry, longest := m.standby.hurry, standbyAtMost
 	for pause := standbyEvery; ; {
 		select {
 		case <-ctx.Done():
 			return
+		case <-hurry:
+			hurry, longest = nil, standbyEvery
 		case <-time.After(pause):
 		}
-		pause = standbyEvery
+		pause = min(pause+pause/4, longest)
+		m.records.keepAlive()
 		_, held := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
 		if held || natsconn.Announced(m.state.address()) {
 			failing = time.Time{}
@@ -157,12 +183,19 @@ func (m *Master) newRun() string { return wire.InJob(m.job, wire.NewRun()) }
 // closeStandby waits until this job's records are in the log, whoever leads, and stops waiting for the lock. It reports
 // whether this master leads by then, and still has to be closed as such.
 func (m *Master) closeStandby(ctx context.Context) (leads bool, err error) {
+	close(m.standby.hurry)
 	buffers := m.ownBuffers()
 	ctx, stop := m.patient(ctx, func() uint64 { return delivered(buffers) })
 	defer stop()
 	err = m.closePublishers(ctx)
 	m.awaitDelivery(ctx, buffers)
-	unsettled := m.settle(ctx)
+	unsettled := m.settle(ctx, m.deathsLogged())
+	if !m.leads.Load() { // the end follows the job's other records
+		err = errors.Join(err, m.records.leaveEnd())
+	}
+	if unsettled == nil && ctx.Err() == nil {
+		unsettled = m.settle(ctx, func() bool { return len(m.jobBuffers()) == 0 })
+	}
 	m.standby.cancel()
 	<-m.standby.done
 	if m.leads.Load() {
@@ -177,13 +210,18 @@ func (m *Master) closeStandby(ctx context.Context) (leads bool, err error) {
 	return false, errors.Join(err, unsettled)
 }
 
-// settle waits until the leader has logged how this job's workers ended and has committed what its stream holds, or
-// until this master leads.
-func (m *Master) settle(ctx context.Context) error {
+// deathsLogged returns a test of whether the leader has logged how this job's workers ended. A note stays for as long as a
+// process has the worker's buffer, so the test gives up after a while.
+func (m *Master) deathsLogged() func() bool {
+	began := time.Now()
+	return func() bool { return time.Since(began) > askTimeout || !m.leftovers.notes.hasJob(m.job) }
+}
+
+// settle waits until the leader has taken some files and has committed what its stream holds, or until this master leads.
+func (m *Master) settle(ctx context.Context, taken func() bool) error {
 	pause := backoff.Backoff{First: time.Millisecond, Max: standbyEvery}
-	for began := time.Now(); !m.leads.Load(); {
-		// A note stays for as long as a process has the worker's buffer.
-		logged := time.Since(began) > askTimeout || !m.leftovers.notes.hasJob(m.job)
+	for !m.leads.Load() {
+		logged := taken()
 		err := m.refresh(ctx, true)
 		if err == nil && logged {
 			return nil

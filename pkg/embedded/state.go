@@ -29,6 +29,7 @@ import (
 //	stream/          the server's store, in stream delivery
 //	deaths/          notes on how workers ended, and the master's crash output
 //	join/            certificate, key and token for other machines
+//	terms.json       the leader's settings, for jobs that share the directory
 //	buffer-dirs      where Config.BufferDir has put buffers instead
 type state struct {
 	log        string   // the log directory

@@ -3,14 +3,20 @@ package embedded
 import (
 	"cmp"
 	"crypto/sha256"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/statefile"
 	kinds "github.com/logbraid/logbraid/internal/config/handler"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
@@ -24,6 +30,42 @@ type terms struct {
 	Handlers []string `json:"handlers"` // without consoles and secrets
 	// Others has a hash of each further setting that is not at its default, by its variable.
 	Others map[string]string `json:"others"`
+}
+
+const termsVersion = 1
+
+// A termsFile lets a job join without asking the leader, which may be suspended.
+type termsFile struct {
+	Version int    `json:"version"`
+	Holder  string `json:"holder"` // the ID in the lock file; with any other holder the file is stale
+	terms
+}
+
+// publishTerms does not sync the file, since it is stale after a power cut. Without it, jobs ask on the control socket.
+func (m *Master) publishTerms() {
+	holder, _ := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
+	if err := saveUnsynced(layout.State(m.state.log, layout.Terms), termsFile{termsVersion, holder.ID, m.terms()}); err != nil {
+		m.cfg.Diagnostics.Info("cannot save the settings for jobs that share the directory", "error", err)
+	}
+}
+
+// saveUnsynced writes a private file of JSON, which gets its name when it is whole.
+func saveUnsynced(path string, v any) error {
+	f, err := filesystem.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, statefile.Private)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(json.NewEncoder(f).Encode(v), f.Close()); err != nil {
+		return err
+	}
+	return filesystem.Rename(path+".new", path)
+}
+
+// termsOf returns the terms that the holder of the lock has published.
+func (s state) termsOf(holder filesystem.Holder) (t terms, ok bool) {
+	var file termsFile
+	_, err := statefile.Load(layout.State(s.log, layout.Terms), termsVersion, &file)
+	return file.terms, err == nil && holder.ID != "" && file.Holder == holder.ID && len(file.BufferDirs) > 0
 }
 
 func (m *Master) terms() terms {

@@ -9,6 +9,7 @@ import (
 // Names in StateDir that only an embedded master writes.
 const (
 	Deaths       = "deaths"      // how workers and the master ended, until that is in the log
+	Terms        = "terms.json"  // the settings that jobs which share the directory take from its master
 	OtherBuffers = "buffer-dirs" // buffer directories outside the log directory, one a line
 )
 

@@ -20,7 +20,9 @@ import (
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/wrap/job"
 	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Collect is the command "logbraid collect", which is "collector run" too.
@@ -43,11 +45,20 @@ are still open, or that began in another log, do not count against it.`,
 			if err != nil {
 				return err
 			}
+			p.logAsJob(c.CommandPath())
 			return p.run(c.Context(), c.Root().Name(), c.OutOrStdout(), c.ErrOrStderr())
 		},
 	}
 	cli.AddSettings(c.Flags(), new(collectOptions))
 	return c
+}
+
+// logAsJob has the collector log what it is, and its end. The exit code depends on that last commit, so the end has none.
+func (p *collectOptions) logAsJob(command string) {
+	this := job.This()
+	this.Name = command
+	p.Config.StartFields = this.StartFields("", false)
+	p.Config.LastRecord = func() (record.Level, string, []slog.Attr) { return this.Ended(time.Now()).Parts() }
 }
 
 // samePress is how soon a second signal still counts as the first: a terminal

@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/ui/search"
+	"github.com/logbraid/logbraid/internal/wrap/job"
 	"github.com/logbraid/logbraid/internal/wrap/process"
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
@@ -79,7 +80,9 @@ func (o *options) search(c *cobra.Command) error {
 	if len(cfg.Handlers) == 0 {
 		cfg.Handlers = search.Handlers(cfg.Dir)
 	}
-	master, err := embedded.Start(ctx, cfg)
+	this := job.This()
+	this.Name = c.CommandPath()
+	master, err := embedded.Start(job.NewContext(ctx, this), cfg)
 	if err != nil {
 		return err
 	}
@@ -96,8 +99,8 @@ func (o *options) search(c *cobra.Command) error {
 		defer display.watch.Close()
 	}
 	trial := slices.Concat([]string{self}, strings.Fields(c.CommandPath())[1:], []string{"trial", strconv.FormatUint(o.seed, 10)})
-	job := search.Job{Trials: o.trials, Workers: o.Workers, Seed: o.seed, Program: trial, Dir: cfg.Dir}
-	summary, err := job.Run(ctx, master, display)
+	work := search.Job{Trials: o.trials, Workers: o.Workers, Seed: o.seed, Program: trial, Dir: cfg.Dir}
+	summary, err := work.Run(ctx, master, display)
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,9 @@
 package host
 
 import (
+	"log/slog"
 	"os/exec"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/wrap/ending"
 )
@@ -17,6 +19,13 @@ type Master interface {
 	Supervise(name string, cmd *exec.Cmd) (exited func(End))
 	// NotStarted logs that a command could not be started. The caller shows the error, so the console does not.
 	NotStarted(name string, env []string, err error)
+	// Ends says when and how the job ends, for the record that Close writes: exit_status, signal or error. The first call counts.
+	Ends(at time.Time, how ...slog.Attr)
+	// Died makes that record say that the job's process went away without closing its log.
+	Died()
+	// Stalled shortens the wait of Close, because a whole close timeout has just passed without progress. It must not be
+	// called during Close.
+	Stalled()
 }
 
 // An End is what a supervisor knows of a command's end.

@@ -1,0 +1,75 @@
+package job
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// maxCommand bounds the command in bytes; a glob can make megabytes of arguments.
+const maxCommand = 4096
+
+var (
+	// interpreters are named without version and extension. Their script may have any name.
+	interpreters = []string{"sh", "bash", "dash", "ksh", "zsh", "python", "pythonw", "pypy", "py", "node", "ruby", "perl", "php", "lua", "julia", "Rscript"}
+	// scriptTypes mark a script behind any other program, such as "uv run" or "java -jar".
+	scriptTypes = []string{".py", ".sh", ".js", ".mjs", ".cjs", ".ts", ".rb", ".pl", ".php", ".lua", ".jl", ".R", ".jar", ".go", ".ipynb", ".ps1"}
+)
+
+func (j Job) command(allArgs bool) string {
+	if j.Name != "" || len(j.Args) == 0 {
+		return j.Name
+	}
+	words := j.Args
+	if !allArgs {
+		words = append(j.Args[:1:1], j.script()...)
+	}
+	quoted := make([]string, len(words))
+	for i, word := range words {
+		quoted[i] = quote(word)
+	}
+	text := strings.Join(quoted, " ")
+	if len(text) > maxCommand {
+		text = strings.ToValidUTF8(text[:maxCommand], "") + "..."
+	}
+	return text
+}
+
+// script returns the arguments that name what an interpreter runs. Any other argument may be a secret, so a script must be
+// a file that exists.
+func (j Job) script() []string {
+	program := strings.TrimRight(strings.TrimSuffix(filepath.Base(j.Args[0]), ".exe"), "0123456789.")
+	interprets := slices.Contains(interpreters, program)
+	for i, arg := range j.Args[1:] {
+		switch rest := j.Args[i+2:]; {
+		case interprets && arg == "-m" && strings.HasPrefix(program, "py") && len(rest) > 0:
+			return []string{arg, rest[0]}
+		case interprets && arg == "-c":
+			return []string{arg}
+		case (interprets || slices.Contains(scriptTypes, filepath.Ext(arg))) && j.isFile(arg):
+			return []string{arg}
+		}
+	}
+	return nil
+}
+
+func (j Job) isFile(name string) bool {
+	if !filepath.IsAbs(name) {
+		name = filepath.Join(j.Dir, name)
+	}
+	info, err := os.Stat(name)
+	return err == nil && info.Mode().IsRegular()
+}
+
+// quote writes a word as a POSIX shell reads it. A backslash alone needs no quotes here, for the sake of Windows paths.
+func quote(word string) string {
+	special := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune(`_-+=@%:,./\`, r)
+	}
+	if word != "" && !strings.ContainsFunc(word, special) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}

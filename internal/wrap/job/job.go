@@ -1,0 +1,75 @@
+// Package job builds the records with which a job begins and ends. docs/own-records.md lists their fields.
+package job
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A Job is one start of a program that opens or shares a log directory.
+type Job struct {
+	Args  []string // the program and its arguments
+	Name  string   // if set, the command to log, in place of what Args give
+	Dir   string   // the working directory
+	PID   int
+	Began time.Time
+}
+
+// This is the job of this process, beginning now.
+func This() Job {
+	dir, _ := os.Getwd() // it may be deleted
+	return Job{Args: os.Args, Dir: dir, PID: os.Getpid(), Began: time.Now()}
+}
+
+type contextKey struct{}
+
+// NewContext tells a master that is started with the context which job it serves, when that is not its own process.
+func NewContext(ctx context.Context, j Job) context.Context {
+	return context.WithValue(ctx, contextKey{}, j)
+}
+
+// FromContext returns the job of [NewContext], or else [This].
+func FromContext(ctx context.Context) Job {
+	if j, ok := ctx.Value(contextKey{}).(Job); ok {
+		return j
+	}
+	return This()
+}
+
+// StartFields say what runs and where. Without allArgs the command is only the program and its script.
+func (j Job) StartFields(app string, allArgs bool) []slog.Attr {
+	host, _ := os.Hostname()
+	fields := []slog.Attr{slog.String("command", j.command(allArgs)), slog.String("host", host), slog.String("cwd", j.Dir), slog.Int("pid", j.PID)}
+	if app != "" {
+		fields = append(fields, slog.String("of_app", app))
+	}
+	return fields
+}
+
+// A Record is one of a job's own, without its time and identity.
+type Record struct {
+	Level  record.Level
+	Msg    string
+	Fields []slog.Attr
+}
+
+// Ended is the record of the job's end. how is what is known of it: exit_status, signal or error. The level is info whatever
+// happened, since a failure has a record of its own.
+func (j Job) Ended(at time.Time, how ...slog.Attr) Record {
+	return Record{record.Info, wire.MsgJobEnded, append(j.duration(at), how...)}
+}
+
+// Died is the record for a job whose process went away without closing its log.
+func (j Job) Died() Record { return Record{record.Error, wire.MsgJobDied, j.duration(time.Now())} }
+
+func (j Job) duration(end time.Time) []slog.Attr {
+	return []slog.Attr{slog.Int64("duration_ms", end.Sub(j.Began).Milliseconds())}
+}
+
+// Parts returns the record as a collector's LastRecord does.
+func (r Record) Parts() (record.Level, string, []slog.Attr) { return r.Level, r.Msg, r.Fields }

@@ -1,0 +1,134 @@
+package embedded
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	logreader "github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/wrap/job"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// jobBufferSize holds one record with the longest command and working directory, however they are escaped.
+const jobBufferSize = 64 << 10
+
+// jobRecords writes the beginning and the end of a master's job.
+//
+// A leader's collector writes both as records of its own. A standby must not wait for the leader, so it leaves each in a buffer
+// file, which the leader drains like a dead worker's. The file for the end is held open from the start: if the standby is
+// killed, the leader finds it unsealed and logs the death.
+type jobRecords struct {
+	job.Job
+
+	mu     sync.Mutex
+	end    *job.Record // nil until it is known; empty once it is written
+	buffer *ring.Ring  // a standby's, for the end; may be nil
+}
+
+// beginSharedJob marks where a standby's job begins in the log, and leaves its start record for the leader.
+func (m *Master) beginSharedJob(ctx context.Context) {
+	m.noteSharedJob(ctx, m.job)
+	err := m.leaveStart(m.job, m.records.Began, m.records.StartFields(m.cfg.App, m.cfg.LogArgs))
+	if err == nil { // the leader drains the older file first
+		m.records.buffer, err = m.jobBuffer(m.job)
+	}
+	if err != nil { // no warning: the workers' buffers fail alike, and say so
+		m.cfg.Diagnostics.Info("the start or end of this job will not be in the log", "error", err)
+	}
+}
+
+func (m *Master) noteSharedJob(ctx context.Context, id string) {
+	if err := logreader.NoteSharedJob(ctx, m.state.log, id); err != nil {
+		m.cfg.Diagnostics.Warn("--job may not find a job that shares the directory", "error", err)
+	}
+}
+
+func (m *Master) leaveStart(id string, at time.Time, fields []slog.Attr) error {
+	buffer, err := m.jobBuffer(id)
+	if err != nil {
+		return err
+	}
+	return leave(buffer, at, job.Record{Level: record.Info, Msg: wire.MsgJobStarted, Fields: fields})
+}
+
+func (m *Master) jobBuffer(id string) (*ring.Ring, error) {
+	run := record.Identity{App: layout.OwnApp, Worker: wire.JobWorker, Run: wire.InJob(id, wire.NewRun())}
+	return ring.Create(filepath.Join(m.state.buffer(), ring.FileName(run)), jobBufferSize, ring.Owner{Identity: run, Prefix: m.cfg.Prefix})
+}
+
+// jobBuffers lists the files with this job's own records that the leader has not drained yet.
+func (m *Master) jobBuffers() []ring.Listed {
+	return slices.DeleteFunc(m.buffers(wire.JobWorker+"-"+m.job), func(b ring.Listed) bool { return b.Info.Identity.App != layout.OwnApp })
+}
+
+// leave puts one record into a buffer file and releases the file.
+func leave(buffer *ring.Ring, at time.Time, r job.Record) error {
+	line := encode.GetLine()
+	defer line.Free()
+	line.Start(at, r.Level, wire.OwnLogger, r.Msg)
+	line.Attrs(r.Fields)
+	_, err := buffer.Append(line.Finish(jobBufferSize/2), 100)
+	buffer.Seal()
+	return errors.Join(err, buffer.Close())
+}
+
+// setEnd notes how the job ends. The first call counts.
+func (j *jobRecords) setEnd(end job.Record) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.end == nil {
+		j.end = &end
+	}
+}
+
+// keepAlive renews the lease of a standby's buffer file.
+func (j *jobRecords) keepAlive() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.buffer != nil {
+		_, _ = j.buffer.Check() // without the file the job has no end, which readers report
+	}
+}
+
+// takeEndLocked returns the end record, and an empty one from then on.
+func (j *jobRecords) takeEndLocked() job.Record {
+	end := j.Ended(time.Now())
+	if j.end != nil {
+		end = *j.end
+	}
+	j.end = new(job.Record)
+	return end
+}
+
+// leaveEnd releases a standby's end record to the leader.
+func (j *jobRecords) leaveEnd() error {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	buffer := j.buffer
+	if buffer == nil {
+		return nil
+	}
+	j.buffer = nil
+	return leave(buffer, time.Now(), j.takeEndLocked())
+}
+
+// last is the end record for this master's own collector to write. It is empty after leaveEnd.
+func (j *jobRecords) last() (record.Level, string, []slog.Attr) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.buffer != nil {
+		j.buffer.Seal() // so that a file which cannot be removed is no death
+		_ = j.buffer.Remove()
+		j.buffer = nil
+	}
+	return j.takeEndLocked().Parts()
+}
