@@ -21,9 +21,12 @@ func Run() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run [flags] -- COMMAND [ARGUMENT...]",
 		Short: "Run a command as it runs alone, and log what it prints",
-		Long: `Run starts a command, in any language. Its output, input, terminal, signals and
-exit status stay its own. What it prints is also logged: each line with the level
+		Long: `Run starts a command, in any language. Its output, input, signals and exit
+status stay its own. What it prints is also logged: each line with the level
 that it shows, JSON with its fields, a stack trace as one record.
+
+Its standard output and error are pipes, so it uses no colours, columns or
+pager there. For a program that needs a terminal, pass --tty.
 
 The log is in ./logs or --dir. Jobs that overlap share the directory. With
 LOGBRAID_JOIN or LOGBRAID_NATS_URL, and without --dir, the records are sent there
@@ -33,7 +36,8 @@ At the end one line on standard error counts the records. More is said only if
 something went wrong.
 
 The exit status is the command's; 126 or 127 if it cannot be run, 2 for usage or
-settings, 1 if the log cannot be opened or the output not be written.`,
+settings, 1 if the log cannot be opened or the output not be written. With
+--best-effort the command runs even then.`,
 		Example: `  logbraid run -- python3 report.py >out.csv
   logbraid run --quiet --dir /var/log/backup -- ./backup.sh
   logbraid run --no-log-stdout -- pg_dump shop | gzip >shop.sql.gz
@@ -64,6 +68,7 @@ settings, 1 if the log cannot be opened or the output not be written.`,
 	fs.Lookup("tee").Hidden, fs.Lookup("share").Hidden = true, true // always on
 	fs.BoolP("quiet", "q", false, "say nothing at the end unless something went wrong with the log")
 	fs.Bool("strict", false, "exit with 3 if the command succeeds but records are or may be missing")
+	fs.Bool("best-effort", false, "run the command even if no log can be opened, and default to --close-timeout 2s")
 	fs.Bool("json", false, "write the full report as JSON to standard error, instead of one line")
 	return c
 }
@@ -73,16 +78,23 @@ func runGuest(c *cobra.Command, args []string) error {
 	var ending session.Ending
 	ending.Quiet, _ = fs.GetBool("quiet")
 	ending.Strict, _ = fs.GetBool("strict")
+	ending.BestEffort, _ = fs.GetBool("best-effort")
+	if ending.BestEffort && ending.Strict {
+		return refuse(fs, []string{"strict"}, "cannot be combined with --best-effort: that never fails for the log")
+	}
+	if ending.BestEffort && !fs.Changed("close-timeout") && strings.TrimSpace(os.Getenv("LOGBRAID_CLOSE_TIMEOUT")) == "" {
+		_ = fs.Set("close-timeout", "2s") // a valid value
+	}
 	if sendsElsewhere(fs) {
 		return runElsewhere(c, args, ending)
 	}
 	misplaced := refuse(fs, flagsOnlyOf(new(publisher.Config), new(options), new(commandSettings)),
 		"is for sending to a log elsewhere, and this command writes a log directory")
 	o, err := loadOptions(fs, args)
-	if err := problem.Join(misplaced, err).Err(); err != nil {
-		return err
-	}
 	o.command.Guest, o.command.Tee, o.Config.Share = true, true, true
+	if err := problem.Join(misplaced, err).Err(); err != nil { // a directory that cannot be written is among these
+		return ending.WithoutLog(o.command, o.Workers, err, c.ErrOrStderr())
+	}
 	cfg := session.Config{Master: o.Config, Command: o.command, Workers: o.Workers, Diagnostics: o.Diagnostics, JSON: o.json, Ending: ending}
 	return session.Run(c.Context(), cfg, c.OutOrStdout(), c.ErrOrStderr())
 }
@@ -111,10 +123,10 @@ func runElsewhere(c *cobra.Command, args []string, ending session.Ending) error 
 	misplaced := refuse(fs, append(local, "json"),
 		"is for a log directory, and LOGBRAID_JOIN or LOGBRAID_NATS_URL sends the records elsewhere; add --dir to write one")
 	command, cfg, err := cli.SendingCommand(fs, args, misplaced)
-	if err != nil {
-		return err
-	}
 	command.Guest, command.Tee, command.Nested = true, true, !namesServer(fs)
+	if err != nil {
+		return ending.WithoutLog(command, 1, err, c.ErrOrStderr())
+	}
 	return session.Send(c.Context(), command, cfg, ending, c.ErrOrStderr())
 }
 

@@ -20,6 +20,8 @@ import (
 type Ending struct {
 	Quiet  bool // without its line
 	Strict bool // with the exit code of the verdict, if the command's is 0
+	// BestEffort runs the command even if no log can be opened.
+	BestEffort bool
 }
 
 // writeLine is the report of "logbraid run": one line, and one more for each thing that went wrong with the log.
@@ -76,7 +78,7 @@ func shortPath(dir string) string {
 func Send(ctx context.Context, command process.Command, cfg publisher.Config, ending Ending, stderr io.Writer) error {
 	end, err := process.Exec(ctx, command, cfg, stderr)
 	if err != nil {
-		return cli.StartFailure(command, err)
+		return ending.WithoutLog(command, 1, cli.StartFailure(command, err), stderr)
 	}
 	out := end.Output
 	findings := []verdict.Finding{{Cause: verdict.Dropped, Count: out.Dropped}, {Cause: verdict.Undelivered, Count: out.Buffered}}

@@ -9,7 +9,6 @@ package session
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -20,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/host"
+	"github.com/logbraid/logbraid/internal/wrap/job"
 	"github.com/logbraid/logbraid/internal/wrap/process"
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
@@ -41,13 +41,14 @@ type session struct {
 	members []*member
 	began   time.Time
 	earlier map[string]bool // runs that had a buffer file before the start
-	failed  int             // the first exit code that is not 0
+	failed  *member         // the first whose exit code is not 0
 	name    string          // of this program
 }
 
 // A member is a worker of the session.
 type member struct {
 	name   string
+	began  time.Time
 	exited func(host.End) // has the master log its death
 	process.End
 }
@@ -62,15 +63,17 @@ func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
 	supervisor := process.New(cfg.Command, log, s.say)
 	s.Master.ConsoleOut, s.Master.ConsoleErr, s.Master.Diagnostics = stdout, s.stderr, log
 	if err := s.startMaster(ctx, supervisor); err != nil {
-		return err
+		if _, missing := cfg.Command.Find(); missing != nil { // its exit code comes before the log's
+			return cli.StartFailure(cfg.Command, missing)
+		}
+		return cfg.WithoutLog(cfg.Command, cfg.Workers, err, stderr)
 	}
 	s.greet()
 	if err := s.start(supervisor); err != nil {
-		supervisor.Kill()
-		return cli.StartFailure(cfg.Command, errors.Join(err, supervisor.Run(ctx, s.ended, s.master.Close)))
+		return s.abandon(ctx, supervisor, err)
 	}
 	hide := s.showProgress()
-	closeErr := supervisor.Run(ctx, s.ended, s.master.Close)
+	closeErr := supervisor.Run(ctx, s.ended, s.close)
 	hide()
 	code, err := s.finish(ctx, supervisor, closeErr, stdout)
 	if s.single() {
@@ -93,7 +96,9 @@ func (s *session) startMaster(ctx context.Context, supervisor *process.Superviso
 	var err error
 	stop, finished := supervisor.Interruptible(ctx, func(ctx context.Context) {
 		s.earlier = bufferedRuns(s.Master.Dir)
-		s.master, err = embedded.Start(ctx, s.Master)
+		this := job.This()
+		this.Args = s.Command.Args
+		s.master, err = embedded.Start(job.NewContext(ctx, this), s.Master)
 	})
 	if stop == nil {
 		return err
@@ -101,6 +106,7 @@ func (s *session) startMaster(ctx context.Context, supervisor *process.Superviso
 	if finished && err == nil {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
+		host.Of(s.master).Ends(time.Now(), slog.String("signal", process.SignalName(stop)))
 		_ = s.master.Close(ctx) // it has no records of ours
 	}
 	return &cli.Exit{Code: process.SignalCode(stop), Err: fmt.Errorf("%s during the start: the command was not run", process.SignalName(stop))}
@@ -109,7 +115,10 @@ func (s *session) startMaster(ctx context.Context, supervisor *process.Superviso
 // finish writes the report and returns the exit code. A signal cuts the report short, and leaves the code as it is.
 func (s *session) finish(ctx context.Context, supervisor *process.Supervisor, closeErr error, stdout io.Writer) (code int, err error) {
 	r := s.report(closeErr)
-	r.Interrupted, r.Exit = supervisor.Signal != nil, s.failed
+	r.Interrupted = supervisor.Signal != nil
+	if s.failed != nil {
+		r.Exit = process.ExitCode(s.failed.State)
+	}
 	for _, m := range s.members {
 		if m.Output.TeeError != "" {
 			r.Problems, r.Exit = append(r.Problems, m.Output.TeeError), cmp.Or(r.Exit, cli.Failure)
@@ -171,20 +180,24 @@ func (s *session) start(supervisor *process.Supervisor) error {
 		supervisor.Ready = host.Of(s.master).Shown
 	}
 	for i := range s.Workers {
-		name := fmt.Sprintf("w%d", i+1)
+		name := workerName(i)
 		child, err := supervisor.Start(s.master.WorkerEnv(name), nil, s.Workers == 1)
 		if err != nil {
-			host.Of(s.master).NotStarted(name, s.Command.Env, err)
 			return err
 		}
-		s.members = append(s.members, &member{name: name, exited: host.Of(s.master).Supervise(name, child.Cmd)})
+		s.members = append(s.members, &member{name: name, began: time.Now(), exited: host.Of(s.master).Supervise(name, child.Cmd)})
 	}
 	return nil
 }
 
+func workerName(i int) string { return fmt.Sprintf("w%d", i+1) }
+
 func (s *session) ended(i int, e process.End) {
 	m := s.members[i]
-	m.End, s.failed = e, cmp.Or(s.failed, process.ExitCode(e.State))
+	m.End = e
+	if process.ExitCode(e.State) != 0 {
+		s.failed = cmp.Or(s.failed, m)
+	}
 	if e.Left {
 		if pub, err := s.master.Publisher(m.name); err == nil {
 			pub.Logger("embedded").Warn(process.LeftBehind)

@@ -48,6 +48,15 @@ func execvp(cmd *exec.Cmd) error {
 	return cmd.Start()
 }
 
+// replaceProcess is execvp without a fork. It returns only an error, the one that starting a child would give.
+func replaceProcess(path string, args []string) error {
+	err := syscall.Exec(path, args, os.Environ())
+	if errors.Is(err, syscall.ENOEXEC) && isText(path) {
+		err = syscall.Exec("/bin/sh", slices.Concat([]string{"/bin/sh", path}, args[1:]), os.Environ())
+	}
+	return &os.PathError{Op: "fork/exec", Path: path, Err: err}
+}
+
 // isText tells a script from a program for another machine as shells do: its first line has no NUL.
 func isText(path string) bool {
 	f, err := os.Open(path)

@@ -45,6 +45,11 @@ func endedBy(sig os.Signal, st *os.ProcessState) bool {
 // lookPath finds a program in this process's PATH.
 func lookPath(name string, _ []string) (string, error) { return exec.LookPath(name) }
 
+func execvp(cmd *exec.Cmd) error { return cmd.Start() }
+
+// replaceProcess does nothing, since Windows cannot.
+func replaceProcess(string, []string) error { return nil }
+
 // ExitCode is the child's own.
 func ExitCode(st *os.ProcessState) int { return st.ExitCode() }
 

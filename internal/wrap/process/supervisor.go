@@ -63,9 +63,9 @@ func New(command Command, log *slog.Logger, say func(string)) *Supervisor {
 // Start starts a copy with further variables. Its output goes to pub, or with nil to a relay process. A copy that is alone
 // gets our input. The error has an [*exec.Error] if the program is not found or not executable.
 func (s *Supervisor) Start(env []string, pub *publisher.Publisher, alone bool) (*Child, error) {
-	path, err := lookPath(s.command.Args[0], s.command.Env)
+	path, err := s.command.Find()
 	if err != nil {
-		return nil, fmt.Errorf("run command: %w", err)
+		return nil, err
 	}
 	cmd := &exec.Cmd{Path: path, Args: s.command.Args, Env: slices.Concat(s.command.Env, env)}
 	o := relay.Options{Options: s.command.Options, Publisher: pub, Diagnostics: s.log}

@@ -1,0 +1,57 @@
+package process
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+)
+
+// Find returns the path of the command's program. The error is that of [Supervisor.Start].
+func (c Command) Find() (string, error) {
+	path, err := lookPath(c.Args[0], c.Env)
+	if err != nil {
+		return "", fmt.Errorf("run command: %w", err)
+	}
+	return path, nil
+}
+
+// RunAlone runs copies of a command without a log, and returns the first exit code that is not 0. On Unix a single copy
+// replaces this process, so the call returns only an error.
+func RunAlone(command Command, copies int) (code int, err error) {
+	path, err := command.Find()
+	if err != nil {
+		return 0, err
+	}
+	if copies == 1 {
+		if err := replaceProcess(path, command.Args); err != nil {
+			return 0, fmt.Errorf("start %s: %w", command.Args[0], err)
+		}
+	}
+	stop := make(chan os.Signal, 1)
+	signal.Notify(stop, StopSignals...)
+	var started []*exec.Cmd
+	for range copies {
+		cmd := &exec.Cmd{Path: path, Args: command.Args, Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
+		if err = execvp(cmd); err != nil {
+			err = fmt.Errorf("start %s: %w", command.Args[0], err)
+			break
+		}
+		started = append(started, cmd)
+	}
+	go func() {
+		for sig := range stop {
+			for _, cmd := range started {
+				if !forGroup(sig) { // the terminal sends those to the copies itself
+					_ = cmd.Process.Signal(sig) // it may have exited
+				}
+			}
+		}
+	}()
+	for _, cmd := range started {
+		_ = cmd.Wait() // the state has the result
+		code = cmp.Or(code, ExitCode(cmd.ProcessState))
+	}
+	return code, err
+}
