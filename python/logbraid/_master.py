@@ -4,6 +4,8 @@ The protocol is described in internal/ui/pymodule/serve.go.
 """
 from __future__ import annotations
 
+import itertools
+import json
 import os
 import sys
 from typing import NamedTuple
@@ -27,6 +29,19 @@ def new_job(directory: str, urls: tuple[str, ...]) -> Job:
         script = os.path.dirname(script)
     app = os.path.splitext(os.path.basename(script))[0]
     return Job(os.path.abspath(directory), urls, os.getcwd() if urls else "/", app if app[:1].isalnum() else "python")
+
+
+def _script() -> str:
+    """Describe this process for the record of the job's start."""
+    args = getattr(sys, "orig_argv", None) or [sys.executable or "python", *getattr(sys, "argv", ())]
+    try:
+        directory = os.getcwd()
+    except OSError:
+        directory = ""
+    # The log keeps 4,096 bytes of the command, and the system limits the size of a variable.
+    ends = itertools.accumulate(len(arg) + 1 for arg in args)
+    args = [arg[:4097] for arg, end in zip(args, ends) if end - len(arg) <= 4097]
+    return json.dumps({"args": args, "dir": directory, "pid": os.getpid()})
 
 
 class Master:
@@ -74,7 +89,7 @@ class Master:
             # no child for os.wait or psutil to find.
             subprocess.call(["/bin/sh", "-c", 'exec 3<&0; "$@" <&3 3<&- &', "sh", *command],
                             stdin=self._requests.fd, stdout=subprocess.DEVNULL, stderr=replies, pass_fds=console,
-                            cwd=job.cwd, start_new_session=True)
+                            cwd=job.cwd, start_new_session=True, env={**os.environ, "_LOGBRAID_SCRIPT": _script()})
         finally:
             for fd in console:
                 os.close(fd)
@@ -99,11 +114,11 @@ class Master:
     def _usable(self) -> bool:
         return self._pid == self._getpid() and self._lifeline.intact() and self._replies.intact()
 
-    def flush(self) -> bool:
+    def flush(self, request: bytes = b"f") -> bool:
         """Wait until the files have what the job has logged so far. Report whether the process is still there."""
         if not self._usable():
             return True
-        self._write(self._lifeline.fd, b"f")
+        self._write(self._lifeline.fd, request)
         messages, done = self._await(b"done ")
         for message in messages:
             _notice.once(message)

@@ -18,6 +18,8 @@ if sys.platform == "darwin":
 job: Job | None = None  # with dir=
 failed = False  # job cannot be started, or was killed; records go to stderr
 
+uncaught = False  # an exception has ended the program
+
 _lock = threading.RLock()
 _pipe = Descriptor()
 _pid = 0  # of the process that last tried to open it
@@ -120,7 +122,7 @@ def _start(new: Job) -> None:
     # Exit handlers and destructors still log. The attributes of sys go last, and with them the master's only reference.
     setattr(sys, "_logbraid_master", master)
     # This runs after multiprocessing has joined the children, also in a child, which ends without a shutdown.
-    getattr(util, "Finalize")(None, flush, exitpriority=-200)
+    getattr(util, "Finalize")(None, lambda: flush(b"x" if uncaught else b"e"), exitpriority=-200)
     if sys.implementation.name != "cpython":
         atexit.register(_leave)
 
@@ -131,11 +133,11 @@ def _leave() -> None:
         master.leave()
 
 
-def flush() -> None:
-    """Wait until the files have the job's records, if this process has started it."""
+def flush(request: bytes = b"f") -> None:
+    """Wait until the files have the job's records, if this process has started it. request may say that it exits."""
     with _lock:
         master = getattr(sys, "_logbraid_master", None)
-        if master and not master.flush():
+        if master and not master.flush(request):
             _give_up(_KILLED)
             disconnect()
 

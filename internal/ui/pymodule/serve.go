@@ -3,6 +3,7 @@ package pymodule
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +18,8 @@ import (
 	"github.com/logbraid/logbraid/internal/base/version"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/wrap/host"
+	"github.com/logbraid/logbraid/internal/wrap/job"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
@@ -27,10 +30,36 @@ import (
 //
 //	     ready DIR   at the start; DIR is the relay's directory
 //	f    done f      the files have what was logged so far
+//	e    done e      the same, when the script is exiting
+//	x    done x      the same, when it is exiting because of an uncaught exception
 //	l    done l      the same, when the script has closed its pipes. Without other processes the command ends instead
 //
-// Any other line is a message for the user.
-const leaveRequest = 'l'
+// Any other line is a message for the user. A script that closes the lifeline without one of the last three has died.
+const (
+	exitRequest     = 'e'
+	uncaughtRequest = 'x'
+	leaveRequest    = 'l'
+)
+
+// scriptVariable describes the script, as JSON. It is no flag, since arguments may hold secrets and older versions would refuse it.
+const scriptVariable = "_LOGBRAID_SCRIPT"
+
+// scriptFromEnv is the job of the script that has started this process. It reports false for an older module, which does not
+// say when it exits.
+func scriptFromEnv() (script job.Job, ok bool) {
+	script = job.Job{Began: time.Now()}
+	var described struct {
+		Args []string
+		Dir  string
+		PID  int
+	}
+	ok = json.Unmarshal([]byte(os.Getenv(scriptVariable)), &described) == nil
+	script.Args, script.Dir, script.PID = described.Args, described.Dir, described.PID
+	if !ok {
+		script.Name, script.PID = "python", os.Getpid()
+	}
+	return script, ok
+}
 
 const (
 	startTimeout = time.Minute
@@ -71,7 +100,8 @@ func serveCommand() *cobra.Command {
 func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *replies) (err error) {
 	starting, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	master, err := embedded.Start(starting, cfg)
+	script, announcesExit := scriptFromEnv()
+	master, err := embedded.Start(job.NewContext(starting, script), cfg)
 	if err != nil {
 		return err
 	}
@@ -88,8 +118,12 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 		}
 		out.reply("done " + string(request))
 	}
-	finished := false
+	finished, exited := false, !announcesExit
 	for request := range requests {
+		exited = exited || request == exitRequest || request == uncaughtRequest || request == leaveRequest
+		if request == uncaughtRequest {
+			host.Of(master).Ends(time.Now(), slog.String("error", "uncaught exception"))
+		}
 		if request != leaveRequest {
 			flush(request)
 			continue
@@ -103,10 +137,16 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 			flush(request)
 		}
 	}
+	if !exited {
+		host.Of(master).Died()
+	}
 	for !finished {
 		finished = module.Finish(ctx, time.Hour)
 	}
 	result, err := module.Close(ctx)
+	if result.Stalled {
+		host.Of(master).Stalled()
+	}
 	if result.Dropped > 0 {
 		out.say(fmt.Sprintf("%d records were dropped: the buffer was full", result.Dropped))
 	}
