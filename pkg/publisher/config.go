@@ -145,6 +145,7 @@ type Config struct {
 
 	stderrLogged bool            // a supervisor logs what the process prints to standard error
 	supervised   bool            // a relay reads what the process prints, unless that was redirected
+	wrapper      bool            // see intake.ForWrapper
 	noServer     error           // why the server of the environment cannot be used
 	natsURLOnly  bool            // the server is that of NATS_URL, which may be meant for the program itself
 	ofProcess    bool            // FromEnv starts the publisher

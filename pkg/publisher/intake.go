@@ -11,7 +11,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-func init() { intake.Of = func(p any) intake.Intake { return &inside{p: p.(*Publisher)} } }
+func init() {
+	intake.Of = func(p any) intake.Intake { return &inside{p: p.(*Publisher)} }
+	intake.ForWrapper = func(cfg any) { cfg.(*Config).wrapper = true }
+}
 
 // inside implements [intake.Intake].
 type inside struct {

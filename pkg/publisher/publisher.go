@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"os"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/nats-io/nats.go"
 
@@ -142,7 +144,7 @@ func (p *Publisher) start() (err error) {
 		to.Diagnostics = natsconn.ExpectHandovers(to.Diagnostics)
 	}
 	p.remote.p = p
-	link, err := sender.Connect(to, natsconn.Hooks{
+	link, ready, err := sender.ConnectWithin(p.cfg.connectWait(), to, natsconn.Hooks{
 		Connected:    func(nc *nats.Conn) { p.up.Store(true); p.remote.listen(nc) },
 		Disconnected: func(*nats.Conn, error) { p.up.Store(false) },
 		Error:        p.connectionError,
@@ -155,10 +157,19 @@ func (p *Publisher) start() (err error) {
 	p.sender.Rejected, p.sender.Silent = p.over.rejected, p.silent
 	p.sender.Discarded, p.sender.Alive = p.fallback.writeLine, true
 	p.crash = p.watchCrash()
-	go p.send(link)
+	go p.send(link, ready)
 	p.leftovers.start(p.cfg, to, p.closing)
 	go p.finish()
 	return nil
+}
+
+// connectWait is how long New waits for the first attempt to connect. A suspended master accepts the connection and does
+// not answer, which must not delay a wrapped command or a job that shares its directory.
+func (c *Config) connectWait() time.Duration {
+	if c.wrapper || c.Job != "" {
+		return 200 * time.Millisecond
+	}
+	return math.MaxInt64
 }
 
 func (p *Publisher) target() sender.Target {

@@ -21,8 +21,13 @@ const (
 //	emit ── put ──> buffer ─┐        ┌── publish ──> server ──> collector
 //	  └── wake, if it rests ┴─ send ─┤
 //	                                 └── answer: release, admit blocked calls, end flushes
-func (p *Publisher) send(link *sender.Link) {
+func (p *Publisher) send(link *sender.Link, ready func() error) {
 	defer close(p.done)
+	if err := ready(); err != nil { // after New has returned; the records stay in the buffer
+		p.complain("connect to NATS", err)
+		<-p.closing
+		return
+	}
 	defer link.Close()
 	if p.cfg.predecessor != nil { // its records come first
 		select {

@@ -62,7 +62,7 @@ func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 		}
 	}
 	c := config{cfg}
-	d := &dialer{cfg: c, events: e}
+	d := &dialer{cfg: c, events: e, dialing: hooks.Dialing}
 	opts, list, err := options(c, d)
 	if err != nil {
 		return nil, err

@@ -22,6 +22,7 @@ type dialer struct {
 	conn              atomic.Pointer[nats.Conn] // set once Connect has returned
 	last              net.Conn                  // of the attempt before
 	events            *events
+	dialing           func() // see Hooks.Dialing
 }
 
 // tellHandshake is called before each round of attempts. nats.go tells why a dial
@@ -43,6 +44,9 @@ func (d *dialer) tellHandshake() {
 func (d *dialer) attempt(open func() (net.Conn, error)) (conn net.Conn, err error) {
 	if d.last != nil {
 		_ = d.last.Close() // closed already, unless its handshake failed
+	}
+	if d.dialing != nil {
+		d.dialing()
 	}
 	d.refreshNKey()
 	d.last = nil

@@ -36,3 +36,7 @@ type Intake interface {
 
 // Of returns the intake of a *publisher.Publisher. That package sets it.
 var Of func(publisher any) Intake
+
+// ForWrapper marks a *publisher.Config as that of a wrapper, whose command must not wait for a server that does not
+// answer. That package sets it.
+var ForWrapper func(config any)

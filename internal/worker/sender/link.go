@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"strconv"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/nats-io/nats.go"
 
@@ -50,10 +52,35 @@ type Link struct {
 	changes chan nats.Status // the connection is there (again), or closed for good
 }
 
-// Connect returns at once; the connection is made in the background.
+// Connect returns after one attempt, which a server that does not answer makes last two seconds. Further attempts are
+// made in the background.
 func Connect(to Target, hooks natsconn.Hooks) (*Link, error) {
 	l := &Link{to: to, hooks: hooks}
 	return l, l.connect()
+}
+
+// ConnectWithin is Connect that waits at most d for the server. Call ready before any use of the link but [Link.Sender];
+// it waits for the end of the first attempt.
+func ConnectWithin(d time.Duration, to Target, hooks natsconn.Hooks) (_ *Link, ready func() error, _ error) {
+	dialing, done := make(chan struct{}), make(chan struct{})
+	hooks.Dialing = sync.OnceFunc(func() { close(dialing) })
+	l := &Link{to: to, hooks: hooks}
+	var err error
+	go func() {
+		defer close(done)
+		err = l.connect()
+	}()
+	ready = func() error { <-done; return err }
+	select {
+	case <-done:
+	case <-dialing: // errors of the configuration come before this
+		select {
+		case <-done:
+		case <-time.After(d):
+			return l, ready, nil
+		}
+	}
+	return l, ready, err
 }
 
 func (l *Link) connect() error {

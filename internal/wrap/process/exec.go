@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/worker/intake"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/internal/wrap/ending"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
@@ -122,6 +123,7 @@ func logEnd(log *publisher.Logger, command Command, e End) {
 // execSettings completes cfg, and returns the variables with which a command that publishes by itself has the same.
 func execSettings(cfg publisher.Config) (_ publisher.Config, env []string) {
 	cfg.NoCrashOutput = true // the relay uses that file
+	intake.ForWrapper(&cfg)
 	if !cfg.NATS.Configured() {
 		cfg.NATS.URL = natsconn.DefaultURL
 		env = append(env, "LOGBRAID_NATS_URL="+cfg.NATS.URL)

@@ -102,6 +102,7 @@ func newPublisher(env environment, log *slog.Logger) (*publisher.Publisher, erro
 		cfg.Buffer = publisher.Unlimited
 	}
 	cfg.Diagnostics, cfg.NoCrashOutput = log, true
+	intake.ForWrapper(&cfg)
 	return publisher.New(cfg)
 }
 
