@@ -26,8 +26,11 @@ type Config struct {
 	// yet. Without it the loop ends there. A consumer over NATS always follows.
 	Follow bool
 	// Job limits Dir to one job: "last", "previous", or a number or ID from "logbraid jobs"; "" means all. A consumer
-	// that follows or resumes goes on from "last" into later jobs.
+	// that follows or resumes goes on from "last" into later jobs, unless UntilEnd is set.
 	Job string
+	// UntilEnd follows Job until it has ended or died, and ends the loop when all its records are read. It implies Follow,
+	// but the job must exist, as that of an embedded master does once it has started.
+	UntilEnd bool
 	// StateDir is where a Durable consumer of Dir keeps its checkpoint; "" means in the log directory. Set it where that
 	// is read-only, or belongs to another user.
 	StateDir string
@@ -143,6 +146,9 @@ func (c Config) problems() problem.List {
 	}
 	if c.Dir == "" && c.Job+c.StateDir != "" {
 		l.Add("Dir", "", "must be set for Job and StateDir", "logs")
+	}
+	if c.UntilEnd && c.Job == "" {
+		l.Add("Job", "", "must be set for UntilEnd, with Dir", "last")
 	}
 	if c.Delivery != "stream" && c.Dir == "" {
 		switch {

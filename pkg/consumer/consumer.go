@@ -69,8 +69,8 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	return &Consumer{source: s, match: newMatcher(cfg), durable: cfg.Durable != "", manual: cfg.ManualCommit}, nil
 }
 
-// Records yields the records as they come, until ctx ends, or the end of a directory that is not followed.
-// An error comes with an empty record: a
+// Records yields the records as they come, until ctx ends, the end of a directory that is not followed, or with
+// [Config.UntilEnd] the end of the job. An error comes with an empty record: a
 // *[Gap] tells what is missing, and the loop goes on; any other error is the last thing yielded.
 // So "continue" is right after each. A loop that was left can be taken up by another call, at the
 // next record. After a restart, a durable consumer begins with the record on which its loop was left.

@@ -27,6 +27,7 @@ type dirReader struct {
 	cancel func()
 
 	// Owned by the loop under way.
+	job       string // with UntilEnd: its ID, which later loops keep
 	match     *filter.Matcher
 	hints     *filter.Hints // nil once a record has matched, or they were given
 	tail      jsonline.TailScanner
@@ -35,6 +36,8 @@ type dirReader struct {
 	saidHere  map[string]bool // notes since the last record, which the next loop meets again
 	current   step            // the line that is being yielded, or on which the last loop was left
 }
+
+func (c Config) waitsForLog() bool { return c.Follow && !c.UntilEnd }
 
 // A step moves the checkpoint behind one line.
 type step struct {
@@ -64,7 +67,7 @@ func (d *dirReader) commit() error {
 
 func newDirReader(cfg Config) (*dirReader, error) {
 	source, err := reader.Locate(cfg.Dir)
-	if err != nil && !(cfg.Follow && errors.Is(err, reader.ErrNoLog)) {
+	if err != nil && !(cfg.waitsForLog() && errors.Is(err, reader.ErrNoLog)) {
 		return nil, err
 	}
 	d := &dirReader{cfg: cfg, match: newMatcher(cfg), hints: filter.NewHints(cfg.filter()),
@@ -125,15 +128,22 @@ func (d *dirReader) read(ctx context.Context, out deliver) error {
 			return err
 		}
 	}
+	if d.cfg.UntilEnd && d.job == "" {
+		if d.job, err = source.JobID(ctx, d.cfg.Job); err != nil {
+			return err
+		}
+	}
 	// The filter is applied here, since gaps show only among all records.
-	req := reader.Request{Job: d.cfg.Job, Committed: true, From: d.at.Cursor, SkipTo: d.cfg.Since, Sift: d.cfg.filter()}
+	req := reader.Request{
+		Job: cmp.Or(d.job, d.cfg.Job), UntilEnd: d.cfg.UntilEnd, Committed: true, From: d.at.Cursor, SkipTo: d.cfg.Since, Sift: d.cfg.filter(),
+	}
 	if req.From.Head != 0 {
 		if req.SkipTo = (time.Time{}); req.Job == "last" {
 			req.Job = "" // which may be another one by now
 		}
 	}
 	show := func(f reader.Found) error { return d.found(f, out) }
-	if d.cfg.Follow {
+	if d.cfg.Follow || d.cfg.UntilEnd {
 		return source.Alone().Follow(ctx, req, show, d.at.saveIfDue)
 	}
 	if err := source.Alone().Read(ctx, req, show); err != nil {
@@ -164,7 +174,7 @@ func (d *dirReader) explain(ctx context.Context, source reader.Source) (err erro
 func (d *dirReader) locate(ctx context.Context) (reader.Source, error) {
 	for {
 		source, err := reader.Locate(d.cfg.Dir)
-		if !d.cfg.Follow || !errors.Is(err, reader.ErrNoLog) {
+		if !d.cfg.waitsForLog() || !errors.Is(err, reader.ErrNoLog) {
 			return source, err
 		}
 		if waiting := "waiting for the log"; !d.said[waiting] {

@@ -271,6 +271,7 @@ type output struct {
 }
 
 func (l *Log) run(ctx context.Context, req Request, out output) error {
+	req.UntilEnd = req.UntilEnd && out.wait != nil
 	if req.UntilEnd {
 		if err := checkUntilEnd(req, l.sources); err != nil {
 			return err

@@ -1,0 +1,56 @@
+package consumer_test
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"log/slog"
+	"os"
+
+	"github.com/logbraid/logbraid/pkg/consumer"
+	"github.com/logbraid/logbraid/pkg/embedded"
+)
+
+// A master totals its own job while it runs. The consumer's loop ends when the job has, behind its last record.
+func ExampleConfig_untilEnd() {
+	ctx := context.Background()
+	dir, err := os.MkdirTemp("", "logs")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	m, err := embedded.Start(ctx, embedded.Config{Dir: dir, App: "shop"})
+	if err != nil {
+		log.Fatal(err)
+	}
+	worker, err := m.Publisher("w1")
+	if err != nil {
+		log.Fatal(err)
+	}
+	c, err := consumer.Start(ctx, consumer.Config{Dir: dir, Job: m.Job(), UntilEnd: true, Where: []string{"logger=orders"}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer c.Close()
+
+	closed := make(chan error)
+	go func() {
+		orders := worker.Logger("orders")
+		for i := range 1000 {
+			orders.Info("paid", slog.Int("cents", i))
+		}
+		closed <- m.Close(ctx) // ends the job
+	}()
+
+	var orders, total int64
+	for rec, err := range c.Records(ctx) {
+		if err != nil {
+			fmt.Println(err)
+			continue
+		}
+		cents, _ := rec.Int("cents")
+		orders, total = orders+1, total+cents
+	}
+	fmt.Println(orders, "orders,", total, "cents, error:", <-closed)
+	// Output: 1000 orders, 499500 cents, error: <nil>
+}
