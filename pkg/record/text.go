@@ -14,6 +14,7 @@ type TextOptions struct {
 	// Worker is an ANSI sequence for the worker's name, so that each can have its colour; "" gives it none.
 	// It counts with Color only.
 	Worker string
+	App    bool // put the app before the worker's name: etl.load[shop/w3]
 }
 
 // AppendText appends a line of the log as text, with its newline:
@@ -30,7 +31,7 @@ func AppendText(dst, line []byte, o TextOptions) []byte {
 	if n := len(line); n > 0 && line[n-1] == '\n' {
 		line = line[:n-1]
 	}
-	if !o.Color {
+	if !o.Color && !o.App {
 		if out, ok := appendPlain(dst, line); ok {
 			return out
 		}
@@ -61,6 +62,9 @@ func appendAny(dst, line []byte, o TextOptions) []byte {
 		dst = appendWord(dst, v.logger)
 	}
 	dst = append(dst, '[')
+	if o.App && len(v.app) > 0 {
+		dst = append(appendWord(dst, v.app), '/')
+	}
 	if len(v.worker) > 0 {
 		if o.Color && o.Worker != "" {
 			dst = append(dst, o.Worker...)
@@ -105,9 +109,9 @@ func appendNoRecord(dst, line []byte) []byte {
 
 // A view is what the text of a record needs, as parts of its line.
 type view struct {
-	time                []byte // 30 bytes, or nil
-	level               Level
-	logger, worker, msg []byte // unescaped
+	time                     []byte // 30 bytes, or nil
+	level                    Level
+	logger, app, worker, msg []byte // unescaped
 
 	err, stack, caller, original []byte // JSON
 	foreign                      bool
@@ -125,7 +129,7 @@ func (v *view) read(dst []field, line []byte) ([]field, bool) {
 	}
 	end := len(line)
 	if t, ok := jsonline.ScanTail(line); ok { // field by field the text takes 15 % longer
-		v.worker, end = t.Worker, t.Start
+		v.app, v.worker, end = t.App, t.Worker, t.Start
 	}
 	for s.N == 0 || s.At < end {
 		key, value, ok := s.Next()
@@ -154,6 +158,8 @@ func (v *view) set(key, value []byte) bool {
 		}
 	case "logger":
 		v.logger = text(value)
+	case "app":
+		v.app = text(value)
 	case "worker":
 		v.worker = text(value)
 	case "msg":
@@ -168,7 +174,7 @@ func (v *view) set(key, value []byte) bool {
 		v.original = value
 	case "foreign":
 		v.foreign = string(value) == "true"
-	case "app", "run", "seq", "truncated": // not shown
+	case "run", "seq", "truncated": // not shown
 	default:
 		return false
 	}

@@ -26,6 +26,7 @@ import (
 type logsFlags struct {
 	selection
 	follow, json, csv bool
+	untilEnd          bool
 	columns           []string
 	last, around      int
 	group             string
@@ -46,7 +47,7 @@ needs no running collector, and does not slow one down. FILE is one of several
 JSON logs, such as logs/orders.jsonl, the log file of any other program, or - for
 standard input. Several files or directories are merged by time, each run in order
 and each record once. Times are shown in UTC. Skipped lines and deleted files are
-reported on standard error.
+reported on standard error. Records of several apps are shown as logger[app/worker].
 
 --filter takes comparisons (status>=500, status=500,502, route=/api/*, msg~^GET),
 words and "quoted text" to search for in any case, and, or, not and brackets.
@@ -55,6 +56,7 @@ With --nats-url it shows records from any machine, while they are logged. Record
 that did not reach it, it counts on standard error. In stream delivery --since
 shows older ones first, as far as the stream still has them.`,
 		Example: `  logbraid logs -f
+  logbraid logs --job last -f --until-end
   logbraid logs --level warn --since 10m
   logbraid logs --grep 'timeout|refused' -C 3 --worker w3
   logbraid logs --filter 'level>=error or (status=500,502 and not "health check")'
@@ -68,6 +70,7 @@ shows older ones first, as far as the stream still has them.`,
 	var l logsFlags
 	fs := c.Flags()
 	fs.BoolVarP(&l.follow, "follow", "f", false, "go on with what is logged from now on")
+	fs.BoolVar(&l.untilEnd, "until-end", false, "follow --job until it has ended and all its records are shown")
 	fs.IntVarP(&l.last, "tail", "n", 0, "the newest `number` of records only; with --follow alone 10")
 	l.selection.addFlags(fs)
 	fs.StringVar(&l.group, "group", "", "the records of one error group, by its `ID` from \"logbraid errors\"")
@@ -104,9 +107,14 @@ func (l *logsFlags) check(fs *pflag.FlagSet, wrong *problem.List) reader.Request
 	if l.json && l.columns != nil {
 		wrong.Add("--json", "", "cannot be combined with --csv or --columns", "")
 	}
+	if l.untilEnd && l.job == "" {
+		wrong.Add("--until-end", "", "needs --job", "--job last")
+	}
+	l.follow = l.follow || l.untilEnd
 	if until := req.Filter.Until; !until.IsZero() && until.Before(time.Now()) {
 		l.follow = false
 	}
+	req.UntilEnd = l.untilEnd && l.follow
 	switch {
 	case l.last != 0:
 	case fs.Changed("tail"):
@@ -138,6 +146,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 			return err
 		}
 		out.UseCSV(l.columns)
+		out.NameApps()
 		return out.FromNATS(ctx, l.Consumer, filter.NewMatcher(req.Filter))
 	}
 	if err := loaded.Check(wrong.Err()); err != nil {
@@ -158,6 +167,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 		req.Last = 0
 	}
 	out.UseCSV(l.columns)
+	out.NameApps()
 	found, err := l.ranking.read(ctx, log, req, out, l.follow)
 	if err != nil || l.follow || log.Piped() && found == l.ranking.limit && found > 0 { // more may never come
 		return err

@@ -41,7 +41,7 @@ func (r *ranking) check(fs *pflag.FlagSet, wrong *problem.List) {
 	if r.reverse && r.field == "" {
 		wrong.Add("--reverse", "", "needs --sort", "--sort time")
 	}
-	for _, pair := range [][2]string{{"sort", "follow"}, {"sort", "tail"}, {"sort", "context"}, {"limit", "tail"}, {"limit", "context"}} {
+	for _, pair := range [][2]string{{"sort", "follow"}, {"sort", "until-end"}, {"sort", "tail"}, {"sort", "context"}, {"limit", "tail"}, {"limit", "context"}} {
 		if fs.Changed(pair[0]) && fs.Changed(pair[1]) {
 			wrong.Add("--"+pair[0], "", "cannot be combined with --"+pair[1], "")
 		}

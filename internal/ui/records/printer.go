@@ -14,8 +14,10 @@ import (
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/csvline"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -26,7 +28,8 @@ type Printer struct {
 	terminal bool
 	json     bool
 	color    bool
-	text     []byte // of one record
+	text     []byte    // of one record
+	apps     *appNames // nil: text never names them
 
 	extraction *filter.Extraction
 	extended   []byte
@@ -48,7 +51,10 @@ func NewPrinter(w, stderr io.Writer, json, color bool) *Printer {
 }
 
 // Write puts other text between the records.
-func (o *Printer) Write(p []byte) (int, error) { return o.w.Write(p) }
+func (o *Printer) Write(p []byte) (int, error) {
+	o.release()
+	return o.w.Write(p)
+}
 
 // Notes writes to stderr, behind the records so far.
 func (o *Printer) Notes(notes ...string) error {
@@ -61,6 +67,7 @@ func (o *Printer) Notes(notes ...string) error {
 
 // Flush writes what is buffered.
 func (o *Printer) Flush() error {
+	o.release()
 	if err := o.w.Flush(); err != nil {
 		return fmt.Errorf("write records: %w", err)
 	}
@@ -73,7 +80,9 @@ func (o *Printer) Found(f reader.Found) error {
 		return o.Notes(f.Missed)
 	}
 	if f.Apart && !o.json && o.columns == nil {
-		o.w.WriteString("--\n")
+		if held, _ := o.hold(nil); !held {
+			_ = o.writeText(nil) // the record meets the error
+		}
 	}
 	return o.record(f.Line)
 }
@@ -109,26 +118,53 @@ func (o *Printer) Extended(line []byte) []byte {
 
 func (o *Printer) record(line []byte) error {
 	line = o.Extended(line)
-	if o.columns != nil {
+	held, late := o.hold(line)
+	if held {
+		return nil
+	}
+	if late {
+		if err := o.Notes(fmt.Sprintf("from here on records name their app; those above are of %s", text.Printable(o.apps.first))); err != nil {
+			return err
+		}
+	}
+	var err error
+	switch {
+	case o.columns != nil:
 		o.cells.Pick(line)
 		for i, cell := range o.cells.Values {
 			o.filled[i] = o.filled[i] || cell != nil
 		}
 		o.text = csvline.Append(o.text[:0], o.cells.Values, o.terminal)
-	} else if o.json {
+		_, err = o.w.Write(o.text)
+	case o.json:
 		o.text = append(append(o.text[:0], line...), '\n')
-	} else {
-		options := record.TextOptions{Color: o.color, Stack: true}
-		if o.color {
-			tail, _ := jsonline.ScanTail(line)
-			options.Worker = workerColor(tail.App, tail.Worker)
-		}
-		o.text = record.AppendText(o.text[:0], line, options)
+		_, err = o.w.Write(o.text)
+	default:
+		err = o.writeText(line)
 	}
-	if _, err := o.w.Write(o.text); err != nil || !o.terminal {
+	if err != nil || !o.terminal {
 		return err
 	}
 	return o.Flush() // the search for the next one may take long
+}
+
+// writeText writes a record for people, or for an empty line the separator between two.
+func (o *Printer) writeText(line []byte) error {
+	if len(line) == 0 {
+		_, err := o.w.WriteString("--\n")
+		return err
+	}
+	options := record.TextOptions{Color: o.color, Stack: true}
+	if several := o.apps != nil && o.apps.several; several || o.color {
+		tail, _ := jsonline.ScanTail(line)
+		options.App = several && string(tail.App) != layout.OwnApp
+		if o.color {
+			options.Worker = workerColor(tail.App, tail.Worker)
+		}
+	}
+	o.text = record.AppendText(o.text[:0], line, options)
+	_, err := o.w.Write(o.text)
+	return err
 }
 
 // workerColors leave out those that mean a level.

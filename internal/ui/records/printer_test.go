@@ -2,10 +2,14 @@ package records
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
 // On a terminal every worker has its colour, always the same.
@@ -33,5 +37,34 @@ func TestWorkerColors(t *testing.T) {
 	}
 	if len(colors["w0"]) != 1 || len(colors["w1"]) != 1 || strings.Count(shown.String(), "\n") != 4 {
 		t.Errorf("%v\n%q", colors, shown.String())
+	}
+}
+
+func TestSeveralAppsAreToldApart(t *testing.T) {
+	for given, want := range map[string]string{
+		"logbraid a a":      "[w1] [w1] [w1]",
+		"logbraid a -- a b": "[w1] [a/w1] -- [a/w1] [b/w1]",
+		"flush a b":         "[a/w1] [b/w1]",
+		"a flush a b a":     "[w1] [w1] those above are of a [b/w1] [a/w1]",
+	} {
+		var shown bytes.Buffer
+		o := NewPrinter(&shown, &shown, false, false)
+		o.NameApps()
+		var err error
+		apart := false
+		for _, app := range strings.Fields(given + " flush") {
+			switch app {
+			case "flush":
+				err = errors.Join(err, o.Flush())
+			case "--":
+				apart = true
+			default:
+				line := fmt.Appendf(nil, `{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl","msg":"m","app":%q,"worker":"w1","run":"r","seq":1}`, app)
+				err, apart = errors.Join(err, o.Found(reader.Found{Line: line, Apart: apart})), false
+			}
+		}
+		if got := strings.Join(regexp.MustCompile(`\[.*\]|--|those.*`).FindAllString(shown.String(), -1), " "); got != want || err != nil {
+			t.Errorf("%s: %v\n%s", given, err, &shown)
+		}
 	}
 }

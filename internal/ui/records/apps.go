@@ -1,0 +1,93 @@
+package records
+
+import (
+	"bytes"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// Records are printed as they are found, so it is not known at first whether they are of several apps. The first ones are
+// held back until a second app appears, other output follows, or one of these limits is reached.
+const (
+	maxHeld     = 256 << 10
+	maxHeldTime = 200 * time.Millisecond // on a terminal
+)
+
+// appNames decides whether records are printed with their app.
+type appNames struct {
+	tail  jsonline.TailScanner
+	first string
+
+	mu      sync.Mutex // until the held records are printed, the timer may print them
+	several bool
+	holding bool
+	held    []byte // lines; an empty one stands for a separator
+	timer   *time.Timer
+}
+
+// NameApps has text name each record's app, if the records are of several. logbraid's own do not count.
+func (o *Printer) NameApps() {
+	if !o.json && o.columns == nil {
+		o.apps = &appNames{holding: true}
+	}
+}
+
+// isSecond reports whether a record is of another app than the first.
+func (a *appNames) isSecond(line []byte) bool {
+	if !a.tail.Scan(line) || len(a.tail.App) == 0 || string(a.tail.App) == layout.OwnApp {
+		return false
+	}
+	if a.first == "" {
+		a.first = string(a.tail.App)
+	}
+	return string(a.tail.App) != a.first
+}
+
+// hold takes each line that is to be printed as text, and reports whether it has kept it. late says that it is the first of a
+// second app, and that records were printed without their app.
+func (o *Printer) hold(line []byte) (held, late bool) {
+	a := o.apps
+	if a == nil || a.several {
+		return false, false
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.several = len(line) > 0 && a.isSecond(line)
+	if !a.holding {
+		return false, a.several
+	}
+	if a.several || len(a.held)+len(line) > maxHeld {
+		o.releaseLocked()
+		return false, false
+	}
+	a.held = append(append(a.held, line...), '\n')
+	if o.terminal && a.timer == nil {
+		a.timer = time.AfterFunc(maxHeldTime, o.release)
+	}
+	return true, false
+}
+
+// release prints the records that are held. Without any, later ones are still held.
+func (o *Printer) release() {
+	if a := o.apps; a != nil {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		if len(a.held) > 0 {
+			o.releaseLocked()
+		}
+	}
+}
+
+func (o *Printer) releaseLocked() {
+	a := o.apps
+	for line := range bytes.Lines(a.held) {
+		_ = o.writeText(line[:len(line)-1]) // the next write meets the error
+	}
+	a.holding, a.held = false, nil
+	if o.terminal {
+		_ = o.w.Flush()
+	}
+}
