@@ -10,6 +10,7 @@
 //	GET summary?FILTERS    error groups and fields of the matches (summary.go)
 //	GET runs?FILTERS       their workers and runs
 //	GET jobs               the jobs of the log
+//	GET endings?FILTERS    the jobs that failed, were killed or died, as sentences
 //	GET download?FILTERS   the matches as a file (download.go)
 //
 // FILTERS are named as the flags of "logbraid logs" are (request.go).
@@ -69,6 +70,7 @@ func (p *Page) Handler(token string) http.Handler {
 		"/view": p.serveView, "/live": p.serveLive, "/download": p.serveDownload,
 		"/search": p.scan(newTurn(), search), "/query": p.scan(newTurn(), query), "/around": p.scan(newTurn(), around),
 		"/summary": p.scan(panels, summarize), "/runs": p.scan(panels, timeline), "/jobs": p.scan(newTurn(), jobs),
+		"/endings": p.scan(newTurn(), endings),
 	} {
 		mux.Handle("GET "+path, p.limited(serve))
 	}

@@ -2,6 +2,7 @@ package page
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -151,6 +152,10 @@ type job struct {
 	Records uint64    `json:"records"`
 	Errors  uint64    `json:"errors"`
 	Apps    []string  `json:"apps"`
+
+	Command  string `json:"command"`
+	Status   string `json:"status"` // with the exit status or signal
+	Duration string `json:"duration"`
 }
 
 // jobs answers with the newest jobs of the whole log, the newest first.
@@ -158,7 +163,16 @@ func jobs(r *http.Request, log *reader.Log, _ reader.Request) (any, error) {
 	all, err := log.Jobs(r.Context(), nil)
 	list := []job{}
 	for _, j := range slices.Backward(all[max(0, len(all)-maxJobs):]) {
-		list = append(list, job{j.Number, j.ID, j.Started, j.Records, j.Errors, j.Apps})
+		list = append(list, job{j.Number, j.ID, j.Started, j.Records, j.Errors, j.Apps, j.Command, j.Brief(), overview.JobDuration(j)})
 	}
 	return list, err
+}
+
+// endings answers with what no group of errors may show: a job that was killed has left no record of that.
+func endings(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
+	bad, err := log.BadEndings(r.Context(), req)
+	if errors.Is(err, reader.ErrNoLog) {
+		err = nil
+	}
+	return append([]string{}, overview.EndingLines(bad, time.Now())...), err
 }

@@ -61,6 +61,28 @@ func TestFieldsAndColumns(t *testing.T) {
 	}
 }
 
+func TestJobThatDiedIsShown(t *testing.T) {
+	dir := t.TempDir()
+	const start = `{"time":"2020-03-10T03:00:00.000000000Z","level":"info","logger":"logbraid","msg":"logbraid collector started","command":"./etl",` +
+		`"app":"logbraid","worker":"collector","run":%q,"seq":1}` + "\n"
+	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), fmt.Appendf(nil, start+start, "AAAAAAAAAA", "BBBBBBBBBB"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s, err := ServeDirs(t.Context(), Listener{Address: "127.0.0.1:0"}, []string{dir})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	if list := answer[[]job](t, s.URL+"jobs"); len(list) != 2 || list[1].Status != "died" || list[1].Command != "./etl" {
+		t.Errorf("%+v", list)
+	}
+	for query, want := range map[string]int{"": 1, "job=1": 1, "job=last": 0, "app=other": 0} {
+		if lines := answer[[]string](t, s.URL+"endings?"+query); len(lines) != want {
+			t.Errorf("%s: %q", query, lines)
+		}
+	}
+}
+
 func TestSplitFunctions(t *testing.T) {
 	got := splitFunctions(` count,sum (number(x))  share(a=")" or b=1,2) p99(`)
 	if want := []string{"count", "sum (number(x))", `share(a=")" or b=1,2)`, "p99("}; !slices.Equal(got, want) {

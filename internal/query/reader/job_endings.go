@@ -25,7 +25,12 @@ func (j Job) Matches(f filter.Filter) bool {
 
 // BadEndings returns the jobs that failed, were killed or died, among those of a request's job, apps and time, oldest first.
 // It is several times faster than Jobs, since it reads only logbraid's own records. So the jobs have no numbers or counts.
+// A request that selects records by anything else, or only fatal ones, gets none.
 func (l *Log) BadEndings(ctx context.Context, req Request) ([]Job, error) {
+	if f := req.Filter; f.Level > record.Error || len(f.Loggers)+len(f.Workers)+len(f.Where) > 0 || f.Run != "" ||
+		f.Grep != nil || f.Expr != nil || f.Extract != nil || f.Test != nil {
+		return nil, nil
+	}
 	sources, err := l.withJob(ctx, &req)
 	if err != nil {
 		return nil, err

@@ -176,6 +176,10 @@ func (l *lister) listOnce(ctx context.Context) error {
 	if l.Most {
 		slices.SortStableFunc(list, func(a, b overview.Group) int { return cmp.Compare(b.Count, a.Count) })
 	}
+	bad, err := l.log.BadEndings(ctx, l.Request)
+	if err != nil && !(l.Follow && errors.Is(err, reader.ErrNoLog)) {
+		return err
+	}
 	if len(list) == 0 && !l.log.Foreign() {
 		ctx, cancel := context.WithTimeout(ctx, verifyTime)
 		defer cancel()
@@ -188,9 +192,13 @@ func (l *lister) listOnce(ctx context.Context) error {
 	empty := "nothing went wrong"
 	switch {
 	case l.JSON:
-		return cli.WriteJSON(l.Out, list)
-	case len(list) > 0:
-		return overview.WriteGroups(l.Out, list, forgotten, time.Now())
+		err := cli.WriteJSON(l.Out, list)
+		for _, line := range overview.EndingLines(bad, time.Now()) {
+			err = cmp.Or(err, l.Show(reader.Found{Missed: line}))
+		}
+		return err
+	case len(list) > 0 || len(bad) > 0:
+		return l.write(list, forgotten, bad)
 	case l.partial || forgotten > 0:
 		empty = "none among the records read, which may not be all"
 	case all > 0:
@@ -201,6 +209,21 @@ func (l *lister) listOnce(ctx context.Context) error {
 		empty = "no line was recognised as a warning or an error"
 	}
 	_, err = fmt.Fprintln(l.Out, empty)
+	return err
+}
+
+// write prints the groups, and below them the jobs that ended badly.
+func (l *lister) write(list []overview.Group, forgotten int, bad []reader.Job) error {
+	now := time.Now()
+	err := overview.WriteGroups(l.Out, list, forgotten, now)
+	lines := overview.EndingLines(bad, now)
+	if len(list) > 0 && len(lines) > 0 {
+		lines = slices.Insert(lines, 0, "")
+	}
+	for _, line := range lines {
+		_, failed := fmt.Fprintln(l.Out, line)
+		err = cmp.Or(err, failed)
+	}
 	return err
 }
 

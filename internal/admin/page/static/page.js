@@ -66,6 +66,8 @@ function setTimes(since, until) {
   state.set("mode", "history")
 }
 
+const brief = text => text.length > 50 ? text.slice(0, 49) + "…" : text
+
 // listJobs reads the whole log, so it waits until somebody reaches for the list.
 function listJobs() {
   const select = $("job")
@@ -73,8 +75,8 @@ function listJobs() {
   ask(select, "jobs", {quiet: true, fail: problem => { select.title = problem }, show: jobs => {
     select.listed = Date.now()
     select.length = 2
-    select.append(...jobs.map(job => new Option(`Job ${job.number} · ${clock(job.started, 16)} · ${visible(job.apps.slice(0, 3).join(", "))} · `
-      + counted(job.records, "record") + (job.errors ? ", " + counted(job.errors, "error") : ""), job.id)))
+    select.append(...jobs.map(job => new Option([`Job ${job.number}`, clock(job.started, 16), visible(brief(job.command || job.apps.slice(0, 3).join(", "))),
+      visible(job.status), job.duration, job.errors && counted(job.errors, "error")].filter(Boolean).join(" · "), job.id)))
     choose(select, state.get("job") || "")
   }})
 }

@@ -4,7 +4,7 @@
 // a filter its chart, groups and workers come from the view, which misses nothing and costs nothing more.
 
 import {chartLevels, scale, zoomable} from "./chart.js"
-import {$, ask, cancel, note, tip} from "./dom.js"
+import {$, ask, cancel, make, note, tip} from "./dom.js"
 import {clock, count, counted, interval, iso} from "./format.js"
 import {order, showFields, showGroups, showWorkers, sortBy} from "./side.js"
 import {aroundRun, go, isFiltered, mode, selection, state} from "./state.js"
@@ -104,6 +104,24 @@ function showSummary() {
   note("fields-note", [...unlisted ? [`the first ${fields.length}`] : [], ...live() ? notes : []].join(" · "))
 }
 
+const endings = {} // of the jobs that failed, were killed or died: key, and lines or problem
+
+// readEndings reads the whole log, so a live page asks again only when a collector has come or gone, and only if it would
+// otherwise say that nothing went wrong.
+function readEndings(since, needed) {
+  const key = needed && [mode(), selection(), latest?.finished, latest?.started].join()
+  if (key === endings.key) return
+  const done = (lines, problem) => {
+    Object.assign(endings, {lines, problem})
+    $("endings").replaceChildren(...(lines || []).map(line => make("p", "", line)))
+  }
+  endings.key = key
+  cancel($("endings"))
+  done(needed ? undefined : [])
+  if (needed) ask($("endings"), `endings?${selection()}` + (since ? "&since=" + iso(since) : ""),
+    {quiet: true, show: lines => { done(lines); showWrong() }, fail: problem => { done(undefined, problem); showWrong() }})
+}
+
 function showWrong() {
   const data = fromView() ? latest : summary.answer
   if (!data) {
@@ -115,8 +133,11 @@ function showWrong() {
     : {from: data.chart.from, width: data.chart.width, counts: g.chart}}))
   const partial = fromView() ? data.missed : data.notes.length
   const since = fromView() ? data.since : live() && viewBars().from
+  readEndings(since, !live() || !groups.length || latest?.finished)
+  const nothing = endings.problem ? "none among the records read" : !endings.lines ? "reading ..." : endings.lines.length ? "a job did not end well"
+    : partial || !latest?.ok ? "none among the records read" : isFiltered() ? "nothing that matches" : "nothing"
   note("groups-note", [data.all_groups > groups.length ? `${groups.length} of ${count(data.all_groups)} groups`
-    : groups.length ? counted(groups.length, "group") : partial || !latest?.ok ? "none among the records read" : isFiltered() ? "nothing that matches" : "nothing",
+    : groups.length ? counted(groups.length, "group") : nothing,
   since && `since ${clock(since, 16)}`, groups.length && partial && "of the records read"].filter(Boolean).join(" · "))
   showGroups(groups, {range: range() || {from: 0, to: 1}, now: now(), live: live(), choose: g => go(() => {
     if (g.id === state.get("group")) return state.delete("group")

@@ -1,0 +1,60 @@
+package overview
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/query/reader"
+)
+
+// listedEndings is how many jobs stand beside the error groups.
+const listedEndings = 5
+
+// EndingLines describes the newest of the jobs that ended badly, newest first.
+func EndingLines(bad []reader.Job, now time.Time) (lines []string) {
+	for _, j := range slices.Backward(bad[max(0, len(bad)-listedEndings):]) {
+		what := j.Command
+		if what == "" {
+			what = strings.Join(j.Apps, ", ")
+		}
+		if what != "" {
+			what = text.Printable(what) + ", "
+		}
+		lines = append(lines, fmt.Sprintf("job %s (%sstarted %s) %s", j.ID, what, Clock(j.Started, now), howEnded(j.Ending)))
+	}
+	if more := len(bad) - listedEndings; more > 0 {
+		lines = append(lines, fmt.Sprintf(program.Hint(`and %d more; "logbraid jobs --failed" lists all`), more))
+	}
+	return lines
+}
+
+func howEnded(e reader.Ending) string {
+	switch {
+	case e.Status == reader.Killed:
+		return "was killed by " + text.Printable(e.Signal)
+	case e.Status == reader.Died:
+		return "died: it is gone and wrote no end"
+	case e.Error != "":
+		return "failed: " + text.Printable(e.Error)
+	}
+	return fmt.Sprintf("failed with exit status %d", *e.ExitStatus)
+}
+
+// JobDuration is for people. A > marks what is only the time until the job's last record.
+func JobDuration(j reader.Job) string {
+	d := time.Duration(j.DurationMS) * time.Millisecond
+	switch {
+	case d >= time.Minute:
+		d = d.Round(time.Second)
+	case d >= time.Second:
+		d = d.Round(100 * time.Millisecond)
+	}
+	if j.Status == reader.Died || j.Status == reader.Unknown {
+		return ">" + d.String()
+	}
+	return d.String()
+}
