@@ -1,11 +1,18 @@
 package commands
 
 import (
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/ui/table"
 )
@@ -13,18 +20,41 @@ import (
 func newJobsCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "jobs",
-		Short: "List the jobs in a log: one for each start of a master or collector",
-		Long: `Jobs lists what was written between one start of a master or collector and the
-next, oldest first. The --job flag of logs, query, fields and errors takes a number
-or an ID from this list. Numbers change when retention deletes old jobs; IDs stay.`,
+		Short: "List the jobs in a log: what ran, for how long, and how it ended",
+		Long: `Jobs lists each start of a master, a collector or "logbraid run", oldest first.
+The --job flag of logs, query, fields and errors takes a number or an ID from this
+list. Numbers change when retention deletes old jobs; IDs stay. A narrow terminal
+leaves out the ID and the app; a pipe gets them. --json and --csv have more.
+
+The status is one of:
+  running  it holds the directory's lock, or shares the directory and is alive
+  ok       exit status 0
+  failed   another exit status, or an error: it could not be started, or crashed
+  killed   by a signal
+  ended    it closed its log; logbraid was not its parent and saw no exit status
+  died     it is gone and wrote no end, as after kill -9 or a power cut
+  unknown  an older version wrote it, or the log or its state do not show the end`,
 		Example: `  logbraid jobs
+  logbraid jobs --failed --since yesterday
+  logbraid jobs --app backup --tail 7
   logbraid logs --job 2 --level error`,
 		Args: cobra.NoArgs,
 	}
 	var q question
-	q.addTableFlags(c.Flags())
+	var failed bool
+	var last int
+	fs := c.Flags()
+	fs.BoolVar(&failed, "failed", false, "only the jobs that failed, were killed or died")
+	fs.StringVar(&q.spec.Since, "since", "", "the jobs that ran at or after a `time`: 15m, 2w, yesterday, 10:30, 2026-11-22T10:00")
+	fs.StringArrayVar(&q.spec.Apps, "app", nil, "the jobs of applications, as `patterns`")
+	fs.IntVarP(&last, "tail", "n", 0, "the newest `number` of jobs only")
+	q.addTableFlags(fs)
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		log, _, err := q.open(c, nil)
+		var wrong problem.List
+		if last < 0 {
+			wrong.Add("--tail", strconv.Itoa(last), "is a number of jobs", "10")
+		}
+		log, req, err := q.open(c, wrong.Err())
 		if err != nil {
 			return err
 		}
@@ -32,15 +62,71 @@ or an ID from this list. Numbers change when retention deletes old jobs; IDs sta
 		if err != nil {
 			return err
 		}
-		if q.json {
+		jobs = slices.DeleteFunc(jobs, func(j reader.Job) bool { return !j.Matches(req.Filter) })
+		if failed {
+			jobs = onlyFailed(jobs, c.ErrOrStderr())
+		}
+		if fs.Changed("tail") {
+			jobs = jobs[max(0, len(jobs)-last):]
+		}
+		switch {
+		case q.json:
 			return cli.WriteJSON(c.OutOrStdout(), jobs)
+		case q.csv:
+			return jobsCSV(jobs).WriteCSV(c.OutOrStdout())
 		}
-		t := &table.Table{Columns: []string{"number", "id", "started", "duration", "records", "warnings", "errors", "workers", "apps", "dir"}}
-		for _, j := range jobs {
-			t.Add(j.Number, j.ID, j.Started.UTC().Format(time.RFC3339), j.Ended.Sub(j.Started).Round(time.Second).String(),
-				j.Records, j.Warnings, j.Errors, j.Workers, strings.Join(j.Apps, " "), j.Dir)
-		}
-		return q.write(c.OutOrStdout(), t)
+		return jobsTable(jobs, time.Now()).WriteText(c.OutOrStdout())
 	}
 	return c
+}
+
+// onlyFailed also says how many jobs may have failed without the log showing it.
+func onlyFailed(jobs []reader.Job, stderr io.Writer) []reader.Job {
+	unknown := 0
+	for _, j := range jobs {
+		if j.Status == reader.Unknown {
+			unknown++
+		}
+	}
+	if unknown > 0 {
+		printNotes(stderr, fmt.Sprintf("left out: %d of %d jobs, whose status is unknown", unknown, len(jobs)))
+	}
+	return slices.DeleteFunc(jobs, func(j reader.Job) bool { return !j.Status.Bad() })
+}
+
+func jobsTable(jobs []reader.Job, now time.Time) *table.Table {
+	t := &table.Table{Columns: []string{"number", "id", "started", "status", "duration", "errors", "app", "command"}, Optional: []string{"id", "app"}}
+	severalDirs := slices.ContainsFunc(jobs, func(j reader.Job) bool { return j.Dir != jobs[0].Dir })
+	if severalDirs {
+		t.Columns = slices.Insert(t.Columns, len(t.Columns)-1, "dir")
+	}
+	for _, j := range jobs {
+		row := []any{j.Number, j.ID, overview.Clock(j.Started, now), j.Brief(), overview.JobDuration(j), j.Errors, orNil(strings.Join(j.Apps, ","))}
+		if severalDirs {
+			row = append(row, j.Dir)
+		}
+		t.Add(append(row, orNil(j.Command))...)
+	}
+	return t
+}
+
+// jobsCSV gets new columns at the end only.
+func jobsCSV(jobs []reader.Job) *table.Table {
+	t := &table.Table{Columns: []string{
+		"number", "id", "started", "duration", "records", "warnings", "errors", "workers", "apps", "dir",
+		"status", "exit_status", "signal", "error", "duration_ms", "command", "host", "cwd",
+	}}
+	for _, j := range jobs {
+		t.Add(j.Number, j.ID, j.Started.UTC().Format(time.RFC3339), (time.Duration(j.DurationMS) * time.Millisecond).Round(time.Second).String(),
+			j.Records, j.Warnings, j.Errors, j.Workers, strings.Join(j.Apps, " "), j.Dir,
+			j.Status, j.ExitStatus, j.Signal, j.Error, j.DurationMS, j.Command, j.Host, j.Cwd)
+	}
+	return t
+}
+
+func orNil(text string) any {
+	if text == "" {
+		return nil
+	}
+	return text
 }

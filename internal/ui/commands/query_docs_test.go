@@ -138,10 +138,10 @@ func TestQueryPageListings(t *testing.T) {
 		{"CSV", `^(\d+,'=copper,-0.5 ?){12}$`, ""},
 		{"percentiles", `^w1,6,106 w7,12,112$`, ""},
 		{"errors per minute", `^2026-03-10T10:00:00Z 2 2026-03-10T10:01:00Z 1$`, ""},
-		{"jobs", `^1 \w+ \S+ \S+ 20 0 1 1 search logs 2 \w+ \S+ \S+ 21 0 2 1 search logs$`, ""},
+		{"jobs", `^1 \w+ \S+ ended \S+ 1 search .+ 2 \w+ \S+ ended \S+ 2 search .+$`, ""},
 		{"one job", `^error 1$`, ""},
 		{"what is new", `^1 [^E]* ERROR out of cash$`, ""},
-		{"two logs", `^41$`, ""},
+		{"two logs", `^43$`, ""},
 		{"DuckDB", `^10,39(.0)? 11,33(.0)?$`, "command -v duckdb"},
 		{"pandas", `^10,39.0 11,33.0$`, `test "$CI" = true && python3 -c 'import pandas'`},
 	}

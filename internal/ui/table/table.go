@@ -15,6 +15,8 @@ type Table struct {
 	Rows    [][]json.RawMessage
 	Keys    int // so many columns name the row; their numbers are never rounded
 	Bar     int // the column that a terminal gets bars for; 0: none
+	// Optional columns are left out, in this order, while a terminal has too little room for the last column. That is then cut to fit.
+	Optional []string
 }
 
 // Add appends a row of strings, numbers and the like.

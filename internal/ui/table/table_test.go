@@ -55,3 +55,20 @@ b      1  ███       5
 		t.Errorf("%v\n%s", err, &out)
 	}
 }
+
+func TestFitToTheTerminal(t *testing.T) {
+	table := Table{Columns: []string{"n", "id", "app", "command"}, Optional: []string{"id", "app"}}
+	table.Add(1, "W2X4HKFMWB", "etl", "python3 /srv/etl/load_all_the_orders.py")
+	for screen, want := range map[int]string{
+		0:  "1  W2X4HKFMWB  etl  python3 /srv/etl/load_all_the_orders.py",
+		50: "1  W2X4HKFMWB  etl  python3 /srv/etl/load_all_t...",
+		47: "1  etl  python3 /srv/etl/load_all_the_orders.py",
+		20: "1  python3 /srv/e...",
+		1:  "1  pyth...",
+	} {
+		var out strings.Builder
+		if err := table.writeText(&out, screen); err != nil || strings.Split(out.String(), "\n")[1] != want {
+			t.Errorf("%d columns: %v\n%s", screen, err, &out)
+		}
+	}
+}

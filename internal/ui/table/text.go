@@ -23,6 +23,7 @@ const (
 	maxCell = 80
 	maxBar  = 40
 	minBar  = 5
+	minLast = 30 // what the last column should keep
 )
 
 // terminalWidth is 0 for what is no terminal.
@@ -50,6 +51,9 @@ func (t *Table) writeText(w io.Writer, screen int) error {
 		}
 		columns[i], free = cells, free-align(cells, right)-2
 	}
+	if screen > 0 && t.Optional != nil {
+		columns = t.fit(columns, free+2)
+	}
 	if t.Bar > 0 && free > minBar {
 		if bars := t.bars(min(free-1, maxBar)); bars != nil {
 			bars = slices.Insert(bars, 0, "")
@@ -68,6 +72,22 @@ func (t *Table) writeText(w io.Writer, screen int) error {
 		out.WriteString(strings.TrimRight(line, " ") + "\n")
 	}
 	return out.Flush()
+}
+
+// fit narrows aligned columns by what free is below zero.
+func (t *Table) fit(columns [][]string, free int) [][]string {
+	last := columns[len(columns)-1]
+	room := ansi.StringWidth(last[0]) + free
+	wanted := min(room-free, minLast)
+	for _, name := range t.Optional {
+		if i := slices.Index(t.Columns, name); room < wanted {
+			room, columns[i] = room+ansi.StringWidth(columns[i][0])+2, nil
+		}
+	}
+	for n, cell := range last {
+		last[n] = ansi.Truncate(strings.TrimRight(cell, " "), max(room, len(t.Columns[len(t.Columns)-1])), "...")
+	}
+	return columns
 }
 
 // align pads cells to one width, which it returns.
