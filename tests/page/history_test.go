@@ -2,8 +2,11 @@ package page
 
 import (
 	"flag"
+	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -134,4 +137,22 @@ func TestFinishedLog(t *testing.T) {
 	b.shows("#job", "Job 1")
 	b.until(`location.hash = "job=" + document.querySelector("#job").options[2].value + "&where=trial%3D3&worker=w1&level=info"`)
 	b.shows("#live-note", "100 records")
+}
+
+// A master that is killed leaves no error record.
+func TestJobThatDied(t *testing.T) {
+	b, dir := open(t), t.TempDir()
+	const start = `{"time":"2020-03-10T03:0%d:00.000000000Z","level":"info","logger":"logbraid","msg":"logbraid collector started","command":%q,` +
+		`"app":"logbraid","worker":"collector","run":%q,"seq":1}` + "\n"
+	log := fmt.Appendf(nil, start+start, 0, "./etl "+hostile, "AAAAAAAAAA", 5, "./report", "BBBBBBBBBB")
+	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	b.do(chromedp.Navigate(serve(t, dir)))
+	b.shows("#groups-note", "a job did not end well")
+	b.shows("#endings", "job AAAAAAAAAA (")
+	b.until(`document.querySelector("#job").dispatchEvent(new Event("pointerenter"))`)
+	b.shows("#job", "· died · >0s")
+	b.harmless()
+	b.pictures(*look, "died")
 }
