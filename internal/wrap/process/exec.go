@@ -35,6 +35,7 @@ func Exec(ctx context.Context, command Command, cfg publisher.Config, stderr io.
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	cfg.App = cmp.Or(cfg.App, AppName(command.Args[0]))
 	s := New(command, cfg.Diagnostics, say)
+	s.masterless = true
 	cfg, env := execSettings(cfg)
 	var pub *publisher.Publisher
 	if !command.Guest {

@@ -45,13 +45,14 @@ type Supervisor struct {
 	// Ready, if set, is called by Start with the run of the output, before there is any.
 	Ready func(run string)
 
-	command  Command
-	log      *slog.Logger
-	say      func(string)
-	signals  *signals
-	children []*Child
-	front    *front                  // nil: no copy is in the foreground
-	first    map[os.Signal]time.Time // when each signal that asks to end came first
+	masterless bool // no master would log a kill of this process
+	command    Command
+	log        *slog.Logger
+	say        func(string)
+	signals    *signals
+	children   []*Child
+	front      *front                  // nil: no copy is in the foreground
+	first      map[os.Signal]time.Time // when each signal that asks to end came first
 }
 
 // New catches this process's signals for good: one more behind the end must not turn the command's exit code into a
@@ -69,6 +70,9 @@ func (s *Supervisor) Start(env []string, pub *publisher.Publisher, alone bool) (
 	}
 	cmd := &exec.Cmd{Path: path, Args: s.command.Args, Env: slices.Concat(s.command.Env, env)}
 	o := relay.Options{Options: s.command.Options, Publisher: pub, Diagnostics: s.log}
+	if s.masterless {
+		o.Command = s.command.Args[0]
+	}
 	nested := s.command.Nested && !o.TTY
 	if s.command.NoLogStdout || nested && relay.Reads(cmd.Env, os.Stdout) {
 		cmd.Stdout = os.Stdout

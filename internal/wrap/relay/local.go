@@ -22,6 +22,7 @@ type job struct {
 	Ends    []output.End
 	Tee     output.Tee
 	Env     []string // of the command
+	Command string   // see Options.Command
 }
 
 func (j job) closeEnds() {

@@ -35,6 +35,9 @@ type Options struct {
 	Diagnostics *slog.Logger
 	// Terminal, with TTY, is shown our end of the command's terminal, which is valid during the call.
 	Terminal func(*os.File)
+	// Command, if set, has a relay process log under this name that its supervisor went away before the command's end. It is
+	// for a command that has no master to log that.
+	Command string
 }
 
 // A Result says what a relay has published.
@@ -77,7 +80,7 @@ func Attach(cmd *exec.Cmd, o Options) (*Relay, error) {
 		return nil, err
 	}
 	r := &Relay{cmd: cmd, theirs: theirs}
-	j := job{Options: o.Options, Ends: ends, Env: cmd.Environ()}
+	j := job{Options: o.Options, Ends: ends, Env: cmd.Environ(), Command: o.Command}
 	if o.Tee {
 		j.Tee = output.Tee{Stdout: os.Stdout, Stderr: os.Stderr}
 	}

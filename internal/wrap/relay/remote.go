@@ -41,6 +41,7 @@ type wireJob struct {
 	Options output.Options
 	Ends    []wireEnd
 	Env     []string
+	Command string
 }
 
 type wireEnd struct {
@@ -86,7 +87,7 @@ func startRemote(j job, log *slog.Logger) (reader, ready, error) {
 	if err != nil {
 		return nil, ready{}, fmt.Errorf("%w: %w", errNoProcess, err)
 	}
-	start := &wireJob{Options: j.Options, Env: j.Env}
+	start := &wireJob{Command: j.Command, Options: j.Options, Env: j.Env}
 	for _, e := range j.Ends {
 		start.Ends = append(start.Ends, wireEnd{e.Stderr, e.Writer, e.Terminal})
 	}

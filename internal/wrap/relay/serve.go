@@ -58,10 +58,13 @@ func serve() {
 	if answer(reply{Ready: is}, err); err != nil {
 		return
 	}
-	for {
+	for unreported := q.Start.Command; ; {
 		var q request
 		switch {
 		case requests.Decode(&q) != nil:
+			if unreported != "" {
+				l.pub.Logger("exec").Error("command's wrapper died; its exit status is unknown", slog.String("command", unreported))
+			}
 			l.output.ReleaseTee()
 			l.readToEnd()
 			return
@@ -70,6 +73,7 @@ func serve() {
 			answer(reply{Result: result}, err)
 			return
 		case q.Flush:
+			unreported = "" // the supervisor has seen the end
 			result, err := l.flush(context.Background(), q.Failed)
 			answer(reply{Result: result}, err)
 		default:
