@@ -34,28 +34,23 @@ type jobRecords struct {
 	buffer *ring.Ring  // a standby's, for the end; may be nil
 }
 
-// beginSharedJob marks where a standby's job begins in the log, and leaves its start record for the leader.
+// beginSharedJob makes a standby's job known. The file for its end comes after that for its start, since the leader drains
+// the older one first, and before the mark, since readers take a job without that file for dead.
 func (m *Master) beginSharedJob(ctx context.Context) {
-	m.noteSharedJob(ctx, m.job)
-	err := m.leaveStart(m.job, m.records.Began, m.records.StartFields(m.cfg.App, m.cfg.LogArgs))
-	if err == nil { // the leader drains the older file first
+	start, err := m.jobBuffer(m.job)
+	if err == nil {
 		m.records.buffer, err = m.jobBuffer(m.job)
+		err = errors.Join(err, m.markStart(ctx, start, m.records.Began, m.records.StartFields(m.cfg.App, m.cfg.LogArgs)))
 	}
 	if err != nil { // no warning: the workers' buffers fail alike, and say so
 		m.cfg.Diagnostics.Info("the start or end of this job will not be in the log", "error", err)
 	}
 }
 
-func (m *Master) noteSharedJob(ctx context.Context, id string) {
-	if err := logreader.NoteSharedJob(ctx, m.state.log, id); err != nil {
+// markStart notes where the job of a buffer file begins in the log, and leaves its start record in that file.
+func (m *Master) markStart(ctx context.Context, buffer *ring.Ring, at time.Time, fields []slog.Attr) error {
+	if err := logreader.NoteSharedJob(ctx, m.state.log, wire.JobOf(buffer.Info().Identity.Run)); err != nil {
 		m.cfg.Diagnostics.Warn("--job may not find a job that shares the directory", "error", err)
-	}
-}
-
-func (m *Master) leaveStart(id string, at time.Time, fields []slog.Attr) error {
-	buffer, err := m.jobBuffer(id)
-	if err != nil {
-		return err
 	}
 	return leave(buffer, at, job.Record{Level: record.Info, Msg: wire.MsgJobStarted, Fields: fields})
 }

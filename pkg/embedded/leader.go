@@ -64,9 +64,14 @@ func (m *Master) admit(ctx context.Context, q joinRequest) (answer joinAnswer, e
 	case time.Since(q.Time) > askTimeout:
 		return answer, errors.New("the job has begun without an answer")
 	case !q.Marks:
-		m.noteSharedJob(ctx, q.Job)
-		err = m.leaveStart(q.Job, q.Time, []slog.Attr{slog.String("of_app", q.App), slog.Int("pid", q.PID)})
+		start, err := m.jobBuffer(q.Job)
+		if err == nil {
+			err = m.markStart(ctx, start, q.Time, []slog.Attr{slog.String("of_app", q.App), slog.Int("pid", q.PID)})
+		}
+		if err != nil {
+			m.cfg.Diagnostics.Warn("cannot log the start of a job that shares the directory", "error", err)
+		}
 		m.leftovers.scanNow()
 	}
-	return joinAnswer{Terms: m.terms(), Page: m.PageURL(), Stats: m.statsOf(q.Job)}, err
+	return joinAnswer{Terms: m.terms(), Page: m.PageURL(), Stats: m.statsOf(q.Job)}, nil
 }
