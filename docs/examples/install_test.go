@@ -37,7 +37,7 @@ func TestInstallLine(t *testing.T) {
 	if other := installLine(t, "../../README.md", "get"); other != line {
 		t.Errorf("the README installs with %q, the tutorial with %q", other, line)
 	}
-	long.Costly(t)
+	long.Full(t) // it compiles every dependency again
 	t.Parallel()
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("needs git")

@@ -14,7 +14,7 @@ import (
 // other, so that the leader's is among them, then all, so that no majority is left. Nothing is lost, and the log takes
 // the stream for the one that it was.
 func TestClusterCablesPulledOut(t *testing.T) {
-	long.Costly(t) // elections take their time
+	long.Full(t) // elections take their time
 	t.Parallel()
 	h := newHosts(t, "s", "a", "b", "c")
 	middle := h[0]
