@@ -202,7 +202,7 @@ func TestCloseTellsWhatIsUndelivered(t *testing.T) {
 	if again := m.Close(context.Background()); !errors.As(again, &undelivered) {
 		t.Errorf("second Close: %v", again)
 	}
-	if got := len(readLog(t, dir)); got != 1 { // the collector's start
+	if got := len(readLog(t, dir)); got != 2 { // the job's start and end
 		t.Errorf("%d records in the log", got)
 	}
 

@@ -18,7 +18,7 @@ import (
 	"github.com/logbraid/logbraid/tests/harness"
 )
 
-func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
+func TestMain(m *testing.M) { harness.Main(m.Run, map[string]harness.Play{"go master": playGoMaster}) }
 
 // A job is a working directory with a log in it.
 type job struct {
@@ -48,6 +48,11 @@ func (j *job) write(name, text string) {
 func (j *job) read(name string) string {
 	text, _ := os.ReadFile(j.path(name))
 	return string(text)
+}
+
+func (j *job) exists(name string) bool {
+	_, err := os.Stat(j.path(name))
+	return err == nil
 }
 
 func (j *job) program(args ...string) *harness.Process {

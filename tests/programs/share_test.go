@@ -44,8 +44,9 @@ func (j *job) finish(p *harness.Process, name string) {
 }
 
 type listedJob struct {
-	ID      string
-	Records int
+	ID, Command, Status, Signal string
+	Records                     int
+	ExitStatus                  int `json:"exit_status"`
 }
 
 func (j *job) jobs() (jobs []listedJob) {
@@ -127,7 +128,7 @@ func TestEmbeddedSharesOnRequest(t *testing.T) {
 }
 
 // Five jobs overlap. In each round one is ended, killed, or killed with its command, perhaps during its start, and another
-// takes its place.
+// takes its place. In some rounds one is suspended meanwhile.
 func TestOverlappingJobs(t *testing.T) {
 	t.Parallel()
 	for _, delivery := range long.Deliveries() {
@@ -146,7 +147,7 @@ func overlap(j *job, rounds int) {
 	for slot := range running {
 		start(slot)
 	}
-	killed := 0
+	killed := map[int]bool{}
 	for range rounds {
 		for _, n := range running {
 			all[n].Send(strconv.Itoa(2 + chance.IntN(200)))
@@ -164,9 +165,18 @@ func overlap(j *job, rounds int) {
 		} else {
 			j.equal("kill "+name+": "+p.Stderr(), !p.Exited() && syscall.Kill(sign*p.Pid(), syscall.SIGKILL) == nil, true)
 			p.CloseInput()
-			killed++
+			killed[running[slot]] = true
 		}
+		frozen := running[(slot+1+chance.IntN(len(running)-1))%len(running)]
+		if chance.IntN(3) > 0 {
+			start(slot)
+			continue
+		}
+		j.jobID(strconv.Itoa(frozen))
+		all[frozen].Pause()
 		start(slot)
+		j.jobID(strconv.Itoa(running[slot])) // also if the suspended one leads
+		all[frozen].Continue()
 	}
 	for _, n := range running {
 		all[n].Send("2")
@@ -190,8 +200,11 @@ func overlap(j *job, rounds int) {
 		id := strings.TrimSpace(j.read("id." + name))
 		i := slices.IndexFunc(listed, func(l listedJob) bool { return l.ID == id })
 		j.equal("job "+name+" is listed with its rows", id == "" || i >= 0 && listed[i].Records > logged-1, true)
+		if id != "" {
+			j.equal("status of job "+name, listed[i].Status, map[bool]string{false: "ok", true: "died"}[killed[n]])
+		}
 		total += logged
 	}
 	j.shell("logbraid verify")
-	j.Logf("%d jobs, %d of them killed; %d rows, each once", len(all), killed, total)
+	j.Logf("%d jobs, %d of them killed; %d rows, each once", len(all), len(killed), total)
 }

@@ -94,6 +94,7 @@ func TestErrorsPageAndAnalyticsListings(t *testing.T) {
 		"verify": `\bcomplete`,
 		"page":   `^http://logs.example.com:\d+/`,
 		"level":  `/w2 `,
+		"jobs":   `\n +1 .* ended .*\n +2 .* running `,
 	}
 	_, analytics, _ := strings.Cut(repositoryFile(t, "README.md"), "## Analytics\n")
 	analytics, _, _ = strings.Cut(analytics, "\n## ")

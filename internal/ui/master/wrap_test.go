@@ -131,7 +131,7 @@ func TestKilledCommand(t *testing.T) {
 	if n != 1 || e["level"] != "fatal" || e["signal"] != "SIGKILL" || e["worker"] != "w1" {
 		t.Errorf("%d records of its death: %v", n, e)
 	}
-	if e["msg"] != all[len(all)-1]["msg"] {
+	if end := all[len(all)-1]; e["msg"] != all[len(all)-2]["msg"] || end["msg"] != "logbraid job ended" || end["signal"] != "SIGKILL" {
 		t.Errorf("its death is not the last that is heard of it: %v", all)
 	}
 }
@@ -191,8 +191,8 @@ sys.stdout.write("no newline")
 			t.Errorf("the table says %v of %s", r, name)
 		}
 	}
-	if len(all) != 16 {
-		t.Errorf("%d lines in the log, want 16", len(all))
+	if len(all) != 17 { // with the job's start and end
+		t.Errorf("%d lines in the log, want 17", len(all))
 	}
 }
 

@@ -1,0 +1,40 @@
+package collector
+
+import (
+	"log/slog"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+func lastWords() (record.Level, string, []slog.Attr) {
+	return record.Info, "the end", []slog.Attr{slog.Int("exit_status", 4)}
+}
+
+func TestStartAndLastRecord(t *testing.T) {
+	b, dir := startServer(t), t.TempDir()
+	log := &rig{t: t, at: dir}
+	c := b.start(t, Config{Dir: dir, StartFields: []slog.Attr{slog.String("command", "load")}, LastRecord: lastWords})
+	if got := log.read("app.jsonl"); !strings.Contains(got, `"command":"load"`) {
+		t.Errorf("when Start returns, the log has %q", got)
+	}
+	p := b.publisher(t, "etl", "w1")
+	p.log(2, record.Info, "l", "a")
+	p.send()
+	closeNow(t, c)
+	lines := strings.Split(strings.TrimSpace(log.read("app.jsonl")), "\n")
+	if len(lines) != 4 || !strings.Contains(lines[3], `"msg":"the end","exit_status":4`) || c.Stats().Written != 2 {
+		t.Errorf("%d records counted of %q", c.Stats().Written, lines)
+	}
+}
+
+func TestFullDiskDoesNotHoldUpTheLastRecord(t *testing.T) {
+	fs := newFaultFS()
+	c := startServer(t).start(t, Config{Dir: t.TempDir(), FSync: "never", fs: fs, LastRecord: func() (record.Level, string, []slog.Attr) {
+		fs.breakWith(syscall.ENOSPC)
+		return lastWords()
+	}})
+	closeNow(t, c)
+}

@@ -1,0 +1,54 @@
+package embedded
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	logreader "github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/tests/needs"
+)
+
+func jobsIn(t *testing.T, dir string) map[string]logreader.Job {
+	t.Helper()
+	log, err := logreader.Open(dir)
+	must(t, err)
+	list, err := log.Jobs(t.Context(), nil)
+	must(t, err)
+	jobs := map[string]logreader.Job{}
+	for _, j := range list {
+		jobs[j.ID] = j
+	}
+	return jobs
+}
+
+func TestJobExistsWhenStartReturns(t *testing.T) {
+	needs.Sockets(t)
+	t.Parallel()
+	cfg := testConfig(t.TempDir())
+	cfg.Share = true
+	var masters []*Master
+	for range 3 { // a leader and two standbys
+		m := start(t, cfg)
+		masters = append(masters, m)
+		if j := jobsIn(t, cfg.Dir)[m.Job()]; j.Status != logreader.Running || !strings.Contains(j.Command, os.Args[0]) {
+			t.Errorf("job %d: %+v", len(masters), j)
+		}
+	}
+	must(t, masters[1].Close(bounded(t)))
+	must(t, masters[0].Close(bounded(t)))
+	func() { // the last has taken over by the time that it closes
+		defer func() { _ = recover() }()
+		defer masters[2].Close(bounded(t))
+		panic("boom")
+	}()
+	jobs := jobsIn(t, cfg.Dir)
+	for i, want := range []logreader.Status{logreader.Ended, logreader.Ended, logreader.Failed} {
+		if j := jobs[masters[i].Job()]; j.Status != want || masters[i].Stats().Collector.Written > 1 {
+			t.Errorf("job %d: %+v, %+v", i+1, j, masters[i].Stats().Collector.Totals)
+		}
+	}
+	if text := string(readFile(t, cfg.Dir+"/app.jsonl")); len(jobs) != 3 || strings.Count(text, "logbraid job ended") != 3 {
+		t.Errorf("%d jobs in\n%s", len(jobs), text)
+	}
+}
