@@ -7,31 +7,6 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-func TestEachEndingIsAGroup(t *testing.T) {
-	const worker, command = `"logger":"logbraid","msg":"worker `, `"logger":"exec","msg":"command `
-	groups := NewGroups(record.Warn)
-	endings := map[string]string{
-		`"error",` + worker + `failed","exit_status":7`:                     "ERROR logbraid worker failed (exit status 7)",
-		`"error",` + worker + `failed","exit_status":4`:                     "ERROR logbraid worker failed (exit status 4)",
-		`"fatal",` + worker + `killed","signal":"SIGSEGV"`:                  "FATAL logbraid worker killed (SIGSEGV)",
-		`"fatal",` + worker + `killed","signal":"SIGKILL"`:                  "FATAL logbraid worker killed (SIGKILL)",
-		`"fatal",` + worker + `killed","signal":"SIGKILL","oom_kills":1`:    "FATAL logbraid worker killed (SIGKILL, out of memory)",
-		`"error",` + command + `failed","exit_code":7`:                      "ERROR exec command failed (exit status 7)",
-		`"error",` + command + `failed","exit_code":137,"signal":"SIGKILL"`: "ERROR exec command failed (SIGKILL)",
-		`"error","logger":"db","msg":"worker failed","exit_status":7`:       "ERROR db worker failed",
-
-		`"warn",` + worker + `stopped","exit_status":1,"error":"exit status 7"`: "WARN logbraid worker stopped (exit status 1): its context ended: exit status 7",
-	}
-	for fields, want := range endings {
-		if got := groups.Add(exitLine(fields)).What(); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-	if n := len(groups.All()); n != len(endings) {
-		t.Errorf("%d groups of %d endings", n, len(endings))
-	}
-}
-
 func TestFailureIsTheSameWhereverTheLogIs(t *testing.T) {
 	for _, c := range []struct {
 		level                 record.Level

@@ -92,9 +92,6 @@ func (g *Groups) read(line []byte) (e entry, ok bool) {
 	unwrap(&r)
 	o := g.originOf(r.Stack)
 	if o.errorType == "" {
-		o.errorType = describeExit(&r)
-	}
-	if o.errorType == "" {
 		o.errorType = text.Clip(errorType(&r), maxText)
 	}
 	k := kind{r.App, text.Clip(r.Logger, maxText), o.errorType, r.Level, 0, status, o.fingerprint}
