@@ -105,7 +105,8 @@ func (m *Master) join(ctx context.Context, holder filesystem.Holder, held bool, 
 	case strings.HasPrefix(err.Error(), "404 "):
 		return false, refused("is a collector or an older master, which cannot be shared: set LOGBRAID_NATS_URL to its server, or name another directory")
 	case ctx.Err() == nil && time.Now().After(deadline) && !m.state.deleted(): // a master has had the directory
-		m.given.warnings().Warn("the master of the log directory does not answer; records wait in their buffers", "master", holder.String())
+		// No warning: a busy machine is enough for this, and Close reports what is still waiting then.
+		m.cfg.Diagnostics.Info("the master of the log directory does not answer; records wait in their buffers", "master", holder.String())
 	default:
 		return true, refused("cannot be joined: " + err.Error())
 	}

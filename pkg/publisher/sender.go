@@ -23,6 +23,9 @@ const (
 //	                                 └── answer: release, admit blocked calls, end flushes
 func (p *Publisher) send(link *sender.Link, ready func() error) {
 	defer close(p.done)
+	if p.cfg.wrapper && p.endsUnused(link, ready) {
+		return
+	}
 	if err := ready(); err != nil { // after New has returned; the records stay in the buffer
 		p.complain("connect to NATS", err)
 		<-p.closing
@@ -133,4 +136,25 @@ func (p *Publisher) hurry() {
 		default:
 		}
 	}
+}
+
+// endsUnused waits for the first attempt to connect, unless the run is closed before that without a record. A silent command
+// then does not wait for a suspended server to which it has nothing to send.
+func (p *Publisher) endsUnused(link *sender.Link, ready func() error) bool {
+	attempted := make(chan error, 1)
+	go func() { attempted <- ready() }()
+	select {
+	case <-attempted:
+		return false
+	case <-p.closing:
+	}
+	p.ended = p.ring.Stats().Last == 0 && p.ring.SealEmpty() && p.ring.Stats().Last == 0 // a call may have been under way
+	if p.ended {
+		go func() {
+			if <-attempted == nil {
+				link.Close()
+			}
+		}()
+	}
+	return p.ended
 }
