@@ -49,10 +49,12 @@ class Master:
 
     # leave also runs while the interpreter shuts down, when the names of modules are gone.
     _getpid, _read, _write = staticmethod(os.getpid), staticmethod(os.read), staticmethod(os.write)
+    _getsid = staticmethod(getattr(os, "getsid", int))
 
     def __init__(self, job: Job, pipe: Descriptor) -> None:
         """Return when it is ready, or raise OSError. pipe is this process's pipe for records, which leave closes."""
         self._pid, self._pipe, self._unread = os.getpid(), pipe, b""
+        self._session = self._getsid(0)
         # With the lifeline's reading end open here too, a request to a dead process raises no SIGPIPE.
         self._requests, self._lifeline, self._replies, theirs = Descriptor(), Descriptor(), Descriptor(), Descriptor()
         if os.name != "posix":
@@ -132,6 +134,8 @@ class Master:
             self._lifeline.close()
             for message in self._await(b"done ")[0]:
                 self._write(2, b"logbraid: %b\n" % message.encode())
+        elif self._lifeline.intact() and self._getsid(0) != self._session:
+            self._write(self._lifeline.fd, b"e")  # a daemon has taken over from the script, which left with os._exit
         self._close()
 
     def __del__(self) -> None:

@@ -18,8 +18,6 @@ if sys.platform == "darwin":
 job: Job | None = None  # with dir=
 failed = False  # job cannot be started, or was killed; records go to stderr
 
-uncaught = False  # an exception has ended the program
-
 _lock = threading.RLock()
 _pipe = Descriptor()
 _pid = 0  # of the process that last tried to open it
@@ -122,9 +120,15 @@ def _start(new: Job) -> None:
     # Exit handlers and destructors still log. The attributes of sys go last, and with them the master's only reference.
     setattr(sys, "_logbraid_master", master)
     # This runs after multiprocessing has joined the children, also in a child, which ends without a shutdown.
-    getattr(util, "Finalize")(None, lambda: flush(b"x" if uncaught else b"e"), exitpriority=-200)
+    getattr(util, "Finalize")(None, lambda: flush(b"x" if _uncaught() else b"e"), exitpriority=-200)
     if sys.implementation.name != "cpython":
         atexit.register(_leave)
+
+
+def _uncaught() -> bool:
+    """Report whether an exception is ending the program. pytest and a prompt set last_traceback too, and go on."""
+    trace = getattr(sys, "last_traceback", None)
+    return trace is not None and trace.tb_frame.f_back is None and not hasattr(sys, "ps1")
 
 
 def _leave() -> None:

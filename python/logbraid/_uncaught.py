@@ -22,8 +22,6 @@ def install() -> None:
     of_thread: Any = getattr(threading, "excepthook", None)
 
     def excepthook(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
-        # Only the interpreter calls it without a frame, and at a prompt it goes on.
-        _pipe.uncaught = sys._getframe().f_back is None and not hasattr(sys, "ps1") and not sys.flags.inspect
         _after(lambda: of_process(kind, error, trace), error, "uncaught exception")
 
     sys.excepthook = excepthook

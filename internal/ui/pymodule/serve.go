@@ -36,7 +36,7 @@ import (
 //
 // Any other line is a message for the user. A script that closes the lifeline without one of the last three has died.
 const (
-	exitRequest     = 'e'
+	exitRequests    = "exl"
 	uncaughtRequest = 'x'
 	leaveRequest    = 'l'
 )
@@ -112,17 +112,26 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 		return err
 	}
 	out.reply("ready " + module.Dir())
+	var exited time.Time // when the script said that it exits
+	stalled := false     // since then, a flush has waited in vain
 	flush := func(request byte) {
-		if err := module.Flush(ctx, cmp.Or(max(cfg.CloseTimeout, 0), embedded.DefaultCloseTimeout)); err != nil {
+		patience := cmp.Or(max(cfg.CloseTimeout, 0), embedded.DefaultCloseTimeout)
+		if stalled {
+			patience = leaveWait
+		}
+		if err := module.Flush(ctx, patience); err != nil {
 			out.say(err.Error())
+			stalled = !exited.IsZero()
 		}
 		out.reply("done " + string(request))
 	}
-	finished, exited := false, !announcesExit
+	finished := false
 	for request := range requests {
-		exited = exited || request == exitRequest || request == uncaughtRequest || request == leaveRequest
+		if exited.IsZero() && strings.ContainsRune(exitRequests, rune(request)) {
+			exited = time.Now()
+		}
 		if request == uncaughtRequest {
-			host.Of(master).Ends(time.Now(), slog.String("error", "uncaught exception"))
+			host.Of(master).Ends(exited, slog.String("error", "uncaught exception"))
 		}
 		if request != leaveRequest {
 			flush(request)
@@ -137,13 +146,21 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 			flush(request)
 		}
 	}
-	if !exited {
+	closing := ctx
+	switch {
+	case finished: // the script was the last process, and waits
+		host.Of(master).Ends(exited)
+		if stalled {
+			closing, cancel = context.WithTimeout(ctx, leaveWait)
+			defer cancel()
+		}
+	case exited.IsZero() && announcesExit:
 		host.Of(master).Died()
 	}
 	for !finished {
 		finished = module.Finish(ctx, time.Hour)
 	}
-	result, err := module.Close(ctx)
+	result, err := module.Close(closing)
 	if result.Stalled {
 		host.Of(master).Stalled()
 	}
