@@ -3,6 +3,7 @@ package commands
 import (
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -94,6 +95,15 @@ func onlyFailed(jobs []reader.Job, stderr io.Writer) []reader.Job {
 	return slices.DeleteFunc(jobs, func(j reader.Job) bool { return !j.Status.Bad() })
 }
 
+// shortCommand drops the directory of an interpreter, which would push the script out of a narrow table.
+func shortCommand(command string) string {
+	program, script, found := strings.Cut(command, " ")
+	if !found || !filepath.IsAbs(program) {
+		return command
+	}
+	return filepath.Base(program) + " " + script
+}
+
 func jobsTable(jobs []reader.Job, now time.Time) *table.Table {
 	t := &table.Table{Columns: []string{"number", "id", "started", "status", "duration", "errors", "app", "command"}, Optional: []string{"id", "app"}}
 	severalDirs := slices.ContainsFunc(jobs, func(j reader.Job) bool { return j.Dir != jobs[0].Dir })
@@ -105,7 +115,7 @@ func jobsTable(jobs []reader.Job, now time.Time) *table.Table {
 		if severalDirs {
 			row = append(row, j.Dir)
 		}
-		t.Add(append(row, orNil(j.Command))...)
+		t.Add(append(row, orNil(shortCommand(j.Command)))...)
 	}
 	return t
 }

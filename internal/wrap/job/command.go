@@ -46,9 +46,14 @@ func (j Job) script() []string {
 		switch rest := j.Args[i+2:]; {
 		case interprets && arg == "-m" && strings.HasPrefix(program, "py") && len(rest) > 0:
 			return []string{arg, rest[0]}
-		case interprets && arg == "-c":
+		case interprets && arg == "-c", interprets && strings.HasPrefix(program, "py") && strings.HasPrefix(arg, "-m") && len(arg) > 2:
 			return []string{arg}
-		case (interprets || slices.Contains(scriptTypes, filepath.Ext(arg))) && j.isFile(arg):
+		case interprets && j.isFile(arg):
+			return []string{arg}
+		case slices.Contains(scriptTypes, filepath.Ext(arg)) && j.isFile(arg):
+			if i > 0 { // what is left out may be the program that runs it
+				return []string{"...", arg}
+			}
 			return []string{arg}
 		}
 	}

@@ -29,8 +29,9 @@ func TestCommandHasNoArgumentButTheScript(t *testing.T) {
 		"sh|-ec|curl -u secret":                          "sh",
 		"bash|-e|nightly|secret":                         "bash nightly",
 		"sh|my job.sh":                                   "sh 'my job.sh'",
-		"uv|run|report.py|--key|secret":                  "uv report.py",
-		"java|-Dkey=secret|-jar|app.jar":                 "java app.jar",
+		"uv|run|report.py|--key|secret":                  "uv ... report.py",
+		"java|-Dkey=secret|-jar|app.jar":                 "java ... app.jar",
+		"python3|-mjson.tool|secret":                     "python3 -mjson.tool",
 		"login|secret.py":                                "login",
 	} {
 		if got := (Job{Args: strings.Split(args, "|"), Dir: dir}).command(false); got != want {
