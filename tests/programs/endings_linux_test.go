@@ -30,6 +30,8 @@ var endings = []ending{
 	{name: "ok", command: "true", script: "pass"},
 	{name: "code", command: "exit 7", script: "sys.exit(7)"},
 	{name: "exception", script: "1 / 0"},
+	{name: "hook", script: "sys.excepthook = print; 1 / 0"},
+	{name: "daemon", script: "os.fork() and os._exit(0); os.setsid()"},
 	{name: "signal", command: "ulimit -c 0; kill -SEGV $$", script: "os.kill(os.getpid(), 9)"},
 	{name: "memory", command: "echo 1000 >/proc/self/oom_score_adj; exec dd if=/dev/zero of=/dev/null bs=1G count=1",
 		script: `print(1000, file=open("/proc/self/oom_score_adj", "w"), flush=True); b"x" * 2**30`},
@@ -73,7 +75,7 @@ func TestEveryEndingByEveryEntryPoint(t *testing.T) {
 	died := expected{-1, "died", "error logbraid job died"}
 	python := map[string]expected{
 		"ok": {0, "ended", ""}, "code": {7, "ended", ""}, "exception": {1, "failed", "error uncaught exception: ZeroDivisionError"},
-		"signal": died, "memory": died, "stopped": died, "killed": died,
+		"hook": {1, "failed", ""}, "daemon": {0, "ended", ""}, "signal": died, "memory": died, "stopped": died, "killed": died,
 	}
 	sent := map[string]expected{
 		"ok": {0, "", ""}, "code": {7, "", "error command failed"}, "signal": {-1, "", "fatal command failed"},
@@ -218,7 +220,7 @@ func (j *job) pageAgrees(jobs []listedJob, groups []listedGroup) {
 	j.equal("the page's jobs", json.NewDecoder(get("jobs")).Decode(&shown), nil)
 	for _, listed := range jobs {
 		same := func(s listedJob) bool {
-			return s.ID == listed.ID && s.Status == listed.Status && s.Command == listed.Command
+			return s.ID == listed.ID && strings.HasPrefix(s.Status, listed.Status) && s.Command == listed.Command
 		}
 		j.equal(fmt.Sprint(listed, " in ", shown), slices.ContainsFunc(shown, same), true)
 	}

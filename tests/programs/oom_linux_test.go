@@ -13,7 +13,8 @@ import (
 // memoryCgroup makes a cgroup with a memory limit below the test's own, and returns its cgroup.procs.
 func memoryCgroup(t *testing.T, limit string) string {
 	groups, _ := os.ReadFile("/proc/self/cgroup")
-	parent, settings := "", map[string]string{}
+	var parent string
+	var settings map[string]string
 	if _, rest, ok := strings.Cut(string(groups), ":memory:"); ok {
 		group, _, _ := strings.Cut(rest, "\n")
 		parent, settings = "/sys/fs/cgroup/memory"+group, map[string]string{"memory.limit_in_bytes": limit, "memory.swappiness": "0", "memory.oom_control": "0"}

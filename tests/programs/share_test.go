@@ -82,7 +82,7 @@ func TestJobsShareADirectory(t *testing.T) {
 	}
 	for _, listed := range jobs {
 		got, _ := j.shell(`logbraid logs --job ` + listed.ID + ` | wc -l`)
-		j.equal("records of "+listed.ID, got, strconv.Itoa(listed.Records))
+		j.equal("records of "+listed.ID, got, strconv.Itoa(listed.Records+1)) // its end is not counted
 	}
 }
 
