@@ -148,8 +148,11 @@ other.join()
 func TestPrintInSignalHandler(t *testing.T) {
 	j := newJob(t)
 	p := j.start("--", j.python("sys"), "-c", `
-import os, signal
+import os, signal, sys
 seen = steps = 0
+class Unprintable:
+    def __repr__(self): raise ValueError
+sys.stdout.buffer.raw.name = Unprintable()  # the error of a reentrant call loses its text, as after a second signal
 def handler(*_):
     global seen
     seen += 1
