@@ -33,6 +33,10 @@ _handlers: list[logging.Handler] = []  # in the main process
 _server: _Server | None = None
 _client: _Client | None = None
 
+# A fork waits while our thread is in a handler: the child would inherit the locks that it holds, such as stdout's.
+_handling = threading.RLock()
+_FORK_TIMEOUT = 5.0  # seconds; the handler may be waiting for the thread that forks
+
 
 def handlers() -> list[logging.Handler]:
     return _handlers
@@ -215,15 +219,28 @@ class _Server:
                 record = logging.makeLogRecord(json.loads(line))
             except ValueError:
                 continue  # its logging call never returned
-            try:
-                self._receive(record)
-            except Exception as error:
-                _notice.once(f"a handler of handlers= has raised {type(error).__name__}")
+            with _handling:
+                try:
+                    self._receive(record)
+                except Exception as error:
+                    _notice.once(f"a handler of handlers= has raised {type(error).__name__}")
         return len(data)
 
 
+def _before_fork() -> None:
+    _handling.acquire(timeout=_FORK_TIMEOUT)
+
+
+def _after_fork_in_parent() -> None:
+    try:
+        _handling.release()
+    except RuntimeError:
+        pass  # the wait has timed out
+
+
 def _after_fork() -> None:
-    global _client, _handlers, _server
+    global _client, _handlers, _handling, _server
+    _handling = threading.RLock()
     if _server:
         _server.close_sockets()  # or children would wait for ever for a parent that was killed
     if _client:
@@ -233,4 +250,4 @@ def _after_fork() -> None:
 
 
 if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_after_fork)
+    os.register_at_fork(before=_before_fork, after_in_parent=_after_fork_in_parent, after_in_child=_after_fork)
