@@ -2,6 +2,7 @@ package overview
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/record"
@@ -28,4 +29,29 @@ func TestFailureIsTheSameWhereverTheLogIs(t *testing.T) {
 
 func exitLine(fromLevel string) []byte {
 	return []byte(`{"time":"2026-01-02T03:04:05.000000000Z","level":` + fromLevel + `,"app":"a","worker":"w1","run":"R","seq":1}`)
+}
+
+func TestGroupShowsHowItsProcessesEnded(t *testing.T) {
+	for want, lines := range map[string][]string{
+		"ERROR logbraid worker failed: exit status 7": {`"error","logger":"logbraid","msg":"worker failed","exit_status":7`},
+		"FATAL exec command failed: SIGSEGV":          {`"fatal","logger":"exec","msg":"command failed","exit_code":139,"signal":"SIGSEGV"`},
+		"ERROR app worker failed":                     {`"error","logger":"app","msg":"worker failed","exit_status":7`},
+		"WARN logbraid worker stopped: exit status 7": {`"warn","logger":"logbraid","msg":"worker stopped","exit_status":1,"error":"exit status 7"`},
+		"FATAL logbraid worker killed: SIGKILL (out of memory), SIGSEGV": {
+			`"fatal","logger":"logbraid","msg":"worker killed","signal":"SIGSEGV"`,
+			`"fatal","logger":"logbraid","msg":"worker killed","signal":"SIGKILL","oom_kills":1`,
+			`"fatal","logger":"logbraid","msg":"worker killed","signal":"SIGSEGV"`,
+		},
+	} {
+		groups := NewGroups(record.Warn)
+		for _, line := range lines {
+			groups.Add(exitLine(line))
+		}
+		list, _ := groups.List()
+		if len(list) != 1 || list[0].What() != want {
+			t.Errorf("%q: got %+v", want, list)
+		} else if strings.Contains(list[0].Title, "SIG") {
+			t.Errorf("the released title has changed: %q", list[0].Title)
+		}
+	}
 }

@@ -36,6 +36,8 @@ type Group struct {
 	Cause  string `json:"cause,omitempty"`  // the type of the root cause, where the stack has a chain of errors
 	Trace  string `json:"trace,omitempty"`  // fingerprint of the stack
 
+	Endings []string `json:"endings,omitempty"` // of failed processes: the newest signals and exit statuses, at most 8
+
 	Count   uint64    `json:"count"`
 	First   time.Time `json:"first"`
 	Since   time.Time `json:"since"` // First, or when it came back after an hour of silence
@@ -72,6 +74,7 @@ func (g *Group) Copy() Group {
 	c := *g
 	c.Example, c.line = g.Newest(), nil
 	c.Title, c.Messages, c.Workers, c.Runs = g.title(), g.byCount(), slices.Clone(g.Workers), slices.Clone(g.Runs)
+	c.Endings = slices.Clone(g.Endings)
 	return c
 }
 
@@ -101,6 +104,9 @@ func (g *Group) What() string {
 	}
 	if g.Status != 0 && !strings.Contains(title, fmt.Sprint("status ", g.Status)) {
 		what += fmt.Sprintf(" (status %d)", g.Status)
+	}
+	if endings := strings.Join(g.Endings, ", "); !strings.Contains(title, endings) {
+		what += ": " + endings
 	}
 	if g.Where != "" {
 		what += " in " + g.Where
@@ -160,12 +166,16 @@ func (g *Group) returnAt(t time.Time) {
 	g.Since = t
 	if g.Told {
 		g.Told, g.Count, g.Workers, g.Runs, g.Messages = false, 0, nil, nil, nil
+		g.Endings = nil
 	}
 }
 
 // add counts a record, but for its message.
 func (g *Group) add(r *record.Record) {
 	g.Level = max(g.Level, r.Level)
+	if how := describeExit(r); how != "" {
+		g.Endings = newest(g.Endings, []string{how}, maxEndings)
+	}
 	g.join(&Group{
 		Count: 1, First: r.Time, Since: g.Since, Last: r.Time, Workers: []string{r.Worker}, Runs: []string{r.Run},
 		line: r.Line, Run: r.Run, Seq: r.Seq, Bars: [30]uint32{29: 1}, newest: r.Time.Unix() / 30,
@@ -221,6 +231,7 @@ func (g *Group) join(other *Group) {
 		g.addMessage(m, false)
 	}
 	g.Count += other.Count
+	g.Endings = newest(g.Endings, other.Endings, maxEndings)
 	g.Workers, g.Runs = newest(g.Workers, other.Workers, maxNames), newest(g.Runs, other.Runs, maxRuns)
 }
 
