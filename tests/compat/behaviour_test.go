@@ -37,7 +37,7 @@ var scripts = []script{
 		`embedded -- sh -c 'exit 7'`, `embedded -- sh -c 'kill -9 $$'`, "embedded -- no-such-program", "embedded --fsync sometimes -- true",
 		`=embedded -- echo unseen | grep -c '^unseen'`, `=echo input | embedded -- sh -c 'cat >stdin.txt' >/dev/null; cat stdin.txt`,
 		"collector verify nowhere", "collector logs --dir nowhere", "collector stats", "collector healthcheck", "collector nonsense",
-		`sed -i '/"logger":"stdout".*failed/d' logs/app.jsonl; collector verify logs`,
+		`kept=$(sed '/"logger":"stdout".*failed/d' logs/app.jsonl); printf '%s\n' "$kept" >logs/app.jsonl; collector verify logs`,
 	}},
 	{"signal", "embedded", []string{`echo 'trap "echo >child-got-term" TERM; echo >ready; until [ -e stop ] || [ ! -e child.sh ]; do sleep 0.1; done 2>/dev/null' >child.sh
 		echo 'trap "echo >stop" TERM; sh child.sh & wait; wait' >job.sh
@@ -72,7 +72,7 @@ var laterScripts = map[string][]script{
 			`logbraid run -- sh -c 'exit 7'`, `logbraid run -- sh -c 'kill -9 $$'`, "logbraid run -- no-such-program", "logbraid run -- ./out.txt",
 			"logbraid run", "logbraid run --fsync sometimes -- true", "logbraid run --dir out.txt/logs -- true", "logbraid run --strict -- true",
 			"logbraid verify logs", "logbraid verify nowhere", "logbraid logs --dir nowhere", "logbraid stats", "logbraid healthcheck", "logbraid nonsense",
-			`sed -i '/"logger":"stdout".*failed/d' logs/app.jsonl; logbraid verify logs`, "logbraid verify --accept tested logs", "logbraid verify logs",
+			`kept=$(sed '/"logger":"stdout".*failed/d' logs/app.jsonl); printf '%s\n' "$kept" >logs/app.jsonl; logbraid verify logs`, "logbraid verify --accept tested logs", "logbraid verify logs",
 		}},
 		{"run-signal", "logbraid", []string{`echo 'trap "echo got TERM; exit 5" TERM; echo >ready; while [ -e job.sh ]; do sleep 0.1; done' >job.sh`,
 			`=logbraid run -- sh job.sh & until [ -e ready ] || [ ! -e job.sh ]; do sleep 0.1; done; kill $!; wait $!`}},
