@@ -34,6 +34,7 @@ func measures() []Measure {
 		{"aged", "a job in a directory of 20,000 jobs and in a new one, beside -release", aged},
 		{"standby", "wake-ups of an idle job that shares a directory, beside -release", idleStandby},
 		{"python", "a script with dir=, beside three other ways to log from several processes", pythonScript},
+		{"python-release", "records/s, start and end of a script with dir=, beside -release", pythonAgainstRelease},
 		{"idle", "1,000 idle workers, beside -release", idle},
 		{"query", "a group-by beside DuckDB, on 500 MB and 5 GB", groupBy},
 		{"release", "throughput beside that of -release", writeAgainstRelease},
