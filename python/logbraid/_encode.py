@@ -7,7 +7,7 @@ import math
 import numbers
 import os
 import traceback
-from typing import Callable
+from typing import Any, Callable
 
 _quote: Callable[[str], str] = getattr(json.encoder, "encode_basestring")
 
@@ -53,6 +53,10 @@ def _value(value: object, parents: tuple[int, ...] = ()) -> str:
             return "[" + ",".join([_value(v, parents) for v in value]) + "]"
         if isinstance(value, numbers.Real):  # NumPy's scalars
             return _value(int(value) if isinstance(value, numbers.Integral) else float(value))
+        if type(value).__module__ == "numpy":  # its boolean is no number, nor is an array without dimensions
+            scalar: Any = value
+            if scalar.shape == () and scalar.dtype.kind in "biuf":
+                return _value(scalar.item())
     except Exception:
         pass
     return _quote(_text(value))
