@@ -19,7 +19,7 @@ from ._handler import Handler
 from ._read import MissedRecordsWarning, read
 
 __all__ = [
-    "setup_logging", "read", "Setup", "Handler", "MissedRecordsWarning", "configure_worker",
+    "setup_logging", "read", "Setup", "Handler", "MissedRecordsWarning", "configure_worker", "MPLoggingConfig",
     "getLogger", "debug", "info", "warning", "error", "critical", "exception", "log",
     "DEBUG", "INFO", "WARNING", "ERROR", "CRITICAL",
 ]
@@ -34,9 +34,9 @@ class _Default(int):
     """A level that the caller did not give."""
 
 
-def setup_logging(level: int | str = _Default(INFO), *, keep_handlers: bool = False,
-                  dir: str | os.PathLike[str] | None = None, handlers: Iterable[str | logging.Handler] | None = None,
-                  names: bool | None = None, queue: object = None) -> Setup:
+def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | logging.Handler] | None = None,
+                  queue: object = None, *, keep_handlers: bool = False, dir: str | os.PathLike[str] | None = None,
+                  names: bool | None = None) -> Setup:
     """Make each logging call of this process and its multiprocessing children one logbraid record.
 
     With dir, the log is written there, and the program's handlers and its console stay as they are. If that fails, the
@@ -165,7 +165,20 @@ class _Queue:
 class Setup:
     """The result of setup_logging. A with statement calls stop at its end."""
 
-    queue = _Queue()
+    queue: Any = _Queue()  # Any, so that QueueHandler(queue) passes a type check
+
+    @property
+    def listener(self) -> Setup:
+        """Stands in for the QueueListener of a queue-based program, with its handlers, start and stop."""
+        return self
+
+    @property
+    def handlers(self) -> tuple[logging.Handler, ...]:
+        """The logging.Handlers that setup_logging was given, until stop."""
+        return tuple(_listener.handlers())
+
+    def start(self) -> None:
+        """Do nothing: setup_logging has started the handlers."""
 
     def stop(self) -> None:
         """Wait until the files of dir and the logging.Handlers of handlers have what was logged so far.
@@ -183,9 +196,16 @@ class Setup:
         self.stop()
 
 
-def configure_worker(queue: object = None, level: int | str | None = None) -> None:
-    """Accept the pool initializer of a queue-based program. Children need none; level sets the root logger's."""
+MPLoggingConfig = Setup  # its name in queue-based programs
+
+
+def configure_worker(queue: object = None, level: int | str | None = None,
+                     keep_existing_handlers: bool = False) -> None:
+    """Accept the pool initializer of a queue-based program. Children need none; level sets the root logger's.
+
+    keep_existing_handlers is setup_logging's keep_handlers, for a process that has not inherited a set-up.
+    """
     if not _set_up:
-        setup_logging()
+        setup_logging(keep_handlers=keep_existing_handlers)
     if level is not None:
         _set_level(level)
