@@ -2,15 +2,18 @@ package pymodule
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
+	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
@@ -22,14 +25,29 @@ import (
 func readCommand() *cobra.Command {
 	c := &cobra.Command{Use: "read", Short: "Write the records of a log directory", Args: cobra.NoArgs}
 	var cfg consumer.Config
+	var since string
+	var names []string
 	fs := c.Flags()
 	fs.StringVar(&cfg.Dir, "dir", "logs", "the log directory")
 	fs.StringVar(&cfg.FilterExpr, "filter", "", "the records to write")
 	fs.BoolVar(&cfg.Follow, "follow", false, "wait for more records")
 	fs.StringVar(&cfg.Durable, "durable", "", "the name of a checkpoint")
+	fs.StringArrayVar(&names, "column", nil, "a field to write instead of the whole record")
+	fs.StringVar(&since, "since", "", "the time of the oldest record to write")
+	fs.StringVar(&cfg.Job, "job", "", "the job to read")
+	fs.BoolVar(&cfg.UntilEnd, "until-end", false, "follow the job, by default the last, until it has ended")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if cfg.Dir == "" {
 			return &cli.Exit{Code: cli.Usage, Err: errors.New("dir is empty")}
+		}
+		if since != "" {
+			var err error
+			if cfg.Since, err = units.ParseTime(since, time.Now()); err != nil {
+				return &cli.Exit{Code: cli.Usage, Err: fmt.Errorf("since=%q: %w (examples: 15m, yesterday, 2026-11-22T10:00)", since, err)}
+			}
+		}
+		if cfg.UntilEnd {
+			cfg.Follow, cfg.Job = true, cmp.Or(cfg.Job, "last")
 		}
 		if err := cfg.Validate(); err != nil {
 			return &cli.Exit{Code: cli.Usage, Err: err}
@@ -41,7 +59,8 @@ func readCommand() *cobra.Command {
 			return err
 		}
 		err = cli.UntilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
-			return errors.Join(read(ctx, log, cfg, bufio.NewReadWriter(bufio.NewReader(c.InOrStdin()), out)), out.Flush())
+			program := bufio.NewReadWriter(bufio.NewReader(c.InOrStdin()), out)
+			return errors.Join(read(ctx, log, cfg, newColumns(names), program), out.Flush())
 		})
 		// An interrupted read is abandoned after a moment, but the checkpoint must be saved however slow the disk is.
 		return errors.Join(err, log.Close())
@@ -49,7 +68,7 @@ func readCommand() *cobra.Command {
 	return c
 }
 
-func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, program *bufio.ReadWriter) error {
+func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, columns *columns, program *bufio.ReadWriter) error {
 	handled, out := bytesOf(program), program.Writer
 	for rec, err := range c.Records(ctx) {
 		if gap, ok := errors.AsType[*consumer.Gap](err); ok {
@@ -57,7 +76,7 @@ func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, progra
 		} else if err != nil {
 			return err
 		} else {
-			_, _ = out.Write(rec.Line) // Flush has the error
+			_, _ = out.Write(columns.of(rec.Line)) // Flush has the error
 			_ = out.WriteByte('\n')
 		}
 		if cfg.Follow || cfg.Durable != "" {
@@ -76,6 +95,9 @@ func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, progra
 		case <-ctx.Done():
 			return nil
 		}
+	}
+	for _, name := range columns.absent() {
+		writeNote(out, "hint", fmt.Sprintf("none of the records has the column %q", name))
 	}
 	return nil
 }
