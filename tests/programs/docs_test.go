@@ -18,6 +18,9 @@ func TestListings(t *testing.T) {
 			text, err := os.ReadFile("../../" + page)
 			j.equal("read", err, nil)
 			for i, listing := range regexp.MustCompile("(?s)```python\n(.*?)```").FindAllSubmatch(text, -1) {
+				if strings.HasPrefix(string(listing[1]), "import pandas") {
+					continue // TestPandasKeepsIDsExact runs it
+				}
 				p := j.script(string(listing[1]))
 				j.equal(p.Stderr(), strings.Contains(p.Stderr(), "logbraid: ") || strings.Contains(p.Stderr(), "Warning"), false)
 				if log := j.log(); i == 0 {
