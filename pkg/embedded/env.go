@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -144,6 +145,9 @@ func (c Config) ignoredFromEnv() (names []string) {
 		if !read || wrong != nil || !reflect.DeepEqual(effect(with), effect(c)) {
 			names = append(names, s.Variable)
 		}
+	}
+	if server := destination.UnusedFromEnv(c.withDefaults().Dir); server != "" && !slices.Contains(names, server) {
+		names = append(names, server)
 	}
 	for _, misspelt := range settings.Load(settings.Source{}).Unknown {
 		names = append(names, misspelt.Setting)

@@ -1,11 +1,10 @@
 package embedded
 
 import (
-	"os"
 	"path/filepath"
 	"strconv"
 
-	"github.com/logbraid/logbraid/internal/broker/join"
+	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/input/otlpin"
 )
@@ -45,21 +44,10 @@ func (m *Master) WorkerEnv(name string) []string {
 	if m.cfg.OTLPListen != "" {
 		env = append(env, otlpin.VariablesFromEnv(m.state.log, m.cfg.OTLPToken)...)
 	}
-	if !m.joinsHereFromEnv() {
+	if !destination.JoinsFromEnv(m.state.log) { // its own token stays, for a launcher such as srun to carry to other machines
 		env = append(env, "LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
 	}
 	return env
-}
-
-// joinsHereFromEnv reports whether the join token in this process's environment, which a launcher such as srun carries
-// to other machines, is one of this master.
-func (m *Master) joinsHereFromEnv() bool {
-	own, err := m.state.keys().Token()
-	if err != nil {
-		return false
-	}
-	inherited, err := join.Read(os.Getenv("LOGBRAID_JOIN"), os.Getenv("LOGBRAID_JOIN_FILE"))
-	return err == nil && inherited.Fingerprint == own.Fingerprint
 }
 
 // connection is the environment of who comes in with a token, as it stands in subjects.

@@ -42,8 +42,8 @@ def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | lo
     With dir, the log is written there, and the program's handlers and its console stay as they are. If that fails, the
     program is warned once and logs to stderr. Under a wrapper such as "logbraid run", the log is the wrapper's.
 
-    Without dir nothing is started, and without a wrapper records go to stderr as text. The root logger's other handlers
-    are removed unless keep_handlers is true.
+    Without dir and without a wrapper, records go to stderr as text, and also to the server that LOGBRAID_JOIN or
+    LOGBRAID_NATS_URL names. The root logger's other handlers are removed unless keep_handlers is true.
 
     level is the root logger's, as a number or a name. With dir, the default leaves a root logger with handlers alone.
     handlers are handler URLs, which replace the default files of dir, and logging.Handlers, which run in this process
@@ -64,7 +64,7 @@ def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | lo
         raise ValueError('handler URLs need a log directory, such as dir="logs"')
     if not isinstance(level, _Default):
         _set_level(level)
-    elif not ((dir or _pipe.job) and logging.root.handlers):
+    elif not ((dir or _pipe.has_dir()) and logging.root.handlers):
         _set_level(INFO)
     if names is not None:
         _encode.names = names
@@ -73,6 +73,8 @@ def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | lo
     else:
         if dir is not None:
             _pipe.use(_master.new_job(os.fspath(dir), urls))
+        elif not _pipe.job and _master.sends_to_server():
+            _pipe.use(_master.new_job())
         if own:
             _listener.start(own, lambda record: _calls.run_apart(record, _listener.handle))
     _install(keep_handlers)
@@ -98,7 +100,7 @@ def _install(keep_handlers: bool) -> None:
             _masks.check(handler)
     if _pipe.job:
         _uncaught.install()
-    elif not keep_handlers:
+    if not (keep_handlers or _pipe.has_dir()):
         for other in [each for each in root.handlers if each is not _handler.handler]:
             root.removeHandler(other)
             for each in _masks.of_handlers([other]):

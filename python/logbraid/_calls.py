@@ -173,7 +173,7 @@ def _wrap_basic_config(plain: Callable[..., None]) -> Callable[..., None]:
     @functools.wraps(plain)
     def basicConfig(**arguments: Any) -> None:
         """With dir=, logbraid's handler does not count as a configuration that is there already."""
-        hidden = bool(_pipe.job) and logging.root.handlers == [handler]
+        hidden = _pipe.has_dir() and logging.root.handlers == [handler]
         if hidden:
             logging.root.removeHandler(handler)
         try:

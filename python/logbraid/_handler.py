@@ -29,7 +29,7 @@ class Handler(logging.Handler):
         try:
             sent = _pipe.expected() and _pipe.send(encode(record), 0, record.process)
             # With dir= the console gets nothing new; without, what it gets when the program runs alone.
-            if not sent or (record.levelno >= logging.WARNING if _pipe.job else _console.PASSED_ON):
+            if not sent or (record.levelno >= logging.WARNING if _pipe.has_dir() else _pipe.job or _console.PASSED_ON):
                 self._show(record, lost=not sent and _pipe.expected())
         except RecursionError:
             raise
@@ -48,7 +48,7 @@ class Handler(logging.Handler):
                 _console.write(self.format(record) + "\n")
         elif _listener.active or self is handler and self not in handlers:
             return
-        elif not _pipe.job:
+        elif not _pipe.has_dir():
             if not _console_has(record, logging.root.handlers):
                 _console.write(self.format(record) + "\n")
         elif last_resort and record.levelno >= last_resort.level and all(isinstance(h, Handler) for h in handlers):

@@ -1,5 +1,7 @@
 """Starts "logbraid python serve": the relay of this job, and the master of its directory unless another job is.
 
+A job without a directory sends to the server that the environment names.
+
 The protocol is described in internal/ui/pymodule/serve.go.
 """
 from __future__ import annotations
@@ -17,31 +19,48 @@ from ._descriptor import Descriptor
 class Job(NamedTuple):
     """What any process of the job needs to start it."""
 
-    dir: str
+    dir: str  # empty if it sends to a server
     urls: tuple[str, ...]
-    cwd: str  # of the paths in urls
+    cwd: str  # of the paths in urls and in settings
     app: str
 
 
-def new_job(directory: str, urls: tuple[str, ...]) -> Job:
+# The rule for where records go is in internal/broker/destination; a test holds the lists equal.
+SERVER_VARIABLES = ("LOGBRAID_JOIN", "LOGBRAID_JOIN_FILE", "LOGBRAID_NATS_URL_FILE", "LOGBRAID_NATS_URL")
+_WRAPPER_VARIABLES = ("_LOGBRAID_RELAY", "_LOGBRAID_STDERR")
+
+
+def sends_to_server() -> bool:
+    """Report whether a job without a directory has a server. Under a wrapper, that has the records already."""
+    def any_set(names: tuple[str, ...]) -> bool:
+        return any(os.environ.get(name, "").strip() for name in names)
+
+    return any_set(SERVER_VARIABLES) and not any_set(_WRAPPER_VARIABLES)
+
+
+def new_job(directory: str = "", urls: tuple[str, ...] = ()) -> Job:
     script = sys.argv[0] if getattr(sys, "argv", None) else ""
     if os.path.basename(script) == "__main__.py":
         script = os.path.dirname(script)
     app = os.path.splitext(os.path.basename(script))[0]
-    return Job(os.path.abspath(directory), urls, os.getcwd() if urls else "/", app if app[:1].isalnum() else "python")
+    cwd = _working_directory() if urls or not directory else ""
+    return Job(directory and os.path.abspath(directory), urls, cwd or "/", app if app[:1].isalnum() else "python")
+
+
+def _working_directory() -> str:
+    try:
+        return os.getcwd()
+    except OSError:  # it was deleted
+        return ""
 
 
 def _script() -> str:
     """Describe this process for the record of the job's start."""
     args = getattr(sys, "orig_argv", None) or [sys.executable or "python", *getattr(sys, "argv", ())]
-    try:
-        directory = os.getcwd()
-    except OSError:
-        directory = ""
     # The log keeps 4,096 bytes of the command, and the system limits the size of a variable.
     ends = itertools.accumulate(len(arg) + 1 for arg in args)
     args = [arg[:4097] for arg, end in zip(args, ends) if end - len(arg) <= 4097]
-    return json.dumps({"args": args, "dir": directory, "pid": os.getpid()})
+    return json.dumps({"args": args, "dir": _working_directory(), "pid": os.getpid()})
 
 
 class Master:
@@ -80,7 +99,8 @@ class Master:
         import fcntl
         import subprocess
 
-        command = [_binary.find(), "python", "serve", f"--dir={job.dir}", f"--script={job.app}"]
+        command = [_binary.find(), "python", "serve", f"--dir={job.dir}" if job.dir else "--send"]
+        command += [f"--script={job.app}"]
         command += [f"--handler={url}" for url in job.urls]
         console: list[int] = []
         if any(url.lower().startswith("console:") for url in job.urls):

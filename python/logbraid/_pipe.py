@@ -1,4 +1,4 @@
-"""This process's pipe to the relay, which is a wrapper's or, with dir=, one that the module has started."""
+"""This process's pipe to the relay, which is a wrapper's or one that the module has started."""
 from __future__ import annotations
 
 import _signal  # type: ignore[import]  # signal.getsignal takes longer than the write
@@ -15,7 +15,7 @@ from ._master import Job, Master
 if sys.platform == "darwin":
     import fcntl
 
-job: Job | None = None  # with dir=
+job: Job | None = None  # with dir=, or a server in the environment
 failed = False  # job cannot be started, or was killed; records go to stderr
 
 _lock = threading.RLock()
@@ -29,7 +29,14 @@ _KILLED = "its process was killed"
 
 def expected() -> bool:
     """Report whether records are meant to reach a relay."""
+    if job and not job.dir:
+        return not failed  # then the program logs as it does without a server
     return bool(_relay.DIRECTORY or job)
+
+
+def has_dir() -> bool:
+    """Report whether the program has asked for a log directory, which leaves its console to it."""
+    return bool(job and job.dir)
 
 
 def wrapped() -> bool:
@@ -97,7 +104,8 @@ def _give_up(reason: str) -> None:
     global failed
     if job and not failed:
         failed = True
-        _notice.once(f"cannot write the log in {job.dir}: {reason}; logging to stderr")
+        what = f"write the log in {job.dir}" if job.dir else "send the log"
+        _notice.once(f"cannot {what}: {reason}; logging to stderr")
 
 
 def _request() -> bool:

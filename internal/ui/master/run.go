@@ -2,6 +2,7 @@ package master
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/ui/session"
@@ -95,23 +97,24 @@ func runGuest(c *cobra.Command, args []string) error {
 	if err := problem.Join(misplaced, err).Err(); err != nil { // a directory that cannot be written is among these
 		return ending.WithoutLog(o.command, o.Workers, err, c.ErrOrStderr())
 	}
+	if notice := destination.NoticeFromEnv(o.Config.Dir); notice != "" && !ending.Quiet && !o.json {
+		fmt.Fprintln(c.ErrOrStderr(), "logbraid:", notice)
+	}
 	cfg := session.Config{Master: o.Config, Command: o.command, Workers: o.Workers, Diagnostics: o.Diagnostics, JSON: o.json, Ending: ending}
 	return session.Run(c.Context(), cfg, c.OutOrStdout(), c.ErrOrStderr())
 }
 
-// sendsElsewhere ignores NATS_URL, which people set for the nats program. A flag overrides a variable, here as elsewhere.
+// sendsElsewhere applies the rule of package destination to the flags.
 func sendsElsewhere(fs *pflag.FlagSet) bool {
 	if fs.Changed("dir") || fs.Changed("listen") {
 		return false
 	}
-	return namesServer(fs) || slices.ContainsFunc(serverVariables, func(name string) bool { return strings.TrimSpace(os.Getenv(name)) != "" })
+	return namesServer(fs) || destination.ServerFromEnv() != ""
 }
-
-var serverVariables = []string{"LOGBRAID_JOIN", "LOGBRAID_JOIN_FILE", "LOGBRAID_NATS_URL", "LOGBRAID_NATS_URL_FILE"}
 
 func namesServer(fs *pflag.FlagSet) bool {
 	return slices.ContainsFunc(settings.Settings(new(publisher.Config)), func(s settings.Setting) bool {
-		return slices.Contains(serverVariables, s.Variable) && fs.Changed(s.FlagName())
+		return slices.Contains(destination.Variables(), s.Variable) && fs.Changed(s.FlagName())
 	})
 }
 

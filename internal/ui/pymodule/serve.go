@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/internal/base/version"
+	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/host"
@@ -71,16 +72,20 @@ const (
 	maxMessages, maxMessageBytes = 16, 1000
 )
 
-// serveCommand is setup_logging(dir=...): the relay of one job, and the master of the directory or a share in it.
+// serveCommand is setup_logging: the relay of one job, and unless it sends elsewhere the master of the directory or a share in it.
 func serveCommand() *cobra.Command {
 	c := &cobra.Command{Use: "serve", Short: "Write the log of a Python program", Args: cobra.NoArgs}
 	fs := c.Flags()
 	cli.AddSettings(fs, new(embedded.Config))
 	script := fs.String("script", "python", "the default of --app")
 	console := fs.UintSlice("console", nil, "the descriptors of the program's stdout and stderr")
+	elsewhere := fs.Bool("send", false, "send to the server that the environment names, and write no directory")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		relay.Detach()
 		out := &replies{to: c.ErrOrStderr()}
+		if *elsewhere {
+			return send(c.Context(), *script, bytesOf(c.InOrStdin()), out)
+		}
 		cfg := embedded.Config{App: *script}
 		loaded := settings.Load(settings.Source{Flag: cli.Given(fs)}, &cfg)
 		if err := loaded.Check(cfg.Validate()); err != nil {
@@ -111,11 +116,36 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 	if err != nil {
 		return err
 	}
+	if notice := destination.NoticeFromEnv(cfg.Dir); notice != "" {
+		out.say(notice)
+	}
+	patience := cmp.Or(max(cfg.CloseTimeout, 0), embedded.DefaultCloseTimeout)
+	return scriptRelay{module: module, ending: host.Of(master), announcesExit: announcesExit, patience: patience}.run(ctx, requests, out)
+}
+
+// An ending is told how the script ends. The methods are those of [host.Master].
+type ending interface {
+	Ends(at time.Time, how ...slog.Attr)
+	Died()
+	Stalled()
+}
+
+// A scriptRelay is a relay that has started, wherever its records go.
+type scriptRelay struct {
+	module        *relay.Module
+	ending        ending
+	announcesExit bool          // see scriptFromEnv
+	patience      time.Duration // how long a flush waits without an acknowledgement
+}
+
+// run answers the script's requests, and closes the relay after the last process of the job.
+func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies) error {
+	module := r.module
 	out.reply("ready " + module.Dir())
 	var exited time.Time // when the script said that it exits
 	stalled := false     // since then, a flush has waited in vain
 	flush := func(request byte) {
-		patience := cmp.Or(max(cfg.CloseTimeout, 0), embedded.DefaultCloseTimeout)
+		patience := r.patience
 		if stalled {
 			patience = leaveWait
 		}
@@ -131,7 +161,7 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 			exited = time.Now()
 		}
 		if request == uncaughtRequest {
-			host.Of(master).Ends(exited, slog.String("error", "uncaught exception"))
+			r.ending.Ends(exited, slog.String("error", "uncaught exception"))
 		}
 		if request != leaveRequest {
 			flush(request)
@@ -149,20 +179,21 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 	closing := ctx
 	switch {
 	case finished: // the script was the last process, and waits
-		host.Of(master).Ends(exited)
+		r.ending.Ends(exited)
 		if stalled {
+			var cancel context.CancelFunc
 			closing, cancel = context.WithTimeout(ctx, leaveWait)
 			defer cancel()
 		}
-	case exited.IsZero() && announcesExit:
-		host.Of(master).Died()
+	case exited.IsZero() && r.announcesExit:
+		r.ending.Died()
 	}
 	for !finished {
 		finished = module.Finish(ctx, time.Hour)
 	}
 	result, err := module.Close(closing)
 	if result.Stalled {
-		host.Of(master).Stalled()
+		r.ending.Stalled()
 	}
 	if result.Dropped > 0 {
 		out.say(fmt.Sprintf("%d records were dropped: the buffer was full", result.Dropped))

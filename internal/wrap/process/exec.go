@@ -121,6 +121,12 @@ func logEnd(log *publisher.Logger, command Command, e End) {
 	log.Log(level, msg, append(fields, e.How.SignalAttrs()...)...)
 }
 
+// SendingEnv returns the variables that give a relay without a command the server, app and buffer directory of [Exec].
+func SendingEnv(cfg publisher.Config) []string {
+	_, env := execSettings(cfg)
+	return env
+}
+
 // execSettings completes cfg, and returns the variables with which a command that publishes by itself has the same.
 func execSettings(cfg publisher.Config) (_ publisher.Config, env []string) {
 	cfg.NoCrashOutput = true // the relay uses that file

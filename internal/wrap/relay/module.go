@@ -43,6 +43,15 @@ func (m *Module) Flush(ctx context.Context, patience time.Duration) error {
 	return nil
 }
 
+// CloseTimeout is the publisher's.
+func (m *Module) CloseTimeout() time.Duration { return m.l.intake.CloseTimeout() }
+
+// LogFailure logs how the script has failed, after what its processes have logged so far.
+func (m *Module) LogFailure(ctx context.Context, msg string, attrs ...slog.Attr) {
+	_ = m.l.output.Flush(ctx) // only the order depends on it
+	m.l.pub.Logger("exec").Error(msg, attrs...)
+}
+
 // Finish waits up to d for the last pipe to be closed, and reports whether it was. From then on no process gets a new
 // one, and only Close is left to call.
 func (m *Module) Finish(ctx context.Context, d time.Duration) bool {

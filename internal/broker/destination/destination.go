@@ -1,0 +1,63 @@
+// Package destination has the rule for where records go. It is the same for every entry point:
+//
+//  1. A Python script under a wrapper logs to that wrapper.
+//  2. A directory given in the call or by a flag gets the log, and [UnusedFromEnv] names a server that it overrides.
+//  3. Otherwise the records go to the server of [ServerFromEnv].
+//  4. Otherwise the entry point's default applies.
+package destination
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/statefile"
+	"github.com/logbraid/logbraid/internal/broker/join"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+)
+
+// Variables are the settings that name a server, in order of precedence. NATS_URL is not among them: people set it for
+// the nats program. The Python module has a copy, so that a script without them starts no process.
+func Variables() []string {
+	return []string{"LOGBRAID_JOIN", "LOGBRAID_JOIN_FILE", "LOGBRAID_NATS_URL_FILE", "LOGBRAID_NATS_URL"}
+}
+
+// ServerFromEnv returns the variable that sends records to a server, or "" if none is set.
+func ServerFromEnv() string {
+	variables := Variables()
+	if i := slices.IndexFunc(variables, func(name string) bool { return value(name) != "" }); i >= 0 {
+		return variables[i]
+	}
+	return ""
+}
+
+// UnusedFromEnv returns the variable that a log in dir overrides, or "". It leaves out what the user did not mean for
+// another server: dir's own join token, exported for a launcher, and the variables that an outer master has set.
+func UnusedFromEnv(dir string) string {
+	if natsconn.HasMaster(natsconn.Config{URLFile: value("LOGBRAID_NATS_URL_FILE")}) || JoinsFromEnv(dir) {
+		return ""
+	}
+	return ServerFromEnv()
+}
+
+// JoinsFromEnv reports whether the environment has a join token of the master of dir.
+func JoinsFromEnv(dir string) bool {
+	own, err := join.KeysIn(filepath.Join(dir, statefile.DirName)).Token()
+	if err != nil {
+		return false
+	}
+	given, err := join.Read(os.Getenv("LOGBRAID_JOIN"), os.Getenv("LOGBRAID_JOIN_FILE"))
+	return err == nil && given.Fingerprint == own.Fingerprint
+}
+
+// NoticeFromEnv is [UnusedFromEnv] as a sentence for the user, or "".
+func NoticeFromEnv(dir string) string {
+	variable := UnusedFromEnv(dir)
+	if variable == "" {
+		return ""
+	}
+	return variable + " is not used: the log is written to " + dir
+}
+
+func value(variable string) string { return strings.TrimSpace(os.Getenv(variable)) }

@@ -1,0 +1,55 @@
+package pymodule
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/broker/destination"
+	"github.com/logbraid/logbraid/internal/wrap/process"
+	"github.com/logbraid/logbraid/internal/wrap/relay"
+	"github.com/logbraid/logbraid/pkg/publisher"
+)
+
+// send is setup_logging() without dir: the relay of one job, which publishes as that of "logbraid run" does.
+func send(ctx context.Context, app string, requests <-chan byte, out *replies) error {
+	if destination.ServerFromEnv() == "" {
+		return errors.New("neither a join token nor LOGBRAID_NATS_URL is set")
+	}
+	cfg, err := publisher.ConfigFromEnv(nil)
+	if err != nil {
+		return err
+	}
+	cfg.App, cfg.Diagnostics = cmp.Or(cfg.App, app), slog.New(sentences{slog.LevelWarn, out.say})
+	module, err := relay.ServeModule(append(os.Environ(), process.SendingEnv(cfg)...), cfg.Diagnostics)
+	if err != nil {
+		return err
+	}
+	script, announcesExit := scriptFromEnv()
+	ending := &sentEnding{log: func(msg string, how ...slog.Attr) {
+		module.LogFailure(ctx, msg, append([]slog.Attr{slog.String("command", app), slog.Int("pid", script.PID)}, how...)...)
+	}}
+	r := scriptRelay{module: module, ending: ending, announcesExit: announcesExit, patience: module.CloseTimeout()}
+	return r.run(ctx, requests, out)
+}
+
+// sentEnding logs a bad ending as a worker's. The job is that of the master, elsewhere.
+type sentEnding struct {
+	log   func(msg string, how ...slog.Attr)
+	ended bool
+}
+
+func (e *sentEnding) Ends(_ time.Time, how ...slog.Attr) {
+	if !e.ended && len(how) > 0 {
+		e.log("command failed", how...)
+	}
+	e.ended = true
+}
+
+func (e *sentEnding) Died() { e.log("worker died") }
+
+// Stalled has nothing to shorten: nothing is closed after the relay.
+func (e *sentEnding) Stalled() {}

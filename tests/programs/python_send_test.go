@@ -1,0 +1,142 @@
+//go:build unix
+
+package programs
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/broker/destination"
+	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+// joinableMaster starts a master for the app "etl", and writes its join token to the file "token".
+func (j *job) joinableMaster() *harness.Process {
+	master := j.start("--app", "etl", "--listen", "127.0.0.1:0", "--", "sh", "-c",
+		`"$0" join-token --dir logs >token.new; mv token.new token; echo ready >ready; exec cat`, harness.Program(j.T, "logbraid"))
+	harness.Until(j.T, "the join token", func() bool { return j.exists("ready") })
+	j.env = append(j.env, "XDG_STATE_HOME="+j.path("state"))
+	return master
+}
+
+// withEnv is the job with more variables.
+func (j *job) withEnv(env ...string) *job { return &job{j.T, j.dir, slices.Concat(j.env, env)} }
+
+const sendingScript = `
+import logging, multiprocessing, sys
+import logbraid
+def child(method): logging.info("child %s", method)
+if __name__ == "__main__":
+    logging.basicConfig(level="ERROR", format="removed %(message)s")
+    logbraid.setup_logging()
+    logbraid.Handler.format = lambda self, record: record.levelname + " " + record.getMessage()
+    logging.basicConfig(format="ignored %(message)s")
+    logging.debug("filtered")
+    logging.info("first", extra={"trial": 7})
+    print("printed")
+    process = multiprocessing.get_context("fork").Process(target=child, args=("fork",)); process.start(); process.join()
+    logbraid.setup_logging()
+    process = multiprocessing.get_context("spawn").Process(target=child, args=("spawn",)); process.start(); process.join()
+    logging.warning("last")
+    sys.exit(4)
+`
+
+var timestamp = regexp.MustCompile(`\d{4}-\d\d-\d\d [\d:,]+`)
+
+// runMain runs main.py, and returns its stdout and stderr without times.
+func (j *job) runMain(code int) string {
+	j.Helper()
+	p := j.program(j.python("sys"), "main.py")
+	j.equal("exit code; "+p.Stderr(), p.Wait(), code)
+	return timestamp.ReplaceAllString(p.Stdout()+p.Stderr(), "")
+}
+
+func TestScriptSendsToServer(t *testing.T) {
+	j := newScript(t)
+	master := j.joinableMaster()
+	j.write("main.py", sendingScript)
+	alone := j.runMain(4)
+	sending := j.withEnv("LOGBRAID_JOIN_FILE=token")
+	j.equal("console", sending.runMain(4), alone)
+	j.equal("log at the script's end", j.log().messages(), "first|child fork|child spawn|last")
+	j.equal("app", j.log()[0].App, "etl")
+	j.equal("field", j.log()[0].has(`"trial":7`), true)
+
+	for reason, env := range map[string]string{"the logbraid program is not in PATH": "PATH=/nonexistent", "LOGBRAID_APP": "LOGBRAID_APP=other"} {
+		got := sending.withEnv(env).runMain(4)
+		notice := regexp.MustCompile("logbraid: cannot send the log: .*" + reason + ".*\n").FindString(got)
+		j.equal("a notice in "+got, notice != "", true)
+		j.equal("the rest of the console", strings.Replace(got, notice, "", 1), alone)
+	}
+	master.CloseInput()
+	master.WaitOK()
+	j.equal("records", len(j.log()), 4)
+	complete, report := j.complete()
+	j.equal(report, complete, true)
+}
+
+func TestScriptSendsItsEnding(t *testing.T) {
+	long.Costly(t)
+	j := newScript(t)
+	j.joinableMaster()
+	j.env = append(j.env, "LOGBRAID_JOIN="+strings.TrimSpace(j.read("token")))
+	begin := "import logbraid, os\nlogbraid.setup_logging()\nlogbraid.info('began')\n"
+	j.write("main.py", begin+"1/0")
+	j.equal("tracebacks", strings.Count(j.runMain(1), "ZeroDivisionError"), 1)
+	j.write("main.py", begin+"os.kill(os.getpid(), 9)")
+	j.program(j.python("sys"), "main.py").Wait()
+	j.await(1, "worker died")
+	j.equal("log", j.log().messages(), "began|uncaught exception|command failed|began|worker died")
+}
+
+func TestScriptRunsOnWithoutItsServer(t *testing.T) {
+	long.Costly(t)
+	j := newScript(t)
+	master := j.joinableMaster()
+	master.CloseInput()
+	master.WaitOK()
+	sending := j.withEnv("LOGBRAID_JOIN_FILE=token")
+	script := "import logbraid, sys\nlogbraid.setup_logging()\nlogbraid.info(sys.argv[1])"
+	p := sending.withEnv("LOGBRAID_CLOSE_TIMEOUT=50ms").script(script, "waited")
+	j.equal(p.Stderr(), strings.Count(p.Stderr(), "stay buffered"), 1)
+	buffers, _ := filepath.Glob(j.path("state/logbraid/*/*.ring"))
+	j.equal("buffer files", len(buffers), 1)
+
+	_ = os.Remove(j.path("ready"))
+	j.joinableMaster()
+	sending.script(script, "later")
+	j.await(1, "waited")
+	j.equal("records", len(j.log()), 2)
+}
+
+// A directory in the call or a flag wins, with one notice. A wrapper wins over both.
+func TestDirectoryOverridesServer(t *testing.T) {
+	j := newScript(t)
+	server := "LOGBRAID_NATS_URL=" + harness.StartServer(t, harness.ServerSpec{}).URL
+	notice := regexp.MustCompile(`^logbraid: LOGBRAID_NATS_URL is not used: the log is written to .*logs\n`)
+	p := j.withEnv(server).script(`
+import logbraid, multiprocessing
+logbraid.setup_logging(dir="logs")
+logbraid.setup_logging()
+if __name__ == "__main__":
+    process = multiprocessing.get_context("spawn").Process(target=logbraid.info, args=("local",)); process.start(); process.join()
+`)
+	j.equal(p.Stderr(), notice.MatchString(p.Stderr()) && strings.Count(p.Stderr(), "\n") == 1, true)
+
+	j.write("main.py", "import logbraid\nlogbraid.setup_logging()\nlogbraid.info('wrapped')")
+	p = j.withEnv(server).program(harness.Program(t, "logbraid"), "run", "--dir", "logs", "--", j.python("sys"), "main.py")
+	p.WaitOK()
+	j.equal(p.Stderr(), notice.MatchString(p.Stderr()) && strings.Count(p.Stderr(), "is not used") == 1, true)
+	j.equal("log", j.log().messages(), "local|wrapped")
+}
+
+func TestModuleKnowsTheServerVariables(t *testing.T) {
+	j := newScript(t)
+	p := j.script("from logbraid import _master\nprint(*_master.SERVER_VARIABLES)")
+	j.equal("variables", strings.TrimSpace(p.Stdout()), strings.Join(destination.Variables(), " "))
+}
