@@ -49,12 +49,15 @@ def read(dir: str | os.PathLike[str] = "logs", *, filter: str = "", follow: bool
             for item in items:
                 if isinstance(item, dict):
                     yield item
-                elif isinstance(item, list):
-                    warnings.warn(item[1], MissedRecordsWarning if item[0] == "gap" else UserWarning, stacklevel=2)
-                else:
+                elif not isinstance(item, list):
                     said.append(str(item))
                     continue
-                if durable and (isinstance(item, dict) or item[0] == "gap"):
+                elif item[0] == "gap":
+                    warnings.warn(item[1], MissedRecordsWarning, stacklevel=2)
+                else:
+                    warnings.warn(item[1], UserWarning, stacklevel=2)
+                    continue
+                if durable:
                     os.write(answers, b".")
         process.wait()
     finally:
