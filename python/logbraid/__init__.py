@@ -13,13 +13,15 @@ from logging import CRITICAL, DEBUG, ERROR, INFO, WARNING, critical, debug, erro
 from logging import warning
 from typing import Any, Callable, Iterable
 
-from . import _calls, _encode, _handler, _listener, _masks, _master, _notice, _pipe, _relay, _uncaught
+from . import _calls, _context, _encode, _handler, _listener, _masks, _master, _notice, _pipe, _relay, _uncaught
 from ._console import is_console  # noqa: F401 (released under this name)
+from ._context import context
 from ._handler import Handler
 from ._read import MissedRecordsWarning, read
 
 __all__ = [
-    "setup_logging", "read", "Setup", "Handler", "MissedRecordsWarning", "configure_worker", "MPLoggingConfig",
+    "setup_logging", "context", "read", "Setup", "Handler", "MissedRecordsWarning", "configure_worker",
+    "MPLoggingConfig",
     "getLogger", "debug", "info", "warning", "error", "critical", "exception", "log",
     "DEBUG", "INFO", "WARNING", "ERROR", "CRITICAL",
 ]
@@ -92,6 +94,7 @@ def _install(keep_handlers: bool) -> None:
     global _set_up
     _set_up = True
     _calls.install()
+    _context.install()
     _pipe.connect()
     root = logging.root
     root.addHandler(_handler.handler)

@@ -1,0 +1,29 @@
+//go:build unix
+
+package programs
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+)
+
+// Each message of context.py is the JSON of the fields that its record must have.
+func TestContext(t *testing.T) {
+	j := newScript(t)
+	j.program(j.python("sys"), j.source("testdata/python/context.py")).WaitOK()
+	log := j.log()
+	j.equal("records", len(log), 22)
+	for _, r := range log {
+		var got, want map[string]any
+		_ = json.Unmarshal(r.line, &got)
+		if err := json.Unmarshal([]byte(strings.TrimPrefix(got["msg"].(string), "want ")), &want); err != nil {
+			t.Fatalf("%s: %v", r.line, err)
+		}
+		for _, key := range []string{"study", "trial", "token"} {
+			if got[key] != want[key] {
+				t.Errorf("%s is %v: %s", key, got[key], r.line)
+			}
+		}
+	}
+}
