@@ -11,6 +11,8 @@ import logging
 import mmap
 import os
 
+from . import _notice
+
 _followed = ""
 
 
@@ -34,6 +36,7 @@ def follow(directory: str) -> None:
         now = generation[0]
         if now != seen:
             levels, seen = _read(directory), now
+            _show_warnings(directory)
         if levels:
             threshold = _threshold(self, levels)
             if threshold:
@@ -50,6 +53,18 @@ def _read(directory: str) -> dict[str, int]:
             return dict(json.load(file))
     except (OSError, ValueError):
         return {}
+
+
+def _show_warnings(directory: str) -> None:
+    """A relay that sends to a server changes the same byte when it has a warning, such as a refused token."""
+    try:
+        with open(os.path.join(directory, "warnings"), encoding="utf-8", errors="replace") as file:
+            lines = file.readlines()
+    except OSError:
+        return
+    for line in lines:
+        if line.endswith("\n"):  # else it is still being written
+            _notice.once(line.strip())
 
 
 def _threshold(logger: logging.Logger, levels: dict[str, int]) -> int:

@@ -140,3 +140,24 @@ func TestModuleKnowsTheServerVariables(t *testing.T) {
 	p := j.script("from logbraid import _master\nprint(*_master.SERVER_VARIABLES)")
 	j.equal("variables", strings.TrimSpace(p.Stdout()), strings.Join(destination.Variables(), " "))
 }
+
+// A service never exits, so it must learn of a revoked token while it runs.
+func TestScriptIsWarnedWhileItRuns(t *testing.T) {
+	long.Costly(t)
+	j := newScript(t)
+	j.joinableMaster()
+	j.write("main.py", `
+import logbraid, select, sys
+logbraid.setup_logging()
+logbraid.info("began")
+while not select.select([sys.stdin], [], [], 0.01)[0]: logbraid.debug("filtered")
+`)
+	p := j.withEnv("LOGBRAID_JOIN_FILE=token", "LOGBRAID_CLOSE_TIMEOUT=50ms").program(j.python("sys"), "main.py")
+	j.await(1, "began")
+	j.program(harness.Program(t, "logbraid"), "join-token", "--revoke").WaitOK()
+	refusal := regexp.MustCompile("logbraid: .*refuses the join token.*\n")
+	harness.Until(t, "the warning", func() bool { return refusal.MatchString(p.Stderr()) })
+	p.CloseInput()
+	p.WaitOK()
+	j.equal(p.Stderr(), strings.Count(p.Stderr(), refusal.FindString(p.Stderr())), 1)
+}

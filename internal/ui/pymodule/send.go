@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/broker/destination"
@@ -23,11 +24,20 @@ func send(ctx context.Context, app string, requests <-chan byte, out *replies) e
 	if err != nil {
 		return err
 	}
-	cfg.App, cfg.Diagnostics = cmp.Or(cfg.App, app), slog.New(sentences{slog.LevelWarn, out.say})
+	// The script reads replies only when it exits, and a service may never. It shows a text once, whichever way that comes.
+	var running atomic.Pointer[relay.Module]
+	warn := func(text string) {
+		out.say(text)
+		if module := running.Load(); module != nil {
+			_ = module.Warn(shorten(text)) // the reply has it too
+		}
+	}
+	cfg.App, cfg.Diagnostics = cmp.Or(cfg.App, app), slog.New(sentences{slog.LevelWarn, warn})
 	module, err := relay.ServeModule(append(os.Environ(), process.SendingEnv(cfg)...), cfg.Diagnostics)
 	if err != nil {
 		return err
 	}
+	running.Store(module)
 	script, announcesExit := scriptFromEnv()
 	ending := &sentEnding{log: func(msg string, how ...slog.Attr) {
 		module.LogFailure(ctx, msg, append([]slog.Attr{slog.String("command", app), slog.Int("pid", script.PID)}, how...)...)

@@ -213,8 +213,12 @@ func (r *replies) say(text string) {
 	defer r.mu.Unlock()
 	r.said++
 	if r.said <= maxMessages {
-		fmt.Fprintln(r.to, strings.ToValidUTF8(text[:min(len(text), maxMessageBytes)], ""))
+		fmt.Fprintln(r.to, shorten(text))
 	}
+}
+
+func shorten(text string) string {
+	return strings.ToValidUTF8(text[:min(len(text), maxMessageBytes)], "")
 }
 
 func (r *replies) reply(line string) {

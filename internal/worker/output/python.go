@@ -34,6 +34,8 @@ func (r *Reader) levelsChanged(levels map[string]record.Level) (note string) {
 	dir := r.dir
 	r.mu.Unlock()
 	if dir != "" {
+		r.telling.Lock()
+		defer r.telling.Unlock()
 		if err := writeLevels(dir, levels); err != nil {
 			return filterOnly + ": " + err.Error()
 		}
@@ -59,6 +61,11 @@ func writeLevels(dir string, levels map[string]record.Level) error {
 	if err := errors.Join(os.Chmod(path+".new", 0o644), os.Rename(path+".new", path)); err != nil {
 		return err
 	}
+	return nextGeneration(dir)
+}
+
+// nextGeneration makes Python processes read the files of dir again.
+func nextGeneration(dir string) error {
 	// In place, never truncated: Python has it mapped.
 	f, err := os.OpenFile(filepath.Join(dir, "generation"), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {

@@ -39,6 +39,9 @@ type Reader struct {
 	dir     string             // of ServePython
 	tasks   []func()           // see do
 
+	telling  sync.Mutex // orders the changes that Python processes read in dir
+	warnings []string   // see Warn
+
 	// Of the reading goroutine.
 	stdout, stderr destination
 	releasing      bool            // see ReleaseTee

@@ -46,6 +46,9 @@ func (m *Module) Flush(ctx context.Context, patience time.Duration) error {
 // CloseTimeout is the publisher's.
 func (m *Module) CloseTimeout() time.Duration { return m.l.intake.CloseTimeout() }
 
+// Warn is [output.Reader.Warn].
+func (m *Module) Warn(text string) error { return m.l.output.Warn(text) }
+
 // LogFailure logs how the script has failed, after what its processes have logged so far.
 func (m *Module) LogFailure(ctx context.Context, msg string, attrs ...slog.Attr) {
 	_ = m.l.output.Flush(ctx) // only the order depends on it
