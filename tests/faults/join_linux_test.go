@@ -149,7 +149,7 @@ func TestJoinAsDocumented(t *testing.T) {
 	h[0].ip("address", "add", "10.0.0.5/24", "dev", "from0")
 	dir, home := t.TempDir(), t.TempDir()
 	for name, script := range map[string]string{
-		"ssh":  `cd; exec ip netns exec ` + h[1].name + ` env -i HOME="$HOME" PATH="$PATH" sh -c "$2"`,
+		"ssh":  `cd; exec ip netns exec ` + h[1].name + ` env -i HOME="$HOME" PATH="$PATH" PYTHONPATH="$PYTHONPATH" sh -c "$2"`,
 		"srun": `LOGBRAID_WORKER=task0 "$@" && LOGBRAID_WORKER=task1 ip netns exec ` + h[1].name + ` "$@"`,
 		"job":  "cat",
 		"task": "echo done",
@@ -162,7 +162,11 @@ func TestJoinAsDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	env := []string{"HOME=" + home, "XDG_STATE_HOME=", "PATH=" + dir + ":" + filepath.Dir(harness.Program(t, "collector")) + ":" + os.Getenv("PATH")}
+	script := regexp.MustCompile("(?s)```python\n(.*?)```").FindSubmatch(page)[1]
+	if err := os.WriteFile(filepath.Join(home, "load.py"), script, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	env := append(pythonEnv(t), "HOME="+home, "XDG_STATE_HOME=", "PATH="+dir+":"+filepath.Dir(harness.Program(t, "collector"))+":"+os.Getenv("PATH"))
 	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1)
 	run := func(block []string) *harness.Process { return h[0].start(env, "sh", "-ec", "cd "+dir+"\n"+block[1]) }
 	master, logs := run(blocks[0]), filepath.Join(dir, "logs")
@@ -171,9 +175,12 @@ func TestJoinAsDocumented(t *testing.T) {
 	if second.WaitOK(); !strings.Contains(second.Stdout(), "hello from node2") {
 		t.Errorf("the record of the other machine is not shown:\n%s", second.Output())
 	}
+	if third := run(blocks[2]); third.Wait() != 0 || !strings.Contains(third.Stdout(), "table loaded") {
+		t.Errorf("the record of the Python worker is not shown:\n%s", third.Output())
+	}
 	master.CloseInput()
 	master.WaitOK()
-	for _, block := range blocks[2:] {
+	for _, block := range blocks[3:] {
 		run(block).WaitOK()
 	}
 	if n := timesLogged(t, logs, "done"); n != 4 {
