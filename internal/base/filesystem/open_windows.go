@@ -38,7 +38,7 @@ func openFile(path string, flag int, mode fs.FileMode) (f *os.File, err error) {
 			how.disposition = windows.CREATE_NEW
 		}
 		if isPrivate(mode) {
-			how.security, err = privateAttributes()
+			how.security, err = PrivateAttributes()
 		}
 	}
 	if err == nil {

@@ -14,9 +14,9 @@ func give(*os.File, Owner) {}
 
 func isPrivate(mode fs.FileMode) bool { return mode&0o077 == 0 }
 
-// privateAttributes stand for the modes 0600 and 0700, which Windows ignores: access for this user, and for the system and
+// PrivateAttributes stand for the modes 0600 and 0700, which Windows ignores: access for this user, and for the system and
 // the administrators, who are what root is elsewhere. Nothing is inherited from above, and everything below inherits it.
-var privateAttributes = sync.OnceValues(func() (*windows.SecurityAttributes, error) {
+var PrivateAttributes = sync.OnceValues(func() (*windows.SecurityAttributes, error) {
 	user, err := windows.GetCurrentProcessToken().GetTokenUser()
 	if err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func mkdirAll(path string, mode fs.FileMode) error {
 func (r osRoot) mkdirPrivate(name string) error { return mkdirPrivate(filepath.Join(r.Name(), name)) }
 
 func mkdirPrivate(path string) error {
-	private, err := privateAttributes()
+	private, err := PrivateAttributes()
 	var name *uint16
 	if err == nil {
 		name, err = windows.UTF16PtrFromString(path)

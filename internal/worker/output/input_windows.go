@@ -12,7 +12,7 @@ import (
 
 var peekNamedPipe = windows.NewLazySystemDLL("kernel32.dll").NewProc("PeekNamedPipe")
 
-// An input is the reading end of an anonymous pipe. Windows runs one call at a time on such a handle: PeekNamedPipe
+// An input is the reading end of a pipe. Windows runs one call at a time on such a handle: PeekNamedPipe
 // would wait behind a blocked read. So every other call first interrupts await.
 type input struct {
 	file   *os.File
@@ -70,6 +70,16 @@ func (in *input) read(buf []byte) (int, error) {
 		return 0, err
 	}
 	return in.file.Read(buf)
+}
+
+// write answers the other end of a named pipe. The pipe must have room for b. If the other end is gone, read reports that.
+func (in *input) write(b []byte) {
+	in.interrupt()
+	defer in.mu.Unlock()
+	if !in.closed {
+		var n uint32
+		_ = windows.WriteFile(in.handle, b, &n, nil)
+	}
 }
 
 func (in *input) pending() int {

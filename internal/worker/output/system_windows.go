@@ -2,7 +2,6 @@ package output
 
 import (
 	"errors"
-	"io"
 	"os"
 	"os/exec"
 
@@ -16,6 +15,3 @@ func outputTerminal() (ours, theirs *os.File, err error) { return nil, nil, erro
 func identity(f *os.File) string { return platform.PipeIdentity(f) }
 
 func gone(int) bool { return false }
-
-// listen returns no socket: descriptors cannot be passed over one here.
-func (r *Reader) listen(string) (io.Closer, error) { return nil, nil }
