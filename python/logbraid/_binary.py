@@ -11,7 +11,11 @@ def find() -> str:
     name = "logbraid.exe" if os.name == "nt" else "logbraid"
     places = [os.path.join(site, "bin")]  # pip install --target
     if os.path.basename(site) in ("site-packages", "dist-packages"):  # PREFIX/lib/python3.X/site-packages
-        places.append(os.path.join(site, "..", "..", "Scripts" if os.name == "nt" else os.path.join("..", "bin")))
+        if os.name == "nt":  # PREFIX\Lib\site-packages, or with pip install --user PREFIX\site-packages
+            in_lib = os.path.basename(os.path.dirname(site)).lower() == "lib"
+            places.append(os.path.join(site, "..", ".." if in_lib else ".", "Scripts"))
+        else:
+            places.append(os.path.join(site, "..", "..", "..", "bin"))
     for place in places + [os.path.dirname(sys.executable or "/")] + os.get_exec_path():
         path = os.path.abspath(os.path.join(place, name))
         if os.path.isfile(path) and os.access(path, os.X_OK):

@@ -10,6 +10,9 @@ from typing import Any
 
 from . import _pipe, _relay
 
+if sys.platform == "win32":
+    from . import _windows
+
 PASSED_ON = os.environ.get("_LOGBRAID_TEE") == "1"  # the wrapper shows the program's output
 
 
@@ -40,6 +43,8 @@ def _logged(stream: Any) -> bool:
     fd = _fd(stream) if _relay.WRAPPER else 0
     if not fd or not _pipe.wrapped():
         return False
+    if sys.platform == "win32":
+        return _windows.identity(fd) in (os.environ.get("_LOGBRAID_STDOUT"), os.environ.get("_LOGBRAID_STDERR"))
     hook = sys.modules.get("_logbraid_relay")
     if hook and (hook.is_hooked(1) or hook.is_hooked(2)):
         return bool(hook.is_hooked(fd))
@@ -54,7 +59,8 @@ class _Unlogged:
 
     def write(self, text: str) -> int:
         if PASSED_ON and text:
-            fd, data = _fd(self.stream), text.encode(self.stream.encoding, self.stream.errors or "strict")
+            fd = _fd(self.stream)
+            data = text.replace("\n", os.linesep).encode(self.stream.encoding, self.stream.errors or "strict")
             kind = _relay.SHOW | (_relay.STDERR if fd == 2 else 0)
             self.stream.flush()
             hook = sys.modules.get("_logbraid_relay")

@@ -24,7 +24,7 @@ def follow(directory: str) -> None:
     _followed = directory
     try:
         with open(os.path.join(directory, "generation"), "rb") as file:
-            generation = mmap.mmap(file.fileno(), 1, access=mmap.ACCESS_READ)
+            generation: mmap.mmap | bytes = mmap.mmap(file.fileno(), 1, access=mmap.ACCESS_READ)
     except (OSError, ValueError):
         return
     own = getattr(logging.Logger.isEnabledFor, "own", logging.Logger.isEnabledFor)
@@ -43,8 +43,17 @@ def follow(directory: str) -> None:
                 return level >= threshold and level > self.manager.disable and not self.disabled
         return own(self, level)
 
-    setattr(is_enabled_for, "own", own)
+    def unmap() -> None:
+        nonlocal generation
+        generation = generation[:1]
+
+    vars(is_enabled_for).update(own=own, unmap=unmap)
     setattr(logging.Logger, "isEnabledFor", is_enabled_for)
+
+
+def unfollow() -> None:
+    """Keep the levels as they are. On Windows the relay cannot remove its directory while the byte is mapped."""
+    getattr(logging.Logger.isEnabledFor, "unmap", lambda: None)()
 
 
 def _read(directory: str) -> dict[str, int]:

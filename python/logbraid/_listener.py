@@ -1,7 +1,7 @@
 """Runs the logging.Handlers of handlers= in the main process, for the records of all its children.
 
-Children send a line of JSON for each record over a Unix socket. The log cannot serve here: it lacks attributes that
-formatters use, such as processName and lineno.
+Children send a line of JSON for each record over a Unix socket, or on Windows a named pipe. The log cannot serve here:
+it lacks attributes that formatters use, such as processName and lineno.
 """
 from __future__ import annotations
 
@@ -18,7 +18,9 @@ from ._console import is_console
 from ._descriptor import Descriptor
 from ._encode import forwarded
 
-if os.name == "posix":
+if sys.platform == "win32":
+    from . import _windows
+else:
     import fcntl
     import termios
 if TYPE_CHECKING:
@@ -48,12 +50,13 @@ def start(new: list[logging.Handler], receive: Callable[[logging.LogRecord], obj
     if active and not _handlers:
         return  # a child that runs its parent's set-up again
     active, _handlers = True, new
-    if os.name != "posix":
-        _notice.once("on this system handlers= gets the records of the main process only")
-    elif not _server:
+    if not _server:
         from multiprocessing import util
 
-        _server = _Server(receive)
+        if sys.platform == "win32":
+            _server = _windows.Server(lambda data: _take(data, receive))
+        else:
+            _server = _Server(receive)
         address = _server.address
         getattr(util, "Finalize")(None, _close_server, exitpriority=-100)  # after the children are joined
 
@@ -96,6 +99,22 @@ def forward(record: logging.LogRecord) -> None:
         client.send(forwarded(record) + b"\n")
 
 
+def _take(data: bytes, receive: Callable[[logging.LogRecord], object]) -> bytes:
+    """In the main process, handle the whole lines of a connection. Return the rest."""
+    *lines, rest = data.split(b"\n")
+    for line in filter(None, lines):
+        try:
+            record = logging.makeLogRecord(json.loads(line))
+        except ValueError:
+            continue  # its logging call never returned
+        with _handling:
+            try:
+                receive(record)
+            except Exception as error:
+                _notice.once(f"a handler of handlers= has raised {type(error).__name__}")
+    return rest
+
+
 class _Client:
     def __init__(self) -> None:
         self.connection = Descriptor()
@@ -110,16 +129,24 @@ class _Client:
             self._busy = True
             try:
                 while self._waiting:
-                    self._write(self._waiting.popleft())
+                    line = self._waiting.popleft()
+                    if not self._gone:
+                        self._write(b"\n" + line)  # an exception may have cut the last one
+            except OSError:
+                self._gone = True  # the block has ended, or the main process
             finally:
                 self._busy = False
 
     def _write(self, line: bytes) -> None:
         import _socket
 
-        if self._gone:
-            return
         fresh = not self.connection.intact()
+        if sys.platform == "win32":
+            if fresh:
+                self.connection.adopt(_windows.connect(address))
+            while line:
+                line = line[os.write(self.connection.fd, line):]
+            return
         # Lent for this call: a socket object would close the descriptor at its end, whose it may be by then.
         lent = _socket.socket(_socket.AF_UNIX, _socket.SOCK_STREAM, 0, None if fresh else self.connection.fd)
         try:
@@ -127,9 +154,7 @@ class _Client:
             if fresh:
                 lent.connect(address)
                 self.connection.adopt(os.dup(lent.fileno()))
-            lent.sendall(b"\n" + line, getattr(_socket, "MSG_NOSIGNAL", 0))  # an exception may have cut the last one
-        except OSError:
-            self._gone = True  # the block has ended, or the main process
+            lent.sendall(line, getattr(_socket, "MSG_NOSIGNAL", 0))
         finally:
             if fresh:
                 lent.close()
@@ -213,17 +238,7 @@ class _Server:
             data = connection.recv(1 << 20)
         except OSError:
             return 0
-        *lines, self._unread[connection] = (self._unread[connection] + data).split(b"\n")
-        for line in filter(None, lines):
-            try:
-                record = logging.makeLogRecord(json.loads(line))
-            except ValueError:
-                continue  # its logging call never returned
-            with _handling:
-                try:
-                    self._receive(record)
-                except Exception as error:
-                    _notice.once(f"a handler of handlers= has raised {type(error).__name__}")
+        self._unread[connection] = _take(self._unread[connection] + data, self._receive)
         return len(data)
 
 

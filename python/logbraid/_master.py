@@ -10,10 +10,15 @@ import itertools
 import json
 import os
 import sys
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from . import _binary, _notice
 from ._descriptor import Descriptor
+
+if sys.platform == "win32":
+    from . import _windows
+else:
+    import fcntl
 
 
 class Job(NamedTuple):
@@ -76,8 +81,6 @@ class Master:
         self._session = self._getsid(0)
         # With the lifeline's reading end open here too, a request to a dead process raises no SIGPIPE.
         self._requests, self._lifeline, self._replies, theirs = Descriptor(), Descriptor(), Descriptor(), Descriptor()
-        if os.name != "posix":
-            raise OSError("dir= does not work on this system yet")
         try:
             try:
                 for ends in (self._requests, self._lifeline), (self._replies, theirs):
@@ -96,22 +99,25 @@ class Master:
             _notice.once(message)
 
     def _spawn(self, job: Job, replies: int) -> None:
-        import fcntl
         import subprocess
 
         command = [_binary.find(), "python", "serve", f"--dir={job.dir}" if job.dir else "--send"]
         command += [f"--script={job.app}"]
         command += [f"--handler={url}" for url in job.urls]
+        shows = any(url.lower().startswith("console:") for url in job.urls)
+        how: dict[str, Any] = dict(stdin=self._requests.fd, stdout=subprocess.DEVNULL, stderr=replies, cwd=job.cwd,
+                                   env={**os.environ, "_LOGBRAID_SCRIPT": _script()})
+        if sys.platform == "win32":
+            return _windows.spawn(command, shows, **how)
         console: list[int] = []
-        if any(url.lower().startswith("console:") for url in job.urls):
+        if shows:
             console = [fcntl.fcntl(fd, fcntl.F_DUPFD, 10) for fd in (1, 2)]  # above the shell's own
             command += [f"--console={fd}" for fd in console]
         try:
             # In a session of its own, it gets no signals from the terminal. Through a shell that exits at once, it is
             # no child for os.wait or psutil to find.
             subprocess.call(["/bin/sh", "-c", 'exec 3<&0; "$@" <&3 3<&- &', "sh", *command],
-                            stdin=self._requests.fd, stdout=subprocess.DEVNULL, stderr=replies, pass_fds=console,
-                            cwd=job.cwd, start_new_session=True, env={**os.environ, "_LOGBRAID_SCRIPT": _script()})
+                            pass_fds=console, start_new_session=True, **how)
         finally:
             for fd in console:
                 os.close(fd)

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import _signal  # type: ignore[import]  # signal.getsignal takes longer than the write
 import atexit
+import errno
 import os
 import signal
 import sys
@@ -14,6 +15,8 @@ from ._master import Job, Master
 
 if sys.platform == "darwin":
     import fcntl
+if sys.platform == "win32":
+    from . import _windows
 
 job: Job | None = None  # with dir=, or a server in the environment
 failed = False  # job cannot be started, or was killed; records go to stderr
@@ -24,6 +27,7 @@ _pid = 0  # of the process that last tried to open it
 _SIGPIPE = getattr(_signal, "SIGPIPE", 0)
 _IGNORED = _signal.SIG_IGN
 _F_SETNOSIGPIPE = 73  # of <sys/fcntl.h> on macOS
+_BROKEN = (errno.EPIPE, errno.EINVAL) if os.name == "nt" else (errno.EPIPE,)
 _KILLED = "its process was killed"
 
 
@@ -109,6 +113,9 @@ def _give_up(reason: str) -> None:
 
 
 def _request() -> bool:
+    if sys.platform == "win32":
+        _pipe.adopt(_windows.connect_relay(_relay.DIRECTORY))
+        return True
     try:
         words, pipes = _relay.request("records")
     except PermissionError:  # a server's worker has changed its user, and may have its own pipe from before
@@ -128,9 +135,14 @@ def _start(new: Job) -> None:
     # Exit handlers and destructors still log. The attributes of sys go last, and with them the master's only reference.
     setattr(sys, "_logbraid_master", master)
     # This runs after multiprocessing has joined the children, also in a child, which ends without a shutdown.
-    getattr(util, "Finalize")(None, lambda: flush(b"x" if _uncaught() else b"e"), exitpriority=-200)
+    getattr(util, "Finalize")(None, _exit, exitpriority=-200)
     if sys.implementation.name != "cpython":
         atexit.register(_leave)
+
+
+def _exit() -> None:
+    flush(b"x" if _uncaught() else b"e")
+    _levels.unfollow()
 
 
 def _uncaught() -> bool:
@@ -142,6 +154,7 @@ def _uncaught() -> bool:
 def _leave() -> None:
     master = vars(sys).pop("_logbraid_master", None)
     if master:
+        _levels.unfollow()
         master.leave()
 
 
@@ -160,12 +173,14 @@ def send(data: bytes, kind: int = 0, pid: int | None = None) -> bool:
         if not (pid == _pid and _pipe.intact() or connect()):
             return False
         try:
-            if _signal.getsignal(_SIGPIPE) == _IGNORED:
+            if not _SIGPIPE or _signal.getsignal(_SIGPIPE) == _IGNORED:
                 _relay.send(_pipe.fd, data, kind)
             else:
                 _send_without_sigpipe(data, kind)
             return True
-        except BrokenPipeError:
+        except OSError as error:
+            if error.errno not in _BROKEN:
+                raise
             _give_up(_KILLED)
             disconnect()
             return False

@@ -14,7 +14,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
 
-WRAPPER = os.environ.get("_LOGBRAID_RELAY", "") if os.name == "posix" else ""  # the directory of a wrapper's relay
+WRAPPER = os.environ.get("_LOGBRAID_RELAY", "")  # the directory of a wrapper's relay
 DIRECTORY = WRAPPER  # of the relay in use
 
 _TIMEOUT = 10.0  # seconds; a relay answers at once unless it is stopped
@@ -39,6 +39,8 @@ def identity(fd: int) -> str:
 
 def trusted() -> bool:
     """Report whether DIRECTORY is the relay's. After the job, another account may have made one of that name."""
+    if sys.platform == "win32":
+        return os.path.isdir(DIRECTORY)  # it is in the user's profile
     try:
         owner = os.lstat(DIRECTORY).st_uid
         return owner in (0, os.geteuid()) or owner == os.stat(__file__).st_uid
@@ -153,7 +155,7 @@ def is_hooked(fd: int) -> bool:
 def install_hook() -> bool:
     """Give this process, and each that it forks, its own pipes. Report whether this call got any."""
     global _hooked
-    if not DIRECTORY or _hooked:
+    if not DIRECTORY or _hooked or os.name != "posix":
         return False
     _own_pipes()
     _hooked = True

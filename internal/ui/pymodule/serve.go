@@ -80,7 +80,11 @@ func serveCommand() *cobra.Command {
 	script := fs.String("script", "python", "the default of --app")
 	console := fs.UintSlice("console", nil, "the descriptors of the program's stdout and stderr")
 	elsewhere := fs.Bool("send", false, "send to the server that the environment names, and write no directory")
+	detach := fs.Bool("detach", false, "on Windows, go on in another process")
 	c.RunE = func(c *cobra.Command, _ []string) error {
+		if *detach {
+			return startAgain(*console)
+		}
 		relay.Detach()
 		out := &replies{to: c.ErrOrStderr()}
 		if *elsewhere {

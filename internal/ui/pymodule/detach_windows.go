@@ -1,0 +1,30 @@
+package pymodule
+
+import (
+	"os"
+	"os/exec"
+	"slices"
+	"syscall"
+
+	"golang.org/x/sys/windows"
+	"golang.org/x/term"
+)
+
+// startAgain starts this command without --detach, and does not wait for it. Once its parent has exited, the new process is
+// in no tree that "taskkill /T" or psutil ends. The handles of console keep their numbers.
+func startAgain(console []uint) error {
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	attr := &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP | windows.DETACHED_PROCESS}
+	for _, handle := range console {
+		attr.AdditionalInheritedHandles = append(attr.AdditionalInheritedHandles, syscall.Handle(handle))
+		if term.IsTerminal(int(handle)) {
+			attr.CreationFlags &^= windows.DETACHED_PROCESS
+		}
+	}
+	cmd := exec.Command(self, slices.DeleteFunc(slices.Clone(os.Args[1:]), func(arg string) bool { return arg == "--detach" })...)
+	cmd.Stdin, cmd.Stderr, cmd.SysProcAttr = os.Stdin, os.Stderr, attr
+	return cmd.Start()
+}
