@@ -3,11 +3,16 @@ from __future__ import annotations
 
 import json
 import os
+import sys
 import warnings
 from typing import TYPE_CHECKING, Any, Generator, Iterable, Iterator
 
 from . import _binary
 
+if sys.platform == "win32":
+    from ._windows import DETACHED as _DETACHED
+else:
+    _DETACHED = 0
 if TYPE_CHECKING:
     import datetime
     import io
@@ -40,7 +45,7 @@ def read(dir: str | os.PathLike[str] = "logs", *, filter: str = "", follow: bool
     said = []
     # In a session of its own it outlives Ctrl-C, and saves its checkpoint.
     process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                               start_new_session=True)
+                               start_new_session=True, creationflags=_DETACHED)
     assert process.stdin and process.stdout
     output: Any = process.stdout
     answers, owner = process.stdin.fileno(), os.getpid()
@@ -61,8 +66,10 @@ def read(dir: str | os.PathLike[str] = "logs", *, filter: str = "", follow: bool
                     os.write(answers, b".")
         process.wait()
     finally:
-        if process.returncode is None and os.getpid() == owner:
-            process.terminate()  # closing its input is not enough: a forked child may hold a copy
+        # Closing its input is not enough where a forked child may hold a copy. On Windows terminate kills, before the
+        # checkpoint is saved.
+        if process.returncode is None and os.getpid() == owner and not (durable and os.name == "nt"):
+            process.terminate()
         process.stdin.close()
         process.stdout.close()
         process.wait()

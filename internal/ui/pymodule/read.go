@@ -21,7 +21,8 @@ import (
 // readCommand is logbraid.read. Each line of its output is a record, ["gap", TEXT] or ["hint", TEXT].
 //
 // With --durable it waits for a byte of input after each record and gap, which says that the program has handled it. A
-// checkpoint that moved when a line was written, as in a pipeline, would pass what still waits in the pipe.
+// checkpoint that moved when a line was written, as in a pipeline, would pass what still waits in the pipe. The end of the input
+// ends such a read, also while it waits for records: Windows has no signal for that.
 func readCommand() *cobra.Command {
 	c := &cobra.Command{Use: "read", Short: "Write the records of a log directory", Args: cobra.NoArgs}
 	var cfg consumer.Config
@@ -69,7 +70,18 @@ func readCommand() *cobra.Command {
 }
 
 func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, columns *columns, program *bufio.ReadWriter) error {
-	handled, out := bytesOf(program), program.Writer
+	out := program.Writer
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	handled := make(chan byte)
+	if cfg.Durable != "" {
+		go func() {
+			defer cancel()
+			for b := range bytesOf(program) {
+				handled <- b
+			}
+		}()
+	}
 	for rec, err := range c.Records(ctx) {
 		if gap, ok := errors.AsType[*consumer.Gap](err); ok {
 			writeNote(out, "gap", gap.Error())
@@ -88,10 +100,7 @@ func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, column
 			continue
 		}
 		select {
-		case _, ok := <-handled:
-			if !ok {
-				return nil
-			}
+		case <-handled:
 		case <-ctx.Done():
 			return nil
 		}
