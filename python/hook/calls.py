@@ -43,7 +43,9 @@ def _renew_lock() -> None:
 
 def _send(stream: Any, text: str) -> bool:
     """Send lines in place of writing them, unless the program has redirected the stream or taps it."""
-    if type(stream) is not io.TextIOWrapper or "write" in vars(stream) or not text.endswith("\n"):
+    if type(stream) is not io.TextIOWrapper or not text.endswith("\n"):
+        return False
+    if "write" in vars(stream) and not getattr(stream.write, "transparent", False):  # the module's own tap
         return False
     fd = {"<stdout>": 1, "<stderr>": 2}.get(getattr(stream, "name", ""))
     if not fd or not _relay.owns(fd):

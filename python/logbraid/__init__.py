@@ -5,6 +5,7 @@
 """
 from __future__ import annotations
 
+import atexit
 import json
 import logging
 import multiprocessing
@@ -13,7 +14,8 @@ from logging import CRITICAL, DEBUG, ERROR, INFO, WARNING, critical, debug, erro
 from logging import warning
 from typing import Any, Callable, Iterable
 
-from . import _calls, _context, _encode, _handler, _listener, _masks, _master, _notice, _pipe, _relay, _uncaught
+from . import _calls, _capture, _context, _encode, _handler, _listener, _masks, _master, _notice, _omitted, _pipe
+from . import _relay, _uncaught
 from ._console import is_console  # noqa: F401 (released under this name)
 from ._context import context
 from ._handler import Handler
@@ -30,6 +32,8 @@ __all__ = [
 # keeps it from starting a job of its own.
 _PARENT = "_LOGBRAID_PARENT"
 _set_up = False
+_level_given = False
+_root_handler = True
 
 
 class _Default(int):
@@ -38,7 +42,8 @@ class _Default(int):
 
 def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | logging.Handler] | None = None,
                   queue: object = None, *, keep_handlers: bool = False, dir: str | os.PathLike[str] | None = None,
-                  names: bool | None = None) -> Setup:
+                  names: bool | None = None, capture: Iterable[str] | None = None,
+                  root_handler: bool | None = None) -> Setup:
     """Make each logging call of this process and its multiprocessing children one logbraid record.
 
     With dir, the log is written there, and the program's handlers and its console stay as they are. If that fails, the
@@ -51,8 +56,12 @@ def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | lo
     handlers are handler URLs, which replace the default files of dir, and logging.Handlers, which run in this process
     for the records of all. names adds the fields "thread" and "process". queue is accepted and not needed.
 
+    capture names libraries whose calls are logged too: "loguru", "structlog", "warnings". root_handler=False keeps
+    logbraid's handler off the root logger, for libraries such as Flask that print only if they find no handler there.
+
     Calling it again applies its arguments and adds no second handler. The result may be used in a with statement.
     """
+    global _root_handler
     if isinstance(handlers, (str, logging.Handler)):
         handlers = [handlers]
     given = list(handlers or ())
@@ -64,10 +73,13 @@ def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | lo
         raise ValueError('dir is empty; give a directory, such as dir="logs"')
     if urls and dir is None:
         raise ValueError('handler URLs need a log directory, such as dir="logs"')
+    captured = None if capture is None else _capture.checked(capture)
     if not isinstance(level, _Default):
         _set_level(level)
-    elif not ((dir or _pipe.has_dir()) and logging.root.handlers):
-        _set_level(INFO)
+    else:
+        _default_level(dir)
+    if root_handler is not None:
+        _root_handler = root_handler
     if names is not None:
         _encode.names = names
     if getattr(multiprocessing.current_process(), "_inheriting", False) and _PARENT in os.environ:
@@ -80,6 +92,11 @@ def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | lo
         if own:
             _listener.start(own, lambda record: _calls.run_apart(record, _listener.handle))
     _install(keep_handlers)
+    _capture.install(captured)
+    if _capture.active is None:
+        _omitted.check_loguru()
+    atexit.unregister(_capture.check_omitted)
+    atexit.register(_capture.check_omitted)
     if urls and _pipe.wrapped():
         _notice.once("handler URLs are ignored under a wrapper; give them to it with --handler")
     _tell_children()
@@ -87,7 +104,25 @@ def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | lo
 
 
 def _set_level(level: int | str) -> None:
+    global _level_given
     logging.root.setLevel(level.upper() if isinstance(level, str) else level)
+    _level_given = True
+    _omitted.watch_level(0)
+
+
+def _default_level(dir: str | os.PathLike[str] | None) -> None:
+    """Set INFO, unless the root logger's level also rules what the program's own handlers write."""
+    root = logging.root
+    others = [each for each in root.handlers if each is not _handler.handler]
+    same_log = not dir or _pipe.job and _pipe.job.dir == os.path.abspath(dir)
+    if not ((dir or _pipe.has_dir()) and (root.handlers or _set_up and not _root_handler)):
+        root.setLevel(INFO)
+    elif not others or _level_given and same_log:
+        return
+    elif all(type(each).__module__.startswith("_pytest.") for each in others):
+        root.setLevel(min(root.level, INFO))  # its log_level may ask for more
+    else:
+        _omitted.watch_level(root.level)
 
 
 def _install(keep_handlers: bool) -> None:
@@ -97,7 +132,7 @@ def _install(keep_handlers: bool) -> None:
     _context.install()
     _pipe.connect()
     root = logging.root
-    root.addHandler(_handler.handler)
+    (root.addHandler if _root_handler else root.removeHandler)(_handler.handler)
     if _pipe.expected():
         for handler in [each for logger in _masks.loggers() for each in logger.handlers] + _listener.handlers():
             _masks.check(handler)
@@ -143,11 +178,13 @@ class _Inherited:
         levels = {each.name: each.level for each in _masks.loggers()[1:] if each.level}
         filters = _masks.pack(_handler.handler, _listener.handlers())
         return _inherit, (logging.root.level, levels, self.keep_handlers,
-                          (_job(), filters, _handler.handler.level, _encode.names))
+                          (_job(), filters, _handler.handler.level, _encode.names, _root_handler, _omitted.kept_level,
+                           _capture.active))
 
 
 def _inherit(level: int, levels: dict[str, int], keep_handlers: bool, more: tuple[Any, ...]) -> _Inherited:
-    job, filters, _handler.handler.level, _encode.names = more
+    global _root_handler
+    job, filters, _handler.handler.level, _encode.names, _root_handler, kept_level, captured = more
     _join(*job)
     logging.root.setLevel(level)
     for name, own in levels.items():
@@ -155,6 +192,8 @@ def _inherit(level: int, levels: dict[str, int], keep_handlers: bool, more: tupl
     # If importing the main module has set up logging already, the handlers that it added afterwards stay.
     _install(keep_handlers or _set_up)
     _masks.unpack(filters, _handler.handler)
+    _omitted.watch_level(kept_level)
+    _capture.install(captured)
     return _Inherited(keep_handlers)
 
 

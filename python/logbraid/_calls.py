@@ -8,10 +8,11 @@ from __future__ import annotations
 import functools
 import logging
 import sys
+import threading
 from typing import Any, Callable
 
 from . import _console, _listener, _masks, _notice, _pipe
-from ._encode import SENT
+from ._encode import SENT, encode
 from ._handler import Handler, chain, handler
 
 last_error = 0  # the id of the exception that was logged last
@@ -29,6 +30,11 @@ class _Call:
         self.taker: Handler | None = None  # the first of logbraid's handlers that has accepted it
 
 
+class _Thread(threading.local):
+    emitting: logging.LogRecord | None = None  # what a handler of the program is being given
+
+
+_thread = _Thread()
 _calls: dict[int, _Call] = {}  # by the record's id: an attribute would show in other handlers' JSON
 
 
@@ -36,13 +42,15 @@ def install() -> None:
     global _installed
     if not _installed:
         _installed = True
-        setattr(logging.Logger, "callHandlers", _wrap_call_handlers(logging.Logger.callHandlers))
         setattr(logging.Handler, "handle", _wrap_handle(logging.Handler.handle))
+        setattr(logging.Logger, "callHandlers", _wrap_call_handlers(logging.Logger.callHandlers))
+        setattr(logging.Logger, "hasHandlers", _wrap_has_handlers(logging.Logger.hasHandlers))
         setattr(logging, "basicConfig", _wrap_basic_config(logging.basicConfig))
 
 
 def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any], None]:
     root, alone, unwrapped = logging.root, [handler], plain.__globals__ is vars(logging)
+    handle = logging.Handler.handle
 
     def callHandlers(self: logging.Logger, record: logging.LogRecord) -> None:
         global last_error
@@ -51,16 +59,56 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
         top: Any = self
         while top.propagate and top.parent and not top.handlers:
             top = top.parent
-        if top is root and root.handlers == alone and unwrapped and not (
-                handler.filters or _masks.detached or _listener.active or _calls or SENT in record.__dict__):
+        usual = top is root and unwrapped and not (
+            _masks.detached or _listener.active or _calls or SENT in record.__dict__
+            or _console.muting and _console.thread.muted is not None)
+        if usual and root.handlers == alone and not handler.filters:
             if record.levelno >= handler.level:  # the usual set-up has nothing to note
                 handler.emit(record)
+        elif usual and _all_plain(root.handlers, handle):
+            _call_plain(record, root.handlers)
         elif id(record) not in _calls and _reaches_log(self, record):
             dispatch(record, self, lambda: plain(self, record))
         else:
             plain(self, record)
 
     return callHandlers
+
+
+def _all_plain(handlers: list[logging.Handler], handle: object) -> bool:
+    """Report whether logbraid's handler has only such beside it as write a record themselves, in a known layout."""
+    for each in handlers:
+        kind = type(each)
+        if each is not handler and not (
+                (kind is logging.StreamHandler or kind is logging.FileHandler) and kind.handle is handle
+                and "handle" not in each.__dict__ and type(each.formatter) in _masks.layouts):
+            return False
+    return handler in handlers
+
+
+def _call_plain(record: logging.LogRecord, handlers: list[logging.Handler]) -> None:
+    """Do what dispatch does, for handlers about which nothing has to be found out."""
+    call, taken = None, False
+    filters: list[_masks.Filter] = []
+    for each in handlers:
+        filters += each.filters
+    try:
+        for each in handlers:
+            if record.levelno < each.level:
+                continue
+            passed: Any = True
+            if each.filters:
+                call = call or _Call(record)
+                passed = _filter(each, record, call)
+            if each is handler:
+                taken = bool(passed)
+            elif passed:
+                with each.lock:  # type: ignore[union-attr]
+                    replaced = _FILTERS_REPLACE and isinstance(passed, logging.LogRecord)
+                    _console.emit(each, passed if replaced else record)
+    finally:
+        if taken:
+            handler.emit(_masks.apply(record, filters, call.applied if call else []) if filters else record)
 
 
 def _reaches_log(logger: logging.Logger, record: logging.LogRecord) -> bool:
@@ -91,16 +139,56 @@ def dispatch(record: logging.LogRecord, logger: logging.Logger, run_handlers: Ca
         run_handlers()
     finally:  # the record is logged even if a handler raises
         try:
-            if not returned:
-                _finish(record, call, loggers, handlers)
+            if _has_message(_console.thread.muted, record):  # a captured library passes its call on
+                if call.taker and record.levelno >= logging.WARNING and _pipe.has_dir():
+                    call.taker._show(record, lost=False)
+            elif not returned:
+                if not any(isinstance(each, Handler) for each in handlers) and record.levelno >= handler.level:
+                    handler.handle(record)
+                masked = _finish(record, call, loggers, handlers)
+                if call.taker:
+                    call.taker.emit(masked)
         finally:
             del _calls[id(record)]
 
 
+def log_only(record: logging.LogRecord, logger: logging.Logger) -> None:
+    """Give a record to the log and to handlers=, masked as a record of logger is. No other handler gets it."""
+    loggers, handlers = chain(logger)
+    if loggers[-1] is not logging.root:
+        loggers, handlers = [*loggers, logging.root], handlers + logging.root.handlers
+    record = _masks.apply(record, logger.filters, [])
+    call = _calls[id(record)] = _Call(record)
+    try:
+        if record.levelno >= handler.level:
+            handler.handle(record)
+        masked = _finish(record, call, loggers, handlers)
+        if call.taker and _pipe.expected():
+            _pipe.send(encode(masked), 0, record.process)
+    except Exception:
+        handler.handleError(record)
+    finally:
+        del _calls[id(record)]
+
+
+def passes_on(message: str) -> bool:
+    """Report whether a library's call comes from a handler that passes a record of logging on to it."""
+    try:
+        return _thread.emitting is not None and _thread.emitting.getMessage() in message
+    except Exception:
+        return False
+
+
+def _has_message(message: str | None, record: logging.LogRecord) -> bool:
+    try:
+        return message is not None and message in record.getMessage()
+    except Exception:
+        return False
+
+
 def _finish(record: logging.LogRecord, call: _Call, loggers: list[logging.Logger],
-            handlers: list[logging.Handler]) -> None:
-    if not any(isinstance(each, Handler) for each in handlers) and record.levelno >= handler.level:
-        handler.handle(record)
+            handlers: list[logging.Handler]) -> logging.LogRecord:
+    """Run the filters that logging has not, and handlers=. Return the record for the log."""
     filters = list(_masks.of_handlers([*handlers, handler]))
     if _masks.detached:
         filters += _masks.missing([each for one in loggers for each in _masks.detached.get(one.name, ())], filters)
@@ -110,8 +198,7 @@ def _finish(record: logging.LogRecord, call: _Call, loggers: list[logging.Logger
         if _listener.handlers():
             call.applied += run_apart(masked, _listener.handle)
         masked = _masks.apply(masked, [*_masks.of_handlers(_listener.handlers()), *_masks.of_listener], call.applied)
-    if call.taker:
-        call.taker.emit(masked)
+    return masked
 
 
 def run_apart(record: logging.LogRecord, run_handlers: Callable[[logging.LogRecord], None]) -> list[_masks.Filter]:
@@ -141,10 +228,14 @@ def _wrap_handle(plain: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:
         if passed and isinstance(self, Handler):
             call.taker = call.taker or self
         elif passed:
+            record = passed if isinstance(passed, logging.LogRecord) and _FILTERS_REPLACE else record
+            outer = _thread.emitting
             self.acquire()
             try:
-                _console.emit(self, passed if isinstance(passed, logging.LogRecord) and _FILTERS_REPLACE else record)
+                _thread.emitting = record
+                _console.emit(self, record)
             finally:
+                _thread.emitting = outer
                 self.release()
         return passed
 
@@ -167,6 +258,15 @@ def _filter(of: logging.Handler, record: logging.LogRecord, call: _Call) -> Any:
         if not result:
             return False
     return current if _FILTERS_REPLACE else True
+
+
+def _wrap_has_handlers(plain: Callable[[Any], bool]) -> Callable[[Any], bool]:
+    @functools.wraps(plain)
+    def hasHandlers(self: logging.Logger) -> bool:
+        """With dir=, logbraid's handler does not count: the caller asks in order to add its own."""
+        return plain(self) and not (_pipe.has_dir() and chain(self)[1] == [handler])
+
+    return hasHandlers
 
 
 def _wrap_basic_config(plain: Callable[..., None]) -> Callable[..., None]:

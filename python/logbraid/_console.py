@@ -6,6 +6,7 @@ import logging
 import os
 import stat
 import sys
+import threading
 from typing import Any
 
 from . import _pipe, _relay
@@ -14,6 +15,51 @@ if sys.platform == "win32":
     from . import _windows
 
 PASSED_ON = os.environ.get("_LOGBRAID_TEE") == "1"  # the wrapper shows the program's output
+
+
+class _Thread(threading.local):
+    muted: str | None = None  # the message of the call
+
+
+thread = _Thread()
+muting = False  # whether any thread may be muted
+
+
+class Muted:
+    """A block in which a library outputs a call that the log gets by itself: its text is not logged.
+
+    Nor is a record with its message, which the library may pass to logging.
+    """
+
+    def __init__(self, message: str) -> None:
+        self._message = message
+
+    def __enter__(self) -> None:
+        self._outer, thread.muted = thread.muted, self._message
+
+    def __exit__(self, *exception: object) -> None:
+        thread.muted = self._outer
+
+
+def allow_muting() -> None:
+    """Intercept writes to the standard streams under a wrapper. Libraries hold the stream objects."""
+    global muting
+    if not muting and _relay.WRAPPER:
+        for stream in sys.__stdout__, sys.__stderr__:
+            if isinstance(stream, io.TextIOWrapper):
+                vars(stream)["write"] = _MutableWrite(stream)
+    muting = True
+
+
+class _MutableWrite:
+    def __init__(self, stream: io.TextIOWrapper) -> None:
+        self.transparent = "write" not in vars(stream)  # tells the start-up hook that the program has no tap here
+        self._stream, self._plain = stream, stream.write
+
+    def __call__(self, text: str) -> int:
+        if thread.muted is not None and isinstance(text, str) and _logged(self._stream):
+            return _Unlogged(self._stream).write(text)
+        return self._plain(text)
 
 
 def _stream(handler: logging.Handler) -> Any:
@@ -67,7 +113,7 @@ class _Unlogged:
             if hook and hook.owns(fd):
                 _relay.send(fd, data, kind)  # in order with its prints
             elif not _pipe.send(data, kind):
-                self.stream.write(text)
+                io.TextIOWrapper.write(self.stream, text)  # past _MutableWrite
         return len(text)
 
     def __getattr__(self, name: str) -> Any:
@@ -87,7 +133,13 @@ def write(text: str) -> None:
 
 def emit(handler: logging.Handler, record: logging.LogRecord) -> None:
     """Have a handler, whose lock is held, emit a record that the log gets by itself."""
-    stream = _stream(handler) if _relay.WRAPPER else None
+    if not _relay.WRAPPER:
+        return handler.emit(record)
+    stream = _stream(handler)
+    if type(stream).__name__ == "AnsiToWin32" and _logged(getattr(stream, "wrapped", None)):  # colorama, for Werkzeug
+        allow_muting()
+        with Muted(str(record.msg)):
+            return handler.emit(record)
     if stream is None or not _logged(stream):
         return handler.emit(record)
     stand_in = _Unlogged(stream)

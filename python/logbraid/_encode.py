@@ -6,6 +6,7 @@ import logging
 import math
 import numbers
 import os
+import sys
 import traceback
 from typing import Any, Callable
 
@@ -60,6 +61,15 @@ def _value(value: object, parents: tuple[int, ...] = ()) -> str:
     except Exception:
         pass
     return _quote(_text(value))
+
+
+def exc_info(value: Any) -> Any:
+    """Return the tuple that structlog's field exc_info stands for, or None."""
+    if isinstance(value, BaseException):
+        return type(value), value, value.__traceback__
+    if isinstance(value, tuple) and len(value) == 3:
+        return value if isinstance(value[1], BaseException) else None
+    return sys.exc_info() if value is True and sys.exc_info()[0] else None
 
 
 def _exception(record: logging.LogRecord) -> str:
@@ -117,6 +127,8 @@ def encode(record: logging.LogRecord) -> bytes:
     if message[:1] == "{":
         members = _structured(record, message)
         if members:
+            if _STRUCTLOG[0] in attributes and not record.exc_info and members.get("exc_info") is not None:
+                record = logging.makeLogRecord(dict(attributes, exc_info=exc_info(members["exc_info"])))
             attributes = {key: value for key, value in attributes.items() if key not in _STRUCTLOG}
             fields += [f"{_quote(key)}:{_value(value)}" for key, value in members.items()
                        if key in _NOT_EXTRA or key not in attributes]

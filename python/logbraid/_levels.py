@@ -10,8 +10,11 @@ import json
 import logging
 import mmap
 import os
+from typing import Callable
 
 from . import _notice
+
+refused: Callable[[logging.Logger], None] | None = None  # is told of calls from INFO up that a logger's level refuses
 
 _followed = ""
 
@@ -41,7 +44,12 @@ def follow(directory: str) -> None:
             threshold = _threshold(self, levels)
             if threshold:
                 return level >= threshold and level > self.manager.disable and not self.disabled
-        return own(self, level)
+        if own(self, level):
+            return True
+        report = refused
+        if report and level >= logging.INFO and level > self.manager.disable and not self.disabled:
+            report(self)
+        return False
 
     def unmap() -> None:
         nonlocal generation

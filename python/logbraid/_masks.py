@@ -24,7 +24,7 @@ of_listener: list[Filter] = []  # in a child
 # Packages whose formatters only lay a record out.
 _LAYOUTS = frozenset("""logging absl celery colorlog coloredlogs django gunicorn kombu optuna _pytest pythonjsonlogger
     rich structlog tornado traitlets uvicorn""".split())
-_checked: set[type] = {type(None), logging.Formatter}
+layouts: set[type] = {type(None), logging.Formatter}  # formatters that are known not to mask
 
 
 def run(each: Filter, record: logging.LogRecord) -> Any:
@@ -69,7 +69,7 @@ def _name(thing: object) -> str:
 def check(handler: logging.Handler) -> None:
     """Warn if a handler may mask by means that cannot be repeated for the log."""
     formatter = handler.formatter
-    if type(formatter) not in _checked and getattr(formatter, "logbraid_masks", True):
+    if type(formatter) not in layouts and getattr(formatter, "logbraid_masks", True):
         parts = [getattr(formatter, name, None) for name in ("format", "formatMessage", "formatException")]
         modules = {getattr(part, "__module__", None) or "logging" for part in
                    parts + list(getattr(formatter, "processors", None) or ())}
@@ -77,7 +77,7 @@ def check(handler: logging.Handler) -> None:
             _notice.once(f"the log does not pass through the formatter {_name(formatter)}. If it masks secrets, do that"
                          f" in a filter; if not, set {_name(formatter)}.logbraid_masks = False")
         elif not hasattr(formatter, "processors"):
-            _checked.add(type(formatter))
+            layouts.add(type(formatter))
     if is_queue(handler) and not getattr(getattr(handler, "queue"), "logbraid_queue", False):
         _notice.once("the log does not pass through the filters behind a QueueHandler. Give the listener's handlers to"
                      " setup_logging(handlers=...), and remove the queue")

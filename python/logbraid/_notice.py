@@ -10,19 +10,26 @@ from . import _relay
 _said: set[str] = set()
 
 
-def once(text: str) -> None:
-    """Write a line to stderr, unless a process of this job has."""
+def first(text: str) -> bool:
+    """Report whether no process of this job has asked with this text before."""
     if text in _said:
-        return
+        return False
     _said.add(text)
     if _relay.DIRECTORY:
         marker = os.path.join(_relay.DIRECTORY, f"said-{zlib.crc32(ascii(text).encode())}")
         try:
             os.close(os.open(marker, os.O_CREAT | os.O_EXCL, 0o600))
         except FileExistsError:
-            return
+            return False
         except OSError:
             pass
+    return True
+
+
+def once(text: str) -> None:
+    """Write a line to stderr, unless a process of this job has."""
+    if not first(text):
+        return
     try:
         sys.stderr.write(f"logbraid: {text}\n")
         sys.stderr.flush()

@@ -1,0 +1,95 @@
+"""capture=: logs the calls of libraries that do not go through logging. Each also does what it does alone."""
+from __future__ import annotations
+
+import importlib
+import logging
+import warnings
+from typing import Any, Iterable, Mapping
+
+from . import _calls, _console, _omitted
+
+_NAMES = ("loguru", "structlog", "warnings")
+_ATTRIBUTES = frozenset([*dir(logging.makeLogRecord({})), "message", "asctime"])
+
+active: list[str] | None = None  # None until the program has given capture=
+
+
+def checked(names: Iterable[str]) -> list[str]:
+    """Return the argument capture as a list, or raise if one of its libraries cannot be captured."""
+    names = [names] if isinstance(names, str) else list(names)
+    for name in names:
+        if name not in _NAMES:
+            raise ValueError(f"cannot capture {name!r}; capture takes a list of {', '.join(map(repr, _NAMES))}")
+        importlib.import_module(name)
+    return names
+
+
+def install(names: list[str] | None) -> None:
+    """Capture these libraries, in addition to earlier ones."""
+    global active
+    if names is None:
+        return
+    earlier = active or []
+    new = [name for name in _NAMES if name in names and name not in earlier]
+    active = earlier + new
+    if active:
+        _console.allow_muting()
+    if "loguru" in new:
+        from . import _capture_loguru
+
+        _capture_loguru.install()
+    if "structlog" in new:
+        from . import _capture_structlog
+
+        _capture_structlog.install()
+    if "warnings" in active and not isinstance(warnings.showwarning, _ShowWarning):  # catch_warnings restores the old
+        warnings.showwarning = _ShowWarning(warnings.showwarning)
+
+
+def check_omitted() -> None:
+    """Log a notice for each library that the program uses and has not decided on."""
+    if active is None:
+        _omitted.check_loguru()
+        _omitted.check_structlog()
+
+
+def log(name: str, level: int, message: object, fields: Mapping[str, object], exc_info: Any = None,
+        **attributes: object) -> None:
+    """Log a library's call with the level and the filters of logging's logger of that name, but not to its handlers."""
+    logger = _logger(name)
+    if logger.isEnabledFor(level):
+        record = logger.makeRecord(name, level, "", 0, message, (), exc_info)
+        vars(record).update(attributes)
+        for key, value in fields.items():
+            vars(record)[f"fields.{key}" if key in _ATTRIBUTES else key] = value
+        _calls.log_only(record, logger)
+
+
+def _logger(name: str) -> logging.Logger:
+    """Return a logger like getLogger(name), without registering it: dictConfig would disable it."""
+    logger, known = logging.Logger(name), logging.root.manager.loggerDict
+    logger.parent, nearest = logging.root, name
+    while nearest:
+        found = known.get(nearest)
+        if isinstance(found, logging.Logger):
+            logger.parent, logger.filters = found, found.filters if nearest == name else []
+            break
+        nearest = nearest.rpartition(".")[0]
+    return logger
+
+
+class _ShowWarning:
+    def __init__(self, plain: Any) -> None:
+        self._plain = plain
+
+    def __call__(self, message: Warning | str, category: type[Warning], filename: str, lineno: int,
+                 file: Any = None, line: str | None = None) -> None:
+        if file is not None:  # a call of the program's own, which formats a warning
+            self._plain(message, category, filename, lineno, file, line)
+            return
+        try:
+            log("py.warnings", logging.WARNING, f"{category.__name__}: {message}",
+                {"category": category.__name__, "file": filename, "line": lineno}, pathname=filename, lineno=lineno)
+        finally:
+            with _console.Muted(str(message)):
+                self._plain(message, category, filename, lineno, file, line)

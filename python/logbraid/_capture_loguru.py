@@ -1,0 +1,71 @@
+"""Logs loguru's calls through a sink of its own, which stays the last one."""
+from __future__ import annotations
+
+import contextlib
+import functools
+import importlib
+import logging
+import threading
+from typing import Any, Callable
+
+from . import _calls, _capture, _console
+
+_last = threading.local()  # the time object of the call that a thread has logged last
+
+
+def install() -> None:
+    logger = importlib.import_module("loguru").logger
+    add, remove = type(logger).add, type(logger).remove
+    ids: list[int] = []
+
+    def attach() -> None:
+        """Programs remove all sinks to replace the default one, and may mask in the filter of a new one."""
+        level = min(logging.DEBUG, logging.root.level)
+        ids.append(add(logger, _discard, level=level, filter=_log, format="", colorize=False, enqueue=False))
+        while len(ids) > 1:
+            with contextlib.suppress(ValueError):  # the program has removed it
+                remove(logger, ids.pop(0))
+
+    def then_attach(plain: Callable[..., Any]) -> Callable[..., Any]:
+        @functools.wraps(plain)
+        def method(*args: Any, **kwargs: Any) -> Any:
+            try:
+                return plain(*args, **kwargs)
+            finally:
+                attach()
+
+        return method
+
+    attach()
+    type(logger).add, type(logger).remove = then_attach(add), then_attach(remove)
+
+    # What the other sinks print under a wrapper, or pass to logging, would be a second record. loguru has no public
+    # way to run code around a sink. If these names change, the calls are still logged.
+    sinks = getattr(importlib.import_module("loguru"), "_simple_sinks", None)
+    for name in "StreamSink", "StandardSink", "CallableSink":
+        sink = getattr(sinks, name, None)
+        if sink:
+            sink.write = _muted(sink.write)
+
+
+def _muted(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any], None]:
+    def write(self: Any, message: Any) -> None:
+        with _console.Muted(message.record["message"]):
+            plain(self, message)
+
+    return write
+
+
+def _discard(message: object) -> None:
+    pass
+
+
+def _log(call: dict[str, Any]) -> bool:
+    """Do the sink's work in its filter, so that loguru neither formats the record nor holds a lock."""
+    again = getattr(_last, "time", None) is call["time"]  # attach has two sinks for a moment
+    _last.time = call["time"]
+    if not (again or _calls.passes_on(call["message"])):
+        _capture.log(call["name"] or "loguru", call["level"].no, call["message"], call["extra"],
+                     exc_info=call["exception"] and tuple(call["exception"]), created=call["time"].timestamp(),
+                     pathname=call["file"].path, lineno=call["line"], funcName=call["function"])
+    return False

@@ -1,0 +1,123 @@
+//go:build unix
+
+package programs
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+// mainWith returns the command line that runs main.py on a Python with these modules.
+func (j *job) mainWith(modules ...string) []string {
+	for _, module := range modules {
+		if j.python(module) != j.python(modules[0]) {
+			j.Skip("no one python3 has " + strings.Join(modules, " and "))
+		}
+	}
+	return []string{j.python(modules[0]), "main.py"}
+}
+
+func (j *job) underRun(command ...string) []string {
+	return append([]string{harness.Program(j.T, "logbraid"), "run", "--quiet", "--"}, command...)
+}
+
+// notices returns the module's own records.
+func (all records) notices() (found records) {
+	for _, r := range all {
+		if r.Logger == "logbraid" {
+			found = append(found, r)
+		}
+	}
+	return found
+}
+
+func TestModuleHandlerDoesNotCountForHasHandlers(t *testing.T) {
+	j := newScript(t)
+	j.script(`
+import logbraid, logging
+logbraid.setup_logging(dir="logs")
+for _ in range(2):
+    trades = logging.getLogger("trades")
+    if not trades.hasHandlers(): trades.addHandler(logging.FileHandler("trades.log"))
+trades.info("filled")
+assert len(logging.root.handlers) == 1 and not logging.root.hasHandlers() and trades.getChild("a").hasHandlers()
+`)
+	j.equal("own file", j.read("trades.log"), "filled\n")
+	j.equal("log", j.log().messages(), "filled")
+	j.script(`import logbraid, logging; logbraid.setup_logging(); assert logging.root.hasHandlers()`) // it is the console
+}
+
+func TestModuleLeavesFlaskItsConsole(t *testing.T) {
+	long.Costly(t)
+	j := newScript(t)
+	j.write("main.py", `
+import flask, logbraid, sys, werkzeug.serving
+if sys.argv[1:]: logbraid.setup_logging(dir="logs", root_handler=False)
+app = flask.Flask("shop")
+@app.route("/")
+def index(): app.logger.warning("low stock"); return ""
+werkzeug.serving._log("info", " * Running on a port")
+app.test_client().get("/", errors_stream=sys.stderr)
+`)
+	main := j.mainWith("flask")
+	want := j.console(main, false)
+	j.equal(want, strings.Contains(want, "Running on") && strings.Contains(want, "WARNING in main: low stock"), true)
+	j.equal("console", j.console(append(main, "with"), false), want)
+	j.equal("console under run", j.console(j.underRun(append(main, "with")...), false), want)
+	j.equal("log", j.log().messages(), " * Running on a port|low stock| * Running on a port|low stock")
+}
+
+func TestModuleNoticesLostInfoCall(t *testing.T) {
+	t.Parallel()
+	const program = `
+import logbraid, logging, multiprocessing
+def work(): logging.getLogger("orders").info("placed")
+if __name__ == "__main__":
+    logging.basicConfig()
+`
+	const setUp, child = `logbraid.setup_logging(dir="logs"); `, `p = multiprocessing.get_context("spawn").Process(target=work); p.start(); p.join(); `
+	for name, c := range map[string]struct {
+		steps   string
+		notices int
+	}{
+		"once for the job": {setUp + "work(); work(); " + child, 1},
+		"in a child":       {setUp + child, 1},
+		"level was given":  {`logbraid.setup_logging("WARNING", dir="logs"); logbraid.setup_logging(); work()`, 0},
+		"another cause": {setUp + `logging.debug("x"); logging.getLogger("orders").setLevel(30); work(); logging.disable(20); ` +
+			`logging.info("x"); logging.disable(0); logging.root.setLevel(40); logging.info("x")`, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			j := newScript(t)
+			j.equal("console", j.script(program+"    "+c.steps).Stderr(), "")
+			log := j.log()
+			j.equal(log.messages(), len(log) == c.notices && len(log.notices()) == c.notices, true)
+			for _, r := range log {
+				j.equal(r.String(), r.has(`"of_logger":"orders"`) && r.has(`pass level=\"INFO\"`), true)
+			}
+		})
+	}
+}
+
+func TestModuleLogsInsidePytest(t *testing.T) {
+	long.Costly(t)
+	for _, level := range []string{"WARNING", "DEBUG", ""} {
+		t.Run("log-level="+level, func(t *testing.T) {
+			j := newScript(t)
+			j.write("test_it.py", `
+import logbraid, logging, pytest
+@pytest.mark.parametrize("turn", [1, 2])
+def test_logs(turn, tmp_path, caplog):
+    debugging = logging.root.level == logging.DEBUG
+    with logbraid.setup_logging(dir=tmp_path):
+        logging.getLogger("w").debug("detail"); logging.getLogger("w").info("hello")
+    logged = [r["msg"] for r in logbraid.read(tmp_path, filter="logger=w")]
+    assert logged == ["detail"] * debugging + ["hello"] and ("detail" in caplog.messages) == debugging
+`)
+			j.env = append(j.env, "PYTEST_DISABLE_PLUGIN_AUTOLOAD=1")
+			j.program(j.python("pytest"), "-m", "pytest", "-q", "-o", "log_level="+level).WaitOK()
+		})
+	}
+}
