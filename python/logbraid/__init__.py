@@ -14,8 +14,8 @@ from logging import CRITICAL, DEBUG, ERROR, INFO, WARNING, critical, debug, erro
 from logging import warning
 from typing import Any, Callable, Iterable
 
-from . import _calls, _capture, _context, _encode, _handler, _listener, _masks, _master, _notice, _omitted, _pipe
-from . import _relay, _uncaught
+from . import _calls, _capture, _context, _encode, _forkserver, _handler, _listener, _masks, _master, _notice, _omitted
+from . import _pipe, _relay, _uncaught
 from ._console import is_console  # noqa: F401 (released under this name)
 from ._context import context
 from ._handler import Handler
@@ -82,7 +82,8 @@ def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | lo
         _root_handler = root_handler
     if names is not None:
         _encode.names = names
-    if getattr(multiprocessing.current_process(), "_inheriting", False) and _PARENT in os.environ:
+    in_fork_server = _forkserver.is_caller()
+    if (in_fork_server or getattr(multiprocessing.current_process(), "_inheriting", False)) and _PARENT in os.environ:
         _join(*json.loads(os.environ[_PARENT]))
     else:
         if dir is not None:
@@ -100,6 +101,8 @@ def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | lo
     if urls and _pipe.wrapped():
         _notice.once("handler URLs are ignored under a wrapper; give them to it with --handler")
     _tell_children()
+    if in_fork_server:
+        _forkserver.release_pipe()
     return Setup()
 
 

@@ -1,0 +1,34 @@
+"""The fork server of multiprocessing, which imports the script and its preloaded modules, and so may set up logging.
+
+It outlives the script. While it had a pipe the log would stay open, and the end of a container would cut it off.
+"""
+from __future__ import annotations
+
+import os
+import sys
+
+from . import _pipe
+
+_MODULE = "multiprocessing.forkserver"
+
+
+def is_caller() -> bool:
+    """Report whether the caller runs in a fork server itself, and not in one of its children."""
+    frame = sys._getframe()
+    while _MODULE in sys.modules and frame.f_back:
+        frame = frame.f_back
+        if frame.f_globals.get("__name__") == _MODULE:
+            return frame.f_code.co_name == "main"
+    return False
+
+
+def release_pipe() -> None:
+    """Give up the pipe now, and after each fork, since the rest of the imports may log."""
+    server = os.getpid()
+
+    def release() -> None:
+        if os.getpid() == server:
+            _pipe.disconnect()
+
+    release()
+    os.register_at_fork(after_in_parent=release)
