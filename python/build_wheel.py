@@ -1,8 +1,9 @@
 """The build backend (PEP 517): a wheel with the module and, where Go can build it, the logbraid program.
 
-It needs no other package, so it works offline. A release packs a program that is built already:
+It needs no other package, so it works offline. A release packs a program that is built already, and the source:
 
     python3 build_wheel.py PROGRAM GOOS GOARCH VERSION OUTPUT_DIRECTORY
+    python3 build_wheel.py --sdist VERSION OUTPUT_DIRECTORY
 """
 from __future__ import annotations
 
@@ -13,8 +14,10 @@ import json
 import os
 import platform
 import re
+import shutil
 import subprocess
 import sys
+import sysconfig
 import tarfile
 import tempfile
 import zipfile
@@ -22,6 +25,8 @@ from pathlib import Path
 from typing import Any
 
 HERE = Path(__file__).resolve().parent
+MAIN = HERE.parent / "cmd" / "logbraid"
+REPOSITORY = "https://github.com/logbraid/logbraid"
 
 # The program is linked statically, so it suits every C library. Go sets the oldest macOS.
 PLATFORMS = {
@@ -34,6 +39,10 @@ PLATFORMS = {
 }
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
+# What the source distribution takes from the repository, in the same layout.
+GO_SOURCES = ["LICENSE", "go.mod", "go.sum", "cmd/logbraid/**/*", "internal/**/*", "pkg/**/*"]
+PYTHON_SOURCES = ["README.md", "build_wheel.py", "embed.go", "hook/*.py", "logbraid/*.py", "logbraid/py.typed"]
+
 
 def _project() -> dict[str, Any]:
     """Read the last table of pyproject.toml. tomllib came with Python 3.11."""
@@ -43,10 +52,12 @@ def _project() -> dict[str, Any]:
 
 def _metadata(version: str) -> bytes:
     project = _project()
-    lines = ["Metadata-Version: 2.1", "Name: logbraid", f"Version: {version}", f"Summary: {project['description']}",
+    lines = ["Metadata-Version: 2.2", "Name: logbraid", f"Version: {version}", f"Summary: {project['description']}",
              *(f"Classifier: {each}" for each in project["classifiers"]),
              f"Requires-Python: {project['requires-python']}", "Description-Content-Type: text/markdown", "", ""]
-    return "\n".join(lines).encode() + (HERE / "README.md").read_bytes()
+    # A package index has no pages beside this one.
+    readme = (HERE / "README.md").read_text("utf-8").replace("](../", f"]({REPOSITORY}/blob/main/")
+    return ("\n".join(lines) + readme).encode()
 
 
 def _module() -> dict[str, bytes]:
@@ -59,23 +70,28 @@ def _target() -> tuple[str, str]:
     return platform.system().lower(), ARCHITECTURES.get(machine, machine)
 
 
+def _platforms(target: tuple[str, str]) -> list[str]:
+    """Return the wheel's tags. A machine that releases have no wheel for gets its own."""
+    return PLATFORMS.get(target) or [re.sub(r"\W", "_", sysconfig.get_platform())]
+
+
 def _compile() -> bytes | None:
     """Return the program for this machine, or say why there is none."""
-    system, architecture = _target()
+    system, architecture = _target() if _target() in PLATFORMS else ("", "")  # empty: Go's own
     environment = dict(os.environ, CGO_ENABLED="0", GOOS=system, GOARCH=architecture)
     try:
-        if not (HERE.parent / "cmd" / "logbraid").is_dir():
+        if not MAIN.is_dir():
             raise OSError("its source is not beside this directory")
-        if _target() not in PLATFORMS:
-            raise OSError(f"there is no wheel for {system}/{architecture}")
+        if not shutil.which("go"):
+            raise OSError("Go is not installed")
         with tempfile.TemporaryDirectory() as scratch:
             program = Path(scratch, "logbraid")
             subprocess.run(["go", "build", "-ldflags=-s -w", "-o", str(program), "./cmd/logbraid"],
                            cwd=HERE.parent, env=environment, check=True)
             return program.read_bytes()
     except (OSError, subprocess.CalledProcessError) as error:
-        reason = "Go is not installed" if getattr(error, "filename", None) == "go" else error
-        _say(f"logbraid: building the module without the logbraid program: {reason}. It will look for one in PATH.\n")
+        _say(f"logbraid: building the module without the logbraid program: {error}. It writes no log until that is in"
+             f" PATH; see {REPOSITORY}/releases, or install again with Go and --no-cache-dir.\n")
         return None
 
 
@@ -83,7 +99,7 @@ def _say(text: str) -> None:
     sys.stderr.write(text)
     if not sys.stderr.isatty():  # pip shows a build's output only with -v
         try:
-            with open(os.open("/dev/tty", os.O_WRONLY), "w") as terminal:
+            with open(os.open("CONOUT$" if os.name == "nt" else "/dev/tty", os.O_WRONLY), "w") as terminal:
                 terminal.write("\n" + text)
         except OSError:
             pass
@@ -95,7 +111,7 @@ def _digest(data: bytes) -> str:
 
 def _write(directory: str, files: dict[str, bytes], version: str, program: bytes | None,
            target: tuple[str, str]) -> str:
-    platforms = PLATFORMS[target] if program else ["any"]
+    platforms = _platforms(target) if program else ["any"]
     info, scripts = f"logbraid-{version}.dist-info", f"logbraid-{version}.data/scripts/"
     if program:
         files[scripts + ("logbraid.exe" if target[0] == "windows" else "logbraid")] = program
@@ -126,16 +142,32 @@ def build_editable(wheel_directory: str, config_settings: object = None, metadat
     return _write(wheel_directory, link, _project()["version"], _compile(), _target())
 
 
-def build_sdist(sdist_directory: str, config_settings: object = None) -> str:
-    """Pack the module alone."""
-    version = _project()["version"]
-    files = {name: (HERE / name).read_bytes() for name in ("pyproject.toml", "README.md", "build_wheel.py")}
-    with tarfile.open(os.path.join(sdist_directory, f"logbraid-{version}.tar.gz"), "w:gz") as archive:
-        for name, data in {**files, **_module(), "PKG-INFO": _metadata(version)}.items():
+def _sources(root: Path, patterns: list[str], prefix: str = "") -> dict[str, bytes]:
+    paths = sorted(path.relative_to(root) for pattern in patterns for path in root.glob(pattern) if path.is_file())
+    return {prefix + path.as_posix(): (root / path).read_bytes() for path in paths
+            if "testdata" not in path.parts and not path.name.endswith("_test.go")}
+
+
+def _write_sdist(directory: str, version: str) -> str:
+    """Pack the module and the program's Go source. pip starts at the top, so pyproject.toml is there too."""
+    project = re.sub(r"(?m)^version = .*", f'version = "{version}"', (HERE / "pyproject.toml").read_text("utf-8"))
+    top = project.replace('["."]', '["python"]').replace('"README.md"', '"python/README.md"')
+    files = {"PKG-INFO": _metadata(version), "pyproject.toml": top.encode(), "python/pyproject.toml": project.encode()}
+    files.update(_sources(HERE, PYTHON_SOURCES, "python/"))
+    if MAIN.is_dir():  # this directory may be a copy in another project
+        files.update(_sources(HERE.parent, GO_SOURCES))
+    os.makedirs(directory, exist_ok=True)
+    with tarfile.open(os.path.join(directory, f"logbraid-{version}.tar.gz"), "w:gz",
+                      format=tarfile.PAX_FORMAT) as archive:
+        for name, data in files.items():
             entry = tarfile.TarInfo(f"logbraid-{version}/{name}")
             entry.size = len(data)
             archive.addfile(entry, io.BytesIO(data))
     return f"logbraid-{version}.tar.gz"
+
+
+def build_sdist(sdist_directory: str, config_settings: object = None) -> str:
+    return _write_sdist(sdist_directory, _project()["version"])
 
 
 def _python_version(tag: str) -> str:
@@ -148,7 +180,10 @@ def _python_version(tag: str) -> str:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 6 or tuple(sys.argv[2:4]) not in PLATFORMS:
+    if len(sys.argv) == 4 and sys.argv[1] == "--sdist":
+        print(_write_sdist(sys.argv[3], _python_version(sys.argv[2])))
+    elif len(sys.argv) == 6 and tuple(sys.argv[2:4]) in PLATFORMS:
+        _, built, goos, goarch, release_tag, output = sys.argv
+        print(_write(output, _module(), _python_version(release_tag), Path(built).read_bytes(), (goos, goarch)))
+    else:
         sys.exit(__doc__)
-    _, built, goos, goarch, release_tag, output = sys.argv
-    print(_write(output, _module(), _python_version(release_tag), Path(built).read_bytes(), (goos, goarch)))
