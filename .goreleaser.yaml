@@ -2,6 +2,11 @@
 version: 2
 project_name: logbraid
 
+before:
+  hooks: # dist must be empty at this point
+    - rm -rf python/build/sdist
+    - python3 python/build_wheel.py --sdist {{ .Version }} python/build/sdist
+
 builds:
   - &build
     id: collector
@@ -10,7 +15,7 @@ builds:
     env: [CGO_ENABLED=0]
     flags: [-trimpath, -buildvcs=true] # the version comes from the tag
     ldflags: [-s -w]
-    goos: [linux, darwin]
+    goos: [linux, darwin, windows]
     goarch: [amd64, arm64]
   - <<: *build
     id: embedded
@@ -27,20 +32,23 @@ builds:
 archives:
   - id: logbraid
     ids: [logbraid]
+    format_overrides: &zip [{goos: windows, formats: [zip]}]
     name_template: "logbraid_{{ .Version }}_{{ .Os }}_{{ .Arch }}"
     files: [LICENSE, CHANGELOG.md, deploy/systemd/*, deploy/logrotate/*, deploy/lnav/*]
   - id: collector
     ids: [collector, logbraid]
+    format_overrides: *zip
     name_template: "logbraid-collector_{{ .Version }}_{{ .Os }}_{{ .Arch }}"
     files: [LICENSE, CHANGELOG.md, deploy/systemd/*, deploy/logrotate/*, deploy/lnav/*]
   - id: embedded
     ids: [embedded, logbraid]
+    format_overrides: *zip
     name_template: "logbraid-embedded_{{ .Version }}_{{ .Os }}_{{ .Arch }}"
     files: [LICENSE, CHANGELOG.md]
 
 checksum:
   name_template: checksums.txt
-  extra_files: [{glob: dist/wheels/*.whl}]
+  extra_files: &python [{glob: dist/wheels/*.whl}, {glob: python/build/sdist/*.tar.gz}]
 
 # Needs docker buildx. --skip=docker leaves it out.
 dockers_v2:
@@ -52,5 +60,5 @@ dockers_v2:
 changelog: {disable: true}
 release:
   github: {owner: logbraid, name: logbraid}
-  extra_files: [{glob: dist/wheels/*.whl}]
+  extra_files: *python
   header: "[What changes for you](https://github.com/logbraid/logbraid/blob/{{ .Tag }}/CHANGELOG.md)"
