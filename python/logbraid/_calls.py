@@ -128,7 +128,7 @@ def _reaches_log(logger: logging.Logger, record: logging.LogRecord) -> bool:
 def dispatch(record: logging.LogRecord, logger: logging.Logger, run_handlers: Callable[[], object]) -> None:
     """Run the program's handlers, then give the record to the log as their filters would have it."""
     loggers, handlers = chain(logger)
-    returned = SENT in record.__dict__
+    returned, captured = SENT in record.__dict__, _is_captured(record)
     for each in handlers + _listener.handlers():
         if _pipe.expected():
             _masks.check(each)
@@ -139,7 +139,7 @@ def dispatch(record: logging.LogRecord, logger: logging.Logger, run_handlers: Ca
         run_handlers()
     finally:  # the record is logged even if a handler raises
         try:
-            if _has_message(_console.thread.muted, record):  # a captured library passes its call on
+            if captured:
                 if call.taker and record.levelno >= logging.WARNING and _pipe.has_dir():
                     call.taker._show(record, lost=False)
             elif not returned:
@@ -179,9 +179,11 @@ def passes_on(message: str) -> bool:
         return False
 
 
-def _has_message(message: str | None, record: logging.LogRecord) -> bool:
+def _is_captured(record: logging.LogRecord) -> bool:
+    """Report whether a captured library is passing its call on to logging. loguru's records have "extra"."""
+    message = _console.thread.muted
     try:
-        return message is not None and message in record.getMessage()
+        return message is not None and (hasattr(record, "extra") or message in record.getMessage())
     except Exception:
         return False
 

@@ -84,7 +84,8 @@ class _ShowWarning:
 
     def __call__(self, message: Warning | str, category: type[Warning], filename: str, lineno: int,
                  file: Any = None, line: str | None = None) -> None:
-        if file is not None:  # a call of the program's own, which formats a warning
+        # With a file the program only formats a warning. After logging.captureWarnings it reaches the log by itself.
+        if file is not None or getattr(self._plain, "__module__", None) == "logging":
             self._plain(message, category, filename, lineno, file, line)
             return
         try:

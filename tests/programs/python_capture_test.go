@@ -104,19 +104,21 @@ from loguru import logger
 class Intercept(logging.Handler):
     def emit(self, record): logger.log(record.levelname, record.getMessage())
 class Propagate(logging.Handler):
-    def emit(self, record): logging.getLogger("propagated").handle(record)
-logging.captureWarnings(True)
+    def emit(self, record): logging.getLogger(record.name).handle(record)
+def mask(record): record.msg, record.args = record.getMessage().replace("s3cret", "3"), None; return True
+logging.captureWarnings(True); warnings.formatwarning = lambda message, *_: str(message)
 logbraid.setup_logging(dir="logs", capture=["loguru", "structlog", "warnings"])
 warnings.warn("1")
 logger.remove()
 logging.getLogger("intercepted").addHandler(Intercept()); logging.getLogger("intercepted").info("2")
-logger.add(Propagate()); logger.add(logbraid.Handler()); logger.info("3")
+logger.add(Propagate()); logger.add(logbraid.Handler())
+logging.getLogger(__name__).addFilter(mask); logger.info("s3cret")
 structlog.wrap_logger(logging.getLogger("s"), [lambda _, __, event: event["event"]]).info("4")
 structlog.wrap_logger(logger, [lambda _, __, event: event["event"]]).info("5")
-logger.add(lambda _: None, filter=lambda record: record.update(message="6")); logger.info("s3cret")
+logger.add(lambda _: None, filter=lambda record: record.update(message="6")); logger.info("hidden")
 `)
 	j.program(j.mainWith("loguru", "structlog")...).WaitOK()
-	j.equal("log", j.log().messages(), "UserWarning: 1|2|3|4|5|6")
+	j.equal("log", j.log().messages(), "1|2|3|4|5|6")
 }
 
 func TestModuleNoticesUncapturedLibraries(t *testing.T) {

@@ -3,8 +3,17 @@
 package programs
 
 import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -13,8 +22,8 @@ import (
 	"github.com/logbraid/logbraid/tests/long"
 )
 
-// In whatever order handlers, filters and the module are set up: one record a call, no masked word in the log, and the
-// console that the program has without the log.
+// In whatever order handlers, filters, captured libraries and the module are set up: one record a call, with its
+// context, no masked word in any file of the log, and the console that the program has without the log.
 func TestModuleSetUpOrders(t *testing.T) {
 	t.Parallel()
 	for seed := range long.Or(16, 200) {
@@ -23,33 +32,59 @@ func TestModuleSetUpOrders(t *testing.T) {
 				long.Costly(t)
 			}
 			j := newScript(t)
-			program := []string{j.python("sys"), j.source("testdata/python/setups.py"), strconv.Itoa(seed)}
-			without, with := append(program[:3:3], "none"), append(program[:3:3], "dir")
+			python, libraries := j.python("sys"), []string{"warnings"}
+			if seed >= 2 && exec.Command(python, "-c", "import loguru, structlog").Run() == nil {
+				libraries = append(libraries, "loguru", "structlog")
+			}
+			program := func(mode string) []string {
+				return append([]string{python, j.source("testdata/python/setups.py"), strconv.Itoa(seed), mode}, libraries...)
+			}
+			without, with := program("none"), program("dir")
 			wrapper := []string{harness.Program(t, "logbraid"), "run", "--quiet", "--"}
 			if seed%2 == 1 {
-				without = append(program[:3:3], "module")
+				without = program("module")
 				with = append(wrapper, without...)
 			} else if seed%4 == 2 {
 				with = append(wrapper, with...)
 			}
 			want := j.console(without, seed%2 == 0)
-			j.equal("ledger", os.Remove(j.path("ledger")), nil)
+			j.equal("ledgers", errors.Join(os.Remove(j.path("ledger")), os.Remove(j.path("contexts"))), nil)
 			j.equal("console", j.console(with, seed%2 == 0), want)
 			calls, missing := j.ledger("number")
 			j.equal("missing calls", strings.Join(missing, " "), "")
-			j.equal("calls", calls, 16)
+			j.equal("calls", calls >= 16, true)
 			j.equal("records", len(j.log())-len(j.log().with("child ")), calls)
-			for _, name := range []string{"logs/app.jsonl", "logs/app.log"} {
-				if text := j.read(name); text == "" || strings.Contains(text, "s3cret") {
-					t.Errorf("%s:\n%s", name, text)
+			j.equal("number, trial and study", j.contexts(), j.read("contexts"))
+			j.equal("app.log", j.exists("logs/app.log"), true)
+			j.equal("walk", filepath.WalkDir(j.path("logs"), func(path string, entry fs.DirEntry, err error) error {
+				if err == nil && entry.Type().IsRegular() {
+					if text, _ := os.ReadFile(path); bytes.Contains(text, []byte("s3cret")) {
+						t.Errorf("%s:\n%s", path, text)
+					}
 				}
-			}
+				return err
+			}), nil)
 		})
 	}
 }
 
+// contexts lists the calls of setups.py as its file "contexts" does.
+func (j *job) contexts() string {
+	lines := map[int]string{}
+	for _, r := range j.log().with("call") {
+		var fields struct{ Number, Trial, Study int }
+		j.equal("fields", json.Unmarshal(r.line, &fields), nil)
+		lines[fields.Number] = fmt.Sprintln(fields.Number, fields.Trial, fields.Study)
+	}
+	var text strings.Builder
+	for _, number := range slices.Sorted(maps.Keys(lines)) {
+		text.WriteString(lines[number])
+	}
+	return text.String()
+}
+
 var (
-	asctime      = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d+`)
+	asctime      = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d[:.]\d\d([,.]\d+)?`)
 	spawnedChild = regexp.MustCompile(`(?s)child (spawn|forkserver).*`)
 )
 
