@@ -4,6 +4,7 @@ package programs
 
 import (
 	"os"
+	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
@@ -20,6 +21,9 @@ func TestListings(t *testing.T) {
 			for i, listing := range regexp.MustCompile("(?s)```python\n(.*?)```").FindAllSubmatch(text, -1) {
 				if strings.HasPrefix(string(listing[1]), "import pandas") {
 					continue // TestPandasKeepsIDsExact runs it
+				}
+				if strings.HasPrefix(string(listing[1]), "from loguru") && exec.Command(j.python("sys"), "-c", "import loguru").Run() != nil {
+					continue
 				}
 				p := j.script(string(listing[1]))
 				j.equal(p.Stderr(), strings.Contains(p.Stderr(), "logbraid: ") || strings.Contains(p.Stderr(), "Warning"), false)
