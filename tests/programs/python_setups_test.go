@@ -185,9 +185,9 @@ func TestPrintInSignalHandler(t *testing.T) {
 	p := j.start("--", j.python("sys"), "-c", `
 import os, signal, sys
 seen = steps = 0
-class Unprintable:
-    def __repr__(self): raise ValueError
-sys.stdout.buffer.raw.name = Unprintable()  # the error of a reentrant call loses its text, as after a second signal
+class SecondSignal:  # Python calls repr, which runs signal handlers, for the text of the reentrancy error
+    def __repr__(self): return str(sys.stdout.buffer.flush())
+sys.stdout.buffer.raw.name = SecondSignal()
 def handler(*_):
     global seen
     seen += 1
