@@ -47,8 +47,12 @@ fail(ValueError(3))
 	}
 	j.equal("console", outputs[1], outputs[0])
 	log := j.log()
-	j.equal("messages", len(log), 6)
-	for _, want := range []string{`"warned"`, `"KeyError: 1"`, `"OSError: 2"`, `"ValueError: 3"`, `"at exit"`, `"app":"main"`} {
+	wanted := []string{`"warned"`, `"by a root function"`, `"OSError: 2"`, `"ValueError: 3"`, `"at exit"`}
+	if j.program(j.python("sys"), "-c", "from threading import excepthook").Wait() == 0 { // since Python 3.8
+		wanted = append(wanted, `"KeyError: 1"`)
+	}
+	j.equal("messages", len(log), len(wanted))
+	for _, want := range append(wanted, `"app":"main"`) {
 		j.equal(want, strings.Contains(j.read("logs/app.jsonl"), want), true)
 	}
 	j.equal("processes left", len(j.masters()), 0)
