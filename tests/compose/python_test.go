@@ -1,0 +1,139 @@
+//go:build linux
+
+package compose
+
+import (
+	"fmt"
+	"io/fs"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/freeport"
+	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+// The how-to's Python service, from its listings. It is stopped while the server is away, and then killed.
+func TestPythonService(t *testing.T) {
+	long.Full(t) // it builds images
+	if err := exec.Command("docker", "version").Run(); err != nil {
+		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
+	}
+	commands := composes(t)
+	if len(commands) == 0 {
+		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
+	}
+	_, section, _ := strings.Cut(howTo(t), "## A Python worker")
+	listing := func(language string) string {
+		return regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(section)[1]
+	}
+	standIns(t)
+	pythonStandIn(t, strings.Fields(listing("dockerfile"))[1])
+	p := &project{
+		t: t, name: fmt.Sprintf("lbtest%08x", rand.Uint32()), dir: buildContext(t), compose: commands[slices.Max(slices.Collect(maps.Keys(commands)))],
+		env: []string{fmt.Sprintf("NATS_PORT=%d", freeport.Get(t)), fmt.Sprintf("METRICS_PORT=%d", freeport.Get(t)), oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0"},
+	}
+	for name, language := range map[string]string{"pricer/main.py": "python", "pricer/Dockerfile": "dockerfile", "docker-compose.override.yml": "yaml"} {
+		path := filepath.Join(p.dir, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(listing(language)), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Cleanup(p.remove)
+	script := strings.ReplaceAll(listing("sh"), "docker compose", strings.Join(p.compose, " ")+" --project-name "+p.name)
+	if _, err := execute(p.dir, p.env, nil, "sh", "-ec", script); err != nil {
+		t.Fatal(err)
+	}
+	pricer, collector := p.containers("pricer")[0], p.containers("collector")[0]
+	trials := func(text string) []string { return regexp.MustCompile(`trial \d+ priced`).FindAllString(text, -1) }
+	log := func() string { return docker(t, "exec", collector, "logbraid", "logs", "--json") }
+	printMore := func() {
+		before := len(trials(p.printed("pricer")))
+		harness.Until(t, "twenty more trials", func() bool { return len(trials(p.printed("pricer"))) >= before+20 })
+	}
+	stop := func() {
+		docker(t, "stop", "--time", "120", pricer)
+		if code := docker(t, "inspect", "--format", "{{.State.ExitCode}}", pricer); code != "0" {
+			t.Fatalf("exit code %s:\n%s", code, p.printed("pricer"))
+		}
+	}
+	printMore()
+	docker(t, "stop", p.containers("nats")[0])
+	printMore()
+	stop()
+	first := trials(p.printed("pricer"))
+	if n := len(trials(log())); n >= len(first) {
+		t.Fatalf("all %d records have arrived without a server", n)
+	}
+
+	docker(t, "start", p.containers("nats")[0], pricer)
+	printMore()
+	harness.Until(t, "the buffer of the first run", func() bool { return p.ended() > 0 })
+	stop()
+	printed := slices.Sorted(slices.Values(trials(p.printed("pricer"))))
+	harness.Until(t, "every printed record, once", func() bool { return slices.Equal(slices.Sorted(slices.Values(trials(log()))), printed) })
+	harness.Until(t, "a complete log", func() bool {
+		_, err := execute("", nil, nil, "docker", "exec", collector, "logbraid", "verify")
+		return err == nil
+	})
+	t.Logf("%d records printed and logged", len(printed))
+
+	docker(t, "start", pricer)
+	printMore()
+	docker(t, "kill", pricer)
+	docker(t, "start", pricer)
+	harness.Until(t, "the log to admit the kill", func() bool { return strings.Contains(log(), "output may be missing") })
+	if out, err := execute("", nil, nil, "docker", "exec", collector, "logbraid", "verify"); err == nil || !strings.Contains(out, "unknown") {
+		t.Errorf("the verdict after the kill of the container: %v\n%s", err, out)
+	}
+}
+
+// pythonStandIn makes an image of the system's Python under a name, unless that is on this machine. standIns removes it.
+func pythonStandIn(t *testing.T, name string) {
+	t.Helper()
+	if exec.Command("docker", "image", "inspect", name).Run() == nil {
+		return
+	}
+	const python = "/usr/bin/python3"
+	out, err := exec.Command(python, "-c", "import sysconfig; print(sysconfig.get_path('stdlib'), end='')").Output()
+	if err != nil {
+		t.Skipf("the stand-in for %s needs %s: %v", name, python, err)
+	}
+	r := newRootFS(t)
+	r.shell(busybox(t), "sh")
+	r.env += ":/usr/bin"
+	files, binaries := []string{python}, []string{python}
+	r.check(filepath.WalkDir(string(out), func(path string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && slices.Contains([]string{"test", "site-packages", "__pycache__"}, d.Name()):
+			return fs.SkipDir
+		case d.Type().IsRegular() && filepath.Ext(path) == ".so":
+			binaries = append(binaries, path)
+			files = append(files, path)
+		case d.Type().IsRegular() && filepath.Ext(path) == ".py":
+			files = append(files, path)
+		}
+		return nil
+	}))
+	libraries, err := exec.Command("ldd", binaries...).Output()
+	r.check(err)
+	for _, m := range regexp.MustCompile(`(/\S+) \(0x`).FindAllSubmatch(libraries, -1) {
+		files = append(files, string(m[1]))
+	}
+	for _, file := range slices.Compact(slices.Sorted(slices.Values(files))) {
+		r.copy(file, file[1:], 0o755)
+	}
+	r.load(name)
+}
