@@ -161,3 +161,15 @@ while not select.select([sys.stdin], [], [], 0.01)[0]: logbraid.debug("filtered"
 	p.WaitOK()
 	j.equal(p.Stderr(), strings.Count(p.Stderr(), refusal.FindString(p.Stderr())), 1)
 }
+
+// A token that is exported for srun to carry is in use, although the log is local.
+func TestOwnJoinTokenGetsNoNotice(t *testing.T) {
+	long.Costly(t)
+	j := newScript(t)
+	j.joinableMaster()
+	j = j.withEnv("LOGBRAID_JOIN_FILE=" + j.path("token"))
+	for dir, notices := range map[string]int{"logs": 0, "other": 1} {
+		p := j.script("import logbraid, sys\nlogbraid.setup_logging(dir=sys.argv[1])", dir)
+		j.equal(dir+": "+p.Stderr(), strings.Count(p.Stderr(), "LOGBRAID_JOIN_FILE is not used"), notices)
+	}
+}
