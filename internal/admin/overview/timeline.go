@@ -21,9 +21,11 @@ const (
 
 // A Timeline collects the runs of a log: when each logged, when it logged errors, and how it ended. The zero value is empty.
 type Timeline struct {
-	runs    map[string]*Run
-	marks   int
-	omitted int
+	runs      map[string]*Run
+	processes map[processKey]*Run
+	marks     int
+	omitted   int
+	pid       *jsonline.Picker
 
 	// The last answers: records that follow each other are mostly of one run, and often of one second.
 	tail   jsonline.TailScanner
@@ -32,7 +34,7 @@ type Timeline struct {
 	second int64
 }
 
-// A Run is one life of a worker. Its times are Unix milliseconds.
+// A Run is one life of a worker, or the share that one process has in it. Its times are Unix milliseconds.
 type Run struct {
 	ID      string  `json:"id"`
 	First   int64   `json:"first"`
@@ -42,8 +44,14 @@ type Run struct {
 	Marks   []int64 `json:"marks,omitempty"`   // when errors came; of those close together, the first
 	Failure string  `json:"failure,omitempty"` // as in [Worker]
 
+	PID          int    `json:"pid,omitempty"`           // of a process
+	Processes    []*Run `json:"processes,omitempty"`     // of a pool, in the order of their first records
+	AllProcesses int    `json:"all_processes,omitempty"` // with those that are left out
+
 	app, worker string
-	gap         int64 // between two marks, at least
+	gap         int64  // between two marks, at least
+	withPID     uint64 // records
+	childDied   bool
 }
 
 // A Lane is a worker with its runs, in the order of their beginnings. Its Worker has no numbers of the collector.
@@ -80,7 +88,19 @@ func (t *Timeline) Add(line []byte) {
 	} else if run == nil || run.ID != string(t.tail.Run) {
 		run = t.runOf(string(t.tail.Run), string(t.tail.App), string(t.tail.Worker), at)
 	}
-	t.run, run.Failure = run, end.after(run.Failure)
+	t.run = run
+	t.count(run, level, at)
+	run.Failure = end.after(run.Failure)
+	if pid := t.pidOf(line); pid != 0 {
+		process := t.processOf(run, pid, at)
+		t.count(process, level, at)
+		process.Failure = cmp.Or(end.child, end.after(process.Failure))
+		run.childDied = run.childDied || end.child != ""
+		run.withPID++
+	}
+}
+
+func (t *Timeline) count(run *Run, level record.Level, at int64) {
 	run.First, run.Last = min(run.First, at), max(run.Last, at)
 	run.Records++
 	if level >= record.Error {
@@ -118,12 +138,18 @@ func (t *Timeline) runOf(id, app, worker string, at int64) *Run {
 	return t.runs[id]
 }
 
-// evict forgets a tenth of the runs: those that ended well first, and of these the oldest.
+// byImportance puts the runs that ended well first, and of these the oldest.
+func byImportance(a, b *Run) int {
+	return cmp.Or(cmp.Compare(min(len(a.Failure), 1), min(len(b.Failure), 1)), cmp.Compare(a.Last, b.Last), cmp.Compare(a.PID, b.PID))
+}
+
+// expendable returns the least important tenth of some runs.
+func expendable[K comparable](runs map[K]*Run) []*Run {
+	return slices.SortedFunc(maps.Values(runs), byImportance)[:len(runs)/10]
+}
+
 func (t *Timeline) evict() {
-	runs := slices.SortedFunc(maps.Values(t.runs), func(a, b *Run) int {
-		return cmp.Or(cmp.Compare(min(len(a.Failure), 1), min(len(b.Failure), 1)), cmp.Compare(a.Last, b.Last))
-	})
-	for _, run := range runs[:len(runs)/10] {
+	for _, run := range expendable(t.runs) {
 		delete(t.runs, run.ID)
 		t.marks -= len(run.Marks)
 		t.omitted++
@@ -155,8 +181,9 @@ func (t *Timeline) mark(run *Run, at int64) {
 	t.marks += len(run.Marks)
 }
 
-// Lanes returns the workers by name, and how many runs they lack.
+// Lanes returns the workers by name, and how many runs they lack. No Add may follow.
 func (t *Timeline) Lanes() (lanes []Lane, omitted int) {
+	t.attachProcesses()
 	lanes = []Lane{}
 	for _, run := range slices.SortedFunc(maps.Values(t.runs), func(a, b *Run) int {
 		return cmp.Or(cmp.Compare(a.app, b.app), natural(a.worker, b.worker), cmp.Compare(a.First, b.First), cmp.Compare(a.ID, b.ID))

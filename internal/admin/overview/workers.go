@@ -23,6 +23,7 @@ var failures = map[string]string{
 // An ending is what a record says of how a run ended.
 type ending struct {
 	failure string
+	child   string // the failure of a child process, which its worker survives
 	back    bool   // a run that had vanished is heard from again
 	run     string // of which it says that; "": the record's own
 
@@ -38,6 +39,9 @@ func endingOf(level record.Level, line []byte) (e ending) {
 		return e
 	}
 	r, _ := record.Parse(line)
+	if how, ok := strings.CutPrefix(r.Msg, "child process "); ok {
+		return ending{child: how}
+	}
 	e.failure = cmp.Or(failures[r.Msg], e.failure)
 	switch { // one message covers several endings of a command that is sent elsewhere
 	case r.Msg == "command failed" && level >= record.Fatal:

@@ -54,8 +54,8 @@ function showToolbar() {
   for (const key of timeKeys) $("times").elements[key].value = state.get(key) || ""
   for (const format of ["json", "csv"]) $(format).href = `download?${format === "csv" ? withColumns() : selection()}&format=${format}`
   const chip = (text, remove) => button("", visible(text), "Remove this filter", () => go(remove))
-  $("chips").replaceChildren(...[...parameters(chipKeys, "inrun")].map(([key, value]) =>
-    chip(key === "where" ? value : `${key === "inrun" ? "run" : key} ${value}`, () => state.delete(key, value))))
+  $("chips").replaceChildren(...[...parameters(chipKeys, "inrun", "inpid")].map(([key, value]) =>
+    chip(key === "where" ? value : `${key.replace(/^in/, "")} ${value}`, () => state.delete(key, value))))
   if (parameters(timeKeys).size) $("chips").append(chip(timeRange(), () => setTimes("", "")))
   for (const e of $("toggles").children) e.ariaPressed = e.dataset.panel === "query" ? hasQuery() : !state.has("hide", e.dataset.panel)
 }

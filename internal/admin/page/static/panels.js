@@ -81,6 +81,16 @@ function range() {
   if (ranges.length) return {from: Math.min(...ranges.map(r => r.from)), to: Math.max(...ranges.map(r => r.to)), step: bars?.width || 1}
 }
 
+function failedOf(runs) {
+  const failed = runs.filter(run => run.failure).length
+  return failed ? `, ${count(failed)} failed` : ""
+}
+
+function processesNote(runs) {
+  const shown = runs.flatMap(run => run.processes || []), all = runs.reduce((sum, run) => sum + (run.all_processes || 0), 0)
+  return all ? [`${shown.length < all ? count(shown.length) + " of " : ""}${count(all)} ${all > 1 ? "processes" : "process"}${failedOf(shown)}`] : []
+}
+
 function showPlot() {
   const chart = !state.has("hide", "chart"), timeline = !state.has("hide", "timeline"), covered = range()
   $("plot").hidden = !covered || !chart && !timeline
@@ -92,8 +102,8 @@ function showPlot() {
   $("span").textContent = "UTC" + (chart && bars?.levels.some(bar => bar.some(Boolean)) ? ` · records per ${fromView() ? "second" : interval(bars.width)}` : "")
   const {lanes = [], all_lanes: all, notes = []} = runs.answer || {}
   if (timeline) showTimeline(present, lanes)
-  const total = lanes.reduce((sum, lane) => sum + lane.runs.length, 0), failed = lanes.reduce((sum, lane) => sum + lane.runs.filter(run => run.failure).length, 0)
-  $("runs-note").textContent = $("runs-note").title = !runs.answer ? "" : [counted(total, "run") + (failed ? `, ${count(failed)} failed` : ""),
+  const shown = lanes.flatMap(lane => lane.runs)
+  $("runs-note").textContent = $("runs-note").title = !runs.answer ? "" : [counted(shown.length, "run") + failedOf(shown), ...processesNote(shown),
     ...all > lanes.length ? [`${count(lanes.length)} of ${count(all)} workers`] : [], ...notes].join(" · ")
 }
 

@@ -22,13 +22,14 @@ export function setDefaultMode(mode) {
   changed()
 }
 
-// aroundRun returns the filters but for the chosen run, so that the timeline keeps showing the other runs.
+// aroundRun returns the filters but for the chosen run and process, so that the timeline keeps showing the other runs.
 export const aroundRun = () => parameters(filterKeys)
 
 // selection returns all filters. A run includes the records in which others tell of its end.
 export function selection() {
   const all = aroundRun(), run = JSON.stringify(state.get("inrun"))
   if (state.has("inrun")) all.append("filter", `run=${run} or dead_run=${run} or of_run=${run}`)
+  if (state.has("inpid")) all.append("filter", "pid=" + Number(state.get("inpid")))
   return all
 }
 
@@ -50,6 +51,7 @@ export function follow(callback) {
 export function go(change, again) {
   const before = String(state)
   change()
+  if (!state.has("inrun")) state.delete("inpid") // a pid means nothing outside its run
   for (const key of recordKeys) state.delete(key)
   if (String(state) !== before) writeAddress("pushState")
   changed(again)
