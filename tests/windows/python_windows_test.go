@@ -2,14 +2,18 @@ package windows
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"unsafe"
 
 	system "golang.org/x/sys/windows"
+
+	"github.com/logbraid/logbraid/tests/long"
 )
 
 // checkLedgers compares messages with the ledgers of pool.py: each record once and in order. The terminated child may have one
@@ -192,12 +196,75 @@ func TestPythonReadResumes(t *testing.T) {
 	s.ended()
 }
 
-// TestPythonSendsElsewhere: without dir, a script with a server in its environment sends there.
+// TestPythonSendsElsewhere: without dir, a script with a join token sends to that master.
 func TestPythonSendsElsewhere(t *testing.T) {
 	s := newSite(t)
-	m := startMaster(t, s.dir)
-	s.env = append(s.env, m.workerEnv...)
+	m := startMaster(t, s.dir, "LOGBRAID_LISTEN=127.0.0.1:0")
+	s.env = append(s.env, "LOGBRAID_JOIN="+s.await("token"), "LOGBRAID_BUFFER_DIR="+filepath.Join(s.dir, "buffers"))
 	s.pool(2, 200)
 	m.close()
 	s.ended()
+}
+
+// TestPythonHandlersGetWhatThePipesHold at the end of a with block.
+func TestPythonHandlersGetWhatThePipesHold(t *testing.T) {
+	s := newSite(t)
+	p := s.script("slow.py").start()
+	if out := p.exits(0); out != "40\r\n" || p.stderr.String() != "" {
+		t.Errorf("stdout %q, stderr %q", out, &p.stderr)
+	}
+	s.ended()
+}
+
+// TestPythonCrowd has, in its long form, more children than WaitForMultipleObjects takes handles.
+func TestPythonCrowd(t *testing.T) {
+	s, size := newSite(t), long.Or(4, 70)
+	p := s.script("crowd.py", fmt.Sprint(size)).start()
+	if out := p.exits(0); out != fmt.Sprint(size, "\r\n") || p.stderr.String() != "" {
+		t.Errorf("stdout %q, stderr %q", out, &p.stderr)
+	}
+	if hello, goodbye := len(s.find("hello")), len(s.find("goodbye")); hello != size || goodbye != size {
+		t.Errorf("%d first and %d last records of %d children", hello, goodbye, size)
+	}
+	s.ended()
+}
+
+// TestPythonCtrlC reaches the script, and not the background process.
+func TestPythonCtrlC(t *testing.T) {
+	s := newSite(t)
+	p := s.script("interrupt.py")
+	p.SysProcAttr = &syscall.SysProcAttr{CreationFlags: system.CREATE_NO_WINDOW} // a console of its own
+	p.start().wait()
+	if !strings.HasSuffix(p.stderr.String(), "KeyboardInterrupt\r\n") || len(s.find("cleaning up")) != 1 {
+		t.Errorf("stderr %q, log %+v", &p.stderr, records(s.dir))
+	}
+	s.ended()
+}
+
+// TestPythonChecksWhoListens: a pipe that has the name of a dead relay's gets no record.
+func TestPythonChecksWhoListens(t *testing.T) {
+	s := newSite(t)
+	p := s.script("late.py").start()
+	s.await("started")
+	name, secret, _ := strings.Cut(s.relayAddress(), " ")
+	for _, pid := range s.running() {
+		terminate(t, pid, 1)
+	}
+	handle, err := system.CreateNamedPipe(system.StringToUTF16Ptr(name), system.PIPE_ACCESS_DUPLEX, 0, system.PIPE_UNLIMITED_INSTANCES, 4096, 4096, 0, nil)
+	must(t, err)
+	received := make(chan []byte, 1)
+	go func() {
+		_ = system.ConnectNamedPipe(handle, nil)
+		pipe := os.NewFile(uintptr(handle), name)
+		defer pipe.Close()
+		_, _ = pipe.WriteString(strings.Repeat("?", len(secret)))
+		data, _ := io.ReadAll(pipe)
+		received <- data
+	}()
+	s.open("go")
+	p.exits(0)
+	until(t, "the child's connection", func() bool { return len(received) > 0 })
+	if data := <-received; len(data) > 0 {
+		t.Errorf("the pipe got %q", data)
+	}
 }

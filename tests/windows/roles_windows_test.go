@@ -32,10 +32,13 @@ func check(err error) {
 	}
 }
 
-// masterRole prints the environment of a worker, and runs until its input ends.
+// masterRole prints the environment of a worker, and runs until its input ends. A join token goes into the file "token".
 func masterRole([]string) {
 	m, err := embedded.FromEnv(context.Background())
 	check(err)
+	if token, err := m.JoinToken(); err == nil {
+		check(os.WriteFile("token", []byte(token), 0o600))
+	}
 	check(json.NewEncoder(os.Stdout).Encode(m.WorkerEnv("w")))
 	_, _ = io.Copy(io.Discard, os.Stdin)
 	check(m.Close(context.Background()))
