@@ -5,7 +5,7 @@ import {$, draw, make, tip, visible} from "./dom.js"
 import {clock, counted, duration} from "./format.js"
 import {go, ofWorker, pick, set, state} from "./state.js"
 
-const laneHeight = 15, fitting = 8, maxRows = 3, maxLanes = 4000
+const laneHeight = 15, letterWidth = 7, fitting = 8, maxRows = 3, maxLanes = 4000
 const drawn = new WeakMap() // by a lane's svg: its worker, and the box of each run
 
 export const trouble = w => w.failure ? 3 : w.lost || w.dropped ? 2 : w.errors ? 1 : 0
@@ -41,8 +41,9 @@ const choose = run => go(() => {
   set("inpid", again ? "" : String(run.pid || ""))
 })
 
-function processLabel({number, runs, failure}) {
-  const label = make("span", failure ? "name failed" : "name", runs.length > 1 ? "#" + number : "pid " + runs[0].pid)
+function processLabel({number, runs, failure}, s) {
+  const {pid} = runs[0], fits = `pid ${pid}`.length * letterWidth <= s.left - 14
+  const label = make("span", failure ? "name failed" : "name", runs.length > 1 ? "#" + number : (fits ? "pid " : "") + pid)
   if (runs.length > 1) {
     label.title = `process ${number} of each run`
   } else {
@@ -77,7 +78,7 @@ function lane(worker, s, named) {
   })
   for (const [name, d] of Object.entries(paths)) if (d) svg.append(draw("path", {class: name.startsWith("cross") ? name : "filled " + name, d}))
   drawn.set(svg, {worker, placed})
-  const label = worker.number ? processLabel(worker) : pick({...ofWorker(worker.name), text: visible(named(worker))}, worker.failure ? "name failed" : "name")
+  const label = worker.number ? processLabel(worker, s) : pick({...ofWorker(worker.name), text: visible(named(worker))}, worker.failure ? "name failed" : "name")
   label.style.width = s.left - 8 + "px"
   return make("div", worker.number ? "lane process" : "lane", svg, label)
 }
