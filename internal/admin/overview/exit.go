@@ -2,7 +2,11 @@ package overview
 
 import (
 	"cmp"
+	"encoding/json"
+	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -10,10 +14,17 @@ import (
 
 const maxEndings = 8
 
+// childProcess begins the message of each record about the end of a Python program's child.
+const childProcess = "child process "
+
+// crashFrame is a line of Python's faulthandler.
+var crashFrame = lazyregexp.New(`^ +File "(.*)", line (\d+) in `)
+
 // describeExit returns the signal or exit status in the record of a failed process, or "" for any other record.
-// It is not part of a group's ID or title, which scripts and alerts.json keep.
+// For Python it adds the line and the context. It is not part of a group's ID or title, which scripts and alerts.json keep.
 func describeExit(r *record.Record) string {
-	if r.Logger != wire.OwnLogger && r.Logger != "exec" || failures[r.Msg] == "" && r.Msg != "worker ended by signal" {
+	ended := failures[r.Msg] != "" || r.Msg == "worker ended by signal" || r.Msg == wire.MsgJobDied || strings.HasPrefix(r.Msg, childProcess)
+	if r.Logger != wire.OwnLogger && r.Logger != "exec" || !ended {
 		return ""
 	}
 	how, _ := r.Str("signal")
@@ -25,5 +36,45 @@ func describeExit(r *record.Record) string {
 	if _, oom := r.Get("oom_kills"); oom {
 		how += " (out of memory)"
 	}
-	return text.Clip(how, maxText)
+	if line := crashLine(r.Stack); line != "" {
+		how += " at " + line
+	}
+	if contexts := describeContexts(r); contexts != "" {
+		how += " with " + contexts
+	}
+	return text.Clip(strings.TrimSpace(how), maxText)
+}
+
+// crashLine returns the application's innermost line in a stack of faulthandler, such as "search.py:23".
+func crashLine(stack string) string {
+	if _, current, ok := strings.Cut(stack, "Current thread "); ok {
+		stack, _, _ = strings.Cut(current, "\n\n")
+	}
+	var t trace
+	for line := range strings.Lines(stack) {
+		if m := crashFrame.FindStringSubmatch(line); m != nil {
+			t.frames = append(t.frames, frame{file: strings.ReplaceAll(m[1], `\`, "/") + ":" + m[2]})
+		}
+	}
+	if len(t.frames) == 0 {
+		return ""
+	}
+	return t.own()[0].String()
+}
+
+// describeContexts returns the blocks of logbraid.context that were open, such as "trial=3 or trial=4".
+func describeContexts(r *record.Record) string {
+	var contexts []json.RawMessage
+	if list, _ := r.Get("contexts"); json.Unmarshal(list, &contexts) != nil {
+		return ""
+	}
+	var blocks []string
+	for _, context := range contexts {
+		var fields []string
+		for key, value := range jsonline.Fields(context) {
+			fields = append(fields, string(jsonline.Unescape(key))+"="+string(value))
+		}
+		blocks = append(blocks, strings.Join(fields, " "))
+	}
+	return strings.Join(blocks, " or ")
 }

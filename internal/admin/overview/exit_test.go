@@ -37,6 +37,15 @@ func TestGroupShowsHowItsProcessesEnded(t *testing.T) {
 		"FATAL exec command failed: SIGSEGV":          {`"fatal","logger":"exec","msg":"command failed","exit_code":139,"signal":"SIGSEGV"`},
 		"ERROR app worker failed":                     {`"error","logger":"app","msg":"worker failed","exit_status":7`},
 		"WARN logbraid worker stopped: exit status 7": {`"warn","logger":"logbraid","msg":"worker stopped","exit_status":1,"error":"exit status 7"`},
+		`FATAL logbraid child process killed: SIGSEGV at search.py:23 with trial=17 model="a"`: {
+			`"fatal","logger":"logbraid","msg":"child process killed","signal":"SIGSEGV","contexts":[{"trial":17,"model":"a"}],` +
+				`"stack":"Fatal Python error: Segmentation fault\n\nStack (most recent call first):\n` +
+				`  File \"/usr/lib/python3.11/ctypes/__init__.py\", line 519 in string_at\n` +
+				`  File \"/srv/search.py\", line 23 in evaluate\n  File \"/srv/search.py\", line 31 in trial"`,
+		},
+		"ERROR logbraid child process failed: exit status 7 with trial=3 or trial=4": {
+			`"error","logger":"logbraid","msg":"child process failed","exit_status":7,"contexts":[{"trial":3},{"trial":4}]`,
+		},
 		"FATAL logbraid worker killed: SIGKILL (out of memory), SIGSEGV": {
 			`"fatal","logger":"logbraid","msg":"worker killed","signal":"SIGSEGV"`,
 			`"fatal","logger":"logbraid","msg":"worker killed","signal":"SIGKILL","oom_kills":1`,

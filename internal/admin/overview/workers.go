@@ -39,7 +39,7 @@ func endingOf(level record.Level, line []byte) (e ending) {
 		return e
 	}
 	r, _ := record.Parse(line)
-	if how, ok := strings.CutPrefix(r.Msg, "child process "); ok {
+	if how, ok := strings.CutPrefix(r.Msg, childProcess); ok {
 		return ending{child: how}
 	}
 	e.failure = cmp.Or(failures[r.Msg], e.failure)
