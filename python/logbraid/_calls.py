@@ -11,7 +11,7 @@ import sys
 import threading
 from typing import Any, Callable
 
-from . import _console, _listener, _masks, _notice, _pipe
+from . import _console, _listener, _masks, _notice, _pipe, _relay
 from ._encode import SENT, encode
 from ._handler import Handler, chain, handler
 
@@ -89,26 +89,33 @@ def _all_plain(handlers: list[logging.Handler], handle: object) -> bool:
 def _call_plain(record: logging.LogRecord, handlers: list[logging.Handler]) -> None:
     """Do what dispatch does, for handlers about which nothing has to be found out."""
     call, taken = None, False
-    filters: list[_masks.Filter] = []
-    for each in handlers:
-        filters += each.filters
     try:
         for each in handlers:
             if record.levelno < each.level:
                 continue
-            passed: Any = True
+            shown = record
             if each.filters:
                 call = call or _Call(record)
                 passed = _filter(each, record, call)
+                if not passed:
+                    continue
+                if _FILTERS_REPLACE and isinstance(passed, logging.LogRecord):
+                    shown = passed
             if each is handler:
-                taken = bool(passed)
-            elif passed:
-                with each.lock:  # type: ignore[union-attr]
-                    replaced = _FILTERS_REPLACE and isinstance(passed, logging.LogRecord)
-                    _console.emit(each, passed if replaced else record)
+                taken = True
+                continue
+            with each.lock:  # type: ignore[union-attr]
+                if _relay.WRAPPER:
+                    _console.emit(each, shown)
+                else:
+                    each.emit(shown)
     finally:
         if taken:
-            handler.emit(_masks.apply(record, filters, call.applied if call else []) if filters else record)
+            for each in handlers:
+                if each.filters:
+                    record = _masks.apply(record, _masks.of_handlers(handlers), call.applied if call else [])
+                    break
+            handler.emit(record)
 
 
 def _reaches_log(logger: logging.Logger, record: logging.LogRecord) -> bool:

@@ -27,9 +27,11 @@ class Handler(logging.Handler):
 
     def emit(self, record: logging.LogRecord) -> None:
         try:
-            sent = _pipe.expected() and _pipe.send(encode(record), 0, record.process)
+            job = _pipe.job
+            has_dir = job and job.dir  # without the calls of has_dir and expected, which each record would pay for
+            sent = (has_dir or _pipe.expected()) and _pipe.send(encode(record), 0, record.process)
             # With dir= the console gets nothing new; without, what it gets when the program runs alone.
-            if not sent or (record.levelno >= logging.WARNING if _pipe.has_dir() else _pipe.job or _console.PASSED_ON):
+            if not sent or (record.levelno >= logging.WARNING if has_dir else job or _console.PASSED_ON):
                 self._show(record, lost=not sent and _pipe.expected())
         except RecursionError:
             raise
