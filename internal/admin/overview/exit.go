@@ -20,11 +20,16 @@ const childProcess = "child process "
 // crashFrame is a line of Python's faulthandler.
 var crashFrame = lazyregexp.New(`^ +File "(.*)", line (\d+) in `)
 
+// isExit reports whether a record is logbraid's own about the bad end of a process.
+func isExit(r *record.Record) bool {
+	return (r.Logger == wire.OwnLogger || r.Logger == "exec") &&
+		(failures[r.Msg] != "" || r.Msg == "worker ended by signal" || r.Msg == wire.MsgJobDied || strings.HasPrefix(r.Msg, childProcess))
+}
+
 // describeExit returns the signal or exit status in the record of a failed process, or "" for any other record.
 // For Python it adds the line and the context. It is not part of a group's ID or title, which scripts and alerts.json keep.
 func describeExit(r *record.Record) string {
-	ended := failures[r.Msg] != "" || r.Msg == "worker ended by signal" || r.Msg == wire.MsgJobDied || strings.HasPrefix(r.Msg, childProcess)
-	if r.Logger != wire.OwnLogger && r.Logger != "exec" || !ended {
+	if !isExit(r) {
 		return ""
 	}
 	how, _ := r.Str("signal")

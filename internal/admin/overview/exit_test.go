@@ -64,3 +64,12 @@ func TestGroupShowsHowItsProcessesEnded(t *testing.T) {
 		}
 	}
 }
+
+func TestCrashStackKeepsTheGroup(t *testing.T) {
+	const killed = `"fatal","logger":"logbraid","msg":"worker killed","signal":"SIGSEGV"`
+	plain := NewGroups(record.Warn).Add(exitLine(killed)).Copy()
+	crashed := NewGroups(record.Warn).Add(exitLine(killed + `,"stack":"Fatal Python error: Aborted\n\n  File \"a.py\", line 2 in f"`)).Copy()
+	if crashed.ID != plain.ID || crashed.Title != plain.Title {
+		t.Errorf("with a stack %s %q, without %s %q", crashed.ID, crashed.Title, plain.ID, plain.Title)
+	}
+}

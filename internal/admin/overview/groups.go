@@ -90,7 +90,10 @@ func (g *Groups) read(line []byte) (e entry, ok bool) {
 	r.Error, r.Stack = errorOf(&r), stackOf(&r)
 	status := statusOf(&r)
 	unwrap(&r)
-	o := g.originOf(r.Stack)
+	var o origin
+	if !isExit(&r) { // which has one group with or without the stack of a crash
+		o = g.originOf(r.Stack)
+	}
 	if o.errorType == "" {
 		o.errorType = text.Clip(errorType(&r), maxText)
 	}
