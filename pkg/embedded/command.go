@@ -103,6 +103,7 @@ func (c *Cmd) Start() error {
 		c.m.ending.Add(1)
 		defer c.m.ending.Add(-1)
 		how, linger := watch.Of(c.ProcessState), c.m.linger
+		output.Explain(how)
 		if cause := stopCause(); cause != nil && how != nil {
 			how.Cause, how.Shutdown, linger = cause.Error(), cause == context.Canceled || isSignal(cause), stoppedLinger
 		}

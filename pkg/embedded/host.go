@@ -31,7 +31,7 @@ func (in inside) Ends(at time.Time, how ...slog.Attr) {
 	in.m.records.setEnd(in.m.records.Ended(at, how...))
 }
 
-func (in inside) Died() { in.m.records.setEnd(in.m.records.Died()) }
+func (in inside) Died(how ...slog.Attr) { in.m.records.setEnd(in.m.records.Died(how...)) }
 
 // stalledTimeout leaves Close the time to notice that the log has come back.
 const stalledTimeout = 250 * time.Millisecond

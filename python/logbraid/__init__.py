@@ -16,6 +16,7 @@ from typing import Any, Callable, Iterable
 
 from . import _calls, _capture, _context, _encode, _forkserver, _handler, _listener, _masks, _master, _notice, _omitted
 from . import _pipe, _relay, _uncaught
+from . import _children, _state
 from ._console import is_console  # noqa: F401 (released under this name)
 from ._context import context
 from ._handler import Handler
@@ -139,8 +140,10 @@ def _install(keep_handlers: bool) -> None:
     if _pipe.expected():
         for handler in [each for logger in _masks.loggers() for each in logger.handlers] + _listener.handlers():
             _masks.check(handler)
-    if _pipe.job:
+    if _pipe.job or _pipe.expected():
         _uncaught.install()
+        _children.install()
+        _state.keep()
     if not (keep_handlers or _pipe.has_dir()):
         for other in [each for each in root.handlers if each is not _handler.handler]:
             root.removeHandler(other)

@@ -10,12 +10,14 @@ import logging
 import os
 from typing import Any, Callable
 
-from . import _encode
+from . import _encode, _state
 
 _ATTRIBUTE = "_logbraid_context"  # of an exception that has left a block
 
 _current: contextvars.ContextVar[_Block | None] = contextvars.ContextVar("logbraid", default=None)
 _installed = False
+
+before_carrying: Callable[[], None] | None = None  # called when an exception leaves a block
 
 
 class context:
@@ -52,6 +54,8 @@ class context:
         else:  # a generator is closed inside a later block or by another task, or this is a forked child
             block = self._open.pop()
             block.abandoned = True
+        if block.slot:
+            block.slot.release()
         if error is not None:
             _carry(error, block.fields)
 
@@ -59,11 +63,12 @@ class context:
 class _Block:
     """One execution of a with statement."""
 
-    __slots__ = ("fields", "outer", "abandoned")
+    __slots__ = ("fields", "outer", "abandoned", "slot")
 
     def __init__(self, own: dict[str, object], outer: _Block | None) -> None:
         self.fields: dict[str, object] = {**outer.fields, **own} if outer else own
         self.outer, self.abandoned = outer, False
+        self.slot: _state.Slot | None = _state.note(self.fields, outer.slot if outer else None)
 
 
 class _Carried(dict):  # type: ignore[type-arg]
@@ -74,6 +79,8 @@ class _Carried(dict):  # type: ignore[type-arg]
 
 
 def _carry(error: BaseException, fields: dict[str, object]) -> None:
+    if before_carrying:
+        before_carrying()
     try:
         setattr(error, _ATTRIBUTE, _Carried({**fields, **of_exception(error)}))
     except Exception:

@@ -25,8 +25,12 @@ class Descriptor:
         finally:
             for each in low:
                 os.close(each)
-        status = os.fstat(self.fd)
-        self._inode, self._device = status.st_ino, status.st_dev
+        return self.own(self.fd)
+
+    def own(self, fd: int) -> Descriptor:
+        """Take over fd under its present number."""
+        status = os.fstat(fd)
+        self.fd, self._inode, self._device = fd, status.st_ino, status.st_dev
         return self
 
     def intact(self) -> bool:

@@ -100,6 +100,18 @@ def loggers() -> list[logging.Logger]:
     return [logging.root, *(each for each in named if isinstance(each, logging.Logger))]
 
 
+def everywhere() -> list[Filter]:
+    """Return the filters of all loggers and their handlers, for a value that any of them could have logged."""
+    found: list[Filter] = list(of_listener)
+    for filters in detached.values():
+        found += filters
+    for logger in (logging.root, *logging.root.manager.loggerDict.values()):
+        if isinstance(logger, logging.Logger) and (logger.filters or logger.handlers):
+            found += logger.filters
+            found += of_handlers(logger.handlers)
+    return found
+
+
 def _all(own: logging.Handler, listener: list[logging.Handler]) -> list[tuple[str, str, Filter]]:
     found = [(OWN, "", each) for each in own.filters]
     found += [(LISTENER, "", each) for each in (*of_handlers(listener), *of_listener)]

@@ -1,6 +1,7 @@
 """Logs uncaught exceptions, which Python goes on to print as ever. Under a wrapper, that print is the record."""
 from __future__ import annotations
 
+import functools
 import logging
 import multiprocessing.process
 import sys
@@ -8,16 +9,19 @@ import threading
 from types import TracebackType
 from typing import Any, Callable
 
-from . import _calls, _handler, _listener, _pipe
-
-_installed = False
+from . import _calls, _context, _encode, _handler, _listener, _pipe, _relay, _state
 
 
 def install() -> None:
-    global _installed
-    if _installed:
-        return
-    _installed = True
+    _wrap_bootstrap()
+    if _pipe.job:
+        _wrap_hooks()
+    else:  # the hooks would have nothing to add yet, and libraries look whether there are any
+        _context.before_carrying = _wrap_hooks
+
+
+@functools.lru_cache(None)
+def _wrap_hooks() -> None:
     of_process = sys.excepthook
     of_thread: Any = getattr(threading, "excepthook", None)
 
@@ -28,42 +32,97 @@ def install() -> None:
     if of_thread:  # since Python 3.8
         setattr(threading, "excepthook", lambda args: _after(
             lambda: of_thread(args), args.exc_value, "uncaught exception in a thread"))
-    base = multiprocessing.process.BaseProcess
-    setattr(base, "_bootstrap", _wrap_bootstrap(getattr(base, "_bootstrap")))
 
 
 def _after(hook: Callable[[], object], error: BaseException | None, message: str) -> None:
     _calls.last_error = 0
+    fields = _context.of_exception(error)
+    if fields:
+        _add_to_prints(fields)
     try:
         hook()
     finally:
+        if fields:
+            _add_to_prints({})
         if error is not None and _calls.last_error != id(error):  # the program's own hook may have logged it
             _log(error, message)
 
 
-def _wrap_bootstrap(plain: Callable[..., int]) -> Callable[..., int]:
+def _add_to_prints(fields: dict[str, object]) -> bool:
+    """Have a wrapper add fields to what this process prints to stderr from now on. Report whether it logs that."""
+    hook = sys.modules.get("_logbraid_relay")
+    if not (hook and hook.owns(2) and _pipe.wrapped() and _state.path(0)):
+        return False
+    try:
+        sys.stderr.flush()
+        _relay.send(2, _encode._value({"fields": _state.masked(fields)}).encode("utf-8", "backslashreplace"))
+    except (AttributeError, OSError, ValueError):
+        return False
+    return True
+
+
+@functools.lru_cache(None)
+def _wrap_bootstrap() -> None:
     """A child of multiprocessing prints its exception without calling a hook."""
+    base = multiprocessing.process.BaseProcess
+    plain: Callable[..., int] = getattr(base, "_bootstrap")
+
     def bootstrap(self: Any, *args: Any, **kwargs: Any) -> int:
-        own = self.run
-
-        def run() -> None:
-            try:
-                own()
-            except BaseException as error:
-                error.__traceback__ = error.__traceback__ and error.__traceback__.tb_next  # without this frame
-                _log(error, "uncaught exception in a child process")
-                raise
-
-        self.run = run
+        if _state.path(0):
+            _pipe.connect()  # from then on the relay counts out-of-memory kills for this process
+            _state.keep()
+        (_watch_run if sys.version_info >= (3, 11) else _watch_exit)(self)
         return plain(self, *args, **kwargs)
 
-    return bootstrap
+    setattr(base, "_bootstrap", bootstrap)
 
 
-def _log(error: BaseException, message: str) -> None:
-    if isinstance(error, SystemExit) or _pipe.wrapped() or not _pipe.connect():
-        return
+def _watch_run(process: Any) -> None:
+    own = process.run
+
+    def run() -> None:
+        try:
+            own()
+        except BaseException as error:
+            error.__traceback__ = error.__traceback__ and error.__traceback__.tb_next  # without this frame
+            _child_raised(error, error.__traceback__)
+            raise
+
+    process.run = run
+
+
+def _watch_exit(process: Any) -> None:
+    """Before Python 3.11 a traceback cannot leave out a frame. But the finally clause behind run calls a function."""
+    from multiprocessing import util
+
+    plain = getattr(util, "_exit_function")
+    plain, parents = getattr(plain, "_logbraid", plain), sys.exc_info()[1]
+
+    def exit_function() -> None:
+        error, trace = sys.exc_info()[1:]
+        if error is not None and error is not parents:
+            _child_raised(error, trace and trace.tb_next)
+        plain()
+
+    setattr(exit_function, "_logbraid", plain)
+    setattr(util, "_exit_function", exit_function)
+
+
+def _child_raised(error: BaseException, trace: TracebackType | None) -> None:
+    """Give the child's end one record: the exception, or else the death that its parent reports."""
+    fields = _context.of_exception(error)
+    if not isinstance(error, SystemExit) and (
+            _add_to_prints(fields) or _log(error, "uncaught exception in a child process", trace)):
+        _state.mark_logged()
+    elif fields:
+        _state.note(fields)
+
+
+def _log(error: BaseException, message: str, trace: TracebackType | None = None) -> bool:
+    if isinstance(error, SystemExit) or not _pipe.job or _pipe.wrapped() or not _pipe.connect():
+        return False
     level = logging.WARNING if isinstance(error, KeyboardInterrupt) else logging.ERROR
     record = logging.root.makeRecord(
-        _listener.UNCAUGHT, level, "", 0, message, (), (type(error), error, error.__traceback__))
+        _listener.UNCAUGHT, level, "", 0, message, (), (type(error), error, trace or error.__traceback__))
     _handler.handler.handle(record)
+    return True

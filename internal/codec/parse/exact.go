@@ -50,15 +50,19 @@ func adoptExact(dst *encode.Line, raw []byte) bool {
 		dst.Raw("error_type", failureType)
 	}
 	if fields != nil {
-		jsonline.ScanObject(fields, func(key, value []byte) {
-			name := textOf(jsonline.Unescape(key))
-			if name == "pid" { // the relay adds the real one
-				name = "fields.pid"
-			}
-			dst.Raw(name, value)
-		})
+		adoptFields(dst, fields)
 	}
 	dst.Stack(textOf(stack))
 	dst.Caller(textOf(caller), 0)
 	return true
+}
+
+func adoptFields(dst *encode.Line, object []byte) {
+	jsonline.ScanObject(object, func(key, value []byte) {
+		name := textOf(jsonline.Unescape(key))
+		if name == "pid" { // the relay adds the real one
+			name = "fields.pid"
+		}
+		dst.Raw(name, value)
+	})
 }

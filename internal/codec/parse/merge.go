@@ -41,6 +41,7 @@ type Stream struct {
 	last    time.Time // arrival of its last record
 	bytes   int       // fed since then
 	cut     bool      // see End
+	fields  []byte    // see SetFields
 }
 
 // Stream adds a stream of a process. The Line is emit's, to finish and to free.
@@ -56,9 +57,24 @@ func (m *Merger) Stream(process int, o Options, emit func(*encode.Line)) *Stream
 		if s.cut {
 			l.Bool("unfinished", true)
 		}
+		if s.fields != nil {
+			adoptFields(l, s.fields)
+		}
 		m.put(s, l, s.last)
 	})
 	return s
+}
+
+// Put gives out a record that belongs to no stream, behind all that has arrived.
+func (m *Merger) Put(l *encode.Line, emit func(*encode.Line)) {
+	m.tick()
+	m.put(&Stream{m: m, emit: emit}, l, m.now)
+}
+
+// SetFields ends the record at hand. The later ones of the stream's text get the members of a JSON object.
+func (s *Stream) SetFields(object []byte) {
+	s.Expire()
+	s.fields = object
 }
 
 // Feed takes what the process has printed.

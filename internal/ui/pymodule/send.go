@@ -42,7 +42,7 @@ func send(ctx context.Context, app string, requests <-chan byte, out *replies) e
 	ending := &sentEnding{log: func(msg string, how ...slog.Attr) {
 		module.LogFailure(ctx, msg, append([]slog.Attr{slog.String("command", app), slog.Int("pid", script.PID)}, how...)...)
 	}}
-	r := scriptRelay{module: module, ending: ending, announcesExit: announcesExit, patience: module.CloseTimeout()}
+	r := scriptRelay{module: module, ending: ending, pid: script.PID, announcesExit: announcesExit, patience: module.CloseTimeout()}
 	return r.run(ctx, requests, out)
 }
 
@@ -59,7 +59,7 @@ func (e *sentEnding) Ends(_ time.Time, how ...slog.Attr) {
 	e.ended = true
 }
 
-func (e *sentEnding) Died() { e.log("worker died") }
+func (e *sentEnding) Died(how ...slog.Attr) { e.log("worker died", how...) }
 
 // Stalled has nothing to shorten: nothing is closed after the relay.
 func (e *sentEnding) Stalled() {}

@@ -124,13 +124,13 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 		out.say(notice)
 	}
 	patience := cmp.Or(max(cfg.CloseTimeout, 0), embedded.DefaultCloseTimeout)
-	return scriptRelay{module: module, ending: host.Of(master), announcesExit: announcesExit, patience: patience}.run(ctx, requests, out)
+	return scriptRelay{module: module, ending: host.Of(master), pid: script.PID, announcesExit: announcesExit, patience: patience}.run(ctx, requests, out)
 }
 
 // An ending is told how the script ends. The methods are those of [host.Master].
 type ending interface {
 	Ends(at time.Time, how ...slog.Attr)
-	Died()
+	Died(how ...slog.Attr)
 	Stalled()
 }
 
@@ -138,6 +138,7 @@ type ending interface {
 type scriptRelay struct {
 	module        *relay.Module
 	ending        ending
+	pid           int           // of the script
 	announcesExit bool          // see scriptFromEnv
 	patience      time.Duration // how long a flush waits without an acknowledgement
 }
@@ -190,7 +191,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 			defer cancel()
 		}
 	case exited.IsZero() && r.announcesExit:
-		r.ending.Died()
+		r.ending.Died(module.Died(r.pid)...)
 	}
 	for !finished {
 		finished = module.Finish(ctx, time.Hour)

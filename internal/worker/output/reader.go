@@ -26,12 +26,13 @@ type Reader struct {
 	ended   chan struct{} // holds a token when the last stream has ended
 	socket  io.Closer     // nil without ServePython
 
-	chunks  atomic.Uint64 // that were read
-	busy    atomic.Bool   // publishing, which may wait for the collector
-	closing atomic.Bool
-	module  atomic.Bool // a process has used the Python module
-	called  atomic.Bool // tasks has some
-	teeErr  atomic.Pointer[error]
+	chunks   atomic.Uint64 // that were read
+	busy     atomic.Bool   // publishing, which may wait for the collector
+	closing  atomic.Bool
+	module   atomic.Bool // a process has used the Python module
+	called   atomic.Bool // tasks has some
+	children atomic.Pointer[Children]
+	teeErr   atomic.Pointer[error]
 
 	mu      sync.Mutex
 	streams map[*stream]bool
@@ -50,6 +51,7 @@ type Reader struct {
 	merger         parse.Merger
 	waiting        map[*source]bool // for check
 	nextCheck      time.Time        // zero: none
+	deaths         []death
 	err            error
 }
 
@@ -77,6 +79,9 @@ func Start(to intake.Intake, ends []End, tee Tee, o Options) (*Reader, error) {
 }
 
 func (r *Reader) add(s *stream) error {
+	if children := r.children.Load(); children != nil && s.pid != 0 {
+		(*children).Connected(s.pid)
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.closing.Load() {
@@ -104,8 +109,10 @@ func (r *Reader) run() {
 		} else {
 			r.step()
 		}
+		r.logDeaths()
 	}
 	r.finish(r.open())
+	r.logDeaths()
 	r.stdout.stopWatching()
 	r.stderr.stopWatching()
 }
@@ -227,6 +234,7 @@ func (r *Reader) Flush(ctx context.Context) error {
 	r.do(func() {
 		defer close(flushed)
 		r.catchUp(r.open())
+		r.logDeaths()
 		for src := range r.waiting {
 			src.Expire()
 		}

@@ -79,7 +79,9 @@ func (src *source) Call(text []byte) {
 // Record notes the use of the module by a process that could not reach the socket to say so.
 func (src *source) Record(raw []byte) {
 	src.reader.module.Store(true)
-	src.Stream.Record(raw)
+	if !src.takeMessage(raw) {
+		src.Stream.Record(raw)
+	}
 }
 
 // source returns the source of a chunk. Standard output is logged at info; standard error, which is meant for somebody

@@ -21,6 +21,7 @@ type End struct {
 	Shutdown bool   `json:"shutdown,omitempty"` // that cause is a plain cancellation or a signal, not a failure
 
 	OOMKills uint64 `json:"oom_kills,omitempty"` // with SIGKILL: out-of-memory kills in its cgroup while it ran
+	State    *State `json:"state,omitempty"`     // of a Python process
 }
 
 // Of is the end of a process that was waited for.
@@ -56,8 +57,8 @@ func (e *End) Describe() (record.Level, string) {
 	return record.Warn, "worker ended without closing its publisher"
 }
 
-// AddFields adds what is known of the end to a record: exit_status, signal (perhaps with oom_kills) or error.
-// e may be nil.
+// AddFields adds what is known of the end to a record: exit_status, signal (perhaps with oom_kills) or error,
+// and its State. e may be nil.
 func (e *End) AddFields(line *encode.Line) {
 	switch {
 	case e == nil:
@@ -72,6 +73,7 @@ func (e *End) AddFields(line *encode.Line) {
 	if e.Cause != "" {
 		line.Err(errors.New(e.Cause))
 	}
+	line.Attrs(e.State.Attrs())
 }
 
 // SignalAttrs are the fields signal and oom_kills, as far as they apply.

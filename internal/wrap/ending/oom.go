@@ -35,7 +35,19 @@ func (w Watch) Of(st *os.ProcessState) *End {
 	if st == nil {
 		return nil
 	}
-	e := Of(st)
+	return w.counted(Of(st))
+}
+
+// OfCode is [Watch.Of] for an exit code as Python gives it: a signal is negative.
+func (w Watch) OfCode(code int64) *End {
+	if code >= 0 {
+		return &End{Status: int(code)}
+	}
+	sig := signalNumbered(int(-code))
+	return w.counted(&End{Status: -1, Signal: sig.name, Polite: sig.polite})
+}
+
+func (w Watch) counted(e *End) *End {
 	if e.Signal == "SIGKILL" {
 		e.OOMKills = w.kills()
 	}

@@ -20,10 +20,14 @@ func signalOf(st *os.ProcessState) (signal, bool) {
 	if !ok || !ws.Signaled() {
 		return signal{}, false
 	}
-	s := ws.Signal()
+	return signalNumbered(int(ws.Signal())), true
+}
+
+func signalNumbered(n int) signal {
+	s := syscall.Signal(n)
 	name := unix.SignalName(s)
 	if name == "" {
 		name = s.String()
 	}
-	return signal{name: name, polite: s == syscall.SIGINT || s == syscall.SIGTERM || s == syscall.SIGHUP}, true
+	return signal{name: name, polite: s == syscall.SIGINT || s == syscall.SIGTERM || s == syscall.SIGHUP}
 }

@@ -21,8 +21,8 @@ type Master interface {
 	NotStarted(name string, env []string, err error)
 	// Ends says when and how the job ends, for the record that Close writes: exit_status, signal or error. The first call counts.
 	Ends(at time.Time, how ...slog.Attr)
-	// Died makes that record say that the job's process went away without closing its log.
-	Died()
+	// Died makes that record say that the job's process went away without closing its log, and what is known of why.
+	Died(how ...slog.Attr)
 	// Stalled shortens the wait of Close, because a whole close timeout has just passed without progress. It must not be
 	// called during Close.
 	Stalled()

@@ -65,7 +65,9 @@ func (j Job) Ended(at time.Time, how ...slog.Attr) Record {
 }
 
 // Died is the record for a job whose process went away without closing its log.
-func (j Job) Died() Record { return Record{record.Error, wire.MsgJobDied, j.duration(time.Now())} }
+func (j Job) Died(how ...slog.Attr) Record {
+	return Record{record.Error, wire.MsgJobDied, append(j.duration(time.Now()), how...)}
+}
 
 func (j Job) duration(end time.Time) []slog.Attr {
 	return []slog.Attr{slog.Int64("duration_ms", end.Sub(j.Began).Milliseconds())}

@@ -84,6 +84,7 @@ func (c *Child) wait(ctx context.Context) End {
 		e.State = &os.ProcessState{}
 	}
 	e.How = c.watch.Of(e.State)
+	c.relay.Explain(e.How)
 	c.mu.Lock()
 	c.exited = time.Now()
 	stopped := c.stopping || hungUp(e.State)

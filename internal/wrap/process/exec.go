@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -118,7 +119,7 @@ func logEnd(log *publisher.Logger, command Command, e End) {
 		level = record.Error // "logbraid exec" has one level for every failure, and users' alerts rely on it
 	}
 	fields := []slog.Attr{name, slog.Int("pid", e.State.Pid()), slog.Int("exit_code", ExitCode(e.State)), slog.String("state", e.State.String())}
-	log.Log(level, msg, append(fields, e.How.SignalAttrs()...)...)
+	log.Log(level, msg, slices.Concat(fields, e.How.SignalAttrs(), e.How.State.Attrs())...)
 }
 
 // SendingEnv returns the variables that give a relay without a command the server, app and buffer directory of [Exec].

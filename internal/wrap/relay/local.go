@@ -78,7 +78,7 @@ func startLocal(j job, pub *publisher.Publisher, log *slog.Logger) (*local, read
 	if runtime.GOOS == "windows" {
 		env = env.withConsolePython()
 	}
-	if l.dir, err = newScratch(env.get("LOGBRAID_BUFFER_DIR"), l.output.ServePython); err != nil {
+	if l.dir, err = newScratch(env.get("LOGBRAID_BUFFER_DIR"), l.servePython); err != nil {
 		log.Warn("no Python hook and no Python module: set TMPDIR to a writable directory with a short path", "error", err)
 	} else {
 		sources, err := installSources(!j.Options.NoPythonHook, env.get("LOGBRAID_BUFFER_DIR"))
@@ -146,6 +146,9 @@ func (l *local) awaitAcks(ctx context.Context) (stalled bool) {
 
 func (l *local) close(ctx context.Context, failed bool) (Result, error) {
 	err := l.closeOutput(ctx)
+	if err == nil {
+		l.logUnreported()
+	}
 	if failed {
 		l.intake.Failed()
 	}

@@ -23,7 +23,7 @@ func ServeModule(env []string, log *slog.Logger) (*Module, error) {
 	if err != nil {
 		return nil, err
 	}
-	if l.dir, err = newScratch(environment(env).get("LOGBRAID_BUFFER_DIR"), l.output.ServePython); err != nil {
+	if l.dir, err = newScratch(environment(env).get("LOGBRAID_BUFFER_DIR"), l.servePython); err != nil {
 		_, closeErr := l.close(context.Background(), false)
 		return nil, errors.Join(err, closeErr)
 	}

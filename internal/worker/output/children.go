@@ -1,0 +1,77 @@
+package output
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+)
+
+// Two messages of the Python module travel as records do, which begin with {"time":
+//
+//	{"exit":{"pid":7,"code":-11,"expected":false}}   it has reaped a child of multiprocessing; see Exit
+//	{"fields":{"trial":17}}                          fields for what it prints to this stream from now on
+const exitMessage, fieldsMessage = `{"exit":`, `{"fields":`
+
+// An Exit is what a Python process knows of the end of its child.
+type Exit struct {
+	PID      int
+	Code     int64 // Python's exitcode: a signal is negative
+	Expected bool  // the parent has ended it, or the child has logged why it ends
+}
+
+// Children follows the processes that use the Python module. It is for concurrent use.
+type Children interface {
+	// Connected is called before a process gets a pipe of its own.
+	Connected(pid int)
+	// Exited returns the record of a child's end, or nil if it needs none.
+	Exited(Exit) *encode.Line
+}
+
+// FollowChildren has the Reader log the ends of children. Call it before ServePython.
+func (r *Reader) FollowChildren(c Children) { r.children.Store(&c) }
+
+// A death is a record that waits for the last output of its process.
+type death struct {
+	pid  int
+	line *encode.Line
+}
+
+// takeMessage reports whether raw is a message, and not a record.
+func (src *source) takeMessage(raw []byte) bool {
+	if !bytes.HasPrefix(raw, []byte(exitMessage)) && !bytes.HasPrefix(raw, []byte(fieldsMessage)) {
+		return false
+	}
+	var message struct {
+		Exit   *Exit
+		Fields json.RawMessage
+	}
+	children := src.reader.children.Load()
+	switch {
+	case json.Unmarshal(raw, &message) != nil:
+		return false
+	case message.Exit == nil:
+		src.SetFields(message.Fields)
+	case children != nil:
+		if line := (*children).Exited(*message.Exit); line != nil {
+			src.reader.deaths = append(src.reader.deaths, death{message.Exit.PID, line})
+		}
+	}
+	return true
+}
+
+// logDeaths publishes each waiting death behind what its process has written. It reads, so it runs between two reads.
+func (r *Reader) logDeaths() {
+	for len(r.deaths) > 0 {
+		d := r.deaths[0]
+		r.deaths = r.deaths[1:]
+		r.catchUp(slices.DeleteFunc(r.open(), func(s *stream) bool { return s.pid != d.pid }))
+		for src := range r.waiting {
+			if src.pid == d.pid {
+				src.Expire()
+			}
+		}
+		r.merger.Put(d.line, func(l *encode.Line) { r.intake.Emit(l, nil) })
+	}
+}

@@ -1,0 +1,95 @@
+"""Tells the relay how each child of multiprocessing has ended. The relay logs a death, with the child's state.
+
+All pools start a BaseProcess, and learn its exit code from its Popen, which has a class for each start method.
+"""
+from __future__ import annotations
+
+import functools
+import signal
+import sys
+import time
+from multiprocessing.process import BaseProcess
+from typing import Any, Callable
+
+from . import _pipe, _state
+
+_ASKED, _REPORTED = "_logbraid_asked", "_logbraid_reported"  # of a Popen
+_REQUESTS = {getattr(signal, name, None) for name in ("SIGTERM", "SIGKILL", "SIGINT")}
+
+# joblib's loky kills the other workers of a broken pool by their pids, with one of these functions.
+_LOKY = "loky.process_executor", "joblib.externals.loky.process_executor"
+_LOKY_KILLS = "kill_process_tree", "recursive_terminate"
+
+
+@functools.lru_cache(None)
+def install() -> None:
+    plain = BaseProcess.start
+
+    @functools.wraps(plain)
+    def start(self: Any) -> None:
+        plain(self)
+        popen = self._popen
+        for name in "poll", "wait":
+            _wrap(type(popen), name, _reporting)
+        for name in "terminate", "kill", "interrupt":
+            _wrap(type(popen), name, _asking)
+        for module in filter(None, map(sys.modules.get, _LOKY)):
+            for name in _LOKY_KILLS:
+                _wrap(module, name, _asking)
+        _report(popen)  # another thread may have reaped it already
+
+    setattr(BaseProcess, "start", start)
+
+
+def _wrap(owner: object, name: str, wrapper: Callable[[Any], Any]) -> None:
+    plain = getattr(owner, name, None)
+    if plain and not hasattr(plain, "_logbraid"):
+        wrapped = functools.wraps(plain)(wrapper(plain))
+        setattr(wrapped, "_logbraid", True)
+        setattr(owner, name, wrapped)
+
+
+def _reporting(plain: Callable[..., Any]) -> Callable[..., Any]:
+    def reap(popen: Any, *args: Any, **kwargs: Any) -> Any:
+        code = plain(popen, *args, **kwargs)
+        _report(popen)
+        return code
+
+    return reap
+
+
+def _asking(plain: Callable[..., Any]) -> Callable[..., Any]:
+    def end(process: Any, *args: Any, **kwargs: Any) -> Any:
+        popen = getattr(process, "_popen", process)
+        if popen is not None:
+            _reap_if_dying(popen)
+            setattr(popen, _ASKED, True)
+        return plain(process, *args, **kwargs)
+
+    return end
+
+
+def _reap_if_dying(popen: Any) -> None:
+    """A broken pool also terminates the worker whose death has broken it, often before that can be reaped.
+
+    The wait is short, since a child that has called exec has closed its sentinel too.
+    """
+    from multiprocessing.connection import wait
+
+    try:
+        if popen.returncode is None and hasattr(popen, "sentinel") and wait([popen.sentinel], 0):
+            for _ in range(50):
+                if popen.poll() is not None:
+                    return
+                time.sleep(0.005)
+    except (OSError, ValueError):
+        pass  # the program has closed the sentinel
+
+
+def _report(popen: Any) -> None:
+    code, mine = getattr(popen, "returncode", None), object()
+    if not isinstance(code, int) or vars(popen).setdefault(_REPORTED, mine) is not mine or not _state.path(popen.pid):
+        return
+    asked = hasattr(popen, _ASKED) and (code >= 0 or -code in _REQUESTS)
+    expected = code == 1 and _state.take_logged(popen.pid) or asked
+    _pipe.send(b'{"exit":{"pid":%d,"code":%d,"expected":%b}}' % (popen.pid, code, b"true" if expected else b"false"))
