@@ -36,6 +36,7 @@ func measures() []Measure {
 		{"python", "a script with dir=, beside three other ways to log from several processes", pythonScript},
 		{"python-release", "records/s, start and end of a script with dir=, beside -release", pythonAgainstRelease},
 		{"python-console", "a Python call beside a console handler, beside -release", pythonBesideConsole},
+		{"python-context", "a Python call outside logbraid.context, beside -release, and a block", pythonContext},
 		{"python-read", "logbraid.read of 100,000 records, beside -release", pythonRead},
 		{"idle", "1,000 idle workers, beside -release", idle},
 		{"query", "a group-by beside DuckDB, on 500 MB and 5 GB", groupBy},
