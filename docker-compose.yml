@@ -80,6 +80,8 @@ services:
       LOGBRAID_NATS_USER: collector
       LOGBRAID_NATS_PASSWORD_FILE: /run/secrets/password
       LOGBRAID_NATS_INBOX: _INBOX.collector
+      # The volumes share a disk, so free space caps the stream's default limit: docs/limits.md#disk-space
+      LOGBRAID_STREAMS_ON_DISK: "1"
       LOGBRAID_HANDLERS: >-
         json:///var/log/logbraid/app.jsonl?rotate=100MiB&keep=10&compress=zstd
         file:///var/log/logbraid/app.log?rotate=100MiB&keep=10&compress=zstd

@@ -221,6 +221,7 @@ type StreamConfig struct {
 	// Name of the stream; "" means LOGS.
 	Name string `envconfig:"LOGBRAID_STREAM"`
 	// MaxBytes is the room in it; 0 means 1 GiB. When it is used up, publishers keep their records.
+	// A start never sets the limit below what the stream holds.
 	MaxBytes int64 `envconfig:"LOGBRAID_STREAM_MAX_BYTES"`
 	// Keep is what stays in the stream for analysts once it is committed: a duration, a size, or both,
 	// separated by a space or a comma, and then both are upper bounds. "" and "0" mean nothing.
@@ -236,12 +237,16 @@ type StreamConfig struct {
 	// Duplicates is how long JetStream remembers a batch so as not to store it twice, at about 130 bytes of memory for each.
 	// The collector drops later copies. 0 means 10 s.
 	Duplicates time.Duration `envconfig:"LOGBRAID_STREAM_DUPLICATES"`
+	// OnDisk is how many streams, counting each replica, are stored on the disk of the log directory. If MaxBytes is 0, each start
+	// caps the limit at what the stream holds plus its share of a third of the free space, so that a backlog leaves room to write
+	// it. 0 means none, and no cap; for an embedded master it means 1.
+	OnDisk int `envconfig:"LOGBRAID_STREAMS_ON_DISK"`
 }
 
 const (
 	defaultStream   = "LOGS"
 	defaultMaxBytes = 1 << 30
-	minMaxBytes     = 4 << 20 // the last batch written stays in the stream; the next, of up to 1 MiB, must fit beside it
+	minMaxBytes     = source.MinMaxBytes
 )
 
 // planStream fills in the stream's defaults and finds what is wrong with it.
@@ -255,6 +260,12 @@ func (p *plan) planStream(l *problem.List) {
 	}
 	settings.CheckSubjects(l, p.Prefix, s.Name)
 	settings.CheckChoice(l, settingDelivery, p.Delivery, DeliveryDirect, DeliveryStream)
+	if s.OnDisk < 0 {
+		l.Add("LOGBRAID_STREAMS_ON_DISK", strconv.Itoa(s.OnDisk), "must be 0 or more", "1")
+	}
+	if s.MaxBytes != 0 {
+		s.OnDisk = 0 // only the default is capped
+	}
 	switch {
 	case s.MaxBytes == 0:
 		s.MaxBytes = defaultMaxBytes

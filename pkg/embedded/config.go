@@ -136,6 +136,7 @@ func (c Config) withDefaults() Config {
 	c.Prefix = cmp.Or(c.Prefix, "logs")
 	c.Delivery = cmp.Or(c.Delivery, collector.DeliveryDirect)
 	c.Stream.Name = cmp.Or(c.Stream.Name, "LOGS")
+	c.Stream.OnDisk = cmp.Or(c.Stream.OnDisk, 1) // the server's store is below Dir
 	c.CloseTimeout = cmp.Or(c.CloseTimeout, DefaultCloseTimeout)
 	if c.Diagnostics == nil {
 		c.Diagnostics = slog.New(slog.DiscardHandler)

@@ -43,6 +43,8 @@ var streamSection = Section{"The stream",
 	"Collector and embedded master, in stream delivery. The collector makes the stream if there is none. One that you have made keeps its own size limit and compression, and is refused if its settings could lose records.",
 	[]Setting{
 		{Variable: "LOGBRAID_STREAM_MAX_BYTES", Kind: "size", Default: "1GiB", Desc: "Maximum stream size; while it is full, workers buffer their records"},
+		{Variable: "LOGBRAID_STREAMS_ON_DISK", Kind: "number", Default: "0; embedded master: 1", Example: "1",
+			Desc: "How many streams, counting each replica, share the log directory's disk. Unless a maximum size is set, each start lets them grow by at most a third of the free space together"},
 		{Variable: "LOGBRAID_STREAM_KEEP", Kind: "limits", Default: "nothing", Example: "24h 512MiB", Desc: "Retention in the stream, for readers, of what is already in the log: a duration, a size, or both as upper bounds"},
 		{Variable: "LOGBRAID_STREAM_REPLICAS", Kind: "number", Default: "1", Example: "3", Desc: "On how many servers of a NATS cluster the stream is; with 3 it survives the loss of one"},
 		{Variable: "LOGBRAID_STREAM_FORGET", Kind: "duration", Default: "24h", Desc: "How long the stream keeps records for another collector or a durable consumer that is gone; at most a minute when it is nearly full"},

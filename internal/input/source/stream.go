@@ -41,8 +41,11 @@ type Stream struct {
 	still     standstill
 	unchecked bool // direct delivery began without an answer from JetStream
 
+	freeSpace func(dir string) (uint64, error)
+
 	// Owned by run.
 	locator streams.Locator
+	sized   bool // this start has set the stream's limit
 
 	mu sync.Mutex
 	// reading goes up when the position changes other than by reading on: the writer went back, or the stream is not the
@@ -74,6 +77,7 @@ type StreamOptions struct {
 	Compression  string        // likewise: "none" or "s2"
 	Replicas     int           // likewise
 	Duplicates   time.Duration // likewise; 0: the server's default
+	OnDisk       int           // streams that share Dir's disk, whose free space then caps MaxBytes; 0: no cap
 	Domain       string        // of JetStream; "": the connected server's
 	Keep         Keep
 	Forget       time.Duration // how long another collector of the stream may be gone before room is no longer kept for it
@@ -129,7 +133,7 @@ func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
 	return &Stream{
 		marks:         marks,
 		StreamOptions: o, nc: nc, js: js, config: o.config(), queue: q,
-		freeAfter: freeAfter, committed: make(chan struct{}, 1),
+		freeAfter: freeAfter, committed: make(chan struct{}, 1), freeSpace: filesystem.Free,
 	}, nil
 }
 
@@ -194,10 +198,14 @@ func (s *Stream) open(ctx context.Context) error {
 func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
+	want := s.config
 	st, err := s.js.Stream(ctx, s.Name)
-	if errors.Is(err, jetstream.ErrStreamNotFound) {
-		if st, err = s.apply(ctx, s.config, s.create); err == nil {
-			s.Diagnostics.Info("made the stream", "stream", s.Name, "subjects", s.config.Subjects, "max_bytes", s.config.MaxBytes)
+	if err == nil {
+		want.MaxBytes = s.limitFor(st.CachedInfo())
+	} else if errors.Is(err, jetstream.ErrStreamNotFound) {
+		want.MaxBytes = s.limitFor(nil)
+		if st, err = s.apply(ctx, want, s.create); err == nil {
+			s.Diagnostics.Info("made the stream", "stream", s.Name, "subjects", want.Subjects, "max_bytes", want.MaxBytes)
 		}
 	}
 	var by readers
@@ -212,13 +220,14 @@ func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
 		}
 	}
 	if err == nil {
-		if c, changed := s.adapted(st.CachedInfo().Config, s.config, by.ours); changed {
-			st, err = s.apply(ctx, c, s.js.UpdateStream)
+		if c, changed := s.adapted(st.CachedInfo().Config, want, by.ours); changed {
+			st, err = s.update(ctx, st.CachedInfo(), c)
 		}
 	}
 	if err != nil {
-		return nil, explain(err, s.config)
+		return nil, explain(err, want)
 	}
+	s.sized = true
 	info := st.CachedInfo()
 	s.mu.Lock()
 	s.info = info

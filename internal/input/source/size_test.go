@@ -1,0 +1,94 @@
+package source
+
+import (
+	"errors"
+	"log/slog"
+	"testing"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+const mib = 1 << 20
+
+// sizedStream is one start of a collector whose disk has so many bytes free.
+func sizedStream(t *testing.T, nc *nats.Conn, o StreamOptions, free uint64) *Stream {
+	t.Helper()
+	o.Name, o.Prefix, o.Dir, o.Diagnostics = "LOGS", "logs", t.TempDir(), slog.New(slog.DiscardHandler)
+	s, err := NewStream(nc, o, NewQueue(mib))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.freeSpace = func(string) (uint64, error) { return free, nil }
+	return s
+}
+
+func mustFind(t *testing.T, s *Stream) *jetstream.StreamInfo {
+	t.Helper()
+	info, err := s.find(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return info
+}
+
+func addBacklog(t *testing.T, s *Stream, mebibytes int) {
+	t.Helper()
+	for range 2 * mebibytes {
+		if _, err := s.js.Publish(t.Context(), "logs.etl.w1", make([]byte, mib/2)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestLimitAtEachStart(t *testing.T) {
+	_, nc := connect(t)
+	start := func(maxBytes int64, onDisk int, free uint64) *Stream {
+		return sizedStream(t, nc, StreamOptions{MaxBytes: maxBytes, OnDisk: onDisk}, free)
+	}
+	first := start(1<<30, 1, 0)
+	if got := mustFind(t, first).Config.MaxBytes; got != MinMaxBytes {
+		t.Errorf("a new stream on a full disk has a limit of %d", got)
+	}
+	second := start(1<<30, 1, 30*mib)
+	mustFind(t, second)
+	addBacklog(t, second, 6)
+	if got := mustFind(t, first).Config.MaxBytes; got != 10*mib {
+		t.Errorf("a running collector changed the limit to %d", got)
+	}
+	held := int64(mustFind(t, second).State.Bytes)
+	unmeasured := start(1<<30, 1, 0)
+	unmeasured.freeSpace = func(string) (uint64, error) { return 0, errors.ErrUnsupported }
+	for _, tt := range []struct {
+		name  string
+		start *Stream
+		want  int64
+	}{
+		{"large disk", start(1<<30, 1, 3<<30), 1 << 30},
+		{"medium disk", start(1<<30, 1, 300*mib), held + 100*mib},
+		{"small disk", start(1<<30, 1, 30*mib), held + 10*mib},
+		{"nine streams", start(1<<30, 9, 27*mib), held + mib},
+		{"full disk", start(1<<30, 1, 0), held},
+		{"another disk", start(1<<30, 0, 0), 1 << 30},
+		{"a size below the backlog", start(MinMaxBytes, 0, 0), held},
+		{"free space unknown", unmeasured, 1 << 30},
+	} {
+		info := mustFind(t, tt.start)
+		if info.Config.MaxBytes != tt.want || info.State.Msgs != 12 || isClosed(info.Config) {
+			t.Errorf("%s: limit %d, want %d; %d of 12 messages; subjects %v", tt.name, info.Config.MaxBytes, tt.want, info.State.Msgs, info.Config.Subjects)
+		}
+	}
+}
+
+func TestLowerLimitKeepsWhatArrivesMeanwhile(t *testing.T) {
+	_, nc := connect(t)
+	mustFind(t, sizedStream(t, nc, StreamOptions{MaxBytes: 1 << 30}, 0))
+	s := sizedStream(t, nc, StreamOptions{MaxBytes: 1 << 30, OnDisk: 1}, 0)
+	s.freeSpace = func(string) (uint64, error) { // called after the stream's size was read
+		addBacklog(t, s, 6)
+		return 0, nil
+	}
+	if info := mustFind(t, s); info.State.Msgs != 12 || info.Config.MaxBytes != int64(info.State.Bytes) {
+		t.Errorf("%d of 12 messages are left, %d bytes under a limit of %d", info.State.Msgs, info.State.Bytes, info.Config.MaxBytes)
+	}
+}
