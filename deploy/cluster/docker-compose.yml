@@ -56,6 +56,7 @@ x-collector-environment: &collector-environment
   LOGBRAID_NATS_USER: collector
   LOGBRAID_NATS_INBOX: _INBOX.collector
   LOGBRAID_STREAM_REPLICAS: "3"
+  LOGBRAID_STREAMS_ON_DISK: "12" # up to four streams of three replicas share the log's disk: docs/limits.md#disk-space
   LOGBRAID_HTTP: 0.0.0.0:9464
 
 services:
