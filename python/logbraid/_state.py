@@ -208,9 +208,15 @@ def _at_exit() -> None:
 
     if _table and hasattr(_table, "slots") and multiprocessing.current_process().name == "MainProcess":
         _table.slots[::_SLOT] = bytes(_SLOTS)
+    if sys.platform == "win32" and hasattr(sys, "_logbraid_master"):
+        # This process waits for the relay's end, and Windows removes no file that is open or mapped.
+        _forget()
+        for table in _tables.values():
+            if hasattr(table, "slots"):
+                table.slots.close()
 
 
-def _after_fork() -> None:
+def _forget() -> None:
     global _path, _table
     _path, _table = "", None
     if _ours and _stack.intact():
@@ -223,4 +229,4 @@ def _after_fork() -> None:
 
 atexit.register(_at_exit)
 if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_after_fork)
+    os.register_at_fork(after_in_child=_forget)
