@@ -2,7 +2,6 @@ package windows
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,8 +35,8 @@ func TestPythonChildTerminatedFromOutside(t *testing.T) {
 			if !slices.Equal(got, want) || count(s.dir, "child process") != len(want) {
 				t.Errorf("got %q, want %q\n%+v", got, want, records(s.dir))
 			}
-			if left, _ := filepath.Glob(filepath.Join(s.dir, "temp", "*")); len(left) > 0 {
-				t.Error("left behind:", left)
+			if name == "dir" { // a wrapper's relay starts before .ci/platforms has made os.RemoveAll work under Wine
+				s.leftNoFiles()
 			}
 		})
 	}

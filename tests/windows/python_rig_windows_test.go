@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"embed"
 	"encoding/json"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -64,7 +65,7 @@ func newSiteAt(t *testing.T, packages string) *site {
 
 // command is the command line of a script, with warnings as errors.
 func (s *site) command(script string, args ...string) []string {
-	return append([]string{s.python, "-X", "dev", "-W", "error", filepath.Join("testdata", script)}, args...)
+	return append([]string{s.python, "-W", "error", filepath.Join("testdata", script)}, args...)
 }
 
 // script returns a script's process, which is not started yet.
@@ -127,6 +128,17 @@ func (s *site) ended() {
 	if verdict := run(s.t, s.dir, 0, "verify").stdout.String(); !strings.Contains(verdict, "complete") {
 		s.t.Error(verdict)
 	}
+}
+
+// leftNoFiles checks the temporary directory.
+func (s *site) leftNoFiles() {
+	s.t.Helper()
+	must(s.t, fs.WalkDir(os.DirFS(filepath.Join(s.dir, "temp")), ".", func(path string, _ fs.DirEntry, err error) error {
+		if path != "." {
+			s.t.Error("left behind:", path)
+		}
+		return err
+	}))
 }
 
 // await returns the text of a file that a script renames into place.

@@ -71,9 +71,7 @@ func TestPythonPool(t *testing.T) {
 	s := newSite(t)
 	s.pool(2, 200, "logs")
 	s.ended()
-	if left, _ := filepath.Glob(filepath.Join(s.dir, "temp", "*")); len(left) > 0 {
-		t.Error("left behind:", left)
-	}
+	s.leftNoFiles()
 }
 
 // TestPythonChildOutlivesScript: the background process serves the child of a killed script, and ends after it.

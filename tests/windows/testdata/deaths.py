@@ -40,5 +40,7 @@ if __name__ == "__main__":
         print(child.exitcode)
 
         with concurrent.futures.ProcessPoolExecutor(2) as pool:
-            for future in [pool.submit(wait, trial) for trial in (37, 47)]:
+            futures = [pool.submit(wait, trial) for trial in (37, 47)]
+            pool.submit(int)  # the pool watches a new worker only from its next wake-up on
+            for future in futures:
                 print(type(future.exception()).__name__)
