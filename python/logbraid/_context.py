@@ -118,9 +118,10 @@ def install() -> None:
     _installed = True
     plain = logging.Logger.makeRecord
 
-    def makeRecord(*args: Any, **kwargs: Any) -> logging.LogRecord:
-        record = plain(*args, **kwargs)
-        if _current.get() or record.exc_info:
+    def makeRecord(self: Any, name: Any, level: Any, fn: Any, lno: Any, msg: Any, args: Any, exc_info: Any,
+                   func: Any = None, extra: Any = None, sinfo: Any = None) -> logging.LogRecord:
+        record = plain(self, name, level, fn, lno, msg, args, exc_info, func, extra, sinfo)  # faster than *args
+        if exc_info or _current.get():
             apply(record)
         return record
 
