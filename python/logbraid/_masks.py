@@ -100,16 +100,31 @@ def loggers() -> list[logging.Logger]:
     return [logging.root, *(each for each in named if isinstance(each, logging.Logger))]
 
 
-def everywhere() -> list[Filter]:
-    """Return the filters of all loggers and their handlers, for a value that any of them could have logged."""
-    found: list[Filter] = list(of_listener)
-    for filters in detached.values():
-        found += filters
-    for logger in (logging.root, *logging.root.manager.loggerDict.values()):
+def of_loggers() -> list[Filter]:
+    """Return the filters that only the records of some loggers pass, for a value that any of them could have logged."""
+    found = logging.root.filters[:]
+    for name, filters in detached.items():
+        found += filters if name != "root" else []
+    for logger in list(logging.root.manager.loggerDict.values()):
         if isinstance(logger, logging.Logger) and (logger.filters or logger.handlers):
             found += logger.filters
             found += of_handlers(logger.handlers)
     return found
+
+
+def at_root(own: logging.Handler, listener: list[logging.Handler]) -> list[Filter]:
+    """Return the filters that every record passes which reaches the root logger's handlers."""
+    return [*of_handlers([*logging.root.handlers, own, *listener]), *detached.get("root", ()), *of_listener]
+
+
+def of_fields(fields: dict[str, object], filters: list[Filter]) -> dict[str, object]:
+    """Return fields as filters leave them on a record."""
+    if not filters:
+        return fields
+    record = logging.LogRecord("logbraid", logging.ERROR, "", 0, "", (), None)
+    vars(record).update(fields)
+    attributes = vars(apply(record, filters, []))
+    return {key: attributes[key] for key in fields if key in attributes}
 
 
 def _all(own: logging.Handler, listener: list[logging.Handler]) -> list[tuple[str, str, Filter]]:

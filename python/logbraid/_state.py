@@ -7,7 +7,6 @@ from __future__ import annotations
 import atexit
 import functools
 import itertools
-import logging
 import mmap
 import os
 import signal
@@ -161,13 +160,7 @@ def note(fields: dict[str, object], outer: Slot | None = None) -> Slot | None:
 
 def masked(fields: dict[str, object]) -> dict[str, object]:
     """Return fields as the filters of this process leave them. No filter can run once it is dead."""
-    filters = [*_masks.everywhere(), *_handler.handler.filters, *_masks.of_handlers(_listener.handlers())]
-    if not filters:
-        return fields
-    record = logging.LogRecord("logbraid", logging.ERROR, "", 0, "", (), None)
-    vars(record).update(fields)
-    attributes = vars(_masks.apply(record, filters, []))
-    return {key: attributes[key] for key in fields if key in attributes}
+    return _masks.of_fields(fields, _masks.of_loggers() + _masks.at_root(_handler.handler, _listener.handlers()))
 
 
 def _text(fields: dict[str, object], most: int) -> bytes:

@@ -9,7 +9,7 @@ import threading
 from types import TracebackType
 from typing import Any, Callable
 
-from . import _calls, _context, _encode, _handler, _listener, _pipe, _relay, _state
+from . import _calls, _context, _encode, _handler, _listener, _masks, _pipe, _relay, _state
 
 
 def install() -> None:
@@ -124,5 +124,9 @@ def _log(error: BaseException, message: str, trace: TracebackType | None = None)
     level = logging.WARNING if isinstance(error, KeyboardInterrupt) else logging.ERROR
     record = logging.root.makeRecord(
         _listener.UNCAUGHT, level, "", 0, message, (), (type(error), error, trace or error.__traceback__))
+    fields = _context.of_exception(error)
+    for key in fields:
+        vars(record).pop(key, None)
+    vars(record).update(_masks.of_fields(fields, _masks.of_loggers()))  # the handler applies the other filters
     _handler.handler.handle(record)
     return True

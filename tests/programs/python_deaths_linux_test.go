@@ -58,7 +58,7 @@ func TestDeaths(t *testing.T) {
 	deaths := []death{{"dir", "executor-fork", "segfault"}, {"run", "process-spawn", "raise"}, {"dir", "script", "segfault"}, {"run", "script", "SIGKILL"}}
 	if os.Getenv("CI") != "" {
 		deaths = append(deaths, death{"dir", "joblib", "SIGKILL"}, death{"sent", "pool-forkserver", "os._exit"}, death{"dir", "process-fork", "kill"},
-			death{"run", "executor-spawn", "SIGTERM"}, death{"run", "script", "raise"}, death{"dir", "process-fork", "oom"})
+			death{"run", "executor-spawn", "SIGTERM"}, death{"run", "script", "raise"}, death{"dir", "script", "raise"}, death{"dir", "process-fork", "oom"})
 	}
 	if long.Wanted() || os.Getenv("TEST_FULL") != "" {
 		deaths = allDeaths()
