@@ -62,7 +62,7 @@ groups:
         expr: >-
           increase(logbraid_records_lost_total[10m]) > 0 or increase(logbraid_messages_foreign_lost_total[10m]) > 0
           or sum without (cause) (
-            logbraid_verdict_findings{cause=~"lost|foreign_lost"}
+            logbraid_verdict_findings{cause=~"lost|foreign_lost|refused"}
             > (last_over_time(logbraid_verdict_findings[1d] offset 10m) or 0 * logbraid_verdict_findings))
         labels: {severity: critical}
         annotations:

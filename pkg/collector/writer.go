@@ -44,6 +44,7 @@ type writer struct {
 
 	presence presence
 	health   health // shared with Stats and Close
+	refusals refusals
 
 	// Owned by the goroutine.
 	group     *group           // the one that is being written; after a failure, the one that does not count
@@ -173,6 +174,7 @@ func (w *writer) awaitNotes(ctx context.Context) {
 
 // step takes one group through the whole way.
 func (w *writer) step() {
+	w.reportRefusals()
 	g := w.group
 	g.notes = w.notes.take(g.notes)
 	g.messages = w.queue.Take(g.messages, maxGroup)
@@ -322,6 +324,7 @@ func (w *writer) look() {
 	}
 	w.checkPresence(time.Now())
 	w.reportRejections()
+	w.reportRefusals()
 	now := w.queue.Stats().RefusedForeign
 	if lost := now - w.told; lost > 0 {
 		w.told = now

@@ -24,6 +24,7 @@ const (
 	Rejected     Cause = "rejected"      // records that the collector rejected and has not received since
 	Undelivered  Cause = "undelivered"   // records left in buffer files
 	ForeignLost  Cause = "foreign_lost"  // foreign messages that the collector had to discard
+	Refused      Cause = "refused"       // requests of authenticated senders that an input refused for good
 	FilesMissing Cause = "files_missing" // log files that are gone or cut, retention aside
 	Corrupt      Cause = "corrupt"       // lines that are torn, duplicated or out of order
 )
@@ -64,6 +65,7 @@ var meanings = [...]meaning{
 	{Rejected, ofRun, Incomplete, true, "record", "rejected by the collector"},
 	{Undelivered, ofRun, Incomplete, true, "record", "not delivered yet"},
 	{ForeignLost, ofDirectory, Incomplete, true, "foreign message", "discarded under overload"},
+	{Refused, ofDirectory, Incomplete, false, "request", "refused"},
 	{FilesMissing, ofDirectory, Incomplete, false, "log file", "deleted or truncated"},
 	{Corrupt, ofDirectory, Incomplete, false, "line", "torn, duplicated or out of order"},
 	{Damaged, ofDirectory, Unknown, false, "case", "of damage to the log files"},
