@@ -117,6 +117,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 		s.input, err = otlpin.Start(otlpin.Config{
 			Settings: o.OTLP, Dir: dir, NATS: cfg.NATS, Prefix: cmp.Or(cfg.Prefix, "logs"), Stream: cmp.Or(cfg.Stream.Name, "LOGS"), Diagnostics: log,
 			Stalled: func() bool { return cfg.Delivery != collector.DeliveryStream && s.Collector.Stats().Stalled != "" },
+			Refused: s.Collector.ReportRefused,
 		})
 		if err != nil {
 			return nil, errors.Join(err, s.Collector.Close(ctx))

@@ -2,6 +2,7 @@ package otlpin
 
 import (
 	"cmp"
+	"context"
 	"log/slog"
 	"net"
 	"strings"
@@ -27,7 +28,9 @@ type Config struct {
 	NATS           natsconn.Config // the collector's
 	Prefix, Stream string
 	// Stalled reports whether the collector takes messages that it cannot write now.
-	Stalled     func() bool
+	Stalled func() bool
+	// Refused counts a request against the verdict: it had the token, and its sender will not retry it.
+	Refused     func(ctx context.Context, sender, reason string)
 	Diagnostics *slog.Logger
 }
 

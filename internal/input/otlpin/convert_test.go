@@ -16,6 +16,15 @@ import (
 
 func free(int) error { return nil }
 
+// converted returns all messages of a request.
+func converted(request []byte, maxMessage int) (messages []message, err error) {
+	_, err = convert(request, maxMessage, free, func(round []message) error {
+		messages = append(messages, round...)
+		return nil
+	})
+	return messages, err
+}
+
 // stored returns the records as the collector writes them, with app and worker.
 func stored(t testing.TB, messages []message) (records []map[string]any) {
 	t.Helper()
@@ -82,7 +91,7 @@ func TestRecordsReadLikeOurOwn(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", c.name, err)
 		}
-		messages, err := convert(body, 1<<20, free)
+		messages, err := converted(body, 1<<20)
 		want := parseRecord(t, c.want)
 		want["foreign"] = true
 		if got := stored(t, messages); err != nil || len(got) != 1 || !reflect.DeepEqual(got[0], want) {
@@ -97,7 +106,7 @@ func TestMessagesFitTheServerAndKeepTheOrder(t *testing.T) {
 		records = append(records, fmt.Sprintf(`{"severityNumber":9,"body":{"stringValue":"%d %s"}}`, i, strings.Repeat("x", i*i)))
 	}
 	body, _ := fromJSON([]byte(request("", "", records...)))
-	messages, err := convert(body, 2000, free)
+	messages, err := converted(body, 2000)
 	for _, m := range messages {
 		if len(m.lines) > 2000 {
 			t.Errorf("a message of %d bytes", len(m.lines))
@@ -128,7 +137,7 @@ func FuzzRequest(f *testing.F) {
 				return
 			}
 		}
-		messages, err := convert(body, 4096, free)
+		messages, err := converted(body, 4096)
 		if err != nil {
 			return
 		}
@@ -160,7 +169,7 @@ func BenchmarkRecord(b *testing.B) {
 		`,{"key":"status","value":{"intValue":200}},{"key":"ms","value":{"doubleValue":3.25}}]}`
 	body, _ := fromJSON([]byte(request(text("service.name", "shop"), "http", slices.Repeat([]string{record}, 500)...)))
 	for range b.N/500 + 1 {
-		messages, _ := convert(body, 1<<20, free)
+		messages, _ := converted(body, 1<<20)
 		for _, m := range messages {
 			for range decode.Foreign(m.lines, time.Time{}) {
 			}

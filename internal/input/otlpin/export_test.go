@@ -20,7 +20,7 @@ func TestOurExportGivesTheFieldsBack(t *testing.T) {
 	var got []map[string]any
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, err := readBody(r, free)
-		messages, malformed := convert(body, 1<<20, free)
+		messages, malformed := converted(body, 1<<20)
 		if err != nil || malformed != nil {
 			t.Error(err, malformed)
 		}

@@ -24,7 +24,7 @@ type member struct {
 	tag      tag
 	message  string // the name of its type in members; "": a scalar
 	repeated bool
-	scalar   func(dst []byte, text string) ([]byte, error)
+	scalar   func(dst, text []byte) ([]byte, error)
 }
 
 // members has the keys that we read, by message. Others are ignored, as the specification wants.
@@ -68,91 +68,124 @@ var members = map[string]map[string]member{
 	"object": {"values": {tag: listValues, message: "pair", repeated: true}},
 }
 
-// fromJSON returns an ExportLogsServiceRequest as protobuf.
+// A transcoder writes what its scanner reads as protobuf.
+type transcoder struct {
+	scanner
+	out []byte
+}
+
+// fromJSON returns an ExportLogsServiceRequest as protobuf. A bad value in a record, a scope or a resource becomes an anyFault.
 func fromJSON(text []byte) ([]byte, error) {
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
-	request, err := appendMessage(nil, "request", text)
-	if err == nil && len(request) == 0 && jsonline.Lookup(text, "resource_logs") != nil {
+	t := transcoder{scanner{text: text}, make([]byte, 0, len(text))} // only faults take more room than their JSON
+	if t.peek() != '{' {
+		return nil, errors.New("not a JSON object")
+	}
+	t.message("request", 0)
+	if t.peek(); t.at < len(text) {
+		t.expected("the end")
+	}
+	if t.err == nil && len(t.out) == 0 && jsonline.Lookup(text, "resource_logs") != nil {
 		return nil, errors.New("keys are in lowerCamelCase, such as resourceLogs")
 	}
-	return request, err
+	return t.out, t.err
 }
 
-func appendMessage(dst []byte, name string, object []byte) (_ []byte, err error) {
-	valid := jsonline.ScanObject(object, func(key, value []byte) {
-		m, known := members[name][string(jsonline.Unescape(key))]
-		if !known || err != nil || string(value) == "null" {
-			return
-		}
-		if m.repeated {
-			dst, err = m.appendAll(dst, value)
-		} else {
-			dst, err = m.append(dst, value)
-		}
-		if err != nil {
-			err = fmt.Errorf("%s: %w", key, err)
+// message converts the object that is next. depth counts the values around it.
+func (t *transcoder) message(name string, depth int) {
+	known := members[name]
+	t.object(func(key []byte) {
+		m, ok := known[string(key)]
+		switch {
+		case !ok || t.peek() == 'n' && bytes.HasPrefix(t.text[t.at:], []byte("null")):
+			t.value()
+		case !m.repeated:
+			t.field(m, key, depth)
+		case t.peek() == '[':
+			t.list(']', func() { t.field(m, key, depth) })
+		case m.hasRecords():
+			t.err = fmt.Errorf("%s: not an array", key)
+		default:
+			t.fault(key, "not an array", t.value())
 		}
 	})
-	if !valid {
-		return nil, errors.New("not a JSON object, or nested more than 200 deep")
-	}
-	return dst, err
 }
 
-// appendAll takes a valid JSON value.
-func (m member) appendAll(dst, array []byte) (_ []byte, err error) {
-	if array[0] != '[' {
-		return nil, errors.New("not an array")
-	}
-	for i := jsonline.SkipSpace(array, 1); array[i] != ']' && err == nil; {
-		end, _ := jsonline.ScanValue(array, i, jsonline.MaxDepth)
-		dst, err = m.append(dst, array[i:end])
-		i = jsonline.SkipSpace(array, end)
-		if array[i] == ',' {
-			i = jsonline.SkipSpace(array, i+1)
-		}
-	}
-	return dst, err
+// hasRecords reports whether records cannot be found without the member.
+func (m member) hasRecords() bool {
+	return m.message == "resources" || m.message == "scopes" || m.message == "record"
 }
 
-func (m member) append(dst, value []byte) (_ []byte, err error) {
-	dst = protowire.AppendVarint(dst, uint64(m.tag))
+func (t *transcoder) field(m member, key []byte, depth int) {
 	if m.scalar != nil {
-		if value[0] == '{' || value[0] == '[' {
-			return nil, errors.New("not a string, a number or a boolean")
-		}
-		return m.scalar(dst, jsonline.Text(value))
+		t.scalar(m, key)
+		return
 	}
-	at := len(dst)
-	dst, err = appendMessage(dst, m.message, value)
-	if err != nil {
-		return nil, err
+	if m.message == "value" {
+		depth++
+	}
+	t.out = protowire.AppendVarint(t.out, uint64(m.tag))
+	at := len(t.out)
+	switch {
+	case depth > maxDepth+1:
+		t.value()
+		t.out = protowire.AppendString(protowire.AppendVarint(t.out, uint64(anyFault)), tooDeep)
+	case t.peek() == '{':
+		t.message(m.message, depth)
+	case m.hasRecords() && m.message != "record":
+		t.err = fmt.Errorf("%s: not a JSON object", key)
+	default:
+		t.fault(key, "not a JSON object", t.value())
 	}
 	var length [10]byte
-	return slices.Insert(dst, at, protowire.AppendVarint(length[:0], uint64(len(dst)-at))...), nil
+	t.out = slices.Insert(t.out, at, protowire.AppendVarint(length[:0], uint64(len(t.out)-at))...)
 }
 
-func appendText(dst []byte, text string) ([]byte, error) {
-	return protowire.AppendString(dst, text), nil
+func (t *transcoder) scalar(m member, key []byte) {
+	nested := t.peek() == '{' || t.peek() == '['
+	value := t.value()
+	if nested {
+		t.fault(key, "not a string, a number or a boolean", value)
+		return
+	}
+	out, err := m.scalar(protowire.AppendVarint(t.out, uint64(m.tag)), unquote(value))
+	if err != nil {
+		t.fault(key, err.Error(), value)
+		return
+	}
+	t.out = out
 }
 
-func appendBool(dst []byte, text string) ([]byte, error) {
-	if text != "true" && text != "false" {
+// fault writes what is wrong with a value, and its beginning.
+func (t *transcoder) fault(key []byte, problem string, value []byte) {
+	text := fmt.Appendf(nil, "%s: %s: %s", key, problem, value[:min(len(value), maxFault)])
+	t.out = protowire.AppendBytes(protowire.AppendVarint(t.out, uint64(anyFault)), text)
+	if len(t.out) > maxBody && t.err == nil {
+		t.err = fmt.Errorf("too many malformed values, such as %s", text)
+	}
+}
+
+func appendText(dst, text []byte) ([]byte, error) {
+	return protowire.AppendBytes(dst, text), nil
+}
+
+func appendBool(dst, text []byte) ([]byte, error) {
+	if string(text) != "true" && string(text) != "false" {
 		return nil, errors.New("not a boolean")
 	}
-	return protowire.AppendVarint(dst, protowire.EncodeBool(text == "true")), nil
+	return protowire.AppendVarint(dst, protowire.EncodeBool(string(text) == "true")), nil
 }
 
-func appendInt(dst []byte, text string) ([]byte, error) {
-	n, err := strconv.ParseInt(plainInteger(text), 10, 64)
+func appendInt(dst, text []byte) ([]byte, error) {
+	n, err := strconv.ParseInt(plainInteger(string(text)), 10, 64)
 	if err != nil {
 		return nil, errors.New("not an integer of 64 bits")
 	}
 	return protowire.AppendVarint(dst, uint64(n)), nil
 }
 
-func appendNanos(dst []byte, text string) ([]byte, error) {
-	n, err := strconv.ParseUint(plainInteger(text), 10, 64)
+func appendNanos(dst, text []byte) ([]byte, error) {
+	n, err := strconv.ParseUint(plainInteger(string(text)), 10, 64)
 	if err != nil {
 		return nil, errors.New("not nanoseconds since 1970")
 	}
@@ -170,28 +203,28 @@ func plainInteger(text string) string {
 	return text
 }
 
-func appendDouble(dst []byte, text string) ([]byte, error) {
-	f, err := strconv.ParseFloat(text, 64) // also "NaN" and "Infinity"
+func appendDouble(dst, text []byte) ([]byte, error) {
+	f, err := strconv.ParseFloat(string(text), 64) // also "NaN" and "Infinity"
 	if err != nil {
 		return nil, errors.New("not a number")
 	}
 	return protowire.AppendFixed64(dst, math.Float64bits(f)), nil
 }
 
-func appendHex(dst []byte, text string) ([]byte, error) {
-	id, err := hex.DecodeString(text)
+func appendHex(dst, text []byte) ([]byte, error) {
+	id, err := hex.AppendDecode(nil, text)
 	if err != nil {
 		return nil, errors.New("not hexadecimal")
 	}
 	return protowire.AppendBytes(dst, id), nil
 }
 
-func appendBase64(dst []byte, text string) ([]byte, error) {
+func appendBase64(dst, text []byte) ([]byte, error) {
 	encoding := base64.RawStdEncoding
-	if strings.ContainsAny(text, "-_") {
+	if bytes.ContainsAny(text, "-_") {
 		encoding = base64.RawURLEncoding
 	}
-	b, err := encoding.DecodeString(strings.TrimRight(text, "="))
+	b, err := encoding.AppendDecode(nil, bytes.TrimRight(text, "="))
 	if err != nil {
 		return nil, errors.New("not base64")
 	}

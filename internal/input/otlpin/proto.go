@@ -1,8 +1,8 @@
 package otlpin
 
 import (
+	"cmp"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"iter"
 	"math"
@@ -60,12 +60,18 @@ const (
 	valueBytes  = 7<<3 | sized
 
 	listValues = 1<<3 | sized // of an array and of an object
+
+	// anyFault is ours, in any message: the text of what fromJSON could not convert there.
+	anyFault = tag(protowire.MaxValidNumber)<<3 | sized
 )
 
 const (
 	maxDepth      = 100    // of a value
 	maxAttributes = 10_000 // of a record, a scope or a resource
+	maxFault      = 256    // bytes
 )
+
+const tooDeep = "a value is nested more than 100 deep"
 
 // A field is one of a message, or the one that an AnyValue has; the zero field is null.
 type field struct {
@@ -80,25 +86,47 @@ type pair struct {
 	value field
 }
 
-// A reader keeps its first error, after which every message looks empty.
-type reader struct{ err error }
+// A reader reads what it can of a malformed record, and notes the fault.
+type reader struct {
+	fault  string // the first of the record, or of its resource or scope
+	broken error  // the request cannot be split into records
 
-func (r *reader) fail(err error) {
-	if r.err == nil {
-		r.err = err
-	}
+	limit   int // see limitValues
+	clipped int // bytes that the record has lost to limit
 }
 
+func (r *reader) fail(fault string) { r.fault = cmp.Or(r.fault, fault) }
+
+// fields yields a message's fields up to the first that is malformed.
 func (r *reader) fields(message []byte) iter.Seq[field] {
 	return func(yield func(field) bool) {
-		for len(message) > 0 && r.err == nil {
+		for len(message) > 0 {
 			f, n := nextField(message)
 			if n < 0 {
-				r.fail(fmt.Errorf("not protobuf: %w", protowire.ParseError(n)))
+				r.fail("malformed protobuf")
 				return
 			}
 			message = message[n:]
-			if !yield(f) {
+			if f.tag == anyFault {
+				r.fail(string(f.bytes[:min(len(f.bytes), maxFault)]))
+			} else if !yield(f) {
+				return
+			}
+		}
+	}
+}
+
+// frames yields the resources, scopes or records of a message. A malformed field here hides an unknown number of records.
+func (r *reader) frames(message []byte, at tag) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		for len(message) > 0 && r.broken == nil {
+			f, n := nextField(message)
+			if n < 0 {
+				r.broken = fmt.Errorf("not protobuf: %w", protowire.ParseError(n))
+				return
+			}
+			message = message[n:]
+			if f.tag == at && !yield(f.bytes) {
 				return
 			}
 		}
@@ -163,7 +191,7 @@ func (r *reader) appendPairs(dst []pair, message []byte, at tag) []pair {
 
 func (r *reader) appendPair(dst []pair, message []byte) []pair {
 	if len(dst) >= maxAttributes {
-		r.fail(errors.New("more than 10,000 attributes in one place"))
+		r.fail("more than 10,000 attributes")
 		return dst
 	}
 	return append(dst, r.pair(message))
@@ -173,7 +201,7 @@ func (r *reader) appendPair(dst []pair, message []byte) []pair {
 func (r *reader) appendJSON(dst []byte, v field, depth int) []byte {
 	switch v.tag {
 	case valueString:
-		return jsonline.AppendQuoted(dst, v.bytes)
+		return jsonline.AppendQuoted(dst, clip(r, v.bytes))
 	case valueBool:
 		return strconv.AppendBool(dst, v.number != 0)
 	case valueInt:
@@ -181,7 +209,7 @@ func (r *reader) appendJSON(dst []byte, v field, depth int) []byte {
 	case valueDouble:
 		return encode.AppendValue(dst, math.Float64frombits(v.number))
 	case valueBytes:
-		return append(base64.StdEncoding.AppendEncode(append(dst, '"'), v.bytes), '"')
+		return append(base64.StdEncoding.AppendEncode(append(dst, '"'), clip(r, v.bytes)), '"')
 	case valueArray, valueObject:
 		return r.appendList(dst, v, depth+1)
 	}
@@ -190,7 +218,8 @@ func (r *reader) appendJSON(dst []byte, v field, depth int) []byte {
 
 func (r *reader) appendList(dst []byte, list field, depth int) []byte {
 	if depth > maxDepth {
-		r.fail(errors.New("a value is nested more than 100 deep"))
+		r.fail(tooDeep)
+		return append(dst, `"…"`...)
 	}
 	brackets := "[]"
 	if list.tag == valueObject {
@@ -202,8 +231,9 @@ func (r *reader) appendList(dst []byte, list field, depth int) []byte {
 		if f.tag != listValues {
 			continue
 		}
-		if len(dst) > maxRecords {
-			r.fail(errTooMany)
+		if len(dst) > r.limit {
+			r.clipped += len(f.bytes) + 1
+			continue
 		}
 		if len(dst) > first {
 			dst = append(dst, ',')
@@ -213,7 +243,7 @@ func (r *reader) appendList(dst []byte, list field, depth int) []byte {
 			continue
 		}
 		p := r.pair(f.bytes)
-		dst = r.appendJSON(append(jsonline.AppendString(dst, p.key), ':'), p.value, depth)
+		dst = r.appendJSON(append(jsonline.AppendString(dst, clip(r, p.key)), ':'), p.value, depth)
 	}
 	return append(dst, brackets[1])
 }

@@ -50,44 +50,52 @@ func (c *converter) record(message []byte) []byte {
 		}
 	}
 	exact := c.takeExact()
-	c.start(&r, exact)
-	c.addFields(exact)
+	own := c.start(&r, exact)
+	c.addFields(own, exact)
 	c.addID("trace_id", r.trace)
 	c.addID("span_id", r.span)
 	if len(r.event) > 0 {
-		c.line.Str("event.name", string(r.event))
+		c.line.Str("event.name", string(clip(&c.reader, r.event)))
 	}
+	c.mark()
 	return c.line.Finish(c.maxMessage)
 }
 
-// start begins the line. The members of a body that is a map become attributes.
-func (c *converter) start(r *logRecord, exact map[string]exactField) {
+// start begins the line. The members of a body that is a map become attributes, and the shared ones follow the record's own.
+func (c *converter) start(r *logRecord, exact map[string]exactField) (own int) {
 	at := c.now
 	if nanos := cmp.Or(r.time, r.observed); nanos != 0 {
 		at = time.Unix(int64(nanos/1e9), int64(nanos%1e9))
 	}
-	if own, ok := exact[""]; ok {
-		_ = at.UnmarshalJSON(own.value)
+	if e, ok := exact[""]; ok {
+		_ = at.UnmarshalJSON(e.value)
 	}
-	level, msg := levelOf(r.severity, r.severityText), r.event
-	switch r.body.tag {
-	case valueString:
-		msg = r.body.bytes
-		if level == 0 && c.adopt(msg, at) {
-			return
-		}
-	case valueObject:
+	level, msg := levelOf(r.severity, r.severityText), r.body
+	if msg.tag == 0 || msg.tag == valueObject {
+		msg = field{tag: valueString, bytes: r.event}
+	}
+	if r.body.tag == valueObject {
 		first := len(c.attributes)
 		c.attributes = c.appendPairs(c.attributes, r.body.bytes, listValues)
 		if i := slices.IndexFunc(c.attributes[first:], isMessage); i >= 0 {
-			msg = c.attributes[first+i].value.bytes
+			msg = c.attributes[first+i].value
 			c.attributes = slices.Delete(c.attributes, first+i, first+i+1)
 		}
-	case 0:
-	default:
-		msg = []byte(jsonline.Text(c.appendJSON(nil, r.body, 0)))
 	}
-	c.line.Start(at, level, c.logger, string(msg))
+	own = len(c.attributes)
+	c.attributes = append(c.attributes, c.shared...)
+	c.limitValues(msg)
+	var text []byte
+	if msg.tag == valueString {
+		text = clip(&c.reader, msg.bytes)
+	} else {
+		text = unquote(c.appendJSON(nil, msg, 0))
+	}
+	logger := clip(&c.reader, c.logger)
+	if r.body.tag != valueString || level != 0 || !c.adopt(text, logger, at) {
+		c.line.Start(at, level, logger, string(text))
+	}
+	return own
 }
 
 func isMessage(p pair) bool {
@@ -95,8 +103,8 @@ func isMessage(p pair) bool {
 }
 
 // adopt begins the line with a body that an agent has read from a file and not parsed. It is read as a printed line is.
-func (c *converter) adopt(body []byte, at time.Time) bool {
-	parse.Adopt(c.line, body, parse.Defaults{Time: at, Level: record.Info, Logger: c.logger})
+func (c *converter) adopt(body []byte, logger string, at time.Time) bool {
+	parse.Adopt(c.line, body, parse.Defaults{Time: at, Level: record.Info, Logger: logger})
 	return string(c.line.Logger()) != wire.OwnLogger
 }
 
@@ -129,14 +137,12 @@ func ownKey(attribute string) string {
 }
 
 // addFields adds the record's attributes, then those of resource and scope.
-func (c *converter) addFields(exact map[string]exactField) {
-	own := len(c.attributes)
-	c.attributes = append(c.attributes, c.shared...)
+func (c *converter) addFields(own int, exact map[string]exactField) {
 	all, hasErr, hasError := c.attributes, false, false
 	renamed := map[string]bool{}
 	for i, p := range all {
 		if e, ok := exact[p.key]; ok && i < own && p.key != "" {
-			c.line.Raw(e.key, e.value)
+			c.line.Raw(clip(&c.reader, e.key), clip(&c.reader, e.value))
 			continue
 		}
 		if key := ownKey(p.key); key != "" && !renamed[key] {
@@ -174,11 +180,12 @@ func lineOf(attributes []pair) int {
 }
 
 func (c *converter) addField(p pair) {
+	p.key = clip(&c.reader, p.key)
 	switch v := p.value; {
 	case v.tag == valueString && p.key == "caller":
-		c.line.Caller(string(v.bytes), 0)
+		c.line.Caller(string(clip(&c.reader, v.bytes)), 0)
 	case v.tag == valueString:
-		c.line.Str(p.key, string(v.bytes))
+		c.line.Str(p.key, string(clip(&c.reader, v.bytes)))
 	case v.tag == valueInt:
 		c.line.Int(p.key, int64(v.number))
 	case v.tag == valueDouble:
@@ -193,7 +200,7 @@ func (c *converter) addField(p pair) {
 // addID leaves out an id of zeros, which stands for none.
 func (c *converter) addID(key string, id []byte) {
 	if len(bytes.Trim(id, "\x00")) > 0 {
-		c.line.Str(key, hex.EncodeToString(id))
+		c.line.Str(key, hex.EncodeToString(clip(&c.reader, id)))
 	}
 }
 

@@ -2,6 +2,8 @@ package otlpin
 
 import (
 	"cmp"
+	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -15,12 +17,22 @@ const (
 	maxName = 255 // of an app or a worker, as for a publisher
 	// batchSize is the size at which a message is closed.
 	batchSize = 256 << 10
+	// A round is the messages that are in flight together: at most one for each app and worker, which keeps their order.
+	roundSize     = 1 << 20
+	roundMessages = 256
+
+	minLine      = 80  // bytes of a line without logger, message and fields
+	resourceCost = 128 // bytes that it takes to remember a resource
+	lineCost     = 8   // bytes that it may take to encode one: an escape has six, and buffers have room to grow
 )
+
+// An identity says whose records a resource has.
+type identity struct{ app, worker string }
 
 // A message is JSON lines of one app and worker.
 type message struct {
-	app, worker string
-	lines       []byte
+	identity
+	lines []byte
 }
 
 // A converter turns one request into messages.
@@ -28,33 +40,103 @@ type converter struct {
 	reader
 	now        time.Time
 	maxMessage int
-	hold       func(bytes int) error
-	messages   []message
-	total      int // bytes of lines
+	send       func(round []message) error
+	err        error // of send
+	round      []message
+	roundBytes int
+	malformed  int // records
+	firstFault string
 
-	app, worker, logger string
-	shared              []pair // attributes of the resource, then of the scope
-	line                *encode.Line
-	attributes          []pair // of the record
-	scratch             []byte
+	identity
+	logger     string
+	shared     []pair // attributes of the resource, then of the scope
+	line       *encode.Line
+	attributes []pair // of the record
+	scratch    []byte
 }
 
-// convert returns the records of an ExportLogsServiceRequest in their order. hold is told of the bytes that they take, and may
-// end the conversion.
-func convert(request []byte, maxMessage int, hold func(bytes int) error) ([]message, error) {
-	c := converter{now: time.Now(), maxMessage: maxMessage, hold: hold, line: encode.GetLine()}
+// convert sends the records of an ExportLogsServiceRequest, those of each app and worker in their order. It holds the lines of one
+// round at a time. hold is told of the memory that it takes, and may refuse the request. Once send was called, only send can fail.
+func convert(request []byte, maxMessage int, hold func(bytes int) error, send func(round []message) error) (warning string, err error) {
+	c := converter{now: time.Now(), maxMessage: maxMessage, send: send, line: encode.GetLine()}
 	defer c.line.Free()
-	for f := range c.fields(request) {
-		if f.tag == requestResources {
-			c.resources(f.bytes)
+	groups, err := c.group(request, hold)
+	if err != nil {
+		return "", err
+	}
+	for _, resources := range groups {
+		for _, resource := range resources {
+			for record := range c.records(resource) {
+				c.add(c.record(record))
+				if c.err != nil {
+					return "", c.err
+				}
+			}
 		}
 	}
-	return c.messages, c.err
+	c.flush()
+	if c.malformed > 0 {
+		warning = fmt.Sprintf("records that were cut, and marked with %s: %d; the first: %s", faultKey, c.malformed, c.firstFault)
+	}
+	return warning, c.err
 }
 
-// resources converts a ResourceLogs. Its fields may come in any order.
-func (c *converter) resources(message []byte) {
-	c.shared = c.shared[:0]
+// group returns the ResourceLogs that have records, by app and worker. It fails if the records cannot be told apart, or are too many.
+func (c *converter) group(request []byte, hold func(bytes int) error) (groups [][][]byte, err error) {
+	index, repeated, largest := map[identity]int{}, 0, 0
+	for f := range c.frames(request, requestResources) {
+		before := repeated
+		for record := range c.records(f) {
+			n := minLine + len(c.logger)
+			for _, p := range c.shared {
+				n += len(`"":0,`) + len(p.key) + len(p.value.bytes)
+			}
+			repeated, largest = repeated+min(n, c.maxMessage), max(largest, n+len(record))
+			if repeated > maxRepeated {
+				return nil, errTooMany
+			}
+		}
+		if repeated == before {
+			continue
+		}
+		if err := hold(resourceCost); err != nil {
+			return nil, err
+		}
+		i, known := index[c.identity]
+		if !known {
+			i, groups = len(groups), append(groups, nil)
+			index[c.identity] = i
+		}
+		groups[i] = append(groups[i], f)
+	}
+	if c.broken != nil {
+		return nil, c.broken
+	}
+	return groups, hold(min(len(request)+repeated, roundSize) + lineCost*min(largest, c.maxValues()))
+}
+
+// records yields the LogRecords of a ResourceLogs, whose fields may come in any order. For each, the converter has the identity,
+// the logger, the shared attributes, and the fault of resource or scope.
+func (c *converter) records(resource []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		c.readResource(resource)
+		ofResource, resourceFault := len(c.shared), c.fault
+		for scope := range c.frames(resource, resourcesScopes) {
+			c.shared, c.fault = c.shared[:ofResource], resourceFault
+			c.readScope(scope)
+			scopeFault := c.fault
+			for record := range c.frames(scope, scopesRecords) {
+				c.fault = scopeFault
+				if !yield(record) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (c *converter) readResource(message []byte) {
+	c.shared, c.fault = c.shared[:0], ""
 	for f := range c.fields(message) {
 		if f.tag == resourcesResource {
 			c.shared = c.appendPairs(c.shared, f.bytes, resourceAttributes)
@@ -66,17 +148,9 @@ func (c *converter) resources(message []byte) {
 		named := p.key == "service.name" && c.app == string(p.value.bytes) || p.key == "service.instance.id" && c.worker == string(p.value.bytes)
 		return named || strings.HasPrefix(p.key, "telemetry.sdk.") || strings.HasPrefix(p.key, "telemetry.distro.")
 	})
-	ofResource := len(c.shared)
-	for f := range c.fields(message) {
-		if f.tag == resourcesScopes {
-			c.shared = c.shared[:ofResource]
-			c.scopes(f.bytes)
-		}
-	}
 }
 
-// scopes converts a ScopeLogs.
-func (c *converter) scopes(message []byte) {
+func (c *converter) readScope(message []byte) {
 	c.logger = ""
 	for f := range c.fields(message) {
 		if f.tag != scopesScope {
@@ -91,35 +165,37 @@ func (c *converter) scopes(message []byte) {
 			}
 		}
 	}
-	for f := range c.fields(message) {
-		if f.tag == scopesRecords {
-			c.add(c.record(f.bytes))
-		}
-	}
 }
 
 // add appends a record's body to the last message, or to a new one.
 func (c *converter) add(body []byte) {
-	n := len(body) + len("}\n")
-	last := len(c.messages) - 1
-	if last < 0 || c.messages[last].app != c.app || c.messages[last].worker != c.worker || len(c.messages[last].lines)+n > min(batchSize, c.maxMessage) {
-		c.messages, last = append(c.messages, message{app: c.app, worker: c.worker}), last+1
+	if c.fault != "" {
+		c.malformed, c.firstFault = c.malformed+1, cmp.Or(c.firstFault, c.fault)
 	}
-	c.messages[last].lines = append(append(c.messages[last].lines, body...), "}\n"...)
-	c.total += n
-	if c.total > maxRecords {
-		c.fail(errTooMany)
+	n, last := len(body)+len("}\n"), len(c.round)-1
+	same := last >= 0 && c.round[last].identity == c.identity
+	if !same || len(c.round[last].lines)+n > min(batchSize, c.maxMessage) {
+		if same || c.roundBytes+n > roundSize || len(c.round) == roundMessages {
+			c.flush()
+		}
+		last, c.round = len(c.round), append(c.round, message{identity: c.identity})
 	}
-	if err := c.hold(n); err != nil {
-		c.fail(err)
-	}
+	c.round[last].lines = append(append(c.round[last].lines, body...), "}\n"...)
+	c.roundBytes += n
 }
 
-// textOf returns an attribute that is a string; "" if there is none.
+func (c *converter) flush() {
+	if len(c.round) > 0 {
+		c.err = c.send(c.round)
+	}
+	c.round, c.roundBytes = nil, 0
+}
+
+// textOf returns an attribute that is a string, as far as a record has room for it; "" if there is none.
 func textOf(attributes []pair, key string) string {
 	for _, p := range attributes {
 		if p.key == key && p.value.tag == valueString {
-			return string(p.value.bytes)
+			return string(p.value.bytes[:min(len(p.value.bytes), batchSize)])
 		}
 	}
 	return ""

@@ -1,12 +1,14 @@
 package otlpin
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -23,7 +25,7 @@ const ackTimeout = 8 * time.Second
 type sender struct {
 	Config
 	nc      *nats.Conn
-	failing atomic.Bool // the last message was not acknowledged
+	failing atomic.Bool // the last round was not acknowledged
 }
 
 // maxMessage is what the server takes, with room for a stream's headers. Before the first connection nothing can be sent.
@@ -34,17 +36,21 @@ func (s *sender) maxMessage() int {
 	return 1 << 20
 }
 
-// send returns when every message is acknowledged. One is in flight at a time, which keeps their order.
-func (s *sender) send(ctx context.Context, messages []message) error {
-	for _, m := range messages {
-		err := s.request(ctx, m)
-		failed := err != nil && ctx.Err() == nil
-		if s.failing.Swap(failed) != failed && failed {
-			s.Diagnostics.Warn("the OTLP input asks its senders to retry", "error", err)
-		}
-		if err != nil {
-			return &refusal{http.StatusServiceUnavailable, "the records are not acknowledged: " + err.Error()}
-		}
+// send returns when every message is acknowledged. They are in flight together, so that one commit can take them all.
+func (s *sender) send(ctx context.Context, round []message) error {
+	errs := make([]error, len(round))
+	var requests sync.WaitGroup
+	for i, m := range round {
+		requests.Go(func() { errs[i] = s.request(ctx, m) })
+	}
+	requests.Wait()
+	err := cmp.Or(errs...)
+	failed := err != nil && ctx.Err() == nil
+	if s.failing.Swap(failed) != failed && failed {
+		s.Diagnostics.Warn("the OTLP input asks its senders to retry", "error", err)
+	}
+	if err != nil {
+		return &refusal{http.StatusServiceUnavailable, "the records are not acknowledged: " + err.Error()}
 	}
 	return nil
 }

@@ -1,25 +1,18 @@
 package otlpin
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
-	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"mime"
 	"net"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/klauspost/compress/gzip"
-	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
@@ -30,26 +23,13 @@ const (
 	logsPath     = "/v1/logs"
 	typeProtobuf = "application/x-protobuf"
 	typeJSON     = "application/json"
+	typeGRPC     = "application/grpc"
 
-	maxBody    = 16 << 20 // as sent, and decompressed
-	maxRecords = 32 << 20 // a request as lines: each repeats the attributes of its resource
-	maxHeld    = 64 << 20 // bodies and lines of all requests together
+	maxBody     = 32 << 20  // as sent, and decompressed
+	maxRepeated = 128 << 20 // what the lines of a request repeat: our keys, and the attributes of resource and scope
+	maxHeld     = 64 << 20  // bodies and lines of all requests together
 
-	retryAfter = "2" // seconds
-)
-
-// A refusal is an answer other than success.
-type refusal struct {
-	status int
-	reason string
-}
-
-func (r *refusal) Error() string { return r.reason }
-
-var (
-	errBusy        = &refusal{http.StatusServiceUnavailable, "too many requests are in progress"}
-	errBodyTooLong = &refusal{http.StatusRequestEntityTooLarge, "the body has more than 16 MiB; send smaller batches"}
-	errTooMany     = &refusal{http.StatusRequestEntityTooLarge, "the records take more than 32 MiB with their resources' attributes; send smaller batches"}
+	warnEvery = time.Minute // for each status
 )
 
 // A Server is the input, from Start to Close.
@@ -58,6 +38,9 @@ type Server struct {
 	sender *sender
 	http   *http.Server
 	held   atomic.Int64 // bytes of requests in progress
+
+	mu     sync.Mutex
+	warned map[int]time.Time // by status
 }
 
 // Start listens. Until NATS is connected, requests are told to come again.
@@ -71,11 +54,15 @@ func Start(c Config) (*Server, error) {
 		natsconn.Close(nc)
 		return nil, fmt.Errorf("start the OTLP input: %w", err)
 	}
-	s := &Server{token: sha256.Sum256([]byte(token)), sender: &sender{Config: c, nc: nc}}
+	s := &Server{token: sha256.Sum256([]byte(token)), sender: &sender{Config: c, nc: nc}, warned: map[int]time.Time{}}
 	s.http = &http.Server{
 		Handler: s, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 5 * time.Minute, MaxHeaderBytes: 64 << 10,
-		ErrorLog: slog.NewLogLogger(c.Diagnostics.Handler(), slog.LevelDebug),
+		ErrorLog:  slog.NewLogLogger(c.Diagnostics.Handler(), slog.LevelDebug),
+		Protocols: new(http.Protocols),
+		HTTP2:     &http.HTTP2Config{MaxConcurrentStreams: 8, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerConnection: 128 << 10},
 	}
+	s.http.Protocols.SetHTTP1(true)
+	s.http.Protocols.SetUnencryptedHTTP2(true) // a gRPC client can read no other answer
 	go func() { _ = s.http.Serve(l) }()
 	c.Diagnostics.Info("receiving OTLP logs", "address", "http://"+l.Addr().String()+logsPath)
 	return s, nil
@@ -91,121 +78,106 @@ func (s *Server) Close(ctx context.Context) {
 // ServeHTTP answers with success only when all records of the request are acknowledged.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
-	err := s.admit(w, r, kind)
-	if err == nil {
-		err = s.receive(r, kind)
+	if refused := s.admit(w, r, kind); refused != nil {
+		s.warn(r, refused)
+		writeRefusal(w, r, kind, refused)
+		return
 	}
-	answer(w, kind, err)
+	warning, err := s.receive(w, r, kind)
+	if err == nil {
+		writeSuccess(w, kind, warning)
+		return
+	}
+	refused := refusalOf(err)
+	if refused.status != http.StatusServiceUnavailable {
+		ctx, cancel := context.WithTimeout(r.Context(), ackTimeout)
+		defer cancel()
+		s.sender.Refused(ctx, hostOf(r), refused.reason)
+	}
+	writeRefusal(w, r, kind, refused)
 }
 
-func (s *Server) admit(w http.ResponseWriter, r *http.Request, kind string) error {
+// admit refuses what is not an upload of logs with the token. Anyone can send that, so it must not touch the log or the verdict.
+func (s *Server) admit(w http.ResponseWriter, r *http.Request, kind string) *refusal {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	given := sha256.Sum256([]byte(strings.TrimSpace(token)))
 	switch {
+	case strings.HasPrefix(kind, typeGRPC):
+		return errGRPC
+	case r.URL.Path != logsPath:
+		return &refusal{http.StatusNotFound, "only logs are taken, at " + logsPath}
 	case subtle.ConstantTimeCompare(given[:], s.token[:]) != 1 || !strings.EqualFold(scheme, "Bearer"):
 		w.Header().Set("WWW-Authenticate", "Bearer")
 		return &refusal{http.StatusUnauthorized, program.Hint(`the header "Authorization: Bearer TOKEN" is missing or wrong; "logbraid otlp-env" prints it`)}
-	case r.URL.Path != logsPath:
-		return &refusal{http.StatusNotFound, "only logs are taken, at " + logsPath}
-	case r.Method != http.MethodPost:
-		w.Header().Set("Allow", http.MethodPost)
-		return &refusal{http.StatusMethodNotAllowed, "the method must be POST"}
-	case kind != typeProtobuf && kind != typeJSON:
-		return &refusal{http.StatusUnsupportedMediaType, "Content-Type must be " + typeProtobuf + " or " + typeJSON + "; there is no gRPC"}
-	case r.ContentLength > maxBody:
-		return errBodyTooLong
+	case r.Method != http.MethodPost && r.ContentLength == 0:
+		return wrongMethod(w)
 	}
 	return nil
 }
 
-// receive converts all of a request before it sends any of it, so a refused request leaves no records.
-func (s *Server) receive(r *http.Request, kind string) error {
+func wrongMethod(w http.ResponseWriter) *refusal {
+	w.Header().Set("Allow", http.MethodPost)
+	return &refusal{http.StatusMethodNotAllowed, "the method must be POST"}
+}
+
+// warn reports a request that was not admitted.
+func (s *Server) warn(r *http.Request, refused *refusal) {
+	s.mu.Lock()
+	due := time.Since(s.warned[refused.status]) >= warnEvery
+	if due {
+		s.warned[refused.status] = time.Now()
+	}
+	s.mu.Unlock()
+	if due {
+		s.sender.Diagnostics.Warn("OTLP sender refused", "sender", hostOf(r), "path", jsonline.Clip(r.URL.Path, 128), "reason", refused.reason)
+	}
+}
+
+func hostOf(r *http.Request) string {
+	host, _, _ := net.SplitHostPort(r.RemoteAddr)
+	return host
+}
+
+// transcode replaces a JSON body that is held by its protobuf. Meanwhile both count.
+func transcode(text []byte, hold func(int) error) ([]byte, error) {
+	if err := hold(len(text)); err != nil {
+		return nil, err
+	}
+	body, err := fromJSON(text)
+	if err != nil {
+		return nil, err
+	}
+	return body, hold(cap(body) - 2*len(text))
+}
+
+// receive checks all of a request before it sends any of it, so one that is refused for good leaves no records.
+// The warning is for the sender of malformed records.
+func (s *Server) receive(w http.ResponseWriter, r *http.Request, kind string) (warning string, err error) {
+	switch {
+	case r.Method != http.MethodPost:
+		return "", wrongMethod(w)
+	case kind != typeProtobuf && kind != typeJSON:
+		return "", &refusal{http.StatusUnsupportedMediaType, "Content-Type must be " + typeProtobuf + " or " + typeJSON}
+	}
 	var mine int64
 	defer func() { s.held.Add(-mine) }()
 	hold := func(n int) error {
 		mine += int64(n)
-		if s.held.Add(int64(n)) > maxHeld {
+		all := s.held.Add(int64(n))
+		switch {
+		case mine > maxHeld: // no retry would fit
+			return errTooMany
+		case all > maxHeld:
 			return errBusy
 		}
 		return nil
 	}
 	body, err := readBody(r, hold)
+	if err == nil && kind == typeJSON {
+		body, err = transcode(body, hold)
+	}
 	if err != nil {
-		return err
+		return "", err
 	}
-	if kind == typeJSON {
-		body, err = fromJSON(body)
-		if err == nil {
-			err = hold(len(body))
-		}
-		if err != nil {
-			return err
-		}
-	}
-	messages, err := convert(body, s.sender.maxMessage(), hold)
-	if err != nil {
-		return err
-	}
-	return s.sender.send(r.Context(), messages)
-}
-
-var unzippers = sync.Pool{New: func() any { return new(gzip.Reader) }}
-
-// readBody tells hold of the bytes as they come.
-func readBody(r *http.Request, hold func(int) error) (body []byte, err error) {
-	sent := &io.LimitedReader{R: r.Body, N: maxBody + 1}
-	in := io.Reader(sent)
-	switch encoding := strings.ToLower(r.Header.Get("Content-Encoding")); encoding {
-	case "", "identity":
-	case "gzip":
-		z := unzippers.Get().(*gzip.Reader)
-		defer unzippers.Put(z)
-		in, err = z, z.Reset(sent)
-	default:
-		return nil, &refusal{http.StatusUnsupportedMediaType, "Content-Encoding must be gzip or none, not " + jsonline.Clip(encoding, 32)}
-	}
-	for err == nil {
-		body = slices.Grow(body, min(max(int(r.ContentLength)+1-len(body), 32<<10), 1<<20))
-		var n int
-		n, err = in.Read(body[len(body):cap(body)])
-		body = body[:len(body)+n]
-		if len(body) > maxBody || sent.N == 0 {
-			return nil, errBodyTooLong
-		}
-		if busy := hold(n); busy != nil {
-			return nil, busy
-		}
-	}
-	if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
-		return nil, &refusal{http.StatusServiceUnavailable, "the body did not arrive within a minute"}
-	}
-	if err != io.EOF {
-		return nil, fmt.Errorf("read the body: %w", err)
-	}
-	return body, nil
-}
-
-// answer writes an empty ExportLogsServiceResponse, or a google.rpc.Status. An error that is no refusal is the request's fault.
-func answer(w http.ResponseWriter, kind string, err error) {
-	status, body := http.StatusOK, []byte(nil)
-	if err != nil {
-		r, _ := errors.AsType[*refusal](err)
-		r = cmp.Or(r, &refusal{http.StatusBadRequest, "malformed request: " + err.Error()})
-		status, body = r.status, []byte(strings.ToValidUTF8(r.reason, "?"))
-	}
-	if status == http.StatusServiceUnavailable {
-		w.Header().Set("Retry-After", retryAfter)
-	}
-	switch {
-	case kind == typeProtobuf && err != nil:
-		body = protowire.AppendBytes(protowire.AppendTag(nil, 2, protowire.BytesType), body)
-	case kind == typeProtobuf:
-	case err != nil:
-		kind, body = typeJSON, append(jsonline.AppendQuoted([]byte(`{"message":`), body), "}\n"...)
-	default:
-		body = []byte("{}\n")
-	}
-	w.Header().Set("Content-Type", kind)
-	w.WriteHeader(status)
-	_, _ = w.Write(body)
+	return convert(body, s.sender.maxMessage(), hold, func(round []message) error { return s.sender.send(r.Context(), round) })
 }

@@ -3,6 +3,7 @@ package otlpin
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"io"
 	"log/slog"
 	"net/http"
@@ -27,6 +28,16 @@ type rig struct {
 	endpoint, token string
 	nc              *nats.Conn
 	stalled         atomic.Bool
+	refused         atomic.Int64 // requests that count against the verdict
+	warnings        warnings
+}
+
+// warnings counts the lines of a logger.
+type warnings struct{ atomic.Int64 }
+
+func (w *warnings) Write(line []byte) (int, error) {
+	w.Add(1)
+	return len(line), nil
 }
 
 func newRig(t *testing.T) *rig {
@@ -39,7 +50,8 @@ func newRig(t *testing.T) *rig {
 	r := &rig{t: t, nc: nc}
 	r.config = Config{
 		Settings: Settings{Listen: "0"}, Dir: t.TempDir(), NATS: natsconn.Config{URL: url}, Prefix: "logs", Stream: "LOGS",
-		Stalled: r.stalled.Load, Diagnostics: slog.New(slog.DiscardHandler),
+		Stalled: r.stalled.Load, Diagnostics: slog.New(slog.NewTextHandler(&r.warnings, &slog.HandlerOptions{Level: slog.LevelWarn})),
+		Refused: func(context.Context, string, string) { r.refused.Add(1) },
 	}
 	if err := os.Mkdir(layout.State(r.config.Dir), 0o700); err != nil {
 		t.Fatal(err)
@@ -144,7 +156,7 @@ func TestRefusals(t *testing.T) {
 	answer.Store(`{"committed":1}`)
 	taken := r.answerWith(&answer)
 	good, _ := fromJSON(one)
-	many := request(text("a", strings.Repeat("x", 100_000)), "", strings.Repeat("{},", 400)+"{}")
+	many := request(text("a", strings.Repeat("x", 100_000)), "", strings.Repeat("{},", 1400)+"{}")
 	for _, c := range []struct {
 		body   []byte
 		change []string
@@ -154,21 +166,30 @@ func TestRefusals(t *testing.T) {
 		{one, []string{"Authorization", ""}, 401, "Bearer"},
 		{one, []string{"Authorization", "Bearer x" + r.token}, 401, "Bearer"},
 		{one, []string{"path", "/v1/traces"}, 404, "/v1/logs"},
+		{one, []string{"path", "/v1/traces", "Authorization", ""}, 404, "/v1/logs"},
 		{one, []string{"Content-Type", "application/grpc"}, 415, "no gRPC"},
 		{one, []string{"Content-Encoding", "br"}, 415, "gzip"},
 		{one, []string{"Content-Encoding", "gzip"}, 400, "gzip"},
 		{one[:len(one)-1], nil, 400, "not a JSON object"},
 		{[]byte(`{"resource_logs":[]}`), nil, 400, "lowerCamelCase"},
-		{[]byte(request("", "", `{}`, `{"traceId":"x"}`)), nil, 400, "logRecords: traceId: not hexadecimal"},
+		{[]byte(`{"resourceLogs":[{"scopeLogs":[{"logRecords":{}}]}]}`), nil, 400, "logRecords: not an array"},
+		{one, []string{"Content-Type", "text/plain"}, 415, "Content-Type"},
 		{append(good, 0x0a, 0x7f), []string{"Content-Type", typeProtobuf}, 400, "not protobuf"},
-		{make([]byte, maxBody+1), nil, 413, "16 MiB"},
-		{zipped(make([]byte, maxBody+1)), []string{"Content-Encoding", "gzip"}, 413, "16 MiB"},
-		{[]byte(many), nil, 413, "32 MiB"},
+		{make([]byte, maxBody+1), nil, 413, "32 MiB"},
+		{zipped(make([]byte, maxBody+1)), []string{"Content-Encoding", "gzip"}, 413, "32 MiB"},
+		{[]byte(many), nil, 413, "128 MiB"},
 		{[]byte(`{}`), nil, 200, "{}"},
 	} {
 		if status, text, _ := r.post(c.body, c.change...); status != c.status || !strings.Contains(text, c.says) {
 			t.Errorf("%.40q %q: %d %s", c.body, c.change, status, text)
 		}
+		lost := c.status == 400 || c.status == 413 || c.status == 415 && c.says != "no gRPC"
+		if counted := r.refused.Swap(0); counted > 1 || (counted == 1) != lost {
+			t.Errorf("%.40q %q: counted %d times against the verdict", c.body, c.change, counted)
+		}
+	}
+	if n := r.warnings.Load(); n != 3 {
+		t.Errorf("%d warnings, want one each for token, path and gRPC", n)
 	}
 	if taken.Load() != 0 {
 		t.Errorf("%d messages of refused requests", taken.Load())

@@ -1,0 +1,75 @@
+package otlpin
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"strings"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+const retryAfter = "2" // seconds
+
+// A refusal is an answer other than success. Senders retry after 503, and after no other status of ours.
+type refusal struct {
+	status int
+	reason string
+}
+
+func (r *refusal) Error() string { return r.reason }
+
+var (
+	errBusy        = &refusal{http.StatusServiceUnavailable, "too many requests are in progress"}
+	errBodyTooLong = &refusal{http.StatusRequestEntityTooLarge, "the body has more than 32 MiB; send smaller batches"}
+	errTooMany     = &refusal{http.StatusRequestEntityTooLarge, "too many records or resources: with the attributes that each record repeats, they may take 128 MiB; send smaller batches"}
+	errGRPC        = &refusal{http.StatusUnsupportedMediaType, "there is no gRPC; set OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf, or use the OTLP/HTTP exporter"}
+)
+
+// refusalOf takes an error that is no refusal for the request's fault.
+func refusalOf(err error) *refusal {
+	r, _ := errors.AsType[*refusal](err)
+	return cmp.Or(r, &refusal{http.StatusBadRequest, strings.ToValidUTF8("malformed request: "+err.Error(), "?")})
+}
+
+// writeSuccess writes an ExportLogsServiceResponse. A warning is a partial success that rejects no record.
+func writeSuccess(w http.ResponseWriter, kind, warning string) {
+	var body []byte
+	switch {
+	case kind == typeJSON && warning == "":
+		body = []byte("{}\n")
+	case kind == typeJSON:
+		body = append(jsonline.AppendString([]byte(`{"partialSuccess":{"errorMessage":`), warning), "}}\n"...)
+	case warning != "":
+		body = protowire.AppendBytes(protowire.AppendTag(nil, 1, protowire.BytesType), messageField(warning))
+	}
+	w.Header().Set("Content-Type", kind)
+	_, _ = w.Write(body)
+}
+
+// writeRefusal writes a google.rpc.Status.
+func writeRefusal(w http.ResponseWriter, r *http.Request, kind string, refused *refusal) {
+	if refused == errGRPC && r.ProtoMajor == 2 { // gRPC's clients show these headers, and no body
+		w.Header().Set("Content-Type", typeGRPC)
+		w.Header().Set("Grpc-Status", "12") // UNIMPLEMENTED
+		w.Header().Set("Grpc-Message", refused.reason)
+		return
+	}
+	if refused.status == http.StatusServiceUnavailable {
+		w.Header().Set("Retry-After", retryAfter)
+	}
+	body := messageField(refused.reason)
+	if kind != typeProtobuf {
+		kind, body = typeJSON, append(jsonline.AppendString([]byte(`{"message":`), refused.reason), "}\n"...)
+	}
+	w.Header().Set("Content-Type", kind)
+	w.WriteHeader(refused.status)
+	_, _ = w.Write(body)
+}
+
+// messageField is the text of a Status and of an ExportLogsPartialSuccess: field 2 of both.
+func messageField(text string) []byte {
+	return protowire.AppendString(protowire.AppendTag(nil, 2, protowire.BytesType), strings.ToValidUTF8(text, "?"))
+}

@@ -1,0 +1,125 @@
+package otlpin
+
+import (
+	"bytes"
+	"fmt"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// A scanner reads JSON in one pass. It checks the structure of what it is asked to read, and no more: invalid UTF-8, a bare NaN or
+// deep nesting in one record must not fail the others. After the first error, objects and arrays look empty.
+type scanner struct {
+	text []byte
+	at   int
+	err  error
+}
+
+func (s *scanner) expected(what string) {
+	if s.err == nil {
+		s.err = fmt.Errorf("not a JSON object: expected %s at byte %d", what, s.at)
+	}
+}
+
+// peek returns the next byte that is not a space, or 0 at the end.
+func (s *scanner) peek() byte {
+	s.at = jsonline.SkipSpace(s.text, s.at)
+	if s.at == len(s.text) {
+		return 0
+	}
+	return s.text[s.at]
+}
+
+func (s *scanner) accept(c byte) bool {
+	if s.peek() != c {
+		return false
+	}
+	s.at++
+	return true
+}
+
+// list reads the array or object that is next. element must read one element.
+func (s *scanner) list(closing byte, element func()) {
+	s.at++
+	if s.accept(closing) {
+		return
+	}
+	for s.err == nil {
+		element()
+		if s.accept(closing) {
+			return
+		}
+		if !s.accept(',') {
+			s.expected("a comma or " + string(closing))
+		}
+	}
+}
+
+// object reads the object that is next. member must read one value.
+func (s *scanner) object(member func(key []byte)) {
+	s.list('}', func() {
+		if s.peek() != '"' {
+			s.expected("a key")
+		}
+		key := s.value()
+		if !s.accept(':') {
+			s.expected("a colon")
+		}
+		if s.err == nil {
+			member(unquote(key))
+		}
+	})
+}
+
+// value returns the next value as it is written. It does not recurse.
+func (s *scanner) value() []byte {
+	first := s.peek()
+	start := s.at
+	if first != '"' && first != '{' && first != '[' {
+		s.at += max(bytes.IndexAny(s.text[start:], ",:]}\" \t\r\n"), 0)
+		if s.at == start {
+			s.expected("a value")
+		}
+		return s.text[start:s.at]
+	}
+	for depth := 0; s.at < len(s.text); {
+		c := s.text[s.at]
+		s.at++
+		switch c {
+		case '"':
+			s.skipString()
+		case '{', '[':
+			depth++
+		case '}', ']':
+			depth--
+		}
+		if depth == 0 && s.err == nil {
+			return s.text[start:s.at]
+		}
+	}
+	s.expected("the end of a value")
+	return nil
+}
+
+// skipString moves past the closing quote.
+func (s *scanner) skipString() {
+	for i := jsonline.PlainEnd(s.text, s.at); i < len(s.text); i = jsonline.PlainEnd(s.text, i+1) {
+		switch {
+		case s.text[i] == '"':
+			s.at = i + 1
+			return
+		case s.text[i] == '\\' && i+1 < len(s.text):
+			i++
+		}
+	}
+	s.at = len(s.text)
+	s.expected("a closing quote")
+}
+
+// unquote returns a string's text, and any other value as it is. The result may alias value.
+func unquote(value []byte) []byte {
+	if len(value) >= 2 && value[0] == '"' {
+		return jsonline.Unescape(value[1 : len(value)-1])
+	}
+	return value
+}
