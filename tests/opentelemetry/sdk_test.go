@@ -19,10 +19,17 @@ func TestWrappedProgramWithTheSDK(t *testing.T) {
 			t.Fatalf("%v\n%s", err, out)
 		}
 	}
-	for delivery, compression := range map[string]string{"direct": "gzip", "stream": "none"} {
-		dir := t.TempDir()
-		job := exec.Command(filepath.Join(bin, "logbraid"), "run", "--strict", "--dir", dir, "--delivery", delivery, "--otlp-listen", "0", "--", filepath.Join(bin, "sdk"))
-		job.Env = []string{"HOME=" + t.TempDir(), "OTEL_SERVICE_NAME=shop", "OTEL_RESOURCE_ATTRIBUTES=service.instance.id=i1,region=eu", "OTEL_EXPORTER_OTLP_COMPRESSION=" + compression}
+	for _, c := range []struct {
+		delivery, compression string
+		orders, size          int
+	}{
+		{"direct", "gzip", 2000, 0}, {"stream", "none", 2000, 0},
+		{"direct", "", 600, 40_000}, {"stream", "", 600, 40_000}, // the default batch of 512 has 20 MB
+	} {
+		dir, delivery := t.TempDir(), c.delivery
+		job := exec.Command(filepath.Join(bin, "logbraid"), "run", "--strict", "--dir", dir, "--delivery", delivery, "--otlp-listen", "0", "--", filepath.Join(bin, "sdk"),
+			"-orders", fmt.Sprint(c.orders), "-size", fmt.Sprint(c.size))
+		job.Env = []string{"HOME=" + t.TempDir(), "OTEL_SERVICE_NAME=shop", "OTEL_RESOURCE_ATTRIBUTES=service.instance.id=i1,region=eu", "OTEL_EXPORTER_OTLP_COMPRESSION=" + c.compression}
 		if out, err := job.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
@@ -30,21 +37,21 @@ func TestWrappedProgramWithTheSDK(t *testing.T) {
 		orders, last := 0, ""
 		for line := range bytes.Lines(text) {
 			var r struct {
-				App, Worker, Logger, Msg string
-				N                        int
+				App, Worker, Logger, Msg, Text string
+				N                              int
 			}
 			if err := json.Unmarshal(line, &r); err != nil || r.App != "shop" {
 				continue
 			}
 			if last = string(line); r.Msg == "order placed" {
-				if got := fmt.Sprint(r.Worker, " ", r.Logger, " ", r.N); got != fmt.Sprint("i1 orders ", orders) {
-					t.Fatalf("%s: in place %d stands %s", delivery, orders, line)
+				if got := fmt.Sprint(r.Worker, " ", r.Logger, " ", r.N, len(r.Text)); got != fmt.Sprint("i1 orders ", orders, c.size) {
+					t.Fatalf("%s: in place %d stands %.300s", delivery, orders, line)
 				}
 				orders++
 			}
 		}
-		if orders != 2000 {
-			t.Errorf("%s: %d of 2000 orders", delivery, orders)
+		if orders != c.orders {
+			t.Errorf("%s: %d of %d orders", delivery, orders, c.orders)
 		}
 		for _, part := range []string{
 			`"level":"error"`, `"id":9007199254740993`, `"card":{"valid":false}`, `"error_type":"Declined"`, `"error":"no funds"`, `"stack":"at pay\nat main"`,
