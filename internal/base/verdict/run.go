@@ -13,6 +13,8 @@ type Share struct {
 	Last, Dropped, Lost, Unseen, Excess uint64
 	// Early are those of the lost that are the run's first. An earlier log may have them after all.
 	Early uint64
+	// Skipped says where the latest unseen records are, in a log of a failover pair.
+	Skipped Spans
 
 	Ended, Vanished bool
 	Active          bool // a running collector hears it
@@ -65,6 +67,11 @@ func Join(shares ...Share) (a Account) {
 	}
 	if shared && !early && len(shares) > 1 {
 		a.Lost, a.Unseen = lost, less(a.Last, a.Dropped+seen)
+	}
+	a.Unseen = max(a.Unseen, less(skippedByAll(shares, a.Last), a.Dropped))
+	// The journal of a frozen collector still lists a run as active after its partner has found the worker gone.
+	if slices.ContainsFunc(shares, func(s Share) bool { return s.Skipped != "" && s.Vanished && s.Last == a.Last }) {
+		a.Active = slices.ContainsFunc(shares, func(s Share) bool { return s.Active && s.Last == a.Last })
 	}
 	switch {
 	case ended || a.Name == "": // a rebuilt journal does not know which runs have ended

@@ -16,6 +16,8 @@ type Run struct {
 	Early uint64 `json:"early,omitempty"`
 	// Unseen were given out before this log saw the run, and are not among the written ones either.
 	Unseen uint64 `json:"unseen,omitempty"`
+	// Skipped says where the latest of them are, in a log of a failover pair.
+	Skipped verdict.Spans `json:"skipped,omitempty"`
 	// Alive: the run has promised heartbeats. Vanished: they have stopped, and the run has not ended.
 	Alive    bool `json:"alive,omitempty"`
 	Vanished bool `json:"vanished,omitempty"`

@@ -11,7 +11,7 @@ import (
 // share is the directory's account of a run.
 func (d *directory) share(id string, r journal.Run) verdict.Share {
 	s := verdict.Share{
-		Run: id, Last: r.Last, Dropped: r.Dropped, Lost: r.Lost, Unseen: r.Unseen, Excess: r.Excess, Early: r.Early,
+		Run: id, Last: r.Last, Dropped: r.Dropped, Lost: r.Lost, Unseen: r.Unseen, Excess: r.Excess, Early: r.Early, Skipped: r.Skipped,
 		Ended: r.Ended, Vanished: r.Vanished, Active: d.hears(r), Shared: d.state.Shared, Settled: r.Settled,
 	}
 	if r.Subject != "" {
