@@ -106,6 +106,9 @@ func (w *writer) admit(g *group, m *source.Message) error {
 	if err := w.writeGap(g, r, b.First-1, v); err != nil {
 		return err
 	}
+	if w.failover && v.unseen > 0 && b.First > v.after+1 {
+		v.next.standing.skipped = v.next.standing.skipped.With(v.after+1, b.First-1)
+	}
 	n := b.Count
 	if b.First <= v.after {
 		lines, n = wire.LinesAfter(lines, v.after)

@@ -104,6 +104,7 @@ func (c *Collector) stats(j *Job) Stats {
 	s := c.about
 	s.Connected, s.Stream = c.conn.IsConnected(), (*StreamStats)(w.source.Stats())
 	s.Blocked, s.Partitions = w.sourceState()
+	s.Role = w.role()
 	s.Handlers = w.router.stats()
 	w.table.statsOf(j, &s)
 	w.health.stats(&s)

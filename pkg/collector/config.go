@@ -54,6 +54,9 @@ type Config struct {
 	// Partitions are those that this collector takes, where the NATS server spreads the workers over a fixed number:
 	// "0-3/12". "none/12" hands over all that it had. "" means no partitioning. See docs/scaling.md.
 	Partitions string `envconfig:"LOGBRAID_PARTITIONS"`
+	// Failover makes this collector one of a pair with the same Stream.Name and Partitions, in stream delivery. While the other
+	// one reads, Start succeeds and the collector stands by. It takes over when the other is gone or frozen.
+	Failover bool `envconfig:"LOGBRAID_FAILOVER"`
 	// NATS is where to connect to. Its zero value means nats://127.0.0.1:4222.
 	NATS natsserver.Config
 
@@ -164,6 +167,7 @@ func (c Config) plan() (*plan, error) {
 	} else if p.partitions.Of > 0 && len(c.Apps) > 0 {
 		l.Add(settingPartitions, c.Partitions, "set together with LOGBRAID_APPS: keep one", "")
 	}
+	p.checkFailover(&l)
 	if p.Backlog <= 0 {
 		p.Backlog = 256 << 20
 	}

@@ -17,6 +17,7 @@ type standing struct {
 	settled      verdict.Settled
 	found, quiet int64
 	early        uint64
+	skipped      verdict.Spans
 	incident     verdict.Cause
 }
 

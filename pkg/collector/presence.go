@@ -105,6 +105,9 @@ func (w *writer) checkPresence(now time.Time) {
 	if w.deaf(q, stream) {
 		p.since, p.mark = p.clock, nil
 	}
+	if w.role() == RoleStandby {
+		w.forgetContacts()
+	}
 	p.catchUp(q, stream)
 	p.overdue = nil
 	var busy int64

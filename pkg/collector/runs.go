@@ -169,7 +169,7 @@ func (t *table) statsOf(j *Job, s *Stats) {
 	for i, r := range runs {
 		s.Runs[i] = RunStats{
 			App: r.id.App, Worker: r.id.Worker, Run: r.id.Run, Ended: r.done.ended, Vanished: r.done.vanished, Full: int(r.full.Load()),
-			Active: r.active(), Settled: r.done.standing.settled, LostEarly: r.done.standing.early,
+			Active: r.active(), Settled: r.done.standing.settled, LostEarly: r.done.standing.early, Skipped: string(r.done.standing.skipped),
 		}
 		s.Runs[i].add(r.done)
 	}
@@ -195,7 +195,7 @@ func progressOf(r logdir.Run) progress {
 	return progress{
 		last: r.Last, dropped: r.Dropped, lost: r.Lost, unseen: r.Unseen, excess: r.Excess,
 		ended: r.Ended, alive: r.Alive, vanished: r.Vanished, silent: r.Silent, resumed: r.Rebuilt,
-		standing: standing{settled: r.Settled, found: r.Found, quiet: r.Quiet, early: r.Early, incident: r.Incident},
+		standing: standing{settled: r.Settled, found: r.Found, quiet: r.Quiet, early: r.Early, skipped: r.Skipped, incident: r.Incident},
 	}
 }
 
@@ -206,6 +206,6 @@ func (r *run) state() logdir.RunState {
 		Subject: r.subject, Last: p.last, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.excess,
 		Ended: p.ended, Alive: p.alive, Vanished: p.vanished, Silent: p.silent, Rebuilt: p.resumed,
 		Settled: p.standing.settled, Found: p.standing.found, Quiet: p.standing.quiet, Early: p.standing.early,
-		Incident: p.standing.incident,
+		Incident: p.standing.incident, Skipped: p.standing.skipped,
 	}}
 }

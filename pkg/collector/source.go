@@ -47,7 +47,7 @@ func (w *writer) openSource(ctx context.Context, p *plan, nc *nats.Conn) (source
 	return source.Open(ctx, nc, source.Options{
 		StreamOptions: source.StreamOptions{
 			Name: p.Stream.Name, Prefix: p.Prefix, Apps: p.Apps, MaxBytes: p.Stream.MaxBytes, Compression: p.Stream.Compression, Replicas: p.Stream.Replicas,
-			Duplicates: p.Stream.Duplicates, OnDisk: p.Stream.OnDisk, Domain: p.NATS.Domain, Keep: p.keep, Forget: p.Stream.Forget, Dir: p.dir,
+			Duplicates: p.Stream.Duplicates, OnDisk: p.Stream.OnDisk, Domain: p.NATS.Domain, Keep: p.keep, Forget: p.Stream.Forget, Dir: p.dir, Failover: p.Failover,
 			Synced: w.dir.Synced, Report: w.notes.report, Gap: w.streamGap, Diagnostics: w.notes.log,
 		},
 		Direct: p.Delivery == DeliveryDirect, Partitions: p.partitions, Runs: w.committedRuns,

@@ -18,7 +18,8 @@ type Stats struct {
 	Turned    time.Time `json:"turned"`            // when the writer last came round; it does so every second, unless it hangs
 
 	Delivery string       `json:"delivery"`         // "direct" or "stream"
-	Stream   *StreamStats `json:"stream,omitempty"` // nil in direct delivery
+	Stream   *StreamStats `json:"stream,omitempty"` // nil in direct delivery, and for a standby
+	Role     string       `json:"role,omitempty"`   // RoleActive or RoleStandby; "" without Config.Failover
 
 	Blocked    string          `json:"blocked,omitempty"`    // why records cannot arrive although there is a connection; "": they can
 	Rejecting  string          `json:"rejecting,omitempty"`  // why a worker's batches keep being rejected at present; "": none are
@@ -103,6 +104,7 @@ type RunStats struct {
 	Active   bool `json:"active,omitempty"`   // it counts in Stats.Active
 
 	LostEarly uint64  `json:"lost_early,omitempty"` // those of Lost that are the run's first; an earlier log may have them
+	Skipped   string  `json:"skipped,omitempty"`    // with failover, the latest ranges of seqs that are unseen: "1-94 201-350"
 	Settled   Settled `json:"settled,omitzero"`     // what of its counts is accepted, or older than the retained log
 }
 

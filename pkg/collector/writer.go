@@ -42,6 +42,8 @@ type writer struct {
 	abort    context.Context    // done: end although not all is written
 	ended    chan struct{}      // closed when the goroutine has ended
 
+	failover bool // Config.Failover
+
 	presence presence
 	health   health // shared with Stats and Close
 	refusals refusals
@@ -72,7 +74,7 @@ type writer struct {
 // newWriter opens the log directory and everything that is written to. What is missing is the source.
 func newWriter(ctx context.Context, p *plan) (*writer, error) {
 	w := &writer{
-		prefix: p.Prefix, started: time.Now(),
+		prefix: p.Prefix, started: time.Now(), failover: p.Failover,
 		queue: source.NewQueue(p.Backlog), notes: newNotes(p.Diagnostics), table: &table{prefix: p.Prefix, takes: p.takes}, maxRuns: maxRuns,
 		last: p.LastRecord, stepNow: make(chan chan struct{}), stopping: make(chan struct{}), ended: make(chan struct{}),
 		every: min(time.Second, p.policy.Interval()),
@@ -225,6 +227,9 @@ func (w *writer) fill(g *group) error {
 	}
 	for i := range g.messages {
 		m := &g.messages[i]
+		if m.AfterPartner {
+			w.resumeRuns(g)
+		}
 		admit := w.admit
 		if !m.Batch {
 			admit = w.adopt

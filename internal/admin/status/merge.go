@@ -52,7 +52,7 @@ func Verdict(reports []Report, stored ...verdict.Log) verdict.Verdict {
 func Share(run collector.RunStats) verdict.Share {
 	return verdict.Share{
 		Run: run.Run, Name: run.App + "/" + run.Worker, Last: run.Logged, Dropped: run.Dropped, Lost: run.Lost, Unseen: run.Unseen, Excess: run.Excess,
-		Ended: run.Ended, Vanished: run.Vanished, Active: run.Active, Settled: run.Settled, Early: run.LostEarly,
+		Ended: run.Ended, Vanished: run.Vanished, Active: run.Active, Settled: run.Settled, Early: run.LostEarly, Skipped: verdict.Spans(run.Skipped),
 	}
 }
 

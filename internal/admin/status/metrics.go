@@ -97,6 +97,7 @@ var metrics = []metric{
 	gauge("rejecting", "1 while every batch of some worker is rejected.", func(r Report) float64 { return one(r.Rejecting != "") }),
 	gauge("source_blocked", "1 while records cannot arrive although NATS is connected.", func(r Report) float64 { return one(r.Blocked != "") }),
 	gauge("partitions_untaken", "Partitions that no collector takes.", untaken),
+	gauge("standby", "1 while this collector of a failover pair waits to take over.", func(r Report) float64 { return one(r.Role == collector.RoleStandby) }),
 	gauge("connected", "1 while connected to NATS.", func(r Report) float64 { return one(r.Connected) }),
 	gauge("stalled", "1 while nothing can be committed.", func(r Report) float64 { return one(r.Stalled != "") }),
 	gauge("disk_free_bytes", "Free space on the disk of the log directory.", free),

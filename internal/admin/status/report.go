@@ -77,6 +77,8 @@ func (r Report) Headline() (text string, ok bool) {
 		return "Records are not arriving: " + err.Error(), false
 	case err != nil:
 		return "Records are not arriving: " + err.Error() + ". " + holds, false
+	case r.Role == collector.RoleStandby:
+		return "Standing by for another collector. " + holds, v.Without(verdict.Unseen, verdict.Unfinished).Complete()
 	case r.Partitions != nil && len(r.Partitions.Untaken) > 0:
 		return "No collector takes partitions " + wire.Ranges(r.Partitions.Untaken) + ". " + holds, false
 	case r.Active == 0 && v.Count(verdict.Unfinished) == 0:

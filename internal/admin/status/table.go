@@ -29,6 +29,9 @@ func (r Report) writeTable(w io.Writer, rows int) error {
 		who = "collectors" // merged
 	}
 	fmt.Fprintf(w, "%s on %s since %s: %s\n\n", who, text.Printable(r.Dir), r.Started.Local().Format(time.DateTime), state)
+	if r.Role != "" {
+		fmt.Fprintf(w, "failover: %s\n", text.Printable(r.Role))
+	}
 	if r.Partitions != nil {
 		fmt.Fprintf(w, "partitions %s\n\n", r.Partitions)
 	}

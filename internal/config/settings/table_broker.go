@@ -35,6 +35,8 @@ var deliverySection = Section{"Delivery",
 		{Variable: "LOGBRAID_STREAM", Kind: "name", Default: "LOGS", Desc: "Name of the JetStream stream, in stream delivery; the same for workers, collector and readers"},
 		{Variable: "LOGBRAID_PARTITIONS", Kind: "list/total", Example: "0-3/12",
 			Desc: "Partitions that this collector takes, where NATS spreads the workers over several; none/12 hands all over and exits. Not for an embedded master"},
+		{Variable: "LOGBRAID_FAILOVER", Kind: "true|false", Default: "false", Example: "true",
+			Desc: "Stand by while another collector has the same stream and partitions, and take over when it is gone or frozen. Both need it. Not for an embedded master"},
 		{Variable: "LOGBRAID_CLOSE_TIMEOUT", Kind: "duration", Default: "5s; embedded master: 10s", Example: "5s",
 			Desc: "How long the end of a program waits without progress: a worker for acknowledgements, a collector for its last commit, an embedded master for its workers' records"},
 	}}

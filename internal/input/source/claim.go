@@ -39,8 +39,10 @@ type claim struct {
 	subjects []string
 	who      string // "": only ask; with stream delivery there may be several collectors
 	log      *slog.Logger
+	yields   bool // to a holder with a lesser name
 
 	name string
+	subs []*nats.Subscription
 	// A rival may have been overlooked if a question got no answer, or after a reconnect.
 	silence    bool
 	reconnects uint64
@@ -55,6 +57,12 @@ const (
 	// their own, which every role may, and which is all that earlier releases know.
 	commonInbox = "_INBOX.collector"
 	claimInfix  = ".collector-of."
+
+	// onlyAsking is greater than any name.
+	onlyAsking = "~"
+
+	// contestPrefix marks the question of one that holds the claim itself: see contest.
+	contestPrefix = "!"
 
 	// answerWithin is how long a rival may take. Who listens and stays silent is none: nats sub '>', or a collector just killed.
 	answerWithin = 2 * time.Second
@@ -73,9 +81,10 @@ func (c *claim) inboxes(others ...string) []string {
 
 // stake returns a TakenError when another collector takes the same records. It waits for the server until ctx ends.
 func (c *claim) stake(ctx context.Context) error {
-	c.name = "~" // greater than any other
-	if c.who != "" {
-		c.name, c.lesser = rand.Text(), map[string]bool{}
+	if c.who == "" {
+		c.name = onlyAsking
+	} else {
+		c.name, c.lesser = cmp.Or(c.name, rand.Text()), map[string]bool{}
 		if err := c.listen(); err != nil {
 			return fmt.Errorf("answer other collectors: %w", err)
 		}
@@ -107,6 +116,9 @@ func (c *claim) stake(ctx context.Context) error {
 func (c *claim) outranks(name string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if holder, ok := strings.CutPrefix(name, contestPrefix); ok {
+		return c.settled && (!c.yields || holder > c.name)
+	}
 	if c.settled || name > c.name {
 		return true
 	}
@@ -121,7 +133,7 @@ func (c *claim) listen() error {
 	}
 	for _, inbox := range c.inboxes(commonInbox) {
 		for _, subject := range heard {
-			_, err := c.nc.Subscribe(inbox+claimInfix+subject, func(m *nats.Msg) {
+			sub, err := c.nc.Subscribe(inbox+claimInfix+subject, func(m *nats.Msg) {
 				if c.outranks(string(m.Data)) {
 					_ = m.Respond([]byte(c.who))
 				}
@@ -129,13 +141,34 @@ func (c *claim) listen() error {
 			if err != nil {
 				return err
 			}
+			c.subs = append(c.subs, sub)
 		}
 	}
 	return nil
 }
 
+// named returns a new claim to the same subjects that can be contested.
+func (c *claim) named(name string) *claim {
+	return &claim{nc: c.nc, prefix: c.prefix, subjects: c.subjects, who: c.who, log: c.log, yields: true, name: name}
+}
+
+// withdraw ends the claim.
+func (c *claim) withdraw() {
+	for _, sub := range c.subs {
+		_ = sub.Unsubscribe() // fails only on a closed connection
+	}
+}
+
+// probe returns a TakenError while any collector holds or stakes the claim.
+func (c *claim) probe(ctx context.Context) error { return c.askAs(ctx, onlyAsking) }
+
+// contest returns a TakenError when another collector holds the claim too, and is the one to keep it.
+func (c *claim) contest(ctx context.Context) error { return c.askAs(ctx, contestPrefix+c.name) }
+
 // ask returns a TakenError when another collector answers for one of the subjects.
-func (c *claim) ask(ctx context.Context) error {
+func (c *claim) ask(ctx context.Context) error { return c.askAs(ctx, c.name) }
+
+func (c *claim) askAs(ctx context.Context, name string) error {
 	reconnects := c.nc.Stats().Reconnects
 	if err := roundTrip(ctx, c.nc); err != nil { // the server's own silence proves nothing
 		return fmt.Errorf("look for other collectors: %w", err)
@@ -150,7 +183,7 @@ func (c *claim) ask(ctx context.Context) error {
 	for _, inbox := range c.inboxes(commonInbox, "_INBOX") {
 		for _, subject := range c.subjects {
 			questions.Go(func() {
-				answer, err := c.nc.RequestWithContext(asking, inbox+claimInfix+strings.TrimSuffix(subject, ">")+"who", []byte(c.name))
+				answer, err := c.nc.RequestWithContext(asking, inbox+claimInfix+strings.TrimSuffix(subject, ">")+"who", []byte(name))
 				if err == nil {
 					taken.Store(&TakenError{Subject: subject, By: string(answer.Data)})
 					cancel()

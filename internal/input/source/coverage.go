@@ -39,6 +39,12 @@ func (c *coverage) round(own wire.Partitions) {
 	c.heard(own)
 }
 
+func (c *coverage) reset() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.silent = nil
+}
+
 func (c *coverage) heard(taken wire.Partitions) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -63,13 +69,14 @@ func (c *coverage) untaken() (partitions []int) {
 // watch announces our partitions on PREFIX-partitions, as "0-3/12", and listens to the others.
 func (p *partitioned) watch(ctx context.Context) {
 	nc, subject := p.stream.nc, p.Prefix+"-partitions"
-	// These calls fail only on a closed connection, and the subscriptions end with it.
-	_, _ = nc.Subscribe(subject, func(m *nats.Msg) {
+	// These calls fail only on a closed connection.
+	others, _ := nc.Subscribe(subject, func(m *nats.Msg) {
 		if taken, err := wire.ParsePartitions(string(m.Data)); err == nil {
 			p.coverage.heard(taken)
 		}
 	})
 	var sample *nats.Subscription
+	defer func() { _, _ = others.Unsubscribe(), sample.Unsubscribe() }()
 	var reported []int
 	for ok := true; ok; ok = pause(ctx, announceEvery) {
 		if roundTrip(ctx, nc) != nil {

@@ -41,6 +41,7 @@ type Watched struct {
 	claim      *claim
 	stream     *Stream
 	partitions *partitioned // nil without
+	failover   *failover    // likewise
 	tasks      tasks
 
 	mu      sync.Mutex
@@ -76,13 +77,17 @@ func Open(ctx context.Context, nc *nats.Conn, o Options, q *Queue) (*Watched, er
 		// The name as well: two collectors of one name would hand over each other's partitions.
 		c.subjects = append(partitionSubjects(o.Prefix, o.Partitions.List), stream.Name+".>")
 	}
+	if o.Failover && len(o.Partitions.List) > 0 { // one that retires does not stand by
+		w.failover = newFailover(w.partitions, c)
+		w.Source = w.failover
+	}
 	err = untilReady(ctx, nc, claimInfix, func(ctx context.Context) error {
 		if err := checkMessages(nc); err != nil {
 			return err
 		}
 		return checkSubscriptions(ctx, nc, baseSubscriptions+3*len(c.subjects)+2*strings.Count(o.Prefix, "."))
 	})
-	if err == nil {
+	if err == nil && w.failover == nil {
 		err = c.stake(ctx)
 	}
 	if taken, ok := errors.AsType[*TakenError](err); ok && w.partitions != nil {
@@ -96,7 +101,9 @@ func (w *Watched) Start(ctx context.Context, at Position) error {
 	if err := w.Source.Start(ctx, at); err != nil {
 		return errors.Join(err, w.stream.Stop(ctx))
 	}
-	w.tasks.begin(w.watch)
+	if w.failover == nil { // that watches its claim itself
+		w.tasks.begin(w.watch)
+	}
 	return nil
 }
 
@@ -130,6 +137,10 @@ func (w *Watched) Blocked() error {
 	if last := denied(w.nc, `Subscription to "`+w.claim.prefix+"."); last != nil {
 		return last
 	}
+	if w.Standby() {
+		_, problem := w.failover.state()
+		return problem
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.blocked == nil && w.partitions != nil {
@@ -143,5 +154,17 @@ func (w *Watched) Partitions() *PartitionStats {
 	if w.partitions == nil {
 		return nil
 	}
+	if w.Standby() {
+		return &PartitionStats{Of: w.partitions.Partitions.Of, Taken: []int{}}
+	}
 	return w.partitions.stats()
+}
+
+// Standby reports whether the collector waits to take over from another. Any goroutine may call it.
+func (w *Watched) Standby() bool {
+	if w.failover == nil {
+		return false
+	}
+	active, _ := w.failover.state()
+	return !active
 }

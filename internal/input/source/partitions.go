@@ -132,6 +132,15 @@ func (p *partitioned) Stop(ctx context.Context) error {
 	return p.Source.Stop(ctx)
 }
 
+// suspend is a Stop after which Start can be called again. The partitions stay the stream's.
+func (p *partitioned) suspend(ctx context.Context) {
+	_ = p.Stop(ctx) // that of a stream does not fail
+	p.coverage.reset()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.owned, p.taken, p.waiting = nil, nil, nil
+}
+
 // Flush implements Source; it comes after the last commit. In direct delivery nothing is held for a stopped collector, so it
 // frees its partitions. In stream delivery they stay ours, and our stream goes on storing their records.
 func (p *partitioned) Flush(ctx context.Context) error {
@@ -202,7 +211,7 @@ func (p *partitioned) acquire(ctx context.Context) error {
 		}
 		if e.Owner != "" && e.Owner != p.stream.Name {
 			held = fmt.Errorf("partition %d still belongs to the log in %s: start that collector without it (LOGBRAID_PARTITIONS=none/%d retires it); "+
-				"if its directory is lost, do so in a new one with LOGBRAID_STREAM=%s", n, e.Log, e.Of, e.Owner)
+				"if its directory is lost, start its replacement with LOGBRAID_STREAM=%s", n, e.Log, e.Of, e.Owner)
 			continue
 		}
 		// Also when it is ours already: a server that is cut off may have answered with an old message.

@@ -15,6 +15,9 @@ const streamChanged = "the stream is not as the log left it; reading what it hol
 
 // place finds out from where to read on, and reports when that is not where the log files left off.
 func (s *Stream) place(ctx context.Context, info *jetstream.StreamInfo) (from uint64, reading int, err error) {
+	if err := s.skipVouched(ctx, info); err != nil {
+		return 0, 0, err
+	}
 	s.mu.Lock()
 	at, reading := s.at, s.reading
 	s.mu.Unlock()

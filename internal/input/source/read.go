@@ -46,7 +46,7 @@ func (s *Stream) run(ctx context.Context) {
 		if !errors.Is(err, streams.ErrDoubted) {
 			s.locator.Reset()
 		}
-		if !errors.Is(err, errRewound) && !errors.Is(err, errReconnected) {
+		if !errors.Is(err, errRewound) && !errors.Is(err, errReconnected) && !errors.Is(err, errOvertaken) {
 			s.setTrouble(err)
 		}
 		if time.Since(began) > pause.Max {
@@ -154,6 +154,11 @@ func (s *Stream) read(ctx context.Context) error {
 		if meta.Sequence.Consumer != number {
 			return errMissing
 		}
+		if meta.Sequence.Stream != from {
+			if err := s.checkOvertaken(ctx, from); err != nil {
+				return err
+			}
+		}
 		// The server skips purged messages silently. For a new log that is no gap: another collector may have written them.
 		if meta.Sequence.Stream != from && !filtered && !joins {
 			s.Gap(meta.Sequence.Stream-min(from, meta.Sequence.Stream), "messages were purged before they were read")
@@ -188,7 +193,7 @@ func (s *Stream) deliver(m Message) bool {
 	if s.reading != m.reading {
 		return false
 	}
-	s.at = m.At
+	s.at, m.AfterPartner, s.skipped = m.At, s.skipped, false
 	s.queue.pushStored(m)
 	return true
 }

@@ -12,6 +12,7 @@
 //	holds.go   but for what durable consumers have not read
 //	standstill.go  does it move?
 //	marks.go   several collectors on one stream
+//	failover.go, partner.go: two collectors that take turns on one stream
 //	finish.go  from stream delivery to direct delivery
 //	config.go  the settings of the stream
 //	limits.go  what a server or an account does not allow
@@ -79,6 +80,8 @@ type Message struct {
 
 	// Elsewhere is how far other collectors' logs have the batch's run: its partition was handed over.
 	Elsewhere Reach
+	// AfterPartner: the messages before this one were skipped, because the other log of a failover pair has them.
+	AfterPartner bool
 
 	At      Position // in the stream; zero in direct delivery
 	reading int      // see Stream

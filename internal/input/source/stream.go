@@ -42,6 +42,7 @@ type Stream struct {
 	unchecked bool // direct delivery began without an answer from JetStream
 
 	freeSpace func(dir string) (uint64, error)
+	started   bool // once; a failover collector starts again with each turn
 
 	// Owned by run.
 	locator streams.Locator
@@ -57,6 +58,7 @@ type Stream struct {
 	purgedEnd span               // the newest messages, if they were purged unread; done never gets past them
 	replaced  time.Time          // when the stream was last found to be another
 	placed    bool               // at and done are known to be of the stream as it is now
+	skipped   bool               // the next message follows those of a partner
 	interrupt context.CancelFunc // ends the reading under way
 	bytes     int                // committed since the last token
 	info      *jetstream.StreamInfo
@@ -82,6 +84,7 @@ type StreamOptions struct {
 	Keep         Keep
 	Forget       time.Duration // how long another collector of the stream may be gone before room is no longer kept for it
 	Dir          string        // the log directory
+	Failover     bool          // collectors take turns on the stream: see failover.go
 
 	// Synced is the last position of which no power cut takes the records from the log files.
 	Synced func() Position
@@ -139,6 +142,10 @@ func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
 
 // Start implements Source.
 func (s *Stream) Start(ctx context.Context, at Position) error {
+	if s.started { // the stream has kept its position
+		s.tasks.begin(s.run, s.tend)
+		return nil
+	}
 	err := untilReady(ctx, s.nc, apiRoot, func(ctx context.Context) (err error) {
 		if err = s.checkServer(ctx); err == nil {
 			at, err = s.leaveFormer(ctx, at)
@@ -168,6 +175,7 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 	if at.Stream == "" && s.info.State.LastSeq == 0 {
 		s.startAt(Position{Stream: s.Name, Created: s.info.Created})
 	}
+	s.started = true
 	s.tasks.begin(s.run, s.tend)
 	return nil
 }

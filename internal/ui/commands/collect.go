@@ -88,6 +88,9 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 	if p.Config.Partitions != "" {
 		log = log.With("partitions", p.Config.Partitions)
 	}
+	if role := c.Stats().Role; role != "" {
+		log = log.With("role", role)
+	}
 	log.Info("collecting", "subjects", strings.Join(source.Subjects(p.Config.Prefix, p.Config.Apps), " "), "dir", p.Config.Dir, "pid", os.Getpid())
 	if err := admin.NotifySystemd(os.Getenv("NOTIFY_SOCKET"), "READY=1"); err != nil {
 		log.Warn("cannot notify systemd that the collector is ready", "error", err)

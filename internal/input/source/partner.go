@@ -1,0 +1,63 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"strconv"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/broker/streams"
+)
+
+// This file is how the logs of a failover pair divide one stream between them. The active collector purges behind its own
+// log alone, and always writes its mark first. So a mark at N vouches that each message up to N is in one of the logs, or
+// that one of them has reported the gap. A collector that takes over continues at the furthest mark. Messages that are
+// missing beyond it are a gap, as for any collector.
+
+var errOvertaken = errors.New("another collector has written what comes next")
+
+// vouched returns the furthest mark of the other logs; 0 without failover.
+func (s *Stream) vouched(ctx context.Context) (seq uint64, err error) {
+	if !s.Failover {
+		return 0, nil
+	}
+	consumers, err := s.consumers(ctx)
+	eachMark(consumers, func(name string, mark map[string]string) {
+		if theirs, _ := strconv.ParseUint(mark[markAt], 10, 64); name != s.marks.name {
+			seq = max(seq, theirs)
+		}
+	})
+	return seq, err
+}
+
+// skipVouched moves the position past what other logs have. info must be older than the call, or a purge may be newer than the marks.
+func (s *Stream) skipVouched(ctx context.Context, info *jetstream.StreamInfo) error {
+	vouched, err := s.vouched(ctx)
+	if vouched == 0 || err != nil {
+		return err
+	}
+	// The last of those messages is read again if it is there. Only a commit allows a purge, and a full stream gets no new message.
+	to := max(min(vouched, info.State.LastSeq+1)-1, min(vouched, streams.Removed(info.State)))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case s.at.Stream != "" && (s.at.Stream != s.Name || !s.at.Created.Equal(info.Created)):
+		s.skipped = true // place reports the change, and reads from the first message that the others have left
+	case to > s.at.Seq:
+		s.reading++
+		s.at = Position{Stream: s.Name, Created: info.Created, Seq: to}
+		s.done, s.skipped = s.at, true
+	}
+	return nil
+}
+
+// checkOvertaken is called when messages are missing while reading, from seq on. The partner may have purged them
+// while this collector was frozen.
+func (s *Stream) checkOvertaken(ctx context.Context, seq uint64) error {
+	vouched, err := s.vouched(ctx)
+	if err == nil && vouched >= seq {
+		return errOvertaken
+	}
+	return err
+}

@@ -1,0 +1,62 @@
+package collector
+
+import (
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/broker/streams"
+	"github.com/logbraid/logbraid/internal/input/source"
+)
+
+// The values of Stats.Role.
+const (
+	RoleActive  = "active"  // reads the stream
+	RoleStandby = "standby" // takes over when the active one is gone
+)
+
+const settingFailover = "LOGBRAID_FAILOVER"
+
+// checkFailover finds the settings that a pair lacks.
+func (p *plan) checkFailover(l *problem.List) {
+	if !p.Failover {
+		return
+	}
+	if p.Delivery != DeliveryStream {
+		l.Add(settingDelivery, p.Delivery, "must be stream with "+settingFailover, DeliveryStream)
+	}
+	if p.Partitions == "" {
+		l.Add(settingPartitions, "", "is needed with "+settingFailover, "0-3/12")
+	}
+	if name := p.Stream.Name; streams.Base(name) == name {
+		l.Add(settingStream, name, "must name the pair's own stream with "+settingFailover, name+"@a")
+	}
+}
+
+// role is Stats.Role. Any goroutine may call it.
+func (w *writer) role() string {
+	switch watched, ok := w.source.(*source.Watched); {
+	case !ok || !w.failover:
+		return ""
+	case watched.Standby():
+		return RoleStandby
+	}
+	return RoleActive
+}
+
+// resumeRuns is called where the stream continues after messages that the partner has written. As after a restart, any
+// open run may have gone on or ended there.
+func (w *writer) resumeRuns(g *group) {
+	for _, r := range w.table.runs {
+		if !r.local && !r.now.ended {
+			next := r.now
+			next.resumed = true
+			g.advance(r, next)
+		}
+	}
+	w.forgetContacts()
+}
+
+// forgetContacts keeps the silence of a run from counting as its worker's death.
+func (w *writer) forgetContacts() {
+	for _, r := range w.table.runs {
+		r.contact.Store(unheard)
+	}
+}

@@ -1,0 +1,299 @@
+package sim
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+const (
+	resumesWithin = 20 * time.Second
+	yieldsWithin  = 5 * time.Second // after a thaw
+)
+
+// TestFailover kills, freezes and thaws both collectors of a pair at random, while workers log, close and start.
+func TestFailover(t *testing.T) {
+	n := 2
+	if os.Getenv("CI") != "" {
+		n = 8
+	}
+	for seed := range cmp.Or(*seeds, long.Or(n, 500)) {
+		seed := uint64(*firstSeed + seed)
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			keep := func(cfg *collector.Config) { cfg.Stream.Keep = []string{"", "", "1h"}[seed%3] }
+			simulatePair(t, keep, func(w *world, a, b *member) {
+				(&pairTrial{trial: trial{world: w, rand: rand.New(rand.NewPCG(seed, 0))}, pair: [2]*member{a, b}}).play()
+			})
+		})
+	}
+}
+
+type pairTrial struct {
+	trial
+	pair [2]*member
+
+	clock   *worker     // logs one record with each tick
+	ticks   []time.Time // when it did
+	written uint64      // how many of them a log has
+	batches [2]uint64   // that each member had committed at the last tick
+
+	outage, thawed   time.Time // when a collector last failed or was the first to return; when one last thawed
+	longest, overlap time.Duration
+}
+
+func (t *pairTrial) play() {
+	t.clock = t.newWorker()
+	t.newWorker()
+	for range 10 {
+		t.pass([]time.Duration{t.upTo(3 * time.Second), t.upTo(12 * time.Second), resumesWithin + t.upTo(5*time.Second)}[t.rand.IntN(3)])
+		t.fault(t.pair[t.rand.IntN(2)])
+		if t.rand.IntN(4) == 0 && slices.ContainsFunc(t.pair[:], (*member).runs) {
+			t.close(t.living()[1])
+			t.newWorker()
+		}
+	}
+	for _, m := range t.pair {
+		if !m.runs() {
+			t.restore(m)
+		}
+	}
+	t.pass(resumesWithin + 5*time.Second)
+	a, b := t.pair[0], t.pair[1]
+	if !a.is(collector.RoleActive) {
+		a, b = b, a
+	}
+	if !a.is(collector.RoleActive) || !b.is(collector.RoleStandby) {
+		t.Fatalf("want a healthy pair:\n%+v\n%+v", a.Stats(), b.Stats())
+	}
+	a.has(t.living()...)
+	t.judge()
+	for _, k := range t.living() {
+		t.close(k)
+	}
+	a.has()
+	b.stop()
+	a.stop()
+	t.judge()
+	t.checkRead()
+	t.Logf("writing paused for %s at most; both wrote for %s after a thaw", t.longest, t.overlap)
+}
+
+func (t *pairTrial) judge() {
+	if v := t.verdictOf(t.pair[:]...); !v.Complete() || len(t.missing()) > 0 {
+		t.Fatal("together:", v)
+	}
+	t.checkAlone(t.pair[0])
+	t.checkAlone(t.pair[1])
+}
+
+func (t *pairTrial) fault(m *member) {
+	switch kill := t.rand.IntN(5) < 2; {
+	case m.Collector != nil && kill:
+		t.outage = time.Now()
+		m.kill()
+	case m.runs():
+		t.outage = time.Now()
+		m.freeze()
+	default:
+		t.restore(m)
+	}
+}
+
+func (t *pairTrial) restore(m *member) {
+	if !slices.ContainsFunc(t.pair[:], (*member).runs) {
+		t.outage = time.Now()
+	}
+	if m.Collector == nil {
+		m.start()
+	} else {
+		t.thawed = time.Now()
+		m.thaw()
+	}
+}
+
+// pass lets the workers log for a while, and checks that one collector writes: not none, and not two.
+func (t *pairTrial) pass(d time.Duration) {
+	for end := time.Now().Add(d); time.Now().Before(end); {
+		t.ticks = append(t.ticks, time.Now())
+		t.clock.log(1)
+		t.living()[1].log(t.rand.IntN(3))
+		time.Sleep(300*time.Millisecond + t.upTo(200*time.Millisecond))
+		writers := 0
+		for i, m := range t.pair {
+			var s collector.Stats
+			if m.Collector != nil {
+				s = m.Stats()
+			}
+			if s.Batches > t.batches[i] {
+				writers++
+			}
+			t.batches[i] = s.Batches
+			if j := slices.IndexFunc(s.Runs, func(r collector.RunStats) bool { return r.Run == t.clock.run() }); j >= 0 {
+				t.written = max(t.written, s.Runs[j].Logged)
+			}
+		}
+		if writers == 2 {
+			t.overlap = max(t.overlap, time.Since(t.thawed))
+		}
+		if t.written < uint64(len(t.ticks)) && slices.ContainsFunc(t.pair[:], (*member).runs) {
+			t.longest = max(t.longest, min(time.Since(t.ticks[t.written]), time.Since(t.outage)))
+		}
+		if t.longest > resumesWithin || t.overlap > yieldsWithin {
+			t.Fatalf("writing has paused for %s; both write %s after a thaw", t.longest, t.overlap)
+		}
+	}
+}
+
+// takeTurn has a member write some records after the other one was killed, and mark them.
+func takeTurn(m *member, k *worker, records int) {
+	m.becomes(collector.RoleActive)
+	m.has(k.log(records))
+	m.has(k.log(1)) // the next turn begins with the last message
+	time.Sleep(3 * time.Second)
+}
+
+// A directory is lost. That two others overlap must not make up for its records.
+func TestFailoverOverlapHidesNoGap(t *testing.T) {
+	simulatePair(t, nil, func(w *world, a, b *member) {
+		k := w.newWorker()
+		takeTurn(a, k, 10)
+		a.kill()
+		takeTurn(b, k, 3)
+		b.kill()
+		a.start()
+		takeTurn(a, k, 10)
+		c := w.newMember("c")
+		a.has(k.log(50))
+		a.kill() // before its mark covers them
+		takeTurn(c, k, 1)
+		a.start()
+		if both := a.Stats().Written + c.Stats().Written; both <= uint64(k.logged) {
+			w.Fatalf("the logs have %d of %d records, so they do not overlap enough", both, k.logged)
+		}
+		if v := w.verdictOf(a, c); v.Count(verdict.Unseen) != 3 {
+			w.Fatal("without the directory that has three records:", v)
+		}
+		if v := w.agreed(w.dirs...); !v.Complete() {
+			w.Fatal("with it:", v)
+		}
+	})
+}
+
+// Messages that neither log has are a gap, although the partner has purged others.
+func TestFailoverNoticesAPurge(t *testing.T) {
+	simulatePair(t, nil, func(w *world, a, b *member) {
+		k := w.newWorker()
+		takeTurn(a, k, 10)
+		b.kill()
+		a.kill()
+		w.flush(k.log(5))
+		nc, err := nats.Connect("", nats.InProcessServer(w.newLink()))
+		w.must(err)
+		defer nc.Close()
+		js, err := jetstream.New(nc)
+		w.must(err)
+		stream, err := js.Stream(w.Context(), pairStream)
+		w.must(err)
+		w.must(stream.Purge(w.Context()))
+		b.start()
+		takeTurn(b, k, 10)
+		a.start()
+		if v := w.verdictOf(a, b); v.Count(verdict.StreamGap) != 1 || v.Count(verdict.Unseen) != 5 {
+			w.Fatal(v)
+		}
+	})
+}
+
+// A worker dies in the second collector's turn. The first has last seen it alive, which must not count.
+func TestFailoverNoticesADeadWorker(t *testing.T) {
+	for _, thaws := range []bool{true, false} {
+		simulatePair(t, nil, func(w *world, a, b *member) {
+			k := w.newWorker()
+			takeTurn(a, k, 10)
+			a.freeze()
+			takeTurn(b, k, 10)
+			time.Sleep(time.Second)
+			if thaws {
+				a.thaw()
+			}
+			w.kill(k)
+			time.Sleep(30 * time.Second)
+			if v := w.verdictOf(a, b); v.Count(verdict.Vanished) != 1 || len(v.Findings) != 1 {
+				w.Fatal(v)
+			}
+		})
+	}
+}
+
+// The stream keeps nothing for a standby, or for a partner that is gone.
+func TestFailoverFreesTheStream(t *testing.T) {
+	simulatePair(t, nil, func(w *world, a, b *member) {
+		k := w.newWorker()
+		takeTurn(a, k, 10)
+		a.kill()
+		takeTurn(b, k, 10)
+		a.start()
+		takeTurn(b, k, 10)
+		time.Sleep(10 * time.Second) // a new stream waits for readers
+		if s := b.Stats().Stream; s.Messages != 1 || !a.is(collector.RoleStandby) {
+			w.Fatalf("%+v", s)
+		}
+	})
+}
+
+// A standby that could not continue the other's work says so.
+func TestFailoverWithOtherSettings(t *testing.T) {
+	simulatePair(t, nil, func(w *world, a, b *member) {
+		b.stop()
+		w.settings = func(cfg *collector.Config) { cfg.Stream.Name = "LOGS@other" }
+		c := w.newMember("c")
+		if err := status.NewReport(c.Stats()).Health(); err == nil || !strings.Contains(err.Error(), "the same LOGBRAID_STREAM") {
+			w.Fatal("health:", err)
+		}
+		_, err := collector.Start(context.Background(), collector.Config{
+			Dir: b.dir, Delivery: "stream", Partitions: "0-1/2", Stream: collector.StreamConfig{Name: pairStream}, NATS: w.newLink().config(),
+		})
+		if err == nil || !strings.Contains(err.Error(), a.dir) {
+			w.Fatal("a start without failover:", err)
+		}
+	})
+}
+
+// Either directory can retire the pair, also after the other has written and purged the latest records.
+func TestFailoverPairRetires(t *testing.T) {
+	simulatePair(t, nil, func(w *world, a, b *member) {
+		k := w.newWorker()
+		takeTurn(a, k, 10)
+		a.kill()
+		takeTurn(b, k, 10)
+		b.stop()
+		w.flush(k.log(5))
+		w.settings = func(cfg *collector.Config) { cfg.Partitions = "none/2" }
+		a.start()
+		a.stop()
+		w.settings = func(cfg *collector.Config) { cfg.Failover, cfg.Stream.Name = false, "LOGS@next" }
+		c := w.newMember("c")
+		c.has(k.log(5))
+		w.close(k)
+		c.has()
+		c.stop()
+		if v := w.verdictOf(a, b, c); !v.Complete() {
+			w.Fatal(v)
+		}
+		w.checkRead()
+	})
+}
