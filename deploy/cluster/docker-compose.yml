@@ -3,6 +3,7 @@
 #   docker compose --file deploy/cluster/docker-compose.yml up --build --detach
 #
 # Settings, in deploy/cluster/.env: WORKERS, APPS, LOGBRAID_DELIVERY, PARTITIONS_1 to PARTITIONS_4, NATS_PORT.
+# For a failover pair, set FAILOVER=true and STREAM_1=LOGS@1, and add --profile failover.
 # The collectors write to 1/, 2/ and 3/ in the volume "logs". Confinement and passwords are those of ../../docker-compose.yml.
 
 x-service: &service
@@ -100,8 +101,22 @@ services:
     environment:
       <<: *collector-environment
       LOGBRAID_PARTITIONS: ${PARTITIONS_1:-0-3}/12
+      LOGBRAID_STREAM: ${STREAM_1:-LOGS}
+      LOGBRAID_FAILOVER: ${FAILOVER:-false}
       LOGBRAID_DIR: /var/log/logbraid/1
       LOGBRAID_HANDLERS: json://1/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn
+
+  collector1b:
+    <<: *collector
+    profiles: [failover]
+    hostname: collector1b
+    environment:
+      <<: *collector-environment
+      LOGBRAID_PARTITIONS: ${PARTITIONS_1:-0-3}/12
+      LOGBRAID_STREAM: ${STREAM_1:-LOGS}
+      LOGBRAID_FAILOVER: "true"
+      LOGBRAID_DIR: /var/log/logbraid/1b
+      LOGBRAID_HANDLERS: json://1b/app.jsonl?rotate=100MiB&keep=10&compress=zstd console://stdout?level=warn
 
   collector2:
     <<: *collector
