@@ -55,13 +55,16 @@ type Cmd struct {
 //
 // The worker and its output outlive a master that is killed or closed; the next master on the directory gets the records.
 // For that a relay process reads the output: this executable, started again. It runs neither your package
-// initializers nor main.
+// initializers nor main. Config.NoRelay turns it off; see the package comment.
+//
+// Unlike in os/exec, [exec.ExitError.Stderr] is empty after [Cmd.Output]: standard error goes to the log. To keep it, set
+// Stderr.
 func (m *Master) Command(ctx context.Context, name, path string, args ...string) *Cmd {
 	c := &Cmd{Cmd: exec.CommandContext(ctx, path, args...), m: m, ctx: ctx, name: name, env: m.WorkerEnv(name)}
 	c.Env = append(os.Environ(), c.env...)
 	c.WaitDelay = stopTimeout
 	c.Cancel = func() error {
-		if strings.HasPrefix(context.Cause(ctx).Error(), os.Interrupt.String()+signalReceived) {
+		if causedBy(context.Cause(ctx), os.Interrupt) {
 			time.AfterFunc(min(interruptGrace, c.WaitDelay/2), func() { _ = c.terminate() })
 			return nil
 		}
@@ -69,9 +72,6 @@ func (m *Master) Command(ctx context.Context, name, path string, args ...string)
 	}
 	return c
 }
-
-// signalReceived ends the cause of a context of signal.NotifyContext.
-const signalReceived = " signal received"
 
 func (c *Cmd) terminate() error {
 	if err := c.Process.Signal(syscall.SIGTERM); err == nil || errors.Is(err, os.ErrProcessDone) {
@@ -136,8 +136,6 @@ func (c *Cmd) watchStop() (cause func() error) {
 	}
 }
 
-func isSignal(cause error) bool { return strings.HasSuffix(cause.Error(), signalReceived) }
-
 // start returns no relay if the caller takes both streams.
 func (c *Cmd) start() (*relay.Relay, error) {
 	c.m.mu.Lock()
@@ -157,7 +155,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 	if c.Stdout != nil && c.Stderr != nil {
 		return nil, c.Cmd.Start()
 	}
-	output, err := relay.Attach(c.Cmd, relay.Options{Diagnostics: c.m.cfg.Diagnostics})
+	output, err := relay.Attach(c.Cmd, relay.Options{InProcess: c.m.cfg.NoRelay, Diagnostics: c.m.cfg.Diagnostics})
 	if err != nil {
 		return nil, err
 	}
@@ -200,7 +198,7 @@ func (c *Cmd) Run() error {
 	return c.Wait()
 }
 
-// Output runs the worker and returns its standard output. Standard error is logged.
+// Output runs the worker and returns its standard output. Standard error is logged, so [exec.ExitError.Stderr] is empty.
 func (c *Cmd) Output() ([]byte, error) { return c.capture(&c.Stdout) }
 
 // CombinedOutput runs the worker and returns its standard output and error. Neither is logged.

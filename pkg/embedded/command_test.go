@@ -119,6 +119,7 @@ func TestCommandStreamsAndMistakes(t *testing.T) {
 
 // A worker that prints more than a pipe holds outlives its master, and the next master has every line.
 func TestCommandOutlivesItsMaster(t *testing.T) {
+	needsRelay(t)
 	t.Parallel()
 	dir, fifo := t.TempDir(), filepath.Join(t.TempDir(), "fifo")
 	must(t, syscall.Mkfifo(fifo, 0o600))

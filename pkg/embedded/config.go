@@ -52,7 +52,8 @@ type Config struct {
 	// Prefix is the first part of the subjects; "" means "logs".
 	Prefix string `envconfig:"LOGBRAID_PREFIX"`
 	// Delivery is how batches get from the workers to the files: "direct", or "stream" through a stream that the
-	// server keeps on the disk, under Dir; see docs/how-to/stream-delivery.md. "" means direct.
+	// server keeps on the disk, under Dir. "" means direct. See
+	// https://github.com/logbraid/logbraid/blob/main/docs/how-to/stream-delivery.md.
 	Delivery string `envconfig:"LOGBRAID_DELIVERY"`
 	// Stream is the stream, in stream delivery.
 	Stream collector.StreamConfig
@@ -126,6 +127,10 @@ type Config struct {
 	// NoCrashOutput leaves the runtime's crash output (debug.SetCrashOutput) alone. Otherwise a panic or fatal error of this
 	// process is logged by the next start.
 	NoCrashOutput bool
+	// NoRelay makes [Master.Command] read a worker's output in this process, instead of starting a relay process for it.
+	// The output then ends with this process: what is still in the pipe is lost, and the worker's next write to it fails,
+	// usually with SIGPIPE. The build tag logbraid_norelay implies NoRelay.
+	NoRelay bool
 	// NoEnvWarning keeps Start from warning of LOGBRAID_ variables that it ignores, for a program that has read them itself.
 	NoEnvWarning bool
 }

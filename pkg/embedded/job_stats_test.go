@@ -14,6 +14,7 @@ import (
 )
 
 func TestKilledRelayCountsAgainstItsJobOnly(t *testing.T) {
+	needsRelay(t)
 	needs.Sockets(t)
 	for victim, name := range []string{"leader", "standby"} {
 		t.Run(name, func(t *testing.T) {

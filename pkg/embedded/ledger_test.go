@@ -46,6 +46,7 @@ func roleLedger() {
 
 // Each master starts a worker and is killed. Each worker lives through the next master's kill, too.
 func TestCommandsThroughKillsOfMasters(t *testing.T) {
+	needsRelay(t)
 	t.Parallel()
 	dir, ledgers := t.TempDir(), t.TempDir()
 	random, rounds := rand.New(rand.NewPCG(3, 4)), long.Or(3, 50)

@@ -102,7 +102,7 @@ func (m *Master) join(ctx context.Context, holder filesystem.Holder, held bool, 
 		m.adopt(leader)
 	case errors.Is(err, os.ErrPermission):
 		return false, refused("only jobs of its account can share it")
-	case strings.HasPrefix(err.Error(), "404 "):
+	case status.IsNotFound(err):
 		return false, refused("is a collector or an older master, which cannot be shared: set LOGBRAID_NATS_URL to its server, or name another directory")
 	case ctx.Err() == nil && time.Now().After(deadline) && !m.state.deleted(): // a master has had the directory
 		// No warning: a busy machine is enough for this, and Close reports what is still waiting then.

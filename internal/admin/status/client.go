@@ -27,6 +27,20 @@ var (
 	ErrNoSocket = errors.New("a collector is running, but has no socket here")
 )
 
+// A responseError is a response with a status other than 200.
+type responseError struct {
+	status int
+	body   string
+}
+
+func (e *responseError) Error() string { return e.body }
+
+// IsNotFound reports whether err is the response of a collector that has no such route.
+func IsNotFound(err error) bool {
+	e, ok := errors.AsType[*responseError](err)
+	return ok && e.status == http.StatusNotFound
+}
+
 // A Target is a collector to ask: that of a log directory on this machine, or
 // the one at an HTTP address.
 type Target struct {
@@ -98,7 +112,7 @@ func (t Target) ask(ctx context.Context, method, path string, send []byte) ([]by
 		return nil, fmt.Errorf("ask %s: %w", t, err)
 	}
 	if resp.StatusCode != http.StatusOK {
-		return nil, errors.New(strings.TrimSpace(string(body)))
+		return nil, &responseError{resp.StatusCode, strings.TrimSpace(string(body))}
 	}
 	return body, nil
 }

@@ -3,7 +3,7 @@
 //	supervisor ─┬─ starts ─> command ── stdout, stderr ─┐
 //	            └─ starts ─> relay <────────────────────┘ ─> own publisher and buffer file ─> collector
 //
-// The relay is this executable, started again (serve.go). The supervisor stays the command's parent: it passes on
+// The relay is this executable, started again (process.go, serve.go). The supervisor stays the command's parent: it passes on
 // signals and learns the exit status. See docs/adr for why.
 package relay
 
@@ -31,6 +31,8 @@ type Options struct {
 	// Publisher, if set, takes the output within this process, and is the caller's to close. Otherwise a relay process
 	// makes one from the command's environment.
 	Publisher *publisher.Publisher
+	// InProcess reads the output in this process, also without Publisher. The build tag logbraid_norelay implies it.
+	InProcess bool
 	// Diagnostics takes the relay's own messages. Nil: none.
 	Diagnostics *slog.Logger
 	// Terminal, with TTY, is shown our end of the command's terminal, which is valid during the call.
@@ -88,7 +90,7 @@ func Attach(cmd *exec.Cmd, o Options) (*Relay, error) {
 		o.Terminal(ends[0].File)
 	}
 	var is ready
-	if o.Publisher == nil && canStartSelf() {
+	if hasProcess && !o.InProcess && o.Publisher == nil && canStartSelf() {
 		if r.reader, is, err = startRemote(j, o.Diagnostics); errors.Is(err, errNoProcess) {
 			o.Diagnostics.Warn("output is read by this process and will not outlive it", "error", err)
 			err = nil

@@ -124,6 +124,7 @@ func spawn(j job, log *slog.Logger) (_ *remote, _ *os.Process, err error) {
 		files = append(files, j.Tee.Stdout, j.Tee.Stderr)
 	}
 	if err = errors.Join(err1, err2, err3); err == nil {
+		cmd.Env = relayEnv(theirRequests)
 		err = startWith(cmd, files)
 	}
 	if err != nil {

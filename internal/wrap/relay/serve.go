@@ -6,28 +6,15 @@ import (
 	"log/slog"
 	"os"
 	"runtime"
-	"syscall"
 
 	"github.com/logbraid/logbraid/internal/worker/output"
-	"github.com/logbraid/logbraid/internal/wrap/relay/skipinit"
 )
 
 // processName is the relay's argv[0].
 const processName = "logbraid-relay"
 
-// The relay takes over before main, so that a program that embeds a master needs neither a call of ours in its main
-// function nor a logbraid binary.
-func init() {
-	if len(os.Args) > 0 && os.Args[0] == processName {
-		done := make(chan struct{})
-		go func() { serve(); close(done) }() // init is locked to its thread
-		<-done
-		syscall.Exit(0) // the program's exit hooks, for coverage and the race detector, are not for a relay
-	}
-}
-
-// serve is the life of a relay process.
-func serve() {
+// serve is the life of a relay process. skipped reports whether the program's package initializers were skipped.
+func serve(skipped bool) {
 	detach()
 	runtime.GOMAXPROCS(min(2, runtime.GOMAXPROCS(0))) // one reads, one sends; each more costs memory
 	requests, replies := gob.NewDecoder(inherited(requestFile, "requests")), gob.NewEncoder(inherited(replyFile, "replies"))
@@ -51,7 +38,7 @@ func serve() {
 		j.Tee = output.Tee{Stdout: inherited(next, "stdout"), Stderr: inherited(next+1, "stderr")}
 	}
 	log := slog.New(slog.NewJSONHandler(os.Stderr, nil))
-	if !skipinit.Done() {
+	if !skipped {
 		log.Warn("package initializers of this program have run again in the relay process: upgrade logbraid", "go", runtime.Version())
 	}
 	l, is, err := startLocal(j, nil, log)

@@ -10,8 +10,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"syscall"
-
-	"github.com/logbraid/logbraid/internal/wrap/relay/skipinit"
 )
 
 // selfCommand starts a relay in a session of its own, out of the reach of terminals and of signals to a process group.
@@ -21,8 +19,7 @@ func selfCommand(worker string) (*exec.Cmd, error) {
 	if runtime.GOOS == "linux" {
 		path = "/proc/self/exe" // the same program, also after an upgrade has replaced its file
 	}
-	env := append(os.Environ(), skipinit.Variable+"=1")
-	return &exec.Cmd{Path: path, Args: []string{processName, worker}, Env: env, SysProcAttr: &syscall.SysProcAttr{Setsid: true}}, err
+	return &exec.Cmd{Path: path, Args: []string{processName, worker}, SysProcAttr: &syscall.SysProcAttr{Setsid: true}}, err
 }
 
 // startWith starts a relay that inherits files.

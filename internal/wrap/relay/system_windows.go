@@ -11,8 +11,6 @@ import (
 
 	"golang.org/x/sys/windows"
 	"golang.org/x/term"
-
-	"github.com/logbraid/logbraid/internal/wrap/relay/skipinit"
 )
 
 // handlesVariable lists the handles that a relay has inherited. They have no fixed numbers, as descriptors do.
@@ -21,7 +19,7 @@ const handlesVariable = "_LOGBRAID_RELAY_HANDLES"
 // selfCommand is the command of a relay. The worker's name is for process lists.
 func selfCommand(worker string) (*exec.Cmd, error) {
 	path, err := os.Executable()
-	return &exec.Cmd{Path: path, Args: []string{processName, worker}, Env: append(os.Environ(), skipinit.Variable+"=1")}, err
+	return &exec.Cmd{Path: path, Args: []string{processName, worker}}, err
 }
 
 // startWith starts a relay that inherits files. It is out of the reach of Ctrl-C, and of the console unless it writes to that.

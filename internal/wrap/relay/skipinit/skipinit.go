@@ -3,24 +3,25 @@
 //
 // Go initializes, of the packages whose imports are done, the one whose path sorts first. This one imports only syscall,
 // so it comes before os and before all that imports os. It must not import more. In any other process than a relay it
-// looks up one variable and does nothing else.
+// only checks that it is not one.
+//
+// The build tag logbraid_norelay leaves this package out of a program.
 package skipinit
 
-import "syscall"
-
-// Variable is set in the environment of a relay process.
-const Variable = "_LOGBRAID_SKIP_INIT"
+// IsRelay reports whether this process was started as a relay. If so, the caller must not let main run: its package
+// initializers may have been skipped.
+func IsRelay() bool { return isRelay }
 
 // Done reports whether this process skips the initializers that a relay does not need.
 func Done() bool { return done }
 
-var done bool
+var isRelay, done bool
 
 func init() {
-	if _, set := syscall.Getenv(Variable); !set {
+	isRelay = startedAsRelay()
+	if !isRelay {
 		return
 	}
-	_ = syscall.Unsetenv(Variable)
 	tasks := initTasks()
 	for _, t := range tasks {
 		if t.state != pending {

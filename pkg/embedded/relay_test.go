@@ -1,0 +1,136 @@
+//go:build unix
+
+package embedded
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/tests/needs"
+)
+
+// needsRelay skips a test of what only a relay process provides.
+func needsRelay(t *testing.T) {
+	t.Helper()
+	if !builtWithRelay {
+		t.Skip("built with logbraid_norelay")
+	}
+}
+
+func init() { otherRoles["hello"] = func() { fmt.Println("hello") } }
+
+// A program that inherits a relay's variables is initialized and runs main, even with a pipe where a relay has its own.
+func TestRelayVariablesAloneDoNothing(t *testing.T) {
+	t.Parallel()
+	for _, variable := range []string{"_LOGBRAID_SKIP_INIT=1", "_LOGBRAID_RELAY_PIPE=", "_LOGBRAID_RELAY_PIPE=" + strings.Repeat("0", 32)} {
+		runs := filepath.Join(t.TempDir(), "runs")
+		must(t, os.WriteFile(runs, nil, 0o600))
+		r, w, err := os.Pipe()
+		must(t, err)
+		closeAll(w)
+		defer closeAll(r)
+		cmd := exec.Command(os.Args[0])
+		cmd.Env = append(os.Environ(), variable, "EMBEDDED_TEST_ROLE=hello", "INIT_COUNT="+runs)
+		if !strings.HasSuffix(variable, "=") {
+			cmd.ExtraFiles = []*os.File{r}
+		}
+		out, err := cmd.CombinedOutput()
+		if err != nil || !strings.HasPrefix(string(out), "hello\n") || len(readFile(t, runs)) == 0 {
+			t.Errorf("%s: %v, initializer ran in %q, output %q", variable, err, readFile(t, runs), out)
+		}
+	}
+}
+
+// The buffer file names the process that reads the output. The records are the same either way.
+func TestNoRelay(t *testing.T) {
+	t.Parallel()
+	for _, noRelay := range []bool{false, true} {
+		cfg := testConfig(t.TempDir())
+		cfg.NoRelay = noRelay
+		m := start(t, cfg)
+		cmd := m.Command(t.Context(), "w1", "sh", "-c", "cat; seq 5000; exit 7")
+		cmd.Env = append(cmd.Env, "LOGBRAID_FIELDS=trial=17")
+		input, err := cmd.StdinPipe()
+		must(t, errors.Join(err, cmd.Start()))
+		if inMaster := m.buffers("w1")[0].Info.PID == os.Getpid(); inMaster != (noRelay || !builtWithRelay) {
+			t.Errorf("NoRelay %v: the master reads the output: %v", noRelay, inMaster)
+		}
+		must(t, input.Close())
+		_ = cmd.Wait()
+		must(t, m.Close(bounded(t)))
+		all := readLog(t, cfg.Dir)
+		n := count(all, func(e entry) bool { return e.Worker == "w1" && e.Trial == 17 })
+		failed := count(all, func(e entry) bool { return e.Msg == "worker failed" })
+		if v := m.Stats().Collector.Verdict; n != 5001 || failed != 1 || !v.Complete() {
+			t.Errorf("NoRelay %v: %d records, %d failures, %v", noRelay, n, failed, v)
+		}
+	}
+}
+
+func TestBuildTagLeavesOutSkipinit(t *testing.T) {
+	t.Parallel()
+	needs.Program(t, "go")
+	for tags, want := range map[string]bool{"": true, "logbraid_norelay": false} {
+		out, err := exec.Command("go", "list", "-deps", "-tags="+tags, ".").Output()
+		must(t, err)
+		if linked := strings.Contains(string(out), "/skipinit\n"); linked != want {
+			t.Errorf("tags %q: skipinit is linked: %v", tags, linked)
+		}
+	}
+}
+
+func TestOutputLeavesExitErrorStderrEmpty(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	m := start(t, testConfig(dir))
+	_, err := m.Command(t.Context(), "w1", "sh", "-c", "echo reason >&2; exit 1").Output()
+	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || len(exit.Stderr) > 0 {
+		t.Errorf("Output: %#v", err)
+	}
+	must(t, m.Close(bounded(t)))
+	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Msg == "reason" }) != 1 {
+		t.Errorf("%+v", all)
+	}
+}
+
+// Without a relay process the output ends with the master, and the next master reports that.
+func TestNoRelayMasterKilled(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	master := startRole(t, "norelay", "LOGBRAID_DIR="+dir)
+	master.line()
+	eventually(t, dir, func(all []entry) bool { return count(all, func(e entry) bool { return e.Msg == "one" }) == 1 })
+	must(t, master.cmd.Process.Kill())
+	master.wait()
+	m := start(t, testConfig(dir))
+	eventually(t, dir, func(all []entry) bool {
+		return count(all, func(e entry) bool { return e.Msg == wire.OutputMissing }) == 1
+	})
+	must(t, m.Close(bounded(t)))
+	if v := m.Stats().Collector.Verdict; v.Complete() {
+		t.Error(v)
+	}
+}
+
+func init() { otherRoles["norelay"] = roleNoRelay }
+
+// roleNoRelay is a master whose worker prints one line and waits for the end of standard input.
+func roleNoRelay() {
+	cfg := testConfig(os.Getenv("LOGBRAID_DIR"))
+	cfg.NoRelay = true
+	m, err := Start(context.Background(), cfg)
+	if err != nil {
+		panic(err)
+	}
+	cmd := m.Command(context.Background(), "w1", "sh", "-c", "echo one; exec cat")
+	cmd.Stdin = os.Stdin
+	fmt.Println("started")
+	panic(cmd.Run())
+}

@@ -1,0 +1,5 @@
+//go:build unix && !logbraid_norelay
+
+package embedded
+
+const builtWithRelay = true
