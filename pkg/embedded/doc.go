@@ -9,7 +9,32 @@
 //	slog.SetDefault(slog.New(publisher.Default().SlogHandler())) // the master's own records
 //	return m.Command(ctx, "w1", "./worker").Run()                // logs its output and exit, too
 //
-// [FromEnv] takes its settings from the LOGBRAID_ variables, [Start] from a [Config].
+// The main names are:
+//
+//   - [FromEnv] starts the master with the settings of the LOGBRAID_ variables, and [Start] with a [Config].
+//   - [Master.Command] prepares a worker.
+//   - [Master.Publisher] logs the master's own records.
+//   - [Master.Close] waits for delivery and stops the master.
+//
+// The [embedding guide] has more examples. Before you import this package, read the next two sections.
+//
+// # Debug routes on the default HTTP mux
+//
+// The NATS server imports net/http/pprof and expvar, so importing this package registers /debug/pprof/ and /debug/vars on
+// [net/http.DefaultServeMux]. A program that serves that mux, as http.ListenAndServe(addr, nil) does, exposes its profiles
+// and its command line without authentication. A route cannot be removed: serve your own mux, from http.NewServeMux.
+// None of logbraid's servers has these routes.
+//
+// # The relay process
+//
+// By default [Master.Command] starts this executable a second time, as a relay that reads the worker's output and outlives
+// a killed master. The relay must not run your package initializers, so it marks them as done in the Go runtime's private
+// data, which it reaches through go:linkname. Only the relay process does that. It costs one process for each worker.
+//
+// Config.NoRelay reads the output in the master instead. The build tag logbraid_norelay does the same for every master, and
+// leaves the code that uses go:linkname out of the binary. Either way a worker's output ends with the master: what is still
+// in the pipe is lost, and the worker's next write to it fails, usually with SIGPIPE. Records that a worker logs with
+// package publisher are not affected.
 //
 // # Workers
 //
@@ -28,4 +53,6 @@
 // # Shutting down
 //
 // Wait for the workers, then call [Master.Close]. It returns nil when all that they have logged is in the files.
+//
+// [embedding guide]: https://github.com/logbraid/logbraid/blob/main/docs/how-to/embedding.md
 package embedded

@@ -1,0 +1,56 @@
+package embedded
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/tests/needs"
+)
+
+// nats-server's imports register these routes on the default mux. The package comment, the embedding page and SECURITY.md
+// warn of that; if the routes go away, so should the warnings.
+var debugRoutes = []string{"/debug/pprof/", "/debug/pprof/cmdline", "/debug/pprof/heap", "/debug/vars"}
+
+func TestDebugRoutesAreDocumented(t *testing.T) {
+	for _, route := range debugRoutes {
+		if _, pattern := http.DefaultServeMux.Handler(httptest.NewRequest(http.MethodGet, route, nil)); pattern == "" {
+			t.Errorf("the default mux no longer has %s", route)
+		}
+	}
+	for _, page := range []string{"doc.go", "../../docs/how-to/embedding.md", "../../SECURITY.md"} {
+		for _, want := range []string{"/debug/pprof/", "/debug/vars", "http.NewServeMux"} {
+			if !strings.Contains(string(readFile(t, page)), want) {
+				t.Errorf("%s does not mention %s", page, want)
+			}
+		}
+	}
+}
+
+func TestNoServerServesDebugRoutes(t *testing.T) {
+	t.Parallel()
+	needs.Sockets(t)
+	cfg := testConfig(t.TempDir())
+	cfg.HTTP, cfg.HTTPAuth, cfg.OTLPListen, cfg.OTLPToken = "0", true, "0", strings.Repeat("t", 16)
+	m := start(t, cfg)
+	page, token, _ := strings.Cut(m.PageURL(), "/?")
+	otlp, _, _ := strings.Cut(environment(m.WorkerEnv("w1"))["OTEL_EXPORTER_OTLP_LOGS_ENDPOINT"], "/v1/")
+	for _, route := range debugRoutes {
+		for _, url := range []string{page + route + "?" + token, otlp + route} {
+			request, err := http.NewRequestWithContext(bounded(t), http.MethodGet, url, nil)
+			must(t, err)
+			request.Header.Set("Authorization", "Bearer "+cfg.OTLPToken)
+			response, err := http.DefaultClient.Do(request)
+			must(t, err)
+			must(t, response.Body.Close())
+			if response.StatusCode != http.StatusNotFound {
+				t.Errorf("%s: %s", url, response.Status)
+			}
+		}
+		if err := (status.Target{Dir: cfg.Dir}).Call(bounded(t), route, nil, new(any)); !status.IsNotFound(err) {
+			t.Errorf("%s on the control socket: %v", route, err)
+		}
+	}
+}
