@@ -117,7 +117,7 @@ def by_joblib(tasks, ending):
 
     try:
         if ending == "terminate":  # joblib kills its workers when a task raises
-            tasks = [*tasks, None]
+            tasks = [None, *tasks]  # it waits for the results in order
         print(joblib.Parallel(len(tasks), batch_size=1)(
             joblib.delayed(trial)(*task) if task else joblib.delayed(fail)() for task in tasks))
     except Exception as error:
