@@ -15,8 +15,16 @@
 // This is the command "logbraid collect" inside your program, for a NATS server that you run. Package embedded starts a
 // collector together with a server, and most programs want that.
 //
-// A record is acknowledged to its publisher once it is in all its files. [UserHandler] gives records to a function of
-// yours after that. [Collector.Stats] has the numbers, and the [Verdict]: whether the log holds every record.
+// A record is acknowledged to its publisher once it is in all its files. The main names are:
+//
+//   - [Start] starts a collector with a [Config], and [Collector.Close] stops it.
+//   - [UserHandler] passes written records to your own function.
+//   - [Collector.Stats] returns the counters and the [Verdict], which reports whether the log holds every record.
+//
+// The manual describes the [handler URLs] and how to use an [external server].
+//
+// [handler URLs]: https://github.com/logbraid/logbraid/blob/main/docs/handlers.md
+// [external server]: https://github.com/logbraid/logbraid/blob/main/docs/how-to/external-nats.md
 package collector
 
 // The way of a record through this package:

@@ -30,11 +30,12 @@ type Verdict = verdict.Verdict
 
 // A Finding is one reason why a log is not, or may not be, complete. Its String method describes it. Its fields are:
 //
-//	Cause  string // such as "lost", "dropped" or "vanished"; docs/verdict.md lists them, and they never change
+//	Cause  string // such as "lost", "dropped" or "vanished"; they never change
 //	Count  uint64 // in the unit of the cause: records, workers, files
 //	Detail string // an example: a worker, a file, a reason; may be empty
 //
-// Cause has a string type of its own.
+// Cause has a string type of its own. The causes are listed at
+// https://github.com/logbraid/logbraid/blob/main/docs/verdict.md.
 type Finding = verdict.Finding
 
 // Settled says how many of a run's Lost, Dropped and Unseen records no longer count against the verdict, and whether its

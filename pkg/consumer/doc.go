@@ -13,6 +13,15 @@
 //		...
 //	}
 //
+// The main names are:
+//
+//   - [Start] opens a consumer with a [Config], which selects the source and the records.
+//   - [Consumer.Records] iterates over the records.
+//   - [Gap] is the error that reports missing records. The loop can continue after it.
+//   - [Consumer.Commit] saves the position of a durable consumer.
+//
+// The [consumer guide] has complete examples.
+//
 // A consumer stands beside the collector and never in its way. It acknowledges nothing to a
 // worker. When it is slow in direct delivery, records are left out for it alone, and counted.
 //
@@ -28,4 +37,6 @@
 // Without Config.Dir a consumer sees what is published while it is connected. If the log is delivered
 // through a stream, set Config.Delivery: then it can begin in the past, or where another process of
 // its name stopped.
+//
+// [consumer guide]: https://github.com/logbraid/logbraid/blob/main/docs/how-to/extra-consumer.md
 package consumer

@@ -10,6 +10,13 @@
 //		}
 //	}
 //
+// The main names are:
+//
+//   - [New] starts capturing for one test.
+//   - [Logs.Publisher] returns the publisher to pass to the code under test.
+//   - [Logs.SetDefaults] also captures the default loggers.
+//   - [Logs.Records] returns what was logged.
+//
 // It needs no server, and works for each front end of a publisher: slog, logrus, zap, zerolog, package log.
 // Code that logs through slog.Info, logrus.Info or log.Print needs [Logs.SetDefaults] as well.
 //

@@ -12,9 +12,16 @@
 //	slog.SetDefault(slog.New(pub.SlogHandler())) // slog, and package log
 //	pub.InstallLogrus(logrus.StandardLogger())   // logrus
 //
-// From here on the program logs as before. zap, zerolog and others write to [Publisher.Writer]. A
-// program without a logging library, or one that logs a million records a second, takes
-// [Publisher.Logger]. [Info], [Exception] and their siblings log through the process's publisher.
+// Existing log calls stay as they are. The main names are:
+//
+//   - [FromEnv] returns the process's publisher, and [New] creates one from a [Config].
+//   - [Publisher.SlogHandler] connects slog, and [Publisher.InstallLogrus] connects logrus.
+//   - [Publisher.Writer] connects zap, zerolog and other loggers that write lines.
+//   - [Publisher.Logger] is the fastest way to log, and needs no logging library.
+//   - [Info], [Exception] and the other package-level functions log through the process's publisher.
+//   - [Publisher.Flush] and [Publisher.Close] wait for delivery.
+//
+// The [guide to Go loggers] has an example for each library.
 //
 // Without a server (no LOGBRAID_NATS_URL) the same program writes its records to standard error.
 // The master of package embedded has a server inside, and gives its workers the environment that
@@ -52,4 +59,6 @@
 // # Tests
 //
 // Package logtest gives a test what was logged as values.
+//
+// [guide to Go loggers]: https://github.com/logbraid/logbraid/blob/main/docs/how-to/front-ends.md
 package publisher

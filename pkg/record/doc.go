@@ -9,8 +9,17 @@
 //		fmt.Println(r.Worker, r.Msg, ms)
 //	}
 //
-// A [Filter] selects records, and [AppendText] formats one as the console shows it. [Level] is also what a publisher's
-// levels are set with. To read a whole log, or to follow one, use package consumer.
+// The main names are:
 //
-// The names that are marked as deprecated belong to the wire format. A reader of the log needs none of them.
+//   - [Record] is one log event, and [Parse] decodes it from a line.
+//   - [Record.Str], [Record.Int], [Record.Float] and [Record.Fields] read its fields.
+//   - [Level] is its severity, such as [Info] or [Error]. Publishers use the same type.
+//   - [Filter] selects records.
+//   - [AppendText] formats a line as the console shows it.
+//
+// To read or follow a whole log, use package [github.com/logbraid/logbraid/pkg/consumer].
+//
+// The names that are marked as deprecated belong to the [wire format]. A reader of the log needs none of them.
+//
+// [wire format]: https://github.com/logbraid/logbraid/blob/main/docs/wire.md
 package record
