@@ -1,6 +1,7 @@
 package record
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"iter"
@@ -17,7 +18,7 @@ type Record struct {
 	Level  Level
 	Logger string // dotted, such as etl.load
 	Msg    string
-	Error  string // the error's text; the JSON of one that is not text
+	Error  string // the error's text; the JSON of one that is not text. See also [Record.Cause]
 	Stack  string // a stack trace
 	Caller string // the place of the call, such as load/load.go:88
 	Identity
@@ -79,6 +80,22 @@ func (r *Record) set(key, value []byte) (err error) {
 		r.Foreign = string(value) == "true"
 	}
 	return err
+}
+
+// Cause returns the text of the record's error: Error, or else the field err, as logr and many users of slog call it.
+// That counts if it is a string other than "<nil>", or an object with a message.
+func (r Record) Cause() string {
+	if r.Error != "" || !bytes.Contains(r.Line, []byte(`"err`)) {
+		return r.Error
+	}
+	text, _ := r.Str("err")
+	switch text {
+	case "":
+		text, _ = r.Str("err.message")
+	case "<nil>":
+		return ""
+	}
+	return text
 }
 
 // Fields yields the fields that the program gave the record, in their order, each with its JSON.

@@ -87,7 +87,7 @@ func (g *Groups) read(line []byte) (e entry, ok bool) {
 	if err != nil || r.Logger == wire.OwnLogger && strings.HasPrefix(r.Msg, "level changed") { // somebody has asked for that
 		return e, false
 	}
-	r.Error, r.Stack = errorOf(&r), stackOf(&r)
+	r.Error, r.Stack = r.Cause(), stackOf(&r)
 	status := statusOf(&r)
 	unwrap(&r)
 	var o origin

@@ -84,18 +84,6 @@ func unwrapLogfmt(r *record.Record) bool {
 	return false
 }
 
-// errorOf returns a record's error. Many programs call the field err, and the log keeps that name.
-func errorOf(r *record.Record) string {
-	if r.Error != "" || !bytes.Contains(r.Line, []byte(`,"err`)) {
-		return r.Error
-	}
-	message, _ := r.Str("err.message")
-	if text, _ := r.Str("err"); text != "<nil>" {
-		return cmp.Or(text, message)
-	}
-	return ""
-}
-
 // stackOf returns a record's stack trace, wherever its logger has put it.
 func stackOf(r *record.Record) string {
 	if r.Stack != "" || !bytes.Contains(r.Line, []byte(`\n`)) {
