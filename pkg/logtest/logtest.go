@@ -35,6 +35,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/logbraid/logbraid/internal/worker/intake"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -89,8 +90,9 @@ func (l *Logs) Records() []record.Record {
 	return slices.Clone(l.records)
 }
 
-// SetDefaults has the package-level functions of slog, logrus and log write here until the test ends:
-// for code that is not given a logger. Tests that use it cannot run in parallel.
+// SetDefaults has the package-level functions of slog, logrus, log and publisher write here until the test ends,
+// and [publisher.FromEnv] return this publisher: for code that is not given a logger. Tests that use it cannot
+// run in parallel.
 func (l *Logs) SetDefaults() {
 	// slog.SetDefault redirects package log as well, and does not give it back.
 	was, out, flags := slog.Default(), log.Writer(), log.Flags()
@@ -105,6 +107,7 @@ func (l *Logs) SetDefaults() {
 		std.ReplaceHooks(old.Hooks)
 		std.SetLevel(old.Level)
 	})
+	l.t.Cleanup(intake.LendDefault(l.pub))
 	slog.SetDefault(slog.New(l.pub.SlogHandler()))
 	l.pub.InstallLogrus(std)
 }

@@ -108,6 +108,28 @@ func SetDefault(p *Publisher) {
 	}
 }
 
+// lendDefault makes p the process's publisher until restore is called. Unlike SetDefault it can be undone: the present one
+// keeps its users, and if there is none, there is none afterwards.
+func lendDefault(p *Publisher) (restore func()) {
+	ofProcess.Lock()
+	defer ofProcess.Unlock()
+	last, root, implicit := ofProcess.pub, ofProcess.root.Swap(p.Logger("")), ofProcess.implicit.Swap(false)
+	ofProcess.pub = p
+	p.shared.owned.Store(true)
+	if last != nil && last.console != nil && last.cfg.ofProcess {
+		last.shared.adopter.Store(p) // until p is closed
+	}
+	return func() {
+		ofProcess.Lock()
+		defer ofProcess.Unlock()
+		p.shared.owned.Store(false)
+		p.shared.users.Store(0)
+		ofProcess.pub = last
+		ofProcess.root.Store(root)
+		ofProcess.implicit.Store(implicit)
+	}
+}
+
 // Default returns the process's publisher, and starts it as [FromEnv] does if there has been none. If
 // the settings are invalid it reports that, and returns a publisher that writes to standard error.
 func Default() *Publisher { return root().pub }

@@ -13,6 +13,7 @@ import (
 
 func init() {
 	intake.Of = func(p any) intake.Intake { return &inside{p: p.(*Publisher)} }
+	intake.LendDefault = func(p any) func() { return lendDefault(p.(*Publisher)) }
 	intake.ForWrapper = func(cfg any) { cfg.(*Config).wrapper = true }
 }
 
