@@ -1,12 +1,10 @@
 package publisher
 
 import (
-	"fmt"
 	"log/slog"
-	"reflect"
 	"runtime"
-	"strings"
 
+	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -23,74 +21,10 @@ func (l *Logger) Exception(err error, msg string, attrs ...slog.Attr) {
 
 // withStack puts err and its stack before attrs. The caller's caller is where the program logs.
 func withStack(err error, attrs []slog.Attr) []slog.Attr {
-	budget := maxWrapped
-	stack := innermostStack(err, &budget)
+	stack := encode.StackOf(err)
 	if stack == "" {
 		var pcs [64]uintptr
-		stack = formatFrames(pcs[:runtime.Callers(3, pcs[:])])
+		stack = encode.FormatFrames(pcs[:runtime.Callers(3, pcs[:])])
 	}
 	return append([]slog.Attr{slog.Any("error", err), slog.String("stack", stack)}, attrs...)
-}
-
-// maxWrapped is how many errors are searched for a stack: an error may wrap itself.
-const maxWrapped = 100
-
-func innermostStack(err error, budget *int) string {
-	defer func() { _ = recover() }() // the methods are the program's, and err may be a nil pointer
-	if *budget--; err == nil || *budget < 0 {
-		return ""
-	}
-	var wrapped []error
-	switch err := err.(type) {
-	case interface{ Unwrap() error }:
-		wrapped = []error{err.Unwrap()}
-	case interface{ Unwrap() []error }:
-		wrapped = err.Unwrap()
-	}
-	for _, inner := range wrapped {
-		if stack := innermostStack(inner, budget); stack != "" {
-			return stack
-		}
-	}
-	return ownStack(err)
-}
-
-func ownStack(err error) string {
-	// By reflection, because each library has a type of its own for the result. The names are constants so
-	// that the linker can still drop unused methods.
-	v := reflect.ValueOf(err)
-	for _, m := range []reflect.Value{v.MethodByName("StackTrace"), v.MethodByName("Callers"), v.MethodByName("Stack")} {
-		if !m.IsValid() || m.Type().NumIn() != 0 || m.Type().NumOut() != 1 {
-			continue
-		}
-		switch stack := m.Call(nil)[0]; {
-		case stack.Kind() == reflect.String:
-			return stack.String()
-		case stack.Kind() != reflect.Slice:
-		case stack.Type().Elem().Kind() == reflect.Uint8:
-			return string(stack.Bytes())
-		case stack.Type().Elem().Kind() == reflect.Uintptr:
-			pcs := make([]uintptr, stack.Len())
-			for i := range pcs {
-				pcs[i] = uintptr(stack.Index(i).Uint())
-			}
-			return formatFrames(pcs)
-		}
-	}
-	if text := fmt.Sprintf("%+v", err); strings.Count(text, "\n") > strings.Count(err.Error(), "\n") {
-		return text
-	}
-	return ""
-}
-
-// formatFrames writes a stack in the runtime's layout, which error grouping reads.
-func formatFrames(pcs []uintptr) string {
-	var b strings.Builder
-	frames := runtime.CallersFrames(pcs)
-	for more := len(pcs) > 0; more; {
-		var f runtime.Frame
-		f, more = frames.Next()
-		fmt.Fprintf(&b, "%s(...)\n\t%s:%d\n", f.Function, f.File, f.Line)
-	}
-	return b.String()
 }

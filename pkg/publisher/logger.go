@@ -94,7 +94,8 @@ func (l *Logger) Warn(msg string, attrs ...slog.Attr) {
 }
 
 // Error logs at level error. An attribute "error" is the record's error; an attribute "stack" with
-// a string, such as string(debug.Stack()), its stack trace.
+// a string, such as string(debug.Stack()), its stack trace. Without one, the record gets the stack trace that
+// another attribute holds: debug.Stack() as bytes, or an error that prints its frames for %+v, as those of pkg/errors do.
 func (l *Logger) Error(msg string, attrs ...slog.Attr) {
 	if l.Enabled(record.Error) {
 		l.log(record.Error, msg, attrs)

@@ -2,6 +2,7 @@ package encode
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -38,6 +39,7 @@ type Line struct {
 	// Kept back until Finish, as JSON, so that they close the body in a fixed order.
 	err, stack, caller []byte
 	time               []byte // what Start was given, where the key time cannot say it
+	found              []byte // a stack trace in a field's value, see noteStack
 	foreign            bool
 
 	cut []byte // the result of a cut
@@ -55,13 +57,14 @@ func GetLine() *Line { return lines.Get().(*Line) }
 
 // Free gives l back to the pool; neither l nor what Finish returned may be used afterwards.
 func (l *Line) Free() {
-	if cap(l.buf)+cap(l.cut)+cap(l.head.text)+cap(l.stack)+cap(l.err)+16*cap(l.names) <= keepSize {
+	if cap(l.buf)+cap(l.cut)+cap(l.head.text)+cap(l.stack)+cap(l.found)+cap(l.err)+16*cap(l.names) <= keepSize {
 		lines.Put(l)
 	}
 }
 
 func (l *Line) reset() {
 	l.buf, l.err, l.stack, l.caller, l.time = l.buf[:0], l.err[:0], l.stack[:0], l.caller[:0], l.time[:0]
+	l.found = l.found[:0]
 	l.keys.reset()
 	l.cache.same, l.prefix = 0, nil
 	l.skip, l.foreign, l.Parsed = 0, false, false
@@ -69,6 +72,13 @@ func (l *Line) reset() {
 
 // Level returns what Start was given, Info for a level that was not set.
 func (l *Line) Level() record.Level { return l.level }
+
+// SetLevel changes the level of a record that has no open group.
+func (l *Line) SetLevel(level record.Level) {
+	at := bytes.Index(l.buf, []byte(jsonline.HeadLevel)) + len(jsonline.HeadLevel)
+	l.buf = slices.Replace(l.buf, at, at+len(jsonline.LevelNames[l.level]), []byte(jsonline.LevelNames[level])...)
+	l.level = level
+}
 
 // Logger returns the name of the logger that Start was given. It may alias l.
 func (l *Line) Logger() []byte {
@@ -228,6 +238,7 @@ func (l *Line) Any(key string, v any) {
 		l.Str(key, s)
 		return
 	}
+	l.noteStack(key, v)
 	b := l.value(key)
 	*b = AppendValue(*b, v)
 }
@@ -239,6 +250,7 @@ func (l *Line) Printed(key string, v any) {
 	case nil, string, bool, int, int64, float64, time.Time, time.Duration:
 		l.Any(key, v)
 	default:
+		l.noteStack(key, v)
 		b := l.value(key)
 		if err, ok := v.(error); ok {
 			*b = appendError(*b, err)
@@ -262,6 +274,7 @@ func (l *Line) Err(err error) {
 	if err == nil {
 		return
 	}
+	l.noteStack("error", err)
 	b := &l.err
 	if len(l.err) > 0 {
 		b = l.value("error")
@@ -348,13 +361,17 @@ func (l *Line) Finish(max int) []byte {
 	if len(l.groups) > 0 { // the call alone costs a short record several percent
 		l.CloseGroups()
 	}
-	if len(l.time)+len(l.err)+len(l.stack)+len(l.caller) > 0 {
+	if len(l.time)+len(l.err)+len(l.stack)+len(l.found)+len(l.caller) > 0 {
 		if len(l.time) > 0 {
 			b := l.value("time")
 			*b = append(*b, l.time...)
 		}
 		l.buf = appendLate(l.buf, `,"error":`, l.err)
-		l.buf = appendLate(l.buf, `,"stack":`, l.stack)
+		stack := l.stack
+		if len(stack) == 0 {
+			stack = l.found
+		}
+		l.buf = appendLate(l.buf, `,"stack":`, stack)
 		l.buf = appendLate(l.buf, `,"caller":`, l.caller)
 	}
 	if l.foreign {

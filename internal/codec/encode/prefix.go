@@ -14,6 +14,7 @@ type Prefix struct {
 	groups             []group // offsets within text
 	skip               int
 	err, stack, caller []byte
+	found              []byte
 }
 
 // NewPrefix returns parent, which may be nil, followed by what build adds to the Line that it is
@@ -27,7 +28,7 @@ func NewPrefix(parent *Prefix, build func(*Line)) *Prefix {
 	build(l)
 	p := &Prefix{
 		text: slices.Clone(l.buf[1:]), names: slices.Clone(l.names), groups: slices.Clone(l.groups), skip: l.skip,
-		err: slices.Clone(l.err), stack: slices.Clone(l.stack), caller: slices.Clone(l.caller),
+		err: slices.Clone(l.err), stack: slices.Clone(l.stack), caller: slices.Clone(l.caller), found: slices.Clone(l.found),
 	}
 	for i, name := range p.names {
 		p.names[i] = strings.Clone(name)
@@ -55,6 +56,7 @@ func (l *Line) Prefix(p *Prefix) {
 	}
 	l.skip = p.skip
 	l.err, l.stack, l.caller = append(l.err, p.err...), append(l.stack, p.stack...), append(l.caller, p.caller...)
+	l.found = append(l.found, p.found...)
 	if len(l.names) > indexFrom {
 		l.buildIndex()
 	}

@@ -1,0 +1,153 @@
+package encode
+
+import (
+	"bytes"
+	"fmt"
+	"reflect"
+	"runtime"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// noteStack keeps the stack trace that a field's value holds, for a record that is given none. The field itself is
+// stored as any other. The first counts, but bytes under the key stack come before all others.
+func (l *Line) noteStack(key string, v any) {
+	switch v := v.(type) {
+	case error:
+		if len(l.stack)+len(l.found) == 0 {
+			budget := maxWrapped
+			if stack := innermostStack(v, &budget, printedFrames); stack != "" {
+				l.found = jsonline.AppendString(l.found, stack)
+			}
+		}
+	case []byte:
+		if key == "stack" && bytes.Contains(v, []byte("\n\t")) && utf8.Valid(v) || len(l.found) == 0 && isGoroutineDump(v) {
+			l.found = jsonline.AppendString(l.found[:0], string(v))
+		}
+	}
+}
+
+var goroutineHead = lazyregexp.New(`^goroutine \d+ [^\n]*\]:\n`)
+
+func isGoroutineDump(b []byte) bool {
+	return bytes.HasPrefix(b, []byte("goroutine ")) && goroutineHead.Match(b)
+}
+
+// StackOf returns the stack trace of err, or of the innermost error in it that has one. An error has one if a method
+// StackTrace, Callers or Stack returns it, or if %+v prints more lines than its message has.
+func StackOf(err error) string {
+	budget := maxWrapped
+	return innermostStack(err, &budget, ownStack)
+}
+
+// maxWrapped is how many errors are searched for a stack: an error may wrap itself.
+const maxWrapped = 100
+
+func innermostStack(err error, budget *int, own func(error) string) string {
+	defer func() { _ = recover() }() // the methods are the program's, and err may be a nil pointer
+	if *budget--; err == nil || *budget < 0 {
+		return ""
+	}
+	var wrapped []error
+	switch err := err.(type) {
+	case interface{ Unwrap() error }:
+		wrapped = []error{err.Unwrap()}
+	case interface{ Unwrap() []error }:
+		wrapped = err.Unwrap()
+	}
+	for _, inner := range wrapped {
+		if stack := innermostStack(inner, budget, own); stack != "" {
+			return stack
+		}
+	}
+	return own(err)
+}
+
+func ownStack(err error) string {
+	if stack, ok := stackByMethod(err); ok {
+		return stack
+	}
+	if text := fmt.Sprintf("%+v", err); strings.Count(text, "\n") > strings.Count(err.Error(), "\n") {
+		return text
+	}
+	return ""
+}
+
+// printedFrames returns the frames of an error that prints them for %+v, as slog's text handler has it do. Every log call
+// with an error comes here, so others cost no reflection. The message is left out: ReplaceAttr may hide it by its key.
+func printedFrames(err error) string {
+	if _, ok := err.(fmt.Formatter); !ok {
+		return ""
+	}
+	if stack, ok := stackByMethod(err); ok {
+		return framesIn(stack)
+	}
+	return framesIn(fmt.Sprintf("%+v", err))
+}
+
+// framesIn returns the lines of text that name a place in a source file, each with the function's line before it.
+func framesIn(text string) string {
+	var b strings.Builder
+	var function string
+	for line := range strings.Lines(text) {
+		trimmed := strings.TrimSpace(line)
+		switch {
+		case line[0] != '\t' && line[0] != ' ' || !isPlace(trimmed):
+			function = trimmed
+			continue
+		case strings.Contains(function, ".") && (!strings.Contains(function, " ") || strings.HasSuffix(function, ")")):
+			b.WriteString(function + "\n")
+		}
+		b.WriteString("\t" + trimmed + "\n")
+		function = ""
+	}
+	return b.String()
+}
+
+func isPlace(line string) bool {
+	_, rest, ok := strings.Cut(line, ".go:")
+	if !ok {
+		_, rest, _ = strings.Cut(line, ".s:")
+	}
+	return rest != "" && '0' <= rest[0] && rest[0] <= '9' && !strings.Contains(rest, ": ")
+}
+
+func stackByMethod(err error) (string, bool) {
+	// By reflection, because each library has a type of its own for the result. The names are constants so
+	// that the linker can still drop unused methods.
+	v := reflect.ValueOf(err)
+	for _, m := range []reflect.Value{v.MethodByName("StackTrace"), v.MethodByName("Callers"), v.MethodByName("Stack")} {
+		if !m.IsValid() || m.Type().NumIn() != 0 || m.Type().NumOut() != 1 {
+			continue
+		}
+		switch stack := m.Call(nil)[0]; {
+		case stack.Kind() == reflect.String:
+			return stack.String(), true
+		case stack.Kind() != reflect.Slice:
+		case stack.Type().Elem().Kind() == reflect.Uint8:
+			return string(stack.Bytes()), true
+		case stack.Type().Elem().Kind() == reflect.Uintptr:
+			pcs := make([]uintptr, stack.Len())
+			for i := range pcs {
+				pcs[i] = uintptr(stack.Index(i).Uint())
+			}
+			return FormatFrames(pcs), true
+		}
+	}
+	return "", false
+}
+
+// FormatFrames writes a stack in the runtime's layout, which error grouping reads.
+func FormatFrames(pcs []uintptr) string {
+	var b strings.Builder
+	frames := runtime.CallersFrames(pcs)
+	for more := len(pcs) > 0; more; {
+		var f runtime.Frame
+		f, more = frames.Next()
+		fmt.Fprintf(&b, "%s(...)\n\t%s:%d\n", f.Function, f.File, f.Line)
+	}
+	return b.String()
+}
