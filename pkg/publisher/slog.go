@@ -25,7 +25,8 @@ const loggerKey = "logger"
 // wait until the record is delivered, up to CloseTimeout.
 //
 // Other text of package log is at info, unless it begins with a level of warn or worse, as "[ERROR] no cache" does. A
-// panic with its stack trace, as net/http logs it, is one record at level error.
+// call that returns is an error at most, and "err: <nil>" or "error: 0.01" is none. A panic with its stack trace, as net/http
+// logs it, is one record at level error.
 func (p *Publisher) SlogHandler() slog.Handler { return &slogHandler{pub: p, prefix: p.fields} }
 
 type slogHandler struct {
@@ -108,9 +109,9 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 	var stated parse.Statement
 	if std != 0 {
 		r.Message = encode.RedactURLs(r.Message)
-		stated = parse.Stated(r.Message)
+		stated = parse.Stated(r.Message, true)
 		if stated.Level != 0 {
-			level, r.Message = max(level, stated.Level), stated.Message
+			level, r.Message = max(level, min(stated.Level, record.Error)), stated.Message // the call returns
 		}
 	}
 	switch {

@@ -27,8 +27,25 @@ type LineOptions struct {
 	Plain bool
 	// Attrs are added to each record.
 	Attrs []slog.Attr
+	// Keys are for an encoder whose JSON keys are renamed.
+	Keys Keys
 
 	traceWait time.Duration // of tests; 0 is that of package lines
+}
+
+// Keys are the names that an encoder gives the parts of a JSON line, such as zap's MessageKey or zerolog's LevelFieldName.
+// Case matters. Where one is empty, the usual names count; where it is set, keys of the usual names are ordinary fields.
+type Keys struct {
+	Time, Level, Msg, Logger, Error, Stack, Caller string
+}
+
+// keys returns nil if no name is set.
+func (o LineOptions) keys() *parse.Keys {
+	if o.Keys == (Keys{}) {
+		return nil
+	}
+	keys := parse.Keys(o.Keys)
+	return &keys
 }
 
 // A Writer makes a record of each line that is written to it. It is an [io.Writer] for package log,
@@ -38,21 +55,22 @@ type LineOptions struct {
 //	zap.New(zapcore.NewCore(encoder, pub.Writer(publisher.LineOptions{}), zap.InfoLevel))
 //
 // A line that is a JSON object keeps its fields: time, level, message, logger, error, stack and
-// caller are found under the names that these libraries give them. Any other line is a message, whose
-// level, time and logger are read from its beginning where it has them.
+// caller are found under the names that these libraries give them, or under [LineOptions.Keys]. Any other line is a
+// message, whose level, time and logger are read from its beginning where it has them.
 //
 // It is for concurrent use. A line may come in pieces; pieces from several goroutines at once are
 // joined in the order in which they come.
 type Writer struct {
 	p     *Publisher
 	o     LineOptions
+	keys  *parse.Keys
 	mu    sync.Mutex
 	split parse.Splitter // guarded by mu
 }
 
 // Writer returns a writer whose lines become records.
 func (p *Publisher) Writer(o LineOptions) *Writer {
-	return &Writer{p: p, o: o, split: parse.Splitter{Max: p.cfg.MaxRecord, MaxObject: p.maxObject()}}
+	return &Writer{p: p, o: o, keys: o.keys(), split: parse.Splitter{Max: p.cfg.MaxRecord, MaxObject: p.maxObject()}}
 }
 
 // maxObject is how much of a JSON line is gathered. ReplaceAttr finds no keys in the parts of one.
@@ -102,8 +120,9 @@ func (w *Writer) whole(b []byte, std record.Level) {
 	several := b[0] != '{' && !w.o.Plain && bytes.IndexByte(text, '\n') >= 0
 	var stated parse.Statement
 	timed := '0' <= b[0] && b[0] <= '9' // adopt finds the level behind a time
-	if several || std != 0 && !w.o.Plain && !timed {
-		stated = parse.Stated(string(text))
+	stdlog := std != 0
+	if several || stdlog && !w.o.Plain && !timed {
+		stated = parse.Stated(string(text), stdlog)
 	}
 	switch {
 	case std >= record.Fatal:
@@ -112,15 +131,15 @@ func (w *Writer) whole(b []byte, std record.Level) {
 		w.submit(l)
 	case several && isConsoleEvent():
 		text, stack := cutStack(text)
-		l := w.adopt(text)
+		l := w.adopt(text, false)
 		l.Stack(string(stack))
 		w.submit(l)
-	case stated.Level != 0 && len(text) <= w.p.cfg.MaxRecord && (std != 0 || isOneEvent(stated)):
-		w.submit(w.stated(stated))
-	case std != 0 && w.p.cfg.ReplaceAttr != nil: // a secret may span lines
-		w.line(text, 0)
+	case stated.Level != 0 && len(text) <= w.p.cfg.MaxRecord && (stdlog || isOneEvent(stated)):
+		w.submitAdopted(w.stated(stated, stdlog), stdlog)
+	case stdlog && w.p.cfg.ReplaceAttr != nil: // a secret may span lines
+		w.lineOf(text, 0, stdlog)
 	default:
-		w.events(b)
+		w.events(b, stdlog)
 	}
 }
 
@@ -133,8 +152,8 @@ func isOneEvent(s parse.Statement) bool {
 }
 
 // stated is adopt for text that states a level.
-func (w *Writer) stated(s parse.Statement) *encode.Line {
-	l := w.adopt([]byte(s.Message))
+func (w *Writer) stated(s parse.Statement, stdlog bool) *encode.Line {
+	l := w.adopt([]byte(s.Message), stdlog)
 	if level := max(s.Level, w.o.Level); l.Level() < s.Level || s.Panic && l.Level() != level {
 		l.Start(w.p.clock.now(), level, w.o.Logger, s.Message)
 	}
@@ -151,7 +170,7 @@ func redactURLs(b []byte) []byte {
 }
 
 // events makes records of whole lines.
-func (w *Writer) events(b []byte) {
+func (w *Writer) events(b []byte, stdlog bool) {
 	for len(b) > 0 {
 		end := bytes.IndexByte(b, '\n')
 		whole := w.p.cfg.ReplaceAttr != nil
@@ -161,10 +180,10 @@ func (w *Writer) events(b []byte) {
 			}
 		}
 		if whole {
-			w.line(bytes.TrimRight(b[:end], "\r"), 0)
+			w.lineOf(bytes.TrimRight(b[:end], "\r"), 0, stdlog)
 		} else {
 			split := parse.Splitter{Max: w.p.cfg.MaxRecord}
-			split.Feed(b[:end+1], w.line)
+			split.Feed(b[:end+1], func(text []byte, part int) { w.lineOf(text, part, stdlog) })
 		}
 		b = b[end+1:]
 	}
@@ -190,13 +209,16 @@ func (w *Writer) isIndentedObject(b []byte) bool {
 // maxEventDepth is the limit of encoding/json.
 const maxEventDepth = 10000
 
-func (w *Writer) line(text []byte, part int) {
+func (w *Writer) line(text []byte, part int) { w.lineOf(text, part, false) }
+
+// lineOf makes a record of a line. stdlog says that it is from a call of package log that returns.
+func (w *Writer) lineOf(text []byte, part int, stdlog bool) {
 	if len(bytes.TrimSpace(text)) == 0 {
 		return
 	}
 	text = redactURLs(text) // it may have come in pieces
 	if part == 0 && !w.o.Plain {
-		w.submit(w.adopt(text))
+		w.submitAdopted(w.adopt(text, stdlog), stdlog)
 		return
 	}
 	l := encode.GetLine()
@@ -207,10 +229,23 @@ func (w *Writer) line(text []byte, part int) {
 	w.submit(l)
 }
 
-func (w *Writer) adopt(text []byte) *encode.Line {
+func (w *Writer) adopt(text []byte, stdlog bool) *encode.Line {
 	l := encode.GetLine()
-	parse.Adopt(l, text, parse.Defaults{Time: w.p.clock.now(), Level: w.o.Level, Logger: w.o.Logger})
+	parse.Adopt(l, text, parse.Defaults{Time: w.p.clock.now(), Level: w.o.Level, Logger: w.o.Logger, Stdlog: stdlog, Keys: w.keys})
 	return l
+}
+
+// submitAdopted is submit for a record whose level is from its text. A call of package log that returns is an error at
+// most. It waits for delivery all the same: os.Exit may follow "FATAL: ...".
+func (w *Writer) submitAdopted(l *encode.Line, stdlog bool) {
+	if !stdlog || l.Level() <= max(record.Error, w.o.Level) {
+		w.submit(l)
+		return
+	}
+	l.SetLevel(max(record.Error, w.o.Level))
+	if w.p.admitLine(l, w.o.Attrs) {
+		w.p.accept(l, lastCall)
+	}
 }
 
 func (w *Writer) submit(l *encode.Line) {
@@ -275,6 +310,7 @@ func (p *Publisher) Lines(ctx context.Context, r io.Reader, o LineOptions) error
 		Logger:    o.Logger,
 		Level:     o.Level,
 		Plain:     o.Plain,
+		Keys:      o.keys(),
 		MaxRecord: p.cfg.MaxRecord,
 		MaxObject: p.maxObject(),
 		TraceWait: o.traceWait,

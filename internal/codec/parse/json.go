@@ -102,6 +102,7 @@ func place(key []byte) int {
 
 // An object is one JSON line.
 type object struct {
+	keys    *Keys
 	found   [len(jsonKeys)][]byte // the values of jsonKeys, as JSON
 	used    [len(jsonKeys)]bool   // which of them have filled a slot
 	dialect dialect
@@ -118,7 +119,7 @@ type object struct {
 
 // adoptJSON starts dst as the record that raw stands for. It returns false if raw is no JSON object.
 func adoptJSON(dst *encode.Line, raw []byte, d Defaults) bool {
-	var o object
+	o := object{keys: keysOf(raw, d.Keys)}
 	if !jsonline.ScanObject(raw, o.note) {
 		return false
 	}
@@ -146,14 +147,14 @@ func adoptJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 
 // levelOfObject returns the level of a JSON line of which only the beginning is there.
 func levelOfObject(raw []byte) record.Level {
-	var o object
+	o := object{keys: keysOf(raw, nil)}
 	jsonline.ScanObject(raw, o.note)
 	o.fill()
 	return o.level
 }
 
 func (o *object) note(key, value []byte) {
-	i := place(jsonline.Unescape(key))
+	i := o.keys.place(jsonline.Unescape(key))
 	if i < 0 {
 		return
 	}
@@ -294,7 +295,7 @@ func (o *object) inner() []byte {
 func (o *object) fields(dst *encode.Line, raw []byte) {
 	jsonline.ScanObject(raw, func(key, value []byte) {
 		key = jsonline.Unescape(key)
-		if i := place(key); i >= 0 && o.used[i] && &value[0] == &o.found[i][0] { // of a key that comes twice only one is used
+		if i := o.keys.place(key); i >= 0 && o.used[i] && &value[0] == &o.found[i][0] { // of a key that comes twice only one is used
 			if o.spread != nil && &value[0] == &o.spread[0] {
 				jsonline.ScanObject(value, func(key, value []byte) {
 					if string(key) != "message" {

@@ -24,7 +24,10 @@ func (o *object) preferOwnKeys(raw []byte) {
 		return
 	}
 	prefer := func(at int) {
-		own := place(jsonline.Bytes(keys[at]))
+		own := o.keys.place(jsonline.Bytes(keys[at]))
+		if own < 0 { // the encoder has another name for it
+			return
+		}
 		for i := range own { // those that would come first stay fields
 			if jsonKeys[i].slot == jsonKeys[own].slot {
 				o.found[i] = nil
@@ -39,7 +42,7 @@ func (o *object) preferOwnKeys(raw []byte) {
 	}
 	stamped := keys[stamp] == "time"
 	msg := slices.IndexFunc(keys[2:], func(k string) bool { return k != "logger" && k != "caller" && k != "func" }) + 2
-	second := place(jsonline.Bytes(keys[1]))
+	second := o.keys.place(jsonline.Bytes(keys[1]))
 	if second >= 0 && jsonKeys[second].slot == slotTime && (keys[msg] == "msg" || keys[msg] == "message") && !(stamped && keys[1] == "time") {
 		prefer(1)
 		prefer(msg)

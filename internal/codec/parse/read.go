@@ -17,6 +17,7 @@ type Options struct {
 	Logger    string
 	Level     record.Level     // zero: info
 	Plain     bool             // every line is a record with the line as its message, whatever it says
+	Keys      *Keys            // of JSON lines; nil: the usual ones
 	MaxRecord int              // bytes of a record, beyond which a line becomes several
 	MaxObject int              // see Splitter
 	TraceWait time.Duration    // how long an unfinished stack trace waits for its next line; zero: 300 ms

@@ -169,7 +169,7 @@ func (s *sink) block(b *block) {
 		f.complete(b)
 	}
 	l := encode.GetLine()
-	d := Defaults{Time: cmp.Or(b.envelope.time, s.timeOf(b.at)), Level: s.o.Level, Logger: s.o.Logger}
+	d := Defaults{Time: cmp.Or(b.envelope.time, s.timeOf(b.at)), Level: s.o.Level, Logger: s.o.Logger, Keys: s.o.Keys}
 	if len(b.rest) > 0 || !d.startJSON(l, b.message) {
 		d.startBlock(l, b)
 		if b.head.level == 0 && !b.head.logfmt && len(b.rest) == 0 {

@@ -62,7 +62,7 @@ func (s *sink) preview() {
 	}
 	s.joiner.flush()
 	l := encode.GetLine()
-	d := Defaults{Time: u.since, Level: s.o.Level, Logger: s.o.Logger}
+	d := Defaults{Time: u.since, Level: s.o.Level, Logger: s.o.Logger, Keys: s.o.Keys}
 	if text := withoutColours(line); s.o.Plain {
 		d.start(l, head{}, line)
 	} else if !d.startJSON(l, text) {
