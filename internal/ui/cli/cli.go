@@ -58,12 +58,6 @@ func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	if err == nil {
 		return 0
 	}
-	switch { // in cobra's words
-	case strings.Contains(err.Error(), " arg(s)"):
-		err = fmt.Errorf("wrong number of arguments; it is: %s", c.UseLine())
-	case c != root && strings.HasPrefix(err.Error(), "unknown command"):
-		err = fmt.Errorf("unexpected argument %q; it is: %s", c.Flags().Arg(0), c.UseLine())
-	}
 	var exit *Exit
 	coded := errors.As(err, &exit)
 	if !coded || exit.Err != nil {
@@ -115,13 +109,13 @@ func flagError(c *cobra.Command, err error) error {
 	if stray := c.ValidateArgs(c.Flags().Args()); stray != nil && c.Flags().NArg() > 0 {
 		return stray
 	}
-	name, unknown := strings.CutPrefix(err.Error(), "unknown flag: --")
-	if !unknown {
+	unknown, ok := errors.AsType[*pflag.NotExistError](err)
+	if !ok || unknown.GetSpecifiedShortnames() != "" {
 		return err
 	}
 	known := make(map[string]bool)
 	c.Flags().VisitAll(func(f *pflag.Flag) { known[f.Name] = true })
-	if near := settings.Nearest(name, maps.Keys(known)); near != "" {
+	if near := settings.Nearest(unknown.GetSpecifiedName(), maps.Keys(known)); near != "" {
 		return fmt.Errorf("%w; did you mean --%s?", err, near)
 	}
 	return err

@@ -20,7 +20,7 @@ func newConfigCommand() *cobra.Command {
 and shows every setting with its value and its origin: a flag, a variable, or
 the default. Secrets are masked. When something is wrong with the settings, it
 says so and ends with 2.`,
-		Args:        cobra.NoArgs,
+		Args:        cli.NoArgs,
 		Annotations: map[string]string{cli.FlagsOf: "logbraid collect"},
 	}
 	asJSON := addJSONFlag(c.Flags())

@@ -32,7 +32,7 @@ func addDeprecated(root *cobra.Command) {
 // newTailCommand is "logs" for new records only: over NATS, or with --dir from the files.
 func newTailCommand() *cobra.Command {
 	c := newLogsCommand()
-	c.Use, c.Hidden, c.Args = "tail", true, cobra.NoArgs
+	c.Use, c.Hidden, c.Args = "tail", true, cli.NoArgs
 	c.Short, c.Long, c.Example = `Deprecated: use "logbraid logs -f" or "logbraid logs --nats-url URL"`, "", ""
 	cli.RenamedFlag(c, "field", "where")
 	c.PreRunE = func(c *cobra.Command, _ []string) error {

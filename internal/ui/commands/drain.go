@@ -29,7 +29,7 @@ for a container that ends after the workers beside it, as a sidecar of Kubernete
 Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 3 a file was damaged and records may be missing.`,
 		Example: `  logbraid drain --nats-url nats://127.0.0.1:4222 /var/lib/etl/buffer`,
-		Args:    cobra.ExactArgs(1),
+		Args:    cli.ExactArgs(1),
 	}
 	asJSON := addJSONFlag(c.Flags())
 	atEnd := c.Flags().Bool("at-end", false, "drain on SIGTERM, not now; a second signal interrupts")

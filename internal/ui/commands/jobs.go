@@ -39,7 +39,7 @@ The status is one of:
   logbraid jobs --failed --since yesterday
   logbraid jobs --app backup --tail 7
   logbraid logs --job 2 --level error`,
-		Args: cobra.NoArgs,
+		Args: cli.NoArgs,
 	}
 	var q question
 	var failed bool

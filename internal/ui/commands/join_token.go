@@ -10,6 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
 func newJoinTokenCommand() *cobra.Command {
@@ -26,7 +27,7 @@ workers are then disconnected within seconds and keep their records buffered.`,
 		Example: `  logbraid join-token --dir logs
   logbraid join-token --dir logs | ssh node2 'umask 077; cat > join-token'
   logbraid join-token --dir logs --revoke`,
-		Args: cobra.NoArgs,
+		Args: cli.NoArgs,
 	}
 	addDirFlag(c.Flags())
 	revoke := c.Flags().Bool("revoke", false, "invalidate all earlier tokens")

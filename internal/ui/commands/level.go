@@ -27,7 +27,7 @@ its output, unless it uses the Go publisher or the Python module.`,
   logbraid level etl.load=debug,etl.sql=info --worker 'w*'
   logbraid level reset
   logbraid level debug --nats-url nats://logs.example.com`,
-		Args: cobra.ExactArgs(1),
+		Args: cli.ExactArgs(1),
 	}
 	var change control.LevelRequest
 	fs := c.Flags()

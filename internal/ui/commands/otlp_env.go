@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/internal/input/otlpin"
+	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
 func newOTLPEnvCommand() *cobra.Command {
@@ -20,7 +21,7 @@ the directory and survives restarts.`,
 		Example: `  env $(logbraid otlp-env) java -javaagent:opentelemetry-javaagent.jar -jar app.jar
   logbraid otlp-env --endpoint http://collector:4318/v1/logs > otlp.env
   logbraid otlp-env --token`,
-		Args: cobra.NoArgs,
+		Args: cli.NoArgs,
 	}
 	var s struct {
 		Token string `envconfig:"LOGBRAID_OTLP_TOKEN"`

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/internal/admin/page"
+	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
 func newPageCommand() *cobra.Command {
@@ -17,7 +18,7 @@ status page. On a loopback address the token changes at each start; on any other
 it survives restarts.`,
 		Example: `  logbraid page --dir /var/log/etl
   logbraid page --host logs.example.com:8080`,
-		Args: cobra.NoArgs,
+		Args: cli.NoArgs,
 	}
 	host := c.Flags().String("host", "", "print this `HOST[:PORT]` instead, such as a container's published port")
 	addDirFlag(c.Flags())

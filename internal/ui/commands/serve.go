@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/internal/admin/page"
+	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
 func newServeCommand() *cobra.Command {
@@ -20,7 +21,7 @@ collector, until it is interrupted. It writes no file. Open the URL that it
 prints: it holds the token, if the page needs one.`,
 		Example: `  logbraid serve --dir logs
   logbraid serve --dir a --dir b --http 8080`,
-		Args: cobra.NoArgs,
+		Args: cli.NoArgs,
 	}
 	s := struct {
 		HTTP string `envconfig:"LOGBRAID_HTTP"`

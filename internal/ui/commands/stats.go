@@ -33,7 +33,7 @@ The time from the log call to the file is that of the oldest record of each batc
 When a worker's clock is ahead of the collector's, it counts as 0.`,
 		Example: `  logbraid stats --dir /var/log/etl
   logbraid stats --http 10.0.0.7:9464 --json | jq .totals`,
-		Args: cobra.NoArgs,
+		Args: cli.NoArgs,
 	}
 	asJSON := addJSONFlag(c.Flags())
 	all := c.Flags().Bool("all", false, "list every run, however many there are")
@@ -70,7 +70,7 @@ reason. Health is about the present: "logbraid stats" shows whether the log is
 complete. It finds the collector as stats does, so a container's health check
 needs no settings of its own.`,
 		Example: `  HEALTHCHECK CMD ["collector", "healthcheck"]`,
-		Args:    cobra.NoArgs,
+		Args:    cli.NoArgs,
 	}
 	addControlFlags(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {

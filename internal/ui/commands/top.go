@@ -8,6 +8,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/ui/top"
 )
 
@@ -24,7 +25,7 @@ workers; up and down choose one, enter shows its log. There e goes to the previo
 error, n to the next, f to the live log, and escape back. q quits.`,
 		Example: `  logbraid top
   logbraid top --dir /var/log/etl`,
-		Args: cobra.NoArgs,
+		Args: cli.NoArgs,
 	}
 	addControlFlags(c.Flags())
 	c.Flags().Lookup("dir").Usage = "The log directory. Several are shown as one log. [$LOGBRAID_DIR]"

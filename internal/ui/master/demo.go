@@ -36,7 +36,7 @@ Exit codes: 0 all is well, 1 failure, 2 usage or settings, 3 records are or may
 be missing, 130 interrupted.`,
 		Example: `  logbraid demo
   logbraid demo --trials 1000 --dir /tmp/logs`,
-		Args: cobra.NoArgs,
+		Args: cli.NoArgs,
 	}
 	cli.AddSettings(c.Flags(), new(options))
 	for name, text := range map[string]string{ // see newOptions
@@ -145,7 +145,7 @@ func newTrialCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    "trial SEED NUMBER",
 		Hidden: true,
-		Args:   cobra.ExactArgs(2),
+		Args:   cli.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			seed, err := strconv.ParseUint(args[0], 10, 64)
 			if err != nil {

@@ -24,7 +24,7 @@ import (
 // checkpoint that moved when a line was written, as in a pipeline, would pass what still waits in the pipe. The end of the input
 // ends such a read, also while it waits for records: Windows has no signal for that.
 func readCommand() *cobra.Command {
-	c := &cobra.Command{Use: "read", Short: "Write the records of a log directory", Args: cobra.NoArgs}
+	c := &cobra.Command{Use: "read", Short: "Write the records of a log directory", Args: cli.NoArgs}
 	var cfg consumer.Config
 	var since string
 	var names []string

@@ -74,7 +74,7 @@ const (
 
 // serveCommand is setup_logging: the relay of one job, and unless it sends elsewhere the master of the directory or a share in it.
 func serveCommand() *cobra.Command {
-	c := &cobra.Command{Use: "serve", Short: "Write the log of a Python program", Args: cobra.NoArgs}
+	c := &cobra.Command{Use: "serve", Short: "Write the log of a Python program", Args: cli.NoArgs}
 	fs := c.Flags()
 	cli.AddSettings(fs, new(embedded.Config))
 	script := fs.String("script", "python", "the default of --app")

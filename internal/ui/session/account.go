@@ -31,7 +31,7 @@ func (s *session) report(closeErr error) *report {
 		maps.DeleteFunc(undelivered, func(id record.Identity, _ uint64) bool {
 			return slices.ContainsFunc(s.members, func(m *member) bool { return m.Output.Run == id.Run && m.Output.Left && m.Output.Buffered == 0 })
 		})
-		if len(undelivered) == 0 && closeErr.Error() == e.Error() {
+		if len(undelivered) == 0 && isOnly(closeErr, e) {
 			closeErr = nil
 		}
 	}
@@ -148,4 +148,12 @@ func (r *row) add(t collector.Totals) {
 	r.Dropped += t.Dropped - min(t.Dropped, t.Excess) // given up by the publisher, but written all the same
 	r.Lost += t.Lost
 	r.Unseen += t.Unseen
+}
+
+// isOnly reports whether err is target, or a join of nothing else.
+func isOnly(err, target error) bool {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		return !slices.ContainsFunc(joined.Unwrap(), func(e error) bool { return !isOnly(e, target) })
+	}
+	return err == target
 }

@@ -1,0 +1,25 @@
+package cli
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+)
+
+// NoArgs is [cobra.NoArgs] with an error that shows the usage.
+func NoArgs(c *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		return fmt.Errorf("unexpected argument %q; it is: %s", args[0], c.UseLine())
+	}
+	return nil
+}
+
+// ExactArgs is [cobra.ExactArgs] with an error that shows the usage.
+func ExactArgs(n int) cobra.PositionalArgs {
+	return func(c *cobra.Command, args []string) error {
+		if len(args) != n {
+			return fmt.Errorf("wrong number of arguments; it is: %s", c.UseLine())
+		}
+		return nil
+	}
+}
