@@ -133,7 +133,12 @@ func FuzzRequest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte, isJSON bool) {
 		var err error
 		if isJSON {
-			if body, err = fromJSON(body); err != nil {
+			valid := json.Valid(body)
+			body, err = fromJSON(body)
+			if err != nil && valid && strings.Contains(err.Error(), ": expected ") {
+				t.Fatalf("valid JSON: %v", err)
+			}
+			if err != nil {
 				return
 			}
 		}
