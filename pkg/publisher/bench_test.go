@@ -2,6 +2,7 @@ package publisher
 
 import (
 	"fmt"
+	"io"
 	"log/slog"
 	"runtime"
 	"testing"
@@ -125,6 +126,7 @@ func BenchmarkFrontEnds(b *testing.B) {
 	quiet := plain.With("logger", "quiet")
 	l, _ := newLogrus()
 	p.InstallLogrus(l)
+	err := fmt.Errorf("load: %w", io.EOF)
 	event := []byte(`{"level":"info","rows":120,"table":"orders","time":"2026-11-21T10:00:00Z","message":"` + benchMessage + "\"}\n")
 	for _, c := range []struct {
 		name string
@@ -135,6 +137,7 @@ func BenchmarkFrontEnds(b *testing.B) {
 		}},
 		{"slog", func() { plain.Info(benchMessage, "rows", 120, "table", "orders", "took", 0.25) }},
 		{"slog-with", func() { with.Info(benchMessage, "rows", 120, "table", "orders", "took", 0.25) }},
+		{"slog-error", func() { plain.Warn(benchMessage, "rows", 120, "error", err) }},
 		{"slog-bare", func() { plain.Info(benchMessage) }},
 		{"slog-filtered", func() { quiet.Info(benchMessage) }},
 		{"log", func() { std.Print(benchMessage) }},
