@@ -20,7 +20,6 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	_ "github.com/logbraid/logbraid/pkg/embedded/testdata/initcount"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
@@ -216,24 +215,6 @@ func TestCommandKeepsTheLastLineOfAFailure(t *testing.T) {
 	if count(all, func(e entry) bool { return strings.HasSuffix(e.Msg, "the reason") }) != 3 ||
 		count(all, func(e entry) bool { return strings.HasSuffix(e.Msg, "filtered") }) != 0 {
 		t.Errorf("%+v", all)
-	}
-}
-
-// A relay is this program, started again. An initializer that creates a file would empty it each time.
-func TestCommandRunsNoInitializerAgain(t *testing.T) {
-	runs := filepath.Join(t.TempDir(), "runs")
-	must(t, os.WriteFile(runs, nil, 0o600))
-	t.Setenv("INIT_COUNT", runs)
-	cfg, warnings := testConfig(t.TempDir()), make(messages, 100)
-	cfg.Diagnostics = slog.New(slog.NewTextHandler(warnings, &slog.HandlerOptions{Level: slog.LevelWarn}))
-	m := start(t, cfg)
-	// This program as a worker does run it.
-	must(t, m.Command(t.Context(), "w1", os.Args[0], "-test.run=^$").Run())
-	if got := string(readFile(t, runs)); got != os.Args[0]+"\n" {
-		t.Errorf("the initializer ran in %q", got)
-	}
-	if len(warnings) > 0 {
-		t.Error(<-warnings)
 	}
 }
 

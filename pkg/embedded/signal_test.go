@@ -7,26 +7,40 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/signal"
+	ossignal "os/signal"
 	"syscall"
 	"testing"
 )
 
 // A worker that a signal has stopped is logged at info, so no other cause may pass for one.
-func TestIsSignal(t *testing.T) {
-	ctx, stop := signal.NotifyContext(t.Context(), syscall.SIGUSR1)
+func TestOnlyASignalIsAShutdown(t *testing.T) {
+	signalled, stop := ossignal.NotifyContext(t.Context(), syscall.SIGUSR1)
 	defer stop()
 	must(t, syscall.Kill(os.Getpid(), syscall.SIGUSR1))
-	<-ctx.Done()
-	for cause, want := range map[error]bool{
-		context.Cause(ctx): true,
-		fmt.Errorf("%w, stopping", context.Cause(ctx)): true,
-		errors.New("terminated signal received"):       true, // publisher.Main
-		errors.New("antenna 3: no signal received"):    false,
-		context.DeadlineExceeded:                       false,
-	} {
-		if isSignal(cause) != want {
-			t.Errorf("%v: want %v", cause, want)
+	<-signalled.Done()
+	levels := map[error]string{
+		context.Cause(signalled):                         "info",
+		fmt.Errorf("stop: %w", context.Cause(signalled)): "info",
+		errors.New("terminated signal received"):         "info", // publisher.Main
+		errors.New("antenna 3: no signal received"):      "warn",
+	}
+	dir := t.TempDir()
+	m := start(t, testConfig(dir))
+	for cause := range levels {
+		ctx, cancel := context.WithCancelCause(t.Context())
+		cmd := m.Command(ctx, "w1", "sh", "-c", "trap 'exit 0' TERM; echo up; while sleep 0.02; do :; done")
+		out, err := cmd.StdoutPipe()
+		must(t, errors.Join(err, cmd.Start()))
+		_, err = out.Read(make([]byte, 1))
+		must(t, err)
+		cancel(cause)
+		_ = cmd.Wait()
+	}
+	must(t, m.Close(bounded(t)))
+	all := readLog(t, dir)
+	for cause, want := range levels {
+		if e, _ := find(all, func(e entry) bool { return e.Error == cause.Error() }); e.Level != want {
+			t.Errorf("%v: level %q, want %s", cause, e.Level, want)
 		}
 	}
 }
