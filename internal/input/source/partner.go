@@ -53,8 +53,11 @@ func (s *Stream) skipVouched(ctx context.Context, info *jetstream.StreamInfo) er
 }
 
 // checkOvertaken is called when messages are missing while reading, from seq on. The partner may have purged them
-// while this collector was frozen.
-func (s *Stream) checkOvertaken(ctx context.Context, seq uint64) error {
+// while this collector was frozen. placed says that nothing was read since place.
+func (s *Stream) checkOvertaken(ctx context.Context, seq uint64, placed bool) error {
+	if s.Failover && !placed {
+		return errOvertaken // place decides, and waits for a cluster that cannot list a mark at present
+	}
 	vouched, err := s.vouched(ctx)
 	if err == nil && vouched >= seq {
 		return errOvertaken

@@ -155,7 +155,7 @@ func (s *Stream) read(ctx context.Context) error {
 			return errMissing
 		}
 		if meta.Sequence.Stream != from {
-			if err := s.checkOvertaken(ctx, from); err != nil {
+			if err := s.checkOvertaken(ctx, from, number == 1); err != nil {
 				return err
 			}
 		}
