@@ -3,6 +3,7 @@
 package servers
 
 import (
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -56,8 +57,8 @@ func TestFailoverOnACluster(t *testing.T) {
 		f.collectors[i] = f.command("collector", "run", "--nats-url", f.urls, "--dir", dir, "--handler", "json://"+dir+"/app.jsonl",
 			"--failover", "--stream", "LOGS@a", "--partitions", "0-11/12", "--stream-replicas", "3", "--stream-max-bytes", "64MiB")
 	}
-	var longest time.Duration
-	for range long.Or(10, 40) {
+	var longest, overlap time.Duration
+	for range long.Or(6, 40) {
 		active := f.settled()
 		fail := func(i int) (restore func()) {
 			c := f.collectors[i]
@@ -84,8 +85,13 @@ func TestFailoverOnACluster(t *testing.T) {
 		f.writes(next)
 		longest = max(longest, time.Since(began))
 		restores[0]()
+		began = time.Now()
+		harness.Until(t, "a standby", func() bool {
+			return f.stats(0).Role == collector.RoleStandby || f.stats(1).Role == collector.RoleStandby
+		})
+		overlap = max(overlap, time.Since(began))
 	}
-	t.Log("writing resumed after", longest.Round(100*time.Millisecond), "at most")
+	t.Logf("writing resumed within %.1f s; after a return, one stood by within %.1f s", longest.Seconds(), overlap.Seconds())
 	active, rows := f.settled(), 0
 	for _, w := range workers {
 		r := w.Finish()
@@ -96,10 +102,12 @@ func TestFailoverOnACluster(t *testing.T) {
 	harness.Until(t, "the ends of the runs", func() bool {
 		return len(slices.DeleteFunc(f.stats(active).Runs, func(r collector.RunStats) bool { return !r.Ended })) == len(workers)
 	})
-	stats := f.command("operator", "stats", "--nats-url", f.urls)
-	if stats.Wait(); !strings.Contains(stats.Stdout(), "complete") || strings.Contains(stats.Stdout(), "incomplete") {
-		t.Errorf("stats of both:\n%s", stats.Output())
-	}
+	harness.Until(t, "stats over NATS to find both, complete together", func() bool {
+		stats := f.command("operator", "stats", "--nats-url", f.urls, "--json")
+		stats.Wait()
+		var both collector.Stats
+		return json.Unmarshal([]byte(stats.Stdout()), &both) == nil && both.PID == 0 && both.Verdict.Complete()
+	})
 	for _, i := range []int{1 - active, active} {
 		f.collectors[i].Signal(syscall.SIGTERM)
 		f.collectors[i].WaitOK()

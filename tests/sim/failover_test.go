@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
@@ -71,6 +72,13 @@ func (t *pairTrial) play() {
 			t.restore(m)
 		}
 	}
+	t.pass(resumesWithin)
+	// Each seed has one freeze that outlasts a takeover, and time to see who writes after it.
+	active := t.pair[max(0, slices.IndexFunc(t.pair[:], func(m *member) bool { return m.is(collector.RoleActive) }))]
+	t.outage = time.Now()
+	active.freeze()
+	t.pass(6*time.Second + t.upTo(resumesWithin))
+	t.restore(active)
 	t.pass(resumesWithin + 5*time.Second)
 	a, b := t.pair[0], t.pair[1]
 	if !a.is(collector.RoleActive) {
@@ -251,6 +259,21 @@ func TestFailoverFreesTheStream(t *testing.T) {
 		time.Sleep(10 * time.Second) // a new stream waits for readers
 		if s := b.Stats().Stream; s.Messages != 1 || !a.is(collector.RoleStandby) {
 			w.Fatalf("%+v", s)
+		}
+	})
+}
+
+func TestFailoverShowsTheRole(t *testing.T) {
+	simulatePair(t, nil, func(w *world, a, b *member) {
+		for i, role := range []string{"active", "standby"} {
+			m := []*member{a, b}[i]
+			var table strings.Builder
+			w.must(status.NewReport(m.Stats()).WriteTable(&table))
+			metrics := httptest.NewRecorder()
+			status.Mux(status.Of(m.Collector)).ServeHTTP(metrics, httptest.NewRequest("GET", "/metrics", nil))
+			if !m.is(role) || !strings.Contains(table.String(), "failover: "+role) || !strings.Contains(metrics.Body.String(), fmt.Sprintf("\nlogbraid_standby %d\n", i)) {
+				w.Fatal("want a healthy", role, "collector:", table.String(), metrics.Body)
+			}
 		}
 	})
 }
