@@ -1,0 +1,105 @@
+package arith
+
+import (
+	"math"
+	"math/big"
+	"strconv"
+)
+
+// maxBits bounds exact integers; a larger one becomes a float. It covers any sum of 64-bit integers.
+const maxBits = 128
+
+// A Number is an exact integer or a finite float. The zero value is no number.
+type Number struct {
+	kind  kind
+	small int64
+	large *big.Int // never changed
+	float float64  // of every kind
+}
+
+type kind uint8
+
+const (
+	none kind = iota
+	small
+	large
+	float
+)
+
+// Parse reads a JSON value. Anything but a number gives none.
+func Parse(raw []byte) Number {
+	if len(raw) == 0 || raw[0] != '-' && (raw[0] < '0' || raw[0] > '9') {
+		return Number{}
+	}
+	if isInteger(raw) && len(raw) < maxBits/3 {
+		if n, err := strconv.ParseInt(string(raw), 10, 64); err == nil {
+			return fromInt(n)
+		}
+		if n, ok := new(big.Int).SetString(string(raw), 10); ok {
+			return fromBig(n)
+		}
+	}
+	f, err := strconv.ParseFloat(string(raw), 64)
+	if err != nil {
+		return Number{}
+	}
+	return fromFloat(f)
+}
+
+func isInteger(number []byte) bool {
+	for _, c := range number {
+		if c == '.' || c > '9' {
+			return false
+		}
+	}
+	return true
+}
+
+func fromInt(n int64) Number { return Number{kind: small, small: n, float: float64(n)} }
+
+func fromBig(n *big.Int) Number {
+	if n.IsInt64() {
+		return fromInt(n.Int64())
+	}
+	f, _ := n.Float64()
+	if n.BitLen() > maxBits {
+		return fromFloat(f)
+	}
+	return Number{kind: large, large: n, float: f}
+}
+
+func fromFloat(f float64) Number {
+	switch {
+	case math.IsNaN(f) || math.IsInf(f, 0):
+		return Number{}
+	case f == 0: // also -0
+		return fromInt(0)
+	}
+	return Number{kind: float, float: f}
+}
+
+// Valid reports whether n is a number.
+func (n Number) Valid() bool { return n.kind != none }
+
+// big returns an integer's value, which the caller must not change.
+func (n Number) big() *big.Int {
+	if n.kind == large {
+		return n.large
+	}
+	return big.NewInt(n.small)
+}
+
+// Append appends n as JSON, null if it is no number.
+func (n Number) Append(dst []byte) []byte {
+	switch size := math.Abs(n.float); {
+	case n.kind == none:
+		return append(dst, "null"...)
+	case n.kind == small:
+		return strconv.AppendInt(dst, n.small, 10)
+	case n.kind == large:
+		return n.large.Append(dst, 10)
+	case size < 1e-6 || size >= 1<<53: // all digits would pass for an exact integer
+		return strconv.AppendFloat(dst, n.float, 'e', -1, 64)
+	}
+	return strconv.AppendFloat(dst, n.float, 'f', -1, 64)
+}
