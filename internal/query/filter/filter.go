@@ -5,6 +5,8 @@
 //	expr.go       the tree of an expression; expr_parse.go and expr_scan.go read it, expr_match.go evaluates it
 //	comparison.go a leaf of it, such as status=500,502
 //	extract.go    fields made of parts of a message
+//	compute.go    fields made by arithmetic; formula.go reads arithmetic
+//	related.go    the records that share a field's value with a match
 //	notes.go      where an answer may not be what was meant
 //	matcher.go    a filter applied to one line after another
 //	clue.go       what a line must have to pass; scan.go searches blocks of lines for it
@@ -29,6 +31,10 @@ type Filter struct {
 	Grep         *regexp.Regexp // matches the record as it is shown
 	Extract      *Extraction    // has the conditions in place of Where and Expr
 	Expr         *Expr
+
+	// Related, unless empty, is a field. The other parts then only choose the matches, and the records that are asked for are all
+	// that share the field's value with a match. That takes two searches: package reader makes them, and a Matcher ignores it.
+	Related string
 
 	// Test, unless nil, is asked last, about lines that may not be valid JSON. Several goroutines may call it at once.
 	Test func(line []byte) bool

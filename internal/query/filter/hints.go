@@ -56,6 +56,7 @@ func NewHints(f Filter, fields ...string) *Hints {
 	h.doubtNames("app", f.Apps)
 	h.doubtNames("worker", f.Workers)
 	if f.Extract != nil {
+		fields = slices.Concat(f.Extract.inputs(), fields)
 		f = f.Extract.then
 	}
 	conditions := slices.Clone(f.Where)
@@ -88,7 +89,7 @@ func NewHintsForAnswer(f Filter, fields ...string) *Hints {
 	var unproven []string
 	conditions, extract := f, f.Extract
 	if extract != nil {
-		conditions = extract.then
+		conditions, unproven = extract.then, extract.inputs()
 	}
 	conditions.Expr.walk(func(e *Expr) {
 		if e.op == exprOr || e.op == exprNot {

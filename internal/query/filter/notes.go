@@ -24,12 +24,13 @@ func (t *tally) add(other tally) {
 // Misfits says where the answer of the matchers of one filter may not be what was meant: records left out because a field
 // could not be ordered against a value, a unit that was guessed, a value of --where that was taken literally.
 func Misfits(matchers ...*Matcher) (notes []string) {
+	notes = matchers[0].f.Extract.notes()
 	if matchers[0].then != nil {
 		var then []*Matcher
 		for _, m := range matchers {
 			then = append(then, m.then)
 		}
-		return Misfits(then...)
+		return append(notes, Misfits(then...)...)
 	}
 	add := func(more ...string) {
 		for _, note := range more {

@@ -20,6 +20,8 @@ type Spec struct {
 	Loggers, Apps, Workers, Where []string
 	Filters                       []string // expressions, which all apply
 	Extract                       []string // regular expressions whose named groups become fields
+	Compute                       []string // NAME=FORMULA: fields made by arithmetic, after those of Extract and in this order
+	Related                       string   // a field; see [Filter.Related]
 }
 
 // SpecFromURL reads query parameters, which are named as the flags are.
@@ -30,6 +32,7 @@ func SpecFromURL(v url.Values) Spec {
 	return Spec{
 		Level: v.Get("level"), Since: v.Get("since"), Until: v.Get("until"), Run: v.Get("run"), Grep: v.Get("grep"), Text: v.Get("text"),
 		Loggers: all("logger"), Apps: all("app"), Workers: all("worker"), Where: all("where"), Filters: all("filter"), Extract: all("extract"),
+		Compute: all("compute"), Related: v.Get("related"),
 	}
 }
 
@@ -45,7 +48,7 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 		return all
 	}
 	const times = "15m, 2w, yesterday, 10:30, or '2026-11-22 10:00'"
-	f := Filter{Run: s.Run}
+	f := Filter{Run: s.Run, Related: s.Related}
 	if s.Level != "" {
 		f.Level = parse(&wrong, option{"--level", "warn"}, s.Level, record.ParseLevel)
 	}
@@ -60,12 +63,20 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 		}
 		f.Expr = And(f.Expr, e)
 	}
-	if s.Extract != nil {
+	if s.Extract != nil || s.Compute != nil {
 		f.Extract = &Extraction{then: Filter{Where: f.Where, Expr: f.Expr}}
 		f.Where, f.Expr = nil, nil
 	}
 	for _, text := range s.Extract {
 		f.Extract.patterns = append(f.Extract.patterns, parse(&wrong, option{"--extract", `'took (?<ms>\d+) ms'`}, text, parseExtraction))
+	}
+	for _, text := range s.Compute {
+		c, err := parseComputation(text)
+		if err != nil {
+			wrong.Add("--compute", "", err.Error(), "")
+			continue
+		}
+		f.Extract.computations = append(f.Extract.computations, c)
 	}
 	if s.Text != "" && s.Grep != "" {
 		wrong.Add("--grep", s.Grep, "cannot be combined with a search for literal text", "")

@@ -271,6 +271,9 @@ type output struct {
 }
 
 func (l *Log) run(ctx context.Context, req Request, out output) error {
+	if req.Filter.Related != "" {
+		return l.runRelated(ctx, req, out)
+	}
 	req.UntilEnd = req.UntilEnd && out.wait != nil
 	if req.UntilEnd {
 		if err := checkUntilEnd(req, l.sources); err != nil {

@@ -1,0 +1,166 @@
+package filter
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/units"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/arith"
+)
+
+// A computation makes a field by arithmetic on other fields. Goroutines share it. A record may pass through it several times, so
+// it notes what happened, and not how often.
+type computation struct {
+	name    string
+	formula *arith.Expr
+	inputs  []input // by operand
+
+	undefined atomic.Bool // all inputs were numbers, and the result was none
+	shadowed  atomic.Bool // a record had a field of this name
+}
+
+// An input is an operand of a computation: FIELD or number(FIELD).
+type input struct {
+	key       string
+	unit      time.Duration // not 0: text is read too, durations in this unit
+	notNumber atomic.Bool   // a record had a value of another type
+}
+
+// parseComputation reads NAME=FORMULA.
+func parseComputation(text string) (*computation, error) {
+	s := scanner{text: text}
+	name := formulaName.FindString(s.rest())
+	s.at += len(name)
+	if name == "" && (s.sees(`"`) || s.sees("'")) {
+		name = s.quoted(true).text
+	}
+	if name == "" || !s.accept("=") {
+		return nil, errors.New("must begin with the new field's name and =, such as slip=price-limit")
+	} else if jsonline.Reserved(name) {
+		return nil, fmt.Errorf("%q is a reserved key; give the field another name", name)
+	}
+	f, err := ParseFormula(s.rest())
+	if err != nil {
+		return nil, err
+	}
+	c := &computation{name: name, formula: f.Expr, inputs: make([]input, len(f.Operands))}
+	for i, o := range f.Operands {
+		if err := c.inputs[i].parse(o); err != nil {
+			return nil, err
+		}
+	}
+	return c, nil
+}
+
+func (in *input) parse(o Operand) error {
+	function, argument, call := strings.Cut(o.Text, "(")
+	if o.Quoted || !call {
+		in.key = o.Text
+		return nil
+	}
+	in.key, _ = unquote(strings.TrimSpace(strings.TrimSuffix(argument, ")")))
+	in.unit, _ = units.FieldUnit(in.key)
+	if !strings.EqualFold(strings.TrimSpace(function), "number") || in.key == "" {
+		return fmt.Errorf("%q is not one of abs(X), round(X), round(X,PLACES), log10(X) and number(FIELD)", o.Text)
+	}
+	return nil
+}
+
+// eval returns the field's value for a record; none if the record is not to get the field.
+func (c *computation) eval(object []byte) arith.Number {
+	if jsonline.Lookup(object, c.name) != nil {
+		raise(&c.shadowed)
+		return arith.Number{}
+	}
+	operands, complete := make([]arith.Number, 0, 8), true
+	for i := range c.inputs {
+		operands = append(operands, c.inputs[i].read(object))
+		complete = complete && operands[i].Valid()
+	}
+	result := c.formula.Eval(operands)
+	if complete && !result.Valid() {
+		raise(&c.undefined)
+	}
+	return result
+}
+
+func (in *input) read(object []byte) arith.Number {
+	value := jsonline.Lookup(object, in.key)
+	if value == nil || string(value) == "null" {
+		return arith.Number{}
+	}
+	if in.unit != 0 && value[0] == '"' {
+		value, _ = units.AppendNumber(nil, jsonline.Unescape(value[1:len(value)-1]), in.unit)
+	}
+	n := arith.Parse(value)
+	if !n.Valid() {
+		raise(&in.notNumber)
+	}
+	return n
+}
+
+// raise sets a flag. It writes only once, so that the processors do not contend for it.
+func raise(flag *atomic.Bool) {
+	if !flag.Load() {
+		flag.Store(true)
+	}
+}
+
+// notes says why records that have the inputs did not get the field.
+func (c *computation) notes() (notes []string) {
+	for i := range c.inputs {
+		in := &c.inputs[i]
+		if !in.notNumber.Load() {
+			continue
+		}
+		note := fmt.Sprintf("%q is not computed where %q is not a number", c.name, in.key)
+		if in.unit == 0 {
+			note += fmt.Sprintf("; number(%s) reads text such as 1.50 and 1.5s", Quote(in.key))
+		}
+		notes = append(notes, note)
+	}
+	if c.undefined.Load() {
+		notes = append(notes, fmt.Sprintf("%q is not computed for some records: division by zero, log10 of zero or less, or overflow", c.name))
+	}
+	if c.shadowed.Load() {
+		notes = append(notes, fmt.Sprintf("records that have a field %q keep their value; give the computed field another name", c.name))
+	}
+	return notes
+}
+
+// appendComputed appends the computed fields to a record that begins at dst[start] and is not closed yet. rest is its end.
+func (x *Extraction) appendComputed(dst []byte, start int, rest []byte) []byte {
+	for _, c := range x.computations {
+		whole := append(dst, rest...)
+		dst = whole[:len(dst)]
+		if value := c.eval(whole[start:]); value.Valid() {
+			dst = value.Append(append(jsonline.AppendString(append(dst, ','), c.name), ':'))
+		}
+	}
+	return dst
+}
+
+// inputs returns the fields that the computations read.
+func (x *Extraction) inputs() (keys []string) {
+	for _, c := range x.computations {
+		for i := range c.inputs {
+			keys = append(keys, c.inputs[i].key)
+		}
+	}
+	return keys
+}
+
+// notes returns those of the computations so far. A nil Extraction has none.
+func (x *Extraction) notes() (notes []string) {
+	if x == nil {
+		return nil
+	}
+	for _, c := range x.computations {
+		notes = append(notes, c.notes()...)
+	}
+	return notes
+}
