@@ -23,8 +23,8 @@ type extractor struct {
 	groups     *groups
 	picker     *jsonline.Picker
 	extraction *filter.Extraction
-	extended   []byte            // the line with the fields of extraction
-	conditions []*filter.Matcher // by argument; nil for a field
+	extended   []byte         // the line with the fields of extraction
+	conditions []*filter.Test // by argument; nil for a field
 
 	from, to, bucket []byte // the last interval of time: its ends as they would stand in a line, and its key
 }
@@ -32,10 +32,10 @@ type extractor struct {
 func newExtractor(g *groups, extraction *filter.Extraction) *extractor {
 	q := g.Query
 	e := &extractor{Query: q, groups: g, picker: jsonline.NewPicker(q.fields...), extraction: extraction}
-	e.conditions = make([]*filter.Matcher, len(q.arguments()))
+	e.conditions = make([]*filter.Test, len(q.arguments()))
 	for i, t := range q.arguments() {
 		if t.condition != nil {
-			e.conditions[i] = filter.NewMatcher(filter.Filter{Expr: t.condition})
+			e.conditions[i] = filter.NewTest(t.condition, q.isShare(i))
 		}
 	}
 	return e
@@ -83,7 +83,7 @@ func (e *extractor) Add(line []byte) (valid bool) {
 				b.scratch = append(append(b.scratch, stamp...), v.raw...)
 				v.stamp, v.raw = (*[jsonline.TimeLen]byte)(b.scratch[start:]), b.scratch[start+jsonline.TimeLen:]
 			}
-		} else if condition.Match(line) {
+		} else if condition.Holds(line) {
 			v.raw = held
 		}
 	}
@@ -99,11 +99,11 @@ func misfits(all []*extractor) (notes []string) {
 		if condition == nil {
 			continue
 		}
-		var matchers []*filter.Matcher
+		var tests []*filter.Test
 		for _, e := range all {
-			matchers = append(matchers, e.conditions[i])
+			tests = append(tests, e.conditions[i])
 		}
-		notes = append(notes, filter.Misfits(matchers...)...)
+		notes = append(notes, filter.TestNotes(tests...)...)
 	}
 	return notes
 }

@@ -1,6 +1,9 @@
 package aggregate
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"slices"
+)
 
 // share is the fraction of a group's records for which a condition holds. It is given every record.
 type share struct{ all, held uint64 }
@@ -17,4 +20,9 @@ func (s *share) result() json.RawMessage {
 		return nil
 	}
 	return floatJSON(float64(s.held) / float64(s.all))
+}
+
+// isShare reports whether a share is taken of an argument. Records without its fields lower that, which a note has to say.
+func (q *Query) isShare(argument int) bool {
+	return slices.ContainsFunc(q.funcs, func(f function) bool { return f.name == "share" && f.argument == argument })
 }

@@ -85,9 +85,11 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 		return nil, err
 	}
 	rows := g.rows()
+	period := []string{f.Period().EndNote()}
 	doubts := filter.NewHintsForAnswer(f, g.absent(rows)...)
 	if g.records == 0 {
 		doubts = filter.NewHints(f, g.absent(rows)...)
+		period = append(period, log.ExplainPeriod(ctx, f))
 	}
 	hints, err := log.Explain(ctx, doubts)
 	rows, uncompared := g.applyHaving(rows)
@@ -95,8 +97,8 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 		rows = rows[:min(g.limit, len(rows))]
 	}
 	r := &Result{Columns: g.columns[:g.shown], Keys: g.keys, Rows: rows, Notes: []string{}}
-	for _, note := range slices.Concat(notes, g.notNumbers(), hints, uncompared, unfilled) {
-		if !slices.Contains(r.Notes, note) {
+	for _, note := range slices.Concat(period, notes, g.notNumbers(), hints, uncompared, unfilled) {
+		if note != "" && !slices.Contains(r.Notes, note) {
 			r.Notes = append(r.Notes, note)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 // Run answers a query over the records that req selects.
 func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Result, error) {
 	g := newGroups(&q)
+	req.Filter = req.Filter.Showing(q.fields...)
 	var extractors []*extractor
 	notes, err := log.Gather(ctx, req, func() reader.Batch {
 		e := newExtractor(g, req.Filter.Extract)

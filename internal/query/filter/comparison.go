@@ -61,6 +61,8 @@ type fieldTest struct {
 	dfa    *dfa
 	unit   time.Duration
 	number []byte
+
+	evaluated, present uint64 // records; those in which the field is not missing or null
 }
 
 func newFieldTest(c *comparison) *fieldTest {
@@ -113,10 +115,12 @@ func (t *fieldTest) one(value []byte) truth {
 		value, text = t.number, t.number
 	}
 	result := no
+	t.types |= typeOf(value)
 	for i := range t.values {
 		c := &t.values[i]
 		t.guessed = t.guessed || c.guessed && !duration && isNumber(value)
 		if holds, fits := c.test(value); holds {
+			t.sawEqual(c, value)
 			return yes
 		} else if !fits && c.orders() {
 			result = unknown

@@ -14,6 +14,7 @@ type dfa struct {
 	re      *regexp.Regexp // takes over when the tables are full
 	prog    *syntax.Prog
 	anchors bool // prog has ^, $ or \b, so the character before matters
+	edges   bool // prog has ^ or $
 	start   *state
 	states  map[string]*state
 	room    int // bytes that the tables may still take, about
@@ -43,6 +44,9 @@ func newDFA(re *regexp.Regexp) *dfa {
 	if err == nil {
 		d.room = 2 << 20
 		d.anchors = slices.ContainsFunc(d.prog.Inst, func(inst syntax.Inst) bool { return inst.Op == syntax.InstEmptyWidth })
+		d.edges = slices.ContainsFunc(d.prog.Inst, func(inst syntax.Inst) bool {
+			return inst.Op == syntax.InstEmptyWidth && syntax.EmptyOp(inst.Arg)&^(syntax.EmptyWordBoundary|syntax.EmptyNoWordBoundary) != 0
+		})
 	}
 	d.start = d.state(nil, edge, false)
 	return d

@@ -41,10 +41,19 @@ func (m *Matcher) matchExpr(line []byte) bool {
 func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *fieldTest) {
 	switch n.op {
 	case exprField:
+		t := n.field
+		t.evaluated++
 		if !n.sieve.passes(line) {
 			return no, nil
 		}
-		return n.field.test(jsonline.Lookup(line, n.field.key)), n.field
+		value := jsonline.Lookup(line, t.key)
+		if value != nil && value[0] != 'n' {
+			t.present++
+			if !t.equaled && t.picks() {
+				t.lookForFields(line, t.values...)
+			}
+		}
+		return t.test(value), t
 	case exprText:
 		if n.sieve.passes(line) && m.matchText(n.text, line) {
 			return yes, nil
@@ -71,4 +80,7 @@ func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *fieldTest
 }
 
 // MatchRow reports whether a JSON object passes the filter's Expr, which is one of [ParseRowExpr].
-func (m *Matcher) MatchRow(object []byte) bool { return m.matchExpr(object) }
+func (m *Matcher) MatchRow(object []byte) bool {
+	m.seesAll = true
+	return m.matchExpr(object)
+}

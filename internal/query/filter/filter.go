@@ -8,6 +8,7 @@
 //	compute.go    fields made by arithmetic; formula.go reads arithmetic
 //	related.go    the records that share a field's value with a match
 //	notes.go      where an answer may not be what was meant
+//	              notes_values.go for types and spellings, notes_missing.go for shares, notes_renamed.go, notes_time.go
 //	matcher.go    a filter applied to one line after another
 //	clue.go       what a line must have to pass; scan.go searches blocks of lines for it
 //	sieve.go      most lines are sorted out before they are parsed
@@ -41,6 +42,8 @@ type Filter struct {
 
 	mentions []string // of [Hints.Narrow]: a Scan leaves out most lines that have none of these keys
 	watch    *watch   // of [Hints.Watch]
+	shown    []string // of [Filter.Showing]
+	period   *Period
 }
 
 // FastMatch returns a function that answers as re.Match does, several times faster over many texts. It is for one goroutine.

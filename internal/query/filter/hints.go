@@ -35,7 +35,36 @@ type Hints struct {
 // A doubt is a condition that no record so far could have met.
 type doubt struct {
 	Condition
-	present bool // records have the field, but of another type
+	others   []Condition // the rest of a list of values
+	anyValue bool        // it asks only that the field exists
+
+	present bool    // records have the field
+	types   typeSet // of those
+	named   bool    // the value is the name of another of their fields
+}
+
+func existence(key string) doubt { return doubt{Condition: Condition{key: key}, anyValue: true} }
+
+// doubtOf leaves the values of a comparison to [Misfits], unless a search may hide the field's types from that.
+func doubtOf(c *comparison) doubt {
+	if len(c.values) == 0 || c.patterns != nil || c.asNumber || c.negated || c.values[0].op != "=" {
+		return existence(c.key)
+	}
+	return doubt{Condition: c.values[0], others: c.values[1:]}
+}
+
+// resolvedBy takes a record that has the field, and the field's JSON.
+func (d *doubt) resolvedBy(line, value []byte) bool {
+	d.present, d.types = true, d.types|typeOf(value)
+	if d.anyValue || value[0] == '[' {
+		return true
+	}
+	d.named = d.named || d.namesField(line)
+	if d.named {
+		holds, _ := d.test(value)
+		return holds
+	}
+	return d.canEqual(d.types) || slices.ContainsFunc(d.others, func(c Condition) bool { return c.canEqual(d.types) })
 }
 
 // Names are collected from the first records and from a sample of the rest, up to a limit.
@@ -59,44 +88,56 @@ func NewHints(f Filter, fields ...string) *Hints {
 		fields = slices.Concat(f.Extract.inputs(), fields)
 		f = f.Extract.then
 	}
-	conditions := slices.Clone(f.Where)
+	for _, c := range f.Where {
+		if c.op == "=" {
+			h.open = append(h.open, doubt{Condition: c})
+		} else {
+			h.open = append(h.open, existence(c.key))
+		}
+	}
 	f.Expr.walk(func(e *Expr) {
 		switch c := e.field; {
 		case colonComparison.MatchString(e.word):
 			h.colons = append(h.colons, e.word)
-		case c == nil:
-		case len(c.values) == 1 && c.patterns == nil && !c.asNumber && !c.negated:
-			conditions = append(conditions, c.values[0])
-		default:
-			conditions = append(conditions, Condition{key: c.key, op: "!="})
+		case c != nil:
+			h.open = append(h.open, doubtOf(c))
 		}
 	})
-	for _, c := range conditions {
-		if slices.Contains([]string{"time", "level", "logger", "msg", "app", "worker", "run", "seq"}, c.key) {
-			h.reserved = append(h.reserved, c)
+	for _, d := range h.open {
+		if slices.Contains(commonKeys, d.key) {
+			h.reserved = append(h.reserved, d.Condition)
 		}
-		h.open = append(h.open, doubt{Condition: c})
 	}
 	for _, name := range fields {
-		h.open = append(h.open, doubt{Condition: Condition{key: name, op: "!="}})
+		h.open = append(h.open, existence(name))
 	}
 	return h
 }
 
-// NewHintsForAnswer is NewHints for a filter that some records have passed. A misspelt field can still hide beside an "or" or
-// behind a "not".
+// NewHintsForAnswer is NewHints for a filter that some records have passed. A misspelt field, or a value of the wrong type, can
+// still hide beside an "or" or behind a "not".
 func NewHintsForAnswer(f Filter, fields ...string) *Hints {
-	var unproven []string
+	var unproven []*comparison
 	conditions, extract := f, f.Extract
 	if extract != nil {
-		conditions, unproven = extract.then, extract.inputs()
+		conditions, fields = extract.then, slices.Concat(extract.inputs(), fields)
 	}
 	conditions.Expr.walk(func(e *Expr) {
 		if e.op == exprOr || e.op == exprNot {
-			unproven = append(unproven, e.Fields()...)
+			e.walk(func(e *Expr) {
+				if e.field != nil && !slices.Contains(unproven, e.field) {
+					unproven = append(unproven, e.field)
+				}
+			})
 		}
 	})
-	h := NewHints(Filter{}, append(unproven, fields...)...)
+	h := NewHints(Filter{})
+	for _, c := range unproven {
+		h.open = append(h.open, doubtOf(c))
+	}
+	for _, name := range fields {
+		h.open = append(h.open, existence(name))
+	}
 	h.extract = extract
 	return h
 }
@@ -147,11 +188,10 @@ func (h *Hints) Add(line []byte) {
 	for i := len(h.open) - 1; i >= 0; i-- {
 		d := &h.open[i]
 		if value := jsonline.Lookup(line, d.key); value != nil {
-			d.present = true
 			if value[0] == '[' && d.bare && d.op == "=" && !strings.HasPrefix(d.text, "[") {
 				h.lists = append(h.lists, d.Condition)
 			}
-			if _, fits := d.test(value); fits || d.orders() || d.text == "null" { // Misfits counts what cannot be ordered
+			if d.resolvedBy(line, value) {
 				h.open = slices.Delete(h.open, i, i+1)
 			}
 		}
@@ -183,12 +223,16 @@ func (h *Hints) Notes() (notes []string) {
 		}
 	}
 	for _, key := range slices.Compact(slices.Sorted(slices.Values(h.renamed))) {
-		notes = append(notes, fmt.Sprintf("%q is a reserved key, so the logged field was renamed; did you mean %q?", key, "fields."+key))
+		notes = append(notes, renamedNote(key))
 	}
 	for _, d := range h.open {
 		note := fmt.Sprintf(program.Hint(`no record has the field %q; "logbraid fields" lists those that exist`), d.key)
-		if d.present {
-			note = d.mismatch()
+		if d.present && d.types == 0 {
+			note = fmt.Sprintf("%q is null in every record that has it", d.key)
+		} else if d.named {
+			note = d.fieldNote(d.types)
+		} else if d.present {
+			note = d.typeNote(d.types)
 		} else if strings.ContainsAny(d.key, "=<>") {
 			note = fmt.Sprintf("no record has the field %q; count_if(%[1]s) counts the records that meet a condition", d.key)
 		} else if near := h.nearest(strings.ToLower(d.key)); near != "" {

@@ -19,6 +19,8 @@ type Matcher struct {
 	expr         *node
 	fields       []*fieldTest // of expr
 	then         *Matcher     // for lines with the fields of f.Extract; nil if there is no condition
+	renamed      renameCheck
+	seesAll      bool // no search sorts out lines before it
 
 	// The last answers: records of one logger, and of one worker, often follow each other.
 	logger, app, worker        string
@@ -31,6 +33,7 @@ type Matcher struct {
 // NewMatcher prepares a filter.
 func NewMatcher(f Filter) *Matcher {
 	m := &Matcher{f: f, sieve: newSieve(f), byWorker: f.Run != "" || len(f.Apps)+len(f.Workers) > 0, tallies: make([]tally, len(f.Where))}
+	m.renamed.keys = f.ambiguousKeys()
 	if f.Grep != nil {
 		m.grep = newDFA(f.Grep)
 	}
@@ -55,9 +58,13 @@ func (m *Matcher) Match(line []byte) bool {
 	if m.f.watch != nil {
 		m.f.watch.see(line)
 	}
-	return !m.harmless(line) && m.InScope(line) && m.matchHead(line) && m.sieve.passes(line) &&
+	passes := !m.harmless(line) && m.InScope(line) && m.matchHead(line) && m.sieve.passes(line) &&
 		(m.grep == nil || m.matchText(m.grep, line)) && m.matchFields(line) && m.matchExpr(line) && m.matchExtracted(line) &&
 		(m.f.Test == nil || m.f.Test(line))
+	if passes && len(m.renamed.keys) > 0 && m.renamed.picks() {
+		m.renamed.see(line)
+	}
+	return passes
 }
 
 // harmless reports, by a single letter, that a line is at trace, debug or info where worse is asked for. That are most lines.
@@ -118,7 +125,13 @@ func (m *Matcher) matchFields(line []byte) bool {
 		holds, fits := c.test(value)
 		t := &m.tallies[i]
 		t.guessed, t.list = t.guessed || c.guessed && isNumber(value), t.list || value[0] == '['
-		t.equaled = t.equaled || !c.orders() && holds == (c.op == "=") && value[0] != 'n'
+		t.types |= typeOf(value)
+		if holds == (c.op == "=") && value[0] != 'n' {
+			t.sawEqual(c, value)
+		}
+		if !t.equaled && t.picks() {
+			t.lookForFields(line, *c)
+		}
 		if !fits && c.orders() {
 			misfit = i
 		} else if !holds {
@@ -140,7 +153,7 @@ func (m *Matcher) matchExtracted(line []byte) bool {
 }
 
 // matchText tries each form in which people see a record: the lines that "logs" shows, those as one line, that with quotes as
-// they were logged, and the stored message, of which the text may leave out a part.
+// they were logged, the values that are shown with escapes, and the stored message, of which the text may leave out a part.
 func (m *Matcher) matchText(search *dfa, line []byte) bool {
 	m.text = record.AppendText(m.text[:0], line, record.TextOptions{Stack: true})
 	lines := 0
@@ -157,6 +170,9 @@ func (m *Matcher) matchText(search *dfa, line []byte) bool {
 		return true
 	}
 	head, _ := jsonline.ScanHead(line)
+	if !search.edges && bytes.IndexByte(flat, '\\') >= 0 && matchEscaped(search, line[head.Rest:]) {
+		return true
+	}
 	fields := jsonline.Scanner{B: line, At: head.Rest, N: 1}
 	_, msg, ok := fields.Next()
 	if !ok || msg[0] != '"' {
@@ -164,4 +180,24 @@ func (m *Matcher) matchText(search *dfa, line []byte) bool {
 	}
 	msg = jsonline.Unescape(msg[1 : len(msg)-1])
 	return (search.anchors || !bytes.Contains(flat, msg)) && search.match(msg)
+}
+
+// matchEscaped tries the strings of some JSON that may be shown with escapes, as they were logged.
+func matchEscaped(search *dfa, json []byte) bool {
+	for at := 0; at < len(json); at++ {
+		if json[at] != '"' {
+			continue
+		}
+		start, escaped := at+1, false
+		for at = start; at < len(json) && json[at] != '"'; at++ {
+			escaped = escaped || json[at] == '\\' || json[at] > '~'
+			if json[at] == '\\' {
+				at++
+			}
+		}
+		if escaped && at < len(json) && search.match(jsonline.Unescape(json[start:at])) {
+			return true
+		}
+	}
+	return false
 }

@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,29 +15,69 @@ type tally struct {
 	guessed bool // a number of unknown unit was compared with a duration
 	equaled bool // a field had the very value
 	list    bool // a field was a list
+
+	types   typeSet // of the fields, and of the elements of lists
+	named   string  // a value that is also the name of a field of the same record
+	padded  string  // a value with leading zeros that a number has equaled
+	sampler         // of the records in which names are looked up
+}
+
+// A sampler picks the first records and a few of the rest, for checks that would slow the search.
+type sampler struct{ seen uint }
+
+func (s *sampler) picks() bool {
+	const first, step = 1000, 251
+	s.seen++
+	return s.seen <= first || s.seen%step == 0
+}
+
+// sawEqual takes a field's JSON that has the value of c. It ignores a condition that orders.
+func (t *tally) sawEqual(c *Condition, value []byte) {
+	if c.orders() {
+		return
+	}
+	t.equaled = true
+	if c.hasLeadingZeros() && isNumber(value) {
+		t.padded = c.text
+	}
+}
+
+func (t *tally) lookForFields(line []byte, values ...Condition) {
+	for i := range values {
+		if values[i].namesField(line) {
+			t.named = values[i].text
+		}
+	}
 }
 
 func (t *tally) add(other tally) {
 	t.misfits += other.misfits
 	t.guessed, t.equaled, t.list = t.guessed || other.guessed, t.equaled || other.equaled, t.list || other.list
+	t.types, t.named, t.padded = t.types|other.types, cmp.Or(t.named, other.named), cmp.Or(t.padded, other.padded)
 }
 
 // Misfits says where the answer of the matchers of one filter may not be what was meant: records left out because a field
-// could not be ordered against a value, a unit that was guessed, a value of --where that was taken literally.
+// could not be ordered against a value, a unit that was guessed, a value of --where that was taken literally, a value
+// that no field could equal, a reserved key that hides a logged field.
 func Misfits(matchers ...*Matcher) (notes []string) {
 	notes = matchers[0].f.Extract.notes()
-	if matchers[0].then != nil {
-		var then []*Matcher
-		for _, m := range matchers {
-			then = append(then, m.then)
-		}
-		return append(notes, Misfits(then...)...)
-	}
 	add := func(more ...string) {
 		for _, note := range more {
 			if !slices.Contains(notes, note) {
 				notes = append(notes, note)
 			}
+		}
+	}
+	if matchers[0].then != nil {
+		var then []*Matcher
+		for _, m := range matchers {
+			then = append(then, m.then)
+		}
+		add(Misfits(then...)...)
+	}
+	for _, key := range matchers[0].renamed.keys {
+		if slices.ContainsFunc(matchers, func(m *Matcher) bool { return slices.Contains(m.renamed.found, key) }) {
+			add(renamedNote(key))
 		}
 	}
 	for i, c := range matchers[0].f.Where {
@@ -49,6 +90,8 @@ func Misfits(matchers ...*Matcher) (notes []string) {
 			add(fmt.Sprintf("--where takes all of %q as one literal value; for %s use --filter", c.text, meant))
 		} else if sum.list && !strings.HasPrefix(c.text, "[") && c.text != "null" {
 			add(c.listNote())
+		} else {
+			add(c.valueNotes(sum, c.op != "=")...)
 		}
 	}
 	for i, t := range matchers[0].fields {
@@ -58,6 +101,7 @@ func Misfits(matchers ...*Matcher) (notes []string) {
 		}
 		for _, c := range t.values {
 			add(c.notes(sum, t.asNumber)...)
+			add(c.valueNotes(sum, t.negated || c.orders() || sum.equaled || matchers[0].seesAll)...)
 		}
 	}
 	return notes
@@ -79,6 +123,27 @@ func (c *Condition) notes(t tally, asNumber bool) (notes []string) {
 	}
 	if c.orders() && c.number == nil && version.MatchString(c.text) {
 		notes = append(notes, fmt.Sprintf("%q is ordered as text, in which 1.9 comes after 1.10", c.key))
+	}
+	return notes
+}
+
+// valueNotes says why the value may not mean what it seems to. A search skips the records that cannot meet "=", so a tally may
+// not be representative; [Hints] then looks at the types and names.
+func (c *Condition) valueNotes(t tally, representative bool) (notes []string) {
+	if t.padded != "" && t.padded == c.text {
+		notes = append(notes, fmt.Sprintf(`%s also equals the number %s in %q; for the text alone write "%[1]s" in quotes`, c.text, c.number.Append(nil), c.key))
+	}
+	spelling := c.spellingNote()
+	switch {
+	case spelling != "" && !t.equaled:
+		notes = append(notes, spelling)
+	case !representative:
+	case t.named != "" && t.named == c.text && !t.equaled:
+		notes = append(notes, c.fieldNote(t.types))
+	case t.types == numberType && c.unquoted && function.MatchString(c.text):
+		notes = append(notes, c.functionNote())
+	case !c.orders() && t.types&^listType != 0 && !c.canEqual(t.types):
+		notes = append(notes, c.typeNote(t.types))
 	}
 	return notes
 }

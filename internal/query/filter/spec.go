@@ -63,6 +63,7 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 		}
 		f.Expr = And(f.Expr, e)
 	}
+	conditions := f
 	if s.Extract != nil || s.Compute != nil {
 		f.Extract = &Extraction{then: Filter{Where: f.Where, Expr: f.Expr}}
 		f.Where, f.Expr = nil, nil
@@ -95,6 +96,8 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 	if !f.Until.IsZero() && f.Until.Before(f.Since) {
 		wrong.Add("--until", s.Until, "is before --since", "--since 1h --until 10m")
 	}
+	conditions.Since, conditions.Until = f.Since, f.Until
+	f.period = periodOf(s, conditions, now)
 	return f, wrong.Err()
 }
 

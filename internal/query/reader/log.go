@@ -108,6 +108,8 @@ type Request struct {
 	Unordered bool
 	// SkipBelow, with Filter.Since, leaves unread what the index knows to have no record of this level. Damage there goes unreported.
 	SkipBelow record.Level
+	// OwnHints says that the caller explains an answer that is not empty, with [filter.NewHintsForAnswer].
+	OwnHints bool
 	// Progress is called now and then, with the stored bytes of the log that is being read.
 	Progress func(done, total int64)
 
@@ -135,6 +137,10 @@ func (l *Log) Read(ctx context.Context, req Request, show func(Found) error) err
 // error, or one of the disk, show or idle; or with the job that is asked for, if another had begun already.
 func (l *Log) Follow(ctx context.Context, req Request, show func(Found) error, idle func() error) error {
 	doubtful, hints := !req.Light && req.Last >= 0, filter.NewHints(req.Filter)
+	if err := showRemark(show, req.Filter.Period().EndNote()); err != nil {
+		return err
+	}
+	matched := false
 	if doubtful && idle == nil && l.searchesEveryLine(req) {
 		req.Filter = hints.Watch(req.Filter)
 	}
@@ -157,14 +163,18 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Found) error, i
 	}
 	var skipped skipped
 	err := l.run(ctx, req, output{skipped: &skipped, wait: wait, show: func(f Found) error {
-		if doubtful && f.Match {
-			doubtful = false
+		if !matched && f.Match {
+			matched = true
 			hints.StopWatching()
+			doubtful, hints = doubtful && !req.OwnHints && req.Last == 0, filter.NewHintsForAnswer(req.Filter)
 		}
 		return show(f)
 	}})
 	if err == nil {
 		err = errors.Join(showNotes(show, skipped.notes()), explain())
+	}
+	if err == nil && idle == nil && !matched && req.Last >= 0 {
+		err = showRemark(show, l.ExplainPeriod(ctx, req.Filter))
 	}
 	if err == nil && idle != nil {
 		return idle()

@@ -18,6 +18,8 @@ type Found struct {
 
 	// Missed says, in words for people, that records were left out here, or why none matched. There is no Line then.
 	Missed string
+	// Remark says that Missed only shows how the time range was read: no record that was asked for is left out.
+	Remark bool
 }
 
 // A shower goes through lines and shows those that are asked for, with those around them.
@@ -53,6 +55,13 @@ func showNotes(show func(Found) error, notes []string) error {
 		}
 	}
 	return nil
+}
+
+func showRemark(show func(Found) error, remark string) error {
+	if remark == "" {
+		return nil
+	}
+	return show(Found{Missed: remark, Remark: true})
 }
 
 func (s *shower) matches(line []byte) bool {

@@ -168,6 +168,10 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	}
 	out.UseCSV(l.columns)
 	out.NameApps()
+	req.OwnHints = !l.follow
+	if fs.Changed("columns") {
+		req.Filter = req.Filter.Showing(l.columns...)
+	}
 	found, err := l.ranking.read(ctx, log, req, out, l.follow)
 	if err != nil || l.follow || log.Piped() && found == l.ranking.limit && found > 0 { // more may never come
 		return err

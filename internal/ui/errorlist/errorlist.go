@@ -108,7 +108,7 @@ func (l *lister) readJobBefore(ctx context.Context) error {
 
 func (l *lister) count(f reader.Found) error {
 	if f.Missed != "" {
-		l.partial = true
+		l.partial = l.partial || !f.Remark
 		return l.Show(f)
 	}
 	g := l.groups.Add(f.Line)

@@ -1,0 +1,104 @@
+package filter
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/codec/units"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// A Period is the time range that a person asked for, by flags or by comparing the field time.
+type Period struct {
+	since, until bound
+	now          time.Time
+}
+
+type bound struct {
+	at    time.Time // zero: there is none
+	typed string
+}
+
+// Period returns the time range of a filter that [Spec.Parse] made; nil if it has none.
+func (f Filter) Period() *Period { return f.period }
+
+// periodOf takes a filter that still has its conditions.
+func periodOf(s Spec, f Filter, now time.Time) *Period {
+	p := Period{bound{f.Since, s.Since}, bound{f.Until, s.Until}, now}
+	for _, c := range f.Where {
+		p.narrow(c)
+	}
+	p.narrowBy(f.Expr)
+	if p.since.at.IsZero() && p.until.at.IsZero() {
+		return nil
+	}
+	return &p
+}
+
+func (p *Period) narrowBy(e *Expr) {
+	switch {
+	case e == nil:
+	case e.op == exprAnd:
+		for _, sub := range e.subs {
+			p.narrowBy(sub)
+		}
+	case e.op == exprField && len(e.field.values) == 1:
+		p.narrow(e.field.values[0])
+	}
+}
+
+func (p *Period) narrow(c Condition) {
+	if c.key != "time" || !c.orders() {
+		return
+	}
+	at, _ := time.Parse(jsonline.TimeLayout, c.text) // interpret has written it
+	if c.op[0] == '>' && at.After(p.since.at) {
+		p.since = bound{at, c.typed}
+	} else if c.op[0] == '<' && (p.until.at.IsZero() || at.Before(p.until.at)) {
+		p.until = bound{at, c.typed}
+	}
+}
+
+var (
+	timeOfDay = lazyregexp.New(`^[\s"']*\d\d?:\d\d`)
+	hasDay    = lazyregexp.New(`(?i)^[\s"']*(\d{4}[-/]|today|yesterday|@|\d\d?:\d\d)`)
+)
+
+// EndNote shows the range if its end has no date and falls on an unexpected day: over a day behind a start that names its day,
+// or else yesterday. It is "" otherwise, and for a nil Period.
+func (p *Period) EndNote() string {
+	if p == nil || !timeOfDay.MatchString(p.until.typed) {
+		return ""
+	}
+	expected := p.until.at.In(p.now.Location()).YearDay() == p.now.YearDay()
+	if hasDay.MatchString(p.since.typed) {
+		expected = p.until.at.Sub(p.since.at) <= units.Day
+	}
+	if expected {
+		return ""
+	}
+	return fmt.Sprintf("the time range was read as %s; a time without a date is the latest such time, so give the end a date for another day", p)
+}
+
+// MissNote shows the range if it lies outside that of a log, whose first and last record have these times. It is "" otherwise.
+func (p *Period) MissNote(first, last time.Time) string {
+	empty := !p.until.at.IsZero() && !p.until.at.After(p.since.at)
+	if !empty && !p.since.at.After(last) && (p.until.at.IsZero() || p.until.at.After(first)) {
+		return ""
+	}
+	return fmt.Sprintf("no record is in the time range, read as %s; the log runs from %s to %s", p, p.format(first), p.format(last))
+}
+
+func (p *Period) String() string {
+	switch {
+	case p.until.at.IsZero():
+		return "since " + p.format(p.since.at)
+	case p.since.at.IsZero():
+		return "before " + p.format(p.until.at)
+	}
+	return p.format(p.since.at) + " to " + p.format(p.until.at)
+}
+
+// format writes a time as it can be typed, in the zone in which it was read.
+func (p *Period) format(t time.Time) string { return t.In(p.now.Location()).Format(time.RFC3339) }

@@ -1,0 +1,136 @@
+package filter
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// A typeSet has a bit for each JSON type but null.
+type typeSet uint8
+
+const (
+	textType typeSet = 1 << iota
+	numberType
+	boolType
+	objectType
+	listType
+)
+
+func typeOf(value []byte) typeSet {
+	switch value[0] {
+	case '"':
+		return textType
+	case 't', 'f':
+		return boolType
+	case '{':
+		return objectType
+	case '[':
+		return listType
+	case 'n':
+		return 0
+	}
+	return numberType
+}
+
+// canEqual reports whether a field of one of these types can equal the value.
+func (c *Condition) canEqual(types typeSet) bool {
+	wanted := textType
+	switch {
+	case c.text == "null":
+		return true
+	case c.number != nil:
+		wanted |= numberType
+	case strings.EqualFold(c.text, "true") || strings.EqualFold(c.text, "false"):
+		wanted |= boolType
+	case strings.HasPrefix(c.text, "{"):
+		wanted |= objectType
+	case strings.HasPrefix(c.text, "["):
+		wanted |= listType
+	}
+	return types&wanted != 0
+}
+
+var statusClass = lazyregexp.New(`^\d+[xX]+$`)
+
+// typeNote is for a value that cannot equal a field of any of these types.
+func (c *Condition) typeNote(types typeSet) string {
+	note := c.mismatch()
+	_, digits := jsonline.ParseDecimal([]byte(c.text))
+	switch {
+	case types&numberType != 0 && statusClass.MatchString(c.text):
+		note += fmt.Sprintf("; for a pattern write %s* in --filter", strings.TrimRight(c.text, "xX"))
+	case types&numberType != 0 && digits:
+		note += "; for a number leave out the quotes"
+	case types == boolType:
+		note += "; compare it with true or false"
+	case types == objectType:
+		note += fmt.Sprintf("; it is an object, whose fields are named %s.NAME", c.key)
+	}
+	return note
+}
+
+var fieldName = lazyregexp.New(`^[\pL_][\pL\d_.]*$`)
+
+// mayNameField reports whether the value could be meant as another field. Reserved keys do not count: every record has them,
+// and words such as worker and error are common values.
+func (c *Condition) mayNameField() bool {
+	return c.number == nil && c.level == 0 && c.text != c.key && !jsonline.Reserved(c.text) && fieldName.MatchString(c.text) &&
+		!slices.Contains([]string{"true", "false", "null"}, strings.ToLower(c.text))
+}
+
+// namesField reports whether the value is also the name of one of the record's fields.
+func (c *Condition) namesField(line []byte) bool {
+	return c.nameLike && jsonline.Lookup(line, c.text) != nil
+}
+
+func (c *Condition) fieldNote(types typeSet) string {
+	note := fmt.Sprintf("%q is compared with the text %q, not with the field of that name; ", c.key, c.text)
+	if types&numberType != 0 {
+		return note + fmt.Sprintf("to compare two numbers use --compute 'diff=%s-%s' and compare diff with 0", c.key, c.text)
+	}
+	return note + fmt.Sprintf("a query with --by %s,%s lists the pairs", c.key, c.text)
+}
+
+var function = lazyregexp.New(`^(count$|[\w.]+\()`)
+
+func (c *Condition) functionNote() string {
+	return fmt.Sprintf("%q is compared with the text %q; to compare two functions in --having write %[1]s-%[2]s and compare that with 0", c.key, c.text)
+}
+
+// hasLeadingZeros reports whether the value is a number that is spelt as a code is.
+func (c *Condition) hasLeadingZeros() bool {
+	return c.number != nil && len(c.text) > 1 && c.text[0] == '0' && '0' <= c.text[1] && c.text[1] <= '9'
+}
+
+// spellingNote is for a value that no field has equaled. It is "" unless the value looks like more than text.
+func (c *Condition) spellingNote() string {
+	if !c.unquoted {
+		return ""
+	}
+	var stored string
+	switch strings.ToLower(c.text) {
+	case "inf", "+inf", "infinity", "+infinity":
+		stored = "+Inf"
+	case "-inf", "-infinity":
+		stored = "-Inf"
+	case "nan":
+		stored = "NaN"
+	}
+	if stored != "" && stored != c.text {
+		return fmt.Sprintf("%q was compared as text; that number is stored as the text %q, so write %s=%[2]s", c.text, stored, Quote(c.key))
+	}
+	network, err := netip.ParsePrefix(c.text)
+	if err != nil {
+		return ""
+	}
+	note := fmt.Sprintf("%q was compared as text, not as a range of addresses; ", c.text)
+	if bits := network.Bits(); network.Addr().Is4() && bits%8 == 0 && bits > 0 && bits < 32 {
+		return note + fmt.Sprintf("write %s=%s.* in --filter", Quote(c.key), strings.Join(strings.Split(c.text, ".")[:bits/8], "."))
+	}
+	return note + "in --filter use patterns with *, or ~ and a regular expression"
+}
