@@ -55,7 +55,7 @@ func barLabel(line []byte) ([]byte, bool) {
 // isProgress reports whether a line holds nothing but states of progress bars.
 func isProgress(line []byte) bool {
 	for state := range bytes.SplitSeq(line, []byte("\r")) {
-		if _, ok := barLabel(bytes.TrimSuffix(state, []byte("\x1b[A"))); !ok { // a nested bar moves the cursor up again
+		if _, ok := barLabel(bytes.TrimSuffix(state, []byte(cursorUp))); !ok { // a nested bar moves the cursor up again
 			return false
 		}
 	}

@@ -22,9 +22,10 @@ type Format struct {
 	//	#  digits           %  a syslog priority
 	//	~  no spaces, up to what follows in the shape
 	//	$  the logger, which may be empty
+	//	&  the level's name
 	//	   (space) spaces   everything else stands for itself
 	//
-	// A shape without @ or % means the example's level.
+	// A shape without @, & or % means the example's level.
 	Shape string
 }
 
@@ -109,6 +110,7 @@ var Formats = []Format{
 	{Name: "Go, ended by a signal", Example: "SIGQUIT: quit", Level: record.Fatal, Shape: "SIG~: "},
 	{Name: "Python's runtime", Example: "Fatal Python error: Aborted", Level: record.Fatal, Shape: "Fatal Python error: "},
 	{Name: "Java's exceptions", Example: `Exception in thread "main" java.lang.Error: bad row`, Level: record.Error, Shape: `Exception in thread "~" ~.`},
+	{Name: "go test", Example: "--- FAIL: TestLoad (0.02s)", Level: record.Error, Shape: "--- FAIL: "},
 	{Name: "make", Example: "make: *** [Makefile:3: all] Error 2", Level: record.Error, Shape: "mak~: *** "},
 	{Name: "C++", Example: "terminate called after throwing an instance of 'std::runtime_error'", Level: record.Fatal, Shape: "terminate called "},
 	{Name: "Elixir's exceptions", Example: "** (RuntimeError) bad row 7", Level: record.Error, Shape: "** ("},
@@ -184,6 +186,10 @@ func (f *Format) match(b []byte) (level record.Level, logger []byte, ok bool) {
 			ok = n > 0 && bytes.IndexByte(b[i:i+n], ' ') < 0
 		case '@':
 			level = levelByLetter(b[i])
+			ok = level != 0
+		case '&':
+			n = nameLen(b[i:])
+			level = levelByWord(b[i : i+n])
 			ok = level != 0
 		case '%':
 			n = digits(b[i:])

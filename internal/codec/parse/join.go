@@ -142,7 +142,7 @@ func (j *joiner) begin(line []byte, at time.Time) {
 		j.close()
 		return
 	}
-	j.head = readHead(j.message)
+	j.head = j.readHead(j.message)
 	if len(j.head.word) > 0 {
 		j.words++
 	} else if j.head.timed && j.head.level != 0 && len(j.head.logger) == 0 {
@@ -156,6 +156,13 @@ func (j *joiner) begin(line []byte, at time.Time) {
 	j.remember(line, other)
 	j.awaits = j.telling || j.head.level >= record.Error || j.leadsToTrace()
 	j.inText = j.head.level != 0 && hasSuffix(line, ":")
+}
+
+func (j *joiner) readHead(line []byte) head {
+	if j.stored {
+		return readStoredHead(line)
+	}
+	return readHead(line)
 }
 
 // remember notes what the next line's kind depends on.

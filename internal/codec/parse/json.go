@@ -125,6 +125,9 @@ func adoptJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 	}
 	o.preferOwnKeys(raw)
 	o.fill()
+	if d.stored && (o.level == 0 || o.msg == nil) {
+		o.fillFromOTel(raw)
+	}
 	if inner := o.inner(); inner != nil {
 		d.Time = cmp.Or(o.time, d.Time)
 		Adopt(dst, inner, d)

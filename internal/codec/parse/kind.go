@@ -96,7 +96,7 @@ func (j *joiner) kindOf(line []byte) kind {
 			return unsure
 		}
 	case isCall(line), line[len(line)-1] == ':', j.telling && !j.python:
-		if h := readHead(line); h.level == 0 && !h.timed {
+		if h := j.readHead(line); h.level == 0 && !h.timed {
 			return unsure
 		}
 	}
@@ -118,7 +118,7 @@ func (j *joiner) kindOfIndented(line []byte) kind {
 	switch {
 	case j.mayBeCrash(text):
 		return other
-	case isFrame(text):
+	case isFrame(text) && (j.trace || j.head.level != 0 || !isTestLog(text)):
 		return frame
 	case !j.trace && indent(line) <= indent(j.message):
 		return other
@@ -182,6 +182,13 @@ func isFrame(text []byte) bool {
 		}
 	}
 	return isCall(text) || isDigit(text[0]) && bytes.Contains(text[:min(8, len(text))], []byte(": ")) // Rust: "12: main::f"
+}
+
+// isTestLog recognizes what t.Log prints under go test, "load_test.go:7: 40 cases". A frame has no colon after its line number.
+func isTestLog(text []byte) bool {
+	_, rest, _ := bytes.Cut(text, []byte(".go:"))
+	n := digits(rest)
+	return n > 0 && (hasPrefix(rest[n:], ": ") || string(rest[n:]) == ":")
 }
 
 // isException reports whether a line begins with the name of an exception: "java.io.IOException: disk

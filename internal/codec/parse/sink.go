@@ -21,6 +21,7 @@ type sink struct {
 
 	reads, lastRead int // counts the reads; the one that brought the joiner's last line
 	unfinished      unfinished
+	nested          nestedBars
 	lanes           []*sink // one for each source whose lines come in envelopes
 	source          string  // of a lane
 	depth           int     // of a lane
@@ -62,6 +63,9 @@ func (s *sink) due() (time.Time, bool) {
 		if j := &lane.joiner; j.open() && (due.IsZero() || j.due().Before(due)) {
 			due = j.due()
 		}
+		if bars := lane.nested.timing.due(); !bars.IsZero() && (due.IsZero() || bars.Before(due)) {
+			due = bars
+		}
 	})
 	return due, !due.IsZero()
 }
@@ -72,6 +76,9 @@ func (s *sink) expire() {
 	s.each(func(lane *sink) {
 		if j := &lane.joiner; j.open() && !j.due().After(due) {
 			j.close()
+		}
+		if ok && due.Equal(lane.nested.timing.due()) {
+			lane.previewBars()
 		}
 	})
 	if ok && due.Equal(s.unfinished.due()) {
@@ -95,12 +102,20 @@ func (s *sink) end() {
 	for _, lane := range s.lanes {
 		lane.end()
 	}
+	s.endAllBars()
 	s.joiner.endText()
 	s.joiner.flush()
 }
 
 // whole takes a complete line that is to be parsed.
 func (s *sink) whole(line []byte) {
+	if s.drawsNested(line) {
+		line = s.drawNested(line)
+		s.nested.row++
+		if line == nil {
+			return
+		}
+	}
 	if bar, behind := cutBar(line); behind != nil {
 		s.joiner.add(bar, s.now)
 		line = behind
@@ -162,16 +177,18 @@ func levelOfStart(line []byte) record.Level {
 
 // block takes the lines of one record from the joiner.
 func (s *sink) block(b *block) {
+	var request storedRequest
 	if f := s.o.file; f != nil {
 		if f.keeps(b) {
 			return
 		}
-		f.complete(b)
+		request = f.complete(b)
 	}
 	l := encode.GetLine()
-	d := Defaults{Time: cmp.Or(b.envelope.time, s.timeOf(b.at)), Level: s.o.Level, Logger: s.o.Logger, Keys: s.o.Keys}
+	d := Defaults{Time: cmp.Or(b.envelope.time, s.timeOf(b.at)), Level: s.o.Level, Logger: s.o.Logger, Keys: s.o.Keys, stored: s.o.file != nil}
 	if len(b.rest) > 0 || !d.startJSON(l, b.message) {
 		d.startBlock(l, b)
+		request.addFileFields(l)
 		if b.head.level == 0 && !b.head.logfmt && len(b.rest) == 0 {
 			b.envelope.prefix = "" // nothing shows that it is one
 		}

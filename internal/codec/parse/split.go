@@ -123,6 +123,9 @@ func condense(line []byte) []byte {
 // redraws reports whether now is the next state of the progress bar before: one that shows a share, "12 %"
 // or "3/7", or a wheel that turns, and whose words are all still there. Nobody misses the numbers.
 func redraws(now, before []byte) bool {
+	if bytes.Contains(before, []byte(cursorUp)) && barEnd(before) >= 0 {
+		return false // now is on another row
+	}
 	if label, ok := barLabel(before); ok {
 		if next, ok := barLabel(now); ok && bytes.Equal(wordsOf(label), wordsOf(next)) {
 			return true

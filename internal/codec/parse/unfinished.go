@@ -50,12 +50,22 @@ func (u *unfinished) finish(line []byte) bool {
 	return len(shown) > 0 && bytes.Equal(shown, line)
 }
 
+// previewed starts the pause before the next preview.
+func (u *unfinished) previewed(now time.Time) {
+	u.since, u.changed, u.pause = now, false, min(2*max(u.pause, firstPreview), lastPreview)
+}
+
 func (s *sink) preview() {
 	u := &s.unfinished
-	u.since, u.changed, u.pause = s.o.Now(), false, min(2*max(u.pause, firstPreview), lastPreview)
+	u.previewed(s.o.Now())
 	line := bytes.Clone(s.splitter.buf)
 	if !s.o.Plain {
 		line = condense(line)
+	}
+	if text := withoutColours(line); !s.o.Plain && s.splitter.part == 0 && hasSuffix(text, cursorUp) && s.drawsNested(text) {
+		// The state is whole. Its preview is one of the nested bars'.
+		s.splitter.buf = append(s.splitter.buf[:0], s.drawNested(text)...)
+		line = bytes.Clone(s.splitter.buf)
 	}
 	if blank(line) || bytes.Equal(line, u.shown) {
 		return

@@ -1,0 +1,123 @@
+package parse
+
+import (
+	"bytes"
+	"encoding/binary"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// A transcoder converts UTF-16 to UTF-8 and passes other text through. The first bytes decide: a byte order mark, or two
+// Latin-1 characters in UTF-16.
+type transcoder struct {
+	decided bool
+	order   binary.ByteOrder // nil: not UTF-16
+	rest    []byte           // the first bytes, or an incomplete character
+	out     []byte
+}
+
+// convert returns the text that b completes, valid until the next call. With end set it holds nothing back.
+func (t *transcoder) convert(b []byte, end bool) []byte {
+	if t.decided && t.order == nil {
+		return b
+	}
+	b, t.rest = append(t.rest, b...), nil
+	if !t.decided {
+		// In UTF-16 a newline is next to a zero byte. A short line without one need not wait for the next.
+		shortLine := len(b) > 1 && b[len(b)-1] == '\n' && bytes.IndexByte(b, 0) < 0 && b[0] < 0xfe
+		if len(b) < 4 && !end && !shortLine {
+			t.rest = b
+			return nil
+		}
+		t.decided = true
+		t.order, b = sniffUTF16(b)
+		if t.order == nil {
+			return b
+		}
+	}
+	t.out = t.out[:0]
+	for len(b) >= 2 {
+		r, size := rune(t.order.Uint16(b)), 2
+		if utf16.IsSurrogate(r) {
+			if len(b) < 4 {
+				break
+			}
+			r = utf16.DecodeRune(r, rune(t.order.Uint16(b[2:])))
+			if r != utf8.RuneError {
+				size = 4
+			}
+		}
+		t.out, b = utf8.AppendRune(t.out, r), b[size:]
+	}
+	if end && len(b) > 0 {
+		return utf8.AppendRune(t.out, utf8.RuneError)
+	}
+	t.rest = bytes.Clone(b)
+	return t.out
+}
+
+// sniffUTF16 returns the byte order of a text, nil if it is not UTF-16, and the text without its byte order mark.
+func sniffUTF16(b []byte) (binary.ByteOrder, []byte) {
+	switch {
+	case hasPrefix(b, "\xff\xfe"):
+		return binary.LittleEndian, b[2:]
+	case hasPrefix(b, "\xfe\xff"):
+		return binary.BigEndian, b[2:]
+	case len(b) < 4:
+	case b[0] != 0 && b[1] == 0 && b[2] != 0 && b[3] == 0:
+		return binary.LittleEndian, b
+	case b[0] == 0 && b[1] != 0 && b[2] == 0 && b[3] != 0:
+		return binary.BigEndian, b
+	}
+	return nil, b
+}
+
+// lineEndSample is how many bytes without a newline show that a text does not end its lines with one.
+const lineEndSample = 64 << 10
+
+// A lineEndFilter converts the line ends of a text that has only carriage returns. In any other text they redraw a line, and
+// stay. The first newline ends the conversion.
+type lineEndFilter struct {
+	decided bool
+	returns bool   // carriage returns end lines
+	sample  []byte // the text so far, until decided
+}
+
+// convert returns the text that b completes. With now set, a sample with a carriage return is enough however short it is.
+func (f *lineEndFilter) convert(b []byte, now bool) []byte {
+	if !f.decided {
+		f.sample = append(f.sample, b...)
+		if !now && len(f.sample) < lineEndSample && bytes.IndexByte(b, '\n') < 0 {
+			return nil
+		}
+		b, f.sample = f.sample, nil
+		f.decided, f.returns = true, endsLinesWithReturn(b[:min(len(b), lineEndSample)])
+	}
+	if !f.returns {
+		return b
+	}
+	newline := bytes.IndexByte(b, '\n')
+	f.returns = newline < 0
+	if newline < 0 {
+		newline = len(b)
+	}
+	return append(bytes.ReplaceAll(b[:newline], []byte("\r"), []byte("\n")), b[newline:]...)
+}
+
+// holdsReturn reports whether the sample may have a whole line.
+func (f *lineEndFilter) holdsReturn() bool { return bytes.IndexByte(f.sample, '\r') >= 0 }
+
+// endsLinesWithReturn tells lines from the states of a progress bar. Log lines may differ in their numbers only, as those do.
+func endsLinesWithReturn(sample []byte) bool {
+	first, _, found := bytes.Cut(bytes.TrimLeft(sample, "\r"), []byte("\r"))
+	if !found || bytes.IndexByte(sample, '\n') >= 0 || barEnd(first) >= 0 {
+		return false
+	}
+	first = withoutLeadingControls(withoutColours(first))
+	h := readStoredHead(first)
+	if _, isRequest := readStoredRequest(first); isRequest || h.level != 0 || h.timed || h.logfmt || hasPrefix(first, "{") {
+		return true
+	}
+	whole := sample[:bytes.LastIndexByte(sample, '\r')]
+	return bytes.IndexByte(condense(bytes.Clone(whole)), '\r') >= 0
+}

@@ -1,0 +1,83 @@
+package parse
+
+import (
+	"bytes"
+	"net/netip"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+)
+
+// A storedRequest is a line of an access log in a File.
+type storedRequest struct {
+	request
+	client    []byte
+	malformed bool // the client sent no request line, as in "-" 400: there is no method or path
+}
+
+func readStoredRequest(line []byte) (r storedRequest, ok bool) {
+	before, text, found := bytes.Cut(line, []byte(` "`))
+	if !found || !hasSuffix(before, "]") && !hasSuffix(before, " -") {
+		return r, false
+	}
+	r.client = clientOf(withoutLeadingControls(before))
+	if r.request, ok = readRequest(line); ok {
+		return r, true
+	}
+	_, behind, _ := bytes.Cut(bytes.ReplaceAll(text, []byte(`\"`), nil), []byte(`" `))
+	status, behind, _ := bytes.Cut(behind, []byte(" "))
+	size, _, _ := bytes.Cut(behind, []byte(" "))
+	r.malformed = true
+	r.status, ok = wholeNumber(status)
+	r.size = -1
+	if n, isNumber := wholeNumber(size); isNumber {
+		r.size = n
+	}
+	return r, ok && len(status) == 3 && r.client != nil && (r.size >= 0 || string(size) == "-")
+}
+
+// clientOf returns the client in what precedes the request, or nil:
+//
+//	10.0.0.7 - bob [22/Dec/2026:22:34:05 +0100]
+//	INFO:     10.0.0.7:5000 -
+func clientOf(before []byte) []byte {
+	if rest, ok := bytes.CutSuffix(before, []byte(" -")); ok {
+		_, address := cutLastWord(rest)
+		return asAddress(address[:max(0, bytes.LastIndexByte(address, ':'))])
+	}
+	rest, _ := cutLastWord(before[:max(0, bytes.LastIndex(before, []byte(" [")))]) // the user
+	rest, ident := cutLastWord(rest)
+	_, host := cutLastWord(rest)
+	if address := asAddress(host); address != nil {
+		return address
+	}
+	if string(ident) == "-" && len(host) > 1 && nameLen(host) == len(host) && !isUpper(host) { // a name, but no level
+		return host
+	}
+	return asAddress(host[bytes.LastIndexByte(host, ':')+1:]) // INFO:werkzeug:10.0.0.7
+}
+
+func cutLastWord(b []byte) (before, word []byte) {
+	i := bytes.LastIndexByte(b, ' ')
+	return b[:max(0, i)], b[i+1:]
+}
+
+// asAddress returns b if it is an IP address, or else nil.
+func asAddress(b []byte) []byte {
+	if _, err := netip.ParseAddr(textOf(b)); err != nil {
+		return nil
+	}
+	return b
+}
+
+// addFileFields adds the fields that head.addFields does not.
+func (r storedRequest) addFileFields(dst *encode.Line) {
+	if r.malformed {
+		dst.Int("status", int64(r.status))
+		if r.size >= 0 {
+			dst.Int("size", int64(r.size))
+		}
+	}
+	if r.client != nil {
+		dst.Str("client", textOf(validText(r.client)))
+	}
+}

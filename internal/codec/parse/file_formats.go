@@ -1,0 +1,105 @@
+package parse
+
+import (
+	"bytes"
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// The formats here are read in a File only. In a running program's output they would change what is stored.
+
+var fileShapes = []Format{
+	{Name: "HDFS", Shape: "000000 000000 # & $"},
+	{Name: "logcat", Shape: "00-00 00:00:00.# # # @ $"},
+	{Name: "logcat -v time", Shape: "00-00 00:00:00.# @/$"},
+}
+
+// readStoredHead is readHead for a line of a File.
+func readStoredHead(line []byte) head {
+	text := withoutLeadingControls(line)
+	if n := digits(text); n == 2 || n == 6 {
+		for i := range fileShapes {
+			if level, logger, ok := fileShapes[i].match(text); ok {
+				return head{level: level, logger: logger, shaped: true}
+			}
+		}
+	}
+	return readHead(line)
+}
+
+// yearFirstForms are heads whose date begins with a two-digit year. Only the rest of the head tells Spark's date from one that
+// begins with the day or the month: a level of Log4j, then a class.
+var yearFirstForms = []lazyregexp.Regexp{
+	lazyregexp.New(`^(\d\d)(\d\d)(\d\d) (\d\d)(\d\d)(\d\d) +\d+ +[A-Z]+ `), // HDFS
+	lazyregexp.New(`^(\d\d)/(\d\d)/(\d\d) (\d\d):(\d\d):(\d\d) (?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL) +(?:[\w$]+\.)*[A-Z][\w$]*: `),
+}
+
+// readYearFirst returns the time of a line of one of yearFirstForms; false for any other line.
+func (s *stampReader) readYearFirst(line []byte) (time.Time, bool) {
+	if n := digits(line); n != 6 && (n != 2 || !hasPrefix(line[n:], "/")) {
+		return time.Time{}, false
+	}
+	for _, form := range yearFirstForms {
+		if parts := form.FindStringSubmatch(textOf(line[:min(len(line), headBytes)])); parts != nil {
+			t, err := time.ParseInLocation("060102150405", strings.Join(parts[1:], ""), time.Local)
+			return t, err == nil && t.Before(s.changed().Add(zoneSlack))
+		}
+	}
+	return time.Time{}, false
+}
+
+// fillFromOTel fills the empty slots of an OpenTelemetry log record. Its keys stay fields as well.
+func (o *object) fillFromOTel(raw []byte) {
+	var byName, byNumber record.Level
+	var body []byte
+	var at time.Time
+	isOTel := false
+	jsonline.ScanObject(raw, func(key, value []byte) {
+		switch string(key) {
+		case "severityText", "severity_text", "SeverityText":
+			byName, isOTel = levelByWord(content(value)), true
+		case "severityNumber", "severity_number", "SeverityNumber":
+			isOTel = true
+			if n, _ := wholeNumber(content(value)); 1 <= n && n <= 24 { // four numbers for each level
+				byNumber = record.Trace + record.Level((n-1)/4)
+			}
+		case "timeUnixNano", "time_unix_nano":
+			isOTel = true
+			if t, ok := timeOf(value); ok {
+				at = t
+			}
+		case "body", "Body":
+			body = member(value, "stringValue")
+			if value[0] == '"' {
+				body = content(value)
+			}
+		}
+	})
+	o.level = cmp.Or(o.level, byName, byNumber)
+	if o.msg == nil && isOTel {
+		o.msg = body
+	}
+	if !o.timed && !at.IsZero() {
+		o.time, o.timed = at, true
+	}
+}
+
+// appendParsed appends a JSON object with the members that only the parser has found in it: its level, and the logger, error,
+// stack and caller if it has them under other keys. parsed is the parser's record.
+func appendParsed(dst, object, parsed []byte) []byte {
+	dst = append(dst, object[:bytes.LastIndexByte(object, '}')]...)
+	jsonline.ScanObject(parsed, func(key, value []byte) {
+		switch name := textOf(key); name {
+		case "level", "logger", "error", "stack", "caller":
+			if jsonline.Lookup(object, name) == nil {
+				dst = append(append(jsonline.AppendQuoted(append(dst, ','), key), ':'), value...)
+			}
+		}
+	})
+	return append(dst, '}')
+}

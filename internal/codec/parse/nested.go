@@ -1,0 +1,127 @@
+package parse
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A nested progress bar is drawn on a row below: newline, bar, cursor up. So each of its states is a line. The sink keeps the
+// last state of each row, and logs it when the bar is erased or finished, when other text follows, or as a preview.
+const (
+	cursorUp   = "\x1b[A"
+	maxBarRows = 64
+)
+
+type nestedBars struct {
+	bars   []nestedBar
+	row    int        // the cursor's; only differences count
+	timing unfinished // of previews
+}
+
+type nestedBar struct {
+	row       int
+	state     []byte
+	at        time.Time
+	previewed bool
+}
+
+// drawsNested reports whether a line begins or continues nested bars. One in an envelope is left to its lane.
+func (s *sink) drawsNested(line []byte) bool {
+	if len(s.nested.bars) == 0 {
+		if bytes.IndexByte(line, cursorUp[0]) < 0 {
+			return false
+		}
+		states, _, movesUp := bytes.Cut(line, []byte(cursorUp))
+		if !movesUp || !isProgress(states) {
+			return false
+		}
+	}
+	_, _, wrapped := openEnvelope(line)
+	return !wrapped || s.depth == maxDepth
+}
+
+// drawNested takes the bars that a line begins with, and returns the text behind them, if any.
+func (s *sink) drawNested(line []byte) (text []byte) {
+	n := &s.nested
+	for len(line) > 0 {
+		if rest, ok := bytes.CutPrefix(line, []byte(cursorUp)); ok {
+			n.row, line = n.row-1, rest
+			continue
+		}
+		state, _, _ := bytes.Cut(line, []byte("\r"))
+		state, _, _ = bytes.Cut(state, []byte(cursorUp))
+		_, isBar := barLabel(state)
+		switch {
+		case len(state) == 0:
+			line = line[1:]
+		case blank(state):
+			s.endBars(func(b nestedBar) bool { return b.row == n.row })
+		case isBar:
+			s.drawBar(state)
+			if len(state) == len(line) && bytes.Contains(state, []byte("100%|")) {
+				s.endBars(func(b nestedBar) bool { return b.row <= n.row })
+			}
+		default:
+			s.endAllBars()
+			return line
+		}
+		line = line[len(state):]
+	}
+	return nil
+}
+
+func (s *sink) drawBar(state []byte) {
+	n := &s.nested
+	n.bars = slices.DeleteFunc(n.bars, func(b nestedBar) bool { return b.row == n.row })
+	if len(n.bars) == maxBarRows {
+		s.endAllBars()
+	}
+	n.bars = append(n.bars, nestedBar{row: n.row, state: bytes.Clone(bytes.TrimRight(state, " ")), at: s.now})
+	n.timing.note(1, s.now, true)
+}
+
+func (s *sink) endAllBars() { s.endBars(func(nestedBar) bool { return true }) }
+
+// endBars logs and forgets the bars that have ended.
+func (s *sink) endBars(ended func(nestedBar) bool) {
+	n := &s.nested
+	for _, b := range n.bars {
+		if ended(b) && !b.previewed {
+			s.emit(s.startBar(b))
+		}
+	}
+	n.bars = slices.DeleteFunc(n.bars, ended)
+	if len(n.bars) == 0 {
+		n.timing = unfinished{}
+	}
+}
+
+// previewBars logs the bars that have changed since their last preview.
+func (s *sink) previewBars() {
+	n := &s.nested
+	n.timing.previewed(s.o.Now())
+	for i, b := range n.bars {
+		if !b.previewed {
+			l := s.startBar(b)
+			l.Bool("unfinished", true)
+			s.emit(l)
+			n.bars[i].previewed = true
+		}
+	}
+}
+
+func (s *sink) startBar(b nestedBar) *encode.Line {
+	s.joiner.flush()
+	l, around := encode.GetLine(), s.joiner.around
+	d := Defaults{Time: around.time, Level: min(s.o.Level, record.Info), Logger: s.o.Logger}
+	if d.Time.IsZero() {
+		d.Time = s.timeOf(b.at)
+	}
+	d.start(l, head{}, b.state)
+	around.addFields(l)
+	return l
+}
