@@ -1,6 +1,7 @@
 package reader
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -42,7 +43,8 @@ func beginsAsOurs(in *layout.Lines) (ours, empty bool) {
 		if err != nil {
 			return false, in.Offset+in.Rest() == 0
 		}
-		if line, ok := jsonline.Canonical(nil, line); ok && jsonline.Lookup(line, "run") != nil && jsonline.Lookup(line, "seq") != nil {
+		hasLevel := jsonline.Lookup(bytes.TrimPrefix(line, []byte("\ufeff")), "level") != nil
+		if line, ok := jsonline.Canonical(nil, line); ok && hasLevel && jsonline.Lookup(line, "run") != nil && jsonline.Lookup(line, "seq") != nil {
 			return true, false
 		}
 	}
@@ -160,6 +162,7 @@ func (r *foreignReader) feed(ctx context.Context, f *foreignFile) error {
 // follow goes on until the file is emptied, or another has its name.
 func (r *foreignReader) follow(ctx context.Context, f *foreignFile) error {
 	for before, left := f.read, false; !left; {
+		f.parser.Release()
 		if f.read == before { // or else a stack trace may be half written
 			f.parser.Flush()
 		}

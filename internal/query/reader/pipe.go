@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/parse"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 // Stdin is the path that stands for standard input.
@@ -23,6 +24,8 @@ const (
 	maxKept = 64 << 20
 	// pipeWait is how long a record waits for its next line, at least.
 	pipeWait = 200 * time.Millisecond
+	// timeWait is how long the first records wait for a line that shows a time, unless the reader follows. The pipe may never end.
+	timeWait = 2 * time.Second
 )
 
 // errReadOnce comes from a second reading of a pipe that had more than maxKept.
@@ -49,7 +52,9 @@ type pipe struct {
 	records [][]byte // all that were parsed, unless dropped is set
 	size    int
 	dropped bool
-	ended   error // io.EOF at its end
+	ended   error         // io.EOF at its end
+	begun   bool          // it has given text
+	waited  time.Duration // for more, since then
 }
 
 // A chunk is what one read gave.
@@ -84,6 +89,8 @@ func (r *foreignReader) readPipe(ctx context.Context, p *pipe) error {
 		}
 		if r.err != nil || p.ended == io.EOF {
 			return r.err
+		} else if errors.Is(p.ended, errDamaged) {
+			return r.missed("records are missing here: " + p.ended.Error())
 		} else if p.ended != nil {
 			return fmt.Errorf("read the log: %w", p.ended)
 		}
@@ -92,9 +99,7 @@ func (r *foreignReader) readPipe(ctx context.Context, p *pipe) error {
 			p.feed(c)
 			quiet, due = false, false
 		case <-tick.C:
-			if quiet && len(p.chunks) == 0 {
-				p.parser.Flush()
-			}
+			p.tick(quiet, r.wait != nil)
 			quiet, due = true, quiet || r.Last == 0
 		case <-ctx.Done():
 			return ctx.Err()
@@ -102,19 +107,37 @@ func (r *foreignReader) readPipe(ctx context.Context, p *pipe) error {
 	}
 }
 
-func (p *pipe) start() {
-	name := filepath.Base(p.path)
+func (p *pipe) name() string {
 	if p.path == Stdin {
-		name = "stdin"
+		return "stdin"
 	}
-	p.parser = newParser(name, p.path, time.Now, func(line []byte) {
+	return filepath.Base(p.path)
+}
+
+func (p *pipe) start() {
+	p.parser = newParser(p.name(), p.path, time.Now, func(line []byte) {
 		p.records, p.size = append(p.records, bytes.Clone(line)), p.size+len(line)
 	})
 	p.chunks = make(chan chunk, 1)
 	go p.read()
 }
 
+// tick gives out what has waited long enough. quiet is set if nothing has come since the last tick.
+func (p *pipe) tick(quiet, following bool) {
+	if !p.begun || len(p.chunks) > 0 {
+		return
+	}
+	p.waited += pipeWait
+	if following || p.waited >= timeWait {
+		p.parser.Release()
+	}
+	if quiet {
+		p.parser.Flush()
+	}
+}
+
 func (p *pipe) feed(c chunk) {
+	p.begun = true
 	p.parser.Feed(c.text)
 	if c.err != nil {
 		p.ended = c.err
@@ -133,9 +156,41 @@ func (p *pipe) read() {
 		}
 		defer f.Close()
 	}
+	text, err := unpackStream(f)
+	if err != nil {
+		p.chunks <- chunk{err: p.failed(err)}
+		return
+	}
+	defer text.Close()
 	for err == nil {
 		var n int
-		n, err = f.Read(buf)
-		p.chunks <- chunk{bytes.Clone(buf[:n]), err}
+		n, err = text.Read(buf)
+		p.chunks <- chunk{bytes.Clone(buf[:n]), p.failed(err)}
 	}
+}
+
+// failed marks the errors of a decompressor as damage.
+func (p *pipe) failed(err error) error {
+	var system *os.PathError
+	if err == nil || err == io.EOF || errors.As(err, &system) || errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	return fmt.Errorf("%s %w (%v)", p.name(), errDamaged, err)
+}
+
+// unpackStream is layout.Unpack, but does not wait for more text after a first line that is shorter than a magic number.
+func unpackStream(in io.Reader) (io.ReadCloser, error) {
+	first := make([]byte, 512)
+	n, err := in.Read(first)
+	first = first[:n]
+	if err == io.EOF { // a terminal would wait for another end
+		return io.NopCloser(bytes.NewReader(first)), nil
+	} else if err != nil {
+		return nil, err
+	}
+	whole := io.MultiReader(bytes.NewReader(first), in)
+	if bytes.IndexByte(first, '\n') >= 0 && !layout.Packed(bytes.NewReader(first)) {
+		return io.NopCloser(whole), nil
+	}
+	return layout.Unpack(whole)
 }

@@ -1,0 +1,155 @@
+package reader
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf16"
+
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/logbraid/logbraid/internal/codec/parse"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// openStdin opens standard input as a log, and returns what writes to it.
+func openStdin(t *testing.T) (*Log, *os.File) {
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	stdin := os.Stdin
+	os.Stdin = r
+	t.Cleanup(func() { w.Close(); r.Close(); os.Stdin = stdin })
+	log, err := OpenWithPipes(Stdin)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return log, w
+}
+
+// contents returns the notes of a log, and its records without time and identity.
+func contents(t *testing.T, log *Log) (all []string) {
+	err := log.Read(t.Context(), Request{}, func(f Found) error {
+		text := f.Missed
+		for key, value := range jsonline.Fields(f.Line) {
+			if !slices.Contains([]string{"time", "worker", "run"}, string(key)) {
+				text += fmt.Sprintf("%s=%s ", key, value)
+			}
+		}
+		all = append(all, text)
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+func inUTF16(order binary.AppendByteOrder, text string) (b []byte) {
+	for _, unit := range utf16.Encode([]rune(text)) {
+		b = order.AppendUint16(b, unit)
+	}
+	return b
+}
+
+func compressed(format string, text []byte) []byte {
+	var b bytes.Buffer
+	var w io.WriteCloser
+	switch format {
+	case "gzip":
+		w = gzip.NewWriter(&b)
+	case "zstd":
+		w, _ = zstd.NewWriter(&b, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<16), zstd.WithEncoderLevel(zstd.SpeedFastest))
+	default:
+		return text
+	}
+	w.Write(text)
+	w.Close()
+	return b.Bytes()
+}
+
+func TestFilesAndPipesReadAlike(t *testing.T) {
+	samples := []string{
+		"nohup: ignoring input", "größe 🙂 上 \u0d0a", "ERROR: 失敗 𝔘",
+		"Traceback (most recent call last):\n  File \"a.py\", line 5, in f\n    g()\nValueError: bad row",
+		`{"time":"2026-03-10T10:00:00Z","severity":"ERROR","msg":"disk full","n":1}`, `{"severityText":"WARN","body":"é"}`,
+		`10.0.0.2 - - [10/Mar/2026:11:00:00 +0000] "-" 400 0`, "241130 080002 148 WARN dfs.DataNode: slow disk",
+	}
+	for _, f := range parse.Formats {
+		samples = append(samples, f.Example)
+	}
+	encodings := []func(string) []byte{
+		func(s string) []byte { return []byte(s) },
+		func(s string) []byte { return inUTF16(binary.LittleEndian, "\ufeff"+s) },
+		func(s string) []byte { return inUTF16(binary.BigEndian, "\ufeff"+s) },
+		func(s string) []byte { return inUTF16(binary.LittleEndian, s) },
+	}
+	for seed := range uint64(6) {
+		random := rand.New(rand.NewPCG(seed, 57))
+		lines := []string{"starting", "2026-03-10 10:00:00,000 ERROR etl: bad row"}
+		for range random.IntN(200) {
+			lines = append(lines, samples[random.IntN(len(samples))])
+		}
+		text := strings.Join(lines, "\n") + "\n"[:random.IntN(2)]
+		fromFile := func(stored []byte) []string {
+			path := filepath.Join(t.TempDir(), "app.log")
+			if err := os.WriteFile(path, stored, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			return contents(t, open(t, path))
+		}
+		want := fromFile([]byte(text))
+		if len(want) < len(lines)/2 || !strings.HasPrefix(want[1], `level="error" logger="etl"`) {
+			t.Fatalf("seed %d: %q", seed, want)
+		}
+		for encoding, encode := range encodings {
+			for _, format := range []string{"plain", "gzip", "zstd"} {
+				end := []string{"\n", "\r\n", "\r"}[random.IntN(3)]
+				stored := compressed(format, encode(strings.ReplaceAll(text, "\n", end)))
+				piped, w := openStdin(t)
+				size := 1 + random.IntN(300)
+				go func() {
+					for piece := range slices.Chunk(stored, size) {
+						w.Write(piece)
+					}
+					w.Close()
+				}()
+				for source, got := range map[string][]string{"pipe": contents(t, piped), "file": fromFile(stored)} {
+					if !slices.Equal(got, want) {
+						t.Fatalf("seed %d, %s, %s, encoding %d, line end %q:\n%s\nwant\n%s", seed, source, format, encoding, end,
+							strings.Join(got, "\n"), strings.Join(want, "\n"))
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestCutOffCompressedPipeIsReported(t *testing.T) {
+	log, w := openStdin(t)
+	stored := compressed("gzip", []byte(foreignLines(1, 2)))
+	w.Write(stored[:len(stored)-4])
+	w.Close()
+	if got := contents(t, log); len(got) != 3 || !strings.Contains(got[2], "stdin is cut off or damaged") {
+		t.Errorf("%q", got)
+	}
+}
+
+func TestFollowedPipeShowsAShortLineWithoutATime(t *testing.T) {
+	log, w := openStdin(t)
+	w.WriteString("a\n")
+	shown := errors.New("shown")
+	if err := log.Follow(t.Context(), Request{}, func(Found) error { return shown }, func() error { return nil }); !errors.Is(err, shown) {
+		t.Error(err)
+	}
+}
