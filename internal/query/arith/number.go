@@ -72,8 +72,8 @@ func fromFloat(f float64) Number {
 	switch {
 	case math.IsNaN(f) || math.IsInf(f, 0):
 		return Number{}
-	case f == 0: // also -0
-		return fromInt(0)
+	case f == math.Trunc(f) && math.Abs(f) < 1<<53: // 17.0 is 17, as in filters and groups
+		return fromInt(int64(f))
 	}
 	return Number{kind: float, float: f}
 }

@@ -1,0 +1,48 @@
+package filter
+
+import (
+	"errors"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+func TestRelatedValues(t *testing.T) {
+	r := NewRelation(Filter{Related: "id"})
+	for _, field := range []string{`"id":17`, `"id":"ä"`, `"id":[1, 2]`, `"id":1790000000000000001`, `"id":null`, `"other":1`} {
+		if err := r.Add(line("m", field)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	m := NewMatcher(r.Filter())
+	for field, want := range map[string]bool{
+		`"id":17.0`: true, `"id":"17"`: true, `"id":"\u00e4"`: true, `"id":[1,2]`: true, `"id":1790000000000000001`: true,
+		`"id":1790000000000000000`: false, `"id":170`: false, `"id":""`: false, `"id":null`: false, `"other":17`: false,
+	} {
+		if m.Match(line("m", field)) != want {
+			t.Errorf("%s: want %t", field, want)
+		}
+	}
+	if notes := r.Notes(); len(notes) != 1 || !strings.HasSuffix(notes[0], ": 2") {
+		t.Errorf("notes: %q", notes)
+	}
+}
+
+func TestRelatedLimits(t *testing.T) {
+	for padding, fit := range map[int]int{0: MaxRelated, 1<<20 - 8: 64} {
+		r := NewRelation(Filter{Related: "id"})
+		record := []byte(`{"id":"` + strings.Repeat("x", padding))
+		add := func(n int) error { return r.Add(append(strconv.AppendInt(record, int64(n), 10), `"}`...)) }
+		for n := range fit {
+			if err := add(n); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := add(0); err != nil {
+			t.Errorf("a known value: %v", err)
+		}
+		if err := add(fit); !errors.Is(err, ErrTooManyRelated) {
+			t.Errorf("value %d: %v", fit+1, err)
+		}
+	}
+}
