@@ -29,6 +29,8 @@ type groups struct {
 
 	records int
 	tallies []tally // by argument
+
+	textOperands []bool // by column: a formula met a value that is no number
 }
 
 // A tally counts the values of one field.
@@ -39,6 +41,7 @@ type tally struct {
 
 func newGroups(q *Query) *groups {
 	g := &groups{Query: q, byKey: map[string][]accumulator{}, tallies: make([]tally, len(q.arguments()))}
+	g.textOperands = make([]bool, len(q.columns))
 	g.distinct = valueSet{seed: maphash.MakeSeed(), hashes: map[uint64]struct{}{}}
 	if q.keys == 0 {
 		g.group([]byte("\n")) // a count of nothing is 0

@@ -11,12 +11,12 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// havingColumn finds a column for --having. A function that is not among them becomes one that is not shown.
+// havingColumn finds a column for --having. A function or formula that is not among them becomes one that is not shown.
 func (q *Query) havingColumn(name string) (string, error) {
 	if i := q.column(name); i >= 0 {
 		return q.columns[i], nil
 	}
-	f, err := parseFunction(name)
+	f, err := q.parseColumn(name)
 	if errors.Is(err, errFunction) {
 		return "", errors.New("neither a function nor one of the columns: " + strings.Join(q.columns[:q.shown], ", "))
 	} else if err != nil {
@@ -26,16 +26,13 @@ func (q *Query) havingColumn(name string) (string, error) {
 	return name, nil
 }
 
-// applyHaving returns the rows that pass, with the columns that are shown.
+// applyHaving returns the rows that pass.
 func (q *Query) applyHaving(rows [][]json.RawMessage) (kept [][]json.RawMessage, notes []string) {
 	if q.having == nil {
 		return rows, nil
 	}
 	m := filter.NewMatcher(filter.Filter{Expr: q.having})
 	kept = slices.DeleteFunc(rows, func(row []json.RawMessage) bool { return !m.MatchRow(q.object(row)) })
-	for i := range kept {
-		kept[i] = kept[i][:q.shown]
-	}
 	return kept, filter.Misfits(m)
 }
 

@@ -7,6 +7,7 @@
 //	groups.go    the groups and their limits
 //	term.go      what is read of a record; bucket.go makes intervals of numbers
 //	function.go  the table of functions; func_*.go has each
+//	formula.go   arithmetic between functions
 //	result.go    rows, sorted
 //	fill.go      rows for empty intervals
 //	having.go    rows, filtered
@@ -16,6 +17,7 @@ package aggregate
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,10 +30,10 @@ import (
 
 // A Spec is a query as it was typed.
 type Spec struct {
-	Funcs     []string // such as sum(gain); none means count
+	Funcs     []string // such as sum(gain) or sum(gain)/count(); none means count
 	By        []string // fields, number(x) or bucket(x,100), each also several with commas
 	Every     string   // a duration: group by time as well
-	Sort      string   // a column: a function sorts largest first, a key smallest first; "" means by all keys
+	Sort      string   // a column, or a formula: a function sorts largest first, a key smallest first; "" means by all keys
 	Reverse   bool
 	Having    []string // expressions that a row must pass
 	Fill      bool     // a row for each empty interval too
@@ -45,7 +47,7 @@ type Query struct {
 	funcs   []function
 	columns []string // the keys, then the functions
 	keys    int
-	shown   int      // columns; the others are for having
+	shown   int      // columns; the others are for having, sort and formulas
 	terms   []term   // the keys, then the functions' arguments
 	fields  []string // that the terms read
 	every   time.Duration
@@ -86,7 +88,7 @@ func (s Spec) Parse() (Query, error) {
 		s.Funcs = []string{"count"}
 	}
 	for _, text := range SplitNames(s.Funcs) {
-		if f, err := parseFunction(text); err != nil {
+		if f, err := q.parseColumn(text); err != nil {
 			wrong.Add("function", text, err.Error(), "count 'sum(gain)' 'p99(seconds)'")
 		} else if !slices.Contains(q.columns[q.keys:], text) {
 			q.add(text, f)
@@ -94,8 +96,8 @@ func (s Spec) Parse() (Query, error) {
 	}
 	q.shown = len(q.columns)
 	if s.Sort != "" {
-		if q.sort = q.column(s.Sort); q.sort < 0 {
-			wrong.Add("--sort", s.Sort, "is not among the columns: "+strings.Join(q.columns, ", "), "")
+		if err := q.sortBy(s.Sort); err != nil {
+			wrong.Add("--sort", s.Sort, err.Error(), "")
 		}
 	}
 	for _, text := range s.Having {
@@ -105,6 +107,7 @@ func (s Spec) Parse() (Query, error) {
 		}
 		q.having = filter.And(q.having, having)
 	}
+	q.bindFormulas()
 	q.fill, q.showEmpty = s.Fill, s.ShowEmpty && q.sort < q.keys && q.limit == 0 && q.having == nil
 	if s.Fill && q.intervalKey() < 0 && len(wrong) == 0 {
 		wrong.Add("--fill", "", "needs intervals: --every, or --by with bucket()", "--every 1m")
@@ -117,6 +120,23 @@ func (s Spec) Parse() (Query, error) {
 		wrong.Add("--max-groups", strconv.Itoa(s.MaxGroups), "is a number of groups", "1000000")
 	}
 	return q, wrong.Err()
+}
+
+// sortBy finds the column to sort by. A formula that is not among them becomes one that is not shown.
+func (q *Query) sortBy(name string) error {
+	q.sort = q.column(name)
+	if q.sort >= 0 {
+		return nil
+	}
+	f, err := q.parseColumn(name)
+	if f.formula != nil {
+		q.sort = len(q.columns)
+		q.add(name, f)
+		return nil
+	} else if err != nil && strings.Contains(name, "(") {
+		return err
+	}
+	return errors.New("is not among the columns: " + strings.Join(q.columns, ", "))
 }
 
 func (q *Query) addKey(column string, t term) {
@@ -161,6 +181,9 @@ func (q *Query) Charted() int {
 	if q.keys == 0 {
 		return 0
 	}
+	if q.sort >= q.shown {
+		return q.keys
+	}
 	return max(q.sort, q.keys)
 }
 
@@ -170,8 +193,16 @@ func (q *Query) column(name string) int {
 		return i
 	}
 	want, err := parseFunction(name)
+	if err != nil {
+		return -1
+	}
+	return q.functionColumn(want)
+}
+
+// functionColumn returns the column of a function in any spelling; -1 if there is none.
+func (q *Query) functionColumn(want function) int {
 	for i, f := range q.funcs {
-		if err == nil && f.name == want.name && f.term.text == want.term.text {
+		if f.name == want.name && f.term.text == want.term.text {
 			return q.keys + i
 		}
 	}

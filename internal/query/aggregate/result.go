@@ -33,6 +33,7 @@ func (g *groups) rows() [][]json.RawMessage {
 			}
 			row = append(row, cell)
 		}
+		g.applyFormulas(row)
 		rows = append(rows, row)
 		delete(g.byKey, key)
 	}
@@ -96,8 +97,11 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 	if g.limit > 0 {
 		rows = rows[:min(g.limit, len(rows))]
 	}
+	for i := range rows {
+		rows[i] = rows[i][:g.shown]
+	}
 	r := &Result{Columns: g.columns[:g.shown], Keys: g.keys, Rows: rows, Notes: []string{}}
-	for _, note := range slices.Concat(period, notes, g.notNumbers(), hints, uncompared, unfilled) {
+	for _, note := range slices.Concat(period, notes, g.notNumbers(), g.formulaNotes(), hints, uncompared, unfilled) {
 		if note != "" && !slices.Contains(r.Notes, note) {
 			r.Notes = append(r.Notes, note)
 		}

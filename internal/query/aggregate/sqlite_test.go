@@ -172,26 +172,33 @@ func randomQuery(r *rand.Rand, where string) (s Spec, sql string) {
 		funcs, partition, sqlNumber(x), sqlNumber(y), z, sqlNumber("id"), conditionSQL, where, rest)
 }
 
-// SQLite parses the same lines with its own JSON functions. We read them from two directories that overlap.
 func TestSameAnswersAsSQLite(t *testing.T) {
+	compareWithSQLite(t, 4000, 10, func(r *rand.Rand) (filter.Spec, Spec, string) {
+		f, where := randomFilter(r)
+		spec, sql := randomQuery(r, where)
+		return f, spec, sql
+	})
+}
+
+// SQLite parses the same lines with its own JSON functions. We read them from two directories that overlap.
+func compareWithSQLite(t *testing.T, records int, seedsInCI uint64, question func(*rand.Rand) (f filter.Spec, s Spec, sql string)) {
 	if exec.Command("sqlite3", ":memory:", `SELECT '{}'->>'a'`).Run() != nil {
 		t.Skip("needs sqlite3 3.38 or newer")
 	}
 	t.Parallel()
 	seeds := uint64(1)
 	if os.Getenv("CI") == "true" {
-		seeds = 10
+		seeds = seedsInCI
 	}
 	for seed := range seeds {
 		r := rand.New(rand.NewPCG(seed, 31))
-		lines := randomRecords(r, 4000)
-		log := logOf(t, lines[:2500], lines[1500:])
+		lines := randomRecords(r, records)
+		log := logOf(t, lines[:records*5/8], lines[records*3/8:])
 		script := "CREATE TABLE raw(j); INSERT INTO raw VALUES ('" + strings.Join(lines, "'),('") + "');\n" + sqlTable
 		var ours []*Result
 		var asked []string
 		for range 40 {
-			f, where := randomFilter(r)
-			spec, sql := randomQuery(r, where)
+			f, spec, sql := question(r)
 			script += "\n" + sql + "\nSELECT 'end';"
 			ours, asked = append(ours, answer(t, log, f, spec)), append(asked, sql)
 		}

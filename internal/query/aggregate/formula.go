@@ -1,0 +1,129 @@
+package aggregate
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/query/arith"
+	"github.com/logbraid/logbraid/internal/query/filter"
+)
+
+// A formula is a column that is computed from other columns of its row, such as sum(gain)/count().
+type formula struct {
+	*filter.Formula
+	columns []int // by operand; set by bindFormulas
+}
+
+// noValues is the accumulator of a formula.
+type noValues struct{}
+
+func (noValues) add(*value)              {}
+func (noValues) result() json.RawMessage { return nil }
+
+// parseColumn reads a function, or arithmetic between functions and keys.
+func (q *Query) parseColumn(column string) (function, error) {
+	f, notFunction := parseFunction(column)
+	several := hasSeveralCalls(column)
+	if notFunction == nil && !several {
+		return f, nil
+	}
+	parsed, err := filter.ParseFormula(column)
+	switch {
+	case err != nil && !several && !strings.ContainsAny(column, "+-*/()"):
+		return function{}, errFunction
+	case err != nil:
+		return function{}, err
+	case len(parsed.Operands) == 0:
+		return function{}, errFunction
+	case parsed.Op == arith.Operand && notFunction != nil && column[0] != '(':
+		return function{}, notFunction
+	}
+	for _, o := range parsed.Operands {
+		if _, _, err := q.parseOperand(o); err != nil {
+			return function{}, err
+		}
+	}
+	return function{formula: &formula{Formula: parsed}, start: func(*groups) accumulator { return noValues{} }}, nil
+}
+
+// hasSeveralCalls tells sum(a)/sum(b) from one call whose field has brackets in its name.
+func hasSeveralCalls(column string) bool {
+	open := strings.IndexByte(column, '(')
+	if open < 0 {
+		return false
+	}
+	size := filter.BracketEnd(column[open:])
+	return size > 0 && strings.Contains(column[open+size:], "(")
+}
+
+// parseOperand returns the column of a key, or else -1 and a function.
+func (q *Query) parseOperand(o filter.Operand) (key int, f function, err error) {
+	if key = slices.Index(q.columns[:q.keys], o.Text); key >= 0 {
+		return key, f, nil
+	}
+	f, err = parseFunction(o.Text)
+	switch {
+	case o.Quoted || errors.Is(err, errFunction) && !strings.Contains(o.Text, "("):
+		err = fmt.Errorf("%q is neither a function nor a field of --by; --compute does arithmetic on the fields of a record", o.Text)
+	case err != nil:
+		err = fmt.Errorf("%q %v", o.Text, err)
+	}
+	return -1, f, err
+}
+
+// bindFormulas finds the column of each operand. A function that is not among them becomes one that is not shown.
+func (q *Query) bindFormulas() {
+	for _, f := range q.funcs {
+		if f.formula == nil {
+			continue
+		}
+		for _, o := range f.formula.Operands {
+			column, operand, _ := q.parseOperand(o) // parseColumn has checked it
+			if column < 0 {
+				column = q.functionColumn(operand)
+			}
+			if column < 0 {
+				column = len(q.columns)
+				q.add(o.Text, operand)
+			}
+			f.formula.columns = append(f.formula.columns, column)
+		}
+	}
+}
+
+// applyFormulas sets the cells of a row's formulas.
+func (g *groups) applyFormulas(row []json.RawMessage) {
+	for i := range g.funcs {
+		f := g.funcs[i].formula
+		if f == nil {
+			continue
+		}
+		operands := make([]arith.Number, len(f.columns))
+		for j, column := range f.columns {
+			operands[j] = arith.Parse(row[column])
+			if !operands[j].Valid() && string(row[column]) != null {
+				g.textOperands[column] = true
+			}
+		}
+		row[g.keys+i] = f.Eval(operands).Append(nil)
+	}
+}
+
+// formulaNotes names the operands that had a value, but no number.
+func (g *groups) formulaNotes() (notes []string) {
+	for i, column := range g.columns {
+		if !g.textOperands[i] {
+			continue
+		}
+		note := fmt.Sprintf("arithmetic has no result where %s is not a number", text.Printable(column))
+		if strings.Contains(column, "(time)") {
+			note += "; span(time) gives the seconds from the first record to the last"
+		}
+		notes = append(notes, note)
+	}
+	return notes
+}

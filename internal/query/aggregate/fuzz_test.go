@@ -1,0 +1,45 @@
+package aggregate
+
+import (
+	"encoding/json"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+)
+
+// Any text is refused as a function, a sort order, a --having and a --compute, or gives rows of valid JSON.
+func FuzzQuery(f *testing.F) {
+	for _, seed := range []string{"sum(x)/count()", "-(max(x) - min(x)) * 2 > 1e3 or not count=1", `round(log10(abs("x")), 2)`, "x*x*x/0",
+		"number(x)+.5", "count_if(x>1 or f(\")\"))*p99.9(x)", "first(x)-x", "((count", "sum(x))"} {
+		f.Add(seed)
+	}
+	lines := withX(`1 -9223372036854775808 18446744073709551615 1e308 0.5 "1.5s" null [1]`)
+	f.Fuzz(func(t *testing.T, text string) {
+		var made *filter.Extraction
+		if computed, err := (filter.Spec{Compute: []string{"y=" + text}}).Parse(time.Now()); err == nil {
+			made = computed.Extract
+		}
+		for _, s := range []Spec{{Funcs: []string{text}}, {Sort: text}, {Having: []string{text}}, {Funcs: []string{"max(y)*2"}}} {
+			s.By = []string{"x"}
+			q, err := s.Parse()
+			if err != nil {
+				continue
+			}
+			g := newGroups(&q)
+			e := newExtractor(g, made)
+			for _, line := range lines {
+				if !e.Add([]byte(line)) {
+					t.Fatalf("invalid: %s", e.extended)
+				}
+			}
+			if err := e.Flush(); err != nil {
+				t.Fatal(err)
+			}
+			rows, _ := g.applyHaving(g.rows())
+			if _, err := json.Marshal(rows); err != nil || q.Charted() >= q.shown {
+				t.Errorf("%+v: %v; column %d of %d is charted", s, err, q.Charted(), q.shown)
+			}
+		}
+	})
+}
