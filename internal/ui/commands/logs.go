@@ -60,6 +60,7 @@ shows older ones first, as far as the stream still has them.`,
   logbraid logs --level warn --since 10m
   logbraid logs --grep 'timeout|refused' -C 3 --worker w3
   logbraid logs --filter 'level>=error or (status=500,502 and not "health check")'
+  logbraid logs --filter 'level>=error' --related trial
   logbraid logs --sort duration_ms --limit 10
   kubectl logs web | logbraid logs --level warn -
   logbraid logs --job last --filter trial=17 --json | jq .msg
@@ -73,6 +74,7 @@ shows older ones first, as far as the stream still has them.`,
 	fs.BoolVar(&l.untilEnd, "until-end", false, "follow --job until it has ended and all its records are shown")
 	fs.IntVarP(&l.last, "tail", "n", 0, "the newest `number` of records only; with --follow alone 10")
 	l.selection.addFlags(fs)
+	l.addRelatedFlag(fs)
 	fs.StringVar(&l.group, "group", "", "the records of one error group, by its `ID` from \"logbraid errors\"")
 	fs.IntVarP(&l.around, "context", "C", 0, "show this `number` of records before and after each one, too")
 	l.ranking.addFlags(fs)
@@ -113,6 +115,9 @@ func (l *logsFlags) check(fs *pflag.FlagSet, wrong *problem.List) reader.Request
 	l.follow = l.follow || l.untilEnd
 	if until := req.Filter.Until; !until.IsZero() && until.Before(time.Now()) {
 		l.follow = false
+	}
+	if l.follow && l.spec.Related != "" {
+		wrong.Add("--related", l.spec.Related, "needs all matches first, and cannot be combined with --follow or --until-end", "")
 	}
 	req.UntilEnd = l.untilEnd && l.follow
 	switch {

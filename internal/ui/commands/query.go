@@ -13,7 +13,13 @@ import (
 // isFunction tells an argument of query from a file such as "app (1).log".
 func isFunction(arg string) bool {
 	_, missing := os.Stat(arg)
-	return strings.EqualFold(arg, "count") || missing != nil && strings.Contains(arg, "(")
+	return strings.EqualFold(arg, "count") || missing != nil && (strings.Contains(arg, "(") || isFormula(arg))
+}
+
+// isFormula finds those without brackets, such as count/60.
+func isFormula(arg string) bool {
+	_, err := aggregate.Spec{Funcs: []string{arg}}.Parse()
+	return err == nil && strings.ContainsAny(arg, "+-*/")
 }
 
 func newQueryCommand() *cobra.Command {
@@ -32,6 +38,9 @@ too. It takes the files and the filters of "logbraid logs". The functions are:
   first(FIELD)      the value of the earliest record that has one; also last
   span(FIELD)       max minus min; span(time) is in seconds
 
+Functions combine with + - * /, brackets, abs, round and log10, also in --having
+and --sort: 'sum(gain)/count()'. --compute does the same with a record's fields.
+
 Values that are not numbers are left out and counted on standard error; number(FIELD)
 reads text such as 1.50 and 1.5s. Times are shown in UTC. "logbraid fields" lists
 the fields.`,
@@ -39,6 +48,7 @@ the fields.`,
   logbraid query 'p50(bars)' 'p99(bars)' --by worker --csv
   logbraid query count 'share(level>=error)' --every 1m
   logbraid query 'span(time)' --by trial --having 'count>100'
+  logbraid query 'avg(slip)' --compute 'slip=price-limit' --by side
   logbraid query count --by status access.log`,
 	}
 	var q question
@@ -53,6 +63,7 @@ the fields.`,
 	fs.IntVar(&spec.Limit, "limit", 0, "show this `number` of rows at most")
 	fs.IntVar(&spec.MaxGroups, "max-groups", aggregate.DefaultMaxGroups, "refuse a query with more than this `number` of groups")
 	q.addFlags(fs)
+	q.addRelatedFlag(fs)
 	q.addTableFlags(fs)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		q.files, spec.Funcs = cutFiles(args, isFunction)

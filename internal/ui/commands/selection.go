@@ -55,6 +55,13 @@ func (s *selection) addFlags(fs *pflag.FlagSet) {
 	fs.StringArrayVar(&s.spec.Where, "where", nil, "a `condition` on a field, with = != < <= > >=: trial=17, 'request.status>=500'; several all apply")
 	single(&s.spec.Grep, "grep", "e", "records whose text matches this regular `expression`")
 	fs.StringArrayVar(&s.spec.Extract, "extract", nil, "make fields of the named groups of a regular `expression` on the message: 'took (?<ms>\\d+) ms'")
+	fs.StringArrayVar(&s.spec.Compute, "compute", nil, "make a field by a `formula` with + - * /, brackets, abs, round and log10: 'slip=price-limit'")
+}
+
+// addRelatedFlag is for the commands that show or aggregate whole trials and requests.
+func (s *selection) addRelatedFlag(fs *pflag.FlagSet) {
+	fs.Var(lastValue{&s.spec.Related, "related", &s.overridden}, "related",
+		"every record that has the same value in this `field` as a match of the other filters")
 }
 
 // request reads what was given, and adds to wrong what is wrong with it.
