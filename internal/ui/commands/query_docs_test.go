@@ -177,7 +177,7 @@ func TestQuestionsPageListings(t *testing.T) {
 	}
 	setup := regexp.MustCompile(`(?m)^export .*`).FindString(page)
 	listings := regexp.MustCompile("(?s)```console\n\\$ ([^\n]*)\n(.*?)\n```").FindAllStringSubmatch(page, -1)
-	if len(listings) != 15 {
+	if len(listings) != 18 {
 		t.Fatalf("%d questions in the page", len(listings))
 	}
 	for _, listing := range listings {
