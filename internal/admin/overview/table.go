@@ -3,6 +3,7 @@ package overview
 import (
 	"fmt"
 	"io"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -12,27 +13,39 @@ import (
 // listedMessages is how many messages stand below a group in a table.
 const listedMessages = 3
 
+// GroupRows returns the cells that [WriteGroups] writes, headings first; with all, those of [WriteGroup].
+func GroupRows(list []Group, all bool, now time.Time) [][]string {
+	messages := listedMessages
+	if all {
+		messages = maxMessages
+	}
+	rows := [][]string{{"COUNT", "FIRST", "LAST", "WORKERS", "ID", "WHAT"}}
+	for _, g := range list {
+		rows = append(rows, []string{fmt.Sprint(g.Count), Clock(g.First, now), Clock(g.Last, now), g.Who(), g.ID, g.What()})
+		for _, line := range g.messageLines(messages) {
+			rows = append(rows, []string{"", "", "", "", "", "  " + line})
+		}
+	}
+	return rows
+}
+
 // WriteGroups writes groups as a table for people, each with its commonest messages. more is how many the list lacks.
 func WriteGroups(w io.Writer, list []Group, more int, now time.Time) error {
-	return writeGroups(w, list, more, listedMessages, now)
+	return writeGroups(w, list, more, false, now)
 }
 
 // WriteGroup writes one group with all its messages.
 func WriteGroup(w io.Writer, g Group, now time.Time) error {
-	return writeGroups(w, []Group{g}, 0, maxMessages, now)
+	return writeGroups(w, []Group{g}, 0, true, now)
 }
 
-func writeGroups(w io.Writer, list []Group, more, messages int, now time.Time) error {
+func writeGroups(w io.Writer, list []Group, more int, all bool, now time.Time) error {
 	if len(list) == 0 {
 		return nil // whether nothing went wrong depends on the verdict
 	}
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "COUNT\tFIRST\tLAST\tWORKERS\tID\tWHAT")
-	for _, g := range list {
-		fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\n", g.Count, Clock(g.First, now), Clock(g.Last, now), g.Who(), g.ID, g.What())
-		for _, line := range g.messageLines(messages) {
-			fmt.Fprintf(t, "\t\t\t\t\t  %s\n", line)
-		}
+	for _, row := range GroupRows(list, all, now) {
+		fmt.Fprintln(t, strings.Join(row, "\t"))
 	}
 	if more > 0 {
 		fmt.Fprintf(t, "and %d more\n", more)

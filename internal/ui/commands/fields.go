@@ -17,7 +17,8 @@ func newFieldsCommand() *cobra.Command {
 		Short: "List the fields that records have, with types, counts and examples",
 		Long: `Fields lists the names that --filter, --by, --columns and the functions of
 "logbraid query" take, the most frequent first. Nested fields have dots in their
-names. It takes the files and the filters of "logbraid logs".`,
+names. It takes the files and the filters of "logbraid logs". A narrow terminal
+cuts the examples, then leaves out the types; a pipe gets everything.`,
 		Example: `  logbraid fields
   logbraid fields --logger trades --job last`,
 		Args: cobra.ArbitraryArgs,
@@ -40,7 +41,7 @@ names. It takes the files and the filters of "logbraid logs".`,
 		if q.json {
 			return cli.WriteJSON(c.OutOrStdout(), fields)
 		}
-		t := &table.Table{Columns: []string{"name", "types", "count", "examples"}}
+		t := &table.Table{Columns: []string{"name", "types", "count", "examples"}, Optional: []string{"types"}, MinLast: 12, CutFirst: true}
 		for _, f := range fields {
 			var examples []string
 			for _, e := range f.Examples {

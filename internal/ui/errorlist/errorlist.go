@@ -34,6 +34,7 @@ type Options struct {
 	New, Most, Follow, JSON bool
 
 	Out   io.Writer
+	Width int                      // of the terminal that Out writes to; 0: it is none
 	Show  func(reader.Found) error // prints a record, or a note on what was not read
 	Flush func() error
 }
@@ -215,7 +216,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 // write prints the groups, and below them the jobs that ended badly.
 func (l *lister) write(list []overview.Group, forgotten int, bad []reader.Job) error {
 	now := time.Now()
-	err := overview.WriteGroups(l.Out, list, forgotten, now)
+	err := l.writeGroups(list, forgotten, now)
 	lines := overview.EndingLines(bad, now)
 	if len(list) > 0 && len(lines) > 0 {
 		lines = slices.Insert(lines, 0, "")
@@ -235,7 +236,7 @@ func (l *lister) showGroup(ctx context.Context) error {
 	}
 	g := all[i]
 	if !l.JSON {
-		_ = overview.WriteGroup(l.Out, *g, time.Now()) // Flush has the error
+		_ = l.writeGroup(*g, time.Now()) // Flush has the error
 		fmt.Fprintf(l.Out, "\napp: %s\nworkers: %s\nnewest runs: %s\n%s\n\n",
 			text.Printable(g.App), text.Printable(strings.Join(g.Workers, " ")), text.Printable(strings.Join(g.Runs, " ")),
 			fmt.Sprintf(program.Hint(`all its records: "logbraid logs --group %s" on the same log`), g.ID))

@@ -9,7 +9,7 @@ import (
 
 // WriteCSV writes a header and the rows.
 func (t *Table) WriteCSV(w io.Writer) error {
-	out, terminal := bufio.NewWriter(w), terminalWidth(w) > 0
+	out, terminal := bufio.NewWriter(w), Width(w) > 0
 	out.Write(csvline.AppendHeader(nil, t.Columns))
 	for _, row := range t.Rows {
 		out.Write(csvline.Append(out.AvailableBuffer(), row, terminal))

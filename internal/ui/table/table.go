@@ -17,6 +17,8 @@ type Table struct {
 	Bar     int // the column that a terminal gets bars for; 0: none
 	// Optional columns are left out, in this order, while a terminal has too little room for the last column. That is then cut to fit.
 	Optional []string
+	MinLast  int  // the room that the last column should keep; 0: 30
+	CutFirst bool // the first column is cut too, if there is still too little
 }
 
 // Add appends a row of strings, numbers and the like.

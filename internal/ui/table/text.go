@@ -26,8 +26,8 @@ const (
 	minLast = 30 // what the last column should keep
 )
 
-// terminalWidth is 0 for what is no terminal.
-func terminalWidth(w io.Writer) int {
+// Width is 0 for what is no terminal.
+func Width(w io.Writer) int {
 	f, ok := w.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {
 		return 0
@@ -37,10 +37,10 @@ func terminalWidth(w io.Writer) int {
 }
 
 // WriteText writes aligned columns, numbers to the right. A terminal also gets bars, and long cells cut.
-func (t *Table) WriteText(w io.Writer) error { return t.writeText(w, terminalWidth(w)) }
+func (t *Table) WriteText(w io.Writer) error { return t.writeText(w, Width(w)) }
 
 // IsTerminal reports whether w is one.
-func IsTerminal(w io.Writer) bool { return terminalWidth(w) > 0 }
+func IsTerminal(w io.Writer) bool { return Width(w) > 0 }
 
 func (t *Table) writeText(w io.Writer, screen int) error {
 	columns, free := make([][]string, len(t.Columns)), screen
@@ -78,11 +78,19 @@ func (t *Table) writeText(w io.Writer, screen int) error {
 func (t *Table) fit(columns [][]string, free int) [][]string {
 	last := columns[len(columns)-1]
 	room := ansi.StringWidth(last[0]) + free
-	wanted := min(room-free, minLast)
+	wanted := min(room-free, cmp.Or(t.MinLast, minLast))
 	for _, name := range t.Optional {
 		if i := slices.Index(t.Columns, name); room < wanted {
 			room, columns[i] = room+ansi.StringWidth(columns[i][0])+2, nil
 		}
+	}
+	if first := columns[0]; t.CutFirst && room < wanted {
+		room += ansi.StringWidth(first[0])
+		width := max(room-wanted, len(t.Columns[0]))
+		for n, cell := range first {
+			first[n] = ansi.Truncate(strings.TrimRight(cell, " "), width, "...")
+		}
+		room -= align(first, false)
 	}
 	for n, cell := range last {
 		last[n] = ansi.Truncate(strings.TrimRight(cell, " "), max(room, len(t.Columns[len(t.Columns)-1])), "...")

@@ -1,0 +1,9 @@
+package errorlist
+
+import (
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/hermetic"
+)
+
+func TestMain(m *testing.M) { hermetic.Run(m.Run) }

@@ -1,0 +1,29 @@
+package errorlist
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/ui/table"
+)
+
+// writeGroups gives the messages the room of a narrow terminal. "errors ID" shows what it leaves out.
+func (l *lister) writeGroups(list []overview.Group, more int, now time.Time) error {
+	if l.Width == 0 || len(list) == 0 {
+		return overview.WriteGroups(l.Out, list, more, now)
+	}
+	err := table.WriteWrapped(l.Out, l.Width, overview.GroupRows(list, false, now), "FIRST", "WORKERS")
+	if err == nil && more > 0 {
+		_, err = fmt.Fprintf(l.Out, "and %d more\n", more)
+	}
+	return err
+}
+
+// writeGroup may leave out the workers, which follow in full.
+func (l *lister) writeGroup(g overview.Group, now time.Time) error {
+	if l.Width == 0 {
+		return overview.WriteGroup(l.Out, g, now)
+	}
+	return table.WriteWrapped(l.Out, l.Width, overview.GroupRows([]overview.Group{g}, true, now), "WORKERS")
+}

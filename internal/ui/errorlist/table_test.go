@@ -1,0 +1,53 @@
+package errorlist
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/reader"
+)
+
+// list returns the output and the notes for a log with one error.
+func list(t *testing.T, o Options) (out string, notes []string) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "shop.log")
+	const line = `time=2020-03-10T10:00:00Z level=error msg="cannot place the order: the exchange has refused the connection"` + "\n"
+	if err := os.WriteFile(path, []byte(line), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var b strings.Builder
+	o.Dirs, o.Out = []string{path}, &b
+	o.Show = func(f reader.Found) error {
+		notes = append(notes, f.Missed)
+		return nil
+	}
+	if err := Run(t.Context(), o); err != nil {
+		t.Fatal(err)
+	}
+	return b.String(), notes
+}
+
+func TestOnlyANarrowTerminalLosesColumns(t *testing.T) {
+	const whole = `^COUNT +FIRST +LAST +WORKERS +ID +WHAT\n1 .*refused the connection\n$`
+	for width, want := range map[int]string{0: whole, 200: whole, 80: `^COUNT +LAST +ID +WHAT\n1 .{70,78}\n {34}has refused the connection\n$`} {
+		if out, _ := list(t, Options{Width: width}); !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("%d columns:\n%s", width, out)
+		}
+	}
+}
+
+func TestNoteOnTheTimeRangeLeavesTheAnswer(t *testing.T) {
+	f, err := filter.Spec{Since: "1h"}.Parse(time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	out, notes := list(t, Options{Request: reader.Request{Filter: f}})
+	if out != "no warnings or errors match the filters\n" || len(notes) != 1 || !strings.Contains(notes[0], "the log runs from 2020-03-") {
+		t.Errorf("%q, %q", out, notes)
+	}
+}
