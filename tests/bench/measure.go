@@ -21,6 +21,7 @@ func measures() []Measure {
 		{"pace", "CPU of all processes at 1,000 records/s", paced},
 		{"readers", "what the open status page and \"logbraid logs -f\" cost the writer", readers},
 		{"search", "\"logbraid logs\" beside grep, ripgrep, VictoriaLogs and tail, on 500 MB", search},
+		{"search-release", "searches and group-bys on 500 MB, beside -release", answersAgainstRelease},
 		{"live", "how much of a slowly growing log a repeated search reads from the disk", liveSearch},
 		{"warnings", "the end of a job with a million warnings; \"logbraid errors\" beside -release", warnings},
 		{"zstd", "compression of a rotated file, beside -release", zstdRotation},
