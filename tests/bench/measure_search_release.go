@@ -23,10 +23,11 @@ func answersAgainstRelease(ctx context.Context, b *Bench) (bars []Bar, err error
 		return nil, err
 	}
 	var questions [][]string
-	for _, q := range slices.Concat(targeted, further) {
+	for _, q := range slices.Concat(targeted[:2], further) {
 		questions = append(questions, append([]string{"logs", "--json"}, q.ours...))
 	}
 	questions = append(questions,
+		[]string{"logs", "--json", "--where", "trial=17"}, // which a small log has too
 		[]string{"query", "count", "--where", "market!=copper"},
 		[]string{"query", "count", "--filter", "market!=copper gain<=0"},
 		[]string{"query", "count", "sum(gain)", "--by", "trial"},
