@@ -12,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/aggregate"
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/ui/records"
 )
@@ -62,6 +63,10 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 	if follow {
 		idle = out.Flush
 	}
+	var shown *filter.Matcher // a reader that is stopped early has no notes on the comparisons, so they come from the records shown
+	if r.limit > 0 && !follow && req.Filter.Related == "" {
+		shown = filter.NewMatcher(req.Filter)
+	}
 	err = log.Follow(ctx, req, func(f reader.Found) error {
 		if f.Line == nil {
 			return out.Found(f)
@@ -71,13 +76,18 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 			r.top.Add(out.Extended(f.Line))
 			return nil
 		}
+		if shown != nil && f.Match {
+			shown.Match(f.Line)
+		}
 		err := out.Found(f)
 		if err == nil && found == r.limit {
 			return errLimit
 		}
 		return err
 	}, idle)
-	if errors.Is(err, errLimit) {
+	if errors.Is(err, errLimit) && shown != nil {
+		return found, out.Notes(filter.Misfits(shown)...)
+	} else if errors.Is(err, errLimit) {
 		return found, nil
 	} else if err != nil || r.top == nil {
 		return found, err
