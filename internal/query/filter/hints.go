@@ -11,6 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/arith"
 )
 
 // Hints explains an empty answer. It is shown records, and finds the fields and names that none of them has.
@@ -84,6 +85,9 @@ func NewHints(f Filter, fields ...string) *Hints {
 	h.doubtNames("logger", f.Loggers)
 	h.doubtNames("app", f.Apps)
 	h.doubtNames("worker", f.Workers)
+	if f.Related != "" {
+		fields = append(slices.Clip(fields), f.Related)
+	}
 	if f.Extract != nil {
 		fields = slices.Concat(f.Extract.inputs(), fields)
 		f = f.Extract.then
@@ -235,6 +239,8 @@ func (h *Hints) Notes() (notes []string) {
 			note = d.typeNote(d.types)
 		} else if strings.ContainsAny(d.key, "=<>") {
 			note = fmt.Sprintf("no record has the field %q; count_if(%[1]s) counts the records that meet a condition", d.key)
+		} else if h.isFormula(d.key) {
+			note = fmt.Sprintf("no record has the field %q; --compute 'NAME=%[1]s' makes a field by arithmetic", d.key)
 		} else if near := h.nearest(strings.ToLower(d.key)); near != "" {
 			note = fmt.Sprintf("no record has the field %q; did you mean %q?", d.key, h.names[near])
 		}
@@ -243,6 +249,13 @@ func (h *Hints) Notes() (notes []string) {
 		}
 	}
 	return notes
+}
+
+// isFormula reports whether a name is arithmetic on fields that exist.
+func (h *Hints) isFormula(name string) bool {
+	f, err := ParseFormula(name)
+	return err == nil && f.Op != arith.Operand && len(f.Operands) > 0 &&
+		!slices.ContainsFunc(f.Operands, func(o Operand) bool { return h.names[strings.ToLower(o.Text)] != o.Text })
 }
 
 func (h *Hints) nearest(key string) string {

@@ -33,6 +33,7 @@ func TestComputeAndRelated(t *testing.T) {
 		{`logbraid logs --json | logbraid query --csv --filter gain=2 --related trial -`, 0, `^count\n3$`},
 		{`logbraid logs --level error --related trial`, 0, `^\w+: matches left out because they have no field "trial" for --related: 3$`},
 		{`logbraid logs --filter gian=2 --related trial`, 0, `^[^\n]*did you mean "gain"\?$`},
+		{`logbraid query --filter gain=2 --related trail`, 0, `did you mean "trial"`},
 		{`logbraid logs -f --related trial`, 2, `cannot be combined with --follow`},
 		{`logbraid logs --compute 'x=bars*gain' --sort x --limit 1 --columns trial,x`, 0, `^trial,x\n9,81$`},
 		{`logbraid logs --compute 'x=bars*gain' --filter x=4 --related trial --columns x`, 0, `^x\n"*\n4\n-51$`},
