@@ -11,7 +11,7 @@ import (
 // Any text is refused as a function, a sort order, a --having and a --compute, or gives rows of valid JSON.
 func FuzzQuery(f *testing.F) {
 	for _, seed := range []string{"sum(x)/count()", "-(max(x) - min(x)) * 2 > 1e3 or not count=1", `round(log10(abs("x")), 2)`, "x*x*x/0",
-		"number(x)+.5", "count_if(x>1 or f(\")\"))*p99.9(x)", "first(x)-x", "((count", "sum(x))"} {
+		"number(x)+.5", "count_if(x>1 or f(\")\"))*p99.9(x)", "first(x)-x", "count>2*sum(x)", "((count", "sum(x))"} {
 		f.Add(seed)
 	}
 	lines := withX(`1 -9223372036854775808 18446744073709551615 1e308 0.5 "1.5s" null [1]`)

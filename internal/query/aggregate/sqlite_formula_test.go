@@ -90,7 +90,12 @@ func randomComputation(r *rand.Rand) (f filter.Spec, s Spec, sql string) {
 	if r.IntN(2) == 0 {
 		left, leftSQL, _ := randomFormula(r, 2, functions...)
 		test := oneOf(r, ">0.123", " <= 12.345")
-		s.Having, having = []string{"(" + left + test + " or count<3)"}, leftSQL+test+" OR count(*) < 3"
+		testSQL := test
+		if r.IntN(2) == 0 {
+			right, rightSQL, _ := randomFormula(r, 1, functions...)
+			test, testSQL = test+"*("+right+")", test+" * ("+rightSQL+")"
+		}
+		s.Having, having = []string{"(" + left + test + " or count<3)"}, leftSQL+testSQL+" OR count(*) < 3"
 	}
 	if r.IntN(2) == 0 {
 		s.Sort, order = "sum(bars) / count_if(bars>900)", "1.0 * "+functions[3][1]+" / "+functions[8][1]+" DESC NULLS LAST, "+order
@@ -120,6 +125,11 @@ func TestFormulas(t *testing.T) {
 		{"2 3 3", Spec{By: []string{"x"}, Funcs: []string{`x*count+"x"`}}, "[[2 4] [3 9]]", ""},
 		{"2 3 3", Spec{By: []string{"x"}, Sort: "-sum(x)", Reverse: true}, "[[3 2] [2 1]]", ""},
 		{"2 3 3", Spec{By: []string{"x"}, Having: []string{"not (sum(x) - max(x)) * 2 > 0 and count>0"}}, "[[2 1]]", ""},
+		{"1 3 3", Spec{By: []string{"x"}, Having: []string{"sum(x)>2*count() or count>=count + 1"}}, "[[3 2]]", ""},
+		{"1 3 3", Spec{By: []string{"x"}, Having: []string{"(sum(x)/count!=min(x)-2) count/6=1/3 count*2=4,5"}}, "[[3 2]]", ""},
+		{`"2026-03-01" "x-1" "f(x)+1" "y"`, Spec{By: []string{"x"}, Having: []string{"x=2026-03-01 or x=x-1 or x=f(x)+1"}},
+			`[["2026-03-01" 1] ["f(x)+1" 1] ["x-1" 1]]`, ""},
+		{"1", of("sum(x*seq)"), "[[null]]", "--compute 'NAME=x*seq'"},
 		{"1 5", Spec{By: []string{"bucket(x,2)"}, Funcs: []string{"count+1"}, Fill: true}, "[[0 2] [2 1] [4 2]]", ""},
 		{"1", of("sum(x-y)"), "[[null]]", `no record has the field "x-y"`},
 		{"1", of("sum(x)/sum(y)"), "[[null]]", `no record has the field "y"`},

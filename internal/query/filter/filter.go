@@ -5,7 +5,7 @@
 //	expr.go       the tree of an expression; expr_parse.go and expr_scan.go read it, expr_match.go evaluates it
 //	comparison.go a leaf of it, such as status=500,502
 //	extract.go    fields made of parts of a message
-//	compute.go    fields made by arithmetic; formula.go reads arithmetic
+//	compute.go    fields made by arithmetic; formula.go reads arithmetic, formula_row.go in a comparison of rows
 //	related.go    the records that share a field's value with a match
 //	notes.go      where an answer may not be what was meant
 //	              notes_values.go for types and spellings, notes_missing.go for shares, notes_renamed.go, notes_time.go

@@ -51,22 +51,6 @@ func ParseFormula(text string) (*Formula, error) {
 
 const expectedOperator = "expected one of + - * /; a name with other characters than letters, digits, _ and . must be in quotes"
 
-// formulaComparison reads a comparison of a row whose left side is arithmetic. If none follows, it reads nothing and returns nil.
-func (p *parser) formulaComparison() *Expr {
-	if p.column == nil || p.seesKeyword("not") {
-		return nil
-	}
-	ahead := formulaParser{scanner: p.scanner, depth: p.depth}
-	e := ahead.sum()
-	name := token{text: strings.TrimSpace(p.text[p.at:ahead.at]), at: p.at}
-	op := ahead.operator()
-	if op == "" || e.Op == arith.Operand {
-		return nil
-	}
-	p.at = ahead.at
-	return &Expr{op: exprField, field: p.comparison(name, op)}
-}
-
 // A formulaParser keeps its first error, and skips to the end of the text with it.
 type formulaParser struct {
 	scanner
