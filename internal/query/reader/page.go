@@ -1,0 +1,286 @@
+package reader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// shortPage is how many bytes of text are searched to fill a page that already has a record. Rare matches so come a few at a
+// time, and not all at the end.
+const shortPage = 32 << 20
+
+var (
+	errBookmark     = errors.New("not a bookmark of this log")
+	errBookmarkGone = errors.New("this part of the log has been deleted; search again")
+)
+
+// A PageRequest selects consecutive matches. The zero value asks for the newest one.
+type PageRequest struct {
+	From    string // the bookmark of a record, which is not part of the page; "": the end of the log, or with Forward its start
+	Forward bool
+	Limit   int
+}
+
+// A Page is consecutive matches, oldest first.
+type Page struct {
+	Records []Bookmarked
+	More    bool // the log goes on in the page's direction, perhaps without a match; never set without Records
+}
+
+// A Bookmarked is a record with its position. The bookmark survives rotation and compression.
+type Bookmarked struct {
+	Line     []byte
+	Bookmark string
+}
+
+// Page returns up to Limit matches next to a bookmark, and reads only that part of the log; a compressed file is read from its
+// start. Several sources, and the log of another program, have no positions to seek to and are read from the start.
+// Of req it uses the selection and Progress. It skips damage silently: Read reports that.
+func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, error) {
+	at.Limit = max(1, at.Limit)
+	req, _, err := l.Relate(ctx, req)
+	if err != nil {
+		return Page{}, err
+	}
+	if len(l.sources) != 1 || l.sources[0].foreign {
+		return l.pageByNumber(ctx, req, at)
+	}
+	sources, err := l.withJob(ctx, &req)
+	if err != nil {
+		return Page{}, err
+	}
+	all, done, err := sources[0].open()
+	if err != nil {
+		return Page{}, err
+	}
+	defer done()
+	r := &reader{source: sources[0], shower: newShower(req, output{skipped: new(skipped)})}
+	s, err := r.locate(ctx, all)
+	if err != nil {
+		return Page{}, err
+	}
+	r.searcher = &searcher{scan: filter.NewScan(r.Filter)}
+	p := &pager{reader: r, span: s, limit: at.Limit, origin: position{part: -1}}
+	if at.From != "" {
+		if p.origin, err = findBookmark(all, at.From); err != nil {
+			return Page{}, err
+		}
+	}
+	for i := s.from.part; i <= s.to.part; i++ {
+		p.total += all[i].size()
+	}
+	if at.Forward {
+		return p.forward(ctx)
+	}
+	return p.backward(ctx)
+}
+
+// A bookmark is a file's place in the list, its head, and the offset at which a line begins in its text.
+const bookmarkFormat = "%d-%x-%d"
+
+func findBookmark(all []part, bookmark string) (at position, err error) {
+	var head uint32
+	_, err = fmt.Sscanf(bookmark, bookmarkFormat, &at.part, &head, &at.offset)
+	if err != nil || at.offset < 0 {
+		return at, errBookmark
+	}
+	for at.part = min(at.part, len(all)-1); at.part >= 0; at.part-- { // retention moves a file towards the front
+		if all[at.part].head() != head {
+			continue
+		}
+		if size, packed := all[at.part].stat(); packed || at.offset < size {
+			return at, nil
+		}
+	}
+	return at, errBookmarkGone
+}
+
+// A pager reads one page of a source.
+type pager struct {
+	*reader
+	span   span
+	origin position // of the bookmark; in part -1 if there is none
+	limit  int
+}
+
+// A placedLine is a match and where it begins.
+type placedLine struct {
+	line []byte
+	at   position
+}
+
+func (p *pager) enough(found int) bool { return found >= p.limit || found > 0 && p.read > shortPage }
+
+func (p *pager) forward(ctx context.Context) (Page, error) {
+	var found []placedLine
+	p.span.advance(p.origin)
+	for i := p.span.from.part; i <= p.span.to.part; i++ {
+		begin, end := int64(0), int64(-1)
+		if i == p.span.from.part {
+			begin = p.span.from.offset
+		}
+		if i == p.span.to.part {
+			end = p.span.to.offset
+		}
+		err := p.search(ctx, i, begin, end, func(line []byte, at position) error {
+			if p.enough(len(found)) {
+				return errEnough
+			}
+			if line != nil && at != p.origin {
+				found = append(found, placedLine{slices.Clone(line), at})
+			}
+			return nil
+		})
+		if errors.Is(err, errEnough) {
+			return p.page(found, true), nil
+		} else if err != nil {
+			return Page{}, err
+		}
+	}
+	return p.page(found, false), nil
+}
+
+func (p *pager) backward(ctx context.Context) (Page, error) {
+	if p.origin.part >= 0 && p.origin.before(p.span.to) {
+		p.span.to = p.origin
+	}
+	if !p.span.from.before(p.span.to) {
+		return Page{}, nil
+	}
+	var found []placedLine
+	more := false
+	err := p.span.piecesBack(func(i int, begin, end int64) error {
+		last := lastMatches{limit: p.limit - len(found)}
+		err := p.search(ctx, i, begin, end, func(line []byte, at position) error {
+			if line != nil {
+				last.add(line, at)
+			}
+			return nil
+		})
+		found, more = append(last.inOrder(), found...), last.added > last.limit
+		return err
+	}, func(begin position) bool {
+		enough := p.enough(len(found))
+		more = more || enough && begin != p.span.from
+		return enough
+	})
+	return p.page(found, more), err
+}
+
+// search calls see for the matches between two offsets of a file, and with a nil line after each block. An end of -1 is that
+// of the file.
+func (p *pager) search(ctx context.Context, part int, begin, end int64, see func(line []byte, at position) error) error {
+	l, err := p.span.all[part].lines(begin)
+	if err != nil {
+		return ignoreEnd(ignoreGone(err))
+	}
+	defer l.close()
+	l.final = true
+	stored := int64(0)
+	if !l.packed {
+		stored = begin
+	}
+	err = l.blocks(ctx, end&math.MaxInt64, func(block []byte) error {
+		if p.Progress != nil {
+			now := l.in.Offset
+			if l.packed {
+				now, _ = l.stored.Seek(0, io.SeekCurrent)
+			}
+			p.done, stored = p.done+now-stored, now
+			p.Progress(min(p.done, p.total), p.total)
+		}
+		offset := l.in.Offset - int64(len(block))
+		for from, to := range p.searcher.scan.Candidates(block) {
+			line, _ := p.searcher.record(layout.Trim(block[from:to]))
+			if line == nil || !p.matcher.Match(line) || !p.valid(line) {
+				continue
+			}
+			if err := see(line, position{part, offset + int64(from)}); err != nil {
+				return err
+			}
+		}
+		p.read += int64(len(block))
+		return see(nil, position{})
+	})
+	if err == errEndOfText {
+		return nil
+	}
+	return ignoreEnd(err)
+}
+
+func (p *pager) page(found []placedLine, more bool) Page {
+	page, heads := Page{More: more}, map[int]uint32{}
+	for _, f := range found {
+		if _, known := heads[f.at.part]; !known {
+			heads[f.at.part] = p.span.all[f.at.part].head()
+		}
+		page.Records = append(page.Records, Bookmarked{f.line, fmt.Sprintf(bookmarkFormat, f.at.part, heads[f.at.part], f.at.offset)})
+	}
+	return page
+}
+
+// lastMatches keeps the last matches that it is given, and reuses the memory of the others.
+type lastMatches struct {
+	limit, added int
+	ring         []placedLine
+}
+
+func (m *lastMatches) add(line []byte, at position) {
+	if len(m.ring) < m.limit {
+		m.ring = append(m.ring, placedLine{})
+	}
+	slot := &m.ring[m.added%m.limit]
+	slot.line, slot.at = append(slot.line[:0], line...), at
+	m.added++
+}
+
+func (m *lastMatches) inOrder() []placedLine {
+	oldest := m.added % m.limit
+	return slices.Concat(m.ring[oldest:], m.ring[:oldest])
+}
+
+// pageByNumber is Page for a log whose bookmarks are the numbers of its matches.
+func (l *Log) pageByNumber(ctx context.Context, req Request, at PageRequest) (Page, error) {
+	first, end := int64(0), int64(math.MaxInt64) // the page is the last of these matches
+	if at.From != "" {
+		_, err := fmt.Sscanf(at.From, "n%d", &end)
+		if err != nil || end < 0 {
+			return Page{}, errBookmark
+		}
+		if at.Forward {
+			first = end + 1
+		}
+	}
+	if at.Forward {
+		end = first + int64(at.Limit)
+	}
+	last, n := lastMatches{limit: at.Limit}, int64(0)
+	err := l.run(ctx, req, output{skipped: new(skipped), show: func(f Found) error {
+		if f.Missed != "" {
+			return nil
+		} else if n >= end {
+			return errEnough
+		}
+		if n >= first {
+			last.add(f.Line, position{offset: n})
+		}
+		n++
+		return nil
+	}})
+	stopped := errors.Is(err, errEnough)
+	if stopped {
+		err = nil
+	}
+	page := Page{More: last.added > last.limit || at.Forward && stopped && last.added > 0}
+	for _, f := range last.inOrder() {
+		page.Records = append(page.Records, Bookmarked{f.line, fmt.Sprint("n", f.at.offset)})
+	}
+	return page, err
+}
