@@ -21,7 +21,7 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "format: must be json or csv", http.StatusBadRequest)
 		return
 	}
-	log, req, err := p.open(r)
+	log, req, err := p.open(r, nil)
 	if err != nil {
 		refuse(w, err)
 		return

@@ -96,7 +96,7 @@ type lines struct {
 }
 
 func (p *Page) serveLive(w http.ResponseWriter, r *http.Request) {
-	log, req, err := p.open(r)
+	log, req, err := p.open(r, nil)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return

@@ -4,16 +4,19 @@
 //	GET /                  the page: the files of static/, where page.js lists the scripts
 //	GET view               server-sent events, one a second: the verdict, and the last minutes without a filter (live.go)
 //	GET live?FILTERS       server-sent events: new records that pass the filters
-//	GET search?FILTERS     the history: matches and their chart (search.go)
+//	GET records?FILTERS    the history: a page of matches, by position (records.go)
+//	GET search?FILTERS     a page of matches by number, with their count and chart (search.go)
 //	GET query?FILTERS      an aggregate of the matches
 //	GET around?...         the context of a record
 //	GET summary?FILTERS    error groups and fields of the matches (summary.go)
+//	GET counts?FILTERS     the same without the fields, which take most of the time
 //	GET runs?FILTERS       their workers and runs
 //	GET jobs               the jobs of the log
 //	GET endings?FILTERS    the jobs that failed, were killed or died, as sentences
 //	GET download?FILTERS   the matches as a file (download.go)
 //
-// FILTERS are named as the flags of "logbraid logs" are (request.go).
+// FILTERS are named as the flags of "logbraid logs" are (request.go). With the parameter "progress", a route that answers with
+// JSON sends events instead (progress.go).
 //
 // What a record says is never part of HTML: it travels as JSON, and the scripts show it as text.
 package page
@@ -42,6 +45,9 @@ type Page struct {
 
 	groups  groupTests
 	readers chan struct{} // a token for each open stream or search
+
+	paging   turn
+	relation lastRelation // belongs to the holder of paging
 }
 
 // maxReaders bounds the memory: a live tail takes about 1 MB. A visible tab has two streams.
@@ -50,7 +56,7 @@ const maxReaders = 48
 // Start begins to read a log.
 func Start(log overview.Config) *Page {
 	ctx, end := context.WithCancel(context.Background())
-	return &Page{watch: log.Start(), ctx: ctx, end: end, readers: make(chan struct{}, maxReaders)}
+	return &Page{watch: log.Start(), ctx: ctx, end: end, readers: make(chan struct{}, maxReaders), paging: newTurn()}
 }
 
 // Close ends the reading, and what is being sent to browsers.
@@ -70,7 +76,7 @@ func (p *Page) Handler(token string) http.Handler {
 		"/view": p.serveView, "/live": p.serveLive, "/download": p.serveDownload,
 		"/search": p.scan(newTurn(), search), "/query": p.scan(newTurn(), query), "/around": p.scan(newTurn(), around),
 		"/summary": p.scan(panels, summarize), "/runs": p.scan(panels, timeline), "/jobs": p.scan(newTurn(), jobs),
-		"/endings": p.scan(newTurn(), endings),
+		"/endings": p.scan(newTurn(), endings), "/records": p.scan(p.paging, p.records), "/counts": p.scan(newTurn(), counts),
 	} {
 		mux.Handle("GET "+path, p.limited(serve))
 	}

@@ -22,16 +22,16 @@ const (
 	scanTurn   = 100 * time.Millisecond
 )
 
-// open reads a request's filters. Times without a zone are UTC, as everything on the page.
-func (p *Page) open(r *http.Request) (*reader.Log, reader.Request, error) {
+// open reads a request's filters. Times without a zone are UTC, as everything on the page. progress may be nil.
+func (p *Page) open(r *http.Request, progress func(done, total int64)) (*reader.Log, reader.Request, error) {
 	v := r.URL.Query()
 	f, err := filter.SpecFromURL(v).Parse(time.Now().UTC())
 	if err != nil {
 		return nil, reader.Request{}, err
 	}
-	req := reader.Request{Filter: f, Job: v.Get("job")}
+	req := reader.Request{Filter: f, Job: v.Get("job"), Progress: progress}
 	if !p.watch.Since.IsZero() {
-		req.Progress = halfTime()
+		req.Progress = halfTime(progress)
 	}
 	log, err := reader.Open(p.watch.Dirs...)
 	if id := v.Get("group"); id != "" && err == nil {
@@ -83,19 +83,24 @@ func newTurn() turn { return make(turn, 1) }
 // scan serves a question.
 func (p *Page) scan(turn turn, answer question) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		select {
-		case turn <- struct{}{}:
-		case <-r.Context().Done():
-			return
-		}
-		result, err := func() (any, error) {
+		read := func(progress func(done, total int64)) (any, error) {
+			select {
+			case turn <- struct{}{}:
+			case <-r.Context().Done():
+				return nil, r.Context().Err()
+			}
 			defer func() { <-turn }() // before the response: a slow browser holds up nobody
-			log, req, err := p.open(r)
+			log, req, err := p.open(r, progress)
 			if err != nil {
 				return nil, err
 			}
 			return answer(r, log, req)
-		}()
+		}
+		if r.URL.Query().Has("progress") {
+			withProgress(w, read)
+			return
+		}
+		result, err := read(nil)
 		if err != nil {
 			refuse(w, err)
 			return
@@ -114,10 +119,13 @@ func refuse(w http.ResponseWriter, err error) {
 	}
 }
 
-// halfTime makes a long scan inside a collector rest as long as it works.
-func halfTime() func(done, total int64) {
+// halfTime makes a long scan inside a collector rest as long as it works. It passes the progress on, unless that is nil.
+func halfTime(progress func(done, total int64)) func(done, total int64) {
 	began := time.Now()
-	return func(int64, int64) {
+	return func(done, total int64) {
+		if progress != nil {
+			progress(done, total)
+		}
 		if worked := time.Since(began); worked >= scanTurn {
 			time.Sleep(min(worked, time.Second))
 			began = time.Now()

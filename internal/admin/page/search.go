@@ -1,10 +1,12 @@
 package page
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -51,8 +53,16 @@ func search(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 		}
 	})
 	result.Records, result.Earlier = last.take()
-	result.Chart = histogram.Bars(req.Filter.Since, req.Filter.Until)
+	result.Chart = chart(&histogram, req)
 	return result, err
+}
+
+// chart returns the bars for a request's range of time. Related records may lie outside the range, which selects only the matches.
+func chart(h *overview.Histogram, req reader.Request) overview.Bars {
+	if req.Filter.Related != "" {
+		return h.Bars(time.Time{}, time.Time{})
+	}
+	return h.Bars(req.Filter.Since, req.Filter.Until)
 }
 
 func number(r *http.Request, name string, otherwise int) (int, error) {
@@ -74,27 +84,47 @@ type table struct {
 	Every   int64    `json:"every"` // milliseconds; not 0: the first column is the time
 	Rows    [][]part `json:"rows"`
 	Notes   []string `json:"notes"`
+
+	Sort       int  `json:"sort"` // the column that orders the rows
+	Descending bool `json:"descending"`
 }
 
-// splitFunctions splits at the spaces and commas that are outside of brackets.
+// splitFunctions splits at the spaces and commas that are outside of brackets, but not around an operator.
 func splitFunctions(text string) (functions []string) {
+	const operators = "+-*/"
 	for {
 		text = strings.TrimLeft(text, " \t,")
 		if text == "" {
 			return functions
 		}
-		end := strings.IndexAny(text+" ", " \t,(")
-		if rest := strings.TrimLeft(text[end:], " \t"); strings.HasPrefix(rest, "(") {
-			end = len(text)
-			if closed := filter.BracketEnd(rest); closed >= 0 {
-				end += closed - len(rest)
+		end := operandEnd(text)
+		for {
+			rest := strings.TrimLeft(text[end:], " \t")
+			joined := rest != "" && (strings.Contains(operators, rest[:1]) || strings.Contains(operators, text[end-1:end]))
+			if !joined || rest[0] == ',' {
+				break
 			}
+			end = len(text) - len(rest) + operandEnd(rest)
 		}
 		functions, text = append(functions, text[:end]), text[end:]
 	}
 }
 
-// query answers as "collector query" does; without time, with the largest rows.
+// operandEnd returns the end of the first word, with the brackets that follow it.
+func operandEnd(text string) int {
+	end := strings.IndexAny(text+" ", " \t,(")
+	rest := strings.TrimLeft(text[end:], " \t")
+	if !strings.HasPrefix(rest, "(") {
+		return end
+	}
+	if closed := filter.BracketEnd(rest); closed >= 0 {
+		return len(text) - len(rest) + closed
+	}
+	return len(text)
+}
+
+// query answers as "collector query" does. Without time it answers with the first rows, in the order of "sort" and "reverse":
+// by default the largest.
 func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	v := r.URL.Query()
 	spec := aggregate.Spec{Funcs: splitFunctions(strings.Join(v["func"], " ")), By: v["by"], Every: v.Get("every"), MaxGroups: maxGroups}
@@ -102,7 +132,7 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 		spec.Funcs = []string{"count"}
 	}
 	if spec.Every == "" {
-		spec.Sort = spec.Funcs[0]
+		spec.Sort, spec.Reverse = cmp.Or(v.Get("sort"), spec.Funcs[0]), v.Has("reverse")
 	}
 	q, err := spec.Parse()
 	if err != nil {
@@ -114,8 +144,13 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	}
 	every, _ := units.ParseDuration(spec.Every)
 	t := table{Columns: result.Columns, Keys: result.Keys, Every: every.Milliseconds(), Rows: [][]part{}, Notes: result.Notes}
+	t.Sort = max(0, slices.Index(t.Columns, spec.Sort))
+	if every == 0 && !slices.Contains(t.Columns, spec.Sort) {
+		t.Sort = q.Charted()
+	}
+	t.Descending = (t.Sort >= t.Keys) != spec.Reverse
 	if n := len(result.Rows); every == 0 && n > maxBars {
-		result.Rows, t.Notes = result.Rows[:maxBars], append(t.Notes, fmt.Sprintf("the largest %d of %s groups", maxBars, text.Count(uint64(n))))
+		result.Rows, t.Notes = result.Rows[:maxBars], append(t.Notes, fmt.Sprintf("the %s %d of %s groups", t.leadingRows(), maxBars, text.Count(uint64(n))))
 	}
 	for _, cells := range result.Rows {
 		row := make([]part, len(cells))
@@ -131,6 +166,19 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 		t.Rows = append(t.Rows, row)
 	}
 	return t, nil
+}
+
+// leadingRows names the rows that the table's order puts first.
+func (t table) leadingRows() string {
+	switch {
+	case t.Sort < t.Keys && t.Descending:
+		return "last"
+	case t.Sort < t.Keys:
+		return "first"
+	case t.Descending:
+		return "largest"
+	}
+	return "smallest"
 }
 
 // around answers with the context of a record, which run, seq and time name.

@@ -77,6 +77,14 @@ type value struct {
 }
 
 func summarize(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
+	return newSummary(r, log, req, true)
+}
+
+func counts(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
+	return newSummary(r, log, req, false)
+}
+
+func newSummary(r *http.Request, log *reader.Log, req reader.Request, withFields bool) (summary, error) {
 	s := summary{Groups: []group{}, Fields: []field{}}
 	var histogram overview.Histogram
 	var values overview.Values
@@ -86,10 +94,12 @@ func summarize(r *http.Request, log *reader.Log, req reader.Request) (any, error
 	s.Notes, err = each(r, log, req, func(line []byte) {
 		s.Total++
 		histogram.Add(line)
-		values.Add(line)
 		groups.Add(line)
+		if withFields {
+			values.Add(line)
+		}
 	})
-	s.Chart, s.Unlisted = histogram.Bars(req.Filter.Since, req.Filter.Until), values.Unlisted
+	s.Chart, s.Unlisted = chart(&histogram, req), values.Unlisted
 	list, forgotten := groups.List()
 	slices.SortFunc(list, func(a, b overview.Group) int {
 		return cmp.Or(cmp.Compare(b.Level, a.Level), cmp.Compare(b.Count, a.Count), cmp.Compare(a.ID, b.ID))

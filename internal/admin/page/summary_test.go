@@ -88,6 +88,10 @@ func TestSplitFunctions(t *testing.T) {
 	if want := []string{"count", "sum (number(x))", `share(a=")" or b=1,2)`, "p99("}; !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}
+	formulas := []string{"sum(a)/count()", "100 * (max(a) - min(a)) / count", "count", "sum(a-b)+ 1", "count() -"}
+	if got := splitFunctions(strings.Join(formulas, " ") + ", count"); !slices.Equal(got, append(formulas, "count")) {
+		t.Errorf("%q", got)
+	}
 }
 
 func TestLogOfAnotherProgramIsNotCalledDamaged(t *testing.T) {

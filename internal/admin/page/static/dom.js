@@ -46,16 +46,36 @@ export function tip(event, text) {
   e.style.top = event.clientY + 16 + "px"
 }
 
+// lastEvent reads the events of a response, passes their progress on, and returns the last.
+async function lastEvent(response, progress) {
+  const stream = response.body.getReader(), decoder = new TextDecoder()
+  for (let text = ""; ;) {
+    const {value, done} = await stream.read()
+    if (done) throw new Error("the response ends early")
+    const events = (text + decoder.decode(value, {stream: true})).split("\n\n")
+    text = events.pop()
+    for (const event of events.map(data => JSON.parse(data.slice("data: ".length)))) {
+      if (event.answer || event.problem) return event
+      progress(event.percent)
+    }
+  }
+}
+
+// reading says how far a scan has come.
+export const reading = (percent, verb = "reading") => `${verb} ...` + (percent ? ` ${percent} %` : "")
+
 // ask gets JSON for an element, and cancels what was asked for it before. Unless quiet, the element looks busy meanwhile.
-export async function ask(element, url, {show, fail, quiet}) {
+// progress, if given, is called with the percentage of the log that has been read.
+export async function ask(element, url, {show, fail, quiet, progress}) {
   cancel(element)
   const {signal} = element.request = new AbortController()
   element.ariaBusy = !quiet
   let answer, problem
   try {
-    const response = await fetch(url, {signal})
-    if (response.ok) answer = await response.json()
-    else problem = (await response.text()).trimEnd() || response.statusText
+    const response = await fetch(url + (progress ? "&progress" : ""), {signal})
+    if (!response.ok) problem = (await response.text()).trimEnd() || response.statusText
+    else if (progress) ({answer, problem} = await lastEvent(response, percent => signal.aborted || progress(percent)))
+    else answer = await response.json()
   } catch (error) {
     problem = 'No answer. "logbraid serve" shows the log of a program that has ended.'
   }

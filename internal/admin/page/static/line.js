@@ -1,8 +1,8 @@
 // One record as a line of the log, and the dialog with its context.
 
-import {$, ask, button, make} from "./dom.js"
+import {$, ask, button, make, visible} from "./dom.js"
 import {counted, cut, iso, kind} from "./format.js"
-import {go, parameters, pick, recordKeys, state, writeAddress} from "./state.js"
+import {go, hasMatches, parameters, pick, recordKeys, state, writeAddress} from "./state.js"
 
 // searched returns an expression for the words and quoted texts of the search, or nothing.
 export function searched() {
@@ -21,17 +21,28 @@ function marked(text, words) {
 // hue gives a worker the same colour every time.
 const hue = name => "s" + [...name].reduce((sum, c) => (sum * 31 + c.codePointAt(0)) % 7, 0)
 
+// relate returns the button beside a field's value that widens the search to all records that share this field with a match.
+function relate({key, filter}) {
+  if (!key || !filter || !hasMatches() || key === state.get("related")) return ""
+  const e = button("relate", "", `Related: all records of each ${visible(key)} that has a match`, event => {
+    event.stopPropagation()
+    go(() => state.set("related", key))
+  })
+  e.ariaLabel = "Related by " + key
+  return e
+}
+
 // line returns a record's element. Options: whole keeps all digits, words are marked, and columns are left out of the fields.
 export function line(r, {whole, words, columns = []}) {
   const [logger, worker, message, ...fields] = r.parts, shown = part => ({...part, text: marked(whole ? part.text : cut(part.text), words)})
   const time = Object.assign(make("time", "", iso(r.time).slice(11, 23)), {title: r.time})
   const text = make("span", "text", marked(message.text, words),
-    ...fields.filter(f => !columns.includes(f.key)).flatMap(f => [" ", pick(shown(f), ["error", "err"].includes(f.key) ? "field cause" : "field")]))
+    ...fields.filter(f => !columns.includes(f.key)).flatMap(f => [" ", pick(shown(f), ["error", "err"].includes(f.key) ? "field cause" : "field"), relate(f)]))
   const e = make("div", `line ${kind(r.level)}${r.match ? " here" : ""}`, time, make("b", "", r.level.toUpperCase()),
-    pick(worker, "worker " + hue(worker.text)), pick(logger, "logger"), ...(r.cells || []).map((cell, i) => {
+    pick(worker, "worker " + hue(worker.text)), pick(logger, "logger"), ...(r.cells || []).flatMap((cell, i) => {
       const e = pick(shown(cell), /^-?\d/.test(cell.text) && isFinite(cell.text) ? "cell number" : "cell")
       e.style.width = `var(--column${i})`
-      return e
+      return [e, relate(cell)]
     }), text)
   if (r.stack) {
     const stack = r.stack.trimEnd()

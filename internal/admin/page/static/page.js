@@ -10,10 +10,10 @@
 import {$, ask, button, visible} from "./dom.js"
 import {clock, counted, day, iso} from "./format.js"
 import {around, move} from "./line.js"
-import {onView, refreshPanels, setChart} from "./panels.js"
+import {onView, refreshPanels} from "./panels.js"
 import {hasQuery, refreshQuery} from "./query.js"
 import {jump, listen, pause, search, tend} from "./records.js"
-import {chipKeys, follow, go, mode, parameters, queryKeys, selection, set, setDefaultMode, state, timeKeys, toggle, withColumns} from "./state.js"
+import {chipKeys, follow, go, mode, parameters, queryKeys, selection, set, setDefaultMode, sortKeys, state, timeKeys, toggle, withColumns} from "./state.js"
 import {watch} from "./verdict.js"
 
 let shownRecords, shownFilter
@@ -26,7 +26,7 @@ function refresh(again) {
   const records = mode() + withColumns()
   if (records !== shownRecords || again) {
     if (mode() === "live") listen()
-    else search({charted: setChart})
+    else search()
   }
   shownRecords = records
   refreshPanels(again)
@@ -104,7 +104,7 @@ $("times").onsubmit = event => {
 $("toggles").onclick = ({target: {dataset: {panel}}}) => {
   if (panel !== "query") return panel && toggle("hide", panel)
   go(() => {
-    if (hasQuery()) return queryKeys.forEach(key => state.delete(key))
+    if (hasQuery()) return [...queryKeys, ...sortKeys].forEach(key => state.delete(key))
     state.set("func", "count")
     state.set("by", "level")
   })

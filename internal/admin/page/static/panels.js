@@ -4,14 +4,13 @@
 // a filter its chart, groups and workers come from the view, which misses nothing and costs nothing more.
 
 import {chartLevels, scale, zoomable} from "./chart.js"
-import {$, ask, cancel, make, note, tip} from "./dom.js"
+import {$, ask, cancel, make, note, reading, tip} from "./dom.js"
 import {clock, count, counted, interval, iso} from "./format.js"
 import {order, showFields, showGroups, showWorkers, sortBy} from "./side.js"
 import {aroundRun, go, isFiltered, mode, selection, state} from "./state.js"
 import {clickTimeline, extent, showTimeline} from "./timeline.js"
 import {latest, watch} from "./verdict.js"
 
-let searched // the chart of a search
 let present // scale of the chart and the timeline
 
 const live = () => mode() === "live"
@@ -23,7 +22,9 @@ function viewBars() {
   return {from: (Math.floor(now() / width) + 1 - latest.chart.length) * width, width, levels: latest.chart}
 }
 
-// A source is a route with its last answer.
+// A source is a route with its last answer, or the percentage that it has read. The history takes its count, chart and groups
+// from counts, which is several times as fast as summary.
+const counts = {route: "counts", element: $("chart"), filters: selection, shown: () => { showCount(); showPlot(); showWrong() }}
 const summary = {route: "summary", element: $("fields"), filters: selection, shown: () => { showSummary(); if (live()) showPlot() }}
 const runs = {route: "runs", element: $("timeline"), filters: aroundRun, shown: () => { showPlot(); showRuns() }}
 
@@ -33,13 +34,30 @@ function read(source, quiet) {
     source.timer = setTimeout(read, 500, source, quiet)
     return
   }
+  if (live() && source === counts) return
   const began = Date.now(), done = (answer, problem) => {
-    Object.assign(source, {answer, problem})
+    Object.assign(source, {answer, problem, percent: undefined})
     if (!quiet || !isPressed()) source.shown()
     if (live()) source.timer = setTimeout(read, Math.min(10000, Math.max(2000, 20 * (Date.now() - began))), source, true)
   }
   const url = `${source.route}?${source.filters()}` + (live() ? "&live&since=" + iso(viewBars().from) : "")
-  ask(source.element, url, {quiet, show: done, fail: problem => done(undefined, problem)})
+  if (!live()) source.percent = 0
+  ask(source.element, url, {quiet, show: done, fail: problem => done(undefined, problem), progress: !live() && (percent => {
+    source.percent = percent
+    showProgress()
+  })})
+}
+
+// showProgress puts the progress of each unfinished scan in the place of its panel's note.
+function showProgress() {
+  for (const [{percent}, id, verb] of [[counts, "live-note", "Counting"], [counts, "groups-note"], [runs, "workers-note"], [runs, "runs-note"], [summary, "fields-note"]]) {
+    if (percent !== undefined) note(id, reading(percent, verb))
+  }
+}
+
+function showCount() {
+  const {total, notes} = counts.answer || {}
+  note("live-note", notes ? [counted(total, "record"), ...notes].join(" · ") : "", notes?.length)
 }
 
 // An element that is replaced loses its click.
@@ -48,22 +66,16 @@ const isPressed = () => document.querySelector("aside:active, #timeline:active")
 // refreshPanels reads what the state has changed, or all again.
 export function refreshPanels(again) {
   tip()
-  for (const source of [runs, summary]) {
+  for (const source of [counts, runs, summary]) {
     const key = mode() + source.filters()
     if (key === source.key && !again) continue
     cancel(source.element)
-    source.key = key
+    Object.assign(source, {key, percent: undefined})
     read(source)
   }
   showPlot()
   showSummary()
   showRuns()
-}
-
-export function setChart(bars) {
-  searched = bars
-  showPlot()
-  showSummary()
 }
 
 export function onView() {
@@ -75,7 +87,7 @@ export function onView() {
 
 // range returns the time that the chart covers. Beside a chosen run that is the time of the others, too.
 function range() {
-  const bars = live() ? latest && viewBars() : searched
+  const bars = live() ? latest && viewBars() : counts.answer?.chart
   const ranges = [bars?.levels.length && {from: bars.from, to: bars.from + bars.levels.length * bars.width},
     state.has("inrun") && runs.answer?.lanes.length && extent(runs.answer.lanes)].filter(Boolean)
   if (ranges.length) return {from: Math.min(...ranges.map(r => r.from)), to: Math.max(...ranges.map(r => r.to)), step: bars?.width || 1}
@@ -97,7 +109,7 @@ function showPlot() {
   if ($("plot").hidden) return
   $("plot").className = `zoomable${chart ? "" : " no-chart"}${timeline ? "" : " no-timeline"}${state.has("tall") ? " tall" : ""}`
   present = scale($("plot"), covered)
-  const bars = fromView() ? viewBars() : live() ? summary.answer?.chart : searched
+  const bars = fromView() ? viewBars() : live() ? summary.answer?.chart : counts.answer?.chart
   chartLevels(present, chart && (bars || {levels: []}), fromView() ? latest.slot : 1)
   $("span").textContent = "UTC" + (chart && bars?.levels.some(bar => bar.some(Boolean)) ? ` · records per ${fromView() ? "second" : interval(bars.width)}` : "")
   const {lanes = [], all_lanes: all, notes = []} = runs.answer || {}
@@ -105,6 +117,7 @@ function showPlot() {
   const shown = lanes.flatMap(lane => lane.runs)
   $("runs-note").textContent = $("runs-note").title = !runs.answer ? "" : [counted(shown.length, "run") + failedOf(shown), ...processesNote(shown),
     ...all > lanes.length ? [`${count(lanes.length)} of ${count(all)} workers`] : [], ...notes].join(" · ")
+  showProgress()
 }
 
 function showSummary() {
@@ -112,6 +125,7 @@ function showSummary() {
   const {fields = [], unlisted, notes = []} = summary.answer || {}
   showFields(fields)
   note("fields-note", [...unlisted ? [`the first ${fields.length}`] : [], ...live() ? notes : []].join(" · "))
+  showProgress()
 }
 
 const endings = {} // of the jobs that failed, were killed or died: key, and lines or problem
@@ -133,10 +147,10 @@ function readEndings(since, needed) {
 }
 
 function showWrong() {
-  const data = fromView() ? latest : summary.answer
+  const source = live() ? summary : counts, data = fromView() ? latest : source.answer
   if (!data) {
     $("groups").replaceChildren()
-    return note("groups-note", summary.problem ? "not read" : "reading ...")
+    return note("groups-note", source.problem ? "not read" : reading(source.percent))
   }
   const groups = data.groups.map(g => ({...g, chart: fromView()
     ? {from: (Math.floor(Date.parse(g.last) / 30000) + 1 - g.bars.length) * 30000, width: 30000, counts: g.bars} // the last is that of the last record
@@ -155,6 +169,7 @@ function showWrong() {
     else if (live()) state.set("mode", "history")
     state.set("group", g.id)
   })})
+  showProgress()
 }
 
 // showRuns lists the workers. Losses and rates are the collector's numbers, which no filter applies to.
@@ -163,6 +178,7 @@ function showRuns() {
   const key = w => JSON.stringify([w.app, w.name]), known = new Map(latest?.workers.map(w => [key(w), w]))
   const workers = (runs.answer?.lanes || []).map(w => ({...w, dropped: known.get(key(w))?.dropped || 0, lost: known.get(key(w))?.lost || 0}))
   showWorkers(workers, {all: runs.answer?.all_lanes || 0, now: now(), live: false})
+  showProgress()
 }
 
 $("table").tHead.onclick = ({target}) => {

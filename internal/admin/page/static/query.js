@@ -1,9 +1,9 @@
 // The query: an aggregate of the matches, as bars or as lines over time.
 
 import {axes, scale, zoomable} from "./chart.js"
-import {$, ask, cancel, draw, make, note} from "./dom.js"
+import {$, ask, button, cancel, draw, make, note, reading, refill} from "./dom.js"
 import {clock, count, natural} from "./format.js"
-import {go, parameters, pick, queryKeys, selection, set, state} from "./state.js"
+import {go, parameters, pick, queryKeys, selection, set, sortKeys, state} from "./state.js"
 
 let asked
 
@@ -11,7 +11,7 @@ export const hasQuery = () => parameters(queryKeys).size > 0
 
 // refreshQuery runs the query if the state has changed it, or again.
 export function refreshQuery(again) {
-  const result = $("result"), url = hasQuery() && `query?${selection()}&${parameters(queryKeys)}`
+  const result = $("result"), url = hasQuery() && `query?${selection()}&${parameters(queryKeys, sortKeys)}`
   if (url === asked && !again) return
   asked = url
   for (const key of queryKeys) $("query").elements[key].value = state.get(key) || ""
@@ -19,9 +19,9 @@ export function refreshQuery(again) {
   cancel(result)
   if (!url) return result.replaceChildren()
   note("query-note", "Reading ...")
-  ask(result, url, {show: table => {
+  ask(result, url, {progress: percent => note("query-note", reading(percent, "Reading")), show: table => {
     table.notes = table.notes || []
-    result.replaceChildren(...!table.rows.length ? [make("p", "note", "No record matches.")] : table.every ? chartSeries(table) : chartRows(table))
+    refill(result, !table.rows.length ? [make("p", "note", "No record matches.")] : table.every ? chartSeries(table) : chartRows(table))
     note("query-note", table.notes.join("; "))
   }, fail: problem => {
     result.replaceChildren()
@@ -32,7 +32,9 @@ export function refreshQuery(again) {
 $("query").onsubmit = event => {
   event.preventDefault()
   go(() => {
+    const before = String(parameters(queryKeys))
     for (const key of queryKeys) set(key, event.target.elements[key].value)
+    if (String(parameters(queryKeys)) !== before) sortKeys.forEach(key => state.delete(key)) // the column may be gone
     if (!state.has("func")) state.set("func", "count")
   })
 }
@@ -41,8 +43,21 @@ const value = cell => cell.text ? Number(cell.text) : NaN
 const rounded = cell => cell.text.includes(".") && isFinite(cell.text) ? value(cell).toLocaleString("en",
   {maximumSignificantDigits: 4, maximumFractionDigits: 2, roundingPriority: "morePrecision", useGrouping: false}) : cell.text || "-"
 
+// columnHead returns a head that sorts by its column, or reverses the order. The server sorts: it has more rows than it sends.
+function columnHead({columns, keys, sort, descending}, c) {
+  const sorter = button("", columns[c], "Sort by this column", () => go(() => {
+    set("reverse", c === sort && !state.has("reverse") ? "1" : "")
+    state.set("sort", columns[c])
+  }))
+  sorter.dataset.key = c
+  const head = make("th", c < keys ? "left" : "", keys ? sorter : columns[c])
+  if (keys && c === sort) head.ariaSort = descending ? "descending" : "ascending"
+  return head
+}
+
 // chartRows draws a table with a bar beside the first function.
-function chartRows({columns, keys, rows}) {
+function chartRows(table) {
+  const {columns, keys, rows} = table
   const values = rows.map(row => value(row[keys]) || 0), low = Math.min(0, ...values), range = Math.max(0, ...values) - low || 1
   const withBar = (cells, bar) => make("tr", "", ...cells.slice(0, keys + 1), bar, ...cells.slice(keys + 1))
   const body = rows.map((row, i) => {
@@ -50,7 +65,7 @@ function chartRows({columns, keys, rows}) {
     bar.append(draw("rect", {class: n < 0 ? "s1" : "s0", x: (Math.min(0, n) - low) / range * 100 + "%", width: Math.abs(n) / range * 100 + "%", height: 12}))
     return withBar(row.map((cell, c) => c < keys ? make("td", "left", cell.text ? pick(cell) : "-") : make("td", "", rounded(cell))), make("td", "bar", keys ? bar : ""))
   })
-  const head = withBar(columns.map((name, c) => make("th", c < keys ? "left" : "", name)), make("th"))
+  const head = withBar(columns.map((_, c) => columnHead(table, c)), make("th"))
   return [make("div", "scroll", make("table", "", make("thead", "", head), make("tbody", "", ...body)))]
 }
 

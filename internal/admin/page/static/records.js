@@ -1,7 +1,7 @@
 // The log: the live tail, or a window into the matches of a search that moves as one scrolls.
 
-import {$, ask, button, cancel, make, note, refusal, visible} from "./dom.js"
-import {count, counted, day} from "./format.js"
+import {$, ask, button, cancel, make, note, reading, refusal, visible} from "./dom.js"
+import {count, day} from "./format.js"
 import {align, line, searched} from "./line.js"
 import {go, state, toggle, withColumns} from "./state.js"
 
@@ -10,7 +10,7 @@ const page = 200 // records of one request
 const keep = 2000, keepLive = 500 // lines in the document
 
 let source, paused = false // of the live tail
-let first = 0, total = 0 // of a search: matches before the first line, and all
+const more = {earlier: false, later: false} // of a search: the log goes on before the lines, after them
 let stuck = true // to the end
 let scrolled = 0, height = 0 // of the log, when last seen
 
@@ -34,7 +34,7 @@ function render(records, anew) {
       head.style.width = `var(--column${i})`
       return head
     }), make("span", "text", "message")])
-  return records.map(r => Object.assign(line(r, options), {day: day(r.time)}))
+  return records.map(r => Object.assign(line(r, options), {day: day(r.time), bookmark: r.bookmark}))
 }
 
 // dates puts the date above each line that is of another day than the one before, or than today.
@@ -48,65 +48,66 @@ function dates() {
 }
 
 function showEnds() {
-  const later = total - first - shownLines().length
-  $("earlier").hidden = !source && !first
-  $("earlier").textContent = source ? "Show the history" : `Show earlier records (${count(first)})`
-  $("later").hidden = Boolean(source) || later <= 0
-  $("later").textContent = `Show later records (${count(later)})`
+  $("earlier").hidden = !source && !more.earlier
+  $("earlier").textContent = source ? "Show the history" : "Show earlier records"
+  $("later").hidden = Boolean(source) || !more.later
+  $("later").textContent = "Show later records"
 }
 
-// read asks for the page of matches that ends before a position, or for the last.
-function read(before, {show, quiet, fail}) {
-  ask(log, `search?${withColumns()}&limit=${page}` + (before ? "&before=" + before : ""), {quiet, show: found => {
-    total = found.total
-    show(found)
-    showEnds()
-    note("live-note", [counted(total, "record"), ...found.notes].join(" · "), found.notes.length)
+// read asks for the page of matches at an end of the lines, "earlier" or "later". Without a bookmark it is the last or first page.
+function read(end, bookmark, {show, fail, progress}) {
+  const url = `records?${withColumns()}&limit=${page}` + (end === "later" ? "&forward" : "") + (bookmark ? "&from=" + bookmark : "")
+  ask(log, url, {quiet: Boolean(bookmark), progress, show: found => {
+    more[end] = found.more
+    show(found.records)
+    scrolled = log.scrollTop
+    fill() // rare matches come a few at a time
   }, fail: text => {
-    note("live-note", "")
     problem(text)
     fail?.()
+    showEnds()
   }})
 }
 
-// search shows the last matches, or the first, and hands on their chart.
-export function search({atStart, charted}) {
+// search shows the last matches, or the first.
+export function search(atStart) {
   source?.close()
   source = undefined
   showMode()
   problem("")
-  note("live-note", "Searching ...")
-  read(atStart && page, {show: found => {
-    first = found.earlier
-    lines.replaceChildren(...total ? render(found.records, true) : [make("p", "empty", ["No record matches.", ...found.notes].join("\n"))])
+  more.earlier = more.later = false
+  showEnds()
+  const say = text => lines.replaceChildren(make("p", "empty", text))
+  read(atStart ? "later" : "earlier", "", {progress: percent => say(reading(percent, "Searching")), show: records => {
+    if (records.length) lines.replaceChildren(...render(records, true))
+    else say("No record matches.")
     dates()
     showEnds()
     stuck = !atStart
     log.scrollTop = atStart ? 0 : log.scrollHeight
-    charted?.(found.chart)
-  }, fail: () => {
-    first = total = 0
-    lines.replaceChildren()
-    showEnds()
-    charted?.()
-  }})
+  }, fail: () => lines.replaceChildren()})
 }
 
-// extend adds the page before the lines or the one behind them, and takes lines from the other end. What is in sight stays put.
-function extend(earlier) {
-  const end = first + shownLines().length
-  if (source || log.request || (earlier ? !first : end >= total)) return
-  read(earlier ? first : end + page, {quiet: true, show: found => {
-    const old = [...shownLines()], anchor = old.at(earlier ? 0 : -1), top = anchor.getBoundingClientRect().top
-    const added = render(earlier ? found.records : found.records.slice(end - found.earlier)), excess = Math.max(0, old.length + added.length - keep)
+// extend adds a page at one end of the lines, and takes lines from the other. What is in sight stays put.
+function extend(end) {
+  if (source || log.request || !more[end]) return
+  const earlier = end === "earlier", old = [...shownLines()], anchor = old.at(earlier ? 0 : -1)
+  read(end, anchor.bookmark, {progress: percent => { $(end).textContent = reading(percent, "Searching") }, show: records => {
+    const top = anchor.getBoundingClientRect().top, excess = Math.max(0, old.length + records.length - keep)
     for (const e of earlier ? old.slice(old.length - excess) : old.slice(0, excess)) e.remove()
-    lines[earlier ? "prepend" : "append"](...added)
-    first = earlier ? found.earlier : first + excess
-    stuck = false
+    lines[earlier ? "prepend" : "append"](...render(records))
+    if (excess) more[earlier ? "later" : "earlier"] = true
+    stuck = stuck && earlier && !excess
     dates()
     showEnds()
     log.scrollTop += anchor.getBoundingClientRect().top - top
   }})
+}
+
+// fill reads on where an end of the lines is nearly in sight.
+function fill() {
+  if (log.scrollTop < 600) extend("earlier")
+  if (log.scrollHeight - log.scrollTop - log.clientHeight < 600) extend("later")
 }
 
 export function listen() {
@@ -165,16 +166,16 @@ export function tend() {
 // jump goes to the first or the last record.
 export function jump(toStart) {
   if (source && toStart) pause()
-  if (!source && !$(toStart ? "earlier" : "later").hidden) return search({atStart: toStart})
+  if (!source && !$(toStart ? "earlier" : "later").hidden) return search(toStart)
   log.scrollTop = toStart ? 0 : log.scrollHeight
 }
 
 $("pause").onclick = () => isFollowing() ? pause() : source ? listen() : go(() => {
-  for (const key of ["since", "until", "job", "inrun"]) state.delete(key)
+  for (const key of ["since", "until", "job", "inrun", "related"]) state.delete(key)
   state.set("mode", "live")
 })
-$("earlier").onclick = () => source ? go(() => state.set("mode", "history")) : extend(true)
-$("later").onclick = () => extend(false)
+$("earlier").onclick = () => source ? go(() => state.set("mode", "history")) : extend("earlier")
+$("later").onclick = () => extend("later")
 log.onmousedown = pause // or the line is gone before the click ends
 log.onscroll = () => {
   const below = log.scrollHeight - log.scrollTop - log.clientHeight, up = log.scrollTop < scrolled
@@ -182,9 +183,10 @@ log.onscroll = () => {
   if (log.clientHeight !== height) return // not the user's doing
   stuck = below < 4 || stuck && !up
   if (!stuck) pause()
-  if (up ? scrolled < 600 : below < 600) extend(up)
+  fill()
 }
 new ResizeObserver(() => {
   height = log.clientHeight
   if (stuck) scrollToEnd()
+  fill()
 }).observe(log)

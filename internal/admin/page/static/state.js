@@ -2,9 +2,9 @@
 
 import {make, visible} from "./dom.js"
 
-export const timeKeys = ["since", "until"], queryKeys = ["func", "by", "every"], recordKeys = ["run", "seq", "time"]
+export const timeKeys = ["since", "until"], queryKeys = ["func", "by", "every"], sortKeys = ["sort", "reverse"], recordKeys = ["run", "seq", "time"]
 // These have no control of their own, and show as chips. Links of earlier versions have most of them.
-export const chipKeys = ["group", "text", "worker", "logger", "where", "app", "grep"]
+export const chipKeys = ["group", "text", "worker", "logger", "where", "app", "grep", "related"]
 const filterKeys = ["filter", "level", "job", ...timeKeys, ...chipKeys]
 
 export let state = new URLSearchParams()
@@ -15,12 +15,15 @@ export const isFiltered = () => parameters(filterKeys, "inrun").size > 0
 export const set = (key, value) => value.trim() ? state.set(key, value) : state.delete(key)
 
 // mode returns "live" or "history"; nothing until it is known whether the log is finished.
-export const mode = () => [...timeKeys, "job", "inrun"].some(key => state.has(key)) ? "history" : state.get("mode") || defaultMode
+export const mode = () => [...timeKeys, "job", "inrun", "related"].some(key => state.has(key)) ? "history" : state.get("mode") || defaultMode
 
 export function setDefaultMode(mode) {
   defaultMode = mode
   changed()
 }
+
+// hasMatches reports whether the filters select records whose related ones could be shown.
+export const hasMatches = () => parameters(filterKeys.filter(key => !["job", "related", ...timeKeys].includes(key))).size > 0
 
 // aroundRun returns the filters but for the chosen run and process, so that the timeline keeps showing the other runs.
 export const aroundRun = () => parameters(filterKeys)
