@@ -3,7 +3,9 @@ package otlpin
 import (
 	"cmp"
 	"errors"
+	"io"
 	"net/http"
+	"strconv"
 	"strings"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -11,7 +13,10 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-const retryAfter = "2" // seconds
+const (
+	retryAfter = "2"         // seconds
+	maxDiscard = 8 * maxBody // of a refused request
+)
 
 // A refusal is an answer other than success. Senders retry after 503, and after no other status of ours.
 type refusal struct {
@@ -65,8 +70,22 @@ func writeRefusal(w http.ResponseWriter, r *http.Request, kind string, refused *
 		kind, body = typeJSON, append(jsonline.AppendString([]byte(`{"message":`), refused.reason), "}\n"...)
 	}
 	w.Header().Set("Content-Type", kind)
+	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
+	if r.ProtoMajor == 1 && r.ContentLength != 0 {
+		w.Header().Set("Connection", "close")
+		defer discardBody(w, r)
+	}
 	w.WriteHeader(refused.status)
 	_, _ = w.Write(body)
+}
+
+// discardBody sends the answer, then reads the rest of the request, for the server's ReadTimeout at most. Many clients read
+// no answer before they have sent all. If the connection closed earlier, they would see a broken pipe and not the cause.
+func discardBody(w http.ResponseWriter, r *http.Request) {
+	c := http.NewResponseController(w)
+	if c.EnableFullDuplex() == nil && c.Flush() == nil {
+		_, _ = io.CopyN(io.Discard, r.Body, maxDiscard)
+	}
 }
 
 // messageField is the text of a Status and of an ExportLogsPartialSuccess: field 2 of both.

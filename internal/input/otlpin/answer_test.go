@@ -3,12 +3,14 @@ package otlpin
 import (
 	"bufio"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/url"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 )
 
 func TestGRPCIsToldTheCause(t *testing.T) {
@@ -40,6 +42,56 @@ func TestInterruptedUploadIsNoFinding(t *testing.T) {
 	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil || response.StatusCode != 503 || r.refused.Load() != 0 {
 		t.Errorf("%v, %v; %d findings", response, err, r.refused.Load())
+	}
+}
+
+// Python's HTTP clients, among others, read no answer before they have sent the whole body.
+func TestRefusalReachesASenderThatWritesFirst(t *testing.T) {
+	r := newRig(t)
+	endpoint, _ := url.Parse(r.endpoint)
+	body := make([]byte, maxBody+1) // more than the sockets buffer
+	for _, tt := range []struct {
+		name, path, token string
+		status            int
+	}{
+		{"wrong token", logsPath, "wrong", http.StatusUnauthorized},
+		{"wrong path", "/", r.token, http.StatusNotFound},
+		{"too long", logsPath, r.token, http.StatusRequestEntityTooLarge},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			conn, err := net.Dial("tcp", endpoint.Host)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer conn.Close()
+			fmt.Fprintf(conn, "POST %s HTTP/1.1\r\nHost: h\r\nAuthorization: Bearer %s\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n", tt.path, tt.token, typeJSON, len(body))
+			if _, err := conn.Write(body); err != nil {
+				t.Fatal(err)
+			}
+			response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+			if err != nil || response.StatusCode != tt.status {
+				t.Errorf("%v, %v", response, err)
+			}
+		})
+	}
+}
+
+func TestRefusalDoesNotWaitForTheBody(t *testing.T) {
+	r := newRig(t)
+	endpoint, _ := url.Parse(r.endpoint)
+	conn, err := net.Dial("tcp", endpoint.Host)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	fmt.Fprint(conn, "POST /v1/logs HTTP/1.1\r\nHost: h\r\nContent-Length: 100\r\n\r\n")
+	_ = conn.SetReadDeadline(time.Now().Add(30 * time.Second)) // less than the server waits for a body
+	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text, err := io.ReadAll(response.Body); err != nil || !strings.Contains(string(text), "Bearer") {
+		t.Errorf("%s, %v", text, err)
 	}
 }
 
