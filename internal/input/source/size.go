@@ -64,7 +64,7 @@ func (s *Stream) update(ctx context.Context, info *jetstream.StreamInfo, c jetst
 		held := int64(info.State.Bytes)
 		if held > s.MaxBytes {
 			s.Diagnostics.Warn("the stream holds more than LOGBRAID_STREAM_MAX_BYTES; its size is the limit until the next start",
-				"stream", s.Name, "size", settings.Size(held).String())
+				"stream", s.Name, "size", settings.Size(held).String(), "setting", settings.Size(s.MaxBytes).String())
 		}
 		c.MaxBytes = max(c.MaxBytes, held)
 	}

@@ -3,6 +3,7 @@ package source
 import (
 	"errors"
 	"log/slog"
+	"strings"
 	"testing"
 
 	"github.com/nats-io/nats.go"
@@ -77,6 +78,33 @@ func TestLimitAtEachStart(t *testing.T) {
 		if info.Config.MaxBytes != tt.want || info.State.Msgs != 12 || isClosed(info.Config) {
 			t.Errorf("%s: limit %d, want %d; %d of 12 messages; subjects %v", tt.name, info.Config.MaxBytes, tt.want, info.State.Msgs, info.Config.Subjects)
 		}
+	}
+}
+
+func TestSizeBelowTheBacklogWarnsAndAppliesLater(t *testing.T) {
+	_, nc := connect(t)
+	first := sizedStream(t, nc, StreamOptions{MaxBytes: 1 << 30}, 0)
+	mustFind(t, first)
+	addBacklog(t, first, 6)
+	start := func() (limit int64, warnings string) {
+		var out strings.Builder
+		s := sizedStream(t, nc, StreamOptions{MaxBytes: MinMaxBytes}, 0)
+		s.Diagnostics = slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelWarn}))
+		limit = mustFind(t, s).Config.MaxBytes
+		return limit, out.String()
+	}
+	if _, warnings := start(); !strings.Contains(warnings, "LOGBRAID_STREAM_MAX_BYTES") || !strings.Contains(warnings, "setting=4MiB") {
+		t.Errorf("with a backlog: warnings %q", warnings)
+	}
+	st, err := first.js.Stream(t.Context(), "LOGS")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := st.Purge(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if limit, warnings := start(); limit != MinMaxBytes || warnings != "" {
+		t.Errorf("without a backlog: limit %d, warnings %q", limit, warnings)
 	}
 }
 
