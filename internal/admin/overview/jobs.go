@@ -36,6 +36,8 @@ func howEnded(e reader.Ending) string {
 	switch {
 	case e.Status == reader.Killed:
 		return "was killed by " + text.Printable(e.Signal)
+	case e.Status == reader.Died && e.Signal != "":
+		return "died of " + text.Printable(e.Signal)
 	case e.Status == reader.Died:
 		return "died: it is gone and wrote no end"
 	case e.Error != "":

@@ -1,0 +1,15 @@
+package overview
+
+import (
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/query/reader"
+)
+
+func TestDiedJobNamesItsSignal(t *testing.T) {
+	for signal, want := range map[string]string{"SIGSEGV": "died of SIGSEGV", "": "died: it is gone and wrote no end"} {
+		if got := howEnded(reader.Ending{Status: reader.Died, Signal: signal}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
