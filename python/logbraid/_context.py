@@ -14,7 +14,8 @@ from . import _encode, _state
 
 _ATTRIBUTE = "_logbraid_context"  # of an exception that has left a block
 
-_current: contextvars.ContextVar[_Block | None] = contextvars.ContextVar("logbraid", default=None)
+# The blocks of this thread or task, outermost first.
+_current: contextvars.ContextVar[tuple[_Block, ...]] = contextvars.ContextVar("logbraid", default=())
 _installed = False
 
 before_carrying: Callable[[], None] | None = None  # called when an exception leaves a block
@@ -35,25 +36,24 @@ class context:
             taken = min(_encode._NOT_EXTRA.intersection(fields))
             raise ValueError(f"{taken!r} is an attribute of every LogRecord; give the field another name")
         self._own = fields
-        self._open: list[_Block] = []  # several, if the object is used by more than one with statement at a time
+        # Several, if the object is used by more than one with statement at a time.
+        self._open: dict[_Block, contextvars.Token[tuple[_Block, ...]]] = {}
 
     def __enter__(self) -> None:
         install()
-        block = _Block(self._own, _current.get())
-        self._open.append(block)
-        _current.set(block)
+        outer = _current.get()
+        block = _Block(self._own, outer)
+        self._open[block] = _current.set((*outer, block))
 
     def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
-        block = _current.get()
-        if block and block in self._open:
-            self._open.remove(block)
-            outer = block.outer
-            while outer and outer.abandoned:
-                outer = outer.outer
-            _current.set(outer)
-        else:  # a generator is closed inside a later block or by another task, or this is a forked child
-            block = self._open.pop()
+        # With generators, blocks end in any order, and in any thread or task.
+        blocks = _current.get()
+        block = ([each for each in blocks if each in self._open] or list(self._open))[-1]
+        try:
+            _current.reset(self._open.pop(block))
+        except ValueError:  # it began in another thread or task, or before a fork
             block.abandoned = True
+        _current.set(tuple([each for each in blocks if each is not block and not each.abandoned]))
         if block.slot:
             block.slot.release()
         if error is not None:
@@ -63,12 +63,20 @@ class context:
 class _Block:
     """One execution of a with statement."""
 
-    __slots__ = ("fields", "outer", "abandoned", "slot")
+    __slots__ = ("own", "fields", "abandoned", "slot")
 
-    def __init__(self, own: dict[str, object], outer: _Block | None) -> None:
-        self.fields: dict[str, object] = {**outer.fields, **own} if outer else own
-        self.outer, self.abandoned = outer, False
-        self.slot: _state.Slot | None = _state.note(self.fields, outer.slot if outer else None)
+    def __init__(self, own: dict[str, object], outer: tuple[_Block, ...]) -> None:
+        self.own, self.abandoned = own, False
+        self.fields: dict[str, object] = {**_fields(outer), **own} if outer else own
+        self.slot: _state.Slot | None = _state.note(self.fields, outer[-1].slot if outer else None)
+
+
+def _fields(blocks: tuple[_Block, ...]) -> dict[str, object]:
+    fields: dict[str, object] = {}
+    for block in blocks:
+        if not block.abandoned:
+            fields.update(block.own)
+    return fields
 
 
 class _Carried(dict):  # type: ignore[type-arg]
@@ -101,10 +109,9 @@ def of_exception(error: BaseException | None) -> dict[str, object]:
 
 def apply(record: logging.LogRecord) -> None:
     """Add the fields that a record lacks. Logger.makeRecord does this; call it for a record that is made otherwise."""
-    block = _current.get()
-    fields = block.fields if block else {}
+    fields = _fields(_current.get())
     if isinstance(record.exc_info, tuple) and len(record.exc_info) == 3:
-        fields = {**fields, **of_exception(record.exc_info[1])}
+        fields.update(of_exception(record.exc_info[1]))
     add = record.__dict__.setdefault
     for key, value in fields.items():
         add(key, value)
@@ -131,7 +138,7 @@ def install() -> None:
 def _after_fork() -> None:
     """A pool reuses its workers, so they must not keep the block in which the pool happened to start them."""
     global _current
-    _current = contextvars.ContextVar("logbraid", default=None)
+    _current = contextvars.ContextVar("logbraid", default=())
 
 
 if hasattr(os, "register_at_fork"):

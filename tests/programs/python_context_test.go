@@ -13,7 +13,7 @@ func TestContext(t *testing.T) {
 	j := newScript(t)
 	j.program(j.python("sys"), j.source("testdata/python/context.py")).WaitOK()
 	log := j.log()
-	j.equal("records", len(log), 22)
+	j.equal("records", len(log), 25)
 	for _, r := range log {
 		var got, want map[string]any
 		_ = json.Unmarshal(r.line, &got)

@@ -1,6 +1,7 @@
 """Logs in and around blocks of logbraid.context. Each message says which fields its record must have."""
 import asyncio
 import concurrent.futures
+import gc
 import json
 import logging
 import multiprocessing
@@ -46,6 +47,32 @@ def generators():
     with context(study="a", trial=2):
         generator.close()
         want(study="a", trial=2)
+    want()
+
+    generator = generate()
+    with context(study="a"):
+        next(generator)
+    want(trial=1)
+    thread = threading.Thread(target=generator.close)
+    thread.start()
+    thread.join()
+    want()
+
+
+async def left_generator():
+    """The event loop closes it in a task of its own."""
+    async def generate():
+        try:
+            with context(trial=1):
+                yield
+        finally:
+            closed.set()
+
+    closed = asyncio.Event()
+    async for _ in generate():
+        break
+    gc.collect()
+    await closed.wait()
     want()
 
 
@@ -95,6 +122,7 @@ if __name__ == "__main__":
     log.addFilter(mask)
     nesting()
     generators()
+    asyncio.run(left_generator())
     asyncio.run(tasks())
     exceptions()
     pools()
