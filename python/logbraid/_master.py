@@ -91,7 +91,7 @@ class Master:
                 theirs.close()
             messages, self.directory = self._await(b"ready ")
             if not self.directory:
-                raise OSError(" ".join(messages).replace("logbraid: ", "", 1) or "it ended at once")
+                raise OSError(" ".join(messages) or "it ended at once")
         except BaseException:
             self._close()
             raise
@@ -137,6 +137,8 @@ class Master:
             if line.startswith(word):
                 return messages, line[len(word):].decode("utf-8", "surrogateescape")
             if line.strip() and not line.startswith(b"done "):
+                if line.startswith(b"logbraid: "):  # the error with which it ends; ours get that prefix when shown
+                    line = line.partition(b" ")[2]
                 messages.append(line.decode("utf-8", "replace").strip())
 
     def _usable(self) -> bool:

@@ -75,7 +75,9 @@ logging.info("new", extra={"id": 2, "request": {"status": 500}, 'a,"b': "x" * 10
 import datetime, logbraid, logging, warnings
 def show(**arguments):
     try: print([tuple(row.values()) for row in logbraid.read(**{"filter": "id>0", "columns": ["id"], **arguments})])
-    except (ValueError, OSError) as error: print(type(error).__name__, str(error).split()[0])
+    except (ValueError, OSError) as error:
+        assert "--help" not in str(error), error
+        print(type(error).__name__, str(error).split()[0])
 with logbraid.setup_logging(dir="logs"): logging.info("second job", extra={"id": 3})
 print(list(logbraid.read(filter="id<3", columns="request.status, msg")))
 print([len(row['a,"b']) for row in logbraid.read(filter="id=2", columns=['a,"b'])])

@@ -10,12 +10,28 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
 // Command is "logbraid python".
 func Command() *cobra.Command {
 	c := &cobra.Command{Use: "python", Short: "For the Python module", Hidden: true}
-	c.AddCommand(serveCommand(), readCommand())
+	c.AddCommand(withoutHelpHint(serveCommand()), withoutHelpHint(readCommand()))
+	return c
+}
+
+// withoutHelpHint keeps the error for a wrong setting from pointing to the help of c, which a script's user has not run.
+func withoutHelpHint(c *cobra.Command) *cobra.Command {
+	run := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		err := run(c, args)
+		if problem.In(err) != nil {
+			return &cli.Exit{Code: cli.Usage, Err: err}
+		}
+		return err
+	}
 	return c
 }
 
