@@ -141,7 +141,8 @@ def _start(new: Job) -> None:
 
 
 def _exit() -> None:
-    flush(b"x" if _uncaught() else b"e")
+    interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
+    flush((b"i" if interrupted else b"x") if _uncaught() else b"e")
     _levels.unfollow()
 
 

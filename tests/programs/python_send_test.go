@@ -71,6 +71,7 @@ func TestScriptSendsToServer(t *testing.T) {
 		got := sending.withEnv(env).runMain(4)
 		notice := regexp.MustCompile("logbraid: cannot send the log: .*" + reason + ".*\n").FindString(got)
 		j.equal("a notice in "+got, notice != "", true)
+		j.equal("a hidden command in "+notice, strings.Contains(notice, "python serve"), false)
 		j.equal("the rest of the console", strings.Replace(got, notice, "", 1), alone)
 	}
 	master.CloseInput()
@@ -92,6 +93,35 @@ func TestScriptSendsItsEnding(t *testing.T) {
 	j.program(j.python("sys"), "main.py").Wait()
 	j.await(1, "worker died")
 	j.equal("log", j.log().messages(), "began|uncaught exception|command failed|began|worker died")
+}
+
+func TestInterruptedScriptSendsWarnings(t *testing.T) {
+	long.Costly(t)
+	j := newScript(t)
+	j.joinableMaster()
+	j.write("main.py", "import logbraid\nlogbraid.setup_logging()\nraise KeyboardInterrupt")
+	j.withEnv("LOGBRAID_JOIN_FILE=token").program(j.python("sys"), "main.py").Wait()
+	j.await(1, "command failed")
+	j.equal("log", j.log().messages(), "uncaught exception|command failed")
+	for _, r := range j.log() {
+		j.equal("warn: "+r.String(), r.has(`"level":"warn"`), true)
+	}
+}
+
+// The program prints the error with which it ends as any command does.
+func TestLastErrorHasOnePrefix(t *testing.T) {
+	j := newScript(t)
+	j.write("logbraid", "#!/bin/sh\necho 'ready /nonexistent' >&2; cat >/dev/null; echo 'logbraid: close failed' >&2")
+	if err := os.Chmod(j.path("logbraid"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	p := j.script(`
+import os
+from logbraid import _binary, _descriptor, _master
+_binary.find = lambda: os.path.abspath("logbraid")
+_master.Master(_master.new_job("logs"), _descriptor.Descriptor()).leave()
+`)
+	j.equal("stderr", p.Stderr(), "logbraid: close failed\n")
 }
 
 func TestScriptRunsOnWithoutItsServer(t *testing.T) {

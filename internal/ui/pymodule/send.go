@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/wrap/process"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // send is setup_logging() without dir: the relay of one job, which publishes as that of "logbraid run" does.
@@ -39,8 +40,8 @@ func send(ctx context.Context, app string, requests <-chan byte, out *replies) e
 	}
 	running.Store(module)
 	script, announcesExit := scriptFromEnv()
-	ending := &sentEnding{log: func(msg string, how ...slog.Attr) {
-		module.LogFailure(ctx, msg, append([]slog.Attr{slog.String("command", app), slog.Int("pid", script.PID)}, how...)...)
+	ending := &sentEnding{log: func(level record.Level, msg string, how ...slog.Attr) {
+		module.LogFailure(ctx, level, msg, append([]slog.Attr{slog.String("command", app), slog.Int("pid", script.PID)}, how...)...)
 	}}
 	r := scriptRelay{module: module, ending: ending, pid: script.PID, announcesExit: announcesExit, patience: module.CloseTimeout()}
 	return r.run(ctx, requests, out)
@@ -48,18 +49,22 @@ func send(ctx context.Context, app string, requests <-chan byte, out *replies) e
 
 // sentEnding logs a bad ending as a worker's. The job is that of the master, elsewhere.
 type sentEnding struct {
-	log   func(msg string, how ...slog.Attr)
+	log   func(level record.Level, msg string, how ...slog.Attr)
 	ended bool
 }
 
 func (e *sentEnding) Ends(_ time.Time, how ...slog.Attr) {
 	if !e.ended && len(how) > 0 {
-		e.log("command failed", how...)
+		level := record.Error
+		if how[0].Equal(interrupted) {
+			level = record.Warn // as "logbraid run" logs a command that SIGINT has ended
+		}
+		e.log(level, "command failed", how...)
 	}
 	e.ended = true
 }
 
-func (e *sentEnding) Died(how ...slog.Attr) { e.log("worker died", how...) }
+func (e *sentEnding) Died(how ...slog.Attr) { e.log(record.Error, "worker died", how...) }
 
 // Stalled has nothing to shorten: nothing is closed after the relay.
 func (e *sentEnding) Stalled() {}

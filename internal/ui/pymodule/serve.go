@@ -33,14 +33,19 @@ import (
 //	f    done f      the files have what was logged so far
 //	e    done e      the same, when the script is exiting
 //	x    done x      the same, when it is exiting because of an uncaught exception
+//	i    done i      the same, when that exception is a KeyboardInterrupt
 //	l    done l      the same, when the script has closed its pipes. Without other processes the command ends instead
 //
-// Any other line is a message for the user. A script that closes the lifeline without one of the last three has died.
+// Any other line is a message for the user. A script that closes the lifeline without one of the last four has died.
 const (
-	exitRequests    = "exl"
-	uncaughtRequest = 'x'
-	leaveRequest    = 'l'
+	exitRequests     = "exil"
+	uncaughtRequest  = 'x'
+	interruptRequest = 'i'
+	leaveRequest     = 'l'
 )
+
+// How a script has ended, after uncaughtRequest and interruptRequest.
+var uncaught, interrupted = slog.String("error", "uncaught exception"), slog.String("error", "interrupted")
 
 // scriptVariable describes the script, as JSON. It is no flag, since arguments may hold secrets and older versions would refuse it.
 const scriptVariable = "_LOGBRAID_SCRIPT"
@@ -165,8 +170,11 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 		if exited.IsZero() && strings.ContainsRune(exitRequests, rune(request)) {
 			exited = time.Now()
 		}
-		if request == uncaughtRequest {
-			r.ending.Ends(exited, slog.String("error", "uncaught exception"))
+		switch request {
+		case uncaughtRequest:
+			r.ending.Ends(exited, uncaught)
+		case interruptRequest:
+			r.ending.Ends(exited, interrupted)
 		}
 		if request != leaveRequest {
 			flush(request)

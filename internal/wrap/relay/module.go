@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/progress"
 	"github.com/logbraid/logbraid/internal/worker/output"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // A Module is a relay without a command. It reads the pipes that processes with the Python module ask it for.
@@ -50,9 +51,9 @@ func (m *Module) CloseTimeout() time.Duration { return m.l.intake.CloseTimeout()
 func (m *Module) Warn(text string) error { return m.l.output.Warn(text) }
 
 // LogFailure logs how the script has failed, after what its processes have logged so far.
-func (m *Module) LogFailure(ctx context.Context, msg string, attrs ...slog.Attr) {
+func (m *Module) LogFailure(ctx context.Context, level record.Level, msg string, attrs ...slog.Attr) {
 	_ = m.l.output.Flush(ctx) // only the order depends on it
-	m.l.pub.Logger("exec").Error(msg, attrs...)
+	m.l.pub.Logger("exec").Log(level, msg, attrs...)
 }
 
 // Finish waits up to d for the last pipe to be closed, and reports whether it was. From then on no process gets a new
