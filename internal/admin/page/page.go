@@ -47,7 +47,7 @@ type Page struct {
 	readers chan struct{} // a token for each open stream or search
 
 	paging   turn
-	relation lastRelation // belongs to the holder of paging
+	searched lastSearch // belongs to the holder of paging
 }
 
 // maxReaders bounds the memory: a live tail takes about 1 MB. A visible tab has two streams.

@@ -3,7 +3,6 @@ package page
 import (
 	"net/http"
 
-	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
@@ -20,12 +19,9 @@ func (p *Page) records(r *http.Request, log *reader.Log, req reader.Request) (an
 	if err != nil {
 		return nil, err
 	}
-	req, err = p.relation.resolve(r, log, req)
-	if err != nil {
-		return nil, err
-	}
 	v, columns := r.URL.Query(), columnsOf(r)
-	page, err := log.Page(r.Context(), req, reader.PageRequest{From: v.Get("from"), Forward: v.Has("forward"), Limit: min(limit, maxPage)})
+	at := reader.PageRequest{From: v.Get("from"), Forward: v.Has("forward"), Limit: min(limit, maxPage), Scope: p.searched.scopeFor(r)}
+	page, err := log.Page(r.Context(), req, at)
 	result := recordPage{Records: []line{}, More: page.More}
 	for _, record := range page.Records {
 		l := newLine(record.Line, maxLive, columns)
@@ -35,28 +31,20 @@ func (p *Page) records(r *http.Request, log *reader.Log, req reader.Request) (an
 	return result, err
 }
 
-// lastRelation remembers the latest search for related records, so that its further pages do not repeat it. It keeps only one,
-// since that can take tens of megabytes.
-type lastRelation struct {
-	query  string
-	filter filter.Filter
+// lastSearch remembers the scope of the latest search for its further pages. It keeps only one, since related values can take
+// tens of megabytes.
+type lastSearch struct {
+	query string
+	scope *reader.PageScope
 }
 
-func (l *lastRelation) resolve(r *http.Request, log *reader.Log, req reader.Request) (reader.Request, error) {
-	if req.Filter.Related == "" {
-		return req, nil
-	}
+func (l *lastSearch) scopeFor(r *http.Request) *reader.PageScope {
 	v := r.URL.Query()
-	further := v.Has("from")
+	first := v.Get("from") == ""
 	v.Del("from")
 	v.Del("forward")
-	if further && v.Encode() == l.query {
-		req.Filter = l.filter
-		return req, nil
+	if first || v.Encode() != l.query || l.scope == nil {
+		l.query, l.scope = v.Encode(), new(reader.PageScope)
 	}
-	req, _, err := log.Relate(r.Context(), req) // counts has the notes
-	if err == nil {
-		l.query, l.filter = v.Encode(), req.Filter
-	}
-	return req, err
+	return l.scope
 }

@@ -17,7 +17,7 @@
 //	pace.go     how a reader leaves the processors to the writer
 //	show.go     a record that is asked for, with its context
 //	merge.go    several logs by time, each run in order; seen.go: each record once
-//	page.go     a page of matches before or after a bookmark
+//	page.go     a page of matches before or after a bookmark; page_scope.go: what the pages of a search share
 //	around.go   one record and its context
 //	cursor.go   for consumers: committed records only, from where the last reader stopped
 //	tail.go     for the collector's own exporters, whom it tells what is committed

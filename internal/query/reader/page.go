@@ -1,6 +1,7 @@
 package reader
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,7 @@ type PageRequest struct {
 	From    string // the bookmark of a record, which is not part of the page; "": the end of the log, or with Forward its start
 	Forward bool
 	Limit   int
+	Scope   *PageScope // nil, or the same for all pages of a search, which call one at a time
 }
 
 // A Page is consecutive matches, oldest first.
@@ -45,27 +47,24 @@ type Bookmarked struct {
 // Of req it uses the selection and Progress. It skips damage silently: Read reports that.
 func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, error) {
 	at.Limit = max(1, at.Limit)
-	req, _, err := l.Relate(ctx, req)
+	scope := cmp.Or(at.Scope, new(PageScope))
+	req, err := scope.relate(ctx, l, req)
 	if err != nil {
 		return Page{}, err
 	}
 	if len(l.sources) != 1 || l.sources[0].foreign {
 		return l.pageByNumber(ctx, req, at)
 	}
-	sources, err := l.withJob(ctx, &req)
-	if err != nil {
-		return Page{}, err
-	}
-	all, done, err := sources[0].open()
+	all, done, err := l.sources[0].open()
 	if err != nil {
 		return Page{}, err
 	}
 	defer done()
-	r := &reader{source: sources[0], shower: newShower(req, output{skipped: new(skipped)})}
-	s, err := r.locate(ctx, all)
-	if err != nil {
+	if err := scope.locate(ctx, l, req, all); err != nil {
 		return Page{}, err
 	}
+	req.Filter = scope.filter
+	r, s := &reader{shower: newShower(req, output{skipped: new(skipped)})}, span{all, scope.from, scope.to}
 	r.searcher = &searcher{scan: filter.NewScan(r.Filter)}
 	p := &pager{reader: r, span: s, limit: at.Limit, origin: position{part: -1}}
 	if at.From != "" {

@@ -29,7 +29,7 @@ func samePagedAndRead(t *testing.T, log *Log, req Request, limit int) {
 	}
 	for _, forward := range []bool{false, true} {
 		var got []string
-		for at, more := (PageRequest{Forward: forward, Limit: limit}), true; more; {
+		for at, more := (PageRequest{Forward: forward, Limit: limit, Scope: new(PageScope)}), true; more; {
 			page, err := log.Page(t.Context(), req, at)
 			if n := len(page.Records); err != nil || n > limit || page.More && n < limit || len(got) > len(want) {
 				t.Fatalf("%+v: %d records, more: %t, %v", at, n, page.More, err)
@@ -120,6 +120,25 @@ func TestBookmarkSurvivesRotation(t *testing.T) {
 		if _, err := log.Page(t.Context(), Request{}, PageRequest{From: from}); err != want {
 			t.Errorf("%s: %v", from, err)
 		}
+	}
+}
+
+// The further pages of a job stay with that job, though it is no longer the last. After a rotation the job is looked up again.
+func TestPageScopeIsKept(t *testing.T) {
+	l := newLog(t)
+	l.startJob("AAA", 1)
+	l.write(2, 3)
+	log, at := open(t, l.dir()), PageRequest{Forward: true, Limit: 1, Scope: new(PageScope)}
+	_, page := pageOf(t, log, Request{Job: "last"}, at)
+	at.From, at.Limit = page.Records[0].Bookmark, 9
+	l.startJob("BBB", 4)
+	if got, _ := pageOf(t, log, Request{Job: "last"}, at); !slices.Equal(got, []int{2, 3}) {
+		t.Errorf("the rest of the job: %v", got)
+	}
+	l.rotate(1)
+	l.write(5)
+	if got, _ := pageOf(t, log, Request{Job: "last"}, at); !slices.Equal(got, []int{4, 5}) {
+		t.Errorf("after a rotation: %v", got)
 	}
 }
 

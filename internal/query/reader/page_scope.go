@@ -1,0 +1,53 @@
+package reader
+
+import (
+	"context"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+)
+
+// A PageScope keeps what a search's first page has found out, since that can take a read of the whole log: the related values,
+// and where the job is. The zero value is ready.
+type PageScope struct {
+	related *filter.Filter
+
+	files    [3]uint32 // how many, and the heads of the first and the last: what the rest holds for
+	from, to position
+	filter   filter.Filter // with the job's test
+}
+
+// relate resolves Filter.Related, once.
+func (c *PageScope) relate(ctx context.Context, l *Log, req Request) (Request, error) {
+	if c.related == nil {
+		resolved, _, err := l.Relate(ctx, req)
+		if err != nil {
+			return req, err
+		}
+		c.related = &resolved.Filter
+	}
+	req.Filter = *c.related
+	return req, nil
+}
+
+// locate finds the span and the filter of a request, and again only after a rotation or deletion.
+func (c *PageScope) locate(ctx context.Context, l *Log, req Request, all []part) error {
+	last := all[len(all)-1]
+	files := [3]uint32{uint32(len(all)), all[0].head(), last.head()}
+	if files == c.files {
+		return nil
+	}
+	if _, err := l.withJob(ctx, &req); err != nil {
+		return err
+	}
+	size, packed := last.stat()
+	r := &reader{source: l.sources[0], shower: newShower(req, output{skipped: new(skipped)})}
+	s, err := r.locate(ctx, all)
+	if err != nil {
+		return err
+	}
+	if req.Job != "" && s.to == wholeOf(all).to && !packed {
+		s.to.offset = size // what is appended may be another job's
+	}
+	c.files, c.from, c.to, c.filter = files, s.from, s.to, r.Filter
+	return nil
+}
