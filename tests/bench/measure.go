@@ -22,6 +22,7 @@ func measures() []Measure {
 		{"readers", "what the open status page and \"logbraid logs -f\" cost the writer", readers},
 		{"search", "\"logbraid logs\" beside grep, ripgrep, VictoriaLogs and tail, on 500 MB", search},
 		{"search-release", "searches and group-bys on 500 MB, beside -release", answersAgainstRelease},
+		{"paging", "how much of a 1 GB log the status page reads for its lines", paging},
 		{"live", "how much of a slowly growing log a repeated search reads from the disk", liveSearch},
 		{"warnings", "the end of a job with a million warnings; \"logbraid errors\" beside -release", warnings},
 		{"zstd", "compression of a rotated file, beside -release", zstdRotation},
