@@ -6,8 +6,10 @@ handler that setup_logging has removed, or in the parent of a spawned child.
 """
 from __future__ import annotations
 
+import copy
 import logging
 import sys
+import types
 from typing import Any, Iterable, Iterator, List, Tuple
 
 from . import _notice
@@ -118,13 +120,25 @@ def at_root(own: logging.Handler, listener: list[logging.Handler]) -> list[Filte
 
 
 def of_fields(fields: dict[str, object], filters: list[Filter]) -> dict[str, object]:
-    """Return fields as filters leave them on a record."""
+    """Return fields as filters leave them on a record that the program has not logged."""
     if not filters:
         return fields
     record = logging.LogRecord("logbraid", logging.ERROR, "", 0, "", (), None)
     vars(record).update(fields)
-    attributes = vars(apply(record, filters, []))
+    attributes = vars(apply(record, map(_copy, {id(each): each for each in filters}.values()), []))
     return {key: attributes[key] for key in fields if key in attributes}
+
+
+def _copy(each: Filter) -> Filter:
+    """Return a shallow copy of a filter object, so that the program's own counters do not move."""
+    if hasattr(each, "__del__"):
+        return each  # the copy would close what the two share
+    try:
+        if isinstance(each, types.MethodType):
+            return types.MethodType(each.__func__, _copy(each.__self__))
+        return copy.copy(each)
+    except Exception:
+        return each
 
 
 def _all(own: logging.Handler, listener: list[logging.Handler]) -> list[tuple[str, str, Filter]]:
