@@ -21,18 +21,18 @@ import (
 	"github.com/logbraid/logbraid/tests/long"
 )
 
-// An input is a master that receives OTLP.
+// An input is a logbraid command that receives OTLP.
 type input struct {
 	*harness.Process
 	t            *testing.T
 	dir, address string
 }
 
-func startInput(t *testing.T) *input {
+func startInput(t *testing.T, command string, args ...string) *input {
 	in := &input{t: t, dir: t.TempDir(), address: loopback(t)}
-	in.Process = harness.Start(t, harness.Command{Env: []string{"LOGBRAID_OTLP_TOKEN=" + token, "GOGC=100"}, Args: []string{
-		harness.Program(t, "logbraid"), "run", "--dir", in.dir, "--otlp-listen", in.address, "--", "cat",
-	}})
+	in.Process = harness.Start(t, harness.Command{Env: []string{"LOGBRAID_OTLP_TOKEN=" + token, "GOGC=100"}, Args: append([]string{
+		harness.Program(t, "logbraid"), command, "--dir", in.dir, "--otlp-listen", in.address,
+	}, args...)})
 	harness.Until(t, "the input to answer", func() bool { return post(in.address, zipped(nil)) })
 	return in
 }
@@ -72,7 +72,8 @@ func jsonRequest(records string) []byte {
 }
 
 func TestRefusedRequestIsAFinding(t *testing.T) {
-	in := startInput(t)
+	// Not "run": its command would outlive the kill below, and hold the output pipes.
+	in := startInput(t, "collect", "--nats-url", harness.StartServer(t, harness.ServerSpec{}).URL)
 	got := fmt.Sprint(
 		in.status("/v1/logs", token, "json", jsonRequest(`{"body":{"stringValue":"good"}},{"traceId":"x"}`)),
 		in.status("/v1/logs", "wrong", "json", jsonRequest(`{`)),
@@ -110,7 +111,7 @@ func TestInputStaysBelow512MiB(t *testing.T) {
 	fill := func(part []byte) []byte { return bytes.Repeat(part, full/len(part)) }
 	request := func(records []byte) []byte { return zipped(field(1, field(2, records))) }
 	record := func(value []byte) []byte { return field(2, field(5, value)) }
-	in := startInput(t)
+	in := startInput(t, "run", "--", "cat")
 	for _, c := range []struct {
 		name, kind string
 		body       []byte
