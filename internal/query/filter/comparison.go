@@ -63,6 +63,7 @@ type fieldTest struct {
 	number []byte
 
 	evaluated, present uint64 // records; those in which the field is not missing or null
+	_                  cacheLine
 }
 
 func newFieldTest(c *comparison) *fieldTest {

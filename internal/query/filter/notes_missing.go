@@ -14,7 +14,11 @@ type Test struct {
 	matcher *Matcher
 	share   bool
 	records uint64
+	_       cacheLine
 }
+
+// cacheLine pads a struct with counters, so that those of two goroutines do not share a cache line.
+type cacheLine [64]byte
 
 // NewTest prepares an expression. For a share, the notes also count the records that lack one of its fields.
 func NewTest(e *Expr, share bool) *Test {
