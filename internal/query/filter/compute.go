@@ -3,6 +3,8 @@ package filter
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -118,7 +120,9 @@ func (c *computation) notes() (notes []string) {
 			continue
 		}
 		note := fmt.Sprintf("%q is not computed where %q is not a number", c.name, in.key)
-		if in.unit == 0 {
+		if in.key == "time" {
+			note += "; span(time) in a query gives the seconds from the first record to the last"
+		} else if in.unit == 0 {
 			note += fmt.Sprintf("; number(%s) reads text such as 1.50 and 1.5s", Quote(in.key))
 		}
 		notes = append(notes, note)
@@ -152,6 +156,35 @@ func (x *Extraction) inputs() (keys []string) {
 		}
 	}
 	return keys
+}
+
+// neverComputedNote explains a computed field that no record has; "" if no computation makes the field, or x is nil.
+func (x *Extraction) neverComputedNote(name string) string {
+	if x == nil {
+		return ""
+	}
+	indexOf := func(name string) int {
+		return slices.IndexFunc(x.computations, func(c *computation) bool { return c.name == name })
+	}
+	at := indexOf(name)
+	if at < 0 {
+		return ""
+	}
+	note := fmt.Sprintf("%q is computed for no record", name)
+	var keys []string
+	for i := range x.computations[at].inputs {
+		key := x.computations[at].inputs[i].key
+		if indexOf(key) > at {
+			return fmt.Sprintf("%s; it uses %q, so give that --compute first", note, key)
+		}
+		if quoted := strconv.Quote(key); !slices.Contains(keys, quoted) {
+			keys = append(keys, quoted)
+		}
+	}
+	if keys != nil {
+		note += "; its formula needs a number in " + strings.Join(keys, " and ")
+	}
+	return note
 }
 
 // notes returns those of the computations so far. A nil Extraction has none.

@@ -75,3 +75,33 @@ func TestFormulaLimits(t *testing.T) {
 		}
 	}
 }
+
+// The name of a computed field is not misspelt, so its note points at the formula and suggests no other field.
+func TestHintForAFieldThatIsNeverComputed(t *testing.T) {
+	for formulas, want := range map[string]string{
+		"y=a/0":         `"y" is computed for no record; its formula needs a number in "a"`,
+		"y=a*wait+a":    `"y" is computed for no record; its formula needs a number in "a" and "wait"`,
+		"y=1/0":         `"y" is computed for no record`,
+		"y=x*2 x=a+1":   `"y" is computed for no record; it uses "x", so give that --compute first`,
+		"x=a+1 y=x*2":   "",
+		"y=a*2 y=a*a/0": "",
+	} {
+		f, err := Spec{Compute: strings.Fields(formulas)}.Parse(time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		h := NewHints(f, "y")
+		h.Add(line("m", `"a":7,"wait":"1s"`))
+		if got := strings.Join(h.Notes(), "\n"); got != want {
+			t.Errorf("%s: %q, want %q", formulas, got, want)
+		}
+	}
+}
+
+func TestComputeDoesNotSuggestNumberForTime(t *testing.T) {
+	f, _ := Spec{Compute: []string{"x=time-1"}}.Parse(time.Now())
+	f.Extract.Append(nil, line("m", `"a":7`))
+	if notes := Misfits(NewMatcher(f)); len(notes) != 1 || strings.Contains(notes[0], "number(time)") || !strings.Contains(notes[0], "span(time)") {
+		t.Errorf("%q", notes)
+	}
+}

@@ -237,6 +237,8 @@ func (h *Hints) Notes() (notes []string) {
 			note = d.fieldNote(d.types)
 		} else if d.present {
 			note = d.typeNote(d.types)
+		} else if computed := h.extract.neverComputedNote(d.key); computed != "" {
+			note = computed
 		} else if strings.ContainsAny(d.key, "=<>") {
 			note = fmt.Sprintf("no record has the field %q; count_if(%[1]s) counts the records that meet a condition", d.key)
 		} else if h.isFormula(d.key) {
