@@ -135,11 +135,10 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 		opts = append(opts, nats.SkipHostLookup())
 	}
 
-	// Without Secure the configuration is used when the server asks for TLS.
 	d.tls = &tls.Config{MinVersion: tls.VersionTLS12}
 	d.secure, d.websocket = secure, websocket
 	opts = append(opts, func(o *nats.Options) error {
-		if secure || !websocket { // over WebSocket, nats.go takes any TLS configuration for wss
+		if secure { // since 1.56, nats.go requires TLS of the server if it is given a configuration
 			o.TLSConfig = d.tls
 		}
 		o.TLSHandshakeFirst = cfg.TLSFirst && !websocket

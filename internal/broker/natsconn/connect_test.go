@@ -167,6 +167,12 @@ func TestTLS(t *testing.T) {
 			t.Errorf("error %q", err)
 		}
 	})
+	t.Run("no configuration unless TLS is asked for", func(t *testing.T) {
+		nc, _ := connect(t, Config{URL: natsserver.Start(t, nil).ClientURL()})
+		if nc.Opts.TLSConfig != nil {
+			t.Error("nats.go 1.56 would require TLS of this server")
+		}
+	})
 	t.Run("plain server refused", func(t *testing.T) {
 		s := natsserver.Start(t, nil)
 		ev := newEvents()

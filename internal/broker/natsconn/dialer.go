@@ -79,6 +79,9 @@ func (d *dialer) dial(network, address string) (net.Conn, error) {
 	// The certificate must carry the name of the server that is dialled
 	// now, not of the one that the file named at the start.
 	d.tls.ServerName = u.Hostname()
+	if nc := d.conn.Load(); nc != nil && nc.Opts.TLSConfig == nil && !d.websocket {
+		nc.Opts.TLSConfig = d.tls // in case the server requires TLS; after Connect, this does not demand it
+	}
 	conn, err := nd.Dial(network, u.Host)
 	if err != nil {
 		return nil, err
