@@ -7,7 +7,7 @@
 #   docker compose down                         add --volumes to forget everything
 #
 # Every service runs as a user of its own, not root, on a read-only root file system. Each NATS user has a password of its own,
-# made at the first start, in a file on a volume that only this user's service and the server have. docs/how-to/compose.md has
+# made at the first start, in a file on a volume that only this user's service and the server have. docs/guides/deploy.md has
 # more. A worker's records are acknowledged when the server has them on disk (LOGBRAID_DELIVERY=stream, the default here), or when
 # the collector has written them (direct). This file is for Compose v2, and for docker-compose 1.29.
 
@@ -80,14 +80,14 @@ services:
       LOGBRAID_NATS_USER: collector
       LOGBRAID_NATS_PASSWORD_FILE: /run/secrets/password
       LOGBRAID_NATS_INBOX: _INBOX.collector
-      # The volumes share a disk, so free space caps the stream's default limit: docs/limits.md#disk-space
+      # The volumes share a disk, so free space caps the stream's default limit: docs/reference/limits.md#disk-space
       LOGBRAID_STREAMS_ON_DISK: "1"
       LOGBRAID_HANDLERS: >-
         json:///var/log/logbraid/app.jsonl?rotate=100MiB&keep=10&compress=zstd
         file:///var/log/logbraid/app.log?rotate=100MiB&keep=10&compress=zstd
         console://stdout
       LOGBRAID_HTTP: 0.0.0.0:9464
-      # With OTLP_LISTEN=0.0.0.0:4318 in .env, other services send OTLP to http://collector:4318: docs/how-to/otlp-input.md
+      # With OTLP_LISTEN=0.0.0.0:4318 in .env, other services send OTLP to http://collector:4318: docs/guides/opentelemetry.md
       LOGBRAID_OTLP_LISTEN: ${OTLP_LISTEN:-}
       LOGBRAID_OTLP_NATS_USER: otlp
       LOGBRAID_OTLP_NATS_PASSWORD_FILE: /run/otlp/password

@@ -1,4 +1,4 @@
-# One app on three NATS servers and three collectors, which share 12 partitions. See docs/scaling.md.
+# One app on three NATS servers and three collectors, which share 12 partitions. See docs/guides/several-machines.md.
 #
 #   docker compose --file deploy/cluster/docker-compose.yml up --build --detach
 #
@@ -57,7 +57,7 @@ x-collector-environment: &collector-environment
   LOGBRAID_NATS_USER: collector
   LOGBRAID_NATS_INBOX: _INBOX.collector
   LOGBRAID_STREAM_REPLICAS: "3"
-  LOGBRAID_STREAMS_ON_DISK: "12" # up to four streams of three replicas share the log's disk: docs/limits.md#disk-space
+  LOGBRAID_STREAMS_ON_DISK: "12" # up to four streams of three replicas share the log's disk: docs/reference/limits.md#disk-space
   LOGBRAID_HTTP: 0.0.0.0:9464
 
 services:

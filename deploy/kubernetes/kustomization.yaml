@@ -1,4 +1,4 @@
-# The collector. docs/how-to/kubernetes.md tells how to use it.
+# The collector. docs/guides/deploy.md tells how to use it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [collector.yaml]

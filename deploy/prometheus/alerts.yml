@@ -1,4 +1,4 @@
-# When somebody should look at a collector. docs/metrics.md says what each metric means.
+# When somebody should look at a collector. docs/reference/records.md says what each metric means.
 #
 # Try out a change: promtool test rules alerts_test.yml
 

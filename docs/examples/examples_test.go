@@ -32,13 +32,13 @@ func TestReadmeShowsThem(t *testing.T) {
 }
 
 func TestTutorialShowsItsProgram(t *testing.T) {
-	if shown := listings(t, "../tutorial.md"); len(shown) != 1 || shown[0] != source(t, "tutorial") {
-		t.Error("the listing in docs/tutorial.md is not docs/examples/tutorial/main.go")
+	if shown := listings(t, "../start/first-steps.md"); len(shown) != 1 || shown[0] != source(t, "tutorial") {
+		t.Error("the listing in docs/start/first-steps.md is not docs/examples/tutorial/main.go")
 	}
 }
 
 func TestEmbeddingShowsThem(t *testing.T) {
-	for _, shown := range listings(t, "../how-to/embedding.md") {
+	for _, shown := range listings(t, "../guides/go-master.md") {
 		if !strings.Contains(source(t, "master")+source(t, "embedding"), strings.ReplaceAll(strings.TrimSuffix(shown, "\n"), "\n", "\n\t")) {
 			t.Errorf("no program has this listing:\n%s", shown)
 		}

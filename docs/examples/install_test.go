@@ -33,7 +33,7 @@ func installLine(t *testing.T, page, verb string) string {
 // The module comes from a git repository
 // or a proxy in a directory, its dependencies from the module cache: nothing uses the network.
 func TestInstallLine(t *testing.T) {
-	line, command := installLine(t, "../tutorial.md", "get"), installLine(t, "../../README.md", "install")
+	line, command := installLine(t, "../start/first-steps.md", "get"), installLine(t, "../../README.md", "install")
 	if other := installLine(t, "../../README.md", "get"); other != line {
 		t.Errorf("the README installs with %q, the tutorial with %q", other, line)
 	}

@@ -32,7 +32,7 @@ func TestTutorialRuns(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	shell(t, ".", nil, "go build -o '"+dir+"/jobs' ./tutorial")
-	page, err := os.ReadFile("../tutorial.md")
+	page, err := os.ReadFile("../start/first-steps.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ type Config struct {
 	Dir string `envconfig:"LOGBRAID_DIR"`
 
 	// Handlers say where records go, which of them, and in what form. The options are listed at
-	// https://github.com/logbraid/logbraid/blob/main/docs/handlers.md. For example:
+	// https://github.com/logbraid/logbraid/blob/main/docs/reference/handlers.md. For example:
 	//
 	//	console://stderr?level=warn&color=auto
 	//	file:///var/log/etl/app.log?level=info&rotate=100MiB&every=24h&keep=7
@@ -54,7 +54,7 @@ type Config struct {
 	Apps []string `envconfig:"LOGBRAID_APPS"`
 	// Partitions are those that this collector takes, where the NATS server spreads the workers over a fixed number:
 	// "0-3/12". "none/12" hands over all that it had. "" means no partitioning.
-	// See https://github.com/logbraid/logbraid/blob/main/docs/scaling.md.
+	// See https://github.com/logbraid/logbraid/blob/main/docs/guides/several-machines.md.
 	Partitions string `envconfig:"LOGBRAID_PARTITIONS"`
 	// Failover makes this collector one of a pair with the same Stream.Name and Partitions, in stream delivery. While the other
 	// one reads, Start succeeds and the collector stands by. It takes over when the other is gone or frozen.
@@ -91,7 +91,7 @@ type Config struct {
 	StartFields []slog.Attr
 	// LastRecord, if not nil, is called once by Close when everything else is committed. Unless msg is empty, the collector
 	// writes the result as a record of its own; it tries once. With these two a program logs what ran and how it ended, as
-	// https://github.com/logbraid/logbraid/blob/main/docs/own-records.md describes.
+	// https://github.com/logbraid/logbraid/blob/main/docs/reference/records.md describes.
 	LastRecord func() (level record.Level, msg string, fields []slog.Attr)
 	// Diagnostics gets what the collector has to say about itself; nil: nothing. What concerns the log
 	// itself (damage, lost records) is written into the log as well.

@@ -23,8 +23,8 @@
 //
 // The manual describes the [handler URLs] and how to use an [external server].
 //
-// [handler URLs]: https://github.com/logbraid/logbraid/blob/main/docs/handlers.md
-// [external server]: https://github.com/logbraid/logbraid/blob/main/docs/how-to/external-nats.md
+// [handler URLs]: https://github.com/logbraid/logbraid/blob/main/docs/reference/handlers.md
+// [external server]: https://github.com/logbraid/logbraid/blob/main/docs/guides/own-nats.md
 package collector
 
 // The way of a record through this package:

@@ -10,7 +10,7 @@ import (
 )
 
 func TestOwnRecordsAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../docs/own-records.md")
+	page, err := os.ReadFile("../../docs/reference/records.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -35,7 +35,7 @@ type Verdict = verdict.Verdict
 //	Detail string // an example: a worker, a file, a reason; may be empty
 //
 // Cause has a string type of its own. The causes are listed at
-// https://github.com/logbraid/logbraid/blob/main/docs/verdict.md.
+// https://github.com/logbraid/logbraid/blob/main/docs/concepts/guarantees.md.
 type Finding = verdict.Finding
 
 // Settled says how many of a run's Lost, Dropped and Unseen records no longer count against the verdict, and whether its

@@ -38,5 +38,5 @@
 // through a stream, set Config.Delivery: then it can begin in the past, or where another process of
 // its name stopped.
 //
-// [consumer guide]: https://github.com/logbraid/logbraid/blob/main/docs/how-to/extra-consumer.md
+// [consumer guide]: https://github.com/logbraid/logbraid/blob/main/docs/guides/consumers.md
 package consumer

@@ -54,5 +54,5 @@
 //
 // Wait for the workers, then call [Master.Close]. It returns nil when all that they have logged is in the files.
 //
-// [embedding guide]: https://github.com/logbraid/logbraid/blob/main/docs/how-to/embedding.md
+// [embedding guide]: https://github.com/logbraid/logbraid/blob/main/docs/guides/go-master.md
 package embedded

@@ -20,7 +20,7 @@ func TestDebugRoutesAreDocumented(t *testing.T) {
 			t.Errorf("the default mux no longer has %s", route)
 		}
 	}
-	for _, page := range []string{"doc.go", "../../docs/how-to/embedding.md", "../../SECURITY.md"} {
+	for _, page := range []string{"doc.go", "../../docs/guides/go-master.md", "../../SECURITY.md"} {
 		for _, want := range []string{"/debug/pprof/", "/debug/vars", "http.NewServeMux"} {
 			if !strings.Contains(string(readFile(t, page)), want) {
 				t.Errorf("%s does not mention %s", page, want)

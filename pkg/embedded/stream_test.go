@@ -51,7 +51,7 @@ func said(t *testing.T, dir, worker string) []string {
 	return all
 }
 
-// docs/how-to/stream-delivery.md says how much room a stream needs: each record its line, each batch about 200 bytes more.
+// docs/guides/own-nats.md says how much room a stream needs: each record its line, each batch about 200 bytes more.
 func TestStreamRoom(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "logs")
 	cfg := streamed(dir)

@@ -68,7 +68,7 @@ const (
 	reject
 )
 
-// fakeCollector follows docs/wire.md and keeps what it took: an implementation of
+// fakeCollector follows docs/reference/formats.md and keeps what it took: an implementation of
 // its own, so that it does not share the real one's mistakes.
 type fakeCollector struct {
 	t    testing.TB

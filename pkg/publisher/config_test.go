@@ -93,7 +93,7 @@ func TestUnknownVariableIsAWarning(t *testing.T) {
 	}
 }
 
-// What docs/settings.md calls the default is what an unset variable comes to.
+// What docs/reference/settings.md calls the default is what an unset variable comes to.
 func TestDefaultsAreAsDocumented(t *testing.T) {
 	var documented Config
 	var environ []string

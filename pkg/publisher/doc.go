@@ -60,5 +60,5 @@
 //
 // Package logtest gives a test what was logged as values.
 //
-// [guide to Go loggers]: https://github.com/logbraid/logbraid/blob/main/docs/how-to/front-ends.md
+// [guide to Go loggers]: https://github.com/logbraid/logbraid/blob/main/docs/guides/go-loggers.md
 package publisher

@@ -294,7 +294,7 @@ func (w *Writer) Close() error { return w.Sync() }
 // until r ends:
 //
 //   - A line is a record, with the level, the time and the logger that it begins with. That is what
-//     all usual loggers write, see https://github.com/logbraid/logbraid/blob/main/docs/formats.md. Colours are left out.
+//     all usual loggers write, see https://github.com/logbraid/logbraid/blob/main/docs/reference/formats.md. Colours are left out.
 //   - A line that is a JSON object keeps its fields, as with [Writer].
 //   - A stack trace, or a message whose further lines are indented, is one record: what happened in
 //     msg, the rest in stack. Its level is error at least, or fatal where the runtime ended its process.

@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/tests/harness"
 )
 
-// What the last section of docs/how-to/external-nats.md shows, by the real nats command.
+// What the last section of docs/guides/own-nats.md shows, by the real nats command.
 func TestNATSCommand(t *testing.T) {
 	if _, err := exec.LookPath("nats"); err != nil {
 		t.Skip("there is no nats command")
@@ -26,7 +26,7 @@ func TestNATSCommand(t *testing.T) {
 		Env: append([]string{"LOGBRAID_NATS_URL=" + server.URL}, user("w1", w1Password)...),
 	})
 
-	page, err := os.ReadFile("../../docs/how-to/external-nats.md")
+	page, err := os.ReadFile("../../docs/guides/own-nats.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,10 +1,10 @@
 // Command bench runs logbraid beside the systems that it is measured against: the same records, on the
-// same machine, in turns, several times. It prints medians and ratios and writes docs/performance.md's
+// same machine, in turns, several times. It prints medians and ratios and writes docs/internals/performance.md's
 // table and picture.
 //
 //	cd tests/bench && go run .                          # everything that can be had here, five rounds
 //	go run . -only logbraid,zerolog-append -measures none   # some of it
-//	go run . -write ../../docs/performance.md               # also writes the table into that page, and a picture beside it
+//	go run . -write ../../docs/internals/performance.md               # also writes the table into that page, and a picture beside it
 //	go run . -only logbraid -measures none -profile DIR     # CPU profiles of the master and of each worker
 //
 // It needs Linux, skips peers that are not installed, and takes about 20 minutes; what it measures is spoilt by anything else that runs.

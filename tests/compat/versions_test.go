@@ -14,7 +14,7 @@ func TestFormatVersions(t *testing.T) {
 		sed -E 's/:(const |	)/ /; s/ += / /' | LC_ALL=C sort`)
 	if want := strings.Join(listed("testdata/versions.txt"), "\n") + "\n"; got != want {
 		t.Errorf("format versions differ from testdata/versions.txt. Test that the former version still opens, "+
-			"then update that file and docs/upgrading.md:\n%s", got)
+			"then update that file and docs/reference/upgrading.md:\n%s", got)
 	}
 }
 
@@ -29,9 +29,9 @@ func TestOTLPTokenOfVersion1Opens(t *testing.T) {
 // releases.txt has the numbers. The changelog begins with the next one, which is the wheel's.
 func TestNumbersAgree(t *testing.T) {
 	numbers, _ := releases(t)
-	table := shell(t, "../..", "sed -nE 's/^\\| ([0-9.]+) \\| `([0-9a-f]+)` \\|$/\\1 \\2/p' docs/upgrading.md")
+	table := shell(t, "../..", "sed -nE 's/^\\| ([0-9.]+) \\| `([0-9a-f]+)` \\|$/\\1 \\2/p' docs/reference/upgrading.md")
 	if want := strings.Join(listed("releases.txt"), "\n") + "\n"; table != want {
-		t.Errorf("docs/upgrading.md has the releases\n%sand releases.txt has\n%s", table, want)
+		t.Errorf("docs/reference/upgrading.md has the releases\n%sand releases.txt has\n%s", table, want)
 	}
 	sections := strings.Fields(shell(t, "../..", `sed -n 's/^## //p' CHANGELOG.md`))
 	wheel := strings.TrimSpace(shell(t, "../..", `sed -nE 's/^version = "(.*)"$/\1/p' python/pyproject.toml`))

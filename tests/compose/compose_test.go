@@ -208,10 +208,10 @@ func (p *project) describe(image string) string {
 	return text
 }
 
-// howTo is the text of docs/how-to/compose.md.
+// howTo is the text of docs/guides/deploy.md.
 func howTo(t *testing.T) string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/how-to/compose.md")
+	page, err := os.ReadFile("../../docs/guides/deploy.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -223,7 +223,7 @@ func wrapper(t *testing.T) string {
 	t.Helper()
 	m := regexp.MustCompile("(?s)```dockerfile\n(.*?)```").FindStringSubmatch(howTo(t))
 	if m == nil {
-		t.Fatal("docs/how-to/compose.md shows no Dockerfile")
+		t.Fatal("docs/guides/deploy.md shows no Dockerfile")
 	}
 	return m[1]
 }

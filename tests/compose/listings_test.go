@@ -59,7 +59,7 @@ func (p *project) read() {
 
 // testCluster starts deploy/cluster with one command, and goes to four collectors and back.
 func (p *project) testCluster() {
-	page, err := os.ReadFile("../../docs/scaling.md")
+	page, err := os.ReadFile("../../docs/guides/several-machines.md")
 	if err != nil {
 		p.t.Fatal(err)
 	}

@@ -17,13 +17,13 @@ import (
 	"github.com/logbraid/logbraid/tests/long"
 )
 
-// The drill of docs/how-to/operate.md, as it is written there.
+// The drill of docs/guides/operate.md, as it is written there.
 func TestDrill(t *testing.T) {
 	long.Costly(t)
 	if os.Getuid() != 0 {
 		t.Skip("needs root, to mount a small disk")
 	}
-	page, err := os.ReadFile("../../docs/how-to/operate.md")
+	page, err := os.ReadFile("../../docs/guides/operate.md")
 	if err != nil {
 		t.Fatal(err)
 	}

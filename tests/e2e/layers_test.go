@@ -16,7 +16,7 @@ import (
 )
 
 // floors lists the project's rooms, top first. A room is a folder of internal/ or a package of pkg/, and imports only itself
-// and rooms on lower floors. docs/how-it-works.md says what each holds.
+// and rooms on lower floors. docs/concepts/how-it-works.md says what each holds.
 var floors = [][]string{
 	{"cmd"},
 	{"internal/ui"},

@@ -139,7 +139,7 @@ func TestJoinWithInheritedEnvironment(t *testing.T) {
 	job("exported", "mount -t tmpfs -o ro none '"+dir+"'; ", "LOGBRAID_JOIN="+joinToken(t, dir))
 }
 
-// The listings of docs/how-to/second-machine.md. ssh and srun are scripts that enter the other namespace, the first with an
+// The listings of docs/guides/several-machines.md. ssh and srun are scripts that enter the other namespace, the first with an
 // empty environment and the second with the caller's.
 func TestJoinAsDocumented(t *testing.T) {
 	long.Costly(t)
@@ -158,7 +158,7 @@ func TestJoinAsDocumented(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	page, err := os.ReadFile("../../docs/how-to/second-machine.md")
+	page, err := os.ReadFile("../../docs/guides/several-machines.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,7 +30,7 @@ func TestPagesNameTestsThatExist(t *testing.T) {
 		t.Fatal(err)
 	}
 	named := regexp.MustCompile("`((?:Test|Fuzz)[A-Z0-9]\\w*)`")
-	for _, page := range []string{"README.md", "docs/evidence.md"} {
+	for _, page := range []string{"README.md", "docs/internals/evidence.md"} {
 		text, err := os.ReadFile(filepath.Join(root, page))
 		if err != nil {
 			t.Fatal(err)

@@ -23,7 +23,7 @@ import (
 
 func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
 
-const deploy, page = "../../deploy/", "../../docs/how-to/kubernetes.md"
+const deploy, page = "../../deploy/", "../../docs/guides/deploy.md"
 
 // files are the objects of a kustomization.
 type files struct {

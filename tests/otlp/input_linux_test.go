@@ -36,7 +36,7 @@ func TestInputFromTheAgent(t *testing.T) {
 	if err := harness.CanMount(); err != nil {
 		t.Skip(err)
 	}
-	page, _ := os.ReadFile("../../docs/how-to/otlp-input.md")
+	page, _ := os.ReadFile("../../docs/guides/opentelemetry.md")
 	harness.Both(t, func(t *testing.T, delivery string) {
 		disk, home, input, syslog := harness.MountTmpfs(t, 128<<20), t.TempDir(), loopback(t), loopback(t)
 		config := strings.NewReplacer("/var/log/app", home, "/var/lib/docker/containers", home, "/var/lib/otelcol", home+"/state", "127.0.0.1:5514", syslog,

@@ -132,7 +132,7 @@ print("end")
 // The listing of the how-to, over records of which one has no ID.
 func TestPandasKeepsIDsExact(t *testing.T) {
 	j := newScript(t)
-	page, err := os.ReadFile("../../docs/how-to/python.md")
+	page, err := os.ReadFile("../../docs/guides/python.md")
 	j.equal("read", err, nil)
 	listing := regexp.MustCompile("(?s)```python\n(import pandas\n.*?)```").FindSubmatch(page)
 	j.equal("the page has the listing", listing != nil, true)

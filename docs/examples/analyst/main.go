@@ -40,7 +40,7 @@ func main() {
 	flag.TextVar(&o.level, "level", env("ANALYST_LEVEL", record.Error, record.ParseLevel), "least level that counts as an error (ANALYST_LEVEL)")
 	dir := flag.String("dir", os.Getenv("ANALYST_DIR"), "log directory to follow; by default ./logs, if it exists and no NATS server is set (ANALYST_DIR)")
 	flag.Usage = func() {
-		fmt.Fprintln(flag.CommandLine.Output(), "Analyst shows error rates per logger. It reads a log directory, or the server in LOGBRAID_NATS_URL (docs/settings.md).")
+		fmt.Fprintln(flag.CommandLine.Output(), "Analyst shows error rates per logger. It reads a log directory, or the server in LOGBRAID_NATS_URL (docs/reference/settings.md).")
 		flag.PrintDefaults()
 	}
 	flag.Parse()

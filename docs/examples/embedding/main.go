@@ -1,4 +1,4 @@
-// Embedding has the listings of docs/how-to/embedding.md as one program.
+// Embedding has the listings of docs/guides/go-master.md as one program.
 package main
 
 import (

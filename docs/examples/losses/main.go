@@ -1,5 +1,5 @@
 // Losses prints the losing trades of the demo from its log directory: after the job, beside it with -follow, and only the
-// new ones with -durable NAME. docs/how-to/extra-consumer.md explains it.
+// new ones with -durable NAME. docs/guides/consumers.md explains it.
 package main
 
 import (

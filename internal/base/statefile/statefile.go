@@ -1,4 +1,4 @@
-// Package statefile saves and loads the small files of a state directory. docs/state-directory.md lists them, each with what
+// Package statefile saves and loads the small files of a state directory. docs/reference/formats.md lists them, each with what
 // damage or a newer version leads to; the caller of [Load] decides that.
 package statefile
 

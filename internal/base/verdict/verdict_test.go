@@ -31,7 +31,7 @@ func TestOf(t *testing.T) {
 }
 
 func TestEveryCauseCountsAndIsDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/verdict.md")
+	page, err := os.ReadFile("../../../docs/concepts/guarantees.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,7 +29,7 @@ type Format struct {
 	Shape string
 }
 
-// Formats are the known formats. The table is also their test, and their documentation: docs/formats.md
+// Formats are the known formats. The table is also their test, and their documentation: docs/reference/formats.md
 // is made of it by go generate. To add a format, add a row; a test says whether it is understood.
 //
 //go:generate go test . -run TestFormats -update

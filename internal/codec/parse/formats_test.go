@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-const page = "../../../docs/formats.md"
+const page = "../../../docs/reference/formats.md"
 
 // TestFormats: each example is understood as its row says, and the page says the same.
 func TestFormats(t *testing.T) {
@@ -58,7 +58,7 @@ func TestFormats(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if !ok || old != table {
-		t.Error("docs/formats.md is not what the table says: run go generate ./internal/codec/parse")
+		t.Error("docs/reference/formats.md is not what the table says: run go generate ./internal/codec/parse")
 	}
 }
 

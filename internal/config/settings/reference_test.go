@@ -17,10 +17,10 @@ import (
 )
 
 //go:generate go test . -run TestReference -update
-var update = flag.Bool("update", false, "write docs/settings.md")
+var update = flag.Bool("update", false, "write docs/reference/settings.md")
 
 func TestReferenceIsCurrent(t *testing.T) {
-	const path = "../../../docs/settings.md"
+	const path = "../../../docs/reference/settings.md"
 	want := reference()
 	if *update {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
@@ -28,11 +28,11 @@ func TestReferenceIsCurrent(t *testing.T) {
 		}
 	}
 	if got, err := os.ReadFile(path); err != nil || string(got) != want {
-		t.Errorf("docs/settings.md differs from the settings (%v): run go generate ./internal/config/settings", err)
+		t.Errorf("docs/reference/settings.md differs from the settings (%v): run go generate ./internal/config/settings", err)
 	}
 }
 
-// reference renders docs/settings.md.
+// reference renders docs/reference/settings.md.
 func reference() string {
 	var b strings.Builder
 	b.WriteString(`# Settings

@@ -2,7 +2,7 @@ package settings
 
 import "strings"
 
-// Setting is what users are told about a variable: in docs/settings.md, in --help, and when a value is wrong.
+// Setting is what users are told about a variable: in docs/reference/settings.md, in --help, and when a value is wrong.
 // The value itself is a field of a Config, whose tag names the variable.
 type Setting struct {
 	Variable string
@@ -17,7 +17,7 @@ type Setting struct {
 	Section string // its title; not in the table
 }
 
-// Section is a part of docs/settings.md and of --help.
+// Section is a part of docs/reference/settings.md and of --help.
 type Section struct {
 	Title, Text string
 	Settings    []Setting

@@ -11,7 +11,7 @@ import (
 // JobVariable gives a worker the ID of its job. Older versions ignore it.
 const JobVariable = "_LOGBRAID_JOB"
 
-// The records of a job's life. They have the app and logger "logbraid"; docs/own-records.md lists their fields.
+// The records of a job's life. They have the app and logger "logbraid"; docs/reference/records.md lists their fields.
 const (
 	// MsgCollectorStarted begins a job that found the directory free. It also marks a takeover by a job that had joined.
 	MsgCollectorStarted = "logbraid collector started"

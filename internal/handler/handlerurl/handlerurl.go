@@ -1,4 +1,4 @@
-// Package handlerurl reads handler URLs. They say where records go, which of them, and in what form; docs/handlers.md lists the options.
+// Package handlerurl reads handler URLs. They say where records go, which of them, and in what form; docs/reference/handlers.md lists the options.
 //
 //	console://stderr?level=warn&color=auto
 //	file:///var/log/etl/app.log?level=info&rotate=100MiB&every=24h&keep=7
@@ -83,7 +83,7 @@ func WithDefaults(dir string, urls []string) []string {
 	return append([]string{"json://" + dir + "/app.jsonl", "file://" + dir + "/app.log", "console://stderr?level=warn"}, urls...)
 }
 
-// examples has a value that works for each option. A new one also needs a case in set and a row in docs/handlers.md.
+// examples has a value that works for each option. A new one also needs a case in set and a row in docs/reference/handlers.md.
 var examples = map[string]string{
 	"level": "warn", "logger": "trades.*", "app": "etl", "worker": "w1,w2", "format": "text", "color": "auto", "repeats": "all",
 	"rotate": "100MiB", "every": "24h", "keep": "7", "max_age": "30d", "max_total": "10GiB", "compress": "zstd",

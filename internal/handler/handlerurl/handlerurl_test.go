@@ -120,18 +120,18 @@ func TestExamplesAreValid(t *testing.T) {
 
 // The page about handlers names every option, with the example that problems give.
 func TestHandlersPage(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/handlers.md")
+	text, err := os.ReadFile("../../../docs/reference/handlers.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, example := range examples {
 		if !strings.Contains(string(text), "| `"+name+"` | `"+name+"="+example+"` |") {
-			t.Errorf("docs/handlers.md has no row for %s with %s", name, example)
+			t.Errorf("docs/reference/handlers.md has no row for %s with %s", name, example)
 		}
 	}
 	ours, _, _ := strings.Cut(string(text), "\n### With logrotate") // that table has logrotate's directives
 	if n := strings.Count(ours, "\n| `"); n != len(examples)+len(handler.Kinds) {
-		t.Errorf("docs/handlers.md has %d rows for %d options and %d kinds", n, len(examples), len(handler.Kinds))
+		t.Errorf("docs/reference/handlers.md has %d rows for %d options and %d kinds", n, len(examples), len(handler.Kinds))
 	}
 	for url := range strings.Lines(strings.Split(string(text), "```")[1]) {
 		if url = strings.TrimSpace(url); url != "" {

@@ -16,7 +16,7 @@ const helpWidth = 100 // columns
 // FlagsOf is an annotation of a command: the other command that has the same settings, and shows them.
 const FlagsOf = "flags of"
 
-// Help is what --help shows: examples first, and the flags in the sections of docs/settings.md.
+// Help is what --help shows: examples first, and the flags in the sections of docs/reference/settings.md.
 func Help(c *cobra.Command) string { return program.HintFor(c.Root().Name(), help(c)) }
 
 func help(c *cobra.Command) string {

@@ -17,7 +17,7 @@ import (
 
 var update = flag.Bool("update", false, "write the program's part of the page")
 
-// Test keeps the program's part of docs/commands.md.
+// Test keeps the program's part of docs/reference/commands.md.
 func Test(t *testing.T, path string, root *cobra.Command) { Part(t, path, root.Name(), render(root)) }
 
 // Part compares the text between two comments of a page with what is wanted, and fails if they differ. With -update it writes the text.

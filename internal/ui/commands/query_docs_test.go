@@ -98,8 +98,8 @@ func TestErrorsPageAndAnalyticsListings(t *testing.T) {
 	}
 	_, analytics, _ := strings.Cut(repositoryFile(t, "README.md"), "## Analytics\n")
 	analytics, _, _ = strings.Cut(analytics, "\n## ")
-	pages := analytics + strings.ReplaceAll(repositoryFile(t, "docs/how-to/look-at-the-log.md"), "92b06e", id[1]) +
-		repositoryFile(t, "docs/how-to/status-page.md")
+	pages := analytics + strings.ReplaceAll(repositoryFile(t, "docs/guides/errors.md"), "92b06e", id[1]) +
+		repositoryFile(t, "docs/guides/status-page.md")
 	endless, ran := regexp.MustCompile(`^\w+ (top|serve|run|collect|errors -f)\b`), map[string]bool{}
 	for _, listing := range regexp.MustCompile(`(?m)^(?:\$ )?((?:collector|logbraid) (\w+).*)`).FindAllStringSubmatch(pages, -1) {
 		if endless.MatchString(listing[1]) {
@@ -146,7 +146,7 @@ func TestQueryPageListings(t *testing.T) {
 		{"DuckDB", `^10,39(.0)? 11,33(.0)?$`, "command -v duckdb"},
 		{"pandas", `^10,39.0 11,33.0$`, `test "$CI" = true && python3 -c 'import pandas'`},
 	}
-	listings := regexp.MustCompile(`(?m)^\$ ((?:[^"\n]|"[^"]*")+)\n([^$\x60\n]*)`).FindAllStringSubmatch(repositoryFile(t, "docs/how-to/query.md"), -1)
+	listings := regexp.MustCompile(`(?m)^\$ ((?:[^"\n]|"[^"]*")+)\n([^$\x60\n]*)`).FindAllStringSubmatch(repositoryFile(t, "docs/guides/search.md"), -1)
 	if len(listings) != len(answers) {
 		t.Fatalf("%d commands in the page, %d answers", len(listings), len(answers))
 	}
@@ -169,7 +169,7 @@ func TestQueryPageListings(t *testing.T) {
 // Each everyday question gives exactly the answer that its page shows.
 func TestQuestionsPageListings(t *testing.T) {
 	t.Parallel()
-	dir, page := t.TempDir(), repositoryFile(t, "docs/how-to/questions.md")
+	dir, page := t.TempDir(), repositoryFile(t, "docs/guides/search.md")
 	exe, err1 := os.Executable()
 	docs, err2 := filepath.Abs("../../../docs")
 	if err := errors.Join(err1, err2, os.Symlink(exe, dir+"/logbraid"), os.Symlink(docs, dir+"/docs")); err != nil {
@@ -191,7 +191,7 @@ func TestQuestionsPageListings(t *testing.T) {
 // The examples read beside a job, after it, and from where they stopped.
 func TestConsumerPageListings(t *testing.T) {
 	t.Parallel()
-	page, source := repositoryFile(t, "docs/how-to/extra-consumer.md"), repositoryFile(t, "docs/examples/losses/main.go")
+	page, source := repositoryFile(t, "docs/guides/consumers.md"), repositoryFile(t, "docs/examples/losses/main.go")
 	for part := range strings.SplitSeq(regexp.MustCompile("(?s)```go\n(.*?)\n```").FindStringSubmatch(page)[1], "\n\n") {
 		if !strings.Contains(source, strings.ReplaceAll(part, "\n", "\n\t")) {
 			t.Errorf("the example lacks what the page shows:\n%s", part)

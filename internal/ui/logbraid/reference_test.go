@@ -9,5 +9,5 @@ import (
 //go:generate go test . -run TestCommandReference -update
 
 func TestCommandReferenceIsCurrent(t *testing.T) {
-	cmdref.Test(t, "../../../docs/commands.md", Command())
+	cmdref.Test(t, "../../../docs/reference/commands.md", Command())
 }

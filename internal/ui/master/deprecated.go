@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
-// addDeprecated keeps the flags and variables of earlier releases working. Help shows none of them; docs/upgrading.md
+// addDeprecated keeps the flags and variables of earlier releases working. Help shows none of them; docs/reference/upgrading.md
 // names their replacements.
 func addDeprecated(c *cobra.Command) {
 	const why = "the demo reads no files"

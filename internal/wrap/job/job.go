@@ -1,4 +1,4 @@
-// Package job builds the records with which a job begins and ends. docs/own-records.md lists their fields.
+// Package job builds the records with which a job begins and ends. docs/reference/records.md lists their fields.
 package job
 
 import (
