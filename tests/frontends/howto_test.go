@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// packages are what the fragments in docs/how-to may name.
+// packages are what the fragments in docs/guides may name.
 var packages = map[string]string{
 	"context": "context", "errors": "errors", "exec": "os/exec", "fmt": "fmt", "io": "io", "log": "log", "os": "os",
 	"slog": "log/slog", "time": "time", "debug": "runtime/debug",
@@ -44,9 +44,9 @@ func collect(context.Context, *consumer.Consumer) ([]record.Record, error) { ret
 func insert([]record.Record) error { return nil }
 `
 
-// TestHowToCompiles builds all the Go code of docs/how-to.
+// TestHowToCompiles builds all the Go code of docs/guides.
 func TestHowToCompiles(t *testing.T) {
-	pages, err := filepath.Glob("../../docs/how-to/*.md")
+	pages, err := filepath.Glob("../../docs/guides/*.md")
 	if err != nil || len(pages) < 2 {
 		t.Fatal(pages, err)
 	}

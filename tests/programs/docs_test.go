@@ -13,7 +13,7 @@ import (
 // The Python listings of each page run in their order, as plain scripts. The first logs orders with their fields.
 func TestListings(t *testing.T) {
 	t.Parallel()
-	for page, orders := range map[string]int{"docs/guides/python.md": 100, "docs/guides/python.md": 100, "python/README.md": 1} {
+	for page, orders := range map[string]int{"docs/guides/python.md": 100, "python/README.md": 1} {
 		t.Run(page, func(t *testing.T) {
 			j := newScript(t)
 			text, err := os.ReadFile("../../" + page)
