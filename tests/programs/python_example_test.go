@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/tests/harness"
 )
 
-// The README shows a part of the example, and what "logbraid errors" says after it.
+// The README quotes the example's context and the record of its crash. Both hold without a wrapper too.
 func TestPoolExample(t *testing.T) {
 	j := newScript(t)
 	read := func(path string) string {
@@ -21,10 +21,10 @@ func TestPoolExample(t *testing.T) {
 		return string(text)
 	}
 	example := read("../../docs/examples/python/pool.py")
-	_, section, _ := strings.Cut(read("../../README.md"), "## Which trial killed my worker?\n")
-	shown := regexp.MustCompile("(?s)```python\n(.*?)```.*?(FATAL [^\n]*)").FindStringSubmatch(section)
-	j.equal("the README has a listing and its output", shown != nil, true)
-	j.equal("the example has the listing", strings.Contains(example, shown[1]), true)
+	_, section, _ := strings.Cut(read("../../README.md"), "## After a crash\n")
+	shown := regexp.MustCompile("(?s)`(logbraid\\.context.*?)`.*?(FATAL [^\n]*)").FindStringSubmatch(section)
+	j.equal("the README has the context and the crash", shown != nil, true)
+	j.equal("the example has the context", strings.Contains(example, shown[1]), true)
 	line := 1 + strings.Count(example[:strings.Index(example, "ctypes.memset")], "\n")
 	j.equal("the README", shown[2], fmt.Sprintf("FATAL logbraid child process killed: SIGSEGV at pool.py:%d with trial=17 depth=60", line))
 
