@@ -29,7 +29,7 @@ func (w *writer) settle() {
 	w.settlement, w.reviewing = nil, false // after a failure, a later look finds them again
 	if w.retry == nil && (asked || w.settled) {
 		w.settled = false
-		w.distrust(w.dir.Audit())
+		w.handleDirError(w.dir.Audit())
 	}
 	if w.retry == nil && asked && w.isRepaired() {
 		w.repaired = true
@@ -106,7 +106,7 @@ func Recover(ctx context.Context, dir string) error {
 	w.notes.record(record.Info, "log directory recovered")
 	w.step()
 	if w.retry == nil {
-		w.distrust(w.dir.Audit())
+		w.handleDirError(w.dir.Audit())
 	}
 	if w.retry == nil {
 		w.step()

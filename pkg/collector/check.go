@@ -126,7 +126,7 @@ func (w *writer) admit(g *group, m *source.Message) error {
 		return nil
 	}
 	if !b.Alive { // it is from a drain
-		w.noteLastWords(g, r, lines)
+		w.noteMissingEnd(g, r, lines)
 	}
 	g.waits = append(g.waits, newWait(lines, n))
 	return w.router.route(g, lines, n, r)

@@ -35,7 +35,7 @@ package collector
 //	writer.go    step          take what waits as one group
 //	check.go     admit         does the message hold together, whose is it; one that lies is kept aside
 //	order.go     judge         write it, know it already, want older ones first, or reject it
-//	own.go       adopt         a message without the header
+//	own.go       writeForeign  a message without the header
 //	route.go     route         which handlers want which lines
 //	handler_*.go take          append to a file's buffer
 //	  |

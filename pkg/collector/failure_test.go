@@ -76,7 +76,7 @@ func TestCommitFails(t *testing.T) {
 				t.Errorf("the text has %d lines", lines)
 			}
 			checkSeqs(t, all)
-			r.look()
+			r.periodicCheck()
 			if s := r.stats(); s.Stalled != "" || s.Written != 6 || s.Foreign != 3 {
 				t.Errorf("stats %+v", s)
 			}

@@ -33,5 +33,5 @@ func (c *Collector) FlushConsole(ctx context.Context) error {
 func (o *outlet) progress() (delivered, taken uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.stand.Bytes, o.stand.Bytes + uint64(o.bytes)
+	return o.counts.Bytes, o.counts.Bytes + uint64(o.bytes)
 }

@@ -33,14 +33,14 @@ type fileHandler struct {
 	render  renderer // nil: as they are
 	scratch []byte
 
-	only    *logdir.File      // of a path without placeholders
-	times   *timeindex.Writer // of only, if that is JSON
-	files   map[place]*logdir.File
-	most    int               // files; maxFiles
-	begun   map[string]int    // by worker, how many of them it was the first to use
-	begunBy map[string]string // by file, that worker
-	last    place
-	file    *logdir.File // of last, since records of one logger come in rows
+	only      *logdir.File      // of a path without placeholders
+	times     *timeindex.Writer // of only, if that is JSON
+	files     map[place]*logdir.File
+	most      int               // files; maxFiles
+	created   map[string]int    // by worker, how many of them it was the first to use
+	createdBy map[string]string // by file, that worker
+	last      place
+	file      *logdir.File // of last, since records of one logger come in rows
 
 	failed, opened atomic.Uint64 // failed: records that the format failed for, and files that cannot be used
 
@@ -66,7 +66,7 @@ const (
 func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[string]int, notes *notes, formats map[string]logrus.Formatter) (*fileHandler, error) {
 	f := &fileHandler{
 		index: index, path: h.Place, options: h.Files, dir: dir, owner: owner, notes: notes,
-		files: make(map[place]*logdir.File), most: maxFiles, begun: make(map[string]int), begunBy: make(map[string]string),
+		files: make(map[place]*logdir.File), most: maxFiles, created: make(map[string]int), createdBy: make(map[string]string),
 	}
 	f.render = newRenderer(h.Format, formats, record.TextOptions{Stack: true}, &f.failed)
 	var err error
@@ -101,12 +101,12 @@ func (h *fileHandler) nameOf(line []byte) string {
 
 // expired lets go of a file that retention has closed, so that it no longer counts against the most files.
 func (h *fileHandler) expired(name string) {
-	if worker, counted := h.begunBy[name]; counted {
-		if h.begun[worker]--; h.begun[worker] == 0 {
-			delete(h.begun, worker)
+	if worker, counted := h.createdBy[name]; counted {
+		if h.created[worker]--; h.created[worker] == 0 {
+			delete(h.created, worker)
 		}
 	}
-	delete(h.begunBy, name)
+	delete(h.createdBy, name)
 	delete(h.owner, name)
 	h.opened.Store(h.opened.Load() - 1)
 	clear(h.files)
@@ -189,13 +189,13 @@ func (h *fileHandler) openFor(at place) (*logdir.File, error) {
 		_, known = h.owner[name]
 	}
 	other := handlerurl.Other(h.path)
-	if left := h.most - int(h.opened.Load()); known || h.begun[id.Worker] < left {
+	if left := h.most - int(h.opened.Load()); known || h.created[id.Worker] < left {
 		f, err := h.open(name)
 		if err == nil && !known {
-			h.begun[id.Worker]++
-			h.begunBy[name] = id.Worker
+			h.created[id.Worker]++
+			h.createdBy[name] = id.Worker
 		}
-		if err == nil || !ownFault(err) {
+		if err == nil || !isBadPath(err) {
 			return f, err
 		}
 		h.failed.Add(1)
@@ -213,14 +213,14 @@ func (h *fileHandler) open(name string) (*logdir.File, error) {
 	return f, err
 }
 
-// ownFault reports whether err is about the one path: something else is there, or it must not be touched. Trying
+// isBadPath reports whether err is about the one path: something else is there, or it must not be touched. Trying
 // again will not help, while it may against a lack of descriptors or room.
-func ownFault(err error) bool {
-	for _, own := range []error{
+func isBadPath(err error) bool {
+	for _, bad := range []error{
 		fs.ErrPermission, syscall.EISDIR, syscall.ENOTDIR, syscall.ELOOP, syscall.ENAMETOOLONG, syscall.EINVAL,
 		logdir.ErrReservedName, logdir.ErrOutside,
 	} {
-		if errors.Is(err, own) {
+		if errors.Is(err, bad) {
 			return true
 		}
 	}

@@ -80,7 +80,7 @@ func newUserHandler(index int, u UserHandler, notes *notes) *outlet {
 		o.errors.Add(1)
 		notes.diagnose(slog.LevelError, "log handler failed", u.Name, "records", records, "error", err)
 		// The handler gets this record too, and may panic on it: once, until it has worked again.
-		if errors.Is(err, errPanic) && !reported && time.Since(reportedAt) >= tellEvery {
+		if errors.Is(err, errPanic) && !reported && time.Since(reportedAt) >= diagnoseEvery {
 			reported, reportedAt = true, time.Now()
 			notes.record(record.Error, "log handler panicked", "handler", u.Name, "records", records, "error", err)
 		}

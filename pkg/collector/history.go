@@ -125,8 +125,8 @@ var (
 	powerLoss   = []byte(`"logger":"` + wire.OwnLogger + `","msg":"` + wire.MsgPowerLoss + `"`)
 )
 
-// noteLastWords looks for the records by which a drain says that the end of a dead process's log may be missing.
-func (w *writer) noteLastWords(g *group, r *run, lines []byte) {
+// noteMissingEnd looks for the records by which a drain says that the end of a dead process's log may be missing.
+func (w *writer) noteMissingEnd(g *group, r *run, lines []byte) {
 	last := lines[bytes.LastIndexByte(lines[:len(lines)-1], '\n')+1:]
 	f := Finding{Count: 1, Detail: r.id.App + "/" + r.id.Worker}
 	switch {

@@ -88,11 +88,11 @@ func (c *Collector) ChangeLevels(change LevelChange) (id string, err error) {
 	defer l.mu.Unlock()
 	id = cmp.Or(change.ID, wire.NewRun())
 	l.inForce = append(l.inForce, levelChange{wire.LevelChange{ID: id, Levels: change.Levels, Apps: change.Apps, Workers: change.Workers}, time.Now().Add(change.For), false})
-	l.tellLocked()
+	l.publishLocked()
 	return id, nil
 }
 
-func (l *levelChanges) tellLocked() {
+func (l *levelChanges) publishLocked() {
 	now := time.Now()
 	changes := make([]wire.LevelChange, len(l.inForce))
 	for i, c := range l.inForce {
@@ -115,7 +115,7 @@ func (l *levelChanges) tellLocked() {
 			now := time.Now()
 			l.inForce = slices.DeleteFunc(l.inForce, func(c levelChange) bool { return !c.end.After(now) })
 			if len(l.inForce) > 0 { // workers know when a change is over; an empty list would end other collectors' too
-				l.tellLocked()
+				l.publishLocked()
 			}
 		})
 	}

@@ -19,10 +19,10 @@ type notes struct {
 	ready chan struct{} // holds a token while there may be a record to take
 	log   *slog.Logger
 
-	mu      sync.Mutex
-	waiting []note
-	missed  int // not kept because too many were waiting
-	told    map[string]told
+	mu        sync.Mutex
+	waiting   []note
+	missed    int // not kept because too many were waiting
+	throttles map[string]throttle
 }
 
 // A note is a record up to its identity. It has no seq yet, since a group that fails gives its seqs back.
@@ -30,20 +30,20 @@ type note []byte
 
 const maxNotes = 1000
 
-// told is when a diagnostic was last given, and how often it was left out since.
-type told struct {
+// A throttle is when a diagnostic was last given, and how often it was left out since.
+type throttle struct {
 	at      time.Time
 	leftOut int
 }
 
-// tellEvery is how often at most the same diagnostic is given. It may be about something that happens for every message.
-const tellEvery = 10 * time.Second
+// diagnoseEvery is how often at most the same diagnostic is given. It may be about something that happens for every message.
+const diagnoseEvery = 10 * time.Second
 
 func newNotes(log *slog.Logger) *notes {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
-	return &notes{ready: make(chan struct{}, 1), log: log, told: make(map[string]told)}
+	return &notes{ready: make(chan struct{}, 1), log: log, throttles: make(map[string]throttle)}
 }
 
 // record puts a record into the log. Fields are pairs of key and value.
@@ -63,14 +63,14 @@ func (n *notes) record(level record.Level, msg string, fields ...any) {
 func (n *notes) diagnose(level slog.Level, msg, about string, fields ...any) {
 	n.mu.Lock()
 	key := msg + "\x00" + about
-	last, now := n.told[key], time.Now()
-	if !last.at.IsZero() && now.Sub(last.at) < tellEvery {
+	last, now := n.throttles[key], time.Now()
+	if !last.at.IsZero() && now.Sub(last.at) < diagnoseEvery {
 		last.leftOut++
-		n.told[key] = last
+		n.throttles[key] = last
 		n.mu.Unlock()
 		return
 	}
-	n.told[key] = told{at: now}
+	n.throttles[key] = throttle{at: now}
 	n.mu.Unlock()
 	if about != "" {
 		fields = append(fields, "about", about)

@@ -31,7 +31,7 @@ type outlet struct {
 	waiting []part
 	bytes   int // of what waits or is being delivered
 	closed  bool
-	stand   HandlerStats
+	counts  HandlerStats
 }
 
 func (o *outlet) start() *outlet {
@@ -83,7 +83,7 @@ func (o *outlet) committed(g *group) {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.stand.Skipped += uint64(p.skipped)
+	o.counts.Skipped += uint64(p.skipped)
 	if last := len(o.waiting) - 1; p.records == 0 && last >= 0 {
 		o.waiting[last].skipped += p.skipped
 		return
@@ -114,8 +114,8 @@ func (o *outlet) run() {
 		o.deliver(p.data, p.records, p.skipped)
 		o.mu.Lock()
 		o.bytes -= len(p.data)
-		o.stand.Records += uint64(p.records)
-		o.stand.Bytes += uint64(len(p.data))
+		o.counts.Records += uint64(p.records)
+		o.counts.Bytes += uint64(len(p.data))
 		o.changed.Broadcast()
 	}
 }
@@ -137,7 +137,7 @@ func (o *outlet) await(ctx context.Context) {
 func (o *outlet) stats() HandlerStats {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	s := o.stand
+	s := o.counts
 	s.Errors = o.errors.Load()
 	return s
 }

@@ -24,8 +24,8 @@ const (
 // maxRecord is the longest line that the collector itself makes.
 const maxRecord = 256 << 10
 
-// maxStrangers is how many foreign subjects the collector remembers the runs of.
-const maxStrangers = 1024
+// maxForeignRuns is how many foreign subjects the collector remembers the runs of.
+const maxForeignRuns = 1024
 
 func (w *writer) newRun(app, worker string) *run {
 	return w.addRun(record.Identity{App: app, Worker: worker, Run: wire.NewRun()})
@@ -75,21 +75,21 @@ func (w *writer) writeGap(g *group, r *run, last uint64, v decision) error {
 	return nil
 }
 
-// adopt writes a foreign message: its records, to which the collector adds what they lack. The subject says who speaks.
+// writeForeign writes a foreign message: its records, to which the collector adds what they lack. The subject says who speaks.
 //
 // A foreign message that arrives twice is written twice: nothing in it says that it is the same.
-func (w *writer) adopt(g *group, m *source.Message) error {
+func (w *writer) writeForeign(g *group, m *source.Message) error {
 	if m.ServerAnswer {
 		return w.reject(g, m, wire.Batch{}, m.Data, decode.ErrServerAnswer)
 	}
-	r := w.strangers[m.Subject]
+	r := w.foreignRuns[m.Subject]
 	if r == nil {
-		if len(w.strangers) >= maxStrangers {
-			w.table.remove(w.strangers) // they get new runs when they speak again
-			clear(w.strangers)
+		if len(w.foreignRuns) >= maxForeignRuns {
+			w.table.remove(w.foreignRuns) // they get new runs when they speak again
+			clear(w.foreignRuns)
 		}
 		r = w.newRun(wire.ForeignIdentity(w.prefix, m.Subject))
-		w.strangers[m.Subject] = r
+		w.foreignRuns[m.Subject] = r
 	}
 	before := w.counts.Foreign
 	for body := range decode.Foreign(m.Data, time.Now()) {

@@ -29,11 +29,11 @@ const (
 type presence struct {
 	listening   atomic.Bool  // roll calls have begun, and the last round trip to the server succeeded
 	interrupted atomic.Bool  // the connection was lost since the last look
-	mute        atomic.Bool  // the server does not permit roll calls
+	forbidden   atomic.Bool  // the server does not permit roll calls
 	busy        atomic.Int64 // see wire.RollCall
 
 	// Owned by the writer.
-	looked  time.Time
+	checked time.Time
 	clock   time.Duration // stands still while the process does
 	since   time.Duration // when the last outage ended
 	read    time.Duration // all that arrived up to here is committed
@@ -61,8 +61,8 @@ func (p *presence) hear(r *run, b wire.Batch) {
 	r.full.Store(int32(b.Full))
 }
 
-// deaf reports whether heartbeats may have failed to arrive since the last look.
-func (w *writer) deaf(q source.QueueStats, stream *source.Stats) bool {
+// mayHaveMissedHeartbeats reports whether heartbeats may have failed to arrive since the last look.
+func (w *writer) mayHaveMissedHeartbeats(q source.QueueStats, stream *source.Stats) bool {
 	p := &w.presence
 	refused := q.RefusedBatches != p.refused
 	p.refused = q.RefusedBatches
@@ -96,13 +96,13 @@ func (p *presence) catchUp(q source.QueueStats, stream *source.Stats) {
 // checkPresence finds the runs that have been silent for too long.
 func (w *writer) checkPresence(now time.Time) {
 	p := &w.presence
-	elapsed := now.Sub(p.looked)
+	elapsed := now.Sub(p.checked)
 	if elapsed < time.Second/2 {
 		return
 	}
-	p.looked, p.clock = now, p.clock+min(elapsed, 2*time.Second)
+	p.checked, p.clock = now, p.clock+min(elapsed, 2*time.Second)
 	q, stream := w.queue.Stats(), w.source.Stats()
-	if w.deaf(q, stream) {
+	if w.mayHaveMissedHeartbeats(q, stream) {
 		p.since, p.mark = p.clock, nil
 	}
 	if w.role() == RoleStandby {
@@ -134,7 +134,7 @@ func (w *writer) checkPresence(now time.Time) {
 func (w *writer) owesHeartbeats(r *run) bool {
 	// It may close in another log. A run that was given away is still heard while the stream has a backlog of it.
 	elsewhere := r.contact.Load() == unheard && w.dir.Origin() == logdir.OriginShared || !w.table.takes(r.id.App, r.id.Worker)
-	return r.now.alive && !elsewhere && (r.beats || !w.presence.mute.Load())
+	return r.now.alive && !elsewhere && (r.beats || !w.presence.forbidden.Load())
 }
 
 func (p *presence) tooSilent(r *run) bool { return p.read-max(r.heardAt, p.since) >= vanishAfter }

@@ -27,7 +27,7 @@ func (r *rig) pass(seconds int, each func()) {
 	for range seconds {
 		r.presence.listening.Store(true)
 		each()
-		r.checkPresence(r.presence.looked.Add(time.Second))
+		r.checkPresence(r.presence.checked.Add(time.Second))
 	}
 }
 
@@ -81,7 +81,7 @@ func TestNoFalseAlarm(t *testing.T) {
 	for name, trouble := range map[string]func(*rig){
 		"server hangs":      func(r *rig) { r.presence.listening.Store(false) },
 		"connection flaps":  func(r *rig) { r.presence.interrupted.Store(true) },
-		"roll call refused": func(r *rig) { r.presence.mute.Store(true) },
+		"roll call refused": func(r *rig) { r.presence.forbidden.Store(true) },
 		"stream full":       func(r *rig) { r.source = streamSource{r.out, source.Stats{MaxBytes: 1 << 30}} },
 		"stream unreadable": func(r *rig) { r.source = streamSource{r.out, source.Stats{Trouble: "no leader"}} },
 		"stream backlog": func(r *rig) {
@@ -95,7 +95,7 @@ func TestNoFalseAlarm(t *testing.T) {
 			r.pass(60, func() { trouble(r); r.step() })
 			r.expectRecords(wire.MsgVanished, 0)
 			r.source = r.out
-			r.presence.mute.Store(false)
+			r.presence.forbidden.Store(false)
 			r.pass(18, r.step)
 			r.expect(counts{verdict.Vanished: 1})
 		})
@@ -137,7 +137,7 @@ func TestVerifyLearnsOfSilence(t *testing.T) {
 			t.Fatalf("verify: %v; collector: %v", got, want)
 		}
 	}
-	r.presence.mute.Store(true)
+	r.presence.forbidden.Store(true)
 	r.give(old, 1, 1)
 	r.promise(refused)
 	agree(0)

@@ -15,12 +15,12 @@ func (p *presence) hooks(subject string) natsconn.Hooks {
 	return natsconn.Hooks{
 		Disconnected: func(*nats.Conn, error) {
 			p.interrupted.Store(true)
-			p.mute.Store(false) // the next server may permit it
+			p.forbidden.Store(false) // the next server may permit it
 		},
 		Error: func(_ *nats.Conn, err error) {
 			var denied *natsconn.PermissionError
 			if errors.As(err, &denied) && denied.Subject == subject {
-				p.mute.Store(true)
+				p.forbidden.Store(true)
 			}
 		},
 	}
@@ -38,7 +38,7 @@ func (c *Collector) callRoll() {
 	for {
 		busy := int(p.busy.Load())
 		due := time.Since(called) > wire.HeartbeatEvery-time.Second/2 || busy > 2*call.Busy+8 || call.Busy > 2*busy+8
-		if due && c.conn.IsConnected() && !p.mute.Load() {
+		if due && c.conn.IsConnected() && !p.forbidden.Load() {
 			call.Busy, called = busy, time.Now()
 			_ = c.conn.Publish(c.levels.subject, call.Encode()) // then the round trip fails too
 		}

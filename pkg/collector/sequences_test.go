@@ -80,7 +80,7 @@ func (s *sequence) run() {
 		{30, "log", s.log}, {8, "drop", s.drop}, {4, "lose", s.lose},
 		{30, "send", s.send}, {10, "resend", s.resend}, {8, "ahead", s.ahead},
 		{6, "foreign", s.sendForeign}, {4, "lie", s.lie},
-		{30, "turn", s.turn}, {4, "look", s.look},
+		{30, "turn", s.turn}, {4, "look", s.periodicCheck},
 		{5, "break", s.breakDisk}, {8, "mend", s.mend}, {4, "restart", s.restart},
 	}
 	total := 0

@@ -151,7 +151,7 @@ func TestRejectedRecordsCountOnceUntilTheyArrive(t *testing.T) {
 		if s := r.expect(counts{verdict.Rejected: last}); !strings.Contains(s.Rejecting, "logs.etl.mapped") || !r.answers()[0].RejectsRun() {
 			t.Errorf("rejecting %q", s.Rejecting)
 		}
-		r.look()
+		r.periodicCheck()
 	}
 	r.give(p, 1, 10)
 	if s := r.expect(nil); s.Rejecting != "" {
@@ -223,7 +223,7 @@ func TestDamageIsSettledByRestoring(t *testing.T) {
 		if err := errors.Join(err, change, r.dir.CheckAll()); err != nil {
 			t.Fatal(err)
 		}
-		r.look()
+		r.periodicCheck()
 		r.step()
 		if s, v := r.stats(), r.verified(); s.Verdict.Count(verdict.Damaged) != damaged || s.Verdict.Complete() != v.Complete() {
 			t.Fatalf("collector: %v; verify: %v", s.Verdict, v)

@@ -49,21 +49,21 @@ type writer struct {
 	refusals refusals
 
 	// Owned by the goroutine.
-	group     *group           // the one that is being written; after a failure, the one that does not count
-	counts    Counts           // with this group
-	self      *run             // of the collector's own records
-	strangers map[string]*run  // of foreign messages, by subject
-	rejected  *logdir.File     // nil until something is rejected
-	maxRuns   int              // of the table
-	evictAt   int              // more than that if the last eviction found too few runs that may go
-	joined    bool             // the log began to read its stream after the first message
-	repaired  bool             // the next commit takes back the finding of damage
-	reported  verdict.History  // the rejections that the log tells of
-	line      []byte           // scratch
-	decoded   []byte           // the lines of batches that are blocks, of the group that is being written
-	retry     <-chan time.Time // not nil while stalled: when to try again
-	noted     time.Time        // the beginning of the last stall that the log tells of
-	told      uint64           // foreign messages lost, as far as the log tells
+	group       *group           // the one that is being written; after a failure, the one that does not count
+	counts      Counts           // with this group
+	self        *run             // of the collector's own records
+	foreignRuns map[string]*run  // of foreign messages, by subject
+	rejected    *logdir.File     // nil until something is rejected
+	maxRuns     int              // of the table
+	evictAt     int              // more than that if the last eviction found too few runs that may go
+	joined      bool             // the log began to read its stream after the first message
+	repaired    bool             // the next commit takes back the finding of damage
+	reported    verdict.History  // the rejections that the log tells of
+	line        []byte           // scratch
+	decoded     []byte           // the lines of batches that are blocks, of the group that is being written
+	retry       <-chan time.Time // not nil while stalled: when to try again
+	loggedStall time.Time        // the beginning of the last stall that the log tells of
+	loggedLost  uint64           // foreign messages lost, as far as the log tells
 
 	// Owned by the goroutine, too: see settle.
 	settlement *journal.Settlement // for the next group
@@ -78,7 +78,7 @@ func newWriter(ctx context.Context, p *plan) (*writer, error) {
 		queue: source.NewQueue(p.Backlog), notes: newNotes(p.Diagnostics), table: &table{prefix: p.Prefix, takes: p.takes}, maxRuns: maxRuns,
 		last: p.LastRecord, stepNow: make(chan chan struct{}), stopping: make(chan struct{}), ended: make(chan struct{}),
 		every: min(time.Second, p.policy.Interval()),
-		abort: context.Background(), strangers: make(map[string]*run),
+		abort: context.Background(), foreignRuns: make(map[string]*run),
 		health: health{calm: cmp.Or(p.calm, calm)},
 	}
 	dir, err := logdir.Open(ctx, p.dir, logdir.Options{
@@ -112,10 +112,10 @@ func (w *writer) run() {
 	check := time.NewTicker(w.every)
 	defer check.Stop()
 	stopping := w.stopping
-	lastLook := sync.OnceFunc(func() { // what happened in the last second belongs into the log and the verdict too
+	finalCheck := sync.OnceFunc(func() { // what happened in the last second belongs into the log and the verdict too
 		w.router.awaitUserHandlers(w.abort)
-		w.distrust(w.dir.CheckAll())
-		w.look()
+		w.handleDirError(w.dir.CheckAll())
+		w.periodicCheck()
 	})
 	for {
 		ready, noted := w.queue.Ready, w.notes.ready
@@ -135,14 +135,14 @@ func (w *writer) run() {
 		case <-w.retry:
 			w.resume()
 		case <-check.C:
-			w.look()
+			w.periodicCheck()
 		case <-stopping:
 			stopping = nil
 		case <-w.abort.Done():
 			return
 		}
 		if stopping == nil && w.idle() {
-			if lastLook(); w.idle() {
+			if finalCheck(); w.idle() {
 				w.writeLast()
 				return
 			}
@@ -232,7 +232,7 @@ func (w *writer) fill(g *group) error {
 		}
 		admit := w.admit
 		if !m.Batch {
-			admit = w.adopt
+			admit = w.writeForeign
 		}
 		if err := admit(g, m); err != nil {
 			return err
@@ -292,8 +292,8 @@ func (w *writer) resume() {
 	g := w.group
 	w.source.Rewind(g.messages, w.dir.Position())
 	since, cause := w.health.stall()
-	if w.noted != since {
-		w.noted = since
+	if w.loggedStall != since {
+		w.loggedStall = since
 		w.notes.record(record.Error, "could not write the log", "since", since, "error", cause)
 	}
 	w.notes.unshift(g.notes)
@@ -302,20 +302,20 @@ func (w *writer) resume() {
 	w.step()
 }
 
-// distrust takes an error of the log directory that no commit has met for a commit that failed: the files are not what
+// handleDirError takes an error of the log directory that no commit has met for a commit that failed: the files are not what
 // was written, so nothing may be written to them before they have been opened anew and cut to the last commit.
 // That is done now, and not when the next message comes, which on a quiet night may be hours.
-func (w *writer) distrust(err error) {
+func (w *writer) handleDirError(err error) {
 	if err != nil && !errors.Is(err, logdir.ErrClosed) && w.retry == nil {
 		w.failed(err)
 	}
 }
 
-// look is done once a second.
-func (w *writer) look() {
+// periodicCheck is done once a second.
+func (w *writer) periodicCheck() {
 	w.health.turn()
 	if w.retry == nil {
-		w.distrust(w.dir.Check())
+		w.handleDirError(w.dir.Check())
 	}
 	if w.retry == nil {
 		w.settle()
@@ -331,8 +331,8 @@ func (w *writer) look() {
 	w.reportRejections()
 	w.reportRefusals()
 	now := w.queue.Stats().RefusedForeign
-	if lost := now - w.told; lost > 0 {
-		w.told = now
+	if lost := now - w.loggedLost; lost > 0 {
+		w.loggedLost = now
 		w.incident(verdict.ForeignLost, lost, "")
 		w.notes.record(record.Error, "foreign messages lost: more arrived than could be written", "count", lost)
 	}

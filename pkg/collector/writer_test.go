@@ -340,14 +340,14 @@ func TestForeign(t *testing.T) {
 // Who invents a subject for every message makes neither the collector's memory nor its table grow.
 func TestForeignSubjectsAreBounded(t *testing.T) {
 	r := newRig(t, t.TempDir(), "json://DIR/app.jsonl")
-	for i := range 3 * maxStrangers {
+	for i := range 3 * maxForeignRuns {
 		r.giveForeign(fmt.Sprintf("logs.a.w%d", i), "x")
 	}
 	r.step()
-	if len(r.strangers) > maxStrangers || len(r.table.runs) > maxStrangers+1 {
-		t.Errorf("%d strangers, %d runs", len(r.strangers), len(r.table.runs))
+	if len(r.foreignRuns) > maxForeignRuns || len(r.table.runs) > maxForeignRuns+1 {
+		t.Errorf("%d foreign runs, %d runs", len(r.foreignRuns), len(r.table.runs))
 	}
-	if n := strings.Count(r.read("app.jsonl"), "\n"); n != 3*maxStrangers {
+	if n := strings.Count(r.read("app.jsonl"), "\n"); n != 3*maxForeignRuns {
 		t.Errorf("%d records", n)
 	}
 }
@@ -358,9 +358,9 @@ func TestForeignMessagesThatAreLost(t *testing.T) {
 	for range 100 {
 		r.giveForeign("logs.etl.x", strings.Repeat("m", 1000))
 	}
-	r.look()
+	r.periodicCheck()
 	r.step()
-	r.look() // told once
+	r.periodicCheck() // told once
 	r.step()
 	s := r.stats()
 	text := r.read("app.jsonl")
