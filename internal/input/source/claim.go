@@ -44,7 +44,7 @@ type claim struct {
 	name string
 	subs []*nats.Subscription
 	// A rival may have been overlooked if a question got no answer, or after a reconnect.
-	silence    bool
+	unanswered bool
 	reconnects uint64
 
 	mu      sync.Mutex
@@ -58,18 +58,18 @@ const (
 	commonInbox = "_INBOX.collector"
 	claimInfix  = ".collector-of."
 
-	// onlyAsking is greater than any name.
-	onlyAsking = "~"
+	// probeName is greater than any name.
+	probeName = "~"
 
 	// contestPrefix marks the question of one that holds the claim itself: see contest.
 	contestPrefix = "!"
 
-	// answerWithin is how long a rival may take. Who listens and stays silent is none: nats sub '>', or a collector just killed.
-	answerWithin = 2 * time.Second
+	// replyTimeout is how long a rival may take. Who listens and stays silent is none: nats sub '>', or a collector just killed.
+	replyTimeout = 2 * time.Second
 
-	// spread is more than the servers of a cluster need to tell each other of a subscription. Of two collectors that start at the same moment at
+	// propagationDelay is more than the servers of a cluster need to tell each other of a subscription. Of two collectors that start at the same moment at
 	// different servers, neither would find the other before.
-	spread = time.Second / 2
+	propagationDelay = time.Second / 2
 )
 
 // inboxes returns the connection's own inbox prefix and the others, each once.
@@ -79,10 +79,10 @@ func (c *claim) inboxes(others ...string) []string {
 	return slices.Compact(all)
 }
 
-// stake returns a TakenError when another collector takes the same records. It waits for the server until ctx ends.
-func (c *claim) stake(ctx context.Context) error {
+// acquire returns a TakenError when another collector takes the same records. It waits for the server until ctx ends.
+func (c *claim) acquire(ctx context.Context) error {
 	if c.who == "" {
-		c.name = onlyAsking
+		c.name = probeName
 	} else {
 		c.name, c.lesser = cmp.Or(c.name, rand.Text()), map[string]bool{}
 		if err := c.listen(); err != nil {
@@ -91,12 +91,12 @@ func (c *claim) stake(ctx context.Context) error {
 	}
 	err := untilReady(ctx, c.nc, claimInfix, c.ask)
 	if c.who != "" && err == nil && c.nc.ConnectedClusterName() != "" {
-		pause(ctx, spread)
+		pause(ctx, propagationDelay)
 		err = untilReady(ctx, c.nc, claimInfix, c.ask)
 	}
 	if last := denied(c.nc, claimInfix); last != nil && !final(err) {
 		c.log.Warn("a collector with another inbox may go unnoticed: permit "+commonInbox+claimInfix+">", "error", last)
-		c.silence, err = false, nil
+		c.unanswered, err = false, nil
 	}
 	// One that we left without an answer takes that for consent. It may not have listened yet when we asked; it does now.
 	for asked := 0; err == nil; {
@@ -160,7 +160,7 @@ func (c *claim) withdraw() {
 }
 
 // probe returns a TakenError while any collector holds or stakes the claim.
-func (c *claim) probe(ctx context.Context) error { return c.askAs(ctx, onlyAsking) }
+func (c *claim) probe(ctx context.Context) error { return c.askAs(ctx, probeName) }
 
 // contest returns a TakenError when another collector holds the claim too, and is the one to keep it.
 func (c *claim) contest(ctx context.Context) error { return c.askAs(ctx, contestPrefix+c.name) }
@@ -173,12 +173,12 @@ func (c *claim) askAs(ctx context.Context, name string) error {
 	if err := roundTrip(ctx, c.nc); err != nil { // the server's own silence proves nothing
 		return fmt.Errorf("look for other collectors: %w", err)
 	}
-	asking, cancel := context.WithTimeout(ctx, answerWithin)
+	asking, cancel := context.WithTimeout(ctx, replyTimeout)
 	defer cancel()
 	var (
-		questions sync.WaitGroup
-		taken     atomic.Pointer[TakenError]
-		silence   atomic.Bool
+		questions  sync.WaitGroup
+		taken      atomic.Pointer[TakenError]
+		unanswered atomic.Bool
 	)
 	for _, inbox := range c.inboxes(commonInbox, "_INBOX") {
 		for _, subject := range c.subjects {
@@ -188,7 +188,7 @@ func (c *claim) askAs(ctx context.Context, name string) error {
 					taken.Store(&TakenError{Subject: subject, By: string(answer.Data)})
 					cancel()
 				} else if !errors.Is(err, nats.ErrNoResponders) {
-					silence.Store(true)
+					unanswered.Store(true)
 				}
 			})
 		}
@@ -197,13 +197,13 @@ func (c *claim) askAs(ctx context.Context, name string) error {
 	if rival := taken.Load(); rival != nil {
 		return rival
 	}
-	c.silence, c.reconnects = silence.Load(), reconnects
+	c.unanswered, c.reconnects = unanswered.Load(), reconnects
 	return ctx.Err()
 }
 
 // recheck finds a rival that was frozen when we started, or that started while we were disconnected.
 func (c *claim) recheck(ctx context.Context) error {
-	if c.who != "" && (c.silence || c.reconnects != c.nc.Stats().Reconnects) {
+	if c.who != "" && (c.unanswered || c.reconnects != c.nc.Stats().Reconnects) {
 		if err := c.ask(ctx); final(err) {
 			return err
 		}

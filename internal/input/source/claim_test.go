@@ -34,7 +34,7 @@ func TestClaimAcrossCluster(t *testing.T) {
 	results := make(chan error)
 	for _, nc := range conns {
 		go func() {
-			err := (&claim{nc: nc, prefix: "logs", subjects: Subjects("logs", nil), who: "somebody", log: slog.New(slog.DiscardHandler)}).stake(t.Context())
+			err := (&claim{nc: nc, prefix: "logs", subjects: Subjects("logs", nil), who: "somebody", log: slog.New(slog.DiscardHandler)}).acquire(t.Context())
 			if err != nil {
 				nc.Close() // as its process ends
 			}

@@ -150,8 +150,8 @@ func (o StreamOptions) refuse(c, want jetstream.StreamConfig) error {
 	return &RefusedError{Stream: c.Name, Reason: strings.Join(reasons, "; ")}
 }
 
-// meet reports whether a message may be of both.
-func meet(some, others []string) bool {
+// overlap reports whether a message may be of both.
+func overlap(some, others []string) bool {
 	return slices.ContainsFunc(some, func(a string) bool {
 		return slices.ContainsFunc(others, func(b string) bool { return covers(a, b) || covers(b, a) })
 	})

@@ -19,8 +19,8 @@ type Direct struct {
 	queue    *Queue
 	subs     []*nats.Subscription
 
-	rest    *Stream     // what stream delivery has left; nil: nobody looks for it
-	resting atomic.Bool // it is being read
+	backlog  *Stream     // what stream delivery has left; nil: nobody looks for it
+	draining atomic.Bool // it is being read
 }
 
 // NewDirect makes a source of what is published under the prefix, by all apps or by some.
@@ -29,8 +29,8 @@ func NewDirect(nc *nats.Conn, prefix string, q *Queue, apps ...string) *Direct {
 }
 
 // After has Start first read what a stream holds, and close it.
-func (d *Direct) After(rest *Stream) *Direct {
-	d.rest = rest
+func (d *Direct) After(backlog *Stream) *Direct {
+	d.backlog = backlog
 	return d
 }
 
@@ -46,12 +46,12 @@ func (d *Direct) replyTo(m *nats.Msg) string {
 
 // Start implements Source. What comes by the subscription follows what the stream held: its publishers sent it later.
 func (d *Direct) Start(ctx context.Context, at Position) error {
-	if d.rest != nil {
-		d.resting.Store(true)
-		if err := d.rest.Finish(ctx, at); err != nil {
+	if d.backlog != nil {
+		d.draining.Store(true)
+		if err := d.backlog.Finish(ctx, at); err != nil {
 			return err
 		}
-		d.resting.Store(false)
+		d.draining.Store(false)
 	}
 	return d.subscribeAll(ctx, d.subjects)
 }
@@ -115,8 +115,8 @@ func (d *Direct) Flush(ctx context.Context) error {
 // Committed implements Source. An answer that gets lost does no harm: the publisher sends its batch again, and is
 // answered again.
 func (d *Direct) Committed(messages []Message, answers []Answer) {
-	if d.resting.Load() {
-		d.rest.Committed(messages, nil)
+	if d.draining.Load() {
+		d.backlog.Committed(messages, nil)
 	}
 	for _, a := range answers {
 		_ = d.nc.Publish(a.To, a.Text)
@@ -125,8 +125,8 @@ func (d *Direct) Committed(messages []Message, answers []Answer) {
 
 // Rewind implements Source. The publishers send their batches again by themselves; foreign messages are kept.
 func (d *Direct) Rewind(messages []Message, at Position) {
-	if d.resting.Load() {
-		d.rest.Rewind(messages, at)
+	if d.draining.Load() {
+		d.backlog.Rewind(messages, at)
 		return
 	}
 	var foreign []Message
@@ -140,8 +140,8 @@ func (d *Direct) Rewind(messages []Message, at Position) {
 
 // Stop implements Source.
 func (d *Direct) Stop(ctx context.Context) error {
-	if d.rest != nil {
-		_ = d.rest.Stop(ctx)
+	if d.backlog != nil {
+		_ = d.backlog.Stop(ctx)
 	}
 	if d.nc.IsClosed() {
 		return nil // nothing arrives any more

@@ -93,7 +93,7 @@ func (f *failover) takeOver(ctx context.Context, at Position) {
 func (f *failover) take(ctx context.Context, at Position) error {
 	// The lesser name wins, so the later claim does. A wrong clock only changes which of the two goes on.
 	f.held = f.template.named(fmt.Sprintf("%016x%s", math.MaxInt64-time.Now().UnixNano(), rand.Text()))
-	err := f.held.stake(ctx)
+	err := f.held.acquire(ctx)
 	if err == nil {
 		f.setActive(true)
 		f.setProblem(nil)

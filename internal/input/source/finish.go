@@ -33,12 +33,12 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 			s.setTrouble(err)
 			return err
 		}
-		st, err := s.look(ctx, s.Name)
+		st, err := s.lookUp(ctx, s.Name)
 		if s.unchecked = !used && (apiCode(err) == unavailable || errors.Is(err, context.DeadlineExceeded)) && ctx.Err() == nil; s.unchecked {
 			s.Diagnostics.Warn("JetStream does not answer; starting anyway, since this log never had a stream", "error", explain(err, s.config))
 			return nil
 		}
-		if s.overheard(err) && ctx.Err() == nil {
+		if s.timedOutWithoutJetStream(err) && ctx.Err() == nil {
 			s.unchecked = true
 			return nil
 		}
@@ -49,7 +49,7 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 			found = st.CachedInfo()
 			by, err = s.readers(ctx)
 			by.ours = by.ours || s.stamp != nil
-			if concerned = by.ours || isClosed(found.Config) || meet(found.Config.Subjects, s.config.Subjects); concerned {
+			if concerned = by.ours || isClosed(found.Config) || overlap(found.Config.Subjects, s.config.Subjects); concerned {
 				err = errors.Join(err, by.busy)
 			}
 		}
@@ -88,7 +88,7 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 	if err := s.readToEnd(ctx); err != nil {
 		return err
 	}
-	s.tasks.begin(s.tend) // until the disk has everything
+	s.tasks.begin(s.purgeLoop) // until the disk has everything
 	return s.noteDrained()
 }
 
@@ -104,18 +104,18 @@ func (s *Stream) readToEnd(ctx context.Context) error {
 	if err := s.open(ctx); err != nil {
 		return err
 	}
-	s.tasks.begin(s.run, s.tend)
+	s.tasks.begin(s.run, s.purgeLoop)
 	err := s.CatchUp(ctx)
 	return errors.Join(err, s.Stop(ctx))
 }
 
-// look is the stream as it is; nil when there is none.
-func (s *Stream) look(ctx context.Context, name string) (jetstream.Stream, error) {
+// lookUp is the stream as it is; nil when there is none.
+func (s *Stream) lookUp(ctx context.Context, name string) (jetstream.Stream, error) {
 	// A request that is not permitted is never answered. But the refusal comes before the end of a round trip.
 	if err := s.nc.PublishRequest(s.api("STREAM.INFO."+name), s.nc.NewInbox(), nil); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	if err := s.nc.FlushWithContext(ctx); err != nil {
 		return nil, err
@@ -133,20 +133,20 @@ func (s *Stream) look(ctx context.Context, name string) (jetstream.Stream, error
 	return nil, err
 }
 
-// overheard reports whether a request timed out at a server without JetStream. "No responders" does not come when
+// timedOutWithoutJetStream reports whether a request timed out at a server without JetStream. "No responders" does not come when
 // somebody listens in, as nats sub '>' does.
-func (s *Stream) overheard(err error) bool {
+func (s *Stream) timedOutWithoutJetStream(err error) bool {
 	enabled, _ := s.nc.ConnectedServerJetStream()
 	return errors.Is(err, context.DeadlineExceeded) && s.nc.IsConnected() && !enabled && s.Domain == ""
 }
 
-// overlooked returns an error when direct delivery began without an answer from JetStream, and there is a stream after all.
-func (s *Stream) overlooked(ctx context.Context) error {
+// recheck returns an error when direct delivery began without an answer from JetStream, and there is a stream after all.
+func (s *Stream) recheck(ctx context.Context) error {
 	if !s.unchecked {
 		return nil
 	}
-	st, err := s.look(ctx, s.Name)
-	if st != nil && meet(st.CachedInfo().Config.Subjects, s.config.Subjects) {
+	st, err := s.lookUp(ctx, s.Name)
+	if st != nil && overlap(st.CachedInfo().Config.Subjects, s.config.Subjects) {
 		return fmt.Errorf("stream %s acknowledges these records too: restart the collector, which then reads and closes it", s.Name)
 	}
 	s.unchecked = err != nil
@@ -159,11 +159,11 @@ func (s *Stream) leaveFormer(ctx context.Context, at Position) (Position, error)
 	if at.Stream == "" || at.Stream == s.Name || s.stamp == nil && at.Stream != s.ownName() {
 		return at, nil
 	}
-	st, err := s.look(ctx, at.Stream)
+	st, err := s.lookUp(ctx, at.Stream)
 	if st == nil {
 		return at, err
 	}
-	if former := st.CachedInfo(); former.State.LastSeq > at.Seq || meet(former.Config.Subjects, Subjects(s.Prefix, nil)) {
+	if former := st.CachedInfo(); former.State.LastSeq > at.Seq || overlap(former.Config.Subjects, Subjects(s.Prefix, nil)) {
 		how := "LOGBRAID_DELIVERY=direct"
 		if streams.Partitioned(former.Config) {
 			how = "LOGBRAID_PARTITIONS=none/N"

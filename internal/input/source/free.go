@@ -23,8 +23,8 @@ const (
 	purgeSteps = 32
 )
 
-// tend purges the stream until ctx ends.
-func (s *Stream) tend(ctx context.Context) {
+// purgeLoop purges the stream until ctx ends.
+func (s *Stream) purgeLoop(ctx context.Context) {
 	tick := time.NewTicker(freeEvery)
 	defer tick.Stop()
 	failed := ""
@@ -73,7 +73,7 @@ func (s *Stream) synced(info *jetstream.StreamInfo) Position {
 
 // free deletes what the log files hold and no power cut takes from them any more: it exists nowhere else then.
 func (s *Stream) free(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*askTimeout) // a cluster waits 4 s for a consumer whose server is gone
+	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout) // a cluster waits 4 s for a consumer whose server is gone
 	defer cancel()
 	st, err := s.js.Stream(ctx, s.Name)
 	if err != nil {
@@ -83,7 +83,7 @@ func (s *Stream) free(ctx context.Context) error {
 	s.mu.Lock()
 	s.info = info
 	s.mu.Unlock()
-	s.object(s.refuse(info.Config, s.config))
+	s.reportSettings(s.refuse(info.Config, s.config))
 	synced := s.synced(info)
 	consumers, err := s.consumers(ctx)
 	if err != nil {

@@ -88,7 +88,7 @@ func Open(ctx context.Context, nc *nats.Conn, o Options, q *Queue) (*Watched, er
 		return checkSubscriptions(ctx, nc, baseSubscriptions+3*len(c.subjects)+2*strings.Count(o.Prefix, "."))
 	})
 	if err == nil && w.failover == nil {
-		err = c.stake(ctx)
+		err = c.acquire(ctx)
 	}
 	if taken, ok := errors.AsType[*TakenError](err); ok && w.partitions != nil {
 		taken.Do = "each needs its own LOGBRAID_PARTITIONS, and its own LOGBRAID_STREAM if that has an @; to move a partition, first restart its collector without it"
@@ -118,7 +118,7 @@ func (w *Watched) watch(ctx context.Context) {
 		if !w.nc.IsConnected() {
 			continue
 		}
-		err := errors.Join(w.claim.recheck(ctx), w.stream.overlooked(ctx))
+		err := errors.Join(w.claim.recheck(ctx), w.stream.recheck(ctx))
 		w.mu.Lock()
 		before := w.blocked
 		w.blocked = err

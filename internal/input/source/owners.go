@@ -52,21 +52,21 @@ func openOwners(ctx context.Context, s *Stream, required bool) (*owners, error) 
 		Storage: jetstream.FileStorage, MaxMsgsPerSubject: 1, MaxBytes: ownersMaxBytes, Discard: jetstream.DiscardNew, Replicas: s.Replicas,
 	}
 	var err error
-	if o.stream, err = s.look(ctx, config.Name); err == nil && o.stream == nil {
-		ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	if o.stream, err = s.lookUp(ctx, config.Name); err == nil && o.stream == nil {
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
 		if o.stream, err = s.create(ctx, config); errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) { // another collector was quicker
 			o.stream, err = s.js.Stream(ctx, config.Name)
 		}
 	} else if err == nil && o.stream.CachedInfo().Config.Replicas < s.Replicas {
-		ctx, cancel := context.WithTimeout(ctx, askTimeout)
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
 		config = o.stream.CachedInfo().Config
 		config.Replicas = s.Replicas
 		o.stream, err = s.js.UpdateStream(ctx, config)
 	}
 	switch {
-	case !required && (noJetStream(err) || s.overheard(err)):
+	case !required && (noJetStream(err) || s.timedOutWithoutJetStream(err)):
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("use stream %s: %w", config.Name, explain(err, config))
@@ -79,7 +79,7 @@ func openOwners(ctx context.Context, s *Stream, required bool) (*owners, error) 
 }
 
 func (o *owners) get(ctx context.Context, partition int) (ownership, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	m, err := o.stream.GetLastMsgForSubject(ctx, o.under+strconv.Itoa(partition))
 	if errors.Is(err, jetstream.ErrMsgNotFound) {
@@ -96,7 +96,7 @@ func (o *owners) get(ctx context.Context, partition int) (ownership, error) {
 
 // set fails if the partition has changed since e was read. After any error it may have succeeded: get again.
 func (o *owners) set(ctx context.Context, partition int, e ownership) error {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	e.Version = ownershipVersion
 	data, err := json.Marshal(e)

@@ -110,7 +110,7 @@ func (p *partitioned) Start(ctx context.Context, at Position) error {
 	if err := p.Source.Start(ctx, at); err != nil {
 		return err
 	}
-	p.took()
+	p.markTaken()
 	if len(unwanted) > 0 {
 		if err := p.retry(ctx, func(ctx context.Context) error { return p.release(ctx, unwanted) }); err != nil {
 			return fmt.Errorf("hand over partitions %s: %w", wire.Ranges(unwanted), err)
@@ -146,7 +146,7 @@ func (p *partitioned) suspend(ctx context.Context) {
 func (p *partitioned) Flush(ctx context.Context) error {
 	err := p.Source.Flush(ctx)
 	if err == nil && p.direct != nil && p.owners != nil && p.stream.nc.IsConnected() {
-		ctx, cancel := context.WithTimeout(ctx, askTimeout/2)
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout/2)
 		defer cancel()
 		if err := p.release(ctx, p.owned); err != nil {
 			p.Diagnostics.Warn("partitions stay with this log until it is started without them", "error", err)
@@ -176,9 +176,9 @@ func (p *partitioned) prepare(ctx context.Context) (unwanted []int, err error) {
 	if p.owners, err = openOwners(ctx, s, p.direct == nil); p.owners == nil {
 		return nil, err
 	}
-	if whole, err := s.look(ctx, streams.Base(s.Name)); err != nil {
+	if whole, err := s.lookUp(ctx, streams.Base(s.Name)); err != nil {
 		return nil, err
-	} else if whole != nil && meet(whole.CachedInfo().Config.Subjects, partitionSubjects(p.Prefix, p.Partitions.List)) {
+	} else if whole != nil && overlap(whole.CachedInfo().Config.Subjects, partitionSubjects(p.Prefix, p.Partitions.List)) {
 		return nil, refusef("stream %s takes these records: start its collector once with LOGBRAID_DELIVERY=direct and without partitions, which reads and closes it",
 			streams.Base(s.Name))
 	}
@@ -242,7 +242,7 @@ func (p *partitioned) release(ctx context.Context, partitions []int) error {
 	if p.direct == nil {
 		// The stream still stores and acknowledges what it had received when its subjects changed. This message queues behind that.
 		fence := fmt.Appendf(nil, `{"logger":%q,"msg":"handing over partitions","partitions":%q}`, wire.OwnLogger, wire.Ranges(partitions))
-		asking, cancel := context.WithTimeout(ctx, askTimeout)
+		asking, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
 		stored, err := p.stream.js.Publish(asking, streams.HandoverSubject(p.stream.Name), fence)
 		if err != nil {
@@ -299,7 +299,7 @@ func (p *partitioned) await(ctx context.Context) {
 		err := p.acquire(ctx)
 		if added := without(p.owned, p.stats().Taken); len(added) > 0 {
 			if err = p.listen(ctx, added); err == nil {
-				p.took()
+				p.markTaken()
 			}
 		}
 		if err != nil && ctx.Err() == nil {
@@ -314,12 +314,12 @@ func (p *partitioned) listen(ctx context.Context, added []int) error {
 	}
 	s := p.stream
 	s.tasks.stop()
-	defer s.tasks.begin(s.run, s.tend)
+	defer s.tasks.begin(s.run, s.purgeLoop)
 	s.config.Subjects = p.streamSubjects()
 	return s.open(ctx)
 }
 
-func (p *partitioned) took() {
+func (p *partitioned) markTaken() {
 	p.mu.Lock()
 	added := without(p.owned, p.taken)
 	p.taken = slices.Clone(p.owned)

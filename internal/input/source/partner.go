@@ -17,8 +17,8 @@ import (
 
 var errOvertaken = errors.New("another collector has written what comes next")
 
-// vouched returns the furthest mark of the other logs; 0 without failover.
-func (s *Stream) vouched(ctx context.Context) (seq uint64, err error) {
+// partnerSeq returns the furthest mark of the other logs; 0 without failover.
+func (s *Stream) partnerSeq(ctx context.Context) (seq uint64, err error) {
 	if !s.Failover {
 		return 0, nil
 	}
@@ -31,14 +31,14 @@ func (s *Stream) vouched(ctx context.Context) (seq uint64, err error) {
 	return seq, err
 }
 
-// skipVouched moves the position past what other logs have. info must be older than the call, or a purge may be newer than the marks.
-func (s *Stream) skipVouched(ctx context.Context, info *jetstream.StreamInfo) error {
-	vouched, err := s.vouched(ctx)
-	if vouched == 0 || err != nil {
+// skipPartnerMessages moves the position past what other logs have. info must be older than the call, or a purge may be newer than the marks.
+func (s *Stream) skipPartnerMessages(ctx context.Context, info *jetstream.StreamInfo) error {
+	partnerSeq, err := s.partnerSeq(ctx)
+	if partnerSeq == 0 || err != nil {
 		return err
 	}
 	// The last of those messages is read again if it is there. Only a commit allows a purge, and a full stream gets no new message.
-	to := max(min(vouched, info.State.LastSeq+1)-1, min(vouched, streams.Removed(info.State)))
+	to := max(min(partnerSeq, info.State.LastSeq+1)-1, min(partnerSeq, streams.Removed(info.State)))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
@@ -58,8 +58,8 @@ func (s *Stream) checkOvertaken(ctx context.Context, seq uint64, placed bool) er
 	if s.Failover && !placed {
 		return errOvertaken // place decides, and waits for a cluster that cannot list a mark at present
 	}
-	vouched, err := s.vouched(ctx)
-	if err == nil && vouched >= seq {
+	partnerSeq, err := s.partnerSeq(ctx)
+	if err == nil && partnerSeq >= seq {
 		return errOvertaken
 	}
 	return err

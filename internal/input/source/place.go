@@ -15,7 +15,7 @@ const streamChanged = "the stream is not as the log left it; reading what it hol
 
 // place finds out from where to read on, and reports when that is not where the log files left off.
 func (s *Stream) place(ctx context.Context, info *jetstream.StreamInfo) (from uint64, reading int, err error) {
-	if err := s.skipVouched(ctx, info); err != nil {
+	if err := s.skipPartnerMessages(ctx, info); err != nil {
 		return 0, 0, err
 	}
 	s.mu.Lock()
@@ -69,13 +69,13 @@ func (s *Stream) first(ctx context.Context, config jetstream.ConsumerConfig) (se
 			err = fmt.Errorf("look at a message of the stream: %w", err)
 		}
 	}()
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	config.HeadersOnly = true
 	c, err := s.consumer(ctx, config)
 	if err != nil {
 		return 0, time.Time{}, err
 	}
-	defer s.forget(c)
+	defer s.deleteConsumer(c)
 	return streams.First(ctx, c)
 }

@@ -103,17 +103,17 @@ func (s *Stream) read(ctx context.Context) error {
 	if info == nil {
 		return err
 	}
-	s.object(err) // to its settings
+	s.reportSettings(err) // to its settings
 	from, reading, err := s.place(ctx, info)
 	if err != nil {
 		return err
 	}
-	defer s.leave()
+	defer s.endRead()
 	c, err := s.consumer(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: from})
 	if err != nil {
 		return err
 	}
-	defer s.forget(c)
+	defer s.deleteConsumer(c)
 	// The consumer goes away with its stream. But it may be of a stream that was made after find.
 	if again, err := s.find(ctx); again == nil {
 		return err
@@ -198,8 +198,8 @@ func (s *Stream) deliver(m Message) bool {
 	return true
 }
 
-// leave is called when reading ends: the stream may be another by the time it is read again.
-func (s *Stream) leave() {
+// endRead is called when reading ends: the stream may be another by the time it is read again.
+func (s *Stream) endRead() {
 	s.mu.Lock()
 	s.placed = false
 	s.mu.Unlock()
@@ -207,7 +207,7 @@ func (s *Stream) leave() {
 
 // consumer makes one that keeps nothing on the disk and gives every message once. c says where it begins.
 func (s *Stream) consumer(ctx context.Context, c jetstream.ConsumerConfig) (jetstream.Consumer, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	c.Description = ownConsumer
 	c.AckPolicy = jetstream.AckNonePolicy
@@ -233,8 +233,8 @@ func (s *Stream) shared() bool {
 	return !streams.Partitioned(s.config) && !slices.Equal(s.info.Config.Subjects, s.config.Subjects)
 }
 
-// forget deletes a consumer, without waiting for the answer: the server would do it by itself in a while.
-func (s *Stream) forget(c jetstream.Consumer) {
+// deleteConsumer deletes a consumer, without waiting for the answer: the server would do it by itself in a while.
+func (s *Stream) deleteConsumer(c jetstream.Consumer) {
 	if s.nc.IsConnected() {
 		_ = s.nc.Publish(s.api("CONSUMER.DELETE."+s.Name+"."+c.CachedInfo().Name), nil)
 	}

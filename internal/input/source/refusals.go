@@ -19,7 +19,7 @@ type refusals struct {
 // sampleAfter spares a busy stream the sampling.
 const sampleAfter = 3 * time.Second
 
-// check is called once a second or more often, and reports whether messages were sent in vain for stillAfter.
+// check is called once a second or more often, and reports whether messages were sent in vain for stallAfter.
 func (r *refusals) check(nc *nats.Conn, subjects []string, last uint64) bool {
 	now := time.Now()
 	if last != r.last || r.stored.IsZero() {
@@ -31,7 +31,7 @@ func (r *refusals) check(nc *nats.Conn, subjects []string, last uint64) bool {
 	}
 	if r.seen() {
 		r.unsubscribe()
-		if now.Sub(r.latest) > stillAfter {
+		if now.Sub(r.latest) > stallAfter {
 			r.first = now
 		}
 		r.latest = now
@@ -39,7 +39,7 @@ func (r *refusals) check(nc *nats.Conn, subjects []string, last uint64) bool {
 	if r.samples == nil {
 		r.subscribe(nc, subjects)
 	}
-	return r.latest.Sub(r.first) >= stillAfter && now.Sub(r.latest) <= stillAfter
+	return r.latest.Sub(r.first) >= stallAfter && now.Sub(r.latest) <= stallAfter
 }
 
 func (r *refusals) subscribe(nc *nats.Conn, subjects []string) {

@@ -9,9 +9,9 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// stillAfter is how long reading or purging may make no progress before the collector is unhealthy. A cluster elects
+// stallAfter is how long reading or purging may make no progress before the collector is unhealthy. A cluster elects
 // a leader in less.
-const stillAfter = 15 * time.Second
+const stallAfter = 15 * time.Second
 
 // leastRoom is what a stream needs for the longest record, by default.
 const leastRoom = 256 << 10
@@ -43,7 +43,7 @@ func (s *Stream) checkProgress(ctx context.Context, purging error) {
 	if purging == nil {
 		still.purged = now
 	}
-	if done != still.at || state.Msgs == 0 || state.LastSeq <= done.Seq || now.Sub(still.moved) > stillAfter && s.nothingAfter(ctx, done.Seq) {
+	if done != still.at || state.Msgs == 0 || state.LastSeq <= done.Seq || now.Sub(still.moved) > stallAfter && s.nothingAfter(ctx, done.Seq) {
 		still.at, still.moved = done, now
 	}
 	full := limit > 0 && limit-int64(state.Bytes) < min(leastRoom, limit/16)
@@ -53,11 +53,11 @@ func (s *Stream) checkProgress(ctx context.Context, purging error) {
 	refusing := !isClosed(s.config) && still.refusals.check(s.nc, s.config.Subjects, state.LastSeq)
 	var stuck error
 	switch {
-	case now.Sub(still.moved) > stillAfter:
+	case now.Sub(still.moved) > stallAfter:
 		stuck = fmt.Errorf("its backlog of %d messages has not moved for %s", min(state.Msgs, state.LastSeq-done.Seq), now.Sub(still.moved).Round(time.Second))
-	case now.Sub(still.purged) > stillAfter:
+	case now.Sub(still.purged) > stallAfter:
 		stuck = fmt.Errorf("it cannot be purged and will fill up: %w", purging)
-	case now.Sub(still.freed) > stillAfter:
+	case now.Sub(still.freed) > stallAfter:
 		stuck = errors.New("it is full of messages that another collector has not written, or that are on other subjects; " +
 			"workers keep their records: start that collector, or raise the stream's size")
 	case refusing:
@@ -79,6 +79,6 @@ func (s *Stream) nothingAfter(ctx context.Context, seq uint64) bool {
 	if err != nil {
 		return false
 	}
-	defer s.forget(c)
+	defer s.deleteConsumer(c)
 	return c.CachedInfo().NumPending == 0
 }

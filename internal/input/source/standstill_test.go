@@ -46,7 +46,7 @@ func TestStandstillIsTrouble(t *testing.T) {
 		if _, err := s.find(t.Context()); errors.Join(stored, err) != nil {
 			t.Fatal(stored, err)
 		}
-		longAgo := time.Now().Add(-2 * stillAfter)
+		longAgo := time.Now().Add(-2 * stallAfter)
 		s.done.Seq, s.still.moved, s.still.purged = step.committed, longAgo, longAgo
 		s.checkProgress(t.Context(), step.purging)
 		if got := s.Stats().Trouble; !strings.Contains(got, step.want) || step.want == "" && got != "" {
@@ -66,10 +66,10 @@ func TestFullStreamIsTrouble(t *testing.T) {
 			want        bool
 		}{
 			{after: time.Hour, first: 1, room: 1 << 20},
-			{after: stillAfter, first: 1, room: 9000},
+			{after: stallAfter, first: 1, room: 9000},
 			{after: time.Second, first: 1, room: 8000, want: true},
 			{after: time.Second, first: 2, room: 8000}, // purged, and filled again
-			{after: stillAfter + time.Second, first: 2, room: 8000, want: true},
+			{after: stallAfter + time.Second, first: 2, room: 8000, want: true},
 			{after: time.Second, first: 2, room: 1 << 20}, // others' messages have gone from its middle
 		} {
 			time.Sleep(step.after)

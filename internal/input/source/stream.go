@@ -51,21 +51,21 @@ type Stream struct {
 	mu sync.Mutex
 	// reading goes up when the position changes other than by reading on: the writer went back, or the stream is not the
 	// one that was read before. Messages carry the reading that they are of.
-	reading   int
-	began     Position           // at the start
-	at        Position           // of the last message in the queue, or before it
-	done      Position           // of the last message committed
-	purgedEnd span               // the newest messages, if they were purged unread; done never gets past them
-	replaced  time.Time          // when the stream was last found to be another
-	placed    bool               // at and done are known to be of the stream as it is now
-	skipped   bool               // the next message follows those of a partner
-	interrupt context.CancelFunc // ends the reading under way
-	bytes     int                // committed since the last token
-	info      *jetstream.StreamInfo
-	trouble   error                              // why the stream cannot be read now
-	listed    map[string]*jetstream.ConsumerInfo // by consumers; replaced, never changed
-	stuck     error                              // see checkProgress
-	objection string                             // to the stream's settings, as far as reported
+	reading     int
+	began       Position           // at the start
+	at          Position           // of the last message in the queue, or before it
+	done        Position           // of the last message committed
+	purgedEnd   span               // the newest messages, if they were purged unread; done never gets past them
+	replaced    time.Time          // when the stream was last found to be another
+	placed      bool               // at and done are known to be of the stream as it is now
+	skipped     bool               // the next message follows those of a partner
+	interrupt   context.CancelFunc // ends the reading under way
+	bytes       int                // committed since the last token
+	info        *jetstream.StreamInfo
+	trouble     error                              // why the stream cannot be read now
+	listed      map[string]*jetstream.ConsumerInfo // by consumers; replaced, never changed
+	stuck       error                              // see checkProgress
+	badSettings string                             // to the stream's settings, as far as reported
 }
 
 // A span is the seqs behind after, up to last.
@@ -117,8 +117,8 @@ type Stats struct {
 // apiRoot begins the subjects of the JetStream API in every domain.
 const apiRoot = "$JS."
 
-// askTimeout is how long the server may take for an answer.
-const askTimeout = 5 * time.Second
+// requestTimeout is how long the server may take for an answer.
+const requestTimeout = 5 * time.Second
 
 // NewStream makes a source that reads a stream.
 func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
@@ -143,7 +143,7 @@ func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
 // Start implements Source.
 func (s *Stream) Start(ctx context.Context, at Position) error {
 	if s.started { // the stream has kept its position
-		s.tasks.begin(s.run, s.tend)
+		s.tasks.begin(s.run, s.purgeLoop)
 		return nil
 	}
 	err := untilReady(ctx, s.nc, apiRoot, func(ctx context.Context) (err error) {
@@ -176,7 +176,7 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 		s.startAt(Position{Stream: s.Name, Created: s.info.Created})
 	}
 	s.started = true
-	s.tasks.begin(s.run, s.tend)
+	s.tasks.begin(s.run, s.purgeLoop)
 	return nil
 }
 
@@ -204,7 +204,7 @@ func (s *Stream) open(ctx context.Context) error {
 
 // find looks for the stream, makes it when there is none, and refuses settings that could lose records.
 func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	want := s.config
 	st, err := s.js.Stream(ctx, s.Name)
@@ -355,16 +355,16 @@ func (s *Stream) setTrouble(err error) {
 	}
 }
 
-// object reports, once, that the stream was given settings that could lose records. It is read all the same.
-func (s *Stream) object(err error) {
+// reportSettings reports, once, that the stream was given settings that could lose records. It is read all the same.
+func (s *Stream) reportSettings(err error) {
 	reason := ""
 	var refused *RefusedError
 	if errors.As(err, &refused) {
 		reason = refused.Reason
 	}
 	s.mu.Lock()
-	known := s.objection == reason
-	s.objection = reason
+	known := s.badSettings == reason
+	s.badSettings = reason
 	s.mu.Unlock()
 	if !known && reason != "" {
 		s.Report("the stream may lose records", "stream", s.Name, "reason", reason)
