@@ -43,7 +43,7 @@ func (d *Dir) check() error {
 			continue // nobody would notice
 		}
 		known := f.known
-		if err := f.look(); err != nil {
+		if err := f.checkPath(); err != nil {
 			return err
 		}
 		if f.known && f.overdue(now) && f.mayRotate() {
@@ -58,7 +58,7 @@ func (d *Dir) check() error {
 	if !d.since.IsZero() && d.syncing == nil && (d.opts.inline || time.Since(d.since) >= d.opts.Sync.Interval()-checkEvery) {
 		d.startSync()
 	}
-	if err := d.tellSynced(now); err != nil {
+	if err := d.recordSynced(now); err != nil {
 		return err
 	}
 	if sweep || d.suspect || now.Sub(d.auditedAt).Abs() >= d.auditAfter {
@@ -85,13 +85,13 @@ func (d *Dir) noteAudit() error {
 // checkEvery is how often Check is called.
 const checkEvery = time.Second
 
-// tellSynced tells the journal what the last sync reached, if no commit has. A start that finds it so need not look at what was
+// recordSynced tells the journal what the last sync reached, if no commit has. A start that finds it so need not look at what was
 // committed before.
-func (d *Dir) tellSynced(now time.Time) error {
-	if len(d.h.Later) > 0 || d.last <= d.journal.told {
+func (d *Dir) recordSynced(now time.Time) error {
+	if len(d.h.Later) > 0 || d.last <= d.journal.recorded {
 		return nil
 	}
-	return d.tellTime(now)
+	return d.appendTime(now)
 }
 
 // inOrder is the files by path: the same order each time.

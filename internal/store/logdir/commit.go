@@ -55,8 +55,8 @@ func (d *Dir) commit(c Commit) error {
 	if err := d.prepare(now); err != nil {
 		return err
 	}
-	if now.Sub(d.journal.safe) > pause {
-		if err := errors.Join(d.tellTime(now), d.journal.sync()); err != nil {
+	if now.Sub(d.journal.safe) > maxJournalLag {
+		if err := errors.Join(d.appendTime(now), d.journal.sync()); err != nil {
 			return err
 		}
 	}
@@ -116,10 +116,10 @@ func (d *Dir) commit(c Commit) error {
 
 // pause is how old the journal's last synced entry may be when more is written. By that recovery tells a journal that is older than the files from
 // one whose last lines a power cut took.
-const pause = 30 * time.Second
+const maxJournalLag = 30 * time.Second
 
-// tellTime adds an entry that says nothing but the time, and how far the disk is.
-func (d *Dir) tellTime(now time.Time) error {
+// appendTime adds an entry that says nothing but the time, and how far the disk is.
+func (d *Dir) appendTime(now time.Time) error {
 	return d.journal.append(&journal.Entry{Time: now.UTC().Truncate(time.Second)}, d.h.Synced)
 }
 
@@ -147,7 +147,7 @@ func (d *Dir) committed(size int64, staged bool) error {
 func (d *Dir) prepare(now time.Time) error {
 	var rotate, begin []*File
 	for _, f := range d.touched {
-		if err := f.look(); err != nil {
+		if err := f.checkPath(); err != nil {
 			return err
 		}
 		switch {

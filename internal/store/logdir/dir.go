@@ -135,11 +135,11 @@ func (d *Dir) restore(ctx context.Context) (err error) {
 		return err
 	}
 	if d.h.Damage == nil {
-		r, err := d.look(d.h)
+		r, err := d.inspect(d.h)
 		if err != nil {
 			return err
 		}
-		if d.h.Damage = r.older(); d.h.Damage == nil {
+		if d.h.Damage = r.stale(); d.h.Damage == nil {
 			// With FSYNC=always the last commit may be one whose sync failed before the process died. Whoever sends it again is
 			// answered at once, so it has to get to the disk now.
 			return r.apply(d.opts.Sync == Always)
@@ -252,7 +252,7 @@ func (d *Dir) Recover() error {
 }
 
 func (d *Dir) recover() error {
-	d.letGo()
+	d.closeHandles()
 	if err := d.owned(); err != nil {
 		return err
 	}
@@ -261,7 +261,7 @@ func (d *Dir) recover() error {
 			return err
 		}
 	}
-	r, err := d.look(d.h)
+	r, err := d.inspect(d.h)
 	if err != nil {
 		return err
 	}
@@ -278,8 +278,8 @@ func (d *Dir) recover() error {
 	return nil
 }
 
-// letGo closes all files, without asking what became of what was written.
-func (d *Dir) letGo() {
+// closeHandles closes all files, without asking what became of what was written.
+func (d *Dir) closeHandles() {
 	if d.syncing != nil {
 		<-d.syncing.done
 		d.syncing = nil
@@ -381,11 +381,11 @@ func (d *Dir) Close() error {
 	d.Discard()
 	var err error
 	if d.failed == nil {
-		err = errors.Join(d.syncAll(), d.tellSynced(d.opts.Clock()))
+		err = errors.Join(d.syncAll(), d.recordSynced(d.opts.Clock()))
 	}
 	d.failed = ErrClosed
 	d.keeper.close()
-	d.letGo()
+	d.closeHandles()
 	d.release()
 	if err != nil {
 		return fmt.Errorf("close log directory: %w", err)

@@ -188,7 +188,7 @@ func (d *Dir) rotateAll() error {
 	}
 	var rotate []*File
 	for _, f := range d.inOrder() {
-		if err := f.look(); err != nil {
+		if err := f.checkPath(); err != nil {
 			return d.fail(err)
 		}
 		if f.known && f.st.To > 0 {

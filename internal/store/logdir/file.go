@@ -187,9 +187,9 @@ func (f *File) write(next journal.File) error {
 	return nil
 }
 
-// look takes notice of what others did to the file. It comes before each commit, so that what we write stands where the
+// checkPath takes notice of what others did to the file. It comes before each commit, so that what we write stands where the
 // journal says it does, and never in a file that has lost its name.
-func (f *File) look() error {
+func (f *File) checkPath() error {
 	if !f.known {
 		return nil
 	}

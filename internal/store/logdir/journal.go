@@ -18,15 +18,15 @@ const journalLimit = 2 << 20
 
 // journalFile is the open journal. Entries are only ever added to it; after a failure there is a new one.
 type journalFile struct {
-	h     filesystem.Handle
-	id    filesystem.FileID
-	n     uint64    // the last entry
-	told  uint64    // as far as it says that the disk is
-	at    time.Time // of the last entry
-	safe  time.Time // of the last entry that is known to be on the disk
-	size  int64
-	first int64 // its size when it was new
-	line  []byte
+	h        filesystem.Handle
+	id       filesystem.FileID
+	n        uint64    // the last entry
+	recorded uint64    // as far as it says that the disk is
+	at       time.Time // of the last entry
+	safe     time.Time // of the last entry that is known to be on the disk
+	size     int64
+	first    int64 // its size when it was new
+	line     []byte
 }
 
 var errNewJournal = errors.New("make journal")
@@ -70,7 +70,7 @@ func newJournal(root filesystem.Root, boot string, s *journal.State, now time.Ti
 	if err := root.Sync(stateDir); err != nil {
 		return nil, err
 	}
-	j.id, j.told, j.at, j.safe, j.size = info.ID, j.n, now, now, int64(len(j.line))
+	j.id, j.recorded, j.at, j.safe, j.size = info.ID, j.n, now, now, int64(len(j.line))
 	j.first, j.line = j.size, nil
 	return j, nil
 }
@@ -81,7 +81,7 @@ func (j *journalFile) append(e *journal.Entry, synced uint64) (err error) {
 	if e.N = j.n + 1; synced == 0 {
 		synced = e.N
 	}
-	if synced > j.told {
+	if synced > j.recorded {
 		e.Synced = synced
 	}
 	if j.line, err = journal.AppendLine(j.line[:0], e); err == nil {
@@ -92,7 +92,7 @@ func (j *journalFile) append(e *journal.Entry, synced uint64) (err error) {
 	}
 	j.n++
 	j.at = e.Time
-	j.told = max(j.told, synced)
+	j.recorded = max(j.recorded, synced)
 	j.size += int64(len(j.line))
 	return nil
 }

@@ -88,7 +88,7 @@ func (k *keeper) close() {
 }
 
 func (k *keeper) do(j *job) {
-	err := k.tend(j)
+	err := k.process(j)
 	if k.ctx.Err() != nil {
 		return
 	}
@@ -100,8 +100,8 @@ func (k *keeper) do(j *job) {
 	}
 }
 
-// tend removes what retention says, and compresses what is left.
-func (k *keeper) tend(j *job) error {
+// process removes what retention says, and compresses what is left.
+func (k *keeper) process(j *job) error {
 	if j.err != nil {
 		return j.err
 	}

@@ -48,7 +48,7 @@ func (d *Dir) rebuild(ctx context.Context) error {
 		s.Runs[id] = run
 	}
 	d.h.Later = nil
-	if err := d.doubtFiles(); err != nil {
+	if err := d.closeActiveFiles(); err != nil {
 		return err
 	}
 	if d.fresh = !damaged && files == 0; d.fresh {
@@ -68,9 +68,9 @@ func (d *Dir) rebuild(ctx context.Context) error {
 	return nil
 }
 
-// doubtFiles closes the active files, so that they are taken as they are. The catalog still says what must be there,
+// closeActiveFiles closes the active files, so that they are taken as they are. The catalog still says what must be there,
 // unless the log has gone on without it: then retention may have, too.
-func (d *Dir) doubtFiles() error {
+func (d *Dir) closeActiveFiles() error {
 	s, l := d.h.Base, d.listing()
 	for _, name := range s.Paths() {
 		highest, err := l.highest(name)

@@ -31,8 +31,8 @@ type recovery struct {
 	n     int // so many of the later commits count
 }
 
-// look finds out what is there. It changes nothing.
-func (d *Dir) look(h *journal.History) (*recovery, error) {
+// inspect finds out what is there. It changes nothing.
+func (d *Dir) inspect(h *journal.History) (*recovery, error) {
 	r := &recovery{dir: d, h: h, files: map[string]*found{}}
 	next := map[string]journal.File{} // what the first later commit says of each file
 	for _, e := range slices.Backward(h.Later) {
@@ -72,7 +72,7 @@ func (d *Dir) look(h *journal.History) (*recovery, error) {
 		}
 	}
 	for _, f := range r.files {
-		if h.Binary && f.info.ModTime.Sub(h.Last) <= 2*pause {
+		if h.Binary && f.info.ModTime.Sub(h.Last) <= 2*maxJournalLag {
 			f.ours = max(f.ours, f.info.Size) // the entry of an interrupted commit was never written
 		}
 	}
@@ -93,9 +93,9 @@ func (r *recovery) whole(e *journal.Entry) (bool, error) {
 	return true, nil
 }
 
-// older is why the journal must be older than the files, or nil. A journal that is whole covers every record, but for those
+// stale is why the journal must be older than the files, or nil. A journal that is whole covers every record, but for those
 // whose entry a power cut took, and then its last entry is not much older than they are.
-func (r *recovery) older() error {
+func (r *recovery) stale() error {
 	noPowerCut := r.noPowerCut()
 	if noPowerCut && r.h.Unreadable {
 		return errors.New("some of its lines cannot be read")
@@ -117,7 +117,7 @@ func (r *recovery) older() error {
 		if f.name == "" && f.info.Size > 0 {
 			return fmt.Errorf("%s has not the bytes that the journal says", f.st.Path)
 		}
-		if f.info.Size > f.ours && !r.h.Binary && (noPowerCut || f.info.ModTime.Sub(r.h.Last) > 2*pause) {
+		if f.info.Size > f.ours && !r.h.Binary && (noPowerCut || f.info.ModTime.Sub(r.h.Last) > 2*maxJournalLag) {
 			// Of a text file nothing can be said: what is behind its end is kept aside.
 			if json, err := r.dir.hasRecordAt(f.name, f.st.From); err != nil {
 				return err
@@ -165,7 +165,7 @@ func (r *recovery) torn(e *journal.Entry) bool {
 		if f == nil || f.name == "" {
 			continue
 		}
-		if f.info.Size < st.From || f.info.Size > st.To || f.info.Size > st.From && f.info.ModTime.Sub(e.Time) > 2*pause {
+		if f.info.Size < st.From || f.info.Size > st.To || f.info.Size > st.From && f.info.ModTime.Sub(e.Time) > 2*maxJournalLag {
 			return false
 		}
 		short = short || f.info.Size < st.To
@@ -190,7 +190,7 @@ func (r *recovery) apply(again bool) error {
 	for _, e := range r.h.Later[:r.n] {
 		r.h.Base.Apply(e)
 	}
-	r.reportBack(r.h.Later[r.n:])
+	r.reportRollback(r.h.Later[r.n:])
 	r.h.Later = nil
 	for path, st := range r.h.Base.Files {
 		if f := r.files[path]; f == nil || f.name != path { // rotated, renamed, gone or changed: it begins anew when something is written
@@ -244,9 +244,9 @@ func rewrite(h filesystem.Handle, from, to int64) error {
 	return nil
 }
 
-// reportBack tells of commits that are taken back although they may have been acknowledged: after a power cut with FSYNC by interval, or
+// reportRollback tells of commits that are taken back although they may have been acknowledged: after a power cut with FSYNC by interval, or
 // when somebody has damaged the files since. One that an error or a kill interrupted was not, and what it had comes again.
-func (r *recovery) reportBack(back []*journal.Entry) {
+func (r *recovery) reportRollback(back []*journal.Entry) {
 	var records uint64
 	newest := journal.NewState()
 	for _, e := range back {
