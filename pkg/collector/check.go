@@ -42,7 +42,8 @@ func (w *writer) check(g *group, m *source.Message) (b wire.Batch, r *run, lines
 	if r.tail == nil {
 		w.identify(r)
 	}
-	if lines, err = decode.Lines(w.scratch(b, m), b, m.Data, r.tail); err == nil && unbound {
+	lines, err = decode.Lines(w.scratch(b, m), b, m.Data, r.tail)
+	if err == nil && unbound {
 		w.table.add(r)
 	}
 	return b, r, lines, err

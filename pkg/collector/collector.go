@@ -144,7 +144,8 @@ func (c *Collector) close(ctx context.Context) error {
 	case <-w.ended:
 		err := c.release(ctx)
 		// Now nothing is on its way any more, be it from the queue to a group or from a group to the disk.
-		if unwritten.Messages, unwritten.Foreign = w.unwritten(); unwritten.Messages == 0 {
+		unwritten.Messages, unwritten.Foreign = w.unwritten()
+		if unwritten.Messages == 0 {
 			return err // all that arrived is in the log
 		}
 		return errors.Join(unwritten, err)

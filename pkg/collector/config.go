@@ -284,10 +284,12 @@ func (p *plan) planStream(l *problem.List) {
 	if s.Replicas < 0 || s.Replicas > 5 {
 		l.Add(settingStream+"_REPLICAS", strconv.Itoa(s.Replicas), "a NATS cluster keeps 1 to 5", "3")
 	}
-	if s.Forget = cmp.Or(s.Forget, 24*time.Hour); s.Forget < 0 {
+	s.Forget = cmp.Or(s.Forget, 24*time.Hour)
+	if s.Forget < 0 {
 		l.Add(settingStream+"_FORGET", s.Forget.String(), "must be more than 0", "24h")
 	}
-	if s.Duplicates = cmp.Or(s.Duplicates, 10*time.Second); s.Duplicates < 100*time.Millisecond {
+	s.Duplicates = cmp.Or(s.Duplicates, 10*time.Second)
+	if s.Duplicates < 100*time.Millisecond {
 		l.Add(settingStream+"_DUPLICATES", s.Duplicates.String(), "must be at least 100ms", "10s")
 	}
 	settings.CheckChoice(l, settingStream+"_COMPRESSION", s.Compression, "none", "s2")

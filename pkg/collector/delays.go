@@ -39,7 +39,8 @@ func (d Delays) Within(share float64) time.Duration {
 		all += n
 	}
 	for i, n := range d.Records {
-		if sum += n; all > 0 && float64(sum) >= share*float64(all) {
+		sum += n
+		if all > 0 && float64(sum) >= share*float64(all) {
 			return DelaySteps[i]
 		}
 	}

@@ -29,7 +29,8 @@ func (t *table) victims(n int, now time.Time) []*run {
 	var closed, unfinished []*run
 	runs, open := map[string]int{}, map[string]int{}
 	for _, r := range newest {
-		if runs[r.subject]++; !r.now.ended {
+		runs[r.subject]++
+		if !r.now.ended {
 			open[r.subject]++
 		}
 		switch age := now.Sub(time.Unix(0, r.heard)); {
@@ -72,7 +73,8 @@ func (w *writer) evict(g *group) error {
 		settled = append(settled, r.now.standing.findings()...)
 	}
 	g.history.Settled = verdict.Of(g.history.Settled...).With(settled...).Findings
-	if e.Unfinished += unfinished; unfinished == 0 {
+	e.Unfinished += unfinished
+	if unfinished == 0 {
 		return nil
 	}
 	return w.writeNote(g, ownBody(record.Warn, "runs forgotten that never ended: there were too many; what still comes of them is taken for new",

@@ -36,7 +36,8 @@ func newRenderer(format string, formats map[string]logrus.Formatter, text record
 			failed.Add(1)
 			return plain(dst, line)
 		}
-		if dst = append(dst, out...); len(out) > 0 && out[len(out)-1] != '\n' {
+		dst = append(dst, out...)
+		if len(out) > 0 && out[len(out)-1] != '\n' {
 			dst = append(dst, '\n')
 		}
 		return dst

@@ -62,7 +62,8 @@ func (c *console) deliver(data []byte, _, skipped int) {
 		data = append([]byte{'\n'}, data...) // so that what comes is not taken for the rest of the torn line
 	}
 	err := writeAll(c.out, data)
-	if c.torn = err != nil; c.torn {
+	c.torn = err != nil
+	if c.torn {
 		c.errors.Add(1)
 	}
 }

@@ -102,7 +102,8 @@ func (h *fileHandler) nameOf(line []byte) string {
 // expired lets go of a file that retention has closed, so that it no longer counts against the most files.
 func (h *fileHandler) expired(name string) {
 	if worker, counted := h.createdBy[name]; counted {
-		if h.created[worker]--; h.created[worker] == 0 {
+		h.created[worker]--
+		if h.created[worker] == 0 {
 			delete(h.created, worker)
 		}
 	}
@@ -146,7 +147,8 @@ func (h *fileHandler) append(f *logdir.File, lines []byte) int {
 		for line := range Lines(lines).All() {
 			h.scratch = h.render(h.scratch, line)
 		}
-		if lines = h.scratch; cap(h.scratch) > 2*maxGroup {
+		lines = h.scratch
+		if cap(h.scratch) > 2*maxGroup {
 			h.scratch = nil // something huge, once in a while: not kept for ever
 		}
 	}

@@ -83,7 +83,8 @@ func (h *health) failed(err error) (delay time.Duration, first bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := time.Now()
-	if first = h.stalled == nil; first {
+	first = h.stalled == nil
+	if first {
 		h.stalled, h.since, h.attempts = err, now, 0
 	} else if errors.Is(err, filesystem.ErrTaken) && !errors.Is(h.stalled, filesystem.ErrTaken) {
 		h.stalled, first = err, true // whatever the stall began with, only a person can end it now

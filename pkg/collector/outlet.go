@@ -65,7 +65,8 @@ func (o *outlet) take(g *group, lines []byte, _ int, from *run) error {
 	for line := range Lines(lines).All() {
 		before := len(p.data)
 		if p.skipped == 0 && before < room {
-			if p.data = o.render(p.data, line); len(p.data) <= room {
+			p.data = o.render(p.data, line)
+			if len(p.data) <= room {
 				p.records++
 				continue
 			}

@@ -77,7 +77,8 @@ func (p *presence) catchUp(q source.QueueStats, stream *source.Stats) {
 	now := &backlog{at: p.clock, taken: p.taken + uint64(q.Messages)}
 	var committed uint64
 	if stream != nil {
-		if committed = stream.Committed; stream.Pending > 0 {
+		committed = stream.Committed
+		if stream.Pending > 0 {
 			now.seq = stream.Last
 		}
 	}
@@ -152,7 +153,8 @@ func (w *writer) writeVanished(g *group) error {
 		// A second more, since the log's time is cut to seconds.
 		next.standing.quiet = cmp.Or(next.standing.quiet, w.dir.Stamp()-(vanishAfter-time.Second).Milliseconds())
 		next.silent = !next.vanished // no warning, but verify must learn it from the journal
-		if g.advance(r, next); next.silent {
+		g.advance(r, next)
+		if next.silent {
 			continue
 		}
 		w.counts.Vanished++
@@ -169,7 +171,8 @@ func (w *writer) settleVanished(g *group, r *run) error {
 	warned, next := r.now.vanished, r.now
 	next.vanished, next.silent = false, false
 	next.standing.quiet, next.standing.settled.End = 0, false
-	if g.advance(r, next); !warned {
+	g.advance(r, next)
+	if !warned {
 		return nil
 	}
 	return w.writeNote(g, r.note(record.Info, wire.MsgHeardAgain))

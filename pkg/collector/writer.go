@@ -142,7 +142,8 @@ func (w *writer) run() {
 			return
 		}
 		if stopping == nil && w.idle() {
-			if finalCheck(); w.idle() {
+			finalCheck()
+			if w.idle() {
 				w.writeLast()
 				return
 			}
@@ -189,7 +190,8 @@ func (w *writer) step() {
 	if err == nil {
 		err = w.dir.Commit(g.commit())
 	}
-	if w.decoded = w.decoded[:0]; cap(w.decoded) > 2*maxGroup {
+	w.decoded = w.decoded[:0]
+	if cap(w.decoded) > 2*maxGroup {
 		w.decoded = nil // something huge, once in a while: not kept for ever
 	}
 	if err != nil {
@@ -202,7 +204,8 @@ func (w *writer) step() {
 
 // fill appends what the group holds to the files' buffers.
 func (w *writer) fill(g *group) error {
-	if g.repaired = w.repaired; g.repaired {
+	g.repaired = w.repaired
+	if g.repaired {
 		h := w.changeHistory(g)
 		*h = withoutDamage(*h)
 	}
