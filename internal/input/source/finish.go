@@ -34,7 +34,8 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 			return err
 		}
 		st, err := s.lookUp(ctx, s.Name)
-		if s.unchecked = !used && (apiCode(err) == unavailable || errors.Is(err, context.DeadlineExceeded)) && ctx.Err() == nil; s.unchecked {
+		s.unchecked = !used && (apiCode(err) == unavailable || errors.Is(err, context.DeadlineExceeded)) && ctx.Err() == nil
+		if s.unchecked {
 			s.Diagnostics.Warn("JetStream does not answer; starting anyway, since this log never had a stream", "error", explain(err, s.config))
 			return nil
 		}
@@ -49,7 +50,8 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 			found = st.CachedInfo()
 			by, err = s.readers(ctx)
 			by.ours = by.ours || s.stamp != nil
-			if concerned = by.ours || isClosed(found.Config) || overlap(found.Config.Subjects, s.config.Subjects); concerned {
+			concerned = by.ours || isClosed(found.Config) || overlap(found.Config.Subjects, s.config.Subjects)
+			if concerned {
 				err = errors.Join(err, by.busy)
 			}
 		}

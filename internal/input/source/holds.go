@@ -57,7 +57,8 @@ func (s *Stream) heldFrom(info *jetstream.StreamInfo, consumers []*jetstream.Con
 		}
 		next.seen[c.Name] = seen
 		if time.Since(seen.since) > s.Forget {
-			if next.overrun[c.Name] = true; !s.holds.overrun[c.Name] {
+			next.overrun[c.Name] = true
+			if !s.holds.overrun[c.Name] {
 				s.warnOverrun(c.Name, "it has read nothing for "+s.Forget.String())
 			}
 			continue

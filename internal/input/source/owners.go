@@ -52,10 +52,12 @@ func openOwners(ctx context.Context, s *Stream, required bool) (*owners, error) 
 		Storage: jetstream.FileStorage, MaxMsgsPerSubject: 1, MaxBytes: ownersMaxBytes, Discard: jetstream.DiscardNew, Replicas: s.Replicas,
 	}
 	var err error
-	if o.stream, err = s.lookUp(ctx, config.Name); err == nil && o.stream == nil {
+	o.stream, err = s.lookUp(ctx, config.Name)
+	if err == nil && o.stream == nil {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
-		if o.stream, err = s.create(ctx, config); errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) { // another collector was quicker
+		o.stream, err = s.create(ctx, config)
+		if errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) { // another collector was quicker
 			o.stream, err = s.js.Stream(ctx, config.Name)
 		}
 	} else if err == nil && o.stream.CachedInfo().Config.Replicas < s.Replicas {
@@ -71,7 +73,8 @@ func openOwners(ctx context.Context, s *Stream, required bool) (*owners, error) 
 	case err != nil:
 		return nil, fmt.Errorf("use stream %s: %w", config.Name, explain(err, config))
 	}
-	if subjects = o.stream.CachedInfo().Config.Subjects; len(subjects) != 1 || !strings.HasPrefix(subjects[0], "_partitions.") {
+	subjects = o.stream.CachedInfo().Config.Subjects
+	if len(subjects) != 1 || !strings.HasPrefix(subjects[0], "_partitions.") {
 		return nil, refusef("stream %s was not made by a collector: choose another LOGBRAID_STREAM", config.Name)
 	}
 	o.under = strings.TrimSuffix(subjects[0], "*")

@@ -173,7 +173,8 @@ func (p *partitioned) prepare(ctx context.Context) (unwanted []int, err error) {
 			return nil, err
 		}
 	}
-	if p.owners, err = openOwners(ctx, s, p.direct == nil); p.owners == nil {
+	p.owners, err = openOwners(ctx, s, p.direct == nil)
+	if p.owners == nil {
 		return nil, err
 	}
 	if whole, err := s.lookUp(ctx, streams.Base(s.Name)); err != nil {
@@ -270,7 +271,8 @@ func (p *partitioned) release(ctx context.Context, partitions []int) error {
 
 // freed is a partition without an owner, with what our log adds to its runs.
 func (p *partitioned) freed(partition int, e ownership, runs []Run) ownership {
-	if e.Owner, e.Log = "", ""; e.Runs == nil {
+	e.Owner, e.Log = "", ""
+	if e.Runs == nil {
 		e.Runs = map[string][2]uint64{}
 	}
 	for _, r := range runs {

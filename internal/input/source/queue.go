@@ -126,7 +126,8 @@ func (q *Queue) Take(dst []Message, max int) []Message {
 	n, size := 0, 0
 	for ; n < len(q.waiting); n++ {
 		m := &q.waiting[n]
-		if size += m.size() + m.growth(); n > 0 && size > max {
+		size += m.size() + m.growth()
+		if n > 0 && size > max {
 			break
 		}
 		q.stats.Bytes -= m.size()

@@ -222,7 +222,8 @@ func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
 		if c := st.CachedInfo().Config; streams.Partitioned(c) && s.stamp != nil {
 			by.ours = true // its name is claimed
 		} else if isMade(c) && !isClosed(c) && !slices.Equal(c.Subjects, s.config.Subjects) {
-			if by, err = s.readers(ctx); by.ours {
+			by, err = s.readers(ctx)
+			if by.ours {
 				err = errors.Join(err, by.busy)
 			}
 		}
