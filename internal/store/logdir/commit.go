@@ -69,7 +69,8 @@ func (d *Dir) commit(c Commit) error {
 		if fits < len(f.lines) && !f.mayRotate() {
 			fits = len(f.lines)
 		}
-		if e.Files[i] = appended(f.st, f.lines[:fits]); fits < len(f.lines) {
+		e.Files[i] = appended(f.st, f.lines[:fits])
+		if fits < len(f.lines) {
 			staged, err := f.stage(f.lines[fits:], now)
 			if err != nil {
 				return err

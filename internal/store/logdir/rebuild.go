@@ -51,7 +51,8 @@ func (d *Dir) rebuild(ctx context.Context) error {
 	if err := d.closeActiveFiles(); err != nil {
 		return err
 	}
-	if d.fresh = !damaged && files == 0; d.fresh {
+	d.fresh = !damaged && files == 0
+	if d.fresh {
 		return nil
 	}
 	s.Rebuilt = true
@@ -78,7 +79,8 @@ func (d *Dir) closeActiveFiles() error {
 			return err
 		}
 		outdated := highest >= s.NextGen(name)+uint64(len(s.Staged[name]))
-		if s.Close(name); outdated {
+		s.Close(name)
+		if outdated {
 			s.Closed[name] = slices.DeleteFunc(s.Closed[name], func(g journal.Generation) bool { return !g.Missed })
 			delete(s.Staged, name)
 		}
@@ -230,7 +232,8 @@ func (r *reader) readRuns(ctx context.Context, name string, size int64) (found b
 		case err != nil:
 			return found, err
 		case tail.Scan(line):
-			if found = true; tail.Seq > r.last[string(tail.Run)] {
+			found = true
+			if tail.Seq > r.last[string(tail.Run)] {
 				r.last[string(tail.Run)] = tail.Seq
 			}
 			if r.least != nil && r.least[string(tail.Run)] == 0 {
