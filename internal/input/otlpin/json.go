@@ -82,7 +82,8 @@ func fromJSON(text []byte) ([]byte, error) {
 		return nil, errors.New("not a JSON object")
 	}
 	t.message("request", 0)
-	if t.peek(); t.at < len(text) {
+	t.at = jsonline.SkipSpace(text, t.at)
+	if t.at < len(text) {
 		t.expected("the end")
 	}
 	if t.err == nil && len(t.out) == 0 && jsonline.Lookup(text, "resource_logs") != nil {
