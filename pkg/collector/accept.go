@@ -44,7 +44,7 @@ func (w *writer) readSettlement() *journal.Settlement {
 	var s journal.Settlement
 	found, err := statefile.Load(layout.State(w.dir.Path(), layout.Settlement), journal.SettlementVersion, &s)
 	if found && err != nil {
-		w.notes.diagnose(slog.LevelWarn, "findings cannot be accepted", "", "error", err)
+		w.notes.diagnose(slog.LevelWarn, "cannot accept findings", "", "error", err)
 	}
 	if !found || err != nil {
 		return nil

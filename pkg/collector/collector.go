@@ -84,7 +84,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		return nil, err
 	}
 	if err := c.serve(p.Prefix); err != nil {
-		w.notes.log.Warn("nats service will not find this collector", "error", err)
+		w.notes.log.Warn("cannot register this collector as a NATS service", "error", err)
 	}
 	w.notes.record(record.Info, wire.MsgCollectorStarted,
 		"version", p.Version, "delivery", p.Delivery, "handlers", w.router.names, "directory", p.dir, "fsync", p.policy.String(),

@@ -282,7 +282,7 @@ func (p *plan) planStream(l *problem.List) {
 		s.Compression = "none"
 	}
 	if s.Replicas < 0 || s.Replicas > 5 {
-		l.Add(settingStream+"_REPLICAS", strconv.Itoa(s.Replicas), "a NATS cluster keeps 1 to 5", "3")
+		l.Add(settingStream+"_REPLICAS", strconv.Itoa(s.Replicas), "must be 1 to 5", "3")
 	}
 	s.Forget = cmp.Or(s.Forget, 24*time.Hour)
 	if s.Forget < 0 {

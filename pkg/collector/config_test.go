@@ -25,7 +25,7 @@ func TestStartTellsEveryProblem(t *testing.T) {
 	})
 	for _, want := range []string{
 		"LOGBRAID_PREFIX", "LOGBRAID_FSYNC", "LOGBRAID_NATS_URL", "syslog://x", "loud", "number of files", "same file as", "same address",
-		"collector's own", ".logbraid", `format \"xml\"`, "lacks a name", "two handlers",
+		"reserved for the collector", ".logbraid", `format \"xml\"`, "lacks a name", "two handlers",
 		"is not in the log directory", "LOGBRAID_DELIVERY", "LOGBRAID_STREAM=", "LOGBRAID_STREAM_MAX_BYTES", "LOGBRAID_STREAM_KEEP", "LOGBRAID_STREAM_COMPRESSION",
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) && !strings.Contains(err.Error(), strings.ReplaceAll(want, `\`, "")) {

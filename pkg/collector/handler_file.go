@@ -201,7 +201,7 @@ func (h *fileHandler) openFor(at place) (*logdir.File, error) {
 			return f, err
 		}
 		h.failed.Add(1)
-		h.notes.diagnose(slog.LevelError, "log file cannot be used, its records go elsewhere", other, "path", name, "error", err)
+		h.notes.diagnose(slog.LevelError, "cannot use log file; writing its records to the fallback file", other, "path", name, "error", err)
 	}
 	return h.open(other)
 }

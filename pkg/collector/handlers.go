@@ -65,7 +65,7 @@ func (p *plan) checkHandler(h *handlerurl.Spec, owner map[string]string) (reason
 	kind, _ := kinds.KindOf(h.Kind)
 	example = kind.Example
 	if h.Format != "text" && h.Format != "json" && p.Formats[h.Format] == nil {
-		return fmt.Sprintf("format %q is not known", h.Format), "format=text"
+		return fmt.Sprintf("unknown format %q", h.Format), "format=text"
 	}
 	switch kind.Target {
 	case kinds.Stream:
@@ -84,10 +84,10 @@ func (p *plan) checkHandler(h *handlerurl.Spec, owner map[string]string) (reason
 	}
 	h.Place = path
 	if top, _, _ := strings.Cut(path, "/"); path == rejectedName || top == layout.StateDir {
-		return "names a file of the collector's own", example
+		return "names a file that is reserved for the collector", example
 	}
 	if other := owner[path]; other != "" {
-		return "writes to the same file as " + other + ", and a file has one handler", "logger=orders,trades"
+		return "writes to the same file as " + other + "; a file can have only one handler", "logger=orders,trades"
 	}
 	owner[path] = h.URL
 	return "", ""

@@ -35,14 +35,14 @@ func (change LevelChange) Validate() error {
 	}
 	levels, err := units.ParseLevels(change.Levels)
 	if len(levels) == 0 && err == nil {
-		err = errors.New("there is no level in it, such as etl.load=debug")
+		err = errors.New("no level given, such as etl.load=debug")
 	}
 	for _, pattern := range slices.Concat(change.Apps, change.Workers) {
 		_, bad := record.ParsePatterns(pattern)
 		err = errors.Join(err, bad)
 	}
 	if change.For <= 0 || change.For > 24*time.Hour {
-		err = errors.Join(err, errors.New("the time must be more than 0, and at most 24 hours"))
+		err = errors.Join(err, errors.New("the duration must be more than 0 and at most 24 hours"))
 	}
 	if err != nil {
 		return fmt.Errorf("change levels: %w", err)

@@ -39,7 +39,7 @@ func (w *writer) reject(g *group, m *source.Message, b wire.Batch, lines []byte,
 	if w.rejected == nil {
 		var err error
 		if w.rejected, err = w.dir.File(rejectedName, logdir.FileOptions{Rotate: maxRejectedFile, Keep: 1}); err != nil {
-			w.notes.diagnose(slog.LevelError, "rejected messages cannot be kept", "", "error", err)
+			w.notes.diagnose(slog.LevelError, "cannot save rejected messages", "", "error", err)
 		}
 	}
 	answer := wire.Ack{Kind: wire.AckReject, Run: cmp.Or(b.Run, "-"), Reason: reason.Error()} // an answer names some run

@@ -278,7 +278,7 @@ func (w *writer) failed(err error) {
 func (w *writer) stall(err error) {
 	delay, first := w.health.failed(err)
 	if first {
-		w.notes.log.Error("cannot write the log, trying again", "error", err)
+		w.notes.log.Error("cannot write the log; retrying", "error", err)
 	}
 	w.retry = time.After(delay)
 }

@@ -58,7 +58,7 @@ func TestFullDiskIsToldOnce(t *testing.T) {
 		}
 		for _, said := range []struct{ where, what string }{
 			{string(text), "could not write the log"}, {string(text), "writing the log again"},
-			{r.collector.Stderr(), "cannot write the log, trying again"}, {r.collector.Stderr(), `msg="writing the log again"`},
+			{r.collector.Stderr(), "cannot write the log; retrying"}, {r.collector.Stderr(), `msg="writing the log again"`},
 		} {
 			if n := strings.Count(said.where, said.what); n != 1 {
 				t.Errorf("%q is told %d times", said.what, n)
