@@ -86,7 +86,7 @@ func (c *claim) acquire(ctx context.Context) error {
 	} else {
 		c.name, c.lesser = cmp.Or(c.name, rand.Text()), map[string]bool{}
 		if err := c.listen(); err != nil {
-			return fmt.Errorf("answer other collectors: %w", err)
+			return fmt.Errorf("listen for other collectors: %w", err)
 		}
 	}
 	err := untilReady(ctx, c.nc, claimInfix, c.ask)
@@ -95,7 +95,7 @@ func (c *claim) acquire(ctx context.Context) error {
 		err = untilReady(ctx, c.nc, claimInfix, c.ask)
 	}
 	if last := denied(c.nc, claimInfix); last != nil && !final(err) {
-		c.log.Warn("a collector with another inbox may go unnoticed: permit "+commonInbox+claimInfix+">", "error", last)
+		c.log.Warn("cannot detect collectors with another inbox prefix: permit "+commonInbox+claimInfix+">", "error", last)
 		c.unanswered, err = false, nil
 	}
 	// One that we left without an answer takes that for consent. It may not have listened yet when we asked; it does now.
@@ -171,7 +171,7 @@ func (c *claim) ask(ctx context.Context) error { return c.askAs(ctx, c.name) }
 func (c *claim) askAs(ctx context.Context, name string) error {
 	reconnects := c.nc.Stats().Reconnects
 	if err := roundTrip(ctx, c.nc); err != nil { // the server's own silence proves nothing
-		return fmt.Errorf("look for other collectors: %w", err)
+		return fmt.Errorf("check for other collectors: %w", err)
 	}
 	asking, cancel := context.WithTimeout(ctx, replyTimeout)
 	defer cancel()

@@ -63,7 +63,7 @@ type RefusedError struct {
 }
 
 func (e *RefusedError) Error() string {
-	do := cmp.Or(e.Do, "change it (nats stream edit "+e.Stream+"), or let the collector make one under another LOGBRAID_STREAM")
+	do := cmp.Or(e.Do, "change it (nats stream edit "+e.Stream+"), or let the collector create one under another LOGBRAID_STREAM")
 	return fmt.Sprintf("stream %s could lose records: %s; %s", e.Stream, e.Reason, do)
 }
 

@@ -36,7 +36,7 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 		st, err := s.lookUp(ctx, s.Name)
 		s.unchecked = !used && (apiCode(err) == unavailable || errors.Is(err, context.DeadlineExceeded)) && ctx.Err() == nil
 		if s.unchecked {
-			s.Diagnostics.Warn("JetStream does not answer; starting anyway, since this log never had a stream", "error", explain(err, s.config))
+			s.Diagnostics.Warn("JetStream is not responding; starting anyway, since this log never had a stream", "error", explain(err, s.config))
 			return nil
 		}
 		if s.timedOutWithoutJetStream(err) && ctx.Err() == nil {
@@ -62,7 +62,7 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 	case errors.Is(err, nats.ErrPermissionViolation) && found == nil:
 		return nil // who may not look at it has never read it
 	case err != nil:
-		return fmt.Errorf("look for stream %s: %w", s.Name, err)
+		return fmt.Errorf("look up stream %s: %w", s.Name, err)
 	case found == nil && unread:
 		const reason = "it is gone, and was not read to its end"
 		s.Gap(0, reason)
@@ -80,7 +80,7 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 	}
 	s.startAt(at)
 	if !isClosed(found.Config) {
-		s.Diagnostics.Info("reading what stream delivery has left", "stream", s.Name, "messages", found.State.Msgs)
+		s.Diagnostics.Info("reading the backlog left by stream delivery", "stream", s.Name, "messages", found.State.Msgs)
 		// Workers go on meanwhile, so this is only nearly the end.
 		if err := s.readToEnd(ctx); err != nil {
 			return err
@@ -97,7 +97,7 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 // noteDrained notes that the stream has nothing more for this log, so that it may be deleted without an alarm.
 func (s *Stream) noteDrained() error {
 	if err := os.Remove(s.marks.used); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("note that the stream is drained: %w", err)
+		return fmt.Errorf("mark the stream as drained: %w", err)
 	}
 	return nil
 }
@@ -170,7 +170,7 @@ func (s *Stream) leaveFormer(ctx context.Context, at Position) (Position, error)
 		if streams.Partitioned(former.Config) {
 			how = "LOGBRAID_PARTITIONS=none/N"
 		}
-		return at, refusef("this log's former stream %s still takes or holds records: start once with the former settings and %s", at.Stream, how)
+		return at, refusef("this log's former stream %s still receives or holds records: start once with the former settings and %s", at.Stream, how)
 	}
 	return Position{}, nil
 }

@@ -146,7 +146,7 @@ func (s *Stream) purge(ctx context.Context, st jetstream.Stream, limits purgeLim
 			return nil
 		}
 		if info, err = st.Info(ctx); err != nil {
-			return fmt.Errorf("measure stream: %w", err)
+			return fmt.Errorf("read the stream's size: %w", err)
 		}
 		first = max(until, info.State.FirstSeq) // messages on others' subjects stay
 	}

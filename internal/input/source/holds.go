@@ -93,7 +93,7 @@ func (s *Stream) reportOverrun(until uint64) {
 }
 
 func (s *Stream) warnOverrun(consumer, reason string) {
-	s.Diagnostics.Warn("the stream no longer retains all that a durable consumer has not read", "stream", s.Name, "consumer", consumer, "reason", reason)
+	s.Diagnostics.Warn("the stream no longer retains a durable consumer's unread messages", "stream", s.Name, "consumer", consumer, "reason", reason)
 }
 
 // fitsFrom estimates, by the mean size of a message, from which seq on the stream takes at most so many bytes; 0 is no limit.

@@ -63,7 +63,7 @@ func explain(err error, c jetstream.StreamConfig) error {
 	case code == tooManyStreams:
 		return refusef("raise max_streams of the NATS account: %w", err)
 	case code == notClustered, code == noTier:
-		return refusef("this server or account has no streams with %d replicas: change LOGBRAID_STREAM_REPLICAS: %w", max(c.Replicas, 1), err)
+		return refusef("this server or account does not support streams with %d replicas: change LOGBRAID_STREAM_REPLICAS: %w", max(c.Replicas, 1), err)
 	case code == noPeers:
 		return fmt.Errorf("too few servers are up for LOGBRAID_STREAM_REPLICAS=%d: %w", max(c.Replicas, 1), err)
 	case code == unavailable:
@@ -75,8 +75,8 @@ func explain(err error, c jetstream.StreamConfig) error {
 }
 
 func overlapError(c jetstream.StreamConfig) error {
-	return &RefusedError{Stream: c.Name, Reason: "another stream takes a part of " + strings.Join(c.Subjects, " "),
-		Do: "let one collector take each app (LOGBRAID_APPS); or start the other stream's once with LOGBRAID_DELIVERY=direct, which reads and closes it"}
+	return &RefusedError{Stream: c.Name, Reason: "another stream's subjects overlap " + strings.Join(c.Subjects, " "),
+		Do: "assign each app to one collector (LOGBRAID_APPS); or start the other stream's collector once with LOGBRAID_DELIVERY=direct, which reads and closes it"}
 }
 
 // oldServer reports whether JetStream is older than 2.10, which brought the metadata that marks need. The version of a
@@ -116,9 +116,9 @@ const minPayload = 1280
 func checkMessages(nc *nats.Conn) error {
 	switch {
 	case !nc.HeadersSupported():
-		return refusef("the NATS server takes no message headers: remove no_header_support, or upgrade it")
+		return refusef("the NATS server does not support message headers: remove no_header_support, or upgrade it")
 	case 0 < nc.MaxPayload() && nc.MaxPayload() < minPayload:
-		return refusef("the NATS server takes messages of %d bytes only: raise its max_payload (the default is 1 MiB)", nc.MaxPayload())
+		return refusef("the NATS server limits messages to %d bytes: raise its max_payload (the default is 1 MiB)", nc.MaxPayload())
 	}
 	return nil
 }

@@ -75,7 +75,7 @@ func openOwners(ctx context.Context, s *Stream, required bool) (*owners, error) 
 	}
 	subjects = o.stream.CachedInfo().Config.Subjects
 	if len(subjects) != 1 || !strings.HasPrefix(subjects[0], "_partitions.") {
-		return nil, refusef("stream %s was not made by a collector: choose another LOGBRAID_STREAM", config.Name)
+		return nil, refusef("stream %s was not created by a collector: choose another LOGBRAID_STREAM", config.Name)
 	}
 	o.under = strings.TrimSuffix(subjects[0], "*")
 	return o, nil

@@ -149,7 +149,7 @@ func (p *partitioned) Flush(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout/2)
 		defer cancel()
 		if err := p.release(ctx, p.owned); err != nil {
-			p.Diagnostics.Warn("partitions stay with this log until it is started without them", "error", err)
+			p.Diagnostics.Warn("cannot release partitions; this log owns them until it is started without them", "error", err)
 		}
 	}
 	return err
@@ -180,7 +180,7 @@ func (p *partitioned) prepare(ctx context.Context) (unwanted []int, err error) {
 	if whole, err := s.lookUp(ctx, streams.Base(s.Name)); err != nil {
 		return nil, err
 	} else if whole != nil && overlap(whole.CachedInfo().Config.Subjects, partitionSubjects(p.Prefix, p.Partitions.List)) {
-		return nil, refusef("stream %s takes these records: start its collector once with LOGBRAID_DELIVERY=direct and without partitions, which reads and closes it",
+		return nil, refusef("stream %s receives these records: start its collector once with LOGBRAID_DELIVERY=direct and without partitions, which reads and closes it",
 			streams.Base(s.Name))
 	}
 	for n := range p.Partitions.Of {

@@ -15,7 +15,7 @@ import (
 // that one of them has reported the gap. A collector that takes over continues at the furthest mark. Messages that are
 // missing beyond it are a gap, as for any collector.
 
-var errOvertaken = errors.New("another collector has written what comes next")
+var errOvertaken = errors.New("another collector has already written the next messages")
 
 // partnerSeq returns the furthest mark of the other logs; 0 without failover.
 func (s *Stream) partnerSeq(ctx context.Context) (seq uint64, err error) {

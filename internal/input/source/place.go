@@ -66,7 +66,7 @@ func (s *Stream) storedAt(ctx context.Context, seq uint64) (time.Time, error) {
 func (s *Stream) first(ctx context.Context, config jetstream.ConsumerConfig) (seq uint64, stored time.Time, err error) {
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("look at a message of the stream: %w", err)
+			err = fmt.Errorf("read a message header from the stream: %w", err)
 		}
 	}()
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)

@@ -60,9 +60,9 @@ func (s *Stream) run(ctx context.Context) {
 }
 
 var (
-	errRewound  = errors.New("the writer has gone back")
-	errReplaced = errors.New("the stream was made anew meanwhile")
-	errMissing  = errors.New("messages are missing between the server and us")
+	errRewound  = errors.New("the writer has rolled back")
+	errReplaced = errors.New("the stream was recreated")
+	errMissing  = errors.New("messages were lost between the server and the collector")
 
 	errReconnected = errors.New("reconnected to the server")
 )
@@ -221,7 +221,7 @@ func (s *Stream) consumer(ctx context.Context, c jetstream.ConsumerConfig) (jets
 	}
 	made, err := s.js.CreateConsumer(ctx, s.Name, c)
 	if err != nil {
-		return nil, fmt.Errorf("make consumer: %w", explain(err, s.config))
+		return nil, fmt.Errorf("create consumer: %w", explain(err, s.config))
 	}
 	return made, nil
 }

@@ -165,7 +165,7 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 		err = used.Close()
 	}
 	if err != nil {
-		return fmt.Errorf("note that the log has a stream: %w", err)
+		return fmt.Errorf("record that the log has a stream: %w", err)
 	}
 	if limit := s.info.Config.ConsumerLimits.InactiveThreshold; limit > 0 {
 		s.Diagnostics.Warn("the stream's inactive_threshold deletes the position of a durable consumer or standby collector that is away for longer",
@@ -213,7 +213,7 @@ func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
 	} else if errors.Is(err, jetstream.ErrStreamNotFound) {
 		want.MaxBytes = s.limitFor(nil)
 		if st, err = s.apply(ctx, want, s.create); err == nil {
-			s.Diagnostics.Info("made the stream", "stream", s.Name, "subjects", want.Subjects, "max_bytes", want.MaxBytes)
+			s.Diagnostics.Info("created the stream", "stream", s.Name, "subjects", want.Subjects, "max_bytes", want.MaxBytes)
 		}
 	}
 	var by readers
