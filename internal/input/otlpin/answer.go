@@ -30,7 +30,7 @@ var (
 	errBusy        = &refusal{http.StatusServiceUnavailable, "too many requests are in progress"}
 	errBodyTooLong = &refusal{http.StatusRequestEntityTooLarge, "the body has more than 32 MiB; send smaller batches"}
 	errTooMany     = &refusal{http.StatusRequestEntityTooLarge, "too many records or resources: with the attributes that each record repeats, they may take 128 MiB; send smaller batches"}
-	errGRPC        = &refusal{http.StatusUnsupportedMediaType, "there is no gRPC; set OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf, or use the OTLP/HTTP exporter"}
+	errGRPC        = &refusal{http.StatusUnsupportedMediaType, "gRPC is not supported; set OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf, or use the OTLP/HTTP exporter"}
 )
 
 // refusalOf takes an error that is no refusal for the request's fault.

@@ -24,7 +24,7 @@ func TestGRPCIsToldTheCause(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer response.Body.Close()
-	if h := response.Header; h.Get("Grpc-Status") != "12" || !strings.Contains(h.Get("Grpc-Message"), "no gRPC") || r.refused.Load() != 0 || r.warnings.Load() != 1 {
+	if h := response.Header; h.Get("Grpc-Status") != "12" || !strings.Contains(h.Get("Grpc-Message"), "gRPC is not supported") || r.refused.Load() != 0 || r.warnings.Load() != 1 {
 		t.Errorf("%v; %d findings, %d warnings", h, r.refused.Load(), r.warnings.Load())
 	}
 }

@@ -47,10 +47,10 @@ func (s *sender) send(ctx context.Context, round []message) error {
 	err := cmp.Or(errs...)
 	failed := err != nil && ctx.Err() == nil
 	if s.failing.Swap(failed) != failed && failed {
-		s.Diagnostics.Warn("the OTLP input asks its senders to retry", "error", err)
+		s.Diagnostics.Warn("the OTLP input cannot deliver records; asking senders to retry", "error", err)
 	}
 	if err != nil {
-		return &refusal{http.StatusServiceUnavailable, "the records are not acknowledged: " + err.Error()}
+		return &refusal{http.StatusServiceUnavailable, "the records were not acknowledged: " + err.Error()}
 	}
 	return nil
 }
@@ -69,7 +69,7 @@ func (s *sender) request(ctx context.Context, m message) error {
 	case !s.nc.IsConnected():
 		return errors.New("there is no connection to NATS")
 	case errors.Is(err, nats.ErrNoResponders):
-		return fmt.Errorf("no collector or stream takes the app %q", m.app)
+		return fmt.Errorf("no collector or stream receives the app %q", m.app)
 	case errors.Is(s.nc.LastError(), nats.ErrPermissionViolation):
 		return fmt.Errorf("%w; give the input a user that may publish records (LOGBRAID_OTLP_NATS_USER)", s.nc.LastError())
 	}
@@ -89,9 +89,9 @@ func (s *sender) readAck(data []byte) error {
 	stream, _, _ := strings.Cut(ack.Stream, "@")
 	switch {
 	case ack.Error != nil:
-		return fmt.Errorf("the stream refuses them: %s", ack.Error.Description)
+		return fmt.Errorf("the stream rejected them: %s", ack.Error.Description)
 	case ack.Committed != nil, ack.Seq > 0 && stream == own:
 		return nil
 	}
-	return fmt.Errorf("the answer is not from the collector or its stream: %q", jsonline.Clip(string(data), 128))
+	return fmt.Errorf("the reply is not from the collector or its stream: %q", jsonline.Clip(string(data), 128))
 }

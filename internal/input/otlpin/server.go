@@ -105,7 +105,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request, kind string) *ref
 	case strings.HasPrefix(kind, typeGRPC):
 		return errGRPC
 	case r.URL.Path != logsPath:
-		return &refusal{http.StatusNotFound, "only logs are taken, at " + logsPath}
+		return &refusal{http.StatusNotFound, "only logs are accepted, at " + logsPath}
 	case subtle.ConstantTimeCompare(given[:], s.token[:]) != 1 || !strings.EqualFold(scheme, "Bearer"):
 		w.Header().Set("WWW-Authenticate", "Bearer")
 		return &refusal{http.StatusUnauthorized, program.Hint(`the header "Authorization: Bearer TOKEN" is missing or wrong; "logbraid otlp-env" prints it`)}

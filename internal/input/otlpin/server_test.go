@@ -167,7 +167,7 @@ func TestRefusals(t *testing.T) {
 		{one, []string{"Authorization", "Bearer x" + r.token}, 401, "Bearer"},
 		{one, []string{"path", "/v1/traces"}, 404, "/v1/logs"},
 		{one, []string{"path", "/v1/traces", "Authorization", ""}, 404, "/v1/logs"},
-		{one, []string{"Content-Type", "application/grpc"}, 415, "no gRPC"},
+		{one, []string{"Content-Type", "application/grpc"}, 415, "gRPC is not supported"},
 		{one, []string{"Content-Encoding", "br"}, 415, "gzip"},
 		{one, []string{"Content-Encoding", "gzip"}, 400, "gzip"},
 		{one[:len(one)-1], nil, 400, "not a JSON object"},
@@ -183,7 +183,7 @@ func TestRefusals(t *testing.T) {
 		if status, text, _ := r.post(c.body, c.change...); status != c.status || !strings.Contains(text, c.says) {
 			t.Errorf("%.40q %q: %d %s", c.body, c.change, status, text)
 		}
-		lost := c.status == 400 || c.status == 413 || c.status == 415 && c.says != "no gRPC"
+		lost := c.status == 400 || c.status == 413 || c.status == 415 && c.says != "gRPC is not supported"
 		if counted := r.refused.Swap(0); counted > 1 || (counted == 1) != lost {
 			t.Errorf("%.40q %q: counted %d times against the verdict", c.body, c.change, counted)
 		}
