@@ -32,7 +32,7 @@ func (d *Dir) rebuild(ctx context.Context) error {
 	r := &reader{dir: d, last: last, lines: layout.NewLines(nil)}
 	files, err := r.readAll(ctx, ".")
 	if err != nil {
-		return fmt.Errorf("read the log files again: %w", err)
+		return fmt.Errorf("rebuild the journal from the log files: %w", err)
 	}
 	if err := r.settleStaged(ctx); err != nil {
 		return fmt.Errorf("finish the last commit: %w", err)

@@ -43,7 +43,7 @@ func (d *Dir) inspect(h *journal.History) (*recovery, error) {
 	for path, st := range h.Base.Files {
 		f, err := d.locate(st, next[path])
 		if err != nil {
-			return nil, fmt.Errorf("look for %s: %w", path, err)
+			return nil, fmt.Errorf("locate %s: %w", path, err)
 		}
 		f.safe, f.ours = st.To, st.To
 		r.files[path] = f
