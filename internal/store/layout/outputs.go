@@ -131,7 +131,7 @@ func WriteOutputs(dir string, outputs []Output) error {
 		err = errors.Join(saveChanged(State(dir, outputsName), append(text, '\n')), saveChanged(State(dir, logName), []byte(main)))
 	}
 	if err != nil {
-		return fmt.Errorf("note the handlers: %w", err)
+		return fmt.Errorf("save the list of handlers: %w", err)
 	}
 	return nil
 }
