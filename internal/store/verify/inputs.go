@@ -31,7 +31,7 @@ func Examine(ctx context.Context, paths []string, o Options) (Result, error) {
 			log := filepath.Join(filepath.Dir(path), r.Base)
 			if _, err := os.Stat(log); err == nil && !slices.Contains(loose, log) {
 				v.excerpt = true
-				v.report.Notes = append(v.report.Notes, "only some rotated files were named; "+log+" stands for all of them")
+				v.report.Notes = append(v.report.Notes, "only some rotated files were named; name "+log+" to check all of them")
 			}
 		}
 	}

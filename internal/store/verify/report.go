@@ -222,7 +222,7 @@ func (r *Report) verdict() string {
 		fmt.Fprintf(&b, "; %d lines are not logbraid's", r.Other)
 	}
 	if r.Text > 0 {
-		fmt.Fprintf(&b, "\n%d lines are text. They name no run and no seq, so nothing shows whether one is missing: verify the JSON files of the same log.", r.Text)
+		fmt.Fprintf(&b, "\n%d lines are text. They have no run or seq, so a missing one cannot be detected: verify the JSON files of the same log.", r.Text)
 	}
 	return b.String()
 }
