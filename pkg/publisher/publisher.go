@@ -154,7 +154,7 @@ func (p *Publisher) start() (err error) {
 	}
 	p.sender = link.Sender(p.ring)
 	p.sender.Size, p.sender.Timeout = p.cfg.Batch, p.cfg.ackTimeout
-	p.sender.Rejected, p.sender.Silent = p.over.rejected, p.silent
+	p.sender.Rejected, p.sender.OnNoAck = p.over.rejected, p.silent
 	p.sender.Discarded, p.sender.Alive = p.fallback.writeLine, true
 	p.crash = p.watchCrash()
 	go p.send(link, ready)

@@ -97,10 +97,10 @@ func crashMessage(text string) string {
 	return message
 }
 
-// addLastWords appends what the dead process could not say any more: that it had
+// appendFinalRecords appends what the dead process could not say any more: that it had
 // dropped records, and why it died. The buffer is empty. Time and text come from
 // the files, so whoever says it says the same.
-func addLastWords(r *ring.Ring) (crash string, err error) {
+func appendFinalRecords(r *ring.Ring) (crash string, err error) {
 	info := r.Info()
 	fields, _ := encode.ParseFields(info.Fields) // the worker has checked them
 	if count, _, _ := r.Unreported(); count > 0 {

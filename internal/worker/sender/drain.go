@@ -111,7 +111,7 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 	if !cfg.NATS.Configured() {
 		cfg.NATS.URL = natsconn.DefaultURL
 	}
-	d := drainer{cfg: cfg, report: &report, told: map[string]bool{}, refused: map[string]error{}}
+	d := drainer{cfg: cfg, report: &report, warned: map[string]bool{}, refused: map[string]error{}}
 	defer d.close()
 	for {
 		paths, err := bufferFiles(append([]string{cfg.Dir}, cfg.More...))
@@ -123,7 +123,7 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 				err = d.drain(ctx, path)
 			}
 			errs = append(errs, err)
-			again = again || errors.Is(err, errSilent)
+			again = again || errors.Is(err, errNoAck)
 			if ctx.Err() != nil {
 				break
 			}
@@ -155,16 +155,16 @@ func bufferFiles(dirs []string) ([]string, error) {
 	return paths, nil
 }
 
-var errSilent = errors.New("nothing is acknowledged; they are sent again")
+var errNoAck = errors.New("nothing is acknowledged; they are sent again")
 
 type drainer struct {
-	cfg     DrainConfig
-	report  *Report
-	link    *Link // made for the first leftover: most files are in use
-	quiet   notice
-	told    map[string]bool  // files of which the log says that they are kept
-	refused map[string]error // files that this user may not deliver
-	current atomic.Pointer[attempt]
+	cfg      DrainConfig
+	report   *Report
+	link     *Link // made for the first leftover: most files are in use
+	warnings rateLimit
+	warned   map[string]bool  // files of which the log says that they are kept
+	refused  map[string]error // files that this user may not deliver
+	current  atomic.Pointer[attempt]
 }
 
 // An attempt is a buffer that is being delivered.
@@ -175,13 +175,13 @@ type attempt struct {
 
 func (d *drainer) open() (err error) {
 	if d.link == nil {
-		d.link, err = Connect(d.cfg.Target, natsconn.Hooks{Error: d.failed})
+		d.link, err = Connect(d.cfg.Target, natsconn.Hooks{Error: d.onError})
 	}
 	return err
 }
 
-// failed is told by the connection what goes wrong. The server names the subject that it refuses.
-func (d *drainer) failed(_ *nats.Conn, err error) {
+// onError is told by the connection what goes wrong. The server names the subject that it refuses.
+func (d *drainer) onError(_ *nats.Conn, err error) {
 	var refusal *natsconn.PermissionError
 	if now := d.current.Load(); now != nil && errors.As(err, &refusal) && refusal.Subject == now.subject {
 		now.end(refusal)
@@ -219,7 +219,7 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 
 	run, err := d.deliver(ctx, r)
 	if err != nil {
-		d.tell(err)
+		d.logKept(err)
 		return err
 	}
 	if d.cfg.Delivered != nil {
@@ -244,8 +244,8 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 	return err
 }
 
-// tell logs that a buffer is kept, once, and what to do.
-func (d *drainer) tell(err error) {
+// logKept logs that a buffer is kept, once, and what to do.
+func (d *drainer) logKept(err error) {
 	var kept *KeptError
 	var refusal *natsconn.PermissionError
 	if !errors.As(err, &kept) {
@@ -259,12 +259,12 @@ func (d *drainer) tell(err error) {
 		do = "start a worker that may publish to " + refusal.Subject + program.Hint(", or run: logbraid drain ") + d.cfg.Dir
 	case errors.As(err, new(*RefusedError)): // the sender has logged it
 		d.refused[kept.Path] = err
-	case errors.Is(err, errSilent):
+	case errors.Is(err, errNoAck):
 		text = "nobody takes what a dead worker left: it is kept, and sent again"
 		do = "start the collector, or see that it reads this prefix"
 	}
-	if text != "" && !d.told[kept.Path] {
-		d.told[kept.Path] = true
+	if text != "" && !d.warned[kept.Path] {
+		d.warned[kept.Path] = true
 		d.cfg.Diagnostics.Warn(text, "records", kept.Records, "file", kept.Path, "do", do)
 	}
 }
@@ -272,28 +272,28 @@ func (d *drainer) tell(err error) {
 // deliver sends everything that a leftover holds, and what is to be said of its
 // owner's end.
 func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
-	ctx, giveUp := context.WithCancelCause(ctx)
-	defer giveUp(nil)
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
 	s := d.link.Sender(r)
 	s.Rejected = func() {} // the buffer counts it
-	s.Silent = func(since time.Duration) {
+	s.OnNoAck = func(since time.Duration) {
 		if err := s.Refusal(); err != nil {
-			giveUp(err)
+			cancel(err)
 		} else if since >= cmp.Or(d.cfg.Turn, 5*time.Second) {
-			giveUp(errSilent)
+			cancel(errNoAck)
 		}
 	}
 	s.window = window{size: minWindow} // a whole fleet may be starting with leftovers
-	s.quiet = d.quiet
-	defer func() { d.quiet = s.quiet }()
-	d.current.Store(&attempt{s.subject, giveUp})
+	s.warnings = d.warnings
+	defer func() { d.warnings = s.warnings }()
+	d.current.Store(&attempt{s.subject, cancel})
 	defer d.current.Store(nil)
 
 	info, before := r.Info(), r.Stats()
 	run := Run{Identity: info.Identity, PID: info.PID, Started: info.Created, Fields: info.Fields, Ended: r.Modified()}
 	err := d.all(ctx, s)
 	if err == nil {
-		if run.Crash, err = addLastWords(r); err == nil {
+		if run.Crash, err = appendFinalRecords(r); err == nil {
 			err = d.all(ctx, s)
 		}
 	}

@@ -40,15 +40,15 @@ const MinBatch = 1 << 10
 // nats.go closes a connection for good when the server names an error that no new attempt would mend,
 // such as "Maximum Payload Violation". The link then makes another one, and keeps to smaller messages.
 type Link struct {
-	to    Target
-	hooks natsconn.Hooks
-	quiet notice
-	most  int // bytes in a message that the server takes, as far as a violation has told; 0: none has
+	to         Target
+	hooks      natsconn.Hooks
+	warnings   rateLimit
+	maxPayload int // bytes in a message that the server takes, as far as a violation has told; 0: none has
 
 	nc      *nats.Conn
 	inbox   string
 	number  uint64 // of the last reply subject
-	answers chan *nats.Msg
+	replies chan *nats.Msg
 	changes chan nats.Status // the connection is there (again), or closed for good
 }
 
@@ -90,32 +90,32 @@ func (l *Link) connect() error {
 	}
 	// Every message has an answer of its own name, INBOX.N, so that an answer to an older one is
 	// known for what it is. One is expected at a time; the others are answers to what was sent again.
-	inbox, answers := nc.NewInbox(), make(chan *nats.Msg, 64)
-	if _, err := nc.ChanSubscribe(inbox+".*", answers); err != nil {
+	inbox, replies := nc.NewInbox(), make(chan *nats.Msg, 64)
+	if _, err := nc.ChanSubscribe(inbox+".*", replies); err != nil {
 		natsconn.Close(nc)
 		return fmt.Errorf("subscribe to acknowledgements: %w", err)
 	}
-	l.nc, l.inbox, l.answers = nc, inbox, answers
+	l.nc, l.inbox, l.replies = nc, inbox, replies
 	l.changes = nc.StatusChanged(nats.CONNECTED, nats.CLOSED)
 	return nil
 }
 
-// restore makes a new connection if nats.go has closed this one for good. out was under way then;
+// reconnectIfClosed makes a new connection if nats.go has closed this one for good. out was under way then;
 // errSmaller says that the server does not take so much.
-func (l *Link) restore(out *outgoing) error {
+func (l *Link) reconnectIfClosed(out *outgoing) error {
 	if !l.nc.IsClosed() {
 		return nil
 	}
 	cause := l.nc.LastError()
 	if err := l.connect(); err != nil {
-		if l.quiet.due() {
+		if l.warnings.due() {
 			l.to.Diagnostics.Warn("connect to NATS again", "error", err) // a file with credentials is gone, say; tried again with the message
 		}
 		return nil
 	}
 	out.msg.Reply = l.nextReply()
 	if cause != nil && strings.Contains(strings.ToLower(cause.Error()), "maximum payload") && out.size > MinBatch {
-		l.most = max(out.size/2, MinBatch)
+		l.maxPayload = max(out.size/2, MinBatch)
 		return errSmaller
 	}
 	return nil
@@ -128,8 +128,8 @@ func (l *Link) nextReply() string {
 	return l.inbox + "." + strconv.FormatUint(l.number, 36)
 }
 
-// forgetChanges takes away what is known: that the connection was there before now.
-func (l *Link) forgetChanges() {
+// clearChanges takes away what is known: that the connection was there before now.
+func (l *Link) clearChanges() {
 	for {
 		select {
 		case <-l.changes:
@@ -144,11 +144,11 @@ const headerRoom = 1024
 
 // limit is how many bytes of lines may go into a message: want, or less where the server takes less.
 func (l *Link) limit(want int) int {
-	if l.most > 0 {
-		want = min(want, l.most)
+	if l.maxPayload > 0 {
+		want = min(want, l.maxPayload)
 	}
-	if most := int(l.nc.MaxPayload()); most > 0 {
-		want = min(want, max(most-headerRoom, MinBatch))
+	if maxPayload := int(l.nc.MaxPayload()); maxPayload > 0 {
+		want = min(want, max(maxPayload-headerRoom, MinBatch))
 	}
 	return want
 }
@@ -156,8 +156,8 @@ func (l *Link) limit(want int) int {
 // checkLimit fails if the server's messages are too small for our headers and a record cut to the minimum.
 func (l *Link) checkLimit() error {
 	const least = MinBatch + headerRoom/4
-	if most := l.nc.MaxPayload(); most > 0 && most < least {
-		return fmt.Errorf("the NATS server takes messages of %d bytes only: raise its max_payload to at least %d (its default is 1 MiB)", most, MinBatch+headerRoom)
+	if maxPayload := l.nc.MaxPayload(); maxPayload > 0 && maxPayload < least {
+		return fmt.Errorf("the NATS server takes messages of %d bytes only: raise its max_payload to at least %d (its default is 1 MiB)", maxPayload, MinBatch+headerRoom)
 	}
 	return nil
 }

@@ -48,7 +48,7 @@ func (s *Sender) deliver(out *outgoing, tries int, stop <-chan struct{}) (wire.A
 			s.waiting = time.Time{}
 			return a, err
 		}
-		s.Silent(time.Since(s.waiting))
+		s.OnNoAck(time.Since(s.waiting))
 		if d.probe {
 			if s.window.outage(); d.shrinks() {
 				return wire.Ack{}, errSmaller
@@ -74,10 +74,10 @@ func (d *delivery) retryAfter(pause time.Duration) {
 // publish hands the message to the connection. That there is none is no error: the message goes out
 // when it is there.
 func (d *delivery) publish() error {
-	if err := d.link.restore(d.out); err != nil {
+	if err := d.link.reconnectIfClosed(d.out); err != nil {
 		return err
 	}
-	d.link.forgetChanges()
+	d.link.clearChanges()
 	err := d.link.nc.PublishMsg(d.out.msg)
 	switch {
 	case err == nil:
@@ -88,7 +88,7 @@ func (d *delivery) publish() error {
 		d.first = d.out.batch.First
 	case errors.Is(err, nats.ErrMaxPayload) && !d.out.batch.End && (d.out.size > d.link.limit(d.Size) || d.link.checkLimit() != nil):
 		return errSmaller // the limit has changed
-	case d.link.nc.Status() == nats.CONNECTED && d.quiet.due(): // otherwise the link tells when it is
+	case d.link.nc.Status() == nats.CONNECTED && d.warnings.due(): // otherwise the link tells when it is
 		d.diag.Warn("publish records", "error", err)
 	}
 	return nil
@@ -99,8 +99,8 @@ func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error)
 	d.retryAfter(d.lost.Jittered())
 	for {
 		select {
-		case m := <-d.link.answers:
-			if a, done := d.answered(m); done {
+		case m := <-d.link.replies:
+			if a, done := d.handleReply(m); done {
 				return a, true, nil
 			}
 		case <-d.timer.C:
@@ -121,11 +121,11 @@ func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error)
 	}
 }
 
-// answered takes an answer, and reports whether it ends the delivery. An answer to an older message
+// handleReply takes an answer, and reports whether it ends the delivery. An answer to an older message
 // will do where it is an acknowledgement, which is cumulative.
-func (d *delivery) answered(m *nats.Msg) (a wire.Ack, done bool) {
+func (d *delivery) handleReply(m *nats.Msg) (a wire.Ack, done bool) {
 	b := d.out.batch
-	a, ours := d.read(m, d.out.msg.Reply, b)
+	a, ours := d.parseReply(m, d.out.msg.Reply, b)
 	switch {
 	case a.Kind == wire.AckCommitted && !b.End && a.Seq >= b.First:
 		return a, true
@@ -143,15 +143,15 @@ func (d *delivery) answered(m *nats.Msg) (a wire.Ack, done bool) {
 	d.unanswered, d.inDoubt = 0, false
 	d.probe = d.probe || a.Kind == 0 || a.Kind == ackRefused
 	d.retryAfter(d.refused.Jittered())
-	if a.Kind == 0 && time.Since(d.waiting) >= d.refused.Max && d.quiet.due() {
+	if a.Kind == 0 && time.Since(d.waiting) >= d.refused.Max && d.warnings.due() {
 		d.diag.Warn("no collector is listening: records are kept, and sent again", "subject", d.subject)
 	}
 	return a, false
 }
 
-// read understands an answer. ours: it is one to the message in flight, b. The zero Ack stands for
+// parseReply understands an answer. ours: it is one to the message in flight, b. The zero Ack stands for
 // "no responders".
-func (s *Sender) read(m *nats.Msg, reply string, b wire.Batch) (a wire.Ack, ours bool) {
+func (s *Sender) parseReply(m *nats.Msg, reply string, b wire.Batch) (a wire.Ack, ours bool) {
 	ours = m.Subject == reply
 	if len(m.Data) == 0 && m.Header.Get("Status") == "503" {
 		return wire.Ack{}, ours
@@ -166,10 +166,10 @@ func (s *Sender) read(m *nats.Msg, reply string, b wire.Batch) (a wire.Ack, ours
 	return s.readStored(m.Data, b)
 }
 
-// notice keeps a message that could be repeated for ever to one in 30 seconds.
-type notice struct{ last time.Time }
+// rateLimit keeps a message that could be repeated for ever to one in 30 seconds.
+type rateLimit struct{ last time.Time }
 
-func (n *notice) due() bool {
+func (n *rateLimit) due() bool {
 	now := time.Now()
 	if !n.last.IsZero() && now.Sub(n.last) < 30*time.Second {
 		return false

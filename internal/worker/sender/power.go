@@ -23,5 +23,5 @@ func (s *Sender) reportPowerLoss(ctx context.Context) error {
 	line.Any("host", info.Machine.Host)
 	fields, _ := encode.ParseFields(info.Fields) // the worker has checked them
 	line.Attrs(fields)
-	return s.link.sendRun(ctx, id, line, func(own *Sender) { own.subject, own.Silent = s.subject, s.Silent })
+	return s.link.sendRun(ctx, id, line, func(own *Sender) { own.subject, own.OnNoAck = s.subject, s.OnNoAck })
 }

@@ -63,7 +63,7 @@ func (s *Sender) refused(reason string, stop <-chan struct{}) error {
 		s.diag.Error("records cannot be delivered: they stay in the buffer", "reason", reason)
 	}
 	s.window.outage()
-	s.Silent(math.MaxInt64) // waiting is of no use
+	s.OnNoAck(math.MaxInt64) // waiting is of no use
 	select {
 	case <-time.After(cmp.Or(s.Timeout, refusedPause)):
 		return nil

@@ -22,7 +22,7 @@ type Sender struct {
 	Size      int                       // most bytes in a message, before it is compressed
 	Timeout   time.Duration             // first wait for an answer; 0 is 1 s
 	Rejected  func()                    // is told when a record was given up
-	Silent    func(since time.Duration) // is told, again and again, how long no answer has come
+	OnNoAck   func(since time.Duration) // is told, again and again, how long no answer has come
 	Discarded func(line []byte)         // gets a record that was given up; may be nil
 	Alive     bool                      // the caller promises to call Heartbeat
 	Resent    atomic.Uint64             // messages that were sent again; for everybody
@@ -42,14 +42,14 @@ type Sender struct {
 	waiting   time.Time  // since when no answer has come; zero: one has
 	discards  int        // records given up since the last acknowledgement
 
-	suspect uint64 // records up to this seq were rejected together: they go one by one
-	cut     []byte // a record that is longer than the server takes
-	block   []byte // the batch, compressed
-	timer   *time.Timer
-	quiet   notice
+	suspect  uint64 // records up to this seq were rejected together: they go one by one
+	cut      []byte // a record that is longer than the server takes
+	block    []byte // the batch, compressed
+	timer    *time.Timer
+	warnings rateLimit
 }
 
-// Sender returns one for the records of r. The caller sets Rejected and Silent.
+// Sender returns one for the records of r. The caller sets Rejected and OnNoAck.
 func (l *Link) Sender(r *ring.Ring) *Sender {
 	owner := r.Info().Owner
 	return &Sender{
@@ -104,7 +104,7 @@ func (s *Sender) Send(stop <-chan struct{}) (bool, error) {
 	}
 	s.discards = 0
 	s.refusal.Store(nil)
-	s.window.answered(time.Since(s.published), s.ring.Used(), s.Size)
+	s.window.acked(time.Since(s.published), s.ring.Used(), s.Size)
 	return true, nil
 }
 

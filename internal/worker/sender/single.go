@@ -30,7 +30,7 @@ func (l *Link) sendRun(ctx context.Context, id record.Identity, line *encode.Lin
 		return err
 	}
 	s := l.Sender(r)
-	s.Rejected, s.Silent = func() {}, func(time.Duration) {}
+	s.Rejected, s.OnNoAck = func() {}, func(time.Duration) {}
 	adjust(s)
 	for sent := true; sent && err == nil; {
 		sent, err = s.Send(ctx.Done())

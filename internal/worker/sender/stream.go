@@ -58,13 +58,13 @@ func (s *Sender) readStored(data []byte, b wire.Batch) (a wire.Ack, ours bool) {
 	case err != nil || ack.Error == nil && ack.Seq == 0 || ack.Stream != "" && ack.Stream != s.stream && !strings.HasPrefix(ack.Stream, s.stream+"@"):
 		// Whoever else takes our subjects must not acknowledge what our collector will never see. Where several collectors share the work,
 		// each has a stream such as LOGS@etl.
-		if s.quiet.due() {
+		if s.warnings.due() {
 			s.diag.Warn("an answer does not count: it is not from the collector, nor from the stream that the collector reads (LOGBRAID_STREAM)",
 				"stream", s.stream, "answer", string(data[:min(len(data), 128)]))
 		}
 		return wire.Ack{}, false
 	case ack.Error != nil:
-		if s.quiet.due() {
+		if s.warnings.due() {
 			s.diag.Warn("the stream does not take records: they are kept, and sent again", "stream", s.stream, "reason", ack.Error.Description)
 		}
 		return wire.Ack{Kind: ackRefused}, true

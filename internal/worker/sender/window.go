@@ -22,17 +22,17 @@ const (
 	queueDelay = 50 * time.Millisecond
 )
 
-func (w *window) limit(most int) int {
+func (w *window) limit(maxSize int) int {
 	if w.size == 0 {
-		return most
+		return maxSize
 	}
-	return min(w.size, most)
+	return min(w.size, maxSize)
 }
 
 func (w *window) outage() { *w = window{size: probeSize} }
 
-// answered takes note of an acknowledgement. backlog is how many bytes wait behind it, most the limit of a batch.
-func (w *window) answered(took time.Duration, backlog, most int) {
+// acked takes note of an acknowledgement. backlog is how many bytes wait behind it, most the limit of a batch.
+func (w *window) acked(took time.Duration, backlog, maxSize int) {
 	if w.size == 0 || backlog <= w.size {
 		*w = window{}
 		return
@@ -44,7 +44,7 @@ func (w *window) answered(took time.Duration, backlog, most int) {
 	case w.size < minWindow:
 		w.size = minWindow
 	case took <= 2*w.fastest+queueDelay:
-		w.size = min(2*w.size, most)
+		w.size = min(2*w.size, maxSize)
 	case w.size > minWindow:
 		w.size = max(w.size/2, minWindow)
 	default: // smaller batches have not helped: the collector may have become slower

@@ -19,12 +19,12 @@ func TestWindowFollowsTheQueue(t *testing.T) {
 		for range 200 {
 			size := w.limit(DefaultBatch)
 			most = max(most, size)
-			w.answered(time.Duration(workers*size)*time.Second/200e6, 16<<20, DefaultBatch)
+			w.acked(time.Duration(workers*size)*time.Second/200e6, 16<<20, DefaultBatch)
 		}
 		if most > want || workers < 300 && most != want {
 			t.Errorf("%d workers: batches of up to %d bytes", workers, most)
 		}
-		if w.answered(time.Second, 0, DefaultBatch); w.limit(DefaultBatch) != DefaultBatch {
+		if w.acked(time.Second, 0, DefaultBatch); w.limit(DefaultBatch) != DefaultBatch {
 			t.Errorf("%d workers: the limit outlives the backlog", workers)
 		}
 	}
