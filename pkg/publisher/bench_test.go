@@ -31,13 +31,13 @@ func discarding(tb testing.TB, dir string) *Publisher {
 	if p.ring, err = p.buffer(); err != nil {
 		tb.Fatal(err)
 	}
-	p.over = newOverflow(p.ring, cfg, p.hurry)
+	p.over = newOverflow(p.ring, cfg, p.wakeSender)
 	go func() {
 		defer close(p.done)
 		for !p.closed.Load() {
 			_, b, ok := p.ring.Next(2<<20, 1<<20)
 			if !ok {
-				p.rest(idle, nil, p.held)
+				p.sleep(idle, nil, p.held)
 				continue
 			}
 			time.Sleep(100 * time.Microsecond) // the way to the collector and back

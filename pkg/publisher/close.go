@@ -80,11 +80,11 @@ func (p *Publisher) finish() {
 		p.unwatchCrash(p.ring.Path())
 	}
 	if p.ended {
-		p.complain("remove buffer", p.ring.Remove())
+		p.logError("remove buffer", p.ring.Remove())
 	} else {
 		p.ring.Seal() // tells whoever drains the file that this was no sudden death
 		p.rescue()
-		p.complain("close buffer", p.ring.Close())
+		p.logError("close buffer", p.ring.Close())
 	}
 }
 
@@ -97,7 +97,7 @@ func (p *Publisher) delivered() uint64 {
 	return released - min(released, p.ring.Rejected()) + p.leftovers.progress.Load()
 }
 
-func (p *Publisher) complain(what string, err error) {
+func (p *Publisher) logError(what string, err error) {
 	if err != nil {
 		p.cfg.Diagnostics.Error(what, "error", err)
 	}

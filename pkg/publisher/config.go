@@ -152,8 +152,8 @@ type Config struct {
 	predecessor  <-chan struct{} // closed when the process's previous run has ended; nil: there was none
 
 	ackTimeout time.Duration // of tests; 0 is the sender's own
-	drain      time.Duration // of tests; 0 is leftoversPatience
-	lookAgain  time.Duration // of tests: the pause between two looks for leftovers
+	drain      time.Duration // of tests; 0 is leftoversTimeout
+	scanEvery  time.Duration // of tests: the pause between two looks for leftovers
 }
 
 // ConfigFromEnv returns the configuration with which [FromEnv] would start, for

@@ -28,7 +28,7 @@ func (p *Publisher) watchCrash() bool {
 		err = errors.Join(debug.SetCrashOutput(f, debug.CrashOptions{}), f.Close()) // it keeps a duplicate
 	}
 	if err != nil {
-		p.complain("set crash output", err)
+		p.logError("set crash output", err)
 		crashTaken.Store(false)
 	}
 	return err == nil
@@ -36,10 +36,10 @@ func (p *Publisher) watchCrash() bool {
 
 // unwatchCrash gives the crash output back. The file is empty: we live.
 func (p *Publisher) unwatchCrash(buffer string) {
-	p.complain("unset crash output", debug.SetCrashOutput(nil, debug.CrashOptions{}))
+	p.logError("unset crash output", debug.SetCrashOutput(nil, debug.CrashOptions{}))
 	path := sender.CrashPath(buffer)
 	if st, err := os.Stat(path); err == nil && st.Size() == 0 {
-		p.complain("remove crash output", os.Remove(path))
+		p.logError("remove crash output", os.Remove(path))
 	}
 	crashTaken.Store(false)
 }

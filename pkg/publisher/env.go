@@ -181,7 +181,7 @@ func (p *Publisher) receiver() *Publisher {
 	}
 	next, err := fromEnvLocked()
 	if err != nil {
-		p.complain("cannot restart the publisher: records go to standard error", err)
+		p.logError("cannot restart the publisher: records go to standard error", err)
 		p.shared.users.Store(0)
 		return p
 	}

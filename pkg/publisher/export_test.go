@@ -25,4 +25,4 @@ func Abort(p *Publisher) {
 func (p *Publisher) Finished() <-chan struct{} { return p.finished }
 
 // SetLeftoverPause is the time between two looks for what others have left.
-func SetLeftoverPause(cfg *Config, d time.Duration) { cfg.lookAgain = d }
+func SetLeftoverPause(cfg *Config, d time.Duration) { cfg.scanEvery = d }

@@ -47,8 +47,8 @@ const (
 	confirmBurst = 10
 )
 
-// secure makes sure, as far as it can, that the record just buffered outlives the process.
-func (p *Publisher) secure(level record.Level, body []byte) {
+// confirm makes sure, as far as it can, that the record just buffered outlives the process.
+func (p *Publisher) confirm(level record.Level, body []byte) {
 	switch {
 	case p.cfg.Overflow == overflowShed:
 	case p.shared.users.Load() == 0: // started by a package-level function: nobody will call Close
@@ -56,7 +56,7 @@ func (p *Publisher) secure(level record.Level, body []byte) {
 	case level >= record.Error && p.fallback.mayConfirm(time.Now()):
 		ctx, cancel := context.WithTimeout(context.Background(), confirmWait)
 		defer cancel()
-		if left, _ := p.flushes.wait(ctx, p.done, p.hurry, p.ring.Progress); left > 0 {
+		if left, _ := p.flushes.wait(ctx, p.done, p.wakeSender, p.ring.Progress); left > 0 {
 			p.fallback.writeUnnumbered(body)
 		}
 	}

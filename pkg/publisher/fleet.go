@@ -28,8 +28,8 @@ const (
 
 // fleet is what the roll calls of collectors say about the other workers.
 type fleet struct {
-	called atomic.Bool // a roll call awaits its heartbeat
-	deaf   atomic.Bool // this user may not subscribe to roll calls
+	called      atomic.Bool // a roll call awaits its heartbeat
+	noRollCalls atomic.Bool // this user may not subscribe to roll calls
 
 	mu    sync.Mutex
 	calls map[string]rollCall // the last of each collector
@@ -40,7 +40,7 @@ type rollCall struct {
 	at   time.Time
 }
 
-func (f *fleet) hear(c wire.RollCall, now time.Time) {
+func (f *fleet) noteRollCall(c wire.RollCall, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.calls == nil || len(f.calls) > maxCollectors {
@@ -69,6 +69,6 @@ func (f *fleet) interval(now time.Time) time.Duration {
 func (p *Publisher) connectionError(_ *nats.Conn, err error) {
 	var refusal *natsconn.PermissionError
 	if errors.As(err, &refusal) && refusal.Subject == wire.LevelsSubject(p.cfg.Prefix) || errors.Is(err, nats.ErrMaxSubscriptionsExceeded) {
-		p.fleet.deaf.Store(true)
+		p.fleet.noRollCalls.Store(true)
 	}
 }

@@ -45,7 +45,7 @@ func (p *Publisher) Flush(ctx context.Context) error {
 	if p = p.current(); p.console != nil {
 		return nil
 	}
-	return p.unacked(p.flushes.wait(ctx, p.done, p.hurry, p.ring.Progress))
+	return p.unacked(p.flushes.wait(ctx, p.done, p.wakeSender, p.ring.Progress))
 }
 
 func (p *Publisher) unacked(left uint64, cause error) error {
@@ -71,7 +71,7 @@ func (p *Publisher) flushNow() {
 	if p = p.current(); p.closed.Load() {
 		return
 	}
-	ctx, cancel := p.lastChance()
+	ctx, cancel := p.exitFlushContext()
 	defer cancel()
 	if err := p.Flush(ctx); err != nil {
 		p.cfg.Diagnostics.Error("flush before the process ends", "error", err)
@@ -79,31 +79,31 @@ func (p *Publisher) flushNow() {
 	}
 }
 
-// lastChance bounds the flush of a process that may be about to end. The time is spent once in an
+// exitFlushContext bounds the flush of a process that may be about to end. The time is spent once in an
 // outage: a program that goes on after a fatal record must not stand still at each of them.
-func (p *Publisher) lastChance() (context.Context, context.CancelFunc) {
-	patience := p.patience()
-	if p.mute.Load() {
-		patience = 0
+func (p *Publisher) exitFlushContext() (context.Context, context.CancelFunc) {
+	exitFlushTimeout := p.exitFlushTimeout()
+	if p.longOutage.Load() {
+		exitFlushTimeout = 0
 	}
-	return context.WithTimeout(context.Background(), patience)
+	return context.WithTimeout(context.Background(), exitFlushTimeout)
 }
 
-func (p *Publisher) patience() time.Duration {
+func (p *Publisher) exitFlushTimeout() time.Duration {
 	if p.cfg.Overflow == overflowShed {
-		return min(shedPatience, p.cfg.CloseTimeout)
+		return min(shedFlushTimeout, p.cfg.CloseTimeout)
 	}
 	return p.cfg.CloseTimeout
 }
 
-// shedPatience is for programs that would rather lose records than wait: a collector that is there
+// shedFlushTimeout is for programs that would rather lose records than wait: a collector that is there
 // answers within it.
-const shedPatience = time.Second
+const shedFlushTimeout = time.Second
 
-// silent is told how long the sender has been waiting for an answer.
-func (p *Publisher) silent(since time.Duration) {
-	p.mute.Store(since >= p.patience())
-	if !p.cfg.natsURLOnly || since < strangerAfter {
+// onNoAck is told how long the sender has been waiting for an answer.
+func (p *Publisher) onNoAck(since time.Duration) {
+	p.longOutage.Store(since >= p.exitFlushTimeout())
+	if !p.cfg.natsURLOnly || since < noCollectorAfter {
 		return
 	}
 	if _, released := p.ring.Progress(); released == 0 && !p.warned.Swap(true) {
@@ -112,13 +112,13 @@ func (p *Publisher) silent(since time.Duration) {
 	}
 }
 
-// strangerAfter is how long the server of NATS_URL may be without an answer before it is taken for the program's own.
-const strangerAfter = time.Second
+// noCollectorAfter is how long the server of NATS_URL may be without an answer before it is taken for the program's own.
+const noCollectorAfter = time.Second
 
 // wait returns when everything that is admitted now was released, or how much was
 // not, and why it waits no longer. progress tells what the buffer has admitted and
 // released; hurry has the sender look who waits; ended is closed when it has ended.
-func (f *flushes) wait(ctx context.Context, ended <-chan struct{}, hurry func(), progress func() (admitted, released uint64)) (left uint64, cause error) {
+func (f *flushes) wait(ctx context.Context, ended <-chan struct{}, wakeSender func(), progress func() (admitted, released uint64)) (left uint64, cause error) {
 	f.n.Add(1)
 	defer f.n.Add(-1)
 	until, _ := progress()
@@ -129,7 +129,7 @@ func (f *flushes) wait(ctx context.Context, ended <-chan struct{}, hurry func(),
 		if _, released := progress(); released >= until {
 			return 0, nil
 		}
-		hurry()
+		wakeSender()
 		select {
 		case <-next:
 		case <-ctx.Done():

@@ -19,20 +19,20 @@ import (
 // comes back for the old one. Where an embedded master runs, that is the master's business.
 type leftovers struct {
 	progress atomic.Uint64 // goes up with each acknowledgement
-	patience time.Duration
+	timeout  time.Duration
 	diag     *slog.Logger
 	stop     context.CancelFunc
 	done     chan struct{}
 	failure  string // that was reported last
 }
 
-// leftoversPatience is how long Close waits without an acknowledgement for what others have left: what
+// leftoversTimeout is how long Close waits without an acknowledgement for what others have left: what
 // the next answer takes when one was lost. A file that nobody takes any more must not hold up every end
 // of every run.
-const leftoversPatience = 2 * time.Second
+const leftoversTimeout = 2 * time.Second
 
 func (l *leftovers) start(cfg Config, to sender.Target, closing <-chan struct{}) {
-	l.patience, l.diag, l.done = cmp.Or(cfg.drain, leftoversPatience), cfg.Diagnostics, make(chan struct{})
+	l.timeout, l.diag, l.done = cmp.Or(cfg.drain, leftoversTimeout), cfg.Diagnostics, make(chan struct{})
 	ctx, cancel := context.WithCancel(context.Background())
 	l.stop = cancel
 	go func() {
@@ -45,7 +45,7 @@ func (l *leftovers) start(cfg Config, to sender.Target, closing <-chan struct{})
 			living := l.deliver(ctx, drain)
 			drain.Diagnostics = slog.New(slog.DiscardHandler) // deliver reports what is new
 			// Together, the workers of a directory look once a second at most.
-			pause := cmp.Or(cfg.lookAgain, max(ring.Lease/2, time.Duration(living)*time.Second))
+			pause := cmp.Or(cfg.scanEvery, max(ring.Lease/2, time.Duration(living)*time.Second))
 			select {
 			case <-time.After(pause):
 			case <-closing:
@@ -75,7 +75,7 @@ func (l *leftovers) deliver(ctx context.Context, cfg sender.DrainConfig) (living
 // await lets the delivery go on in Close's time, until abort is closed: a worker that is shorter than the
 // delivery of what others have left would never come to the end of it, however often it is started.
 func (l *leftovers) await(abort <-chan struct{}) {
-	ctx, cancel := progress.Context(context.Background(), l.patience, l.progress.Load)
+	ctx, cancel := progress.Context(context.Background(), l.timeout, l.progress.Load)
 	defer cancel()
 	select {
 	case <-l.done:

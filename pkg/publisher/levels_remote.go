@@ -20,12 +20,12 @@ import (
 type remoteLevels struct {
 	p *Publisher
 
-	mu       sync.Mutex
-	heard    *nats.Conn // that was subscribed on
-	inForce  []remoteChange
-	nextLook *time.Timer
-	sharers  []*Publisher         // whose front ends log through p
-	watch    func() (note string) // is called after each change; the note goes into the answer
+	mu         sync.Mutex
+	subscribed *nats.Conn // that was subscribed on
+	inForce    []remoteChange
+	expiry     *time.Timer
+	sharers    []*Publisher         // whose front ends log through p
+	watch      func() (note string) // is called after each change; the note goes into the answer
 }
 
 type remoteChange struct {
@@ -37,8 +37,8 @@ type remoteChange struct {
 // listen takes changes from a connection. The subscription outlives a reconnect, but not the connection's end for good.
 func (r *remoteLevels) listen(nc *nats.Conn) {
 	r.mu.Lock()
-	known := r.heard == nc
-	r.heard = nc
+	known := r.subscribed == nc
+	r.subscribed = nc
 	r.mu.Unlock()
 	if known {
 		return
@@ -47,7 +47,7 @@ func (r *remoteLevels) listen(nc *nats.Conn) {
 	_, _ = nc.Subscribe(wire.LevelsSubject(r.p.cfg.Prefix), func(m *nats.Msg) {
 		var changes []wire.LevelChange
 		if call, ok := wire.ParseRollCall(m.Data); ok {
-			r.p.fleet.hear(call, time.Now())
+			r.p.fleet.noteRollCall(call, time.Now())
 			r.p.appended()
 		} else if json.Unmarshal(m.Data, &changes) == nil {
 			r.apply(changes, time.Now())
@@ -83,8 +83,8 @@ func (r *remoteLevels) apply(changes []wire.LevelChange, now time.Time) {
 	r.replaceLocked(inForce, now)
 }
 
-// look takes back what is over.
-func (r *remoteLevels) look() {
+// expire takes back what is over.
+func (r *remoteLevels) expire() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := time.Now()
@@ -97,12 +97,12 @@ func (r *remoteLevels) replaceLocked(inForce []remoteChange, now time.Time) {
 	}
 	before := r.inForce
 	r.inForce = inForce
-	if r.nextLook != nil {
-		r.nextLook.Stop()
+	if r.expiry != nil {
+		r.expiry.Stop()
 	}
 	if len(inForce) > 0 {
 		first := slices.MinFunc(inForce, func(a, b remoteChange) int { return a.end.Compare(b.end) })
-		r.nextLook = time.AfterFunc(first.end.Sub(now), r.look)
+		r.expiry = time.AfterFunc(first.end.Sub(now), r.expire)
 	}
 	begun, ended := missing(inForce, before), missing(before, inForce)
 	if len(begun)+len(ended) == 0 {

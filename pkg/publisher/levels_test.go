@@ -189,7 +189,7 @@ func TestLevelsOfSeveralCollectors(t *testing.T) {
 		holds(true, true)
 	}
 	r.apply([]wire.LevelChange{one}, now.Add(-2000*time.Second))
-	r.look()
+	r.expire()
 	holds(false, true)
 	r.apply([]wire.LevelChange{one, {ID: other.ID}}, now) // the other was reset while this worker was away
 	holds(true, false)

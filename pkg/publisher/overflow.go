@@ -22,11 +22,11 @@ import (
 // single acknowledgement do they all give up; from then on nobody waits, and each level has its share
 // of the buffer, as in mode shed from the beginning. The outage is over when half of the buffer is free.
 type overflow struct {
-	ring    *ring.Ring
-	block   bool
-	timeout time.Duration
-	diag    *slog.Logger
-	hurry   func() // has the sender send what there is
+	ring       *ring.Ring
+	block      bool
+	timeout    time.Duration
+	diag       *slog.Logger
+	wakeSender func() // has the sender send what there is
 
 	shedding atomic.Bool  // each level has its share; in mode shed always
 	outage   atomic.Bool  // from the first drop until all drops are told and there is room again
@@ -36,9 +36,9 @@ type overflow struct {
 	mu         sync.Mutex
 	queue      []*blockedCall // the oldest first
 	progress   time.Time      // when a call began to wait at an empty queue, or the last acknowledgement
-	patience   *time.Timer    // runs while there is a queue
+	timer      *time.Timer    // runs while there is a queue
 	closed     bool           // no call waits any more
-	told       ring.Stats     // at the last report of drops
+	reported   ring.Stats     // at the last report of drops
 	reportedAt time.Time
 }
 
@@ -49,8 +49,8 @@ type blockedCall struct {
 	done  chan error // its record is in the buffer, or dropped; an error as from put
 }
 
-func newOverflow(r *ring.Ring, cfg Config, hurry func()) *overflow {
-	o := &overflow{ring: r, block: cfg.Overflow == overflowBlock, timeout: cfg.BlockTimeout, diag: cfg.Diagnostics, hurry: hurry}
+func newOverflow(r *ring.Ring, cfg Config, wakeSender func()) *overflow {
+	o := &overflow{ring: r, block: cfg.Overflow == overflowBlock, timeout: cfg.BlockTimeout, diag: cfg.Diagnostics, wakeSender: wakeSender}
 	o.shedding.Store(!o.block)
 	return o
 }
@@ -87,17 +87,17 @@ func (o *overflow) put(level record.Level, body []byte) error {
 			return err
 		}
 		o.progress = time.Now()
-		if o.patience == nil {
-			o.patience = time.AfterFunc(o.timeout, o.giveUp)
+		if o.timer == nil {
+			o.timer = time.AfterFunc(o.timeout, o.onTimeout)
 		} else {
-			o.patience.Reset(o.timeout)
+			o.timer.Reset(o.timeout)
 		}
 	}
 	call := &blockedCall{level, body, make(chan error, 1)}
 	o.queue = append(o.queue, call)
 	o.blocked.Store(int32(len(o.queue)))
 	o.mu.Unlock()
-	o.hurry()
+	o.wakeSender()
 	return <-call.done
 }
 
@@ -146,8 +146,8 @@ func (o *overflow) admitLocked() {
 	o.blocked.Store(int32(len(o.queue)))
 }
 
-// giveUp ends all waits when nothing was acknowledged for as long as a call may wait.
-func (o *overflow) giveUp() {
+// onTimeout ends all waits when nothing was acknowledged for as long as a call may wait.
+func (o *overflow) onTimeout() {
 	o.mu.Lock()
 	left := o.timeout - time.Since(o.progress)
 	stuck := len(o.queue) > 0 && left <= 0
@@ -156,7 +156,7 @@ func (o *overflow) giveUp() {
 		o.outage.Store(true)
 		o.admitLocked()
 	} else if len(o.queue) > 0 {
-		o.patience.Reset(left)
+		o.timer.Reset(left)
 	}
 	o.mu.Unlock()
 	if stuck {
@@ -208,14 +208,14 @@ func (o *overflow) report() {
 	defer o.mu.Unlock()
 	over := o.ring.Fill() <= recoveredAt
 	now, stats := time.Now(), o.ring.Stats()
-	if stats.Drops() > o.told.Drops() {
+	if stats.Drops() > o.reported.Drops() {
 		if !over && now.Sub(o.reportedAt) < reportEvery {
 			return
 		}
-		if err := o.ring.Report(now, func(line *encode.Line) { appendDrops(line, stats, o.told) }); err != nil {
+		if err := o.ring.Report(now, func(line *encode.Line) { appendDrops(line, stats, o.reported) }); err != nil {
 			return // no room yet
 		}
-		o.told, o.reportedAt = stats, now
+		o.reported, o.reportedAt = stats, now
 	}
 	if over {
 		o.outage.Store(false)

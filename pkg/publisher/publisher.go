@@ -57,11 +57,11 @@ type Publisher struct {
 	flushes flushes
 	crash   bool // the runtime writes its last words beside the buffer file
 
-	closed  atomic.Bool
-	refused atomic.Uint64
-	up      atomic.Bool
-	warned  atomic.Bool // that nobody answers at NATS_URL
-	mute    atomic.Bool // an outage has lasted as long as a dying process waits: the next need not wait
+	closed     atomic.Bool
+	refused    atomic.Uint64
+	up         atomic.Bool
+	warned     atomic.Bool // that nobody answers at NATS_URL
+	longOutage atomic.Bool // an outage has lasted as long as a dying process waits: the next need not wait
 
 	// The goroutine that sends (sender.go).
 	sender *sender.Sender
@@ -138,7 +138,7 @@ func (p *Publisher) start() (err error) {
 		return err
 	}
 	p.full = min(p.cfg.Batch, p.cfg.Buffer/2)
-	p.over = newOverflow(p.ring, p.cfg, p.hurry)
+	p.over = newOverflow(p.ring, p.cfg, p.wakeSender)
 	to := p.target()
 	if p.cfg.Job != "" {
 		to.Diagnostics = natsconn.ExpectHandovers(to.Diagnostics)
@@ -154,7 +154,7 @@ func (p *Publisher) start() (err error) {
 	}
 	p.sender = link.Sender(p.ring)
 	p.sender.Size, p.sender.Timeout = p.cfg.Batch, p.cfg.ackTimeout
-	p.sender.Rejected, p.sender.OnNoAck = p.over.rejected, p.silent
+	p.sender.Rejected, p.sender.OnNoAck = p.over.rejected, p.onNoAck
 	p.sender.Discarded, p.sender.Alive = p.fallback.writeLine, true
 	p.crash = p.watchCrash()
 	go p.send(link, ready)
@@ -234,7 +234,7 @@ func (p *Publisher) store(level record.Level, body []byte, from origin) bool {
 		if from == lastCall {
 			p.flushNow()
 		} else if from == logCall && p.cfg.ofProcess && p.ring.Path() == "" {
-			p.secure(level, body)
+			p.confirm(level, body)
 		}
 	}
 	if level >= record.Error && from != relayed && p.cfg.AfterError != nil {

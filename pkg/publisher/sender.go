@@ -27,7 +27,7 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 		return
 	}
 	if err := ready(); err != nil { // after New has returned; the records stay in the buffer
-		p.complain("connect to NATS", err)
+		p.logError("connect to NATS", err)
 		<-p.closing
 		return
 	}
@@ -40,8 +40,8 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 	}
 	due := time.NewTimer(0) // the next message
 	defer due.Stop()
-	pulse := time.NewTicker(wire.HeartbeatEvery)
-	defer pulse.Stop()
+	heartbeat := time.NewTicker(wire.HeartbeatEvery)
+	defer heartbeat.Stop()
 	var gathered time.Time // when the fleet's interval is over
 	for faulty := false; ; {
 		p.over.report()
@@ -52,20 +52,20 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 		if !p.held() {
 			if !p.closed.Load() {
 				p.sender.KeepConnected()
-				if p.fleet.called.Swap(false) || p.fleet.deaf.Load() {
+				if p.fleet.called.Swap(false) || p.fleet.noRollCalls.Load() {
 					p.sender.Heartbeat()
 				}
-				p.rest(idle, pulse.C, p.hasWork)
+				p.sleep(idle, heartbeat.C, p.hasWork)
 			} else if p.over.seal() { // otherwise something came in between
 				p.ended = p.sender.End(p.abort) == nil
 				return
 			}
 			continue
 		}
-		p.rest(pacing, due.C, p.hurried)
+		p.sleep(pacing, due.C, p.mustSendNow)
 		if wait := time.Until(gathered); wait > 0 {
 			due.Reset(wait)
-			p.rest(gathering, due.C, func() bool { return p.urgent.Load() || p.hurried() })
+			p.sleep(gathering, due.C, func() bool { return p.urgent.Load() || p.mustSendNow() })
 		}
 		now := time.Now()
 		gathered = now.Add(p.fleet.interval(now))
@@ -79,7 +79,7 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 		if p.behind = released < admitted; released == before {
 			continue // to be sent in another way, or later
 		}
-		p.mute.Store(false)
+		p.longOutage.Store(false)
 		p.over.progressed()
 		if p.flushes.n.Load() > 0 {
 			p.flushes.progressed()
@@ -87,9 +87,9 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 	}
 }
 
-// rest ends when a caller wakes the sender, or with the timer. ready is asked once more behind the
+// sleep ends when a caller wakes the sender, or with the timer. ready is asked once more behind the
 // change of the state: a caller that came before it saw a sender that works.
-func (p *Publisher) rest(state int32, timer <-chan time.Time, ready func() bool) {
+func (p *Publisher) sleep(state int32, timer <-chan time.Time, ready func() bool) {
 	p.state.Store(state)
 	defer p.state.Store(working)
 	if ready() {
@@ -109,27 +109,27 @@ func (p *Publisher) held() bool {
 
 func (p *Publisher) hasWork() bool { return p.held() || p.over.outage.Load() || p.fleet.called.Load() }
 
-// hurried reports whether the next message goes at once.
-func (p *Publisher) hurried() bool {
+// mustSendNow reports whether the next message goes at once.
+func (p *Publisher) mustSendNow() bool {
 	return p.behind || p.closed.Load() || p.flushes.n.Load() > 0 || p.over.blocked.Load() > 0 || p.ring.Used() >= p.full
 }
 
 // appended wakes the sender, if it rests and has something to do now. Otherwise it costs one load.
 func (p *Publisher) appended() {
 	if state := p.state.Load(); state == idle || state != working && p.ring.UsedAbout() >= p.full {
-		p.hurry()
+		p.wakeSender()
 	}
 }
 
 // expedite has an error sent as soon as it would be in a small pool.
 func (p *Publisher) expedite() {
 	if p.urgent.Store(true); p.state.Load() == gathering {
-		p.hurry()
+		p.wakeSender()
 	}
 }
 
-// hurry wakes the sender, if it rests.
-func (p *Publisher) hurry() {
+// wakeSender wakes the sender, if it rests.
+func (p *Publisher) wakeSender() {
 	if state := p.state.Load(); state != working && p.state.CompareAndSwap(state, working) {
 		select {
 		case p.wake <- struct{}{}:

@@ -281,7 +281,7 @@ func (w *Writer) Sync() error {
 	w.mu.Lock()
 	w.split.Rest(w.line)
 	w.mu.Unlock()
-	ctx, cancel := w.p.lastChance()
+	ctx, cancel := w.p.exitFlushContext()
 	defer cancel()
 	return w.p.Flush(ctx)
 }
