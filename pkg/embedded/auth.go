@@ -36,13 +36,13 @@ import (
 //
 // Check is called by the server from many goroutines.
 type auth struct {
-	dir     string // the tokens
-	prefix  string
-	earlier []string            // prefixes that workers of earlier masters still use
-	stream  string              // "" in direct delivery
-	came    func(worker string) // called for each worker that is let in, with its name, before it can say anything
-	keys    join.Keys
-	address atomic.Pointer[net.TCPAddr] // on which the server listens
+	dir       string // the tokens
+	prefix    string
+	earlier   []string            // prefixes that workers of earlier masters still use
+	stream    string              // "" in direct delivery
+	onConnect func(worker string) // called for each worker that is let in, with its name, before it can say anything
+	keys      join.Keys
+	address   atomic.Pointer[net.TCPAddr] // on which the server listens
 
 	known sync.Map // tokens by worker, only for restore
 
@@ -62,7 +62,7 @@ type session struct {
 }
 
 func newAuth(dir, prefix string) *auth {
-	return &auth{dir: dir, prefix: prefix, came: func(string) {}, issued: map[string]bool{}, sessions: map[uint64]session{}}
+	return &auth{dir: dir, prefix: prefix, onConnect: func(string) {}, issued: map[string]bool{}, sessions: map[uint64]session{}}
 }
 
 // Check implements server.Authentication.
@@ -102,7 +102,7 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 		for _, prefix := range a.earlier {
 			own = append(own, prefix+".*."+worker)
 		}
-		a.came(name)
+		a.onConnect(name)
 		a.touch(worker, time.Now())
 		c.RegisterUser(&server.User{
 			Username: "worker " + worker,

@@ -18,9 +18,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// lookEvery is how often Close looks whether the workers' buffers are empty.
+// pollEvery is how often Close looks whether the workers' buffers are empty.
 // They are other processes: there is nothing to be woken by.
-const lookEvery = 10 * time.Millisecond
+const pollEvery = 10 * time.Millisecond
 
 // Close ends the master in an order in which nothing is cut off:
 //
@@ -69,7 +69,7 @@ func (m *Master) Close(ctx context.Context) error {
 // flush waits until what the buffers hold now is in the files and on the console.
 func (m *Master) flush(ctx context.Context) error {
 	buffers := m.buffers("")
-	ctx, stop := m.patient(ctx, func() uint64 { return delivered(buffers) + m.leftovers.delivered.Load() })
+	ctx, stop := m.progressContext(ctx, func() uint64 { return delivered(buffers) + m.leftovers.delivered.Load() })
 	defer stop()
 	m.awaitDelivery(ctx, buffers)
 	err := context.Cause(ctx)
@@ -106,13 +106,13 @@ func (m *Master) close(ctx context.Context) error {
 
 	// Workers that live on are acknowledged as well. They must not keep alive the wait for one that hangs, so
 	// that only the records that were there when Close was called count as progress.
-	waiting, stop := m.patient(ctx, func() uint64 { return delivered(buffers) + m.leftovers.delivered.Load() })
+	waiting, stop := m.progressContext(ctx, func() uint64 { return delivered(buffers) + m.leftovers.delivered.Load() })
 	m.awaitDelivery(waiting, buffers)
 	m.leftovers.finish(waiting) // before the publishers: a death stands behind what they hold
 	cause := context.Cause(waiting)
 	stop()
 
-	writing, stop := m.patient(ctx, m.admin.Progress)
+	writing, stop := m.progressContext(ctx, m.admin.Progress)
 	defer stop()
 	m.admin.StopInput(writing)
 	errs := []error{m.closePublishers(writing)}
@@ -140,15 +140,15 @@ func (m *Master) close(ctx context.Context) error {
 
 // awaitEnding waits for the last output of commands that have exited, and for which the caller has not waited.
 func (m *Master) awaitEnding(ctx context.Context) {
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
 	for m.ending.Load() > 0 && ctx.Err() == nil {
 		<-tick.C
 	}
 }
 
-// patient is a context for waiting as long as count grows, unless the caller has set a deadline.
-func (m *Master) patient(ctx context.Context, count func() uint64) (context.Context, context.CancelFunc) {
+// progressContext is a context for waiting as long as count grows, unless the caller has set a deadline.
+func (m *Master) progressContext(ctx context.Context, count func() uint64) (context.Context, context.CancelFunc) {
 	if _, bounded := ctx.Deadline(); bounded || m.closeTimeout < 0 {
 		return context.WithCancel(ctx)
 	}
@@ -193,7 +193,7 @@ func delivered(buffers []ring.Listed) (n uint64) {
 // awaitDelivery waits until what the buffers held is acknowledged, or ctx ends.
 func (m *Master) awaitDelivery(ctx context.Context, buffers []ring.Listed) {
 	m.leftovers.scanNow()
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
 	for _, b := range buffers {
 		for b.Remaining() > 0 {

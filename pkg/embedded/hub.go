@@ -56,25 +56,25 @@ func (s *natsServer) export(srv *server.Server) error {
 	return account.AddStreamImport(srv.GlobalAccount(), records, "")
 }
 
-// hubPatience is how long the hub may be away before the diagnostics say so.
-const hubPatience = 5 * time.Second
+// hubCheckEvery is how long the hub may be away before the diagnostics say so.
+const hubCheckEvery = 5 * time.Second
 
 // watchHub tells when the hub is away and when it is back, until ctx ends.
 func (m *Master) watchHub(ctx context.Context) {
-	tick := time.NewTicker(hubPatience)
+	tick := time.NewTicker(hubCheckEvery)
 	defer tick.Stop()
-	for away := false; ; {
+	for down := false; ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
-		was, reason := away, m.server.hubProblem()
-		away = reason != ""
+		was, reason := down, m.server.hubProblem()
+		down = reason != ""
 		switch {
-		case away && !was:
+		case down && !was:
 			m.cfg.Diagnostics.Warn("the hub is away: its readers miss what is logged now, the log files do not", "reason", reason)
-		case was && !away:
+		case was && !down:
 			m.cfg.Diagnostics.Info("the hub is back")
 		}
 	}

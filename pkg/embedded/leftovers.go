@@ -47,7 +47,7 @@ type leftovers struct {
 	orphans   orphans
 
 	mu         sync.Mutex
-	met        []ring.Listed  // of workers that have connected, not looked at yet
+	connected  []ring.Listed  // of workers that have connected, not looked at yet
 	exits      []note         // from Exited, likewise
 	supervised map[int]string // workers whose exit will be reported, by process id
 	crashes    []string       // files with crash outputs of masters
@@ -104,12 +104,12 @@ func (l *leftovers) start() {
 	go l.watch(ctx)
 }
 
-// meet notes which runs a worker has that is connecting. A short one may be over, and its buffer file removed, before the
+// onConnect notes which runs a worker has that is connecting. A short one may be over, and its buffer file removed, before the
 // next scan.
-func (l *leftovers) meet(name string) {
+func (l *leftovers) onConnect(name string) {
 	now := l.m.buffers(strings.TrimSuffix(ring.FileName(record.Identity{Worker: name}), ring.Suffix))
 	l.mu.Lock()
-	l.met = append(l.met, now...)
+	l.connected = append(l.connected, now...)
 	l.mu.Unlock()
 }
 
@@ -163,14 +163,14 @@ func (l *leftovers) watch(ctx context.Context) {
 // scan looks which buffers are there, delivers those of the dead, and takes over the calls of Exited. In this order a
 // process that has ended is known by its run.
 func (l *leftovers) scan(ctx context.Context) {
-	now, there := time.Now(), l.m.buffers("")
+	now, present := time.Now(), l.m.buffers("")
 	l.mu.Lock()
-	met, exits := l.met, l.exits
-	l.met, l.exits = nil, nil
+	connected, exits := l.connected, l.exits
+	l.connected, l.exits = nil, nil
 	l.scanned, l.awaited = now, maps.Clone(l.supervised)
 	l.mu.Unlock()
 	exits = append(exits, l.filedExits()...)
-	for _, b := range slices.Concat(there, met) {
+	for _, b := range slices.Concat(present, connected) {
 		w := l.worker(b.Info.Identity, b.Info.PID)
 		w.seen, w.fields, w.buffer = now, b.Info.Fields, b.Path
 	}
@@ -187,12 +187,12 @@ func (l *leftovers) scan(ctx context.Context) {
 
 // filedExits returns the exits that jobs which share the directory have reported since the last scan.
 func (l *leftovers) filedExits() []note {
-	there := map[string]bool{}
+	present := map[string]bool{}
 	notes := l.notes.load(func(id string) bool {
-		there[id] = true
+		present[id] = true
 		return wire.JobOf(id) != "" && !l.filed[id]
 	})
-	l.filed = there
+	l.filed = present
 	return slices.DeleteFunc(notes, func(n note) bool { return n.Exit == nil })
 }
 

@@ -92,7 +92,7 @@ func Start(ctx context.Context, cfg Config) (*Master, error) {
 	m.auth = newAuth(m.state.tokens(), cfg.Prefix)
 	m.auth.keys = m.state.keys()
 	m.leftovers = newLeftovers(m)
-	m.auth.came = m.leftovers.meet
+	m.auth.onConnect = m.leftovers.onConnect
 	if cfg.Share {
 		err = m.share(ctx)
 	} else {

@@ -142,7 +142,7 @@ func (m *Master) standBy(ctx context.Context) {
 	defer close(m.standby.done)
 	failures := backoff.Backoff{First: 2 * standbyEvery, Max: 2 * time.Second}
 	var failing time.Time
-	told := false
+	warned := false
 	hurry, longest := m.standby.hurry, standbyAtMost
 	for pause := standbyEvery; ; {
 		select {
@@ -170,9 +170,9 @@ func (m *Master) standBy(ctx context.Context) {
 			failing = time.Now()
 			failures.Reset()
 		}
-		if !told && time.Since(failing) > portGrace {
+		if !warned && time.Since(failing) > portGrace {
 			m.given.warnings().Warn("cannot take over the log directory; retrying", "error", err)
-			told = true
+			warned = true
 		}
 		pause = failures.Jittered()
 	}
@@ -186,7 +186,7 @@ func (m *Master) newRun() string { return wire.InJob(m.job, wire.NewRun()) }
 func (m *Master) closeStandby(ctx context.Context) (leads bool, err error) {
 	close(m.standby.hurry)
 	buffers := m.ownBuffers()
-	ctx, stop := m.patient(ctx, func() uint64 { return delivered(buffers) })
+	ctx, stop := m.progressContext(ctx, func() uint64 { return delivered(buffers) })
 	defer stop()
 	err = m.closePublishers(ctx)
 	m.awaitDelivery(ctx, buffers)
