@@ -27,14 +27,14 @@ type dirReader struct {
 	cancel func()
 
 	// Owned by the loop under way.
-	job       string // with UntilEnd: its ID, which later loops keep
-	match     *filter.Matcher
-	hints     *filter.Hints // nil once a record has matched, or they were given
-	tail      jsonline.TailScanner
-	wholeRuns bool            // the file gets every record of a run, so a seq that it lacks is a gap
-	said      map[string]bool // caveats, which come once
-	saidHere  map[string]bool // notes since the last record, which the next loop meets again
-	current   step            // the line that is being yielded, or on which the last loop was left
+	job          string // with UntilEnd: its ID, which later loops keep
+	match        *filter.Matcher
+	hints        *filter.Hints // nil once a record has matched, or they were given
+	tail         jsonline.TailScanner
+	wholeRuns    bool            // the file gets every record of a run, so a seq that it lacks is a gap
+	reported     map[string]bool // caveats, which come once
+	reportedHere map[string]bool // notes since the last record, which the next loop meets again
+	current      step            // the line that is being yielded, or on which the last loop was left
 }
 
 func (c Config) waitsForLog() bool { return c.Follow && !c.UntilEnd }
@@ -71,7 +71,7 @@ func newDirReader(cfg Config) (*dirReader, error) {
 		return nil, err
 	}
 	d := &dirReader{cfg: cfg, match: newMatcher(cfg), hints: filter.NewHints(cfg.filter()),
-		said: map[string]bool{}, saidHere: map[string]bool{}}
+		reported: map[string]bool{}, reportedHere: map[string]bool{}}
 	if d.at, err = openCheckpoint(cfg, source.Dir); err != nil {
 		return nil, err
 	}
@@ -124,7 +124,7 @@ func (d *dirReader) read(ctx context.Context, out deliver) error {
 	o := source.Output
 	d.wholeRuns = o.Lacks() == "" && !strings.Contains(o.Path, "{logger}") && (o.Main || source.Name == layout.DefaultLog)
 	for _, caveat := range []string{source.Lacks(), source.Strays(), source.Shortened()} {
-		if err := out.once(d.said, caveat); err != nil {
+		if err := out.once(d.reported, caveat); err != nil {
 			return err
 		}
 	}
@@ -152,7 +152,7 @@ func (d *dirReader) read(ctx context.Context, out deliver) error {
 	if err := d.explain(ctx, source); err != nil {
 		return err
 	}
-	return out.once(d.said, source.Undelivered())
+	return out.once(d.reported, source.Undelivered())
 }
 
 // explain warns, as the commands do, of values that a condition could not compare and of names that no record has.
@@ -177,8 +177,8 @@ func (d *dirReader) locate(ctx context.Context) (reader.Source, error) {
 		if !d.cfg.waitsForLog() || !errors.Is(err, reader.ErrNoLog) {
 			return source, err
 		}
-		if waiting := "waiting for the log"; !d.said[waiting] {
-			d.said[waiting] = true
+		if waiting := "waiting for the log"; !d.reported[waiting] {
+			d.reported[waiting] = true
 			d.cfg.Diagnostics.Warn(waiting, "dir", d.cfg.Dir)
 		}
 		select {
@@ -190,20 +190,20 @@ func (d *dirReader) locate(ctx context.Context) (reader.Source, error) {
 }
 
 // once yields a note as a gap, unless it is empty or was said.
-func (out deliver) once(said map[string]bool, note string) error {
-	if note == "" || said[note] {
+func (out deliver) once(reported map[string]bool, note string) error {
+	if note == "" || reported[note] {
 		return nil
 	}
-	said[note] = true
+	reported[note] = true
 	return out(record.Record{}, &Gap{Err: errors.New(note)})
 }
 
 func (d *dirReader) found(f reader.Found, out deliver) (err error) {
 	if f.Missed != "" {
 		d.at.noteBreak()
-		return out.once(d.saidHere, f.Missed)
+		return out.once(d.reportedHere, f.Missed)
 	}
-	clear(d.saidHere)
+	clear(d.reportedHere)
 	if !d.tail.Scan(f.Line) {
 		d.tail = jsonline.TailScanner{}
 	}

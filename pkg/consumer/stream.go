@@ -84,7 +84,7 @@ func (s *stream) reconnected(nc *nats.Conn) {
 
 // start waits for server and stream and begins reading.
 func (s *stream) start(ctx context.Context) error {
-	var told string
+	var lastLogged string
 	for {
 		err := s.open(ctx, false)
 		if err == nil {
@@ -99,9 +99,9 @@ func (s *stream) start(ctx context.Context) error {
 		if !wait || ctx.Err() != nil || s.nc.IsClosed() {
 			return errors.Join(err, ctx.Err())
 		}
-		if text := err.Error(); text != told {
+		if text := err.Error(); text != lastLogged {
 			s.cfg.Diagnostics.Warn("the stream cannot be read yet", "stream", s.cfg.Stream, "error", err)
-			told = text
+			lastLogged = text
 		}
 		select {
 		case <-time.After(retryAfter):
@@ -116,15 +116,15 @@ const noLeader = 10008
 
 // discover reads the streams of collectors that are added later.
 func (s *stream) discover() {
-	told := ""
+	lastLogged := ""
 	for {
 		select {
 		case <-time.After(retryAfter):
 		case <-s.life.Done():
 			return
 		}
-		if err := s.open(s.life, true); err != nil && s.life.Err() == nil && s.nc.IsConnected() && err.Error() != told {
-			told = err.Error()
+		if err := s.open(s.life, true); err != nil && s.life.Err() == nil && s.nc.IsConnected() && err.Error() != lastLogged {
+			lastLogged = err.Error()
 			s.cfg.Diagnostics.Warn("cannot look for the streams of other collectors; retrying", "stream", s.cfg.Stream, "error", err)
 		}
 	}

@@ -131,14 +131,14 @@ func (f *feed) checkpoint(ctx context.Context, taken runSeq) error {
 		read = min(read, f.head.seq-1)
 	}
 	f.got = max(f.got, read)
-	unheard := f.purged > 0 || f.changed != ""
+	unreported := f.purged > 0 || f.changed != ""
 	f.mu.Unlock()
 
 	config := info.Config
 	config.Metadata = map[string]string{}
 	maps.Copy(config.Metadata, info.Config.Metadata)
 	// Asked last: a record counts as uncommitted before its message is finished.
-	if read > saved && !unheard && !f.of.uncommitted.Load() {
+	if read > saved && !unreported && !f.of.uncommitted.Load() {
 		config.Metadata[streams.CheckpointKey] = strconv.FormatUint(read, 10)
 	}
 	if taken.run != "" {

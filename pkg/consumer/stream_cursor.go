@@ -135,8 +135,8 @@ func (f *feed) ephemeral(ctx context.Context, info *jetstream.StreamInfo, c jets
 	return f.stream.CreateConsumer(ctx, c)
 }
 
-// A misfitError says that a durable consumer exists with other settings. Retrying does not help.
-type misfitError struct{ error }
+// A mismatchError says that a durable consumer exists with other settings. Retrying does not help.
+type mismatchError struct{ error }
 
 // resume finds the durable consumer, or creates it.
 func (f *feed) resume(ctx context.Context, from origin) (jetstream.Consumer, error) {
@@ -165,9 +165,9 @@ func (f *feed) resume(ctx context.Context, from origin) (jetstream.Consumer, err
 	info := c.CachedInfo()
 	switch have := info.Config; {
 	case have.AckPolicy != jetstream.AckExplicitPolicy || alone && have.MaxAckPending != 1:
-		return nil, misfitError{fmt.Errorf("consumer %s was not made by logbraid in this way: it acknowledges differently; take another name, or delete it", info.Name)}
+		return nil, mismatchError{fmt.Errorf("consumer %s was not made by logbraid in this way: it acknowledges differently; take another name, or delete it", info.Name)}
 	case have.FilterSubject != f.subject:
-		return nil, misfitError{fmt.Errorf("consumer %s reads %q, not %q: take another name, or delete it", info.Name, have.FilterSubject, f.subject)}
+		return nil, mismatchError{fmt.Errorf("consumer %s reads %q, not %q: take another name, or delete it", info.Name, have.FilterSubject, f.subject)}
 	case have.InactiveThreshold > 0 && from.first:
 		f.of.cfg.Diagnostics.Warn("the server forgets this consumer's position when it is away for longer than the stream's inactive_threshold",
 			"consumer", info.Name, "inactive_threshold", have.InactiveThreshold)
@@ -178,7 +178,7 @@ func (f *feed) resume(ctx context.Context, from origin) (jetstream.Consumer, err
 // reattach replaces a cursor that has failed. It waits for the server and the stream; an error is final.
 func (f *feed) reattach(old *cursor) (*cursor, error) {
 	old.end()
-	told := ""
+	lastLogged := ""
 	pause := backoff.Backoff{First: retryAfter / 20, Max: retryAfter}
 	for {
 		select {
@@ -196,13 +196,13 @@ func (f *feed) reattach(old *cursor) (*cursor, error) {
 			return nil, errClosed
 		case f.of.nc.IsClosed():
 			return nil, errors.Join(nats.ErrConnectionClosed, f.of.nc.LastError())
-		case errors.As(err, new(misfitError)), errors.Is(err, jetstream.ErrStreamNotFound) && len(f.of.allFeeds()) > 1:
+		case errors.As(err, new(mismatchError)), errors.Is(err, jetstream.ErrStreamNotFound) && len(f.of.allFeeds()) > 1:
 			return nil, err
 		case !errors.Is(err, streams.ErrDoubted):
 			f.locator.Reset()
 		}
-		if err.Error() != told && f.of.nc.IsConnected() {
-			told = err.Error()
+		if err.Error() != lastLogged && f.of.nc.IsConnected() {
+			lastLogged = err.Error()
 			f.of.cfg.Diagnostics.Warn("the stream cannot be read; retrying", "stream", f.name, "error", err)
 		}
 	}

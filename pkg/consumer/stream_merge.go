@@ -15,8 +15,8 @@ import (
 // resent. So messages are taken by the time they were stored, and a batch that does not continue its run waits until
 // no other stream has anything older. A handover pauses for longer than the servers' clocks may differ.
 
-// mergePatience is how long a stream that does not deliver holds up the others.
-const mergePatience = 30 * time.Second
+// mergeTimeout is how long a stream that does not deliver holds up the others.
+const mergeTimeout = 30 * time.Second
 
 // next returns the next part, of the next message where the last has been taken. Only the reader calls it.
 func (s *stream) next(ctx context.Context) (part, error) {
@@ -42,7 +42,7 @@ func (s *stream) next(ctx context.Context) (part, error) {
 			}
 			if held.IsZero() {
 				held = time.Now()
-			} else if time.Since(held) > mergePatience {
+			} else if time.Since(held) > mergeTimeout {
 				s.take(c)
 				return part{gap: &Gap{Err: fmt.Errorf("a stream does not deliver: earlier records on %s may be missed", c.head.subject)}}, nil
 			}

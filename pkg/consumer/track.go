@@ -165,14 +165,14 @@ func (t *tracker) admit(r *run, b wire.Batch, m message) error {
 			lines = bytes.Clone(lines) // the rest of what was decoded may be a thousand times that
 		}
 	}
-	told := b.Dropped - r.dropped
+	reported := b.Dropped - r.dropped
 	first := max(b.First, r.last+1)
 	holes := b.Last - (first - 1) - uint64(n)
-	if told < holes {
+	if reported < holes {
 		return errBackward // between the lines of one batch only drops can be missing
 	}
 	if gap := first - 1 - r.last; gap > 0 && r.wanted {
-		dropped := min(told-holes, gap)
+		dropped := min(reported-holes, gap)
 		t.emit(part{from: r, gap: &Gap{Identity: r.id, First: r.last + 1, Last: first - 1, Missed: gap - dropped, Dropped: dropped}})
 	}
 	r.last, r.dropped, r.ended = b.Last, b.Dropped, b.End
