@@ -223,7 +223,8 @@ func appendSeconds(dst []byte, d time.Duration) []byte {
 		dst, ns = append(dst, '-'), -ns
 	}
 	dst = strconv.AppendUint(dst, ns/1e9, 10)
-	if ns %= 1e9; ns == 0 {
+	ns %= 1e9
+	if ns == 0 {
 		return dst
 	}
 	var buf [10]byte
@@ -377,7 +378,8 @@ func (l *Line) Finish(max int) []byte {
 	if l.foreign {
 		l.buf = append(l.buf, `,"foreign":true`...)
 	}
-	if max -= TailRoom; len(l.buf) > max && len(l.buf) > minBody {
+	max -= TailRoom
+	if len(l.buf) > max && len(l.buf) > minBody {
 		l.cut = cutBody(l.cut[:0], l.buf, max)
 		l.buf, l.cut = l.cut, l.buf
 	}
