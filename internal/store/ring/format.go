@@ -193,7 +193,8 @@ func decodeInfo(page []byte) (Info, error) {
 	case versionUnlimited:
 		i.Unlimited = true
 	case 2, 3:
-		if i.otherSums = true; v == 2 {
+		i.otherSums = true
+		if v == 2 {
 			rest, names = rest[8:], names[:4]
 		} else if le.Uint16(page[namesAt-2:]) > maxNames { // no length, but the app's first letters
 			names = names[:5]

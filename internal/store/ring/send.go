@@ -59,7 +59,8 @@ func (r *Ring) Release(last uint64) (n int) {
 	for {
 		next := r.firstBeyond(oldest, end, func(s slot) bool { return s.seq > last })
 		n += int(next - oldest)
-		if oldest = r.skipBad(next, end); oldest == next {
+		oldest = r.skipBad(next, end)
+		if oldest == next {
 			break
 		}
 	}
@@ -100,7 +101,8 @@ func (r *Ring) Held(after uint64) iter.Seq2[uint64, []byte] {
 	return func(yield func(uint64, []byte) bool) {
 		var line []byte
 		for until := r.Stats().Last; after < until; {
-			if after, line = r.copyNext(after, line[:0]); after == 0 || !yield(after, line) {
+			after, line = r.copyNext(after, line[:0])
+			if after == 0 || !yield(after, line) {
 				return
 			}
 		}
@@ -122,7 +124,8 @@ func (r *Ring) copyNext(after uint64, dst []byte) (seq uint64, line []byte) {
 				return s.seq, append(dst, in.data[s.off:s.off+s.len]...)
 			}
 		}
-		if in, end = r.newest(), r.get(numTail); in.data == nil {
+		in, end = r.newest(), r.get(numTail)
+		if in.data == nil {
 			break
 		}
 	}
