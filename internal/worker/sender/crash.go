@@ -69,7 +69,8 @@ func crashMessage(text string) string {
 	if !isGoroutine && first != "runtime stack:" {
 		return first
 	}
-	if _, state, _ = strings.Cut(state, "["); isGoroutine && !strings.HasPrefix(state, "running") {
+	_, state, _ = strings.Cut(state, "[")
+	if isGoroutine && !strings.HasPrefix(state, "running") {
 		// Nobody was running: the scheduler itself has found that nobody can.
 		return "fatal error: all goroutines are asleep - deadlock!"
 	}

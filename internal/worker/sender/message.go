@@ -50,7 +50,8 @@ func (s *Sender) deliver(out *outgoing, tries int, stop <-chan struct{}) (wire.A
 		}
 		s.OnNoAck(time.Since(s.waiting))
 		if d.probe {
-			if s.window.outage(); d.shrinks() {
+			s.window.outage()
+			if d.shrinks() {
 				return wire.Ack{}, errSmaller
 			}
 		}
@@ -105,7 +106,8 @@ func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error)
 			}
 		case <-d.timer.C:
 			// One message may get lost. After two, a subscriber that never answers may hide that there is no collector.
-			if d.unanswered++; d.unanswered > 1 {
+			d.unanswered++
+			if d.unanswered > 1 {
 				d.probe = true
 			}
 			return wire.Ack{}, false, nil
@@ -134,7 +136,8 @@ func (d *delivery) handleReply(m *nats.Msg) (a wire.Ack, done bool) {
 	case a.Kind == wire.AckCommitted:
 		return a, b.End && a.Seq >= b.Last
 	case a.Kind == wire.AckReject:
-		if d.tries--; d.tries <= 0 {
+		d.tries--
+		if d.tries <= 0 {
 			return a, true
 		}
 	}

@@ -138,7 +138,8 @@ func (s *Sender) pack(b wire.Batch, lines []byte) *outgoing {
 	payload := lines
 	if s.compress {
 		block, worth := compress.Encode(s.block, lines)
-		if s.block = block; worth {
+		s.block = block
+		if worth {
 			b.Enc, payload = wire.S2, block
 		}
 	}
