@@ -122,7 +122,8 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 				}
 				return
 			}
-			if c.now = p; p.gap != nil && !yield(record.Record{}, p.gap) {
+			c.now = p
+			if p.gap != nil && !yield(record.Record{}, p.gap) {
 				return
 			}
 		}

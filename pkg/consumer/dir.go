@@ -138,7 +138,8 @@ func (d *dirReader) read(ctx context.Context, out deliver) error {
 		Job: cmp.Or(d.job, d.cfg.Job), UntilEnd: d.cfg.UntilEnd, Committed: true, From: d.at.Cursor, SkipTo: d.cfg.Since, Sift: d.cfg.filter(),
 	}
 	if req.From.Head != 0 {
-		if req.SkipTo = (time.Time{}); req.Job == "last" {
+		req.SkipTo = time.Time{}
+		if req.Job == "last" {
 			req.Job = "" // which may be another one by now
 		}
 	}

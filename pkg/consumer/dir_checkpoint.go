@@ -177,7 +177,8 @@ func (c *checkpoint) hold() bool {
 func (c *checkpoint) release() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.holders--; c.path == "" {
+	c.holders--
+	if c.path == "" {
 		return nil
 	}
 	if c.holders > 0 {

@@ -156,7 +156,8 @@ func (s *stream) open(ctx context.Context, late bool) error {
 		added = append(added, st)
 		if durable := s.cfg.Durable + s.cfg.Group; durable != "" && !late && len(names) > 1 && len(s.allFeeds()) == 0 {
 			_, err := st.Consumer(ctx, durable)
-			if late = err == nil; !late && !errors.Is(err, jetstream.ErrConsumerNotFound) { // it resumes: a stream without it is newer
+			late = err == nil
+			if !late && !errors.Is(err, jetstream.ErrConsumerNotFound) { // it resumes: a stream without it is newer
 				return err
 			}
 		}

@@ -161,7 +161,8 @@ func (t *tracker) admit(r *run, b wire.Batch, m message) error {
 	}
 	lines, n := m.data, b.Count
 	if b.First <= r.last {
-		if lines, n = wire.LinesAfter(m.data, r.last); b.Enc != "" {
+		lines, n = wire.LinesAfter(m.data, r.last)
+		if b.Enc != "" {
 			lines = bytes.Clone(lines) // the rest of what was decoded may be a thousand times that
 		}
 	}
