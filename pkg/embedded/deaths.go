@@ -127,7 +127,8 @@ func (l *leftovers) report(ctx context.Context, last bool) {
 		case w.exit == nil && !last && since <= exitWait:
 			return false
 		}
-		if failed = l.write(ctx, w); failed != nil {
+		failed = l.write(ctx, w)
+		if failed != nil {
 			return false
 		}
 		// The exit first: left alone it would become a second record, while the other note gives the same one again.

@@ -73,7 +73,8 @@ func (m *Master) stillShared() bool {
 	if ofProcess.master != m {
 		return false
 	}
-	if ofProcess.users--; ofProcess.users > 0 {
+	ofProcess.users--
+	if ofProcess.users > 0 {
 		return true
 	}
 	ofProcess.master = nil
@@ -103,7 +104,8 @@ func load(environ []string) (variables, error) {
 	loaded := settings.Load(settings.Source{Environ: environ}, &env)
 	env.Worker.NATS = natsconn.Config{} // the master tells them where it is
 	if host, port, err := env.Master.listen(); err == nil {
-		if env.Master.Port = port; host == "" {
+		env.Master.Port = port
+		if host == "" {
 			env.Master.Listen = ""
 		}
 	}

@@ -16,7 +16,8 @@ import (
 // hubServers reads Config.Hub. The error does not show the password in it.
 func hubServers(text string) (urls []*url.URL, err error) {
 	for part := range strings.SplitSeq(text, ",") {
-		if part = strings.TrimSpace(part); part == "" {
+		part = strings.TrimSpace(part)
+		if part == "" {
 			continue
 		}
 		u, err := url.Parse(part)

@@ -31,7 +31,8 @@ func (c Config) listen() (host string, port int, err error) {
 	if err == nil && host != "" {
 		err = join.CheckAddress(net.JoinHostPort(host, "1"))
 	}
-	if port = cmp.Or(c.Port, port); err != nil || port < 0 || port > 65535 {
+	port = cmp.Or(c.Port, port)
+	if err != nil || port < 0 || port > 65535 {
 		return "", 0, problem.Problem{Setting: "LOGBRAID_LISTEN", Value: cmp.Or(c.Listen, strconv.Itoa(port)), Reason: "not a TCP port, or HOST:PORT", Example: "10.0.0.5:4222"}
 	}
 	if host == "localhost" {

@@ -229,7 +229,8 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 	srv.Start()
 	why := reasons.fatal()
 	if why == "" && !srv.ReadyForConnections(readyTimeout) {
-		if why = reasons.fatal(); why == "" {
+		why = reasons.fatal()
+		if why == "" {
 			why = fmt.Sprintf("not ready after %s", readyTimeout)
 		}
 	}
