@@ -96,7 +96,8 @@ func SetDefault(p *Publisher) {
 		last.shared.users.Store(0)
 	}
 	ofProcess.implicit.Store(false)
-	if ofProcess.pub = p; p == nil {
+	ofProcess.pub = p
+	if p == nil {
 		return
 	}
 	p.shared.adopter.Store(nil)

@@ -42,7 +42,8 @@ func (p *Publisher) Flush(ctx context.Context) error {
 	if p.closed.Load() && p.shared.users.Load() == 0 {
 		return ErrClosed
 	}
-	if p = p.current(); p.console != nil {
+	p = p.current()
+	if p.console != nil {
 		return nil
 	}
 	return p.unacked(p.flushes.wait(ctx, p.done, p.wakeSender, p.ring.Progress))
@@ -52,7 +53,8 @@ func (p *Publisher) unacked(left uint64, cause error) error {
 	err := &UnackedError{Records: left, Rejected: p.ring.Rejected()}
 	switch {
 	case left > 0:
-		if err.cause = cause; p.ring.Durable() {
+		err.cause = cause
+		if p.ring.Durable() {
 			err.Kept = p.ring.Path()
 		}
 		if refusal := p.sender.Refusal(); refusal != nil && cause != nil {
@@ -68,7 +70,8 @@ func (p *Publisher) unacked(left uint64, cause error) error {
 
 // flushNow is Flush for a process that may be about to end.
 func (p *Publisher) flushNow() {
-	if p = p.current(); p.closed.Load() {
+	p = p.current()
+	if p.closed.Load() {
 		return
 	}
 	ctx, cancel := p.exitFlushContext()

@@ -57,7 +57,8 @@ func (c composite) MarshalJSON() ([]byte, error) { return []byte(c), nil }
 func (f replacer) attr(groups []string, key string, v slog.Value) (slog.Attr, bool) {
 	given := givenKey(key)
 	a := f(groups, slog.Attr{Key: given, Value: v})
-	if a.Value = a.Value.Resolve(); a.Equal(slog.Attr{}) {
+	a.Value = a.Value.Resolve()
+	if a.Equal(slog.Attr{}) {
 		return a, false
 	}
 	if given != key && a.Key == given { // a rule may also name the key as it stands in the log

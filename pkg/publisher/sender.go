@@ -76,7 +76,8 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 			return
 		}
 		_, released := p.ring.Progress()
-		if p.behind = released < admitted; released == before {
+		p.behind = released < admitted
+		if released == before {
 			continue // to be sent in another way, or later
 		}
 		p.longOutage.Store(false)
@@ -123,7 +124,8 @@ func (p *Publisher) appended() {
 
 // expedite has an error sent as soon as it would be in a small pool.
 func (p *Publisher) expedite() {
-	if p.urgent.Store(true); p.state.Load() == gathering {
+	p.urgent.Store(true)
+	if p.state.Load() == gathering {
 		p.wakeSender()
 	}
 }

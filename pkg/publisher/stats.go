@@ -33,7 +33,8 @@ type Drop struct {
 
 // Stats can be called at any time, also after Close.
 func (p *Publisher) Stats() Stats {
-	if p = p.current(); p.console != nil {
+	p = p.current()
+	if p.console != nil {
 		n := p.console.count()
 		return Stats{Logged: n, Acked: n, Refused: p.refused.Load()}
 	}

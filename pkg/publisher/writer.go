@@ -99,7 +99,10 @@ func (w *Writer) Write(b []byte) (n int, err error) {
 		defer w.mu.Unlock()
 		if w.split.Idle() && w.isIndentedObject(b) {
 			w.line(b, 0)
-		} else if w.split.Feed(b, w.line); err != nil {
+			return len(b), err
+		}
+		w.split.Feed(b, w.line)
+		if err != nil {
 			w.split.Rest(w.line)
 		}
 		return len(b), err
