@@ -96,7 +96,7 @@ func (r *Ring) Remove() error {
 func SetAside(path string) (string, error) {
 	name := path + damagedSuffix
 	if err := filesystem.Rename(path, name); err != nil {
-		return "", fmt.Errorf("set damaged buffer file aside: %w", err)
+		return "", fmt.Errorf("rename damaged buffer file: %w", err)
 	}
 	return name, nil
 }

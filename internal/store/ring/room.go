@@ -78,7 +78,7 @@ func attempt(f func()) (err error) {
 		case fullDisk:
 			err = v.error
 		case interface{ Addr() uintptr }: // of the page that cannot be written
-			err = errors.New("a page of it cannot be written: the disk may be full")
+			err = errors.New("cannot write a mapped page: the disk may be full")
 		default:
 			panic(v)
 		}
