@@ -130,7 +130,7 @@ func (c Config) problems() problem.List {
 	}
 	for _, n := range []struct{ name, value string }{{"Group", c.Group}, {"Durable", c.Durable}} {
 		if n.value != "" && wire.Token(n.value) != n.value {
-			l.Add(n.name, n.value, "is no name: letters, digits, - and _", "errors")
+			l.Add(n.name, n.value, "must consist of letters, digits, - and _", "errors")
 		}
 	}
 	for _, text := range c.Where {
@@ -162,7 +162,7 @@ func (c Config) problems() problem.List {
 		l.Add("Durable", "", "must be set for ManualCommit", "indexer")
 	}
 	if c.Group != "" && c.Durable != "" {
-		l.Add("Durable", c.Durable, "set together with Group, which has a place of its own: keep one", "")
+		l.Add("Durable", c.Durable, "cannot be combined with Group, which keeps its own position", "")
 	}
 	return l
 }

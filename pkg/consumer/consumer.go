@@ -16,7 +16,7 @@ import (
 
 var (
 	errClosed = errors.New("consumer is closed")
-	errBusy   = errors.New("consumer is being read already: one loop at a time")
+	errBusy   = errors.New("consumer is already being read: only one loop may run at a time")
 )
 
 // A source delivers parts in order. next is called by one reader at a time; close by anyone, and
@@ -152,7 +152,7 @@ func (c *Consumer) Commit(ctx context.Context) (err error) {
 		return errors.New("commit: Config.Durable is not set")
 	}
 	if !c.reading.TryLock() {
-		return errors.New("commit: a loop is running beside this call; commit in its body, or between two loops")
+		return errors.New("commit: a loop is running concurrently; commit in its body, or between two loops")
 	}
 	defer c.reading.Unlock()
 	switch {

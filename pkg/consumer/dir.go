@@ -17,7 +17,7 @@ import (
 )
 
 // errLeft ends the reading when the caller has left the loop.
-var errLeft = errors.New("the loop was left")
+var errLeft = errors.New("the caller stopped iterating")
 
 // A dirReader reads a log directory. Each loop opens the files anew, at the checkpoint.
 type dirReader struct {

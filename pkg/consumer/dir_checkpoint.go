@@ -73,7 +73,7 @@ func openCheckpoint(cfg Config, logDir string) (*checkpoint, error) {
 		locked, err = c.lock.TryLock()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("keep the checkpoint of %q: %w; set Config.StateDir to a directory that this user can write", cfg.Durable, err)
+		return nil, fmt.Errorf("open the checkpoint of %q: %w; set Config.StateDir to a directory that this user can write", cfg.Durable, err)
 	} else if !locked {
 		return nil, fmt.Errorf("durable consumer %q is in use by another reader", cfg.Durable)
 	}

@@ -121,7 +121,7 @@ func (d *direct) hooks(refused chan<- error) natsconn.Hooks {
 			d.mu.Lock()
 			defer d.mu.Unlock()
 			if !d.since.IsZero() {
-				d.queue.push(part{gap: &Gap{Err: fmt.Errorf("not connected for %s: what was published meanwhile was not seen", time.Since(d.since).Round(time.Millisecond))}})
+				d.queue.push(part{gap: &Gap{Err: fmt.Errorf("not connected for %s: records published in that time were missed", time.Since(d.since).Round(time.Millisecond))}})
 			}
 			d.since = time.Time{}
 		},
@@ -144,7 +144,7 @@ func (d *direct) receive(m *nats.Msg) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if n, err := m.Sub.Dropped(); err == nil && n > d.dropped[m.Sub] {
-		d.queue.push(part{gap: &Gap{Err: fmt.Errorf("%d messages were left unread", n-d.dropped[m.Sub])}})
+		d.queue.push(part{gap: &Gap{Err: fmt.Errorf("%d messages were dropped because this consumer was too slow", n-d.dropped[m.Sub])}})
 		d.dropped[m.Sub] = n
 	}
 	d.tracker.take(messageOf(m.Subject, m.Header, m.Data, time.Now()))

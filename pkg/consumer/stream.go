@@ -100,7 +100,7 @@ func (s *stream) start(ctx context.Context) error {
 			return errors.Join(err, ctx.Err())
 		}
 		if text := err.Error(); text != lastLogged {
-			s.cfg.Diagnostics.Warn("the stream cannot be read yet", "stream", s.cfg.Stream, "error", err)
+			s.cfg.Diagnostics.Warn("the stream cannot be read yet; retrying", "stream", s.cfg.Stream, "error", err)
 			lastLogged = text
 		}
 		select {
@@ -125,7 +125,7 @@ func (s *stream) discover() {
 		}
 		if err := s.open(s.life, true); err != nil && s.life.Err() == nil && s.nc.IsConnected() && err.Error() != lastLogged {
 			lastLogged = err.Error()
-			s.cfg.Diagnostics.Warn("cannot look for the streams of other collectors; retrying", "stream", s.cfg.Stream, "error", err)
+			s.cfg.Diagnostics.Warn("cannot list the streams of other collectors; retrying", "stream", s.cfg.Stream, "error", err)
 		}
 	}
 }
@@ -150,7 +150,7 @@ func (s *stream) open(ctx context.Context, late bool) error {
 		}
 		c := st.CachedInfo().Config
 		if c.NoAck {
-			none = fmt.Errorf("stream %s takes no records: the collector has closed it for direct delivery; set LOGBRAID_DELIVERY=direct here, too", name)
+			none = fmt.Errorf("stream %s accepts no records: the collector has switched to direct delivery; set LOGBRAID_DELIVERY=direct here, too", name)
 			continue
 		}
 		added = append(added, st)

@@ -119,7 +119,7 @@ func (f *feed) checkpoint(ctx context.Context, taken runSeq) error {
 	f.mu.Lock()
 	if !stream.Created.Equal(f.last.Created) {
 		f.mu.Unlock()
-		return errors.New("it was deleted and made anew")
+		return errors.New("it was deleted and recreated")
 	}
 	if idle {
 		read = max(read, f.stored) // all on others' subjects

@@ -41,7 +41,7 @@ func (c *cursor) next() (jetstream.Msg, *jetstream.MsgMetadata, error) {
 	}
 	meta, err := m.Metadata()
 	if err == nil && c.name != "" && meta.Sequence.Consumer != c.pulled+1 {
-		err = errors.New("messages are missing between the server and us")
+		err = errors.New("messages from the server were lost in transit")
 	}
 	return m, meta, err
 }
@@ -97,7 +97,7 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from orig
 	if now, err := f.info(ctx); err != nil {
 		return err
 	} else if !now.Created.Equal(info.Created) {
-		return fmt.Errorf("it was made anew meanwhile: %w", jetstream.ErrStreamNotFound)
+		return fmt.Errorf("it was recreated concurrently: %w", jetstream.ErrStreamNotFound)
 	}
 	c.messages, err = consumer.Messages(jetstream.PullMaxMessages(streams.Batch(consumer, batch)),
 		jetstream.PullHeartbeat(heartbeat), jetstream.WithMessagesErrOnMissingHeartbeat(true))
@@ -165,11 +165,11 @@ func (f *feed) resume(ctx context.Context, from origin) (jetstream.Consumer, err
 	info := c.CachedInfo()
 	switch have := info.Config; {
 	case have.AckPolicy != jetstream.AckExplicitPolicy || alone && have.MaxAckPending != 1:
-		return nil, mismatchError{fmt.Errorf("consumer %s was not made by logbraid in this way: it acknowledges differently; take another name, or delete it", info.Name)}
+		return nil, mismatchError{fmt.Errorf("consumer %s exists with incompatible acknowledgement settings: use another name, or delete it", info.Name)}
 	case have.FilterSubject != f.subject:
-		return nil, mismatchError{fmt.Errorf("consumer %s reads %q, not %q: take another name, or delete it", info.Name, have.FilterSubject, f.subject)}
+		return nil, mismatchError{fmt.Errorf("consumer %s reads %q, not %q: use another name, or delete it", info.Name, have.FilterSubject, f.subject)}
 	case have.InactiveThreshold > 0 && from.first:
-		f.of.cfg.Diagnostics.Warn("the server forgets this consumer's position when it is away for longer than the stream's inactive_threshold",
+		f.of.cfg.Diagnostics.Warn("the server deletes this consumer's position if it is inactive for longer than the stream's inactive_threshold",
 			"consumer", info.Name, "inactive_threshold", have.InactiveThreshold)
 	}
 	return c, nil

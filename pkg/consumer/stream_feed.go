@@ -104,7 +104,7 @@ func (f *feed) peek() (*pulled, *Gap, error) {
 	defer f.mu.Unlock()
 	if reason := f.changed; reason != "" {
 		f.changed = ""
-		return nil, &Gap{Err: fmt.Errorf("stream %s is not as this consumer left it (%s): what was unread is gone; reading what it holds", f.name, reason)}, nil
+		return nil, &Gap{Err: fmt.Errorf("stream %s has changed since this consumer last read it (%s): unread records are gone; continuing with its current contents", f.name, reason)}, nil
 	}
 	if n := f.purged; n > 0 {
 		f.purged = 0

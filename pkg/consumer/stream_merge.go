@@ -44,7 +44,7 @@ func (s *stream) next(ctx context.Context) (part, error) {
 				held = time.Now()
 			} else if time.Since(held) > mergeTimeout {
 				s.take(c)
-				return part{gap: &Gap{Err: fmt.Errorf("a stream does not deliver: earlier records on %s may be missed", c.head.subject)}}, nil
+				return part{gap: &Gap{Err: fmt.Errorf("a stream is stalled: earlier records on %s may be missed", c.head.subject)}}, nil
 			}
 			again = time.After(retryAfter / 4)
 		}

@@ -151,7 +151,7 @@ func TestDurable(t *testing.T) {
 	}
 
 	cfg.Filter.Workers = []string{"w9"}
-	if _, err := Start(ctx, Config{NATS: first.config().NATS, Delivery: "stream", Durable: "errors", Filter: cfg.Filter}); err == nil || !strings.Contains(err.Error(), "take another name") {
+	if _, err := Start(ctx, Config{NATS: first.config().NATS, Delivery: "stream", Durable: "errors", Filter: cfg.Filter}); err == nil || !strings.Contains(err.Error(), "use another name") {
 		t.Errorf("a consumer of another subject: %v", err)
 	}
 }
