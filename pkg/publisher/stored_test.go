@@ -114,7 +114,7 @@ func TestStreamIsAwaited(t *testing.T) {
 			p.Logger("l").Info("0")
 			said := "no collector is listening"
 			if other {
-				said = "an answer does not count"
+				said = "ignoring a reply"
 			}
 			for end := time.Now().Add(limit); !strings.Contains(diagnostics.String(), said); {
 				if time.Now().After(end) {
@@ -168,7 +168,7 @@ func TestStreamIsFull(t *testing.T) {
 		if time.Now().After(end) {
 			t.Fatalf("in vain: %+v", p.Stats())
 		}
-		full = full || strings.Contains(diagnostics.String(), "does not take records")
+		full = full || strings.Contains(diagnostics.String(), "the stream refuses records")
 		if !full {
 			continue
 		}
@@ -186,7 +186,7 @@ func TestStreamIsFull(t *testing.T) {
 	if r := c.check(p); len(r.lines) != n || r.dropped != 0 {
 		t.Errorf("%d records, %d dropped", len(r.lines), r.dropped)
 	}
-	if n := strings.Count(diagnostics.String(), "does not take records"); n != 1 {
+	if n := strings.Count(diagnostics.String(), "the stream refuses records"); n != 1 {
 		t.Errorf("said %d times:\n%s", n, diagnostics)
 	}
 }

@@ -42,7 +42,7 @@ func TestStreamFull(t *testing.T) {
 	w1.BeginLog(10_000)
 	w2.BeginLog(10_000)
 	for _, w := range []*harness.Worker{w1, w2} {
-		harness.Until(t, w.Name+" to say that the stream has no room", func() bool { return strings.Contains(w.Stderr(), "does not take records") })
+		harness.Until(t, w.Name+" to say that the stream has no room", func() bool { return strings.Contains(w.Stderr(), "the stream refuses records") })
 	}
 	ctx, cancel := guarded()
 	defer cancel()

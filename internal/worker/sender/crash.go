@@ -106,7 +106,7 @@ func appendFinalRecords(r *ring.Ring) (crash string, err error) {
 	fields, _ := encode.ParseFields(info.Fields) // the worker has checked them
 	if count, _, _ := r.Unreported(); count > 0 {
 		if err := r.Report(r.Modified(), func(line *encode.Line) { line.Attrs(fields) }); err != nil {
-			return "", fmt.Errorf("tell of drops: %w", err)
+			return "", fmt.Errorf("report dropped records: %w", err)
 		}
 	}
 	text, at, err := readCrash(CrashPath(r.Path()))

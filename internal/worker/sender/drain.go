@@ -84,7 +84,7 @@ type KeptError struct {
 }
 
 func (e *KeptError) Error() string {
-	return fmt.Sprintf("%d records of a process that is gone are kept in %s: %v", e.Records, e.Path, e.cause)
+	return fmt.Sprintf("%d records of a dead process are kept in %s: %v", e.Records, e.Path, e.cause)
 }
 
 // Unwrap gives the reason.
@@ -155,7 +155,7 @@ func bufferFiles(dirs []string) ([]string, error) {
 	return paths, nil
 }
 
-var errNoAck = errors.New("nothing is acknowledged; they are sent again")
+var errNoAck = errors.New("no acknowledgement; they will be resent")
 
 type drainer struct {
 	cfg      DrainConfig
@@ -255,13 +255,13 @@ func (d *drainer) logKept(err error) {
 	switch {
 	case errors.As(err, &refusal):
 		d.refused[kept.Path] = err
-		text = "the NATS server does not let this user deliver what a dead worker left: it is kept"
+		text = "the NATS server does not permit this user to deliver a dead worker's buffer: keeping it"
 		do = "start a worker that may publish to " + refusal.Subject + program.Hint(", or run: logbraid drain ") + d.cfg.Dir
 	case errors.As(err, new(*RefusedError)): // the sender has logged it
 		d.refused[kept.Path] = err
 	case errors.Is(err, errNoAck):
-		text = "nobody takes what a dead worker left: it is kept, and sent again"
-		do = "start the collector, or see that it reads this prefix"
+		text = "no acknowledgement for a dead worker's buffer: keeping it and retrying"
+		do = "start the collector, or check that it reads this prefix"
 	}
 	if text != "" && !d.warned[kept.Path] {
 		d.warned[kept.Path] = true

@@ -109,7 +109,7 @@ func (l *Link) reconnectIfClosed(out *outgoing) error {
 	cause := l.nc.LastError()
 	if err := l.connect(); err != nil {
 		if l.warnings.due() {
-			l.to.Diagnostics.Warn("connect to NATS again", "error", err) // a file with credentials is gone, say; tried again with the message
+			l.to.Diagnostics.Warn("reconnect to NATS", "error", err) // a file with credentials is gone, say; tried again with the message
 		}
 		return nil
 	}
@@ -157,7 +157,7 @@ func (l *Link) limit(want int) int {
 func (l *Link) checkLimit() error {
 	const least = MinBatch + headerRoom/4
 	if maxPayload := l.nc.MaxPayload(); maxPayload > 0 && maxPayload < least {
-		return fmt.Errorf("the NATS server takes messages of %d bytes only: raise its max_payload to at least %d (its default is 1 MiB)", maxPayload, MinBatch+headerRoom)
+		return fmt.Errorf("the NATS server limits messages to %d bytes: raise its max_payload to at least %d (its default is 1 MiB)", maxPayload, MinBatch+headerRoom)
 	}
 	return nil
 }

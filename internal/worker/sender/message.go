@@ -147,7 +147,7 @@ func (d *delivery) handleReply(m *nats.Msg) (a wire.Ack, done bool) {
 	d.probe = d.probe || a.Kind == 0 || a.Kind == ackRefused
 	d.retryAfter(d.refused.Jittered())
 	if a.Kind == 0 && time.Since(d.waiting) >= d.refused.Max && d.warnings.due() {
-		d.diag.Warn("no collector is listening: records are kept, and sent again", "subject", d.subject)
+		d.diag.Warn("no collector is listening: keeping the records and retrying", "subject", d.subject)
 	}
 	return a, false
 }

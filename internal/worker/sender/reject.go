@@ -41,7 +41,7 @@ func (s *Sender) rejected(out *outgoing, a wire.Ack, stop <-chan struct{}) error
 	s.diag.Error("the collector rejects a batch", "first", b.First, "last", b.Last, "count", b.Count, "reason", a.Reason)
 	switch {
 	case b.Enc != "":
-		s.diag.Warn("batches are not compressed any more: the next may go through as they are")
+		s.diag.Warn("batch compression is turned off; retrying uncompressed")
 		s.compress = false
 	case b.Count > 1:
 		s.suspect = b.Last

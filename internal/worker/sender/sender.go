@@ -64,8 +64,8 @@ func (l *Link) Sender(r *ring.Ring) *Sender {
 }
 
 var (
-	errAborted = errors.New("given up")
-	errSmaller = errors.New("to be sent in smaller messages")
+	errAborted = errors.New("delivery aborted")
+	errSmaller = errors.New("retry with smaller messages")
 )
 
 // maxRejections is how often a batch must be rejected to be given up: a message that was damaged on

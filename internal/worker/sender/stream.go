@@ -59,13 +59,13 @@ func (s *Sender) readStored(data []byte, b wire.Batch) (a wire.Ack, ours bool) {
 		// Whoever else takes our subjects must not acknowledge what our collector will never see. Where several collectors share the work,
 		// each has a stream such as LOGS@etl.
 		if s.warnings.due() {
-			s.diag.Warn("an answer does not count: it is not from the collector, nor from the stream that the collector reads (LOGBRAID_STREAM)",
+			s.diag.Warn("ignoring a reply that is neither from the collector nor from the stream that it reads (LOGBRAID_STREAM)",
 				"stream", s.stream, "answer", string(data[:min(len(data), 128)]))
 		}
 		return wire.Ack{}, false
 	case ack.Error != nil:
 		if s.warnings.due() {
-			s.diag.Warn("the stream does not take records: they are kept, and sent again", "stream", s.stream, "reason", ack.Error.Description)
+			s.diag.Warn("the stream refuses records: keeping them and retrying", "stream", s.stream, "reason", ack.Error.Description)
 		}
 		return wire.Ack{Kind: ackRefused}, true
 	}
