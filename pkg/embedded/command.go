@@ -204,7 +204,7 @@ func (c *Cmd) Output() ([]byte, error) { return c.capture(&c.Stdout) }
 // CombinedOutput runs the worker and returns its standard output and error. Neither is logged.
 func (c *Cmd) CombinedOutput() ([]byte, error) { return c.capture(&c.Stdout, &c.Stderr) }
 
-var errStreamTaken = errors.New("the stream is already set, or the worker started")
+var errStreamTaken = errors.New("the stream is already set, or the worker has already started")
 
 func (c *Cmd) capture(streams ...*io.Writer) ([]byte, error) {
 	var out bytes.Buffer
@@ -227,11 +227,11 @@ func (c *Cmd) StderrPipe() (io.ReadCloser, error) { return c.pipe(&c.Stderr) }
 // pipe is not exec's, which would be closed as soon as the process has ended, with lines still in it.
 func (c *Cmd) pipe(stream *io.Writer) (io.ReadCloser, error) {
 	if *stream != nil {
-		return nil, fmt.Errorf("make pipe for worker %q: %w", c.name, errStreamTaken)
+		return nil, fmt.Errorf("create pipe for worker %q: %w", c.name, errStreamTaken)
 	}
 	r, w, err := os.Pipe()
 	if err != nil {
-		return nil, fmt.Errorf("make pipe for worker %q: %w", c.name, err)
+		return nil, fmt.Errorf("create pipe for worker %q: %w", c.name, err)
 	}
 	*stream, c.pipes = w, append(c.pipes, [2]*os.File{r, w})
 	return r, nil

@@ -74,9 +74,9 @@ func (m *Master) watchHub(ctx context.Context) {
 		down = reason != ""
 		switch {
 		case down && !was:
-			m.cfg.Diagnostics.Warn("the hub is away: its readers miss what is logged now, the log files do not", "reason", reason)
+			m.cfg.Diagnostics.Warn("the hub is unreachable: its readers miss new records; the log files are not affected", "reason", reason)
 		case was && !down:
-			m.cfg.Diagnostics.Info("the hub is back")
+			m.cfg.Diagnostics.Info("reconnected to the hub")
 		}
 	}
 }

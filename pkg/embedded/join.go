@@ -67,7 +67,7 @@ func (m *Master) offerJoin(at *net.TCPAddr) error {
 		return m.state.keys().Withdraw()
 	}
 	if at.IP.IsLoopback() && net.ParseIP(host) == nil { // Debian gives a host's own name 127.0.1.1
-		m.given.warnings().Warn("other machines cannot join: the name to listen on is a loopback address here; give an IP address or 0.0.0.0", "name", host, "address", at.IP)
+		m.given.warnings().Warn("other machines cannot join: the listen host resolves to a loopback address; use an IP address or 0.0.0.0", "name", host, "address", at.IP)
 	}
 	return m.state.keys().Issue(join.Token{Addresses: join.Addresses(host, at.Port), Prefix: m.cfg.Prefix, Stream: m.cfg.Stream.Name, App: m.cfg.App})
 }
@@ -88,7 +88,7 @@ func (m *Master) watchAddresses(ctx context.Context) {
 			continue
 		}
 		if err := m.offerJoin(at); err != nil {
-			m.cfg.Diagnostics.Debug("the join token keeps a former address", "error", err)
+			m.cfg.Diagnostics.Debug("cannot update the addresses in the join token", "error", err)
 		}
 	}
 }

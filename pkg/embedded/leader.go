@@ -62,7 +62,7 @@ func (m *Master) admit(ctx context.Context, q joinRequest) (answer joinAnswer, e
 	case m.isClosing():
 		return answer, ErrClosed
 	case time.Since(q.Time) > askTimeout:
-		return answer, errors.New("the job has begun without an answer")
+		return answer, errors.New("the join request has expired")
 	case !q.Marks:
 		start, err := m.jobBuffer(q.Job)
 		if err == nil {

@@ -73,7 +73,7 @@ type Master struct {
 // Start takes its settings from cfg alone, and warns of LOGBRAID_ variables that say otherwise; [FromEnv] reads them.
 func Start(ctx context.Context, cfg Config) (*Master, error) {
 	if ignored := cfg.ignoredFromEnv(); len(ignored) > 0 && !cfg.NoEnvWarning {
-		cfg.warnings().Warn("the embedded master ignores these variables; embedded.FromEnv reads a master's settings, embedded.Start none",
+		cfg.warnings().Warn("the embedded master ignores these variables; embedded.FromEnv reads a master's settings from the environment, embedded.Start does not",
 			"variables", strings.Join(ignored, ","))
 	}
 	given := cfg
@@ -221,7 +221,7 @@ func (m *Master) PageURL() string {
 func (m *Master) abandon() {
 	if m.collector != nil {
 		if err := m.collector.Close(context.Background()); err != nil {
-			m.cfg.Diagnostics.Error("undo start", "error", err)
+			m.cfg.Diagnostics.Error("clean up after a failed start", "error", err)
 		}
 		m.admin.Close()
 	}

@@ -24,7 +24,7 @@ func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publis
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closing {
-		return nil, fmt.Errorf("make publisher: %w", ErrClosed)
+		return nil, fmt.Errorf("create publisher: %w", ErrClosed)
 	}
 	if p := m.publishers[name]; p != nil {
 		return p, nil
@@ -33,7 +33,7 @@ func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publis
 	cfg.Job = m.job
 	var err error
 	if cfg.NATS, err = m.connectionOf(name); err != nil {
-		return nil, fmt.Errorf("make publisher %q: %w", name, err)
+		return nil, fmt.Errorf("create publisher %q: %w", name, err)
 	}
 	cfg.BufferDir = m.state.buffer() // a master that is killed leaves it to its successor
 	if m.cfg.hasConsole() {
@@ -42,7 +42,7 @@ func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publis
 	}
 	p, err := publisher.New(cfg)
 	if err != nil {
-		return nil, fmt.Errorf("make publisher %q: %w", name, err)
+		return nil, fmt.Errorf("create publisher %q: %w", name, err)
 	}
 	m.publishers[name] = p
 	return p, nil

@@ -213,7 +213,7 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 	}
 	for _, earlier := range s.auth.earlier {
 		if err := srv.GlobalAccount().AddMapping(earlier+".*.*", s.auth.prefix+".$1.$2"); err != nil {
-			return nil, fmt.Errorf("take records under prefix %q: %w", earlier, err)
+			return nil, fmt.Errorf("accept records under prefix %q: %w", earlier, err)
 		}
 	}
 	if len(s.hub) > 0 {

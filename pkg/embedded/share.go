@@ -90,7 +90,7 @@ func (m *Master) join(ctx context.Context, holder filesystem.Holder, held bool, 
 		return runningError(m.cfg.Dir, fmt.Errorf("%s has %s, and %s", holder, m.state.log, why))
 	}
 	if held && holder.ID != "" && !holder.Machine.Same(filesystem.ThisMachine()) {
-		return false, refused("only jobs on its machine can share it: send this one's records there with LOGBRAID_JOIN")
+		return false, refused("only jobs on its machine can share it: send this job's records there with LOGBRAID_JOIN")
 	}
 	m.job = wire.NewRun()
 	leader, published := m.state.termsOf(holder)
@@ -232,7 +232,7 @@ func (m *Master) settle(ctx context.Context, taken func() bool) error {
 			if err == nil {
 				return nil
 			}
-			return fmt.Errorf("close master: the master that has the directory does not answer: %w", err)
+			return fmt.Errorf("close master: the master of the log directory does not answer: %w", err)
 		case <-time.After(pause.Next()):
 		}
 	}

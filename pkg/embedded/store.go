@@ -44,7 +44,7 @@ func (m *Master) watchStore(ctx context.Context) {
 		}
 		problem := m.server.storeProblem(m.cfg.Stream.Name)
 		if problem != "" && problem != reported {
-			m.cfg.Diagnostics.Error("the stream's store does not work", "reason", problem)
+			m.cfg.Diagnostics.Error("the stream's store has failed", "reason", problem)
 		}
 		reported = problem
 		if problem == "" || !restarts.due() {
@@ -56,10 +56,10 @@ func (m *Master) watchStore(ctx context.Context) {
 		restarts.record()
 		reported = ""
 		if err := m.server.restart(); err != nil {
-			m.cfg.Diagnostics.Error("start the NATS server again", "error", err)
+			m.cfg.Diagnostics.Error("restart the NATS server", "error", err)
 			continue
 		}
-		m.cfg.Diagnostics.Info("the NATS server was started again")
+		m.cfg.Diagnostics.Info("the NATS server was restarted")
 	}
 }
 

@@ -104,12 +104,12 @@ func (m *Master) terms() terms {
 func (m *Master) adopt(leader terms) {
 	own, log := m.terms(), m.given.warnings()
 	if !slices.Equal(own.Handlers, leader.Handlers) {
-		log.Warn("the master that has the log directory has other handlers; they get this job's records for as long as it runs",
+		log.Warn("the master of the log directory has other handlers; they get this job's records while it runs",
 			"its", strings.Join(leader.Handlers, " "), "ours", strings.Join(own.Handlers, " "))
 	}
 	maps.DeleteFunc(own.Others, func(variable, value string) bool { return leader.Others[variable] == value })
 	if len(own.Others) > 0 {
-		log.Warn("the master that has the log directory has other settings; its own hold for as long as it runs",
+		log.Warn("the master of the log directory has other settings; they apply to this job while it runs",
 			"settings", strings.Join(slices.Sorted(maps.Keys(own.Others)), ","))
 	}
 	m.cfg.Prefix, m.cfg.Stream.Name, m.state.bufferDirs = leader.Prefix, leader.Stream, leader.BufferDirs

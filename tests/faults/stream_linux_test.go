@@ -42,14 +42,14 @@ func TestStreamStoreFull(t *testing.T) {
 	w.BeginLog(10_000)
 	harness.Until(t, "the master to say that the store is in trouble", func() bool {
 		fill()
-		return strings.Contains(r.Master.Stderr(), "the stream's store does not work")
+		return strings.Contains(r.Master.Stderr(), "the stream's store has failed")
 	})
 	w.WaitLogged() // the buffer takes it
 	if s := w.Stats(); s.Acked == s.Logged {
 		t.Error("everything is acknowledged by a server that has no room")
 	}
 	disk.Resize(64 << 20)
-	harness.Until(t, "the server to be started again", func() bool { return strings.Contains(r.Master.Stderr(), "the NATS server was started again") })
+	harness.Until(t, "the server to be started again", func() bool { return strings.Contains(r.Master.Stderr(), "the NATS server was restarted") })
 	w.Log(1000)
 	r.Finish(w)
 	if s := r.Check(); s.Stream.Trouble != "" {

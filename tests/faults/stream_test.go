@@ -175,7 +175,7 @@ func TestStreamStoreDeleted(t *testing.T) {
 	r := harness.Embedded(t, harness.MasterSpec{Delivery: "stream"})
 	w1, w2 := r.Worker("w1", harness.Steady), r.Worker("w2", harness.Steady)
 	store := filepath.Join(r.Dir, ".logbraid", "stream")
-	again := func() int { return strings.Count(r.Master.Stderr(), "the NATS server was started again") }
+	again := func() int { return strings.Count(r.Master.Stderr(), "the NATS server was restarted") }
 	for _, path := range []string{store, filepath.Join(store, "jetstream", "$G", "streams", "LOGS")} {
 		before, seen := r.Logged(), again()
 		w1.BeginLog(3000)
@@ -206,7 +206,7 @@ func TestStreamStoreNotRecovered(t *testing.T) {
 	r := harness.Embedded(t, harness.MasterSpec{Delivery: "stream"})
 	w := r.Worker("w1", harness.Steady)
 	streams := filepath.Join(r.Dir, ".logbraid", "stream", "jetstream", "$G", "streams")
-	restarts := func() int { return strings.Count(r.Master.Stderr(), "the NATS server was started again") }
+	restarts := func() int { return strings.Count(r.Master.Stderr(), "the NATS server was restarted") }
 	if err := os.Mkdir(filepath.Join(streams, "OTHER"), 0o700); err != nil {
 		t.Fatal(err)
 	}
