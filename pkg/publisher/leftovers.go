@@ -59,15 +59,15 @@ func (l *leftovers) start(cfg Config, to sender.Target, closing <-chan struct{})
 func (l *leftovers) deliver(ctx context.Context, cfg sender.DrainConfig) (living int) {
 	report, err := sender.Drain(ctx, cfg)
 	for _, run := range report.Runs {
-		l.diag.Info("delivered what a dead worker had left", "worker", run.Worker, "run", run.Run, "records", run.Sent, "crash", run.Crash)
+		l.diag.Info("delivered a dead worker's buffer", "worker", run.Worker, "run", run.Run, "records", run.Sent, "crash", run.Crash)
 	}
 	var kept *sender.KeptError
 	switch {
 	case errors.As(err, &kept) && ctx.Err() != nil:
-		l.diag.Warn("what a dead worker had left is kept for the next start", "records", kept.Records, "file", kept.Path)
+		l.diag.Warn("a dead worker's buffer is kept for the next start", "records", kept.Records, "file", kept.Path)
 	case err != nil && ctx.Err() == nil && err.Error() != l.failure:
 		l.failure = err.Error()
-		l.diag.Error("deliver what dead workers have left", "error", err)
+		l.diag.Error("deliver the buffers of dead workers", "error", err)
 	}
 	return report.InUse
 }

@@ -82,7 +82,7 @@ func (o *overflow) put(level record.Level, body []byte) error {
 		if done, err := o.takeLocked(level, body, ring.Full); done {
 			o.mu.Unlock()
 			if first && o.outage.Load() {
-				o.diag.Warn("records are dropped", "fill", o.ring.Fill())
+				o.diag.Warn("dropping records", "fill", o.ring.Fill())
 			}
 			return err
 		}
@@ -160,7 +160,7 @@ func (o *overflow) onTimeout() {
 	}
 	o.mu.Unlock()
 	if stuck {
-		o.diag.Warn("the buffer is full and nothing is acknowledged: records are shed", "waited", o.timeout)
+		o.diag.Warn("the buffer is full and nothing is acknowledged: shedding records", "waited", o.timeout)
 	}
 }
 

@@ -52,7 +52,7 @@ func (p *Publisher) warnOfCopies() {
 	for _, f := range []*os.File{os.Stdout, os.Stderr} {
 		if holds(reflect.ValueOf(multi), f) && unloggedInPlaceOf(f) != nil {
 			p.cfg.Diagnostics.Warn("records are logged twice, since a slog handler prints them and the output is logged too: "+
-				"give that handler publisher.Unlogged of the stream", "stream", f.Name())
+				"wrap that handler's stream in publisher.Unlogged", "stream", f.Name())
 		}
 	}
 }
