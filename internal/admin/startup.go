@@ -18,7 +18,7 @@ type startup struct {
 func newStartup() *startup { return &startup{began: time.Now()} }
 
 func (s *startup) String() string {
-	text := fmt.Sprintf("the collector is starting, for %s now", time.Since(s.began).Round(time.Second))
+	text := fmt.Sprintf("the collector is starting (%s so far)", time.Since(s.began).Round(time.Second))
 	if warning := s.warning.Load(); warning != nil {
 		text += ": " + *warning
 	}
