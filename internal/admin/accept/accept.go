@@ -66,7 +66,7 @@ func commit(ctx context.Context, dir string, s journal.Settlement) (running bool
 			return running, committed(dir, s)
 		}
 		if time.Now().After(end) {
-			return running, errors.New("its collector does not take them: it cannot write, or is of a release without --accept; stop it and try again")
+			return running, errors.New("timed out waiting for its collector, which cannot write or is too old for --accept; stop it and try again")
 		}
 		if _, held := filesystem.HolderOf(layout.State(dir, layout.Lock)); held {
 			running = true
@@ -90,7 +90,7 @@ func committed(dir string, s journal.Settlement) error {
 		return err
 	}
 	if a := h.Latest().History.Accepted; a == nil || !a.Time.Equal(s.Time) {
-		return errors.New("somebody else is accepting findings at the same time; try again")
+		return errors.New("another process is accepting findings at the same time; try again")
 	}
 	return nil
 }
