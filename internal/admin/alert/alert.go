@@ -104,7 +104,7 @@ func (a *Alert) Close() {
 	<-a.done
 	err, more := a.read(lastChance), ""
 	if a.trouble(err); errors.Is(err, context.DeadlineExceeded) {
-		more = typed.Hint(`the end of the log was too long to read; see "logbraid errors"`)
+		more = typed.Hint(`timed out reading the end of the log; see "logbraid errors"`)
 	}
 	if a.tail == nil {
 		return

@@ -37,7 +37,7 @@ func (a *Alert) load(began layout.Place) {
 		s = state{}
 	}
 	if s.Sending != "" {
-		a.Diagnostics.Warn("the last start ended while it sent an alert; it may not have arrived", "alert", s.Sending)
+		a.Diagnostics.Warn("the previous process exited while sending an alert; the alert may not have arrived", "alert", s.Sending)
 	}
 	for _, g := range s.Told {
 		g.Told = true
