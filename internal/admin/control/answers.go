@@ -72,8 +72,8 @@ func (a Answers) Write(out, notes io.Writer) error {
 	case len(a.Silent) > 0:
 		return errors.New("no worker has answered yet")
 	}
-	return errors.New("no worker has answered: none runs that matches, or their user may not subscribe to PREFIX-levels. " +
-		program.Hint(`The change holds for workers that come later; "logbraid level reset" ends it`))
+	return errors.New("no worker has answered: no running worker matches, or their user may not subscribe to PREFIX-levels. " +
+		program.Hint(`The change also applies to workers that start later; "logbraid level reset" ends it`))
 }
 
 func name(id record.Identity) string { return text.Printable(id.App + "/" + id.Worker) }
