@@ -30,7 +30,7 @@ func (m Message) String() string {
 	case readable.in(m.Pattern):
 		return m.Pattern
 	}
-	return m.Text + " and the like"
+	return m.Text + " and similar"
 }
 
 var readable = mustCompile(`\pL\pL`)

@@ -90,7 +90,7 @@ func TestGroupShowsItsMessages(t *testing.T) {
 		`ERROR a no key #|1 x no key "a"|1 x no key "b"`:                      grouped(false, `no key "a"`, `no key "b"`),
 		"ERROR a timeout after # ms":                                          grouped(false, "timeout after 5 ms", "timeout after 6 ms"),
 		"ERROR a timeout after 5 ms":                                          grouped(false, "timeout after 5 ms", "timeout after 5 ms"),
-		"ERROR a 137 and the like":                                            grouped(false, "137", "1"),
+		"ERROR a 137 and similar":                                             grouped(false, "137", "1"),
 		"ERROR a step failed: E: x # (and 4 other messages) in f (job.py)|2 x step failed: E: x #|1 x step failed: E: a|1 x step failed: E: b|2 x other messages": grouped(true, "E: a", "E: b", "E: c", "E: d", "E: x 1", "E: x 2"),
 	} {
 		group := g.All()[0]

@@ -22,7 +22,7 @@ const (
 	summaryLimit = 5 * time.Second // for all of it, such as a search for few errors in a huge log
 )
 
-var errCutShort = errors.New("the summary takes too long")
+var errCutShort = errors.New("the summary timed out")
 
 // WentWrong is [Summarize] for the records from a time on.
 func WentWrong(ctx context.Context, dir string, since time.Time) (list []Group, partial string, err error) {
@@ -54,7 +54,7 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 		cut, err = "only the first "+text.Count(s.warnings)+" warnings and "+text.Count(s.errors)+" errors", nil
 	}
 	if cut != "" {
-		notes = append(notes, "the list is cut short: it counts "+cut+program.Hint(`; "logbraid errors" counts all`))
+		notes = append(notes, "the list is truncated: it counts "+cut+program.Hint(`; "logbraid errors" counts all`))
 	}
 	list, _ = s.groups.List()
 	return list, strings.Join(notes, "; "), err
