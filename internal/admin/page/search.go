@@ -186,7 +186,7 @@ func around(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	seq, badSeq := strconv.ParseUint(r.URL.Query().Get("seq"), 10, 64)
 	at, badTime := time.Parse(time.RFC3339Nano, r.URL.Query().Get("time"))
 	if badSeq != nil || badTime != nil || req.Filter.Run == "" {
-		return nil, errors.New("run, seq and time must name a record")
+		return nil, errors.New("run, seq and time must identify a record")
 	}
 	lines := []line{}
 	err := overview.Context(r.Context(), log, reader.Ref{Time: at, Run: req.Filter.Run, Seq: seq}, 10, func(f reader.Found) error {

@@ -30,7 +30,7 @@ func Address(text string) (string, error) {
 	}
 	host, port, err := net.SplitHostPort(address)
 	if err == nil && port == "" {
-		err = errors.New("there is no port in it")
+		err = errors.New("missing port")
 	}
 	if err == nil {
 		_, err = net.LookupPort("tcp", port)
@@ -51,7 +51,7 @@ type Listener struct {
 }
 
 // OpenWarning is said at the start of a page that is [Server.Open].
-const OpenWarning = "every account of this machine can read the log on the status page; LOGBRAID_HTTP_AUTH=true, --http-auth or Config.HTTPAuth makes it ask for a token"
+const OpenWarning = "every account of this machine can read the log on the status page; to require a token, set LOGBRAID_HTTP_AUTH=true, --http-auth or Config.HTTPAuth"
 
 // A Server serves the page and the collector's other endpoints until Close.
 type Server struct {

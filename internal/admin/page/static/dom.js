@@ -51,7 +51,7 @@ async function lastEvent(response, progress) {
   const stream = response.body.getReader(), decoder = new TextDecoder()
   for (let text = ""; ;) {
     const {value, done} = await stream.read()
-    if (done) throw new Error("the response ends early")
+    if (done) throw new Error("the response was truncated")
     const events = (text + decoder.decode(value, {stream: true})).split("\n\n")
     text = events.pop()
     for (const event of events.map(data => JSON.parse(data.slice("data: ".length)))) {

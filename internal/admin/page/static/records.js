@@ -128,7 +128,7 @@ export function listen() {
     const {missed, records, skipped: before} = JSON.parse(message.data), skipped = !anew && before // at first those are only older
     if (missed) lines.append(make("div", "note", `-- ${missed} --`))
     if (skipped) lines.append(make("div", "note", `-- ${count(skipped)} records skipped: too many for the live tail --`))
-    if (missed || skipped) note("live-note", "live · records are skipped at the lines with --; narrow the search, or show the history")
+    if (missed || skipped) note("live-note", "live · lines with -- mark skipped records; narrow the search, or show the history")
     lines.append(...render(records, anew))
     anew = false
     while (lines.childElementCount > keepLive) lines.firstElementChild.remove()
