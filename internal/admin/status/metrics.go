@@ -80,7 +80,7 @@ var metrics = []metric{
 	counter("records_excess", "Records that workers reported as dropped although they were written.", func(r Report) uint64 { return sinceStart(r.Totals.Excess, r.Before.Excess) }),
 	counter("records_duplicate", "Resent records that were deduplicated.", func(r Report) uint64 { return r.Duplicates }),
 	counter("records_foreign", "Records written that came without logbraid's header.", func(r Report) uint64 { return r.Foreign }),
-	counter("records_own", "Records of the collector's own.", func(r Report) uint64 { return r.Own }),
+	counter("records_own", "Records that the collector itself logged.", func(r Report) uint64 { return r.Own }),
 	counter("batches", "Batches committed.", func(r Report) uint64 { return r.Batches }),
 	counter("batch_bytes", "Bytes in committed batches.", func(r Report) uint64 { return r.Bytes }),
 	counter("batches_wanted", "Batches refused because older records must come first.", func(r Report) uint64 { return r.Wanted }),
@@ -89,22 +89,22 @@ var metrics = []metric{
 	counter("messages_rejected", "Messages that failed validation, kept in rejected.jsonl.", func(r Report) uint64 { return r.Rejected }),
 	counter("messages_discarded", "Batches discarded because the queue was full; workers retry them.", func(r Report) uint64 { return r.Discarded }),
 	counter("messages_foreign_lost", "Foreign messages lost because the queue was full.", func(r Report) uint64 { return r.ForeignLost }),
-	gauge("queue_messages", "Messages that wait to be committed.", func(r Report) float64 { return float64(r.Queued) }),
-	gauge("queue_bytes", "Bytes that wait to be committed.", func(r Report) float64 { return float64(r.QueuedBytes) }),
+	gauge("queue_messages", "Messages waiting to be committed.", func(r Report) float64 { return float64(r.Queued) }),
+	gauge("queue_bytes", "Bytes waiting to be committed.", func(r Report) float64 { return float64(r.QueuedBytes) }),
 	gauge("runs", "Runs in the run table.", func(r Report) float64 { return float64(len(r.Runs)) }),
-	gauge("workers_active", "Open runs that were heard from in the last 17 seconds.", func(r Report) float64 { return float64(r.Active) }),
+	gauge("workers_active", "Open runs that sent a message in the last 17 seconds.", func(r Report) float64 { return float64(r.Active) }),
 	counter("workers_vanished", "Runs that went silent without closing, including those that came back.", func(r Report) uint64 { return r.Vanished }),
 	gauge("rejecting", "1 while every batch of some worker is rejected.", func(r Report) float64 { return one(r.Rejecting != "") }),
 	gauge("source_blocked", "1 while records cannot arrive although NATS is connected.", func(r Report) float64 { return one(r.Blocked != "") }),
-	gauge("partitions_untaken", "Partitions that no collector takes.", untaken),
+	gauge("partitions_untaken", "Partitions without a collector.", untaken),
 	gauge("standby", "1 while this collector of a failover pair waits to take over.", func(r Report) float64 { return one(r.Role == collector.RoleStandby) }),
 	gauge("connected", "1 while connected to NATS.", func(r Report) float64 { return one(r.Connected) }),
 	gauge("stalled", "1 while nothing can be committed.", func(r Report) float64 { return one(r.Stalled != "") }),
 	gauge("disk_free_bytes", "Free space on the disk of the log directory.", free),
 	gauge("buffer_full_ratio", "Highest buffer usage that a worker reported last, 0 to 1. At 1 its log calls block or drop records.", fullest),
-	ofStream("unreadable", "1 while the stream cannot be read, or its backlog stands still.", func(s *collector.StreamStats) uint64 { return uint64(one(s.Trouble != "")) }),
+	ofStream("unreadable", "1 while the stream cannot be read, or its backlog makes no progress.", func(s *collector.StreamStats) uint64 { return uint64(one(s.Trouble != "")) }),
 	ofStream("pending_messages", "Messages in the stream that are not in the log yet.", func(s *collector.StreamStats) uint64 { return s.Pending }),
-	ofStream("committed_seq", "Stream sequence up to which the log holds everything.", func(s *collector.StreamStats) uint64 { return s.Committed }),
+	ofStream("committed_seq", "Stream sequence up to which all messages are in the log.", func(s *collector.StreamStats) uint64 { return s.Committed }),
 	ofStream("pending_bytes", "Estimated size of the pending messages.", func(s *collector.StreamStats) uint64 { return s.PendingBytes }),
 	ofStream("bytes", "Bytes in the stream, including those retained for consumers.", func(s *collector.StreamStats) uint64 { return s.Bytes }),
 	ofStream("max_bytes", "Maximum stream size; 0: unlimited.", func(s *collector.StreamStats) uint64 { return s.MaxBytes }),
@@ -120,11 +120,11 @@ var perHandler = []struct {
 	{"skipped_total", "Records skipped because the handler was too slow, or its receiver refused them.", func(h collector.HandlerStats) float64 { return float64(h.Skipped) }},
 	{"errors_total", "Failures of this handler.", func(h collector.HandlerStats) float64 { return float64(h.Errors) }},
 	{"missed_files_total", "Log files that were deleted before an otlp handler had exported them.", func(h collector.HandlerStats) float64 { return float64(h.Missed) }},
-	{"behind_seconds", "Seconds since an otlp handler had exported all of the log.", func(h collector.HandlerStats) float64 { return h.Behind }},
-	{"files", "Files that it has written to.", func(h collector.HandlerStats) float64 { return float64(h.Files) }},
+	{"behind_seconds", "Seconds since an otlp handler was last caught up with the log.", func(h collector.HandlerStats) float64 { return h.Behind }},
+	{"files", "Files that this handler has written to.", func(h collector.HandlerStats) float64 { return float64(h.Files) }},
 }
 
-const delayHelp = "From the log call to the file. The records of a batch count with its oldest one's delay. Clocks of other machines differ: a negative delay counts as 0."
+const delayHelp = "Latency from the log call to the file. All records of a batch count with the latency of its oldest. A negative value, caused by clock skew, counts as 0."
 
 var label = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
@@ -171,7 +171,7 @@ func (r Report) writeVerdict(w io.Writer) {
 	for _, state := range []verdict.State{verdict.Complete, verdict.Incomplete, verdict.Unknown} {
 		fmt.Fprintf(w, "logbraid_verdict{state=%q} %v\n", state, one(v.State == state))
 	}
-	head(w, "verdict_findings", "What counts against the verdict, by cause. Survives restarts.", "gauge")
+	head(w, "verdict_findings", "Findings that count against the verdict, by cause. Survives restarts.", "gauge")
 	for _, cause := range verdict.Causes() {
 		fmt.Fprintf(w, "logbraid_verdict_findings{cause=%q} %d\n", cause, v.Count(cause))
 	}

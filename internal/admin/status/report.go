@@ -57,7 +57,7 @@ const hung = time.Minute
 // Live is nil unless the process is to be started again. What is wrong outside of it, a server that is away or a full disk, does not count.
 func (r Report) Live() error {
 	if took := time.Since(r.Turned); took > hung {
-		return fmt.Errorf("the writer has hung for %s", took.Round(time.Second))
+		return fmt.Errorf("the writer has been stalled for %s", took.Round(time.Second))
 	}
 	return nil
 }

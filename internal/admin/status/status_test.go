@@ -63,7 +63,7 @@ func TestProbes(t *testing.T) {
 		{func(s *collector.Stats) { s.Connected = false }, "ok", "not connected to NATS"},
 		{func(s *collector.Stats) { s.Stalled = "no space left" }, "ok", "cannot commit: no space left"},
 		{func(s *collector.Stats) { s.Stream = &collector.StreamStats{Trouble: "gone"} }, "ok", "cannot read the stream: gone"},
-		{func(s *collector.Stats) { s.Turned = time.Now().Add(-time.Hour) }, "the writer has hung for 1h0m0s", "ok"},
+		{func(s *collector.Stats) { s.Turned = time.Now().Add(-time.Hour) }, "the writer has been stalled for 1h0m0s", "ok"},
 	} {
 		s := sample()
 		s.Turned = time.Now()
