@@ -50,7 +50,7 @@ func (t Token) Encode() string {
 	}, "/")
 }
 
-var errDamaged = errors.New(program.Hint(`the join token is cut off or damaged: copy the whole line that "logbraid join-token" prints`))
+var errDamaged = errors.New(program.Hint(`the join token is truncated or damaged: copy the whole line that "logbraid join-token" prints`))
 
 // Parse reads a token. White space, quotes and a byte order mark around it are ignored. Errors never repeat the text.
 func Parse(text string) (Token, error) {
@@ -59,7 +59,7 @@ func Parse(text string) (Token, error) {
 	case !strings.HasPrefix(parts[0], "logbraid"):
 		return Token{}, errors.New(program.Hint(`not a join token: run "logbraid join-token" on the master's machine; a file's path belongs in LOGBRAID_JOIN_FILE`))
 	case parts[0] != version:
-		return Token{}, errors.New("the join token is of a newer version of logbraid: upgrade this worker")
+		return Token{}, errors.New("the join token is from a newer version of logbraid: upgrade this worker")
 	case len(parts) != 7 || !isHex(parts[5], sha256.Size) || !isHex(parts[6], secretSize):
 		return Token{}, errDamaged
 	}
