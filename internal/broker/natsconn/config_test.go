@@ -56,7 +56,7 @@ func TestProblems(t *testing.T) {
 		{"certificate alone", Config{URL: url, Cert: garbage}, "LOGBRAID_NATS_KEY", "not set"},
 		{"key alone", Config{URL: url, Key: garbage}, "LOGBRAID_NATS_CERT", "not set"},
 		{"certificate", Config{URL: url, Cert: garbage, Key: garbage}, "LOGBRAID_NATS_CERT", "PEM"},
-		{"authority", Config{URL: url, CA: garbage}, "LOGBRAID_NATS_CA", "no certificate"},
+		{"authority", Config{URL: url, CA: garbage}, "LOGBRAID_NATS_CA", "no PEM certificate"},
 		{"inbox", Config{URL: url, Inbox: "_INBOX.>"}, "LOGBRAID_NATS_INBOX", "prefix"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -74,7 +74,7 @@ func (d *dialer) dial(network, address string) (net.Conn, error) {
 	u := s.urls[d.next%len(s.urls)]
 	d.next++
 	if isWebsocket(u) != d.websocket || s.secure() && !d.secure {
-		return nil, errors.New("read NATS servers: the file changed to another scheme: restart to follow it")
+		return nil, errors.New("read NATS servers: the URL scheme in the file changed; restart to use it")
 	}
 	// The certificate must carry the name of the server that is dialled
 	// now, not of the one that the file named at the start.
