@@ -29,7 +29,7 @@ type Place struct {
 }
 
 // ErrDoubted comes from Locate while a server of a cluster may be out of date. Ask again.
-var ErrDoubted = errors.New("the stream is not as the log left it, as far as this server knows; looking again")
+var ErrDoubted = errors.New("the stream does not match the saved position, but this server may be stale; retrying")
 
 // settle is how long a cluster's stream must seem to be another one before that is believed.
 const settle = 15 * time.Second
