@@ -89,7 +89,7 @@ func ParseFields(text string) ([]slog.Attr, error) {
 		}
 		quoted, err := strconv.QuotedPrefix(rest)
 		if err != nil {
-			return nil, errors.New("a quote is not closed")
+			return nil, errors.New("unterminated quote")
 		}
 		value, _ := strconv.Unquote(quoted) // QuotedPrefix has checked it
 		attrs, text = append(attrs, slog.String(key, value)), rest[len(quoted):]
