@@ -97,7 +97,7 @@ func TestParseLevelsTellsEveryMistake(t *testing.T) {
 	}
 	for _, want := range []string{
 		`"loud"`, `"debug": the level of all loggers is given twice`, `"etl=": "" is not a level`,
-		`"etl..load" is not a logger's name`, `"*=info": the level of all loggers stands alone`,
+		`"etl..load" is not a logger's name`, `"*=info": write the default level without a name`,
 		`write "etl=debug"`, `the level of a is given twice`, `"=info": "" is not a logger's name`,
 	} {
 		if !strings.Contains(err.Error(), want) {

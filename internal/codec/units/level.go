@@ -44,9 +44,9 @@ func ParseLevels(list string) (map[string]record.Level, error) {
 		level, err := record.ParseLevel(text)
 		switch {
 		case named && name == "*":
-			add("%q: the level of all loggers stands alone, as in \"info\"", item)
+			add("%q: write the default level without a name, as in \"info\"", item)
 		case named && strings.HasSuffix(name, ".*"):
-			add("%q: a level applies to the loggers below as well, write %q", item, strings.TrimSuffix(name, ".*")+"="+text)
+			add("%q: a level also applies to child loggers; write %q", item, strings.TrimSuffix(name, ".*")+"="+text)
 		case named && slices.Contains(strings.Split(name, "."), ""):
 			add("%q: %q is not a logger's name, as in \"etl.load=debug\"", item, name)
 		case err != nil:
