@@ -10,7 +10,7 @@ import (
 // The defaults have been filled in.
 func CheckSubjects(l *problem.List, prefix, stream string) {
 	if !validPrefix(prefix) {
-		l.Add(Prefix+"PREFIX", prefix, "not the beginning of a subject: words of letters, digits, '-' and '_', separated by dots", "logs")
+		l.Add(Prefix+"PREFIX", prefix, "not a subject prefix: use words of letters, digits, '-' and '_', separated by dots", "logs")
 	}
 	switch {
 	case stream == "" || len(stream) > 64: // the server takes longer ones; this keeps the headers of a batch short

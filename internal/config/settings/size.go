@@ -28,7 +28,7 @@ var sizeUnits = map[string]float64{
 	"t": 1 << 40, "ti": 1 << 40, "tib": 1 << 40, "tb": 1e12,
 }
 
-var errSize = errors.New("not a size: a number, then nothing, KiB, MiB or GiB")
+var errSize = errors.New("not a size: a number of bytes, or a number with KiB, MiB or GiB")
 
 // ParseSize reads a size. Negative sizes, and such as do not fit into 63 bits,
 // are errors; a fraction of a byte is dropped.

@@ -2,7 +2,7 @@ package settings
 
 var natsSection = Section{"The NATS server",
 	"Workers, collector and readers. Each falls back to the same name without `LOGBRAID_`, as the `nats` program reads it, " +
-		"but credentials are not mixed: one that is set here hides all the fallbacks' credentials, and where a server and a credential " +
+		"but credentials are not mixed: a credential set here disables all fallback credentials, and if both a server and a credential " +
 		"are set here, no fallback is read. Files are read again at each reconnect. There is no flag for a secret.",
 	[]Setting{
 		{Variable: "LOGBRAID_NATS_URL", Kind: "url", Default: "nats://127.0.0.1:4222; workers: none, they write to their console", Example: "nats://127.0.0.1:4222", Short: "s",
@@ -27,28 +27,28 @@ var natsSection = Section{"The NATS server",
 	}}
 
 var deliverySection = Section{"Delivery",
-	"Workers, collector, embedded master and readers. Prefix and stream must be the same for all of them, the delivery for collector and readers.",
+	"Workers, collector, embedded master and readers. All must use the same prefix and stream; collector and readers must also use the same delivery mode.",
 	[]Setting{
-		{Variable: "LOGBRAID_PREFIX", Kind: "subject", Default: "logs", Desc: "First part of the subjects that records travel on: PREFIX.app.worker"},
+		{Variable: "LOGBRAID_PREFIX", Kind: "subject", Default: "logs", Desc: "Prefix of the subjects that records are published to: PREFIX.app.worker"},
 		{Variable: "LOGBRAID_DELIVERY", Kind: "direct|stream", Default: "direct",
-			Desc: "Who acknowledges records: the collector, once they are in the files (direct), or JetStream, which stores them until the collector has them (stream). Workers take either"},
+			Desc: "What acknowledges records: the collector, once they are in the files (direct), or JetStream, which stores them until the collector has written them (stream). Workers detect the mode"},
 		{Variable: "LOGBRAID_STREAM", Kind: "name", Default: "LOGS", Desc: "Name of the JetStream stream, in stream delivery; the same for workers, collector and readers"},
 		{Variable: "LOGBRAID_PARTITIONS", Kind: "list/total", Example: "0-3/12",
-			Desc: "Partitions that this collector takes, where NATS spreads the workers over several; none/12 hands all over and exits. Not for an embedded master"},
+			Desc: "Partitions that this collector handles, when NATS spreads the workers over several collectors; none/12 hands all of them over and exits. Not for an embedded master"},
 		{Variable: "LOGBRAID_FAILOVER", Kind: "true|false", Default: "false", Example: "true",
-			Desc: "Stand by while another collector has the same stream and partitions, and take over when it is gone or frozen. Both need it. Not for an embedded master"},
+			Desc: "Stand by while another collector has the same stream and partitions, and take over when it exits or hangs. Set it on both. Not for an embedded master"},
 		{Variable: "LOGBRAID_CLOSE_TIMEOUT", Kind: "duration", Default: "5s; embedded master: 10s", Example: "5s",
-			Desc: "How long the end of a program waits without progress: a worker for acknowledgements, a collector for its last commit, an embedded master for its workers' records"},
+			Desc: "How long shutdown waits without progress: a worker for acknowledgements, a collector for its last commit, an embedded master for its workers' records"},
 	}}
 
 var streamSection = Section{"The stream",
-	"Collector and embedded master, in stream delivery. The collector makes the stream if there is none. One that you have made keeps its own size limit and compression, and is refused if its settings could lose records.",
+	"Collector and embedded master, in stream delivery. The collector creates the stream if it does not exist. A stream that you created keeps its own size limit and compression, and is refused if its settings could lose records.",
 	[]Setting{
 		{Variable: "LOGBRAID_STREAM_MAX_BYTES", Kind: "size", Default: "1GiB", Desc: "Maximum stream size; while it is full, workers buffer their records"},
 		{Variable: "LOGBRAID_STREAMS_ON_DISK", Kind: "number", Default: "0; embedded master: 1", Example: "1",
 			Desc: "How many streams, counting each replica, share the log directory's disk. Unless a maximum size is set, each start lets them grow by at most a third of the free space together"},
-		{Variable: "LOGBRAID_STREAM_KEEP", Kind: "limits", Default: "nothing", Example: "24h 512MiB", Desc: "Retention in the stream, for readers, of what is already in the log: a duration, a size, or both as upper bounds"},
-		{Variable: "LOGBRAID_STREAM_REPLICAS", Kind: "number", Default: "1", Example: "3", Desc: "On how many servers of a NATS cluster the stream is; with 3 it survives the loss of one"},
+		{Variable: "LOGBRAID_STREAM_KEEP", Kind: "limits", Default: "nothing", Example: "24h 512MiB", Desc: "Retention in the stream, for readers, of records that are already in the log: a maximum age, a maximum size, or both"},
+		{Variable: "LOGBRAID_STREAM_REPLICAS", Kind: "number", Default: "1", Example: "3", Desc: "Number of stream replicas in a NATS cluster; with 3 the stream survives the loss of one server"},
 		{Variable: "LOGBRAID_STREAM_FORGET", Kind: "duration", Default: "24h", Desc: "How long the stream keeps records for another collector or a durable consumer that is gone; at most a minute when it is nearly full"},
 		{Variable: "LOGBRAID_STREAM_DUPLICATES", Kind: "duration", Default: "10s", Desc: "JetStream's deduplication window, about 130 bytes of server memory per message in it; the collector drops later copies"},
 		{Variable: "LOGBRAID_STREAM_COMPRESSION", Kind: "none|s2", Default: "none", Desc: "How JetStream compresses the stream's files"},
