@@ -303,7 +303,7 @@ func (e *Exporter) Close(ctx context.Context) {
 			count += " or more"
 		}
 		e.Diagnostics.Warn(e.Name+" export is incomplete; the next start on this log directory sends the rest",
-			"to", e.To, "unsent", count, "error", cmp.Or(e.Stats().Failure, "no answer in time"))
+			"to", e.To, "unsent", count, "error", cmp.Or(e.Stats().Failure, "timed out"))
 	}
 }
 

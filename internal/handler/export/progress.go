@@ -147,7 +147,7 @@ func (e *Exporter) load(committed layout.Place) {
 		e.state = state{}
 	}
 	if e.state.Version > 0 && e.state.File != e.File {
-		e.Diagnostics.Warn("the export reads another file now, from its beginning", "to", e.To, "file", e.File, "before", e.state.File)
+		e.Diagnostics.Warn("the export's source file changed; exporting it from the beginning", "to", e.To, "file", e.File, "before", e.state.File)
 		e.state.Place = layout.Place{}
 	}
 	e.saved = e.state
