@@ -64,8 +64,8 @@ func TestParseProblems(t *testing.T) {
 		"file:///var/log/..":           "directory",
 		"file://a%00b":                 "NUL",
 		"file://a%zz":                  "invalid URL escape",
-		"json://app.jsonl.000001":      "rotated files",
-		"json://app.jsonl.gz":          "rotated files",
+		"json://app.jsonl.000001":      "name of a rotated file",
+		"json://app.jsonl.gz":          "name of a rotated file",
 		"json://{logger}":              "suffix",
 		"json://{logger}.":             "suffix",
 		"json://{loger}.jsonl":         "brace",
@@ -75,7 +75,7 @@ func TestParseProblems(t *testing.T) {
 		"otlp://":                      "names no server",
 		"otlp:///v1/logs":              "names no server",
 		"otlp://h?rotate=1MiB":         "no meaning",
-		"otlp://h?header=secret":       "a colon",
+		"otlp://h?header=secret":       "NAME:VALUE",
 		"console://tty":                "neither stdout nor stderr",
 		"console://stderr?rotate=1MiB": "no meaning",
 		"file://a.log?color=always":    "no meaning",
@@ -90,7 +90,7 @@ func TestParseProblems(t *testing.T) {
 		"file://a.log?logger=a,,b":     "empty pattern",
 		"file://a.log?logger=!":        "empty pattern",
 		"file://a.log?level=%zz":       "options",
-		"json://" + strings.Repeat("x", 80) + "{app}.jsonl": "leaves no room",
+		"json://" + strings.Repeat("x", 80) + "{app}.jsonl": "leave no room",
 	} {
 		_, err := Parse(url)
 		if err == nil || !strings.Contains(err.Error(), want) {
