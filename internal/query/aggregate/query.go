@@ -114,10 +114,10 @@ func (s Spec) Parse() (Query, error) {
 	}
 	q.descending = (q.sort >= q.keys) != s.Reverse
 	if s.Limit < 0 {
-		wrong.Add("--limit", strconv.Itoa(s.Limit), "is a number of rows", "10")
+		wrong.Add("--limit", strconv.Itoa(s.Limit), "must not be negative", "10")
 	}
 	if s.MaxGroups < 0 {
-		wrong.Add("--max-groups", strconv.Itoa(s.MaxGroups), "is a number of groups", "1000000")
+		wrong.Add("--max-groups", strconv.Itoa(s.MaxGroups), "must not be negative", "1000000")
 	}
 	return q, wrong.Err()
 }
