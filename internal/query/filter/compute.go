@@ -170,7 +170,7 @@ func (x *Extraction) neverComputedNote(name string) string {
 	if at < 0 {
 		return ""
 	}
-	note := fmt.Sprintf("%q is computed for no record", name)
+	note := fmt.Sprintf("%q could not be computed for any record", name)
 	var keys []string
 	for i := range x.computations[at].inputs {
 		key := x.computations[at].inputs[i].key

@@ -48,7 +48,7 @@ func TestComputeRefuses(t *testing.T) {
 		"a-b": "must begin with", "=1": "must begin with", "level=1": "reserved", "x=": "expected a number", "x=a+": "expected a number",
 		"x=a b": "must be in quotes", "x=a%2": "expected one of", "x=5xx": "must be in quotes", "x=(a": `"(" without`, "x=a)": `")" without`,
 		"x=sqrt(a)": "is not one of", "x=sum(a)": "is not one of", "x=abs(a,1)": "expected one of", "x=round(a,16)": "decimal places",
-		"x=round(a,b)": "decimal places", "x=1e999": "too large", `x="a`: "not closed", "x=\xff": "UTF-8",
+		"x=round(a,b)": "decimal places", "x=1e999": "too large", `x="a`: "unterminated quote", "x=\xff": "UTF-8",
 	} {
 		if _, err := (Spec{Compute: []string{text}}).Parse(time.Now()); err == nil || !strings.Contains(err.Error(), reason) {
 			t.Errorf("%s: %v; want %s", text, err, reason)
@@ -79,10 +79,10 @@ func TestFormulaLimits(t *testing.T) {
 // The name of a computed field is not misspelt, so its note points at the formula and suggests no other field.
 func TestHintForAFieldThatIsNeverComputed(t *testing.T) {
 	for formulas, want := range map[string]string{
-		"y=a/0":         `"y" is computed for no record; its formula needs a number in "a"`,
-		"y=a*wait+a":    `"y" is computed for no record; its formula needs a number in "a" and "wait"`,
-		"y=1/0":         `"y" is computed for no record`,
-		"y=x*2 x=a+1":   `"y" is computed for no record; it uses "x", so give that --compute first`,
+		"y=a/0":         `"y" could not be computed for any record; its formula needs a number in "a"`,
+		"y=a*wait+a":    `"y" could not be computed for any record; its formula needs a number in "a" and "wait"`,
+		"y=1/0":         `"y" could not be computed for any record`,
+		"y=x*2 x=a+1":   `"y" could not be computed for any record; it uses "x", so give that --compute first`,
 		"x=a+1 y=x*2":   "",
 		"y=a*2 y=a*a/0": "",
 	} {

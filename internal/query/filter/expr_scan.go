@@ -167,7 +167,7 @@ func quoteEnd(text string) int {
 func (s *scanner) quoted(escapes bool) token {
 	start, end := s.at, quoteEnd(s.text[s.at:])
 	if end < 0 {
-		s.fail(start, "the quote is not closed")
+		s.fail(start, "unterminated quote")
 		return token{text: `"`, at: start}
 	}
 	s.at += end
@@ -198,7 +198,7 @@ func (s *scanner) value(regexp bool) token {
 	if s.sees(`"`) || s.sees("'") {
 		t := s.quoted(!regexp)
 		if next, size := utf8.DecodeRuneInString(s.text[s.at:]); size > 0 && !unicode.IsSpace(next) && next != ')' && next != ',' {
-			s.fail(s.at, "expected a space behind the quote")
+			s.fail(s.at, "expected a space after the quote")
 		}
 		return t
 	}

@@ -43,7 +43,7 @@ func TestExprIsRefusedWithThePlace(t *testing.T) {
 	for marked, reason := range map[string]string{
 		"a=1 and ^(b=2": `"(" without`, "a=1^)": `")" without`, "(^)": "expected a comp", "a=1 or^": "expected a comp", "^and a": "expected a comp",
 		"not^": "expected a comp", "a=^": "expected a value", "a= ^and b=1": "expected a value", "a=1,^": "expected a value", "^=1": "expected a field",
-		`a=^"x`: "not closed", `a="x"^y`: "expected a space", `a="C:^\data"`: "escape", "a~^[": "missing closing", "a>1,^2": "= and != only",
+		`a=^"x`: "unterminated quote", `a="x"^y`: "expected a space", `a="C:^\data"`: "escape", "a~^[": "missing closing", "a>1,^2": "= and != only",
 		"a>^1*": "= and != only", "level>=^loud": "level", "level=^loud": "level", "time>^soon": "time", "a=1 ^&& b=2": `"and"`, "a=1^||b=2": `"or"`,
 		"timeout^|refused": `"or"`, "^-health": `"not"`, "^!a=1": `"not"`, "a=^>1": "quotes", "1<a^<5": "quotes", "a=1,b^=2": "quotes",
 		"a ^in (1,2)": "list", "a ^not in (1,2)": "list", "a=^[1,2]": "list", "^len(a)>1": "only function", "number(a)>^x": "neither", "f^(x": `"(" without`,

@@ -49,7 +49,7 @@ func ParseFormula(text string) (*Formula, error) {
 	return &Formula{e, p.operands}, nil
 }
 
-const expectedOperator = "expected one of + - * /; a name with other characters than letters, digits, _ and . must be in quotes"
+const expectedOperator = "expected one of + - * /; a name with characters other than letters, digits, _ and . must be in quotes"
 
 // A formulaParser keeps its first error, and skips to the end of the text with it.
 type formulaParser struct {

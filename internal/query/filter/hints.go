@@ -242,7 +242,7 @@ func (h *Hints) Notes() (notes []string) {
 		} else if strings.ContainsAny(d.key, "=<>") {
 			note = fmt.Sprintf("no record has the field %q; count_if(%[1]s) counts the records that meet a condition", d.key)
 		} else if h.isFormula(d.key) {
-			note = fmt.Sprintf("no record has the field %q; --compute 'NAME=%[1]s' makes a field by arithmetic", d.key)
+			note = fmt.Sprintf("no record has the field %q; --compute 'NAME=%[1]s' computes a field", d.key)
 		} else if near := h.nearest(strings.ToLower(d.key)); near != "" {
 			note = fmt.Sprintf("no record has the field %q; did you mean %q?", d.key, h.names[near])
 		}
