@@ -42,5 +42,5 @@ func (s Source) Undelivered() string {
 	if held == 0 {
 		return ""
 	}
-	return fmt.Sprintf("up to %d records are not in the log yet: they wait undelivered in buffer files until the master of %s runs again", held, s.Dir)
+	return fmt.Sprintf("up to %d records are not in the log yet: they stay in buffer files until the master of %s runs again", held, s.Dir)
 }

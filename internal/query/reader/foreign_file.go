@@ -121,7 +121,7 @@ func (r *foreignReader) readFile(ctx context.Context, p part, rotations int) err
 	case err != nil:
 		return r.missed("records are missing here: " + err.Error())
 	case f.read > 0 && !f.parser.Dated():
-		return r.missed("no time was recognised in " + p.Path + "; its records have the time of its last change")
+		return r.missed("no time was recognised in " + p.Path + "; its records get the file's modification time")
 	}
 	return nil
 }

@@ -149,7 +149,7 @@ func (l *Log) JobBefore(ctx context.Context, job string) (string, error) {
 func noJob(name string) error {
 	reason := program.Hint(`must be last, previous, or a number or ID that "logbraid jobs" lists`)
 	if name == "previous" {
-		reason = "the log holds no earlier job than the last"
+		reason = "the log has no earlier job"
 	}
 	return fmt.Errorf("%w: %w", ErrNoJob, problem.Problem{Setting: "--job", Value: name, Reason: reason})
 }

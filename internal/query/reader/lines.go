@@ -15,7 +15,7 @@ import (
 )
 
 // errDamaged ends a compressed file that cannot be read to its end.
-var errDamaged = errors.New("is cut off or damaged")
+var errDamaged = errors.New("is truncated or damaged")
 
 // errEndOfText means that a file has no whole line any more. It is not io.EOF where a caller's function might return that too.
 var errEndOfText = errors.New("end of the text")

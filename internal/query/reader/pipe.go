@@ -29,7 +29,7 @@ const (
 )
 
 // errReadOnce comes from a second reading of a pipe that had more than maxKept.
-var errReadOnce = errors.New("a pipe can be read only once; save this much output to a file first")
+var errReadOnce = errors.New("a pipe can be read only once; this input is too large to keep in memory, so save it to a file first")
 
 // isPipe reports whether a path can be read only once.
 func isPipe(path string) bool {

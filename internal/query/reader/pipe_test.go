@@ -140,7 +140,7 @@ func TestCutOffCompressedPipeIsReported(t *testing.T) {
 	stored := compressed("gzip", []byte(foreignLines(1, 2)))
 	w.Write(stored[:len(stored)-4])
 	w.Close()
-	if got := contents(t, log); len(got) != 3 || !strings.Contains(got[2], "stdin is cut off or damaged") {
+	if got := contents(t, log); len(got) != 3 || !strings.Contains(got[2], "stdin is truncated or damaged") {
 		t.Errorf("%q", got)
 	}
 }

@@ -40,7 +40,7 @@ func (l *Log) runRelated(ctx context.Context, req Request, out output) error {
 		return err
 	}
 	if out.wait != nil {
-		notes = append(notes, fmt.Sprintf("only the values of %q that have a match by now are followed", req.Filter.Related))
+		notes = append(notes, fmt.Sprintf("following only the values of %q that have matched so far", req.Filter.Related))
 	}
 	show := out.show
 	if err := showNotes(show, notes); err != nil {

@@ -21,9 +21,9 @@ func (s Source) Strays(read ...Source) string {
 	case 0:
 		return ""
 	case 1:
-		return fmt.Sprintf("%s is not read: its name is not that of a rotated file; add it with another --dir", paths[0])
+		return fmt.Sprintf("%s is not read: it is not named like a rotated file; add it with another --dir", paths[0])
 	}
-	return fmt.Sprintf("%s and %d more are not read: their names are not those of rotated files; add each with another --dir", paths[0], len(paths)-1)
+	return fmt.Sprintf("%s and %d more are not read: they are not named like rotated files; add each with another --dir", paths[0], len(paths)-1)
 }
 
 func (s Source) strays() (paths []string) {
