@@ -9,7 +9,7 @@ import (
 // NoArgs is [cobra.NoArgs] with an error that shows the usage.
 func NoArgs(c *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return fmt.Errorf("unexpected argument %q; it is: %s", args[0], c.UseLine())
+		return fmt.Errorf("unexpected argument %q; usage: %s", args[0], c.UseLine())
 	}
 	return nil
 }
@@ -18,7 +18,7 @@ func NoArgs(c *cobra.Command, args []string) error {
 func ExactArgs(n int) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		if len(args) != n {
-			return fmt.Errorf("wrong number of arguments; it is: %s", c.UseLine())
+			return fmt.Errorf("wrong number of arguments; usage: %s", c.UseLine())
 		}
 		return nil
 	}

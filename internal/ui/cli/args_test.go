@@ -14,8 +14,8 @@ func TestUsageErrors(t *testing.T) {
 		args, want string
 		code       int
 	}{
-		{"none x", `unexpected argument "x"; it is: tool none`, Usage},
-		{"one", "wrong number of arguments; it is: tool one", Usage},
+		{"none x", `unexpected argument "x"; usage: tool none`, Usage},
+		{"one", "wrong number of arguments; usage: tool one", Usage},
 		{"none --verbos", "unknown flag: --verbos; did you mean --verbose?\n", Usage},
 		{"none -x", "unknown shorthand flag: 'x' in -x\n", Usage},
 		{"one x", "tool: open my arg(s): no such file\n", Failure},

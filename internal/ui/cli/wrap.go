@@ -17,10 +17,10 @@ import (
 // WrapFlags are the flags that say how a command is wrapped.
 var WrapFlags = []struct{ Name, Usage string }{
 	{"tee", "also pass the command's output on to standard output and error"},
-	{"no-log-stdout", "leave standard output, such as a stream of data, to the command and out of the log"},
-	{"no-parse", "leave the command's lines as they are: no levels, no JSON, no stack traces"},
+	{"no-log-stdout", "pass standard output through without logging it, such as a stream of data"},
+	{"no-parse", "log the command's lines as they are, without parsing levels, JSON or stack traces"},
 	{"tty", "give the command a terminal, so that it prints each line at once"},
-	{"per-process", "assemble each process's output apart and add its pid, in any language (Linux; /dev/stdout cannot be opened)"},
+	{"per-process", "capture each process's output separately and add its pid, in any language (Linux; /dev/stdout cannot be opened)"},
 	{"no-python-hook", "do not give each Python process line-buffered pipes of its own"},
 	{"signal-group", "send every signal to the command's process group, not to the command alone"},
 }
