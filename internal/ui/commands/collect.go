@@ -32,7 +32,7 @@ func Collect() *cobra.Command {
 		Short: "Collect until interrupted",
 		Long: `Collects records until SIGINT or SIGTERM. It then commits and acknowledges what
 has arrived and prints its verdict. A second signal quits at once; workers keep
-and resend what is not acknowledged. A file that another program has renamed is
+and resend unacknowledged records. A file that another program has renamed is
 reopened within a second; SIGHUP does nothing.
 
 The exit code is 3 if records since this start are or may be missing. Runs that
@@ -102,7 +102,7 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	first := time.Now()
-	fmt.Fprintln(stderr, name+": stopping: writing what has arrived (interrupt again to quit at once)")
+	fmt.Fprintln(stderr, name+": stopping: writing the records received (interrupt again to quit at once)")
 	closed := make(chan error, 1)
 	go func() {
 		ctx, cancel := progress.Context(context.WithoutCancel(ctx), max(p.CloseTimeout, 1), service.Progress)
@@ -118,13 +118,13 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 			if time.Since(first) < samePress {
 				continue
 			}
-			return errors.New("quit without waiting; what was not acknowledged, publishers will send again")
+			return errors.New("quit without waiting; workers will resend unacknowledged records")
 		case err := <-closed:
 			p.summary(stderr, name, c)
 			if err != nil {
 				return fmt.Errorf("stop: %w", err)
 			}
-			fmt.Fprintln(stderr, name+": all that it took is written")
+			fmt.Fprintln(stderr, name+": all received records are written")
 			return exitByVerdict(stderr, name, c.Stats())
 		}
 	}

@@ -69,7 +69,7 @@ func TestRun(t *testing.T) {
 			p.Signal(sig)
 			p.WaitOK()
 			untilFile(t, filepath.Join(dir, "logs", "app.jsonl"), `"msg":"the last one"`)
-			for _, want := range []string{"stopping: writing what has arrived", "3 foreign records", "total", "stopped after"} {
+			for _, want := range []string{"stopping: writing the records received", "3 foreign records", "total", "stopped after"} {
 				if !strings.Contains(p.Stderr(), want) {
 					t.Errorf("%q is missing in:\n%s", want, p.Stderr())
 				}

@@ -18,8 +18,8 @@ func newConfigCommand() *cobra.Command {
 		Short: "Show the settings that would apply, and where each comes from",
 		Long: `Config takes the same flags and variables as "logbraid collect", starts nothing,
 and shows every setting with its value and its origin: a flag, a variable, or
-the default. Secrets are masked. When something is wrong with the settings, it
-says so and ends with 2.`,
+the default. Secrets are masked. If the settings are invalid, it reports the
+problems and exits with 2.`,
 		Args:        cli.NoArgs,
 		Annotations: map[string]string{cli.FlagsOf: "logbraid collect"},
 	}

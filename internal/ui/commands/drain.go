@@ -13,18 +13,18 @@ func newDrainCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "drain DIR",
 		Short: "Deliver what dead workers left in their buffer files",
-		Long: `Drain sends the records that processes which are gone left in the buffer
-directory DIR (LOGBRAID_BUFFER_DIR), or in all those of the master whose log
-directory is DIR. It keeps their own run and numbers, and removes each file when all
-of it is acknowledged: by a collector or, in stream delivery, by the stream.
-Files of living processes are left alone. On a shared file system, a process of
-another machine counts as alive for one minute after its last sign of life.
+		Long: `Drain sends the records that dead processes left in the buffer directory DIR
+(LOGBRAID_BUFFER_DIR). If DIR is a master's log directory, it drains all buffer
+directories of that master. Records keep their run and sequence numbers. A file is
+removed once it is fully acknowledged, by a collector or, in stream delivery, by
+the stream. Files of running processes are skipped. On a shared file system, a
+process on another machine counts as running for a minute after its last heartbeat.
 
-It waits for the NATS server and the collector. It may be interrupted, or killed,
-and started again: what has arrived is not written twice.
+It waits for the NATS server and the collector. It is safe to interrupt or kill
+it and run it again: no record is written twice.
 
-With --at-end it does nothing until it gets SIGTERM, and drains then:
-for a container that ends after the workers beside it, as a sidecar of Kubernetes.
+With --at-end it waits for SIGTERM and then drains. Use that in a container that
+stops after the workers, such as a Kubernetes sidecar.
 
 Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 3 a file was damaged and records may be missing.`,

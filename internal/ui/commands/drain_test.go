@@ -55,14 +55,14 @@ func TestDrain(t *testing.T) {
 	waiting := startProgram(t, t.TempDir(), nil, "drain", "--nats-url", server.URL, buffers)
 	untilStderr(t, waiting, "connected to NATS")
 	waiting.Signal(syscall.SIGINT)
-	if code := waiting.Wait(); code != 1 || !strings.Contains(waiting.Stderr(), "stays for the next drain") {
+	if code := waiting.Wait(); code != 1 || !strings.Contains(waiting.Stderr(), "stay for the next drain") {
 		t.Errorf("interrupted: %d\n%s", code, waiting.Stderr())
 	}
 
 	again := startProgram(t, dir, []string{"LOGBRAID_NATS_URL=" + server.URL})
 	untilStderr(t, again, "msg=collecting")
 	atEnd := startProgram(t, t.TempDir(), []string{"LOGBRAID_NATS_URL=" + server.URL}, "drain", "--at-end", "--json", buffers)
-	untilStderr(t, atEnd, "on SIGTERM")
+	untilStderr(t, atEnd, "waiting for SIGTERM")
 	if left := bufferFiles(t, buffers); len(left) != 1 {
 		t.Errorf("drained before the end: %v", left)
 	}

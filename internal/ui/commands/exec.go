@@ -16,22 +16,22 @@ func newExecCommand() *cobra.Command {
 		Use:   "exec [flags] -- COMMAND [ARGUMENT...]",
 		Short: "Run a command and publish what it prints",
 		Long: `Exec runs a command, in any language, and publishes what it prints: each line
-with the level that it shows, JSON with its fields, a stack trace as one record.
-A line that shows no level is logged at info, and at warn if it comes from
-standard error and is not from a log. A command that is a logbraid worker itself
-finds the same settings in its environment, and publishes beside that.
+at its detected level, JSON with its fields, a stack trace as one record. A line
+without a level is logged at info, or at warn if it comes from standard error and
+does not look like a log line. A command that is itself a logbraid worker gets
+the same settings in its environment, and publishes its own records as well.
 
-The output of each Python process is assembled apart and carries its pid, and
+The output of each Python process is captured separately with its pid, and
 "import logbraid" works without installation. Signals go to the command, Ctrl-C
 to its process group; a second Ctrl-C kills it.
 
 Undelivered records stay in the buffer directory: by default one for each server
 and prefix in $XDG_STATE_HOME/logbraid (~/.local/state/logbraid). They are sent
-by "logbraid drain" or by the next worker that starts there, which waits for
-them at its end until nothing is acknowledged for --close-timeout.
+by "logbraid drain" or by the next worker that starts there. At exit that worker
+waits for them, and gives up after --close-timeout without an acknowledgement.
 
 The exit code is the command's (128 + N for signal N, 126 and 127 if it cannot
-be run), or 2 when something is wrong with the settings.`,
+be run), or 2 if the settings are invalid.`,
 		Example: `  logbraid exec --app etl --nats-url nats://10.0.0.7:4222 -- python3 load.py --all`,
 		Args:    needsCommand,
 	}
@@ -65,7 +65,7 @@ func runExec(c *cobra.Command, args []string) error {
 // be mixed up.
 func needsCommand(c *cobra.Command, args []string) error {
 	if len(args) == 0 || c.ArgsLenAtDash() != 0 {
-		return errors.New(program.Hint("the command to run stands behind --, as in: logbraid exec --app etl -- python3 load.py"))
+		return errors.New(program.Hint("put the command after --, as in: logbraid exec --app etl -- python3 load.py"))
 	}
 	return nil
 }

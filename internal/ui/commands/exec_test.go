@@ -159,9 +159,9 @@ func TestExecUsage(t *testing.T) {
 		code int
 		want string
 	}{
-		{[]string{"exec"}, 2, "stands behind --"},
-		{[]string{"exec", "true"}, 2, "stands behind --"},
-		{[]string{"exec", "--"}, 2, "stands behind --"},
+		{[]string{"exec"}, 2, "put the command after --"},
+		{[]string{"exec", "true"}, 2, "put the command after --"},
+		{[]string{"exec", "--"}, 2, "put the command after --"},
 		{[]string{"exec", "--buffer", "16 megs", "--", "true"}, 2, `--buffer="16 megs": not a size`},
 		{[]string{"exec", "--level", "loud", "--", "true"}, 2, "--level"},
 		{[]string{"exec", "--", "no-such-command"}, 127, "no-such-command"},

@@ -17,8 +17,8 @@ func newFieldsCommand() *cobra.Command {
 		Short: "List the fields that records have, with types, counts and examples",
 		Long: `Fields lists the names that --filter, --by, --columns and the functions of
 "logbraid query" take, the most frequent first. Nested fields have dots in their
-names. It takes the files and the filters of "logbraid logs". A narrow terminal
-cuts the examples, then leaves out the types; a pipe gets everything.`,
+names. It takes the files and the filters of "logbraid logs". On a narrow terminal
+the examples are truncated, then the types omitted; piped output has everything.`,
 		Example: `  logbraid fields
   logbraid fields --logger trades --job last`,
 		Args: cobra.ArbitraryArgs,

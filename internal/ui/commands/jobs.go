@@ -22,10 +22,14 @@ func newJobsCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "jobs",
 		Short: "List the jobs in a log: what ran, for how long, and how it ended",
-		Long: `Jobs lists each start of a master, a collector or "logbraid run", oldest first.
+		Long: `Jobs lists the jobs in a log, oldest first. A job is one start of a program that
+opens or shares a log directory, with the runs of all its workers. Workers that
+send to it from elsewhere belong to it.
+
 The --job flag of logs, query, fields and errors takes a number or an ID from this
-list. Numbers change when retention deletes old jobs; IDs stay. A narrow terminal
-leaves out the ID and the app; a pipe gets them. --json and --csv have more.
+list. Numbers change when retention deletes old jobs; IDs do not. On a narrow
+terminal the ID and the app are omitted; piped output has them. --json and --csv
+have more fields.
 
 The status is one of:
   running  it holds the directory's lock, or shares the directory and is alive
@@ -33,7 +37,7 @@ The status is one of:
   failed   another exit status, or an error: it could not be started, or crashed
   killed   by a signal
   ended    it closed its log; logbraid was not its parent and saw no exit status
-  died     it is gone and wrote no end, as after kill -9 or a power cut
+  died     it is gone without an end record, as after kill -9 or a power cut
   unknown  an older version wrote it, or the log or its state do not show the end`,
 		Example: `  logbraid jobs
   logbraid jobs --failed --since yesterday
@@ -48,12 +52,12 @@ The status is one of:
 	fs.BoolVar(&failed, "failed", false, "only the jobs that failed, were killed or died")
 	fs.StringVar(&q.spec.Since, "since", "", "the jobs that ran at or after a `time`: 15m, 2w, yesterday, 10:30, 2026-11-22T10:00")
 	fs.StringArrayVar(&q.spec.Apps, "app", nil, "the jobs of applications, as `patterns`")
-	fs.IntVarP(&last, "tail", "n", 0, "the newest `number` of jobs only")
+	fs.IntVarP(&last, "tail", "n", 0, "show only the newest `number` jobs")
 	q.addTableFlags(fs)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		var wrong problem.List
 		if last < 0 {
-			wrong.Add("--tail", strconv.Itoa(last), "is a number of jobs", "10")
+			wrong.Add("--tail", strconv.Itoa(last), "must not be negative", "10")
 		}
 		log, req, err := q.open(c, wrong.Err())
 		if err != nil {

@@ -53,7 +53,7 @@ func TestJobsTable(t *testing.T) {
 		}
 	}
 	for args, want := range map[string]string{
-		"jobs --tail -1": "is a number of jobs", "logs -f --until-end": "needs --job", "logs --until-end --job 1 --sort n": "cannot be combined",
+		"jobs --tail -1": "must not be negative", "logs -f --until-end": "needs --job", "logs --until-end --job 1 --sort n": "cannot be combined",
 	} {
 		if code, _, stderr := runProgram(t, dir, nil, strings.Fields(args+" --dir .")...); code != 2 || !strings.Contains(stderr, want) {
 			t.Errorf("%s: exit code %d, %s", args, code, stderr)

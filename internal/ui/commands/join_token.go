@@ -16,12 +16,12 @@ import (
 func newJoinTokenCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "join-token",
-		Short: "Print the token with which workers on other machines join an embedded master",
+		Short: "Print a token that lets workers on other machines join an embedded master",
 		Long: `Join-token prints one value for LOGBRAID_JOIN: the address of the master on this log
 directory, the fingerprint of its certificate, and a secret. The master must have
 been started with --listen HOST:PORT; it need not be running.
 
-The token's holder may publish records for the master's app, and read none. It stays
+The token's holder can publish records for the master's app, but not read. It stays
 valid across restarts. --revoke invalidates all tokens and prints a new one. Joined
 workers are then disconnected within seconds and keep their records buffered.`,
 		Example: `  logbraid join-token --dir logs

@@ -13,7 +13,7 @@ import (
 func newLevelCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "level LEVELS|reset",
-		Short: "Change what running workers log, for a while",
+		Short: "Change the log levels of running workers temporarily",
 		Long: `Level sets the levels of running workers, as LOGBRAID_LEVELS does at their start. It
 lists the workers that confirmed the change and names those that have not yet. It
 finds a collector or master on this machine by its log directory. With --nats-url it

@@ -52,9 +52,9 @@ reported on standard error. Records of several apps are shown as logger[app/work
 --filter takes comparisons (status>=500, status=500,502, route=/api/*, msg~^GET),
 words and "quoted text" to search for in any case, and, or, not and brackets.
 
-With --nats-url it shows records from any machine, while they are logged. Records
-that did not reach it, it counts on standard error. In stream delivery --since
-shows older ones first, as far as the stream still has them.`,
+With --nats-url it shows records live, from any machine, and reports the number of
+missed records on standard error. In stream delivery --since first shows older
+records that the stream still has.`,
 		Example: `  logbraid logs -f
   logbraid logs --job last -f --until-end
   logbraid logs --level warn --since 10m
@@ -70,15 +70,15 @@ shows older ones first, as far as the stream still has them.`,
 	}
 	var l logsFlags
 	fs := c.Flags()
-	fs.BoolVarP(&l.follow, "follow", "f", false, "go on with what is logged from now on")
+	fs.BoolVarP(&l.follow, "follow", "f", false, "keep running, and show new records as they are logged")
 	fs.BoolVar(&l.untilEnd, "until-end", false, "follow --job until it has ended and all its records are shown")
-	fs.IntVarP(&l.last, "tail", "n", 0, "the newest `number` of records only; with --follow alone 10")
+	fs.IntVarP(&l.last, "tail", "n", 0, "show only the newest `number` records; 10 by default with --follow")
 	l.selection.addFlags(fs)
 	l.addRelatedFlag(fs)
 	fs.StringVar(&l.group, "group", "", "the records of one error group, by its `ID` from \"logbraid errors\"")
-	fs.IntVarP(&l.around, "context", "C", 0, "show this `number` of records before and after each one, too")
+	fs.IntVarP(&l.around, "context", "C", 0, "also show this `number` of records before and after each match")
 	l.ranking.addFlags(fs)
-	fs.BoolVar(&l.json, "json", false, "write the records as they are")
+	fs.BoolVar(&l.json, "json", false, "write the records as stored, in JSON Lines")
 	fs.BoolVar(&l.csv, "csv", false, "write CSV with a header")
 	fs.StringArrayVar(&l.columns, "columns", nil, "the `fields` for --csv (default "+defaultColumns+")")
 	addDirsFlag(fs, &l.logsSettings)
@@ -97,7 +97,7 @@ const defaultColumns = csvline.RecordColumns
 func (l *logsFlags) check(fs *pflag.FlagSet, wrong *problem.List) reader.Request {
 	req := l.request(wrong, time.Now())
 	if req.Last, req.Around = l.last, l.around; l.last < 0 || l.around < 0 {
-		wrong.Add("--tail, --context", fmt.Sprintf("%d, %d", l.last, l.around), "are numbers of records", "100")
+		wrong.Add("--tail, --context", fmt.Sprintf("%d, %d", l.last, l.around), "must not be negative", "100")
 	}
 	l.ranking.check(fs, wrong)
 	if l.csv && l.columns == nil {

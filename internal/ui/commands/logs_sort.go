@@ -32,12 +32,12 @@ type ranking struct {
 func (r *ranking) addFlags(fs *pflag.FlagSet) {
 	fs.StringVar(&r.field, "sort", "", "the records with the largest values of a numeric `field`, largest first")
 	fs.BoolVar(&r.reverse, "reverse", false, "with --sort: the smallest first")
-	fs.IntVar(&r.limit, "limit", 0, fmt.Sprintf("the first `number` of records only; with --sort alone %d", defaultRanked))
+	fs.IntVar(&r.limit, "limit", 0, fmt.Sprintf("show only the first `number` records; %d by default with --sort", defaultRanked))
 }
 
 func (r *ranking) check(fs *pflag.FlagSet, wrong *problem.List) {
 	if r.limit < 1 && fs.Changed("limit") {
-		wrong.Add("--limit", strconv.Itoa(r.limit), "is a number of records, at least 1", "10")
+		wrong.Add("--limit", strconv.Itoa(r.limit), "must be at least 1", "10")
 	}
 	if r.reverse && r.field == "" {
 		wrong.Add("--reverse", "", "needs --sort", "--sort time")

@@ -201,7 +201,7 @@ func TestLogsSayWhatTheyMissed(t *testing.T) {
 	p.WaitOK()
 	_, last := records()
 	want := fmt.Sprintf("collector: %d records of etl/w1 (run %s, seq %d to 999) did not reach this consumer, 9 more were dropped by their publisher", 999-last-9, run, last+1)
-	total := fmt.Sprintf("in all %d records did not reach this program, 9 were dropped", 999-last-9)
+	total := fmt.Sprintf("in total, %d records did not reach this program and 9 were dropped", 999-last-9)
 	if !strings.Contains(p.Stderr(), want) || !strings.Contains(p.Stderr(), total) {
 		t.Errorf("stderr:\n%s\nwant %s", p.Stderr(), want)
 	}

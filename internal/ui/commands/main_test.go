@@ -178,7 +178,7 @@ func TestBadInput(t *testing.T) {
 	for _, want := range []string{
 		`LOGBRAID_NATS_URL="mqtt://xxxxx@127.0.0.1": the scheme must be nats`,
 		`LOGBRAID_NATS_TOKEN_FILE="no-such-file": `,
-		`LOGBRAID_PREFIX="logs.*": not the beginning of a subject`,
+		`LOGBRAID_PREFIX="logs.*": not a subject prefix`,
 		`LOGBRAID_FSYNC="sometimes": `,
 		`LOGBRAID_HNADLERS: there is no such setting; did you mean LOGBRAID_HANDLERS?`,
 		`LOGBRAID_HTTP="127.0.0.1:http-ish": `,

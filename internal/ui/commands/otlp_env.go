@@ -14,7 +14,7 @@ import (
 func newOTLPEnvCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "otlp-env",
-		Short: "Print the variables with which an OpenTelemetry SDK logs to this directory",
+		Short: "Print the variables that make an OpenTelemetry SDK log to this directory",
 		Long: `Otlp-env prints the endpoint, the bearer token and the protocol of the OTLP input
 that --otlp-listen has last started on this log directory. The token is kept in
 the directory and survives restarts.`,
@@ -27,8 +27,8 @@ the directory and survives restarts.`,
 		Token string `envconfig:"LOGBRAID_OTLP_TOKEN"`
 	}
 	addDirFlag(c.Flags())
-	url := c.Flags().String("endpoint", "", "print this `URL` instead, as senders on other machines reach the input")
-	onlyToken := c.Flags().Bool("token", false, "print the token alone")
+	url := c.Flags().String("endpoint", "", "print this `URL` instead, such as the input's address for other machines")
+	onlyToken := c.Flags().Bool("token", false, "print only the token")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		dir, loaded := loadDir(c.Flags(), &s)
 		if err := loaded.Check(); err != nil {

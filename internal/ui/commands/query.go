@@ -30,7 +30,7 @@ func newQueryCommand() *cobra.Command {
 too. It takes the files and the filters of "logbraid logs". The functions are:
 
   count             records (the default); count(FIELD) those that have the field
-  count_if(EXPR)    records that pass an expression, written as for --filter
+  count_if(EXPR)    records that match an expression, written as for --filter
   share(EXPR)       those as a fraction of all, from 0 to 1
   sum(FIELD)        also avg, min and max
   p99(FIELD)        any percentile from p0 to p100, within 1 %
@@ -56,11 +56,11 @@ the fields.`,
 	fs := c.Flags()
 	fs.StringArrayVar(&spec.By, "by", nil, "a row for each value of these `fields`: worker,level, or 'bucket(duration_ms,100)'")
 	fs.StringVar(&spec.Every, "every", "", "a row for each `interval` of time: 1m, 1h, 1d")
-	fs.BoolVar(&spec.Fill, "fill", false, "a row for each interval without records too; a terminal gets them unasked")
-	fs.StringArrayVar(&spec.Having, "having", nil, "only the rows that pass an `expression`: 'count>100 and p99(took)>2'")
+	fs.BoolVar(&spec.Fill, "fill", false, "also show intervals without records; the default on a terminal")
+	fs.StringArrayVar(&spec.Having, "having", nil, "only the rows that match an `expression`: 'count>100 and p99(took)>2'")
 	fs.StringVar(&spec.Sort, "sort", "", "sort by a `column`: a function largest first, a --by field smallest first")
-	fs.BoolVar(&spec.Reverse, "reverse", false, "sort the other way")
-	fs.IntVar(&spec.Limit, "limit", 0, "show this `number` of rows at most")
+	fs.BoolVar(&spec.Reverse, "reverse", false, "reverse the sort order")
+	fs.IntVar(&spec.Limit, "limit", 0, "show at most this `number` of rows")
 	fs.IntVar(&spec.MaxGroups, "max-groups", aggregate.DefaultMaxGroups, "refuse a query with more than this `number` of groups")
 	q.addFlags(fs)
 	q.addRelatedFlag(fs)

@@ -52,10 +52,10 @@ func (s *selection) addFlags(fs *pflag.FlagSet) {
 	fs.StringArrayVar(&s.spec.Apps, "app", nil, "applications, as `patterns`")
 	fs.StringArrayVarP(&s.spec.Workers, "worker", "w", nil, "workers, as `patterns`")
 	single(&s.spec.Run, "run", "", "one run of a worker, by its `id`")
-	fs.StringArrayVar(&s.spec.Where, "where", nil, "a `condition` on a field, with = != < <= > >=: trial=17, 'request.status>=500'; several all apply")
+	fs.StringArrayVar(&s.spec.Where, "where", nil, "a `condition` on a field, with = != < <= > >=: trial=17, 'request.status>=500'; if repeated, all must match")
 	single(&s.spec.Grep, "grep", "e", "records whose text matches this regular `expression`")
-	fs.StringArrayVar(&s.spec.Extract, "extract", nil, "make fields of the named groups of a regular `expression` on the message: 'took (?<ms>\\d+) ms'")
-	fs.StringArrayVar(&s.spec.Compute, "compute", nil, "make a field by a `formula` with + - * /, brackets, abs, round and log10: 'slip=price-limit'")
+	fs.StringArrayVar(&s.spec.Extract, "extract", nil, "extract fields from the message with the named groups of a regular `expression`: 'took (?<ms>\\d+) ms'")
+	fs.StringArrayVar(&s.spec.Compute, "compute", nil, "compute a field from a `formula` with + - * /, brackets, abs, round and log10: 'slip=price-limit'")
 }
 
 // addRelatedFlag is for the commands that show or aggregate whole trials and requests.

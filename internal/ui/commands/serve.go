@@ -30,7 +30,7 @@ prints: it holds the token, if the page needs one.`,
 	fs := c.Flags()
 	addDirsFlag(fs, &s)
 	flag := fs.Lookup("http")
-	flag.DefValue, flag.Usage = s.HTTP, "Where to listen; a port alone is on this machine only, and 0 picks a free one [$LOGBRAID_HTTP]"
+	flag.DefValue, flag.Usage = s.HTTP, "Where to listen; a port alone listens on loopback only, and 0 picks a free one [$LOGBRAID_HTTP]"
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		dirs, loaded := loadDirs(fs, &s)
 		address, wrong := page.Address(s.HTTP)

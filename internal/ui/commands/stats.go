@@ -23,10 +23,10 @@ func newStatsCommand() *cobra.Command {
 		Long: `Stats shows what a running collector has written, per run and per handler, and
 its verdict: complete, incomplete or unknown. It finds a local collector by its
 log directory, a remote one by its status page (--http), and all collectors of
-a NATS server with --nats-url. Repeat --dir to sum up several local ones.
+a NATS server with --nats-url. Repeat --dir to total several local ones.
 
 At every moment logged + excess = written + dropped + lost + unseen. More than
-40 runs are summed up by worker, those with missing records first. In stream
+40 runs are totalled by worker, those with missing records first. In stream
 delivery it also shows the stream's backlog and free space.
 
 The time from the log call to the file is that of the oldest record of each batch.
@@ -66,8 +66,8 @@ func newHealthcheckCommand() *cobra.Command {
 		Short: "Exit with 0 if a collector is healthy",
 		Long: `Healthcheck exits with 0 when the collector has started, is connected to NATS,
 receives and accepts records, and can write. Otherwise it exits with 1 and the
-reason. Health is about the present: "logbraid stats" shows whether the log is
-complete. It finds the collector as stats does, so a container's health check
+reason. It checks only the current state; "logbraid stats" shows whether the log
+is complete. It finds the collector as stats does, so a container's health check
 needs no settings of its own.`,
 		Example: `  HEALTHCHECK CMD ["collector", "healthcheck"]`,
 		Args:    cli.NoArgs,

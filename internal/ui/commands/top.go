@@ -15,7 +15,7 @@ import (
 func newTopCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "top",
-		Short: "Watch a running log in the terminal: workers, rates, what goes wrong",
+		Short: "Watch a running log in the terminal: workers, rates, errors",
 		Long: `Top shows the verdict, rates, workers and error groups of a running collector or
 master, beginning 15 minutes back. With --http or --nats-url it has no log files,
 and shows the collectors' numbers only.

@@ -27,21 +27,21 @@ func newVerifyCommand() *cobra.Command {
 cause; or unknown, with cause. Before that it lists the runs with a finding. The
 collector may be running. The default is LOGBRAID_DIR, or logs.
 
-The verdict covers the retained log: a finding ends when retention has deleted the
-records of its time. --accept ends today's findings now, and writes who, when, why
-and what into the log. The verdict then names them, and any new loss counts again.
+The verdict covers the retained log: a finding expires when retention deletes the
+records of its period. --accept clears the current findings, and logs them with the
+user, time and reason. The verdict then lists them as accepted; new losses count.
 
 Given a log directory, it checks the files against the journal, the handlers and
-the buffer files. Retention, filters and logrotate are no loss and need no flag.
-A handler's file, such as logs/app.jsonl, stands for its rotated files too.
+the buffer files. Retention, filters and logrotate do not count as loss and need
+no flag. A handler's file, such as logs/app.jsonl, includes its rotated files.
 Several directories are checked as one log; a record may be in more than one.
 
 Other JSON files (plain, gzip or zstd; "-" for standard input) are checked by
 their sequence numbers alone, which cannot show that the end of a run is missing.
 For those, --partial allows for deleted old files and --filtered for a filter.
 
-A line counts as whole when it begins and ends as a record does and none begins
-inside it; --full parses every line.
+A line counts as intact if it begins and ends like a record and no other record
+begins inside it; --full parses every line.
 
 Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 3 records are or may be missing, duplicated, out of order or torn.`,
@@ -58,7 +58,7 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 	c.Flags().BoolVar(&o.Filtered, "filtered", false, "the files hold a selection of the records: ignore all gaps")
 	c.Flags().BoolVar(&o.Full, "full", false, "parse every line (slower)")
 	all := c.Flags().Bool("all", false, "list every run, not only those with a finding")
-	reason := c.Flags().String("accept", "", "accept the present findings of log directories, for this `reason`")
+	reason := c.Flags().String("accept", "", "accept the current findings of log directories, for this `reason`")
 	c.Args = cobra.ArbitraryArgs
 	c.RunE = func(c *cobra.Command, paths []string) error {
 		if len(paths) == 0 || c.Flags().Changed("dir") {
@@ -101,7 +101,7 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 		case err != nil || report.Verdict.Complete():
 			return err
 		case report.OnlyText():
-			return errors.New("nothing is proven: all files are text")
+			return errors.New("nothing was verified: all files are text")
 		}
 		return &cli.Exit{Code: report.Verdict.ExitCode()}
 	}
