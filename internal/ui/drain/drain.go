@@ -55,7 +55,7 @@ func Run(parent context.Context, cfg sender.DrainConfig, o Options) error {
 	stderr := cli.NewLive(o.Err)
 	cfg.Diagnostics, cfg.Progress = slog.New(slog.NewTextHandler(stderr, nil)), new(atomic.Uint64)
 	if o.AtEnd {
-		cfg.Diagnostics.Info("draining at the end, on SIGTERM", "dir", cfg.Dir)
+		cfg.Diagnostics.Info("waiting for SIGTERM before draining", "dir", cfg.Dir)
 		<-ctx.Done()
 		ctx, stop = signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
 		defer stop()

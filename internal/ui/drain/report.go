@@ -25,7 +25,7 @@ func drained(ctx context.Context, r sender.Report, err error) error {
 		return &cli.Exit{Code: cli.Loss, Err: errors.Join(fmt.Errorf("%d buffer files were damaged and set aside; records may be missing", damaged), err)}
 	}
 	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("interrupted; what was not acknowledged stays for the next drain: %w", err)
+		return fmt.Errorf("interrupted; unacknowledged records stay for the next drain: %w", err)
 	}
 	return err
 }
@@ -57,7 +57,7 @@ func show(w io.Writer, r sender.Report, asJSON bool) error {
 		return err
 	}
 	for _, path := range r.Unreadable {
-		if _, err := fmt.Fprintf(w, "no buffer any more, set aside: %s\n", text.Printable(path)); err != nil {
+		if _, err := fmt.Fprintf(w, "not a readable buffer file, set aside: %s\n", text.Printable(path)); err != nil {
 			return err
 		}
 	}
