@@ -29,10 +29,10 @@ func Demo() *cobra.Command {
 		Use:   "demo",
 		Short: "Run a parameter search in four processes, kill one, and show the log",
 		Long: `Demo starts a NATS server and a collector in its own process, then four workers
-that search the best parameters of a trading strategy. One of them is killed on
-purpose. It ends with what the log says about the job.
+that search for the best parameters of a trading strategy. One of them is killed
+on purpose. At the end it prints a summary of the job's log.
 
-Exit codes: 0 all is well, 1 failure, 2 usage or settings, 3 records are or may
+Exit codes: 0 success, 1 failure, 2 usage or settings, 3 records are or may
 be missing, 130 interrupted.`,
 		Example: `  logbraid demo
   logbraid demo --trials 1000 --dir /tmp/logs`,
@@ -59,8 +59,8 @@ be missing, 130 interrupted.`,
 // addDemo gives c the demo's own flags, and the command that its workers run.
 func addDemo(c *cobra.Command) {
 	c.Flags().Bool("json", false, "write the report as JSON instead of a table")
-	c.Flags().Int("trials", 240, "trials of the demo's search")
-	c.Flags().Uint64("seed", search.DefaultSeed, "another seed is a search over other prices")
+	c.Flags().Int("trials", 240, "number of trials in the demo's search")
+	c.Flags().Uint64("seed", search.DefaultSeed, "random seed of the demo's prices")
 	c.AddCommand(newTrialCommand())
 }
 

@@ -23,32 +23,32 @@ func Embedded() *cobra.Command {
 		Use:   "embedded [flags] [-- COMMAND [ARGUMENT...]]",
 		Short: "Run worker processes with one log: server, collector and workers in one command",
 		Long: `Embedded starts a NATS server and a collector in its own process, then several
-workers, each with a token of its own, and writes what they log into one place:
-each record once, in the order of its worker.
+workers, each with a token of its own, and writes their records to one log:
+each record once, in its worker's order.
 
 With a COMMAND it starts that command, -n times (default 1), in any language.
-Each gets LOGBRAID_WORKER=w1, w2, ... and all else that a logbraid worker needs.
-What it prints is logged: each line with the level that it shows, JSON with its
-fields, a stack trace as one record. A line that shows no level is logged at
-info, and at warn if it comes from standard error and is not from a log.
+Each gets LOGBRAID_WORKER=w1, w2, ... and the other settings of a worker.
+Its output is logged: each line at its detected level, JSON with its fields, a
+stack trace as one record. A line without a level is logged at info, or at warn
+if it comes from standard error and does not look like a log line.
 
-The output of each Python process is assembled apart and carries its pid, and
+The output of each Python process is captured separately with its pid, and
 "import logbraid" works without installation. Signals go to the command, Ctrl-C
 to its process group; a second Ctrl-C kills it. If embedded is killed, the
-commands run on and the next start delivers their output.
+commands keep running and the next start delivers their output.
 
-Without a command it shows what it is for: 4 workers search the best parameters
-of a trading strategy and log what they do; one of them is killed on purpose. It
-ends with what the log says about it.
+Without a command it runs a demo: 4 workers search for the best parameters of a
+trading strategy and log what they do; one of them is killed on purpose. It then
+prints a summary of the log.
 
-At the end it shows what each worker had accepted and what became of it. A
-second one on the same directory is refused while the first runs, unless it has
---share; afterwards it goes on in the same files. "logbraid run" has other
+At the end it shows each worker's accepted, written, dropped and lost records.
+A second instance on the same directory is refused while the first runs, unless
+it has --share; a later one appends to the same files. "logbraid run" has other
 defaults: the command keeps its output and its terminal.
 
 Every flag that has a variable in brackets can also be set by that variable.
 Exit codes: with a command, the first of its codes that is not 0 (128 + N for
-signal N, 126 and 127 if it cannot be run). Otherwise 0 all is well, 1 failure,
+signal N, 126 and 127 if it cannot be run). Otherwise 0 success, 1 failure,
 2 usage or settings, 3 records are or may be missing, 130 interrupted.`,
 		Example: `  embedded
   embedded --trials 1000 --dir /tmp/logs
@@ -86,9 +86,9 @@ signal N, 126 and 127 if it cannot be run). Otherwise 0 all is well, 1 failure,
 func noStrayArguments(c *cobra.Command, args []string) error {
 	switch dash := c.ArgsLenAtDash(); {
 	case dash < 0 && len(args) > 0, dash > 0:
-		return fmt.Errorf("unexpected argument %q; a command to run stands behind --, as in: embedded -n 3 -- %s", args[0], strings.Join(args, " "))
+		return fmt.Errorf("unexpected argument %q; put the command after --, as in: embedded -n 3 -- %s", args[0], strings.Join(args, " "))
 	case dash == 0 && len(args) == 0:
-		return errors.New("there is no command behind --")
+		return errors.New("missing command after --")
 	}
 	return nil
 }

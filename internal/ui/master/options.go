@@ -73,14 +73,14 @@ func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 	worker.NATS = natsconn.Config{} // the master tells them where it is
 	var l problem.List
 	if o.Workers < 1 {
-		l.Add("LOGBRAID_WORKERS", strconv.Itoa(o.Workers), "must be 1 at least", "4")
+		l.Add("LOGBRAID_WORKERS", strconv.Itoa(o.Workers), "must be at least 1", "4")
 	}
 	if o.trials < 1 && len(command) == 0 {
-		l.Add("--trials", strconv.Itoa(o.trials), "must be 1 at least", "240")
+		l.Add("--trials", strconv.Itoa(o.trials), "must be at least 1", "240")
 	}
 	needsCommand := func(name string) {
 		if fs.Changed(name) && len(command) == 0 {
-			l.Add("--"+name, "", "is for a command, and there is none", "embedded -- python3 worker.py")
+			l.Add("--"+name, "", "needs a command", "embedded -- python3 worker.py")
 		}
 	}
 	needsCommand("share")
@@ -92,7 +92,7 @@ func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 	}
 	for _, name := range []string{"seed", "trials"} {
 		if fs.Changed(name) && len(command) > 0 {
-			l.Add("--"+name, "", "is for the search, which runs without a command", "embedded --"+name+" 7")
+			l.Add("--"+name, "", "applies only to the demo, which runs without a command", "embedded --"+name+" 7")
 		}
 	}
 	return o, loaded.Check(loaded.Unknown.Err(), l.Err(), wrongFlags, o.Config.Validate(), worker.Validate())

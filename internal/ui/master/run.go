@@ -22,10 +22,10 @@ import (
 func Run() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run [flags] -- COMMAND [ARGUMENT...]",
-		Short: "Run a command as it runs alone, and log what it prints",
+		Short: "Run a command as usual, and log what it prints",
 		Long: `Run starts a command, in any language. Its output, input, signals and exit
-status stay its own. What it prints is also logged: each line with the level
-that it shows, JSON with its fields, a stack trace as one record.
+status are passed through. What it prints is also logged: each line at its
+detected level, JSON with its fields, a stack trace as one record.
 
 Its standard output and error are pipes, so it uses no colours, columns or
 pager there. For a program that needs a terminal, pass --tty.
@@ -34,11 +34,11 @@ The log is in ./logs or --dir. Jobs that overlap share the directory. With
 LOGBRAID_JOIN or LOGBRAID_NATS_URL, and without --dir, the records are sent there
 instead; the connection flags of "logbraid exec" work too.
 
-At the end one line on standard error counts the records. More is said only if
+At the end one line on standard error counts the records. It prints more only if
 something went wrong.
 
 The exit status is the command's; 126 or 127 if it cannot be run, 2 for usage or
-settings, 1 if the log cannot be opened or the output not be written. With
+settings, 1 if the log cannot be opened or the output cannot be written. With
 --best-effort the command runs even then.`,
 		Example: `  logbraid run -- python3 report.py >out.csv
   logbraid run --quiet --dir /var/log/backup -- ./backup.sh
@@ -68,7 +68,7 @@ settings, 1 if the log cannot be opened or the output not be written. With
 	}
 	cli.AddWrapFlags(fs)
 	fs.Lookup("tee").Hidden, fs.Lookup("share").Hidden = true, true // always on
-	fs.BoolP("quiet", "q", false, "say nothing at the end unless something went wrong with the log")
+	fs.BoolP("quiet", "q", false, "print nothing at the end unless something went wrong with the log")
 	fs.Bool("strict", false, "exit with 3 if the command succeeds but records are or may be missing")
 	fs.Bool("best-effort", false, "run the command even if no log can be opened, and default to --close-timeout 2s")
 	fs.Bool("json", false, "write the full report as JSON to standard error, instead of one line")
@@ -82,7 +82,7 @@ func runGuest(c *cobra.Command, args []string) error {
 	ending.Strict, _ = fs.GetBool("strict")
 	ending.BestEffort, _ = fs.GetBool("best-effort")
 	if ending.BestEffort && ending.Strict {
-		return refuse(fs, []string{"strict"}, "cannot be combined with --best-effort: that never fails for the log")
+		return refuse(fs, []string{"strict"}, "cannot be combined with --best-effort, which ignores logging failures")
 	}
 	if ending.BestEffort && !fs.Changed("close-timeout") && strings.TrimSpace(os.Getenv("LOGBRAID_CLOSE_TIMEOUT")) == "" {
 		_ = fs.Set("close-timeout", "2s") // a valid value
@@ -91,7 +91,7 @@ func runGuest(c *cobra.Command, args []string) error {
 		return runElsewhere(c, args, ending)
 	}
 	misplaced := refuse(fs, flagsOnlyOf(new(publisher.Config), new(options), new(commandSettings)),
-		"is for sending to a log elsewhere, and this command writes a log directory")
+		"applies only when sending to a remote log, but this command writes a log directory")
 	o, err := loadOptions(fs, args)
 	o.command.Guest, o.command.Tee, o.Config.Share = true, true, true
 	if err := problem.Join(misplaced, err).Err(); err != nil { // a directory that cannot be written is among these
@@ -124,7 +124,7 @@ func runElsewhere(c *cobra.Command, args []string, ending session.Ending) error 
 		return name == "http-auth" || name == "share" || name == "diagnostics" // the first is always set
 	})
 	misplaced := refuse(fs, append(local, "json"),
-		"is for a log directory, and LOGBRAID_JOIN or LOGBRAID_NATS_URL sends the records elsewhere; add --dir to write one")
+		"applies only to a log directory, but LOGBRAID_JOIN or LOGBRAID_NATS_URL sends the records elsewhere; add --dir to write one")
 	command, cfg, err := cli.SendingCommand(fs, args, misplaced)
 	command.Guest, command.Tee, command.Nested = true, true, !namesServer(fs)
 	if err != nil {
