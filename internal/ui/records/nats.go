@@ -41,7 +41,7 @@ func (o *Printer) FromNATS(ctx context.Context, cfg consumer.Config, wanted *fil
 		}
 	}
 	if missed+dropped > 0 {
-		say("in all %d records did not reach this program, %d were dropped by their publishers", missed, dropped)
+		say("in total, %d records did not reach this program and %d were dropped by their publishers", missed, dropped)
 	}
 	return nil
 }

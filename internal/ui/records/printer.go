@@ -123,7 +123,7 @@ func (o *Printer) record(line []byte) error {
 		return nil
 	}
 	if late {
-		if err := o.Notes(fmt.Sprintf("from here on records name their app; those above are of %s", text.Printable(o.apps.first))); err != nil {
+		if err := o.Notes(fmt.Sprintf("records below show their app; those above are from %s", text.Printable(o.apps.first))); err != nil {
 			return err
 		}
 	}

@@ -45,7 +45,7 @@ func TestSeveralAppsAreToldApart(t *testing.T) {
 		"logbraid a a":      "[w1] [w1] [w1]",
 		"logbraid a -- a b": "[w1] [a/w1] -- [a/w1] [b/w1]",
 		"flush a b":         "[a/w1] [b/w1]",
-		"a flush a b a":     "[w1] [w1] those above are of a [b/w1] [a/w1]",
+		"a flush a b a":     "[w1] [w1] those above are from a [b/w1] [a/w1]",
 	} {
 		var shown bytes.Buffer
 		o := NewPrinter(&shown, &shown, false, false)
