@@ -60,7 +60,7 @@ func (s *session) listErrors(ctx context.Context, r *report) {
 	r.Errors, r.ErrorsPartial, err = overview.Summarize(ctx, r.Directory, reader.Request{Filter: filter.Filter{Since: s.began, Test: own}})
 	switch {
 	case ctx.Err() != nil:
-		r.ErrorsPartial = "the list of errors is incomplete: a signal has ended the reading"
+		r.ErrorsPartial = "the list of errors is incomplete: reading was interrupted by a signal"
 	case err != nil:
 		r.Problems = append(r.Problems, err.Error())
 	}

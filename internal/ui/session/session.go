@@ -109,7 +109,7 @@ func (s *session) startMaster(ctx context.Context, supervisor *process.Superviso
 		host.Of(s.master).Ends(time.Now(), slog.String("signal", process.SignalName(stop)))
 		_ = s.master.Close(ctx) // it has no records of ours
 	}
-	return &cli.Exit{Code: process.SignalCode(stop), Err: fmt.Errorf("%s during the start: the command was not run", process.SignalName(stop))}
+	return &cli.Exit{Code: process.SignalCode(stop), Err: fmt.Errorf("%s during startup: the command was not run", process.SignalName(stop))}
 }
 
 // finish writes the report and returns the exit code. A signal cuts the report short, and leaves the code as it is.
