@@ -53,7 +53,7 @@ func (s *Supervisor) handleStopped() {
 		case c.foreground:
 			s.front.suspension.follow(c)
 		case stoppedAtTerminal(c.Cmd.Process.Pid):
-			s.say(s.command.Args[0] + ` is stopped: it wants the terminal, which it gets under "logbraid run -- COMMAND" (Ctrl-C twice ends it)`)
+			s.say(s.command.Args[0] + ` is stopped: it needs the terminal; start it with "logbraid run -- COMMAND" (Ctrl-C twice ends it)`)
 		}
 	}
 }

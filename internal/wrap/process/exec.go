@@ -139,7 +139,7 @@ func execSettings(cfg publisher.Config) (_ publisher.Config, env []string) {
 	if cfg.BufferDir == "" {
 		var err error
 		if cfg.BufferDir, err = sender.StateDir(cfg.NATS, cmp.Or(cfg.Prefix, "logs")); err != nil {
-			cfg.Diagnostics.Warn("the buffer is in memory: what is not delivered when the command ends will be lost", "error", err)
+			cfg.Diagnostics.Warn("the buffer is in memory: records not delivered when the command ends will be lost", "error", err)
 		}
 	}
 	return cfg, append(env, "LOGBRAID_APP="+cfg.App, "LOGBRAID_BUFFER_DIR="+cfg.BufferDir)
