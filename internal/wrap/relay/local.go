@@ -63,7 +63,7 @@ func openLocal(j job, pub *publisher.Publisher, log *slog.Logger) (_ *local, err
 		return nil, errors.Join(err, l.closePublisher(context.Background()))
 	}
 	if err := l.writeWill(in.BufferPath()); err != nil {
-		log.Warn("a kill of the relay will not be logged", "error", err)
+		log.Warn("if the relay is killed, that will not be logged", "error", err)
 	}
 	return l, nil
 }
@@ -179,7 +179,7 @@ func (l *local) closeOutput(ctx context.Context) error {
 	case err := <-closed:
 		return err
 	case <-time.After(time.Second):
-		return errors.New("nobody reads the command's output")
+		return errors.New("the command's output is not being read")
 	}
 }
 

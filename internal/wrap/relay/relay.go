@@ -92,7 +92,7 @@ func Attach(cmd *exec.Cmd, o Options) (*Relay, error) {
 	var is ready
 	if hasProcess && !o.InProcess && o.Publisher == nil && canStartSelf() {
 		if r.reader, is, err = startRemote(j, o.Diagnostics); errors.Is(err, errNoProcess) {
-			o.Diagnostics.Warn("output is read by this process and will not outlive it", "error", err)
+			o.Diagnostics.Warn("reading the command's output in this process; capture stops when it exits", "error", err)
 			err = nil
 		}
 	}
