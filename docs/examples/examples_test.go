@@ -17,7 +17,7 @@ import (
 
 var programs = []string{"master", "worker"}
 
-// What the README shows stands in the programs, a level deeper.
+// The README's Go listings are in the programs, indented by one level.
 func TestReadmeShowsThem(t *testing.T) {
 	shown := listings(t, "../../README.md")
 	if len(shown) != len(programs) {

@@ -11,10 +11,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/needs"
 )
 
 const module = "github.com/logbraid/logbraid"
@@ -34,8 +36,10 @@ func installLine(t *testing.T, page, verb string) string {
 // or a proxy in a directory, its dependencies from the module cache: nothing uses the network.
 func TestInstallLine(t *testing.T) {
 	line, command := installLine(t, "../start/first-steps.md", "get"), installLine(t, "../../README.md", "install")
-	if other := installLine(t, "../../README.md", "get"); other != line {
-		t.Errorf("the README installs with %q, the tutorial with %q", other, line)
+	for _, page := range []string{"../../README.md", "../start/install.md"} {
+		if get, install := installLine(t, page, "get"), installLine(t, page, "install"); get != line || install != command {
+			t.Errorf("%s installs with %q and %q, want %q and %q", page, get, install, line, command)
+		}
 	}
 	long.Full(t) // it compiles every dependency again
 	t.Parallel()
@@ -63,6 +67,37 @@ func TestInstallLine(t *testing.T) {
 		if !strings.Contains(out, "logbraid "+name) || !strings.Contains(out, "each once and in order") {
 			t.Errorf("the demo of version %s:\n%s", name, out)
 		}
+	}
+}
+
+// Each pip listing of the install page runs offline; the git URL leads to a local repository.
+func TestPipListings(t *testing.T) {
+	var script string
+	for _, b := range blocks(t, "../start/install.md") {
+		if strings.HasPrefix(b.text, "pip ") {
+			script += b.text
+		}
+		if strings.HasPrefix(b.text, "pip install") {
+			script += "venv/bin/logbraid --version; python -c 'import logbraid'; pip uninstall --yes logbraid\n"
+		}
+	}
+	fromGit, _, _ := strings.Cut(script, "\n")
+	if !slices.ContainsFunc(blocks(t, "../../README.md"), func(b block) bool { return strings.Contains(b.text, fromGit+" ") }) {
+		t.Errorf("the README does not install with %q", fromGit)
+	}
+	long.Full(t) // it compiles the command twice
+	needs.Program(t, "git")
+	if exec.Command("python3", "-c", "import ensurepip").Run() != nil {
+		t.Skip("needs python3 with venv")
+	}
+	t.Parallel()
+	clone := t.TempDir()
+	publish(t, clone, t.TempDir())
+	out := shell(t, clone, []string{"PIP_NO_INDEX=1", "PIP_NO_CACHE_DIR=1", "GIT_ALLOW_PROTOCOL=file", "GIT_CONFIG_COUNT=1",
+		"GIT_CONFIG_KEY_0=url.file://" + clone + ".insteadOf", "GIT_CONFIG_VALUE_0=https://" + module},
+		"python3 -m venv venv; . venv/bin/activate\n"+script)
+	if n := strings.Count(out, "Successfully installed logbraid"); n != 2 {
+		t.Errorf("%d installations, want one from git and one from the wheel:\n%s", n, out)
 	}
 }
 

@@ -1,0 +1,138 @@
+//go:build unix
+
+package examples
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/needs"
+)
+
+// A block is a fenced listing of a page.
+type block struct{ language, text string }
+
+func blocks(t *testing.T, page string) (all []block) {
+	t.Helper()
+	text, err := os.ReadFile(page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```").FindAllStringSubmatch(string(text), -1) {
+		all = append(all, block{m[1], m[2]})
+	}
+	return all
+}
+
+// variable matches what differs between two runs of a listing.
+var variable = regexp.MustCompile(strings.Join([]string{
+	`(\d{4}-\d\d-\d\dT)?\d\d:\d\d:\d\d(\.\d+)?Z`, // times
+	`\b(\d+m)?[\d.]+m?s\b`,                       // durations
+	`\b[A-Z2-7]{10}\b`,                           // IDs of runs and jobs
+	`\b(pid|last_seq|recovered)=\d+`,
+	`\b\d\d+ (records|runs|lines)\b`, // totals, which depend on the moment of a crash
+}, "|"))
+
+// comparableLines returns the lines of an output without variable parts and padding. They are sorted, since stdout and stderr interleave.
+func comparableLines(output string) (lines []string) {
+	for line := range strings.Lines(strings.TrimSpace(output)) {
+		lines = append(lines, strings.Join(strings.Fields(variable.ReplaceAllString(line, "_")), " "))
+	}
+	slices.Sort(lines)
+	return lines
+}
+
+// replay follows listings in dir as a reader would. It saves each Python listing under the name in its first line, and checks that
+// each console listing prints what it shows. It returns the number of console listings.
+func replay(t *testing.T, dir string, listings []block) (n int) {
+	t.Helper()
+	for _, b := range listings {
+		switch b.language {
+		case "python":
+			name, _, _ := strings.Cut(strings.TrimPrefix(b.text, "# "), "\n")
+			writeFile(t, filepath.Join(dir, name), []byte(b.text))
+		case "console":
+			script, shown := "set +e\n", ""
+			for line := range strings.Lines(b.text) {
+				if command, ok := strings.CutPrefix(line, "$ "); ok {
+					script += command
+				} else {
+					shown += line
+				}
+			}
+			if got := shell(t, dir, installed(t), script+"true"); !slices.Equal(comparableLines(got), comparableLines(shown)) {
+				t.Errorf("the page shows\n%s\nbut the output is\n%s", b.text, got)
+			}
+			n++
+		}
+	}
+	return n
+}
+
+// installed is the environment of a user who has installed the command and the Python module.
+func installed(t *testing.T) []string {
+	t.Helper()
+	python, err := filepath.Abs("../../python")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return []string{"PATH=" + filepath.Dir(harness.Program(t, "logbraid")) + ":" + os.Getenv("PATH"), "PYTHONPATH=" + python, "PYTHONDONTWRITEBYTECODE=1"}
+}
+
+func TestReadmeOutput(t *testing.T) {
+	long.Costly(t)
+	needs.Program(t, "python3")
+	t.Parallel()
+	dir := t.TempDir()
+	if err := os.CopyFS(filepath.Join(dir, "docs/examples/python"), os.DirFS("python")); err != nil {
+		t.Fatal(err)
+	}
+	if n := replay(t, dir, blocks(t, "../../README.md")); n < 3 {
+		t.Errorf("only %d console listings", n)
+	}
+}
+
+// firstSteps returns the page's listings from before its Go program, and those after it.
+func firstSteps(t *testing.T) (before, after []block) {
+	t.Helper()
+	all := blocks(t, "../start/first-steps.md")
+	i := slices.IndexFunc(all, func(b block) bool { return b.language == "go" })
+	if i < 0 {
+		t.Fatal("the page has no Go program")
+	}
+	return all[:i], all[i+1:]
+}
+
+func TestFirstStepsWithPythonAndACommand(t *testing.T) {
+	long.Costly(t)
+	needs.Program(t, "python3")
+	t.Parallel()
+	listings, _ := firstSteps(t)
+	if n := replay(t, t.TempDir(), listings); n < 6 {
+		t.Errorf("only %d console listings", n)
+	}
+}
+
+// The Go steps run as listed, except that the test builds the program in this module, and waits for the workers instead of sleeping.
+func TestTutorialRuns(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	_, steps := firstSteps(t)
+	if len(steps) != 4 {
+		t.Fatalf("%d listings after the program, want four: build, run, kill, run again", len(steps))
+	}
+	dir := t.TempDir()
+	shell(t, ".", []string{"DIR=" + dir}, strings.TrimSpace(steps[0].text)+` -o "$DIR/loader" ./tutorial`)
+	replay(t, dir, steps[1:2])
+	const untilAllLog = `for w in w1 w2 w3; do
+		until logbraid logs --job 2 --worker $w | grep -q 'row loaded' && [ $(wc -l <pids) = 3 ]; do kill -0 $!; sleep 0.05; done
+	done`
+	shell(t, dir, installed(t), strings.Replace(steps[2].text, "sleep 4", untilAllLog, 1)+"wait")
+	replay(t, dir, steps[3:])
+}
