@@ -224,7 +224,7 @@ func TestBehindProxyOverRestart(t *testing.T) {
 	log.Info("first\njob\u202e", "id", int64(9007199254740993))
 	b.do(chromedp.Navigate(proxy.URL + "/some/where/"))
 	b.shows("#workers", "w1")
-	b.shows("#groups-note", "nothing")
+	b.shows("#groups-note", "no warnings or errors")
 	b.shows("#files", "by/w1.log")
 	b.shows("#live", `first\njob\u202e id=9007199254740993`)
 

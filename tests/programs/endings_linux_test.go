@@ -125,6 +125,29 @@ func TestEveryEndingByEveryEntryPoint(t *testing.T) {
 	}
 }
 
+// Each case has a log of its own, since "errors" gives no all-clear for a part of one.
+func TestAllClearNeedsAnExitStatus(t *testing.T) {
+	t.Parallel()
+	const unseen = "no warnings or errors; the exit status of 1 job is not in the log"
+	for _, c := range []struct {
+		entry string
+		ending
+		want string
+	}{
+		{"run", ending{name: "ok", command: "true"}, "nothing went wrong"},
+		{"go", ending{name: "ok", command: "true"}, unseen},
+		{"python", ending{name: "code", script: "sys.exit(3)"}, unseen},
+	} {
+		t.Run(c.entry, func(t *testing.T) {
+			j := newScript(t)
+			j.enter(c.entry, c.ending).Wait()
+			harness.Until(t, "the script's master to end", func() bool { return len(j.masters()) == 0 })
+			said, _ := j.shell("logbraid errors 2>&1")
+			j.equal("errors", strings.TrimSpace(said), c.want)
+		})
+	}
+}
+
 // ends runs one case under an app of its own, and compares the exit code, "jobs", "errors" and the page.
 func (j *job) ends(entry string, e ending, want expected) {
 	known := len(j.jobsSoFar())

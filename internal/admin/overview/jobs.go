@@ -15,7 +15,8 @@ import (
 const listedEndings = 5
 
 // EndingLines describes the newest of the jobs that ended badly, newest first.
-func EndingLines(bad []reader.Job, now time.Time) (lines []string) {
+func EndingLines(jobs []reader.Job, now time.Time) (lines []string) {
+	bad := slices.DeleteFunc(slices.Clone(jobs), func(j reader.Job) bool { return !j.Status.Bad() })
 	for _, j := range slices.Backward(bad[max(0, len(bad)-listedEndings):]) {
 		what := j.Command
 		if what == "" {

@@ -180,9 +180,9 @@ func jobs(r *http.Request, log *reader.Log, _ reader.Request) (any, error) {
 
 // endings answers with what no group of errors may show: a job that was killed has left no record of that.
 func endings(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
-	bad, err := log.BadEndings(r.Context(), req)
+	jobs, err := log.Endings(r.Context(), req)
 	if errors.Is(err, reader.ErrNoLog) {
 		err = nil
 	}
-	return append([]string{}, overview.EndingLines(bad, time.Now())...), err
+	return append([]string{}, overview.EndingLines(jobs, time.Now())...), err
 }

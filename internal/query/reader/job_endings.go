@@ -23,10 +23,10 @@ func (j Job) Matches(f filter.Filter) bool {
 	return slices.ContainsFunc(j.Apps, func(app string) bool { return apps.MatchIdentity(app, "") })
 }
 
-// BadEndings returns the jobs that failed, were killed or died, among those of a request's job, apps and time, oldest first.
+// Endings returns the jobs of a request's job, apps and time, with their status, oldest first.
 // It is several times faster than Jobs, since it reads only logbraid's own records. So the jobs have no numbers or counts.
 // A request that selects records by anything else, or only fatal ones, gets none.
-func (l *Log) BadEndings(ctx context.Context, req Request) ([]Job, error) {
+func (l *Log) Endings(ctx context.Context, req Request) ([]Job, error) {
 	if f := req.Filter; f.Level > record.Error || len(f.Loggers)+len(f.Workers)+len(f.Where) > 0 || f.Run != "" ||
 		f.Grep != nil || f.Expr != nil || f.Extract != nil || f.Test != nil {
 		return nil, nil
@@ -44,7 +44,7 @@ func (l *Log) BadEndings(ctx context.Context, req Request) ([]Job, error) {
 		jobs, _, err := s.jobs(ctx, filter.Filter{Filter: own})
 		return jobs, err
 	})
-	jobs = slices.DeleteFunc(jobs, func(j Job) bool { return !j.Status.Bad() || !j.Matches(req.Filter) })
+	jobs = slices.DeleteFunc(jobs, func(j Job) bool { return !j.Matches(req.Filter) })
 	for i := range jobs {
 		jobs[i].Records, jobs[i].Warnings, jobs[i].Errors = 0, 0, 0
 	}

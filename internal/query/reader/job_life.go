@@ -29,6 +29,9 @@ const (
 // Bad reports whether the job failed, was killed or died.
 func (s Status) Bad() bool { return s == Failed || s == Killed || s == Died }
 
+// Unseen reports whether the job is over, and the log does not show whether it succeeded.
+func (s Status) Unseen() bool { return s == Ended || s == Unknown }
+
 // An Ending is a job's status with what its end record says.
 type Ending struct {
 	Status     Status `json:"status"`

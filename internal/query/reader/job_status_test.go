@@ -64,28 +64,25 @@ func (l *jobLog) end(run, fields string) {
 	l.log(run, worker, wire.MsgJobEnded, `,"duration_ms":5000`+fields)
 }
 
-// wantStatus also checks that both ways to the bad endings agree with the list.
+// wantStatus also checks that both ways to the endings agree with the list.
 func wantStatus(t *testing.T, want string, paths ...string) []Job {
 	t.Helper()
 	log := open(t, paths...)
 	jobs, err := log.Jobs(t.Context(), nil)
-	var got, bad []string
+	var got []string
 	for _, j := range jobs {
 		got = append(got, j.Brief())
-		one, err := log.BadEndings(t.Context(), Request{Job: j.ID})
-		if j.Status.Bad() {
-			bad = append(bad, j.ID)
-		}
-		if err != nil || j.Status.Bad() != (len(one) == 1) {
-			t.Errorf("job %s is %s, and its bad endings are %v, %v", j.ID, j.Status, one, err)
+		one, err := log.Endings(t.Context(), Request{Job: j.ID})
+		if err != nil || len(one) != 1 || one[0].Status != j.Status {
+			t.Errorf("job %s is %s, and its endings are %v, %v", j.ID, j.Status, one, err)
 		}
 	}
 	if err != nil || strings.Join(got, ", ") != want {
 		t.Errorf("statuses %q, %v; want %s", got, err, want)
 	}
-	all, err := log.BadEndings(t.Context(), Request{})
-	if err != nil || !slices.EqualFunc(all, bad, func(j Job, id string) bool { return j.ID == id }) {
-		t.Errorf("bad endings %v, %v; want %v", all, err, bad)
+	all, err := log.Endings(t.Context(), Request{})
+	if err != nil || !slices.EqualFunc(all, jobs, func(a, b Job) bool { return a.ID == b.ID && a.Status == b.Status }) {
+		t.Errorf("endings %v, %v; want %v", all, err, jobs)
 	}
 	return jobs
 }
@@ -114,9 +111,9 @@ func TestStatusByEndRecord(t *testing.T) {
 	if j := jobs[7]; j.Records != 2 || j.Errors != 1 || j.Command == "" {
 		t.Errorf("a job with two starts and a death: %+v", j)
 	}
-	for want, f := range map[int]filter.Filter{6: {Filter: record.Filter{Apps: []string{"e*"}}}, 0: {Since: time.Now().Add(time.Hour)}} {
-		if bad, err := open(t, l.dir()).BadEndings(t.Context(), Request{Filter: f}); len(bad) != want || err != nil {
-			t.Errorf("%+v: %d bad endings, %v; want %d", f, len(bad), err, want)
+	for want, f := range map[int]filter.Filter{8: {Filter: record.Filter{Apps: []string{"e*"}}}, 0: {Since: time.Now().Add(time.Hour)}} {
+		if all, err := open(t, l.dir()).Endings(t.Context(), Request{Filter: f}); len(all) != want || err != nil {
+			t.Errorf("%+v: %d endings, %v; want %d", f, len(all), err, want)
 		}
 	}
 }

@@ -58,7 +58,7 @@ func TestErrorsOverJobsAndDirectories(t *testing.T) {
 		"--new --dir other":                `disk full\n.*no earlier job`,
 		"--most --dir logs --dir other":    `^COUNT.*\n3 .*timeout after #\n +2 x timeout after # ms\n +1 x timeout after 2 s\n2 .*disk full\n1 .*only once$`,
 		"--dir floats.jsonl":               `^COUNT.*\n1 .*\n.*invalid records are left out.*seq`,
-		"--dir clean":                      `^nothing went wrong$`,
+		"--dir clean":                      `^no warnings or errors; the exit status of 1 job is not in the log$`,
 		"--level fatal":                    `^no warnings or errors match the filters$`,
 		"--logger trades,!x --worker w*":   `^no warnings or errors match the filters$`,
 		"--dir filtered":                   `^none among the records read.*\n.*logger=trades`,

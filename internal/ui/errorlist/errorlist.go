@@ -177,7 +177,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 	if l.Most {
 		slices.SortStableFunc(list, func(a, b overview.Group) int { return cmp.Compare(b.Count, a.Count) })
 	}
-	bad, err := l.log.BadEndings(ctx, l.Request)
+	jobs, err := l.log.Endings(ctx, l.Request)
 	if err != nil && !(l.Follow && errors.Is(err, reader.ErrNoLog)) {
 		return err
 	}
@@ -190,11 +190,11 @@ func (l *lister) listOnce(ctx context.Context) error {
 			}
 		}
 	}
-	empty := "nothing went wrong"
+	bad, empty := overview.EndingLines(jobs, time.Now()), allClear(jobs)
 	switch {
 	case l.JSON:
 		err := cli.WriteJSON(l.Out, list)
-		for _, line := range overview.EndingLines(bad, time.Now()) {
+		for _, line := range bad {
 			err = cmp.Or(err, l.Show(reader.Found{Missed: line}))
 		}
 		return err
@@ -213,11 +213,21 @@ func (l *lister) listOnce(ctx context.Context) error {
 	return err
 }
 
-// write prints the groups, and below them the jobs that ended badly.
-func (l *lister) write(list []overview.Group, forgotten int, bad []reader.Job) error {
-	now := time.Now()
-	err := l.writeGroups(list, forgotten, now)
-	lines := overview.EndingLines(bad, now)
+// allClear is the answer for a complete log without errors. A job whose exit status was not seen may still have failed.
+func allClear(jobs []reader.Job) string {
+	unseen := slices.DeleteFunc(slices.Clone(jobs), func(j reader.Job) bool { return !j.Status.Unseen() })
+	switch len(unseen) {
+	case 0:
+		return "nothing went wrong"
+	case 1:
+		return "no warnings or errors; the exit status of 1 job is not in the log"
+	}
+	return fmt.Sprintf("no warnings or errors; the exit status of %d jobs is not in the log", len(unseen))
+}
+
+// write prints the groups, and below them the lines on jobs that ended badly.
+func (l *lister) write(list []overview.Group, forgotten int, lines []string) error {
+	err := l.writeGroups(list, forgotten, time.Now())
 	if len(list) > 0 && len(lines) > 0 {
 		lines = slices.Insert(lines, 0, "")
 	}

@@ -131,7 +131,7 @@ function showSummary() {
 const endings = {} // of the jobs that failed, were killed or died: key, and lines or problem
 
 // readEndings reads the whole log, so a live page asks again only when a collector has come or gone, and only if it would
-// otherwise say that nothing went wrong.
+// otherwise show no problem.
 function readEndings(since, needed) {
   const key = needed && [mode(), selection(), latest?.finished, latest?.started].join()
   if (key === endings.key) return
@@ -159,7 +159,7 @@ function showWrong() {
   const since = fromView() ? data.since : live() && viewBars().from
   readEndings(since, !live() || !groups.length || latest?.finished)
   const nothing = endings.problem ? "none among the records read" : !endings.lines ? "reading ..." : endings.lines.length ? "a job did not end well"
-    : partial || !latest?.ok ? "none among the records read" : isFiltered() ? "nothing that matches" : "nothing"
+    : partial || !latest?.ok ? "none among the records read" : isFiltered() ? "nothing that matches" : "no warnings or errors"
   note("groups-note", [data.all_groups > groups.length ? `${groups.length} of ${count(data.all_groups)} groups`
     : groups.length ? counted(groups.length, "group") : nothing,
   since && `since ${clock(since, 16)}`, groups.length && partial && "of the records read"].filter(Boolean).join(" · "))
