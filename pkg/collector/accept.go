@@ -18,7 +18,7 @@ import (
 
 // "verify --accept" leaves a journal.Settlement in the state directory. The writer commits it and removes the file.
 
-// settle commits what is due: a settlement, and a review.
+// settle commits a pending settlement and a review, if either is due.
 func (w *writer) settle() {
 	w.settlement, w.reviewing = w.readSettlement(), w.needsReview()
 	if w.settlement == nil && !w.reviewing {
@@ -26,7 +26,7 @@ func (w *writer) settle() {
 	}
 	asked := w.settlement != nil
 	w.step()
-	w.settlement, w.reviewing = nil, false // after a failure, a later look finds them again
+	w.settlement, w.reviewing = nil, false // after a failure, the next periodic check finds them again
 	if w.retry == nil && (asked || w.settled) {
 		w.settled = false
 		w.handleDirError(w.dir.Audit())
@@ -36,7 +36,7 @@ func (w *writer) settle() {
 		w.step()
 	}
 	if w.retry == nil && asked {
-		_ = os.Remove(layout.State(w.dir.Path(), layout.Settlement)) // if it stays, accept knows it by its time
+		_ = os.Remove(layout.State(w.dir.Path(), layout.Settlement)) // if it stays, accept recognises it by its time
 	}
 }
 
@@ -52,7 +52,7 @@ func (w *writer) readSettlement() *journal.Settlement {
 	return &s
 }
 
-// accept commits a settlement with the group, unless an earlier group has.
+// accept adds a settlement to the group, unless an earlier group has committed it.
 func (w *writer) accept(g *group, s *journal.Settlement) error {
 	if done := w.history(g).Accepted; done != nil && done.Time.Equal(s.Time) {
 		return nil
@@ -87,9 +87,9 @@ func (w *writer) accept(g *group, s *journal.Settlement) error {
 	return w.writeNote(g, ownBody(record.Warn, wire.MsgAccepted, "by", s.By, "reason", s.Reason, "findings", verdict.Describe(s.Findings)))
 }
 
-// Recover does for a log directory what a start does, without connecting or taking records: it undoes an interrupted
-// commit, rebuilds a lost journal, and commits what "logbraid verify --accept" has left. Its own records go to the
-// directory's JSON files. It fails like Start if a collector runs there.
+// Recover repairs a log directory as [Start] does, without connecting or receiving records. It rolls back an interrupted
+// commit, rebuilds a lost journal, and commits the findings accepted with "logbraid verify --accept". Its own records go to the
+// directory's JSON files. Like Start, it fails if a collector is using the directory.
 func Recover(ctx context.Context, dir string) error {
 	p, err := Config{Dir: dir}.plan()
 	if err != nil {
@@ -102,7 +102,7 @@ func Recover(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	// Damage to the active files shows when they are first written to.
+	// Damage to the active files is detected by the first write to them.
 	w.notes.record(record.Info, "log directory recovered")
 	w.step()
 	if w.retry == nil {

@@ -9,11 +9,11 @@ import (
 	"github.com/logbraid/logbraid/internal/store/undelivered"
 )
 
-// buffersEvery is the pause between two looks at the directory's buffer files. A look takes 50 us for each.
+// buffersEvery is the interval between two scans of the directory's buffer files. A scan takes 50 us per file.
 const buffersEvery = 10 * time.Second
 
-// watchBuffers finds the records that dead workers of this directory's masters have left, and that nobody delivers. It ends
-// with the collector.
+// watchBuffers finds records that dead workers of this directory's masters have left and that no process is delivering. It runs
+// until the collector stops.
 func (w *writer) watchBuffers() {
 	t := w.table
 	for {
@@ -40,7 +40,7 @@ func (w *writer) watchBuffers() {
 	}
 }
 
-// deliveredLocked returns how far a run is committed. What a worker holds that answers is in flight, so all of it counts.
+// deliveredLocked returns how far a run is committed. An active worker's buffer is in flight, so all of it counts as delivered.
 func (t *table) deliveredLocked(id string) logdir.Run {
 	switch r := t.find(id); {
 	case r == nil:

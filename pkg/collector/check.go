@@ -9,18 +9,19 @@ import (
 	"github.com/logbraid/logbraid/internal/input/source"
 )
 
-// check finds out which run a batch belongs to and whether the message holds together: the header can be
-// read; the run is this subject's; each line ends in the identity that subject and header name; checksum, count and
-// seqs are as the header says. It returns the lines, as far as it got to them. The run is not in the table yet when this is
-// the first that is seen of it: a message that lies leaves no trace there.
+// check validates a batch and finds its run. In a valid batch the header parses, the run belongs to the subject, each line ends
+// in the identity that subject and header name, and the checksum, count and seqs match the header. On an error check still
+// returns the lines, if it got as far as decoding them.
+//
+// A new run is not added to the table here, so an invalid message leaves no trace in it.
 func (w *writer) check(g *group, m *source.Message) (b wire.Batch, r *run, lines []byte, err error) {
 	if b, err = wire.ParseBatch(m.Header); err != nil {
 		return b, nil, nil, err
 	}
 	m.Subject = wire.Rebase(w.prefix, m.Subject)
 	r = w.table.find(b.Run)
-	// A run that was found in the log files after the journal was lost has no subject: nothing there says which it
-	// was. It gets that of the first batch that holds together, as a new run does.
+	// A run that was rebuilt from the log files has no subject, because the files do not record it. Like a new run, it takes
+	// the subject of its first valid batch.
 	unbound := r != nil && r.subject == "" && !r.local
 	if r == nil || unbound {
 		id, err := decode.Identity(w.prefix, m.Subject, b)
@@ -49,38 +50,39 @@ func (w *writer) check(g *group, m *source.Message) (b wire.Batch, r *run, lines
 	return b, r, lines, err
 }
 
-// scratch returns memory for the lines of a compressed batch, which stays theirs until the group is written.
+// scratch returns a buffer for the lines of a compressed batch. It stays valid until the group is written.
 func (w *writer) scratch(b wire.Batch, m *source.Message) []byte {
 	if b.Enc == "" {
 		return nil
 	}
 	used, n := len(w.decoded), m.Decoded
 	if n >= cap(w.decoded)-used {
-		w.decoded, used = make([]byte, 0, max(n, 2*cap(w.decoded), 1<<20)), 0 // lines of this group keep the old memory
+		w.decoded, used = make([]byte, 0, max(n, 2*cap(w.decoded), 1<<20)), 0 // earlier lines of this group keep the old buffer
 	}
 	w.decoded = w.decoded[:used+n]
 	return w.decoded[used : used : used+n]
 }
 
-// identify computes what is the same for all records of a run.
+// identify caches what all records of a run share: their line tail and their handlers.
 func (w *writer) identify(r *run) {
 	r.tail = wire.AppendTail(nil, r.id)
 	r.handlers = w.router.wanted(r.id.App, r.id.Worker)
 }
 
-// admit deals with one batch: check, judge, route. An error concerns the whole group (a file cannot be opened).
+// admit processes one batch: it validates, deduplicates and routes it. An error, such as a file that cannot be opened, fails
+// the whole group.
 func (w *writer) admit(g *group, m *source.Message) error {
 	b, r, lines, err := w.check(g, m)
 	if err != nil {
 		return w.reject(g, m, b, lines, err)
 	}
 	if m.Stored() {
-		b.Oldest = 0 // what its publisher held was stored before it: nobody can be asked for more
+		b.Oldest = 0 // the publisher's older records were stored before this batch, so there is nothing to request
 		if w.table.runs[b.Run] == nil && rejectionOf(w.history(g), b.Run) >= 0 {
 			if b.Count == 0 {
-				return nil // without lines nothing shows that this subject is the run's, and its batches say that it is not
+				return nil // an empty batch cannot prove that the run owns this subject, and its other batches were rejected
 			}
-			r.now.resumed, r.done.resumed = false, false // its beginning did come here
+			r.now.resumed, r.done.resumed = false, false // the start of the run did arrive here, and was rejected
 		}
 	}
 	// A stream that is read again, as after a rebuild, repeats batches of runs that may have ended long ago.
@@ -126,14 +128,14 @@ func (w *writer) admit(g *group, m *source.Message) error {
 	if n == 0 {
 		return nil
 	}
-	if !b.Alive { // it is from a drain
+	if !b.Alive { // the batch comes from a drained buffer
 		w.noteMissingEnd(g, r, lines)
 	}
 	g.waits = append(g.waits, newWait(lines, n))
 	return w.router.route(g, lines, n, r)
 }
 
-// takeOver skips what other collectors have written of a run before its partition came here.
+// takeOver skips the part of a run that other collectors wrote before its partition moved here.
 func (w *writer) takeOver(g *group, r *run, reach source.Reach, b wire.Batch) error {
 	next := r.now.skipTo(reach.Last, reach.Dropped)
 	if next == r.now {
@@ -147,7 +149,7 @@ func (w *writer) takeOver(g *group, r *run, reach source.Reach, b wire.Batch) er
 	return err
 }
 
-// advance changes the progress of a publisher's run, which may be new.
+// advance updates the progress of a publisher's run, and adds the run to the table if it is new.
 func (w *writer) advance(g *group, r *run, next progress) {
 	if w.table.runs[r.id.Run] == nil {
 		w.table.add(r)

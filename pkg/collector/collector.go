@@ -18,11 +18,11 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Collector runs from Start to Close. Its methods may be called by any goroutine.
+// A Collector receives records and writes the log, from [Start] to [Collector.Close]. It is safe for concurrent use.
 type Collector struct {
 	writer *writer
 	conn   *nats.Conn
-	about  Stats // what does not change
+	about  Stats // the fields that never change
 	abort  context.CancelFunc
 	levels levelChanges
 
@@ -30,13 +30,12 @@ type Collector struct {
 	err     error // what Close returned
 }
 
-// Start validates the configuration, all problems at once; takes the lock on the log directory and
-// recovers what a crash left; connects and subscribes. When it returns without an error the collector
-// is ready: everything published from then on is taken, and its start is in the log unless the disk refuses it. It waits for a server that is not there yet until
-// ctx ends; after Start, ctx has no meaning any more.
+// Start validates the configuration, locks the log directory, recovers from any crash, connects and subscribes. When it returns
+// nil the collector is ready: it receives everything published from then on, and its start record is in the log unless that
+// write failed. If the server is not up yet, Start waits for it until ctx ends. ctx has no effect after Start returns.
 //
-// The error names each setting that is wrong, or the process that holds the log directory.
-// After an error nothing is left running and no lock held.
+// The error lists every invalid setting, or names the process that has locked the log directory. After an error nothing is left
+// running, and the lock is released.
 func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	p, err := cfg.plan()
 	if err != nil {
@@ -96,7 +95,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	return c, nil
 }
 
-// Stats returns the numbers as of the last commit. It does not wait for the writer.
+// Stats returns the counters and the verdict as of the last commit. It does not wait for the writer.
 func (c *Collector) Stats() Stats { return c.stats(nil) }
 
 func (c *Collector) stats(j *Job) Stats {
@@ -113,14 +112,13 @@ func (c *Collector) stats(j *Job) Stats {
 	return s
 }
 
-// CatchUp returns when everything that the stream held when it was called is committed. In direct delivery
-// that is at once: what is not committed, its publisher holds.
+// CatchUp waits until every message that was in the stream at the time of the call is committed. With direct delivery it
+// returns at once, because publishers keep what is not committed.
 func (c *Collector) CatchUp(ctx context.Context) error { return c.writer.source.CatchUp(ctx) }
 
-// Close takes what has arrived, commits and acknowledges it (what a stream still holds waits there for the next
-// start; see CatchUp), lets the handlers finish, and gives up the
-// lock. When ctx ends before that, the error is an [UnwrittenError]. A second call waits for the first and
-// returns the same.
+// Close commits and acknowledges the messages that have arrived, waits for the handlers, and releases the lock. Messages still
+// in a stream stay there for the next start; see [Collector.CatchUp]. If ctx ends before all that has arrived is committed, the
+// error is an [UnwrittenError]. A second call waits for the first and returns the same error.
 func (c *Collector) Close(ctx context.Context) error {
 	c.closing.Do(func() { c.err = c.close(ctx) })
 	return c.err
@@ -143,7 +141,7 @@ func (c *Collector) close(ctx context.Context) error {
 	select {
 	case <-w.ended:
 		err := c.release(ctx)
-		// Now nothing is on its way any more, be it from the queue to a group or from a group to the disk.
+		// The writer has stopped, so no message is moving between the queue, a group and the disk: the counts are exact.
 		unwritten.Messages, unwritten.Foreign = w.unwritten()
 		if unwritten.Messages == 0 {
 			return err // all that arrived is in the log
@@ -152,8 +150,8 @@ func (c *Collector) close(ctx context.Context) error {
 	case <-time.After(abortWait):
 	}
 	unwritten.Messages, unwritten.Foreign = w.unwritten()
-	// A writer that hangs in the kernel keeps the files, and with them the lock, until it comes back: nobody
-	// else may write while it still might.
+	// A writer that hangs in a system call keeps the files and the lock until it returns. No other process may write while it
+	// still might.
 	go func() {
 		<-w.ended
 		_ = c.release(ctx)
@@ -161,12 +159,11 @@ func (c *Collector) close(ctx context.Context) error {
 	return unwritten
 }
 
-// An UnwrittenError comes from Close when its context ended before everything that had arrived was committed.
-// Nothing that was acknowledged is among it: batches are sent again to the next collector, foreign messages
-// are gone.
+// An UnwrittenError is returned by [Collector.Close] when its context ends before all received messages are committed. The
+// collector has acknowledged none of them. Batches are resent to the next collector; foreign messages are lost.
 type UnwrittenError struct {
-	Messages int   // that had arrived
-	Foreign  int   // of these, those that nobody sends again
+	Messages int   // received but not committed
+	Foreign  int   // those of Messages that will not be resent
 	Cause    error // why the last commit failed, or the context's error
 }
 
@@ -177,16 +174,16 @@ func (e *UnwrittenError) Error() string {
 
 func (e *UnwrittenError) Unwrap() error { return e.Cause }
 
-// abortWait is how long Close waits for a writer that was told to end at once.
+// abortWait is how long Close waits for the writer after aborting it.
 const abortWait = 100 * time.Millisecond
 
-// release lets go of everything once the writer has ended.
+// release closes the connection, the handlers and the directory. The writer must have stopped.
 func (c *Collector) release(ctx context.Context) error {
 	c.abort()
 	if c.conn != nil {
 		natsconn.Close(c.conn)
 	}
-	if ctx.Err() != nil { // a console that nobody reads must not hold up the end, but one that works is no error
+	if ctx.Err() != nil { // a blocked console must not delay the exit, but a working one needs a moment to finish
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), abortWait)
 		defer cancel()

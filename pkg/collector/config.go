@@ -23,14 +23,13 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Config says what to collect and where to put it. The zero value works.
+// Config selects the records to collect and their destinations. The zero value works.
 type Config struct {
-	// Dir is the log directory; "" means "logs". It holds the checkpoint journal and the lock
-	// (Dir/.logbraid) and rejected.jsonl, and is made when it is not there. One collector at a time
-	// may use it. Where the files go is for Handlers to say.
+	// Dir is the log directory; "" means "logs". It is created if it is missing. It holds rejected.jsonl, and in Dir/.logbraid
+	// the journal and the lock. Only one collector at a time may use it. Handlers set the paths of the log files.
 	Dir string `envconfig:"LOGBRAID_DIR"`
 
-	// Handlers say where records go, which of them, and in what form. The options are listed at
+	// Handlers are URLs that each set a destination, a filter and a format. The options are listed at
 	// https://github.com/logbraid/logbraid/blob/main/docs/reference/handlers.md. For example:
 	//
 	//	console://stderr?level=warn&color=auto
@@ -38,69 +37,69 @@ type Config struct {
 	//	json://logs/{logger}.jsonl?logger=trades.*
 	//	otlp://127.0.0.1:4318/v1/logs
 	//
-	// A relative path is relative to the working directory, wherever Dir is. Files are in Dir or below it.
-	// Empty means json://DIR/app.jsonl, file://DIR/app.log and console://stderr?level=warn. These are there, too, when all
-	// that are given are otlp handlers.
+	// A relative path is relative to the working directory, wherever Dir is. Files must be in Dir or below it.
+	// Empty means json://DIR/app.jsonl, file://DIR/app.log and console://stderr?level=warn. These defaults also apply if
+	// only otlp handlers are given.
 	Handlers []string `envconfig:"LOGBRAID_HANDLERS"`
-	// Extra are handlers of the caller's own.
+	// Extra are handlers that the caller implements.
 	Extra []UserHandler
-	// Formats can be named by a handler URL's format option. A formatter is called by one goroutine at
-	// a time. What it returns for a record is written as it is, with a newline added when there is none.
+	// Formats are custom formatters, selected by name with a handler URL's format option. A formatter is called by one
+	// goroutine at a time. Its output is written unchanged, with a newline added if it has none.
 	Formats map[string]logrus.Formatter
 
 	// Prefix is the first part of the subjects: the collector subscribes to PREFIX.>. "" means "logs".
 	Prefix string `envconfig:"LOGBRAID_PREFIX"`
-	// Apps are those whose records are taken, where several collectors share the work; none means all.
+	// Apps limits the collector to the records of these apps, so that several collectors can share the work. Empty means all.
 	Apps []string `envconfig:"LOGBRAID_APPS"`
-	// Partitions are those that this collector takes, where the NATS server spreads the workers over a fixed number:
-	// "0-3/12". "none/12" hands over all that it had. "" means no partitioning.
-	// See https://github.com/logbraid/logbraid/blob/main/docs/guides/several-machines.md.
+	// Partitions selects this collector's partitions, if the NATS server spreads the workers over a fixed number of them:
+	// "0-3/12". "none/12" hands over all that it owned. "" means no partitioning. See
+	// https://github.com/logbraid/logbraid/blob/main/docs/guides/several-machines.md.
 	Partitions string `envconfig:"LOGBRAID_PARTITIONS"`
 	// Failover makes this collector one of a pair with the same Stream.Name and Partitions, in stream delivery. While the other
 	// one reads, Start succeeds and the collector stands by. It takes over when the other is gone or frozen.
 	Failover bool `envconfig:"LOGBRAID_FAILOVER"`
-	// NATS is where to connect to. Its zero value means nats://127.0.0.1:4222.
+	// NATS is the server to connect to. The zero value means nats://127.0.0.1:4222.
 	NATS natsserver.Config
 
-	// Delivery is how batches come: DeliveryDirect or DeliveryStream. "" means direct.
+	// Delivery is DeliveryDirect or DeliveryStream. "" means direct.
 	Delivery string `envconfig:"LOGBRAID_DELIVERY"`
-	// Stream is the stream, in stream delivery.
+	// Stream configures the JetStream stream of stream delivery.
 	Stream StreamConfig
 
-	// FSync is "never", "always" or a duration; "" means "1s". It says when what is written is forced to the disk.
+	// FSync is when written records are synced to disk: "never", "always" or an interval. "" means "1s".
 	FSync string `envconfig:"LOGBRAID_FSYNC"`
 
-	// Backlog is how many bytes of memory messages may take that wait for their commit; 0 means 256 MiB. It should be
-	// more than the publishers' batches together. Beyond it, batches are left to be sent again.
+	// Backlog limits the memory, in bytes, of the messages that wait for a commit; 0 means 256 MiB. It should exceed the sum of
+	// the publishers' batch sizes. Batches over the limit are discarded, and their publishers retry.
 	Backlog int
 
-	// Clock is what rotation by time and retention by age go by; nil: time.Now. Nothing else depends on
-	// what time it is. It is called by several goroutines.
+	// Clock is the time source for rotation by time and retention by age; nil means time.Now. Nothing else depends on the time
+	// of day. It must be safe for concurrent use.
 	Clock func() time.Time
 
 	// Locked, if not nil, is called once by Start when it holds the directory's lock, before it waits for NATS.
 	Locked func()
 
-	// Run is the ID of the run of the collector's own records, by which readers know the job. It must be new to the log.
-	// "": a random one.
+	// Run is the run ID of the collector's own records, by which readers identify the job. It must be new to the log. "" means
+	// a random ID.
 	Run string
 
-	// Version is told in the record that a collector writes when it starts.
+	// Version appears in the record that the collector writes when it starts.
 	Version string
 	// StartFields are added to that record.
 	StartFields []slog.Attr
 	// LastRecord, if not nil, is called once by Close when everything else is committed. Unless msg is empty, the collector
-	// writes the result as a record of its own; it tries once. With these two a program logs what ran and how it ended, as
-	// https://github.com/logbraid/logbraid/blob/main/docs/reference/records.md describes.
+	// writes the result as its own record, without retrying. With StartFields and LastRecord a program logs what ran and how it
+	// ended; see https://github.com/logbraid/logbraid/blob/main/docs/reference/records.md.
 	LastRecord func() (level record.Level, msg string, fields []slog.Attr)
-	// Diagnostics gets what the collector has to say about itself; nil: nothing. What concerns the log
-	// itself (damage, lost records) is written into the log as well.
+	// Diagnostics receives the collector's messages about itself; nil discards them. Those that concern the log (damage, lost
+	// records) are also written to the log.
 	Diagnostics *slog.Logger
 
-	// ConsoleOut and ConsoleErr are where console://stdout and console://stderr write; nil: os.Stdout, os.Stderr.
+	// ConsoleOut and ConsoleErr are where console://stdout and console://stderr write; nil means os.Stdout and os.Stderr.
 	ConsoleOut, ConsoleErr io.Writer
-	// ConsoleFilter, if not nil, says whether the console handlers get the records of a run. The writer calls it for each
-	// batch, so it must not wait.
+	// ConsoleFilter, if not nil, reports whether the console handlers get the records of a run. The writer calls it for each
+	// batch, so it must not block.
 	ConsoleFilter func(record.Identity) bool
 	// NoColor makes color=auto mean never. Programs set it when the environment variable NO_COLOR is not
 	// empty (https://no-color.org).
@@ -111,7 +110,7 @@ type Config struct {
 	calm time.Duration // 0: see health
 }
 
-// What problems are named after: where a program's user gives the value.
+// The setting names under which problems are reported: the variables that a program's user sets.
 const (
 	settingDir        = "LOGBRAID_DIR"
 	settingHandlers   = handlerurl.Setting
@@ -121,7 +120,7 @@ const (
 	settingPartitions = "LOGBRAID_PARTITIONS"
 )
 
-// A plan is a configuration that was found good, with everything that was left open filled in.
+// A plan is a validated Config with all defaults filled in.
 type plan struct {
 	Config
 	dir        string // absolute
@@ -137,14 +136,14 @@ func (c Config) Retires() bool {
 	return err == nil && p.Of > 0 && len(p.List) == 0
 }
 
-// Validate finds everything that is wrong, without starting anything. The error is a list, each problem
-// named by the variable that a program's user sets.
+// Validate checks the configuration without starting anything. The error lists every problem under the name of its environment
+// variable.
 func (c Config) Validate() error {
 	_, err := c.plan()
 	return err
 }
 
-// plan fills in the defaults and finds everything that is wrong. It leaves nothing on the disk.
+// plan fills in the defaults and returns all problems in one error. It leaves nothing on the disk.
 func (c Config) plan() (*plan, error) {
 	var l problem.List
 	p := &plan{Config: c}
@@ -184,8 +183,8 @@ func (c Config) plan() (*plan, error) {
 	return p, l.Err()
 }
 
-// checkDir says why a directory cannot be used, or "". One that does not exist is made later, so what
-// counts is the nearest one above it that does.
+// checkDir returns why a directory cannot be used, or "". A missing directory is created later, so its nearest existing parent
+// is checked.
 func checkDir(dir string) string {
 	for {
 		fi, err := os.Stat(dir)
@@ -207,7 +206,7 @@ func checkDir(dir string) string {
 	}
 }
 
-// cause leaves out of a file error what the problem says already.
+// cause strips the operation and path from a file error, because the problem already names the path.
 func cause(err error) string {
 	if pe, ok := err.(*os.PathError); ok {
 		return pe.Err.Error()
@@ -215,33 +214,33 @@ func cause(err error) string {
 	return err.Error()
 }
 
-// How batches come to the collector.
+// The values of Config.Delivery.
 const (
 	DeliveryDirect = "direct" // core NATS; the collector acknowledges, after its commit
 	DeliveryStream = "stream" // JetStream stores and acknowledges; the collector reads
 )
 
-// StreamConfig says what the stream is like that the collector makes when there is none. One that an operator
-// has made keeps its own room and compression; it is refused where its settings could lose records.
+// StreamConfig describes the stream that the collector creates if there is none. A stream that an operator created keeps its
+// own size limit and compression. The collector refuses it if its settings could lose records.
 type StreamConfig struct {
 	// Name of the stream; "" means LOGS.
 	Name string `envconfig:"LOGBRAID_STREAM"`
-	// MaxBytes is the room in it; 0 means 1 GiB. When it is used up, publishers keep their records.
-	// A start never sets the limit below what the stream holds.
+	// MaxBytes is the size limit; 0 means 1 GiB. While the stream is full, publishers keep their records. A start never sets
+	// the limit below the stream's current size.
 	MaxBytes int64 `envconfig:"LOGBRAID_STREAM_MAX_BYTES"`
-	// Keep is what stays in the stream for analysts once it is committed: a duration, a size, or both,
-	// separated by a space or a comma, and then both are upper bounds. "" and "0" mean nothing.
+	// Keep is how much of the committed messages the stream retains for readers: a duration, a size, or both, separated by a
+	// space or a comma. With both, each is an upper bound. "" and "0" retain nothing.
 	Keep string `envconfig:"LOGBRAID_STREAM_KEEP"`
 	// Compression of the stream's files: "none" or "s2"; "" means none.
 	Compression string `envconfig:"LOGBRAID_STREAM_COMPRESSION"`
-	// Replicas is on how many servers of a cluster the stream is. With 3 it survives the loss of one. 0 means 1, and leaves
-	// a stream as it is.
+	// Replicas is the number of cluster servers that store the stream. With 3 it survives the loss of one. 0 means 1 for a new
+	// stream, and leaves an existing one unchanged.
 	Replicas int `envconfig:"LOGBRAID_STREAM_REPLICAS"`
-	// Forget is how long another collector or a durable consumer of the stream may be gone: until then the stream keeps what it
-	// has not read. 0 means 24 h.
+	// Forget is how long the stream retains unread messages for another collector or a durable consumer that is gone. 0 means
+	// 24 h.
 	Forget time.Duration `envconfig:"LOGBRAID_STREAM_FORGET"`
-	// Duplicates is how long JetStream remembers a batch so as not to store it twice, at about 130 bytes of memory for each.
-	// The collector drops later copies. 0 means 10 s.
+	// Duplicates is JetStream's deduplication window. Each batch in it takes about 130 bytes of the server's memory. The
+	// collector drops copies that arrive later. 0 means 10 s.
 	Duplicates time.Duration `envconfig:"LOGBRAID_STREAM_DUPLICATES"`
 	// OnDisk is how many streams, counting each replica, are stored on the disk of the log directory. If MaxBytes is 0, each start
 	// caps the limit at what the stream holds plus its share of a third of the free space, so that a backlog leaves room to write
@@ -255,7 +254,7 @@ const (
 	minMaxBytes     = source.MinMaxBytes
 )
 
-// planStream fills in the stream's defaults and finds what is wrong with it.
+// planStream fills in the stream's defaults and adds its problems to l.
 func (p *plan) planStream(l *problem.List) {
 	if p.Delivery == "" {
 		p.Delivery = DeliveryDirect

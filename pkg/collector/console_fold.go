@@ -25,13 +25,13 @@ func isTerminal(out io.Writer) bool {
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// A folder stands between a console's outlet and its terminal. It counts after the commit, since a record whose commit
-// has failed is rendered again. So each rendered record travels behind a frame head: its key and its length.
+// A folder sits between a console's outlet and its terminal. It counts after the commit, since a record whose commit has failed
+// is rendered again. So each rendered record is preceded by a frame head: its key and its length.
 type folder struct {
 	console *console
 	seed    maphash.Seed
 
-	// Of the outlet's goroutine.
+	// Owned by the outlet's goroutine.
 	due    time.Time // the end of the window
 	seen   map[uint64]*repeats
 	folded []*repeats // those of seen that have a count, in order of appearance

@@ -7,7 +7,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// DelaySteps are the bounds by which [Delays] counts.
+// DelaySteps are the upper bounds of the buckets of [Delays].
 var DelaySteps = [...]time.Duration{
 	100 * time.Microsecond, 200 * time.Microsecond, 500 * time.Microsecond,
 	time.Millisecond, 2 * time.Millisecond, 5 * time.Millisecond,
@@ -16,14 +16,14 @@ var DelaySteps = [...]time.Duration{
 	time.Second, 2 * time.Second, 5 * time.Second, 10 * time.Second, time.Minute, time.Hour, 24 * time.Hour,
 }
 
-// Delays say how long records took from the log call to the commit. All records of a batch count with the delay of its oldest, so
-// none took longer. Where a worker's clock is ahead of the collector's, a negative delay counts as none.
+// Delays is a histogram of the latency from the log call to the commit. Every record of a batch counts with the latency of the
+// oldest one, so the values are upper bounds. A negative latency, from a worker whose clock is ahead, counts as zero.
 type Delays struct {
-	Records [len(DelaySteps)]uint64 `json:"records"` // by DelaySteps: at most so long; the last has the longer ones, too
-	Seconds float64                 `json:"seconds"` // the sum of all
+	Records [len(DelaySteps)]uint64 `json:"records"` // per bucket of DelaySteps; the last also counts longer delays
+	Seconds float64                 `json:"seconds"` // the sum of all delays
 }
 
-// Since returns what was counted after an earlier moment.
+// Since returns the difference between d and an earlier snapshot.
 func (d Delays) Since(earlier Delays) Delays {
 	for i, n := range earlier.Records {
 		d.Records[i] -= n
@@ -32,7 +32,8 @@ func (d Delays) Since(earlier Delays) Delays {
 	return d
 }
 
-// Within returns the time in which a share of the records was committed, rounded up to the next step; 0 when there are none.
+// Within returns the latency quantile for share (0 to 1), rounded up to its bucket's bound. It returns 0 if there are no
+// records.
 func (d Delays) Within(share float64) time.Duration {
 	var all, sum uint64
 	for _, n := range d.Records {

@@ -11,24 +11,24 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Handler is a destination of the caller's own.
+// Handler is a destination that the caller implements.
 //
 // Deprecated: Set [UserHandler].Handle to a function.
 type Handler interface {
 	Handle(records Lines) error
 }
 
-// ErrClosed comes from Reopen after Close.
+// ErrClosed is returned by Reopen after Close.
 //
 // Deprecated: Nothing else returns it.
 var ErrClosed = errors.New("the collector is closed")
 
-// A RefusedStreamError comes from Start when the stream has settings that could lose records.
+// A RefusedStreamError is returned by Start when the stream has settings that could lose records.
 //
 // Deprecated: The error's text names the setting to change.
 type RefusedStreamError = source.RefusedError
 
-// Reopen has nothing left to do but to report a closed collector.
+// Reopen does nothing. It returns ErrClosed after Close, and otherwise the context's error.
 //
 // Deprecated: A file that was renamed or removed is reopened before each commit.
 func (c *Collector) Reopen(ctx context.Context) error {
@@ -40,7 +40,8 @@ func (c *Collector) Reopen(ctx context.Context) error {
 	}
 }
 
-// Synced is when the last message of the stream was stored that no power cut takes from the log; zero in direct delivery.
+// Synced returns when the stream stored the last message that is safe from a power cut in the log files. It is zero with direct
+// delivery.
 //
 // Deprecated: Use [Collector.CatchUp] or [Stats].Stream.
 func (c *Collector) Synced() time.Time { return c.writer.dir.Synced().Time }
@@ -59,7 +60,7 @@ const (
 	KindConsole Kind = "console"
 )
 
-// A HandlerSpec is a handler URL taken apart.
+// A HandlerSpec is a parsed handler URL.
 //
 // Deprecated: Check handler URLs with [Config.Validate].
 type HandlerSpec struct {
@@ -77,10 +78,10 @@ type HandlerSpec struct {
 	MaxAge   time.Duration
 	MaxTotal int64
 	Compress string
-	FSync    string // always empty: Config.FSync holds for all files
+	FSync    string // always empty: Config.FSync applies to all files
 }
 
-// ParseHandler reads a handler URL. It touches no file.
+// ParseHandler parses a handler URL. It touches no file.
 //
 // Deprecated: Use [Config.Validate].
 func ParseHandler(handler string) (HandlerSpec, error) {

@@ -27,33 +27,31 @@
 // [external server]: https://github.com/logbraid/logbraid/blob/main/docs/guides/own-nats.md
 package collector
 
-// The way of a record through this package:
+// The path of a record through this package:
 //
-//	internal/input/source            messages from a NATS subscription or a JetStream stream, in a bounded queue
+//	internal/input/source      messages from a NATS subscription or a JetStream stream, in a bounded queue
 //	  |
 //	  v                        the writer: one goroutine that owns all files
-//	writer.go    step          take what waits as one group
-//	check.go     admit         does the message hold together, whose is it; one that lies is kept aside
-//	order.go     judge         write it, know it already, want older ones first, or reject it
+//	writer.go    step          take the queued messages as one group
+//	check.go     admit         validate a batch and find its run; an invalid one goes to rejected.jsonl
+//	order.go     judge         write it, skip a duplicate, request older records first, or reject it
 //	own.go       writeForeign  a message without the header
-//	route.go     route         which handlers want which lines
+//	route.go     route         match lines to handlers
 //	handler_*.go take          append to a file's buffer
 //	  |
 //	  v
-//	internal/store/logdir Commit     one line in the journal, one write per file; rotation, fsync by policy
+//	internal/store/logdir      Commit: one journal line, one write per file; rotation, fsync by policy
 //	  |
 //	  v
-//	writer.go    committed     only now: numbers, console, user handlers, acknowledgements
+//	writer.go    committed     only after that: counters, console, user handlers, acknowledgements
 //
-// Beside the way stand the runs (runs.go), what the collector itself has to say (notes.go), and its numbers (stats.go).
-// The verdict (verdict.go) rests on the runs, on what is left of evicted ones (evict.go), on incidents (history.go), on
-// whether silent workers are still there (presence.go, rollcall.go), and on stuck buffer files (buffers.go). A finding ends
-// with the records of its time (expire.go), or when a person accepts it (accept.go).
+// The other files hold the run table (runs.go), the collector's own records and diagnostics (notes.go), and its counters
+// (stats.go). The verdict (verdict.go) is computed from the runs, the totals of evicted runs (evict.go), incidents
+// (history.go), heartbeats (presence.go, rollcall.go), and stuck buffer files (buffers.go). A finding ends when retention
+// deletes the records of its time (expire.go), or when a person accepts it (accept.go).
 //
-// When a commit fails, nothing of it counts: files and table go back to the last commit together, nothing
-// is acknowledged, and publishers send again. What nobody sends again (foreign messages, the
-// collector's own records) the collector keeps until it is written.
+// When a commit fails, the files and the run table roll back to the last commit together. Nothing is acknowledged, and
+// publishers retry. The collector keeps what will not be resent (foreign messages, its own records) until it is written.
 //
-// Nothing that a message holds is parsed further than its way demands: a JSON file without filters gets a
-// batch as it came, filters by level and logger look at fixed offsets of each line's head, and only text and
-// other formats read the record.
+// A message is parsed only as far as its handlers need. A JSON file without filters gets the batch unchanged. Filters by level
+// and logger read fixed offsets at the start of each line. Only text and custom formats parse the whole record.

@@ -13,12 +13,12 @@ import (
 const (
 	// maxRuns is the size of the run table above which runs are evicted.
 	maxRuns = 25_000
-	// answerLost is how long after its end a run may be heard of again, because the answer got lost.
+	// answerLost is how long after its end a run may still resend, because an acknowledgement was lost.
 	answerLost = 10 * time.Minute
 	// aliveFor is how long a silent run may still come back: from a pause, or with the rest of its buffer.
 	aliveFor = 30 * 24 * time.Hour
-	// perWorker is how many runs of one worker are protected by these two. Many more belong to a crash loop, or to
-	// somebody who wants to fill the memory.
+	// perWorker is how many runs of one worker these two timeouts protect. More indicate a crash loop, or an attempt to exhaust
+	// the collector's memory.
 	perWorker = 100
 )
 
@@ -47,7 +47,8 @@ func (t *table) victims(n int, now time.Time) []*run {
 	return all[max(0, len(all)-n):]
 }
 
-// evict takes an eighth out of a full table, so that sorting it is rare. The counts of those runs stay in the history (I9).
+// evict removes an eighth of a full table, so that sorting it is rare. The counts of those runs move to the history, so the
+// totals still cover every run.
 func (w *writer) evict(g *group) error {
 	size := len(w.table.runs)
 	if size <= max(w.maxRuns, w.evictAt) {

@@ -9,10 +9,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// The verdict covers the retained log. A finding gets its time at the first look behind its commit, and is settled when
-// retention has deleted all records of that time. The counts stay as they are.
+// The verdict covers the retained log. A finding is dated by the first periodic check after its commit, and is settled when
+// retention has deleted all records of that time. The counts do not change.
 
-// standing says what of a run's progress still counts against the verdict, and since when. See journal.Run.
+// standing is the part of a run's progress that still counts against the verdict, and since when. See journal.Run.
 type standing struct {
 	settled      verdict.Settled
 	found, quiet int64
@@ -101,7 +101,7 @@ func (v *review) history(h verdict.History, owed uint64) (_ verdict.History, cha
 	return h, changed
 }
 
-// owed counts the records that recovery has taken back and that have not come again.
+// owed counts the records that recovery has rolled back and that have not been resent.
 func (w *writer) owed() (n uint64) {
 	for id, last := range w.dir.RolledBack() {
 		if r := w.table.find(id); r != nil {

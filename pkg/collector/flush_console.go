@@ -7,8 +7,8 @@ import (
 	"github.com/logbraid/logbraid/internal/base/backoff"
 )
 
-// FlushConsole waits until the console handlers have printed every record that was committed before the call, or ctx
-// ends. A program that contains the collector calls it before it may exit.
+// FlushConsole waits until the console handlers have printed every record that was committed before the call, or until ctx
+// ends. A program that embeds the collector should call it before it exits.
 func (c *Collector) FlushConsole(ctx context.Context) error {
 	for _, h := range c.writer.router.handlers {
 		console, ok := h.(*console)

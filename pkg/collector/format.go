@@ -15,8 +15,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A renderer appends to dst what a handler writes for one record; line is without its newline. nil stands
-// for "as it is". Each handler has its own, and the writer alone calls it.
+// A renderer appends a handler's output for one record to dst; line has no newline. A nil renderer leaves lines unchanged. Each
+// handler has its own, and only the writer calls it.
 type renderer func(dst, line []byte) []byte
 
 // newRenderer returns the renderer of a format that the plan has found to exist. failed counts the records that
@@ -44,7 +44,7 @@ func newRenderer(format string, formats map[string]logrus.Formatter, text record
 	}
 }
 
-// entryLogger is what formatters find in entry.Logger; some look at its output.
+// entryLogger is the entry.Logger that formatters get; some inspect its output.
 var entryLogger = &logrus.Logger{Out: io.Discard, Formatter: &logrus.TextFormatter{}, Level: logrus.TraceLevel}
 
 // formatLogrus shows a record to a logrus formatter as the entry that it may once have been. What

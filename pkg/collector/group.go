@@ -7,14 +7,13 @@ import (
 	"github.com/logbraid/logbraid/internal/store/logdir"
 )
 
-// A group is what one commit takes in: everything that was waiting when the writer came round, within
-// bounds. Under load that is many batches for one commit; when idle, one.
+// A group is the content of one commit: the queued messages, up to maxGroup. Under load that is many batches; when idle, one.
 type group struct {
 	messages []source.Message // kept until the commit has succeeded: it may fail
 	notes    []note           // likewise
 	runs     []*run           // whose progress changes, each once
 	changes  []logdir.RunState
-	answers  []source.Answer // leave once the commit has succeeded
+	answers  []source.Answer // sent once the commit has succeeded
 	waits    []wait          // of each batch that is written
 	parts    []part          // of each handler
 	rejected int             // bytes of rejected messages that are kept
@@ -32,11 +31,11 @@ type group struct {
 type part struct {
 	data    []byte
 	records int
-	skipped int // left out behind them
+	skipped int // records skipped after those in data
 	bytes   int // in a file
 }
 
-// reset lets go of what the group held, and keeps the room for the next one.
+// reset empties the group, and keeps its capacity for the next one.
 func (g *group) reset() {
 	clear(g.messages)
 	clear(g.notes)
@@ -56,14 +55,14 @@ func (g *group) advance(r *run, next progress) {
 	r.now = next
 }
 
-// answer prepares an answer to a message's sender, if it waits for one.
+// answer prepares a reply to a message's sender, if it expects one.
 func (g *group) answer(m *source.Message, a wire.Ack) {
 	if m.Reply != "" {
 		g.answers = append(g.answers, source.Answer{To: m.Reply, Text: wire.AppendAck(nil, a)})
 	}
 }
 
-// commit says how far the group takes its runs and the stream.
+// commit returns the run states and the stream position that the group commits.
 func (g *group) commit() logdir.Commit {
 	for _, r := range g.runs {
 		if !r.local {

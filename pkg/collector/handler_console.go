@@ -15,8 +15,8 @@ import (
 // consoleLimit is enough for the largest group, so that a console that keeps up never loses a line.
 const consoleLimit = 2 * maxGroup
 
-// console shows records on standard output or error. It can be slow, or blocked for ever (a terminal stopped
-// with Ctrl-S, a pipe that nobody reads), and never holds up the files.
+// console prints records on standard output or error. It may be slow or block indefinitely (a terminal stopped with Ctrl-S, a
+// pipe that is not read), and never delays the files.
 type console struct {
 	*outlet
 	out  io.Writer
@@ -36,7 +36,7 @@ func newConsole(index int, h handlerurl.Spec, out io.Writer, p *plan) *console {
 	return c
 }
 
-// colored decides as every well-behaved program does: colour for people at a terminal, unless they said no.
+// colored reports whether to use colour: by default on a terminal, unless NO_COLOR is set.
 func colored(mode string, out io.Writer, noColor bool) bool {
 	switch mode {
 	case "always":
@@ -44,7 +44,7 @@ func colored(mode string, out io.Writer, noColor bool) bool {
 	case "never":
 		return false
 	}
-	// Not only an *os.File: a program may put something of its own before the terminal.
+	// Not only an *os.File: a program may wrap the terminal.
 	f, ok := out.(interface{ Fd() uintptr })
 	return ok && !noColor && platform.EnableEscapes(f.Fd())
 }
@@ -59,7 +59,7 @@ func (c *console) deliver(data []byte, _, skipped int) {
 		}
 	}
 	if c.torn {
-		data = append([]byte{'\n'}, data...) // so that what comes is not taken for the rest of the torn line
+		data = append([]byte{'\n'}, data...) // end the torn line first
 	}
 	err := writeAll(c.out, data)
 	c.torn = err != nil
@@ -68,7 +68,7 @@ func (c *console) deliver(data []byte, _, skipped int) {
 	}
 }
 
-// writeAll writes the whole of p. A pipe whose other end made it non-blocking takes a piece and answers EAGAIN when it is full.
+// writeAll writes all of p. A non-blocking pipe accepts only a part, and returns EAGAIN when it is full.
 func writeAll(w io.Writer, p []byte) error {
 	for len(p) > 0 {
 		n, err := w.Write(p)

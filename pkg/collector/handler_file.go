@@ -20,49 +20,50 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// fileHandler writes records, as they are or rendered, to a file, or to one file for each value of its path's placeholders. The writer
-// owns it.
+// fileHandler writes records, unchanged or rendered, to one file, or to one file for each value of the placeholders in its
+// path. The writer owns it.
 type fileHandler struct {
-	index   int    // of the handler, in group.parts
-	path    string // below the log directory
+	index   int    // the handler's index in group.parts
+	path    string // relative to the log directory
 	options logdir.FileOptions
 	dir     *logdir.Dir
-	// owner says which handler a file belongs to, by its path. A file has one handler: two would write the same records twice.
+	// owner maps a file's path to its handler. A file has only one handler, because two would write records twice.
 	owner   map[string]int
 	notes   *notes
-	render  renderer // nil: as they are
+	render  renderer // nil: lines are written unchanged
 	scratch []byte
 
-	only      *logdir.File      // of a path without placeholders
-	times     *timeindex.Writer // of only, if that is JSON
+	only      *logdir.File      // the file, if the path has no placeholders
+	times     *timeindex.Writer // the time index of only, if that is JSON
 	files     map[place]*logdir.File
-	most      int               // files; maxFiles
-	created   map[string]int    // by worker, how many of them it was the first to use
-	createdBy map[string]string // by file, that worker
+	most      int               // the limit on files; maxFiles
+	created   map[string]int    // by worker, how many files it was the first to use
+	createdBy map[string]string // by file, the worker that used it first
 	last      place
-	file      *logdir.File // of last, since records of one logger come in rows
+	file      *logdir.File // the file of last; consecutive records often share a logger
 
-	failed, opened atomic.Uint64 // failed: records that the format failed for, and files that cannot be used
+	failed, opened atomic.Uint64 // failed counts format errors and unusable files
 
 	mu   sync.Mutex
-	done HandlerStats // what is committed
+	done HandlerStats // as of the last commit
 }
 
-// place is what the path of a record's file follows from.
+// A place is what determines the path of a record's file.
 type place struct {
 	run    *run
 	logger string
 }
 
-// Workers choose the names, so there is a limit to how many files they can make, and to how much memory the names take. No worker makes more
-// files than it leaves to the others. What goes beyond the first limit has a file of its own; what goes beyond the others is looked up anew each time.
+// Workers choose the names, so the number of files and the memory for cached names are limited. A worker may create a file only
+// while it has fewer than remain free. Records over maxFiles go to a fallback file. Names over the other two limits are not
+// kept in the cache, and are resolved again.
 const (
 	maxFiles     = 1024
 	maxPlaces    = 4096
 	maxKnownName = 512
 )
 
-// newFileHandler opens the file of a path without placeholders, so that one that cannot be written is a problem at the start.
+// newFileHandler opens the file at once if the path has no placeholders, so that an unwritable file fails the start.
 func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[string]int, notes *notes, formats map[string]logrus.Formatter) (*fileHandler, error) {
 	f := &fileHandler{
 		index: index, path: h.Place, options: h.Files, dir: dir, owner: owner, notes: notes,
@@ -89,7 +90,7 @@ func (h *fileHandler) mayOwn(name string) bool {
 	return !known || owner == h.index
 }
 
-// nameOf is the file that a JSON line goes to.
+// nameOf returns the file that a JSON line goes to.
 func (h *fileHandler) nameOf(line []byte) string {
 	head, begins := jsonline.ScanHead(line)
 	tail, ends := jsonline.ScanTail(line)
@@ -99,7 +100,7 @@ func (h *fileHandler) nameOf(line []byte) string {
 	return handlerurl.Expand(h.path, string(head.Logger), string(tail.App), string(tail.Worker), "")
 }
 
-// expired lets go of a file that retention has closed, so that it no longer counts against the most files.
+// expired forgets a file that retention has closed, so that it does not count against the limit on files.
 func (h *fileHandler) expired(name string) {
 	if worker, counted := h.createdBy[name]; counted {
 		h.created[worker]--
@@ -121,7 +122,7 @@ func (h *fileHandler) take(g *group, lines []byte, n int, from *run) error {
 		part.bytes += h.append(h.only, lines)
 		return nil
 	}
-	// Lines of one file that stand together go there together.
+	// Consecutive lines for the same file are appended in one call.
 	var file *logdir.File
 	begin, end := 0, 0
 	for line := range Lines(lines).All() {
@@ -140,7 +141,7 @@ func (h *fileHandler) take(g *group, lines []byte, n int, from *run) error {
 	return nil
 }
 
-// append gives lines to a file and returns how many bytes that makes there.
+// append renders lines, appends them to a file, and returns the number of bytes appended.
 func (h *fileHandler) append(f *logdir.File, lines []byte) int {
 	if h.render != nil {
 		h.scratch = h.scratch[:0]
@@ -149,7 +150,7 @@ func (h *fileHandler) append(f *logdir.File, lines []byte) int {
 		}
 		lines = h.scratch
 		if cap(h.scratch) > 2*maxGroup {
-			h.scratch = nil // something huge, once in a while: not kept for ever
+			h.scratch = nil // release the memory after an unusually large batch
 		}
 	}
 	f.Append(lines)
@@ -179,14 +180,14 @@ func (h *fileHandler) fileFor(line []byte, from *run) (*logdir.File, error) {
 	return f, nil
 }
 
-// openFor opens the file for some records. One that cannot be had for a reason of its own must not hold up the others: its records go
-// where those beyond the most files go.
+// openFor opens the file for a place. An unusable path must not block the other files, so its records go to the fallback file,
+// like those over the limit.
 func (h *fileHandler) openFor(at place) (*logdir.File, error) {
 	id := at.run.id
 	name := handlerurl.Expand(h.path, at.logger, id.App, id.Worker, "")
 	owner, known := h.owner[name]
 	if known && owner != h.index {
-		// No record's own name has an escape like this.
+		// The suffix cannot collide: no name from a record contains such an escape.
 		name = handlerurl.Expand(h.path, at.logger, id.App, id.Worker, fmt.Sprintf("%%also%d", h.index))
 		_, known = h.owner[name]
 	}
@@ -215,8 +216,8 @@ func (h *fileHandler) open(name string) (*logdir.File, error) {
 	return f, err
 }
 
-// isBadPath reports whether err is about the one path: something else is there, or it must not be touched. Trying
-// again will not help, while it may against a lack of descriptors or room.
+// isBadPath reports whether err is specific to one path: something else is there, or access is not allowed. A retry will not
+// help, as it may after running out of descriptors or disk space.
 func isBadPath(err error) bool {
 	for _, bad := range []error{
 		fs.ErrPermission, syscall.EISDIR, syscall.ENOTDIR, syscall.ELOOP, syscall.ENAMETOOLONG, syscall.EINVAL,

@@ -15,24 +15,24 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A UserHandler is a destination of the caller's own: a database, a test, an alarm.
+// A UserHandler passes records to the caller's function, for example to feed a database, a test or an alert.
 //
-// Handle gets the records that pass the filter, in the order in which they were committed (so in order per run), each once per run of the
-// collector. One goroutine calls it, and never with a record that is not in the files. The records are only valid during the call: what is
-// kept must be copied.
+// Handle receives the records that pass the filter in commit order, and therefore in order within each run. It receives each at
+// most once per run of the collector, and only after the record is in the files. A single goroutine calls it. The records are
+// valid only during the call; copy what you keep.
 //
-// A handler can never hold up or hurt the files. While more than Queue bytes wait for it, records are skipped and counted
-// ([HandlerStats].Skipped). An error, or a panic, is counted and reported to Config.Diagnostics, and a panic is logged
-// with its stack as "log handler panicked"; those records are not offered again. Nor
-// are those that were not handled yet when the process is killed: a program that needs every record reads the files.
+// A handler cannot delay or damage the files. While more than Queue bytes wait for it, records are skipped and counted in
+// [HandlerStats].Skipped. An error or a panic is counted and reported to Config.Diagnostics, and a panic is also logged with
+// its stack as "log handler panicked". Those records are not retried. Records still queued when the process is killed are not
+// handled either, so a program that needs every record should read the files.
 //
-// Close of the collector waits, as long as its context allows, until Handle has seen everything that waits.
+// [Collector.Close] waits until Handle has received all queued records, or until its context ends.
 type UserHandler struct {
 	Name   string // in Stats and diagnostics; must be unique
 	Filter record.Filter
 	Handle func(records Lines) error
 
-	// Queue is how many bytes of records may wait for the handler; 0: 32 MiB.
+	// Queue is how many bytes of records may wait for the handler; 0 means 32 MiB.
 	Queue int
 	// Handler is used if Handle is nil. If it is an io.Closer, it is closed after its last records.
 	//
@@ -43,7 +43,7 @@ type UserHandler struct {
 // Lines are records, each a JSON line that ends in a newline.
 type Lines []byte
 
-// All yields each record without its newline. record.Parse makes a typed record of it.
+// All yields each record without its newline. Use [record.Parse] to get a typed record.
 func (l Lines) All() iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for rest := []byte(l); len(rest) > 0; {
@@ -79,7 +79,7 @@ func newUserHandler(index int, u UserHandler, notes *notes) *outlet {
 		}
 		o.errors.Add(1)
 		notes.diagnose(slog.LevelError, "log handler failed", u.Name, "records", records, "error", err)
-		// The handler gets this record too, and may panic on it: once, until it has worked again.
+		// The handler receives this record too, and may panic on it. So log only once until a call has succeeded.
 		if errors.Is(err, errPanic) && !reported && time.Since(reportedAt) >= diagnoseEvery {
 			reported, reportedAt = true, time.Now()
 			notes.record(record.Error, "log handler panicked", "handler", u.Name, "records", records, "error", err)
@@ -88,7 +88,7 @@ func newUserHandler(index int, u UserHandler, notes *notes) *outlet {
 	return o.start()
 }
 
-// awaitUserHandlers returns when they have handled all that waits, or ctx ends.
+// awaitUserHandlers waits until the user handlers have emptied their queues, or ctx ends.
 func (r *router) awaitUserHandlers(ctx context.Context) {
 	for _, h := range r.handlers {
 		if o, ok := h.(*outlet); ok && o.user {

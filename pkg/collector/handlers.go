@@ -43,7 +43,7 @@ func (p *plan) planHandlers(l *problem.List) {
 			p.handlers = append(p.handlers, h)
 		}
 	}
-	// Behind the files, which they read.
+	// Exporters come after the files that they read.
 	p.handlers = append(p.handlers, onward...)
 	for _, h := range onward {
 		if i := handlerurl.LogFor(p.handlers, h.Filter.Level); i < 0 || !p.handlers[i].Covers(h.Filter.Level) {
@@ -60,7 +60,7 @@ func (p *plan) planHandlers(l *problem.List) {
 	}
 }
 
-// checkHandler finds what is wrong with a handler URL that reads well, and makes its path relative to the log directory.
+// checkHandler validates a parsed handler URL, and makes its path relative to the log directory.
 func (p *plan) checkHandler(h *handlerurl.Spec, owner map[string]string) (reason, example string) {
 	kind, _ := kinds.KindOf(h.Kind)
 	example = kind.Example

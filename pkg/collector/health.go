@@ -10,17 +10,18 @@ import (
 	"github.com/logbraid/logbraid/internal/input/source"
 )
 
-// health is how commits fare. The writer tells, any goroutine may ask.
+// health tracks whether commits succeed. The writer updates it; any goroutine may read it.
 //
-// A stall begins with a commit that fails. One that succeeds is not its end yet: on a full disk a small group often fits where a large one does not.
-// It is over when messages were written and nothing has failed for a while, so that it is told once, and the pauses between attempts grow.
+// A stall begins with a failed commit. One successful commit does not end it: on a full disk a small group often fits where a
+// large one does not. It ends when messages were written and nothing has failed for a while. So a stall is reported once, and
+// the backoff keeps growing.
 type health struct {
-	calm time.Duration // how long nothing must have failed
+	calm time.Duration // how long without a failure ends a stall
 
 	mu       sync.Mutex
-	turned   time.Time // when the writer last came round
+	turned   time.Time // the writer's last periodic check
 	messages int       // in the group that is being written
-	foreign  int       // of these, those that nobody sends again
+	foreign  int       // those of messages that will not be resent
 	stalled  error     // why nothing can be committed; nil: all is well
 	since    time.Time // when that began
 	last     time.Time // when a commit failed last
@@ -54,7 +55,7 @@ func (h *health) accepts(run string) {
 const (
 	firstRetry = 50 * time.Millisecond
 	lastRetry  = 2 * time.Second
-	calm       = 10 * time.Second // publishers send again after 5 s at most
+	calm       = 10 * time.Second // publishers retry after 5 s at most
 )
 
 func (h *health) turn() {
@@ -78,7 +79,7 @@ func (h *health) committed() {
 	h.messages, h.foreign = 0, 0
 }
 
-// failed returns how long to wait before the next attempt, and whether this failure is news: it begins a stall, or makes it final.
+// failed returns the delay before the next retry, and whether to report this failure: it begins a stall, or makes it permanent.
 func (h *health) failed(err error) (delay time.Duration, first bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -13,7 +13,7 @@ const heapRoom = 32 << 20
 //
 // Each message makes garbage of its size in the server and once more in nats.go, while little stays alive. With Go's smallest heap
 // of 4 MiB, that took a quarter of a busy collector's processor time. Go collects more rarely when the heap is larger, so a block
-// that nobody touches makes it larger. The block takes no memory.
+// that is never touched makes it larger. The block takes no memory.
 //
 // A memory limit (GOMEMLIMIT) would count the block as used, so with one there is none.
 var reserveHeap = sync.OnceValue(func() []byte {

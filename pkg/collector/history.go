@@ -57,7 +57,7 @@ func (t *table) incidents() []Finding {
 	return slices.Clip(t.pending)
 }
 
-// event takes what the log directory reports. Any goroutine may call it.
+// event handles an event of the log directory. Any goroutine may call it.
 func (w *writer) event(e logdir.Event) {
 	if e.Missing {
 		w.incident(verdict.Damaged, 1, string(e.Kind)+": "+e.Path)
@@ -65,7 +65,7 @@ func (w *writer) event(e logdir.Event) {
 	w.notes.event(e)
 }
 
-// checkRepaired takes back the finding of damage once the files lack nothing any more.
+// checkRepaired withdraws the finding of damage once the files are intact again.
 func (w *writer) checkRepaired() {
 	if w.isRepaired() {
 		w.repaired = true
@@ -92,7 +92,7 @@ func (w *writer) streamGap(missed uint64, reason string) {
 	w.incident(verdict.StreamGap, 1, reason)
 }
 
-// An origin says where the first records are of a run that this log meets in its middle.
+// An origin explains the missing first records of a run that this log first sees in its middle.
 type origin string
 
 const (
@@ -125,7 +125,7 @@ var (
 	powerLoss   = []byte(`"logger":"` + wire.OwnLogger + `","msg":"` + wire.MsgPowerLoss + `"`)
 )
 
-// noteMissingEnd looks for the records by which a drain says that the end of a dead process's log may be missing.
+// noteMissingEnd looks for the records by which a drain reports that the end of a dead process's log may be missing.
 func (w *writer) noteMissingEnd(g *group, r *run, lines []byte) {
 	last := lines[bytes.LastIndexByte(lines[:len(lines)-1], '\n')+1:]
 	f := Finding{Count: 1, Detail: r.id.App + "/" + r.id.Worker}

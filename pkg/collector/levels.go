@@ -16,16 +16,16 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A LevelChange sets levels of running workers for a while.
+// A LevelChange temporarily sets the log levels of running workers.
 type LevelChange struct {
-	ID      string        `json:"id"`     // in the workers' answers; "": one is made
+	ID      string        `json:"id"`     // appears in the workers' "level changed" records; "" generates one
 	Levels  string        `json:"levels"` // as in LOGBRAID_LEVELS: etl.load=debug; "reset" ends all changes
 	For     time.Duration `json:"for"`
 	Apps    []string      `json:"apps"` // patterns, as in [record.Filter]; empty: all
 	Workers []string      `json:"workers"`
 }
 
-// Validate says what is wrong with a change.
+// Validate returns an error if the change is invalid.
 func (change LevelChange) Validate() error {
 	if change.Levels == "reset" {
 		if len(change.Apps)+len(change.Workers) > 0 {
@@ -50,7 +50,7 @@ func (change LevelChange) Validate() error {
 	return nil
 }
 
-// repeatLevels is how often workers are told what is in force: those that connect later learn of it, too.
+// repeatLevels is how often the active changes are published again, for workers that connect later.
 const repeatLevels = time.Second
 
 // levelChanges are in force as long as the collector runs, and at the workers until their time is over.
@@ -69,8 +69,8 @@ type levelChange struct {
 	reset bool // it is repeated with 0 seconds, for workers that were away at the reset
 }
 
-// ChangeLevels has the workers that match log at other levels, within a second, and as before when the time is over. Each of
-// them says so in the log, in a record "level changed" with the id that is returned in its field "change".
+// ChangeLevels applies a change to the matching workers within a second. They return to their previous levels when it expires.
+// Each worker logs a record "level changed", with the returned id in its field "change".
 func (c *Collector) ChangeLevels(change LevelChange) (id string, err error) {
 	if err := change.Validate(); err != nil {
 		return "", err

@@ -13,8 +13,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// notes are what the collector has to say about itself: it started, a file was damaged, the disk was full. What concerns the log
-// is a record in it, which waits for the next group; diagnostics go to the injected logger at once. Any goroutine may say something.
+// notes are the collector's messages about itself: it started, a file was damaged, the disk was full. Those that concern the
+// log become records, which wait for the next group. Diagnostics go to the injected logger at once. It is safe for concurrent
+// use.
 type notes struct {
 	ready chan struct{} // holds a token while there may be a record to take
 	log   *slog.Logger
@@ -30,13 +31,13 @@ type note []byte
 
 const maxNotes = 1000
 
-// A throttle is when a diagnostic was last given, and how often it was left out since.
+// A throttle holds when a diagnostic was last logged, and how often it was suppressed since.
 type throttle struct {
 	at      time.Time
 	leftOut int
 }
 
-// diagnoseEvery is how often at most the same diagnostic is given. It may be about something that happens for every message.
+// diagnoseEvery is the minimum interval between two equal diagnostics, whose cause may recur with every message.
 const diagnoseEvery = 10 * time.Second
 
 func newNotes(log *slog.Logger) *notes {
@@ -59,7 +60,7 @@ func (n *notes) record(level record.Level, msg string, fields ...any) {
 	n.kick()
 }
 
-// diagnose tells the injected logger. about is told separately: what is said about one handler does not silence another.
+// diagnose logs to the injected logger, rate-limited per msg and about, so that one handler's errors do not suppress another's.
 func (n *notes) diagnose(level slog.Level, msg, about string, fields ...any) {
 	n.mu.Lock()
 	key := msg + "\x00" + about
@@ -81,13 +82,13 @@ func (n *notes) diagnose(level slog.Level, msg, about string, fields ...any) {
 	n.log.Log(context.Background(), level, msg, fields...)
 }
 
-// report does both.
+// report writes an error record and logs a diagnostic.
 func (n *notes) report(msg string, fields ...any) {
 	n.record(record.Error, msg, fields...)
 	n.diagnose(slog.LevelError, msg, "", fields...)
 }
 
-// event tells what the log directory reports about files.
+// event reports an event of the log directory, as a record and as a diagnostic.
 func (n *notes) event(e logdir.Event) {
 	level, severity := record.Warn, slog.LevelWarn
 	switch e.Kind {

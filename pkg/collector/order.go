@@ -6,35 +6,35 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// This file decides what the collector does with a batch, given what it has of the run. It is pure
-// arithmetic, so that TestModel can explore it whole.
+// This file decides what the collector does with a batch, given the progress of its run. It is pure arithmetic, so that
+// TestModel can explore it exhaustively.
 
-// progress is how far a run has come. The zero value is a run of which nothing is known.
+// progress is the state of a run's sequence. The zero value is an unknown run.
 //
-// How many records are written follows from it and is kept nowhere, so that it cannot disagree.
+// The number of written records is derived, not stored, so it cannot disagree with the other counts.
 type progress struct {
 	last    uint64 // every seq up to here is accounted for
-	dropped uint64 // of these, those that the publisher says it dropped
-	lost    uint64 // of these, those that are missing for ever and were not reported as dropped
+	dropped uint64 // of these, those that the publisher reported as dropped
+	lost    uint64 // of these, those that are permanently missing and were not reported as dropped
 	unseen  uint64 // of these, those that this log never saw, and another may have
-	// excess counts the records that the publisher says it dropped although they had been written: their
-	// acknowledgement was lost, and then the publisher's own copy became unreadable. Without it such a
-	// publisher's numbers would never add up again, and every later batch would look like a lie.
+	// excess counts records that the publisher reported as dropped although they were written: their acknowledgement was lost,
+	// and then the publisher's own copy became unreadable. Without it that publisher's counts would never add up again, and
+	// every later batch would be rejected.
 	excess   uint64
-	ended    bool // the publisher has said that nothing follows
+	ended    bool // the publisher has closed the run
 	alive    bool // the publisher has promised heartbeats
-	vanished bool // and has stopped sending them
-	silent   bool // nothing comes, and no heartbeat can be expected
-	// resumed: the run may have come further than last without this log's knowledge (see writer.origin), so what is
-	// missing before its next batch is unseen, not lost.
+	vanished bool // the promised heartbeats have stopped
+	silent   bool // nothing arrives, and no heartbeat is expected
+	// resumed is set if the run may have advanced beyond last without this log's knowledge (see writer.origin). Records missing
+	// before its next batch then count as unseen, not lost.
 	resumed bool
 
-	standing standing // judge only passes it on
+	standing standing // judge passes it through unchanged
 }
 
 func (p progress) written() uint64 { return p.last + p.excess - p.dropped - p.lost - p.unseen }
 
-// skipTo is the progress of a run that other logs have up to last, with so many drops in all.
+// skipTo returns the progress of a run that other logs hold up to seq last. dropped is the run's total at that seq.
 func (p progress) skipTo(last, dropped uint64) progress {
 	if last <= p.last {
 		return p
@@ -45,24 +45,24 @@ func (p progress) skipTo(last, dropped uint64) progress {
 	return p
 }
 
-// What becomes of a batch.
+// An action is what the collector does with a batch.
 type action int
 
 const (
 	write     action = iota // write the lines with a seq above decision.after; then next is the run's progress
-	duplicate               // everything is written already: acknowledge again
-	want                    // older records must come first, and the publisher has some
+	duplicate               // everything is already written: acknowledge again
+	want                    // older records must come first, and the publisher still has some
 	reject                  // the numbers contradict what is known of the run
 )
 
-// decision is the answer to one batch.
+// A decision is the result of judge for one batch.
 type decision struct {
 	action action
-	after  uint64   // write: lines up to this seq are written already
-	lost   uint64   // write: so many records before the batch are missing for ever; a gap record tells
-	unseen uint64   // write: so many records before the batch are missing, but may have been written elsewhere; a gap record tells
-	next   progress // write: the run's progress once the batch is committed; else: unchanged
-	err    error    // reject: why
+	after  uint64   // write: lines up to this seq are already written
+	lost   uint64   // write: records before the batch that are permanently missing; logged as a gap
+	unseen uint64   // write: records before the batch that are missing here but may be in another log; logged as a gap
+	next   progress // write: the run's progress once the batch is committed; otherwise unchanged
+	err    error    // reject: the reason
 }
 
 var (
@@ -70,15 +70,14 @@ var (
 	errHole     = errors.New("records are missing, not dropped, after some that were sent before")
 )
 
-// judge decides about a batch that wire.ParseBatch has accepted, so its numbers do not contradict
-// each other. linesAfter returns how many lines of the batch have a seq above its argument; it is asked
-// only when a part of the batch is written already.
+// judge decides what to do with a batch. wire.ParseBatch has accepted it, so its numbers are consistent with each other.
+// linesAfter returns how many lines of the batch have a seq above its argument; it is called only if part of the batch is
+// already written.
 //
-// An oldest of 0 says that the publisher cannot be asked for what is missing: the batch stood in a stream. What is not reported
-// of as dropped is then lost, at once.
+// b.Oldest is 0 if the publisher cannot be asked to resend, because the batch came from a stream. Missing records that were not
+// reported as dropped then count as lost at once.
 //
-// The question is how many of the seqs up to the batch's last are neither in its lines nor among the drops
-// that the publisher has reported since.
+// The decision depends on how many seqs up to b.Last are neither in the batch's lines nor among the newly reported drops.
 func judge(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision {
 	if b.Last < p.last || b.Last == p.last && (!b.End || p.ended) {
 		return decision{action: duplicate, next: p}
@@ -95,7 +94,7 @@ func judge(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision {
 			return decision{action: reject, next: p, err: errBackward}
 		}
 		reported -= p.dropped
-		// Between the lines of one batch only drops can be missing.
+		// Within one batch, only dropped records can be missing.
 		switch holes := b.Last - b.First + 1 - fresh; {
 		case overlaps && reported < missing:
 			return decision{action: reject, next: p, err: errHole}
@@ -104,9 +103,9 @@ func judge(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision {
 		}
 	}
 	if b.First > p.last+1 && b.Oldest != 0 && b.Oldest < b.First {
-		// The publisher holds something older than what it sent, and seqs before the batch are missing. That
-		// they may all be drops is not enough to go on: they are counted, not named, and one of them
-		// may be a record written long ago. The batch that begins with the publisher's oldest record settles it.
+		// Seqs before the batch are missing, and the publisher still holds older records than it sent. The drop count may seem
+		// to cover the gap, but drops are counted, not listed, and one of them may be a record written long ago. Only a batch
+		// that starts at the publisher's oldest record resolves this.
 		return decision{action: want, next: p}
 	}
 

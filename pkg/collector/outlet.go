@@ -9,18 +9,18 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// An outlet is a handler that may be slow: a console, or one of the caller's own. The writer never waits for it. What
-// does not fit is left out and counted, and the destination is told where.
+// An outlet is a handler that may be slow: a console or a user handler. The writer never waits for it. Records that do not fit
+// are skipped and counted, and the count is passed to the destination at the position of the gap.
 type outlet struct {
 	index  int                        // of the handler, in group.parts
 	limit  int                        // bytes that may wait
 	user   bool                       // is a UserHandler
 	closer io.Closer                  // of the destination; nil: none
-	render renderer                   // nil: as they are
+	render renderer                   // nil: lines are passed unchanged
 	wants  func(record.Identity) bool // nil: all runs
 	errors atomic.Uint64              // of the destination, and of the format
-	// deliver takes the records of a part, then the number of those left out behind them. Either may be
-	// empty. Only the outlet's goroutine calls it.
+	// deliver receives the records of a part, and the number skipped after them. Either may be empty. Only the outlet's
+	// goroutine calls it.
 	deliver func(data []byte, records, skipped int)
 	finish  func() // is that goroutine's last call; may be nil
 
@@ -45,7 +45,7 @@ func (o *outlet) start() *outlet {
 
 func renderAsIs(dst, line []byte) []byte { return append(append(dst, line...), '\n') }
 
-// nudge has deliver called, if need be with nothing.
+// nudge triggers a call of deliver, with no records if none are waiting.
 func (o *outlet) nudge() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -143,8 +143,8 @@ func (o *outlet) stats() HandlerStats {
 	return s
 }
 
-// close waits until all that waits is delivered, or ctx ends. Whoever is blocked in deliver then stays
-// blocked; nothing can be done about that.
+// close waits until everything queued is delivered, or ctx ends. A call that is blocked in deliver cannot be interrupted, and
+// stays blocked.
 func (o *outlet) close(ctx context.Context) error {
 	o.mu.Lock()
 	o.closed = true

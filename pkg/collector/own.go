@@ -12,8 +12,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// This file is about the records whose seqs the collector itself gives: its own, and those of foreign messages. So every line of the log has
-// all keys, and the seqs of each run have no gaps.
+// This file writes the records whose seqs the collector assigns: its own, and those of foreign messages. So every line of the
+// log has all keys, and the seqs of each run have no gaps.
 
 // The identity of the collector's own records. Its run is new at every start, like a publisher's.
 const (
@@ -49,7 +49,7 @@ func (w *writer) writeOwn(g *group, body []byte, r *run) error {
 	return w.router.route(g, w.line, 1, r)
 }
 
-// writeNote writes a record of the collector's own, which stands or falls with the group.
+// writeNote writes one of the collector's own records. It is committed or discarded with the group.
 func (w *writer) writeNote(g *group, n note) error {
 	w.counts.Own++
 	return w.writeOwn(g, n, w.self)
@@ -60,7 +60,7 @@ func (r *run) note(level record.Level, msg string, fields ...any) note {
 	return ownBody(level, msg, append([]any{"of_app", r.id.App, "of_worker", r.id.Worker, "of_run", r.id.Run}, fields...)...)
 }
 
-// writeGap tells in the log if records of a run are missing, up to the seq last.
+// writeGap logs a gap record if records of a run are missing, up to the seq last.
 func (w *writer) writeGap(g *group, r *run, last uint64, v decision) error {
 	switch {
 	case v.unseen > 0:
@@ -75,9 +75,9 @@ func (w *writer) writeGap(g *group, r *run, last uint64, v decision) error {
 	return nil
 }
 
-// writeForeign writes a foreign message: its records, to which the collector adds what they lack. The subject says who speaks.
+// writeForeign writes the records of a foreign message, adding the keys that they lack. The subject identifies the sender.
 //
-// A foreign message that arrives twice is written twice: nothing in it says that it is the same.
+// A foreign message that arrives twice is written twice, because it has no ID to deduplicate by.
 func (w *writer) writeForeign(g *group, m *source.Message) error {
 	if m.ServerAnswer {
 		return w.reject(g, m, wire.Batch{}, m.Data, decode.ErrServerAnswer)
@@ -85,7 +85,7 @@ func (w *writer) writeForeign(g *group, m *source.Message) error {
 	r := w.foreignRuns[m.Subject]
 	if r == nil {
 		if len(w.foreignRuns) >= maxForeignRuns {
-			w.table.remove(w.foreignRuns) // they get new runs when they speak again
+			w.table.remove(w.foreignRuns) // they get new runs with their next message
 			clear(w.foreignRuns)
 		}
 		r = w.newRun(wire.ForeignIdentity(w.prefix, m.Subject))

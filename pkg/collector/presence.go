@@ -28,19 +28,19 @@ const (
 // arrived in that time is read: neither an outage nor a backlog makes workers vanish.
 type presence struct {
 	listening   atomic.Bool  // roll calls have begun, and the last round trip to the server succeeded
-	interrupted atomic.Bool  // the connection was lost since the last look
+	interrupted atomic.Bool  // the connection was lost since the last check
 	forbidden   atomic.Bool  // the server does not permit roll calls
 	busy        atomic.Int64 // see wire.RollCall
 
 	// Owned by the writer.
 	checked time.Time
-	clock   time.Duration // stands still while the process does
+	clock   time.Duration // does not advance while the process is frozen
 	since   time.Duration // when the last outage ended
 	read    time.Duration // all that arrived up to here is committed
 	mark    *backlog      // what read moves to next
 	taken   uint64        // messages committed
-	arrived uint64        // those and the queued ones, at the last look
-	refused uint64        // batches that the queue had refused at the last look
+	arrived uint64        // those and the queued ones, at the last check
+	refused uint64        // batches that the queue had refused at the last check
 	overdue []*run        // to be marked as vanished or silent by the next commit
 }
 
@@ -61,7 +61,7 @@ func (p *presence) hear(r *run, b wire.Batch) {
 	r.full.Store(int32(b.Full))
 }
 
-// mayHaveMissedHeartbeats reports whether heartbeats may have failed to arrive since the last look.
+// mayHaveMissedHeartbeats reports whether heartbeats may have failed to arrive since the last check.
 func (w *writer) mayHaveMissedHeartbeats(q source.QueueStats, stream *source.Stats) bool {
 	p := &w.presence
 	refused := q.RefusedBatches != p.refused
@@ -143,7 +143,7 @@ func (p *presence) tooSilent(r *run) bool { return p.read-max(r.heardAt, p.since
 // writeVanished commits each warning together with the run's state, so a kill neither loses nor repeats it.
 func (w *writer) writeVanished(g *group) error {
 	overdue := w.presence.overdue
-	w.presence.overdue = nil // after a failed commit, a later look finds them again
+	w.presence.overdue = nil // after a failed commit, a later check finds them again
 	for _, r := range overdue {
 		if !w.presence.tooSilent(r) {
 			continue // heard in this group
@@ -166,7 +166,7 @@ func (w *writer) writeVanished(g *group) error {
 	return nil
 }
 
-// settleVanished takes the warning back: the worker is there again, or somebody delivers its buffer.
+// settleVanished withdraws the warning: the worker is back, or another process is delivering its buffer.
 func (w *writer) settleVanished(g *group, r *run) error {
 	warned, next := r.now.vanished, r.now
 	next.vanished, next.silent = false, false

@@ -7,12 +7,12 @@ import (
 	"github.com/logbraid/logbraid/internal/base/verdict"
 )
 
-// ReportRefused is for an input in front of the collector, such as the OTLP input. It reports a request whose records are lost:
-// the input has refused it, and the sender will not retry. That is logged, and counts against the verdict as "refused".
-// Do not report unauthenticated requests, or anyone can spoil the verdict.
+// ReportRefused lets an input in front of the collector, such as the OTLP input, report a request whose records are lost: the
+// input has refused it, and the sender will not retry. The loss is logged, and counts against the verdict as "refused". Do not
+// report unauthenticated requests, or any client could spoil the verdict.
 //
-// It returns when the finding is committed, or when ctx ends. While the log cannot be written it returns at once, and the finding
-// waits in memory.
+// It returns when the finding is committed, or when ctx ends. While the log cannot be written it returns at once, and the
+// finding waits in memory.
 func (c *Collector) ReportRefused(ctx context.Context, sender, reason string) {
 	c.writer.refusals.add(sender, reason)
 	c.writer.awaitNotes(ctx)

@@ -17,18 +17,18 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// rejectedName is the file in the log directory that keeps messages that do not hold together.
+// rejectedName is the file in the log directory that keeps messages that failed validation.
 const rejectedName = layout.Rejected
 
-// What it may take: whoever sends garbage must not fill the disk with it, or hold up the others until it is written.
+// Size limits for rejected messages, so that a faulty sender can neither fill the disk nor delay the others.
 const (
 	maxRejectedPayload = 64 << 10
 	maxRejectedGroup   = 1 << 20 // in one commit; the rest is only counted
 	maxRejectedFile    = 64 << 20
 )
 
-// reject keeps a message aside, with its lines, or its payload where there is no making lines of it. It does not touch
-// the run's progress; the publisher is told. Where there is no keeping it, it is only counted.
+// reject saves a message in rejected.jsonl: its lines, or its raw payload if that cannot be decoded. The run's progress does
+// not change, and the publisher gets a rejection. A message that cannot be saved is only counted.
 func (w *writer) reject(g *group, m *source.Message, b wire.Batch, lines []byte, reason error) error {
 	payload := lines
 	if payload == nil {
@@ -42,7 +42,7 @@ func (w *writer) reject(g *group, m *source.Message, b wire.Batch, lines []byte,
 			w.notes.diagnose(slog.LevelError, "cannot save rejected messages", "", "error", err)
 		}
 	}
-	answer := wire.Ack{Kind: wire.AckReject, Run: cmp.Or(b.Run, "-"), Reason: reason.Error()} // an answer names some run
+	answer := wire.Ack{Kind: wire.AckReject, Run: cmp.Or(b.Run, "-"), Reason: reason.Error()} // a reply must name a run
 	w.noteRejection(g, m, b, answer)
 	onlyCopy := m.Stored() && b.Count > 0 && answer.RejectsRun() // the stream has acknowledged it
 	if w.rejected != nil && (g.rejected < maxRejectedGroup || onlyCopy) {
@@ -87,7 +87,8 @@ func (w *writer) noteRejection(g *group, m *source.Message, b wire.Batch, answer
 	}
 }
 
-// reportRejections logs each run that is still rejected at a look. A message that was damaged on its way has been resent by then.
+// reportRejections logs each run that is still rejected at a periodic check. A message that was damaged in transit has been
+// resent by then.
 func (w *writer) reportRejections() {
 	h := &w.table.history
 	for _, r := range h.Rejections {

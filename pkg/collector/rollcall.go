@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// hooks tell presence about the connection. subject is that of roll calls.
+// hooks report connection events to presence. subject is that of roll calls.
 func (p *presence) hooks(subject string) natsconn.Hooks {
 	return natsconn.Hooks{
 		Disconnected: func(*nats.Conn, error) {

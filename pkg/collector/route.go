@@ -14,7 +14,7 @@ import (
 // maxHandlers is how many handlers a collector can have: one bit each.
 const maxHandlers = 64
 
-// A handlerSet is a set of handlers: a bit for each, by its place in router.handlers.
+// A handlerSet is a set of handlers: one bit for each, by its index in router.handlers.
 type handlerSet uint64
 
 // each calls f for every handler of the set until one fails.
@@ -27,33 +27,33 @@ func (s handlerSet) each(f func(i int) error) error {
 	return nil
 }
 
-// A handler writes records to a file or a console, or gives them to the program. The writer calls take, any number of times for a
-// group, and committed when the group's commit has succeeded. Neither waits for anybody outside.
+// A handler writes records to a file or a console, or passes them to the program. The writer calls take any number of times for
+// a group, then committed if the group's commit succeeds. Neither may block on the destination.
 type handler interface {
-	// take gets n whole lines of one run that passed the filter; they are valid until it returns. What cannot be taken back when the
-	// commit fails waits in the group for committed. An error stands for the whole group: nothing of it is committed.
+	// take receives n whole lines of one run that passed the filter; they are valid until it returns. Output that a failed
+	// commit could not undo must wait in the group until committed. An error fails the whole group.
 	take(g *group, lines []byte, n int, from *run) error
 	committed(g *group)
 
-	stats() HandlerStats             // but for the name; any goroutine
-	close(ctx context.Context) error // after the last committed
+	stats() HandlerStats             // all fields except Name; safe for concurrent use
+	close(ctx context.Context) error // called after the last committed
 }
 
-// A router decides which lines go to which handlers. It looks at a record only as far as some filter asks: not at
-// all for a handler that takes everything, else at the head, by its fixed offsets.
+// A router decides which lines go to which handlers. It parses a record only as far as a filter requires: not at all for a
+// handler without level and logger filters, and otherwise only the head, at fixed offsets.
 type router struct {
-	names    []string // in Stats
+	names    []string // as shown in Stats
 	filters  []record.Filter
 	handlers []handler
 
-	whole  handlerSet                   // take everything from the workers they want
-	levels [record.Panic + 1]handlerSet // let this level pass
-	named  handlerSet                   // ask for the logger
+	whole  handlerSet                   // handlers that filter by neither level nor logger
+	levels [record.Panic + 1]handlerSet // by level, the handlers that accept it
+	named  handlerSet                   // handlers that filter by logger
 
-	// Which of named let a logger pass. Workers choose the names, so the memory of them has bounds.
+	// loggers caches the results of match. Workers choose the names, so its size is bounded.
 	loggers map[string]handlerSet
 
-	starts [maxHandlers]position // where the lines begin that a handler has not been given yet
+	starts [maxHandlers]position // per handler, the first line that it has not received yet
 }
 
 type position struct{ offset, line int }
@@ -90,7 +90,7 @@ func (r *router) stats() []HandlerStats {
 	return all
 }
 
-// close lets the handlers finish what they hold.
+// close closes every handler, which lets it finish its queued records.
 func (r *router) close(ctx context.Context) error {
 	var errs []error
 	for i, h := range r.handlers {
@@ -101,7 +101,7 @@ func (r *router) close(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// wanted returns the handlers that take a worker's records, level and logger aside.
+// wanted returns the handlers whose app and worker filters match.
 func (r *router) wanted(app, worker string) handlerSet {
 	var s handlerSet
 	for i, f := range r.filters {
@@ -112,7 +112,7 @@ func (r *router) wanted(app, worker string) handlerSet {
 	return s
 }
 
-// route gives the n lines to the handlers whose filters they pass, in as few pieces as possible.
+// route passes the n lines to the handlers whose filters match, in as few calls as possible.
 func (r *router) route(g *group, lines []byte, n int, from *run) error {
 	if err := (from.handlers & r.whole).each(func(i int) error { return r.handlers[i].take(g, lines, n, from) }); err != nil {
 		return err
@@ -121,7 +121,7 @@ func (r *router) route(g *group, lines []byte, n int, from *run) error {
 	if asked == 0 {
 		return nil
 	}
-	var open handlerSet // handlers that want the line before
+	var open handlerSet // handlers that matched the previous line
 	at := position{}
 	give := func(i int) error {
 		s := r.starts[i]
@@ -131,7 +131,7 @@ func (r *router) route(g *group, lines []byte, n int, from *run) error {
 		end := at.offset + bytes.IndexByte(lines[at.offset:], '\n') + 1
 		head, ok := jsonline.ScanHead(lines[at.offset : end-1])
 		if !ok {
-			head.Level = int8(record.Info) // nothing that passed the check is without a level
+			head.Level = int8(record.Info) // every validated line has a level
 		}
 		pass := asked & r.levels[head.Level]
 		if pass&r.named != 0 {
@@ -151,7 +151,7 @@ func (r *router) route(g *group, lines []byte, n int, from *run) error {
 	return open.each(give)
 }
 
-// match returns the handlers that let the logger pass, those that do not ask included.
+// match returns the handlers that accept the logger, including those without a logger filter.
 func (r *router) match(logger []byte) handlerSet {
 	found, ok := r.loggers[string(logger)]
 	if !ok {

@@ -23,7 +23,7 @@ type run struct {
 
 	// Owned by the writer.
 	now       progress      // with everything that was appended, committed or not
-	heard     int64         // when something last came of it, in Unix nanoseconds
+	heard     int64         // when its last message arrived, in Unix nanoseconds
 	heardAt   time.Duration // the same by presence.clock
 	busyUntil time.Duration // by that clock: it counts as sending records
 	beats     bool          // a heartbeat has come
@@ -51,7 +51,7 @@ type table struct {
 	history verdict.History // as committed
 	counts  Counts          // since the start, as committed
 	pending []Finding       // incidents that wait for a commit; any goroutine adds, so the writer locks too
-	stuck   []ring.Listed   // buffer files that released nothing when watchBuffers looked last
+	stuck   []ring.Listed   // buffer files that released nothing during the last scan of watchBuffers
 
 	// For the verdicts of jobs.
 	latest   map[verdict.Cause]time.Time // of the incidents since the start
@@ -103,7 +103,7 @@ func (t *table) remove(runs map[string]*run) {
 	t.mu.Unlock()
 }
 
-// committed takes over what a group's commit has made true.
+// committed applies a committed group to the table.
 func (t *table) committed(g *group, counts Counts) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -148,7 +148,7 @@ func (t *table) restore(committed map[string]logdir.Run, h verdict.History) {
 
 func (t *table) stats(s *Stats) { t.statsOf(nil, s) }
 
-// statsOf limits the runs, the totals and SinceStart to a job. nil stands for the collector itself, which owns all runs.
+// statsOf limits the runs, the totals and SinceStart to a job. A nil job means the collector itself, which owns all runs.
 func (t *table) statsOf(j *Job, s *Stats) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -183,7 +183,7 @@ func (t *table) statsOf(j *Job, s *Stats) {
 	s.SinceStart = t.sinceStartLocked(j, runs, s, h)
 }
 
-// active reports whether the run is open and answers. Any goroutine may call it under table.mu.
+// active reports whether the run is open and its worker responds. Any goroutine may call it under table.mu.
 func (r *run) active() bool { return !r.done.ended && !r.done.vanished && r.contact.Load() == present }
 
 // awaits reports whether the rest of a run is to come here, and not to another collector.

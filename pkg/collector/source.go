@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// PartitionStats say which partitions this collector and the others take.
+// PartitionStats lists the partitions by their state, as this collector sees them.
 type PartitionStats struct {
 	Of      int   `json:"of"`
 	Taken   []int `json:"taken"`             // by this collector

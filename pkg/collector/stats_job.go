@@ -8,18 +8,18 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Job is one of the jobs that use a collector. The zero value is a master that does not share its directory.
+// A Job identifies one of the jobs that use a collector. The zero value is a master that does not share its directory.
 type Job struct {
-	ID      string            // begins the IDs of its runs; "": they name no job
-	Joined  time.Time         // when it began, if another job had the directory then; zero: it started the collector
+	ID      string            // the prefix of its run IDs; "" if they name no job
+	Joined  time.Time         // when it joined a directory that another job held; zero if it started the collector
 	Earlier map[string]Totals // its keys are the runs that began before the job
 }
 
 // JobStats is Stats with Runs, Totals, Before and SinceStart limited to one job.
 func (c *Collector) JobStats(j Job) Stats { return c.stats(&j) }
 
-// Owns reports whether the job answers for a run. One that names no job, such as a worker's on another machine, belongs to
-// the job that found the directory free. The records of a job's own start and end belong to none.
+// Owns reports whether a run belongs to the job. A run that names no job, such as that of a worker on another machine, belongs
+// to the job that found the directory free. A job's own start and end records belong to no job.
 func (j *Job) Owns(id record.Identity) bool {
 	job := wire.JobOf(id.Run)
 	if job == "" {

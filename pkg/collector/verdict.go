@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Verdict says whether a log holds every record. The zero value counts as unknown. Its fields are:
+// A Verdict reports whether a log holds every record. The zero value counts as unknown. Its fields are:
 //
 //	State    string    // "complete", "incomplete" (records are missing) or "unknown" (records may be missing)
 //	Missing  uint64    // records that are known to be missing; there may be more
@@ -22,7 +22,7 @@ import (
 //
 // State has a string type of its own. The methods are:
 //
-//	Complete() bool     // no record is or may be missing, but for what was accepted
+//	Complete() bool     // no record is or may be missing, apart from accepted findings
 //	Count(cause) uint64 // the Count of the finding with that Cause, as in Count("lost"); 0 if there is none
 //	ExitCode() int      // 0 if it is complete, else 3
 //	String() string     // one line, such as "incomplete: 12 records lost"
@@ -38,8 +38,8 @@ type Verdict = verdict.Verdict
 // https://github.com/logbraid/logbraid/blob/main/docs/concepts/guarantees.md.
 type Finding = verdict.Finding
 
-// Settled says how many of a run's Lost, Dropped and Unseen records no longer count against the verdict, and whether its
-// missing End does not.
+// Settled counts the Lost, Dropped and Unseen records of a run that were accepted or have expired, and so do not count against
+// the verdict. End is set if the same holds for the run's missing end.
 type Settled = verdict.Settled
 
 var rebuiltFinding = Finding{Cause: verdict.Unproven, Count: 1, Detail: program.Hint("the journal was rebuilt, so only logbraid verify can check the records from before")}

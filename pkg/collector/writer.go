@@ -18,14 +18,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// maxGroup bounds what one commit takes in, in bytes: enough to make a commit's cost disappear, little
-// enough that nobody waits long behind it.
+// maxGroup limits the size of one commit, in bytes. It is large enough to amortise the cost of a commit, and small enough to
+// keep latency low.
 const maxGroup = 8 << 20
 
-// A writer is the one goroutine that owns all files. Everything it does comes in groups: take what
-// waits, check, order, route, append, commit, and only when the commit has succeeded, answer.
+// A writer is the single goroutine that owns all files. It works in groups: it takes the queued messages, validates, orders and
+// routes them, appends them to the files and commits. It acknowledges a batch only after the commit has succeeded.
 type writer struct {
-	// Set at the start.
+	// Set at the start, then read-only.
 	prefix  string
 	queue   *source.Queue
 	notes   *notes
@@ -34,13 +34,13 @@ type writer struct {
 	router  *router
 	table   *table
 	started time.Time
-	every   time.Duration                              // how often to look at the files, and sync what waits for it
+	every   time.Duration                              // the interval of periodicCheck
 	last    func() (record.Level, string, []slog.Attr) // Config.LastRecord
 
-	stepNow  chan chan struct{} // asks for a commit of what waits; the channel in it is closed after the attempt
-	stopping chan struct{}      // closed: write what is there, then end
-	abort    context.Context    // done: end although not all is written
-	ended    chan struct{}      // closed when the goroutine has ended
+	stepNow  chan chan struct{} // requests a commit; the writer closes the inner channel after the attempt
+	stopping chan struct{}      // closed to stop after writing what is queued
+	abort    context.Context    // cancelled to stop without writing the rest
+	ended    chan struct{}      // closed when the goroutine has exited
 
 	failover bool // Config.Failover
 
@@ -49,29 +49,29 @@ type writer struct {
 	refusals refusals
 
 	// Owned by the goroutine.
-	group       *group           // the one that is being written; after a failure, the one that does not count
-	counts      Counts           // with this group
-	self        *run             // of the collector's own records
-	foreignRuns map[string]*run  // of foreign messages, by subject
+	group       *group           // being written; after a failure, the one to roll back
+	counts      Counts           // including the current group
+	self        *run             // the run of the collector's own records
+	foreignRuns map[string]*run  // the runs of foreign messages, by subject
 	rejected    *logdir.File     // nil until something is rejected
-	maxRuns     int              // of the table
-	evictAt     int              // more than that if the last eviction found too few runs that may go
-	joined      bool             // the log began to read its stream after the first message
-	repaired    bool             // the next commit takes back the finding of damage
-	reported    verdict.History  // the rejections that the log tells of
+	maxRuns     int              // the table size that triggers eviction
+	evictAt     int              // a higher threshold, if the last eviction found too few candidates
+	joined      bool             // the log started reading its stream after the stream's first message
+	repaired    bool             // the next commit withdraws the finding of damage
+	reported    verdict.History  // the rejections that are already logged
 	line        []byte           // scratch
-	decoded     []byte           // the lines of batches that are blocks, of the group that is being written
-	retry       <-chan time.Time // not nil while stalled: when to try again
-	loggedStall time.Time        // the beginning of the last stall that the log tells of
-	loggedLost  uint64           // foreign messages lost, as far as the log tells
+	decoded     []byte           // the decompressed lines of the current group
+	retry       <-chan time.Time // non-nil while stalled; fires when it is time to retry
+	loggedStall time.Time        // the start of the last stall that was logged
+	loggedLost  uint64           // lost foreign messages that are already logged
 
-	// Owned by the goroutine, too: see settle.
-	settlement *journal.Settlement // for the next group
-	reviewing  bool                // likewise
-	settled    bool                // the last group has let findings expire
+	// Also owned by the goroutine; see settle.
+	settlement *journal.Settlement // for the next group to commit
+	reviewing  bool                // the next group includes a review
+	settled    bool                // findings expired with the last group
 }
 
-// newWriter opens the log directory and everything that is written to. What is missing is the source.
+// newWriter opens the log directory and the handlers. The caller sets the source.
 func newWriter(ctx context.Context, p *plan) (*writer, error) {
 	w := &writer{
 		prefix: p.Prefix, started: time.Now(), failover: p.Failover,
@@ -107,12 +107,13 @@ func newWriter(ctx context.Context, p *plan) (*writer, error) {
 	return w, nil
 }
 
+// run is the writer's loop. It returns when it is stopping and everything is written, or when it is aborted.
 func (w *writer) run() {
 	defer close(w.ended)
 	check := time.NewTicker(w.every)
 	defer check.Stop()
 	stopping := w.stopping
-	finalCheck := sync.OnceFunc(func() { // what happened in the last second belongs into the log and the verdict too
+	finalCheck := sync.OnceFunc(func() { // so that the log and the verdict include the last second
 		w.router.awaitUserHandlers(w.abort)
 		w.handleDirError(w.dir.CheckAll())
 		w.periodicCheck()
@@ -120,7 +121,7 @@ func (w *writer) run() {
 	for {
 		ready, noted := w.queue.Ready, w.notes.ready
 		if w.retry != nil {
-			ready, noted = nil, nil // what arrives waits
+			ready, noted = nil, nil // stalled: new messages stay in the queue
 		}
 		select {
 		case <-ready:
@@ -151,7 +152,8 @@ func (w *writer) run() {
 	}
 }
 
-// writeLast makes one attempt: a full disk must not hold up the end of a program whose records are all written.
+// writeLast writes Config.LastRecord without retrying: a full disk must not delay the exit of a program whose records are all
+// written.
 func (w *writer) writeLast() {
 	if w.last == nil {
 		return
@@ -162,7 +164,7 @@ func (w *writer) writeLast() {
 	}
 }
 
-// awaitNotes returns when the notes so far are committed, their commit has failed, or ctx has ended.
+// awaitNotes waits until the pending notes are committed, their commit has failed, or ctx has ended.
 func (w *writer) awaitNotes(ctx context.Context) {
 	done := make(chan struct{})
 	select {
@@ -175,7 +177,7 @@ func (w *writer) awaitNotes(ctx context.Context) {
 	}
 }
 
-// step takes one group through the whole way.
+// step takes one group from the queue, and writes and commits it.
 func (w *writer) step() {
 	w.reportRefusals()
 	g := w.group
@@ -192,7 +194,7 @@ func (w *writer) step() {
 	}
 	w.decoded = w.decoded[:0]
 	if cap(w.decoded) > 2*maxGroup {
-		w.decoded = nil // something huge, once in a while: not kept for ever
+		w.decoded = nil // release the memory after an unusually large group
 	}
 	if err != nil {
 		w.dir.Discard()
@@ -202,7 +204,7 @@ func (w *writer) step() {
 	w.committed(g)
 }
 
-// fill appends what the group holds to the files' buffers.
+// fill appends the group's records to the files' buffers.
 func (w *writer) fill(g *group) error {
 	g.repaired = w.repaired
 	if g.repaired {
@@ -247,7 +249,8 @@ func (w *writer) fill(g *group) error {
 	return w.evict(g)
 }
 
-// committed does what has waited for the commit. Numbers first, answers last: a publisher that has its answer finds itself in Stats.
+// committed runs after a successful commit. It updates the counters before it sends the acknowledgements, so that Stats already
+// includes every acknowledged batch.
 func (w *writer) committed(g *group) {
 	if len(g.runs) > 0 {
 		w.counts.Commits++
@@ -259,22 +262,22 @@ func (w *writer) committed(g *group) {
 	w.table.committed(g, w.counts)
 	w.repaired, w.settled = false, g.settles
 	w.presence.taken += uint64(len(g.messages))
-	if w.source != nil { // Recover has none
+	if w.source != nil { // nil in Recover
 		w.source.Committed(g.messages, g.answers)
 	}
 	w.health.committed()
 	g.reset()
 }
 
-// failed stalls, and cuts off what the failed commit has left. Until the next attempt, which may be long on a full disk, whoever reads
-// the files is to find whole lines. If this fails, that attempt does it.
+// failed stalls the writer, and truncates what the failed commit has left. The retry may be long in coming on a full disk, and
+// readers should find only whole lines meanwhile. If the truncation fails, the retry repeats it.
 func (w *writer) failed(err error) {
 	w.stall(err)
 	_ = w.dir.Recover()
 }
 
-// stall stops taking from the queue, for longer after each failure. Publishers go on as their buffers allow;
-// nothing is acknowledged, nothing is lost.
+// stall stops reading the queue until the next retry, with exponential backoff. Nothing is acknowledged meanwhile, so
+// publishers keep their records, and continue as far as their buffers allow.
 func (w *writer) stall(err error) {
 	delay, first := w.health.failed(err)
 	if first {
@@ -283,7 +286,7 @@ func (w *writer) stall(err error) {
 	w.retry = time.After(delay)
 }
 
-// resume goes back to the last commit, files and table together, and tries again.
+// resume rolls the files and the run table back to the last commit, and retries.
 func (w *writer) resume() {
 	w.retry = nil
 	if err := w.dir.Recover(); err != nil {
@@ -305,16 +308,16 @@ func (w *writer) resume() {
 	w.step()
 }
 
-// handleDirError takes an error of the log directory that no commit has met for a commit that failed: the files are not what
-// was written, so nothing may be written to them before they have been opened anew and cut to the last commit.
-// That is done now, and not when the next message comes, which on a quiet night may be hours.
+// handleDirError treats an error from checking the log directory like a failed commit. The files may differ from what was
+// written, so they must be reopened and truncated to the last commit before the next write. That starts at once, because on an
+// idle system the next message may be hours away.
 func (w *writer) handleDirError(err error) {
 	if err != nil && !errors.Is(err, logdir.ErrClosed) && w.retry == nil {
 		w.failed(err)
 	}
 }
 
-// periodicCheck is done once a second.
+// periodicCheck checks the files, the findings and the workers' heartbeats. It runs at least once a second.
 func (w *writer) periodicCheck() {
 	w.health.turn()
 	if w.retry == nil {
@@ -341,12 +344,13 @@ func (w *writer) periodicCheck() {
 	}
 }
 
+// idle reports whether nothing is waiting for a commit or a retry.
 func (w *writer) idle() bool {
 	return w.queue.Stats().Messages == 0 && w.notes.empty() && len(w.table.incidents()) == 0 && w.retry == nil
 }
 
-// unwritten returns how many messages have arrived and are not committed, and how many of them nobody sends
-// again. It may be called by any goroutine.
+// unwritten returns how many received messages are not committed, and how many of those will not be resent. Any goroutine may
+// call it.
 func (w *writer) unwritten() (messages, foreign int) {
 	waiting := w.queue.Stats()
 	messages, foreign = w.health.unwritten()
