@@ -16,12 +16,12 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// A TakenError says that another collector takes the same records. Two would each acknowledge what the other may not have
-// written yet, so that after a restart both logs have gaps.
+// A TakenError reports that another collector receives the same records. Each of the two would acknowledge batches that the
+// other has not written yet, so after a restart both logs would have gaps.
 type TakenError struct {
 	Subject string
-	By      string // who it says it is
-	Do      string // "": what helps without partitions
+	By      string // the other collector's description of itself
+	Do      string // the remedy; "" selects the one for collectors without partitions
 }
 
 func (e *TakenError) Error() string {
@@ -29,57 +29,60 @@ func (e *TakenError) Error() string {
 		"stop it first, or give each its own apps (LOGBRAID_APPS), or set LOGBRAID_DELIVERY=stream everywhere, with which each collector writes a complete log"))
 }
 
-// A claim makes subjects one collector's until its connection is closed: it answers those that start later.
+// A claim reserves subjects for one collector until its connection closes. The holder replies to the requests of collectors
+// that start later.
 //
-// When two start at the same moment, each would refuse because of the other. So each has a random name, and the lesser name wins.
-// The connection must not get its own messages (nats.NoEcho).
+// Two collectors that start at the same moment would both refuse to run. So each has a random name, and the lesser name wins.
+// The connection must not receive its own messages (nats.NoEcho).
 type claim struct {
 	nc       *nats.Conn
 	prefix   string
 	subjects []string
-	who      string // "": only ask; with stream delivery there may be several collectors
+	who      string // sent in replies; "" only probes, as stream delivery allows several collectors
 	log      *slog.Logger
-	yields   bool // to a holder with a lesser name
+	yields   bool // gives way to a holder with a lesser name
 
 	name string
 	subs []*nats.Subscription
-	// A rival may have been overlooked if a question got no answer, or after a reconnect.
+	// A rival may have been missed if a request timed out, or after a reconnect.
 	unanswered bool
 	reconnects uint64
 
 	mu      sync.Mutex
 	settled bool
-	lesser  map[string]bool // names that asked before we had settled, and got no answer
+	lesser  map[string]bool // lesser names that asked before the claim was settled, and got no reply
 }
 
 const (
-	// commonInbox is where all collectors meet, whatever their own inbox: the shipped role may use it. They also listen under
-	// their own, which every role may, and which is all that earlier releases know.
+	// commonInbox is the prefix that all collectors share, whatever their own inbox; the shipped NATS role permits it. They
+	// also listen under their own inbox, which every role permits, and which is the only one that earlier releases use.
 	commonInbox = "_INBOX.collector"
 	claimInfix  = ".collector-of."
 
-	// probeName is greater than any name.
+	// probeName sorts after every name, so every holder replies to it.
 	probeName = "~"
 
-	// contestPrefix marks the question of one that holds the claim itself: see contest.
+	// contestPrefix marks a request from a collector that holds the claim itself; see contest.
 	contestPrefix = "!"
 
-	// replyTimeout is how long a rival may take. Who listens and stays silent is none: nats sub '>', or a collector just killed.
+	// replyTimeout is how long to wait for a rival's reply. A subscriber that does not reply is not a rival: it may be nats sub
+	// '>', or a collector that was just killed.
 	replyTimeout = 2 * time.Second
 
-	// propagationDelay is more than the servers of a cluster need to tell each other of a subscription. Of two collectors that start at the same moment at
-	// different servers, neither would find the other before.
+	// propagationDelay exceeds the time that a subscription needs to spread through a cluster. Before that, two collectors that
+	// start together on different servers cannot find each other.
 	propagationDelay = time.Second / 2
 )
 
-// inboxes returns the connection's own inbox prefix and the others, each once.
+// inboxes returns the connection's own inbox prefix and the others, without duplicates.
 func (c *claim) inboxes(others ...string) []string {
 	all := append(others, cmp.Or(c.nc.Opts.InboxPrefix, "_INBOX"))
 	slices.Sort(all)
 	return slices.Compact(all)
 }
 
-// acquire returns a TakenError when another collector takes the same records. It waits for the server until ctx ends.
+// acquire takes the claim, or returns a TakenError if another collector receives the same records. It waits for the server
+// until ctx ends.
 func (c *claim) acquire(ctx context.Context) error {
 	if c.who == "" {
 		c.name = probeName
@@ -98,7 +101,8 @@ func (c *claim) acquire(ctx context.Context) error {
 		c.log.Warn("cannot detect collectors with another inbox prefix: permit "+commonInbox+claimInfix+">", "error", last)
 		c.unanswered, err = false, nil
 	}
-	// One that we left without an answer takes that for consent. It may not have listened yet when we asked; it does now.
+	// A rival that got no reply from us assumes that it has won. It may not have been listening when we asked, but it is now,
+	// so ask again.
 	for asked := 0; err == nil; {
 		c.mu.Lock()
 		lesser := len(c.lesser)
@@ -112,7 +116,7 @@ func (c *claim) acquire(ctx context.Context) error {
 	return err
 }
 
-// outranks reports whether the one who asks must give way.
+// outranks reports whether the requester with this name must give way.
 func (c *claim) outranks(name string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -129,7 +133,7 @@ func (c *claim) outranks(name string) bool {
 func (c *claim) listen() error {
 	heard := slices.Clone(c.subjects)
 	for wider := c.prefix; wider != ""; wider = wider[:max(strings.LastIndexByte(wider, '.'), 0)] {
-		heard = append(heard, wider+".*") // who asks for all that is below it
+		heard = append(heard, wider+".*") // for a collector that asks for everything under this prefix
 	}
 	for _, inbox := range c.inboxes(commonInbox) {
 		for _, subject := range heard {
@@ -147,7 +151,7 @@ func (c *claim) listen() error {
 	return nil
 }
 
-// named returns a new claim to the same subjects that can be contested.
+// named returns a new claim on the same subjects that can be contested.
 func (c *claim) named(name string) *claim {
 	return &claim{nc: c.nc, prefix: c.prefix, subjects: c.subjects, who: c.who, log: c.log, yields: true, name: name}
 }
@@ -159,18 +163,18 @@ func (c *claim) withdraw() {
 	}
 }
 
-// probe returns a TakenError while any collector holds or stakes the claim.
+// probe returns a TakenError while any collector holds the claim or is acquiring it.
 func (c *claim) probe(ctx context.Context) error { return c.askAs(ctx, probeName) }
 
-// contest returns a TakenError when another collector holds the claim too, and is the one to keep it.
+// contest returns a TakenError if another collector also holds the claim, and has priority.
 func (c *claim) contest(ctx context.Context) error { return c.askAs(ctx, contestPrefix+c.name) }
 
-// ask returns a TakenError when another collector answers for one of the subjects.
+// ask returns a TakenError if another collector replies for one of the subjects.
 func (c *claim) ask(ctx context.Context) error { return c.askAs(ctx, c.name) }
 
 func (c *claim) askAs(ctx context.Context, name string) error {
 	reconnects := c.nc.Stats().Reconnects
-	if err := roundTrip(ctx, c.nc); err != nil { // the server's own silence proves nothing
+	if err := roundTrip(ctx, c.nc); err != nil { // a missing reply proves nothing if the server is not responding
 		return fmt.Errorf("check for other collectors: %w", err)
 	}
 	asking, cancel := context.WithTimeout(ctx, replyTimeout)

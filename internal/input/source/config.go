@@ -17,14 +17,14 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// Keep is how much stays in the stream for analysts when the log files hold it; 0 sets no limit by age, or by size.
-// With both, a message goes as soon as one of them is reached.
+// Keep is how much of the committed messages the stream retains for readers. A zero field sets no limit by age, or by size.
+// With both set, a message is purged as soon as either limit is reached.
 type Keep struct {
 	Age   time.Duration
 	Bytes int64
 }
 
-// ParseKeep reads a duration, a size, or both, separated by a space or a comma. "" and "0" mean nothing is kept.
+// ParseKeep parses a duration, a size, or both, separated by a space or a comma. "" and "0" retain nothing.
 func ParseKeep(text string) (Keep, error) {
 	var k Keep
 	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == ',' }) {
@@ -42,7 +42,7 @@ func ParseKeep(text string) (Keep, error) {
 	return k, nil
 }
 
-// Subjects are what a collector takes: everything under the prefix, or only some apps.
+// Subjects returns the subjects that a collector receives: all under the prefix, or those of some apps.
 func Subjects(prefix string, apps []string) []string {
 	if len(apps) == 0 {
 		return []string{prefix + ".>"}
@@ -55,11 +55,11 @@ func Subjects(prefix string, apps []string) []string {
 	return slices.Compact(subjects)
 }
 
-// A RefusedError says that there is a stream of the name whose settings could lose records.
+// A RefusedError reports an existing stream whose settings could lose records.
 type RefusedError struct {
 	Stream string
 	Reason string
-	Do     string // "": what can be done about most
+	Do     string // the remedy; "" selects the usual one
 }
 
 func (e *RefusedError) Error() string {
@@ -67,13 +67,14 @@ func (e *RefusedError) Error() string {
 	return fmt.Sprintf("stream %s could lose records: %s; %s", e.Stream, e.Reason, do)
 }
 
-// madeBy marks the streams that a collector made: those it may change when its settings change.
+// madeBy is the metadata key that marks a stream as created by a collector. A collector may update such a stream when its
+// settings change.
 const madeBy = "made-by"
 
 func isMade(c jetstream.StreamConfig) bool { return c.Metadata[madeBy] == "logbraid" }
 
-// config is the stream that the collector makes: it never deletes what the log files do not hold. When it is full it says
-// so to the publisher, which keeps its records.
+// config returns the stream that the collector creates. It never discards a message on its own. When it is full it rejects new
+// ones, and the publishers keep their records.
 func (o StreamOptions) config() jetstream.StreamConfig {
 	c := jetstream.StreamConfig{
 		Name:        o.Name,
@@ -93,8 +94,9 @@ func (o StreamOptions) config() jetstream.StreamConfig {
 	return c
 }
 
-// adapted is a stream's configuration with what follows our settings: whether it is open or closed (see Finish); and of one
-// that a collector made, room, compression and replicas, and if it is ours the subjects.
+// adapted returns a stream's configuration with our settings applied. Any stream is opened or closed as wanted (see Finish).
+// One that a collector created also gets our size limit, compression, replicas and duplicate window, and our subjects if it is
+// ours.
 func (o StreamOptions) adapted(c, want jetstream.StreamConfig, ours bool) (_ jetstream.StreamConfig, changed bool) {
 	old := c
 	if ours || isClosed(c) != isClosed(want) {
@@ -108,11 +110,11 @@ func (o StreamOptions) adapted(c, want jetstream.StreamConfig, ours bool) (_ jet
 		c.Duplicates != old.Duplicates
 }
 
-// refuse says which settings of a stream could lose a record that it has acknowledged, or keep it from being
-// written: all of them at once.
+// refuse returns an error that lists every setting of a stream that could lose an acknowledged record, or keep it from being
+// written.
 func (o StreamOptions) refuse(c, want jetstream.StreamConfig) error {
 	covered := slices.Equal(c.Subjects, want.Subjects)
-	if !isMade(c) && len(o.Apps) == 0 && !streams.Partitioned(want) { // an operator's may have others' messages, too
+	if !isMade(c) && len(o.Apps) == 0 && !streams.Partitioned(want) { // an operator's stream may have other subjects too
 		covered = slices.ContainsFunc(c.Subjects, func(subject string) bool { return covers(subject, want.Subjects[0]) })
 	}
 	var reasons []string
@@ -150,14 +152,14 @@ func (o StreamOptions) refuse(c, want jetstream.StreamConfig) error {
 	return &RefusedError{Stream: c.Name, Reason: strings.Join(reasons, "; ")}
 }
 
-// overlap reports whether a message may be of both.
+// overlap reports whether a message could match both lists of subjects.
 func overlap(some, others []string) bool {
 	return slices.ContainsFunc(some, func(a string) bool {
 		return slices.ContainsFunc(others, func(b string) bool { return covers(a, b) || covers(b, a) })
 	})
 }
 
-// covers reports whether a subject with wildcards takes in all that another one does.
+// covers reports whether the subject wide, with wildcards, matches everything that narrow does.
 func covers(wide, narrow string) bool {
 	w, n := strings.Split(wide, "."), strings.Split(narrow, ".")
 	for i, token := range w {

@@ -11,8 +11,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// This file finds records that reach no collector: a partition that nobody takes, or a server that maps otherwise than
-// the collectors assume. It only raises alarms; ownership never depends on it.
+// This file detects records that reach no collector: a partition without an owner, or a server whose subject mapping differs
+// from what the collectors assume. It only raises alarms; ownership never depends on it.
 
 const (
 	announceEvery = time.Second
@@ -20,8 +20,8 @@ const (
 	untakenAfter = 10 * time.Second
 )
 
-// coverage counts for each partition the rounds since a collector announced it. Rounds, not time: while we are
-// frozen or disconnected, the others' silence means nothing.
+// coverage counts, for each partition, the rounds since a collector last announced it. It counts rounds instead of time,
+// because missing announcements mean nothing while we are frozen or disconnected.
 type coverage struct {
 	mu     sync.Mutex
 	silent []int
@@ -82,7 +82,7 @@ func (p *partitioned) watch(ctx context.Context) {
 		if roundTrip(ctx, nc) != nil {
 			continue
 		}
-		if !sample.IsValid() { // one message a round is proof enough that the mapping is missing
+		if !sample.IsValid() { // one message per round is enough to prove that the mapping is missing
 			sample, _ = nc.Subscribe(p.Prefix+".*.*", func(m *nats.Msg) { p.mismatched(m.Subject) })
 			_ = sample.AutoUnsubscribe(1)
 		}
@@ -99,7 +99,7 @@ func (p *partitioned) watch(ctx context.Context) {
 	}
 }
 
-// mismatched notes a subject that the expected mapping cannot have produced.
+// mismatched reports a subject that the expected mapping cannot have produced.
 func (p *partitioned) mismatched(subject string) {
 	err := fmt.Errorf(`a message arrived as %s: correct LOGBRAID_PARTITIONS, or give every NATS server the mapping "%s.*.*": `+
 		`"%[2]s.{{partition(%d,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}"`, subject, p.Prefix, p.Partitions.Of)

@@ -9,8 +9,8 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// Direct is delivery without a store: one subscription, or one for each app, because core NATS keeps the
-// order of a publisher's messages within one subscription only.
+// Direct is the Source of direct delivery, which stores nothing. It uses one subscription, or one per app, because core NATS
+// keeps a publisher's messages in order only within one subscription.
 type Direct struct {
 	nc       *nats.Conn
 	prefix   string
@@ -19,24 +19,24 @@ type Direct struct {
 	queue    *Queue
 	subs     []*nats.Subscription
 
-	backlog  *Stream     // what stream delivery has left; nil: nobody looks for it
-	draining atomic.Bool // it is being read
+	backlog  *Stream     // the stream that stream delivery may have left; nil skips the check
+	draining atomic.Bool // backlog is being read
 }
 
-// NewDirect makes a source of what is published under the prefix, by all apps or by some.
+// NewDirect returns a source of the messages under the prefix, from the given apps or from all.
 func NewDirect(nc *nats.Conn, prefix string, q *Queue, apps ...string) *Direct {
 	return &Direct{nc: nc, prefix: prefix, subjects: Subjects(prefix, apps), queue: q}
 }
 
-// After has Start first read what a stream holds, and close it.
+// After makes Start drain and close a stream before it subscribes.
 func (d *Direct) After(backlog *Stream) *Direct {
 	d.backlog = backlog
 	return d
 }
 
-// replyTo is where the answer to m goes. The publisher chooses it, and the collector may publish where the publisher
-// may not: an answer under the log's own subjects would come back as another worker's record, and one under $ would be
-// a request to the server.
+// replyTo returns the subject for the reply to m, or "" if it is unsafe. The publisher chooses it, and the collector has
+// permissions that the publisher lacks. A reply under the log's own subjects would come back as another worker's record, and
+// one under $ would be a request to the server.
 func (d *Direct) replyTo(m *nats.Msg) string {
 	if strings.HasPrefix(m.Reply, d.prefix+".") || strings.HasPrefix(m.Reply, "$") || strings.HasPrefix(m.Reply, "_handover.") {
 		return ""
@@ -44,7 +44,7 @@ func (d *Direct) replyTo(m *nats.Msg) string {
 	return m.Reply
 }
 
-// Start implements Source. What comes by the subscription follows what the stream held: its publishers sent it later.
+// Start implements Source. It subscribes only after draining the stream, whose messages are older.
 func (d *Direct) Start(ctx context.Context, at Position) error {
 	if d.backlog != nil {
 		d.draining.Store(true)
@@ -84,14 +84,14 @@ func (d *Direct) subscribe(ctx context.Context, subject string) error {
 		return err
 	}
 	d.subs = append(d.subs, sub)
-	// The queue has a limit of its own, which knows what is sent again.
+	// The queue has its own limit, and distinguishes the messages that will be resent.
 	if err := sub.SetPendingLimits(-1, -1); err != nil {
 		return err
 	}
 	quoted := `"` + subject + `"` // a claim's subject ends in it too
 	return untilReady(ctx, d.nc, quoted, func(ctx context.Context) error {
 		err := roundTrip(ctx, d.nc)
-		// The server refuses a subscription by an error that comes before the end of the round trip.
+		// If the server refuses the subscription, its error arrives before the round trip ends.
 		if last := denied(d.nc, quoted); err == nil && last != nil {
 			return last
 		}
@@ -99,7 +99,7 @@ func (d *Direct) subscribe(ctx context.Context, subject string) error {
 	})
 }
 
-// Flush implements Source. Without a server there is nothing to wait for: publishers send again what was not answered.
+// Flush implements Source. Without a connection there is nothing to wait for: publishers resend unacknowledged batches.
 func (d *Direct) Flush(ctx context.Context) error {
 	for d.nc.IsConnected() {
 		if err := roundTrip(ctx, d.nc); err == nil {
@@ -112,8 +112,7 @@ func (d *Direct) Flush(ctx context.Context) error {
 	return nil
 }
 
-// Committed implements Source. An answer that gets lost does no harm: the publisher sends its batch again, and is
-// answered again.
+// Committed implements Source. A lost acknowledgement is harmless: the publisher retries, and is acknowledged again.
 func (d *Direct) Committed(messages []Message, answers []Answer) {
 	if d.draining.Load() {
 		d.backlog.Committed(messages, nil)
@@ -123,7 +122,7 @@ func (d *Direct) Committed(messages []Message, answers []Answer) {
 	}
 }
 
-// Rewind implements Source. The publishers send their batches again by themselves; foreign messages are kept.
+// Rewind implements Source. Publishers resend their batches, so only foreign messages go back into the queue.
 func (d *Direct) Rewind(messages []Message, at Position) {
 	if d.draining.Load() {
 		d.backlog.Rewind(messages, at)
@@ -144,10 +143,10 @@ func (d *Direct) Stop(ctx context.Context) error {
 		_ = d.backlog.Stop(ctx)
 	}
 	if d.nc.IsClosed() {
-		return nil // nothing arrives any more
+		return nil // nothing more can arrive
 	}
-	// Drain tells the server to send no more; after the round trip nothing is on its way; and behind the
-	// barrier the callback has seen all that came. Drain alone would prove nothing.
+	// Drain asks the server to stop sending. After the round trip nothing is in flight, and after the barrier the callback has
+	// handled every message. Drain alone guarantees neither.
 	for _, sub := range d.subs {
 		_ = sub.Drain()
 	}
@@ -161,7 +160,7 @@ func (d *Direct) Stop(ctx context.Context) error {
 	select {
 	case <-delivered:
 		for _, sub := range d.subs {
-			_ = sub.Unsubscribe() // Drain would take its time
+			_ = sub.Unsubscribe() // faster than waiting for Drain
 		}
 		return nil
 	case <-ctx.Done():

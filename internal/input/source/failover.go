@@ -11,15 +11,16 @@ import (
 	"time"
 )
 
-// failover is stream delivery for collectors that share one stream and its partitions. The one that holds the claim reads.
-// The others stand by, and ask for the claim until nobody answers.
+// failover is stream delivery for collectors that share one stream and its partitions. The collector that holds the claim reads
+// the stream. The others are standbys: they probe the claim, and take over when a probe gets no reply.
 //
-// A collector that was frozen or cut off still holds its claim when it returns. So the active one keeps asking too, and
-// the older claim gives way. Until then both write, which duplicates records and loses none: see partner.go.
+// A collector that was frozen or disconnected still holds its claim when it comes back. So the active collector keeps
+// contesting the claim, and the older claim gives way. Until then both write, which may duplicate records but loses none; see
+// partner.go.
 type failover struct {
 	*partitioned
-	template *claim // each turn stakes a copy
-	pair     string // what the answer of a collector with the same settings ends in
+	template *claim // each takeover acquires a copy
+	pair     string // the suffix of the claim reply of a collector with the same settings
 	turns    tasks
 	held     *claim // nil while standing by; owned by Start, then by alternate
 
@@ -29,9 +30,9 @@ type failover struct {
 }
 
 const (
-	// contestEvery is the pause between two questions for the claim.
+	// contestEvery is the interval between two probes or contests of the claim.
 	contestEvery = time.Second
-	// retakeAfter is the pause after a takeover that was refused.
+	// retakeAfter is the delay after a takeover has failed.
 	retakeAfter = 5 * time.Second
 )
 
@@ -41,7 +42,7 @@ func newFailover(p *partitioned, template *claim) *failover {
 	return &failover{partitioned: p, template: template, pair: pair}
 }
 
-// Start implements Source. It also returns when another collector holds the claim.
+// Start implements Source. If another collector holds the claim, it succeeds and this one becomes a standby.
 func (f *failover) Start(ctx context.Context, at Position) error {
 	err := f.take(ctx, at)
 	if taken, ok := errors.AsType[*TakenError](err); ok {
@@ -59,7 +60,7 @@ func (f *failover) Stop(ctx context.Context) error {
 	return f.partitioned.Stop(ctx)
 }
 
-// alternate changes the role until ctx ends. at is the log's position at the start.
+// alternate switches between active and standby until ctx ends. at is the log's position at the start.
 func (f *failover) alternate(ctx context.Context, at Position) {
 	for pause(ctx, contestEvery) {
 		if !f.stream.nc.IsConnected() {
@@ -89,9 +90,9 @@ func (f *failover) takeOver(ctx context.Context, at Position) {
 	}
 }
 
-// take stakes the claim and begins to read. After an error the collector stands by.
+// take acquires the claim and starts reading. After an error the collector is a standby.
 func (f *failover) take(ctx context.Context, at Position) error {
-	// The lesser name wins, so the later claim does. A wrong clock only changes which of the two goes on.
+	// The lesser name wins, and this name makes that the later claim. A wrong clock only changes which of the two continues.
 	f.held = f.template.named(fmt.Sprintf("%016x%s", math.MaxInt64-time.Now().UnixNano(), rand.Text()))
 	err := f.held.acquire(ctx)
 	if err == nil {
@@ -105,7 +106,7 @@ func (f *failover) take(ctx context.Context, at Position) error {
 	return err
 }
 
-// yield stops reading, and gives up the claim. What is in the queue is still written.
+// yield stops reading, and releases the claim. Queued messages are still written.
 func (f *failover) yield(ctx context.Context) {
 	f.suspend(ctx)
 	f.held.withdraw()
@@ -120,7 +121,7 @@ func (f *failover) announce(taken *TakenError) {
 	f.setProblem(f.checkPartner(taken))
 }
 
-// checkPartner returns an error if the holder of the claim is not one whose work this collector could continue.
+// checkPartner returns an error if the claim's holder has other settings, so that this collector could not replace it.
 func (f *failover) checkPartner(taken *TakenError) error {
 	if strings.HasSuffix(taken.By, f.pair) {
 		return nil
@@ -159,7 +160,7 @@ func (f *failover) CatchUp(ctx context.Context) error {
 	return f.partitioned.CatchUp(ctx)
 }
 
-// Stats implements Source. A standby does not look at the stream.
+// Stats implements Source. A standby does not query the stream.
 func (f *failover) Stats() *Stats {
 	if active, _ := f.state(); !active {
 		return nil

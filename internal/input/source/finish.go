@@ -16,11 +16,11 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
-// This file is how direct delivery takes over from stream delivery. The stream may hold records that no collector has read,
-// and as long as it has our subjects it takes more, and acknowledges them.
+// This file handles the switch from stream delivery to direct delivery. The stream may hold records that no collector has read,
+// and while it has our subjects it keeps storing and acknowledging more.
 
-// Finish reads the stream to its end, if there is one, and closes it: it stays, but takes nothing any more. It returns when
-// everything from it is committed. Stream delivery opens it again.
+// Finish drains the stream, if there is one, and closes it: the stream remains, but accepts no more messages. Finish returns
+// when all its messages are committed. Stream delivery reopens it.
 func (s *Stream) Finish(ctx context.Context, at Position) error {
 	var found *jetstream.StreamInfo
 	var by readers
@@ -60,7 +60,7 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 	})
 	switch {
 	case errors.Is(err, nats.ErrPermissionViolation) && found == nil:
-		return nil // who may not look at it has never read it
+		return nil // a user that may not query the stream has never read it
 	case err != nil:
 		return fmt.Errorf("look up stream %s: %w", s.Name, err)
 	case found == nil && unread:
@@ -72,7 +72,7 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 		return nil
 	case isClosed(found.Config):
 		if !by.any && !s.oldServer() {
-			return s.noteDrained() // all of it is in a log
+			return s.noteDrained() // all its messages are in a log
 		}
 	case !slices.Equal(found.Config.Subjects, s.config.Subjects) && !(by.ours && isMade(found.Config)):
 		return &RefusedError{Stream: s.Name, Reason: "LOGBRAID_DELIVERY=direct does not read it, and cannot close it, because it takes other subjects: " +
@@ -81,7 +81,7 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 	s.startAt(at)
 	if !isClosed(found.Config) {
 		s.Diagnostics.Info("reading the backlog left by stream delivery", "stream", s.Name, "messages", found.State.Msgs)
-		// Workers go on meanwhile, so this is only nearly the end.
+		// Workers keep publishing, so a second read follows after the stream is closed.
 		if err := s.readToEnd(ctx); err != nil {
 			return err
 		}
@@ -90,11 +90,11 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 	if err := s.readToEnd(ctx); err != nil {
 		return err
 	}
-	s.tasks.begin(s.purgeLoop) // until the disk has everything
+	s.tasks.begin(s.purgeLoop) // purges until all of it is synced to disk
 	return s.noteDrained()
 }
 
-// noteDrained notes that the stream has nothing more for this log, so that it may be deleted without an alarm.
+// noteDrained records that the stream has nothing more for this log, so that deleting it raises no alarm.
 func (s *Stream) noteDrained() error {
 	if err := os.Remove(s.marks.used); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("mark the stream as drained: %w", err)
@@ -111,9 +111,9 @@ func (s *Stream) readToEnd(ctx context.Context) error {
 	return errors.Join(err, s.Stop(ctx))
 }
 
-// lookUp is the stream as it is; nil when there is none.
+// lookUp returns the named stream, or nil if it does not exist.
 func (s *Stream) lookUp(ctx context.Context, name string) (jetstream.Stream, error) {
-	// A request that is not permitted is never answered. But the refusal comes before the end of a round trip.
+	// A forbidden request gets no reply, and would time out. But the permission error arrives before a round trip ends.
 	if err := s.nc.PublishRequest(s.api("STREAM.INFO."+name), s.nc.NewInbox(), nil); err != nil {
 		return nil, err
 	}
@@ -135,14 +135,15 @@ func (s *Stream) lookUp(ctx context.Context, name string) (jetstream.Stream, err
 	return nil, err
 }
 
-// timedOutWithoutJetStream reports whether a request timed out at a server without JetStream. "No responders" does not come when
-// somebody listens in, as nats sub '>' does.
+// timedOutWithoutJetStream reports whether a request timed out on a server without JetStream. The server sends no "no
+// responders" status while another client subscribes to the subject, as nats sub '>' does.
 func (s *Stream) timedOutWithoutJetStream(err error) bool {
 	enabled, _ := s.nc.ConnectedServerJetStream()
 	return errors.Is(err, context.DeadlineExceeded) && s.nc.IsConnected() && !enabled && s.Domain == ""
 }
 
-// recheck returns an error when direct delivery began without an answer from JetStream, and there is a stream after all.
+// recheck returns an error if direct delivery started without a reply from JetStream, and a stream with our subjects turns out
+// to exist.
 func (s *Stream) recheck(ctx context.Context) error {
 	if !s.unchecked {
 		return nil
@@ -155,8 +156,8 @@ func (s *Stream) recheck(ctx context.Context) error {
 	return nil
 }
 
-// leaveFormer handles a log that changes its stream because it begins or ceases to take partitions. It refuses while the
-// former one holds or takes records, and otherwise returns the position to begin with.
+// leaveFormer handles a log whose stream changes because it starts or stops using partitions. It returns an error while the
+// former stream holds or receives records, and otherwise the position to start from.
 func (s *Stream) leaveFormer(ctx context.Context, at Position) (Position, error) {
 	if at.Stream == "" || at.Stream == s.Name || s.stamp == nil && at.Stream != s.ownName() {
 		return at, nil
@@ -175,8 +176,9 @@ func (s *Stream) leaveFormer(ctx context.Context, at Position) (Position, error)
 	return Position{}, nil
 }
 
-// closed is a stream's configuration in which it stores nothing that workers send. Nor does it acknowledge what had arrived
-// and was not stored yet: so what it holds once it is closed is all that it has ever acknowledged.
+// closed returns the configuration of a closed stream, which stores nothing that workers send. It also stops acknowledging
+// messages that have arrived but are not stored yet. So once the stream is closed, it has stored every message that it ever
+// acknowledged.
 func closed(c jetstream.StreamConfig) jetstream.StreamConfig {
 	c.Subjects, c.NoAck = []string{closedSubject(c.Name)}, true
 	return c

@@ -10,16 +10,16 @@ import (
 )
 
 const (
-	// freeEvery is how often at least the stream is purged of what the log files hold.
+	// freeEvery is the longest interval between two purges of committed messages.
 	freeEvery = time.Second
 
-	// freeAfter is how many bytes are committed before it is purged without waiting for its time. The server keeps in
-	// memory what it has stored in the last seconds, unless it is purged: under full load with freeEvery alone, an embedded
-	// master takes 786 MB instead of 289, and writes 508,000 records a second instead of 711,000.
+	// freeAfter is the number of committed bytes that triggers an early purge. The server caches the last seconds' messages in
+	// memory until they are purged. Under full load with freeEvery alone, an embedded master takes 786 MB instead of 289, and
+	// writes 508,000 records a second instead of 711,000.
 	freeAfter = 32 << 20
 
-	// purgeSteps bounds one round. In a full stream a step takes a quarter of the messages, so they run out only when the
-	// workers have most of their room already.
+	// purgeSteps limits the steps of one round. In a full stream a step purges a quarter of the messages, so the limit is
+	// reached only when most of the space is already free.
 	purgeSteps = 32
 )
 
@@ -38,7 +38,7 @@ func (s *Stream) purgeLoop(ctx context.Context) {
 		case <-s.committed:
 		}
 		if !s.nc.IsConnected() {
-			s.still.restart() // an outage is reported as one
+			s.still.restart() // an outage is reported separately
 			continue
 		}
 		err := s.free(ctx)
@@ -55,7 +55,7 @@ func (s *Stream) purgeLoop(ctx context.Context) {
 	}
 }
 
-// finished reports whether the stream is closed, and the log files hold all of it for certain.
+// finished reports whether the stream is closed, and all its messages are synced to the log files.
 func (s *Stream) finished() bool {
 	s.mu.Lock()
 	info := s.info
@@ -63,7 +63,7 @@ func (s *Stream) finished() bool {
 	return isClosed(s.config) && (info.State.Msgs == 0 || info.State.Msgs == 1 && s.synced(info).Seq == info.State.LastSeq)
 }
 
-// synced is up to where no power cut takes the stream's records from the log files; zero when it is of another stream.
+// synced returns the position up to which the log files survive a power cut, or zero if that belongs to another stream.
 func (s *Stream) synced(info *jetstream.StreamInfo) Position {
 	if at := s.Synced(); at.Stream == s.Name && at.Created.Equal(info.Created) {
 		return at
@@ -71,7 +71,7 @@ func (s *Stream) synced(info *jetstream.StreamInfo) Position {
 	return Position{}
 }
 
-// free deletes what the log files hold and no power cut takes from them any more: it exists nowhere else then.
+// free purges the messages that are synced to the log files. It must not go further, because the files then hold the only copy.
 func (s *Stream) free(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout) // a cluster waits 4 s for a consumer whose server is gone
 	defer cancel()
@@ -104,22 +104,22 @@ func (s *Stream) free(ctx context.Context) error {
 	return s.purge(ctx, st, purgeLimits{synced: synced, logs: min(synced.Seq, others), readers: min(kept, held)})
 }
 
-// purgeLimits say how far a purge may go.
+// purgeLimits are the bounds of a purge.
 type purgeLimits struct {
 	synced  Position // of our own log
 	logs    uint64   // the last seq that all logs hold
-	readers uint64   // the first seq that is retained for readers, as long as the workers have room
+	readers uint64   // the first seq to retain for readers, while there is space for the workers
 }
 
-// purge deletes what nobody needs, and then as much of what readers need as it takes to give the workers their room.
-// The server does not tell the sizes of messages, so it goes in steps and measures after each.
+// purge deletes the messages that no log or reader needs, and then as many of the readers' as it takes to free space for the
+// workers. The server does not report message sizes, so purge works in steps and measures after each.
 func (s *Stream) purge(ctx context.Context, st jetstream.Stream, limits purgeLimits) error {
 	info := st.CachedInfo()
 	first := info.State.FirstSeq
 	for range purgeSteps {
 		fits := fitsFrom(info.State, info.Config.MaxBytes/4*3)
 		crowded := fits > info.State.FirstSeq
-		// The last message stays: at the next start it tells this stream from another. It goes if it alone takes the room.
+		// Keep the last message: at the next start it identifies the stream. Purge it only if it alone fills the stream.
 		most := limits.logs
 		if crowded && info.State.Msgs == 1 {
 			most++
@@ -128,8 +128,8 @@ func (s *Stream) purge(ctx context.Context, st jetstream.Stream, limits purgeLim
 		if until <= first {
 			return nil
 		}
-		// A damaged stream may have given new messages the seqs of known ones. What stood before a message stands before it
-		// still, so the last message that is synced vouches for all that is deleted.
+		// A damaged stream may have reused seqs for new messages. But messages never change order, so if the last synced
+		// message is unchanged, everything before it is safe to purge.
 		stored, err := s.storedAt(ctx, limits.synced.Seq)
 		if err != nil || !stored.Equal(limits.synced.Time) {
 			return err
@@ -148,13 +148,13 @@ func (s *Stream) purge(ctx context.Context, st jetstream.Stream, limits purgeLim
 		if info, err = st.Info(ctx); err != nil {
 			return fmt.Errorf("read the stream's size: %w", err)
 		}
-		first = max(until, info.State.FirstSeq) // messages on others' subjects stay
+		first = max(until, info.State.FirstSeq) // messages on other subjects remain
 	}
 	return nil
 }
 
-// keptFrom is the seq from which on messages are kept for analysts. By size that is an estimate, from the mean size of a
-// message. They never take more than half of the stream's room: the rest is for what the log files do not hold yet.
+// keptFrom returns the first seq to retain for readers. The limit by size is estimated from the mean message size. Retained
+// messages never take more than half of the stream: the rest is for messages that are not committed yet.
 func (s *Stream) keptFrom(ctx context.Context, info *jetstream.StreamInfo) (uint64, error) {
 	if s.Keep == (Keep{}) {
 		return math.MaxUint64, nil

@@ -11,21 +11,21 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
-// holds is how durable consumers hold back the purge. Unlike a collector, a reader must never cause backpressure on
-// the workers, so it holds three quarters of the stream at most. Owned by tend.
+// holds tracks the durable consumers that hold back the purge. Unlike a collector, a reader must never cause backpressure on
+// the workers, so it can hold at most three quarters of the stream. Owned by purgeLoop.
 type holds struct {
 	seen     map[string]sighting // by name
-	needs    map[string]uint64   // the first seq that each has not read, unless it is forgotten
+	needs    map[string]uint64   // each consumer's first unread seq, unless it has timed out
 	overrun  map[string]bool     // reported as losing messages
 	purged   uint64              // where the last purge ended
-	previous uint64              // how far our log was a round ago
+	previous uint64              // our log's position in the previous round
 }
 
-// mergeWithin is how long one of several streams waits for a live reader: to find it when it is new, and to go on when the
-// reader waits for another stream.
+// mergeWithin is how long one of several streams retains messages for a live reader, which needs time to discover a new stream,
+// and may be waiting for another one.
 const mergeWithin = 10 * time.Second
 
-// heldFrom returns the first seq that a durable consumer still needs. at is how far our log is.
+// heldFrom returns the first seq that a durable consumer still needs. at is our log's position.
 func (s *Stream) heldFrom(info *jetstream.StreamInfo, consumers []*jetstream.ConsumerInfo, at uint64) uint64 {
 	from := uint64(math.MaxUint64)
 	next := holds{seen: map[string]sighting{}, needs: map[string]uint64{}, overrun: map[string]bool{}, purged: s.holds.purged, previous: at}
@@ -44,13 +44,14 @@ func (s *Stream) heldFrom(info *jetstream.StreamInfo, consumers []*jetstream.Con
 			continue
 		}
 		read, ok := streams.Checkpoint(c)
-		if !ok { // of an earlier release, or of another client
+		if !ok { // a consumer of an earlier release, or of another client
 			read = c.AckFloor.Stream
 			if c.NumPending == 0 && c.NumAckPending == 0 && !c.TimeStamp.IsZero() && (c.Cluster == nil || c.Cluster.Leader != "") {
 				read = max(read, s.holds.previous) // not at: the server counts pending messages a moment after it stores them
 			}
 		}
-		// A purge moves the ack floor too, so deliveries are the sign of life, or having nothing to read.
+		// A purge moves the ack floor too. So a consumer counts as alive only if it gets deliveries, saves a checkpoint, or has
+		// nothing to read.
 		seen := s.holds.seen[c.Name]
 		if life := strconv.FormatUint(c.Delivered.Consumer, 10) + " " + c.Config.Metadata[streams.CheckpointKey]; life != seen.time || read >= at {
 			seen = sighting{time: life, since: time.Now()}
@@ -70,7 +71,7 @@ func (s *Stream) heldFrom(info *jetstream.StreamInfo, consumers []*jetstream.Con
 	return from
 }
 
-// after returns the nearest seq behind first from which a consumer needs the stream.
+// after returns the lowest seq above first from which a consumer needs the stream.
 func (h *holds) after(first uint64) uint64 {
 	nearest := uint64(math.MaxUint64)
 	for _, from := range h.needs {
@@ -81,7 +82,7 @@ func (h *holds) after(first uint64) uint64 {
 	return nearest
 }
 
-// reportOverrun names the consumers that a purge has passed, once until they have caught up.
+// reportOverrun warns of each consumer whose unread messages were purged, once until it has caught up.
 func (s *Stream) reportOverrun(until uint64) {
 	s.holds.purged = until
 	for name, from := range s.holds.needs {
@@ -96,8 +97,8 @@ func (s *Stream) warnOverrun(consumer, reason string) {
 	s.Diagnostics.Warn("the stream no longer retains a durable consumer's unread messages", "stream", s.Name, "consumer", consumer, "reason", reason)
 }
 
-// fitsFrom estimates, by the mean size of a message, from which seq on the stream takes at most so many bytes; 0 is no limit.
-// It rounds up: a full stream of a few large messages would otherwise never lose one.
+// fitsFrom estimates, from the mean message size, the first seq to keep so that the stream fits in bytes; 0 means no limit. It
+// rounds up, or a full stream of a few large messages would never shrink.
 func fitsFrom(state jetstream.StreamState, bytes int64) uint64 {
 	if excess := int64(state.Bytes) - bytes; bytes > 0 && excess > 0 {
 		return state.FirstSeq + uint64(math.Ceil(float64(excess)/float64(state.Bytes)*float64(state.Msgs)))

@@ -46,10 +46,10 @@ func noJetStream(err error) bool {
 	return errors.Is(err, nats.ErrNoResponders) || errors.Is(err, jetstream.ErrJetStreamNotEnabled) || errors.Is(err, jetstream.ErrJetStreamNotEnabledForAccount)
 }
 
-// consumersNeeded by a collector: its mark, the one that reads, and one that checks a message before a purge.
+// consumersNeeded is how many consumers a collector uses: its mark, the reader, and one that checks a message before a purge.
 const consumersNeeded = 3
 
-// explain adds what to change to an error of JetStream's about a stream.
+// explain adds the remedy to a JetStream error about a stream.
 func explain(err error, c jetstream.StreamConfig) error {
 	switch code := apiCode(err); {
 	case noJetStream(err): // not final: a leaf node may not have reached its hub yet
@@ -79,8 +79,8 @@ func overlapError(c jetstream.StreamConfig) error {
 		Do: "assign each app to one collector (LOGBRAID_APPS); or start the other stream's collector once with LOGBRAID_DELIVERY=direct, which reads and closes it"}
 }
 
-// oldServer reports whether JetStream is older than 2.10, which brought the metadata that marks need. The version of a
-// remote domain is not known.
+// oldServer reports whether JetStream is older than 2.10, which added the metadata that marks need. The version of a remote
+// domain is not known.
 func (s *Stream) oldServer() bool {
 	var major, minor int
 	_, err := fmt.Sscanf(s.nc.ConnectedServerVersion(), "%d.%d", &major, &minor)
@@ -97,7 +97,7 @@ func (s *Stream) checkServer(ctx context.Context) error {
 	defer cancel()
 	account, err := s.js.AccountInfo(ctx)
 	if err != nil {
-		return nil // not every role may ask; a limit then shows when it is reached
+		return nil // not every role may query the account; a limit is then detected when it is reached
 	}
 	tier, ok := account.Tiers["R"+strconv.Itoa(max(s.Replicas, 1))]
 	if !ok {
@@ -109,7 +109,8 @@ func (s *Stream) checkServer(ctx context.Context) error {
 	return nil
 }
 
-// minPayload is the max_payload below which a worker sends nothing: its headers and a record cut to the minimum do not fit.
+// minPayload is the smallest max_payload that fits a worker's headers and a record truncated to the minimum. Below it a worker
+// sends nothing.
 const minPayload = 1280
 
 // checkMessages refuses a server that cannot carry a batch.
@@ -123,8 +124,8 @@ func checkMessages(nc *nats.Conn) error {
 	return nil
 }
 
-// checkSubscriptions tries whether the connection may have so many. The server refuses one asynchronously, and after
-// a reconnect it may be any of them.
+// checkSubscriptions tests whether the connection is allowed the needed number of subscriptions. The server refuses one
+// asynchronously, and after a reconnect it may be any of them.
 func checkSubscriptions(ctx context.Context, nc *nats.Conn, needed int) error {
 	inbox, unused := nc.NewInbox(), make(chan *nats.Msg, 1)
 	for range needed {

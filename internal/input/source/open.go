@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Options say what a collector takes, and how.
+// Options select the records that a collector receives, and the delivery.
 type Options struct {
 	StreamOptions
 	Direct     bool
@@ -27,21 +27,21 @@ type Options struct {
 	Note func(msg string, fields ...any)
 }
 
-// A Run is how far the log has one run.
+// A Run is the committed progress of one run.
 type Run struct {
 	record.Identity
 	Reach
 	Ended bool
 }
 
-// Watched is the Source that the options ask for, with a watch on what can keep records from arriving.
+// Watched is the Source that the options select. It also monitors the conditions that keep records from arriving.
 type Watched struct {
 	Source
 	nc         *nats.Conn
 	claim      *claim
 	stream     *Stream
-	partitions *partitioned // nil without
-	failover   *failover    // likewise
+	partitions *partitioned // nil without partitions
+	failover   *failover    // nil without failover
 	tasks      tasks
 
 	mu      sync.Mutex
@@ -55,7 +55,7 @@ const (
 	watchEvery = 5 * time.Second
 )
 
-// Open checks that no other collector takes the same records, and returns their source, not yet started. It waits for the
+// Open checks that no other collector receives the same records, and returns their source, not yet started. It waits for the
 // server until ctx ends.
 func Open(ctx context.Context, nc *nats.Conn, o Options, q *Queue) (*Watched, error) {
 	stream, err := NewStream(nc, o.StreamOptions, q)
@@ -74,10 +74,10 @@ func Open(ctx context.Context, nc *nats.Conn, o Options, q *Queue) (*Watched, er
 	if o.Partitions.Of > 0 {
 		w.partitions = newPartitioned(o, stream, direct)
 		w.Source, c.who = w.partitions, who+", partitions "+o.Partitions.String()
-		// The name as well: two collectors of one name would hand over each other's partitions.
+		// Claim the stream's name too: two collectors with the same name would hand over each other's partitions.
 		c.subjects = append(partitionSubjects(o.Prefix, o.Partitions.List), stream.Name+".>")
 	}
-	if o.Failover && len(o.Partitions.List) > 0 { // one that retires does not stand by
+	if o.Failover && len(o.Partitions.List) > 0 { // a retiring collector does not become a standby
 		w.failover = newFailover(w.partitions, c)
 		w.Source = w.failover
 	}
@@ -101,7 +101,7 @@ func (w *Watched) Start(ctx context.Context, at Position) error {
 	if err := w.Source.Start(ctx, at); err != nil {
 		return errors.Join(err, w.stream.Stop(ctx))
 	}
-	if w.failover == nil { // that watches its claim itself
+	if w.failover == nil { // failover monitors its own claim
 		w.tasks.begin(w.watch)
 	}
 	return nil
@@ -149,7 +149,7 @@ func (w *Watched) Blocked() error {
 	return w.blocked
 }
 
-// Partitions returns who takes what; nil without partitions. Any goroutine may call it.
+// Partitions returns the state of the partitions, or nil without them. Any goroutine may call it.
 func (w *Watched) Partitions() *PartitionStats {
 	if w.partitions == nil {
 		return nil

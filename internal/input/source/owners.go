@@ -15,12 +15,12 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
-// owners is a small stream with one message for each partition, changed by compare-and-set. It outlives the collectors, so
-// a partition cannot be taken from one that was killed between a commit and its acknowledgement.
+// owners is a small stream with one message per partition, updated by compare-and-set. It outlives the collectors, so a
+// partition cannot be taken from one that was killed between a commit and its acknowledgement.
 type owners struct {
 	js     jetstream.JetStream
 	stream jetstream.Stream
-	under  string // first part of its subjects
+	under  string // the prefix of its subjects
 }
 
 // An ownership is a partition's message.
@@ -28,24 +28,24 @@ type ownership struct {
 	Version int    `json:"version"`
 	Of      int    `json:"of"`
 	Owner   string `json:"owner,omitempty"` // the name of the collector's stream; "": free
-	Log     string `json:"log,omitempty"`   // its host and directory, for people
-	// Runs has last seq and drops of each run that had not ended at the last handover.
+	Log     string `json:"log,omitempty"`   // its host and directory, for display
+	// Runs holds the last seq and the drop count of each run that was still open at the last handover.
 	Runs map[string][2]uint64 `json:"runs,omitempty"`
 
-	revision uint64 // 0: nobody has had it yet
+	revision uint64 // 0: the partition never had an owner
 }
 
 const (
 	ownershipVersion = 1
-	ownersMaxBytes   = 32 << 20 // accounts may demand a limit; this one holds about a million runs
-	ownedRunBytes    = 48       // in a message, generously
+	ownersMaxBytes   = 32 << 20 // accounts may require a limit; this one holds about a million runs
+	ownedRunBytes    = 48       // an upper estimate for one run in a message
 )
 
 // openOwners finds or creates the stream. It returns nil on a server without JetStream, unless JetStream is required.
 func openOwners(ctx context.Context, s *Stream, required bool) (*owners, error) {
 	base := streams.Base(s.Name)
 	o := &owners{js: s.js}
-	// The server sends its answers to any subject that a worker names, so workers must not be able to guess these.
+	// The server replies to any subject that a worker names, so workers must not be able to guess these.
 	subjects := []string{"_partitions." + base + "." + rand.Text() + ".*"}
 	config := jetstream.StreamConfig{
 		Name: base + "_PARTITIONS", Description: "which logbraid collector owns which partition", Subjects: subjects,
@@ -97,7 +97,7 @@ func (o *owners) get(ctx context.Context, partition int) (ownership, error) {
 	return e, nil
 }
 
-// set fails if the partition has changed since e was read. After any error it may have succeeded: get again.
+// set fails if the partition has changed since e was read. It may have succeeded despite an error, so call get again after one.
 func (o *owners) set(ctx context.Context, partition int, e ownership) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

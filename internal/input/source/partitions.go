@@ -16,32 +16,32 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// partitioned is either delivery, for some partitions. A partition moves in two steps, each of which can be repeated after a kill:
+// partitioned limits either delivery to some partitions. A partition moves in two steps, and each can be repeated after a kill:
 //
-//	release  its owner starts without it, commits all that it has of it, and frees it with the last seq of each run
-//	acquire  a collector that wants it finds it free, takes it, and only then listens
+//	release  its owner starts without it, commits its remaining messages, and frees it with the last seq of each run
+//	acquire  a collector that wants it finds it free, becomes its owner, and only then subscribes
 //
-// Between the two nobody answers, and the workers buffer (I2). A batch that the old owner has written and its worker
-// resends is a duplicate to the new one, by those seqs (I4).
+// Between the two steps nothing is acknowledged, so the workers buffer and retry. The new owner uses the handed-over seqs to
+// skip a resent batch that the old owner has already written.
 type partitioned struct {
 	Source
 	Options
 	stream   *Stream
 	direct   *Direct // nil in stream delivery
-	owners   *owners // nil without JetStream: partitions are then taken unasked
+	owners   *owners // nil without JetStream: partitions are then taken without a handover
 	coverage coverage
 	tasks    tasks
-	owned    []int // of those wanted; used by Start, then by await
+	owned    []int // the wanted partitions that we own; used by Start, then by await
 
 	mu        sync.Mutex
-	taken     []int            // owned and listened to
+	taken     []int            // owned and being received
 	elsewhere map[string]Reach // by run
-	waiting   error            // why not all that are wanted are taken
+	waiting   error            // why some wanted partitions are not taken
 	mismatch  error            // what is wrong with the server's mapping
-	seen      time.Time        // when that showed last
+	seen      time.Time        // when the mismatch was last seen
 }
 
-// PartitionStats say which partitions this collector and the others take.
+// PartitionStats lists the partitions by their state, as this collector sees them.
 type PartitionStats struct {
 	Of                      int
 	Taken, Waiting, Untaken []int
@@ -49,8 +49,8 @@ type PartitionStats struct {
 
 const (
 	acquireEvery = time.Second / 2
-	// serverSkew is how far the clocks of a cluster's servers may differ. Consumers merge streams by the time a message was
-	// stored, so that much passes between a partition's last message in one stream and its first in the next.
+	// serverSkew is the tolerated clock skew between a cluster's servers. Consumers merge streams by the time a message was
+	// stored, so a handover waits this long between a partition's last message in one stream and its first in the next.
 	serverSkew = time.Second / 2
 )
 
@@ -64,8 +64,8 @@ func newPartitioned(o Options, stream *Stream, direct *Direct) *partitioned {
 	return p
 }
 
-// ownName is the stream's name with partitions. Unless one is given it follows from the log directory, so it stays the same
-// when partitions move.
+// ownName returns the stream's name with partitions. Unless one is configured it derives from the log directory's mark, so it
+// stays the same when partitions move.
 func (s *Stream) ownName() string {
 	if streams.Base(s.Name) != s.Name {
 		return s.Name
@@ -132,17 +132,17 @@ func (p *partitioned) Stop(ctx context.Context) error {
 	return p.Source.Stop(ctx)
 }
 
-// suspend is a Stop after which Start can be called again. The partitions stay the stream's.
+// suspend is a Stop after which Start can be called again. The stream keeps its partitions.
 func (p *partitioned) suspend(ctx context.Context) {
-	_ = p.Stop(ctx) // that of a stream does not fail
+	_ = p.Stop(ctx) // stopping a stream cannot fail
 	p.coverage.reset()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.owned, p.taken, p.waiting = nil, nil, nil
 }
 
-// Flush implements Source; it comes after the last commit. In direct delivery nothing is held for a stopped collector, so it
-// frees its partitions. In stream delivery they stay ours, and our stream goes on storing their records.
+// Flush implements Source; it is called after the last commit. Direct delivery stores nothing for a stopped collector, so Flush
+// releases the partitions. With stream delivery they stay ours, and our stream keeps storing their records.
 func (p *partitioned) Flush(ctx context.Context) error {
 	err := p.Source.Flush(ctx)
 	if err == nil && p.direct != nil && p.owners != nil && p.stream.nc.IsConnected() {
@@ -165,7 +165,7 @@ func (p *partitioned) retry(ctx context.Context, try func(context.Context) error
 	})
 }
 
-// prepare refuses what does not fit the other collectors, and returns the partitions that we own and no longer want.
+// prepare rejects settings that conflict with the other collectors', and returns the partitions that we own and no longer want.
 func (p *partitioned) prepare(ctx context.Context) (unwanted []int, err error) {
 	s := p.stream
 	if p.direct == nil {
@@ -192,13 +192,13 @@ func (p *partitioned) prepare(ctx context.Context) (unwanted []int, err error) {
 				"to change that number, first start each once with none/%[3]d", e.Log, n, e.Of)
 		case e.Owner == s.Name && !p.Partitions.Has(n):
 			unwanted = append(unwanted, n)
-			p.inherit(e) // our stream may still hold a batch that the owner before us wrote
+			p.inherit(e) // our stream may still hold a batch that the previous owner wrote
 		}
 	}
 	return unwanted, nil
 }
 
-// acquire adds to owned what is wanted and free, or was ours before.
+// acquire adds to owned the wanted partitions that are free or already ours.
 func (p *partitioned) acquire(ctx context.Context) error {
 	if p.owners == nil {
 		p.owned = p.Partitions.List
@@ -215,7 +215,7 @@ func (p *partitioned) acquire(ctx context.Context) error {
 				"if its directory is lost, start its replacement with LOGBRAID_STREAM=%s", n, e.Log, e.Of, e.Owner)
 			continue
 		}
-		// Also when it is ours already: a server that is cut off may have answered with an old message.
+		// Write even if it is already ours: a server that is cut off from its cluster may have returned a stale message.
 		e.Of, e.Owner, e.Log = p.Partitions.Of, p.stream.Name, p.stream.marks.dir
 		if err := p.owners.set(ctx, n, e); err != nil {
 			return err
@@ -238,10 +238,11 @@ func (p *partitioned) inherit(e ownership) {
 	}
 }
 
-// release frees partitions to which we no longer listen.
+// release frees partitions that we have stopped receiving.
 func (p *partitioned) release(ctx context.Context, partitions []int) error {
 	if p.direct == nil {
-		// The stream still stores and acknowledges what it had received when its subjects changed. This message queues behind that.
+		// The stream still stores and acknowledges messages that it received before its subjects changed. This fence queues
+		// behind them.
 		fence := fmt.Appendf(nil, `{"logger":%q,"msg":"handing over partitions","partitions":%q}`, wire.OwnLogger, wire.Ranges(partitions))
 		asking, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
@@ -269,7 +270,7 @@ func (p *partitioned) release(ctx context.Context, partitions []int) error {
 	return nil
 }
 
-// freed is a partition without an owner, with what our log adds to its runs.
+// freed returns e without an owner, and with its runs updated from our log.
 func (p *partitioned) freed(partition int, e ownership, runs []Run) ownership {
 	e.Owner, e.Log = "", ""
 	if e.Runs == nil {
@@ -278,7 +279,7 @@ func (p *partitioned) freed(partition int, e ownership, runs []Run) ownership {
 	for _, r := range runs {
 		switch {
 		case r.Worker != "" && wire.PartitionOf(r.App, r.Worker, e.Of) != partition: // a run rebuilt from the files has no name yet
-		case r.Ended: // its publisher had every acknowledgement before it said so
+		case r.Ended: // its publisher had every acknowledgement before it closed the run
 			delete(e.Runs, r.Run)
 		case r.Last > e.Runs[r.Run][0]:
 			e.Runs[r.Run] = [2]uint64{r.Last, r.Dropped}
@@ -337,7 +338,7 @@ func (p *partitioned) note(msg string, partitions []int) {
 	p.Diagnostics.Info(msg, fields...)
 }
 
-// wait keeps why partitions are not taken yet, and logs it when it changes.
+// wait records why partitions are not taken yet, and logs the reason when it changes.
 func (p *partitioned) wait(err error) {
 	p.mu.Lock()
 	before := p.waiting
@@ -348,7 +349,7 @@ func (p *partitioned) wait(err error) {
 	}
 }
 
-// stamp adds to a batch how far earlier owners have its run, and checks that the server maps as we assume.
+// stamp adds to a batch the progress of its run under earlier owners, and checks the server's subject mapping.
 func (p *partitioned) stamp(m *Message) {
 	b, err := wire.ParseBatch(m.Header)
 	if err != nil {

@@ -10,14 +10,14 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
-// This file is how the logs of a failover pair divide one stream between them. The active collector purges behind its own
-// log alone, and always writes its mark first. So a mark at N vouches that each message up to N is in one of the logs, or
-// that one of them has reported the gap. A collector that takes over continues at the furthest mark. Messages that are
-// missing beyond it are a gap, as for any collector.
+// This file divides one stream between the logs of a failover pair. The active collector purges up to its own log's position
+// alone, and always writes its mark first. So a mark at N guarantees that each message up to N is in one of the logs, or that
+// one of them has reported the gap. A collector that takes over continues at the highest mark. Messages that are missing beyond
+// it are a gap, as for any collector.
 
 var errOvertaken = errors.New("another collector has already written the next messages")
 
-// partnerSeq returns the furthest mark of the other logs; 0 without failover.
+// partnerSeq returns the highest mark of the other logs; 0 without failover.
 func (s *Stream) partnerSeq(ctx context.Context) (seq uint64, err error) {
 	if !s.Failover {
 		return 0, nil
@@ -31,13 +31,15 @@ func (s *Stream) partnerSeq(ctx context.Context) (seq uint64, err error) {
 	return seq, err
 }
 
-// skipPartnerMessages moves the position past what other logs have. info must be older than the call, or a purge may be newer than the marks.
+// skipPartnerMessages moves the position past the messages that other logs hold. info must have been fetched before the call;
+// otherwise it could show a purge that is newer than the marks.
 func (s *Stream) skipPartnerMessages(ctx context.Context, info *jetstream.StreamInfo) error {
 	partnerSeq, err := s.partnerSeq(ctx)
 	if partnerSeq == 0 || err != nil {
 		return err
 	}
-	// The last of those messages is read again if it is there. Only a commit allows a purge, and a full stream gets no new message.
+	// Read the last of those messages again, if it still exists: only a commit allows a purge, and a full stream gets no new
+	// message.
 	to := max(min(partnerSeq, info.State.LastSeq+1)-1, min(partnerSeq, streams.Removed(info.State)))
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -52,11 +54,11 @@ func (s *Stream) skipPartnerMessages(ctx context.Context, info *jetstream.Stream
 	return nil
 }
 
-// checkOvertaken is called when messages are missing while reading, from seq on. The partner may have purged them
-// while this collector was frozen. placed says that nothing was read since place.
+// checkOvertaken is called when the reader finds messages missing from seq on. The partner may have purged them while this
+// collector was frozen. placed is true if nothing was read since place.
 func (s *Stream) checkOvertaken(ctx context.Context, seq uint64, placed bool) error {
 	if s.Failover && !placed {
-		return errOvertaken // place decides, and waits for a cluster that cannot list a mark at present
+		return errOvertaken // place decides, and waits if the cluster cannot list a mark at the moment
 	}
 	partnerSeq, err := s.partnerSeq(ctx)
 	if err == nil && partnerSeq >= seq {

@@ -13,7 +13,7 @@ import (
 // streamChanged is the message of the record that reports a gap.
 const streamChanged = "the stream is not as the log left it; reading what it holds"
 
-// place finds out from where to read on, and reports when that is not where the log files left off.
+// place returns the seq from which to resume reading, and reports a gap if that is not where the log files left off.
 func (s *Stream) place(ctx context.Context, info *jetstream.StreamInfo) (from uint64, reading int, err error) {
 	if err := s.skipPartnerMessages(ctx, info); err != nil {
 		return 0, 0, err
@@ -52,7 +52,7 @@ func (s *Stream) place(ctx context.Context, info *jetstream.StreamInfo) (from ui
 	return from, reading, nil
 }
 
-// storedAt is when the message of a seq was stored; zero when there is none.
+// storedAt returns when the message with this seq was stored, or zero if there is none.
 func (s *Stream) storedAt(ctx context.Context, seq uint64) (time.Time, error) {
 	at, stored, err := s.first(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: seq})
 	if at != seq {
@@ -61,8 +61,8 @@ func (s *Stream) storedAt(ctx context.Context, seq uint64) (time.Time, error) {
 	return stored, err
 }
 
-// first gives the seq and time of the message with which a consumer would begin; zero when there is none. Only its headers
-// are read: it may be long.
+// first returns the seq and time of the first message that a consumer with this config would get, or zero if there is none. It
+// reads only the headers, because the message may be large.
 func (s *Stream) first(ctx context.Context, config jetstream.ConsumerConfig) (seq uint64, stored time.Time, err error) {
 	defer func() {
 		if err != nil {

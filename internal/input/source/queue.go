@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// A Queue holds what has arrived until the writer takes it. Any goroutine may push; the writer takes.
+// A Queue holds received messages until the writer takes them. Any goroutine may push; only the writer takes.
 type Queue struct {
 	limit int // bytes
 
@@ -17,30 +17,30 @@ type Queue struct {
 	mu      sync.Mutex
 	waiting []Message      // the oldest first
 	taken   int            // messages before waiting[0] since the queue was last empty
-	last    map[string]int // by subject, where its last batch stands, counted like taken
-	stats   QueueStats     // but for Messages and Foreign
+	last    map[string]int // by subject, the index of its last batch, counted like taken
+	stats   QueueStats     // all fields except Messages and Foreign
 }
 
 // QueueStats count messages.
 type QueueStats struct {
-	Messages int // that wait
-	Foreign  int // of these, those that no publisher sends again
-	Bytes    int // that all of them take in memory
+	Messages int // in the queue
+	Foreign  int // those of Messages that will not be resent
+	Bytes    int // the memory that they all take
 
-	// What was not taken because the queue was full.
-	RefusedBatches uint64 // they are sent again
+	// Messages refused because the queue was full.
+	RefusedBatches uint64 // publishers resend them
 	RefusedForeign uint64 // they are lost
 }
 
-// NewQueue makes a queue that refuses messages when it holds more than limit bytes.
+// NewQueue returns a queue that refuses a message if it would then hold more than limit bytes.
 func NewQueue(limit int) *Queue {
 	return &Queue{limit: limit, Ready: make(chan struct{}, 1), freed: make(chan struct{}, 1), last: map[string]int{}}
 }
 
-// Push adds a message, which must not change any more. A full queue refuses it.
+// Push adds a message, which the caller must not modify afterwards. A full queue refuses it.
 //
-// While nothing can be committed (a full disk), publishers send the same batch again and again. It is kept once, with
-// the address where its publisher awaits the answer now.
+// While commits fail, as on a full disk, publishers keep retrying the same batch. The queue keeps one copy, with the latest
+// reply subject.
 func (q *Queue) Push(m Message) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -71,14 +71,14 @@ func (q *Queue) addLocked(m Message) {
 	signal(q.Ready)
 }
 
-// pushStored adds a message of a stream. The source has waited for room, so nothing is refused.
+// pushStored adds a message from a stream. The source has waited for space, so nothing is refused.
 func (q *Queue) pushStored(m Message) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.addLocked(m)
 }
 
-// awaitRoom returns when fewer bytes wait than max, or stop is closed.
+// awaitRoom waits until fewer than max bytes are queued, or stop is closed.
 func (q *Queue) awaitRoom(max int, stop <-chan struct{}) {
 	for {
 		q.mu.Lock()
@@ -114,12 +114,12 @@ func (q *Queue) unshift(messages []Message) {
 		q.stats.Bytes += messages[i].size()
 	}
 	q.waiting, q.taken = slices.Concat(messages, q.waiting), 0
-	clear(q.last) // the places have changed; at worst a batch is kept twice
+	clear(q.last) // the indexes have changed; at worst a batch is queued twice
 	signal(q.Ready)
 }
 
-// Take appends to dst the oldest messages, as many as fit into max bytes, decoded, and at least one if there is
-// any. What is left leaves its token in Ready.
+// Take appends the oldest messages to dst: as many as fit in max bytes once decoded, and at least one unless the queue is
+// empty. If messages remain, it signals Ready.
 func (q *Queue) Take(dst []Message, max int) []Message {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -145,8 +145,8 @@ func (q *Queue) Take(dst []Message, max int) []Message {
 	return dst
 }
 
-// growth bounds what writing a message adds to its size. Each record of a foreign one gets a time and an identity, and
-// may be as short as "{}".
+// growth returns an upper bound on how much a message grows when it is written. Each record of a foreign message gets a time
+// and an identity, and may be as short as "{}".
 func (m *Message) growth() int {
 	if m.Batch {
 		return m.Decoded
@@ -154,7 +154,7 @@ func (m *Message) growth() int {
 	return (128 + len(m.Subject)) * (bytes.Count(m.Data, []byte("\n")) + bytes.Count(m.Data, []byte(",")) + bytes.Count(m.Data, []byte("{")))
 }
 
-// Stats are the numbers now.
+// Stats returns the current counts.
 func (q *Queue) Stats() QueueStats {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -163,7 +163,7 @@ func (q *Queue) Stats() QueueStats {
 	return s
 }
 
-// Foreign counts the messages that no publisher sends again.
+// Foreign counts the messages that will not be resent.
 func Foreign(messages []Message) int {
 	n := 0
 	for i := range messages {
@@ -174,7 +174,7 @@ func Foreign(messages []Message) int {
 	return n
 }
 
-// signal leaves a token in a channel that has room for one.
+// signal puts a token into c, unless it already holds one.
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:

@@ -16,25 +16,25 @@ import (
 )
 
 const (
-	// prefetchMessages and prefetchBytes bound what is on its way from the server; queueBytes what waits for the
-	// writer, which is more than a group, so that the writer never waits for the server while there is something.
+	// prefetchMessages and prefetchBytes limit what is in flight from the server, and queueBytes what is queued for the writer.
+	// queueBytes exceeds one group, so the writer never waits for the server while there is a backlog.
 	prefetchMessages = 4096
 	prefetchBytes    = 16 << 20
 	queueBytes       = 24 << 20
 
-	// heartbeat is how often an idle stream says that it is there. Silence of two means that the server hangs,
-	// or has forgotten the consumer.
+	// heartbeat is the interval of an idle consumer's heartbeats. Two missed ones mean that the server hangs, or has lost the
+	// consumer.
 	heartbeat = 2 * time.Second
 
-	// inactive is how long the server keeps a consumer that asks for nothing; longer than a writer usually
-	// stalls, short enough that what a killed collector left is soon gone.
+	// inactive is how long the server keeps an idle consumer. It is longer than a usual stall of the writer, and short enough
+	// that a killed collector's consumers soon expire.
 	inactive = time.Minute
 
 	// ownConsumer is the description of a collector's own consumers.
 	ownConsumer = "logbraid collector"
 )
 
-// run reads until ctx ends. When something is wrong it begins again after a pause.
+// run reads until ctx ends. After an error it retries with backoff.
 func (s *Stream) run(ctx context.Context) {
 	pause := backoff.Backoff{First: 20 * time.Millisecond, Max: time.Second}
 	for ctx.Err() == nil {
@@ -67,9 +67,9 @@ var (
 	errReconnected = errors.New("reconnected to the server")
 )
 
-// readUntilReconnect ends read when the connection is made again. A restarted server has forgotten the consumer and the
-// open requests. Missed heartbeats show that late, and never while the connection keeps breaking: nats.go restarts their
-// timer with each reconnect.
+// readUntilReconnect calls read, and cancels it after a reconnect. A restarted server has lost the consumer and the pending
+// pull requests. Missed heartbeats reveal that late, and never while the connection keeps breaking, because nats.go restarts
+// their timer with each reconnect.
 func (s *Stream) readUntilReconnect(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -84,11 +84,11 @@ func (s *Stream) readUntilReconnect(ctx context.Context) error {
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-// read finds its place in the stream and reads until something is wrong.
+// read finds its position in the stream, and reads until an error occurs.
 //
-// That is jetstream's ordered consumer: no acknowledgements, kept in the server's memory, and a new one as soon as a
-// message is missing. But the library's own goes on by seq in whatever stream has the name by then, while here place
-// looks first whether it is the stream that the log files know.
+// It works like jetstream's ordered consumer: no acknowledgements, kept in the server's memory, and recreated as soon as a
+// message is missing. But the library's consumer resumes by seq in whatever stream has the name by then. Here place first
+// checks that it is still the stream that the log files came from.
 func (s *Stream) read(ctx context.Context) error {
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
@@ -103,7 +103,7 @@ func (s *Stream) read(ctx context.Context) error {
 	if info == nil {
 		return err
 	}
-	s.reportSettings(err) // to its settings
+	s.reportSettings(err) // with info, an error is about the stream's settings
 	from, reading, err := s.place(ctx, info)
 	if err != nil {
 		return err
@@ -114,7 +114,7 @@ func (s *Stream) read(ctx context.Context) error {
 		return err
 	}
 	defer s.deleteConsumer(c)
-	// The consumer goes away with its stream. But it may be of a stream that was made after find.
+	// A consumer is deleted with its stream. But the stream may have been recreated between find and the consumer's creation.
 	if again, err := s.find(ctx); again == nil {
 		return err
 	} else if !again.Created.Equal(info.Created) {
@@ -130,7 +130,7 @@ func (s *Stream) read(ctx context.Context) error {
 	defer messages.Stop()
 	s.setTrouble(nil)
 	filtered := c.CachedInfo().Config.FilterSubject != ""
-	// No later message shows that the newest ones were deleted, as by a purge of one subject.
+	// If the newest messages were deleted, as by a purge of one subject, no later message reveals the gap.
 	checkEnd := func(pending uint64) {
 		if end := info.State; pending == 0 && end.NumDeleted > 0 && from <= end.LastSeq && !filtered && !joins {
 			s.Gap(end.LastSeq+1-from, "messages were purged before they were read")
@@ -159,7 +159,7 @@ func (s *Stream) read(ctx context.Context) error {
 				return err
 			}
 		}
-		// The server skips purged messages silently. For a new log that is no gap: another collector may have written them.
+		// The server skips purged messages silently. For a new log that is not a gap: another collector may have written them.
 		if meta.Sequence.Stream != from && !filtered && !joins {
 			s.Gap(meta.Sequence.Stream-min(from, meta.Sequence.Stream), "messages were purged before they were read")
 		}
@@ -186,7 +186,7 @@ func (s *Stream) readError(reading int, err error) error {
 	return fmt.Errorf("read: %w", err)
 }
 
-// deliver puts a message into the queue, unless the writer has gone back meanwhile.
+// deliver queues a message, unless the writer has rolled back since it was read.
 func (s *Stream) deliver(m Message) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -198,14 +198,14 @@ func (s *Stream) deliver(m Message) bool {
 	return true
 }
 
-// endRead is called when reading ends: the stream may be another by the time it is read again.
+// endRead is called when reading ends: the stream may be replaced before it is read again.
 func (s *Stream) endRead() {
 	s.mu.Lock()
 	s.placed = false
 	s.mu.Unlock()
 }
 
-// consumer makes one that keeps nothing on the disk and gives every message once. c says where it begins.
+// consumer creates an in-memory consumer that delivers each message once. c sets its start position.
 func (s *Stream) consumer(ctx context.Context, c jetstream.ConsumerConfig) (jetstream.Consumer, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -226,14 +226,14 @@ func (s *Stream) consumer(ctx context.Context, c jetstream.ConsumerConfig) (jets
 	return made, nil
 }
 
-// shared reports whether the stream takes subjects beside ours.
+// shared reports whether the stream has other subjects besides ours.
 func (s *Stream) shared() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return !streams.Partitioned(s.config) && !slices.Equal(s.info.Config.Subjects, s.config.Subjects)
 }
 
-// deleteConsumer deletes a consumer, without waiting for the answer: the server would do it by itself in a while.
+// deleteConsumer deletes a consumer without waiting for the reply; it would expire anyway.
 func (s *Stream) deleteConsumer(c jetstream.Consumer) {
 	if s.nc.IsConnected() {
 		_ = s.nc.Publish(s.api("CONSUMER.DELETE."+s.Name+"."+c.CachedInfo().Name), nil)

@@ -10,9 +10,8 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// untilReady calls try until it succeeds: once a second, and when the connection changes. It gives up when ctx ends,
-// the connection is closed for good, the user may not use the subject, or try refuses a stream: waiting changes none
-// of these.
+// untilReady retries try until it succeeds: once a second, and whenever the connection's status changes. It gives up when ctx
+// ends, the connection is permanently closed, the user may not use the subject, or try returns a final error.
 func untilReady(ctx context.Context, nc *nats.Conn, subject string, try func(context.Context) error) error {
 	changed := nc.StatusChanged(nats.CONNECTED, nats.CLOSED)
 	defer nc.RemoveStatusListener(changed)
@@ -41,7 +40,7 @@ func untilReady(ctx context.Context, nc *nats.Conn, subject string, try func(con
 	}
 }
 
-// final reports whether an error stays until somebody changes a setting.
+// final reports whether an error is permanent: it lasts until a setting is changed.
 func final(err error) bool {
 	return errors.As(err, new(*RefusedError)) || errors.As(err, new(*TakenError)) || errors.As(err, new(setupError))
 }
@@ -54,15 +53,15 @@ func denied(nc *nats.Conn, subject string) error {
 	return nil
 }
 
-// roundTrip returns when the server has handled everything sent before, and everything that it sent before has
-// arrived. It waits a second at most: nats.go would wait for the next connection when this one is lost.
+// roundTrip waits until the server has handled everything sent so far, and everything that it sent earlier has arrived. It
+// times out after a second, because nats.go would wait for the next connection if this one is lost.
 func roundTrip(ctx context.Context, nc *nats.Conn) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	return nc.FlushWithContext(ctx)
 }
 
-// pause reports false when ctx ends first.
+// pause waits for d, and returns false if ctx has ended.
 func pause(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
@@ -71,7 +70,7 @@ func pause(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// tasks are goroutines that end together.
+// tasks is a group of goroutines that are stopped together.
 type tasks struct {
 	end     context.CancelFunc
 	running sync.WaitGroup

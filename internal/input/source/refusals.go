@@ -6,8 +6,9 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// refusals notices a stream that stores nothing although workers send, as when its server has reached a storage limit.
-// Only the workers get those errors, so while the stream stands still the collector samples what is sent to it. Owned by tend.
+// refusals detects a stream that stores nothing although workers are publishing, as when its server has reached a storage
+// limit. Only the workers get those errors, so while the stream does not grow the collector samples its subjects. Owned by
+// purgeLoop.
 type refusals struct {
 	last    uint64    // the stream's last seq
 	stored  time.Time // when that changed
@@ -16,10 +17,10 @@ type refusals struct {
 	latest  time.Time
 }
 
-// sampleAfter spares a busy stream the sampling.
+// sampleAfter is how long the stream must be idle before sampling starts, so that a busy one is never sampled.
 const sampleAfter = 3 * time.Second
 
-// check is called once a second or more often, and reports whether messages were sent in vain for stallAfter.
+// check reports whether messages have been published but not stored for stallAfter. It is called at least once a second.
 func (r *refusals) check(nc *nats.Conn, subjects []string, last uint64) bool {
 	now := time.Now()
 	if last != r.last || r.stored.IsZero() {
@@ -67,7 +68,7 @@ func (r *refusals) unsubscribe() {
 	r.samples = nil
 }
 
-// stop ends the sampling, and forgets what was seen.
+// stop ends the sampling, and resets the state.
 func (r *refusals) stop() {
 	r.unsubscribe()
 	*r = refusals{}

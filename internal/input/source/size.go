@@ -9,7 +9,7 @@ import (
 )
 
 // This file sets the stream's size limit, once per start. A backlog leaves the stream only after it is written to the log
-// files. If both share a disk and the backlog fills it, neither can ever move again.
+// files. If both share a disk and the backlog fills it, they deadlock.
 
 // MinMaxBytes is the smallest limit: the last batch written stays in the stream, and the next, of up to 1 MiB, must fit beside it.
 const MinMaxBytes = 4 << 20
@@ -17,7 +17,7 @@ const MinMaxBytes = 4 << 20
 // safeHeadroom is more than workers add to a stream between a request for its size and an update.
 const safeHeadroom = 64 << 20
 
-// wantedLimit returns the limit for a stream that holds so many bytes: MaxBytes, capped by the disk.
+// wantedLimit returns the limit for a stream that holds held bytes: MaxBytes, capped by the free disk space.
 func (s *Stream) wantedLimit(held int64) int64 {
 	if s.OnDisk == 0 {
 		return s.MaxBytes
@@ -48,9 +48,9 @@ func (s *Stream) limitFor(info *jetstream.StreamInfo) int64 {
 	return s.wantedLimit(int64(info.State.Bytes))
 }
 
-// update changes a stream's configuration to c, but never lowers its limit below what it holds: the server would delete the
-// oldest messages. If workers could cross the new limit before it applies, the stream is closed while it is measured.
-// They send again, and if the second update fails, the next find reopens the stream.
+// update changes a stream's configuration to c, but never lowers its limit below its size: the server would delete the oldest
+// messages. If workers could exceed the new limit before it applies, the stream is closed while it is measured. The workers
+// retry, and if the second update fails, the next find reopens the stream.
 func (s *Stream) update(ctx context.Context, info *jetstream.StreamInfo, c jetstream.StreamConfig) (jetstream.Stream, error) {
 	lowered := c.MaxBytes > 0 && (c.MaxBytes < info.Config.MaxBytes || info.Config.MaxBytes <= 0)
 	if lowered && c.MaxBytes-int64(info.State.Bytes) < safeHeadroom {

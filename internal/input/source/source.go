@@ -1,23 +1,24 @@
-// Package source takes the publishers' messages from NATS and puts them into the collector's queue, in the order in
-// which each publisher sent them.
+// Package source receives the publishers' messages from NATS and puts them into the collector's queue, in the order in which
+// each publisher sent them.
 //
-//	source.go  what a source does, and what a message is
-//	queue.go   the messages that wait for the writer
-//	direct.go  direct delivery: a subscription
-//	claim.go   of one collector alone
-//	stream.go  stream delivery: a JetStream stream
-//	read.go    reading it from the collector's own position
-//	place.go   is it still the stream that the log files know?
-//	free.go    deleting from it what the log files hold
-//	holds.go   but for what durable consumers have not read
-//	standstill.go  does it move?
-//	marks.go   several collectors on one stream
-//	failover.go, partner.go: two collectors that take turns on one stream
-//	finish.go  from stream delivery to direct delivery
-//	config.go  the settings of the stream
-//	limits.go  what a server or an account does not allow
-//	open.go    choosing the source
-//	partitions.go, owners.go, coverage.go: taking partitions, handing them over, and finding those that nobody takes
+//	source.go      the Source interface and Message
+//	open.go        choosing the source
+//	queue.go       the messages that wait for the writer
+//	direct.go      direct delivery: a subscription
+//	claim.go       ensuring that only one collector subscribes
+//	stream.go      stream delivery: a JetStream stream
+//	config.go      the stream's settings
+//	read.go        reading it from the collector's own position
+//	place.go       detecting that it was replaced or purged
+//	free.go        purging committed messages
+//	holds.go       retaining what durable consumers have not read
+//	standstill.go  detecting that it has stalled
+//	marks.go       several collectors on one stream
+//	failover.go    an active and a standby collector on one stream, with partner.go
+//	finish.go      switching from stream delivery to direct delivery
+//	limits.go      the limits of a server or an account
+//	partitions.go  acquiring and handing over partitions, with owners.go
+//	coverage.go    detecting partitions without a collector
 package source
 
 import (
@@ -31,56 +32,56 @@ import (
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
-// Position is a place in a stream, as the collector's journal keeps it.
+// Position is a position in a stream, as stored in the collector's journal.
 type Position = journal.Position
 
 // A Source delivers messages into the collector's queue.
 //
-// The order of calls: Start once; then, for each group of messages that the writer took from the queue, either
-// Committed, when its commit has succeeded, or Rewind, when it has failed. Stop comes last.
+// Start is called once. Then, for each group of messages that the writer takes from the queue, it calls Committed if the commit
+// succeeds, or Rewind if it fails. Stop comes last.
 type Source interface {
-	// Start begins delivery, of a stream behind the position given, and returns when everything published from
-	// then on will arrive. It waits for the server until ctx ends. The writer runs already: what a stream holds is
+	// Start begins delivery; a stream is read from after the given position. It returns when everything published from then on
+	// will arrive, and waits for the server until ctx ends. The writer must already be running, because a stream's backlog is
 	// written before direct delivery begins.
 	Start(ctx context.Context, at Position) error
 
-	// Committed tells that everything in these messages is in the files and in the journal, in the order of
-	// the groups. The answers are sent now. One call at a time; it must not block for long and keeps nothing.
+	// Committed is called when these messages are in the files and in the journal, in the order of the groups. It sends the
+	// answers. Calls do not overlap. It must not block for long, or retain its arguments.
 	Committed(messages []Message, answers []Answer)
 
-	// Rewind tells that these messages, the oldest first, were not committed. The source sees to it that each
-	// comes again; those of a stream from behind the position of the last successful commit. It is called by the
-	// writer, when no commit is under way.
+	// Rewind is called when these messages, oldest first, were not committed. The source ensures that each is delivered again;
+	// a stream is reread from after at, the position of the last successful commit. The writer calls it while no commit is in
+	// progress.
 	Rewind(messages []Message, at Position)
 
 	// Stop ends delivery. When it returns without an error, everything that had arrived is in the queue.
 	Stop(ctx context.Context) error
 
-	// Flush returns when the answers given to Committed have left this process.
+	// Flush waits until the answers passed to Committed have left this process.
 	Flush(ctx context.Context) error
 
-	// CatchUp returns when everything is committed that the stream held when it was called; in direct delivery at
-	// once: what is not committed, its publisher holds.
+	// CatchUp waits until every message that was in the stream at the time of the call is committed. With direct delivery it
+	// returns at once, because publishers keep what is not committed.
 	CatchUp(ctx context.Context) error
 
-	// Stats are the numbers of the stream; nil in direct delivery. Any goroutine may call it.
+	// Stats describes the stream; it returns nil with direct delivery. Any goroutine may call it.
 	Stats() *Stats
 }
 
 // A Message is what a source delivers. Data belongs to the collector.
 type Message struct {
 	Subject string
-	Reply   string // where to answer; "": no publisher waits for one
+	Reply   string // the reply subject; "" if no publisher expects a reply
 	Header  string // the Logbraid header's value
-	Batch   bool   // has that header; without it, it is foreign
+	Batch   bool   // it has that header; otherwise it is foreign
 	Data    []byte
-	Decoded int // bytes that Data is to be decoded to, as it says; 0: it is not compressed
+	Decoded int // the declared size of Data after decompression; 0 if it is not compressed
 
-	ServerAnswer bool // is the server's answer to a request that named one of the log's subjects for it, and no record
+	ServerAnswer bool // not a record, but the server's reply to a request whose reply subject was one of the log's
 
-	// Elsewhere is how far other collectors' logs have the batch's run: its partition was handed over.
+	// Elsewhere is the progress of the batch's run in other collectors' logs, if its partition was handed over.
 	Elsewhere Reach
-	// AfterPartner: the messages before this one were skipped, because the other log of a failover pair has them.
+	// AfterPartner is set if the messages before this one were skipped, because the other log of a failover pair has them.
 	AfterPartner bool
 
 	At      Position // in the stream; zero in direct delivery
@@ -90,7 +91,7 @@ type Message struct {
 // Reach is how far a run is accounted for: up to seq Last, of which its publisher dropped Dropped.
 type Reach struct{ Last, Dropped uint64 }
 
-// NewMessage is a message as it comes from NATS.
+// NewMessage converts a message received from NATS.
 func NewMessage(subject string, headers nats.Header, data []byte) Message {
 	m := Message{Subject: subject, Data: data}
 	m.Header, m.Batch = decode.Header(headers)
@@ -101,20 +102,20 @@ func NewMessage(subject string, headers nats.Header, data []byte) Message {
 	return m
 }
 
-// Stored reports whether the message stands in a stream.
+// Stored reports whether the message came from a stream.
 func (m *Message) Stored() bool { return m.At.Seq != 0 }
 
-// Resent reports whether the message comes again until it is committed: because its publisher waits for the
-// answer, or because the stream holds it. A heartbeat is followed by the next.
+// Resent reports whether the message is redelivered until it is committed, because its publisher waits for the acknowledgement
+// or the stream holds it. A heartbeat also counts, as the next one replaces it.
 func (m *Message) Resent() bool { return m.Stored() || m.Batch && (m.Reply != "" || len(m.Data) == 0) }
 
-// size is about what the message takes in memory.
+// size estimates the memory that the message takes.
 func (m *Message) size() int {
 	const itself = 384 // the struct, nats.go's message and its headers
 	return itself + len(m.Subject) + len(m.Reply) + len(m.Header) + cap(m.Data)
 }
 
-// An Answer goes to a publisher once its batch is committed.
+// An Answer is the reply that a publisher gets once its batch is committed.
 type Answer struct {
 	To   string
 	Text []byte

@@ -9,25 +9,25 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// stallAfter is how long reading or purging may make no progress before the collector is unhealthy. A cluster elects
-// a leader in less.
+// stallAfter is how long reading or purging may make no progress before the collector is unhealthy. It is longer than a
+// cluster's leader election.
 const stallAfter = 15 * time.Second
 
-// leastRoom is what a stream needs for the longest record, by default.
+// leastRoom is the space that the longest record needs, with the default limit.
 const leastRoom = 256 << 10
 
-// standstill notices that the stream does not move, whatever the cause. Owned by tend.
+// standstill detects a stalled stream, whatever the cause. Owned by purgeLoop.
 type standstill struct {
-	at     Position  // that was committed
-	moved  time.Time // when that last changed, or nothing was behind it
+	at     Position  // the last committed position
+	moved  time.Time // when that last changed, or there was no backlog
 	purged time.Time // when a round of purging last succeeded
-	first  uint64    // the seq behind what is purged
-	freed  time.Time // when that last changed, or there was room
+	first  uint64    // the first seq that is not purged
+	freed  time.Time // when that last changed, or the stream had free space
 
 	refusals refusals
 }
 
-// restart lets all periods begin now.
+// restart resets all timers.
 func (s *standstill) restart() {
 	now := time.Now()
 	s.moved, s.purged, s.freed = now, now, now
@@ -73,7 +73,7 @@ func (s *Stream) checkProgress(ctx context.Context, purging error) {
 	}
 }
 
-// nothingAfter reports whether all that follows a seq is deleted or on others' subjects.
+// nothingAfter reports whether every message after seq is deleted or on another subject.
 func (s *Stream) nothingAfter(ctx context.Context, seq uint64) bool {
 	c, err := s.consumer(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: seq + 1})
 	if err != nil {

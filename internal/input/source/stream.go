@@ -19,108 +19,108 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
-// A Stream is stream delivery: JetStream stores the batches and acknowledges them to the publishers, and the collector
-// reads them from its own position. Two goroutines work from Start to Stop:
+// A Stream is the Source of stream delivery: JetStream stores the batches and acknowledges them to the publishers, and the
+// collector reads them from its own position. Two goroutines run from Start to Stop:
 //
-//	run   reads the stream into the queue (read.go), from where the last reading ended
-//	tend  deletes from the stream what the log files hold (free.go)
+//	run        reads the stream into the queue, from where the last read ended (read.go)
+//	purgeLoop  purges the messages that the log files hold (free.go)
 type Stream struct {
 	StreamOptions
 	nc     *nats.Conn
 	js     jetstream.JetStream
-	config jetstream.StreamConfig // of the stream that we would make
+	config jetstream.StreamConfig // of the stream that we would create
 	queue  *Queue
 	stamp  func(*Message) // nil without partitions
 
-	freeAfter int           // bytes committed behind which tend does not wait for its time
-	committed chan struct{} // holds a token when so many were
+	freeAfter int           // committed bytes that trigger an early purge
+	committed chan struct{} // wakes purgeLoop when freeAfter is reached
 	tasks     tasks
-	aged      time.Time // when tend last looked for messages that are too old to be kept
+	aged      time.Time // when purgeLoop last checked the age of retained messages
 	marks     marks
 	holds     holds
 	still     standstill
-	unchecked bool // direct delivery began without an answer from JetStream
+	unchecked bool // direct delivery started without a reply from JetStream
 
 	freeSpace func(dir string) (uint64, error)
-	started   bool // once; a failover collector starts again with each turn
+	started   bool // Start has succeeded; a failover collector calls it again with each takeover
 
 	// Owned by run.
 	locator streams.Locator
 	sized   bool // this start has set the stream's limit
 
 	mu sync.Mutex
-	// reading goes up when the position changes other than by reading on: the writer went back, or the stream is not the
-	// one that was read before. Messages carry the reading that they are of.
+	// reading is a generation counter. It increases when the position jumps: the writer rolled back, or the stream was
+	// replaced. Each message carries the generation in which it was read.
 	reading     int
-	began       Position           // at the start
+	began       Position           // the position at the start
 	at          Position           // of the last message in the queue, or before it
 	done        Position           // of the last message committed
 	purgedEnd   span               // the newest messages, if they were purged unread; done never gets past them
-	replaced    time.Time          // when the stream was last found to be another
-	placed      bool               // at and done are known to be of the stream as it is now
+	replaced    time.Time          // when the stream was last found to have been replaced
+	placed      bool               // at and done are known to refer to the current stream
 	skipped     bool               // the next message follows those of a partner
-	interrupt   context.CancelFunc // ends the reading under way
+	interrupt   context.CancelFunc // cancels the current read
 	bytes       int                // committed since the last token
 	info        *jetstream.StreamInfo
 	trouble     error                              // why the stream cannot be read now
-	listed      map[string]*jetstream.ConsumerInfo // by consumers; replaced, never changed
+	listed      map[string]*jetstream.ConsumerInfo // the last result of consumers; replaced, never modified
 	stuck       error                              // see checkProgress
-	badSettings string                             // to the stream's settings, as far as reported
+	badSettings string                             // the last reason that reportSettings saw
 }
 
-// A span is the seqs behind after, up to last.
+// A span is the seqs greater than after, up to and including last.
 type span struct{ after, last uint64 }
 
-// StreamOptions say which stream, and what the collector has for it.
+// StreamOptions select and configure the stream, and hold the collector's callbacks.
 type StreamOptions struct {
 	Name, Prefix string
-	Apps         []string      // that are taken; none: all
-	MaxBytes     int64         // of a stream that we make
+	Apps         []string      // the apps to receive; empty means all
+	MaxBytes     int64         // of a stream that we create
 	Compression  string        // likewise: "none" or "s2"
 	Replicas     int           // likewise
 	Duplicates   time.Duration // likewise; 0: the server's default
 	OnDisk       int           // streams that share Dir's disk, whose free space then caps MaxBytes; 0: no cap
 	Domain       string        // of JetStream; "": the connected server's
 	Keep         Keep
-	Forget       time.Duration // how long another collector of the stream may be gone before room is no longer kept for it
+	Forget       time.Duration // how long the stream retains messages for another collector that is gone
 	Dir          string        // the log directory
 	Failover     bool          // collectors take turns on the stream: see failover.go
 
-	// Synced is the last position of which no power cut takes the records from the log files.
+	// Synced returns the position up to which the log files survive a power cut.
 	Synced func() Position
-	// Report says in the log itself that records may be missing. Fields are pairs of key and value.
+	// Report writes an error record into the log, to warn that records may be missing. Fields are pairs of key and value.
 	Report func(msg string, fields ...any)
-	// Gap is called when messages may have left the stream unread, before what follows them is delivered; missed is 0 when
-	// their number is not known. It may be nil.
+	// Gap is called when messages may have been removed from the stream unread, before later ones are delivered. missed is 0 if
+	// their number is unknown. Gap may be nil.
 	Gap func(missed uint64, reason string)
 	// Diagnostics must not be nil.
 	Diagnostics *slog.Logger
 }
 
-// Stats are the numbers of the stream. What the server knows is about a second old.
+// Stats describes the stream. Values from the server are about a second old.
 type Stats struct {
 	Name      string
 	Created   time.Time
 	Committed uint64 // seq up to which the log holds everything
 	Last      uint64 // seq of the stream's last message
 
-	Pending      uint64 // messages that the log does not hold yet; with others' subjects in the stream, at most
-	PendingBytes uint64 // about
-	Messages     uint64 // in the stream, with what is kept for analysts
+	Pending      uint64 // messages not in the log yet; an upper bound if the stream has other subjects too
+	PendingBytes uint64 // an estimate
+	Messages     uint64 // in the stream, including those retained for readers
 	Bytes        uint64
-	MaxBytes     uint64 // room for them; 0: the stream has no limit of its own
+	MaxBytes     uint64 // the size limit; 0 if the stream has none
 
-	Room    uint64 // bytes left; 0 with no bound
-	Trouble string // why nothing can be read at present; "": all is well
+	Room    uint64 // bytes left; 0 without a limit
+	Trouble string // why the stream cannot be read; "" if it can
 }
 
-// apiRoot begins the subjects of the JetStream API in every domain.
+// apiRoot is the prefix of the JetStream API's subjects in every domain.
 const apiRoot = "$JS."
 
-// requestTimeout is how long the server may take for an answer.
+// requestTimeout is how long to wait for the server's reply.
 const requestTimeout = 5 * time.Second
 
-// NewStream makes a source that reads a stream.
+// NewStream returns a source that reads a stream.
 func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
 	js, err := streams.Client(nc, o.Domain)
 	if err != nil {
@@ -171,7 +171,7 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 		s.Diagnostics.Warn("the stream's inactive_threshold deletes the position of a durable consumer or standby collector that is away for longer",
 			"stream", s.Name, "inactive_threshold", limit)
 	}
-	// Remember an unused stream now. Then place notices if it is deleted before we read the first message.
+	// Record the identity of an unused stream, so that place notices if it is deleted before we read the first message.
 	if at.Stream == "" && s.info.State.LastSeq == 0 {
 		s.startAt(Position{Stream: s.Name, Created: s.info.Created})
 	}
@@ -186,7 +186,7 @@ func (s *Stream) startAt(at Position) {
 	s.began, s.at, s.done = at, at, at
 }
 
-// open waits until the stream is there, with the settings that it should have.
+// open waits until the stream exists with the right settings, and writes our mark.
 func (s *Stream) open(ctx context.Context) error {
 	err := untilReady(ctx, s.nc, apiRoot, func(ctx context.Context) error {
 		info, err := s.find(ctx)
@@ -202,7 +202,7 @@ func (s *Stream) open(ctx context.Context) error {
 	return nil
 }
 
-// find looks for the stream, makes it when there is none, and refuses settings that could lose records.
+// find looks up the stream, creates it if it is missing, and refuses settings that could lose records.
 func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -218,7 +218,7 @@ func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
 	}
 	var by readers
 	if err == nil {
-		// With another prefix or other apps than before, our stream goes on with those. What it holds is read all the same.
+		// If the prefix or the apps have changed, our stream gets the new subjects. Its backlog is still read.
 		if c := st.CachedInfo().Config; streams.Partitioned(c) && s.stamp != nil {
 			by.ours = true // its name is claimed
 		} else if isMade(c) && !isClosed(c) && !slices.Equal(c.Subjects, s.config.Subjects) {
@@ -244,8 +244,9 @@ func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
 	return info, s.refuse(info.Config, s.config)
 }
 
-// create makes a stream. One that begins with messages was made over the directory of a stream whose meta files the
-// server could not read. The server keeps those files, and would lose the stream again at each start; an update rewrites them.
+// create creates a stream. If the new stream already has messages, it was created over the directory of a stream whose meta
+// files the server could not read. The server keeps those files, and would lose the stream again at each start. An update
+// rewrites them.
 func (s *Stream) create(ctx context.Context, c jetstream.StreamConfig) (jetstream.Stream, error) {
 	st, err := s.js.CreateStream(ctx, c)
 	if err == nil && st.CachedInfo().State.LastSeq > 0 {
@@ -256,7 +257,7 @@ func (s *Stream) create(ctx context.Context, c jetstream.StreamConfig) (jetstrea
 	return st, err
 }
 
-// apply creates or updates the stream. Where the server limits the duplicate window to less than ours, its limit holds.
+// apply creates or updates the stream. If the server allows only a shorter duplicate window than ours, its limit applies.
 func (s *Stream) apply(ctx context.Context, c jetstream.StreamConfig, call func(context.Context, jetstream.StreamConfig) (jetstream.Stream, error)) (jetstream.Stream, error) {
 	st, err := call(ctx, c)
 	if apiCode(err) != 0 && strings.Contains(err.Error(), "duplicates window") {
@@ -266,7 +267,7 @@ func (s *Stream) apply(ctx context.Context, c jetstream.StreamConfig, call func(
 	return st, err
 }
 
-// api is a subject of the JetStream API.
+// api returns the subject of a JetStream API request.
 func (s *Stream) api(request string) string {
 	if s.Domain != "" {
 		return "$JS." + s.Domain + ".API." + request
@@ -312,12 +313,12 @@ func (s *Stream) Stop(context.Context) error {
 	return nil
 }
 
-// Flush implements Source: the server has answered the publishers.
+// Flush implements Source. It has nothing to do, because the server acknowledges the batches.
 func (s *Stream) Flush(context.Context) error { return nil }
 
 // CatchUp implements Source.
 func (s *Stream) CatchUp(ctx context.Context) error {
-	var end *jetstream.StreamInfo // as it was when the reading began
+	var end *jetstream.StreamInfo // the stream's state when the current read began
 	for reading := -1; ; {
 		s.mu.Lock()
 		done, placed, now := s.done, s.placed, s.reading
@@ -342,21 +343,21 @@ func (s *Stream) CatchUp(ctx context.Context) error {
 	}
 }
 
-// setTrouble keeps why nothing can be read, nil when all is well, and logs it when it changes.
+// setTrouble records why the stream cannot be read, or nil if it can, and logs each change.
 func (s *Stream) setTrouble(err error) {
 	s.mu.Lock()
 	before := s.trouble
 	s.trouble = err
 	s.mu.Unlock()
 	switch {
-	case err != nil && s.nc.IsConnected() && (before == nil || before.Error() != err.Error()): // the connection's own troubles are logged elsewhere
+	case err != nil && s.nc.IsConnected() && (before == nil || before.Error() != err.Error()): // connection errors are logged elsewhere
 		s.Diagnostics.Warn("cannot read the stream", "stream", s.Name, "error", err)
 	case err == nil && before != nil:
 		s.Diagnostics.Info("reading the stream", "stream", s.Name)
 	}
 }
 
-// reportSettings reports, once, that the stream was given settings that could lose records. It is read all the same.
+// reportSettings reports, once, that the stream was changed to settings that could lose records. Reading continues.
 func (s *Stream) reportSettings(err error) {
 	reason := ""
 	var refused *RefusedError
