@@ -85,7 +85,7 @@ func (d *Dir) noteAudit() error {
 // checkEvery is how often Check is called.
 const checkEvery = time.Second
 
-// recordSynced tells the journal what the last sync reached, if no commit has. A start that finds it so need not look at what was
+// recordSynced records in the journal what the last sync reached, if no commit has. The next start then need not check what was
 // committed before.
 func (d *Dir) recordSynced(now time.Time) error {
 	if len(d.h.Later) > 0 || d.last <= d.journal.recorded {

@@ -10,25 +10,26 @@ import (
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
-// What a commit states is stored in the journal as it is.
+// The journal stores these parts of a commit unchanged.
 type (
 	Run      = journal.Run
 	RunState = journal.RunState
 	Position = journal.Position
 )
 
-// Commit is what a commit states besides the appended bytes. All values are absolute. Nothing of it is kept.
+// Commit is the state that is committed together with the appended bytes. All values are absolute, not deltas. Dir.Commit
+// retains none of it.
 type Commit struct {
 	Runs     []RunState
-	Position *Position        // nil: as before
-	History  *verdict.History // likewise
-	Settled  []string         // runs that leave RolledBack; only together with History
+	Position *Position        // nil: unchanged
+	History  *verdict.History // nil: unchanged
+	Settled  []string         // runs to remove from RolledBack; only together with History
 }
 
-// Commit writes what was appended since the last Commit, all of it or nothing. When it returns nil that survives the process; with
-// FSYNC=always it is on the disk. Files that are due are rotated before.
+// Commit atomically writes everything appended since the last Commit. Once it returns nil, the data survives a crash of the
+// process; with FSYNC=always it is also on disk. Files that are due for rotation are rotated first.
 //
-// After an error nothing of the commit counts, and Recover must follow.
+// After an error no part of the commit counts, and the caller must call Recover.
 func (d *Dir) Commit(c Commit) error {
 	defer d.Discard()
 	if d.failed != nil {
@@ -41,7 +42,7 @@ func (d *Dir) Commit(c Commit) error {
 	return err
 }
 
-// errMoved: somebody else renamed or deleted a file while we wrote to it.
+// errMoved means that another process renamed or deleted a file while we wrote to it.
 var errMoved = errors.New("a log file was renamed while it was written")
 
 func (d *Dir) commit(c Commit) error {
@@ -103,9 +104,9 @@ func (d *Dir) commit(c Commit) error {
 		size += int64(len(f.lines))
 	}
 	if err := d.committed(size, len(e.Staged) > 0); err != nil {
-		return err // so it is taken back: the caller commits it again
+		return err // the commit is rolled back, and the caller retries it
 	}
-	d.last = min(e.N, d.journal.n) // the journal may be a new one by now
+	d.last = min(e.N, d.journal.n) // the journal may have been replaced meanwhile
 	for i, f := range d.touched {
 		f.committed(append(e.Files[i:i+1:i+1], e.Staged...))
 	}
@@ -115,16 +116,16 @@ func (d *Dir) commit(c Commit) error {
 	return nil
 }
 
-// pause is how old the journal's last synced entry may be when more is written. By that recovery tells a journal that is older than the files from
-// one whose last lines a power cut took.
+// maxJournalLag is how old the journal's last synced entry may be when more is written. Recovery uses this bound to distinguish
+// a stale journal from one that lost its last lines in a power cut.
 const maxJournalLag = 30 * time.Second
 
-// appendTime adds an entry that says nothing but the time, and how far the disk is.
+// appendTime appends an entry that holds only the time and the last synced entry's number.
 func (d *Dir) appendTime(now time.Time) error {
 	return d.journal.append(&journal.Entry{Time: now.UTC().Truncate(time.Second)}, d.h.Synced)
 }
 
-// committed follows the policy once everything is written.
+// committed applies the sync policy once everything is written, and replaces the journal if it is full.
 func (d *Dir) committed(size int64, staged bool) error {
 	if d.since.IsZero() {
 		d.since = time.Now()
@@ -144,7 +145,7 @@ func (d *Dir) committed(size int64, staged bool) error {
 	return nil
 }
 
-// prepare brings the files into place that are to be written.
+// prepare opens or rotates the files that are about to be written.
 func (d *Dir) prepare(now time.Time) error {
 	var rotate, begin []*File
 	for _, f := range d.touched {
@@ -166,11 +167,11 @@ func (d *Dir) prepare(now time.Time) error {
 			return err
 		}
 	}
-	// A file that was taken as it is may be full already.
+	// An existing file that was just adopted may already be due for rotation.
 	return d.change(slices.DeleteFunc(begin, func(f *File) bool { return !f.due(now) || !f.mayRotate() }), nil)
 }
 
-// Discard forgets what was appended since the last Commit.
+// Discard drops everything appended since the last Commit.
 func (d *Dir) Discard() {
 	for _, f := range d.touched {
 		f.lines = f.lines[:0]
@@ -186,6 +187,6 @@ func (d *Dir) Discard() {
 	}
 }
 
-// keptBuffers is how much memory the files' buffers may keep from one commit to the next. A file that gets much would grow a new one
-// for each commit otherwise, which is a third of the work.
+// keptBuffers is how much memory the files' buffers may keep between commits. Without reuse a busy file would grow a new buffer
+// for each commit, which is a third of the work.
 const keptBuffers = 32 << 20

@@ -38,5 +38,5 @@
 // This works because only appends happen between two syncs. Whatever else there is to do with files (a new one, a rotation, a new
 // journal) syncs everything first (change.go).
 //
-// A journal that is missing, damaged, older than the files or of another version is made anew from the log files (rebuild.go).
+// A journal that is missing, damaged, older than the files or of another version is rebuilt from the log files (rebuild.go).
 package logdir

@@ -18,11 +18,12 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// rebuild makes the table of runs from the log files when the journal cannot be trusted: the files win. Every line of a JSON file says its
-// run and seq, so the highest one found is how far the run is. Files in subdirectories, rotated and compressed ones are read too.
+// rebuild reconstructs the run table from the log files when the journal is missing, damaged or stale. Every line of a JSON
+// file has its run and seq, so the highest seq found is the run's progress. Rotated and compressed files are read too, and so
+// are subdirectories.
 //
-// What the journal says of the runs still counts where it knows more than the files, from which retention may have
-// taken a run's last lines. The files themselves are taken as they are when something is written to them.
+// The journal's state of a run is kept where it is ahead of the files, because retention may have deleted the run's last lines.
+// Each file is adopted as it is by the next write to it.
 func (d *Dir) rebuild(ctx context.Context) error {
 	damaged := d.h.Damage != errNoJournal
 	if damaged {
@@ -69,8 +70,8 @@ func (d *Dir) rebuild(ctx context.Context) error {
 	return nil
 }
 
-// closeActiveFiles closes the active files, so that they are taken as they are. The catalog still says what must be there,
-// unless the log has gone on without it: then retention may have, too.
+// closeActiveFiles marks the active files as closed, so that they are adopted as they are. The catalog still lists the files
+// that must exist, unless the log has rotated beyond it: retention may then have deleted files too.
 func (d *Dir) closeActiveFiles() error {
 	s, l := d.h.Base, d.listing()
 	for _, name := range s.Paths() {
@@ -88,7 +89,7 @@ func (d *Dir) closeActiveFiles() error {
 	return nil
 }
 
-// notOurs reports whether an error shows that we cannot have written there, as in a volume's lost+found.
+// notOurs reports whether an error shows that we cannot have written to a path, such as a volume's lost+found.
 func notOurs(err error) bool {
 	return errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist)
 }
@@ -99,14 +100,15 @@ type reader struct {
 	last  map[string]uint64
 	lines *layout.Lines
 
-	staged []journal.File    // hidden files that readAll has passed over: Path, Gen, and the size in To
+	staged []journal.File    // hidden files that readAll has skipped: Path, Gen, and the size in To
 	least  map[string]uint64 // if not nil, gets the lowest seq of each run
 }
 
-// settleStaged leaves no hidden file that the journal does not know. Once its records were resent, a later rebuild would adopt it.
+// settleStaged adopts or removes every hidden file that the journal does not list. Otherwise a later rebuild would adopt it
+// after its records were resent.
 func (r *reader) settleStaged(ctx context.Context) error {
 	if len(r.dir.h.Base.Staged) > 0 {
-		return nil // for recoverStaged
+		return nil // recoverStaged handles them
 	}
 	if err := r.adoptStaged(ctx); err != nil {
 		return err
@@ -119,8 +121,9 @@ func (r *reader) settleStaged(ctx context.Context) error {
 	return nil
 }
 
-// adoptStaged finishes a commit that was interrupted behind step 1 of stage.go, and whose entry is gone. It shows by a record of
-// the hidden files that another log file has: that record is not sent again, so the hidden files are its log's only copy.
+// adoptStaged finishes a commit that was interrupted after step 1 of stage.go, and whose journal entry is gone. The sign of
+// that is a record in the hidden files that another log file also has. Such a record is not resent, so the hidden files are the
+// only copy for their log.
 func (r *reader) adoptStaged(ctx context.Context) error {
 	d := r.dir
 	hidden := &reader{dir: d, lines: r.lines, last: map[string]uint64{}, least: map[string]uint64{}}
@@ -130,7 +133,7 @@ func (r *reader) adoptStaged(ctx context.Context) error {
 		if highest, err := d.listing().highest(st.Path); err != nil {
 			return err
 		} else if st.Gen <= highest {
-			continue // of an older commit, which did not count
+			continue // left by an older commit that was rolled back
 		}
 		if _, err := hidden.readRuns(ctx, stagedName(st), st.To); err != nil {
 			return err
@@ -154,7 +157,7 @@ func (r *reader) adoptStaged(ctx context.Context) error {
 	return nil
 }
 
-// readAll reads the files of a directory and those below it, and returns in how many of them there were records.
+// readAll reads the files of a directory recursively, and returns how many of them contain records.
 func (r *reader) readAll(ctx context.Context, dir string) (files int, err error) {
 	d := r.dir
 	names, err := d.root.List(dir)
@@ -204,7 +207,7 @@ func (r *reader) readAll(ctx context.Context, dir string) (files int, err error)
 	return files, nil
 }
 
-// readRuns adds what one file has. A file that does not begin with one of our lines is left.
+// readRuns adds the runs of one file. It skips a file that does not begin with one of our lines.
 func (r *reader) readRuns(ctx context.Context, name string, size int64) (found bool, err error) {
 	h, err := r.dir.root.Open(name, os.O_RDONLY)
 	if err != nil {

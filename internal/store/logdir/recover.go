@@ -13,28 +13,28 @@ import (
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
-// found is a file of the journal, and what is there of it.
+// found pairs a file's state in the journal with what is on disk.
 type found struct {
-	st   journal.File // the last that counts
-	name string       // what it is called now; empty: it is gone, or somebody changed it, and nothing is expected of it
+	st   journal.File // its state in the last valid commit
+	name string       // its current name; empty if it is gone or another process changed it, and then it is not checked
 	info filesystem.Info
-	safe int64 // up to here it is on the disk for certain
-	ours int64 // up to here an interrupted commit may have left something
+	safe int64 // bytes up to here are known to be synced
+	ours int64 // an interrupted commit may have written up to here
 }
 
-// A recovery brings the files to the last commit of a history up to which all bytes are there. It is the one way back after a
-// kill, a power cut, a full disk and a failed sync. Doing it twice, or again after it was interrupted, leads to the same end.
+// A recovery restores the files to the last commit up to which all bytes are present. The same procedure handles a kill, a
+// power cut, a full disk and a failed sync. It is idempotent, even if it is interrupted.
 type recovery struct {
 	dir   *Dir
 	h     *journal.History
 	files map[string]*found
-	n     int // so many of the later commits count
+	n     int // how many commits of h.Later are valid
 }
 
-// inspect finds out what is there. It changes nothing.
+// inspect compares the files with the journal, and finds the last valid commit. It changes nothing.
 func (d *Dir) inspect(h *journal.History) (*recovery, error) {
 	r := &recovery{dir: d, h: h, files: map[string]*found{}}
-	next := map[string]journal.File{} // what the first later commit says of each file
+	next := map[string]journal.File{} // each file's state in the first later commit that has it
 	for _, e := range slices.Backward(h.Later) {
 		for _, st := range e.Files {
 			next[st.Path] = st
@@ -50,7 +50,7 @@ func (d *Dir) inspect(h *journal.History) (*recovery, error) {
 	}
 	for r.n < len(h.Later) {
 		if d.last > 0 && h.Later[r.n].N > d.last {
-			break // it has just failed, and counts in no case
+			break // this commit has just failed, so it never counts
 		}
 		if whole, err := r.whole(h.Later[r.n]); err != nil {
 			return nil, err
@@ -79,7 +79,7 @@ func (d *Dir) inspect(h *journal.History) (*recovery, error) {
 	return r, nil
 }
 
-// whole reports whether all bytes of a commit are there. What somebody has changed or taken away is not held against it.
+// whole reports whether all bytes of a commit are present. It ignores files that another process has changed or removed.
 func (r *recovery) whole(e *journal.Entry) (bool, error) {
 	for _, st := range e.Files {
 		f := r.files[st.Path]
@@ -93,15 +93,15 @@ func (r *recovery) whole(e *journal.Entry) (bool, error) {
 	return true, nil
 }
 
-// stale is why the journal must be older than the files, or nil. A journal that is whole covers every record, but for those
-// whose entry a power cut took, and then its last entry is not much older than they are.
+// stale returns why the journal must be older than the files, or nil. A current journal covers every record, except those whose
+// entry was lost in a power cut. In that case its last entry is not much older than those records.
 func (r *recovery) stale() error {
 	noPowerCut := r.noPowerCut()
 	if noPowerCut && r.h.Unreadable {
 		return errors.New("some of its lines cannot be read")
 	}
 	if noPowerCut && r.n < len(r.h.Later) {
-		// All commits were written to their end but for the last, which a kill may have interrupted.
+		// Every commit was written completely, except perhaps the last, which a kill may have interrupted.
 		written := len(r.h.Later)
 		if r.torn(r.h.Later[written-1]) {
 			written--
@@ -118,7 +118,7 @@ func (r *recovery) stale() error {
 			return fmt.Errorf("%s has not the bytes that the journal says", f.st.Path)
 		}
 		if f.info.Size > f.ours && !r.h.Binary && (noPowerCut || f.info.ModTime.Sub(r.h.Last) > 2*maxJournalLag) {
-			// Of a text file nothing can be said: what is behind its end is kept aside.
+			// Only a JSON file can show that the journal is stale. The extra bytes of a text file are kept aside.
 			if json, err := r.dir.hasRecordAt(f.name, f.st.From); err != nil {
 				return err
 			} else if more, err := r.dir.hasRecordAt(f.name, f.ours); err != nil {
@@ -136,7 +136,7 @@ func (r *recovery) stale() error {
 	return nil
 }
 
-// lastGen is the newest generation of a file that the commits which count have written.
+// lastGen returns the newest generation of a file that the valid commits have written.
 func (r *recovery) lastGen(st journal.File) uint64 {
 	staged := slices.Clone(r.h.Base.Staged[st.Path])
 	for _, e := range r.h.Later[:r.n] {
@@ -150,14 +150,14 @@ func (r *recovery) lastGen(st journal.File) uint64 {
 	return st.Gen
 }
 
-// noPowerCut reports whether everything that was written before is there: the system has run ever since.
+// noPowerCut reports whether the system has not rebooted since the journal was written, so that no write can have been lost.
 func (r *recovery) noPowerCut() bool {
 	return r.dir.opts.FS.SameBoot(r.dir.path, r.h.Boot)
 }
 
-// torn reports whether a commit that is not whole is as a kill leaves it: some of its bytes were never written, or are cut off already.
-// Otherwise somebody has changed a file since, and the others are not cut for that. A file that was written much later holds other
-// commits: the journal is from a backup that was made behind a kill.
+// torn reports whether an incomplete commit looks like the result of a kill: some of its bytes were never written, or are
+// already truncated. Otherwise another process has changed a file since, which is no reason to truncate the others. A file that
+// was modified much later holds other commits: the journal is from a backup taken after a kill.
 func (r *recovery) torn(e *journal.Entry) bool {
 	short := false
 	for _, st := range e.Files {
@@ -173,8 +173,8 @@ func (r *recovery) torn(e *journal.Entry) bool {
 	return short
 }
 
-// apply cuts the files to what counts, and brings that to the disk. With again, it is written once more before: the kernel may have
-// given up writing it after a sync that failed, and a further sync would say nothing of it.
+// apply truncates the files to the last valid commit, and syncs them. With again, it first rewrites the unsynced bytes: after a
+// failed sync the kernel may have given up writing them, and another sync would not report that.
 func (r *recovery) apply(again bool) error {
 	for _, path := range slices.Sorted(maps.Keys(r.files)) {
 		f := r.files[path]
@@ -193,17 +193,17 @@ func (r *recovery) apply(again bool) error {
 	r.reportRollback(r.h.Later[r.n:])
 	r.h.Later = nil
 	for path, st := range r.h.Base.Files {
-		if f := r.files[path]; f == nil || f.name != path { // rotated, renamed, gone or changed: it begins anew when something is written
+		if f := r.files[path]; f == nil || f.name != path { // rotated, renamed, gone or changed: the next write reopens it
 			r.h.Base.Close(path)
 		} else {
-			st.Inode = f.info.ID.Inode // a restored backup has others
+			st.Inode = f.info.ID.Inode // a restored backup has different inodes
 			r.h.Base.Files[path] = st
 		}
 	}
 	return nil
 }
 
-// settle cuts one file, and brings to the disk what is committed of it.
+// settle truncates one file, and syncs its committed bytes.
 func (r *recovery) settle(f *found, again bool) error {
 	h, err := r.dir.root.Open(f.name, os.O_RDWR)
 	if err != nil {
@@ -228,7 +228,7 @@ func (r *recovery) settle(f *found, again bool) error {
 	return h.Sync()
 }
 
-// rewrite writes a part of a file over itself.
+// rewrite reads a range of a file and writes it back in place.
 func rewrite(h filesystem.Handle, from, to int64) error {
 	p := make([]byte, min(to-from, 1<<20))
 	for from < to {
@@ -244,8 +244,9 @@ func rewrite(h filesystem.Handle, from, to int64) error {
 	return nil
 }
 
-// reportRollback tells of commits that are taken back although they may have been acknowledged: after a power cut with FSYNC by interval, or
-// when somebody has damaged the files since. One that an error or a kill interrupted was not, and what it had comes again.
+// reportRollback reports commits that are rolled back although they may have been acknowledged. That happens after a power cut
+// with an FSYNC interval, or if another process has damaged the files. A commit that an error or a kill interrupted was never
+// acknowledged, so its records are resent.
 func (r *recovery) reportRollback(back []*journal.Entry) {
 	var records uint64
 	newest := journal.NewState()
@@ -261,14 +262,14 @@ func (r *recovery) reportRollback(back []*journal.Entry) {
 		}
 	}
 	if records > 0 {
-		// What was not acknowledged is resent, and a stream keeps what is not synced.
+		// Unacknowledged records are resent, and a stream retains the messages that are not synced.
 		comeAgain := r.dir.opts.Sync == Always || r.dir.opts.Sync != Never && newest.Position.Seq > 0
 		r.dir.opts.Report(Event{Kind: WentBack, Missing: !comeAgain, Path: r.dir.path, Detail: fmt.Sprintf(
 			"%d records of %d runs are taken back, and lost if they were acknowledged", records, len(newest.Runs))})
 	}
 }
 
-// holds reports whether a file has the bytes that st says.
+// holds reports whether a file contains the bytes that st describes.
 func (d *Dir) holds(name string, size int64, st journal.File) (bool, error) {
 	if size < st.To || st.From == st.To {
 		return size >= st.To, nil
