@@ -32,21 +32,33 @@ func TestReferenceIsCurrent(t *testing.T) {
 	}
 }
 
-// reference renders docs/reference/settings.md.
-func reference() string {
-	var b strings.Builder
-	b.WriteString(`# Settings
+// head is the hand-written part of the page, with ^ for a backquote.
+const head = `# Settings
 
 <!-- Generated from internal/config/settings by "go generate ./internal/config/settings". -->
 
-Every setting is an environment variable. All but secrets are also flags of the commands that read them. The flag wins over the variable, the
-variable over the default. Set but empty means not set. ` + "`collector config`" + ` shows what applies, and where it comes from.
+Every setting is an environment variable. All but the secrets are also flags of the commands that read them. A flag overrides the variable, and the
+variable overrides the default. An empty variable counts as not set.
 
-All problems are reported at once, with exit code 2, and nothing is started. A misspelt ` + "`LOGBRAID_`" + ` variable is one of them for the
-collector and the embedded command. For a worker it is a warning, since a newer master may have set it. Commands that read the log ignore it.
+^logbraid config^ shows a collector's settings, and where each comes from:
 
-Sizes are written ` + "`4096`, `256KiB`, `100MiB` or `1GiB`; durations `500ms`, `5s`, `15m`, `24h`, `7d` or `2w`" + `.
-`)
+^^^console
+$ LOGBRAID_FSYNC=always logbraid config --dir /var/log/etl | grep -E '_(DIR|PREFIX|FSYNC) ' | tr -s ' '
+LOGBRAID_DIR /var/log/etl --dir
+LOGBRAID_PREFIX logs default
+LOGBRAID_FSYNC always LOGBRAID_FSYNC
+^^^
+
+Write sizes as ^4096^, ^256KiB^, ^100MiB^ or ^1GiB^, and durations as ^500ms^, ^5s^, ^15m^, ^24h^, ^7d^ or ^2w^. [Limits](limits.md) has their ranges.
+
+If settings are invalid, a command reports all the problems at once, starts nothing, and exits with 2. An unknown ^LOGBRAID_^ variable is such a problem for
+^logbraid collect^, ^run^ and ^demo^. A worker only warns about it, since a newer master may have set it. Commands that read the log ignore it.
+`
+
+// reference renders docs/reference/settings.md.
+func reference() string {
+	var b strings.Builder
+	b.WriteString(strings.ReplaceAll(head, "^", "`"))
 	code := func(text string) string {
 		if text == "" {
 			return ""
