@@ -1,0 +1,113 @@
+// Package listing reads the fenced listings of a page of the manual, so that a test can run them. A listing is chosen by its
+// content, so that a page can be rearranged.
+package listing
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// A Page is a Markdown file.
+type Page struct {
+	t        testing.TB
+	path     string
+	listings []Listing
+}
+
+// A Listing is one fenced block.
+type Listing struct{ Language, Text string }
+
+// A Step is a command, and the output that the page shows for it.
+type Step struct{ Command, Output string }
+
+// Read reads a page.
+func Read(t testing.TB, path string) Page {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := Page{t: t, path: path}
+	for _, m := range regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```").FindAllStringSubmatch(string(text), -1) {
+		p.listings = append(p.listings, Listing{m[1], m[2]})
+	}
+	return p
+}
+
+// With returns the listing that contains text. It fails the test unless there is exactly one.
+func (p Page) With(text string) Listing {
+	p.t.Helper()
+	var found []Listing
+	for _, l := range p.listings {
+		if strings.Contains(l.Text, text) {
+			found = append(found, l)
+		}
+	}
+	if len(found) != 1 {
+		p.t.Fatalf("%s has %d listings with %q, want one", p.path, len(found), text)
+	}
+	return found[0]
+}
+
+// Steps splits a listing into commands. In a console listing, a command begins with "$ " and continues after a backslash; other
+// lines are its output. In any other listing, a step ends with each line that starts a background process.
+func (l Listing) Steps() []Step {
+	var steps []Step
+	continued := false
+	for line := range strings.Lines(l.Text) {
+		command, prompt := strings.CutPrefix(line, "$ ")
+		switch last := len(steps) - 1; {
+		case continued:
+			steps[last].Command += line
+		case prompt || l.Language != "console" || last < 0:
+			steps = append(steps, Step{Command: command})
+		default:
+			steps[last].Output += line
+			continue
+		}
+		if l.Language == "console" {
+			continued = strings.HasSuffix(line, "\\\n")
+		} else {
+			continued = !Background(line)
+		}
+	}
+	return steps
+}
+
+// Background reports whether a command starts a background process.
+func Background(command string) bool {
+	return strings.HasSuffix(command, " &\n") || strings.HasSuffix(command, "=$!\n")
+}
+
+// Script returns the commands, without prompts and output.
+func (l Listing) Script() (text string) {
+	for _, s := range l.Steps() {
+		text += s.Command
+	}
+	return text
+}
+
+// Output returns the output that the listing shows.
+func (l Listing) Output() (text string) {
+	for _, s := range l.Steps() {
+		text += s.Output
+	}
+	return text
+}
+
+// Matches reports whether output is what a page shows, apart from timestamps. "..." matches any text within a line, and a line
+// of only "..." any number of lines.
+func Matches(shown, output string) bool {
+	timestamp := regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:\d\d[\d:.,]*Z?`)
+	pattern := ""
+	for line := range strings.Lines(timestamp.ReplaceAllString(shown, "TIME")) {
+		if line == "...\n" {
+			pattern += `(?:.*\n)*`
+		} else {
+			pattern += strings.ReplaceAll(regexp.QuoteMeta(line), `\.\.\.`, `.*`)
+		}
+	}
+	return regexp.MustCompile(`^` + pattern + `\s*$`).MatchString(timestamp.ReplaceAllString(output, "TIME") + "\n")
+}
