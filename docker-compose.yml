@@ -4,12 +4,13 @@
 #   docker compose logs --follow collector      the one log, in order per worker; as files in the volume "logs"
 #   docker compose exec collector logbraid page     the address of the status page
 #   docker compose --profile analyst up -d      error rates beside it, and an alert: docker compose logs --follow analyst
-#   docker compose down                         add --volumes to forget everything
+#   docker compose --profile analyst down       add --volumes to delete the log too
 #
 # Every service runs as a user of its own, not root, on a read-only root file system. Each NATS user has a password of its own,
-# made at the first start, in a file on a volume that only this user's service and the server have. docs/guides/deploy.md has
-# more. A worker's records are acknowledged when the server has them on disk (LOGBRAID_DELIVERY=stream, the default here), or when
+# made at the first start, in a file on a volume that only this user's service and the server have.
+# A worker's records are acknowledged when the server has them on disk (LOGBRAID_DELIVERY=stream, the default here), or when
 # the collector has written them (direct). This file is for Compose v2, and for docker-compose 1.29.
+# See docs/guides/deploy.md#docker-compose
 
 x-service: &service
   restart: unless-stopped
@@ -87,7 +88,7 @@ services:
         file:///var/log/logbraid/app.log?rotate=100MiB&keep=10&compress=zstd
         console://stdout
       LOGBRAID_HTTP: 0.0.0.0:9464
-      # With OTLP_LISTEN=0.0.0.0:4318 in .env, other services send OTLP to http://collector:4318: docs/guides/opentelemetry.md
+      # With OTLP_LISTEN=0.0.0.0:4318 in .env, other services send OTLP to http://collector:4318: docs/guides/opentelemetry.md#in-compose
       LOGBRAID_OTLP_LISTEN: ${OTLP_LISTEN:-}
       LOGBRAID_OTLP_NATS_USER: otlp
       LOGBRAID_OTLP_NATS_PASSWORD_FILE: /run/otlp/password

@@ -1,4 +1,4 @@
-# The collector. docs/guides/deploy.md tells how to use it.
+# The collector. See docs/guides/deploy.md#run-logbraid-on-kubernetes
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [collector.yaml]

@@ -15,7 +15,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -100,6 +99,7 @@ func (p *project) test(port int) {
 	if logs := p.do("logs", "--no-color", "--tail", "100", "collector"); !strings.Contains(logs, "round priced") {
 		p.t.Errorf("docker compose logs collector shows no record:\n%.2000s", logs)
 	}
+	p.copyLog()
 	p.silent()
 	p.do("stop", "worker")
 	harness.Until(p.t, "the ends of all runs", func() bool { return p.ended() == runs })
@@ -117,8 +117,7 @@ func (p *project) disturb() {
 	p.do("start", "collector")
 	p.progress(3)
 
-	p.do("run", "--rm", "-T", "passwords", "rotate")
-	p.do("restart", "nats")
+	p.shell(guide(p.t).With("passwords rotate").Text)
 	p.progress(3)
 
 	// The next replica that starts finds what the killed one has left.
@@ -135,7 +134,7 @@ func (p *project) disturb() {
 // fromHost is a worker outside of Compose, at the published port.
 func (p *project) fromHost(port int) {
 	p.t.Helper()
-	password := p.do("run", "--rm", "-T", "--entrypoint", "cat", "passwords", "/run/secrets/w1/password")
+	password := p.shell(guide(p.t).With("/run/secrets/w1/password").Text)
 	w1 := harness.StartWorker(p.t, "w1", harness.WorkerSpec{Ledger: p.ledgers, Records: 500},
 		harness.PlainEnv(fmt.Sprintf("nats://127.0.0.1:%d", port), "w1",
 			"LOGBRAID_NATS_USER=w1", "LOGBRAID_NATS_PASSWORD="+password, "LOGBRAID_NATS_INBOX=_INBOX.w1"))
@@ -147,11 +146,10 @@ func (p *project) fromHost(port int) {
 // oldBuilder is the engine's own: it is always there, and asks no registry for what has a name here.
 const oldBuilder = "DOCKER_BUILDKIT=0"
 
-// exec builds the how-to's wrapper for programs that only print, as the page says, and runs it with a new volume for its buffer.
+// exec builds the guide's wrapper for programs that only print, as the page says, and runs it with a new volume for its buffer.
 func (p *project) exec() {
 	p.t.Helper()
-	build := regexp.MustCompile("(?m)^docker build .*").FindString(howTo(p.t))
-	if _, err := execute(p.dir, []string{oldBuilder}, nil, "sh", "-c", build); err != nil {
+	if _, err := execute(p.dir, []string{oldBuilder}, nil, "sh", "-c", tagCollector(p.t)); err != nil {
 		p.t.Fatal(err)
 	}
 	image, volume := p.name+"_job", p.name+"_job"
@@ -206,26 +204,6 @@ func (p *project) describe(image string) string {
 		text += fmt.Sprintf("\n%s %d:%d %o", path, h.Uid, h.Gid, h.Mode)
 	}
 	return text
-}
-
-// howTo is the text of docs/guides/deploy.md.
-func howTo(t *testing.T) string {
-	t.Helper()
-	page, err := os.ReadFile("../../docs/guides/deploy.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(page)
-}
-
-// wrapper is the Dockerfile that the page shows.
-func wrapper(t *testing.T) string {
-	t.Helper()
-	m := regexp.MustCompile("(?s)```dockerfile\n(.*?)```").FindStringSubmatch(howTo(t))
-	if m == nil {
-		t.Fatal("docs/guides/deploy.md shows no Dockerfile")
-	}
-	return m[1]
 }
 
 // image is one of the project's own, whichever way this Compose names them.

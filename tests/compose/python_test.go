@@ -20,7 +20,7 @@ import (
 	"github.com/logbraid/logbraid/tests/long"
 )
 
-// The how-to's Python service, from its listings. It is stopped while the server is away, and then killed.
+// The guide's Python service, from its listings. It is stopped while the server is away, and then killed.
 func TestPythonService(t *testing.T) {
 	long.Full(t) // it builds images
 	if err := exec.Command("docker", "version").Run(); err != nil {
@@ -30,30 +30,24 @@ func TestPythonService(t *testing.T) {
 	if len(commands) == 0 {
 		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
 	}
-	_, section, _ := strings.Cut(howTo(t), "## A Python worker")
-	listing := func(language string) string {
-		return regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(section)[1]
-	}
+	files := pythonFiles(t)
 	standIns(t)
-	pythonStandIn(t, strings.Fields(listing("dockerfile"))[1])
+	pythonStandIn(t, strings.Fields(files["pricer/Dockerfile"])[1])
 	p := &project{
 		t: t, name: fmt.Sprintf("lbtest%08x", rand.Uint32()), dir: buildContext(t), compose: commands[slices.Max(slices.Collect(maps.Keys(commands)))],
 		env: []string{fmt.Sprintf("NATS_PORT=%d", freeport.Get(t)), fmt.Sprintf("METRICS_PORT=%d", freeport.Get(t)), oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0"},
 	}
-	for name, language := range map[string]string{"pricer/main.py": "python", "pricer/Dockerfile": "dockerfile", "docker-compose.override.yml": "yaml"} {
+	for name, text := range files {
 		path := filepath.Join(p.dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(path, []byte(listing(language)), 0o644); err != nil {
+		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 	t.Cleanup(p.remove)
-	script := strings.ReplaceAll(listing("sh"), "docker compose", strings.Join(p.compose, " ")+" --project-name "+p.name)
-	if _, err := execute(p.dir, p.env, nil, "sh", "-ec", script); err != nil {
-		t.Fatal(err)
-	}
+	p.shell(startPython(t))
 	pricer, collector := p.containers("pricer")[0], p.containers("collector")[0]
 	trials := func(text string) []string { return regexp.MustCompile(`trial \d+ priced`).FindAllString(text, -1) }
 	log := func() string { return docker(t, "exec", collector, "logbraid", "logs", "--json") }

@@ -25,7 +25,7 @@ import (
 // label marks the stand-ins, and by inheritance all that is built from them.
 const label = "logbraid.test"
 
-// standIns makes an image under each name that the Dockerfile or the how-to's builds from and that is not on this machine: no registry
+// standIns makes an image under each name that the Dockerfile or the guide's builds from and that is not on this machine: no registry
 // is asked. It takes them away at the end of the test.
 //
 //	the Go image   programs that are built already, and a "go build" that copies them; in the long run the toolchain that runs this test
