@@ -3,12 +3,12 @@ package faults
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/listing"
 	"github.com/logbraid/logbraid/tests/long"
 )
 
@@ -149,40 +149,36 @@ func TestJoinAsDocumented(t *testing.T) {
 	h[0].ip("address", "add", "10.0.0.5/24", "dev", "from0")
 	dir, home := t.TempDir(), t.TempDir()
 	for name, script := range map[string]string{
-		"ssh":  `cd; exec ip netns exec ` + h[1].name + ` env -i HOME="$HOME" PATH="$PATH" PYTHONPATH="$PYTHONPATH" sh -c "$2"`,
-		"srun": `LOGBRAID_WORKER=task0 "$@" && LOGBRAID_WORKER=task1 ip netns exec ` + h[1].name + ` "$@"`,
-		"job":  "cat",
-		"task": "echo done",
+		"ssh":      `cd; exec ip netns exec ` + h[1].name + ` env -i HOME="$HOME" PATH="$PATH" PYTHONPATH="$PYTHONPATH" sh -c "$2"`,
+		"srun":     `LOGBRAID_WORKER=task0 "$@" && LOGBRAID_WORKER=task1 ip netns exec ` + h[1].name + ` "$@"`,
+		"pipeline": "cat",
+		"task":     "echo done",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+script+"\n"), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}
-	page, err := os.ReadFile("../../docs/guides/several-machines.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	script := regexp.MustCompile("(?s)```python\n(.*?)```").FindSubmatch(page)[1]
-	if err := os.WriteFile(filepath.Join(home, "load.py"), script, 0o600); err != nil {
+	page := listing.Read(t, "../../docs/guides/several-machines.md")
+	if err := os.WriteFile(filepath.Join(home, "load.py"), []byte(page.With("def load(").Text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	env := append(pythonEnv(t), "HOME="+home, "XDG_STATE_HOME=", "PATH="+dir+":"+filepath.Dir(harness.Program(t, "collector"))+":"+os.Getenv("PATH"))
-	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1)
-	run := func(block []string) *harness.Process { return h[0].start(env, "sh", "-ec", "cd "+dir+"\n"+block[1]) }
-	master, logs := run(blocks[0]), filepath.Join(dir, "logs")
-	joinToken(t, logs)
-	second := run(blocks[1])
-	if second.WaitOK(); !strings.Contains(second.Stdout(), "hello from node2") {
-		t.Errorf("the record of the other machine is not shown:\n%s", second.Output())
+	run := func(with string) *harness.Process {
+		return h[0].start(env, "sh", "-ec", "exec 2>&1; cd \"$0\"\n"+page.With(with).Script(), dir)
 	}
-	if third := run(blocks[2]); third.Wait() != 0 || !strings.Contains(third.Stdout(), "table loaded") {
-		t.Errorf("the record of the Python worker is not shown:\n%s", third.Output())
+	master, logs := run("./pipeline"), filepath.Join(dir, "logs")
+	joinToken(t, logs)
+	hostname, _ := os.Hostname() // both namespaces have this one
+	for _, with := range []string{"echo hello from node2", "python3 load.py", "--revoke"} {
+		p := run(with)
+		if p.WaitOK(); !listing.Matches(strings.ReplaceAll(page.With(with).Output(), "[node2]", "["+hostname+"]"), p.Stdout()) {
+			t.Errorf("the page shows\n%sbut the output is\n%s", page.With(with).Text, p.Stdout())
+		}
 	}
 	master.CloseInput()
 	master.WaitOK()
-	for _, block := range blocks[3:] {
-		run(block).WaitOK()
-	}
+	run("-- srun logbraid exec").WaitOK()
+	run("export LOGBRAID_JOIN=").WaitOK()
 	if n := timesLogged(t, logs, "done"); n != 4 {
 		t.Errorf("%d of 4 tasks have logged", n)
 	}
