@@ -5,14 +5,14 @@ package auth
 import (
 	"os"
 	"os/exec"
-	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/listing"
 )
 
-// What the last section of docs/guides/own-nats.md shows, by the real nats command.
+// The listings of docs/guides/own-nats.md#the-nats-command, run with the real nats command.
 func TestNATSCommand(t *testing.T) {
 	if _, err := exec.LookPath("nats"); err != nil {
 		t.Skip("there is no nats command")
@@ -26,15 +26,8 @@ func TestNATSCommand(t *testing.T) {
 		Env: append([]string{"LOGBRAID_NATS_URL=" + server.URL}, user("w1", w1Password)...),
 	})
 
-	page, err := os.ReadFile("../../docs/guides/own-nats.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(page), "## The nats command")
-	script := "set -ex\n"
-	for _, listing := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, -1) {
-		script += listing[1]
-	}
+	page := listing.Read(t, "../../docs/guides/own-nats.md")
+	script := "set -ex\n" + page.With("nats service ls").Text + page.With("nats server check connection").Text + page.With("nats server ls").Text
 	script = strings.NewReplacer("nats://127.0.0.1:4222", server.URL, "NATS_PASSWORD=...", "NATS_PASSWORD="+operatorPassword).Replace(script)
 	cmd := exec.Command("bash", "-c", script)
 	cmd.Env = append(os.Environ(), "HOME="+t.TempDir(), "NATS_USER=operator", "NATS_PASSWORD="+operatorPassword)
