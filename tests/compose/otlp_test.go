@@ -11,6 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/freeport"
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/listing"
 	"github.com/logbraid/logbraid/tests/long"
 )
 
@@ -38,10 +39,15 @@ func TestOTLPInput(t *testing.T) {
 			t.Cleanup(p.remove)
 			p.do("up", "--detach", "--build", "collector")
 			p.healthy("collector", 1)
-			token := strings.TrimSpace(p.do("exec", "-T", "collector", "logbraid", "otlp-env", "--token"))
+			write := listing.Read(t, "../../docs/guides/opentelemetry.md").With("> otlp.env").Text
+			variables := strings.Fields(p.shell(write + `. ./otlp.env; echo "$OTEL_EXPORTER_OTLP_LOGS_ENDPOINT" "${OTEL_EXPORTER_OTLP_LOGS_HEADERS#*%20}"`))
+			if len(variables) != 2 {
+				t.Fatalf("otlp.env has %q", variables)
+			}
+			endpoint, token := variables[0], variables[1]
 			const request = `{"resourceLogs":[{"scopeLogs":[{"logRecords":[{"body":{"stringValue":"sent as OTLP"}}]}]}]}`
 			p.do("exec", "-T", "nats", "wget", "-qO-", "--header", "Authorization: Bearer "+token, "--header", "Content-Type: application/json",
-				"--post-data", request, "http://collector:4318/v1/logs")
+				"--post-data", request, endpoint)
 			harness.Until(t, "the record", func() bool { return strings.Contains(p.printed("collector"), "sent as OTLP") })
 		})
 	}

@@ -21,6 +21,7 @@ import (
 	exporter "github.com/logbraid/logbraid/internal/handler/otlp"
 	"github.com/logbraid/logbraid/tests/freeport"
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/listing"
 	"github.com/logbraid/logbraid/tests/long"
 )
 
@@ -28,7 +29,7 @@ const token = "a-token-for-the-tests"
 
 func loopback(t testing.TB) string { return fmt.Sprint("127.0.0.1:", freeport.Get(t)) }
 
-// The how-to's agent sends a file and syslog, while our collector is killed and its disk fills up. The agent keeps what is
+// The guide's agent sends a file and syslog, while our collector is killed and its disk fills up. The agent keeps what is
 // not answered with success, and never sends the rest again.
 func TestInputFromTheAgent(t *testing.T) {
 	long.Only(t)
@@ -36,12 +37,12 @@ func TestInputFromTheAgent(t *testing.T) {
 	if err := harness.CanMount(); err != nil {
 		t.Skip(err)
 	}
-	page, _ := os.ReadFile("../../docs/guides/opentelemetry.md")
+	agent := listing.Read(t, "../../docs/guides/opentelemetry.md").With("file_log/docker").Text
 	harness.Both(t, func(t *testing.T, delivery string) {
 		disk, home, input, syslog := harness.MountTmpfs(t, 128<<20), t.TempDir(), loopback(t), loopback(t)
 		config := strings.NewReplacer("/var/log/app", home, "/var/lib/docker/containers", home, "/var/lib/otelcol", home+"/state", "127.0.0.1:5514", syslog,
 			"127.0.0.1:4318", input, "max_elapsed_time: 0", "max_elapsed_time: 0, initial_interval: 100ms", "service:", "service:\n  telemetry: {metrics: {level: none}}",
-		).Replace(string(regexp.MustCompile("(?s)```yaml\n(.*?)```").FindSubmatch(page)[1]))
+		).Replace(agent)
 		if err := os.Mkdir(home+"/c1", 0o700); err != nil {
 			t.Fatal(err)
 		}
