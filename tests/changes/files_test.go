@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/listing"
 	"github.com/logbraid/logbraid/tests/natsserver"
 )
 
@@ -118,27 +119,23 @@ func TestRealLogrotate(t *testing.T) {
 	}
 }
 
-func TestVerifyPages(t *testing.T) {
+// The listings of docs/guides/operate.md that verify a log and accept a loss, with their output and exit codes.
+func TestVerifyAsDocumented(t *testing.T) {
 	t.Parallel()
-	varying := regexp.MustCompile(`\d+ records|by .*? UTC`)
-	lastLine := func(text string) string {
-		text = strings.TrimSpace(text)
-		return varying.ReplaceAllString(text[strings.LastIndexByte(text, '\n')+1:], "...")
-	}
+	page, dir := listing.Read(t, "../../docs/guides/operate.md"), t.TempDir()
 	path := filepath.Dir(harness.Program(t, "logbraid")) + ":" + os.Getenv("PATH")
-	for _, name := range []string{"verify.md", "accept.md"} {
-		page, err := os.ReadFile("../../docs/how-to/" + name)
-		listings := regexp.MustCompile("(?s)```sh\n(.*?)```\n\n```\n(.*?)```").FindAllStringSubmatch(string(page), -1)
-		if len(listings) != 2 {
-			t.Fatal(name, len(listings), "listings", err)
-		}
-		dir := t.TempDir()
-		for i, code := range []int{0, 3} {
-			sh := exec.Command("sh", "-ec", listings[i][1])
-			sh.Dir, sh.Env = dir, []string{"PATH=" + path, "HOME=" + dir}
-			if out, _ := sh.Output(); sh.ProcessState.ExitCode() != code || lastLine(string(out)) != lastLine(listings[i][2]) {
-				t.Errorf("%s%v:\n%s", listings[i][1], sh.ProcessState, out)
-			}
+	// How many records fit into a file depends on the host's name, and so do the table's column widths.
+	varying := regexp.MustCompile(`\S+@\S+|\w{10}-\w{10}|\d\d+| +`)
+	for _, step := range []struct {
+		with string
+		code int
+	}{{"seq 4000", 0}, {"rm logs/app.jsonl.000005", 3}, {"verify --accept", 0}, {"findings accepted", 0}, {"rm logs/app.jsonl.000004", 3}} {
+		l := page.With(step.with)
+		sh := exec.Command("sh", "-ec", l.Script())
+		sh.Dir, sh.Env = dir, []string{"PATH=" + path, "HOME=" + dir}
+		out, _ := sh.CombinedOutput()
+		if sh.ProcessState.ExitCode() != step.code || !listing.Matches(varying.ReplaceAllString(l.Output(), "_"), varying.ReplaceAllString(string(out), "_")) {
+			t.Errorf("%s%v:\n%s", l.Text, sh.ProcessState, out)
 		}
 	}
 }
