@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/long"
 )
 
-// TestCapacity measures the costs behind the model in docs/guides/several-machines.md. It asserts only that every record arrives.
+// TestCapacity measures the costs behind the model in docs/internals/performance.md#capacity-model. It asserts only that every record arrives.
 func TestCapacity(t *testing.T) {
 	long.Only(t)
 	for _, setUp := range [][2]string{{"direct", "1"}, {"stream", "1"}, {"stream", "3"}} {
