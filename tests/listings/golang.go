@@ -1,0 +1,121 @@
+package listings
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+const ours = "github.com/logbraid/logbraid/pkg/"
+
+// packages are what a fragment may use without an import.
+var packages = []string{
+	"context", "errors", "fmt", "io", "log", "log/slog", "os", "os/exec", "runtime/debug", "time",
+	"github.com/sirupsen/logrus", "go.uber.org/zap", "go.uber.org/zap/zapcore", "github.com/rs/zerolog",
+	ours + "collector", ours + "consumer", ours + "embedded", ours + "publisher", ours + "record",
+}
+
+// A Frame turns a fragment, which is a list of statements, into a program.
+type Frame struct {
+	Setup string // statements before a fragment that does not match Own
+	Own   string // a regular expression for fragments that do their own setup
+	Decls string // declarations that fragments can refer to
+}
+
+// program returns the source of a main package. A fragment becomes the body of a function that has ctx and returns an error.
+func (f Frame) program(code string) string {
+	if regexp.MustCompile(`(?m)^package main$`).MatchString(code) {
+		return code
+	}
+	for _, name := range []string{"cfg", "err"} { // a fragment need not use these
+		if regexp.MustCompile(`(?m)^` + name + `\s+:=`).MatchString(code) {
+			code += "_ = " + name + "\n"
+		}
+	}
+	code = "{\n" + code + "}\n"
+	if !regexp.MustCompile(f.Own).MatchString(code) {
+		code = f.Setup + "\n" + code
+	}
+	code = "func main() {\nif err := run(context.Background()); err != nil {\npanic(err)\n}\n}\n" +
+		"func run(ctx context.Context) error {\n" + code + "return nil\n}\n" + f.Decls
+	bare := regexp.MustCompile(`//.*`).ReplaceAllString(code, "")
+	source := "package main\n"
+	for _, path := range packages {
+		name := path[strings.LastIndex(path, "/")+1:]
+		declared := regexp.MustCompile(`(?m)^\s*` + name + `\s+:=`).MatchString(bare) // log := pub.Logger("etl")
+		if !declared && regexp.MustCompile(`\b`+name+`\.[A-Z]`).MatchString(bare) {
+			source += fmt.Sprintf("import %q\n", path)
+		}
+	}
+	return source + code
+}
+
+// Build compiles the Go blocks into one program named etl, since linking each by itself would take minutes. The program runs
+// the block whose index is in the variable LISTING. Imports are resolved in the module of the calling test.
+func (f Frame) Build(t testing.TB, blocks []Block) string {
+	t.Helper()
+	dir, overlay := t.TempDir(), map[string]string{}
+	write := func(name, text string) string {
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	here, err := exec.Command("go", "list", "-find").Output()
+	if err != nil {
+		t.Fatal("go list:", err)
+	}
+	var imports, cases string
+	for i, b := range blocks {
+		if b.Lang != "go" {
+			continue
+		}
+		name := fmt.Sprint("listing", i)
+		source := strings.NewReplacer("package main\n", "package "+name+"\n", "func main()", "func Main()").Replace(f.program(b.Text))
+		overlay["etl/"+name+"/main.go"] = write(name+".go", source)
+		imports += fmt.Sprintf("import %q\n", strings.TrimSpace(string(here))+"/etl/"+name)
+		cases += fmt.Sprintf("case \"%d\":\n%s.Main()\n", i, name)
+	}
+	overlay["etl/main.go"] = write("main.go", "package main\nimport \"os\"\n"+imports+"func main() {\nswitch os.Getenv(\"LISTING\") {\n"+cases+"}\n}\n")
+	list, err := json.Marshal(map[string]any{"Replace": overlay})
+	if err != nil {
+		t.Fatal(err)
+	}
+	program := filepath.Join(dir, "etl")
+	cmd := exec.Command("go", "build", "-ldflags=-w", "-overlay", write("overlay.json", string(list)), "-o", program, "./etl")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0") // as go vet has compiled what they import, in CI
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return program
+}
+
+// RunGo runs each Go block as ./etl in an empty directory. The block after it shows the result: a console block has its own
+// commands, and a text block has the records of the app after the command start. There, "go build" does nothing.
+func (s Shell) RunGo(blocks []Block, f Frame, start string) {
+	s.T.Helper()
+	program := f.Build(s.T, blocks)
+	for i, b := range blocks {
+		if b.Lang != "go" {
+			continue
+		}
+		one := Shell{s.T, s.T.TempDir(), append([]string{fmt.Sprint("LISTING=", i)}, s.Env...), s.StandIns + "\ngo() { [ $1 = build ]; }"}
+		if err := os.Symlink(program, filepath.Join(one.Dir, "etl")); err != nil {
+			s.T.Fatal(err)
+		}
+		switch {
+		case i+1 == len(blocks) || blocks[i+1].Lang == "go":
+			s.T.Errorf("no output is shown for:\n%s", b.Text)
+		case blocks[i+1].Lang == "text":
+			one.Check(start+" >/dev/null 2>&1; logbraid logs --app etl", blocks[i+1].Text)
+		default:
+			one.Run(blocks[i+1])
+		}
+	}
+}
