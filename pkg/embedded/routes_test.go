@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/tests/needs"
 )
 
-// nats-server's imports register these routes on the default mux. The package comment, the embedding page and SECURITY.md
+// nats-server's imports register these routes on the default mux. The package comment, the guide and SECURITY.md
 // warn of that; if the routes go away, so should the warnings.
 var debugRoutes = []string{"/debug/pprof/", "/debug/pprof/cmdline", "/debug/pprof/heap", "/debug/vars"}
 

@@ -3,36 +3,64 @@
 package programs
 
 import (
-	"os"
 	"os/exec"
-	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/listings"
+	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/needs"
 )
 
-// The Python listings of each page run in their order, as plain scripts. The first logs orders with their fields.
-func TestListings(t *testing.T) {
-	t.Parallel()
-	for page, orders := range map[string]int{"docs/guides/python.md": 100, "python/README.md": 1} {
-		t.Run(page, func(t *testing.T) {
-			j := newScript(t)
-			text, err := os.ReadFile("../../" + page)
-			j.equal("read", err, nil)
-			for i, listing := range regexp.MustCompile("(?s)```python\n(.*?)```").FindAllSubmatch(text, -1) {
-				if strings.HasPrefix(string(listing[1]), "import pandas") {
-					continue // TestPandasKeepsIDsExact runs it
-				}
-				if strings.HasPrefix(string(listing[1]), "from loguru") && exec.Command(j.python("sys"), "-c", "import loguru").Run() != nil {
-					continue
-				}
-				p := j.script(string(listing[1]))
-				j.equal(p.Stderr(), strings.Contains(p.Stderr(), "logbraid: ") || strings.Contains(p.Stderr(), "Warning"), false)
-				if log := j.log(); i == 0 {
-					j.equal("records", len(log), orders)
-					j.equal(log[0].String(), log[0].has(`"logger":"orders","msg":"order placed","id":`), true)
-				}
-			}
-			j.equal("a secret in the log", strings.Contains(j.read("logs/app.jsonl"), "s3cret"), false)
-		})
+func (j *job) listings() listings.Shell { return listings.Shell{T: j.T, Dir: j.dir, Env: j.env} }
+
+// Each script of the guide is followed by the commands that run it, and their output.
+func TestPythonGuide(t *testing.T) {
+	long.Costly(t)
+	j := newScript(t)
+	sh := j.listings()
+	sh.Env = append(sh.Env, "PYTHON="+j.python("sys"))
+	sh.StandIns = `python3() { command "$PYTHON" "$@"; }`
+	for pair := range slices.Chunk(listings.Read(t, "../../docs/guides/python.md"), 2) {
+		if slices.ContainsFunc([]string{"loguru", "pandas"}, func(module string) bool {
+			return strings.Contains(pair[0].Text, module) && exec.Command(j.python("sys"), "-c", "import "+module).Run() != nil
+		}) {
+			t.Logf("%s needs a module that is not installed", pair[0].File())
+			continue
+		}
+		sh.Run(pair[0])
+		sh.Run(pair[1])
 	}
+	j.equal("orders", len(j.log().with("order placed")), 100)
+	j.equal("a secret in the log", strings.Contains(j.read("logs/app.jsonl"), "s3cret"), false)
+}
+
+// The Python listings of the module's README run as plain scripts. The first logs an order with its fields.
+func TestModuleReadme(t *testing.T) {
+	j := newScript(t)
+	for _, b := range listings.Read(t, "../../python/README.md") {
+		if b.Lang == "python" {
+			j.equal("stderr", j.script(b.Text).Stderr(), "")
+		}
+	}
+	log := j.log().with("order placed")
+	j.equal("records", len(log), 1)
+	j.equal(log[0].String(), log[0].has(`"logger":"orders","msg":"order placed","id":`), true)
+}
+
+func TestGoMasterGuide(t *testing.T) {
+	long.Costly(t)
+	needs.Program(t, "go")
+	sh := newScript(t).listings()
+	sh.Env = append(sh.Env, "LOGBRAID_FSYNC=") // embedded.Start would warn that it ignores the variable
+	sh.RunGo(listings.Read(t, "../../docs/guides/go-master.md"), listings.Frame{
+		Own: `m, err :=`,
+		Setup: `m, err := embedded.FromEnv(ctx)
+if err != nil {
+	return err
+}
+defer m.Close(ctx)
+slog.SetDefault(slog.New(publisher.Default().SlogHandler()))`,
+	}, "./etl")
 }

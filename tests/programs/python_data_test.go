@@ -129,12 +129,12 @@ print("end")
 	j.equal("output", p.Stdout()+p.Stderr(), "1 2 3 end")
 }
 
-// The listing of the how-to, over records of which one has no ID.
+// The listing of the guide, over records of which one has no ID.
 func TestPandasKeepsIDsExact(t *testing.T) {
 	j := newScript(t)
 	page, err := os.ReadFile("../../docs/guides/python.md")
 	j.equal("read", err, nil)
-	listing := regexp.MustCompile("(?s)```python\n(import pandas\n.*?)```").FindSubmatch(page)
+	listing := regexp.MustCompile("(?s)```python\n# table.py\n(.*?)print").FindSubmatch(page)
 	j.equal("the page has the listing", listing != nil, true)
 	output := j.pandasScript(`
 import logbraid, logging
