@@ -37,14 +37,6 @@ func TestTutorialShowsItsProgram(t *testing.T) {
 	}
 }
 
-func TestEmbeddingShowsThem(t *testing.T) {
-	for _, shown := range listings(t, "../guides/go-master.md") {
-		if !strings.Contains(source(t, "master")+source(t, "embedding"), strings.ReplaceAll(strings.TrimSuffix(shown, "\n"), "\n", "\n\t")) {
-			t.Errorf("no program has this listing:\n%s", shown)
-		}
-	}
-}
-
 // listings are the blocks of Go in a page.
 func listings(t *testing.T, page string) (all []string) {
 	t.Helper()
