@@ -6,12 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -19,6 +21,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
 )
 
 // tradingJob logs like the demo into dir/logs. Trial n has a trade that gains n in n bars, and one that loses 0.5 in 100+n.
@@ -60,132 +63,339 @@ func repositoryFile(t *testing.T, path string) string {
 	return string(text)
 }
 
-// startListing runs a script in a directory that has the collector. The system's Python has the system's pandas.
+// startListing runs a script in a directory that has the collector.
 func startListing(t *testing.T, dir, script string) *harness.Process {
 	return harness.Start(t, harness.Command{Name: "sh", Args: []string{"sh", "-c", `PATH=$PWD:/usr/bin:$PATH; ` + script}, Dir: dir, Env: []string{asProgram + "=1"}})
 }
 
-// Every listed command that ends by itself gives the right answer beside a running job.
-func TestErrorsPageAndAnalyticsListings(t *testing.T) {
-	t.Parallel()
+// A manualShell runs the listings of a page in order, as its reader would.
+//
+// A command in a console block must print what the page shows below it: "..." matches any lines, and "^C" ends a command that does
+// not exit. A command in an sh block must print what its entry in answers matches.
+type manualShell struct {
+	t       *testing.T
+	dir     string
+	setup   string            // the cd and export commands so far
+	answers map[string]string // regular expressions, by a part of the command; one that ends in "^C" is for a command that does not exit
+	varying bool              // ignore times, IDs and column widths
+}
+
+var (
+	shellBlock   = regexp.MustCompile("(?ms)^```(sh|console)\n(.*?)^```")
+	shellCommand = regexp.MustCompile(`(?m)^(?:[^"\n]|"[^"]*")+`) // double quotes may span lines
+	shellPrompt  = regexp.MustCompile(`(?m)^\$ `)
+	varyingText  = regexp.MustCompile(`([\d-]+T)?\d\d:\d\d:[\d.]+Z?|\d\d-\d\d \d\d:\d\dZ|\b[A-Z2-7]{10,}\b|\b(\d+m)?[\d.]+m?s\b|pid=\d+|:\d+/|\d{9,}`)
+)
+
+// newManualShell has logbraid and the stand-ins that write adds on its PATH. The system's Python has the system's pandas.
+func newManualShell(t *testing.T, answers map[string]string) *manualShell {
 	dir := t.TempDir()
-	tradingJob(t, dir, 1, func() {})
-	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir + "/logs", HTTP: "127.0.0.1:0", Handlers: []string{"json://" + dir + "/logs/app.jsonl"}})
-	if err != nil {
+	if err := os.Symlink(harness.Program(t, "logbraid"), dir+"/logbraid"); err != nil {
 		t.Fatal(err)
 	}
-	defer m.Close(context.Background())
-	w, err1 := m.Publisher("w2")
-	exe, err2 := os.Executable()
-	if err := errors.Join(err1, err2, os.Symlink(exe, dir+"/collector"), os.Symlink(exe, dir+"/logbraid")); err != nil {
-		t.Fatal(err)
+	return &manualShell{t: t, dir: dir, setup: "exec 2>&1; PATH=$PWD:/usr/bin:$PATH\n", answers: answers}
+}
+
+func (sh *manualShell) write(name, text string) {
+	path := filepath.Join(sh.dir, name)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o700)); err != nil {
+		sh.t.Fatal(err)
 	}
-	w.Logger("orders").Error("disk full")
-	var id []string
-	harness.Until(t, "the error's group", func() bool {
-		_, stdout, _ := runProgram(t, dir, nil, "errors")
-		id = regexp.MustCompile(`(\w+) +ERROR orders disk full`).FindStringSubmatch(stdout)
-		return id != nil
-	})
-	answers := map[string]string{
-		"errors": `^COUNT.*\n.*disk full`,
-		"logs":   `^(.*gain=-0.5.*\n?){5}$`,
-		"query":  `^trial.*\n +6 +2 +5.5`,
-		"verify": `\bcomplete`,
-		"page":   `^http://logs.example.com:\d+/`,
-		"level":  `/w2 `,
-		"jobs":   `\n +1 .* ended .*\n +2 .* running `,
+}
+
+func (sh *manualShell) start(command string, env ...string) *harness.Process {
+	return harness.Start(sh.t, harness.Command{Name: command, Args: []string{"sh", "-c", sh.setup + command}, Dir: sh.dir, Env: env})
+}
+
+func (sh *manualShell) run(page string) {
+	blocks := shellBlock.FindAllStringSubmatch(page, -1)
+	if len(blocks) == 0 {
+		sh.t.Fatal("no listings in:\n", page)
 	}
-	_, analytics, _ := strings.Cut(repositoryFile(t, "README.md"), "## Analytics\n")
-	analytics, _, _ = strings.Cut(analytics, "\n## ")
-	pages := analytics + strings.ReplaceAll(repositoryFile(t, "docs/guides/errors.md"), "92b06e", id[1]) +
-		repositoryFile(t, "docs/guides/status-page.md")
-	endless, ran := regexp.MustCompile(`^\w+ (top|serve|run|collect|errors -f)\b`), map[string]bool{}
-	for _, listing := range regexp.MustCompile(`(?m)^(?:\$ )?((?:collector|logbraid) (\w+).*)`).FindAllStringSubmatch(pages, -1) {
-		if endless.MatchString(listing[1]) {
+	for _, block := range blocks {
+		if block[1] == "sh" {
+			for _, command := range shellCommand.FindAllString(block[2], -1) {
+				sh.check(command, sh.answer(command), func(text string) string { return text })
+			}
 			continue
 		}
-		p, want := startListing(t, dir, listing[1]), answers[listing[2]]
-		if strings.Contains(listing[1], " level reset") {
-			want = `^$`
-		} else if strings.Contains(listing[1], " --group ") {
-			want = `^\S+ ERROR orders\[w2\] disk full[^\n]*$`
+		for _, listing := range shellPrompt.Split(block[2], -1)[1:] {
+			command := shellCommand.FindString(listing)
+			shown, endless := strings.CutSuffix(listing[len(command)+1:], "^C\n")
+			want := "^" + strings.ReplaceAll(regexp.QuoteMeta(sh.mask(shown)), `\.\.\.`+"\n", `(.*\n)*`) + "$"
+			if endless {
+				want += "^C"
+			}
+			sh.check(command, want, sh.mask)
 		}
-		if code := p.Wait(); code != 0 || want == "" || !regexp.MustCompile(want).MatchString(p.Stdout()) {
-			t.Errorf("%s: exit code %d\n%s%s\nwant %s", listing[1], code, p.Stdout(), p.Stderr(), want)
-		}
-		ran[listing[2]] = true
-	}
-	if len(ran) != len(answers) {
-		t.Errorf("the pages list only %v", ran)
 	}
 }
 
-// Every command in the page gives the heading that the page shows, and the right answer for two small jobs.
-func TestQueryPageListings(t *testing.T) {
+func (sh *manualShell) answer(command string) string {
+	for part, want := range sh.answers {
+		if strings.Contains(command, part) {
+			return want
+		}
+	}
+	return "^$"
+}
+
+func (sh *manualShell) mask(text string) string {
+	if !sh.varying {
+		return text
+	}
+	return regexp.MustCompile(` +`).ReplaceAllString(varyingText.ReplaceAllString(text, "_"), " ")
+}
+
+func (sh *manualShell) check(command, want string, mask func(string) string) {
+	if strings.HasPrefix(command, "cd ") || strings.HasPrefix(command, "export ") {
+		sh.setup += command + "\n"
+		return
+	}
+	want, endless := strings.CutSuffix(want, "^C")
+	p := sh.start(command)
+	matches := func() bool {
+		return regexp.MustCompile(want).MatchString(mask(strings.TrimPrefix(p.Stdout()+"\n", "\n")))
+	}
+	if endless {
+		harness.Until(sh.t, command+" to print "+want, matches)
+		syscall.Kill(-p.Pid(), syscall.SIGKILL)
+		p.Wait()
+		return
+	}
+	wantCode := 0
+	if strings.Contains(want, "\\^\n") { // the mark below a syntax error
+		wantCode = 2
+	}
+	if code := p.Wait(); code != wantCode || !matches() {
+		sh.t.Errorf("%s: exit code %d\n%s\nwant %s", command, code, p.Stdout(), want)
+	}
+}
+
+// cutSection returns a page without one of its sections, and that section.
+func cutSection(t *testing.T, page, heading string) (rest, section string) {
+	before, after, found := strings.Cut(page, "\n## "+heading+"\n")
+	if !found {
+		t.Fatal("no section ", heading)
+	}
+	section, after, _ = strings.Cut(after, "\n## ")
+	return before + "\n## " + after, section
+}
+
+// sampleShell has a copy of the sample logs.
+func sampleShell(t *testing.T) *manualShell {
+	sh := newManualShell(t, nil)
+	for _, name := range []string{"docs/examples/questions/shop.log", "docs/examples/questions/access.log"} {
+		sh.write(name, repositoryFile(t, name))
+	}
+	return sh
+}
+
+// startJob starts a master of the app etl in the shell's log directory, and returns it with its worker w1.
+func (sh *manualShell) startJob() (*embedded.Master, *slog.Logger) {
+	m, err := embedded.Start(sh.t.Context(), embedded.Config{Dir: sh.dir + "/logs", App: "etl", Handlers: []string{"json://" + sh.dir + "/logs/app.jsonl"}})
+	if err != nil {
+		sh.t.Fatal(err)
+	}
+	sh.t.Cleanup(func() { m.Close(context.Background()) })
+	w, err := m.Publisher("w1")
+	if err != nil {
+		sh.t.Fatal(err)
+	}
+	return m, slog.New(w.SlogHandler())
+}
+
+func TestSearchPageListings(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	tradingJob(t, dir, 1, func() {})
-	firstJob, err1 := os.ReadFile(dir + "/logs/app.jsonl")
-	tradingJob(t, dir, 7, func() {})
-	exe, err2 := os.Executable()
-	if err := errors.Join(err1, err2, os.Symlink(exe, dir+"/logbraid"), os.Mkdir(dir+"/archive", 0o700), os.WriteFile(dir+"/archive/app.jsonl", firstJob, 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	answers := []struct{ name, want, needs string }{
-		{"best trials", `^12 2 11.5 11 2 10.5 .* 3 2 2.5$`, ""},
-		{"fields", `market string 24 =copper bars number 24 1, 101, 2 `, ""},
-		{"losing trades", `^12$`, ""},
-		{"CSV", `^(\d+,'=copper,-0.5 ?){12}$`, ""},
-		{"percentiles", `^w1,6,106 w7,12,112$`, ""},
-		{"errors per minute", `^2026-03-10T10:00:00Z 2 2026-03-10T10:01:00Z 1$`, ""},
-		{"jobs", `^1 \w+ \S+ ended \S+ 1 search .+ 2 \w+ \S+ ended \S+ 2 search .+$`, ""},
-		{"one job", `^error 1$`, ""},
-		{"what is new", `^1 [^E]* ERROR out of cash$`, ""},
-		{"two logs", `^43$`, ""},
-		{"DuckDB", `^10,39(.0)? 11,33(.0)?$`, "command -v duckdb"},
-		{"pandas", `^10,39.0 11,33.0$`, `test "$CI" = true && python3 -c 'import pandas'`},
-	}
-	listings := regexp.MustCompile(`(?m)^\$ ((?:[^"\n]|"[^"]*")+)\n([^$\x60\n]*)`).FindAllStringSubmatch(repositoryFile(t, "docs/guides/search.md"), -1)
-	if len(listings) != len(answers) {
-		t.Fatalf("%d commands in the page, %d answers", len(listings), len(answers))
-	}
-	for i, a := range answers {
-		t.Run(a.name, func(t *testing.T) {
-			if a.needs != "" && startListing(t, dir, a.needs).Wait() != 0 {
-				t.Skip("needs: " + a.needs)
-			}
-			p := startListing(t, dir, listings[i][1])
-			p.WaitOK()
-			heading, rows, _ := strings.Cut(p.Stdout(), "\n")
-			if shown := listings[i][2]; shown != "" && !slices.Equal(strings.Fields(heading), strings.Fields(shown)) ||
-				!regexp.MustCompile(a.want).MatchString(strings.Join(strings.Fields(rows), " ")) || p.Stderr() != "" {
-				t.Errorf("%s\n%s%swant %s", listings[i][1], p.Stdout(), p.Stderr(), a.want)
-			}
+	page, joins := cutSection(t, repositoryFile(t, "docs/guides/search.md"), "Joins: DuckDB and pandas")
+	page, remote := cutSection(t, page, "Read from another machine")
+	sh := sampleShell(t)
+	sh.write("kubectl", "#!/bin/sh\ncat \"$2.log\"\n")
+	blocks := shellBlock.FindAllString(page+repositoryFile(t, "docs/reference/query.md"), -1)
+	blocks[0], blocks[1] = blocks[1], blocks[0] // the page shows a result before its set-up
+	sh.run(strings.Join(blocks, "\n"))
+
+	t.Run("NATS", func(t *testing.T) {
+		sh := newManualShell(t, nil)
+		m, log := sh.startJob()
+		p := sh.start(strings.Replace(shellBlock.FindStringSubmatch(remote)[2], "nats://logs.example.com", m.URL(), 1), m.ReaderEnv()...)
+		harness.Until(t, "a warning over NATS", func() bool {
+			log.Info("loading")
+			log.Warn("disk full")
+			return strings.Contains(p.Stdout(), "[w1] disk full")
 		})
-	}
+		if strings.Contains(p.Stdout(), "loading") {
+			t.Error(p.Stdout())
+		}
+	})
+	listings := shellBlock.FindAllString(joins, -1)
+	t.Run("pandas", func(t *testing.T) {
+		long.Costly(t)
+		pandas := *sh
+		pandas.t = t
+		if pandas.start("python3 -c 'import pandas'").Wait() != 0 {
+			t.Skip("needs pandas")
+		}
+		pandas.run(listings[0])
+	})
+	t.Run("DuckDB", func(t *testing.T) {
+		sh := newManualShell(t, map[string]string{"duckdb": `^fast,gain\n10,39(.0)?\n11,33(.0)?\n$`})
+		if sh.start("command -v duckdb").Wait() != 0 {
+			t.Skip("needs duckdb")
+		}
+		tradingJob(t, sh.dir, 1, func() {})
+		tradingJob(t, sh.dir, 7, func() {})
+		sh.run(listings[1])
+	})
 }
 
-// Each everyday question gives exactly the answer that its page shows.
-func TestQuestionsPageListings(t *testing.T) {
+// The reference's examples of file formats are each a warning.
+func TestQueryReferenceFormats(t *testing.T) {
 	t.Parallel()
-	dir, page := t.TempDir(), repositoryFile(t, "docs/guides/search.md")
-	exe, err1 := os.Executable()
-	docs, err2 := filepath.Abs("../../../docs")
-	if err := errors.Join(err1, err2, os.Symlink(exe, dir+"/logbraid"), os.Symlink(docs, dir+"/docs")); err != nil {
+	_, lines, _ := strings.Cut(repositoryFile(t, "docs/reference/query.md"), "```text\n")
+	lines, _, _ = strings.Cut(lines, "```")
+	sh := newManualShell(t, nil)
+	sh.write("other.log", lines)
+	sh.check("logbraid query count --by level --csv other.log", "^level,count\nwarn,4\n$", sh.mask)
+}
+
+const syncScript = `import logging, sys
+logging.basicConfig(level=logging.INFO)
+log = logging.getLogger("sync")
+
+def save(order):
+    return order["qty"]
+
+for n in (17, 18):
+    log.warning("order %d has no address", n)
+log.info("saving orders")
+save({"qty": 1} if len(sys.argv) > 1 else {})
+`
+
+// pythonShell is for a costly, parallel test whose jobs are Python scripts.
+func pythonShell(t *testing.T, answers map[string]string) *manualShell {
+	long.Costly(t)
+	t.Parallel()
+	sh := newManualShell(t, answers)
+	if sh.start("command -v python3").Wait() != 0 {
+		t.Skip("needs python3")
+	}
+	sh.varying = true
+	return sh
+}
+
+func TestErrorsPageListings(t *testing.T) {
+	sh := pythonShell(t, map[string]string{
+		"errors --most": `^COUNT.*\n4 .* WARN sync order # has no address\n`,
+		"errors -f":     `^COUNT.*\n.* FATAL logbraid worker killed: SIGKILL\n^C`,
+		"--group":       `^(.* order 1[78] has no address.*\n){4}$`,
+		"--failed":      `^number.*\n +3 .* failed .*\n +4 .* killed .*\n$`,
+		"--app backup":  `^number.*\n +1 .* ok .*\n$`,
+		"logs --job 3":  `^.* collector started .*\n(.*\n)+.* job ended .*exit_status=1\n$`,
+		"query count":   `^level +count\nerror +2\ninfo +3\nwarn +2\n$`,
+		"--until-end":   `^.*\n.* loading\n.* worker killed .*\n.* job ended .*\n$`,
+	})
+	sh.write("backup.sh", "#!/bin/sh\necho saved 3 tables\n")
+	sh.write("sync.py", syncScript)
+	sh.write("etl", "#!/bin/sh\necho loading\nkill -9 $$\n")
+	sh.start(`logbraid run --app backup -- ./backup.sh
+		logbraid run --app sync -- python3 sync.py ok
+		logbraid run --app sync -- python3 sync.py
+		logbraid run -- ./etl`).Wait()
+	page, top := cutSection(t, repositoryFile(t, "docs/guides/errors.md"), "Top")
+	page, levels := cutSection(t, page, "Log more for a while")
+	page, _ = cutSection(t, page, "Alert on new errors")
+	sh.run(page)
+
+	_, log := sh.startJob()
+	log.Error("disk full")
+	cmd := exec.Command("sh", "-c", "PATH=$PWD; exec "+shellBlock.FindStringSubmatch(top)[2])
+	cmd.Dir = sh.dir
+	term := harness.OnTerminal(t, cmd)
+	term.Shows("disk full")
+	term.Press("q")
+	if err := cmd.Wait(); err != nil {
+		t.Error("top:", err)
+	}
+	sh.run(levels)
+}
+
+func TestAlertListings(t *testing.T) {
+	sh := pythonShell(t, nil)
+	webhook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		os.WriteFile(sh.dir+"/sent", body, 0o600)
+	}))
+	defer webhook.Close()
+	sh.write("sync.py", syncScript)
+	sh.write("mail", "#!/bin/sh\ncat > sent\n")
+	_, section := cutSection(t, repositoryFile(t, "docs/guides/errors.md"), "Alert on new errors")
+	blocks := shellBlock.FindAllStringSubmatch(strings.Replace(section, "https://hooks.slack.com", webhook.URL, 1), -1)
+	sh.run(blocks[0][0])
+	for export := range strings.Lines(blocks[1][2]) {
+		sh.check("rm -rf logs sent; "+export+"logbraid run -- python3 sync.py 2>/dev/null; cat sent", `KeyError: 'qty'`, sh.mask)
+	}
+
+	sh.write("job.py", `import logging, sys
+def save(errno, text):
+    raise OSError(int(errno), text)
+try:
+    save(*sys.argv[1:])
+except OSError:
+    logging.exception("step failed")
+`)
+	_, cause, _ := strings.Cut(section, "```text\n")
+	cause, _, _ = strings.Cut(cause, "```")
+	sh.check(`job() { LOGBRAID_ALERT='cat > sent' LOGBRAID_ALERT_CAUSES=true logbraid run --app etl -- python3 job.py "$@" 2>/dev/null; }
+		job 36 'File name too long'; job 28 'No space left on device'; cat sent`, "^"+regexp.QuoteMeta(cause)+"$", sh.mask)
+}
+
+func TestStatusPageListings(t *testing.T) {
+	const url = `http://127.0.0.1:\d+/\?token=\w+`
+	sh := pythonShell(t, map[string]string{"logbraid run": url + `\n(.*\n)*done\n`, "logbraid collect": url + "^C"})
+	sh.setup += "export LOGBRAID_HTTP=0\n"
+	sh.write("job.py", "print('done')\n")
+	tradingJob(t, sh.dir, 1, func() {})
+	server := harness.StartServer(t, harness.ServerSpec{})
+	sh.run(strings.NewReplacer("--http 9464", "--http 0", "logbraid collect", "logbraid collect --nats-url "+server.URL).Replace(repositoryFile(t, "docs/guides/status-page.md")))
+}
+
+// The output that the consumer guide shows is that of the demo's first trial.
+func TestConsumerPageOutput(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	sh := newManualShell(t, nil)
+	sh.varying = true
+	if err := harness.Build(sh.dir, "../../../docs/examples/losses"); err != nil {
 		t.Fatal(err)
 	}
-	setup := regexp.MustCompile(`(?m)^export .*`).FindString(page)
-	listings := regexp.MustCompile("(?s)```console\n\\$ ([^\n]*)\n(.*?)\n```").FindAllStringSubmatch(page, -1)
-	if len(listings) != 18 {
-		t.Fatalf("%d questions in the page", len(listings))
+	sh.start("logbraid demo -n 1 --trials 2").WaitOK()
+	sh.run(repositoryFile(t, "docs/guides/consumers.md"))
+}
+
+// The example's workers fail by the clock, so a stalled machine can miss the alert.
+func TestAnalystReadmeListings(t *testing.T) {
+	long.Full(t)
+	sh := pythonShell(t, nil)
+	const example = "docs/examples/analyst"
+	sh.write(example+"/shop.py", repositoryFile(t, example+"/shop.py"))
+	if err := harness.Build(sh.dir, "../../../"+example); err != nil {
+		t.Fatal(err)
 	}
-	for _, listing := range listings {
-		p := startListing(t, dir, setup+"; "+listing[1])
-		if code := p.Wait(); code != 0 || p.Stdout() != listing[2] || p.Stderr() != "" {
-			t.Errorf("%s: exit code %d\n%s\n%swant\n%s", listing[1], code, p.Stdout(), p.Stderr(), listing[2])
-		}
+	blocks := shellBlock.FindAllStringSubmatch(repositoryFile(t, example+"/README.md"), -1)
+	job := sh.start(blocks[0][2])
+	lines := strings.Split(blocks[1][2], "\n")
+	cmd := exec.Command("sh", "-c", strings.Replace(lines[0], "$ go run ./"+example, "exec ./analyst", 1))
+	cmd.Dir = sh.dir
+	term := harness.OnTerminal(t, cmd)
+	for _, text := range []string{" records, of the last 10s:", lines[3], " ALERT orders: "} {
+		term.Shows(text)
 	}
+	term.Press("\x03")
+	if err := cmd.Wait(); err != nil {
+		t.Error("analyst:", err)
+	}
+	job.WaitOK()
 }
 
 // The examples read beside a job, after it, and from where they stopped.
@@ -202,7 +412,7 @@ func TestConsumerPageListings(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	start := func(command string) *harness.Process {
-		if strings.HasPrefix(command, "./losses") && !strings.Contains(page, "`"+command+"`") {
+		if strings.HasPrefix(command, "./losses") && !strings.Contains(page, command) {
 			t.Errorf("the page lacks %s", command)
 		}
 		return harness.Start(t, harness.Command{Name: "example", Args: strings.Fields(command), Dir: dir})
