@@ -15,6 +15,14 @@ type Bar struct {
 	AtMost bool    // Limit is the most, not the least
 	Detail string  // the figures behind Got, unless Pair has them
 	Pair
+
+	TerminalOnly bool // the page has the figure in another row, or does not need it
+}
+
+// offPage returns the bar, marked for the terminal alone.
+func (b Bar) offPage() Bar {
+	b.TerminalOnly = true
+	return b
 }
 
 // A Pair is logbraid's figure beside a peer's.
@@ -52,15 +60,18 @@ func (b Bar) cells() string {
 	return fmt.Sprintf("%s %s | %s: %s %[2]s | %[5]s", digits(b.Ours), b.Unit, b.Peer, digits(b.Theirs), better(lead, b.Peer))
 }
 
+// noise is the largest ratio that is not reported as a difference: medians vary between runs on a virtual machine.
+const noise = 1.15
+
 // better names the winner, given how many times as good logbraid is.
 func better(lead float64, peer string) string {
 	switch {
-	case lead > 1.05:
+	case lead > noise:
 		return fmt.Sprintf("logbraid, %s times", factor(lead))
-	case lead < 1/1.05:
+	case lead < 1/noise:
 		return fmt.Sprintf("%s, %s times", peer, factor(1/lead))
 	}
-	return "even"
+	return "within noise"
 }
 
 func factor(v float64) string {

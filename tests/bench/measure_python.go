@@ -28,27 +28,25 @@ func pythonScript(ctx context.Context, b *Bench) ([]Bar, error) {
 	if err != nil {
 		return nil, err
 	}
+	start := []string{python, here + "/script.py", "reap", "env", "PYTHONPATH=" + filepath.Join(dir, "site"), python}
 	script := func(name string, each int, args ...string) wrappedJob {
-		start := []string{python, here + "/script.py", "reap", "env", "PYTHONPATH=site", python, here + "/" + name}
-		return wrappedJob{slices.Concat(start, args, []string{strconv.Itoa(each)}), 4 * each}
+		return wrappedJob{slices.Concat(start, []string{here + "/" + name}, args, []string{strconv.Itoa(each)}), 4 * each}
 	}
 	each := max(1, b.Load.Records/20)
-	var bars []Bar
-	for _, rival := range []struct {
-		name string
-		job  wrappedJob
-	}{
-		{"QueueHandler and QueueListener", script("design.py", each, "logs/app.jsonl", "4")},
-		{"loguru with enqueue=True", script("script.py", each, "loguru")},
-		{"concurrent-log-handler", script("script.py", each, "concurrent_log_handler")},
-	} {
-		bar, err := raceJobs(ctx, b, dir, script("script.py", each, "logbraid"), rival.job)
-		if err != nil {
-			return nil, err
-		}
-		bar.What, bar.Peer, bar.Limit = "records/s of four processes with dir=", rival.name, 2
-		bars = append(bars, bar)
+	rows, err := jobsInTurns(ctx, b, dir, script("script.py", each, "logbraid"), script("design.py", each, "logs/app.jsonl", "4"),
+		script("script.py", each, "loguru"), script("script.py", each, "concurrent_log_handler"))
+	if err != nil {
+		return nil, err
 	}
+	var bars []Bar
+	for i, peer := range []string{"QueueHandler and QueueListener", "loguru with enqueue=True", "concurrent-log-handler"} {
+		bars = append(bars, rates("records/s of four processes", &rows[0], &rows[1+i], peer, 2))
+	}
+	calls, err := pythonBesideFileHandler(ctx, b, start)
+	if err != nil {
+		return nil, err
+	}
+	bars = append(bars, calls...)
 
 	var cpu [2][]time.Duration
 	for range b.Rounds {

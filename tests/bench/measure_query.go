@@ -71,7 +71,7 @@ func groupBy(ctx context.Context, b *Bench) (bars []Bar, err error) {
 		}
 		bars = append(bars, versus(what+"wall time", c[0].wallBeside("DuckDB", &c[1]), limit), versus(what+"CPU time", c[0].cpuBeside("DuckDB", &c[1]), 1),
 			versus(what+"memory", Pair{"DuckDB", c[0].memory, c[1].memory, "MB"}, 100/c[1].memory),
-			Bar{What: fmt.Sprintf("%d MB, memory of a search, MB", mb), Got: c[2].memory, Limit: 100, AtMost: true, Detail: "largest resident size"})
+			Bar{What: fmt.Sprintf("%d MB, memory of a search, MB", mb), Got: c[2].memory, Limit: 100, AtMost: true, Detail: "largest resident size"}.offPage())
 	}
 	return bars, nil
 }

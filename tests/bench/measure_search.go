@@ -95,7 +95,7 @@ func (s searching) besideGrep(ctx context.Context) (bars []Bar, err error) {
 		}
 		memory = max(memory, c[0].memory)
 		bars = append(bars, versus(q.what+": CPU time", c[0].cpuBeside("grep", &c[1]), 0.8),
-			versus(q.what+": CPU time", c[0].cpuBeside("ripgrep", &c[2]), 1.7), versus(q.what+": wall time", c[0].wallBeside("ripgrep", &c[2]), 1))
+			versus(q.what+": CPU time", c[0].cpuBeside("ripgrep", &c[2]), 1.7), versus(q.what+": wall time", c[0].wallBeside("ripgrep", &c[2]), 1).offPage())
 	}
 	for _, q := range further {
 		c, err := s.same(ctx, s.logs(q.ours...), ripgrep(q))
@@ -108,7 +108,7 @@ func (s searching) besideGrep(ctx context.Context) (bars []Bar, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return append(bars, versus("a field that no record has, with the note that says so: CPU time", c[0].cpuBeside("a field's value", &c[1]), noLimit),
+	return append(bars, versus("a field that no record has, with the note that says so: CPU time", c[0].cpuBeside("a field's value", &c[1]), noLimit).offPage(),
 		Bar{What: "memory of a search, MB", Got: memory, Limit: 100, AtMost: true, Detail: "largest resident size"}), nil
 }
 
@@ -124,5 +124,5 @@ func (s searching) fromTheEnd(ctx context.Context) ([]Bar, error) {
 		return nil, err
 	}
 	return []Bar{versus("`--tail 1000`: wall time", last[0].wallBeside("tail", &last[1]), noLimit),
-		versus("the same records by `--since`: wall time", since[0].wallBeside("tail", &last[1]), noLimit)}, nil
+		versus("the same records by `--since`: wall time", since[0].wallBeside("tail", &last[1]), noLimit).offPage()}, nil
 }

@@ -72,18 +72,29 @@ func wrapped(ctx context.Context, b *Bench) ([]Bar, error) {
 
 // raceJobs runs two jobs in turns, and compares their records/s.
 func raceJobs(ctx context.Context, b *Bench, dir string, ours, rival wrappedJob) (Bar, error) {
-	var figures [2][]Figure
+	rows, err := jobsInTurns(ctx, b, dir, ours, rival)
+	if err != nil {
+		return Bar{}, err
+	}
+	return rates("", &rows[0], &rows[1], "", 0), nil
+}
+
+// jobsInTurns runs each job once in every round, and returns a row for each.
+func jobsInTurns(ctx context.Context, b *Bench, dir string, jobs ...wrappedJob) (rows []Row, err error) {
+	figures := make([][]Figure, len(jobs))
 	for range b.Rounds {
-		for i, j := range []wrappedJob{ours, rival} {
+		for i, j := range jobs {
 			f, err := j.run(ctx, dir)
 			if err != nil {
-				return Bar{}, err
+				return nil, err
 			}
 			figures[i] = append(figures[i], f)
 		}
 	}
-	x, y := newRow(Contestant{}, figures[0]), newRow(Contestant{}, figures[1])
-	return rates("", &x, &y, "", 0), nil
+	for _, f := range figures {
+		rows = append(rows, newRow(Contestant{}, f))
+	}
+	return rows, nil
 }
 
 func (j wrappedJob) run(ctx context.Context, dir string) (Figure, error) {

@@ -30,9 +30,6 @@ func writePart(path, name, text string) error {
 func (t *Table) WriteTo(path string) error {
 	picture := strings.TrimSuffix(path, ".md") + ".svg"
 	text := fmt.Sprintf("![records per second](%s)\n\n%s", filepath.Base(picture), t.contestants())
-	if bars := t.peers(); bars != nil {
-		text += "\n" + pageTable("records/s", bars)
-	}
 	return errors.Join(writePart(path, "throughput", text), os.WriteFile(picture, []byte(t.svg()), 0o644))
 }
 
@@ -40,12 +37,20 @@ func writeMeasure(path, name string, rounds int, bars []Bar) error {
 	return writePart(path, name, pageTable(fmt.Sprintf("`-measures %s -rounds %d`", name, rounds), bars))
 }
 
+// pageTable shows each figure of logbraid once: a further peer of the same figure gets a row without it.
 func pageTable(heading string, bars []Bar) string {
 	text := "| " + heading + " | logbraid | peer | better |\n|---|---:|---|---|\n"
+	var last Bar
 	for _, b := range bars {
-		if b.Peer != theRelease && !strings.Contains(b.What, "release") {
-			text += fmt.Sprintf("| %s | %s |\n", b.What, b.cells())
+		if b.Peer == theRelease || b.TerminalOnly || strings.Contains(b.What, "release") {
+			continue
 		}
+		what, cells := b.What, b.cells()
+		if b.What == last.What && b.Ours == last.Ours {
+			what, cells = "", cells[strings.Index(cells, "|"):]
+		}
+		text += fmt.Sprintf("| %s | %s |\n", what, cells)
+		last = b
 	}
 	return text
 }
