@@ -52,7 +52,7 @@ func TestLinksAndAnchors(t *testing.T) {
 			if _, err := os.Stat(target); err != nil || m[2] != "" && !slices.Contains(anchors(all[target]), m[2]) {
 				t.Errorf("%s: %s leads nowhere", path, m[0][1:])
 			}
-			linked[target] = linked[target] || path == "../../README.md"
+			linked[target] = linked[target] || path == "../../docs/README.md"
 		}
 		for _, m := range regexp.MustCompile("`((?:cmd|pkg|internal|tests|deploy|docs)/[\\w/.-]*\\w)`").FindAllStringSubmatch(text, -1) {
 			if _, err := os.Stat(filepath.Join("../..", m[1])); err != nil {
@@ -61,9 +61,51 @@ func TestLinksAndAnchors(t *testing.T) {
 		}
 	}
 	for path := range all {
-		if dir := filepath.Base(filepath.Dir(path)); (dir == "docs" || dir == "how-to") && !linked[path] {
-			t.Errorf("the README does not link %s", path)
+		if slices.Contains(sections, filepath.Base(filepath.Dir(path))) && !linked[path] {
+			t.Errorf("the manual's index does not link %s", path)
 		}
+	}
+}
+
+// sections are the folders of the manual.
+var sections = []string{"start", "guides", "concepts", "reference", "internals"}
+
+// releasedPages are the paths below docs that a release names in a message, a doc comment or a shipped file.
+const releasedPages = `formats handlers how-to/any-log how-to/compose how-to/embedding how-to/external-nats how-to/extra-consumer
+how-to/front-ends how-to/jobs how-to/kubernetes how-to/migrate-from-python how-to/otlp-input how-to/python
+how-to/query how-to/roles-and-tls how-to/second-machine how-to/status-page how-to/stream-delivery
+how-to/systemd limits metrics own-records reliability scaling settings tutorial upgrading verdict wire`
+
+func TestReleasedPagesLeadSomewhere(t *testing.T) {
+	all := pages(t)
+	for name := range strings.FieldsSeq(releasedPages) {
+		if !strings.Contains(all["../../docs/"+name+".md"], "](") { // TestLinksAndAnchors follows the link
+			t.Errorf("docs/%s.md must link to its successor", name)
+		}
+	}
+}
+
+// Code, configuration and pages name the manual's current pages and headings, also outside Markdown links.
+func TestNamedPagesExist(t *testing.T) {
+	all, seen := pages(t), 0
+	source := regexp.MustCompile(`\.(go|py|ya?ml|conf|service|md)$`)
+	named := regexp.MustCompile(`docs/[\w/-]+\.md(?:#([\w-]+))?`)
+	err := filepath.WalkDir("../..", func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || !source.MatchString(path) || strings.HasSuffix(path, "_test.go") {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		for _, m := range named.FindAllStringSubmatch(strings.ReplaceAll(string(text), "opentelemetry-proto, docs/", ""), -1) {
+			page, _, _ := strings.Cut(m[0], "#")
+			if found := anchors(all["../../"+page]); len(found) == 0 || m[1] != "" && !slices.Contains(found, m[1]) {
+				t.Errorf("%s: %s is no page or heading of the manual", path, m[0])
+			}
+			seen++
+		}
+		return err
+	})
+	if err != nil || seen < 30 {
+		t.Fatal(seen, "names:", err)
 	}
 }
 
