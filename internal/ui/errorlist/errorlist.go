@@ -96,13 +96,13 @@ func (l *lister) readJobBefore(ctx context.Context) error {
 	req.Filter.Level = l.Request.Filter.Level
 	err = l.log.Read(ctx, req, func(f reader.Found) error {
 		if f.Missed != "" {
-			return l.Show(reader.Found{Missed: "in the job before: " + f.Missed})
+			return l.Show(reader.Found{Missed: "in the previous job: " + f.Missed})
 		}
 		l.before.Add(f.Line)
 		return nil
 	})
 	if _, forgotten := l.before.List(); err == nil && forgotten > 0 {
-		return l.Show(reader.Found{Missed: fmt.Sprintf("the job before has too many groups; %d of them may be shown as new", forgotten)})
+		return l.Show(reader.Found{Missed: fmt.Sprintf("the previous job has too many groups; %d of them may be shown as new", forgotten)})
 	}
 	return err
 }
@@ -153,7 +153,7 @@ func (l *lister) onlyNew(list []overview.Group) ([]overview.Group, error) {
 	if len(unsure) == 0 {
 		return news, nil
 	}
-	return news, l.count(reader.Found{Missed: "too many different messages to tell a new cause in: " + strings.Join(unsure, ", ")})
+	return news, l.count(reader.Found{Missed: "too many different messages to detect a new cause in: " + strings.Join(unsure, ", ")})
 }
 
 func (l *lister) listOnce(ctx context.Context) error {
