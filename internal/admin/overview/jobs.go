@@ -40,7 +40,7 @@ func howEnded(e reader.Ending) string {
 	case e.Status == reader.Died && e.Signal != "":
 		return "died of " + text.Printable(e.Signal)
 	case e.Status == reader.Died:
-		return "died: it is gone and wrote no end"
+		return "died without an end record"
 	case e.Error != "":
 		return "failed: " + text.Printable(e.Error)
 	}

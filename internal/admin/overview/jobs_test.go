@@ -7,7 +7,7 @@ import (
 )
 
 func TestDiedJobNamesItsSignal(t *testing.T) {
-	for signal, want := range map[string]string{"SIGSEGV": "died of SIGSEGV", "": "died: it is gone and wrote no end"} {
+	for signal, want := range map[string]string{"SIGSEGV": "died of SIGSEGV", "": "died without an end record"} {
 		if got := howEnded(reader.Ending{Status: reader.Died, Signal: signal}); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
