@@ -19,7 +19,7 @@ func Path(given string) (string, error) {
 	path := unquote(given)
 	switch {
 	case path == "":
-		return "", errors.New("contains only quotes")
+		return "", errors.New("is empty apart from its quotes")
 	case path[0] == '"' || path[0] == '\'' || path[len(path)-1] == '"':
 		return "", errors.New("has an unmatched quote; remove it")
 	case path[0] != '~':
