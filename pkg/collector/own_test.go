@@ -29,7 +29,7 @@ func TestOwnRecordsAreDocumented(t *testing.T) {
 			}
 			for _, m := range message.FindAllStringSubmatch(string(code), -1) {
 				if found++; !strings.Contains(string(page), "`"+m[1]+"`") {
-					t.Errorf("%s: %q is not in own-records.md", file, m[1])
+					t.Errorf("%s: %q is not in records.md", file, m[1])
 				}
 			}
 		}

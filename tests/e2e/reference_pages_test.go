@@ -1,0 +1,149 @@
+//go:build unix
+
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/tests/freeport"
+	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/needs"
+)
+
+// referenceListings returns the listings in one language of a page in docs/reference.
+func referenceListings(t *testing.T, name, language string) (listings []string) {
+	t.Helper()
+	page, err := os.ReadFile("../../docs/reference/" + name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range fenced.FindAllStringSubmatch(string(page), -1) {
+		if m[1] == language {
+			listings = append(listings, m[2])
+		}
+	}
+	if len(listings) == 0 {
+		t.Fatalf("%s has no %s listing", name, language)
+	}
+	return listings
+}
+
+// startScript starts a shell script in dir, with logbraid in PATH and its stderr on stdout.
+func startScript(t *testing.T, dir, script string, env ...string) *harness.Process {
+	path := "PATH=" + filepath.Dir(harness.Program(t, "logbraid")) + ":" + os.Getenv("PATH")
+	return harness.Start(t, harness.Command{Args: []string{"sh", "-c", "exec 2>&1\n" + script}, Dir: dir, Env: append(env, path)})
+}
+
+// Each console listing runs in an empty directory, and prints what the page shows.
+func TestReferenceListings(t *testing.T) {
+	varying := regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z|\b[A-Z2-7]{10}\b|pid=\d+| +`)
+	for _, name := range []string{"formats.md", "handlers.md", "limits.md", "records.md", "settings.md", "troubleshooting.md"} {
+		for i, listing := range referenceListings(t, name, "console") {
+			t.Run(name+"/"+strconv.Itoa(i), func(t *testing.T) {
+				t.Parallel()
+				if strings.Contains(listing, "curl") {
+					needs.Program(t, "curl")
+				}
+				var script, want string
+				for line := range strings.Lines(strings.ReplaceAll(listing, "9464", strconv.Itoa(freeport.Get(t)))) {
+					if command, ok := strings.CutPrefix(line, "$ "); ok {
+						script += command
+					} else {
+						want += line
+					}
+				}
+				p := startScript(t, t.TempDir(), script)
+				p.Wait()
+				got := strings.TrimSpace(p.Stdout())
+				if varying.ReplaceAllString(got, "_") != varying.ReplaceAllString(strings.TrimSpace(want), "_") {
+					t.Errorf("%sprints\n%s\nbut the page shows\n%s", script, got, want)
+				}
+			})
+		}
+	}
+}
+
+// The collector takes the batch that the wire format's example shows, and sends that reply.
+func TestWireFormatExample(t *testing.T) {
+	t.Parallel()
+	shown := map[string]string{}
+	for line := range strings.Lines(referenceListings(t, "formats.md", "text")[0]) {
+		part, text, _ := strings.Cut(line, " ")
+		shown[part] = strings.TrimSpace(text)
+	}
+	r := harness.External(t, harness.CollectorSpec{})
+	key, value, _ := strings.Cut(shown["header"], ": ")
+	batch := &nats.Msg{Subject: shown["subject"], Header: nats.Header{key: {value}}, Data: []byte(shown["payload"] + "\n")}
+	reply, err := r.Server.Connect().RequestMsg(batch, harness.Guard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if string(reply.Data) != shown["reply"] {
+		t.Errorf("the reply is %q, but the page shows %q", reply.Data, shown["reply"])
+	}
+	if lines := r.Lines(shown["payload"]); len(lines) != 1 {
+		t.Errorf("the log has the payload %d times", len(lines))
+	}
+}
+
+// Every message that troubleshooting.md quotes in a text listing appears when its cause is reproduced. "..." matches any text.
+func TestTroubleshootingMessages(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	server := harness.StartServer(t, harness.ServerSpec{Config: `
+		authorization { users = [{user: all, password: p}, {user: w1, password: p, permissions: {publish: "logs.etl.w1"}}] }
+		mappings { "logs.mapped.w1": "logs.mapped.w2" }`})
+	dir := t.TempDir()
+	start := func(script string) *harness.Process {
+		return startScript(t, dir, script, "LOGBRAID_NATS_URL="+server.URL, "LOGBRAID_NATS_USER=all", "LOGBRAID_NATS_PASSWORD=p")
+	}
+	var printed string
+	// see repeats a script until it prints a text, since a worker's warning races with its close timeout.
+	see := func(text, script string) {
+		harness.Until(t, text, func() bool {
+			p := start(script)
+			p.Wait()
+			printed += p.Stdout() + "\n"
+			return strings.Contains(p.Stdout(), text)
+		})
+	}
+	const worker = ` logbraid exec --close-timeout 1s --buffer-dir "$(mktemp -d buffer.XXXXXX)" --app `
+	const alone = `unset LOGBRAID_NATS_URL LOGBRAID_NATS_USER LOGBRAID_NATS_PASSWORD; `
+
+	see("no collector", worker+"etl -- echo hi")
+	see("Authorization", "LOGBRAID_NATS_PASSWORD=wrong"+worker+"etl -- echo hi")
+	see("Permissions", "LOGBRAID_NATS_USER=w1"+worker+"etl --worker w2 -- echo hi")
+	collector := start("exec logbraid collect")
+	see("ok", "logbraid healthcheck | grep -x ok")
+	see("locked", "logbraid collect")
+	see("mappings", worker+"mapped --worker w1 -- echo hi")
+	see("rejecting", "logbraid healthcheck")
+	collector.Signal(syscall.SIGTERM)
+	collector.Wait()
+	server.Kill()
+	see("connection refused", worker+"etl -- echo hi")
+	start("exec logbraid collect")
+	see("connection refused", "logbraid healthcheck")
+	see("dropped", alone+"logbraid run --dir full --buffer 64KiB --overflow shed -- seq 100000 >/dev/null")
+
+	for _, listing := range referenceListings(t, "troubleshooting.md", "text") {
+		for line := range strings.Lines(listing) {
+			pattern := strings.ReplaceAll(regexp.QuoteMeta(strings.TrimSpace(line)), `\.\.\.`, ".*")
+			if !regexp.MustCompile(pattern).MatchString(printed) {
+				t.Errorf("nothing printed %s", line)
+			}
+		}
+	}
+	if t.Failed() {
+		t.Log(printed)
+	}
+}
