@@ -21,11 +21,12 @@ import (
 //	...
 //	l.Free()
 //
-// The body is the record without what wire.AppendTail and wire.AppendEnd add. Keys never come twice:
-// a key of ours becomes fields.KEY, a repeated one KEY#2, KEY#3. A Line is not for concurrent
-// use. Start, fields of basic types and Finish allocate nothing.
+// The body is the record without the parts that wire.AppendTail and wire.AppendEnd add. Keys are unique: a reserved key
+// becomes fields.KEY, a repeated one KEY#2, KEY#3. A Line is not safe for concurrent use. Start, fields of basic types
+// and Finish do not allocate.
 type Line struct {
-	// Parsed says that the record was made from a line of text, whose fields may stand in the message. Start clears it.
+	// Parsed marks a record that was parsed from a line of text, so its message may contain its fields. Start clears
+	// it.
 	Parsed bool
 
 	buf   []byte
@@ -34,20 +35,20 @@ type Line struct {
 	prefix *Prefix
 	cache  keyCache
 	skip   int  // groups opened beyond maxGroups, which write nothing
-	head   head // the last record's
+	head   head // cached from the previous record
 
-	// Kept back until Finish, as JSON, so that they close the body in a fixed order.
+	// Held as JSON until Finish, so that they end the body in a fixed order.
 	err, stack, caller []byte
-	time               []byte // what Start was given, where the key time cannot say it
+	time               []byte // the time passed to Start, if it is out of range for the key time
 	found              []byte // a stack trace in a field's value, see noteStack
 	foreign            bool
 
-	cut []byte // the result of a cut
+	cut []byte // buffer for a truncated body
 }
 
 const (
-	maxGroups = 64       // deeper groups write into the last one
-	keepSize  = 64 << 10 // a Line that has grown beyond is not pooled
+	maxGroups = 64       // the fields of deeper groups go into the last one
+	keepSize  = 64 << 10 // a Line that has grown larger is not pooled
 )
 
 var lines = sync.Pool{New: func() any { return &Line{buf: make([]byte, 0, 1024)} }}
@@ -55,7 +56,7 @@ var lines = sync.Pool{New: func() any { return &Line{buf: make([]byte, 0, 1024)}
 // GetLine takes a Line from the pool. Call Start first, Free last.
 func GetLine() *Line { return lines.Get().(*Line) }
 
-// Free gives l back to the pool; neither l nor what Finish returned may be used afterwards.
+// Free returns l to the pool. Neither l nor the result of Finish may be used afterwards.
 func (l *Line) Free() {
 	if cap(l.buf)+cap(l.cut)+cap(l.head.text)+cap(l.stack)+cap(l.found)+cap(l.err)+16*cap(l.names) <= keepSize {
 		lines.Put(l)
@@ -70,7 +71,7 @@ func (l *Line) reset() {
 	l.skip, l.foreign, l.Parsed = 0, false, false
 }
 
-// Level returns what Start was given, Info for a level that was not set.
+// Level returns the level passed to Start, or Info if that was not set.
 func (l *Line) Level() record.Level { return l.level }
 
 // SetLevel changes the level of a record that has no open group.
@@ -80,14 +81,14 @@ func (l *Line) SetLevel(level record.Level) {
 	l.level = level
 }
 
-// Logger returns the name of the logger that Start was given. It may alias l.
+// Logger returns the logger name passed to Start. The result may alias l.
 func (l *Line) Logger() []byte {
 	h, _ := jsonline.ScanHead(l.buf)
 	return h.Logger
 }
 
-// Start begins a record. A level that is none becomes Info. A time outside the years 0 to 9999 is moved to
-// the nearest one in them, and kept in full in the field fields.time.
+// Start begins a record. An invalid level becomes Info. A time outside the years 0 to 9999 is clamped to that range,
+// and the original is kept in the field fields.time.
 func (l *Line) Start(t time.Time, level record.Level, logger, msg string) {
 	l.reset()
 	if level < record.Trace || level > record.Panic {
@@ -101,12 +102,12 @@ func (l *Line) Start(t time.Time, level record.Level, logger, msg string) {
 	l.buf = jsonline.AppendString(b, msg)
 }
 
-// A head keeps the beginning of the record before, up to the message: the next one mostly differs in the
-// nanoseconds. This saves a fifth of a short record's time.
+// A head caches the beginning of the previous record, up to the message: the next one usually differs only in the
+// nanoseconds. This saves a fifth of the time for a short record.
 type head struct {
 	sec    int64
 	level  record.Level
-	logger []byte // a copy: what Start is given may be overwritten
+	logger []byte // a copy: the string passed to Start may be overwritten
 	text   []byte
 }
 
@@ -116,7 +117,8 @@ const (
 	maxSec = 253402300799
 )
 
-// append appends a record's beginning, with t in UTC and nine digits. It reports whether t could be said so.
+// append appends the beginning of a record, with t in UTC and nine fractional digits. It reports whether t was in
+// range.
 func (h *head) append(dst []byte, t time.Time, level record.Level, logger string) ([]byte, bool) {
 	sec, nsec := t.Unix(), uint32(t.Nanosecond())
 	ok := true
@@ -143,8 +145,8 @@ func (h *head) append(dst []byte, t time.Time, level record.Level, logger string
 	return dst, ok
 }
 
-// value writes a key, and returns the text that its value belongs behind. The first error has a place of
-// its own.
+// value writes a key, and returns the buffer to which the caller appends its value. The first error has a buffer of its
+// own.
 func (l *Line) value(key string) *[]byte {
 	if key == "error" && len(l.groups) == 0 && len(l.err) == 0 {
 		return &l.err
@@ -171,7 +173,7 @@ func (l *Line) value(key string) *[]byte {
 	return &l.buf
 }
 
-// Str adds a string. The first one that is called stack, outside any group, is the record's stack trace.
+// Str adds a string. The first one with the key stack, outside any group, is the record's stack trace.
 func (l *Line) Str(key, v string) {
 	if key == "stack" && len(l.groups) == 0 && len(l.stack) == 0 {
 		l.Stack(v)
@@ -181,13 +183,13 @@ func (l *Line) Str(key, v string) {
 	*b = jsonline.AppendString(*b, v)
 }
 
-// Int adds a whole number.
+// Int adds an integer.
 func (l *Line) Int(key string, v int64) {
 	b := l.value(key)
 	*b = strconv.AppendInt(*b, v, 10)
 }
 
-// Uint adds a whole number.
+// Uint adds an unsigned integer.
 func (l *Line) Uint(key string, v uint64) {
 	b := l.value(key)
 	*b = strconv.AppendUint(*b, v, 10)
@@ -205,13 +207,13 @@ func (l *Line) Bool(key string, v bool) {
 	*b = strconv.AppendBool(*b, v)
 }
 
-// Time adds a time as an RFC 3339 string with the zone that it has.
+// Time adds a time as an RFC 3339 string, in its own zone.
 func (l *Line) Time(key string, v time.Time) {
 	b := l.value(key)
 	*b = appendTime(*b, v)
 }
 
-// Duration adds a number of seconds with all its digits, as 1.5.
+// Duration adds a duration in seconds at full precision, such as 1.5.
 func (l *Line) Duration(key string, v time.Duration) {
 	b := l.value(key)
 	*b = appendSeconds(*b, v)
@@ -228,7 +230,7 @@ func appendSeconds(dst []byte, d time.Duration) []byte {
 		return dst
 	}
 	var buf [10]byte
-	digits := strconv.AppendUint(buf[:0], 1e9+ns, 10) // the 1 keeps the zeros
+	digits := strconv.AppendUint(buf[:0], 1e9+ns, 10) // the leading 1 preserves leading zeros
 	digits[0] = '.'
 	return append(dst, bytes.TrimRight(digits, "0")...)
 }
@@ -244,7 +246,7 @@ func (l *Line) Any(key string, v any) {
 	*b = AppendValue(*b, v)
 }
 
-// Printed is Any, but wherever fmt would ask a value for its text, that text is added: such a method may hide a
+// Printed is like Any, but adds a value's own text wherever fmt would use it: a String or Error method may redact a
 // secret. Times, durations and json.Number keep their form.
 func (l *Line) Printed(key string, v any) {
 	switch v.(type) {
@@ -261,8 +263,8 @@ func (l *Line) Printed(key string, v any) {
 	}
 }
 
-// Raw adds a value that is JSON already. It is checked and made compact; what is not valid JSON,
-// or nested deeper than 100, is added as a string.
+// Raw adds a value that is already JSON. It is validated and compacted. Invalid JSON, or JSON nested deeper than 100,
+// is added as a string.
 func (l *Line) Raw(key string, json []byte) {
 	b := l.value(key)
 	at := len(*b)
@@ -283,7 +285,7 @@ func (l *Line) Err(err error) {
 	*b = appendError(*b, err)
 }
 
-// Stack sets the record's stack trace; an empty one sets nothing, a later one replaces.
+// Stack sets the record's stack trace, replacing an earlier one. An empty string leaves none.
 func (l *Line) Stack(s string) {
 	l.stack = l.stack[:0]
 	if s != "" {
@@ -291,8 +293,8 @@ func (l *Line) Stack(s string) {
 	}
 }
 
-// Caller sets the place of the call, as "load/load.go:88": the file's last two elements.
-// An empty file sets nothing.
+// Caller sets the call site, such as "load/load.go:88": the last two elements of the path, and the line. An empty file
+// leaves none.
 func (l *Line) Caller(file string, line int) {
 	l.caller = l.caller[:0]
 	if file == "" {
@@ -309,7 +311,7 @@ func (l *Line) Caller(file string, line int) {
 	}
 }
 
-// Foreign marks the record as one that no publisher of ours made.
+// Foreign marks the record as not coming from a logbraid publisher.
 func (l *Line) Foreign() { l.foreign = true }
 
 // OpenGroup begins a nested object: the fields that follow go into it, until CloseGroup or
@@ -321,7 +323,7 @@ func (l *Line) OpenGroup(key string) {
 	}
 	start := len(l.buf)
 	if key == "error" && len(l.groups) == 0 {
-		key = "fields.error" // the error's own place takes one value
+		key = "fields.error" // the error's own buffer holds a single value
 	}
 	l.value(key)
 	l.buf = append(l.buf, '{')
@@ -351,13 +353,12 @@ func (l *Line) CloseGroups() bool {
 	return open
 }
 
-// TailRoom is what Finish leaves free of max for the identity tail, the seq and the newline. A
-// publisher whose tail is longer than TailRoom-EndLen gives a smaller max.
+// TailRoom is how many bytes of max Finish reserves for the identity tail, the seq and the newline. A publisher whose
+// tail is longer than TailRoom-EndLen passes a smaller max.
 const TailRoom = 512
 
-// Finish closes the groups, adds error, stack and caller, and cuts the body so that it takes at
-// most max-TailRoom bytes, but never fewer than 512. It returns the body, without the closing
-// brace; it is valid until Free, Start or another call on l.
+// Finish closes the groups, adds error, stack and caller, and truncates the body to max-TailRoom bytes, but never to
+// fewer than 512. It returns the body without the closing brace. The result is valid until the next call on l.
 func (l *Line) Finish(max int) []byte {
 	if len(l.groups) > 0 { // the call alone costs a short record several percent
 		l.CloseGroups()
