@@ -8,8 +8,8 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// createLocked makes an empty file and locks it. Between the two a drainer may have taken it for one that
-// a dead process has left, and removed it: then once more.
+// createLocked creates an empty file and locks it. Between the two steps a drainer may mistake it for a dead process's
+// file and remove it; createLocked then retries.
 func createLocked(path string) (*os.File, error) {
 	for {
 		f, err := filesystem.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
@@ -28,8 +28,8 @@ func createLocked(path string) (*os.File, error) {
 	}
 }
 
-// create gives the segment a new, locked file that begins with start and has the lines that it holds. It maps
-// the file as long as it may become. After an error the segment is as it was.
+// create backs the segment with a new, locked file that begins with start and contains the segment's lines. It maps the
+// file at its maximum size. After an error the segment is unchanged.
 func (s *segment) create(start []byte) (err error) {
 	l := s.layout
 	if l.size() > uint64(maxInt) {
@@ -47,7 +47,7 @@ func (s *segment) create(start []byte) (err error) {
 		}
 	}()
 	allowHoles(f)
-	if _, err := f.WriteAt(start, 0); err != nil { // in one write: who finds a header finds all of it
+	if _, err := f.WriteAt(start, 0); err != nil { // a single write, so that a reader never sees a partial header
 		return err
 	}
 	if _, err := f.WriteAt(s.data[:s.lineRoom.have], int64(l.data())); err != nil {

@@ -12,24 +12,24 @@ import (
 type Reason uint8
 
 const (
-	// Full: there was no room, or none for this level.
+	// Full: the buffer had no room, or none for this level.
 	Full Reason = iota
-	// Timeout: it waited for room as long as it may.
+	// Timeout: the wait for room timed out.
 	Timeout
-	// TooLong: it is longer than the whole buffer.
+	// TooLong: the record is longer than the whole buffer.
 	TooLong
-	// Rejected: the collector refused it for ever.
+	// Rejected: the collector rejected it permanently.
 	Rejected
-	// Unknown stands for numbers that this version does not know.
+	// Unknown represents numbers that this version does not know.
 	Unknown
 )
 
-// String is the reason as the stream tells it.
+// String returns the reason as it appears in the log.
 func (r Reason) String() string {
 	return [...]string{"buffer full", "timeout", "too long", "rejected", "unknown"}[min(r, Unknown)]
 }
 
-// Drop uses up a seq for a record that is not taken, and counts it.
+// Drop consumes a seq for a record that is not admitted, and counts the drop.
 func (r *Ring) Drop(level record.Level, reason Reason) (seq uint64, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -51,9 +51,9 @@ func (r *Ring) countLocked(level record.Level, reason Reason) {
 	r.set(i, r.get(i)+1)
 }
 
-// Report appends a record that tells of all drops that none has told of yet, with what more adds to it.
-// There must be no drops meanwhile. The ring remembers, so that whoever finds it after its owner's death
-// knows which drops are unreported.
+// Report appends a record that reports all unreported drops; more adds fields to it. No drop may happen during the
+// call. The ring remembers what was reported, so that a drainer knows which drops are unreported after the owner's
+// death.
 func (r *Ring) Report(at time.Time, more func(*encode.Line)) error {
 	count, first, last := r.Unreported()
 	line := encode.GetLine()
@@ -75,10 +75,10 @@ func (r *Ring) Report(at time.Time, more func(*encode.Line)) error {
 	})
 }
 
-// maxReport is the length that such a record may have.
+// maxReport is the maximum size of such a record.
 const maxReport = 4 << 10
 
-// Unreported is how many records were dropped and not told of, and the range of seqs in which they lie.
+// Unreported returns the number of unreported drops, and the range of seqs that contains them.
 func (r *Ring) Unreported() (count, first, last uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -19,17 +19,16 @@ const (
 	damagedSuffix = ".damaged" // when it was set aside
 )
 
-// FileName is the name of the file of a run, in the buffer directory. The worker
-// is there for whoever looks; the run makes it unique, so a long name is cut.
+// FileName returns the name of a run's file in the buffer directory. The run makes it unique. The worker's name is only
+// for people, so a long one is truncated.
 func FileName(id record.Identity) string {
 	token := wire.Token(id.Worker)
 	return token[:min(len(token), 128)] + "-" + id.Run + Suffix
 }
 
-// Create returns a ring in a new file at path, with up to size bytes for lines; if the owner wants it unlimited,
-// that is the size of each segment. The file takes the room that its records need. It is locked for as long as
-// the process lives. Whoever finds it finds a ring, or an empty file if the process died before it could write
-// the header.
+// Create returns a ring in a new file at path, with up to size bytes for lines. For an unlimited ring, that is the size
+// of each segment. The file uses only the disk space that its records need, and stays locked while the process is
+// alive. Another process sees either a valid ring, or an empty file if the owner died before writing the header.
 func Create(path string, size int, owner Owner) (*Ring, error) {
 	info, err := newInfo(size, owner)
 	if err != nil {
@@ -49,9 +48,8 @@ func Create(path string, size int, owner Owner) (*Ring, error) {
 	return r, nil
 }
 
-// Close ends the use of the ring. A file is left in place, as a leftover, and its lock is released. Stats
-// stays usable; the sender must have ended, and what Next returned is gone: the memory goes back to the
-// system.
+// Close frees the ring's memory. A file is unlocked and left in place as a leftover. The sender must have stopped, and
+// slices returned by Next become invalid. Stats can still be called.
 func (r *Ring) Close() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -61,7 +59,7 @@ func (r *Ring) Close() error {
 	return nil
 }
 
-// freeLocked gives back the memory and the mappings. The files stay open and locked.
+// freeLocked releases the memory and the mappings. The files stay open and locked.
 func (r *Ring) freeLocked() error {
 	numbers := new([numAll]uint64) // outlive the memory
 	if r.numbers != nil {
@@ -81,9 +79,10 @@ func (r *Ring) Remove() error {
 	for _, s := range r.later {
 		names = append(names, s.name)
 	}
-	unmapped := r.freeLocked() // Windows removes no file that is mapped
+	unmapped := r.freeLocked() // Windows cannot remove a mapped file
 	r.mu.Unlock()
-	// Still locked: nobody takes it for a leftover. The header goes first: without its segments it would look damaged.
+	// The file is still locked, so no drainer takes it for a leftover. Remove the header first: without its segments it
+	// would look damaged.
 	for _, name := range slices.Compact(names) {
 		if err := filesystem.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return errors.Join(fmt.Errorf("remove buffer file: %w", err), r.Close())
@@ -92,7 +91,7 @@ func (r *Ring) Remove() error {
 	return errors.Join(unmapped, r.Close())
 }
 
-// SetAside gives a damaged file a name under which nobody drains it again, and returns it.
+// SetAside renames a damaged file so that it is not drained again, and returns the new name.
 func SetAside(path string) (string, error) {
 	name := path + damagedSuffix
 	if err := filesystem.Rename(path, name); err != nil {

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// allowHoles does nothing: any file may have them.
+// allowHoles does nothing: any file can be sparse.
 func allowHoles(*os.File) {}
 
 // mapFile maps size bytes of f, which may be shorter.
@@ -23,13 +23,13 @@ func mapFile(f *os.File, size int) (mem []byte, unmap func() error, err error) {
 	if err != nil {
 		return nil, nil, os.NewSyscallError("mmap", err)
 	}
-	// Left to itself the kernel reads ahead, here too where there is nothing to read: a worker of a few
-	// lines then holds all of its buffer in memory.
-	_ = unix.Madvise(mem, unix.MADV_RANDOM) // advice
+	// By default the kernel reads ahead, even in holes. A worker that logs a few lines would then hold its whole buffer
+	// in memory.
+	_ = unix.Madvise(mem, unix.MADV_RANDOM) // best effort
 	return mem, func() error { return unix.Munmap(mem) }, nil
 }
 
-// explain adds to a file system's error what a user can do about it.
+// explain adds advice for the user to a file system error.
 func explain(err error, path string) error {
 	var call *os.SyscallError
 	switch {
@@ -46,11 +46,11 @@ func touch(f *os.File) { _ = unix.Utimes(f.Name(), nil) }
 
 func deviceOf(path string) string {
 	var st unix.Stat_t
-	_ = unix.Stat(path, &st) // who uses the path finds the error
+	_ = unix.Stat(path, &st) // an error shows up when the path is used
 	return fmt.Sprint(st.Dev)
 }
 
-// allocate takes memory from the system, and tells how it is given back.
+// allocate gets memory from the operating system, and returns a function that frees it.
 func allocate(size int) (mem []byte, free func() error, err error) {
 	mem, err = unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
 	if err != nil {
@@ -59,9 +59,8 @@ func allocate(size int) (mem []byte, free func() error, err error) {
 	return mem, func() error { return unix.Munmap(mem) }, nil
 }
 
-// lock takes the file for this process; if another one has it, it waits or returns ErrOwned. The lock goes
-// with the open file: a child that is executed does not inherit it, and the kernel releases it when the
-// process is killed.
+// lock locks the file exclusively. If another process holds the lock, it waits or returns ErrOwned. The lock belongs to
+// the open file: an executed child does not inherit it, and the kernel releases it when the process is killed.
 func lock(f *os.File, wait bool) error {
 	how := unix.LOCK_EX
 	if !wait {
@@ -80,7 +79,7 @@ func lock(f *os.File, wait bool) error {
 	}
 }
 
-// lockedExclusively reports whether another open file has what lock takes.
+// lockedExclusively reports whether another open file holds the exclusive lock.
 func lockedExclusively(f *os.File) bool {
 	err := unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB)
 	if err == nil {

@@ -17,13 +17,13 @@ func allowHoles(f *os.File) {
 	_ = windows.DeviceIoControl(windows.Handle(f.Fd()), windows.FSCTL_SET_SPARSE, nil, 0, nil, 0, &n, nil)
 }
 
-// mapFile maps size bytes of f. What is stored there outlives the process: the pages are the file cache's.
+// mapFile maps size bytes of f. Writes outlive the process, since the pages belong to the file cache.
 func mapFile(f *os.File, size int) (mem []byte, unmap func() error, err error) {
 	mapping, err := windows.CreateFileMapping(windows.Handle(f.Fd()), nil, windows.PAGE_READWRITE, uint32(uint64(size)>>32), uint32(size), nil)
 	if err != nil {
 		return nil, nil, os.NewSyscallError("CreateFileMapping", err)
 	}
-	defer windows.CloseHandle(mapping) // the view keeps it
+	defer windows.CloseHandle(mapping) // the view holds a reference
 	address, err := windows.MapViewOfFile(mapping, windows.FILE_MAP_WRITE, 0, 0, uintptr(size))
 	if errors.Is(err, windows.ERROR_NOT_ENOUGH_MEMORY) {
 		err = fmt.Errorf("%w: %d bytes: %w", ErrNoMemory, size, err)
@@ -34,7 +34,7 @@ func mapFile(f *os.File, size int) (mem []byte, unmap func() error, err error) {
 	return bytesAt(address, size), func() error { return windows.UnmapViewOfFile(address) }, nil
 }
 
-// allocate takes memory from the system, and tells how it is given back.
+// allocate gets memory from the operating system, and returns a function that frees it.
 func allocate(size int) (mem []byte, free func() error, err error) {
 	address, err := windows.VirtualAlloc(0, uintptr(size), windows.MEM_RESERVE|windows.MEM_COMMIT, windows.PAGE_READWRITE)
 	if err != nil {
@@ -43,12 +43,12 @@ func allocate(size int) (mem []byte, free func() error, err error) {
 	return bytesAt(address, size), func() error { return windows.VirtualFree(address, 0, windows.MEM_RELEASE) }, nil
 }
 
-// bytesAt is memory outside Go's heap.
+// bytesAt returns a slice of memory outside the Go heap.
 func bytesAt(address uintptr, size int) []byte {
 	return unsafe.Slice((*byte)(unsafe.Add(nil, address)), size)
 }
 
-// explain adds to a file system's error what a user can do about it.
+// explain adds advice for the user to a file system error.
 func explain(err error, path string) error {
 	var call *os.SyscallError
 	switch {
@@ -60,18 +60,18 @@ func explain(err error, path string) error {
 	return err
 }
 
-// touch sets the modification time, which stores to a mapping do not.
+// touch sets the modification time, which writes to a mapping do not update.
 func touch(f *os.File) {
 	now := windows.NsecToFiletime(time.Now().UnixNano())
 	_ = windows.SetFileTime(windows.Handle(f.Fd()), nil, nil, &now)
 }
 
-// deviceOf is the same for all network drives: their locks are the server's, however it is connected.
+// deviceOf is the same for all network drives: the server manages their locks, however a drive is connected.
 func deviceOf(string) string { return "network" }
 
-// lock takes the file for this process; if another one has it, it waits or returns ErrOwned. No child inherits the
-// lock, and the system releases it when the process is killed. It covers one byte far behind the end of the file,
-// because others cannot read a byte that is locked.
+// lock locks the file exclusively. If another process holds the lock, it waits or returns ErrOwned. No child inherits
+// the lock, and the system releases it when the process is killed. It covers one byte far beyond the end of the file,
+// because other processes cannot read a locked byte.
 func lock(f *os.File, wait bool) error {
 	how := uint32(windows.LOCKFILE_EXCLUSIVE_LOCK)
 	if !wait {
@@ -84,7 +84,7 @@ func lock(f *os.File, wait bool) error {
 	return os.NewSyscallError("LockFileEx", err)
 }
 
-// lockedExclusively reports whether another open file has what lock takes.
+// lockedExclusively reports whether another open file holds the exclusive lock.
 func lockedExclusively(f *os.File) bool {
 	at := windows.Overlapped{OffsetHigh: 1 << 30}
 	err := windows.LockFileEx(windows.Handle(f.Fd()), windows.LOCKFILE_FAIL_IMMEDIATELY, 0, 1, 0, &at)

@@ -16,13 +16,13 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// The memory of a ring, which is also its file, version 4, little endian:
+// Layout of a ring in memory and in its file, version 4, little endian:
 //
 //	header    4096 bytes
 //	index     slots x 24 bytes, rounded up to 4096
-//	data      capacity bytes: lines, each whole, none across the end
+//	data      capacity bytes: whole lines, none of which wraps around the end
 //
-// The file has holes where nothing was written yet, and ends behind what was; on Windows it has its full length.
+// The file is sparse, and ends after the last byte written. On Windows it has its full length.
 //
 // header:
 //
@@ -33,26 +33,26 @@ import (
 //	  28 12  lengths of app, worker, run, prefix, secret, fields, u16 each
 //	  40  n  app, worker, run, prefix, secret, fields
 //	         then boot id, host, mount and session of the owner, each ended by a zero byte; all may be empty
-//	2044  4  CRC-32C of the bytes before
-//	2048     numbers, 8 bytes each: 48 bits, and 16 that check them
+//	2044  4  CRC-32C of the preceding bytes
+//	2048     numbers, 8 bytes each: a 48-bit value and a 16-bit checksum
 //	         0 head, 8 tail, 9 state, 10 reported drops, 11 reported up to,
 //	         16.. dropped by level and reason
 //
-// slot, of the record with ordinal o (records are counted 0, 1, 2, ... as they are admitted) at index
-// (o - first) % slots, where first is 0 but in the later segments of an unlimited ring (grow.go):
+// The slot of the record with ordinal o is at index (o - first) % slots. Ordinals count admitted records from 0. first
+// is 0 except in the later segments of an unlimited ring (grow.go). A slot:
 //
 //	 0  8  seq
 //	 8  4  ordinal, low 32 bits
 //	12  4  offset in data
 //	16  4  length
-//	20  4  CRC-32C of the line's body and of the slot's bytes before
+//	20  4  CRC-32C of the line's body and of the slot's preceding bytes
 //
-// head is the ordinal of the oldest record held, tail the one that comes next. Because a dropped record
-// uses up a seq and no ordinal, seq - ordinal - 1 is the number of records dropped before it, and no drop
-// needs a place in the index.
+// head is the ordinal of the oldest record held, and tail that of the next record to be appended. A dropped record
+// consumes a seq but no ordinal, so seq - ordinal - 1 is the number of records dropped before a record, and drops need
+// no index entry.
 //
-// Each number changes in one store, and tail last, so a process that is killed between any two
-// instructions leaves a file that is whole. A power cut may not: then numbers or checksums do not fit.
+// Each number is updated with one atomic store, tail last, so a process that is killed between any two instructions
+// leaves a consistent file. A power cut may not; the numbers or checksums then fail validation.
 const (
 	version          = 4
 	versionUnlimited = 5 // the same, but continued in other files, which a reader of version 4 would miss
@@ -74,13 +74,13 @@ const (
 	stateSealed = 1 // 0: open
 
 	levels  = 8 // record.Level, and 0 for unknown
-	reasons = 8 // room for more than are named
+	reasons = 8 // leaves room for future reasons
 
-	// A slot for every so many bytes of data. The shortest line a publisher makes is about this long, so
-	// the data runs out first.
+	// One slot per this many bytes of data. A publisher's shortest line is about this long, so the data area fills up
+	// before the index.
 	bytesPerSlot = 128
 	minCapacity  = 4 * pageSize
-	maxCapacity  = 1<<31 - pageSize // an int also where that is 32 bits
+	maxCapacity  = 1<<31 - pageSize // fits a 32-bit int
 )
 
 var (
@@ -88,7 +88,7 @@ var (
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
 )
 
-// layout is where things are.
+// layout gives the sizes and offsets of a segment's parts.
 type layout struct{ capacity, slots uint64 }
 
 func layoutFor(size uint64) layout {
@@ -103,11 +103,11 @@ func (l layout) size() uint64 { return l.data() + l.capacity }
 
 func (l layout) valid() bool { return l.capacity >= minCapacity && l.capacity <= maxCapacity }
 
-// An Owner is the run that a ring is made for.
+// An Owner is the run that a ring belongs to.
 type Owner struct {
 	Identity record.Identity
 	Prefix   string // of the subject
-	Fields   string // constant fields of the process, as it was given them
+	Fields   string // constant fields of the process, as configured
 
 	Unlimited bool // the ring grows on disk
 }
@@ -115,7 +115,7 @@ type Owner struct {
 // Info is the part of a header that never changes.
 type Info struct {
 	Owner
-	Secret  string // that only the run knows; it stands in the ids of its messages
+	Secret  string // known only to the run; part of its message IDs
 	Created time.Time
 	PID     int                // of the owner
 	Machine filesystem.Machine // of the owner; zero: not known
@@ -123,7 +123,7 @@ type Info struct {
 	mount     string // see mountOf
 	session   string // filesystem.Session of the file
 	layout    layout
-	otherSums bool // an earlier version has written it, whose checksums are not known any more
+	otherSums bool // written by an earlier version, whose checksums cannot be verified
 }
 
 func newInfo(size int, owner Owner) (Info, error) {
@@ -137,14 +137,14 @@ func newInfo(size int, owner Owner) (Info, error) {
 	return info, nil
 }
 
-// MayLackEnd reports whether the kernel in which the owner wrote the file at path, or its mount, may have gone down since. What
-// had not reached the disk is then missing without a trace, unless the ring was sealed.
+// MayLackEnd reports whether the owner's machine, or the mount of the file at path, may have gone down since the file
+// was written. Unless the ring was sealed, records that had not reached the disk are then missing without a trace.
 func (i Info) MayLackEnd(path string) bool {
 	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
 	return differ(i.Machine.Boot, filesystem.ThisMachine().Boot) || differ(i.session, filesystem.Session(path))
 }
 
-// names are what a header holds, in its order.
+// names returns the strings of a header, in their order.
 func (i *Info) names() []*string {
 	return []*string{&i.Identity.App, &i.Identity.Worker, &i.Identity.Run, &i.Prefix, &i.Secret, &i.Fields}
 }
@@ -178,9 +178,9 @@ func (i Info) header() ([]byte, error) {
 	return page, nil
 }
 
-// decodeInfo reads a header, of this version or of versions 2 and 3. Version 2 has the number of slots at 16, so
-// that the rest comes 8 bytes later, neither secret nor fields, and one more page at the end of the file. Version 3
-// was written with and without the fields.
+// decodeInfo decodes a header of this version, or of version 2 or 3. Version 2 has the number of slots at offset 16,
+// which shifts the rest by 8 bytes. It has neither secret nor fields, and one more page at the end of the file. Version
+// 3 exists with and without the fields.
 func decodeInfo(page []byte) (Info, error) {
 	le := binary.LittleEndian
 	if len(page) < pageSize || [6]byte(page[:6]) != magic || le.Uint32(page[staticSize-4:]) != crc32.Checksum(page[:staticSize-4], castagnoli) {
@@ -196,7 +196,7 @@ func decodeInfo(page []byte) (Info, error) {
 		i.otherSums = true
 		if v == 2 {
 			rest, names = rest[8:], names[:4]
-		} else if le.Uint16(page[namesAt-2:]) > maxNames { // no length, but the app's first letters
+		} else if le.Uint16(page[namesAt-2:]) > maxNames { // not a length, but the app's first letters
 			names = names[:5]
 		}
 	default:
@@ -215,7 +215,7 @@ func decodeInfo(page []byte) (Info, error) {
 		i.Machine, i.mount = filesystem.Machine{Boot: where[0], Host: where[1]}, where[2]
 		i.session, _, _ = strings.Cut(where[3], "\x00")
 	}
-	i.Secret = cmp.Or(i.Secret, i.Identity.Run) // by which version 2 named its messages
+	i.Secret = cmp.Or(i.Secret, i.Identity.Run) // version 2 used the run in its message IDs
 	if !i.layout.valid() {
 		return Info{}, ErrUnreadable
 	}
@@ -229,8 +229,8 @@ func numbersIn(mem []byte) *[numAll]uint64 {
 
 func (r *Ring) get(i int) uint64 { return r.numbers[i] >> 16 }
 
-// set changes a number in one store, behind all that was written before. (A run that logged a million
-// records a second would fill 48 bits in nine years.)
+// set updates a number with one atomic store, ordered after all earlier writes. (A run that logged a million records a
+// second would overflow 48 bits after nine years.)
 func (r *Ring) set(i int, v uint64) { atomic.StoreUint64(&r.numbers[i], pack(v)) }
 
 func pack(v uint64) uint64 { return v<<16 | uint64(check(v)) }
@@ -259,7 +259,7 @@ func decodeSlot(b []byte) slot {
 	}
 }
 
-// encode writes the slot of the record with this ordinal, but for its checksum.
+// encode writes the slot of the record with this ordinal, except for its checksum.
 func (s slot) encode(b []byte, ordinal uint64) {
 	_ = b[slotSize-1]
 	binary.LittleEndian.PutUint64(b, s.seq)

@@ -22,11 +22,11 @@ import (
 //	w3-RUN.ring.33012    the records from ordinal 33012 on
 //	w3-RUN.ring.66020    ...
 //
-// Only the oldest, which the sender reads, and the newest, which takes records, are in memory.
+// Only the oldest segment, which the sender reads, and the newest, which is appended to, are in memory.
 
 func segmentName(path string, first uint64) string { return path + "." + strconv.FormatUint(first, 10) }
 
-// newest is the segment that takes records.
+// newest returns the segment that records are appended to.
 func (r *Ring) newest() *segment {
 	if n := len(r.later); n > 0 {
 		return r.later[n-1]
@@ -34,7 +34,7 @@ func (r *Ring) newest() *segment {
 	return r.segment
 }
 
-// frontEnd is the ordinal behind the last record of the oldest segment.
+// frontEnd returns the ordinal after the last record of the oldest segment.
 func (r *Ring) frontEnd() uint64 {
 	if len(r.later) > 0 {
 		return r.later[0].first
@@ -58,8 +58,8 @@ func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
 	return s, nil
 }
 
-// Advance gives back the disk space of segments that are released, and reads the next one. The sender calls
-// it before Next. After an error nothing is lost, and it can be called again.
+// Advance frees the disk space of fully released segments, and loads the next one. The sender calls it before Next. An
+// error loses nothing, and the call can be retried.
 func (r *Ring) Advance() error {
 	r.naming.Lock()
 	defer r.naming.Unlock()
@@ -73,7 +73,7 @@ func (r *Ring) Advance() error {
 		if len(r.later) > 1 {
 			end = r.later[1].first
 		}
-		if next.mem == nil { // so nobody else uses it, and log calls need not wait for the disk
+		if next.mem == nil { // no other goroutine uses it, so load it without blocking log calls
 			next = &segment{layout: next.layout, first: next.first, name: next.name}
 			r.mu.Unlock()
 			if err := next.open(); err != nil {
@@ -91,7 +91,7 @@ func (r *Ring) Advance() error {
 	return nil
 }
 
-// open reads the segment's file. Of one that is gone, all records count as damaged.
+// open reads the segment's file. If the file is missing, all its records count as damaged.
 func (s *segment) open() error {
 	f, err := filesystem.OpenFile(s.name, os.O_RDONLY|filesystem.NoFollow, 0)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -104,7 +104,7 @@ func (s *segment) open() error {
 	return s.read(f)
 }
 
-// retire frees a segment whose records are released. A file that cannot go now is left to Remove.
+// retire frees a segment whose records are released. A file that cannot be deleted now is left for Remove.
 func (r *Ring) retire(s *segment) {
 	saved := r.saveProgress()
 	if s == r.base {
@@ -112,7 +112,7 @@ func (r *Ring) retire(s *segment) {
 		defer r.mu.Unlock()
 		if s.file != nil && saved {
 			s.indexRoom.have, s.lineRoom.have = 0, 0
-			_ = s.file.Truncate(pageSize) // Windows refuses, since it is mapped: one segment more stays on the disk
+			_ = s.file.Truncate(pageSize) // fails on Windows, since it is mapped: one extra segment stays on disk
 		}
 		return
 	}
@@ -124,15 +124,16 @@ func (r *Ring) retire(s *segment) {
 	}
 }
 
-// saveProgress reports whether the file's header says what is released. A drainer writes it here, so that a
-// backlog shrinks as it is delivered, and the next drainer goes on from there. It has added no record yet.
+// saveProgress reports whether the file's header reflects the released records. A drainer writes the header here, so
+// that a backlog shrinks as it is delivered and the next drainer resumes from there. At this point the drainer has not
+// appended any record.
 func (r *Ring) saveProgress() bool {
 	if r.leftover == nil {
 		return r.Fault() == nil
 	}
 	numbers, _ := binary.Append(nil, binary.NativeEndian, r.numbers[:])
 	_, err := r.leftover.WriteAt(numbers, staticSize)
-	_ = os.Chtimes(r.Path(), r.modified, r.modified) // it stands for the owner's death
+	_ = os.Chtimes(r.Path(), r.modified, r.modified) // preserves the time of the owner's death
 	return err == nil
 }
 

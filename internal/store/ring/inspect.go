@@ -10,8 +10,8 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// Owned reports whether the file's owner is alive, or a drainer has it. It needs read access only. It holds a shared lock
-// for a moment, which OpenLeftover waits for.
+// Owned reports whether the file's owner is alive, or a drainer holds it. It needs only read access. It briefly takes a
+// shared lock, which OpenLeftover waits for.
 func (f Listed) Owned() bool {
 	file, err := filesystem.OpenFile(f.Path, os.O_RDONLY|filesystem.NoFollow, 0)
 	if err != nil {
@@ -25,7 +25,7 @@ func (f Listed) Owned() bool {
 	return err == nil && !f.Stats.Sealed && f.Info.leased(f.Path, st.ModTime())
 }
 
-// lockLeftover returns ErrOwned at once for a file that has an owner, and retries while it is only being looked at.
+// lockLeftover returns ErrOwned at once for a file that has an owner, and retries while Owned holds a shared lock.
 func lockLeftover(f *os.File) error {
 	err := lock(f, false)
 	for tries := 0; errors.Is(err, ErrOwned) && tries < 100 && !lockedExclusively(f); tries++ {
@@ -35,8 +35,8 @@ func lockLeftover(f *os.File) error {
 	return err
 }
 
-// Peek returns the records that wait in a file whose owner has sealed it or is gone. It takes no lock and changes nothing.
-// It is for small files: it reads all of the first segment, and no other.
+// Peek returns the pending records of a file whose owner has sealed it or is gone. It takes no lock and changes
+// nothing. It is for small files: it reads all of the first segment, and no other.
 func (f Listed) Peek() (lines [][]byte, err error) {
 	file, err := filesystem.OpenFile(f.Path, os.O_RDONLY|filesystem.NoFollow, 0)
 	if err != nil {

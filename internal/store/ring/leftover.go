@@ -13,20 +13,19 @@ import (
 	"github.com/logbraid/logbraid/internal/base/program"
 )
 
-// ErrUnreadable comes from OpenLeftover and Glance for a file whose header is damaged: nothing in it can be
+// ErrUnreadable is returned by OpenLeftover and Glance for a file whose header is damaged: nothing in it can be
 // trusted.
 var ErrUnreadable = errors.New("not a buffer file, or its header is damaged")
 
-// ErrVersion comes from them for a file that another version of logbraid has written, later than this one.
+// ErrVersion is returned by OpenLeftover and Glance for a file written by a newer version of logbraid.
 var ErrVersion = errors.New(program.Hint("a newer version of logbraid has written this buffer file: deliver it with that version's logbraid drain"))
 
-// ErrUnfinished comes from them for the empty file of a process that is about to write the header, or died
-// before it could: OpenLeftover then removes the file.
+// ErrUnfinished is returned by OpenLeftover and Glance for an empty file. Its process is about to write the header, or
+// died before it could; in that case OpenLeftover removes the file.
 var ErrUnfinished = errors.New("buffer file is empty")
 
-// Glance tells whose ring the file is and how full, while its owner, if it lives, goes on using it. It
-// takes no lock and changes nothing. The numbers are those of one moment each: Held may be off by what
-// was appended or released between two of them. Used is not told.
+// Glance returns a file's owner and counters, even while the owner is using it. It takes no lock and changes nothing.
+// The counters are not read atomically, so Held may be off by concurrent appends and releases. Used is not set.
 func Glance(path string) (Info, Stats, error) {
 	f, err := filesystem.OpenFile(path, os.O_RDONLY|filesystem.NoFollow, 0)
 	if err != nil {
@@ -67,14 +66,14 @@ func readHeader(f io.ReaderAt) (Info, *[numAll]uint64, error) {
 	return info, numbers, nil
 }
 
-// OpenLeftover takes the file of an owner that is gone. It returns ErrOwned while the owner lives or
-// another drainer has it, fs.ErrNotExist when another one has drained it. damaged is how many records the
-// file should hold and does not: they are lost, and the others are whole. Of an unlimited ring it covers the
-// first segment; see Damaged.
+// OpenLeftover locks and loads the file of a dead owner. It returns ErrOwned while the owner is alive or another
+// drainer holds the file, and fs.ErrNotExist if another drainer has finished it. damaged is the number of corrupt or
+// missing records: those are lost, and the others are intact. For an unlimited ring it covers only the first segment;
+// see Damaged.
 //
-// The ring that it returns is a copy in memory; no record in the file changes; it is locked, and removed in
-// the end. So a drainer that dies in the middle leaves what it found, and the next one sends the same
-// bytes under the same seqs, those that it adds included: the collector knows them.
+// The returned ring is a copy in memory. The records in the file are never modified; the file is only locked and
+// finally removed. So if a drainer dies, the next one sends the same bytes under the same seqs, including the records
+// that it appends, and the collector discards the duplicates.
 func OpenLeftover(path string) (r *Ring, damaged int, err error) {
 	f, err := filesystem.OpenFile(path, os.O_RDWR|filesystem.NoFollow, 0)
 	if err != nil {
@@ -124,10 +123,10 @@ func openLeftover(f *os.File, path string) (*Ring, int, error) {
 	return r, damaged, nil
 }
 
-// Modified is when the leftover was last written: about when its owner died.
+// Modified returns when the leftover was last written, which is about when its owner died.
 func (r *Ring) Modified() time.Time { return r.modified }
 
-// load reads a whole file, and finds out which of its records are whole.
+// load reads a whole file, and validates its records.
 func load(f io.ReaderAt, later ...*segment) (r *Ring, damaged int, err error) {
 	info, _, err := readHeader(f)
 	if err != nil {
@@ -139,7 +138,7 @@ func load(f io.ReaderAt, later ...*segment) (r *Ring, damaged int, err error) {
 	}
 	r.numbers = numbersIn(r.mem)
 	for _, s := range later {
-		if s.first <= r.get(numTail) { // after a power cut the header may be the older
+		if s.first <= r.get(numTail) { // after a power cut the header may be stale
 			r.later = append(r.later, s)
 		}
 	}
@@ -154,7 +153,7 @@ func load(f io.ReaderAt, later ...*segment) (r *Ring, damaged int, err error) {
 	return r, r.damaged, nil
 }
 
-// examine finds out which records of a segment that was read from disk are damaged, and where its lines end.
+// examine marks the damaged records of a segment read from disk, and finds the end of its lines.
 func (r *Ring) examine(in *segment, oldest, end uint64) {
 	in.bad = map[uint64]bool{}
 	for o := oldest; o < end; o++ {
@@ -167,14 +166,14 @@ func (r *Ring) examine(in *segment, oldest, end uint64) {
 	}
 }
 
-// Damaged is how many records were found damaged so far.
+// Damaged returns how many damaged records have been found so far.
 func (r *Ring) Damaged() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.damaged
 }
 
-// skipBad is the first ordinal from o on whose record is whole, or end.
+// skipBad returns the first ordinal from o on whose record is intact, or end.
 func (s *segment) skipBad(o, end uint64) uint64 {
 	for o < end && s.bad[o] {
 		o++

@@ -15,7 +15,7 @@ var ErrNotRegular = errors.New("not a regular file")
 // ErrSetAside is the Err of a damaged file that SetAside has renamed.
 var ErrSetAside = errors.New("set aside with its records")
 
-// A Listed is a buffer file as Glance saw it when its directory was listed.
+// A Listed is a snapshot of a buffer file, taken by Glance when its directory was listed.
 type Listed struct {
 	Path  string
 	Info  Info
@@ -23,8 +23,8 @@ type Listed struct {
 	Err   error // why the header could not be read; Stats is then zero
 }
 
-// List returns the buffer files in dir whose names begin with prefix, by name. Their owners may be alive.
-// A file that is removed meanwhile is left out: it has been delivered.
+// List returns the buffer files in dir whose names begin with prefix, by name. Their owners may be alive. A file that
+// is removed during the call is omitted: it has been delivered.
 func List(dir, prefix string) ([]Listed, error) {
 	entries, err := os.ReadDir(dir)
 	var files []Listed
@@ -50,7 +50,8 @@ func List(dir, prefix string) ([]Listed, error) {
 	return files, err
 }
 
-// Readable is List for several directories, without the files that have an Err. A directory that cannot be listed has none.
+// Readable is like List for several directories. It omits files that have an Err, and directories that cannot be
+// listed.
 func Readable(dirs []string, prefix string) (files []Listed) {
 	for _, dir := range dirs {
 		listed, _ := List(dir, prefix)

@@ -13,17 +13,17 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// A shared file system may keep locks on each machine, or in each mount. There a free lock does not prove that
-// the owner is gone. So the owner renews a lease, the file's modification time, and others wait until it has expired.
+// A shared file system may keep locks per machine or per mount, so a free lock does not prove that the owner is dead.
+// The owner therefore renews a lease, the file's modification time, and other processes wait until it has expired.
 const (
 	// CheckEvery is how often an owner calls Check.
 	CheckEvery = time.Second
-	// Lease allows for attribute caches, and for clocks that differ somewhat.
+	// Lease allows for attribute caches, and for some clock skew.
 	Lease = time.Minute
 )
 
-// ErrLeased comes from OpenLeftover for a file whose lock is free while its owner may live elsewhere. It is
-// an ErrOwned.
+// ErrLeased is returned by OpenLeftover for a file whose lock is free but whose owner may be alive on another machine.
+// It wraps ErrOwned.
 var ErrLeased = fmt.Errorf("%w on another machine", ErrOwned)
 
 // mountOf names the mount of a shared file system, within one machine. It is empty for a local one.
@@ -45,8 +45,8 @@ func (i Info) leased(path string, modified time.Time) bool {
 	return !i.Machine.Same(filesystem.ThisMachine()) || i.mount != deviceOf(filepath.Dir(path))
 }
 
-// Check renews the owner's lease, and makes sure that the ring's file is still there. If somebody has removed
-// it, Check writes it again, with another Path, and reports true. An error means that it is gone and cannot be written.
+// Check renews the owner's lease, and verifies that the ring's file still exists. If it was removed, Check rewrites it
+// under a new Path and reports true. An error means that the file is gone and cannot be rewritten.
 func (r *Ring) Check() (restored bool, err error) {
 	r.mu.Lock()
 	f, faulty := r.base.file, r.fault != nil
@@ -54,10 +54,10 @@ func (r *Ring) Check() (restored bool, err error) {
 	if f == nil {
 		return false, nil
 	}
-	touch(f) // on a local disk too: others may have that mounted
+	touch(f) // on a local disk too: other machines may have mounted it
 	there, err := filesystem.IsAt(f, r.Path())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ESTALE) {
-		return false, nil // the file system does not answer now
+		return false, nil // the file system is temporarily unavailable
 	}
 	if there || faulty {
 		r.gone.Store(!there)
@@ -68,8 +68,8 @@ func (r *Ring) Check() (restored bool, err error) {
 	return err == nil, err
 }
 
-// restore writes the files under a new name. A file system that knows files by name, as FUSE may, would take
-// one with the old name for the file that we still have locked and mapped.
+// restore rewrites the files under a new name. A file system that identifies files by name, as FUSE may, would confuse
+// a file of the old name with the one that we still have locked and mapped.
 func (r *Ring) restore() (err error) {
 	r.naming.Lock()
 	defer r.naming.Unlock()
@@ -99,7 +99,7 @@ func (r *Ring) restore() (err error) {
 	return err
 }
 
-// Durable reports whether a file holds all that the ring does.
+// Durable reports whether all of the ring's records are in a file.
 func (r *Ring) Durable() bool { return r.Path() != "" && !r.gone.Load() && r.Fault() == nil }
 
 // removeUnfinished removes the empty file of a process that died before it wrote the header.

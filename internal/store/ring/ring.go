@@ -1,9 +1,9 @@
-// Package ring is the buffer of a publisher: an ordered set of encoded records that await their
-// acknowledgement, in memory or in a file that outlives the process. It gives the seqs, so that the
-// order of the numbers is the order of the records, and keeps a record until it is released.
+// Package ring is a publisher's buffer: a queue of encoded records that await acknowledgement, in memory or in a file
+// that outlives the process. It assigns the seqs, so that their order is the order of the records, and keeps each
+// record until it is released.
 //
-// Many goroutines append and drop. One, the sender, calls Advance, Next, Release and Discard (send.go). What Next
-// returns is a part of the ring itself: consecutive lines, as they go out, with no copy.
+// Many goroutines may append and drop. Only one, the sender, calls Advance, Next, Release and Discard (send.go). Next
+// returns a slice of the ring itself: consecutive lines, ready to send without a copy.
 package ring
 
 import (
@@ -20,18 +20,18 @@ import (
 )
 
 var (
-	// ErrFull comes from Append when there is no room within the given share. No seq is used up.
+	// ErrFull is returned by Append when there is no room within the given share. No seq is consumed.
 	ErrFull = errors.New("buffer is full")
-	// ErrTooLong comes from Append for a record that is longer than the ring.
+	// ErrTooLong is returned by Append for a record that is longer than the ring.
 	ErrTooLong = errors.New("record is longer than the buffer")
-	// ErrSealed comes from Append after Seal.
+	// ErrSealed is returned by Append after Seal.
 	ErrSealed = errors.New("buffer is sealed")
-	// ErrNoSpace comes from Create when the file system has no room for a file with one record.
+	// ErrNoSpace is returned by Create when the file system has no room for a file with one record.
 	ErrNoSpace = errors.New("no space for the buffer file")
-	// ErrNoMemory comes from New, Create and OpenLeftover when the process may not have so much memory:
-	// where the system says so, instead of ending the process.
+	// ErrNoMemory is returned by New, Create and OpenLeftover when the operating system refuses the memory. Some
+	// systems kill the process later instead.
 	ErrNoMemory = errors.New("no memory for the buffer (LOGBRAID_BUFFER)")
-	// ErrOwned comes from OpenLeftover while the owner, or another drainer of the file, is alive.
+	// ErrOwned is returned by OpenLeftover while the owner, or another drainer of the file, is alive.
 	ErrOwned = errors.New("buffer file is in use")
 )
 
@@ -39,27 +39,27 @@ var (
 // (format.go).
 type Ring struct {
 	info Info
-	tail []byte // what every line ends in before its seq; constant
-	sums bool   // the records have checksums; not in memory, which nobody reads afterwards
+	tail []byte // the identity that precedes the seq in every line; constant
+	sums bool   // records have checksums; false in memory, which no drainer reads
 
 	path     atomic.Pointer[string]
-	naming   sync.Mutex // held while files are renamed, or opened by name; before mu
-	leftover *os.File   // the file, where the ring is a drainer's copy of it
+	naming   sync.Mutex // held while files are renamed, or opened by name; acquire before mu
+	leftover *os.File   // the file, if the ring is a drainer's copy of it
 	modified time.Time
-	stale    []string     // files of released segments that are still there; the sender's
-	gone     atomic.Bool  // somebody has removed the file
+	stale    []string     // files of released segments that still exist; owned by the sender
+	gone     atomic.Bool  // the file was removed
 	about    atomic.Int64 // see UsedAbout
 
 	mu        sync.Mutex
 	*segment             // the oldest, which the sender reads
 	later     []*segment // of an unlimited ring
-	base      *segment   // the first there was: its first page is the header
+	base      *segment   // the first segment; its first page is the header
 	numbers   *[numAll]uint64
-	dropped   uint64 // seqs given to no record: all drops but those that were Rejected
-	damaged   int    // records that a file should hold and does not
+	dropped   uint64 // seqs without a record: all drops except the Rejected ones
+	damaged   int    // corrupt or missing records in the files
 	sealed    bool
 	exhausted bool  // an unlimited ring could not grow, and has released nothing since
-	fault     error // why the file is not written any more
+	fault     error // why the ring has fallen back to memory
 }
 
 func newRing(info Info, path string) *Ring {
@@ -97,15 +97,14 @@ func newInMemory(info Info) (*Ring, error) {
 	return r, nil
 }
 
-// Info tells whose ring it is.
+// Info returns the ring's owner and other constant header fields.
 func (r *Ring) Info() Info { return r.info }
 
-// Path is the ring's file, empty in memory.
+// Path returns the path of the ring's file, or "" for a ring in memory.
 func (r *Ring) Path() string { return *r.path.Load() }
 
-// Append gives the record the next seq and copies it in: body, the identity, the seq. If more than share
-// percent of the ring would then be in use, it returns ErrFull and no seq is used up. An unlimited ring
-// is full only when its disk is.
+// Append assigns the next seq to a record, and copies in its body, identity and seq. If more than share percent of the
+// ring would then be in use, it returns ErrFull and consumes no seq. An unlimited ring is full only when its disk is.
 func (r *Ring) Append(body []byte, share int) (seq uint64, err error) {
 	sum := r.sumBody(body)
 	r.mu.Lock()
@@ -155,15 +154,15 @@ func (r *Ring) appendLocked(body []byte, sum uint32, share int) (seq uint64, err
 		binary.LittleEndian.PutUint32(index[sumAt:], sumSlot(sum, index))
 	}
 	to.end = off + n
-	r.set(numTail, ordinal+1) // from here on the record is there, also for whoever finds the file
+	r.set(numTail, ordinal+1) // commits the record, for a drainer too
 	if off/pageSize != (off+n)/pageSize {
 		r.about.Store(int64(r.usedLocked()))
 	}
 	return seq, nil
 }
 
-// SealEmpty ends the run if nothing is held, and reports whether it is over. While a record is held its
-// fate is open: it may yet have to be told of as dropped, which takes a seq.
+// SealEmpty ends the run if the ring is empty, and reports whether it is. A record that is still held may yet be
+// rejected, and reporting that drop needs a seq.
 func (r *Ring) SealEmpty() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -174,7 +173,7 @@ func (r *Ring) SealEmpty() bool {
 	return true
 }
 
-// Seal ends the run: no further seq is given. It returns the closing statement.
+// Seal ends the run: no further seq is assigned. It returns the end-of-run batch.
 func (r *Ring) Seal() wire.Batch {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -6,22 +6,21 @@ import (
 	"runtime/debug"
 )
 
-// A room is a part of the file that grows as it is used. Zeros are written where nothing was before, so
-// that the disk has room for what is copied there, and pages come several at once, at a third of what
-// page faults cost. The zero value has no limit.
+// A room is a region of the file that grows on demand. It is extended by writing zeros, which reserves the disk space
+// and brings in several pages at once, at a third of the cost of page faults. The zero value has no limit.
 type room struct {
 	file *os.File
-	base uint64 // of the part, in the file
-	have uint64 // bytes from its beginning
-	size uint64 // of the part
+	base uint64 // offset of the region in the file
+	have uint64 // bytes allocated so far
+	size uint64 // maximum size of the region
 }
 
-// A part begins with a page and doubles, up to steps that take about 15 µs of the log call that needs them.
+// A region starts with one page and doubles, in steps of at most maxStep. Such a step adds about 15 µs to a log call.
 const maxStep = 64 << 10
 
 var zeros [maxStep]byte
 
-// reach is called before bytes up to end, an offset in the part, are written to.
+// reach extends the region up to the offset end. Call it before writing there.
 func (m *room) reach(end uint64) error {
 	for m.have < min(end, m.size) {
 		at := m.base + m.have
@@ -35,7 +34,7 @@ func (m *room) reach(end uint64) error {
 	return nil
 }
 
-// reach makes room for so many bytes of index and of lines.
+// reach extends the index and the data region to the given sizes.
 func (s *segment) reach(index, lines uint64) error {
 	if err := s.indexRoom.reach(index); err != nil {
 		return err
@@ -43,16 +42,15 @@ func (s *segment) reach(index, lines uint64) error {
 	return s.lineRoom.reach(lines)
 }
 
-// fullDisk is a panic for Ring.write.
+// fullDisk is a panic value that Ring.write recovers.
 type fullDisk struct{ error }
 
-// write runs f, which writes to the ring's memory under mu. If the file cannot take it the ring goes on
-// in memory, and f runs again; f changes nothing that counts before its last store. An error means that
-// there is no memory either, and nothing has changed.
+// write runs f, which writes to the ring's memory under mu. If the file cannot be written, the ring falls back to
+// memory and f runs again, so f must have no visible effect before its last store. An error means that the fallback
+// failed too, and nothing has changed.
 //
-// Room that a file has is no promise: where a file system copies on write, as btrfs and ZFS do, each
-// change of a page may need new room. A full disk is then a fault of the processor, which ends a program
-// that does not ask for a panic.
+// Allocated space is no guarantee: on a copy-on-write file system such as btrfs or ZFS, every change of a page may need
+// new space. A full disk then causes a memory fault, which kills the program unless it has asked for a panic.
 func (r *Ring) write(f func()) error {
 	if r.base.file == nil || r.fault != nil {
 		f()
@@ -87,8 +85,8 @@ func attempt(f func()) (err error) {
 	return nil
 }
 
-// moveToMemory copies what the file holds. The file stays as it is, for whoever drains it if the process
-// dies; the mapping stays, too, since the sender may be reading from it.
+// moveToMemory copies the file's contents into memory. The file is left unchanged, to be drained if the process dies.
+// The mapping stays too, since the sender may be reading from it.
 func (r *Ring) moveToMemory() error {
 	if s := r.newest(); s != r.base {
 		if err := s.read(s.file); err != nil {
@@ -102,8 +100,7 @@ func (r *Ring) moveToMemory() error {
 	return nil
 }
 
-// Fault is why the ring's file is not written any more, nil while it is. The records since then are in
-// memory only.
+// Fault returns why the ring stopped writing its file, or nil. Records appended since then are only in memory.
 func (r *Ring) Fault() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -7,27 +7,27 @@ import (
 	"os"
 )
 
-// A segment is a circular store of lines with their index. A bounded ring is one segment. An unlimited one
-// adds another whenever the newest is full (grow.go).
+// A segment is a circular buffer of lines with their index. A bounded ring is one segment. An unlimited one adds
+// another whenever the newest is full (grow.go).
 type segment struct {
 	layout layout
-	first  uint64 // ordinal of the first record that it took
+	first  uint64 // ordinal of the first record appended to it
 
 	name string   // of its file; empty: memory only
 	file *os.File // while it is mapped
 
 	mem, index, data    []byte          // nil while it is on disk only
-	end                 uint64          // offset in data behind the newest line
-	bad                 map[uint64]bool // ordinals of damaged records, in what was read from disk
-	indexRoom, lineRoom room            // what the file has room for
-	frees               []func() error  // of all the memory that it has had
+	end                 uint64          // offset in data after the newest line
+	bad                 map[uint64]bool // ordinals of damaged records, if it was read from disk
+	indexRoom, lineRoom room            // allocated regions of the file
+	frees               []func() error  // release its current and earlier memory
 	opened              []*os.File
 }
 
 const maxInt = int(^uint(0) >> 1)
 
-// allocate takes the memory from the system and not from Go's heap: when there is none, the runtime
-// would end the program and not return an error.
+// allocate gets the memory from the operating system rather than the Go heap, where running out would crash the program
+// instead of returning an error.
 func (s *segment) allocate() ([]byte, error) {
 	size := s.layout.size()
 	if size > uint64(maxInt) {
@@ -41,7 +41,7 @@ func (s *segment) allocate() ([]byte, error) {
 	return mem, nil
 }
 
-// use makes mem the segment's memory. What it had before stays valid until close: the sender may be reading it.
+// use makes mem the segment's memory. The previous memory stays valid until close: the sender may be reading it.
 func (s *segment) use(mem []byte) {
 	s.mem, s.index, s.data = mem, mem[pageSize:s.layout.data()], mem[s.layout.data():s.layout.size()]
 }
@@ -52,7 +52,7 @@ func (s *segment) read(f io.ReaderAt) error {
 	if err != nil {
 		return err
 	}
-	if _, err := f.ReadAt(mem, 0); err != nil && err != io.EOF { // the file ends behind its last line
+	if _, err := f.ReadAt(mem, 0); err != nil && err != io.EOF { // the file ends after its last line
 		return err
 	}
 	s.use(mem)
@@ -60,7 +60,7 @@ func (s *segment) read(f io.ReaderAt) error {
 	return nil
 }
 
-// free gives back the memory.
+// free releases the memory.
 func (s *segment) free() error {
 	var errs []error
 	for _, free := range s.frees {
@@ -70,7 +70,7 @@ func (s *segment) free() error {
 	return errors.Join(errs...)
 }
 
-// close gives back memory, descriptors and lock. The file stays.
+// close releases the memory, descriptors and lock. The file is not removed.
 func (s *segment) close() error {
 	errs := []error{s.free()}
 	for _, f := range s.opened {
@@ -99,7 +99,7 @@ func (s *segment) place(oldest, ordinal, n, share uint64) (off uint64, err error
 		return 0, ErrTooLong
 	}
 	if oldest == ordinal {
-		// Empty: begin again at the front. A worker that keeps up uses the same few pages for ever.
+		// Empty: restart at the front, so that a worker that keeps up reuses the same few pages.
 		return 0, nil
 	}
 	if (ordinal-oldest+1)*100 > s.layout.slots*share {
@@ -108,12 +108,12 @@ func (s *segment) place(oldest, ordinal, n, share uint64) (off uint64, err error
 	begin := uint64(s.slotOf(oldest).off)
 	off, used := s.end, s.end-begin+n
 	switch {
-	case begin < s.end && s.end+n > size: // the line does not fit behind: go to the front
+	case begin < s.end && s.end+n > size: // the line does not fit at the end: wrap around
 		off, used = 0, size-begin+n
 		if n > begin {
 			return 0, ErrFull
 		}
-	case begin >= s.end: // the lines go around the end
+	case begin >= s.end: // the lines already wrap around
 		used = size - begin + s.end + n
 		if s.end+n > begin {
 			return 0, ErrFull

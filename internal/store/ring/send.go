@@ -9,9 +9,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Next returns the oldest lines that are held and lie in one piece: at most maxBytes and maxRecords of
-// them, but always one if there is any. The batch lacks only its CRC. The lines are constant until they
-// are released; they must not be used afterwards.
+// Next returns the oldest contiguous lines, up to maxBytes and maxRecords, but at least one if the ring is not empty.
+// The batch is complete except for its CRC. The lines do not change until they are released, and must not be used
+// afterwards.
 func (r *Ring) Next(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -36,10 +36,9 @@ func (r *Ring) Next(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bo
 	}, true
 }
 
-// firstBeyond returns the first ordinal from o on whose slot is beyond something, and end if none is. It
-// looks at a few of them only, since those that are beyond come last: seqs grow, and offsets do but for
-// one place, where a line has gone to the front because it did not fit behind the others. It stops at a
-// damaged record, whose slot says anything.
+// firstBeyond returns the first ordinal from o on whose slot satisfies beyond, or end if there is none. It uses binary
+// search, so beyond must be monotonic: seqs increase, and so do offsets except where the lines wrap around. It stops at
+// a damaged record, whose slot cannot be trusted.
 func (s *segment) firstBeyond(o, end uint64, beyond func(slot) bool) uint64 {
 	if len(s.bad) > 0 {
 		for o < end && !s.bad[o] && !beyond(s.slotOf(o)) {
@@ -50,8 +49,8 @@ func (s *segment) firstBeyond(o, end uint64, beyond func(slot) bool) uint64 {
 	return o + uint64(sort.Search(int(end-o), func(i int) bool { return beyond(s.slotOf(o + uint64(i))) }))
 }
 
-// Release gives back the room of all records up to the seq last, and returns how many there were. Only an
-// acknowledgement that covers them justifies it.
+// Release frees all records up to the seq last, and returns their number. Call it only after an acknowledgement that
+// covers them.
 func (r *Ring) Release(last uint64) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -72,8 +71,8 @@ func (r *Ring) Release(last uint64) (n int) {
 	return n
 }
 
-// Discard gives up the oldest record, which the collector refuses for ever, and counts it as Rejected. It
-// reports false if there is none.
+// Discard drops the oldest record, which the collector has rejected permanently, and counts it as Rejected. It reports
+// false if the ring is empty.
 func (r *Ring) Discard() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -86,8 +85,8 @@ func (r *Ring) Discard() bool {
 	if h, ok := jsonline.ScanHead(r.data[s.off : s.off+s.len]); ok {
 		level = record.Level(h.Level)
 	}
-	// Head first: a process that is killed between the two leaves a record that counts as lost, never a
-	// count of one that is still held.
+	// Move the head first. If the process is killed between the two writes, the record counts as lost; it is never both
+	// counted as dropped and still held.
 	_ = r.write(func() { r.set(numHead, r.skipBad(oldest+1, end)) })
 	_ = r.write(func() {
 		r.set(numReportedUpTo, min(r.get(numReportedUpTo), s.seq-1))

@@ -1,9 +1,9 @@
 package ring
 
-// Stats are a ring's numbers, of one moment.
+// Stats are a snapshot of a ring's counters.
 type Stats struct {
-	Last     uint64 // the last seq given
-	Admitted uint64 // records that were taken
+	Last     uint64 // the last seq assigned
+	Admitted uint64 // records appended
 	Held     uint64 // of those, not yet released
 	Dropped  [levels][reasons]uint64
 	Used     int  // bytes
@@ -11,7 +11,7 @@ type Stats struct {
 	Sealed   bool // the owner has ended the run
 }
 
-// Drops is the number of records dropped, with those that were taken and then rejected.
+// Drops returns the number of dropped records, including those that were admitted and then rejected.
 func (s *Stats) Drops() (n uint64) {
 	for _, reasons := range s.Dropped {
 		for _, k := range reasons {
@@ -21,7 +21,7 @@ func (s *Stats) Drops() (n uint64) {
 	return n
 }
 
-// Stats can be called at any time, also after Close.
+// Stats returns the current counters. It can be called at any time, even after Close.
 func (r *Ring) Stats() Stats {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -45,7 +45,7 @@ func statsOf(info Info, numbers *[numAll]uint64) Stats {
 		for reason := range s.Dropped[level] {
 			n := get(numDrops + level*reasons + reason)
 			s.Dropped[level][reason] = n
-			if Reason(reason) != Rejected { // those had a seq as records
+			if Reason(reason) != Rejected { // rejected records are already counted as admitted
 				s.Last += n
 			}
 		}
@@ -53,25 +53,25 @@ func statsOf(info Info, numbers *[numAll]uint64) Stats {
 	return s
 }
 
-// Progress counts records since the run began: everything admitted by now is acknowledged when released
-// has reached what admitted is now.
+// Progress returns how many records have been admitted and released since the run began. The records admitted so far
+// are all acknowledged once released reaches the current value of admitted.
 func (r *Ring) Progress() (admitted, released uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.get(numTail), r.get(numHead)
 }
 
-// Used is how many bytes are in use.
+// Used returns how many bytes are in use.
 func (r *Ring) Used() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.usedLocked()
 }
 
-// UsedAbout is Used, to within a page. It takes no lock, so each log call can ask.
+// UsedAbout returns Used to within a page. It takes no lock, so it is cheap enough for every log call.
 func (r *Ring) UsedAbout() int { return int(r.about.Load()) }
 
-// Fill is how many percent of the ring are in use.
+// Fill returns the percentage of the ring that is in use.
 func (r *Ring) Fill() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -92,8 +92,8 @@ func (r *Ring) fillLocked() int {
 	return min(100, max(r.usedLocked()*100/len(r.data), int(held*100/r.info.layout.slots)))
 }
 
-// usedLocked is the number of bytes between the oldest line and the end of the newest, with what was
-// skipped at the end of the data.
+// usedLocked returns the number of bytes from the oldest line to the end of the newest, including the space skipped
+// where the lines wrap around.
 func (r *Ring) usedLocked() int {
 	if r.data == nil {
 		return 0
@@ -112,7 +112,7 @@ func (r *Ring) usedLocked() int {
 	return int(later + uint64(len(r.data)) - begin + r.end)
 }
 
-// Rejected is how many records were taken and then discarded.
+// Rejected returns how many records were admitted and then discarded.
 func (r *Ring) Rejected() uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()

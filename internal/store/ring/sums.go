@@ -8,11 +8,10 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// A record's checksum tells damage from a whole record; it is no protection against whoever can write the
-// file. It goes over the record's body, which is summed before the lock is taken, and over its slot. The
-// rest of the line, identity and seq, is known, and compared.
+// A record's checksum detects corruption, not tampering. It covers the record's body, which is summed before the lock
+// is taken, and its slot. The rest of the line, identity and seq, is known and is compared directly.
 
-// sumBody begins a record's checksum, where there are any.
+// sumBody begins a record's checksum, if the ring has checksums.
 func (r *Ring) sumBody(body []byte) uint32 {
 	if !r.sums {
 		return 0
@@ -23,7 +22,7 @@ func (r *Ring) sumBody(body []byte) uint32 {
 // sumSlot completes it with the bytes of the record's slot before the checksum.
 func sumSlot(sum uint32, slot []byte) uint32 { return crc32.Update(sum, castagnoli, slot[:sumAt]) }
 
-// intact reports whether a segment holds the record with this ordinal, whole.
+// intact reports whether a segment holds the record with this ordinal undamaged.
 func (r *Ring) intact(in *segment, ordinal uint64) bool {
 	b := in.entry(ordinal)
 	s := decodeSlot(b)
