@@ -15,19 +15,19 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// CrashPath is the file that takes a run's crash output, beside the buffer file.
+// CrashPath returns the path of a run's crash output, which is next to its buffer file.
 func CrashPath(ringPath string) string {
 	return strings.TrimSuffix(ringPath, ring.Suffix) + ".crash"
 }
 
-// maxCrash bounds what is read of a crash output, in bytes: GOTRACEBACK=all of a
-// hundred thousand goroutines goes beyond any record.
+// maxCrash limits how many bytes of a crash output are read: with GOTRACEBACK=all, a hundred thousand goroutines exceed
+// any record.
 const maxCrash = 8 << 20
 
-// maxCrashRecord is the length of the record that it becomes: what a publisher takes by default.
+// maxCrashRecord is the maximum size of the resulting record, the same as a publisher's default.
 const maxCrashRecord = 256 << 10
 
-// readCrash returns what a dead process left, empty if nothing.
+// readCrash returns the crash output of a dead process, or "" if there is none.
 func readCrash(path string) (text string, at time.Time, err error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -48,20 +48,17 @@ func readCrash(path string) (text string, at time.Time, err error) {
 	return string(b), st.ModTime(), nil
 }
 
-// startCrash begins the record that a crash output becomes: a line of it is the
-// message, the whole text the stack.
+// startCrash begins the record for a crash output. The message is a one-line summary, and the stack is the whole text.
 func startCrash(line *encode.Line, text string, at time.Time, pid int) {
 	line.Start(at, record.Fatal, wire.OwnLogger, crashMessage(text))
 	line.Int("pid", int64(pid))
 	line.Stack(text)
 }
 
-// crashMessage says why the process ended: the first line, "panic: ...". What the
-// runtime itself finds it says on standard error only, "fatal error: concurrent
-// map writes", before it turns to the crash output, which begins with a stack
-// (runtime.fatal and runtime.throw, Go 1.26). Then the stack has to tell: the
-// cause, where a function of the runtime stands for one cause only, and the first
-// function that is not the runtime's.
+// crashMessage summarizes why the process ended. That is normally the first line, "panic: ...". But the runtime prints
+// its own errors, such as "fatal error: concurrent map writes", only to standard error, and the crash output then
+// begins with a stack (runtime.fatal and runtime.throw, Go 1.26). In that case the message is derived from the stack:
+// the cause, if a runtime function implies exactly one, and the first function outside the runtime.
 func crashMessage(text string) string {
 	text = strings.TrimLeft(text, "\n")
 	first, rest, _ := strings.Cut(text, "\n")
@@ -71,7 +68,7 @@ func crashMessage(text string) string {
 	}
 	_, state, _ = strings.Cut(state, "[")
 	if isGoroutine && !strings.HasPrefix(state, "running") {
-		// Nobody was running: the scheduler itself has found that nobody can.
+		// No goroutine was running: the scheduler has detected a deadlock.
 		return "fatal error: all goroutines are asleep - deadlock!"
 	}
 	message, thrown := "fatal error", false
@@ -98,12 +95,11 @@ func crashMessage(text string) string {
 	return message
 }
 
-// appendFinalRecords appends what the dead process could not say any more: that it had
-// dropped records, and why it died. The buffer is empty. Time and text come from
-// the files, so whoever says it says the same.
+// appendFinalRecords appends the records that the dead process could no longer log: its unreported drops, and its
+// crash. The buffer must be empty. Time and text come from the files, so every drainer produces the same records.
 func appendFinalRecords(r *ring.Ring) (crash string, err error) {
 	info := r.Info()
-	fields, _ := encode.ParseFields(info.Fields) // the worker has checked them
+	fields, _ := encode.ParseFields(info.Fields) // validated by the worker
 	if count, _, _ := r.Unreported(); count > 0 {
 		if err := r.Report(r.Modified(), func(line *encode.Line) { line.Attrs(fields) }); err != nil {
 			return "", fmt.Errorf("report dropped records: %w", err)
@@ -116,7 +112,7 @@ func appendFinalRecords(r *ring.Ring) (crash string, err error) {
 	line := encode.GetLine()
 	defer line.Free()
 	if strings.TrimSpace(text) == wire.OutputMissing {
-		// A relay writes this when it starts. It died before it could renew its lease once more.
+		// A relay writes this when it starts. It died at some point before its next lease renewal.
 		died := r.Modified().Add(min(time.Since(r.Modified()), ring.CheckEvery))
 		line.Start(died, record.Fatal, wire.OwnLogger, wire.OutputMissing)
 		line.Int("relay_pid", int64(info.PID))

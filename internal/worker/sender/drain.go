@@ -23,25 +23,24 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// DrainConfig says which buffer files to drain, and where to.
+// DrainConfig specifies which buffer files to drain, and where to send their records.
 type DrainConfig struct {
 	// Dir is the buffer directory.
 	Dir string
-	// More are further ones.
+	// More lists additional buffer directories.
 	More []string
-	// Target's server is nats://127.0.0.1:4222 if none is set. A connection is made when there is
-	// something to deliver.
+	// Target's server defaults to nats://127.0.0.1:4222. Drain connects only when there is something to deliver.
 	Target
-	// Turn is how long a buffer is tried without an acknowledgement before the next has its turn. Zero: 5 s.
+	// Turn is how long a buffer is retried without an acknowledgement before Drain moves on to the next. Zero: 5 s.
 	Turn time.Duration
-	// Progress goes up with each acknowledgement. Nil: nobody looks.
+	// Progress is incremented for each acknowledgement. It may be nil.
 	Progress *atomic.Uint64
-	// Delivered is called when a run is delivered, before its files are removed. If it fails they stay, and
-	// the next drain calls it again. It may be nil.
+	// Delivered is called when a run has been delivered, before its files are removed. If it fails, the files are kept
+	// and the next drain calls it again. It may be nil.
 	Delivered func(Run) error
 }
 
-// Validate finds everything that is wrong with the settings, each named by its variable.
+// Validate reports every invalid setting, each by the name of its variable.
 func (c DrainConfig) Validate() error {
 	var l problem.List
 	settings.CheckSubjects(&l, cmp.Or(c.Prefix, "logs"), cmp.Or(c.Stream, DefaultStream))
@@ -49,34 +48,34 @@ func (c DrainConfig) Validate() error {
 	return append(l, natsconn.Problems(c.NATS)...).Err()
 }
 
-// A Report tells what a [Drain] found and did.
+// A Report describes what [Drain] found and did.
 type Report struct {
-	Runs       []Run    `json:"runs"`                 // of processes that are gone, delivered to the end
-	InUse      int      `json:"in_use"`               // files whose owner lives, or that somebody else drains
+	Runs       []Run    `json:"runs"`                 // runs of dead processes that were fully delivered
+	InUse      int      `json:"in_use"`               // files whose owner is alive, or that another drainer holds
 	Leased     int      `json:"leased,omitempty"`     // of those, files whose owner on another machine was alive within ring.Lease
-	Unreadable []string `json:"unreadable,omitempty"` // files that were no buffer any more, by the name under which they were set aside
+	Unreadable []string `json:"unreadable,omitempty"` // unreadable files, by the name under which they were set aside
 }
 
-// A Run is what became of a dead process's buffer.
+// A Run is the result of draining a dead process's buffer.
 type Run struct {
 	record.Identity
 	PID      int       `json:"pid"`
 	Started  time.Time `json:"started"`
 	Last     uint64    `json:"last"`             // the last seq of the run
-	Sent     uint64    `json:"sent"`             // records that were acknowledged now; some may have been before
+	Sent     uint64    `json:"sent"`             // records acknowledged in this drain; some may have been acknowledged before
 	Dropped  uint64    `json:"dropped"`          // of the whole run
-	Closed   bool      `json:"closed"`           // its publisher had been closed, and could not wait until all was delivered
+	Closed   bool      `json:"closed"`           // its publisher was closed before everything was delivered
 	Crash    string    `json:"crash,omitempty"`  // message of the crash record, if there was a crash output
 	Damage   string    `json:"damage,omitempty"` // what was wrong with the file; it was then set aside under SetAside
 	SetAside string    `json:"set_aside,omitempty"`
-	// PowerLoss: the file was open when its machine or disk went down, so the run may have gone further than Last.
+	// PowerLoss is set if the file was open when its machine or disk went down. The run may then have gone beyond Last.
 	PowerLoss bool `json:"power_loss,omitempty"`
 
 	Fields string    `json:"-"` // constant fields of the process
 	Ended  time.Time `json:"-"` // when its buffer was last written
 }
 
-// A KeptError says that a buffer could not be delivered. It stays where it is.
+// A KeptError reports that a buffer could not be delivered. The file is left in place.
 type KeptError struct {
 	Records uint64 // not acknowledged
 	Path    string // of the buffer file
@@ -87,19 +86,18 @@ func (e *KeptError) Error() string {
 	return fmt.Sprintf("%d records of a dead process are kept in %s: %v", e.Records, e.Path, e.cause)
 }
 
-// Unwrap gives the reason.
+// Unwrap returns the cause.
 func (e *KeptError) Unwrap() error { return e.cause }
 
-// Drain delivers what processes that are gone have left in their buffer files: their records, under
-// their own run and seqs, then one record with the crash output if there is any, then the end of the
-// run. It takes the files of those that it can lock; two drainers never take the same. What was
-// delivered before is known to the collector and not written again, so a drainer may be killed at
-// any point and started again.
+// Drain delivers the buffer files of dead processes. For each it sends the records under their original run and seqs,
+// then a record with the crash output if there is one, then the end of the run. It takes only files that it can lock,
+// so two drainers never take the same one. The collector discards duplicates, so a drainer may be killed at any point
+// and restarted.
 //
-// It returns when all is acknowledged that can be. No buffer holds up another: one for which there is no
-// acknowledgement for some seconds is tried again behind the others; one that the server does not let this
-// user deliver, and one that is damaged, are left for people, and logged with what to do. If ctx ends
-// before, the error has a [*KeptError] for each file that is left; nothing is lost.
+// Drain returns when everything deliverable has been acknowledged. No buffer blocks another: one that gets no
+// acknowledgement for a few seconds is retried after the others. One that the server does not permit this user to
+// deliver, or that is damaged, is left for an operator, and logged with advice. If ctx ends first, the error contains a
+// [*KeptError] for each remaining file; nothing is lost.
 func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 	report := Report{Runs: []Run{}}
 	if err := cfg.Validate(); err != nil {
@@ -134,8 +132,8 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 	}
 }
 
-// bufferFiles lists the files in dirs, the oldest first, so that the runs of a worker
-// reach the log in their order. Some of them may be in use.
+// bufferFiles lists the files in dirs, oldest first, so that a worker's runs reach the log in order. Some of them may
+// be in use.
 func bufferFiles(dirs []string) ([]string, error) {
 	var files []ring.Listed
 	for _, dir := range dirs {
@@ -160,9 +158,9 @@ var errNoAck = errors.New("no acknowledgement; they will be resent")
 type drainer struct {
 	cfg      DrainConfig
 	report   *Report
-	link     *Link // made for the first leftover: most files are in use
+	link     *Link // opened for the first leftover: most files are in use
 	warnings rateLimit
-	warned   map[string]bool  // files of which the log says that they are kept
+	warned   map[string]bool  // files that were already logged as kept
 	refused  map[string]error // files that this user may not deliver
 	current  atomic.Pointer[attempt]
 }
@@ -180,7 +178,7 @@ func (d *drainer) open() (err error) {
 	return err
 }
 
-// onError is told by the connection what goes wrong. The server names the subject that it refuses.
+// onError handles the connection's asynchronous errors. A permission error names the refused subject.
 func (d *drainer) onError(_ *nats.Conn, err error) {
 	var refusal *natsconn.PermissionError
 	if now := d.current.Load(); now != nil && errors.As(err, &refusal) && refusal.Subject == now.subject {
@@ -227,8 +225,8 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 			return err
 		}
 	}
-	// The crash output goes first: a buffer without one can be drained again, a
-	// crash output without its buffer has no run.
+	// Remove the crash output first: a buffer without one can be drained again, but a crash output without its buffer
+	// belongs to no run.
 	if err := os.Remove(CrashPath(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove crash output: %w", err)
 	}
@@ -244,7 +242,7 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 	return err
 }
 
-// logKept logs that a buffer is kept, once, and what to do.
+// logKept logs, once per file, that a buffer is kept and what to do about it.
 func (d *drainer) logKept(err error) {
 	var kept *KeptError
 	var refusal *natsconn.PermissionError
@@ -269,8 +267,7 @@ func (d *drainer) logKept(err error) {
 	}
 }
 
-// deliver sends everything that a leftover holds, and what is to be said of its
-// owner's end.
+// deliver sends all records of a leftover, followed by those that describe how its owner ended.
 func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -8,18 +8,19 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// Heartbeat says that the run is alive, unless a recent message has. Call it while no batch is in flight.
+// Heartbeat signals that the run is alive, unless a message was sent recently. Call it only while no batch is in
+// flight.
 func (s *Sender) Heartbeat() {
 	if s.acked.Last == 0 || time.Since(s.published) < wire.HeartbeatQuiet {
 		return
 	}
 	header := nats.Header{wire.HeaderName: {string(wire.Heartbeat(s.acked).AppendHeader(nil))}}
-	if s.link.nc.PublishMsg(&nats.Msg{Subject: s.subject, Header: header}) == nil { // otherwise the next one is tried
+	if s.link.nc.PublishMsg(&nats.Msg{Subject: s.subject, Header: header}) == nil { // on failure, the next heartbeat retries
 		s.published = time.Now()
 	}
 }
 
-// KeepConnected replaces a connection that is closed for good. Without it an idle worker would hear no roll call.
+// KeepConnected replaces a permanently closed connection. Without it an idle worker would receive no roll calls.
 func (s *Sender) KeepConnected() {
 	if s.link.nc.IsClosed() {
 		_ = s.link.connect() // the next batch reports a failure

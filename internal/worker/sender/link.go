@@ -14,53 +14,53 @@ import (
 	"github.com/logbraid/logbraid/pkg/natsserver"
 )
 
-// A Target says where batches go, and how. The tags name the settings.
+// A Target specifies where batches are sent, and how. The tags name the settings.
 type Target struct {
 	NATS natsserver.Config
-	// Prefix is the first part of the subjects. Empty: the one that a buffer's owner used.
+	// Prefix is the first token of the subjects. Empty: the prefix that the buffer's owner used.
 	Prefix string `envconfig:"LOGBRAID_PREFIX"`
-	// Stream may answer for the collector, which reads it. Empty: "LOGS".
+	// Stream is the stream that the collector reads, and that may acknowledge on its behalf. Empty: "LOGS".
 	Stream string `envconfig:"LOGBRAID_STREAM"`
 	// BatchCompression is "s2", or "none"; empty: none.
 	BatchCompression string `envconfig:"LOGBRAID_BATCH_COMPRESSION"`
 	Diagnostics      *slog.Logger
 }
 
-// What an empty or zero setting stands for.
+// Defaults for empty or zero settings.
 const (
 	DefaultStream = "LOGS"
 	DefaultBatch  = 1 << 20
 )
 
-// MinBatch is the smallest limit of a message with which the rest still makes sense, in bytes.
+// MinBatch is the smallest usable message size limit, in bytes.
 const MinBatch = 1 << 10
 
-// A Link is a connection to the server with a place for answers. One goroutine uses it.
+// A Link is a connection to the server with an inbox for replies. It is not safe for concurrent use.
 //
-// nats.go closes a connection for good when the server names an error that no new attempt would mend,
-// such as "Maximum Payload Violation". The link then makes another one, and keeps to smaller messages.
+// nats.go closes a connection permanently when the server reports an error that reconnecting cannot fix, such as
+// "Maximum Payload Violation". The link then opens a new connection, and sends smaller messages.
 type Link struct {
 	to         Target
 	hooks      natsconn.Hooks
 	warnings   rateLimit
-	maxPayload int // bytes in a message that the server takes, as far as a violation has told; 0: none has
+	maxPayload int // message size limit in bytes, inferred from a payload violation; 0: none so far
 
 	nc      *nats.Conn
 	inbox   string
 	number  uint64 // of the last reply subject
 	replies chan *nats.Msg
-	changes chan nats.Status // the connection is there (again), or closed for good
+	changes chan nats.Status // connected, reconnected, or permanently closed
 }
 
-// Connect returns after one attempt, which a server that does not answer makes last two seconds. Further attempts are
-// made in the background.
+// Connect returns after the first connection attempt, which takes two seconds if the server does not respond. It
+// retries in the background.
 func Connect(to Target, hooks natsconn.Hooks) (*Link, error) {
 	l := &Link{to: to, hooks: hooks}
 	return l, l.connect()
 }
 
-// ConnectWithin is Connect that waits at most d for the server. Call ready before any use of the link but [Link.Sender];
-// it waits for the end of the first attempt.
+// ConnectWithin is like Connect, but waits at most d for the server. ready waits for the first attempt to finish; call
+// it before any use of the link other than [Link.Sender].
 func ConnectWithin(d time.Duration, to Target, hooks natsconn.Hooks) (_ *Link, ready func() error, _ error) {
 	dialing, done := make(chan struct{}), make(chan struct{})
 	hooks.Dialing = sync.OnceFunc(func() { close(dialing) })
@@ -73,7 +73,7 @@ func ConnectWithin(d time.Duration, to Target, hooks natsconn.Hooks) (_ *Link, r
 	ready = func() error { <-done; return err }
 	select {
 	case <-done:
-	case <-dialing: // errors of the configuration come before this
+	case <-dialing: // configuration errors occur before dialing
 		select {
 		case <-done:
 		case <-time.After(d):
@@ -88,8 +88,8 @@ func (l *Link) connect() error {
 	if err != nil {
 		return err
 	}
-	// Every message has an answer of its own name, INBOX.N, so that an answer to an older one is
-	// known for what it is. One is expected at a time; the others are answers to what was sent again.
+	// Each message has its own reply subject, INBOX.N, so that a reply to an older message can be recognized. One reply
+	// is expected at a time; the channel also has room for replies to resent copies.
 	inbox, replies := nc.NewInbox(), make(chan *nats.Msg, 64)
 	if _, err := nc.ChanSubscribe(inbox+".*", replies); err != nil {
 		natsconn.Close(nc)
@@ -100,8 +100,8 @@ func (l *Link) connect() error {
 	return nil
 }
 
-// reconnectIfClosed makes a new connection if nats.go has closed this one for good. out was under way then;
-// errSmaller says that the server does not take so much.
+// reconnectIfClosed opens a new connection if nats.go has closed this one permanently. out is the message that was in
+// flight. It returns errSmaller if that was too large for the server.
 func (l *Link) reconnectIfClosed(out *outgoing) error {
 	if !l.nc.IsClosed() {
 		return nil
@@ -109,7 +109,7 @@ func (l *Link) reconnectIfClosed(out *outgoing) error {
 	cause := l.nc.LastError()
 	if err := l.connect(); err != nil {
 		if l.warnings.due() {
-			l.to.Diagnostics.Warn("reconnect to NATS", "error", err) // a file with credentials is gone, say; tried again with the message
+			l.to.Diagnostics.Warn("reconnect to NATS", "error", err) // a missing credentials file, for example; retried with the message
 		}
 		return nil
 	}
@@ -121,14 +121,14 @@ func (l *Link) reconnectIfClosed(out *outgoing) error {
 	return nil
 }
 
-// nextReply is a reply subject that was never used: several buffers may be drained over one link, and
-// a PubAck does not say whose it is.
+// nextReply returns an unused reply subject. Several buffers may be drained over one link, and a PubAck does not
+// identify its run.
 func (l *Link) nextReply() string {
 	l.number++
 	return l.inbox + "." + strconv.FormatUint(l.number, 36)
 }
 
-// clearChanges takes away what is known: that the connection was there before now.
+// clearChanges discards status changes that happened before now.
 func (l *Link) clearChanges() {
 	for {
 		select {
@@ -139,10 +139,10 @@ func (l *Link) clearChanges() {
 	}
 }
 
-// headerRoom is more than our headers take: the server counts them in.
+// headerRoom is an upper bound on the size of our headers, which count towards the server's limit.
 const headerRoom = 1024
 
-// limit is how many bytes of lines may go into a message: want, or less where the server takes less.
+// limit returns how many bytes of lines fit into a message: want, or less if the server's limit is lower.
 func (l *Link) limit(want int) int {
 	if l.maxPayload > 0 {
 		want = min(want, l.maxPayload)
@@ -153,7 +153,7 @@ func (l *Link) limit(want int) int {
 	return want
 }
 
-// checkLimit fails if the server's messages are too small for our headers and a record cut to the minimum.
+// checkLimit fails if the server's size limit is too low for our headers and a record truncated to the minimum.
 func (l *Link) checkLimit() error {
 	const least = MinBatch + headerRoom/4
 	if maxPayload := l.nc.MaxPayload(); maxPayload > 0 && maxPayload < least {
@@ -162,5 +162,5 @@ func (l *Link) checkLimit() error {
 	return nil
 }
 
-// Close ends the connection.
+// Close closes the connection.
 func (l *Link) Close() { natsconn.Close(l.nc) }

@@ -11,21 +11,20 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// A delivery is one message, published until there is an answer that ends it.
+// A delivery is one message, which is republished until a final reply arrives.
 type delivery struct {
 	*Sender
 	out        *outgoing
-	probe      bool // nobody seems to be there
-	unanswered int  // timeouts
-	inDoubt    bool // it was published, and nobody has said that it was not taken
-	tries      int  // with the next so many rejections it is given up
+	probe      bool // there seems to be no collector
+	unanswered int  // consecutive timeouts
+	inDoubt    bool // it was published and not refused, so it may have arrived
+	tries      int  // rejections left before giving up
 
-	lost    backoff.Backoff // until it is published again, without an answer
-	refused backoff.Backoff // the same, when nobody is there or not this one is wanted
+	lost    backoff.Backoff // retry delay after no reply
+	refused backoff.Backoff // retry delay after "no responders" or a refusal
 }
 
-// deliver publishes one message until there is an acknowledgement of its first record at least, or
-// as many rejections as tries.
+// deliver publishes one message until at least its first record is acknowledged, or it has been rejected tries times.
 func (s *Sender) deliver(out *outgoing, tries int, stop <-chan struct{}) (wire.Ack, error) {
 	if s.timer == nil {
 		s.timer = time.NewTimer(time.Hour)
@@ -58,13 +57,13 @@ func (s *Sender) deliver(out *outgoing, tries int, stop <-chan struct{}) (wire.A
 	}
 }
 
-// shrinks reports whether a smaller probe takes this message's place. One that may have arrived stays as it is
-// unless it is large, so that a stream recognises the copy.
+// shrinks reports whether this message should be replaced by a smaller probe. A message that may have arrived is resent
+// unchanged unless it is large, so that a stream can deduplicate it.
 func (d *delivery) shrinks() bool {
 	return d.out.batch.Count > 1 && (d.out.size > maxRepeated || d.out.size > probeSize && !d.inDoubt)
 }
 
-// retryAfter sets the time of the next attempt, so that probes keep to their rate.
+// retryAfter schedules the next attempt, within the rate limit for probes.
 func (d *delivery) retryAfter(pause time.Duration) {
 	if d.probe && !d.shrinks() {
 		pause = max(pause, probePause(len(d.out.msg.Data)))
@@ -72,8 +71,8 @@ func (d *delivery) retryAfter(pause time.Duration) {
 	d.timer.Reset(pause)
 }
 
-// publish hands the message to the connection. That there is none is no error: the message goes out
-// when it is there.
+// publish hands the message to the connection. Being disconnected is not an error: the message is sent after the
+// reconnect.
 func (d *delivery) publish() error {
 	if err := d.link.reconnectIfClosed(d.out); err != nil {
 		return err
@@ -89,13 +88,13 @@ func (d *delivery) publish() error {
 		d.first = d.out.batch.First
 	case errors.Is(err, nats.ErrMaxPayload) && !d.out.batch.End && (d.out.size > d.link.limit(d.Size) || d.link.checkLimit() != nil):
 		return errSmaller // the limit has changed
-	case d.link.nc.Status() == nats.CONNECTED && d.warnings.due(): // otherwise the link tells when it is
+	case d.link.nc.Status() == nats.CONNECTED && d.warnings.due(): // otherwise the link reports the reconnect
 		d.diag.Warn("publish records", "error", err)
 	}
 	return nil
 }
 
-// wait is for an answer that ends the delivery. Without one it returns when it is time to publish again.
+// wait waits for a final reply. Without one it returns when the message is due to be resent.
 func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error) {
 	d.retryAfter(d.lost.Jittered())
 	for {
@@ -105,7 +104,8 @@ func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error)
 				return a, true, nil
 			}
 		case <-d.timer.C:
-			// One message may get lost. After two, a subscriber that never answers may hide that there is no collector.
+			// A single message may get lost. After two timeouts, assume that there is no collector: a subscriber that
+			// never replies suppresses "no responders".
 			d.unanswered++
 			if d.unanswered > 1 {
 				d.probe = true
@@ -116,15 +116,15 @@ func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error)
 				d.probe = true // all other workers may be connecting now, too
 				return wire.Ack{}, false, nil
 			}
-			d.timer.Reset(d.refused.Jittered()) // then there is another connection
+			d.timer.Reset(d.refused.Jittered()) // the retry opens a new connection
 		case <-stop:
 			return wire.Ack{}, false, errAborted
 		}
 	}
 }
 
-// handleReply takes an answer, and reports whether it ends the delivery. An answer to an older message
-// will do where it is an acknowledgement, which is cumulative.
+// handleReply processes a reply, and reports whether it ends the delivery. Acknowledgements are cumulative, so one for
+// an older message counts too.
 func (d *delivery) handleReply(m *nats.Msg) (a wire.Ack, done bool) {
 	b := d.out.batch
 	a, ours := d.parseReply(m, d.out.msg.Reply, b)
@@ -141,8 +141,8 @@ func (d *delivery) handleReply(m *nats.Msg) (a wire.Ack, done bool) {
 			return a, true
 		}
 	}
-	// Not taken now, rejected and to be tried again, nobody there, or the collector wants what
-	// comes before: it gets the oldest that we hold, which is this.
+	// Retry: the batch was refused for now, was rejected with tries left, or found no responders. Or the collector asks
+	// for earlier records, and this batch is the oldest that we hold.
 	d.unanswered, d.inDoubt = 0, false
 	d.probe = d.probe || a.Kind == 0 || a.Kind == ackRefused
 	d.retryAfter(d.refused.Jittered())
@@ -152,8 +152,8 @@ func (d *delivery) handleReply(m *nats.Msg) (a wire.Ack, done bool) {
 	return a, false
 }
 
-// parseReply understands an answer. ours: it is one to the message in flight, b. The zero Ack stands for
-// "no responders".
+// parseReply decodes a reply. ours reports whether it belongs to b, the message in flight. The zero Ack means "no
+// responders".
 func (s *Sender) parseReply(m *nats.Msg, reply string, b wire.Batch) (a wire.Ack, ours bool) {
 	ours = m.Subject == reply
 	if len(m.Data) == 0 && m.Header.Get("Status") == "503" {
@@ -163,13 +163,13 @@ func (s *Sender) parseReply(m *nats.Msg, reply string, b wire.Batch) (a wire.Ack
 	switch {
 	case err == nil && a.Run == s.ring.Info().Identity.Run:
 		return a, ours
-	case err == nil || !ours: // for another run; or a stream's answer to an older message, which names no batch
+	case err == nil || !ours: // for another run, or a stream's reply to an older message, which names no batch
 		return wire.Ack{}, false
 	}
 	return s.readStored(m.Data, b)
 }
 
-// rateLimit keeps a message that could be repeated for ever to one in 30 seconds.
+// A rateLimit limits a recurring warning to one every 30 seconds.
 type rateLimit struct{ last time.Time }
 
 func (n *rateLimit) due() bool {

@@ -10,8 +10,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// reportPowerLoss says in the log that a leftover may lack its last records. The record has a run of its own: the
-// file may be older than what the collector has, and then the leftover's next seq is taken. Whoever says it says the same.
+// reportPowerLoss logs that a leftover may lack its last records. The record has its own run: the file may be older
+// than what the collector has, in which case the leftover's next seq is already used. Every drainer produces the same
+// record.
 func (s *Sender) reportPowerLoss(ctx context.Context) error {
 	info := s.ring.Info()
 	id, sum := info.Identity, sha256.Sum256([]byte("power loss of "+info.Identity.Run))
@@ -21,7 +22,7 @@ func (s *Sender) reportPowerLoss(ctx context.Context) error {
 	line.Start(s.ring.Modified(), record.Error, wire.OwnLogger, wire.MsgPowerLoss)
 	line.Any("of_run", info.Identity.Run)
 	line.Any("host", info.Machine.Host)
-	fields, _ := encode.ParseFields(info.Fields) // the worker has checked them
+	fields, _ := encode.ParseFields(info.Fields) // validated by the worker
 	line.Attrs(fields)
 	return s.link.sendRun(ctx, id, line, func(own *Sender) { own.subject, own.OnNoAck = s.subject, s.OnNoAck })
 }

@@ -10,20 +10,21 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// A RefusedError says why no record of a run gets through, and will not until an operator changes something.
-// The records stay in the buffer.
+// A RefusedError reports why none of a run's records can be delivered until an operator intervenes. The records stay in
+// the buffer.
 type RefusedError struct{ Reason string }
 
 func (e *RefusedError) Error() string { return e.Reason }
 
 const (
-	// maxDiscards is how many records in a row are given up. When the next is rejected too, records are not to blame.
+	// maxDiscards is how many consecutive records may be discarded. If the next is rejected too, the records are not
+	// the cause.
 	maxDiscards = 3
-	// refusedPause is the time between two attempts of a run that is refused.
+	// refusedPause is the retry delay for a refused run.
 	refusedPause = 5 * time.Second
 )
 
-// Refusal returns a *RefusedError while the run is refused, and nil otherwise. It is for concurrent use.
+// Refusal returns a *RefusedError while the run is refused, and nil otherwise. It is safe for concurrent use.
 func (s *Sender) Refusal() error {
 	if err := s.refusal.Load(); err != nil {
 		return err
@@ -31,8 +32,8 @@ func (s *Sender) Refusal() error {
 	return nil
 }
 
-// rejected drops a record that was rejected. A rejected batch goes again, first without compression,
-// then record by record, so that it costs only those that are to blame.
+// rejected handles a rejection. A single record is dropped. A batch is retried, first without compression, then record
+// by record, so that only the offending records are lost.
 func (s *Sender) rejected(out *outgoing, a wire.Ack, stop <-chan struct{}) error {
 	b := out.batch
 	if a.RejectsRun() || s.discards >= maxDiscards {
@@ -57,13 +58,13 @@ func (s *Sender) rejected(out *outgoing, a wire.Ack, stop <-chan struct{}) error
 	return nil
 }
 
-// refused reports the reason, once, and waits until it is time to try again.
+// refused logs the reason once, and waits until the next retry is due.
 func (s *Sender) refused(reason string, stop <-chan struct{}) error {
 	if last := s.refusal.Swap(&RefusedError{reason}); last == nil {
 		s.diag.Error("records cannot be delivered: they stay in the buffer", "reason", reason)
 	}
 	s.window.outage()
-	s.OnNoAck(math.MaxInt64) // waiting is of no use
+	s.OnNoAck(math.MaxInt64) // callers should not wait
 	select {
 	case <-time.After(cmp.Or(s.Timeout, refusedPause)):
 		return nil

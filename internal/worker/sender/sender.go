@@ -16,40 +16,40 @@ import (
 	"github.com/logbraid/logbraid/internal/store/ring"
 )
 
-// A Sender carries what a buffer holds to the collector: the oldest batch, the same bytes again until
-// they are acknowledged, and only then released. One goroutine uses it.
+// A Sender delivers the records in a buffer to the collector. It sends the oldest batch, resends the same bytes until
+// they are acknowledged, and only then releases them. It is not safe for concurrent use.
 type Sender struct {
-	Size      int                       // most bytes in a message, before it is compressed
-	Timeout   time.Duration             // first wait for an answer; 0 is 1 s
-	Rejected  func()                    // is told when a record was given up
-	OnNoAck   func(since time.Duration) // is told, again and again, how long no answer has come
-	Discarded func(line []byte)         // gets a record that was given up; may be nil
+	Size      int                       // maximum bytes in a message, before compression
+	Timeout   time.Duration             // initial acknowledgement timeout; 0 means 1 s
+	Rejected  func()                    // called when a record is discarded
+	OnNoAck   func(since time.Duration) // called after each failed attempt, with the time spent waiting
+	Discarded func(line []byte)         // receives each discarded record; may be nil
 	Alive     bool                      // the caller promises to call Heartbeat
-	Resent    atomic.Uint64             // messages that were sent again; for everybody
+	Resent    atomic.Uint64             // resent messages; any goroutine may read it
 
 	link     *Link
 	ring     *ring.Ring
 	diag     *slog.Logger
 	subject  string
-	stream   string // that may answer for the collector
-	compress bool   // batches
+	stream   string // may acknowledge on the collector's behalf
+	compress bool   // compress batches
 
 	refusal   atomic.Pointer[RefusedError]
 	window    window
-	acked     wire.Batch // the last that was acknowledged whole
-	first     uint64     // seq with which the last message began
-	published time.Time  // when the last message went out
-	waiting   time.Time  // since when no answer has come; zero: one has
-	discards  int        // records given up since the last acknowledgement
+	acked     wire.Batch // the last fully acknowledged batch
+	first     uint64     // first seq of the last message
+	published time.Time  // when the last message was sent
+	waiting   time.Time  // when the wait for a reply began; zero: not waiting
+	discards  int        // records discarded since the last acknowledgement
 
-	suspect  uint64 // records up to this seq were rejected together: they go one by one
-	cut      []byte // a record that is longer than the server takes
+	suspect  uint64 // records up to this seq were rejected together: they are sent one by one
+	cut      []byte // a record truncated to the server's limit
 	block    []byte // the batch, compressed
 	timer    *time.Timer
 	warnings rateLimit
 }
 
-// Sender returns one for the records of r. The caller sets Rejected and OnNoAck.
+// Sender returns a Sender for the records of r. The caller must set Rejected and OnNoAck.
 func (l *Link) Sender(r *ring.Ring) *Sender {
 	owner := r.Info().Owner
 	return &Sender{
@@ -68,19 +68,19 @@ var (
 	errSmaller = errors.New("retry with smaller messages")
 )
 
-// maxRejections is how often a batch must be rejected to be given up: a message that was damaged on
-// its way will not be the next time.
+// maxRejections is how often a batch must be rejected before the sender gives up on it: damage in transit is unlikely
+// to repeat.
 const maxRejections = 3
 
-// outgoing is a batch as it goes out.
+// outgoing is a batch packed into a message.
 type outgoing struct {
 	batch wire.Batch
 	size  int // bytes of its lines
 	msg   *nats.Msg
 }
 
-// Send delivers the oldest batch and releases what was acknowledged. It reports false when there was
-// none. The only error is that stop was closed first.
+// Send delivers the oldest batch and releases the acknowledged records. It reports false if the buffer was empty. It
+// fails only if stop is closed first.
 func (s *Sender) Send(stop <-chan struct{}) (bool, error) {
 	if err := cmp.Or(s.ring.Advance(), s.link.checkLimit()); err != nil {
 		return true, s.refused(err.Error(), stop)
@@ -92,7 +92,7 @@ func (s *Sender) Send(stop <-chan struct{}) (bool, error) {
 	a, err := s.deliver(out, tries, stop)
 	switch {
 	case errors.Is(err, errSmaller):
-		return true, nil // take a smaller batch
+		return true, nil // retry with a smaller batch
 	case err != nil:
 		return false, err
 	case a.Kind == wire.AckReject:
@@ -108,7 +108,7 @@ func (s *Sender) Send(stop <-chan struct{}) (bool, error) {
 	return true, nil
 }
 
-// oldest is the batch that is sent next, nil if the buffer is empty, and how often it may be rejected.
+// oldest returns the next batch to send, or nil if the buffer is empty, and how often it may be rejected.
 func (s *Sender) oldest() (out *outgoing, tries int) {
 	limit := s.link.limit(s.Size)
 	lines, b, ok := s.ring.Next(s.window.limit(limit), math.MaxInt)
@@ -125,14 +125,14 @@ func (s *Sender) oldest() (out *outgoing, tries int) {
 	}
 	b.Alive = s.Alive
 	if len(lines) > limit {
-		// It stands in front of all others, so it goes out shortened, always in the same way.
+		// An oversized record blocks all later ones, so it is sent truncated, identically on every retry.
 		s.cut = encode.Truncate(s.cut[:0], lines, limit)
 		lines = s.cut
 	}
 	return s.pack(b, lines), tries
 }
 
-// pack makes a message of lines.
+// pack builds the message for a batch.
 func (s *Sender) pack(b wire.Batch, lines []byte) *outgoing {
 	b.CRC = wire.Checksum(lines)
 	payload := lines
@@ -146,11 +146,11 @@ func (s *Sender) pack(b wire.Batch, lines []byte) *outgoing {
 	return &outgoing{batch: b, size: len(lines), msg: &nats.Msg{Subject: s.subject, Header: s.headers(b), Data: payload}}
 }
 
-// End delivers the closing statement of the run. The only error is that stop was closed first.
+// End delivers the end-of-run message. It fails only if stop is closed first.
 func (s *Sender) End(stop <-chan struct{}) error {
 	b := s.ring.Seal()
 	if b.Last == 0 {
-		return nil // nobody has heard of this run
+		return nil // the run has no records, so the collector does not know it
 	}
 	a, err := s.deliver(s.pack(b, nil), maxRejections, stop)
 	if err == nil && a.Kind == wire.AckReject {

@@ -41,7 +41,7 @@ func (l *Link) sendRun(ctx context.Context, id record.Identity, line *encode.Lin
 	return err
 }
 
-// StartCrash begins the record of a file with the Go runtime's crash output. It reports false if the file is empty.
+// StartCrash begins the record for a file of Go runtime crash output. It reports false if the file is empty.
 func StartCrash(line *encode.Line, path string, pid int) (bool, error) {
 	text, at, err := readCrash(path)
 	if text != "" {

@@ -10,21 +10,20 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// This file is what stream delivery has of its own on the sender's side: a
-// batch is acknowledged by JetStream when it is stored, in JetStream's words.
+// This file has the sender's part of stream delivery: JetStream acknowledges a batch with a PubAck once it is stored.
 //
-// A publisher has no setting for the delivery. It takes the answer of whoever is there, so it goes on when the
-// collector is started again with the other one.
+// A publisher has no delivery setting. It accepts either kind of acknowledgement, so it keeps working when the
+// collector is restarted in the other mode.
 
-// headerMsgID is the header by which a stream knows a batch, from the JetStream documentation; pkg jetstream has it too,
-// with much that a worker has no use for.
+// headerMsgID is JetStream's deduplication header. Package jetstream defines it too, but a worker has no other use for
+// that package.
 const headerMsgID = "Nats-Msg-Id"
 
-// ackRefused stands beside record's kinds for a PubAck with an error: the batch is
-// not stored now, and may be later.
+// ackRefused extends the kinds in package wire for a PubAck with an error: the batch was not stored, but a retry may
+// succeed.
 const ackRefused wire.AckKind = 255
 
-// headers are those of a batch's message.
+// headers returns the headers of a batch's message.
 func (s *Sender) headers(b wire.Batch) nats.Header {
 	return nats.Header{
 		wire.HeaderName: {string(b.AppendHeader(nil))},
@@ -32,19 +31,17 @@ func (s *Sender) headers(b wire.Batch) nats.Header {
 	}
 }
 
-// MessageID is by what JetStream recognises a batch that was stored already. It begins with the run's
-// secret: who could guess an id could have the run's next batch taken for a copy. Both ends are in it:
-// whoever drains the buffer of a dead run cuts it into batches elsewhere, and by the first seq alone
-// JetStream would take a longer batch for the shorter one that it has, acknowledge it, and its tail would
-// be lost. It only spares the stream the copy: what comes twice all the same, the
-// collector drops.
+// MessageID returns the ID by which JetStream deduplicates a batch. It begins with the run's secret: an attacker who
+// could guess an ID could have the run's next batch dropped as a duplicate. It contains both the first and the last
+// seq, because a drainer splits a dead run's buffer into different batches. With the first seq alone, JetStream would
+// mistake a longer batch for a shorter one that it has, acknowledge it, and lose its tail. The ID only saves space in
+// the stream: the collector drops any duplicates that get through.
 func MessageID(secret string, b wire.Batch) string {
 	return fmt.Sprintf("%s.%d-%d", secret, b.First, b.Last)
 }
 
-// readStored understands JetStream's answer to the batch in flight. Stored now or
-// stored before, everything up to the batch's last record is acknowledged: what came
-// before it was, too, or it would not have been sent.
+// readStored decodes JetStream's reply to the batch in flight. Whether the batch is new or a duplicate, everything up
+// to its last record is acknowledged: the earlier records were acknowledged before it was sent.
 func (s *Sender) readStored(data []byte, b wire.Batch) (a wire.Ack, ours bool) {
 	var ack struct {
 		Stream string `json:"stream"`
@@ -56,8 +53,8 @@ func (s *Sender) readStored(data []byte, b wire.Batch) (a wire.Ack, ours bool) {
 	err := json.Unmarshal(data, &ack)
 	switch {
 	case err != nil || ack.Error == nil && ack.Seq == 0 || ack.Stream != "" && ack.Stream != s.stream && !strings.HasPrefix(ack.Stream, s.stream+"@"):
-		// Whoever else takes our subjects must not acknowledge what our collector will never see. Where several collectors share the work,
-		// each has a stream such as LOGS@etl.
+		// Another subscriber or stream must not acknowledge records that our collector will never see. Collectors that
+		// share the work each have a stream such as LOGS@etl.
 		if s.warnings.due() {
 			s.diag.Warn("ignoring a reply that is neither from the collector nor from the stream that it reads (LOGBRAID_STREAM)",
 				"stream", s.stream, "answer", string(data[:min(len(data), 128)]))

@@ -2,23 +2,24 @@ package sender
 
 import "time"
 
-// A window limits the size of batches during and after an outage, when every worker of a fleet has a backlog.
-// While nobody answers, batches are small probes. Then they double for as long as answers stay quick, and halve when
-// answers slow down, which means that batches queue up in the server. The limit ends with the backlog.
+// A window limits the batch size during and after an outage, when every worker in a fleet has a backlog. While there
+// are no replies, batches are small probes. Then they double as long as replies stay fast, and halve when replies slow
+// down, which means that batches are queuing in the server. The limit is lifted when the backlog is gone.
 type window struct {
 	size    int           // bytes; 0: no limit
-	fastest time.Duration // answer since the outage
+	fastest time.Duration // round trip since the outage
 }
 
 const (
 	probeSize = 4 << 10
-	// probeRate bounds what is sent to nobody, in bytes a second. One record can be larger than probeSize.
+	// probeRate limits unanswered traffic, in bytes per second. A single record can be larger than probeSize.
 	probeRate = 80_000
-	// maxRepeated is the largest unanswered batch that serves as a probe itself.
+	// maxRepeated is the largest unacknowledged batch that is resent unchanged as a probe.
 	maxRepeated = 256 << 10
-	// minWindow is still efficient for server and collector.
+	// minWindow is the smallest batch size that is still efficient for server and collector.
 	minWindow = 64 << 10
-	// queueDelay is how long batches may queue. Times the collector's throughput, it is about what a whole fleet has in flight.
+	// queueDelay is how long batches may queue. Multiplied by the collector's throughput, it is about what a whole
+	// fleet has in flight.
 	queueDelay = 50 * time.Millisecond
 )
 
@@ -31,7 +32,8 @@ func (w *window) limit(maxSize int) int {
 
 func (w *window) outage() { *w = window{size: probeSize} }
 
-// acked takes note of an acknowledgement. backlog is how many bytes wait behind it, most the limit of a batch.
+// acked adjusts the window after an acknowledgement. backlog is how many bytes are still waiting, and maxSize is the
+// limit of a batch.
 func (w *window) acked(took time.Duration, backlog, maxSize int) {
 	if w.size == 0 || backlog <= w.size {
 		*w = window{}
@@ -52,5 +54,5 @@ func (w *window) acked(took time.Duration, backlog, maxSize int) {
 	}
 }
 
-// probePause is the least time between two probes of so many bytes.
+// probePause returns the minimum time between two probes of size bytes.
 func probePause(size int) time.Duration { return time.Duration(size) * time.Second / probeRate }
