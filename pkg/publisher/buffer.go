@@ -13,7 +13,7 @@ import (
 // segmentSize is the step in which an unlimited buffer grows and shrinks. Two segments are in memory.
 const segmentSize = 8 << 20
 
-// buffer makes the buffer, in a file if there is a directory for it.
+// buffer creates the buffer, in a file if there is a directory for it.
 func (p *Publisher) buffer() (_ *ring.Ring, err error) {
 	size, owner := p.cfg.Buffer, ring.Owner{Identity: p.id, Prefix: p.cfg.Prefix, Fields: p.cfg.Fields}
 	if p.cfg.ReplaceAttr != nil {
@@ -40,7 +40,7 @@ func (p *Publisher) buffer() (_ *ring.Ring, err error) {
 	return ring.Create(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), size, owner)
 }
 
-// watchBuffer looks after the buffer file until the sender has ended.
+// watchBuffer checks the buffer file periodically until the sender has stopped.
 func (p *Publisher) watchBuffer() {
 	if p.ring.Path() == "" {
 		<-p.done
@@ -50,7 +50,7 @@ func (p *Publisher) watchBuffer() {
 	defer tick.Stop()
 	for predecessor := p.cfg.predecessor; ; {
 		select {
-		case <-predecessor: // has given the crash output back
+		case <-predecessor: // it has released the crash output
 			predecessor, p.crash = nil, p.crash || p.watchCrash()
 		case <-tick.C:
 			p.checkBuffer()

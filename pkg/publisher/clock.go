@@ -5,10 +5,9 @@ import (
 	"time"
 )
 
-// A clock tells the time in about half of what time.Now costs, which reads the wall clock and the
-// monotonic one: it adds what the monotonic clock has gone on since both were read together. The two
-// go at the same pace; somebody who sets the wall clock, or wakes up a sleeping machine, is noticed
-// within resync.
+// A clock returns the time at about half the cost of time.Now, which reads both the wall clock and the monotonic one.
+// It adds the elapsed monotonic time to a cached reading of both. They advance at the same rate; a step of the wall
+// clock, or a resume from sleep, is noticed within resync.
 type clock struct{ base atomic.Pointer[reading] }
 
 // A reading is both clocks at one moment.

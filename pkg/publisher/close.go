@@ -7,19 +7,17 @@ import (
 	"github.com/logbraid/logbraid/internal/base/progress"
 )
 
-// Close delivers what is in the buffer, tells the collector that the run is over, and ends the publisher.
-// It also delivers what dead workers have left in BufferDir, as long as that makes progress. Records that are
-// logged after the call go to Config.Console, and Flush returns ErrClosed; but see [FromEnv] for a publisher
-// with several users.
+// Close delivers the buffered records, ends the run at the collector, and stops the publisher. It also delivers the
+// buffers of dead workers in BufferDir, as long as that makes progress. Records logged after the call go to
+// Config.Console, and Flush returns ErrClosed; but see [FromEnv] for a publisher with several users.
 //
-// If ctx ends before everything is acknowledged, or the collector has rejected a record of this run,
-// Close returns an [*UnackedError]. The next publisher with this BufferDir delivers the rest; without a
-// BufferDir it goes to Config.Console. If ctx has no deadline, or has ended before the call, as after a signal,
-// Close gives up when nothing was acknowledged for CloseTimeout. A second call waits for the first and
-// returns the same.
+// If ctx ends before everything is acknowledged, or the collector has rejected a record of this run, Close returns an
+// [*UnackedError]. The next publisher with this BufferDir delivers the remaining records; without a BufferDir they go
+// to Config.Console. If ctx has no deadline, or has ended before the call (as after a signal), Close times out after
+// CloseTimeout without an acknowledgement. A second call waits for the first and returns the same result.
 //
-// Deferred, as in "defer pub.Close(ctx)", it also logs a panic of the function that defers it, with
-// its stack, and lets it go on.
+// When deferred directly, as in "defer pub.Close(ctx)", Close also logs a panic of the deferring function, with its
+// stack, and then re-panics.
 func (p *Publisher) Close(ctx context.Context) error {
 	if v := recover(); v != nil {
 		p.logPanic(v)
@@ -67,8 +65,8 @@ func (p *Publisher) close(ctx context.Context) error {
 	return p.unacked(admitted-released, context.Cause(ctx))
 }
 
-// finish ends what New began, after the sender: the delivery of leftovers, the crash output, the buffer. Its
-// file stays unless the run was ended.
+// finish cleans up after the sender has stopped: the delivery of leftovers, the crash output and the buffer. The buffer
+// file is kept unless the end of the run was delivered.
 func (p *Publisher) finish() {
 	defer close(p.finished)
 	p.watchBuffer()
@@ -82,7 +80,7 @@ func (p *Publisher) finish() {
 	if p.ended {
 		p.logError("remove buffer", p.ring.Remove())
 	} else {
-		p.ring.Seal() // tells whoever drains the file that this was no sudden death
+		p.ring.Seal() // shows a drainer that the process did not crash
 		p.rescue()
 		p.logError("close buffer", p.ring.Close())
 	}
@@ -103,6 +101,6 @@ func (p *Publisher) logError(what string, err error) {
 	}
 }
 
-// grace is how long Close waits beyond its deadline for the sender, which ends at once unless it stands
-// in a write to a server that does not read.
+// grace is how long Close waits for the sender beyond its deadline. The sender stops at once unless it is blocked in a
+// write to a server that does not read.
 const grace = 100 * time.Millisecond

@@ -23,14 +23,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/natsserver"
 )
 
-// What a zero field of [Config] stands for.
+// Defaults for the zero fields of [Config].
 const (
 	defaultBuffer    = 16 << 20
 	defaultMaxRecord = 256 << 10
 	defaultTimeout   = 5 * time.Second
 )
 
-// The smallest sizes with which the rest still makes sense, and the largest.
+// Minimum and maximum sizes.
 const (
 	minBuffer    = 64 << 10
 	maxBuffer    = 1 << 30
@@ -47,92 +47,89 @@ const (
 	overflowShed  = "shed"
 )
 
-// Config says who logs, where to, what, and how much may wait. The zero value works: no server,
-// records go to standard error as text. The tags name the variables from which [ConfigFromEnv] fills it.
+// Config configures a publisher: its identity, server, levels and buffer. The zero value is valid: without a server,
+// records go to standard error as text. The tags name the variables that [ConfigFromEnv] reads.
 type Config struct {
-	// App names the program, Worker this process of it. Both stay the same over restarts. Empty: the
-	// program's file name, the host's name.
+	// App names the program, and Worker this process of it. Both should stay the same across restarts. Empty: the
+	// program's file name and the host name.
 	App    string `envconfig:"LOGBRAID_APP"`
 	Worker string `envconfig:"LOGBRAID_WORKER"`
-	// Fields are constant fields of the process, such as "trial=17 fold=3". They stand on each of its
-	// records, and on what is logged about its crash or death. Numbers, true and false are logged as
-	// such; a value with spaces stands in double quotes.
+	// Fields are constant fields of the process, such as "trial=17 fold=3". They are added to each of its records, and
+	// to the records about its crash or death. Numbers, true and false keep their type; put a value with spaces in
+	// double quotes.
 	Fields string `envconfig:"LOGBRAID_FIELDS"`
-	// Job begins the ID of the run, where jobs share a log directory. A master sets it for its workers.
+	// Job is the prefix of the run's ID, for jobs that share a log directory. A master sets it for its workers.
 	Job string
 
 	// NATS is the server. Its zero value means none: each record becomes a line on Console.
 	NATS natsserver.Config
-	// Prefix is the first part of the subject PREFIX.APP.WORKER. Empty: "logs".
+	// Prefix is the first token of the subject PREFIX.APP.WORKER. Empty: "logs".
 	Prefix string `envconfig:"LOGBRAID_PREFIX"`
-	// Stream is the name of the JetStream stream from which the collector reads, in stream delivery. The
-	// collector makes the stream. Empty: "LOGS".
+	// Stream is the name of the JetStream stream from which the collector reads, in stream delivery. The collector
+	// creates the stream. Empty: "LOGS".
 	Stream string `envconfig:"LOGBRAID_STREAM"`
 
-	// Levels are the least levels that are logged, one for all and others by logger name, as in
-	// "info,etl.load=debug". See [Publisher.SetLevel]. Empty: "info".
+	// Levels are the minimum levels to log: a default, and overrides by logger name, as in "info,etl.load=debug". See
+	// [Publisher.SetLevel]. Empty: "info".
 	Levels string `envconfig:"LOGBRAID_LEVELS"`
-	// Caller adds the place of the log call to each record, as "load/load.go:88".
+	// Caller adds the call site to each record, such as "load/load.go:88".
 	Caller bool `envconfig:"LOGBRAID_CALLER"`
-	// ContextAttrs takes from the context of a log call what belongs into the record, such as a
-	// trace_id. It is called for each record that has a context, in the caller's goroutine: from slog's
-	// InfoContext and the like, and from logrus's WithContext. Nil: only the fields of [WithFields] are taken.
+	// ContextAttrs extracts attributes such as a trace_id from the context of a log call. It is called in the caller's
+	// goroutine for each record that has a context: from slog's InfoContext and the like, and from logrus's
+	// WithContext. Nil: only the fields of [WithFields] are added.
 	ContextAttrs func(ctx context.Context) []slog.Attr
-	// ReplaceAttr changes or removes what would be logged, whichever front end it comes from: use it
-	// to hide passwords and tokens. As ReplaceAttr of [slog.HandlerOptions] it gets the keys of the
-	// groups around an attribute, and the attribute, and returns what to log instead; a zero Attr
-	// removes it. It sees msg, error and stack, every attribute, and every field of a struct or map,
-	// with the values that JSON has. After its members it sees a group, struct, map or list itself, as a
-	// [encoding/json.Marshaler] that prints as JSON. It is called in the caller's goroutine, and makes a log call some
-	// microseconds longer. Nil: no cost.
+	// ReplaceAttr changes or removes attributes before they are logged, for every front end: use it to redact passwords
+	// and tokens. Like ReplaceAttr of [slog.HandlerOptions], it receives the keys of the enclosing groups and the
+	// attribute, and returns the replacement; a zero Attr removes the attribute. It is called for msg, error and stack,
+	// every attribute, and every field of a struct or map, with the values as they are in JSON. After the members of a
+	// group, struct, map or list it is called for the container itself, as a [encoding/json.Marshaler] that prints as
+	// JSON. It runs in the caller's goroutine, and adds a few microseconds to a log call. Nil: no cost.
 	ReplaceAttr func(groups []string, a slog.Attr) slog.Attr
 	// AfterError is called after each record of level error or above that the program logs, in the caller's
 	// goroutine, when the record is in the buffer. It is not called for [Publisher.Lines]. It may call Flush,
 	// and must not log an error. Nil: nothing is called.
 	AfterError func()
 
-	// Buffer is how many bytes of records may wait for their acknowledgement, or [Unlimited]. Zero: 16 MiB.
+	// Buffer is how many bytes of records may await acknowledgement, or [Unlimited]. Zero: 16 MiB.
 	Buffer int `envconfig:"LOGBRAID_BUFFER"`
 	// BufferDir is a directory for the buffer. With it, a record whose log call has returned survives
 	// the death of the process, and the Go runtime's crash output becomes a record: the master
 	// delivers them, or the next publisher with this directory. Empty: the buffer is in memory, or below
 	// $XDG_STATE_HOME/logbraid if it is unlimited.
 	BufferDir string `envconfig:"LOGBRAID_BUFFER_DIR"`
-	// NoCrashOutput leaves the runtime's crash output alone.
+	// NoCrashOutput stops the publisher from setting the runtime's crash output (debug.SetCrashOutput).
 	NoCrashOutput bool
-	// Overflow is what a log call does when the buffer is full. "block" waits for space, as long as
-	// records are acknowledged. "shed" never waits: trace and debug are dropped first, then info; warn
-	// and above keep the last part of the buffer. What is dropped is counted, and reported in the log.
-	// Empty: block.
+	// Overflow is what a log call does when the buffer is full. "block" waits for space, as long as records are being
+	// acknowledged. "shed" never waits: trace and debug are dropped first, then info; the last part of the buffer is
+	// reserved for warn and above. Drops are counted, and reported in the log. Empty: block.
 	Overflow string `envconfig:"LOGBRAID_OVERFLOW"`
 	// BlockTimeout is how long log calls wait for space without a single acknowledgement. After that
 	// they shed, until half of the buffer is free. Zero: 5 s.
 	BlockTimeout time.Duration `envconfig:"LOGBRAID_BLOCK_TIMEOUT"`
 
-	// Batch is the most bytes that a message may have. Zero: 1 MiB. The server's own limit holds, too.
+	// Batch is the maximum size of a message in bytes. Zero: 1 MiB. The server's own limit also applies.
 	Batch int `envconfig:"LOGBRAID_BATCH"`
-	// BatchCompression is "s2" to compress messages: they take less of the network and of a stream,
-	// cost processor time at both ends, and are no text on their way. Empty, or "none": messages carry
-	// the lines themselves.
+	// BatchCompression is "s2" to compress messages. That saves bandwidth and space in a stream, but costs CPU time at
+	// both ends, and the messages are not readable as text. Empty or "none": messages carry plain lines.
 	BatchCompression string `envconfig:"LOGBRAID_BATCH_COMPRESSION"`
-	// MaxRecord is the size in bytes beyond which a record is cut. Zero: 256 KiB, or half the buffer
-	// if that is less.
+	// MaxRecord is the size in bytes beyond which a record is truncated. Zero: 256 KiB, or half the buffer if that is
+	// less.
 	MaxRecord int `envconfig:"LOGBRAID_MAX_RECORD"`
 
-	// CloseTimeout is how long a Close whose context has no deadline waits without an acknowledgement, and
-	// how long logrus's Fatal and the like wait for their record before the process ends. Zero: 5 s.
+	// CloseTimeout is how long a Close whose context has no deadline waits without an acknowledgement, and how long
+	// logrus's Fatal and the like wait for delivery before the process exits. Zero: 5 s.
 	CloseTimeout time.Duration `envconfig:"LOGBRAID_CLOSE_TIMEOUT"`
 
-	// Console takes the records where there is no server, with one Write for each. It also takes those that
-	// are logged after Close, and those that can be neither delivered nor kept in a file. Nil: standard error.
+	// Console receives the records if there is no server, with one Write for each. It also receives those that are
+	// logged after Close, and those that can be neither delivered nor kept in a file. Nil: standard error.
 	Console io.Writer
-	// ConsoleJSON writes them there as lines of JSON, as they stand in a log file, instead of text.
+	// ConsoleJSON writes records to Console as JSON lines, as in a log file, instead of as text.
 	ConsoleJSON bool
-	// Diagnostics takes what the publisher has to say about itself: connection lost, records dropped,
-	// buffer left behind. It must not lead back into this publisher. Nil: nothing is said.
+	// Diagnostics receives the publisher's own messages: connection lost, records dropped, buffer left behind. It must
+	// not log to this publisher. Nil: they are discarded.
 	Diagnostics *slog.Logger
 
-	// Conn takes the place of NATS, if it is set.
+	// Conn overrides NATS if it is set.
 	//
 	// Deprecated: Use NATS.
 	Conn natsserver.Config `ignored:"true"`
@@ -151,16 +148,15 @@ type Config struct {
 	ofProcess    bool            // FromEnv starts the publisher
 	predecessor  <-chan struct{} // closed when the process's previous run has ended; nil: there was none
 
-	ackTimeout time.Duration // of tests; 0 is the sender's own
-	drain      time.Duration // of tests; 0 is leftoversTimeout
-	scanEvery  time.Duration // of tests: the pause between two looks for leftovers
+	ackTimeout time.Duration // for tests; 0: the sender's default
+	drain      time.Duration // for tests; 0: leftoversTimeout
+	scanEvery  time.Duration // for tests: the interval between scans for leftovers
 }
 
-// ConfigFromEnv returns the configuration with which [FromEnv] would start, for
-// those who want to change something before they call [New]. environ is in the
-// form of os.Environ, the last of several values counts; nil means the process's
-// own. The error names everything that is wrong. A LOGBRAID_ variable that does not
-// exist is no error but a warning that New gives: a newer master may have set it.
+// ConfigFromEnv returns the configuration that [FromEnv] would use, so that you can change it before calling [New].
+// environ has the form of os.Environ, and the last value of a variable wins; nil means the process's environment. The
+// error lists every problem. An unknown LOGBRAID_ variable is not an error, since a newer master may have set it; New
+// warns about it.
 func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
@@ -201,12 +197,11 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// Validate finds everything that is wrong, without starting anything. The error
-// lists the problems, each named by its variable.
+// Validate checks the configuration without starting anything. The error lists every problem, each by the name of its
+// variable.
 func (c Config) Validate() error { return c.withDefaults().problems().Err() }
 
-// problems finds everything that is wrong, each named by its variable. The
-// defaults have been filled in.
+// problems returns every problem, each by the name of its variable. The defaults must have been applied.
 func (c Config) problems() problem.List {
 	var l problem.List
 	name := func(setting, v string) {
@@ -256,7 +251,7 @@ func (c Config) problems() problem.List {
 	return append(l, c.joinProblems()...)
 }
 
-// maxFields bounds the constant fields, in bytes: they stand in the header of a buffer file.
+// maxFields bounds the constant fields, in bytes: they are stored in the header of a buffer file.
 const maxFields = 1000
 
 // maxName bounds an app's and a worker's name, in bytes.

@@ -30,8 +30,7 @@ func newConsole(cfg Config, id record.Identity) *console {
 	return c
 }
 
-// write makes one Write call per record. There is nobody to tell about an
-// error: this is where errors would be shown.
+// write makes one Write call per record. It ignores errors, since the console is where they would be reported.
 func (c *console) write(body []byte) {
 	if c.discard {
 		c.seq.Add(1)

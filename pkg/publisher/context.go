@@ -10,14 +10,15 @@ import (
 
 type fieldsKey struct{}
 
-// WithFields returns a context whose fields stand in the record of each log call that is given it, or a context
-// derived from it: slog's InfoContext and the like, and logrus's WithContext. args are as for [slog.Logger.With].
+// WithFields returns a context that carries fields. They are added to the record of each log call that is passed this
+// context or one derived from it: slog's InfoContext and the like, and logrus's WithContext. args are as for
+// [slog.Logger.With].
 //
 //	ctx = publisher.WithFields(ctx, "trial", 17)
 //	slog.InfoContext(ctx, "epoch done", "loss", 0.25) // has trial=17
 //
-// A field replaces one of the same key that ctx has. Fields stand outside any group. If the log call has the key with
-// another value, that keeps the key, and the context's is stored as KEY#2.
+// A field replaces one with the same key in ctx. Fields are added outside any group. If the log call has the same key
+// with another value, that value keeps the key, and the context's is stored as KEY#2.
 func WithFields(ctx context.Context, args ...any) context.Context {
 	fields := slices.Clone(fieldsOf(ctx))
 	for _, a := range slog.Group("", args...).Value.Group() {

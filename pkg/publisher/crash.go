@@ -16,9 +16,9 @@ import (
 // The runtime has one crash output per process: the first publisher's.
 var crashTaken atomic.Bool
 
-// watchCrash has the Go runtime write into a file what ends the process: a panic that nobody recovers, a
-// concurrent map write, a signal. It is not a record yet: the process is past making one. Whoever delivers
-// the leftover makes it. watchCrash reports false where there is nothing to watch with, or somebody else does.
+// watchCrash makes the Go runtime write its crash output to a file: an unrecovered panic, a concurrent map write, a
+// fatal signal. The crashing process cannot log it, so the drainer of the buffer turns it into a record. watchCrash
+// reports false if there is no buffer file, or the crash output is turned off or captured elsewhere.
 func (p *Publisher) watchCrash() bool {
 	if p.ring.Path() == "" || p.cfg.NoCrashOutput || p.cfg.stderrLogged || !crashTaken.CompareAndSwap(false, true) {
 		return false
@@ -34,7 +34,7 @@ func (p *Publisher) watchCrash() bool {
 	return err == nil
 }
 
-// unwatchCrash gives the crash output back. The file is empty: we live.
+// unwatchCrash releases the crash output. The file is empty, since the process has not crashed.
 func (p *Publisher) unwatchCrash(buffer string) {
 	p.logError("unset crash output", debug.SetCrashOutput(nil, debug.CrashOptions{}))
 	path := sender.CrashPath(buffer)
@@ -44,7 +44,7 @@ func (p *Publisher) unwatchCrash(buffer string) {
 	crashTaken.Store(false)
 }
 
-// logPanic makes a record of a panic that goes on. The caller is the function that has recovered it.
+// logPanic logs a panic that the caller has recovered and will re-raise.
 func (p *Publisher) logPanic(v any) {
 	if p.cfg.stderrLogged { // the supervisor makes a record of what the runtime prints
 		return

@@ -159,7 +159,7 @@ func (p *Publisher) SetLevels(list string) error {
 // Deprecated: Keep the name that you gave to [Publisher.Logger].
 func (l *Logger) Name() string { return l.name }
 
-// Named returns a logger below l: "etl" and "load" make "etl.load".
+// Named returns a child logger of l: "etl" and "load" make "etl.load".
 //
 // Deprecated: Use [Publisher.Logger] with the whole name.
 func (l *Logger) Named(name string) *Logger {
@@ -169,7 +169,7 @@ func (l *Logger) Named(name string) *Logger {
 	return &Logger{pub: l.pub, name: l.name + name, prefix: l.prefix, caller: l.caller}
 }
 
-// WithCaller returns a logger whose records have the place of the call, skip functions further up.
+// WithCaller returns a logger whose records include the call site, skip frames further up.
 //
 // Deprecated: Use Config.Caller.
 func (l *Logger) WithCaller(skip int) *Logger {
@@ -192,7 +192,7 @@ func (l *Logger) Panic(msg string, attrs ...slog.Attr) {
 	panic(msg)
 }
 
-// Recover, deferred, ends a panic and logs it at level error.
+// Recover, when deferred, recovers a panic and logs it at level error.
 //
 // Deprecated: Use recover and [Logger.Exception].
 func (l *Logger) Recover(msg string, attrs ...slog.Attr) {
@@ -210,7 +210,7 @@ func Recover(msg string, attrs ...slog.Attr) {
 	}
 }
 
-// Repanic, deferred, logs a panic, flushes, and lets it go on.
+// Repanic, when deferred, logs a panic, flushes, and re-panics.
 //
 // Deprecated: With Config.BufferDir every panic is logged.
 func (l *Logger) Repanic(msg string, attrs ...slog.Attr) {
@@ -224,7 +224,7 @@ func withPanic(v any, attrs []slog.Attr) []slog.Attr {
 	return append([]slog.Attr{slog.String("error", fmt.Sprint(v)), slog.String("stack", string(debug.Stack()))}, attrs...)
 }
 
-// MainContext calls run with a context that a signal ends, closes [Default], and exits with run's code.
+// MainContext calls run with a context that a signal cancels, closes [Default], and exits with run's code.
 //
 // Deprecated: Use [Main].
 func MainContext(run func(ctx context.Context) int) {
@@ -250,13 +250,13 @@ func MainContext(run func(ctx context.Context) int) {
 	logrus.Exit(code)
 }
 
-// DrainConfig says which buffer files to drain, and where to.
+// DrainConfig specifies which buffer files to drain, and where to send their records.
 //
 // Deprecated: Run "collector drain", or start a publisher with that BufferDir.
 type DrainConfig struct {
 	Dir              string
 	Conn             natsserver.Config
-	Delivery         string // ignored: either is taken
+	Delivery         string // ignored: either works
 	Stream           string
 	BatchCompression string
 	Diagnostics      *slog.Logger
@@ -267,12 +267,12 @@ type DrainConfig struct {
 // Deprecated: Run "collector drain", or start a publisher with that BufferDir.
 type DrainReport = sender.Report
 
-// DrainedRun is what became of a dead process's buffer.
+// DrainedRun is the result of draining a dead process's buffer.
 //
 // Deprecated: Run "collector drain", or start a publisher with that BufferDir.
 type DrainedRun = sender.Run
 
-// Drain delivers what dead processes have left in a buffer directory.
+// Drain delivers the buffer files of dead processes in a directory.
 //
 // Deprecated: Run "collector drain", or start a publisher with that BufferDir.
 func Drain(ctx context.Context, cfg DrainConfig) (DrainReport, error) {

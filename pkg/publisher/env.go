@@ -20,7 +20,7 @@ var ofProcess struct {
 	pub  *Publisher
 	root atomic.Pointer[Logger] // of the package-level functions
 
-	implicit atomic.Bool // they have started the publisher, so a Close is somebody else's
+	implicit atomic.Bool // they have started the publisher, so a Close comes from another caller
 }
 
 // sharing is the state of a publisher that FromEnv has returned. It changes under ofProcess.
@@ -31,10 +31,9 @@ type sharing struct {
 	adopter   atomic.Pointer[Publisher] // takes the records of a publisher without a server
 }
 
-// FromEnv returns the process's publisher. The first call starts it, with the settings of the
-// environment: the LOGBRAID_ variables, and NATS_URL and the like where those are not set. Later
-// calls return the same one, until it is closed. The error names everything that is wrong. The
-// publisher's own warnings go to standard error.
+// FromEnv returns the process's publisher. The first call starts it with the settings of the environment: the LOGBRAID_
+// variables, falling back to NATS_URL and the like. Later calls return the same publisher until it is closed. The error
+// lists every problem. The publisher's own warnings go to standard error.
 //
 // A library may call FromEnv and Close without silencing its host: as long as there were more calls of
 // FromEnv than of Close, the next record starts a new run.
@@ -83,8 +82,8 @@ func warningsTo(w io.Writer) *slog.Logger {
 // package-level functions use. If FromEnv has returned a publisher without a server before, its records go
 // to p as well.
 //
-// The caller still owns p: for each FromEnv that returns p, one Close only flushes. After SetDefault(nil)
-// the next Close closes p, whoever still uses it.
+// The caller still owns p: for each FromEnv that returns p, one Close only flushes. After SetDefault(nil) the next
+// Close closes p, even if it is still in use.
 func SetDefault(p *Publisher) {
 	ofProcess.Lock()
 	defer ofProcess.Unlock()
@@ -210,7 +209,7 @@ func (p *Publisher) release(ctx context.Context) error {
 	borrowed := left && p.shared.owned.Load()
 	next := p.shared.successor.Swap(nil)
 	if now := ofProcess.pub; left && p.closed.Load() && now != nil && now != next && !now.closed.Load() {
-		// Somebody else has started the process's present run, and may never end it.
+		// Another caller has started the process's current run, and may never end it.
 		if next != nil {
 			next.leaveLocked()
 		}

@@ -8,8 +8,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Exception logs err at level error, with a stack trace. That is the error's own if it, or an error that it
-// wraps, has one; the innermost counts. Otherwise it is the stack of the call.
+// Exception logs err at level error, with a stack trace. If err or an error that it wraps has a stack trace, the
+// innermost one is used; otherwise the stack of the call.
 //
 // An error has a stack if it has a method StackTrace or Callers that returns program counters, a method
 // Stack or StackTrace that returns text, or if %+v prints more lines than its message has.

@@ -8,7 +8,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// fallback writes to the console what would otherwise end with the process (I10).
+// fallback writes records to the console that would otherwise be lost with the process: a record that cannot be
+// delivered must still be visible.
 type fallback struct {
 	*console
 
@@ -16,7 +17,7 @@ type fallback struct {
 	rescued  uint64 // the last seq of the buffer that was written
 
 	confirming sync.Mutex
-	spent      time.Time // the allowance of confirmations is whole again at this time
+	spent      time.Time // the allowance of confirmations is fully restored at this time
 }
 
 // rescue writes the unacknowledged records that no file holds to the console, each once. They stay in the
@@ -51,7 +52,7 @@ const (
 func (p *Publisher) confirm(level record.Level, body []byte) {
 	switch {
 	case p.cfg.Overflow == overflowShed:
-	case p.shared.users.Load() == 0: // started by a package-level function: nobody will call Close
+	case p.shared.users.Load() == 0: // started by a package-level function: Close will not be called
 		p.flushNow()
 	case level >= record.Error && p.fallback.mayConfirm(time.Now()):
 		ctx, cancel := context.WithTimeout(context.Background(), confirmWait)

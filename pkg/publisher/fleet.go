@@ -19,14 +19,14 @@ const (
 	minInterval = 5 * time.Millisecond
 	maxInterval = 100 * time.Millisecond
 
-	smallPool = 16                     // so many busy workers keep minInterval
+	smallPool = 16                     // up to this many busy workers keep minInterval
 	perWorker = 600 * time.Microsecond // each further one adds this
 
 	rollCallValid = 3 * wire.HeartbeatEvery
 	maxCollectors = 1024
 )
 
-// fleet is what the roll calls of collectors say about the other workers.
+// fleet holds what the collectors' roll calls report about the other workers.
 type fleet struct {
 	called      atomic.Bool // a roll call awaits its heartbeat
 	noRollCalls atomic.Bool // this user may not subscribe to roll calls

@@ -11,12 +11,12 @@ import (
 
 // flushes are the calls that wait for acknowledgements.
 type flushes struct {
-	n    atomic.Int64 // of them; spares the sender the lock while nobody waits
+	n    atomic.Int64 // of them; spares the sender the lock while no call waits
 	mu   sync.Mutex
 	next chan struct{} // closed at the next acknowledgement
 }
 
-// progressed wakes the calls, each of which sees whether it has waited for this acknowledgement.
+// progressed wakes the waiting calls, each of which checks whether its records are acknowledged.
 func (f *flushes) progressed() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -35,9 +35,9 @@ func (f *flushes) progress() <-chan struct{} {
 	return f.next
 }
 
-// Flush waits until everything that was accepted before the call is acknowledged, and returns nil only
-// then. Otherwise, or if the collector has rejected any record of this run, it returns an
-// [*UnackedError]. In single-process mode there is nothing to wait for.
+// Flush waits until all records accepted before the call are acknowledged, and only then returns nil. If the wait ends
+// before that, or the collector has rejected any record of this run, it returns an [*UnackedError]. Without a server
+// there is nothing to wait for.
 func (p *Publisher) Flush(ctx context.Context) error {
 	if p.closed.Load() && p.shared.users.Load() == 0 {
 		return ErrClosed
@@ -82,8 +82,8 @@ func (p *Publisher) flushNow() {
 	}
 }
 
-// exitFlushContext bounds the flush of a process that may be about to end. The time is spent once in an
-// outage: a program that goes on after a fatal record must not stand still at each of them.
+// exitFlushContext bounds the flush of a process that may be about to exit. The timeout is spent only once per outage:
+// a program that continues after a fatal record must not stall at each one.
 func (p *Publisher) exitFlushContext() (context.Context, context.CancelFunc) {
 	exitFlushTimeout := p.exitFlushTimeout()
 	if p.longOutage.Load() {
@@ -99,11 +99,10 @@ func (p *Publisher) exitFlushTimeout() time.Duration {
 	return p.cfg.CloseTimeout
 }
 
-// shedFlushTimeout is for programs that would rather lose records than wait: a collector that is there
-// answers within it.
+// shedFlushTimeout is for programs that would rather lose records than wait. A running collector replies within it.
 const shedFlushTimeout = time.Second
 
-// onNoAck is told how long the sender has been waiting for an answer.
+// onNoAck is called with how long the sender has been waiting for an acknowledgement.
 func (p *Publisher) onNoAck(since time.Duration) {
 	p.longOutage.Store(since >= p.exitFlushTimeout())
 	if !p.cfg.natsURLOnly || since < noCollectorAfter {
@@ -115,19 +114,19 @@ func (p *Publisher) onNoAck(since time.Duration) {
 	}
 }
 
-// noCollectorAfter is how long the server of NATS_URL may be without an answer before it is taken for the program's own.
+// noCollectorAfter is how long the server at NATS_URL may go without a reply before it is assumed to be the
+// application's own server rather than the log's.
 const noCollectorAfter = time.Second
 
-// wait returns when everything that is admitted now was released, or how much was
-// not, and why it waits no longer. progress tells what the buffer has admitted and
-// released; hurry has the sender look who waits; ended is closed when it has ended.
+// wait blocks until all records admitted so far are released. If it stops early, it returns how many are left, and why.
+// progress returns the buffer's admitted and released counts; ended is closed when the sender has stopped.
 func (f *flushes) wait(ctx context.Context, ended <-chan struct{}, wakeSender func(), progress func() (admitted, released uint64)) (left uint64, cause error) {
 	f.n.Add(1)
 	defer f.n.Add(-1)
 	until, _ := progress()
 	for cause == nil {
-		// First the channel, then the look: the sender releases first and then closes the channel, so no
-		// acknowledgement comes in between, which may be the last for a long time.
+		// Get the channel before checking progress. The sender releases records before it closes the channel, so no
+		// acknowledgement is missed.
 		next := f.progress()
 		if _, released := progress(); released >= until {
 			return 0, nil
@@ -147,17 +146,16 @@ func (f *flushes) wait(ctx context.Context, ended <-chan struct{}, wakeSender fu
 	return 0, nil
 }
 
-// ErrClosed comes from every call after Close.
+// ErrClosed is returned by calls after Close.
 var ErrClosed = errors.New("publisher is closed")
 
-// UnackedError comes from Flush and Close when not every record was acknowledged. It wraps the
-// context's error if that ended the wait.
+// UnackedError is returned by Flush and Close when not every record was acknowledged. It wraps the context's error if
+// that ended the wait.
 type UnackedError struct {
-	// Records is how many of those that the call was to deliver nobody has
-	// acknowledged. They may have arrived all the same.
+	// Records is how many of the records that the call waited for were not acknowledged. They may still have arrived.
 	Records uint64
-	// Rejected is how many records of this run the collector has refused for ever. They are
-	// not in the log, which tells how many there were; see also [Publisher.Stats].
+	// Rejected is how many records of this run the collector has rejected permanently. The log has only their count;
+	// see also [Publisher.Stats].
 	Rejected uint64
 	// Kept is the buffer file that still holds the Records, for the next publisher that starts in
 	// its directory. Empty: they are in memory, and Close has written them to Config.Console.
@@ -177,5 +175,5 @@ func (e *UnackedError) Error() string {
 	return s
 }
 
-// Unwrap gives the error of the context that ended the wait.
+// Unwrap returns the error of the context that ended the wait.
 func (e *UnackedError) Unwrap() error { return e.cause }

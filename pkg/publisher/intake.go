@@ -20,7 +20,7 @@ func init() {
 // inside implements [intake.Intake].
 type inside struct {
 	p      *Publisher
-	resume uint64 // Throttle waits once so many records are acknowledged
+	resume uint64 // Throttle waits once this many records are acknowledged
 
 	withheld atomic.Pointer[encode.Line] // for Failed
 }
@@ -29,7 +29,7 @@ func (in *inside) Emit(l *encode.Line, attrs []slog.Attr) {
 	switch {
 	case !in.p.filtered(l):
 		if l.Level() >= record.Error {
-			in.withhold(nil) // this one tells the reason
+			in.withhold(nil) // this record gives the reason
 		}
 		in.p.completeLine(l, attrs)
 		in.p.emit(l)
@@ -54,7 +54,7 @@ func (in *inside) Failed() {
 	}
 }
 
-// throttleTimeout is how long a collector may be silent before it counts as away.
+// throttleTimeout is how long a collector may be silent before it counts as unavailable.
 const throttleTimeout = time.Second
 
 func (in *inside) Throttle() {

@@ -40,7 +40,7 @@ func (c Config) joined() Config {
 			c.BufferDir = ""
 		}
 		if natsconn.Joins(c.NATS) {
-			c.App = "" // the master's of today; an older token is for the app of its day
+			c.App = "" // the current master's; an older token names the app that it was issued for
 		}
 	}
 	if !natsconn.Joins(c.NATS) {

@@ -14,21 +14,20 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
-// leftovers delivers what dead workers have left in the buffer directory, beside the publisher's own
-// records: at its start, and then twice a minute. Whose they are does not matter: a container that is created anew has a new name, and nobody
-// comes back for the old one. Where an embedded master runs, that is the master's business.
+// leftovers delivers the buffer files of dead workers alongside the publisher's own records: at startup, and then twice
+// a minute. It takes those of any worker, because a recreated container has a new name and the old name never returns.
+// Under an embedded master, the master does this instead.
 type leftovers struct {
-	progress atomic.Uint64 // goes up with each acknowledgement
+	progress atomic.Uint64 // incremented for each acknowledgement
 	timeout  time.Duration
 	diag     *slog.Logger
 	stop     context.CancelFunc
 	done     chan struct{}
-	failure  string // that was reported last
+	failure  string // the last error logged
 }
 
-// leftoversTimeout is how long Close waits without an acknowledgement for what others have left: what
-// the next answer takes when one was lost. A file that nobody takes any more must not hold up every end
-// of every run.
+// leftoversTimeout is how long Close waits for leftovers without an acknowledgement. It allows for one lost reply and
+// the retry. An undeliverable file must not delay the end of every run for longer.
 const leftoversTimeout = 2 * time.Second
 
 func (l *leftovers) start(cfg Config, to sender.Target, closing <-chan struct{}) {
@@ -43,8 +42,8 @@ func (l *leftovers) start(cfg Config, to sender.Target, closing <-chan struct{})
 		drain := sender.DrainConfig{Dir: cfg.BufferDir, Target: to, Progress: &l.progress}
 		for {
 			living := l.deliver(ctx, drain)
-			drain.Diagnostics = slog.New(slog.DiscardHandler) // deliver reports what is new
-			// Together, the workers of a directory look once a second at most.
+			drain.Diagnostics = slog.New(slog.DiscardHandler) // from here on, deliver logs only new errors
+			// All workers of a directory together scan it at most once a second.
 			pause := cmp.Or(cfg.scanEvery, max(ring.Lease/2, time.Duration(living)*time.Second))
 			select {
 			case <-time.After(pause):
@@ -55,7 +54,7 @@ func (l *leftovers) start(cfg Config, to sender.Target, closing <-chan struct{})
 	}()
 }
 
-// deliver returns the number of files whose owner lives, or may yet turn out to be dead.
+// deliver returns the number of files whose owner is alive, or may yet turn out to be dead.
 func (l *leftovers) deliver(ctx context.Context, cfg sender.DrainConfig) (living int) {
 	report, err := sender.Drain(ctx, cfg)
 	for _, run := range report.Runs {
@@ -72,8 +71,8 @@ func (l *leftovers) deliver(ctx context.Context, cfg sender.DrainConfig) (living
 	return report.InUse
 }
 
-// await lets the delivery go on in Close's time, until abort is closed: a worker that is shorter than the
-// delivery of what others have left would never come to the end of it, however often it is started.
+// await lets the delivery continue during Close, until abort is closed. Otherwise a short-lived worker would never
+// finish a large leftover, however often it is started.
 func (l *leftovers) await(abort <-chan struct{}) {
 	ctx, cancel := progress.Context(context.Background(), l.timeout, l.progress.Load)
 	defer cancel()

@@ -9,28 +9,28 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// defaultLevel is the root's level until somebody sets one.
+// defaultLevel is the root's level until one is set.
 const defaultLevel = record.Info
 
 // A levelSet holds the level of every logger by its dotted name: a name without a level of its
 // own has that of its nearest ancestor, "etl.load" that of "etl", and "etl" the root's, whose
 // name is empty. Readers never lock: they load an immutable table, which writers replace.
 //
-// Whether the root's level was set by somebody matters to front ends whose library has levels of
-// its own (logrus, zap, zerolog): the default must not swallow what that library was told to let
-// through, while a level that an operator set applies to every record.
+// Whether the root's level was set explicitly matters to front ends whose library has its own levels (logrus, zap,
+// zerolog). The default must not filter out what that library was configured to log, but a level that an operator has
+// set applies to every record.
 type levelSet struct {
 	now atomic.Pointer[levelTable] // nil: none was set
 
 	mu  sync.Mutex              // of the rest, and serialises writers
 	own map[string]record.Level // of this program
-	// lent are levels from elsewhere that hold for a while, before the program's own; see remoteLevels.
+	// lent are temporary overrides of the program's own levels; see remoteLevels.
 	lent []map[string]record.Level
 }
 
 // A levelTable is one state of a levelSet. It never changes.
 type levelTable struct {
-	gen   uint64 // 1, 2, 3, ...: lets a Logger know that the level it remembers is old
+	gen   uint64 // 1, 2, 3, ...: lets a Logger detect that its cached level is stale
 	names map[string]record.Level
 	least record.Level // of all loggers
 }
@@ -44,7 +44,7 @@ func (s *levelSet) table() *levelTable {
 	return &unsetLevels
 }
 
-// of returns the level of a logger, and whether somebody set it for the logger or an ancestor.
+// of returns the level of a logger, and whether it was set for the logger or an ancestor.
 func (t *levelTable) of(name string) (level record.Level, given bool) {
 	if len(t.names) == 0 {
 		return defaultLevel, false
@@ -60,8 +60,8 @@ func (t *levelTable) of(name string) (level record.Level, given bool) {
 	}
 }
 
-// admits reports whether a record that some other library let through may pass: only a level that
-// somebody set holds it back.
+// admits reports whether a record that some other library let through may pass: only an explicitly set level filters
+// it.
 func (s *levelSet) admits(name string, level record.Level) bool {
 	threshold, given := s.table().of(name)
 	return !given || level >= threshold
@@ -101,18 +101,17 @@ func (s *levelSet) changedLocked() {
 	s.now.Store(t)
 }
 
-// SetLevel sets the least level that a logger logs, from the next call on. It holds for the loggers
-// below it, too, where they have none of their own: "etl" for "etl.load" and "etl/load". The name ""
-// stands for all loggers. Level 0 takes the logger's own level away.
+// SetLevel sets a logger's minimum level, from the next log call on. Child loggers without a level of their own inherit
+// it: "etl" covers "etl.load" and "etl/load". The name "" covers all loggers. Level 0 removes the logger's own level.
 //
-// A level that you set holds for every front end. As long as you set none, info holds for
-// [Publisher.Logger] and slog; logrus, zap and other libraries have levels of their own.
+// A level that you set applies to every front end. If you set none, [Publisher.Logger] and slog use info; logrus, zap
+// and other libraries use their own levels.
 func (p *Publisher) SetLevel(logger string, level record.Level) {
 	p.levels.set(map[string]record.Level{logger: level})
 	p.logrus.follow()
 }
 
-// Level returns the level in force for a logger.
+// Level returns a logger's effective level.
 func (p *Publisher) Level(logger string) record.Level {
 	level, _ := p.levels.table().of(logger)
 	return level

@@ -15,13 +15,13 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// remoteLevels are levels that somebody has set from elsewhere, with "logbraid level", for a while. When that is over they are
-// taken back, also if the server is gone by then. Each change is a record in the log.
+// remoteLevels are temporary level overrides set with "logbraid level". They expire even if the server is gone by then.
+// Each change is logged.
 type remoteLevels struct {
 	p *Publisher
 
 	mu         sync.Mutex
-	subscribed *nats.Conn // that was subscribed on
+	subscribed *nats.Conn // the connection that has the subscription
 	inForce    []remoteChange
 	expiry     *time.Timer
 	sharers    []*Publisher         // whose front ends log through p
@@ -34,7 +34,7 @@ type remoteChange struct {
 	end    time.Time
 }
 
-// listen takes changes from a connection. The subscription outlives a reconnect, but not the connection's end for good.
+// listen subscribes to level changes. The subscription survives a reconnect, but not a permanently closed connection.
 func (r *remoteLevels) listen(nc *nats.Conn) {
 	r.mu.Lock()
 	known := r.subscribed == nc
@@ -43,7 +43,7 @@ func (r *remoteLevels) listen(nc *nats.Conn) {
 	if known {
 		return
 	}
-	// Where it is not permitted, the connection's own log says so.
+	// If it is not permitted, the connection logs the error.
 	_, _ = nc.Subscribe(wire.LevelsSubject(r.p.cfg.Prefix), func(m *nats.Msg) {
 		var changes []wire.LevelChange
 		if call, ok := wire.ParseRollCall(m.Data); ok {
@@ -55,7 +55,7 @@ func (r *remoteLevels) listen(nc *nats.Conn) {
 	})
 }
 
-// apply puts into force what is for this worker, besides what others have changed. An empty list ends all.
+// apply adds the changes that match this worker to those in effect. An empty list ends all of them.
 func (r *remoteLevels) apply(changes []wire.LevelChange, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -83,7 +83,7 @@ func (r *remoteLevels) apply(changes []wire.LevelChange, now time.Time) {
 	r.replaceLocked(inForce, now)
 }
 
-// expire takes back what is over.
+// expire removes the overrides whose time is up.
 func (r *remoteLevels) expire() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -11,25 +11,25 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Logger logs under a name. It is the fastest way into the log: the calling goroutine encodes
-// the record, without an allocation. Attributes are those of log/slog:
+// A Logger logs under a name. It is the fastest way to log: the calling goroutine encodes the record, without an
+// allocation. Attributes are those of log/slog:
 //
 //	log := pub.Logger("etl.load")
 //	log.Info("rows loaded", slog.String("file", name), slog.Int("rows", 120))
 //
-// It is for concurrent use, and cheap to make.
+// It is safe for concurrent use, and cheap to create.
 type Logger struct {
 	pub    *Publisher
 	name   string
 	prefix *encode.Prefix
-	caller int    // frames between log and the place that a record names; 0: it names none
+	caller int    // stack frames from log to the call site; 0: no call site is recorded
 	origin origin // 0: logCall
 	levels levelCache
 }
 
 const callerDepth = 2
 
-// A levelCache remembers a logger's level until the levels change.
+// A levelCache caches a logger's level until the levels change.
 type levelCache struct{ v atomic.Uint64 } // the table's gen << 8 | level
 
 func (c *levelCache) enabled(s *levelSet, name string, level record.Level) bool {
@@ -43,8 +43,8 @@ func (c *levelCache) enabled(s *levelSet, name string, level record.Level) bool 
 	return level >= record.Level(v&0xff)
 }
 
-// Logger returns a logger with a name, such as "etl.load". The name stands in each record, and has
-// a level: see [Publisher.SetLevel]. The empty name is the root.
+// Logger returns a named logger, such as "etl.load". The name is included in each record, and selects the level: see
+// [Publisher.SetLevel]. The empty name is the root.
 func (p *Publisher) Logger(name string) *Logger {
 	l := &Logger{pub: p, name: name, prefix: p.fields}
 	if p.cfg.Caller {
@@ -60,7 +60,7 @@ func (l *Logger) With(attrs ...slog.Attr) *Logger {
 	return &Logger{pub: l.pub, name: l.name, prefix: prefix, caller: l.caller}
 }
 
-// Enabled reports whether records of a level are logged. Ask before computing what only the log needs.
+// Enabled reports whether records of a level are logged. Check it before computing values that only the log needs.
 func (l *Logger) Enabled(level record.Level) bool {
 	return l.levels.enabled(&l.pub.levels, l.name, level)
 }
@@ -93,24 +93,24 @@ func (l *Logger) Warn(msg string, attrs ...slog.Attr) {
 	}
 }
 
-// Error logs at level error. An attribute "error" is the record's error; an attribute "stack" with
-// a string, such as string(debug.Stack()), its stack trace. Without one, the record gets the stack trace that
-// another attribute holds: debug.Stack() as bytes, or an error that prints its frames for %+v, as those of pkg/errors do.
+// Error logs at level error. An attribute "error" is the record's error. A string attribute "stack", such as
+// string(debug.Stack()), is its stack trace. Without one, the record takes the stack trace from another attribute:
+// debug.Stack() as bytes, or an error that prints its frames for %+v, as those of pkg/errors do.
 func (l *Logger) Error(msg string, attrs ...slog.Attr) {
 	if l.Enabled(record.Error) {
 		l.log(record.Error, msg, attrs)
 	}
 }
 
-// Critical logs at level fatal and waits for the acknowledgement, up to CloseTimeout. The program goes on.
+// Critical logs at level fatal and waits for the acknowledgement, up to CloseTimeout. It does not exit.
 func (l *Logger) Critical(msg string, attrs ...slog.Attr) {
 	if l.Enabled(record.Fatal) {
 		l.last().log(record.Fatal, msg, attrs)
 	}
 }
 
-// Log logs at any level. At level fatal or panic, too, it neither exits nor panics nor waits: before
-// you end the process, call [Publisher.Close].
+// Log logs at any level. Even at level fatal or panic it does not exit, panic or wait: call [Publisher.Close] before
+// you end the process.
 func (l *Logger) Log(level record.Level, msg string, attrs ...slog.Attr) {
 	if l.Enabled(level) {
 		l.log(level, msg, attrs)
@@ -122,7 +122,7 @@ func (l *Logger) last() *Logger {
 	return &Logger{pub: l.pub, name: l.name, prefix: l.prefix, caller: l.caller, origin: lastCall}
 }
 
-// log is the hot path. Levels have been checked. The caller's caller is where the program logs.
+// log is the hot path. Levels have been checked. The call site is two frames up.
 func (l *Logger) log(level record.Level, msg string, attrs []slog.Attr) {
 	line := encode.GetLine()
 	line.Start(l.pub.clock.now(), level, l.name, msg)

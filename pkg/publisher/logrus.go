@@ -12,24 +12,22 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// InstallLogrus sends what l logs to the publisher instead of l's output. Code that uses l stays as
-// it is; nil stands for [logrus.StandardLogger]. Other hooks of l stay, and are called first, also those
-// that are added later. A second call adds nothing, and a later publisher takes the place of an earlier one. Other goroutines
-// may log meanwhile, but not configure l.
+// InstallLogrus redirects l from its output to the publisher; nil means [logrus.StandardLogger]. Code that uses l needs
+// no change. Other hooks of l are kept and are called first, including those added later. A second call has no further
+// effect, and a later publisher replaces an earlier one. Other goroutines may log during the call, but must not
+// configure l.
 //
-// A field "logger" with a string names the record's logger:
+// A string field "logger" names the record's logger:
 //
 //	log := logrus.WithField("logger", "etl.load")
 //
 // A value with a String method is logged as that text, unless l has a [logrus.JSONFormatter]. A formatter
 // of your own is bypassed, with a warning.
 //
-// l keeps its level. Levels that were set for the publisher (LOGBRAID_LEVELS, [Publisher.SetLevel])
-// come before it.
+// l keeps its level. Levels that were set for the publisher (LOGBRAID_LEVELS, [Publisher.SetLevel]) take precedence.
 //
-// logrus's Fatal and Panic wait until the record is delivered, up to CloseTimeout, and so does
-// [logrus.Exit] for all that was logged. To keep l's output beside the log, add
-// [Publisher.LogrusHook] instead.
+// logrus's Fatal and Panic wait until the record is delivered, up to CloseTimeout, and [logrus.Exit] does the same for
+// all records. To keep l's own output as well, add [Publisher.LogrusHook] instead.
 func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 	if l == nil {
 		l = logrus.StandardLogger()
@@ -42,7 +40,7 @@ func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 	if i < 0 {
 		i = len(s.installed)
 		h := &logrusHook{pub: p, logger: l}
-		h.set.Store(math.MaxUint32) // no level: what l has now is its own
+		h.set.Store(math.MaxUint32) // not a level, so follow takes l's current level as the program's
 		s.installed = append(s.installed, h)
 	}
 	h := s.installed[i]
@@ -52,7 +50,7 @@ func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 	if p.cfg.Caller {
 		l.SetReportCaller(true)
 	}
-	// Only now: a record that another goroutine logs meanwhile is shown or sent, or both.
+	// Silence l last, so that a record that another goroutine logs concurrently is printed or sent, or both.
 	silence(l)
 	s.flushAtExit(p)
 }
@@ -65,14 +63,14 @@ func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 // Output to os.Stdout or os.Stderr goes through [Unlogged], so that a master does not log the records twice.
 func (p *Publisher) LogrusHook() logrus.Hook { return &logrusHook{pub: p} }
 
-// logrusState is what a publisher remembers of the logrus loggers that lead to it.
+// logrusState tracks the logrus loggers on which a publisher is installed.
 type logrusState struct {
 	mu        sync.Mutex
 	installed []*logrusHook
 	atExit    bool
 }
 
-// follow adapts the loggers to a change of the levels.
+// follow updates the loggers after a change of the publisher's levels.
 func (s *logrusState) follow() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,7 +79,7 @@ func (s *logrusState) follow() {
 	}
 }
 
-// exitHandlers guards logrus's list of them, which it does not guard itself.
+// exitHandlers guards logrus's list of exit handlers, which has no lock of its own.
 var exitHandlers sync.Mutex
 
 // flushAtExit makes logrus.Exit flush p. s.mu is held.
@@ -97,9 +95,8 @@ func (s *logrusState) flushAtExit(p *Publisher) {
 
 // hooksWith returns hooks followed by h, at every level, and without what an earlier call added.
 //
-// logrus calls no more hooks after one that fails. A record must not get lost because somebody's
-// hook could not reach its server, so ours takes those before it into its care: they are called as
-// they were, and their error goes to logrus as it did.
+// logrus calls no further hooks after one fails. A record must not be lost because another hook could not reach its
+// server, so ours wraps the earlier hooks: they are called as before, and their error is still returned to logrus.
 func hooksWith(hooks logrus.LevelHooks, h *logrusHook) logrus.LevelHooks {
 	all := make(logrus.LevelHooks, len(logrus.AllLevels))
 	for _, level := range logrus.AllLevels {
@@ -118,7 +115,7 @@ func hooksWith(hooks logrus.LevelHooks, h *logrusHook) logrus.LevelHooks {
 	return all
 }
 
-// A hookChain is the hooks of one level that were there first, and ours.
+// A hookChain runs the existing hooks of one level, and then ours.
 type hookChain struct {
 	level  logrus.Level
 	before []logrus.Hook
@@ -149,11 +146,11 @@ func (c *hookChain) Fire(e *logrus.Entry) error {
 type logrusHook struct {
 	pub *Publisher
 
-	// Where the hook was installed, it also keeps the logger's level; nil where the program has added
-	// the hook by itself.
+	// logger is set by InstallLogrus, and the hook then manages its level. It is nil if the program has added the hook
+	// itself.
 	logger *logrus.Logger
-	// own is the level that the program gave the logger, set what it has now: the least of all that
-	// some name may log. A level other than set means that the program has changed it since.
+	// own is the level that the program gave the logger. set is the level that follow gave it: the most verbose one
+	// that any logger name needs. If the logger's level differs from set, the program has changed it since.
 	own, set atomic.Uint32
 
 	standIn   atomic.Pointer[logrus.Logger] // see afterHooks
@@ -162,7 +159,7 @@ type logrusHook struct {
 	warned    atomic.Bool
 }
 
-// follow sets the logger's level, after a change of the publisher's.
+// follow sets the logger's level after a change of the publisher's levels.
 func (h *logrusHook) follow() {
 	if now := uint32(h.logger.GetLevel()); now != h.set.Load() {
 		h.own.Store(now)

@@ -69,7 +69,7 @@ func (h *logrusHook) inspect(l *logrus.Logger) {
 	}
 }
 
-// bypass takes note of the formatter whose place the hook takes.
+// bypass records the formatter that the hook replaces.
 func (h *logrusHook) bypass(f logrus.Formatter) {
 	switch f := f.(type) {
 	case *silentFormatter:

@@ -17,9 +17,9 @@ import (
 //
 //	func run(ctx context.Context, pub *publisher.Publisher) error { ... }
 //
-// The first SIGINT or SIGTERM ends ctx, so that run can return in good order; a second one ends the
-// process. An error of run is logged at level error and makes the exit code 1. A panic is logged with
-// its stack, and goes on; see [Publisher.Close].
+// The first SIGINT or SIGTERM cancels ctx, so that run can shut down gracefully; a second one kills the process. An
+// error from run is logged at level error and sets the exit code to 1. A panic is logged with its stack, and re-raised;
+// see [Publisher.Close].
 func Main(run func(ctx context.Context, pub *Publisher) error) {
 	pub, err := FromEnv()
 	if err != nil {

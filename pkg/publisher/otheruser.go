@@ -30,13 +30,13 @@ func (c Config) lockedOut() error {
 	return nil
 }
 
-// throughStderr returns the configuration with which such a process goes on. Its supervisor logs what it prints.
+// throughStderr returns the configuration with which such a process continues. Its supervisor logs what it prints.
 func (c Config) throughStderr(why error) Config {
 	c.NATS, c.BufferDir, c.noServer = Config{}.NATS, "", why
 	return c
 }
 
-// announceStderr says why a publisher of throughStderr does not publish.
+// announceStderr logs why a publisher of throughStderr does not publish.
 func (p *Publisher) announceStderr() {
 	switch why := slog.Any("reason", p.cfg.noServer); {
 	case p.console.relayed:

@@ -14,30 +14,30 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// overflow puts records into the buffer, and decides what becomes of one for which there is no room: it
-// waits, or it is dropped, counted and told.
+// overflow puts records into the buffer, and decides what happens to one that does not fit: the call blocks, or the
+// record is dropped, counted and reported.
 //
-// In mode block, calls wait in a queue. The sender admits them in their order whenever it has released
-// records, so none is overtaken, however many goroutines log. Only when BlockTimeout has passed without a
-// single acknowledgement do they all give up; from then on nobody waits, and each level has its share
-// of the buffer, as in mode shed from the beginning. The outage is over when half of the buffer is free.
+// In mode block, calls wait in a queue. The sender admits them in order whenever it has released records, so none is
+// overtaken, however many goroutines log. They all time out together once BlockTimeout has passed without any
+// acknowledgement. From then on no call blocks, and each level is limited to its share of the buffer, as it always is
+// in mode shed. The outage ends when half of the buffer is free.
 type overflow struct {
 	ring       *ring.Ring
 	block      bool
 	timeout    time.Duration
 	diag       *slog.Logger
-	wakeSender func() // has the sender send what there is
+	wakeSender func() // makes the sender send at once
 
-	shedding atomic.Bool  // each level has its share; in mode shed always
-	outage   atomic.Bool  // from the first drop until all drops are told and there is room again
+	shedding atomic.Bool  // each level is limited to its share; always set in mode shed
+	outage   atomic.Bool  // from the first drop until all drops are reported and there is room again
 	blocked  atomic.Int32 // length of queue
 
-	// Drops have their seq given under mu, so that what is told is exact.
+	// Drops get their seq under mu, so that the reports are exact.
 	mu         sync.Mutex
 	queue      []*blockedCall // the oldest first
 	progress   time.Time      // when a call began to wait at an empty queue, or the last acknowledgement
 	timer      *time.Timer    // runs while there is a queue
-	closed     bool           // no call waits any more
+	closed     bool           // calls must not block
 	reported   ring.Stats     // at the last report of drops
 	reportedAt time.Time
 }
@@ -46,7 +46,7 @@ type overflow struct {
 type blockedCall struct {
 	level record.Level
 	body  []byte
-	done  chan error // its record is in the buffer, or dropped; an error as from put
+	done  chan error // receives put's result once the record is buffered or dropped
 }
 
 func newOverflow(r *ring.Ring, cfg Config, wakeSender func()) *overflow {
@@ -55,7 +55,7 @@ func newOverflow(r *ring.Ring, cfg Config, wakeSender func()) *overflow {
 	return o
 }
 
-// share is how many percent of the buffer may be in use after a record of this level was taken.
+// share returns the percentage of the buffer that may be in use after a record of this level is appended.
 func (o *overflow) share(level record.Level) int {
 	switch {
 	case level < record.Warn && !o.shedding.Load():
@@ -68,8 +68,8 @@ func (o *overflow) share(level record.Level) int {
 	return 100
 }
 
-// put takes the record, drops it, or waits until one or the other is possible. An error means that the run
-// is over, and the record was neither.
+// put buffers or drops the record, and blocks until one of the two is possible. An error means that the run is over,
+// and neither happened.
 func (o *overflow) put(level record.Level, body []byte) error {
 	if o.blocked.Load() == 0 {
 		if _, err := o.ring.Append(body, o.share(level)); !errors.Is(err, ring.ErrFull) && !errors.Is(err, ring.ErrTooLong) {
@@ -101,8 +101,8 @@ func (o *overflow) put(level record.Level, body []byte) error {
 	return <-call.done
 }
 
-// takeLocked puts the record into the buffer. If there is no room it reports false where the record may
-// wait, and drops it for the given reason where not.
+// takeLocked puts the record into the buffer. If there is no room, it reports false if the call may block, and
+// otherwise drops the record for the given reason.
 func (o *overflow) takeLocked(level record.Level, body []byte, reason ring.Reason) (done bool, err error) {
 	share := o.share(level)
 	if reason == ring.Timeout && !o.shedding.Load() {
@@ -131,7 +131,7 @@ func (o *overflow) progressed() {
 	o.admitLocked()
 }
 
-// admitLocked lets the calls go on that need not wait any more, in their order.
+// admitLocked unblocks, in order, the calls whose records can now be buffered or dropped.
 func (o *overflow) admitLocked() {
 	n := 0
 	for _, call := range o.queue {
@@ -146,7 +146,7 @@ func (o *overflow) admitLocked() {
 	o.blocked.Store(int32(len(o.queue)))
 }
 
-// onTimeout ends all waits when nothing was acknowledged for as long as a call may wait.
+// onTimeout unblocks all calls if nothing was acknowledged for BlockTimeout.
 func (o *overflow) onTimeout() {
 	o.mu.Lock()
 	left := o.timeout - time.Since(o.progress)
@@ -164,7 +164,7 @@ func (o *overflow) onTimeout() {
 	}
 }
 
-// close ends all waits: what has no room now is dropped.
+// close unblocks all calls, and drops the records that do not fit.
 func (o *overflow) close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -172,18 +172,17 @@ func (o *overflow) close() {
 	o.admitLocked()
 }
 
-// rejected is told of a record that was in the buffer and that the collector refuses.
+// rejected is called when the collector has rejected a buffered record.
 func (o *overflow) rejected() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.outage.Store(true)
 }
 
-// seal ends the run when nothing is left to say: every record acknowledged or given
-// up, every drop told, and room again. All are looked at under mu
-// and the buffer's own lock at once, because a log call that began before Close may
-// still be on its way. Its record may fit, or be dropped, or be sent and rejected;
-// each of these takes seqs of a run that is not over.
+// seal ends the run if nothing is pending: every record is acknowledged or discarded, every drop is reported, and the
+// outage is over. It checks this holding both mu and the buffer's lock, because a log call that began before Close may
+// still be in progress. Its record may be buffered, dropped, or sent and rejected; each of these needs seqs, so the run
+// must still be open.
 func (o *overflow) seal() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -191,15 +190,14 @@ func (o *overflow) seal() bool {
 }
 
 const (
-	// recoveredAt is how full the buffer may be, in percent, when an outage is over.
+	// recoveredAt is the fill level, in percent, at which an outage ends.
 	recoveredAt = 50
-	// reportEvery spaces the records that tell of drops while an outage goes on.
+	// reportEvery is the minimum interval between drop reports during an outage.
 	reportEvery = time.Second
 )
 
-// report says in the stream itself what was dropped, as soon as there is room, and ends the outage when
-// half of the buffer is free. The sender calls it: after every acknowledgement, and when it is woken.
-// Without an outage it costs one load.
+// report logs the drops as soon as there is room, and ends the outage when half of the buffer is free. The sender calls
+// it after every acknowledgement, and when it is woken. Outside an outage it costs one atomic load.
 func (o *overflow) report() {
 	if !o.outage.Load() {
 		return
@@ -223,7 +221,7 @@ func (o *overflow) report() {
 	}
 }
 
-// appendDrops adds how many were dropped at which level and why, since before.
+// appendDrops adds the number of drops between before and now, by level and by reason.
 func appendDrops(line *encode.Line, now, before ring.Stats) {
 	var levels, reasons [len(now.Dropped)]uint64
 	for level, of := range now.Dropped {

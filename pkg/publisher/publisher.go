@@ -21,17 +21,17 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// The way of a record through this package:
+// The path of a record through this package:
 //
-//	slog.go, logrus.go, logger.go, writer.go  a log call becomes a encode.Line
-//	publisher.go  accept takes it
+//	slog.go, logrus.go, logger.go, writer.go  a log call becomes an encode.Line
+//	publisher.go  accept receives it
 //	overflow.go   it goes into the buffer, waits for room, or is dropped
-//	sender.go     one goroutine sends what the buffer holds
+//	sender.go     one goroutine sends the buffered records
 //	flush.go      calls that wait until it is acknowledged
-//	fallback.go   the console takes what cannot be delivered or kept
+//	fallback.go   the console gets records that can be neither delivered nor stored
 
-// A Publisher is one run: a new one at every start of a process. All methods
-// are for concurrent use.
+// A Publisher delivers the records of one run. Each start of a process is a new run. All methods are safe for
+// concurrent use.
 type Publisher struct {
 	cfg     Config
 	id      record.Identity
@@ -50,42 +50,41 @@ type Publisher struct {
 	shared   sharing
 	fallback fallback
 
-	console *console // single-process mode; the rest is then nil
+	console *console // set in single-process mode; there is then no buffer and no sender
 
 	ring    *ring.Ring
 	over    *overflow
 	flushes flushes
-	crash   bool // the runtime writes its last words beside the buffer file
+	crash   bool // the runtime's crash output goes to a file next to the buffer file
 
 	closed     atomic.Bool
 	refused    atomic.Uint64
 	up         atomic.Bool
-	warned     atomic.Bool // that nobody answers at NATS_URL
-	longOutage atomic.Bool // an outage has lasted as long as a dying process waits: the next need not wait
+	warned     atomic.Bool // that no collector answers at NATS_URL
+	longOutage atomic.Bool // the outage already exceeds the exit flush timeout, so skip that wait
 
-	// The goroutine that sends (sender.go).
+	// State of the sending goroutine (sender.go).
 	sender *sender.Sender
 	state  atomic.Int32 // working, idle, pacing or gathering
 	fleet  fleet
-	urgent atomic.Bool // an error waits in the buffer
+	urgent atomic.Bool // the buffer holds an error record
 	wake   chan struct{}
-	full   int  // bytes in the buffer that make a message worth sending at once
-	behind bool // the last message has left records that were due with it
-	ended  bool // the collector knows the end of the run; others read it after done
+	full   int  // buffered bytes at which a message is sent at once
+	behind bool // the last message did not cover all records that were due
+	ended  bool // the end of the run was delivered; other goroutines read it after done
 
 	closing   chan struct{} // Close was called
-	abort     chan struct{} // its time is over
-	done      chan struct{} // the sender has ended
-	finished  chan struct{} // everything has
+	abort     chan struct{} // Close has timed out
+	done      chan struct{} // the sender has stopped
+	finished  chan struct{} // cleanup is complete
 	closeOnce sync.Once
 	abortOnce sync.Once
 
 	leftovers leftovers
 }
 
-// New starts a publisher. The connection is made in the background: a server
-// that is away is no error, a configuration that cannot work is, with everything
-// that is wrong with it.
+// New starts a publisher. It connects in the background, so an unreachable server is not an error. An invalid
+// configuration is, and the error lists every problem.
 func New(cfg Config) (*Publisher, error) {
 	cfg = cfg.withDefaults()
 	if err := cfg.problems().Err(); err != nil {
@@ -109,7 +108,7 @@ func New(cfg Config) (*Publisher, error) {
 		finished: make(chan struct{}),
 	}
 	p.levels.set(levels)
-	if fields, _ := encode.ParseFields(cfg.Fields); len(fields) > 0 { // they were checked above
+	if fields, _ := encode.ParseFields(cfg.Fields); len(fields) > 0 { // validated above
 		p.constants = fields
 		p.fields = encode.NewPrefix(nil, func(l *encode.Line) { l.Attrs(fields) })
 	}
@@ -132,7 +131,7 @@ func New(cfg Config) (*Publisher, error) {
 	return p, nil
 }
 
-// start makes the buffer and the connection, and sets the goroutines going.
+// start creates the buffer and the connection, and starts the goroutines.
 func (p *Publisher) start() (err error) {
 	if p.ring, err = p.buffer(); err != nil {
 		return err
@@ -179,20 +178,20 @@ func (p *Publisher) target() sender.Target {
 	}
 }
 
-// Identity returns who the records say they are from.
+// Identity returns the app, worker and run of the publisher's records.
 func (p *Publisher) Identity() record.Identity { return p.current().id }
 
-// An origin says what may follow a record.
+// An origin indicates whether the process may exit right after a record.
 type origin int
 
 const (
-	relayed  origin = iota // nothing: it is another program's output, or our own
-	logCall                // os.Exit, if it is an error
-	lastCall               // the end of the process
+	relayed  origin = iota // no: it is another program's output, or logbraid's own record
+	logCall                // os.Exit may follow an error
+	lastCall               // the process is about to exit
 )
 
-// accept takes a record: the one way in, for all front ends. It frees line. In a full buffer it waits as
-// Overflow says.
+// accept is the single entry point for the records of all front ends. It frees line. If the buffer is full,
+// Config.Overflow decides whether it blocks.
 func (p *Publisher) accept(line *encode.Line, from origin) {
 	to := p
 	if p.closed.Load() || p.console != nil {
@@ -203,7 +202,7 @@ func (p *Publisher) accept(line *encode.Line, from origin) {
 	}
 	level, body := line.Level(), line.Finish(to.maxLine)
 	for !to.store(level, body, from) {
-		next := p.receiver() // a Close has come in between
+		next := p.receiver() // closed concurrently
 		if next == to {
 			to.refused.Add(1)
 			to.fallback.writeUnnumbered(body)
@@ -243,11 +242,11 @@ func (p *Publisher) store(level record.Level, body []byte, from origin) bool {
 	return true
 }
 
-// emit takes a record that is no log call of the program. It never waits for the network.
+// emit accepts a record that is not from a log call of the program. It never waits for the network.
 func (p *Publisher) emit(line *encode.Line) { p.accept(line, relayed) }
 
-// submit takes a record of a library that ends the process behind one of level fatal or panic: that
-// is delivered first.
+// submit accepts a record from a library that ends the process after a fatal or panic record. Such a record is flushed
+// first.
 func (p *Publisher) submit(line *encode.Line) {
 	if line.Level() >= record.Fatal {
 		p.accept(line, lastCall)

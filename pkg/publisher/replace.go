@@ -15,8 +15,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A replacer is Config.ReplaceAttr at work. It takes an encoded record apart and builds it anew: so it
-// is the same for every front end, and sees what is inside a struct.
+// A replacer applies Config.ReplaceAttr. It decodes an encoded record and rebuilds it, so it works the same for every
+// front end, and sees the fields of a struct.
 type replacer func(groups []string, a slog.Attr) slog.Attr
 
 // record returns a line with what becomes of l, and frees l.
@@ -24,7 +24,7 @@ func (f replacer) record(l *encode.Line) *encode.Line {
 	defer l.Free()
 	out := encode.GetLine()
 	r, err := record.Parse(append(l.Finish(math.MaxInt), '}'))
-	if err != nil { // cannot be; but a record that f has not seen must not get out
+	if err != nil { // should not happen; but a record that f has not seen must not be logged
 		out.Start(r.Time, l.Level(), wire.OwnLogger, "record withheld: it cannot be read for ReplaceAttr")
 		return out
 	}
@@ -61,7 +61,7 @@ func (f replacer) attr(groups []string, key string, v slog.Value) (slog.Attr, bo
 	if a.Equal(slog.Attr{}) {
 		return a, false
 	}
-	if given != key && a.Key == given { // a rule may also name the key as it stands in the log
+	if given != key && a.Key == given { // a rule may also name the key as it appears in the log
 		a = f(groups, slog.Attr{Key: key, Value: a.Value})
 		a.Value = a.Value.Resolve()
 	}

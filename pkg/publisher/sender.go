@@ -10,17 +10,17 @@ import (
 // States of Publisher.send.
 const (
 	working   = iota
-	idle      // until there is a record
-	pacing    // until the next message is due
-	gathering // longer than that, in a large fleet
+	idle      // waiting for a record
+	pacing    // waiting until the next message is due
+	gathering // waiting longer, to batch more in a large fleet
 )
 
-// send is the one goroutine that talks to the server: it takes what the buffer holds, has it delivered,
-// tells of drops, and ends the run. While it awaits an acknowledgement the next batch grows by itself.
+// send is the only goroutine that talks to the server. It delivers the buffered records, reports drops, and ends the
+// run. While it waits for an acknowledgement, new records accumulate into the next batch.
 //
 //	emit ── put ──> buffer ─┐        ┌── publish ──> server ──> collector
-//	  └── wake, if it rests ┴─ send ─┤
-//	                                 └── answer: release, admit blocked calls, end flushes
+//	  └── wake, if asleep ──┴─ send ─┤
+//	                                 └── ack: release, admit blocked calls, end flushes
 func (p *Publisher) send(link *sender.Link, ready func() error) {
 	defer close(p.done)
 	if p.cfg.wrapper && p.endsUnused(link, ready) {
@@ -38,7 +38,7 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 		case <-p.abort:
 		}
 	}
-	due := time.NewTimer(0) // the next message
+	due := time.NewTimer(0) // fires when the next message is due
 	defer due.Stop()
 	heartbeat := time.NewTicker(wire.HeartbeatEvery)
 	defer heartbeat.Stop()
@@ -56,7 +56,7 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 					p.sender.Heartbeat()
 				}
 				p.sleep(idle, heartbeat.C, p.hasWork)
-			} else if p.over.seal() { // otherwise something came in between
+			} else if p.over.seal() { // otherwise a record arrived concurrently
 				p.ended = p.sender.End(p.abort) == nil
 				return
 			}
@@ -78,7 +78,7 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 		_, released := p.ring.Progress()
 		p.behind = released < admitted
 		if released == before {
-			continue // to be sent in another way, or later
+			continue // nothing was released: retry
 		}
 		p.longOutage.Store(false)
 		p.over.progressed()
@@ -88,8 +88,8 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 	}
 }
 
-// sleep ends when a caller wakes the sender, or with the timer. ready is asked once more behind the
-// change of the state: a caller that came before it saw a sender that works.
+// sleep blocks until the sender is woken, the timer fires or Close is called. It checks ready after changing the state,
+// because a log call that came just before saw a working sender and did not wake it.
 func (p *Publisher) sleep(state int32, timer <-chan time.Time, ready func() bool) {
 	p.state.Store(state)
 	defer p.state.Store(working)
@@ -110,19 +110,19 @@ func (p *Publisher) held() bool {
 
 func (p *Publisher) hasWork() bool { return p.held() || p.over.outage.Load() || p.fleet.called.Load() }
 
-// mustSendNow reports whether the next message goes at once.
+// mustSendNow reports whether the next message must be sent without delay.
 func (p *Publisher) mustSendNow() bool {
 	return p.behind || p.closed.Load() || p.flushes.n.Load() > 0 || p.over.blocked.Load() > 0 || p.ring.Used() >= p.full
 }
 
-// appended wakes the sender, if it rests and has something to do now. Otherwise it costs one load.
+// appended wakes the sender if it is asleep and has work to do now. Otherwise it costs one atomic load.
 func (p *Publisher) appended() {
 	if state := p.state.Load(); state == idle || state != working && p.ring.UsedAbout() >= p.full {
 		p.wakeSender()
 	}
 }
 
-// expedite has an error sent as soon as it would be in a small pool.
+// expedite makes an error record skip the longer batching delay of a large fleet.
 func (p *Publisher) expedite() {
 	p.urgent.Store(true)
 	if p.state.Load() == gathering {
@@ -130,7 +130,7 @@ func (p *Publisher) expedite() {
 	}
 }
 
-// wakeSender wakes the sender, if it rests.
+// wakeSender wakes the sender if it is asleep.
 func (p *Publisher) wakeSender() {
 	if state := p.state.Load(); state != working && p.state.CompareAndSwap(state, working) {
 		select {
@@ -140,8 +140,8 @@ func (p *Publisher) wakeSender() {
 	}
 }
 
-// endsUnused waits for the first attempt to connect, unless the run is closed before that without a record. A silent command
-// then does not wait for a suspended server to which it has nothing to send.
+// endsUnused waits for the first connection attempt, and reports true if the run is closed before that without any
+// record. A command that prints nothing then does not wait for a suspended server.
 func (p *Publisher) endsUnused(link *sender.Link, ready func() error) bool {
 	attempted := make(chan error, 1)
 	go func() { attempted <- ready() }()
@@ -150,7 +150,7 @@ func (p *Publisher) endsUnused(link *sender.Link, ready func() error) bool {
 		return false
 	case <-p.closing:
 	}
-	p.ended = p.ring.Stats().Last == 0 && p.ring.SealEmpty() && p.ring.Stats().Last == 0 // a call may have been under way
+	p.ended = p.ring.Stats().Last == 0 && p.ring.SealEmpty() && p.ring.Stats().Last == 0 // a log call may have been in progress
 	if p.ended {
 		go func() {
 			if <-attempted == nil {

@@ -19,14 +19,13 @@ const loggerKey = "logger"
 //	slog.SetDefault(slog.New(pub.SlogHandler())) // package log writes there, too
 //	load := slog.With("logger", "etl.load")      // a logger with a name, and that name's level
 //
-// An attribute "logger" with a string, outside any group, names the record's logger; "error" and
-// "stack" are as for [Logger.Error]. Levels between those of slog count as the one below; below
-// Debug is trace, and Error+4 or above is fatal. log.Fatal and log.Panic are logged at those levels, and
-// wait until the record is delivered, up to CloseTimeout.
+// A string attribute "logger" outside any group names the record's logger; "error" and "stack" work as for
+// [Logger.Error]. A level between two of slog's is rounded down; below Debug is trace, and Error+4 or above is fatal.
+// log.Fatal and log.Panic are logged at those levels, and wait up to CloseTimeout for the record to be delivered.
 //
-// Other text of package log is at info, unless it begins with a level of warn or worse, as "[ERROR] no cache" does. A
-// call that returns is an error at most, and "err: <nil>" or "error: 0.01" is none. A panic with its stack trace, as net/http
-// logs it, is one record at level error.
+// Other output of package log is logged at info, unless it begins with a level of warn or above, as "[ERROR] no cache"
+// does. A call that returns is logged at error at most, and "err: <nil>" or "error: 0.01" does not count as an error. A
+// panic with its stack trace, as net/http logs it, becomes one record at level error.
 func (p *Publisher) SlogHandler() slog.Handler { return &slogHandler{pub: p, prefix: p.fields} }
 
 type slogHandler struct {
@@ -41,7 +40,7 @@ func (h *slogHandler) derive() *slogHandler {
 	return &slogHandler{pub: h.pub, name: h.name, prefix: h.prefix, groups: h.groups}
 }
 
-// fromSlog maps slog's open scale to ours.
+// fromSlog maps slog's integer levels to record levels.
 func fromSlog(l slog.Level) record.Level {
 	switch {
 	case l < slog.LevelDebug:
@@ -59,7 +58,7 @@ func fromSlog(l slog.Level) record.Level {
 }
 
 // Enabled cannot see a name among the record's attributes, where logr puts it, nor a level in the text of package log.
-// It says yes if either could let the record through, and Handle decides.
+// It returns true if either could let the record through, and Handle decides.
 func (h *slogHandler) Enabled(ctx context.Context, level slog.Level) bool {
 	if h.name == "" && h.groups == 0 {
 		if fromSlog(level) >= h.pub.levels.table().least {
@@ -75,10 +74,10 @@ func (h *slogHandler) admits(level record.Level) bool {
 	return h.levels.enabled(&h.pub.levels, h.name, level)
 }
 
-// enabledInVain reports whether Enabled has let r through only because some logger has such a level, and r's has not.
+// enabledInVain reports whether Enabled let r through only because some other logger has that level enabled.
 func (h *slogHandler) enabledInVain(r *slog.Record, level record.Level) bool {
 	if h.name != "" || h.groups > 0 || level < h.pub.levels.table().least {
-		return false // a handler in front of ours has decided
+		return false // a wrapping handler has decided
 	}
 	var name string
 	r.Attrs(func(a slog.Attr) bool {
@@ -123,7 +122,7 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 	line := encode.GetLine()
 	name, named := h.encode(line, &r, level, h.name)
 	if named {
-		// The name stands before the attributes, one of which it was: once more, from the start.
+		// An attribute has named the logger. The name precedes the attributes in the line, so encode it again.
 		if !h.pub.levels.admits(name, line.Level()) {
 			line.Free()
 			return nil
@@ -142,8 +141,7 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 	return nil
 }
 
-// encode starts line with what r says, and returns the name that r gives its logger, if it does:
-// the last one counts.
+// encode starts line from r, and returns the logger name among r's attributes, if any. The last one wins.
 func (h *slogHandler) encode(line *encode.Line, r *slog.Record, level record.Level, logger string) (name string, named bool) {
 	line.Start(r.Time, level, logger, r.Message)
 	line.Prefix(h.prefix)

@@ -5,33 +5,32 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Stats are a publisher's numbers, of one moment. They always add up:
+// Stats are a snapshot of a publisher's counters. They always add up:
 //
 //	Logged = Acked + Dropped + Buffered
 type Stats struct {
-	Logged   uint64 // records that got a seq, the publisher's own among them
+	Logged   uint64 // records that got a seq, including the publisher's own
 	Acked    uint64 // of those, acknowledged
-	Dropped  uint64 // dropped; Drops tells which and why
+	Dropped  uint64 // dropped; see Drops for levels and reasons
 	Buffered uint64 // not acknowledged yet
 
 	Drops   []Drop
-	Refused uint64 // came after Close; they have no seq, and went to Config.Console
-	Resent  uint64 // messages that were sent again
+	Refused uint64 // logged after Close; they have no seq, and went to Config.Console
+	Resent  uint64 // resent messages
 
 	BufferUsed int // bytes
 	BufferSize int // bytes, or Unlimited
 	Connected  bool
 }
 
-// A Drop counts the records of a level that were dropped for a reason. Level 0
-// is one that could not be read.
+// A Drop counts the records of a level that were dropped for a reason. Level 0 means that the level could not be read.
 type Drop struct {
 	Level  record.Level
 	Reason string // "buffer full", "timeout", "too long", "rejected", "unknown"
 	Count  uint64
 }
 
-// Stats can be called at any time, also after Close.
+// Stats returns the current counters. It can be called at any time, even after Close.
 func (p *Publisher) Stats() Stats {
 	p = p.current()
 	if p.console != nil {

@@ -14,8 +14,8 @@ import (
 //	slog.SetDefault(slog.New(slog.NewMultiHandler(text, pub.SlogHandler())))
 //
 // A master or "logbraid run" logs what its workers print, so a copy on f itself would put each record into the log
-// twice. What is written here goes wherever the process's output is shown, and not into the log. If nobody logs f,
-// Unlogged returns f. It is for concurrent use, and so is the writer.
+// twice. Output to the returned writer is shown wherever the process's output is, but is not logged. If f is not being
+// logged, Unlogged returns f. The function and the writer are safe for concurrent use.
 func Unlogged(f *os.File) io.Writer {
 	if f != os.Stdout && f != os.Stderr {
 		return f
@@ -42,8 +42,8 @@ func unloggedInPlaceOf(out io.Writer) io.Writer {
 	return nil
 }
 
-// warnOfCopies looks whether slog's default logger prints each record into the log a second time. Unlike a logrus hook, a
-// slog handler has no say in what another one prints.
+// warnOfCopies warns if slog's default logger prints each record into the log a second time. Unlike a logrus hook, a
+// slog handler cannot redirect the output of another one.
 func (p *Publisher) warnOfCopies() {
 	multi, ok := slog.Default().Handler().(*slog.MultiHandler)
 	if !ok {

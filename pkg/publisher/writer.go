@@ -17,13 +17,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// LineOptions say what becomes of lines that do not say it themselves. The zero value works.
+// LineOptions control how lines become records, and give defaults for what a line does not specify. The zero value is
+// valid.
 type LineOptions struct {
-	// Logger names the records of lines that name none.
+	// Logger is the logger name for lines that have none.
 	Logger string
-	// Level is that of lines that tell none. Zero: info.
+	// Level is the level for lines that have none. Zero: info.
 	Level record.Level
-	// Plain leaves lines as they are: each is a message, whatever it says, at Level and of Logger.
+	// Plain turns parsing off: each line is a message, with Level and Logger.
 	Plain bool
 	// Attrs are added to each record.
 	Attrs []slog.Attr
@@ -33,8 +34,9 @@ type LineOptions struct {
 	traceWait time.Duration // of tests; 0 is that of package lines
 }
 
-// Keys are the names that an encoder gives the parts of a JSON line, such as zap's MessageKey or zerolog's LevelFieldName.
-// Case matters. Where one is empty, the usual names count; where it is set, keys of the usual names are ordinary fields.
+// Keys are the names that an encoder gives the parts of a JSON line, such as zap's MessageKey or zerolog's
+// LevelFieldName. Case matters. For an empty one the usual names apply; if it is set, keys with the usual names are
+// ordinary fields.
 type Keys struct {
 	Time, Level, Msg, Logger, Error, Stack, Caller string
 }
@@ -48,18 +50,18 @@ func (o LineOptions) keys() *parse.Keys {
 	return &keys
 }
 
-// A Writer makes a record of each line that is written to it. It is an [io.Writer] for package log,
-// zerolog and phuslu/log, and a zapcore.WriteSyncer:
+// A Writer turns each line written to it into a record. It is an [io.Writer] for package log, zerolog and phuslu/log,
+// and a zapcore.WriteSyncer:
 //
 //	zerolog.New(pub.Writer(publisher.LineOptions{}))
 //	zap.New(zapcore.NewCore(encoder, pub.Writer(publisher.LineOptions{}), zap.InfoLevel))
 //
-// A line that is a JSON object keeps its fields: time, level, message, logger, error, stack and
-// caller are found under the names that these libraries give them, or under [LineOptions.Keys]. Any other line is a
-// message, whose level, time and logger are read from its beginning where it has them.
+// A line that is a JSON object keeps its fields: time, level, message, logger, error, stack and caller are found under
+// the names that these libraries give them, or under [LineOptions.Keys]. Any other line is a message, whose level, time
+// and logger are read from its beginning if present.
 //
-// It is for concurrent use. A line may come in pieces; pieces from several goroutines at once are
-// joined in the order in which they come.
+// It is safe for concurrent use. A line may be written in pieces; pieces from several goroutines are joined in the
+// order in which they arrive.
 type Writer struct {
 	p     *Publisher
 	o     LineOptions
@@ -81,15 +83,14 @@ func (p *Publisher) maxObject() int {
 	return p.cfg.MaxRecord
 }
 
-// Write takes all of b, and keeps nothing of it. Once the publisher is closed its lines go to Config.Console,
-// and Write returns [ErrClosed]. What follows the last newline waits for the rest of its line, or for Sync.
+// Write consumes all of b, and does not retain it. After the publisher is closed, lines go to Config.Console and Write
+// returns [ErrClosed]. Text after the last newline is buffered until its line is complete, or until Sync.
 //
-// A JSON object that is written in one call is one record, also if it has newlines or has to be cut. So is an
-// event of several lines from the console encoder of zap or zerolog, a warning or an error with its
-// further lines, and a panic with its stack trace. Another line that is longer than a record may be becomes several,
-// with the field part = 1, 2, 3...; with Config.ReplaceAttr it is cut instead. After a
-// record of level fatal or panic, log.Fatal's too, Write waits until it is delivered, up to CloseTimeout, since
-// the program may end next.
+// A JSON object written in one call is one record, even if it contains newlines or has to be truncated. So is a
+// multi-line event from the console encoder of zap or zerolog, a warning or error with its continuation lines, and a
+// panic with its stack trace. Any other line longer than MaxRecord is split into several records, with the field part =
+// 1, 2, 3...; with Config.ReplaceAttr it is truncated instead. After a fatal or panic record, including one from
+// log.Fatal, Write waits up to CloseTimeout for delivery, since the program may exit next.
 func (w *Writer) Write(b []byte) (n int, err error) {
 	if w.p.closed.Load() && w.p.receiver().closed.Load() {
 		err = ErrClosed
@@ -117,12 +118,12 @@ func (w *Writer) Write(b []byte) (n int, err error) {
 	return len(b), err
 }
 
-// whole makes records of the lines of one Write. std is what stdlogLevel says of its caller.
+// whole makes records of the lines of one Write. std is stdlogLevel's result for its caller.
 func (w *Writer) whole(b []byte, std record.Level) {
 	text := b[:len(b)-1]
 	several := b[0] != '{' && !w.o.Plain && bytes.IndexByte(text, '\n') >= 0
 	var stated parse.Statement
-	timed := '0' <= b[0] && b[0] <= '9' // adopt finds the level behind a time
+	timed := '0' <= b[0] && b[0] <= '9' // adopt finds the level after a timestamp
 	stdlog := std != 0
 	if several || stdlog && !w.o.Plain && !timed {
 		stated = parse.Stated(string(text), stdlog)
@@ -147,7 +148,7 @@ func (w *Writer) whole(b []byte, std record.Level) {
 }
 
 // isOneEvent reports whether lines that were written together belong together, though they may have been copied from
-// anywhere: one line, and nothing but its stack behind it.
+// anywhere: one line, and nothing but its stack after it.
 func isOneEvent(s parse.Statement) bool {
 	stack := strings.TrimRight(s.Stack, "\n")
 	last := stack[strings.LastIndexByte(stack, '\n')+1:]
@@ -192,7 +193,7 @@ func (w *Writer) events(b []byte, stdlog bool) {
 	}
 }
 
-// objectEnd returns the place of the newline behind the JSON object with which b begins, or 0.
+// objectEnd returns the index of the newline after the JSON object with which b begins, or 0.
 func objectEnd(b []byte) int {
 	end, bad := jsonline.ScanValue(b, 0, maxEventDepth)
 	if bad != "" {
@@ -214,7 +215,7 @@ const maxEventDepth = 10000
 
 func (w *Writer) line(text []byte, part int) { w.lineOf(text, part, false) }
 
-// lineOf makes a record of a line. stdlog says that it is from a call of package log that returns.
+// lineOf makes a record of a line. stdlog means that it is from a call of package log that returns.
 func (w *Writer) lineOf(text []byte, part int, stdlog bool) {
 	if len(bytes.TrimSpace(text)) == 0 {
 		return
@@ -278,8 +279,8 @@ func (p *Publisher) completeLine(l *encode.Line, attrs []slog.Attr) {
 	l.Defaults(p.constants)
 }
 
-// Sync makes a record of a line that has no newline yet, and returns nil once everything that was
-// accepted is acknowledged. It waits up to CloseTimeout, then returns an [*UnackedError].
+// Sync logs an unfinished line, and returns nil once all accepted records are acknowledged. It waits up to
+// CloseTimeout, then returns an [*UnackedError].
 func (w *Writer) Sync() error {
 	w.mu.Lock()
 	w.split.Rest(w.line)
@@ -293,21 +294,20 @@ func (w *Writer) Sync() error {
 // open, and so does the writer.
 func (w *Writer) Close() error { return w.Sync() }
 
-// Lines reads what another program prints, such as a child's standard error, and makes records of it,
-// until r ends:
+// Lines reads another program's output, such as a child's standard error, and turns it into records until r ends:
 //
-//   - A line is a record, with the level, the time and the logger that it begins with. That is what
-//     all usual loggers write, see https://github.com/logbraid/logbraid/blob/main/docs/reference/formats.md. Colours are left out.
+//   - A line is a record, with the level, the time and the logger that it begins with. For the
+//     supported formats see https://github.com/logbraid/logbraid/blob/main/docs/reference/formats.md. Colours are stripped.
 //   - A line that is a JSON object keeps its fields, as with [Writer].
-//   - A stack trace, or a message whose further lines are indented, is one record: what happened in
+//   - A stack trace, or a message with indented continuation lines, is one record: the summary in
 //     msg, the rest in stack. Its level is error at least, or fatal where the runtime ended its process.
-//   - The last line counts without a newline too. Empty lines do not count.
-//   - Of a progress bar the last state counts.
-//   - A line longer than a record may be becomes several, with the field part = 1, 2, 3...
+//   - The last line needs no newline. Empty lines are skipped.
+//   - Only the last state of a progress bar is logged.
+//   - A line longer than MaxRecord is split into several records, with the field part = 1, 2, 3...
 //
-// Lines waits for room in the publisher's buffer as a log call does. It returns nil at the end of
-// r, ctx's cause when ctx ends first, or r's error; what was read by then has become records. When
-// ctx ends, one Read may still be waiting in r, and what it gets is lost: close r.
+// Lines blocks on a full buffer as a log call does. It returns nil at the end of r, ctx's cause if ctx ends first, or
+// r's error; everything read by then has been logged. When ctx ends, one Read may still be blocked in r, and its data
+// is lost: close r.
 func (p *Publisher) Lines(ctx context.Context, r io.Reader, o LineOptions) error {
 	return parse.Read(ctx, r, parse.Options{
 		Logger:    o.Logger,
