@@ -24,15 +24,14 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// auth is the server's gate. Who connects through the master's own process may
-// do everything. With a worker's token one may publish to that worker's subject and
-// listen on that worker's inbox: nothing else. With the readers' token one may
-// listen: see readerPermissions. Both are good on this machine only; for others see admitJoined.
+// auth authenticates and authorizes the server's clients. In-process connections may do everything. A worker's token
+// permits only publishing to that worker's subject and subscribing to its inbox and to level changes. The readers'
+// token permits reading: see readerPermissions. Both are valid only on this machine; for other machines see
+// admitJoined.
 //
-// A token is one line, `<worker>.<secret>`, in the file tokens/<worker>, where
-// <worker> is the name as it stands in the subject (wire.Token), or reader. The file is
-// what counts: it is read at every connect, so a token that was rotated or
-// deleted counts from then on, and check ends the connections that used the old one.
+// A token is one line, `<worker>.<secret>`, in the file tokens/<worker>, where <worker> is the name in subject form
+// (wire.Token), or reader. The file is authoritative: it is read at every connect, so rotating or deleting a token
+// takes effect at once, and expire closes the connections that used the old one.
 //
 // Check is called by the server from many goroutines.
 type auth struct {
@@ -40,7 +39,7 @@ type auth struct {
 	prefix    string
 	earlier   []string            // prefixes that workers of earlier masters still use
 	stream    string              // "" in direct delivery
-	onConnect func(worker string) // called for each worker that is let in, with its name, before it can say anything
+	onConnect func(worker string) // called with the name of each authenticated worker, before it can publish
 	keys      join.Keys
 	address   atomic.Pointer[net.TCPAddr] // on which the server listens
 
@@ -53,7 +52,7 @@ type auth struct {
 	sessions map[uint64]session // by the server's client id
 }
 
-// session is a connection that was let in, and with what.
+// session is an authenticated connection and its credential.
 type session struct {
 	worker string // as in the subject, or reader
 	sum    [sha256.Size]byte
@@ -118,10 +117,10 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 	return true
 }
 
-// inbox is the prefix of the subjects on which a worker awaits acknowledgements, and a reader what it asked for.
+// inbox is the prefix of the subjects on which a worker awaits acknowledgements, and a reader its replies.
 func inbox(worker string) string { return "_INBOX_" + worker }
 
-// tokenWorker gives the worker that a token claims to be of, in subject form, or reader.
+// tokenWorker returns the worker that a token claims to belong to, in subject form, or reader.
 func tokenWorker(token string) (string, bool) {
 	worker, secret, ok := strings.Cut(token, ".")
 	if !ok || secret == "" {
@@ -137,8 +136,8 @@ func tokenWorker(token string) (string, bool) {
 	return worker, true
 }
 
-// read gives the worker's token as it stands on the disk now. worker comes from tokenWorker or wire.Token: no such
-// name can lead out of the directory.
+// read returns the worker's current token from disk. worker comes from tokenWorker or wire.Token: no such name can lead
+// out of the directory.
 func (a *auth) read(worker string) (string, error) {
 	b, err := os.ReadFile(filepath.Join(a.dir, worker))
 	if err != nil {
@@ -151,7 +150,7 @@ func (a *auth) read(worker string) (string, error) {
 // none. An existing one is kept: workers of a master that was killed still use it.
 func (a *auth) issue(name string) (string, error) { return a.issueAs(wire.Token(name)) }
 
-// issueAs is issue for a worker as it stands in the subject, or reader.
+// issueAs is issue for a worker in subject form, or reader.
 func (a *auth) issueAs(worker string) (string, error) {
 	a.files.Lock()
 	defer a.files.Unlock()

@@ -18,32 +18,31 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// pollEvery is how often Close looks whether the workers' buffers are empty.
-// They are other processes: there is nothing to be woken by.
+// pollEvery is how often Close checks whether the workers' buffers are empty. Workers are other processes, so there is
+// no event to wait for.
 const pollEvery = 10 * time.Millisecond
 
-// Close ends the master in an order in which nothing is cut off:
+// Close shuts the master down in an order that loses nothing:
 //
-//  1. Whatever was in a worker's buffer when Close was called is waited for, and
-//     so are the buffers of workers that died. Workers may live on: what they log
-//     from here on stays in their buffers, for the next master on the directory.
-//  2. The publishers of this process are closed, with everything they hold.
+//  1. It waits for the records that were in the workers' buffers at the call, and
+//     for the buffers of dead workers. Workers may keep running: what they log
+//     after that stays in their buffers, for the next master on the directory.
+//  2. The publishers of this process are flushed and closed.
 //  3. The collector writes what has arrived, in stream delivery everything that
-//     the stream holds by then, and the job's end. It commits, acknowledges, and gives up the lock.
+//     the stream holds by then, and the job's end. It commits, acknowledges, and releases the lock.
 //  4. The server stops.
-//  5. Config.Alert is told what is left to tell. That has some seconds, whatever ctx says.
+//  5. Pending alerts are sent to Config.Alert. That gets a few seconds, regardless of ctx.
 //
 // With Config.Share, while another master has the directory, Close waits until that has committed this job's records.
 //
-// ctx ends the waiting, not the order. Without a deadline the waiting
-// ends when nothing was acknowledged for Config.CloseTimeout. What could not be delivered by then
-// is told by an *[UndeliveredError]; what is in the stream by then waits there for the next
-// master, which is an error as well. Only buffers in files can be looked into; what a worker
-// keeps in memory it reports itself, by the error of its own Close. Every call
-// after the first returns the same.
+// ctx limits the waiting, but skips no step. Without a deadline, Close times out after Config.CloseTimeout without an
+// acknowledgement. Records that are undelivered by then are reported by an *[UndeliveredError]. Records that are still
+// in the stream stay there for the next master, which is also an error. Close can inspect only buffers in files; a
+// worker with a buffer in memory reports its records in the error of its own Close. Later calls return the same result.
 //
-// A ctx that has ended before the call, as that of signal.NotifyContext has after Ctrl-C, counts as one without a deadline.
-// Deferred, as in "defer m.Close(ctx)", Close also logs a panic of the function that defers it, and lets it go on.
+// A ctx that has ended before the call, as that of signal.NotifyContext has after Ctrl-C, counts as one without a
+// deadline. When deferred directly, as in "defer m.Close(ctx)", Close also logs a panic of the deferring function, and
+// then re-panics.
 func (m *Master) Close(ctx context.Context) error {
 	recovered := recover()
 	if recovered != nil {
@@ -104,11 +103,11 @@ func (m *Master) close(ctx context.Context) error {
 	}
 	buffers := m.buffers("")
 
-	// Workers that live on are acknowledged as well. They must not keep alive the wait for one that hangs, so
-	// that only the records that were there when Close was called count as progress.
+	// Workers that keep running are acknowledged too. That must not prolong the wait for one that hangs, so only the
+	// records that were buffered when Close was called count as progress.
 	waiting, stop := m.progressContext(ctx, func() uint64 { return delivered(buffers) + m.leftovers.delivered.Load() })
 	m.awaitDelivery(waiting, buffers)
-	m.leftovers.finish(waiting) // before the publishers: a death stands behind what they hold
+	m.leftovers.finish(waiting) // before the publishers: a death record follows the records that they hold
 	cause := context.Cause(waiting)
 	stop()
 
@@ -147,7 +146,7 @@ func (m *Master) awaitEnding(ctx context.Context) {
 	}
 }
 
-// progressContext is a context for waiting as long as count grows, unless the caller has set a deadline.
+// progressContext returns a context that times out when count stops growing, unless the caller has set a deadline.
 func (m *Master) progressContext(ctx context.Context, count func() uint64) (context.Context, context.CancelFunc) {
 	if _, bounded := ctx.Deadline(); bounded || m.closeTimeout < 0 {
 		return context.WithCancel(ctx)

@@ -26,8 +26,8 @@ const (
 	// too, and many programs take a second signal as the order to quit without cleaning up.
 	interruptGrace = 5 * time.Second
 
-	// stoppedLinger takes the place of relay.Linger once the context has stopped a worker. A shell dies of SIGTERM and
-	// leaves its child behind, which holds the output; the relay reads on without anybody waiting for it.
+	// stoppedLinger replaces relay.Linger once the context has stopped a worker. A shell dies of SIGTERM and leaves its
+	// child behind, which holds the output; the relay keeps reading in the background.
 	stoppedLinger = 200 * time.Millisecond
 )
 
@@ -136,7 +136,7 @@ func (c *Cmd) watchStop() (cause func() error) {
 	}
 }
 
-// start returns no relay if the caller takes both streams.
+// start returns no relay if the caller redirects both streams.
 func (c *Cmd) start() (*relay.Relay, error) {
 	c.m.mu.Lock()
 	closing := c.m.closing
@@ -180,7 +180,7 @@ func (c *Cmd) finish(output *relay.Relay, linger time.Duration) (run string) {
 }
 
 // Wait returns when the worker has ended and its output is delivered. The error is that of [exec.Cmd.Wait], such as an
-// [*exec.ExitError]. ProcessState may be read from then on. Later calls return the same.
+// [*exec.ExitError]. ProcessState may be read from then on. Later calls return the same result.
 func (c *Cmd) Wait() error {
 	if c.done == nil {
 		return fmt.Errorf("wait for worker %q: not started", c.name)

@@ -22,14 +22,13 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// DefaultCloseTimeout is what a zero Config.CloseTimeout means.
+// DefaultCloseTimeout is the default of Config.CloseTimeout.
 const DefaultCloseTimeout = 10 * time.Second
 
-// Config says where the log goes and what is set for the workers. The zero value
-// works: everything into ./logs.
+// Config configures the log and the workers' settings. The zero value is valid, and logs everything to ./logs.
 type Config struct {
-	// Dir is the log directory; "" means "logs". It is made when it is not there.
-	// One master or collector at a time may use it; but see Share.
+	// Dir is the log directory; "" means "logs". It is created if necessary. One master or collector at a time may use
+	// it; but see Share.
 	Dir string `envconfig:"LOGBRAID_DIR"`
 	// Share lets jobs that overlap use one Dir. If another master has it, Start does not fail with [ErrRunning]: this job's
 	// workers use that master, with its handlers, and this one takes over when that has ended or was killed. Stats and the
@@ -49,7 +48,7 @@ type Config struct {
 	Formats map[string]logrus.Formatter
 	// FSync is "never", "always" or a duration; "" means "1s".
 	FSync string `envconfig:"LOGBRAID_FSYNC"`
-	// Prefix is the first part of the subjects; "" means "logs".
+	// Prefix is the first token of the subjects; "" means "logs".
 	Prefix string `envconfig:"LOGBRAID_PREFIX"`
 	// Delivery is how batches get from the workers to the files: "direct", or "stream" through a stream that the
 	// server keeps on the disk, under Dir. "" means direct. See
@@ -65,9 +64,9 @@ type Config struct {
 	Port int
 
 	// Hub is the leaf node port of a NATS server elsewhere, or several of a cluster, separated by commas:
-	// nats-leaf://user:password@logs.example.com:7422. Whoever may read there sees the records of this master as they are
-	// published. Nothing comes from there, and nothing here waits for it. Messages are of 1 MiB at most then, as NATS servers
-	// take them by default. "": none.
+	// nats-leaf://user:password@logs.example.com:7422. Subscribers on the hub see this master's records as they are
+	// published. Nothing is received from the hub, and nothing waits for it. Messages are then limited to 1 MiB, the
+	// NATS default. "": none.
 	Hub string `envconfig:"LOGBRAID_HUB"`
 
 	// Buffer is the size in bytes of each worker's buffer file; 0 leaves it to
@@ -78,8 +77,8 @@ type Config struct {
 	BufferDir string `envconfig:"LOGBRAID_BUFFER_DIR"`
 	// Levels is the workers' LOGBRAID_LEVELS; "" leaves it to the worker.
 	Levels string `envconfig:"LOGBRAID_LEVELS"`
-	// BatchCompression is how batches are compressed, of workers, of publishers in this process, and of those that are gone:
-	// "none" or "s2", which takes less room in a stream; "" leaves it to the worker, and is none otherwise.
+	// BatchCompression is the compression for the batches of workers, of publishers in this process, and of dead
+	// workers: "none", or "s2", which saves space in a stream. "" leaves it to each worker, and means none otherwise.
 	BatchCompression string `envconfig:"LOGBRAID_BATCH_COMPRESSION"`
 
 	// ReplaceAttr and ContextAttrs are those of [publisher.Config], for the publishers of this process; see
@@ -94,38 +93,38 @@ type Config struct {
 	// the log there, and Start warns of that. Probes and /metrics never need the token.
 	HTTPAuth bool `envconfig:"LOGBRAID_HTTP_AUTH"`
 
-	// OTLPListen is where OpenTelemetry SDKs and agents send logs over OTLP/HTTP, such as 127.0.0.1:4318. A port alone is on
-	// this machine only, and 0 picks a free one. Workers get the variables that an SDK reads, unless this process has an
-	// endpoint in its environment. "": there is no such input.
+	// OTLPListen is where OpenTelemetry SDKs and agents send logs over OTLP/HTTP, such as 127.0.0.1:4318. A port alone
+	// is on this machine only, and 0 picks a free one. Workers get the variables that an SDK reads, unless this process
+	// has an endpoint in its environment. "": no OTLP input.
 	OTLPListen string `envconfig:"LOGBRAID_OTLP_LISTEN"`
 	// OTLPToken is the bearer token that those requests need, of 16 characters at least. "": one is generated, and kept below Dir.
 	OTLPToken string `envconfig:"LOGBRAID_OTLP_TOKEN"`
 
-	// Alert is a webhook (of Slack, Mattermost, Discord and their like) or a shell command that is told of each new group
-	// of warnings or errors, once. "": nobody is told.
+	// Alert is a webhook (Slack, Mattermost, Discord and the like) or a shell command that is notified once of each new
+	// group of warnings or errors. "": no alerts.
 	Alert string `envconfig:"LOGBRAID_ALERT"`
 
-	// AlertLevel is the least level that Alert is told of. Zero: warn.
+	// AlertLevel is the minimum level that triggers an alert. Zero: warn.
 	AlertLevel record.Level `envconfig:"LOGBRAID_ALERT_LEVEL"`
 
-	// AlertCauses also tells Alert of a new cause in a group that it knows, such as a full disk behind a known stack trace.
+	// AlertCauses also alerts on a new cause in a known group, such as a full disk behind a known stack trace.
 	AlertCauses bool `envconfig:"LOGBRAID_ALERT_CAUSES"`
 
-	// CloseTimeout is how long a Close whose context has no deadline waits without an acknowledgement; 0 means 10 s,
-	// less than 0 means for ever.
+	// CloseTimeout is how long a Close whose context has no deadline waits without an acknowledgement; 0 means 10 s, a
+	// negative value means no timeout.
 	CloseTimeout time.Duration `envconfig:"LOGBRAID_CLOSE_TIMEOUT"`
-	// Version stands in the record that the collector writes when it starts.
+	// Version is included in the record that the collector writes when it starts.
 	Version string
-	// Diagnostics gets what the master has to say about itself. With nil, only ignored settings, a page without a token
-	// and failing alerts are reported, on ConsoleErr or standard error.
+	// Diagnostics receives the master's own messages. With nil, only ignored settings, a page without a token and
+	// failing alerts are reported, on ConsoleErr or standard error.
 	Diagnostics *slog.Logger
 	// ConsoleOut and ConsoleErr are where console://stdout and console://stderr
 	// write; nil: os.Stdout, os.Stderr.
 	ConsoleOut, ConsoleErr io.Writer
 	// NoColor makes color=auto mean never.
 	NoColor bool
-	// NoCrashOutput leaves the runtime's crash output (debug.SetCrashOutput) alone. Otherwise a panic or fatal error of this
-	// process is logged by the next start.
+	// NoCrashOutput stops the master from setting the runtime's crash output (debug.SetCrashOutput). Otherwise a panic
+	// or fatal error of this process is logged by the next start.
 	NoCrashOutput bool
 	// NoRelay makes [Master.Command] read a worker's output in this process, instead of starting a relay process for it.
 	// The output then ends with this process: what is still in the pipe is lost, and the worker's next write to it fails,
@@ -149,8 +148,8 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// Validate finds everything that is wrong, without starting anything. The error
-// lists the problems, each named by the variable that a program's user sets.
+// Validate checks the configuration without starting anything. The error lists every problem, each by the name of its
+// variable.
 func (c Config) Validate() error {
 	c = c.withDefaults()
 	var l problem.List

@@ -54,7 +54,8 @@ func (m *Master) watchCrash() {
 	crashOutput.master, crashOutput.path = m, path
 }
 
-// unwatchCrash gives the crash output back. With keep the runtime goes on using the file until another takes its place.
+// unwatchCrash releases the crash output. With keep, the runtime continues to use the file until another one replaces
+// it.
 func (m *Master) unwatchCrash(keep bool) {
 	crashOutput.Lock()
 	defer crashOutput.Unlock()

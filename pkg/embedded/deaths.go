@@ -21,11 +21,11 @@ import (
 )
 
 const (
-	// exitWait is how long the record of a death waits for Exited to tell how the process ended: not every worker
-	// has a supervisor that does.
+	// exitWait is how long a death record waits for Exited to report how the process ended: not every worker has a
+	// supervisor that calls it.
 	exitWait = time.Second
 
-	// remember is how long a run is known whose publisher was closed, for an Exited that comes late.
+	// remember is how long a run is tracked after its publisher was closed, for a late call of Exited.
 	remember = 10 * time.Second
 
 	// reportTimeout is how long one attempt to log a death may take. Its note stays for the next.
@@ -33,7 +33,7 @@ const (
 )
 
 // Exited reports that a worker's process has ended and how; st is what exec.Cmd has after Wait. A process that was
-// killed, that failed, or that ended without closing its publisher gets a record under the worker's name, also if the
+// killed, that failed, or that ended without closing its publisher gets a record under the worker's name, even if the
 // master is killed right after the call. Exited does not wait for the record. [Master.Command] needs no such call.
 func (m *Master) Exited(name string, st *os.ProcessState) {
 	if st != nil {
@@ -41,9 +41,9 @@ func (m *Master) Exited(name string, st *os.ProcessState) {
 	}
 }
 
-// Supervise is [Master.Exited] for a supervisor that will report the end of a started command for certain: the record
-// of its death waits for that, has the LOGBRAID_FIELDS of its environment, and exit status 0 is no death. Call exited
-// after cmd.Wait, with the run in which the command's output was logged, or "".
+// Supervise is like [Master.Exited], for a supervisor that is certain to report the end of a started command. The
+// record of the command's death waits for that report and has the LOGBRAID_FIELDS of its environment, and exit status 0
+// does not count as a death. Call exited after cmd.Wait, with the run in which the command's output was logged, or "".
 func (m *Master) Supervise(name string, cmd *exec.Cmd) (exited func(outputRun string)) {
 	report, watch := m.supervise(name, cmd), ending.WatchProcess(cmd.Process.Pid)
 	return func(outputRun string) { report(host.End{OutputRun: outputRun, How: watch.Of(cmd.ProcessState)}) }
@@ -106,7 +106,7 @@ func (m *Master) exited(n note) {
 	l.scanNow()
 }
 
-// report writes the records of deaths of which all is known, or all that will be. The last call waits for no exit.
+// report logs each death for which no more information is expected. The last call does not wait for exits.
 func (l *leftovers) report(ctx context.Context, last bool) {
 	var failed error // the other deaths then wait for the next scan
 	l.workers = slices.DeleteFunc(l.workers, func(w *worker) bool {
@@ -134,7 +134,7 @@ func (l *leftovers) report(ctx context.Context, last bool) {
 		// The exit first: left alone it would become a second record, while the other note gives the same one again.
 		l.notes.remove(w.exit)
 		l.notes.remove(w.drain)
-		w.reported = true // if Exited comes later all the same, there is another record that says how
+		w.reported = true // if Exited comes later all the same, another record reports how
 		return w.exit != nil
 	})
 	if failed != nil && last {
@@ -142,7 +142,7 @@ func (l *leftovers) report(ctx context.Context, last bool) {
 	}
 }
 
-// write puts the record of a death into the log, if it was one, behind what this process has logged for the worker.
+// write logs a worker's death, if it was one, after the records that this process has logged for the worker.
 func (l *leftovers) write(ctx context.Context, w *worker) error {
 	if w.exit != nil && w.exit.Exit.Cause == "" && (w.exit.Exit.Expected || w.exit.Exit.Success() && !w.unclosed()) {
 		return nil
@@ -178,7 +178,8 @@ func (l *leftovers) send(ctx context.Context, id record.Identity, line *encode.L
 	return err
 }
 
-// death is the record that says how a worker ended. Its own run is not the dead one: that is over, and its seqs are its own.
+// death builds the record of how a worker ended. It has a run of its own, because the dead run is over and its seqs
+// cannot be used.
 func (w *worker) death(line *encode.Line, at time.Time) {
 	end := cmp.Or(w.exit, &note{})
 	level, msg := end.Exit.Describe()

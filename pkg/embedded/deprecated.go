@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
-// RunningError is the error of Start that says who has the directory.
+// RunningError is the error of Start that identifies the holder of the directory.
 //
 // Deprecated: Use errors.Is with [ErrRunning]; the text names the process.
 type RunningError struct {
@@ -36,18 +36,18 @@ func (e *RunningError) Error() string { return fmt.Sprintf("%v: %v", ErrRunning,
 // Is makes errors.Is(err, ErrRunning) true.
 func (e *RunningError) Is(target error) bool { return target == ErrRunning }
 
-// Unwrap gives the lock's own error.
+// Unwrap returns the lock's own error.
 func (e *RunningError) Unwrap() error { return e.cause }
 
-// OrphanStats count what dead workers have left.
+// OrphanStats count the leftovers of dead workers.
 //
 // Deprecated: The log has a record of each death, with the field recovered.
 type OrphanStats struct {
 	Buffers uint64 // buffer files delivered and removed
-	Records uint64 // records in them that nobody had acknowledged
+	Records uint64 // records in them that were not acknowledged yet
 	Crashes uint64 // crash outputs of the Go runtime
 	Damaged uint64 // buffer files that were damaged
-	Deaths  uint64 // records that say that a worker has died
+	Deaths  uint64 // records of a worker's death
 }
 
 // orphans keeps the OrphanStats of a master.

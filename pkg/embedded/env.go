@@ -25,8 +25,8 @@ var ofProcess struct {
 	users  int // calls of FromEnv that no Close has matched
 }
 
-// FromEnv returns the process's master. The first call starts it with the settings of the LOGBRAID_ variables; the error
-// names everything that is wrong with them. From then on [publisher.FromEnv] and the package-level functions of publisher
+// FromEnv returns the process's master. The first call starts it with the settings of the LOGBRAID_ variables; the
+// error lists every problem with them. From then on [publisher.FromEnv] and the package-level functions of publisher
 // log into its log, as the worker "master" (or LOGBRAID_WORKER). Its own warnings go to standard error.
 //
 // Later calls return the same master. Match each call with a [Master.Close]: the last one stops it, the others only
@@ -82,8 +82,9 @@ func (m *Master) stillShared() bool {
 	return false
 }
 
-// ConfigFromEnv is the configuration that the LOGBRAID_ variables make. The error lists everything that is wrong, each
-// with the variable, its value and an example: also what the workers would refuse, who read the same environment.
+// ConfigFromEnv returns the configuration from the LOGBRAID_ variables. The error lists every problem, each with the
+// variable, its value and an example. That includes settings that the workers would reject, since they read the same
+// environment.
 func ConfigFromEnv() (Config, error) { return configFromEnv(nil) }
 
 // configFromEnv reads environ, in the form of os.Environ; nil means the process's own.
@@ -102,7 +103,7 @@ type variables struct {
 func load(environ []string) (variables, error) {
 	env := variables{Diagnostics: slog.LevelWarn}
 	loaded := settings.Load(settings.Source{Environ: environ}, &env)
-	env.Worker.NATS = natsconn.Config{} // the master tells them where it is
+	env.Worker.NATS = natsconn.Config{} // the master supplies its own address
 	if host, port, err := env.Master.listen(); err == nil {
 		env.Master.Port = port
 		if host == "" {

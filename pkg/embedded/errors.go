@@ -10,17 +10,17 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// ErrClosed comes from every call after Close.
+// ErrClosed is returned by calls after Close.
 var ErrClosed = errors.New("the master is closed")
 
-// ErrRunning comes from Start when another master or a collector has the
-// directory. The error's text names its process.
+// ErrRunning is returned by Start when another master or a collector has the directory. The error's text names its
+// process.
 var ErrRunning = errors.New("the log directory is in use")
 
-// UndeliveredError comes from Close when records stayed behind. They are in the
-// workers' buffers still: the next master on the directory delivers them.
+// UndeliveredError is returned by Close when records could not be delivered. They are still in the workers' buffers,
+// and the next master on the directory delivers them.
 type UndeliveredError struct {
-	Records uint64                     // in all
+	Records uint64                     // total
 	Runs    map[record.Identity]uint64 // by run
 	Workers map[string]uint64          // by worker
 	cause   error
@@ -46,5 +46,5 @@ func (e *UndeliveredError) Error() string {
 	return text
 }
 
-// Unwrap gives the error of the context that ended the wait.
+// Unwrap returns the error of the context that ended the wait.
 func (e *UndeliveredError) Unwrap() error { return e.cause }

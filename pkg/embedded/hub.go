@@ -34,12 +34,12 @@ func hubServers(text string) (urls []*url.URL, err error) {
 }
 
 // hubAccount is all that the hub sees of this server: an account of its own, into which the records are copied. Nothing
-// that is said there reaches the workers or the collector, or a master with the same names.
+// that is published there reaches the workers or the collector, or a master with the same names.
 const hubAccount = "hub"
 
 // leafOf adds to the options that the server is a leaf node of the hub.
 func (s *natsServer) leafOf(o *server.Options) {
-	o.MaxPayload = server.MAX_PAYLOAD_SIZE // the hub's, unless it was changed: it cuts off who sends it more
+	o.MaxPayload = server.MAX_PAYLOAD_SIZE // the hub's, unless it was changed: it disconnects a leaf that sends more
 	o.Accounts = []*server.Account{server.NewAccount(hubAccount)}
 	o.LeafNode.Remotes = []*server.RemoteLeafOpts{{URLs: s.hub, TLS: s.hub[0].Scheme == "tls", LocalAccount: hubAccount}}
 }
@@ -57,10 +57,10 @@ func (s *natsServer) export(srv *server.Server) error {
 	return account.AddStreamImport(srv.GlobalAccount(), records, "")
 }
 
-// hubCheckEvery is how long the hub may be away before the diagnostics say so.
+// hubCheckEvery is how often the connection to the hub is checked.
 const hubCheckEvery = 5 * time.Second
 
-// watchHub tells when the hub is away and when it is back, until ctx ends.
+// watchHub logs when the hub becomes unreachable and when it is back, until ctx ends.
 func (m *Master) watchHub(ctx context.Context) {
 	tick := time.NewTicker(hubCheckEvery)
 	defer tick.Stop()

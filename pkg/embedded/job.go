@@ -7,7 +7,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// Job is the ID by which "logbraid jobs" lists this start, and "logbraid logs --job" selects its records.
+// Job returns the ID by which "logbraid jobs" lists this start, and "logbraid logs --job" selects its records.
 func (m *Master) Job() string {
 	if m.job == "" {
 		return m.collector.Stats().Run

@@ -42,7 +42,7 @@ func (m *Master) beginSharedJob(ctx context.Context) {
 		m.records.buffer, err = m.jobBuffer(m.job)
 		err = errors.Join(err, m.markStart(ctx, start, m.records.Began, m.records.StartFields(m.cfg.App, m.cfg.LogArgs)))
 	}
-	if err != nil { // no warning: the workers' buffers fail alike, and say so
+	if err != nil { // no warning: the workers' buffers fail alike, and report it
 		m.cfg.Diagnostics.Info("the start or end of this job will not be in the log", "error", err)
 	}
 }

@@ -89,7 +89,7 @@ func limitToJob(s *collector.Stats, job collector.Job) {
 	s.SinceStart = verdict.OfUnordered(findings)
 }
 
-// jobStats are this job's numbers from whoever leads. A standby's stay as they are after its Close.
+// jobStats are this job's numbers from the current leader. A standby's stay as they are after its Close.
 func (m *Master) jobStats() (stats collector.Stats, unconfirmed bool) {
 	if m.leads.Load() {
 		return m.collector.JobStats(m.asJob()), false

@@ -19,7 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// listen reads Listen and Port. Without a host the server is for this machine only, and nobody can join.
+// listen reads Listen and Port. Without a host the server is for this machine only, and no other machine can join.
 func (c Config) listen() (host string, port int, err error) {
 	text := cmp.Or(c.Listen, "0")
 	if strings.Contains(text, ":") {
@@ -51,7 +51,7 @@ func (m *Master) JoinToken() (string, error) {
 	return token.Encode(), nil
 }
 
-// JoinHint is a line for people on how other machines join, without the secret; "" if none can.
+// JoinHint returns a human-readable line on how other machines join, without the secret, or "" if none can.
 func (m *Master) JoinHint() string {
 	token, err := m.state.keys().Token()
 	if err != nil || !m.leads.Load() || m.server.host == loopback {
@@ -93,7 +93,7 @@ func (m *Master) watchAddresses(ctx context.Context) {
 	}
 }
 
-// acceptJoins adds TLS to the server's one port. Workers of this machine go on without it, which costs them nothing;
+// acceptJoins adds TLS to the server's one port. Workers of this machine continue without it, which costs them nothing;
 // auth refuses such a connection from elsewhere.
 func (s *natsServer) acceptJoins(o *server.Options) error {
 	cert, err := s.auth.keys.Certificate()

@@ -22,7 +22,7 @@ type joinRequest struct {
 	App  string    `json:"app"`
 	PID  int       `json:"pid"`
 	Time time.Time `json:"time"`
-	// Marks says that the job marks its own start in the log. One of release 0.4.0 leaves that to the leader.
+	// Marks means that the job marks its own start in the log. One of release 0.4.0 leaves that to the leader.
 	Marks bool `json:"marks,omitempty"`
 }
 

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// scanEvery is how often the buffer directory is looked through, less often when that takes long: a thousand
-	// workers, 50 us each, would be a fifth of a processor. A worker's last records are in the log within a second
+	// scanEvery is how often the buffer directory is scanned. Slow scans stretch the interval up to scanAtMost: a
+	// thousand workers at 50 µs each would use a fifth of a CPU. A worker's last records are in the log within a second
 	// of its death.
 	scanEvery  = 250 * time.Millisecond
 	scanAtMost = 800 * time.Millisecond
@@ -29,11 +29,10 @@ const (
 	expireEvery = 2 * time.Second
 )
 
-// leftovers is the goroutine that delivers the buffers of workers that are gone, and says in the log how they ended
-// (deaths.go):
+// leftovers is the goroutine that delivers the buffers of dead workers, and logs how they ended (deaths.go):
 //
-//	meet: a worker connects ------> run, pid --+
-//	buffer files --sender.Drain--> collector |
+//	onConnect ---------------------> run, pid -+
+//	buffer files --sender.Drain--> collector   |
 //	     run, pid, closed or not --------------+--> a record, when all is known or exitWait is over
 //	Exited: pid, exit status or signal --------+
 type leftovers struct {
@@ -47,18 +46,18 @@ type leftovers struct {
 	orphans   orphans
 
 	mu         sync.Mutex
-	connected  []ring.Listed  // of workers that have connected, not looked at yet
+	connected  []ring.Listed  // buffers of newly connected workers, for the next scan
 	exits      []note         // from Exited, likewise
 	supervised map[int]string // workers whose exit will be reported, by process id
 	crashes    []string       // files with crash outputs of masters
 
-	// Of the goroutine alone.
-	workers []*worker       // that live, or have died and are not reported yet
+	// Owned by the goroutine.
+	workers []*worker       // alive, or dead and not reported yet
 	filed   map[string]bool // IDs of the notes that the last scan has seen
 	scanned time.Time       // when the last scan began
-	awaited map[int]string  // supervised, as it was then
+	awaited map[int]string  // supervised, as of the last scan
 	link    *sender.Link    // for the records of deaths; nil before the first
-	failure string          // what Drain said last, so that it is logged once
+	failure string          // Drain's last error, so that it is logged once
 }
 
 // worker is one run of a worker, as far as the master knows it.
@@ -70,13 +69,13 @@ type worker struct {
 	fields string // constant fields of the process, for the record of its death
 
 	buffer   string    // path of its buffer file
-	seen     time.Time // when its buffer file was there last
-	drain    *note     // its process is gone and the buffer delivered; nil: not so
+	seen     time.Time // when its buffer file was last seen
+	drain    *note     // set once its process is dead and the buffer is delivered
 	exit     *note     // nil: not known
-	reported bool      // the log says that it died
+	reported bool      // its death has been logged
 }
 
-// unclosed reports whether the worker left its publisher open, and the log does not say so yet.
+// unclosed reports whether the worker left its publisher open, and that has not been logged yet.
 func (w *worker) unclosed() bool { return w.drain != nil && !w.drain.Closed && !w.reported }
 
 func newLeftovers(m *Master) *leftovers {
@@ -86,13 +85,13 @@ func newLeftovers(m *Master) *leftovers {
 	}
 }
 
-// start takes up what earlier masters could not log any more.
+// start picks up the deaths and crashes that earlier masters could not log, and starts the goroutine.
 func (l *leftovers) start() {
 	for _, n := range l.notes.load(func(string) bool { return true }) {
 		switch {
 		case n.Exit == nil:
 			l.drained(n)
-		case wire.JobOf(n.ID) == "": // each scan takes the others
+		case wire.JobOf(n.ID) == "": // every scan picks up the others
 			l.mu.Lock()
 			l.exits = append(l.exits, n)
 			l.mu.Unlock()
@@ -104,8 +103,8 @@ func (l *leftovers) start() {
 	go l.watch(ctx)
 }
 
-// onConnect notes which runs a worker has that is connecting. A short one may be over, and its buffer file removed, before the
-// next scan.
+// onConnect records the runs of a worker that is connecting. A short run may end, and remove its buffer file, before
+// the next scan.
 func (l *leftovers) onConnect(name string) {
 	now := l.m.buffers(strings.TrimSuffix(ring.FileName(record.Identity{Worker: name}), ring.Suffix))
 	l.mu.Lock()
@@ -113,7 +112,7 @@ func (l *leftovers) onConnect(name string) {
 	l.mu.Unlock()
 }
 
-// scanNow has the next scan begin at once.
+// scanNow triggers a scan at once.
 func (l *leftovers) scanNow() {
 	select {
 	case l.wake <- struct{}{}:
@@ -121,7 +120,7 @@ func (l *leftovers) scanNow() {
 	}
 }
 
-// finish ends the goroutine after a last scan, for which it may take until ctx ends.
+// finish stops the goroutine and runs a last scan, which may take until ctx ends.
 func (l *leftovers) finish(ctx context.Context) {
 	l.stop()
 	<-l.done
@@ -138,7 +137,7 @@ func (l *leftovers) watch(ctx context.Context) {
 	next := time.NewTimer(scanEvery)
 	defer next.Stop()
 	var expired, swept time.Time
-	for first := true; first || ctx.Err() == nil; first = false { // the shortest job sweeps, too
+	for first := true; first || ctx.Err() == nil; first = false { // even the shortest job sweeps once
 		began := time.Now()
 		l.scan(ctx)
 		l.reportCrashes(ctx)
@@ -160,8 +159,8 @@ func (l *leftovers) watch(ctx context.Context) {
 	}
 }
 
-// scan looks which buffers are there, delivers those of the dead, and takes over the calls of Exited. In this order a
-// process that has ended is known by its run.
+// scan lists the buffers, delivers those of dead workers, and then processes the calls of Exited. This order ensures
+// that an exited process can be matched to its run.
 func (l *leftovers) scan(ctx context.Context) {
 	now, present := time.Now(), l.m.buffers("")
 	l.mu.Lock()
@@ -196,7 +195,7 @@ func (l *leftovers) filedExits() []note {
 	return slices.DeleteFunc(notes, func(n note) bool { return n.Exit == nil })
 }
 
-// target is under the prefix that is read now, whatever it was when the workers lived.
+// target uses the current prefix, whichever prefix the workers used.
 func (l *leftovers) target() sender.Target {
 	return sender.Target{
 		NATS: l.m.inProcess("dead workers"), Prefix: l.m.cfg.Prefix, Stream: l.m.cfg.Stream.Name,
@@ -232,8 +231,8 @@ func (l *leftovers) drained(n note) *worker {
 	return w
 }
 
-// exited gives an exit to the run of its process. A process may have had several publishers: the one of its own name that
-// it did not close tells most, and if it ended as expected none of them has died.
+// exited assigns an exit to the run of its process. A process may have had several publishers; an unclosed one with the
+// worker's name is preferred. If the process ended as expected, none of them counts as dead.
 func (l *leftovers) exited(e note) {
 	var found *worker
 	for _, w := range l.workers {
@@ -253,7 +252,7 @@ func (l *leftovers) exited(e note) {
 	found.exit = &e
 }
 
-// worker gives the entry of a run.
+// worker returns the entry of a run, and creates it if necessary.
 func (l *leftovers) worker(id record.Identity, pid int) *worker {
 	i := slices.IndexFunc(l.workers, func(w *worker) bool { return w.run == id.Run })
 	if i < 0 {
@@ -263,7 +262,7 @@ func (l *leftovers) worker(id record.Identity, pid int) *worker {
 	return l.workers[i]
 }
 
-// names are those of the workers that run, as of the last scan.
+// names returns the names of the running workers, as of the last scan.
 func (l *leftovers) names() []string {
 	names := slices.Collect(maps.Values(l.awaited))
 	for _, w := range l.workers {

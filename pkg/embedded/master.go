@@ -26,7 +26,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Master runs from Start to Close. Its methods may be called by any goroutine.
+// A Master runs from Start to Close. Its methods are safe for concurrent use.
 //
 //	workers --TCP, token--> server --in process--> collector --> files
 //	                          ^
@@ -65,12 +65,11 @@ type Master struct {
 	closeErr  error
 }
 
-// Start returns a master that is ready: what a worker publishes from then on is
-// taken, and readers find its job ([Master.Job]). It fails, with everything undone, when the configuration is wrong (a
-// list of all problems), when the directory is in use ([ErrRunning]) and not shared, or
-// with the server's own reason. ctx bounds the start only.
+// Start returns a master that is ready: it accepts workers' records, and readers find its job ([Master.Job]). Start
+// fails, and undoes everything, if the configuration is invalid (the error lists every problem), if the directory is in
+// use ([ErrRunning]) and not shared, or if the server cannot start. ctx bounds only the start.
 //
-// Start takes its settings from cfg alone, and warns of LOGBRAID_ variables that say otherwise; [FromEnv] reads them.
+// Start takes its settings from cfg alone, and warns of LOGBRAID_ variables that differ from it; [FromEnv] reads them.
 func Start(ctx context.Context, cfg Config) (*Master, error) {
 	if ignored := cfg.ignoredFromEnv(); len(ignored) > 0 && !cfg.NoEnvWarning {
 		cfg.warnings().Warn("the embedded master ignores these variables; embedded.FromEnv reads a master's settings from the environment, embedded.Start does not",
@@ -124,7 +123,7 @@ func (m *Master) lead(ctx context.Context, run string) (err error) {
 	starting, failed := context.WithCancelCause(ctx)
 	defer failed(nil)
 	m.server = &natsServer{announce: m.announce, auth: m.auth, always: cfg.FSync == "always", failed: failed}
-	m.server.hub, _ = hubServers(cfg.Hub) // Validate has asked
+	m.server.hub, _ = hubServers(cfg.Hub) // already validated
 	m.server.host, m.server.port, _ = cfg.listen()
 	if m.server.port == 0 {
 		m.server.port, m.server.fallback = m.state.port(), true
@@ -193,7 +192,7 @@ func (m *Master) lead(ctx context.Context, run string) (err error) {
 	return nil
 }
 
-// announce makes known where the server listens, to workers here and elsewhere.
+// announce publishes the server's address to workers here and elsewhere.
 func (m *Master) announce(at *net.TCPAddr, url string) (io.Closer, error) {
 	if m.state.deleted() {
 		if err := cmp.Or(m.state.create(), m.auth.restore()); err != nil {
@@ -206,7 +205,7 @@ func (m *Master) announce(at *net.TCPAddr, url string) (io.Closer, error) {
 	return m.state.announce(url)
 }
 
-// PageURL is where a browser finds the status page; "" without Config.HTTP.
+// PageURL returns the URL of the status page, or "" without Config.HTTP.
 func (m *Master) PageURL() string {
 	switch {
 	case m.leads.Load():
@@ -228,14 +227,14 @@ func (m *Master) abandon() {
 	m.server.stop()
 }
 
-// inProcess is a connection to the server that may do everything. By the address publishers know that the
-// leftovers are the master's business.
+// inProcess is a connection to the server that may do everything. The address file shows publishers that the master
+// delivers the leftovers.
 func (m *Master) inProcess(name string) natsconn.Config {
 	return natsconn.Config{InProcess: m.server, URLFile: m.state.address(), Name: "logbraid " + name}
 }
 
-// URL is the server's address on this machine, by default nats://127.0.0.1:PORT. Only who holds a token is let
-// in; see [Master.WorkerEnv] and [Master.ReaderEnv].
+// URL returns the server's address on this machine, by default nats://127.0.0.1:PORT. Clients need a token; see
+// [Master.WorkerEnv] and [Master.ReaderEnv].
 func (m *Master) URL() string {
 	if !m.leads.Load() {
 		return m.standby.url
@@ -243,8 +242,9 @@ func (m *Master) URL() string {
 	return m.server.url()
 }
 
-// ChangeLevels has running workers log at other levels for a while, as "logbraid level" does. It waits two seconds for
-// their answers, and returns those who have taken the change. It returns at once from a "reset", with nobody.
+// ChangeLevels temporarily changes the levels of running workers, as "logbraid level" does. It waits two seconds for
+// their replies, and returns the workers that have applied the change. For a "reset" it returns at once, with no
+// workers.
 func (m *Master) ChangeLevels(ctx context.Context, change collector.LevelChange) (workers []record.Identity, err error) {
 	client := control.Client{Dir: m.state.log}
 	answers, err := client.ChangeLevels(ctx, control.LevelRequest{LevelChange: change, Local: m.Collector()})
@@ -254,7 +254,8 @@ func (m *Master) ChangeLevels(ctx context.Context, change collector.LevelChange)
 	return workers, err
 }
 
-// Collector is the collector. Closing it is for Close. With Config.Share it is nil while another master has the directory.
+// Collector returns the master's collector. Do not close it; [Master.Close] does. With Config.Share it is nil while
+// another master has the directory.
 func (m *Master) Collector() *collector.Collector {
 	if !m.leads.Load() {
 		return nil
@@ -262,16 +263,16 @@ func (m *Master) Collector() *collector.Collector {
 	return m.collector
 }
 
-// Stats are the numbers of a master.
+// Stats are the counters of a master.
 type Stats struct {
 	URL string
-	// Collector's numbers, as of its last commit. Runs, totals and SinceStart leave out other jobs that share the directory.
+	// Collector has the collector's counters as of its last commit. Runs, totals and SinceStart exclude other jobs that
+	// share the directory.
 	Collector collector.Stats
 	// Unconfirmed reports that another master has the directory and does not answer. Collector is then its last answer,
 	// if any, and SinceStart is not complete.
 	Unconfirmed bool
-	// Earlier are the runs that began before this master, with their numbers as they
-	// were then. It must not be changed.
+	// Earlier are the runs that began before this master, with their totals at that time. Do not modify the map.
 	Earlier map[string]collector.Totals
 	// Buffered are the records in the workers' buffers, which are not acknowledged yet.
 	Buffered uint64
@@ -279,8 +280,8 @@ type Stats struct {
 	Orphans OrphanStats
 }
 
-// Stats are of one moment each. With Config.Share they come from the master that has the directory. If that stops
-// answering, one call waits a second for it, and later ones do not wait.
+// Stats returns the current counters, which are not one atomic snapshot. With Config.Share they come from the master
+// that has the directory. If that stops responding, one call waits a second for it, and later calls do not wait.
 func (m *Master) Stats() Stats {
 	s := Stats{URL: m.URL(), Orphans: m.leftovers.orphans.stats()}
 	s.Collector, s.Unconfirmed = m.jobStats()

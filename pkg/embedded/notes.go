@@ -21,8 +21,8 @@ import (
 // A note is one half of what the master learns of a worker's end: its buffer was drained, or its process has exited.
 //
 // Notes make death records exactly-once. A note is on the disk before the buffer file is removed or Exited returns, and
-// stays until the record is acknowledged. The record is a run of its own whose id is the note's, so the collector
-// takes a successor's repetition for a duplicate (I4).
+// stays until the record is acknowledged. The record is a run of its own whose id is the note's, so if the next master
+// repeats it, the collector sees a seq that it has already committed and does not write it again.
 type note struct {
 	Version int       `json:"version"`
 	ID      string    `json:"id"`
@@ -46,7 +46,7 @@ const (
 	noteSuffix  = ".json"
 )
 
-// deathRun is the id of the note of a drained run. Whoever drains the buffer again arrives at the same.
+// deathRun is the id of the note of a drained run. Draining the buffer again gives the same id.
 func deathRun(run string) string {
 	sum := sha256.Sum256([]byte("death of " + run))
 	return wire.InJob(wire.JobOf(run), base32.StdEncoding.EncodeToString(sum[:])[:wire.RunLen])

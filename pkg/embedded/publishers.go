@@ -8,13 +8,12 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// Publisher is a publisher in this process: for the master's own records, or for
-// what it reads of a worker that does not publish itself. The same name gives the
-// same publisher; Close closes it.
+// Publisher returns a publisher in this process: for the master's own records, or for output that it reads from a
+// worker that does not publish itself. The same name returns the same publisher. [Master.Close] closes it.
 //
 // With a console handler, a log call at level error or above returns when the console has the record, or after a
-// second: the process may exit next, and the collector with it. Of a burst of errors from one place in the program the
-// first ten wait, then one a second.
+// second: the process may exit next, and the collector with it. In a burst of errors from one call site the first ten
+// wait, then one a second.
 func (m *Master) Publisher(name string) (*publisher.Publisher, error) {
 	return m.publisher(name, publisher.Config{})
 }

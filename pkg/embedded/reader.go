@@ -6,12 +6,12 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 )
 
-// reader stands for those who read the log where others have a worker's name. No worker's name in a subject
-// holds a "=" (wire.Token), so none can be taken for it.
+// reader takes the place of a worker's name for clients that read the log. No worker's name in a subject contains "="
+// (wire.Token), so the two cannot collide.
 const reader = "=reader"
 
-// readerPermissions let a consumer listen, read the stream if there is one, and change nothing but its own place
-// in it. What it says in a worker's name is refused.
+// readerPermissions let a consumer listen, read the stream if there is one, and change nothing but its own place in it.
+// It may not publish in a worker's name.
 func readerPermissions(prefix, stream string) *server.Permissions {
 	publish := &server.SubjectPermission{Deny: []string{">"}}
 	if stream != "" {
@@ -35,8 +35,8 @@ func readerPermissions(prefix, stream string) *server.Permissions {
 	}
 }
 
-// ReaderEnv is all that a program needs in its environment to read the log beside the collector, for
-// consumer.ConfigFromEnv: where the server is, and a token that reads and says nothing.
+// ReaderEnv returns the environment variables that a program needs to read the log with consumer.ConfigFromEnv: the
+// server's address, and a read-only token.
 func (m *Master) ReaderEnv() []string {
 	return append(m.connection(filepath.Join(m.state.tokens(), reader), reader), "LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
 }

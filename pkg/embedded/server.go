@@ -54,7 +54,7 @@ const (
 // the lock on the log directory by then: two servers on one store would give the same seq to
 // different messages.
 type natsServer struct {
-	host     string // of Config.Listen; "": loopback, and nobody can join
+	host     string // of Config.Listen; "": loopback, and no other machine can join
 	port     int    // to listen on, 0 for a free one; after the start, the one that it listens on
 	fallback bool   // take a free port when port is taken
 	auth     *auth
@@ -67,7 +67,7 @@ type natsServer struct {
 	mu  sync.Mutex // held while the server is started, so that connections wait for it
 	srv *server.Server
 	log *serverLog
-	ann io.Closer // as long as it is open, workers take who answers on the port for us
+	ann io.Closer // as long as it is open, workers trust the server on the port to be ours
 	err error     // why the first start failed
 }
 
@@ -128,7 +128,7 @@ func (s *natsServer) stop() {
 }
 
 func (s *natsServer) stopLocked() {
-	if s.ann != nil { // before the port is free, for whoever may want it
+	if s.ann != nil { // before the port is free, and another program can take it
 		_ = s.ann.Close()
 		s.ann = nil
 	}
@@ -247,9 +247,9 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 	return srv, nil
 }
 
-// serverLog is the nats-server's logger. It prints nothing: a library must not, and what
-// the server says of its clients says nothing to our users. It keeps the first fatal
-// reason, and the last about the hub, which the server tells in no other way.
+// serverLog is the nats-server's logger. It prints nothing: a library must not, and the server's messages about its
+// clients mean nothing to our users. It keeps the first fatal error, and the last error about the hub, which the server
+// reports in no other way.
 type serverLog struct {
 	mu    sync.Mutex
 	first string

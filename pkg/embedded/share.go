@@ -83,8 +83,8 @@ func (m *Master) share(ctx context.Context) error {
 	}
 }
 
-// join makes this master a standby. retry says that the directory may be changing hands. After deadline it no longer waits
-// for a master.
+// join makes this master a standby. retry reports that the directory may be changing hands. After deadline it no longer
+// waits for a master.
 func (m *Master) join(ctx context.Context, holder filesystem.Holder, held bool, deadline time.Time) (retry bool, err error) {
 	refused := func(why string) error {
 		return runningError(m.cfg.Dir, fmt.Errorf("%s has %s, and %s", holder, m.state.log, why))
@@ -181,8 +181,8 @@ func (m *Master) standBy(ctx context.Context) {
 // newRun returns a run ID of this master's job.
 func (m *Master) newRun() string { return wire.InJob(m.job, wire.NewRun()) }
 
-// closeStandby waits until this job's records are in the log, whoever leads, and stops waiting for the lock. It reports
-// whether this master leads by then, and still has to be closed as such.
+// closeStandby waits until this job's records are in the log, whichever master leads, and stops waiting for the lock.
+// It reports whether this master leads by then, and still has to be closed as such.
 func (m *Master) closeStandby(ctx context.Context) (leads bool, err error) {
 	close(m.standby.hurry)
 	buffers := m.ownBuffers()

@@ -33,7 +33,7 @@ import (
 //	buffer-dirs      where Config.BufferDir has put buffers instead
 type state struct {
 	log        string   // the log directory
-	bufferDirs []string // the workers' of today, then those of earlier masters
+	bufferDirs []string // the current one, then those of earlier masters
 }
 
 // stateOf uses absolute paths: a worker may have another working directory.
@@ -68,7 +68,7 @@ func (s state) create() error {
 	err := filesystem.MkdirAll(s.buffer(), 0o700)
 	known := layout.BufferDirs(s.log)
 	if err == nil && s.buffer() != known[0] {
-		err = os.Chmod(s.buffer(), 0o700) // fails if another user has made it, in /tmp say
+		err = os.Chmod(s.buffer(), 0o700) // fails if another user has made it, in /tmp for example
 	}
 	if err == nil && !slices.Contains(known, s.buffer()) {
 		err = statefile.SaveText(layout.State(s.log, layout.OtherBuffers), strings.Join(append(known[1:], s.buffer()), "\n")+"\n")
@@ -95,8 +95,8 @@ func (s state) port() int {
 	return port
 }
 
-// announce tells where the server is, from when it listens until the result is closed. Workers that wait
-// for it dial again with backoff and read the file each time, so this is all a change of port needs.
+// announce publishes the server's address, from when it listens until the result is closed. Workers that wait for it
+// dial again with backoff and read the file each time, so this is all a change of port needs.
 func (s state) announce(url string) (io.Closer, error) {
 	if err := s.create(); err != nil {
 		return nil, err

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// watchEvery is how often the server's store is looked at.
+	// watchEvery is how often the server's store is checked.
 	watchEvery = 500 * time.Millisecond
 
 	// maxRestartPause bounds the backoff between restarts that do not help. Each one disconnects all workers.
@@ -25,10 +25,10 @@ const (
 	minFree = 1 << 20
 )
 
-// watchStore starts the server again when its store does not work any more, until ctx ends. JetStream turns
-// itself off when the disk is full, and stays off when there is room again. When its files were deleted it goes
-// on acknowledging what it does not keep. Workers reconnect and send again what was not acknowledged; what the
-// deleted files held and the log did not is reported in the log as lost.
+// watchStore restarts the server when its store has failed, until ctx ends. JetStream turns itself off when the disk is
+// full, and stays off when there is room again. If its files are deleted, it keeps acknowledging messages that it does
+// not store. Workers reconnect and resend what was not acknowledged; records that were only in the deleted files are
+// reported in the log as lost.
 func (m *Master) watchStore(ctx context.Context) {
 	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()
@@ -63,7 +63,7 @@ func (m *Master) watchStore(ctx context.Context) {
 	}
 }
 
-// restartBackoff doubles the pause between restarts, and begins anew after one that has helped.
+// restartBackoff doubles the pause between restarts, and resets after one that has helped.
 type restartBackoff struct {
 	last  time.Time
 	pause time.Duration

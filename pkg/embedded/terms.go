@@ -20,7 +20,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// terms are the settings of a leader, which hold for the jobs that share its directory.
+// terms are the settings of a leader, which apply to the jobs that share its directory.
 type terms struct {
 	// What workers must agree on. A standby keeps these when it takes over.
 	Prefix     string   `json:"prefix"`
@@ -72,7 +72,7 @@ func (m *Master) terms() terms {
 	c := m.cfg
 	t := terms{Prefix: c.Prefix, Stream: c.Stream.Name, BufferDirs: m.state.bufferDirs, Others: map[string]string{}}
 	for _, url := range handlerurl.WithDefaults(c.Dir, c.Handlers) {
-		h, _ := handlerurl.Parse(url) // Validate has asked
+		h, _ := handlerurl.Parse(url) // already validated
 		name := h.URL
 		if path, err := handlerurl.Below(m.state.log, h.Place); h.WritesFiles() && err == nil {
 			_, options, _ := strings.Cut(h.URL, "?")

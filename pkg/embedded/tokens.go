@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// Worker names such as trial-4711 never return, and each leaves a token file. A token that nobody uses is removed after
+// Worker names such as trial-4711 never return, and each leaves a token file. An unused token is removed after
 // tokenLife, or after tokenGrace if there are more than idleTokens of them. A file's time is that of its last use.
 const (
 	tokenLife  = 7 * 24 * time.Hour

@@ -9,14 +9,13 @@ import (
 	"github.com/logbraid/logbraid/internal/input/otlpin"
 )
 
-// WorkerEnv is all that a worker of this name needs in its environment, for
-// publisher.FromEnv or another client: where the server is, its token and inbox,
-// its names, and where its buffer is kept. The name is to stay the same when the
-// worker is started again; two processes with one name are two runs. Append it to
-// os.Environ: it also clears the master's variables that may hold secrets.
+// WorkerEnv returns the environment variables that the named worker needs, for publisher.FromEnv or another client: the
+// server's address, the worker's token, inbox and names, and its buffer directory. Keep the name the same when you
+// restart a worker; two processes with one name are two runs. Append the result to os.Environ: it also clears the
+// master's variables that may hold secrets.
 //
-// The token is made if there is none. If that fails the reason goes to
-// Config.Diagnostics, and the worker says that its token file cannot be read.
+// The token is created if there is none. If that fails, the error goes to Config.Diagnostics, and the worker reports
+// that its token file cannot be read.
 func (m *Master) WorkerEnv(name string) []string {
 	path, err := m.auth.issue(name)
 	if err != nil {
@@ -50,7 +49,7 @@ func (m *Master) WorkerEnv(name string) []string {
 	return env
 }
 
-// connection is the environment of who comes in with a token, as it stands in subjects.
+// connection returns the environment of a client with a token. who is its name in subject form.
 func (m *Master) connection(tokenFile, who string) []string {
 	env := []string{
 		"LOGBRAID_NATS_URL=" + m.URL(),
