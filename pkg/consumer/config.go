@@ -16,17 +16,17 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Config says what to read. The zero value works: everything, from now on, in direct delivery.
+// Config selects what to read. The zero value is valid: it reads all records from now on, in direct delivery.
 type Config struct {
-	// Dir reads the committed records of a log directory, or of one JSON file in it, from the oldest on. That works beside
-	// and after any master or collector, and needs no server and no credentials: NATS, Prefix, Buffer, Delivery and Stream
-	// are not used. "" reads over NATS.
+	// Dir reads the committed records of a log directory, or of one JSON file in it, from the oldest on. That works
+	// while a master or collector runs and after it has stopped, and needs no server and no credentials: NATS, Prefix,
+	// Buffer, Delivery and Stream are not used. "" reads over NATS.
 	Dir string
 	// Follow waits at the end of Dir for more records, across rotations and restarts, and for a log that does not exist
 	// yet. Without it the loop ends there. A consumer over NATS always follows.
 	Follow bool
 	// Job limits Dir to one job: "last", "previous", or a number or ID from "logbraid jobs"; "" means all. A consumer
-	// that follows or resumes goes on from "last" into later jobs, unless UntilEnd is set.
+	// that follows or resumes continues from "last" into later jobs, unless UntilEnd is set.
 	Job string
 	// UntilEnd follows Job until it has ended or died, and ends the loop when all its records are read. It implies Follow,
 	// but the job must exist, as that of an embedded master does once it has started.
@@ -35,16 +35,16 @@ type Config struct {
 	// is read-only, or belongs to another user.
 	StateDir string
 
-	// NATS says where the server is; the zero value means nats://127.0.0.1:4222. The consumer has a connection of its own: one that is slow is cut off
-	// by the server, and nothing else must be on it.
+	// NATS configures the connection; the zero value means nats://127.0.0.1:4222. The consumer has its own connection,
+	// because the server disconnects a slow one, and that must affect nothing else.
 	NATS natsserver.Config
 
-	// Prefix is the first part of the subjects; "" means "logs".
+	// Prefix is the first token of the subjects; "" means "logs".
 	Prefix string `envconfig:"LOGBRAID_PREFIX"`
 
-	// Filter and Fields say which records are yielded. A filter that names one app or worker, without * and ?,
-	// also keeps the others' records from being sent here at all (and with them foreign
-	// records on subjects that are not PREFIX.app.worker).
+	// Filter and Fields select the records to yield. A filter that names one app or worker, without * and ?, also keeps
+	// the others' records from being sent here at all (and with them foreign records on subjects that are not
+	// PREFIX.app.worker).
 	Filter record.Filter
 	// Fields are keys and the values that they must have: a string's text, or any other value's JSON. Numbers
 	// are compared as numbers. Dots lead into objects, as in [record.Record.Get].
@@ -55,19 +55,18 @@ type Config struct {
 	// `level>=error or (status=500,502 and not "health check")`. "" passes everything.
 	FilterExpr string
 
-	// Group shares the work among all consumers that name the same group: each message goes to one of them. A
-	// member cannot know what is missing, so it is told no gap between batches; a batch that is sent
-	// again can go to another member, so it may be yielded twice; and a run's records come to several
-	// members, each with a part of them in order. In stream delivery the group's place is kept by the
-	// server, and what a member had not finished goes to another.
+	// Group shares the work among all consumers with the same group name: each message goes to one of them. A member
+	// cannot know what is missing, so it gets no Gap between batches. A resent batch can go to another member, so it
+	// may be yielded twice. A run's records are spread over several members, each of which gets its share in order. In
+	// stream delivery the server keeps the group's position, and redelivers a member's unfinished messages to another.
 	Group string
 
-	// Buffer is how many bytes may wait to be read, in direct delivery; 0 means 64 MiB. When it is full,
-	// what arrives is left out, and counted by a Gap where it would have stood.
+	// Buffer is how many bytes may wait to be read, in direct delivery; 0 means 64 MiB. When it is full, arriving
+	// records are dropped, and a Gap in their place counts them.
 	Buffer int
 
-	// Delivery is as the publishers have it: "direct" reads what is published now, "stream" what the stream holds as
-	// well. "" means direct.
+	// Delivery must match the log's delivery mode: "direct" reads what is published now, "stream" what the stream holds
+	// as well. "" means direct.
 	Delivery string `envconfig:"LOGBRAID_DELIVERY"`
 	// Stream is the stream to read, in stream delivery; "" means LOGS. The streams LOGS@x of collectors that share the
 	// work are merged with it.
@@ -75,21 +74,21 @@ type Config struct {
 	// Since yields only the records from that time on, by their own clocks. It needs Dir or stream delivery. In a stream it
 	// finds them as long as those clocks are no more than a minute ahead of the server's, and time.Unix(0, 0) is everything.
 	Since time.Time
-	// Durable keeps a checkpoint under this name, so that the next consumer resumes where this one stopped. It needs Dir or
-	// stream delivery. One process at a time may use a name, and Since says where to begin only the first time.
+	// Durable keeps a checkpoint under this name, so that the next consumer resumes where this one stopped. It needs
+	// Dir or stream delivery. One process at a time may use a name, and Since applies only the first time.
 	//
-	// Delivery is at least once. A record counts as handled when the loop goes on behind it, so the one on which a loop
-	// was left comes again after a restart. With Dir the checkpoint is saved every second and when a loop ends. In a stream
-	// reading resumes at the first message that was not finished, and the collector retains what
-	// is unread: for LOGBRAID_STREAM_FORGET without progress, in at most three quarters of the stream.
-	// What is deleted before it is read comes as a Gap.
+	// Delivery is at least once. A record counts as handled when the loop continues past it, so the record on which a
+	// loop was exited is yielded again after a restart. With Dir the checkpoint is saved every second and when a loop
+	// ends. In a stream, reading resumes at the first unfinished message, and the collector retains unread messages:
+	// for up to LOGBRAID_STREAM_FORGET without progress, in at most three quarters of the stream. Records that are
+	// deleted before they are read are reported as a Gap.
 	Durable string
-	// ManualCommit keeps a Durable consumer's checkpoint behind the last [Consumer.Commit]. Set it in a program that
-	// stores records in batches: without it a record counts as handled as soon as the loop goes on.
+	// ManualCommit advances a Durable consumer's checkpoint only in [Consumer.Commit]. Set it in a program that stores
+	// records in batches: without it a record counts as handled as soon as the loop continues.
 	ManualCommit bool
 
-	// Diagnostics takes what is said about the connection and, at the end of Dir, about a filter that is probably mistyped;
-	// nil: nobody is told.
+	// Diagnostics receives messages about the connection and, at the end of Dir, about a filter that is probably
+	// mistyped. Nil discards them.
 	Diagnostics *slog.Logger
 }
 
@@ -115,7 +114,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// Validate finds everything that is wrong, without connecting.
+// Validate checks the configuration without connecting. The error lists every problem.
 func (c Config) Validate() error { return c.withDefaults().problems().Err() }
 
 func (c Config) problems() problem.List {
@@ -182,8 +181,8 @@ func (c Config) subject() string {
 	return c.Prefix + ".>"
 }
 
-// only returns the one name that the patterns let pass, "" if there may be others, or it cannot stand in a subject
-// as it is.
+// only returns the one name that the patterns let pass, "" if there may be others, or it would need escaping in a
+// subject.
 func only(patterns []string) string {
 	if len(patterns) != 1 || wire.Token(patterns[0]) != patterns[0] {
 		return ""

@@ -19,15 +19,15 @@ var (
 	errBusy   = errors.New("consumer is already being read: only one loop may run at a time")
 )
 
-// A source delivers parts in order. next is called by one reader at a time; close by anyone, and
-// then next returns errClosed when it has nothing more.
+// A source delivers parts in order. next is called by one reader at a time; close by any goroutine, and then next
+// returns errClosed when it has nothing more.
 type source interface {
 	next(ctx context.Context) (part, error)
 	close()
 }
 
-// A Consumer reads records. Its methods are safe for concurrent use, but one loop over Records at a
-// time is possible, and Commit belongs to that loop.
+// A Consumer reads records. Its methods are safe for concurrent use, but only one loop over Records may run at a time,
+// and Commit belongs to that loop.
 type Consumer struct {
 	source source     // over NATS
 	dir    *dirReader // or from files
@@ -42,10 +42,9 @@ type Consumer struct {
 	now     part // what is left of the current part
 }
 
-// Start connects, and returns when everything that is published from then on, or that the stream
-// holds, will arrive. It waits for the server, and for the stream, as long as ctx lets it; ctx ends
-// only the waiting. If the configuration is wrong, the error lists everything that is. With
-// Config.Dir it does not wait.
+// Start connects, and returns once the consumer is certain to receive everything that is published from then on, or
+// that the stream holds. It waits for the server and the stream until ctx ends; ctx bounds only that wait. If the
+// configuration is invalid, the error lists every problem. With Config.Dir it does not wait.
 func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	cfg = cfg.withDefaults()
 	if err := cfg.problems().Err(); err != nil {
@@ -69,11 +68,11 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	return &Consumer{source: s, match: newMatcher(cfg), durable: cfg.Durable != "", manual: cfg.ManualCommit}, nil
 }
 
-// Records yields the records as they come, until ctx ends, the end of a directory that is not followed, or with
-// [Config.UntilEnd] the end of the job. An error comes with an empty record: a
-// *[Gap] tells what is missing, and the loop goes on; any other error is the last thing yielded.
-// So "continue" is right after each. A loop that was left can be taken up by another call, at the
-// next record. After a restart, a durable consumer begins with the record on which its loop was left.
+// Records yields records as they arrive. It stops when ctx ends, at the end of a directory that is not followed, or
+// with [Config.UntilEnd] at the end of the job. An error comes with an empty record. A *[Gap] reports missing records,
+// and the loop continues; any other error is the last value yielded. So "continue" is correct after every error. After
+// a break, another call resumes at the next record. After a restart, a durable consumer begins with the record on which
+// its loop was exited.
 func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] {
 	return func(yield func(record.Record, error) bool) {
 		if !c.busy.CompareAndSwap(false, true) {
@@ -144,9 +143,9 @@ func (c *Consumer) unlocked(yield func(record.Record, error) bool) func(record.R
 	}
 }
 
-// Commit declares all that was yielded so far as handled, the current record too, and saves the checkpoint of a Durable
-// consumer behind it. Call it in the body of the loop or between two loops, once the records are stored; see
-// [Config.ManualCommit]. After an error they may come again after a restart, and the loop can go on.
+// Commit marks everything yielded so far as handled, including the current record, and saves the checkpoint of a
+// Durable consumer. Call it in the body of the loop or between two loops, once the records are stored; see
+// [Config.ManualCommit]. If it fails, the loop can continue, but the records may be yielded again after a restart.
 func (c *Consumer) Commit(ctx context.Context) (err error) {
 	if !c.durable {
 		return errors.New("commit: Config.Durable is not set")
@@ -186,8 +185,8 @@ func (c *Consumer) line() ([]byte, *Gap) {
 	return line, nil
 }
 
-// Close ends the loop and the connection. It is idempotent. A durable consumer gives back the
-// message of which not every record was taken, or saves its checkpoint in a directory. It does not commit.
+// Close ends the loop and closes the connection. It is idempotent. A durable consumer returns a partly read message to
+// the server, or saves its checkpoint if it reads a directory. Close does not commit.
 func (c *Consumer) Close() error {
 	switch {
 	case !c.closed.CompareAndSwap(false, true):

@@ -13,13 +13,13 @@ type Record = record.Record
 
 // Errors that Records yields after Close, and while another iteration is under way.
 //
-// Deprecated: Both are mistakes of the caller; treat every error that is no *[Gap] as final.
+// Deprecated: Both are mistakes of the caller; treat every error other than a *[Gap] as final.
 var (
 	ErrClosed = errClosed
 	ErrBusy   = errBusy
 )
 
-// Continues reports whether the iteration goes on after an error that it yielded.
+// Continues reports whether the iteration continues after an error that it yielded.
 //
 // Deprecated: Use errors.As with a *[Gap].
 func Continues(err error) bool {

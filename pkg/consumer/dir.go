@@ -19,7 +19,7 @@ import (
 // errLeft ends the reading when the caller has left the loop.
 var errLeft = errors.New("the caller stopped iterating")
 
-// A dirReader reads a log directory. Each loop opens the files anew, at the checkpoint.
+// A dirReader reads a log directory. Each loop reopens the files, at the checkpoint.
 type dirReader struct {
 	cfg    Config
 	at     *checkpoint
@@ -33,13 +33,13 @@ type dirReader struct {
 	tail         jsonline.TailScanner
 	wholeRuns    bool            // the file gets every record of a run, so a seq that it lacks is a gap
 	reported     map[string]bool // caveats, which come once
-	reportedHere map[string]bool // notes since the last record, which the next loop meets again
+	reportedHere map[string]bool // notes since the last record, which the next loop finds again
 	current      step            // the line that is being yielded, or on which the last loop was left
 }
 
 func (c Config) waitsForLog() bool { return c.Follow && !c.UntilEnd }
 
-// A step moves the checkpoint behind one line.
+// A step moves the checkpoint past one line.
 type step struct {
 	to      reader.Cursor
 	run     []byte
@@ -167,7 +167,7 @@ func (d *dirReader) explain(ctx context.Context, source reader.Source) (err erro
 	for _, note := range notes {
 		d.cfg.Diagnostics.Warn("check the filter", "hint", note)
 	}
-	d.match = newMatcher(d.cfg) // the next loop counts anew
+	d.match = newMatcher(d.cfg) // resets the counts for the next loop
 	return err
 }
 
@@ -190,7 +190,7 @@ func (d *dirReader) locate(ctx context.Context) (reader.Source, error) {
 	}
 }
 
-// once yields a note as a gap, unless it is empty or was said.
+// once yields a note as a gap, unless it is empty or was already reported.
 func (out deliver) once(reported map[string]bool, note string) error {
 	if note == "" || reported[note] {
 		return nil

@@ -155,7 +155,7 @@ func (c *checkpoint) saveLocked() error {
 	if !c.dirty || c.uncommitted.Load() {
 		return nil
 	}
-	_ = filesystem.MkdirAll(filepath.Dir(c.path), 0o700) // somebody may have removed the log; saving reports a failure
+	_ = filesystem.MkdirAll(filepath.Dir(c.path), 0o700) // the log may have been removed; saving reports a failure
 	if err := statefile.SaveJSON(c.path, &c.progress, statefile.Shared); err != nil {
 		return fmt.Errorf("save checkpoint: %w", err)
 	}

@@ -27,7 +27,7 @@ type direct struct {
 	mu      sync.Mutex
 	tracker *tracker
 	since   time.Time                  // when the connection was lost
-	dropped map[*nats.Subscription]int // messages that nats.go had no room for, as far as told
+	dropped map[*nats.Subscription]int // messages that nats.go had no room for, as reported so far
 }
 
 func newDirect(ctx context.Context, cfg Config) (source, error) {

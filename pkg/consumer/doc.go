@@ -6,7 +6,7 @@
 //	defer c.Close()
 //	for rec, err := range c.Records(ctx) {
 //		if err != nil {
-//			fmt.Fprintln(os.Stderr, err) // a *Gap, mostly: the loop goes on
+//			fmt.Fprintln(os.Stderr, err) // a *Gap, mostly: the loop continues
 //			continue
 //		}
 //		ms, _ := rec.Float("ms")
@@ -22,17 +22,17 @@
 //
 // The [consumer guide] has complete examples.
 //
-// A consumer stands beside the collector and never in its way. It acknowledges nothing to a
-// worker. When it is slow in direct delivery, records are left out for it alone, and counted.
+// A consumer never slows the collector down, and acknowledges nothing to a worker. If it is too slow in direct
+// delivery, records are dropped for this consumer only, and counted.
 //
 // # What arrives
 //
-// The records of one run come in order, each once. Of every record behind the first that reaches
-// the consumer you learn what became of it:
+// The records of one run come in order, each once. Every record after the first one that reaches the consumer is
+// accounted for:
 //
 //	seqs = records yielded or filtered out + Gap.Missed + Gap.Dropped
 //
-// There is no order between runs; rec.Time is what each worker's clock said.
+// There is no order between runs; rec.Time comes from each worker's own clock.
 //
 // Without Config.Dir a consumer sees what is published while it is connected. If the log is delivered
 // through a stream, set Config.Delivery: then it can begin in the past, or where another process of

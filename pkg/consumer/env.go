@@ -2,9 +2,9 @@ package consumer
 
 import "github.com/logbraid/logbraid/internal/config/settings"
 
-// ConfigFromEnv returns the configuration that the environment describes: the LOGBRAID_ variables, and those of
-// NATS where they are not set. What to filter and where to begin is the program's to say. environ is in the form
-// of os.Environ; nil means the process's own. The error names everything that is wrong.
+// ConfigFromEnv returns the configuration from the environment: the LOGBRAID_ variables, falling back to the NATS_
+// ones. The caller sets the filter and the starting point. environ has the form of os.Environ; nil means the process's
+// environment. The error lists every problem.
 func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)

@@ -6,8 +6,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Gap tells what is missing. [Consumer.Records] yields it as an error, in the place where the
-// records would have been, and goes on.
+// A Gap reports missing records. [Consumer.Records] yields it as an error where the records would have been, and
+// continues.
 //
 // It counts seqs: how many of them the filter would have let through is not known, except where
 // this consumer itself was too slow.
@@ -16,13 +16,13 @@ import (
 // written there.
 type Gap struct {
 	record.Identity        // whose records; no Run for foreign ones, which have no seqs; empty if not known
-	First, Last     uint64 // the seqs among which they are
+	First, Last     uint64 // the range of seqs that contains them
 
 	Missed  uint64 // sent, but not received here: too slow, not connected, or removed from the stream. The log has them
 	Dropped uint64 // dropped by their publisher. No log has them
 
-	// Err says what happened where it cannot be counted (yet): the connection was lost for a while, or a
-	// message was rejected because it does not hold together.
+	// Err describes a loss that cannot be counted (yet): the connection was down for a while, or a message failed
+	// validation.
 	Err error
 }
 

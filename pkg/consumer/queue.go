@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// A queue stands between the connection, which must never wait, and the reader, who may take as long as he likes.
-// What does not fit is left out, and counted where it would have stood.
+// A queue decouples the connection, which must never block, from the reader, which may be arbitrarily slow. Records
+// that do not fit are dropped, and a gap in their place counts them.
 type queue struct {
 	limit int
 	wake  chan struct{} // holds a token while there may be something to read
@@ -14,8 +14,8 @@ type queue struct {
 	mu    sync.Mutex
 	parts []part
 	bytes int
-	gaps  map[string]*Gap // by subject and run: gaps behind the last lines, which may grow
-	err   error           // nothing comes behind what is in parts
+	gaps  map[string]*Gap // by subject and run: gaps after the last lines, which may grow
+	err   error           // returned once parts is empty
 }
 
 func newQueue(limit int) *queue {
@@ -51,7 +51,7 @@ func (q *queue) push(p part) {
 
 func (p *part) key() string { return p.from.subject + " " + p.from.id.Run }
 
-// leftOut is what is told instead of the lines.
+// leftOut returns the gap that replaces the part's lines.
 func (p *part) leftOut() *Gap {
 	g := &Gap{Identity: p.from.id, Missed: uint64(p.n)}
 	if g.Run != "" {

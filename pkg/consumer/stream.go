@@ -48,7 +48,7 @@ type stream struct {
 }
 
 const (
-	// retryAfter spaces the questions for a stream that is not there yet.
+	// retryAfter is the retry interval for a stream that does not exist yet.
 	retryAfter = time.Second
 	// askTimeout is how long the server may take for an answer.
 	askTimeout = 5 * time.Second
@@ -73,7 +73,7 @@ func newStream(ctx context.Context, cfg Config) (source, error) {
 	return s, nil
 }
 
-// reconnected has the feeds look at their streams again: a restarted server has forgotten their consumers, or more.
+// reconnected makes the feeds recheck their streams: a restarted server has forgotten their consumers, or more.
 func (s *stream) reconnected(nc *nats.Conn) {
 	if nc.Stats().Reconnects > 0 {
 		for _, f := range s.allFeeds() {

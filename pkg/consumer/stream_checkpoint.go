@@ -21,10 +21,10 @@ import (
 // checkpointEvery is as often as the collector purges.
 const checkpointEvery = time.Second
 
-// takenKey is where the metadata says how far a commit went into the message behind the checkpoint, as "RUN:SEQ".
+// takenKey is the metadata key for how far a commit reached into the message after the checkpoint, as "RUN:SEQ".
 const takenKey = "logbraid-taken"
 
-// A runSeq stands for the records of a run up to a seq.
+// A runSeq identifies the records of a run up to a seq.
 type runSeq struct {
 	run string
 	seq uint64
@@ -46,7 +46,7 @@ func (r runSeq) trim(p part) part {
 	return p
 }
 
-// commit saves the checkpoints behind all that the reader has taken. rest is what it has left of the last part.
+// commit saves the checkpoints after all that the reader has taken. rest is what it has left of the last part.
 func (s *stream) commit(ctx context.Context, rest part) error {
 	var taken runSeq
 	switch {
@@ -69,7 +69,7 @@ func (s *stream) commit(ctx context.Context, rest part) error {
 	return nil
 }
 
-// keep tells the server that a message is still being read, and the collector what it may purge.
+// keep periodically marks the current message as in progress, and saves the checkpoint so that the collector can purge.
 func (f *feed) keep() {
 	for {
 		select {
@@ -95,7 +95,8 @@ func (f *feed) lockDurable(ctx context.Context) error {
 
 func (f *feed) unlockDurable() { <-f.saving }
 
-// checkpoint moves the checkpoint behind the finished messages, but never past a gap of which the reader has not heard.
+// checkpoint advances the checkpoint past the finished messages, but never past a gap that has not been reported to the
+// reader.
 func (f *feed) checkpoint(ctx context.Context, taken runSeq) error {
 	ctx, cancel := context.WithTimeout(ctx, ackWait/2)
 	defer cancel()
@@ -162,7 +163,7 @@ func (f *feed) finished(ctx context.Context, durable *jetstream.ConsumerInfo) (s
 	return seq, err == nil && c.CachedInfo().NumPending == 0 && c.CachedInfo().Delivered.Consumer == pulled
 }
 
-// leave gives back the message in hand, so that the next process need not wait for it.
+// leave naks the current message, so that the next process need not wait for it.
 func (f *feed) leave(ctx context.Context) {
 	if f.durable != "" {
 		f.mu.Lock()

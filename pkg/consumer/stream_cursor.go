@@ -20,12 +20,12 @@ const (
 	ackWait = 6 * time.Second
 	// prefetch is how many messages of a stream wait in this process; a message is a batch.
 	prefetch = 16
-	// heartbeat is how often an idle stream says that it is there. Silence of two ends a cursor.
+	// heartbeat is the interval of an idle stream's heartbeats. Two missed ones end a cursor.
 	heartbeat = 2 * time.Second
 )
 
-// A cursor reads through one consumer of the server, until anything is wrong or the connection is made again.
-// The ordered consumer of nats.go will not do: it goes on by seq in whatever stream has the name by then.
+// A cursor reads through one consumer of the server, until anything is wrong or the connection is made again. The
+// ordered consumer of nats.go will not do: it resumes by seq in whatever stream has the name by then.
 type cursor struct {
 	name     string // of a consumer without acknowledgements; "": it is the durable one
 	messages jetstream.MessagesContext
@@ -46,7 +46,7 @@ func (c *cursor) next() (jetstream.Msg, *jetstream.MsgMetadata, error) {
 	return m, meta, err
 }
 
-// An origin says where a cursor begins, unless a durable consumer knows better.
+// An origin is where a cursor begins, unless a durable consumer has a saved position.
 type origin struct {
 	after   uint64
 	time    time.Time // if not zero, the first message from then on
@@ -120,7 +120,7 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from orig
 	return nil
 }
 
-// begins returns the seq behind which a consumer delivers next; 0 if it has a message to deliver again, or is nil.
+// begins returns the seq after which a consumer delivers next; 0 if it has a message to deliver again, or is nil.
 func begins(c jetstream.Consumer) uint64 {
 	if c == nil || c.CachedInfo().NumAckPending > 0 {
 		return 0
@@ -135,7 +135,7 @@ func (f *feed) ephemeral(ctx context.Context, info *jetstream.StreamInfo, c jets
 	return f.stream.CreateConsumer(ctx, c)
 }
 
-// A mismatchError says that a durable consumer exists with other settings. Retrying does not help.
+// A mismatchError reports that a durable consumer exists with other settings. Retrying does not help.
 type mismatchError struct{ error }
 
 // resume finds the durable consumer, or creates it.
@@ -262,7 +262,7 @@ func (f *feed) forget(ctx context.Context, name string) {
 	_ = f.stream.DeleteConsumer(ctx, name)
 }
 
-// interrupt ends the feed's cursor, so that it looks at the stream again.
+// interrupt ends the feed's cursor, so that it rechecks the stream.
 func (f *feed) interrupt() {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -38,8 +38,8 @@ type feed struct {
 	head    *pulled          // not every part of it has been taken
 	last    streams.Position // of the last message pulled, or only of its stream
 	got     uint64           // every seq up to here was pulled, is not for us, or counts as purged
-	purged  uint64           // messages of which the reader has not heard yet
-	changed string           // why the stream is not the one that was read, until the reader has heard it
+	purged  uint64           // purged messages not yet reported to the reader
+	changed string           // why the stream is not the one that was read, until that is reported
 	err     error
 }
 
@@ -117,7 +117,7 @@ func (f *feed) peek() (*pulled, *Gap, error) {
 	return f.head, nil, f.err
 }
 
-// pull fetches the next message. After any trouble it looks at the stream again before it goes on.
+// pull fetches the next message. After any error it rechecks the stream before it continues.
 func (f *feed) pull(c *cursor) {
 	defer f.of.kick()
 	m, meta, err := c.next()
@@ -176,7 +176,7 @@ func (f *feed) done() {
 	f.head = nil
 }
 
-// answer tells the server about the message in hand, if it waits to hear.
+// answer replies to the server for the current message, if the consumer uses acknowledgements.
 func (f *feed) answer(how func(jetstream.Msg) error) error {
 	f.mu.Lock()
 	head := f.head

@@ -15,7 +15,7 @@ import (
 // resent. So messages are taken by the time they were stored, and a batch that does not continue its run waits until
 // no other stream has anything older. A handover pauses for longer than the servers' clocks may differ.
 
-// mergeTimeout is how long a stream that does not deliver holds up the others.
+// mergeTimeout is how long a stalled stream holds up the others.
 const mergeTimeout = 30 * time.Second
 
 // next returns the next part, of the next message where the last has been taken. Only the reader calls it.

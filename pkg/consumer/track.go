@@ -48,12 +48,12 @@ type run struct {
 	wanted  bool // its worker passes the filter
 
 	last    uint64 // every seq up to here is accounted for
-	dropped uint64 // seqs up to last that the publisher says it dropped
+	dropped uint64 // seqs up to last that the publisher reports as dropped
 	ended   bool
 }
 
-// maxRuns bounds the memory of runs: about 300 bytes each. The one that was silent longest is
-// forgotten; when it speaks again, it counts as new.
+// maxRuns bounds the memory of runs: about 300 bytes each. The one that was silent longest is forgotten; when it sends
+// again, it counts as new.
 const maxRuns = 65_536
 
 var errBackward = errors.New("fewer records dropped than in an earlier batch")
@@ -66,7 +66,7 @@ type tracker struct {
 	emit   func(part)
 
 	runs  map[string]*list.Element // of *run
-	order list.List                // the run that spoke last stands first
+	order list.List                // most recently active run first
 	most  int                      // runs
 }
 
@@ -92,8 +92,8 @@ func (t *tracker) take(m message) {
 	}
 }
 
-// check finds out which run a batch belongs to and whether the message holds together. A run that is new is
-// remembered only when it does. Then m.data is the lines.
+// check finds out which run a batch belongs to and whether the message is valid. A new run is remembered only if it is.
+// Then m.data is the lines.
 func (t *tracker) check(m *message) (wire.Batch, *run, error) {
 	b, err := wire.ParseBatch(m.header)
 	if err != nil {
@@ -124,14 +124,14 @@ func (t *tracker) reject(subject string, err error) {
 	t.emit(part{gap: &Gap{Err: fmt.Errorf("message on %s rejected: %w", subject, err)}})
 }
 
-// open decodes what the message carries, and reports how it differs from what b says.
+// open decodes what the message carries, and reports how it differs from the header b.
 func (m *message) open(b wire.Batch, tail []byte) (err error) {
 	m.data, err = decode.Lines(nil, b, m.data, tail)
 	return err
 }
 
-// begin takes up a run at its first batch. What it sent before was not for us, unless nothing was sent: then
-// what it dropped is told, as it will be of every later drop.
+// begin starts tracking a run at its first batch. Records sent before it are not counted as missing. If none were sent,
+// the earlier drops are reported, like all later ones.
 func (t *tracker) begin(r *run, b wire.Batch) {
 	r.last = b.First - 1
 	if before := b.Dropped - min(b.Dropped, b.Last-r.last-uint64(b.Count)); before < r.last {
