@@ -1,5 +1,5 @@
-// Package record reads the lines of a log. A line is one JSON object; [Parse] makes a [Record] of it, whose methods give
-// the fields as Go values:
+// Package record reads the lines of a log. A line is one JSON object; [Parse] decodes it into a [Record], whose methods
+// return the fields as Go values:
 //
 //	r, err := record.Parse(line)
 //	if err != nil {

@@ -6,14 +6,13 @@ import (
 	"strings"
 )
 
-// A Filter says which records a handler or a consumer gets: those that pass all four parts. The
-// zero value passes everything.
+// A Filter selects the records for a handler or a consumer: those that pass all four parts. The zero value passes
+// everything.
 //
-// A list passes a name that matches one of its patterns; patterns that begin with '!' take names
-// away again (a list of nothing else starts from everything). Within a pattern * stands for any
-// text and ? for one character.
+// A list passes a name that matches one of its patterns. Patterns that begin with '!' exclude names; a list with only
+// such patterns passes all other names. In a pattern, * matches any text and ? one character.
 type Filter struct {
-	Level Level // least severe level that passes
+	Level Level // minimum level
 
 	// Loggers are matched along the dots, as levels are inherited: a pattern covers the loggers it
 	// matches and everything below them. trades.* covers trades.fx and trades.fx.eu, not trades and
@@ -32,8 +31,7 @@ func (f Filter) MatchIdentity(app, worker string) bool {
 // MatchLogger reports whether a logger passes the filter's Loggers.
 func (f Filter) MatchLogger(name string) bool { return matchList(f.Loggers, name, matchTree) }
 
-// ParsePatterns reads what a Filter's list holds from text: patterns separated by commas, with
-// spaces around them that count for nothing.
+// ParsePatterns parses a comma-separated list of patterns for a Filter. Spaces around a pattern are ignored.
 func ParsePatterns(text string) ([]string, error) {
 	var patterns []string
 	for p := range strings.SplitSeq(text, ",") {
@@ -94,7 +92,7 @@ func matchTree(pattern, name string) bool {
 // glob matches a whole name; linear in time but for one level of backtracking, whatever the pattern.
 func glob(pattern, name string) bool {
 	p, n := 0, 0
-	star, mark := -1, 0 // where the last * stands, and how much of the name it has taken
+	star, mark := -1, 0 // where the last * is, and how much of the name it has taken
 	for n < len(name) {
 		switch {
 		case p < len(pattern) && pattern[p] == '*':

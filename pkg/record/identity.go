@@ -1,7 +1,7 @@
 package record
 
-// An Identity says who wrote a record. App and Worker stay the same over restarts; Run is one
-// life of a publisher.
+// An Identity identifies the writer of a record. App and Worker stay the same across restarts; Run identifies one
+// lifetime of a publisher.
 type Identity struct {
 	App    string `json:"app"`
 	Worker string `json:"worker"`

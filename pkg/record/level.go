@@ -24,7 +24,7 @@ const (
 	Panic
 )
 
-// String returns the level's name as it stands in a record, and "" for a level that is not set.
+// String returns the level's name as it appears in a record, and "" for a level that is not set.
 func (l Level) String() string {
 	if l < 0 || int(l) >= len(jsonline.LevelNames) {
 		return "level(" + strconv.Itoa(int(l)) + ")"

@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// A Record is one record of the log. What it lacks is zero.
+// A Record is one record of the log. Fields that it lacks are zero.
 type Record struct {
 	Time   time.Time // by the clock of the worker's machine
 	Level  Level
@@ -20,18 +20,18 @@ type Record struct {
 	Msg    string
 	Error  string // the error's text; the JSON of one that is not text. See also [Record.Cause]
 	Stack  string // a stack trace
-	Caller string // the place of the call, such as load/load.go:88
+	Caller string // the call site, such as load/load.go:88
 	Identity
 	Seq     uint64 // counts 1, 2, 3, ... within a run; 0 for a foreign record that was read over NATS
-	Foreign bool   // sent without logbraid's header, so that nothing tells whether one is missing
+	Foreign bool   // sent without logbraid's header, so a missing one cannot be detected
 
-	// Line is the record as it stands in the log, without its newline. It is the slice that the record
-	// was read from, not a copy; [Record.Get] and [Record.Fields] return parts of it.
+	// Line is the record as it is stored in the log, without its newline. It is the slice that the record was read
+	// from, not a copy; [Record.Get] and [Record.Fields] return parts of it.
 	Line []byte
 }
 
-// Parse reads a line of the log, with or without its newline. The error says where the line is not
-// JSON, or which key has a value that it cannot have.
+// Parse reads a line of the log, with or without its newline. The error reports where the line is not valid JSON, or
+// which key has an invalid value.
 func Parse(line []byte) (Record, error) {
 	if n := len(line); n > 0 && line[n-1] == '\n' {
 		line = line[:n-1]
@@ -83,7 +83,7 @@ func (r *Record) set(key, value []byte) (err error) {
 }
 
 // Cause returns the text of the record's error: Error, or else the field err, as logr and many users of slog call it.
-// That counts if it is a string other than "<nil>", or an object with a message.
+// That field is used if it is a string other than "<nil>", or an object with a message.
 func (r Record) Cause() string {
 	if r.Error != "" || !bytes.Contains(r.Line, []byte(`"err`)) {
 		return r.Error
@@ -125,7 +125,7 @@ func (r Record) Str(key string) (string, bool) {
 	return jsonline.Text(v), true
 }
 
-// Int returns the value of a key that holds a whole number, and false for one that does not fit.
+// Int returns the value of a key that holds an integer, and false for one that does not fit.
 func (r Record) Int(key string) (int64, bool) {
 	v, _ := r.Get(key)
 	n, err := strconv.ParseInt(string(v), 10, 64)

@@ -78,9 +78,9 @@ func appendShown(dst, s []byte, quoted bool) []byte {
 	return dst
 }
 
-// shown reports whether r stands for itself: what is printable by strconv.IsPrint, and the spaces
-// and private characters that it leaves out. What remains are controls, format characters (bidi,
-// zero-width, tags), separators of lines and paragraphs, and what is not assigned.
+// shown reports whether r is printed unescaped: what is printable by strconv.IsPrint, and the spaces and private
+// characters that it leaves out. What remains are controls, format characters (bidi, zero-width, tags), separators of
+// lines and paragraphs, and what is not assigned.
 func shown(r rune) bool {
 	return strconv.IsPrint(r) || unicode.In(r, unicode.Zs, unicode.Co)
 }

@@ -7,12 +7,12 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// TextOptions say how [AppendText] shows a record. The zero value gives one plain line.
+// TextOptions control how [AppendText] shows a record. The zero value gives one plain line.
 type TextOptions struct {
 	Color bool // ANSI colours, for a terminal
 	Stack bool // show a stack trace on indented lines below the record, not escaped at its end
-	// Worker is an ANSI sequence for the worker's name, so that each can have its colour; "" gives it none.
-	// It counts with Color only.
+	// Worker is an ANSI sequence for the worker's name, so that each can have its colour; "" gives it none. It applies
+	// only with Color.
 	Worker string
 	App    bool // put the app before the worker's name: etl.load[shop/w3]
 }
@@ -21,12 +21,11 @@ type TextOptions struct {
 //
 //	2026-11-21T10:00:00.123456Z INFO  etl.load[w3] row loaded rows=120 error="..." caller=load/load.go:88
 //
-// No record can pass for another, nor do anything to a terminal: whatever is not printable comes
-// out as \n, \x1b, \u202e, in names, messages, keys and values alike, and names and values with
-// anything special in them stand in quotes. Printable are letters, digits, punctuation, symbols,
-// spaces and up to four combining marks on one character; controls, line separators, bidi and
-// zero-width characters are not. A stack trace on lines of its own is indented. What is no
-// record at all is shown as such.
+// A record cannot forge another or control a terminal. Unprintable characters are escaped as \n, \x1b or \u202e in
+// names, messages, keys and values alike, and names and values with special characters are quoted. Letters, digits,
+// punctuation, symbols, spaces and up to four combining marks on one character are printable; controls, line
+// separators, bidi and zero-width characters are not. A stack trace on its own lines is indented. A line that is not a
+// record is marked as such.
 func AppendText(dst, line []byte, o TextOptions) []byte {
 	if n := len(line); n > 0 && line[n-1] == '\n' {
 		line = line[:n-1]

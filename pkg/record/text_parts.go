@@ -5,7 +5,8 @@ import (
 	"encoding/json"
 )
 
-// TextParts are the pieces of [AppendText] behind time and level, escaped in the same way, for a display with its own layout.
+// TextParts are the pieces of [AppendText] after time and level, escaped in the same way, for a display with its own
+// layout.
 type TextParts struct {
 	Logger, Worker, Msg string
 	Fields              []TextField
@@ -19,7 +20,7 @@ type TextField struct {
 	Value json.RawMessage // may alias the line
 }
 
-// SplitText returns the parts of a line's text. Of a line that is no record only Msg is set, which says so.
+// SplitText returns the parts of a line's text. For a line that is not a record only Msg is set, and marks it as such.
 func SplitText(line []byte) (p TextParts) {
 	line = bytes.TrimSuffix(line, []byte("\n"))
 	v := view{level: Info}

@@ -66,7 +66,7 @@ func plainTail(line []byte) (worker []byte, start int) {
 	return worker, len(rest)
 }
 
-// bare says which bytes stand without quotes in text, and without an escape in JSON.
+// bare marks the bytes that need neither quotes in text nor an escape in JSON.
 var bare = func() (is [256]bool) {
 	for c := range utf8.RuneSelf {
 		is[c] = bareWord([]byte{byte(c)})
