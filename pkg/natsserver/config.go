@@ -1,24 +1,24 @@
-// Package natsserver says which NATS server to use, and who we are to it. Workers, collectors and readers
-// of the log have it in their configurations, in a field NATS:
+// Package natsserver configures the connection to a NATS server: its address and credentials. Publishers, collectors
+// and consumers have it in the field NATS of their Config:
 //
 //	publisher.Config{NATS: natsserver.Config{URL: "nats://10.0.0.5:4222", Creds: "/run/secrets/worker.creds"}}
 //
-// Most programs need none of it: they take it from the environment.
+// Most programs do not need this package: they read the settings from the environment.
 package natsserver
 
 import "github.com/nats-io/nats.go"
 
-// Config says where the NATS server is and who we are to it. The zero value means that there is none.
+// Config holds the address of a NATS server and the credentials for it. The zero value means no server.
 //
-// The tags name the variables from which programs fill it. Where one is not set, the variable of the
-// nats command line program counts: NATS_URL for LOGBRAID_NATS_URL and so on.
+// The tags name the environment variables for the fields. If one is not set, the variable of the nats CLI applies:
+// NATS_URL for LOGBRAID_NATS_URL, and so on.
 //
 // Every file named here is read again at each attempt to connect: a changed credential needs no restart.
 type Config struct {
 	// URL is one server or several, separated by commas, such as nats://127.0.0.1:4222.
 	URL string `envconfig:"LOGBRAID_NATS_URL"`
-	// URLFile is a file whose first line holds what URL would. It wins over URL as long as it can be
-	// read. An embedded master keeps its address there, so that workers find it again on another port.
+	// URLFile is a file whose first line holds what URL would. It takes precedence over URL as long as it can be read.
+	// An embedded master keeps its address there, so that workers find it again on another port.
 	URLFile string `envconfig:"LOGBRAID_NATS_URL_FILE"`
 
 	// Join is a token of "logbraid join-token", JoinFile a file that holds one. It replaces address, credentials and TLS
@@ -26,8 +26,7 @@ type Config struct {
 	Join     string `envconfig:"LOGBRAID_JOIN"`
 	JoinFile string `envconfig:"LOGBRAID_JOIN_FILE"`
 
-	// Creds is a credentials file, which holds a user JWT and its seed. Set one of Creds, NKey, Token
-	// and User at most.
+	// Creds is a credentials file, which holds a user JWT and its seed. Set at most one of Creds, NKey, Token and User.
 	Creds string `envconfig:"LOGBRAID_NATS_CREDS"`
 	// NKey is a file with a user's nkey seed.
 	NKey string `envconfig:"LOGBRAID_NATS_NKEY"`
@@ -50,11 +49,10 @@ type Config struct {
 	// Domain is the JetStream domain that holds the stream, where the server is a leaf node of it. Workers need none.
 	Domain string `envconfig:"LOGBRAID_NATS_DOMAIN"`
 
-	// Inbox takes the place of _INBOX as the first part of reply subjects, where the server gives each
-	// user its own.
+	// Inbox replaces _INBOX as the prefix of reply subjects, for a server that gives each user its own.
 	Inbox string `envconfig:"LOGBRAID_NATS_INBOX"`
 
-	// Name is the connection's name in what the server reports. Empty: one that names the worker.
+	// Name is the connection's name in the server's monitoring and logs. Empty: one that names the worker.
 	Name string
 	// InProcess is a NATS server in this process, a *server.Server. URL and URLFile are then not used.
 	InProcess nats.InProcessConnProvider
