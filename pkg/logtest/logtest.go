@@ -1,4 +1,4 @@
-// Package logtest tells a test what the code under test has logged, as values:
+// Package logtest captures what the code under test logs, as values:
 //
 //	func TestLoad(t *testing.T) {
 //		logs := logtest.New(t)
@@ -40,7 +40,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Logs keeps what was logged in one test. It is for concurrent use.
+// Logs keeps what was logged in one test. It is safe for concurrent use.
 type Logs struct {
 	t   testing.TB
 	pub *publisher.Publisher
@@ -49,8 +49,8 @@ type Logs struct {
 	records []record.Record
 }
 
-// New starts a publisher for a test, and closes it at the test's end. It takes records of every level.
-// Where the code under test needs other settings, change them in configure:
+// New starts a publisher for a test, and closes it at the test's end. It captures records of every level. Where the
+// code under test needs other settings, change them in configure:
 //
 //	logs := logtest.New(t, func(c *publisher.Config) { c.Fields = "trial=17" })
 func New(t testing.TB, configure ...func(*publisher.Config)) *Logs {
@@ -80,21 +80,21 @@ func (l *Logs) finish() {
 	}
 }
 
-// Publisher is what the code under test logs to.
+// Publisher returns the publisher for the code under test.
 func (l *Logs) Publisher() *publisher.Publisher { return l.pub }
 
-// Records are those logged so far, in order. A log call that has returned is among them.
+// Records returns the records logged so far, in order. It includes every log call that has returned.
 func (l *Logs) Records() []record.Record {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.records)
 }
 
-// SetDefaults has the package-level functions of slog, logrus, log and publisher write here until the test ends,
-// and [publisher.FromEnv] return this publisher: for code that is not given a logger. Tests that use it cannot
-// run in parallel.
+// SetDefaults redirects the package-level functions of slog, logrus, log and publisher here until the test ends, and
+// makes [publisher.FromEnv] return this publisher. Use it for code that is not passed a logger. Tests that use it
+// cannot run in parallel.
 func (l *Logs) SetDefaults() {
-	// slog.SetDefault redirects package log as well, and does not give it back.
+	// slog.SetDefault redirects package log as well, and does not restore it.
 	was, out, flags := slog.Default(), log.Writer(), log.Flags()
 	std := logrus.StandardLogger()
 	old := logrus.Logger{Out: std.Out, Hooks: std.Hooks, Formatter: std.Formatter, Level: std.GetLevel()}
