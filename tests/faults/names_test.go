@@ -47,6 +47,32 @@ func TestPagesNameTestsThatExist(t *testing.T) {
 	}
 }
 
+// Each test that CONTRIBUTING.md selects by name exists in its package: "go test -run" passes when nothing matches.
+func TestContributingSelectsTestsThatExist(t *testing.T) {
+	root := filepath.Join("..", "..")
+	page, err := os.ReadFile(filepath.Join(root, "CONTRIBUTING.md"))
+	commands := regexp.MustCompile(`go test [^\n]*?(\./[\w/]+) -run '?([\w\\|]+)`).FindAllStringSubmatch(string(page), -1)
+	if len(commands) < 5 {
+		t.Fatalf("only %d commands: %v", len(commands), err)
+	}
+	for _, command := range commands {
+		var source []byte
+		files, _ := filepath.Glob(filepath.Join(root, command[1], "*_test.go"))
+		for _, file := range files {
+			text, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			source = append(source, text...)
+		}
+		for name := range strings.SplitSeq(command[2], `\|`) {
+			if !regexp.MustCompile(`(?m)^func Test\w*` + strings.TrimPrefix(name, "Test")).Match(source) {
+				t.Errorf("%s has no test that matches %s", command[1], name)
+			}
+		}
+	}
+}
+
 // CONTRIBUTING.md begins with a test that is run.
 func TestFirstExampleIsRun(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join("..", "..", "CONTRIBUTING.md"))
