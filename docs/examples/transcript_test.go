@@ -136,3 +136,21 @@ func TestTutorialRuns(t *testing.T) {
 	shell(t, dir, installed(t), strings.Replace(steps[2].text, "sleep 4", untilAllLog, 1)+"wait")
 	replay(t, dir, steps[3:])
 }
+
+// The README's analytics commands answer for the demo's log. "serve" is left out, since it does not end.
+func TestReadmeAnalytics(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	all := blocks(t, "../../README.md")
+	i := slices.IndexFunc(all, func(b block) bool { return strings.HasPrefix(b.text, "logbraid logs ") })
+	if i < 0 {
+		t.Fatal("the README has no analytics listing")
+	}
+	script, _, _ := strings.Cut(all[i].text, "logbraid serve")
+	dir, env := t.TempDir(), append(installed(t), "LOGBRAID_CLOSE_TIMEOUT=5m")
+	shell(t, dir, env, "logbraid demo --trials 12")
+	want := regexp.MustCompile(`^(.* gain=(-|0\b).*\n){5}trial +count +sum\(gain\)\n( +\d+ +\d+ +\S+\n){10}.*each once\ncomplete$`)
+	if got := shell(t, dir, env, script); !want.MatchString(got) {
+		t.Errorf("want five losing trades, ten trials and a complete log:\n%s", got)
+	}
+}
