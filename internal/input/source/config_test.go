@@ -22,7 +22,7 @@ func TestStreamsThatAreRefused(t *testing.T) {
 		reason string
 		change func(c *jetstream.StreamConfig)
 	}{
-		{"it takes logs.*.* other.>, and this collector logs.>", func(c *jetstream.StreamConfig) { c.Subjects = []string{"logs.*.*", "other.>"} }},
+		{"its subjects are logs.*.* other.>, and this collector's are logs.>", func(c *jetstream.StreamConfig) { c.Subjects = []string{"logs.*.*", "other.>"} }},
 		{"discards old", func(c *jetstream.StreamConfig) { c.Discard = jetstream.DiscardOld }},
 		{"retention is workqueue", func(c *jetstream.StreamConfig) { c.Retention = jetstream.WorkQueuePolicy }},
 		{"in memory", func(c *jetstream.StreamConfig) { c.Storage = jetstream.MemoryStorage }},
@@ -37,8 +37,8 @@ func TestStreamsThatAreRefused(t *testing.T) {
 		{"schedules", func(c *jetstream.StreamConfig) { c.AllowMsgSchedules = true }},
 		{"does not acknowledge", func(c *jetstream.StreamConfig) { c.NoAck = true }},
 		{"sealed", func(c *jetstream.StreamConfig) { c.Sealed = true }},
-		{"to be purged", func(c *jetstream.StreamConfig) { c.DenyPurge = true }},
-		{"from other streams", func(c *jetstream.StreamConfig) { c.Sources = []*jetstream.StreamSource{{Name: "X"}} }},
+		{"cannot be purged", func(c *jetstream.StreamConfig) { c.DenyPurge = true }},
+		{"sources other streams", func(c *jetstream.StreamConfig) { c.Sources = []*jetstream.StreamSource{{Name: "X"}} }},
 		{"changes subjects", func(c *jetstream.StreamConfig) { c.SubjectTransform = &jetstream.SubjectTransformConfig{} }},
 	} {
 		c := good

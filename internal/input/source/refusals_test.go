@@ -43,7 +43,7 @@ func TestStreamThatStoresNothingIsTrouble(t *testing.T) {
 		{sends: true, last: 6, want: true},
 		{sends: true, last: 7},
 	} {
-		if got := after(6*time.Second, step.sends, step.last); strings.Contains(got, "stores nothing") != step.want || !step.want && got != "" {
+		if got := after(6*time.Second, step.sends, step.last); strings.Contains(got, "stores no new messages") != step.want || !step.want && got != "" {
 			t.Errorf("step %d: %q", i, got)
 		}
 	}

@@ -61,7 +61,7 @@ func (s *Stream) checkProgress(ctx context.Context, purging error) {
 		stuck = errors.New("it is full of messages that another collector has not written, or that are on other subjects; " +
 			"workers keep their records: start that collector, or raise the stream's size")
 	case refusing:
-		stuck = errors.New("it stores nothing of what workers send; they keep their records: " +
+		stuck = errors.New("it stores no new messages; workers keep their records: " +
 			"free disk space on the NATS server, raise its max_file_store, or restart it")
 	}
 	s.mu.Lock()
