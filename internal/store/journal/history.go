@@ -55,11 +55,11 @@ func (h *History) parse(text []byte) {
 	first, text, _ := bytes.Cut(text, newline)
 	var head Header
 	if err := parseLine(first, &head); err != nil || head.Format != Format {
-		h.Damage = errors.New("its first line is not one of a journal")
+		h.Damage = errors.New("its first line is not a journal header")
 		return
 	}
 	if head.Version != Version {
-		h.Damage = fmt.Errorf("it has version %d, and this program knows version %d", head.Version, Version)
+		h.Damage = fmt.Errorf("it has version %d, and this program supports version %d", head.Version, Version)
 		return
 	}
 	h.Boot = head.Boot
