@@ -37,7 +37,7 @@ func (d *Dir) keepAside(name string, h filesystem.Handle, from, to int64, why st
 	}
 	if err != nil {
 		_ = d.root.Remove(kept)
-		return fmt.Errorf("keep the end of %s aside: %w", name, err)
+		return fmt.Errorf("save the end of %s: %w", name, err)
 	}
 	d.opts.Report(Event{Kind: KeptAside, Path: d.join(name), Kept: d.join(kept), Expected: from, Found: to, Detail: why})
 	return nil

@@ -34,7 +34,7 @@ func (d *Dir) change(rotate, begin []*File) error {
 	e := &journal.Entry{}
 	for _, f := range begin {
 		if err := f.begin(l); err != nil {
-			return fmt.Errorf("begin log file %s: %w", f.path, err)
+			return fmt.Errorf("create log file %s: %w", f.path, err)
 		}
 		e.Files = append(e.Files, f.st)
 		for _, dir := range dirsAbove(f.path) {

@@ -184,7 +184,7 @@ func (d *Dir) owned() error {
 		return nil
 	}
 	if err := d.lock.Check(); err != nil {
-		return fmt.Errorf("%w; this collector writes nothing more: restart it once the other has ended, or with a directory of its own", err)
+		return fmt.Errorf("%w; this collector has stopped writing: restart it once the other has ended, or with a directory of its own", err)
 	}
 	return nil
 }
@@ -195,7 +195,7 @@ func (d *Dir) held() error {
 		return err
 	}
 	if info, err := d.opts.FS.Stat(d.path); err != nil || info.ID != d.id {
-		return fmt.Errorf("%w: %s is gone or another", ErrLost, d.path)
+		return fmt.Errorf("%w: %s was removed or replaced", ErrLost, d.path)
 	}
 	if info, err := d.root.Lstat(lockName); err != nil || info.ID != d.lockID {
 		return fmt.Errorf("%w: its lock file was removed", ErrLost)
@@ -300,7 +300,7 @@ func (d *Dir) takeOver() error {
 		return fmt.Errorf("%w: %s was replaced by a symbolic link, which is not followed before a restart", ErrLost, d.path)
 	}
 	if d.root != nil {
-		d.opts.Report(Event{Kind: DirectoryLost, Path: d.path, Detail: "what is at its path now is used instead"})
+		d.opts.Report(Event{Kind: DirectoryLost, Path: d.path, Detail: "the directory now at its path is used instead"})
 	}
 	d.release()
 	if err := d.acquire(); err != nil {

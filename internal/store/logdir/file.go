@@ -205,7 +205,7 @@ func (f *File) checkPath() error {
 	}
 	e := Event{Kind: Appended, Path: f.dir.join(f.path), Expected: f.st.To, Found: info.Size}
 	if info.Size < f.st.To {
-		e.Kind, e.Detail = Emptied, "what was written since it was last copied may be in no copy"
+		e.Kind, e.Detail = Emptied, "records written since the last copy may be missing"
 	}
 	f.dir.opts.Report(e)
 	f.known = false
@@ -232,7 +232,7 @@ func (f *File) stat() (info filesystem.Info, ours bool, err error) {
 		return info, false, nil
 	}
 	if err != nil {
-		return info, false, fmt.Errorf("look at log file: %w", err)
+		return info, false, fmt.Errorf("stat log file: %w", err)
 	}
 	return info, info.ID.Inode == f.st.Inode, nil
 }

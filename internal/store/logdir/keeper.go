@@ -158,7 +158,7 @@ func (j *job) list() ([]generation, error) {
 			continue
 		}
 		if err != nil {
-			return nil, fmt.Errorf("look at rotated file: %w", err)
+			return nil, fmt.Errorf("stat rotated file: %w", err)
 		}
 		if info.Mode.IsRegular() {
 			out = append(out, generation{r, dir + name})

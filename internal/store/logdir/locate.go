@@ -52,7 +52,7 @@ func (d *Dir) locate(st, next journal.File) (*found, error) {
 		d.opts.Report(Event{Kind: Renamed, Path: d.join(st.Path), Kept: d.join(name)})
 	case other.info.Mode != 0:
 		d.opts.Report(Event{Kind: Damaged, Path: d.join(st.Path), Expected: st.To, Found: other.info.Size,
-			Detail: "it has not the bytes that were committed last, and is taken as it is"})
+			Detail: "it does not match the last commit, and is kept as it is"})
 	default:
 		d.opts.Report(Event{Kind: Deleted, Path: d.join(st.Path), Expected: st.To})
 	}

@@ -108,14 +108,14 @@ func (r *recovery) stale() error {
 		}
 		if r.n < written {
 			r.n = written
-			r.dir.opts.Report(Event{Kind: Damaged, Path: r.dir.path, Detail: "what was committed last is not there; the files are taken as they are"})
-			return errors.New("the log files have not the bytes that it says")
+			r.dir.opts.Report(Event{Kind: Damaged, Path: r.dir.path, Detail: "the last commit is missing; the files are kept as they are"})
+			return errors.New("the log files do not match it")
 		}
 	}
 	numbers := r.dir.listing()
 	for _, f := range r.files {
 		if f.name == "" && f.info.Size > 0 {
-			return fmt.Errorf("%s has not the bytes that the journal says", f.st.Path)
+			return fmt.Errorf("%s does not match the journal", f.st.Path)
 		}
 		if f.info.Size > f.ours && !r.h.Binary && (noPowerCut || f.info.ModTime.Sub(r.h.Last) > 2*maxJournalLag) {
 			// Only a JSON file can show that the journal is stale. The extra bytes of a text file are kept aside.
@@ -124,13 +124,13 @@ func (r *recovery) stale() error {
 			} else if more, err := r.dir.hasRecordAt(f.name, f.ours); err != nil {
 				return err
 			} else if json && more {
-				return fmt.Errorf("%s has records behind the %d bytes that the journal says", f.name, f.ours)
+				return fmt.Errorf("%s has records after the %d bytes that the journal covers", f.name, f.ours)
 			}
 		}
 		if highest, err := numbers.highest(f.st.Path); err != nil {
 			return err
 		} else if highest > r.lastGen(f.st) {
-			return fmt.Errorf("%s has been rotated more often than the journal says", f.st.Path)
+			return fmt.Errorf("%s has more rotations than the journal records", f.st.Path)
 		}
 	}
 	return nil
@@ -265,7 +265,7 @@ func (r *recovery) reportRollback(back []*journal.Entry) {
 		// Unacknowledged records are resent, and a stream retains the messages that are not synced.
 		comeAgain := r.dir.opts.Sync == Always || r.dir.opts.Sync != Never && newest.Position.Seq > 0
 		r.dir.opts.Report(Event{Kind: WentBack, Missing: !comeAgain, Path: r.dir.path, Detail: fmt.Sprintf(
-			"%d records of %d runs are taken back, and lost if they were acknowledged", records, len(newest.Runs))})
+			"%d records of %d runs are rolled back, and lost if they were acknowledged", records, len(newest.Runs))})
 	}
 }
 

@@ -90,7 +90,7 @@ func (d *Dir) expired(st journal.File, o FileOptions, l listing) (upTo uint64, e
 			continue
 		}
 		if err != nil {
-			return 0, fmt.Errorf("look at rotated file: %w", err)
+			return 0, fmt.Errorf("stat rotated file: %w", err)
 		}
 		switch kept, total = kept+1, total+info.Size; {
 		case o.Keep > 0 && kept > o.Keep || o.MaxTotal > 0 && total > o.MaxTotal:
