@@ -67,7 +67,7 @@ type decision struct {
 
 var (
 	errBackward = errors.New("fewer records dropped than in an earlier batch")
-	errHole     = errors.New("records are missing, not dropped, after some that were sent before")
+	errHole     = errors.New("a gap after resent records is not reported as dropped")
 )
 
 // judge decides what to do with a batch. wire.ParseBatch has accepted it, so its numbers are consistent with each other.
