@@ -31,6 +31,7 @@ type shower struct {
 	seen    *seen  // nil: no line can come twice
 	at      Cursor // behind the current line
 	skip    int    // matches not to show
+	left    int    // matches to show after those; negative: all
 
 	ruledOut bool // the current line
 
@@ -41,7 +42,7 @@ type shower struct {
 }
 
 func newShower(req Request, out output) *shower {
-	s := &shower{Request: req, output: out, matcher: filter.NewMatcher(req.Filter)}
+	s := &shower{Request: req, output: out, matcher: filter.NewMatcher(req.Filter), left: -1}
 	if out.wait != nil && !req.Committed {
 		s.seen = newSeen(maxFollowed)
 	}
@@ -84,13 +85,23 @@ func (s *shower) valid(line []byte) bool {
 
 func (s *shower) missed(what string) error { return s.show(Found{Missed: what}) }
 
+// inTail counts a match, and reports whether it is one of those to show.
+func (s *shower) inTail() bool {
+	switch {
+	case s.skip > 0:
+		s.skip--
+		return false
+	case s.left > 0:
+		s.left--
+		return true
+	}
+	return s.left < 0
+}
+
 // matched takes a valid line that passes the filter, of a request without context.
 func (s *shower) matched(line []byte) error {
 	switch {
-	case !s.seen.add(line):
-		return nil
-	case s.skip > 0:
-		s.skip--
+	case !s.seen.add(line), !s.inTail():
 		return nil
 	case s.match != nil:
 		return s.match(line)
@@ -112,12 +123,8 @@ func (s *shower) line(line []byte) error {
 	if match && !s.valid(line) {
 		return nil
 	}
-	if match && s.skip > 0 {
-		s.skip--
-		match = false
-	}
 	switch {
-	case match:
+	case match && s.inTail():
 		for _, b := range s.before {
 			if err := s.put(b, false); err != nil {
 				return err

@@ -113,6 +113,9 @@ func behindOld(all []part, old timeindex.Index) (at position) {
 func (r *reader) fromEnd(ctx context.Context, s span) (position, error) {
 	found, matches, read, gaveUp := s.from, 0, int64(0), false
 	want := max(0, r.Last)
+	if r.wait == nil {
+		r.left = want // the log may grow between counting and showing
+	}
 	err := s.piecesBack(func(i int, begin, end int64) error {
 		n, size, err := r.countMatches(ctx, s.all[i], begin, end)
 		matches, read = matches+n, read+size
