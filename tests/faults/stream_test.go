@@ -68,10 +68,10 @@ var meddling = []struct {
 	name, reason string
 	do           func(ctx context.Context, js jetstream.JetStream) error
 }{
-	{"deleted", "deleted and made anew", func(ctx context.Context, js jetstream.JetStream) error {
+	{"deleted", "deleted and recreated", func(ctx context.Context, js jetstream.JetStream) error {
 		return js.DeleteStream(ctx, "LOGS")
 	}},
-	{"recreated", "deleted and made anew", func(ctx context.Context, js jetstream.JetStream) error {
+	{"recreated", "deleted and recreated", func(ctx context.Context, js jetstream.JetStream) error {
 		st, err := js.Stream(ctx, "LOGS")
 		if err == nil {
 			err = js.DeleteStream(ctx, "LOGS")

@@ -178,7 +178,7 @@ func TestStreamReplaced(t *testing.T) {
 			w.flush(k.log(1))
 		}
 		for name, c := range readers {
-			if got := w.take(c, 4); !strings.Contains(got[0], "deleted and made anew") || !slices.Equal(got[1:], []string{"3", "4", "5"}) {
+			if got := w.take(c, 4); !strings.Contains(got[0], "deleted and recreated") || !slices.Equal(got[1:], []string{"3", "4", "5"}) {
 				w.Errorf("%s: %q", name, got)
 			}
 		}

@@ -88,20 +88,20 @@ func (f found) next() (from uint64, reason string, missed uint64) {
 	case at.Stream == "": // the first time
 		return f.first, "", 0
 	case at.Stream != f.name:
-		return f.first, "it is another stream than before", 0
+		return f.first, "it is a different stream", 0
 	case !at.Created.Equal(f.created):
-		return f.first, "it was deleted and made anew", 0
+		return f.first, "it was deleted and recreated", 0
 	case f.last < at.Seq:
-		return f.first, "it has lost its end", 0
+		return f.first, "it has lost its last messages", 0
 	case f.first > at.Seq+1:
 		return f.first, "messages were purged before they were read", f.first - at.Seq - 1
 	case f.first == at.Seq+1 || at.Time.IsZero():
 		return at.Seq + 1, "", 0 // the known message is purged: nothing to compare
 	case f.stored.IsZero():
-		return f.first, "the last message known is gone from its middle", 0
+		return f.first, "the last known message was deleted", 0
 	case !f.stored.Equal(at.Time):
 		// Damage took its end, and new messages got the seqs of those that were lost.
-		return f.first, "it gives other messages the numbers of known ones", 0
+		return f.first, "it has reused the sequence numbers of known messages", 0
 	}
 	return at.Seq + 1, "", 0
 }
