@@ -37,7 +37,7 @@ func Lines(scratch []byte, b wire.Batch, payload, tail []byte) (lines []byte, er
 }
 
 // ErrServerAnswer is why a message is rejected for which IsServerAnswer holds.
-var ErrServerAnswer = errors.New("an answer of the NATS server: somebody's request named this subject for it")
+var ErrServerAnswer = errors.New("a reply from the NATS server to a request that had this reply subject")
 
 // IsServerAnswer recognizes what JetStream answers. The server sends it to whatever subject a request names, also to one that the user who asks may
 // not publish to: it would be written as a record of the worker whose subject that is.
