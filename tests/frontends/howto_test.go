@@ -10,11 +10,11 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/listings"
+	"github.com/logbraid/logbraid/tests/listing"
 )
 
 // worker puts a fragment into the first program of the guide to Go loggers.
-var worker = listings.Frame{
+var worker = listing.Frame{
 	Own: `pub, err :=|publisher\.Main`,
 	Setup: `pub, err := publisher.FromEnv()
 if err != nil {
@@ -28,8 +28,8 @@ slog.SetDefault(slog.New(pub.SlogHandler()))`,
 
 func TestLoggersGuide(t *testing.T) {
 	path := "PATH=" + filepath.Dir(harness.Program(t, "logbraid")) + ":" + os.Getenv("PATH")
-	sh := listings.Shell{T: t, Env: []string{path}}
-	sh.RunGo(listings.Read(t, "../../docs/guides/go-loggers.md"), worker, "logbraid run -- ./etl")
+	sh := listing.Shell{T: t, Env: []string{path}}
+	sh.RunGo(listing.Read(t, "../../docs/guides/go-loggers.md").All(), worker, "logbraid run -- ./etl")
 }
 
 // TestGuidesCompile builds all the Go code of docs/guides.
@@ -38,16 +38,16 @@ func TestGuidesCompile(t *testing.T) {
 	if err != nil || len(pages) < 2 {
 		t.Fatal(pages, err)
 	}
-	var all []listings.Block
+	var all []listing.Listing
 	for _, page := range pages {
-		all = append(all, listings.Read(t, page)...)
+		all = append(all, listing.Read(t, page).All()...)
 	}
 	frame := worker
 	frame.Decls += `var m *embedded.Master
 func collect(context.Context, *consumer.Consumer) ([]record.Record, error) { return nil, nil }
 func insert([]record.Record) error { return nil }
 `
-	frame.Build(t, slices.DeleteFunc(all, func(b listings.Block) bool { return b.Lang != "go" || isExcerpt(t, b.Text) }))
+	frame.Build(t, slices.DeleteFunc(all, func(b listing.Listing) bool { return b.Language != "go" || isExcerpt(t, b.Text) }))
 }
 
 // isExcerpt reports whether code is part of a program in docs/examples, and so is compiled there.

@@ -36,6 +36,9 @@ func Read(t testing.TB, path string) Page {
 	return p
 }
 
+// All returns the listings in the order of the page.
+func (p Page) All() []Listing { return p.listings }
+
 // With returns the listing that contains text. It fails the test unless there is exactly one.
 func (p Page) With(text string) Listing {
 	p.t.Helper()

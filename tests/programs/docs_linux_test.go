@@ -3,7 +3,7 @@ package programs
 import (
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/listings"
+	"github.com/logbraid/logbraid/tests/listing"
 	"github.com/logbraid/logbraid/tests/long"
 )
 
@@ -15,7 +15,7 @@ func TestRunGuides(t *testing.T) {
 		t.Run(page, func(t *testing.T) {
 			j := newScript(t)
 			j.tool("python3")
-			for _, b := range listings.Read(t, "../../docs/"+page) {
+			for _, b := range listing.Read(t, "../../docs/"+page).All() {
 				j.listings().Run(b)
 			}
 		})

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/listings"
+	"github.com/logbraid/logbraid/tests/listing"
 	"github.com/logbraid/logbraid/tests/long"
 	"github.com/logbraid/logbraid/tests/needs"
 )
 
-func (j *job) listings() listings.Shell { return listings.Shell{T: j.T, Dir: j.dir, Env: j.env} }
+func (j *job) listings() listing.Shell { return listing.Shell{T: j.T, Dir: j.dir, Env: j.env} }
 
 // Each script of the guide is followed by the commands that run it, and their output.
 func TestPythonGuide(t *testing.T) {
@@ -22,7 +22,7 @@ func TestPythonGuide(t *testing.T) {
 	sh := j.listings()
 	sh.Env = append(sh.Env, "PYTHON="+j.python("sys"))
 	sh.StandIns = `python3() { command "$PYTHON" "$@"; }`
-	for pair := range slices.Chunk(listings.Read(t, "../../docs/guides/python.md"), 2) {
+	for pair := range slices.Chunk(listing.Read(t, "../../docs/guides/python.md").All(), 2) {
 		if slices.ContainsFunc([]string{"loguru", "pandas"}, func(module string) bool {
 			return strings.Contains(pair[0].Text, module) && exec.Command(j.python("sys"), "-c", "import "+module).Run() != nil
 		}) {
@@ -39,8 +39,8 @@ func TestPythonGuide(t *testing.T) {
 // The Python listings of the module's README run as plain scripts. The first logs an order with its fields.
 func TestModuleReadme(t *testing.T) {
 	j := newScript(t)
-	for _, b := range listings.Read(t, "../../python/README.md") {
-		if b.Lang == "python" {
+	for _, b := range listing.Read(t, "../../python/README.md").All() {
+		if b.Language == "python" {
 			j.equal("stderr", j.script(b.Text).Stderr(), "")
 		}
 	}
@@ -54,7 +54,7 @@ func TestGoMasterGuide(t *testing.T) {
 	needs.Program(t, "go")
 	sh := newScript(t).listings()
 	sh.Env = append(sh.Env, "LOGBRAID_FSYNC=") // embedded.Start would warn that it ignores the variable
-	sh.RunGo(listings.Read(t, "../../docs/guides/go-master.md"), listings.Frame{
+	sh.RunGo(listing.Read(t, "../../docs/guides/go-master.md").All(), listing.Frame{
 		Own: `m, err :=`,
 		Setup: `m, err := embedded.FromEnv(ctx)
 if err != nil {

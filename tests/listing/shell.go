@@ -1,6 +1,4 @@
-// Package listings runs the listings of a manual page from the page's own text, and compares the output that the page shows
-// with the real one.
-package listings
+package listing
 
 import (
 	"os"
@@ -12,25 +10,9 @@ import (
 	"testing"
 )
 
-// A Block is a fenced block of a page.
-type Block struct{ Lang, Text string }
-
-// Read returns the blocks of a page, in order.
-func Read(t testing.TB, page string) (all []Block) {
-	t.Helper()
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, m := range regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```").FindAllStringSubmatch(string(text), -1) {
-		all = append(all, Block{m[1], m[2]})
-	}
-	return all
-}
-
 // File returns the file name in a comment at the top of the block, such as "# orders.py", or "" if there is none.
-func (b Block) File() string {
-	if m := regexp.MustCompile(`^(?:#!.*\n)?# (\w+\.\w+)\n`).FindStringSubmatch(b.Text); m != nil {
+func (l Listing) File() string {
+	if m := regexp.MustCompile(`^(?:#!.*\n)?# (\w+\.\w+)\n`).FindStringSubmatch(l.Text); m != nil {
 		return m[1]
 	}
 	return ""
@@ -45,24 +27,23 @@ type Shell struct {
 }
 
 // Run saves a block that names a file, runs an sh block, and checks each command of a console block.
-func (s Shell) Run(b Block) {
+func (s Shell) Run(b Listing) {
 	s.T.Helper()
 	switch {
 	case b.File() != "":
 		if err := os.WriteFile(filepath.Join(s.Dir, b.File()), []byte(b.Text), 0o755); err != nil {
 			s.T.Fatal(err)
 		}
-	case b.Lang == "sh":
+	case b.Language == "sh":
 		if out, err := s.output("set -e\n" + b.Text); err != nil {
 			s.T.Errorf("%s%v\n%s", b.Text, err, out)
 		}
-	case b.Lang == "console":
-		for _, step := range strings.Split("\n"+b.Text, "\n$ ")[1:] {
-			command, shown, _ := strings.Cut(step, "\n")
-			s.Check(command, shown)
+	case b.Language == "console":
+		for _, step := range b.Steps() {
+			s.Check(step.Command, step.Output)
 		}
 	default:
-		s.T.Errorf("cannot run this %s listing:\n%s", b.Lang, b.Text)
+		s.T.Errorf("cannot run this %s listing:\n%s", b.Language, b.Text)
 	}
 }
 

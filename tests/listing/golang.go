@@ -1,4 +1,4 @@
-package listings
+package listing
 
 import (
 	"encoding/json"
@@ -57,7 +57,7 @@ func (f Frame) program(code string) string {
 
 // Build compiles the Go blocks into one program named etl, since linking each by itself would take minutes. The program runs
 // the block whose index is in the variable LISTING. Imports are resolved in the module of the calling test.
-func (f Frame) Build(t testing.TB, blocks []Block) string {
+func (f Frame) Build(t testing.TB, blocks []Listing) string {
 	t.Helper()
 	dir, overlay := t.TempDir(), map[string]string{}
 	write := func(name, text string) string {
@@ -73,7 +73,7 @@ func (f Frame) Build(t testing.TB, blocks []Block) string {
 	}
 	var imports, cases string
 	for i, b := range blocks {
-		if b.Lang != "go" {
+		if b.Language != "go" {
 			continue
 		}
 		name := fmt.Sprint("listing", i)
@@ -98,11 +98,11 @@ func (f Frame) Build(t testing.TB, blocks []Block) string {
 
 // RunGo runs each Go block as ./etl in an empty directory. The block after it shows the result: a console block has its own
 // commands, and a text block has the records of the app after the command start. There, "go build" does nothing.
-func (s Shell) RunGo(blocks []Block, f Frame, start string) {
+func (s Shell) RunGo(blocks []Listing, f Frame, start string) {
 	s.T.Helper()
 	program := f.Build(s.T, blocks)
 	for i, b := range blocks {
-		if b.Lang != "go" {
+		if b.Language != "go" {
 			continue
 		}
 		one := Shell{s.T, s.T.TempDir(), append([]string{fmt.Sprint("LISTING=", i)}, s.Env...), s.StandIns + "\ngo() { [ $1 = build ]; }"}
@@ -110,9 +110,9 @@ func (s Shell) RunGo(blocks []Block, f Frame, start string) {
 			s.T.Fatal(err)
 		}
 		switch {
-		case i+1 == len(blocks) || blocks[i+1].Lang == "go":
+		case i+1 == len(blocks) || blocks[i+1].Language == "go":
 			s.T.Errorf("no output is shown for:\n%s", b.Text)
-		case blocks[i+1].Lang == "text":
+		case blocks[i+1].Language == "text":
 			one.Check(start+" >/dev/null 2>&1; logbraid logs --app etl", blocks[i+1].Text)
 		default:
 			one.Run(blocks[i+1])
