@@ -53,7 +53,7 @@ type Config struct {
 	Apps []string `envconfig:"LOGBRAID_APPS"`
 	// Partitions selects this collector's partitions, if the NATS server spreads the workers over a fixed number of them:
 	// "0-3/12". "none/12" hands over all that it owned. "" means no partitioning. See
-	// https://github.com/logbraid/logbraid/blob/main/docs/guides/several-machines.md.
+	// https://github.com/logbraid/logbraid/blob/main/docs/guides/several-machines.md#scaling.
 	Partitions string `envconfig:"LOGBRAID_PARTITIONS"`
 	// Failover makes this collector one of a pair with the same Stream.Name and Partitions, in stream delivery. While the other
 	// one reads, Start succeeds and the collector stands by. It takes over when the other is gone or frozen.
@@ -90,7 +90,7 @@ type Config struct {
 	StartFields []slog.Attr
 	// LastRecord, if not nil, is called once by Close when everything else is committed. Unless msg is empty, the collector
 	// writes the result as its own record, without retrying. With StartFields and LastRecord a program logs what ran and how it
-	// ended; see https://github.com/logbraid/logbraid/blob/main/docs/reference/records.md.
+	// ended; see https://github.com/logbraid/logbraid/blob/main/docs/reference/records.md#own-records.
 	LastRecord func() (level record.Level, msg string, fields []slog.Attr)
 	// Diagnostics receives the collector's messages about itself; nil discards them. Those that concern the log (damage, lost
 	// records) are also written to the log.

@@ -52,7 +52,7 @@ type Config struct {
 	Prefix string `envconfig:"LOGBRAID_PREFIX"`
 	// Delivery is how batches get from the workers to the files: "direct", or "stream" through a stream that the
 	// server keeps on the disk, under Dir. "" means direct. See
-	// https://github.com/logbraid/logbraid/blob/main/docs/guides/own-nats.md.
+	// https://github.com/logbraid/logbraid/blob/main/docs/guides/own-nats.md#stream-delivery.
 	Delivery string `envconfig:"LOGBRAID_DELIVERY"`
 	// Stream is the stream, in stream delivery.
 	Stream collector.StreamConfig

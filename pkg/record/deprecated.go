@@ -10,8 +10,8 @@ import (
 
 // Constants of the wire format and of logbraid's own records.
 //
-// Deprecated: https://github.com/logbraid/logbraid/blob/main/docs/reference/formats.md and
-// https://github.com/logbraid/logbraid/blob/main/docs/reference/records.md specify them.
+// Deprecated: https://github.com/logbraid/logbraid/blob/main/docs/reference/formats.md#wire-format and
+// https://github.com/logbraid/logbraid/blob/main/docs/reference/records.md#own-records specify them.
 const (
 	HeaderName = wire.HeaderName
 	S2         = wire.S2
@@ -86,7 +86,7 @@ type TextAppender struct{}
 // Append is [AppendText].
 func (*TextAppender) Append(dst, line []byte, o TextOptions) []byte { return AppendText(dst, line, o) }
 
-// A batch's header and its acknowledgement; see https://github.com/logbraid/logbraid/blob/main/docs/reference/formats.md.
+// A batch's header and its acknowledgement; see https://github.com/logbraid/logbraid/blob/main/docs/reference/formats.md#wire-format.
 //
 // Deprecated: Use package publisher or consumer.
 type (
