@@ -78,9 +78,10 @@ def _move_up() -> None:
         import fcntl
 
         try:
-            high = fcntl.fcntl(_stack.fd, fcntl.F_DUPFD_CLOEXEC, 200)
+            high = fcntl.fcntl(_stack.fd, getattr(fcntl, "F_DUPFD_CLOEXEC", fcntl.F_DUPFD), 200)  # PyPy lacks the first
         except OSError:
             return  # the limit is lower
+        os.set_inheritable(high, False)
         _stack.close()
         _stack.own(high)
 
