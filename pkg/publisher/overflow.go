@@ -40,6 +40,7 @@ type overflow struct {
 	closed     bool           // calls must not block
 	reported   ring.Stats     // at the last report of drops
 	reportedAt time.Time
+	warnedAt   time.Time // of the last "dropping records" diagnostic
 }
 
 // blockedCall is a log call that waits for room.
@@ -80,8 +81,12 @@ func (o *overflow) put(level record.Level, body []byte) error {
 	first := !o.outage.Load()
 	if len(o.queue) == 0 {
 		if done, err := o.takeLocked(level, body, ring.Full); done {
+			warn := first && o.outage.Load() && time.Since(o.warnedAt) >= warnEvery
+			if warn {
+				o.warnedAt = time.Now()
+			}
 			o.mu.Unlock()
-			if first && o.outage.Load() {
+			if warn {
 				o.diag.Warn("dropping records", "fill", o.ring.Fill())
 			}
 			return err
@@ -194,6 +199,8 @@ const (
 	recoveredAt = 50
 	// reportEvery is the minimum interval between drop reports during an outage.
 	reportEvery = time.Second
+	// warnEvery is the minimum interval between diagnostics about drops. A small buffer can fill and drain many times a second.
+	warnEvery = 10 * time.Second
 )
 
 // report logs the drops as soon as there is room, and ends the outage when half of the buffer is free. The sender calls

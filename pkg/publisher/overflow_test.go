@@ -358,3 +358,29 @@ func TestTooLongForTheBuffer(t *testing.T) {
 		t.Errorf("told %q", got)
 	}
 }
+
+// A buffer that fills and drains many times a second must not flood the program's stderr. The log still reports every drop.
+func TestDropWarningIsRateLimited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHarness(t, "shed")
+		var stderr strings.Builder
+		h.diag = slog.New(slog.NewTextHandler(&stderr, nil))
+		for range 25 {
+			h.fill()
+			if err := h.log(record.Info); err != nil || !h.outage.Load() {
+				t.Fatalf("no drop: %v", err)
+			}
+			h.ack(1000)
+			if h.outage.Load() {
+				t.Fatal("the outage has not ended")
+			}
+			time.Sleep(time.Second)
+		}
+		if n := strings.Count(stderr.String(), "dropping records"); n != 3 {
+			t.Errorf("%d warnings in 25 s, want 3:\n%s", n, stderr.String())
+		}
+		if n := h.reported.Drops(); n != 25 {
+			t.Errorf("%d drops reported in the log, want 25", n)
+		}
+	})
+}
