@@ -28,7 +28,8 @@ type Ending struct {
 func (r *report) writeLine(out io.Writer, quiet bool) error {
 	var lines []string
 	if !quiet && !r.Unconfirmed {
-		lines = append(lines, records(r.Total.Written-r.Earlier.Written)+" in "+shortPath(r.Directory)+r.errorCounts())
+		written := r.Total.Written - r.Earlier.Written
+		lines = append(lines, records(written)+" in "+shortPath(r.Directory)+r.errorCounts(written))
 	}
 	lines = append(lines, r.Problems...)
 	if !r.Verdict.Complete() {
@@ -42,8 +43,9 @@ func (r *report) writeLine(out io.Writer, quiet bool) error {
 	return err
 }
 
-// errorCounts leaves out warnings: each line on standard error is one, and the user has seen it.
-func (r *report) errorCounts() string {
+// errorCounts leaves out warnings: each line on standard error is one, and the user has seen it. It includes the collector's
+// own errors, so there can be more errors than records written for the job.
+func (r *report) errorCounts(written uint64) string {
 	var n uint64
 	for _, g := range r.Errors {
 		if g.Level >= record.Error {
@@ -54,15 +56,21 @@ func (r *report) errorCounts() string {
 	if shortPath(r.Directory) != "logs" {
 		command += " --dir " + shortPath(r.Directory)
 	}
+	count := cli.Count(n)
+	if r.ErrorsPartial != "" {
+		count += " or more"
+	}
 	switch {
 	case n == 0:
 		return ""
-	case r.ErrorsPartial != "":
-		return fmt.Sprintf(", %s or more of them errors: see %s", cli.Count(n), command)
-	case n == 1:
+	case n > written && count == "1":
+		return ", and 1 error: see " + command
+	case n > written:
+		return fmt.Sprintf(", and %s errors: see %s", count, command)
+	case count == "1":
 		return ", 1 of them an error: see " + command
 	}
-	return fmt.Sprintf(", %s of them errors: see %s", cli.Count(n), command)
+	return fmt.Sprintf(", %s of them errors: see %s", count, command)
 }
 
 // shortPath is relative for a directory below the working directory.

@@ -6,9 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 func TestReportTable(t *testing.T) {
@@ -102,5 +104,30 @@ func TestReportJSON(t *testing.T) {
 	}
 	if len(back.Workers) != 1 || back.Workers[0].Worker != "w1" || back.Workers[0].Dropped != 1 || back.Total.Accepted != 3 || !back.Accounted {
 		t.Errorf("got %+v", back)
+	}
+}
+
+// The collector's own errors are not among the job's records.
+func TestLineCountsErrors(t *testing.T) {
+	for _, c := range []struct {
+		records, errors uint64
+		partial, want   string
+	}{
+		{3, 0, "", "3 records in logs"},
+		{3, 1, "", "3 records in logs, 1 of them an error: see logbraid errors"},
+		{3, 3, "", "3 records in logs, 3 of them errors: see logbraid errors"},
+		{3, 2, "interrupted", "3 records in logs, 2 or more of them errors: see logbraid errors"},
+		{0, 1, "", "0 records in logs, and 1 error: see logbraid errors"},
+		{1, 3, "", "1 record in logs, and 3 errors: see logbraid errors"},
+		{1, 3, "interrupted", "1 record in logs, and 3 or more errors: see logbraid errors"},
+	} {
+		r := &report{
+			Directory: "logs", Total: row{Written: c.records}, ErrorsPartial: c.partial, Verdict: verdict.Of(),
+			Errors: []overview.Group{{Level: record.Error, Count: c.errors}, {Level: record.Warn, Count: 7}},
+		}
+		var b strings.Builder
+		if err := r.writeLine(&b, false); err != nil || b.String() != "logbraid: "+c.want+"\n" {
+			t.Errorf("got %q, %v; want %q", b.String(), err, c.want)
+		}
 	}
 }
