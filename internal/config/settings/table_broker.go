@@ -5,7 +5,7 @@ var natsSection = Section{"The NATS server",
 		"but credentials are not mixed: a credential set here disables all fallback credentials, and if both a server and a credential " +
 		"are set here, no fallback is read. Files are read again at each reconnect. There is no flag for a secret.",
 	[]Setting{
-		{Variable: "LOGBRAID_NATS_URL", Kind: "url", Default: "nats://127.0.0.1:4222; workers: none, they write to their console", Example: "nats://127.0.0.1:4222", Short: "s",
+		{Variable: "LOGBRAID_NATS_URL", Kind: "url", Default: "nats://127.0.0.1:4222; workers other than `exec`: none, they write to their console", Example: "nats://127.0.0.1:4222", Short: "s",
 			Desc: "The NATS server, or several separated by commas. Don't put a password into the flag, `ps` shows it: use the variable or a file"},
 		{Variable: "LOGBRAID_NATS_URL_FILE", Kind: "file", Example: "/run/logbraid/address",
 			Desc: "File that holds the server's URL; read again before each connection attempt"},
