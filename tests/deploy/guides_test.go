@@ -5,7 +5,9 @@ package deploy
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -128,18 +130,46 @@ func TestGuideServiceWithALog(t *testing.T) {
 	}
 }
 
-// The guide installs the collector where the unit looks for it. The commands that would change this machine are only compared.
+// The guide's installation runs on copies of the system's directories. No systemd is running, so systemctl only enables the unit,
+// and the test starts it from what the installed unit says.
 func TestGuideInstallsTheUnit(t *testing.T) {
-	install := listing.Read(t, "../../docs/guides/deploy.md").With("systemctl enable").Text
-	unit, _ := os.ReadFile(adapted(t, "systemd/logbraid-collector.service"))
-	for command, setting := range map[string]string{
-		"-o /usr/local/bin/collector ./cmd/collector\n": "ExecStart=/usr/local/bin/collector ",
-		"useradd --system logbraid\n":                   "User=logbraid\n",
-		">/etc/logbraid/collector.env\n":                "EnvironmentFile=-/etc/logbraid/collector.env\n",
-		"cp deploy/systemd/logbraid-collector.service ": "[Install]",
-	} {
-		if !strings.Contains(install, command) || !strings.Contains(string(unit), setting) {
-			t.Errorf("the guide needs %q, and the unit %q", command, setting)
-		}
+	for _, tool := range []string{"systemctl", "useradd", "setpriv"} {
+		need(t, tool)
+	}
+	s := newShell(t, "deploy.md")
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	goEnv, err := exec.Command("go", "env").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.write("go.env", strings.Join(regexp.MustCompile(`(?m)^(GOCACHE|GOMODCACHE|GOFLAGS|CGO_ENABLED)=.*`).FindAllString(string(goEnv), -1), "\n"))
+	s.write("root", root)
+	s.must(`set -a && . ./go.env && set +a && cp "$(command -v logbraid)" . && go=$(go env GOROOT)/bin && PATH=$go:$PATH`)
+	s.must("cp -a /etc etc && mount --bind etc /etc && for dir in /usr/local/bin /var/log; do mount -t tmpfs tmpfs $dir || exit; done")
+	s.must(`systemctl() { [ "$2" = --now ] && command systemctl --root=/ "$1" "$3"; }`)
+	s.must(`(set -e; cd "$(cat root)"` + "\n" + s.page.With("systemctl enable").Text + ")")
+
+	s.must(`setting() { sed -n "s/^$1=-\?//p" /etc/systemd/system/multi-user.target.wants/logbraid-collector.service; }`)
+	s.must(`user=$(setting User) && install -d -o $user -m $(setting LogsDirectoryMode) /var/log/$(setting LogsDirectory)`)
+	s.must("nats-server --addr 127.0.0.1 &")
+	s.must(`settings=$(setting Environment | grep ^LOGBRAID_ && cat $(setting EnvironmentFile))`)
+	s.must("env -C / $settings setpriv --reuid $user --regid $user --clear-groups $(setting ExecStart) &")
+	s.until("logbraid healthcheck --dir /var/log/logbraid")
+	s.must("logbraid exec --app etl --worker w1 -- echo table loaded")
+	s.shows("logbraid logs --dir /var/log/logbraid --app etl", "... stdout[w1] table loaded\n")
+}
+
+// A reader at the hub gets the records of masters that were given the guide's variable.
+func TestGuideHub(t *testing.T) {
+	s := newShell(t, "consumers.md")
+	s.write("hub.conf", "leafnodes { listen: 127.0.0.1:7422, authorization { user: user, password: password } }")
+	s.must("nats-server --addr 127.0.0.1 -c hub.conf &")
+	s.must("logbraid logs --nats-url nats://127.0.0.1:4222 >seen &")
+	s.must(strings.Replace(s.page.With("LOGBRAID_HUB").Text, "logs.example.com", "127.0.0.1", 1))
+	for _, app := range []string{"etl", "search"} {
+		s.until(fmt.Sprintf("logbraid run --dir %[1]s --app %[1]s -- echo from %[1]s && grep 'from %[1]s' seen", app))
 	}
 }
