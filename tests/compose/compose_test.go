@@ -62,24 +62,27 @@ func TestCompose(t *testing.T) {
 			t.Cleanup(p.remove)
 			p.test(port)
 		})
-		t.Run(version+" cluster", func(t *testing.T) {
-			p := &project{
-				t: t, name: family + version[:1] + "c", dir: filepath.Join(dir, "deploy", "cluster"), compose: command, ledgers: t.TempDir(),
-				env: []string{fmt.Sprintf("NATS_PORT=%d", freeport.Get(t)), "APPS=etl,trials", "LOGBRAID_DELIVERY=" + *delivery, oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0"},
-			}
-			p.do("config", "--quiet")
-			if !*cluster {
-				long.Only(t)
-			}
-			t.Cleanup(p.remove)
-			p.testCluster()
-		})
+		for name, test := range map[string]func(*project){"cluster": (*project).testCluster, "failover": (*project).testFailover} {
+			t.Run(version+" "+name, func(t *testing.T) {
+				p := &project{
+					t: t, name: family + version[:1] + name[:1], dir: filepath.Join(dir, "deploy", "cluster"), compose: command, ledgers: t.TempDir(),
+					env: []string{fmt.Sprintf("NATS_PORT=%d", freeport.Get(t)), "APPS=etl,trials", "LOGBRAID_DELIVERY=" + *delivery, oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0"},
+				}
+				p.do("config", "--quiet")
+				if !*cluster {
+					long.Only(t)
+				}
+				t.Cleanup(p.remove)
+				test(p)
+			})
+		}
 	}
+	t.Run("push", func(t *testing.T) { testPush(t, dir) })
 }
 
 func (p *project) test(port int) {
-	p.do("build")
-	p.do("up", "--detach")
+	start, analyst := guide(p.t).With("logs --follow").Steps(), strings.SplitAfter(guide(p.t).With("analyst down").Text, "\n")
+	p.shell(start[0].Command)
 	p.healthy("nats", 1)
 	p.healthy("collector", 1)
 	p.healthy("worker", 3)
@@ -89,22 +92,20 @@ func (p *project) test(port int) {
 	p.fromHost(port)
 	p.exec()
 	p.read()
-	p.do("--profile", "analyst", "up", "--detach")
+	p.shell(analyst[0])
 	p.healthy("worker", 3)
 	replicas, runs := 3, 5 // the replicas, w1 and the wrapped program
 	if long.Wanted() {
 		p.disturb()
 		replicas, runs = replicas+3, runs+3
 	}
-	if logs := p.do("logs", "--no-color", "--tail", "100", "collector"); !strings.Contains(logs, "round priced") {
-		p.t.Errorf("docker compose logs collector shows no record:\n%.2000s", logs)
-	}
+	p.follow(start[1])
 	p.copyLog()
 	p.silent()
 	p.do("stop", "worker")
 	harness.Until(p.t, "the ends of all runs", func() bool { return p.ended() == runs })
 	p.do("run", "--rm", "-T", "--no-deps", "collector", "verify", "/var/log/logbraid/app.jsonl")
-	p.do("--profile", "analyst", "down")
+	p.shell(analyst[1])
 	p.check(replicas)
 }
 

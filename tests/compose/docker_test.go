@@ -118,7 +118,7 @@ func (p *project) remove() {
 			p.t.Logf("%s", logs)
 		}
 	}
-	if _, err := p.try("--profile", "analyst", "--profile", "fourth", "down", "--volumes", "--rmi", "local", "--remove-orphans", "--timeout", "10"); err != nil {
+	if _, err := p.try("--profile", "analyst", "--profile", "fourth", "--profile", "failover", "down", "--volumes", "--rmi", "local", "--remove-orphans", "--timeout", "10"); err != nil {
 		p.t.Errorf("%v", err)
 	}
 }

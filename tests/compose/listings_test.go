@@ -3,22 +3,22 @@
 package compose
 
 import (
-	"fmt"
 	"net/http"
 	"net/http/cookiejar"
 	"os/exec"
-	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/checker"
 	"github.com/logbraid/logbraid/tests/harness"
 	"github.com/logbraid/logbraid/tests/listing"
 )
 
 func guide(t *testing.T) listing.Page { return listing.Read(t, "../../docs/guides/deploy.md") }
+
+func clusterGuide(t *testing.T) listing.Page {
+	return listing.Read(t, "../../docs/guides/several-machines.md")
+}
 
 // wrapper is the guide's Dockerfile for a program that only prints.
 func wrapper(t *testing.T) string { return guide(t).With(`"exec", "--tee"`).Text }
@@ -44,9 +44,7 @@ func startPython(t *testing.T) string {
 // readLog and readCluster are the arguments of each "docker compose exec" in the listings that read a log.
 func readLog(t *testing.T) [][]string { return execs(guide(t).With("collector logbraid errors")) }
 
-func readCluster(t *testing.T) [][]string {
-	return execs(listing.Read(t, "../../docs/guides/several-machines.md").With("cd deploy/cluster"))
-}
+func readCluster(t *testing.T) [][]string { return execs(clusterGuide(t).With("cd deploy/cluster")) }
 
 func execs(l listing.Listing) (all [][]string) {
 	for _, m := range regexp.MustCompile(`(?m)^docker compose exec (.*)`).FindAllStringSubmatch(l.Text, -1) {
@@ -75,6 +73,11 @@ func TestListingsAreFound(t *testing.T) {
 		{guide(t).With("passwords rotate").Text, `^docker compose run .*\ndocker compose restart nats\n$`},
 		{guide(t).With("/run/secrets/w1/password").Text, `^docker compose run .*\n$`},
 		{guide(t).With("docker cp").Text, `^docker cp .*/app.jsonl \.\n$`},
+		{guide(t).With("logs --follow").Script(), `^docker compose up .*\ndocker compose logs .*\n$`},
+		{guide(t).With("logs --follow").Script(), "^" + regexp.QuoteMeta(listing.Read(t, "../../README.md").With("docker compose").Text) + "$"},
+		{guide(t).With("analyst down").Text, `^docker compose .* up .*\ndocker compose .* down .*\n$`},
+		{guide(t).With("docker push").Text, exampleRegistry},
+		{clusterGuide(t).With("--profile failover").Text, `^FAILOVER=.* docker compose .* up .*\n$`},
 	} {
 		if !regexp.MustCompile(c[1]).MatchString(c[0]) {
 			t.Errorf("%s does not match\n%s", c[1], c[0])
@@ -85,13 +88,28 @@ func TestListingsAreFound(t *testing.T) {
 // shell runs a listing with this project's Compose, without a terminal, and returns its standard output.
 func (p *project) shell(script string) string {
 	p.t.Helper()
-	compose := strings.Join(p.compose, " ") + " --project-name " + p.name
-	script = strings.NewReplacer("docker compose run", compose+" run -T", "docker compose", compose).Replace(script)
-	out, err := execute(p.dir, p.env, nil, "sh", "-ec", script)
+	out, err := execute(p.dir, p.env, nil, "sh", "-ec", p.adapt(script))
 	if err != nil {
 		p.t.Fatal(err)
 	}
 	return out
+}
+
+func (p *project) adapt(script string) string {
+	compose := strings.Join(p.compose, " ") + " --project-name " + p.name
+	return strings.NewReplacer("docker compose run", compose+" run -T", "docker compose", compose).Replace(script)
+}
+
+// follow runs a command that does not exit, until it has printed each line that the page shows.
+func (p *project) follow(step listing.Step) {
+	p.t.Helper()
+	logs := harness.Start(p.t, harness.Command{Name: "logs", Args: []string{"sh", "-c", "exec " + p.adapt(step.Command)}, Dir: p.dir, Env: p.env})
+	defer logs.Kill()
+	for line := range strings.Lines(step.Output) {
+		_, record, _ := strings.Cut(line, "Z ") // the container's name, the time and the worker vary
+		want := regexp.MustCompile(regexp.MustCompile(`\\\[\w+\\\]|(\\\.){3}\n`).ReplaceAllString(regexp.QuoteMeta(record), ".*"))
+		harness.Until(p.t, step.Command+"to print "+record, func() bool { return want.MatchString(logs.Stdout()) })
+	}
 }
 
 // copyLog copies the log to the host, as the guide shows.
@@ -139,45 +157,4 @@ func (p *project) read() {
 		defer answer.Body.Close()
 		return answer.StatusCode == http.StatusOK
 	})
-}
-
-// testCluster starts deploy/cluster with one command, and goes to four collectors and back.
-func (p *project) testCluster() {
-	healthy := func(collectors int) {
-		for i := range collectors {
-			p.healthy(fmt.Sprint("collector", i+1), 1)
-		}
-	}
-	p.do("up", "--build", "--detach")
-	healthy(3)
-	p.healthy("worker", 6)
-	out := p.listed(readCluster(p.t))
-	if !strings.Contains(out["logs"], "round priced") || !strings.Contains(out["stats"], "0-3/12") {
-		p.t.Errorf("the listing shows %q", out)
-	}
-	three := p.env
-	p.env = slices.Concat(three, []string{"PARTITIONS_1=0-2", "PARTITIONS_2=3-5", "PARTITIONS_3=6-8", "PARTITIONS_4=9-11"})
-	p.do("--profile", "fourth", "up", "--detach")
-	healthy(4)
-	p.env = three
-	p.do("--profile", "fourth", "up", "--detach")
-	healthy(3)
-	p.do("stop", "worker")
-	harness.Until(p.t, "the logs to be complete together", func() bool {
-		_, err := p.try("exec", "-T", "collector1", "collector", "verify", "1", "2", "3", "4")
-		return err == nil
-	})
-	p.do("stop")
-	dir := p.volumes(p.image("worker"), "logs", "results")
-	results, _ := filepath.Glob(filepath.Join(dir, "results", "*.txt"))
-	logs, _ := filepath.Glob(filepath.Join(dir, "logs", "*", "app.jsonl"))
-	if len(results) < 6 || len(logs) != 4 {
-		p.t.Fatalf("results %q, logs %q", results, logs)
-	}
-	for _, file := range results {
-		if err := ledger(file, p.ledgers); err != nil {
-			p.t.Fatal(err)
-		}
-	}
-	harness.CheckBut(p.t, p.ledgers, checker.Destination{Path: dir, Files: logs}, checker.Disorder) // a run returns to an earlier file
 }

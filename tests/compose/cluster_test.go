@@ -1,0 +1,92 @@
+//go:build linux
+
+package compose
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/tests/checker"
+	"github.com/logbraid/logbraid/tests/harness"
+)
+
+// testCluster starts deploy/cluster with one command, and goes to four collectors and back.
+func (p *project) testCluster() {
+	healthy := func(collectors int) {
+		for i := range collectors {
+			p.healthy(fmt.Sprint("collector", i+1), 1)
+		}
+	}
+	p.do("up", "--build", "--detach")
+	healthy(3)
+	p.healthy("worker", 6)
+	out := p.listed(readCluster(p.t))
+	if !strings.Contains(out["logs"], "round priced") || !strings.Contains(out["stats"], "0-3/12") {
+		p.t.Errorf("the listing shows %q", out)
+	}
+	three := p.env
+	p.env = slices.Concat(three, []string{"PARTITIONS_1=0-2", "PARTITIONS_2=3-5", "PARTITIONS_3=6-8", "PARTITIONS_4=9-11"})
+	p.do("--profile", "fourth", "up", "--detach")
+	healthy(4)
+	p.env = three
+	p.do("--profile", "fourth", "up", "--detach")
+	healthy(3)
+	harness.CheckBut(p.t, p.ledgers, p.stopCluster("1", "2", "3", "4"), checker.Disorder) // a run returns to an earlier file
+}
+
+// testFailover starts the guide's failover pair, and kills the active collector.
+func (p *project) testFailover() {
+	p.env = append(p.env, "WORKERS=12", "PARTITIONS_1=0-9", "PARTITIONS_2=10", "PARTITIONS_3=11") // so that the pair has workers
+	p.shell(clusterGuide(p.t).With("--profile failover").Text)
+	active, standby := "collector1", "collector1b"
+	p.healthy(active, 1)
+	p.healthy(standby, 1)
+	p.healthy("worker", 12)
+	isStandby := func(service string) bool {
+		return strings.Contains(docker(p.t, "exec", p.containers(service)[0], "logbraid", "stats"), "failover: standby")
+	}
+	harness.Until(p.t, "one active collector", func() bool { return isStandby(active) != isStandby(standby) })
+	if isStandby(active) {
+		active, standby = standby, active
+	}
+	writes := func(service string) {
+		harness.Until(p.t, "records in the log of "+service, func() bool {
+			out, _ := execute("", nil, nil, "docker", "exec", p.containers(service)[0], "logbraid", "logs", "--tail", "20")
+			return strings.Contains(out, "round priced")
+		})
+	}
+	writes(active)
+	docker(p.t, "kill", p.containers(active)[0])
+	writes(standby)
+	docker(p.t, "start", p.containers(active)[0])
+	p.healthy(active, 1)
+	if !isStandby(active) {
+		p.t.Errorf("%s has not returned as the standby", active)
+	}
+	harness.CheckBut(p.t, p.ledgers, p.stopCluster("1", "1b", "2", "3"), checker.Disorder, checker.Duplicate) // the new collector repeats some
+}
+
+// stopCluster stops the workers, waits until the log directories are complete together, and returns copies of their files.
+// It turns the workers' results into ledgers.
+func (p *project) stopCluster(dirs ...string) checker.Destination {
+	p.do("stop", "worker")
+	harness.Until(p.t, "the logs to be complete together", func() bool {
+		_, err := p.try(append([]string{"exec", "-T", "collector1", "collector", "verify"}, dirs...)...)
+		return err == nil
+	})
+	p.do("--profile", "failover", "stop")
+	dir := p.volumes(p.image("worker"), "logs", "results")
+	results, _ := filepath.Glob(filepath.Join(dir, "results", "*.txt"))
+	logs, _ := filepath.Glob(filepath.Join(dir, "logs", "*", "app.jsonl"))
+	if len(results) < 6 || len(logs) != len(dirs) {
+		p.t.Fatalf("results %q, logs %q", results, logs)
+	}
+	for _, file := range results {
+		if err := ledger(file, p.ledgers); err != nil {
+			p.t.Fatal(err)
+		}
+	}
+	return checker.Destination{Path: dir, Files: logs}
+}
