@@ -7,11 +7,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/listing"
 	"github.com/logbraid/logbraid/tests/needs"
 )
 
@@ -19,12 +19,12 @@ var programs = []string{"master", "worker"}
 
 // The README's Go listings are in the programs, indented by one level.
 func TestReadmeShowsThem(t *testing.T) {
-	shown := listings(t, "../../README.md")
+	shown := listing.Read(t, "../../README.md").In("go")
 	if len(shown) != len(programs) {
 		t.Fatalf("%d listings in the README, want %d", len(shown), len(programs))
 	}
 	for i, name := range programs {
-		indented := "\t" + strings.ReplaceAll(strings.TrimSuffix(shown[i], "\n"), "\n", "\n\t") + "\n"
+		indented := "\t" + strings.ReplaceAll(strings.TrimSuffix(shown[i].Text, "\n"), "\n", "\n\t") + "\n"
 		if !strings.Contains(source(t, name), indented) {
 			t.Errorf("docs/examples/%s/main.go lacks what the README shows:\n%s", name, indented)
 		}
@@ -32,22 +32,9 @@ func TestReadmeShowsThem(t *testing.T) {
 }
 
 func TestTutorialShowsItsProgram(t *testing.T) {
-	if shown := listings(t, "../start/first-steps.md"); len(shown) != 1 || shown[0] != source(t, "tutorial") {
+	if shown := listing.Read(t, "../start/first-steps.md").In("go"); len(shown) != 1 || shown[0].Text != source(t, "tutorial") {
 		t.Error("the listing in docs/start/first-steps.md is not docs/examples/tutorial/main.go")
 	}
-}
-
-// listings are the blocks of Go in a page.
-func listings(t *testing.T, page string) (all []string) {
-	t.Helper()
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, found := range regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(string(text), -1) {
-		all = append(all, found[1])
-	}
-	return all
 }
 
 func source(t *testing.T, program string) string {

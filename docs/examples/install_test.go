@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/listing"
 	"github.com/logbraid/logbraid/tests/long"
 	"github.com/logbraid/logbraid/tests/needs"
 )
@@ -73,16 +74,16 @@ func TestInstallLine(t *testing.T) {
 // Each pip listing of the install page runs offline; the git URL leads to a local repository.
 func TestPipListings(t *testing.T) {
 	var script string
-	for _, b := range blocks(t, "../start/install.md") {
-		if strings.HasPrefix(b.text, "pip ") {
-			script += b.text
+	for _, b := range listing.Read(t, "../start/install.md").All() {
+		if strings.HasPrefix(b.Text, "pip ") {
+			script += b.Text
 		}
-		if strings.HasPrefix(b.text, "pip install") {
+		if strings.HasPrefix(b.Text, "pip install") {
 			script += "venv/bin/logbraid --version; python -c 'import logbraid'; pip uninstall --yes logbraid\n"
 		}
 	}
 	fromGit, _, _ := strings.Cut(script, "\n")
-	if !slices.ContainsFunc(blocks(t, "../../README.md"), func(b block) bool { return strings.Contains(b.text, fromGit+" ") }) {
+	if !slices.ContainsFunc(listing.Read(t, "../../README.md").All(), func(b listing.Listing) bool { return strings.Contains(b.Text, fromGit+" ") }) {
 		t.Errorf("the README does not install with %q", fromGit)
 	}
 	long.Full(t) // it compiles the command twice

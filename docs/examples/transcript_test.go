@@ -11,24 +11,10 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/listing"
 	"github.com/logbraid/logbraid/tests/long"
 	"github.com/logbraid/logbraid/tests/needs"
 )
-
-// A block is a fenced listing of a page.
-type block struct{ language, text string }
-
-func blocks(t *testing.T, page string) (all []block) {
-	t.Helper()
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, m := range regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```").FindAllStringSubmatch(string(text), -1) {
-		all = append(all, block{m[1], m[2]})
-	}
-	return all
-}
 
 // variable matches what differs between two runs of a listing.
 var variable = regexp.MustCompile(strings.Join([]string{
@@ -50,24 +36,17 @@ func comparableLines(output string) (lines []string) {
 
 // replay follows listings in dir as a reader would. It saves each Python listing under the name in its first line, and checks that
 // each console listing prints what it shows. It returns the number of console listings.
-func replay(t *testing.T, dir string, listings []block) (n int) {
+func replay(t *testing.T, dir string, listings []listing.Listing) (n int) {
 	t.Helper()
 	for _, b := range listings {
-		switch b.language {
+		switch b.Language {
 		case "python":
-			name, _, _ := strings.Cut(strings.TrimPrefix(b.text, "# "), "\n")
-			writeFile(t, filepath.Join(dir, name), []byte(b.text))
+			name, _, _ := strings.Cut(strings.TrimPrefix(b.Text, "# "), "\n")
+			writeFile(t, filepath.Join(dir, name), []byte(b.Text))
 		case "console":
-			script, shown := "set +e\n", ""
-			for line := range strings.Lines(b.text) {
-				if command, ok := strings.CutPrefix(line, "$ "); ok {
-					script += command
-				} else {
-					shown += line
-				}
-			}
+			script, shown := "set +e\n"+b.Script(), b.Output()
 			if got := shell(t, dir, installed(t), script+"true"); !slices.Equal(comparableLines(got), comparableLines(shown)) {
-				t.Errorf("the page shows\n%s\nbut the output is\n%s", b.text, got)
+				t.Errorf("the page shows\n%s\nbut the output is\n%s", b.Text, got)
 			}
 			n++
 		}
@@ -93,16 +72,16 @@ func TestReadmeOutput(t *testing.T) {
 	if err := os.CopyFS(filepath.Join(dir, "docs/examples/python"), os.DirFS("python")); err != nil {
 		t.Fatal(err)
 	}
-	if n := replay(t, dir, blocks(t, "../../README.md")); n < 3 {
+	if n := replay(t, dir, listing.Read(t, "../../README.md").All()); n < 3 {
 		t.Errorf("only %d console listings", n)
 	}
 }
 
 // firstSteps returns the page's listings from before its Go program, and those after it.
-func firstSteps(t *testing.T) (before, after []block) {
+func firstSteps(t *testing.T) (before, after []listing.Listing) {
 	t.Helper()
-	all := blocks(t, "../start/first-steps.md")
-	i := slices.IndexFunc(all, func(b block) bool { return b.language == "go" })
+	all := listing.Read(t, "../start/first-steps.md").All()
+	i := slices.IndexFunc(all, func(b listing.Listing) bool { return b.Language == "go" })
 	if i < 0 {
 		t.Fatal("the page has no Go program")
 	}
@@ -128,12 +107,12 @@ func TestTutorialRuns(t *testing.T) {
 		t.Fatalf("%d listings after the program, want four: build, run, kill, run again", len(steps))
 	}
 	dir := t.TempDir()
-	shell(t, ".", []string{"DIR=" + dir}, strings.TrimSpace(steps[0].text)+` -o "$DIR/loader" ./tutorial`)
+	shell(t, ".", []string{"DIR=" + dir}, strings.TrimSpace(steps[0].Text)+` -o "$DIR/loader" ./tutorial`)
 	replay(t, dir, steps[1:2])
 	const untilAllLog = `for w in w1 w2 w3; do
 		until logbraid logs --job 2 --worker $w | grep -q 'row loaded' && [ $(wc -l <pids) = 3 ]; do kill -0 $!; sleep 0.05; done
 	done`
-	shell(t, dir, installed(t), strings.Replace(steps[2].text, "sleep 4", untilAllLog, 1)+"wait")
+	shell(t, dir, installed(t), strings.Replace(steps[2].Text, "sleep 4", untilAllLog, 1)+"wait")
 	replay(t, dir, steps[3:])
 }
 
@@ -141,12 +120,7 @@ func TestTutorialRuns(t *testing.T) {
 func TestReadmeAnalytics(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
-	all := blocks(t, "../../README.md")
-	i := slices.IndexFunc(all, func(b block) bool { return strings.HasPrefix(b.text, "logbraid logs ") })
-	if i < 0 {
-		t.Fatal("the README has no analytics listing")
-	}
-	script, _, _ := strings.Cut(all[i].text, "logbraid serve")
+	script, _, _ := strings.Cut(listing.Read(t, "../../README.md").With("logbraid serve").Text, "logbraid serve")
 	dir, env := t.TempDir(), append(installed(t), "LOGBRAID_CLOSE_TIMEOUT=5m")
 	shell(t, dir, env, "logbraid demo --trials 12")
 	want := regexp.MustCompile(`^(.* gain=(-|0\b).*\n){5}trial +count +sum\(gain\)\n( +\d+ +\d+ +\S+\n){10}.*each once\ncomplete$`)

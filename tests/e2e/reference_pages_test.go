@@ -15,26 +15,13 @@ import (
 
 	"github.com/logbraid/logbraid/tests/freeport"
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/listing"
 	"github.com/logbraid/logbraid/tests/long"
 	"github.com/logbraid/logbraid/tests/needs"
 )
 
-// referenceListings returns the listings in one language of a page in docs/reference.
-func referenceListings(t *testing.T, name, language string) (listings []string) {
-	t.Helper()
-	page, err := os.ReadFile("../../docs/reference/" + name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, m := range fenced.FindAllStringSubmatch(string(page), -1) {
-		if m[1] == language {
-			listings = append(listings, m[2])
-		}
-	}
-	if len(listings) == 0 {
-		t.Fatalf("%s has no %s listing", name, language)
-	}
-	return listings
+func reference(t *testing.T, name string) listing.Page {
+	return listing.Read(t, "../../docs/reference/"+name)
 }
 
 // startScript starts a shell script in dir, with logbraid in PATH and its stderr on stdout.
@@ -47,20 +34,14 @@ func startScript(t *testing.T, dir, script string, env ...string) *harness.Proce
 func TestReferenceListings(t *testing.T) {
 	varying := regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z|\b[A-Z2-7]{10}\b|pid=\d+| +`)
 	for _, name := range []string{"formats.md", "handlers.md", "limits.md", "records.md", "settings.md", "troubleshooting.md"} {
-		for i, listing := range referenceListings(t, name, "console") {
+		for i, l := range reference(t, name).In("console") {
 			t.Run(name+"/"+strconv.Itoa(i), func(t *testing.T) {
 				t.Parallel()
-				if strings.Contains(listing, "curl") {
+				if strings.Contains(l.Text, "curl") {
 					needs.Program(t, "curl")
 				}
-				var script, want string
-				for line := range strings.Lines(strings.ReplaceAll(listing, "9464", strconv.Itoa(freeport.Get(t)))) {
-					if command, ok := strings.CutPrefix(line, "$ "); ok {
-						script += command
-					} else {
-						want += line
-					}
-				}
+				l.Text = strings.ReplaceAll(l.Text, "9464", strconv.Itoa(freeport.Get(t)))
+				script, want := l.Script(), l.Output()
 				p := startScript(t, t.TempDir(), script)
 				p.Wait()
 				got := strings.TrimSpace(p.Stdout())
@@ -76,7 +57,7 @@ func TestReferenceListings(t *testing.T) {
 func TestWireFormatExample(t *testing.T) {
 	t.Parallel()
 	shown := map[string]string{}
-	for line := range strings.Lines(referenceListings(t, "formats.md", "text")[0]) {
+	for line := range strings.Lines(reference(t, "formats.md").In("text")[0].Text) {
 		part, text, _ := strings.Cut(line, " ")
 		shown[part] = strings.TrimSpace(text)
 	}
@@ -135,8 +116,8 @@ func TestTroubleshootingMessages(t *testing.T) {
 	see("connection refused", "logbraid healthcheck")
 	see("dropped", alone+"logbraid run --dir full --buffer 64KiB --overflow shed -- seq 100000 >/dev/null")
 
-	for _, listing := range referenceListings(t, "troubleshooting.md", "text") {
-		for line := range strings.Lines(listing) {
+	for _, l := range reference(t, "troubleshooting.md").In("text") {
+		for line := range strings.Lines(l.Text) {
 			pattern := strings.ReplaceAll(regexp.QuoteMeta(strings.TrimSpace(line)), `\.\.\.`, ".*")
 			if !regexp.MustCompile(pattern).MatchString(printed) {
 				t.Errorf("nothing printed %s", line)

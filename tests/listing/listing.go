@@ -5,6 +5,7 @@ package listing
 import (
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -38,6 +39,16 @@ func Read(t testing.TB, path string) Page {
 
 // All returns the listings in the order of the page.
 func (p Page) All() []Listing { return p.listings }
+
+// In returns the listings in one language. It fails the test if there is none.
+func (p Page) In(language string) []Listing {
+	p.t.Helper()
+	found := slices.DeleteFunc(slices.Clone(p.listings), func(l Listing) bool { return l.Language != language })
+	if len(found) == 0 {
+		p.t.Fatalf("%s has no %s listing", p.path, language)
+	}
+	return found
+}
 
 // With returns the listing that contains text. It fails the test unless there is exactly one.
 func (p Page) With(text string) Listing {
