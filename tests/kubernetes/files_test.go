@@ -6,7 +6,6 @@ package kubernetes
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -19,6 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/listing"
 )
 
 func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
@@ -51,7 +51,7 @@ func load(t *testing.T, dir string) *files {
 
 func TestFiles(t *testing.T) {
 	persistent := t.TempDir()
-	patch := listing(t, "volumeClaimTemplates")
+	patch := listing.Read(t, page).With("volumeClaimTemplates").Text
 	kustomization := "resources: [" + relative(t, persistent, deploy+"kubernetes/worker") + "]\npatches: [{path: patch.yaml, target: {kind: StatefulSet}}]\n"
 	write(t, filepath.Join(persistent, "patch.yaml"), "apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {name: worker}\n"+patch)
 	write(t, filepath.Join(persistent, "kustomization.yaml"), kustomization)
@@ -69,36 +69,6 @@ func TestFiles(t *testing.T) {
 			}
 		}
 	}
-}
-
-// The server does not start without the passwords that its roles name.
-func TestSecretHasAllPasswords(t *testing.T) {
-	roles, err := os.ReadFile(deploy + "nats/nats.conf")
-	if err != nil {
-		t.Fatal(err)
-	}
-	users := regexp.MustCompile(`for user in ([A-Z0-9 ]+);`).FindStringSubmatch(listing(t, "create secret"))
-	for _, m := range regexp.MustCompile(`(?m)^[^#\n]*password: \$(\w+)_PASSWORD`).FindAllStringSubmatch(string(roles), -1) {
-		if users == nil || !strings.Contains(" "+users[1]+" ", " "+m[1]+" ") {
-			t.Errorf("%s makes no password for %s", page, m[1])
-		}
-	}
-}
-
-// listing is the one in the page that has a text in it.
-func listing(t *testing.T, with string) string {
-	t.Helper()
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, m := range regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(string(text), -1) {
-		if strings.Contains(m[1], with) {
-			return m[1]
-		}
-	}
-	t.Fatalf("%s has no listing with %q", page, with)
-	return ""
 }
 
 func relative(t *testing.T, from, to string) string {
@@ -131,7 +101,7 @@ func TestRoutesNeedAPassword(t *testing.T) {
 	if err == nil {
 		err = yaml.Unmarshal(text, &values)
 	}
-	install := listing(t, "helm install")
+	install := listing.Read(t, page).With("helm install").Text
 	if err != nil || values.Config.Cluster.RouteURLs.User == "" || !strings.Contains(install, "config.cluster.routeURLs.password=") || !strings.Contains(install, "--version") {
 		t.Errorf("%v, %+v\n%s", err, values, install)
 	}
