@@ -3,11 +3,13 @@
 package programs
 
 import (
+	"fmt"
 	"os/exec"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/harness"
 	"github.com/logbraid/logbraid/tests/listing"
 	"github.com/logbraid/logbraid/tests/long"
 	"github.com/logbraid/logbraid/tests/needs"
@@ -63,4 +65,67 @@ if err != nil {
 defer m.Close(ctx)
 slog.SetDefault(slog.New(publisher.Default().SlogHandler()))`,
 	}, "./etl")
+}
+
+// The fragments of other guides that show no output. Each runs twice in one directory, in a master whose worker has logged an order.
+func TestGoFragments(t *testing.T) {
+	long.Costly(t)
+	needs.Program(t, "go")
+	consumers, levels := listing.Read(t, "../../docs/guides/consumers.md"), listing.Read(t, "../../docs/guides/errors.md")
+	blocks := []listing.Listing{
+		consumers.With("UntilEnd: true"), consumers.With("ManualCommit: true"), consumers.With("ConfigFromEnv"), levels.With("ChangeLevels"),
+	}
+	shown := []string{"...\n...[w1] order N\n...\n", "order N\n", "", "... workers log more\n"} // their number depends on a timeout
+	program := listing.Frame{
+		Own: `^$`,
+		Setup: `m, err := embedded.Start(ctx, embedded.Config{Dir: "logs", App: "shop"})
+if err != nil {
+	return err
+}
+defer m.Close(context.Background())
+w, err := m.Publisher("w1")
+if err != nil {
+	return err
+}
+w.Logger("orders").Info("order " + os.Args[1])
+if err := w.Flush(ctx); err != nil {
+	return err
+}
+ctx, stop = context.WithCancel(ctx)`,
+		Decls: `var stop func()
+var collected bool
+
+// collect returns the next order, and ends the program's loop at its second call.
+func collect(ctx context.Context, c *consumer.Consumer) ([]record.Record, error) {
+	if collected {
+		stop()
+		return nil, nil
+	}
+	collected = true
+	for rec, err := range c.Records(ctx) {
+		if err != nil || rec.Logger == "orders" {
+			return []record.Record{rec}, err
+		}
+	}
+	return nil, ctx.Err()
+}
+
+func insert(batch []record.Record) error {
+	for _, rec := range batch {
+		fmt.Println(rec.Msg)
+	}
+	return nil
+}
+`,
+	}.Build(t, blocks)
+	for i, b := range blocks {
+		dir := t.TempDir()
+		for _, order := range []string{"1", "2"} {
+			p := harness.Start(t, harness.Command{Args: []string{program, order}, Dir: dir, Env: []string{fmt.Sprint("LISTING=", i)}})
+			p.WaitOK()
+			if want := strings.Replace(shown[i], "order N", "order "+order, 1); !listing.Matches(want, p.Stdout()) {
+				t.Errorf("%sprints\n%s\nwant\n%s", b.Text, p.Stdout(), want)
+			}
+		}
+	}
 }

@@ -21,6 +21,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/listing"
 	"github.com/logbraid/logbraid/tests/long"
 )
 
@@ -119,9 +120,9 @@ func (sh *manualShell) run(page string) {
 			}
 			continue
 		}
-		for _, listing := range shellPrompt.Split(block[2], -1)[1:] {
-			command := shellCommand.FindString(listing)
-			shown, endless := strings.CutSuffix(listing[len(command)+1:], "^C\n")
+		for _, step := range shellPrompt.Split(block[2], -1)[1:] {
+			command := shellCommand.FindString(step)
+			shown, endless := strings.CutSuffix(step[len(command)+1:], "^C\n")
 			want := "^" + strings.ReplaceAll(regexp.QuoteMeta(sh.mask(shown)), `\.\.\.`+"\n", `(.*\n)*`) + "$"
 			if endless {
 				want += "^C"
@@ -358,6 +359,14 @@ func TestStatusPageListings(t *testing.T) {
 	tradingJob(t, sh.dir, 1, func() {})
 	server := harness.StartServer(t, harness.ServerSpec{})
 	sh.run(strings.NewReplacer("--http 9464", "--http 0", "logbraid collect", "logbraid collect --nats-url "+server.URL).Replace(repositoryFile(t, "docs/guides/status-page.md")))
+}
+
+// The status page's search box takes the language of --filter.
+func TestStatusPageFilter(t *testing.T) {
+	t.Parallel()
+	sh := sampleShell(t)
+	filter := listing.Read(t, "../../../docs/guides/status-page.md").In("text")[0].Text
+	sh.check("logbraid logs --filter '"+strings.TrimSpace(filter)+"' --columns status docs/examples/questions/shop.log", `\b502\b`, sh.mask)
 }
 
 // The output that the consumer guide shows is that of the demo's first trial.
