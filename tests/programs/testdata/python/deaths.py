@@ -12,6 +12,7 @@ import os
 import resource
 import signal
 import sys
+import threading
 import time
 
 
@@ -122,6 +123,9 @@ def by_joblib(tasks, ending):
             joblib.delayed(trial)(*task) if task else joblib.delayed(fail)() for task in tasks))
     except Exception as error:
         print(type(error).__name__)
+    if ending != "clean":
+        # The broken pool's daemon thread frees its semaphores. If the exit interrupts that, loky warns about a leak.
+        until(lambda: all(thread.name != "QueueFeederThread" for thread in threading.enumerate()))
 
 
 def fail():
