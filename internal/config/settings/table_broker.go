@@ -3,7 +3,8 @@ package settings
 var natsSection = Section{"The NATS server",
 	"Workers, collector and readers. Each falls back to the same name without `LOGBRAID_`, as the `nats` program reads it, " +
 		"but credentials are not mixed: a credential set here disables all fallback credentials, and if both a server and a credential " +
-		"are set here, no fallback is read. Files are read again at each reconnect. There is no flag for a secret.",
+		"are set here, no fallback is read. `NATS_URL` alone does not make `logbraid run` or a Python script send to a server. " +
+		"Files are read again at each reconnect. There is no flag for a secret.",
 	[]Setting{
 		{Variable: "LOGBRAID_NATS_URL", Kind: "url", Default: "nats://127.0.0.1:4222; workers other than `exec`: none, they write to their console", Example: "nats://127.0.0.1:4222", Short: "s",
 			Desc: "The NATS server, or several separated by commas. Don't put a password into the flag, `ps` shows it: use the variable or a file"},
