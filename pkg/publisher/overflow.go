@@ -40,7 +40,7 @@ type overflow struct {
 	closed     bool           // calls must not block
 	reported   ring.Stats     // at the last report of drops
 	reportedAt time.Time
-	warnedAt   time.Time // of the last "dropping records" diagnostic
+	warnedAt   time.Time // of the last diagnostic about drops
 }
 
 // blockedCall is a log call that waits for room.
@@ -81,10 +81,7 @@ func (o *overflow) put(level record.Level, body []byte) error {
 	first := !o.outage.Load()
 	if len(o.queue) == 0 {
 		if done, err := o.takeLocked(level, body, ring.Full); done {
-			warn := first && o.outage.Load() && time.Since(o.warnedAt) >= warnEvery
-			if warn {
-				o.warnedAt = time.Now()
-			}
+			warn := first && o.outage.Load() && o.mayWarnLocked()
 			o.mu.Unlock()
 			if warn {
 				o.diag.Warn("dropping records", "fill", o.ring.Fill())
@@ -163,10 +160,20 @@ func (o *overflow) onTimeout() {
 	} else if len(o.queue) > 0 {
 		o.timer.Reset(left)
 	}
+	warn := stuck && o.mayWarnLocked()
 	o.mu.Unlock()
-	if stuck {
+	if warn {
 		o.diag.Warn("the buffer is full and nothing is acknowledged: shedding records", "waited", o.timeout)
 	}
+}
+
+// mayWarnLocked rate-limits the diagnostics about drops. If it returns true, the caller must log one.
+func (o *overflow) mayWarnLocked() bool {
+	if time.Since(o.warnedAt) < warnEvery {
+		return false
+	}
+	o.warnedAt = time.Now()
+	return true
 }
 
 // close unblocks all calls, and drops the records that do not fit.

@@ -361,26 +361,29 @@ func TestTooLongForTheBuffer(t *testing.T) {
 
 // A buffer that fills and drains many times a second must not flood the program's stderr. The log still reports every drop.
 func TestDropWarningIsRateLimited(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		h := newHarness(t, "shed")
-		var stderr strings.Builder
-		h.diag = slog.New(slog.NewTextHandler(&stderr, nil))
-		for range 25 {
-			h.fill()
-			if err := h.log(record.Info); err != nil || !h.outage.Load() {
-				t.Fatalf("no drop: %v", err)
+	for mode, warning := range map[string]string{"shed": "dropping records", "block": "shedding records"} {
+		synctest.Test(t, func(t *testing.T) {
+			h := newHarness(t, mode)
+			var stderr strings.Builder
+			h.diag, h.timeout = slog.New(slog.NewTextHandler(&stderr, nil)), time.Millisecond
+			for range 25 {
+				h.fill()
+				if err := h.log(record.Info); err != nil || !h.outage.Load() {
+					t.Fatalf("%s: no drop: %v", mode, err)
+				}
+				h.ack(1000)
+				if h.outage.Load() {
+					t.Fatalf("%s: the outage has not ended", mode)
+				}
+				time.Sleep(time.Second)
 			}
-			h.ack(1000)
-			if h.outage.Load() {
-				t.Fatal("the outage has not ended")
+			synctest.Wait()
+			if n := strings.Count(stderr.String(), warning); n != 3 {
+				t.Errorf("%s: %d warnings in 25 s, want 3", mode, n)
 			}
-			time.Sleep(time.Second)
-		}
-		if n := strings.Count(stderr.String(), "dropping records"); n != 3 {
-			t.Errorf("%d warnings in 25 s, want 3:\n%s", n, stderr.String())
-		}
-		if n := h.reported.Drops(); n != 25 {
-			t.Errorf("%d drops reported in the log, want 25", n)
-		}
-	})
+			if n := h.reported.Drops(); n != 25 {
+				t.Errorf("%s: %d drops reported in the log, want 25", mode, n)
+			}
+		})
+	}
 }
