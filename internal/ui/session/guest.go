@@ -7,9 +7,11 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/process"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -44,12 +46,14 @@ func (r *report) writeLine(out io.Writer, quiet bool) error {
 }
 
 // errorCounts leaves out warnings: each line on standard error is one, and the user has seen it. It includes the collector's
-// own errors, so there can be more errors than records written for the job.
+// own errors, which are not among the records written for the job.
 func (r *report) errorCounts(written uint64) string {
 	var n uint64
+	byCollector := false
 	for _, g := range r.Errors {
 		if g.Level >= record.Error {
 			n += uint64(g.Count)
+			byCollector = byCollector || slices.Contains(g.Workers, layout.OwnWorker)
 		}
 	}
 	command := "logbraid errors"
@@ -60,12 +64,13 @@ func (r *report) errorCounts(written uint64) string {
 	if r.ErrorsPartial != "" {
 		count += " or more"
 	}
+	apart := byCollector || n > written
 	switch {
 	case n == 0:
 		return ""
-	case n > written && count == "1":
+	case apart && count == "1":
 		return ", and 1 error: see " + command
-	case n > written:
+	case apart:
 		return fmt.Sprintf(", and %s errors: see %s", count, command)
 	case count == "1":
 		return ", 1 of them an error: see " + command

@@ -130,4 +130,8 @@ func TestLineCountsErrors(t *testing.T) {
 			t.Errorf("got %q, %v; want %q", b.String(), err, c.want)
 		}
 	}
+	r := &report{Directory: "logs", Errors: []overview.Group{{Level: record.Error, Count: 3, Workers: []string{"collector"}}}}
+	if got := r.errorCounts(5); got != ", and 3 errors: see logbraid errors" {
+		t.Errorf("with five records and three errors of the collector: %q", got)
+	}
 }
