@@ -191,7 +191,7 @@ func (w *worker) death(line *encode.Line, at time.Time) {
 		line.Int("pid", int64(w.pid))
 	}
 	if run := cmp.Or(w.run, end.Run); run != "" {
-		line.Str("dead_run", run)
+		line.Str(wire.DeadRunKey, run)
 	}
 	if w.drain != nil {
 		line.Uint("last_seq", w.drain.Last)

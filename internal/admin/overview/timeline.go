@@ -22,6 +22,7 @@ const (
 // A Timeline collects the runs of a log: when each logged, when it logged errors, and how it ended. The zero value is empty.
 type Timeline struct {
 	runs      map[string]*Run
+	soleRuns  map[string]*Run // by job; nil for a job with several
 	processes map[processKey]*Run
 	marks     int
 	omitted   int
@@ -79,6 +80,8 @@ func (t *Timeline) Add(line []byte) {
 		if end.run != "" {
 			run := t.runOf(end.run, end.app, end.worker, at)
 			run.Failure = end.after(run.Failure)
+		} else if run := t.soleRuns[end.job]; run != nil { // a script or a single command: the job's end is its own
+			run.Failure = cmp.Or(run.Failure, end.failure)
 		}
 		return
 	}
@@ -130,11 +133,17 @@ func (t *Timeline) runOf(id, app, worker string, at int64) *Run {
 		return run
 	}
 	if t.runs == nil {
-		t.runs = map[string]*Run{}
+		t.runs, t.soleRuns = map[string]*Run{}, map[string]*Run{}
 	} else if len(t.runs) >= maxRunsKept {
 		t.evict()
 	}
 	t.runs[id] = &Run{ID: id, First: at, Last: at, app: app, worker: worker, gap: 1}
+	job := wire.JobOf(id)
+	if _, several := t.soleRuns[job]; several {
+		t.soleRuns[job] = nil
+	} else if job != "" {
+		t.soleRuns[job] = t.runs[id]
+	}
 	return t.runs[id]
 }
 
@@ -151,6 +160,7 @@ func expendable[K comparable](runs map[K]*Run) []*Run {
 func (t *Timeline) evict() {
 	for _, run := range expendable(t.runs) {
 		delete(t.runs, run.ID)
+		delete(t.soleRuns, wire.JobOf(run.ID))
 		t.marks -= len(run.Marks)
 		t.omitted++
 	}

@@ -75,3 +75,27 @@ func TestValuesOfVariedField(t *testing.T) {
 		t.Errorf("%+v of %d, %v to %v", top, len(f.values), f.Min, f.Max)
 	}
 }
+
+func TestTimelineShowsTheEndOfAJobWithOneRun(t *testing.T) {
+	const script, raised, pool = "AAAAAAAAAA", "BBBBBBBBBB", "CCCCCCCCCC"
+	const died = `"error","logger":"logbraid","msg":"logbraid job died"`
+	run := func(job string) string { return wire.InJob(job, wire.NewRun()) }
+	var timeline Timeline
+	for _, line := range [][]byte{
+		at(0, anInfo, "a", "w1", run(script)), at(1, died, "logbraid", "collector", script),
+		at(2, anInfo, "b", "w1", run(raised)),
+		at(3, `"info","logger":"logbraid","msg":"logbraid job ended","error":"uncaught exception"`, "logbraid", "master", run(raised)),
+		at(4, anInfo, "c", "w1", run(pool)), at(5, anInfo, "c", "w2", run(pool)),
+		at(6, died+`,"dead_run":"`+run(pool)+`"`, "logbraid", "master", run(pool)),
+	} {
+		timeline.Add(line)
+	}
+	var got []string
+	lanes, _ := timeline.Lanes()
+	for _, l := range lanes {
+		got = append(got, l.App+"/"+l.Name+" "+l.Failure)
+	}
+	if want := []string{"a/w1 died", "b/w1 failed", "c/w1 ", "c/w2 "}; !slices.Equal(got, want) {
+		t.Errorf("%q", got)
+	}
+}

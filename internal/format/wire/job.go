@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"os"
 	"strings"
 )
@@ -41,6 +42,10 @@ func JobOf[T string | []byte](run T) T {
 	}
 	return run[:RunLen]
 }
+
+// JobOfOwn returns the job that a record of its start or end is about, by the record's run. A collector that finds the
+// directory free has its job's ID as its run.
+func JobOfOwn(run string) string { return cmp.Or(JobOf(run), run) }
 
 func isBase32[T string | []byte](text T) bool {
 	for i := range len(text) {

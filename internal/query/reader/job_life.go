@@ -2,7 +2,6 @@ package reader
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"time"
 
@@ -82,15 +81,12 @@ func lifeRecord(line []byte) (r record.Record, ok bool) {
 	return r, (r.Msg == wire.MsgJobEnded || r.Msg == wire.MsgJobDied) && (collector || standby)
 }
 
-// jobOf returns the job that a life record is about. A collector that finds the directory free has its job's ID as its run.
-func jobOf(r record.Record) string { return cmp.Or(wire.JobOf(r.Run), r.Run) }
-
 // lives are by job ID.
 type lives map[string]life
 
 // add takes life records in any order.
 func (all lives) add(r record.Record) {
-	id := jobOf(r)
+	id := wire.JobOfOwn(r.Run)
 	l := all[id]
 	switch {
 	case r.Msg == wire.MsgJobEnded, r.Msg == wire.MsgJobDied && l.end.Status == "":

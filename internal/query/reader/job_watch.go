@@ -77,7 +77,7 @@ func (w *jobWatch) see(line []byte) {
 	if !ok {
 		return
 	}
-	if jobOf(r) == w.job.id {
+	if wire.JobOfOwn(r.Run) == w.job.id {
 		w.lives.add(r)
 	}
 	if r.Msg == wire.MsgCollectorStarted {

@@ -4,7 +4,6 @@ import (
 	"log/slog"
 	"maps"
 	"os"
-	"strings"
 	"sync"
 	"time"
 
@@ -74,7 +73,7 @@ func (l *local) logUnreported() {
 func childRecord(pid int, end *ending.End) *encode.Line {
 	level, msg := end.Describe()
 	line := encode.GetLine()
-	line.Start(time.Now(), level, wire.OwnLogger, strings.Replace(msg, "worker", "child process", 1))
+	line.Start(time.Now(), level, wire.OwnLogger, wire.ChildMessage(msg))
 	line.Int("pid", int64(pid))
 	end.AddFields(line)
 	return line
