@@ -71,7 +71,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err := w.dir.NoteOutputs(p.outputs()); err != nil {
 		w.notes.log.Warn(program.Hint("logbraid logs and the status page may not find the log"), "error", err)
 	}
-	if err := reader.NoteJob(ctx, p.dir, w.self.id.Run); err != nil {
+	if err := reader.NoteJob(ctx, p.dir, w.self.id.Run, p.StartFields...); err != nil {
 		w.notes.log.Warn("--job may not find this job", "error", err)
 	}
 	at, runs := w.dir.Position(), len(w.table.runs)-1 // all but the collector's own
@@ -90,6 +90,9 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		"runs", runs,
 		"recovery_seconds", recovered.Seconds(), p.StartFields)
 	w.awaitNotes(ctx) // readers find the job by this record
+	if err := reader.NoteStart(p.dir, w.self.id.Run, p.StartFields); err != nil {
+		w.notes.log.Info("this job will lose its ID when retention deletes its start record", "error", err)
+	}
 	go c.callRoll()
 	go w.watchBuffers()
 	return c, nil

@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/input/source"
+	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -155,6 +156,7 @@ func (w *writer) run() {
 // writeLast writes Config.LastRecord without retrying: a full disk must not delay the exit of a program whose records are all
 // written.
 func (w *writer) writeLast() {
+	_ = reader.NoteEnd(w.dir.Path(), w.self.id.Run) // the disk then refuses the record too
 	if w.last == nil {
 		return
 	}

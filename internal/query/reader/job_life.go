@@ -50,14 +50,34 @@ func (e Ending) Brief() string {
 	return string(e.Status)
 }
 
+// about is what a start record says of its job.
+type about struct {
+	Command string `json:"command,omitempty"`
+	Host    string `json:"host,omitempty"`
+	Cwd     string `json:"cwd,omitempty"`
+	App     string `json:"app,omitempty"`
+}
+
+func aboutOf(field func(key string) (string, bool)) (a about) {
+	a.Command, _ = field("command")
+	a.Host, _ = field("host")
+	a.Cwd, _ = field("cwd")
+	a.App, _ = field("of_app")
+	return a
+}
+
 // A life is what a job's own records say about it.
 type life struct {
-	command, host, cwd, app string // older versions record no command, and no end
+	about
+	noted bool // about is from a note: the start record is filtered out or deleted, and the end may be too
 
 	end        Ending // no Status: there is no such record
 	ended      time.Time
 	durationMS *int64 // nil: a master has found the job dead
 }
+
+// showsEnd reports whether the log gets an end record of the job. Older versions record no command, and no end.
+func (l life) showsEnd() bool { return l.Command != "" && !l.noted }
 
 // lifeRecord parses a line if it is one of logbraid's records on the start or end of a job. A command that prints another
 // log has records with the same text, but under its own app and worker.
@@ -91,12 +111,9 @@ func (all lives) add(r record.Record) {
 	switch {
 	case r.Msg == wire.MsgJobEnded, r.Msg == wire.MsgJobDied && l.end.Status == "":
 		l.end, l.ended, l.durationMS = endingOf(r), r.Time, number(r, "duration_ms")
-	case l.command != "":
+	case l.showsEnd():
 	case r.Msg == wire.MsgJobStarted, r.Msg == wire.MsgCollectorStarted && id == r.Run:
-		l.command, _ = r.Str("command")
-		l.host, _ = r.Str("host")
-		l.cwd, _ = r.Str("cwd")
-		l.app, _ = r.Str("of_app")
+		l.about, l.noted = aboutOf(r.Str), false
 	}
 	all[id] = l
 }

@@ -3,6 +3,7 @@ package reader
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -21,6 +22,7 @@ type mark struct {
 	started time.Time
 	at      position
 	late    bool // the job's note is missing, and its records may precede the mark
+	deleted bool // its start record is, and it is known from layout.Starts
 }
 
 type markKind int
@@ -41,6 +43,7 @@ func collectorMark(run string, when time.Time, at position) mark {
 
 // A markFinder is shown the records of one source.
 type markFinder struct {
+	source   Source
 	filtered bool
 	notes    []jobNote // one for each ID
 	byAnchor map[anchor][]int
@@ -52,15 +55,18 @@ type markFinder struct {
 
 func (s Source) newMarkFinder() *markFinder {
 	f := &markFinder{
-		filtered: s.Output.Filter != "", lives: lives{},
+		source: s, filtered: s.Output.Filter != "", lives: lives{},
 		byAnchor: map[anchor][]int{}, seqs: map[uint64]bool{}, found: map[string]bool{}, ends: map[string]position{},
 	}
 	for _, n := range layout.ReadNotes[jobNote](s.Dir, layout.Jobs) {
-		if n.Version != jobNoteVersion || n.Log != s.Name || f.noted(n.ID) {
+		if !n.isFor(s) || f.noted(n.ID) {
 			continue
 		}
 		f.byAnchor[n.anchor()] = append(f.byAnchor[n.anchor()], len(f.notes))
 		f.notes, f.seqs[n.Seq], f.found[n.ID] = append(f.notes, n), true, false
+		if n.Command != "" {
+			f.lives[n.ID] = life{about: n.about, noted: true}
+		}
 	}
 	return f
 }
@@ -116,7 +122,7 @@ func (f *markFinder) noteEnd(line []byte, end position) (job []byte) {
 	return job
 }
 
-// earlierJob is the ID of records whose job's start is not in the files.
+// earlierJob is the ID of records whose job's start is neither in the files nor in a note.
 const earlierJob = "earlier"
 
 // complete adds to the marks that were found those of notes whose record is not in the files, once all records were shown.
@@ -128,7 +134,12 @@ func (f *markFinder) complete(found []mark, orphans bool) []mark {
 	if old < 0 {
 		old = len(f.notes)
 	}
-	marks := f.oldest(f.notes[:old], orphans)
+	before := slices.Clone(f.notes[:old])
+	if n, ok := f.deletedStart(found, orphans); ok {
+		before = append(before, n)
+		slices.SortStableFunc(before, func(a, b jobNote) int { return a.Started.Compare(b.Started) })
+	}
+	marks := f.oldest(before, orphans)
 	// The record of a later note was lost in a power cut. Its job is placed by its time.
 	for _, n := range f.notes[old:] {
 		if f.found[n.ID] || !n.Joined {
@@ -150,21 +161,27 @@ func (f *markFinder) complete(found []mark, orphans bool) []mark {
 // records of most of them.
 func (f *markFinder) oldest(notes []jobNote, orphans bool) (marks []mark) {
 	var last, lastLeader anchor
-	led := false
+	leader := ""
 	for _, n := range notes {
 		last = n.anchor()
 		if !n.Joined {
-			lastLeader, led = last, true
+			lastLeader, leader = last, wire.JobOfOwn(n.ID)
 		}
 	}
-	if orphans && !led {
+	if orphans && leader == "" {
 		marks = append(marks, mark{id: earlierJob})
 	}
+	state := sync.OnceValue(f.source.evidence)
 	for _, n := range notes {
 		keep := n.anchor() == lastLeader
 		if n.Joined {
 			_, hasRecords := f.ends[n.ID]
-			keep = hasRecords || n.anchor() == last && (f.filtered || n.Run == "" && !orphans)
+			mayHaveNone := f.filtered || n.Run == "" && !orphans
+			newest := n.anchor() == last && mayHaveNone
+			keep = hasRecords || newest || n.ID == leader
+			if !keep {
+				_, keep = state().standbys[n.ID] // it runs, or its death is not logged yet
+			}
 		}
 		if keep {
 			marks = append(marks, n.mark(position{}))

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -14,8 +16,8 @@ import (
 
 const jobNoteVersion = 1
 
-// A jobNote is one line of layout.Jobs. It names the record after which a job begins, so it holds however the files are
-// renamed or rewritten.
+// A jobNote is one line of layout.Jobs or layout.Starts. In the first it names the record after which a job begins, so it
+// holds however the files are renamed or rewritten.
 type jobNote struct {
 	Version int       `json:"version"`
 	ID      string    `json:"id"`
@@ -24,6 +26,26 @@ type jobNote struct {
 	Run     string    `json:"after_run,omitempty"` // none: the log was empty
 	Seq     uint64    `json:"after_seq,omitempty"`
 	Joined  bool      `json:"joined,omitempty"`
+	Ended   bool      `json:"ended,omitempty"` // see NoteEnd
+	about
+}
+
+// newJobNote takes the fields of the job's start record.
+func newJobNote(id string, fields []slog.Attr) jobNote {
+	return jobNote{Version: jobNoteVersion, ID: id, Started: time.Now().UTC(), about: aboutOf(func(key string) (string, bool) {
+		i := slices.IndexFunc(fields, func(a slog.Attr) bool { return a.Key == key })
+		if i < 0 {
+			return "", false
+		}
+		return fields[i].Value.String(), true
+	})}
+}
+
+func (n jobNote) isFor(s Source) bool { return n.Version == jobNoteVersion && n.Log == s.Name }
+
+// hasJobs reports whether jobs are noted for an output.
+func hasJobs(o layout.Output) bool {
+	return o.JSON && !o.Former && !layout.Placeholder.MatchString(o.Path)
 }
 
 // An anchor identifies the record that a note names.
@@ -38,25 +60,33 @@ func (n jobNote) mark(at position) mark {
 	if n.Joined {
 		return mark{id: n.ID, kind: joined, started: n.Started, at: at}
 	}
-	return collectorMark(n.ID, n.Started, at)
+	m := collectorMark(n.ID, n.Started, at)
+	m.deleted = n.Run == n.ID // see deletedStart
+	return m
 }
 
 // NoteJob marks the start of a job in the JSON logs that have a filter. The collector calls it with its own run, after
 // [layout.WriteOutputs] and before it writes.
-func NoteJob(ctx context.Context, dir, id string) error { return noteJob(ctx, dir, id, false) }
+func NoteJob(ctx context.Context, dir, id string, fields ...slog.Attr) error {
+	return noteJob(ctx, dir, newJobNote(id, fields))
+}
 
 // NoteSharedJob marks the start of a job that joins a running master, in every JSON log. Call it before the job logs anything.
 // It needs neither the directory's lock nor an answer from its holder.
-func NoteSharedJob(ctx context.Context, dir, id string) error { return noteJob(ctx, dir, id, true) }
+func NoteSharedJob(ctx context.Context, dir, id string, fields ...slog.Attr) error {
+	note := newJobNote(id, fields)
+	note.Joined = true
+	return noteJob(ctx, dir, note)
+}
 
-func noteJob(ctx context.Context, dir, id string, joined bool) (err error) {
+func noteJob(ctx context.Context, dir string, note jobNote) (err error) {
 	outputs, known := layout.ReadOutputs(dir)
 	if !known { // the directory's first master is still starting
 		outputs = []layout.Output{{Path: layout.DefaultLog, JSON: true}}
 	}
 	for _, o := range outputs {
-		if o.JSON && (joined || o.Filter != "") && !o.Former && !layout.Placeholder.MatchString(o.Path) {
-			note := jobNote{Version: jobNoteVersion, ID: id, Started: time.Now().UTC(), Log: o.Path, Joined: joined}
+		if hasJobs(o) && (note.Joined || o.Filter != "") {
+			note.Log = o.Path
 			err = errors.Join(err, note.write(ctx, dir))
 		}
 	}

@@ -116,7 +116,7 @@ func BenchmarkManyJoinedJobs(b *testing.B) {
 	text.WriteString(l.line(jobA, layout.OwnWorker, wire.MsgCollectorStarted, startFields))
 	for i, last := 0, jobA; i < 20_000; i++ {
 		job := wire.NewRun()
-		_ = layout.AppendNote(dir, layout.Jobs, jobNote{jobNoteVersion, job, time.Now().UTC(), "app.jsonl", last, 1, true})
+		_ = layout.AppendNote(dir, layout.Jobs, jobNote{Version: jobNoteVersion, ID: job, Started: time.Now().UTC(), Log: "app.jsonl", Run: last, Seq: 1, Joined: true})
 		last, l.n = inJob(job), 0
 		text.WriteString(l.line(last, wire.JobWorker, wire.MsgJobStarted, startFields))
 	}

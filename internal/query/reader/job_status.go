@@ -114,7 +114,7 @@ func (e evidence) status(job, leader mark, l life) Status {
 		return Running
 	case hasBuffer:
 		return Died
-	case l.command == "", !e.covers(job, leader):
+	case !l.showsEnd(), !e.covers(job, leader):
 		return Unknown
 	case job.kind == joined && e.held && e.streams && !leads:
 		return Running
@@ -142,10 +142,10 @@ func collectorsOf(marks []mark, unled string) []mark {
 
 // describe completes a job that has the times of its records. lastOutput is that of the newest which logbraid did not write.
 func (e evidence) describe(j *Job, begins mark, collectors []mark, l life, lastOutput time.Time) {
-	j.Command, j.Host, j.Cwd, j.Ending = l.command, l.host, l.cwd, l.end
+	j.Command, j.Host, j.Cwd, j.Ending = l.Command, l.Host, l.Cwd, l.end
 	j.Status = e.status(begins, collectors[len(collectors)-1], l)
-	if len(j.Apps) == 0 && l.app != "" {
-		j.Apps = []string{l.app}
+	if len(j.Apps) == 0 && l.App != "" {
+		j.Apps = []string{l.App}
 	}
 	if l.durationMS != nil {
 		j.Ended = l.ended

@@ -105,7 +105,7 @@ func (w *jobWatch) check(e evidence) error {
 	l := w.lives[w.job.id]
 	status := e.status(w.job, w.leader, l)
 	if status == Unknown && !e.covers(w.job, w.leader) {
-		if l.command == "" {
+		if !l.showsEnd() {
 			return fmt.Errorf("cannot tell when job %s ends: %s has no record of its command, and the directory's lock and buffers cannot be read",
 				w.job.id, w.source.Path)
 		}

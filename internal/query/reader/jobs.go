@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -92,6 +93,11 @@ func (j Job) knowsMore(other Job) bool {
 func (s Source) jobs(ctx context.Context, f filter.Filter) (jobs []Job, notes []string, err error) {
 	e, finder := s.evidence(), s.newMarkFinder()
 	tallies := newJobTallies(finder)
+	if len(f.Loggers) > 0 { // the records of a job whose start is deleted may all be filtered out
+		if err := s.seeFirstOrphan(ctx, tallies); err != nil {
+			return nil, nil, err
+		}
+	}
 	notes, err = s.Alone().Scan(ctx, Request{Filter: f}, func(line []byte) error {
 		tallies.add(line)
 		return nil
@@ -109,6 +115,24 @@ func (s Source) jobs(ctx context.Context, f filter.Filter) (jobs []Job, notes []
 		jobs = append(jobs, j)
 	}
 	return jobs, notes, err
+}
+
+// seeFirstOrphan counts the first record that is of no job with a note, unless it is logbraid's own.
+func (s Source) seeFirstOrphan(ctx context.Context, tallies *jobTallies) error {
+	err := s.Alone().Read(ctx, Request{}, func(f Found) error {
+		tail, ok := jsonline.ScanTail(f.Line)
+		if !ok || tallies.finder.noted(string(wire.JobOf(tail.Run))) {
+			return nil
+		}
+		if string(tail.App) != layout.OwnApp {
+			tallies.orphans.add(f.Line)
+		}
+		return errEnough
+	})
+	if errors.Is(err, errEnough) {
+		return nil
+	}
+	return err
 }
 
 // JobBefore names the job that ran before another in the same directory; "" stands for the last. The error is [ErrNoJob] if
@@ -189,6 +213,8 @@ func pick(marks []mark, job string) int {
 		return len(marks) - 1
 	case "previous":
 		return len(marks) - 2
+	case earlierJob: // also if a note has kept its ID
+		return slices.IndexFunc(marks, func(m mark) bool { return m.id == earlierJob || m.deleted })
 	}
 	return slices.IndexFunc(marks, func(m mark) bool { return strings.EqualFold(m.id, job) })
 }

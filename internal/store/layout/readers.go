@@ -14,6 +14,7 @@ import (
 // Names in StateDir of what only readers need.
 const (
 	Jobs      = "jobs"      // where a job begins if its start record is filtered out or may come late
+	Starts    = "starts"    // the job of each collector, for when retention has deleted its start record
 	Times     = "times"     // the time index
 	Consumers = "consumers" // a directory: the cursors of durable consumers
 )
@@ -21,7 +22,7 @@ const (
 // maxNotes is the size at which a file of notes loses its older half.
 const maxNotes = 4 << 20
 
-// AppendNote adds a line of JSON to Jobs or Times. Several processes may call it at once. Notes are not synced, and one that is
+// AppendNote adds a line of JSON to Jobs, Starts or Times. Several processes may call it at once. Notes are not synced, and one that is
 // added while the file is halved may be lost, so readers check them against the log files and can do without.
 func AppendNote(dir, name string, note any) error {
 	line, err := json.Marshal(note)

@@ -1,0 +1,76 @@
+package reader
+
+import (
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// A job that runs for long outlives its start record: retention deletes it. So each collector also notes its start in
+// layout.Starts, which is read only for the records that precede the oldest start in the files. It is apart from layout.Jobs,
+// where the jobs that join a service would push out the service's note.
+
+// NoteStart keeps the ID and the start fields of a collector's job. Call it once the start record is written.
+func NoteStart(dir, run string, fields []slog.Attr) error {
+	return noteInStarts(dir, newJobNote(run, fields))
+}
+
+// NoteEnd is called before the collector writes its job's end. Once that record is deleted too, the job is forgotten.
+func NoteEnd(dir, run string) error {
+	n := newJobNote(run, nil)
+	n.Ended = true
+	return noteInStarts(dir, n)
+}
+
+func noteInStarts(dir string, n jobNote) (err error) {
+	outputs, _ := layout.ReadOutputs(dir)
+	for _, o := range outputs {
+		if hasJobs(o) && o.Filter == "" {
+			n.Log = o.Path
+			err = errors.Join(err, layout.AppendNote(dir, layout.Starts, n))
+		}
+	}
+	return err
+}
+
+// deletedStart returns the note of the collector that ran before the first one among found, if the files still have something
+// of its time. orphans is as for complete.
+func (f *markFinder) deletedStart(found []mark, orphans bool) (n jobNote, ok bool) {
+	var next time.Time // zero: no collector has started since
+	if i := slices.IndexFunc(found, func(m mark) bool { return m.kind != joined }); i >= 0 {
+		next = found[i].started
+	}
+	sharedWith := func(other jobNote) bool {
+		_, hasRecords := f.ends[other.ID]
+		return hasRecords && other.Started.Before(next) && other.Started.After(n.Started)
+	}
+	if !orphans && !next.IsZero() && !slices.ContainsFunc(f.notes, sharedWith) {
+		return n, false // the usual case, which reads no file
+	}
+	ended := false
+	for _, each := range layout.ReadNotes[jobNote](f.source.Dir, layout.Starts) {
+		switch {
+		case !each.isFor(f.source):
+		case each.Ended:
+			ended = ended || each.ID == n.ID
+		case next.IsZero() || each.Started.Before(next):
+			n, ended = each, false
+		}
+	}
+	job := wire.JobOfOwn(n.ID)
+	l := f.lives[job]
+	switch {
+	case n.ID == "", ended && l.end.Status == "":
+		return n, false
+	case job == n.ID: // it did not take over, so this was its start
+		l.about = n.about
+	}
+	l.noted = false // it has not ended, or its end record is in the files
+	f.lives[job] = l
+	n.Run = n.ID // an anchor that no other note has
+	return n, orphans || next.IsZero() || slices.ContainsFunc(f.notes, sharedWith)
+}

@@ -1,0 +1,101 @@
+package reader
+
+import (
+	"log/slog"
+	"os"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+var service = []slog.Attr{slog.String("command", "serve"), slog.Int("pid", 7)}
+
+// expire deletes all that was written so far, as retention does.
+func (l *jobLog) expire() {
+	l.rotate(1)
+	l.must(os.Remove(l.name(1)))
+}
+
+func (l *jobLog) plainWork() { l.appendTo(l.path, l.line(wire.NewRun(), "w1", "working", "")) }
+
+func wantNames(t *testing.T, jobs []Job, want string) {
+	t.Helper()
+	got := ""
+	for _, j := range jobs {
+		got += "(" + j.ID + " " + j.Command + ")"
+	}
+	if got != want {
+		t.Errorf("jobs %s, want %s", got, want)
+	}
+}
+
+func TestJobOutlivesItsStartRecord(t *testing.T) {
+	l := newJobLog(t)
+	lock := l.lock()
+	l.lead(jobA)
+	l.must(NoteStart(l.dir(), jobA, service))
+	l.expire()
+	l.plainWork()
+	wantNames(t, wantStatus(t, "running", l.dir()), "("+jobA+" serve)")
+	l.must(lock.Close())
+	wantStatus(t, "died", l.dir())
+
+	l.lead(jobB)
+	l.must(NoteStart(l.dir(), jobB, service))
+	l.plainWork()
+	l.end(jobB, `,"exit_status":0`)
+	wantNames(t, wantStatus(t, "died, ok", l.dir()), "("+jobA+" serve)("+jobB+" python3 etl.py)")
+	for _, name := range []string{jobA, "1", "previous", "earlier"} {
+		wantRead(t, open(t, l.dir()), Request{Job: name}, 2)
+	}
+
+	l.must(os.Remove(layout.State(l.dir(), layout.Starts))) // as an older version leaves it
+	wantNames(t, wantStatus(t, "unknown, ok", l.dir()), "(earlier )("+jobB+" python3 etl.py)")
+}
+
+func TestDeletedEndIsNoDeath(t *testing.T) {
+	l := newJobLog(t)
+	l.lock().Close()
+	l.lead(jobA)
+	l.must(NoteStart(l.dir(), jobA, service))
+	l.expire()
+	l.plainWork()
+	l.must(NoteEnd(l.dir(), jobA))
+	l.end(jobA, `,"exit_status":4`)
+	wantNames(t, wantStatus(t, "failed (4)", l.dir()), "("+jobA+" serve)")
+
+	l.expire()
+	l.plainWork() // a backlog, which may precede the start record
+	l.lead(jobB)
+	l.end(jobB, `,"exit_status":0`)
+	wantStatus(t, "unknown, ok", l.dir())
+}
+
+func TestSharedJobsOutliveTheirStartRecords(t *testing.T) {
+	l := newJobLog(t)
+	lock := l.lock()
+	l.lead(jobA)
+	l.must(NoteStart(l.dir(), jobA, service))
+	b := l.buffer(jobB, layout.OwnApp, wire.JobWorker)
+	l.must(NoteSharedJob(t.Context(), l.dir(), jobB, slog.String("command", "cron")))
+	l.begin(jobB)
+	l.expire()
+	l.work(jobB) // the leader is idle
+	const both = "(" + jobA + " serve)(" + jobB + " cron)"
+	wantNames(t, wantStatus(t, "running, running", l.dir()), both)
+
+	l.must(lock.Close())
+	lock = l.lock()
+	takeover := inJob(jobB)
+	l.log(takeover, layout.OwnWorker, wire.MsgCollectorStarted, "")
+	l.must(NoteStart(l.dir(), takeover, nil))
+	l.must(b.Remove())
+	wantNames(t, wantStatus(t, "died, running", l.dir()), both)
+
+	l.expire()
+	l.plainWork()
+	wantNames(t, wantStatus(t, "running", l.dir()), "("+jobB+" cron)")
+	l.must(lock.Close())
+	wantStatus(t, "died", l.dir())
+}
