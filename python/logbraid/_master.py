@@ -48,8 +48,8 @@ def new_job(directory: str = "", urls: tuple[str, ...] = ()) -> Job:
     if os.path.basename(script) == "__main__.py":
         script = os.path.dirname(script)
     app = os.path.splitext(os.path.basename(script))[0]
-    cwd = _working_directory() if urls or not directory else ""
-    return Job(directory and os.path.abspath(directory), urls, cwd or "/", app if app[:1].isalnum() else "python")
+    cwd = _working_directory()
+    return Job(directory and os.path.abspath(directory), urls, cwd, app if app[:1].isalnum() else "python")
 
 
 def _working_directory() -> str:
@@ -105,7 +105,8 @@ class Master:
         command += [f"--script={job.app}"]
         command += [f"--handler={url}" for url in job.urls]
         shows = any(url.lower().startswith("console:") for url in job.urls)
-        how: dict[str, Any] = dict(stdin=self._requests.fd, stdout=subprocess.DEVNULL, stderr=replies, cwd=job.cwd,
+        cwd = job.cwd if os.access(job.cwd, os.X_OK) else "/"  # it may be deleted, or closed to the account since
+        how: dict[str, Any] = dict(stdin=self._requests.fd, stdout=subprocess.DEVNULL, stderr=replies, cwd=cwd,
                                    env={**os.environ, "_LOGBRAID_SCRIPT": _script()})
         if sys.platform == "win32":
             return _windows.spawn(command, shows, **how)
