@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
@@ -31,13 +30,10 @@ func (p *Publisher) buffer() (_ *ring.Ring, err error) {
 		return ring.New(size, p.id)
 	}
 	// The files are used by name for as long as the program runs, and it may change its directory.
-	if p.cfg.BufferDir, err = filepath.Abs(p.cfg.BufferDir); err == nil {
-		err = filesystem.MkdirAll(p.cfg.BufferDir, 0o700)
-	}
-	if err != nil {
+	if p.cfg.BufferDir, err = filepath.Abs(p.cfg.BufferDir); err != nil {
 		return nil, fmt.Errorf("create buffer directory: %w", err)
 	}
-	return ring.Create(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), size, owner)
+	return ring.CreateOrSpill(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), size, owner)
 }
 
 // watchBuffer checks the buffer file periodically until the sender has stopped.
@@ -46,6 +42,8 @@ func (p *Publisher) watchBuffer() {
 		<-p.done
 		return
 	}
+	p.warnOfSpill()
+	defer p.warnOfSpill()
 	tick := time.NewTicker(ring.CheckEvery)
 	defer tick.Stop()
 	for predecessor := p.cfg.predecessor; ; {
@@ -61,8 +59,13 @@ func (p *Publisher) watchBuffer() {
 }
 
 func (p *Publisher) checkBuffer() {
-	was, durable := p.ring.Path(), p.ring.Durable()
-	switch restored, err := p.ring.Check(); {
+	was, durable, spilled := p.ring.Path(), p.ring.Durable(), p.warnOfSpill()
+	restored, err := p.ring.Check()
+	if spilled && p.ring.Fault() == nil {
+		p.cfg.Diagnostics.Info("the buffer is on disk again", "file", p.ring.Path())
+		p.over.progressed() // an unlimited one has room again
+	}
+	switch {
 	case restored:
 		p.cfg.Diagnostics.Warn("the buffer file was removed and has been rewritten; if machines share its directory, set LOGBRAID_BUFFER_DIR to a local disk", "file", p.ring.Path())
 		if p.crash {
@@ -72,4 +75,21 @@ func (p *Publisher) checkBuffer() {
 	case err != nil && durable:
 		p.cfg.Diagnostics.Error("the buffer file was removed: unacknowledged records are lost if the process is killed", "file", p.ring.Path(), "error", err)
 	}
+}
+
+// spillQuiet is how long the buffer must have been on disk before the next spill is logged. On a disk that is almost
+// full, it may move back and forth every second.
+const spillQuiet = time.Minute
+
+// warnOfSpill reports whether the buffer keeps records in memory because its file cannot be written, and logs that.
+func (p *Publisher) warnOfSpill() bool {
+	err := p.ring.Fault()
+	if err == nil {
+		return false
+	}
+	if time.Since(p.spilledAt) >= spillQuiet {
+		p.cfg.Diagnostics.Error("the buffer file cannot be written: records are kept in memory until it can, and lost if the process is killed", "file", p.ring.Path(), "error", err)
+	}
+	p.spilledAt = time.Now()
+	return true
 }

@@ -125,7 +125,7 @@ func (o *overflow) takeLocked(level record.Level, body []byte, reason ring.Reaso
 	return true, err
 }
 
-// progressed is called by the sender when records were released.
+// progressed is called when there is more room: records were released, or have moved to disk.
 func (o *overflow) progressed() {
 	o.mu.Lock()
 	defer o.mu.Unlock()

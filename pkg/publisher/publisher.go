@@ -57,6 +57,8 @@ type Publisher struct {
 	flushes flushes
 	crash   bool // the runtime's crash output goes to a file next to the buffer file
 
+	spilledAt time.Time // when the buffer was last seen in memory; owned by finish
+
 	closed     atomic.Bool
 	refused    atomic.Uint64
 	up         atomic.Bool

@@ -43,12 +43,8 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 	heartbeat := time.NewTicker(wire.HeartbeatEvery)
 	defer heartbeat.Stop()
 	var gathered time.Time // when the fleet's interval is over
-	for faulty := false; ; {
+	for {
 		p.over.report()
-		if err := p.ring.Fault(); err != nil && !faulty {
-			faulty = true
-			p.cfg.Diagnostics.Error("the buffer file cannot be written: records are kept in memory, and lost if the process is killed", "file", p.ring.Path(), "error", err)
-		}
 		if !p.held() {
 			if !p.closed.Load() {
 				p.sender.KeepConnected()

@@ -53,8 +53,7 @@ func (s *segment) create(start []byte) (err error) {
 	if _, err := f.WriteAt(s.data[:s.lineRoom.have], int64(l.data())); err != nil {
 		return err
 	}
-	index := room{file: f, base: pageSize, have: s.indexRoom.have, size: l.data() - pageSize}
-	lines := room{file: f, base: l.data(), have: s.lineRoom.have, size: l.capacity}
+	index, lines := s.roomsIn(f)
 	if err := cmp.Or(index.reach(1), lines.reach(1)); err != nil {
 		return err
 	}
@@ -63,7 +62,7 @@ func (s *segment) create(start []byte) (err error) {
 		return err
 	}
 	s.use(mem)
-	s.file, s.indexRoom, s.lineRoom = f, index, lines
+	s.file, s.mapped, s.indexRoom, s.lineRoom = f, mem, index, lines
 	s.frees, s.opened = append(s.frees, unmap), append(s.opened, f)
 	return nil
 }

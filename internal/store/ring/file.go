@@ -30,22 +30,53 @@ func FileName(id record.Identity) string {
 // of each segment. The file uses only the disk space that its records need, and stays locked while the process is
 // alive. Another process sees either a valid ring, or an empty file if the owner died before writing the header.
 func Create(path string, size int, owner Owner) (*Ring, error) {
-	info, err := newInfo(size, owner)
-	if err != nil {
-		return nil, fmt.Errorf("create buffer file: %w", err)
-	}
-	info.Machine, info.mount = filesystem.ThisMachine(), mountOf(filepath.Dir(path))
-	info.session = filesystem.Session(filepath.Dir(path))
-	r := newRing(info, path)
-	header, err := info.header()
+	r, header, err := prepare(path, size, owner)
 	if err == nil {
 		err = r.create(header)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("create buffer file: %w", err)
 	}
-	r.sums, r.numbers = true, numbersIn(r.mem)
+	r.numbers = numbersIn(r.mem)
 	return r, nil
+}
+
+// CreateOrSpill is Create for an owner that calls Check, and also creates the directory. If there is no room for either,
+// the ring begins in memory, and Fault returns the reason.
+func CreateOrSpill(path string, size int, owner Owner) (r *Ring, fault error) {
+	if err := filesystem.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		fault = fmt.Errorf("create buffer directory: %w", explain(err, path))
+	} else {
+		r, fault = Create(path, size, owner)
+	}
+	if !errors.Is(fault, ErrNoSpace) {
+		return r, fault
+	}
+	r, header, err := prepare(path, size, owner)
+	if err == nil {
+		err = r.spill()
+	}
+	if err != nil {
+		return nil, errors.Join(fault, err)
+	}
+	copy(r.mem, header)
+	r.numbers, r.fault = numbersIn(r.mem), fault
+	r.detachLocked()
+	return r, nil
+}
+
+// prepare returns a ring for path that has neither file nor memory yet, and its first page.
+func prepare(path string, size int, owner Owner) (r *Ring, header []byte, err error) {
+	info, err := newInfo(size, owner)
+	if err != nil {
+		return nil, nil, err
+	}
+	info.Machine, info.mount = filesystem.ThisMachine(), mountOf(filepath.Dir(path))
+	info.session = filesystem.Session(filepath.Dir(path))
+	r = newRing(info, path)
+	r.sums, r.grows = true, owner.Unlimited
+	header, err = info.header()
+	return r, header, err
 }
 
 // Close frees the ring's memory. A file is unlocked and left in place as a leftover. The sender must have stopped, and
@@ -53,7 +84,14 @@ func Create(path string, size int, owner Owner) (*Ring, error) {
 func (r *Ring) Close() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if err := errors.Join(r.freeLocked(), r.newest().close(), r.segment.close(), r.base.close()); err != nil {
+	errs := []error{r.freeLocked(), r.base.close()}
+	for s := range r.segmentsLocked {
+		errs = append(errs, s.close())
+	}
+	if r.marker != nil {
+		errs, r.marker = append(errs, r.marker.Close()), nil
+	}
+	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("close buffer: %w", err)
 	}
 	return nil
@@ -66,7 +104,11 @@ func (r *Ring) freeLocked() error {
 		*numbers = *r.numbers
 	}
 	r.numbers, r.sealed = numbers, true
-	return errors.Join(r.newest().free(), r.segment.free(), r.base.free())
+	errs := []error{r.base.free()}
+	for s := range r.segmentsLocked {
+		errs = append(errs, s.free())
+	}
+	return errors.Join(errs...)
 }
 
 // Remove deletes the file, if there is one, and closes the ring.
@@ -79,7 +121,7 @@ func (r *Ring) Remove() error {
 	for _, s := range r.later {
 		names = append(names, s.name)
 	}
-	unmapped := r.freeLocked() // Windows cannot remove a mapped file
+	unmapped := errors.Join(r.freeLocked(), r.unmarkLocked()) // Windows cannot remove a mapped file
 	r.mu.Unlock()
 	// The file is still locked, so no drainer takes it for a leftover. Remove the header first: without its segments it
 	// would look damaged.

@@ -36,6 +36,7 @@ import (
 //	2044  4  CRC-32C of the preceding bytes
 //	2048     numbers, 8 bytes each: a 48-bit value and a 16-bit checksum
 //	         0 head, 8 tail, 9 state, 10 reported drops, 11 reported up to,
+//	         12 spilled: 1 if records may be in memory only (spill.go); readers need not know it,
 //	         16.. dropped by level and reason
 //
 // The slot of the record with ordinal o is at index (o - first) % slots. Ordinals count admitted records from 0. first
@@ -68,6 +69,7 @@ const (
 	numState        = 9
 	numReported     = 10
 	numReportedUpTo = 11
+	numSpilled      = 12
 	numDrops        = 16
 	numAll          = numDrops + levels*reasons
 

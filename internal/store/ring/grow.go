@@ -3,7 +3,6 @@ package ring
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -22,7 +21,8 @@ import (
 //	w3-RUN.ring.33012    the records from ordinal 33012 on
 //	w3-RUN.ring.66020    ...
 //
-// Only the oldest segment, which the sender reads, and the newest, which is appended to, are in memory.
+// Only the oldest segment, which the sender reads, and the newest, which is appended to, are in memory, and those
+// that have spilled (spill.go).
 
 func segmentName(path string, first uint64) string { return path + "." + strconv.FormatUint(first, 10) }
 
@@ -42,16 +42,43 @@ func (r *Ring) frontEnd() uint64 {
 	return r.get(numTail)
 }
 
-func (r *Ring) grows() bool { return r.info.Unlimited && r.base.file != nil && r.fault == nil }
+// A span is a range of ordinals, without its end.
+type span struct{ from, end uint64 }
 
-// growLocked adds a segment whose first record has this ordinal.
+// frontLocked returns the records that the oldest segment holds.
+func (r *Ring) frontLocked() span { return span{min(r.get(numHead), r.frontEnd()), r.frontEnd()} }
+
+// segmentsLocked yields the segments, oldest first, each with the records that it holds.
+func (r *Ring) segmentsLocked(yield func(*segment, span) bool) {
+	if !yield(r.segment, r.frontLocked()) {
+		return
+	}
+	for i, s := range r.later {
+		end := r.get(numTail)
+		if i+1 < len(r.later) {
+			end = r.later[i+1].first
+		}
+		if !yield(s, span{s.first, end}) {
+			return
+		}
+	}
+}
+
+// growLocked adds a segment whose first record has this ordinal: in a file, or else spilled.
 func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
 	s := &segment{layout: r.info.layout, first: ordinal, name: segmentName(r.Path(), ordinal)}
-	if err := s.create(r.base.mem[:staticSize]); err != nil {
-		r.exhausted = true
-		return nil, ErrFull
+	header, fault := r.base.mem[:staticSize], r.fault
+	if !r.detached { // a drainer ignores files beyond the header's tail
+		fault = s.create(header)
 	}
-	if len(r.later) > 0 {
+	if fault != nil {
+		if s.spill() != nil {
+			return nil, ErrFull
+		}
+		copy(s.mem, header)
+		r.fault = fault
+	}
+	if len(r.later) > 0 && !r.newest().spilled {
 		_ = r.newest().close() // Advance reads it again, and checks each record
 	}
 	r.later = append(r.later, s)
@@ -63,6 +90,9 @@ func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
 func (r *Ring) Advance() error {
 	r.naming.Lock()
 	defer r.naming.Unlock()
+	r.mu.Lock()
+	_, _ = r.segment.dropSpare(), r.base.dropSpare()
+	r.mu.Unlock()
 	for r.info.Unlimited {
 		r.mu.Lock()
 		if len(r.later) == 0 || r.get(numHead) < r.later[0].first || r.base.mem == nil {
@@ -110,6 +140,10 @@ func (r *Ring) retire(s *segment) {
 	if s == r.base {
 		r.mu.Lock()
 		defer r.mu.Unlock()
+		if s.spilled && s.file != nil {
+			s.use(s.mapped)
+			s.spilled = false
+		}
 		if s.file != nil && saved {
 			s.indexRoom.have, s.lineRoom.have = 0, 0
 			_ = s.file.Truncate(pageSize) // fails on Windows, since it is mapped: one extra segment stays on disk
@@ -117,11 +151,17 @@ func (r *Ring) retire(s *segment) {
 		return
 	}
 	_ = s.close()
-	if len(s.bad) > 0 {
+	if len(s.bad) > 0 && !r.Spilled() {
 		_, _ = SetAside(s.name)
-	} else if !saved || os.Remove(s.name) != nil {
+	} else if !saved || !removed(s.name) {
 		r.stale = append(r.stale, s.name)
 	}
+}
+
+// removed deletes a file, and reports whether it is gone.
+func removed(name string) bool {
+	err := os.Remove(name)
+	return err == nil || errors.Is(err, fs.ErrNotExist)
 }
 
 // saveProgress reports whether the file's header reflects the released records. A drainer writes the header here, so
@@ -129,10 +169,11 @@ func (r *Ring) retire(s *segment) {
 // appended any record.
 func (r *Ring) saveProgress() bool {
 	if r.leftover == nil {
-		return r.Fault() == nil
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		return !r.detached
 	}
-	numbers, _ := binary.Append(nil, binary.NativeEndian, r.numbers[:])
-	_, err := r.leftover.WriteAt(numbers, staticSize)
+	err := r.writeNumbers(r.leftover)
 	_ = os.Chtimes(r.Path(), r.modified, r.modified) // preserves the time of the owner's death
 	return err == nil
 }

@@ -34,7 +34,7 @@ func Glance(path string) (Info, Stats, error) {
 	defer func() { _ = f.Close() }()
 	info, numbers, err := readHeader(f)
 	if err != nil {
-		return info, Stats{}, fmt.Errorf("read buffer file %s: %w", path, err)
+		return info, Stats{}, fmt.Errorf("read buffer file %s: %w", path, explainMarker(err, path))
 	}
 	return info, statsOf(info, numbers), nil
 }
@@ -102,7 +102,7 @@ func openLeftover(f *os.File, path string) (*Ring, int, error) {
 	}
 	info, numbers, err := readHeader(f)
 	if err != nil {
-		return nil, 0, fmt.Errorf("read buffer file %s: %w", path, err)
+		return nil, 0, fmt.Errorf("read buffer file %s: %w", path, explainMarker(err, path))
 	}
 	if !statsOf(info, numbers).Sealed && info.leased(path, st.ModTime()) {
 		return nil, 0, fmt.Errorf("%w (%s)", ErrLeased, info.Machine.Host)

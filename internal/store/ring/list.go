@@ -37,7 +37,7 @@ func List(dir, prefix string) ([]Listed, error) {
 			if !strings.Contains(name, Suffix+damagedSuffix) {
 				continue
 			}
-			f.Err = fmt.Errorf("the damaged buffer file %s was %w", f.Path, ErrSetAside)
+			f.Err = explainMarker(fmt.Errorf("the damaged buffer file %s was %w", f.Path, ErrSetAside), f.Path)
 		case !e.Type().IsRegular():
 			f.Err = fmt.Errorf("buffer file %s: %w", f.Path, ErrNotRegular)
 		default:

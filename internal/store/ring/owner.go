@@ -45,9 +45,11 @@ func (i Info) leased(path string, modified time.Time) bool {
 	return !i.Machine.Same(filesystem.ThisMachine()) || i.mount != deviceOf(filepath.Dir(path))
 }
 
-// Check renews the owner's lease, and verifies that the ring's file still exists. If it was removed, Check rewrites it
-// under a new Path and reports true. An error means that the file is gone and cannot be rewritten.
+// Check writes spilled records to disk if there is room, renews the owner's lease, and verifies that the ring's file
+// still exists. If it was removed, Check rewrites it under a new Path and reports true. An error means that the file is
+// gone and cannot be rewritten.
 func (r *Ring) Check() (restored bool, err error) {
+	r.writeBack()
 	r.mu.Lock()
 	f, faulty := r.base.file, r.fault != nil
 	r.mu.Unlock()
@@ -75,6 +77,9 @@ func (r *Ring) restore() (err error) {
 	defer r.naming.Unlock()
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.fault != nil { // it has spilled since Check looked
+		return r.fault
+	}
 	was := r.Path()
 	name := fmt.Sprintf("%s-%x%s", strings.TrimSuffix(FileName(r.info.Identity), Suffix), time.Now().UnixNano(), Suffix)
 	path := filepath.Join(filepath.Dir(was), name)

@@ -42,29 +42,33 @@ type Ring struct {
 	tail []byte // the identity that precedes the seq in every line; constant
 	sums bool   // records have checksums; false in memory, which no drainer reads
 
+	grows    bool // it is unlimited, and not a drainer's copy
+	maxSpill int  // see the constant
+
 	path     atomic.Pointer[string]
 	naming   sync.Mutex // held while files are renamed, or opened by name; acquire before mu
 	leftover *os.File   // the file, if the ring is a drainer's copy of it
 	modified time.Time
-	stale    []string     // files of released segments that still exist; owned by the sender
+	stale    []string     // files of released segments that still exist; guarded by naming
 	gone     atomic.Bool  // the file was removed
 	about    atomic.Int64 // see UsedAbout
 
-	mu        sync.Mutex
-	*segment             // the oldest, which the sender reads
-	later     []*segment // of an unlimited ring
-	base      *segment   // the first segment; its first page is the header
-	numbers   *[numAll]uint64
-	dropped   uint64 // seqs without a record: all drops except the Rejected ones
-	damaged   int    // corrupt or missing records in the files
-	sealed    bool
-	exhausted bool  // an unlimited ring could not grow, and has released nothing since
-	fault     error // why the ring has fallen back to memory
+	mu       sync.Mutex
+	*segment            // the oldest, which the sender reads
+	later    []*segment // of an unlimited ring
+	base     *segment   // the first segment; its first page is the header
+	numbers  *[numAll]uint64
+	dropped  uint64 // seqs without a record: all drops except the Rejected ones
+	damaged  int    // corrupt or missing records in the files
+	sealed   bool
+	fault    error    // why the ring has spilled; nil once everything is on disk again
+	detached bool     // numbers is not in the file
+	marker   *os.File // while it is detached
 }
 
 func newRing(info Info, path string) *Ring {
 	s := &segment{layout: info.layout, name: path}
-	r := &Ring{info: info, tail: wire.AppendTail(nil, info.Identity), segment: s, base: s}
+	r := &Ring{info: info, tail: wire.AppendTail(nil, info.Identity), segment: s, base: s, maxSpill: maxSpill}
 	r.path.Store(&path)
 	return r
 }
@@ -104,7 +108,8 @@ func (r *Ring) Info() Info { return r.info }
 func (r *Ring) Path() string { return *r.path.Load() }
 
 // Append assigns the next seq to a record, and copies in its body, identity and seq. If more than share percent of the
-// ring would then be in use, it returns ErrFull and consumes no seq. An unlimited ring is full only when its disk is.
+// ring would then be in use, it returns ErrFull and consumes no seq. An unlimited ring is full only when its disk is,
+// and share then applies to maxSpill.
 func (r *Ring) Append(body []byte, share int) (seq uint64, err error) {
 	sum := r.sumBody(body)
 	r.mu.Lock()
@@ -122,13 +127,16 @@ func (r *Ring) appendLocked(body []byte, sum uint32, share int) (seq uint64, err
 	ordinal := r.get(numTail)
 	seq = ordinal + r.dropped + 1
 	n := uint64(len(body) + len(r.tail) + wire.LenEnd(seq))
-	to, grows := r.newest(), r.grows()
-	if grows {
-		share = 100
+	to, ofSegment := r.newest(), share
+	if r.grows {
+		ofSegment = 100
 	}
-	off, err := to.place(max(r.get(numHead), to.first), ordinal, n, uint64(share))
-	if err == ErrFull && grows {
+	off, err := to.place(max(r.get(numHead), to.first), ordinal, n, uint64(ofSegment))
+	if err == ErrFull && r.grows {
 		to, err = r.growLocked(ordinal)
+	}
+	if err == nil && to.spilled {
+		err = r.admitSpilledLocked(int(n), share)
 	}
 	if err != nil {
 		return 0, err
@@ -136,11 +144,7 @@ func (r *Ring) appendLocked(body []byte, sum uint32, share int) (seq uint64, err
 	at := to.entryAt(ordinal)
 	if off+n > to.lineRoom.have || at+slotSize > to.indexRoom.have {
 		if err := to.reach(at+slotSize, off+n); err != nil {
-			if !grows || r.get(numHead) == ordinal {
-				panic(fullDisk{err})
-			}
-			r.exhausted = true // acknowledgements will free some
-			return 0, ErrFull
+			panic(fullDisk{err})
 		}
 	}
 	line := to.data[off : off+n : off+n]
@@ -153,8 +157,8 @@ func (r *Ring) appendLocked(body []byte, sum uint32, share int) (seq uint64, err
 	if r.sums {
 		binary.LittleEndian.PutUint32(index[sumAt:], sumSlot(sum, index))
 	}
-	to.end = off + n
 	r.set(numTail, ordinal+1) // commits the record, for a drainer too
+	to.end = off + n          // only now: that store may fault
 	if off/pageSize != (off+n)/pageSize {
 		r.about.Store(int64(r.usedLocked()))
 	}

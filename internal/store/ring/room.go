@@ -1,10 +1,6 @@
 package ring
 
-import (
-	"errors"
-	"os"
-	"runtime/debug"
-)
+import "os"
 
 // A room is a region of the file that grows on demand. It is extended by writing zeros, which reserves the disk space
 // and brings in several pages at once, at a third of the cost of page faults. The zero value has no limit.
@@ -42,67 +38,9 @@ func (s *segment) reach(index, lines uint64) error {
 	return s.lineRoom.reach(lines)
 }
 
-// fullDisk is a panic value that Ring.write recovers.
-type fullDisk struct{ error }
-
-// write runs f, which writes to the ring's memory under mu. If the file cannot be written, the ring falls back to
-// memory and f runs again, so f must have no visible effect before its last store. An error means that the fallback
-// failed too, and nothing has changed.
-//
-// Allocated space is no guarantee: on a copy-on-write file system such as btrfs or ZFS, every change of a page may need
-// new space. A full disk then causes a memory fault, which kills the program unless it has asked for a panic.
-func (r *Ring) write(f func()) error {
-	if r.base.file == nil || r.fault != nil {
-		f()
-		return nil
-	}
-	fault := attempt(f)
-	if fault == nil {
-		return nil
-	}
-	if err := r.moveToMemory(); err != nil {
-		return err
-	}
-	r.fault = fault
-	f()
-	return nil
-}
-
-func attempt(f func()) (err error) {
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
-	defer func() {
-		switch v := recover().(type) {
-		case nil:
-		case fullDisk:
-			err = v.error
-		case interface{ Addr() uintptr }: // of the page that cannot be written
-			err = errors.New("cannot write a mapped page: the disk may be full")
-		default:
-			panic(v)
-		}
-	}()
-	f()
-	return nil
-}
-
-// moveToMemory copies the file's contents into memory. The file is left unchanged, to be drained if the process dies.
-// The mapping stays too, since the sender may be reading from it.
-func (r *Ring) moveToMemory() error {
-	if s := r.newest(); s != r.base {
-		if err := s.read(s.file); err != nil {
-			return err
-		}
-	}
-	if err := r.base.read(r.base.file); err != nil {
-		return err
-	}
-	r.numbers = numbersIn(r.base.mem)
-	return nil
-}
-
-// Fault returns why the ring stopped writing its file, or nil. Records appended since then are only in memory.
-func (r *Ring) Fault() error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.fault
+// roomsIn returns the segment's regions in f, allocated as far as they are now.
+func (s *segment) roomsIn(f *os.File) (index, lines room) {
+	l := s.layout
+	return room{file: f, base: pageSize, have: s.indexRoom.have, size: l.data() - pageSize},
+		room{file: f, base: l.data(), have: s.lineRoom.have, size: l.capacity}
 }

@@ -22,23 +22,35 @@ type segment struct {
 	indexRoom, lineRoom room            // allocated regions of the file
 	frees               []func() error  // release its current and earlier memory
 	opened              []*os.File
+
+	spilled   bool   // mem is spare, and the file lacks the newest records or does not exist (spill.go)
+	mapped    []byte // the file
+	spare     []byte // outlives the spill until the sender has finished reading from it
+	freeSpare func() error
 }
 
 const maxInt = int(^uint(0) >> 1)
 
 // allocate gets the memory from the operating system rather than the Go heap, where running out would crash the program
 // instead of returning an error.
-func (s *segment) allocate() ([]byte, error) {
-	size := s.layout.size()
+func (l layout) allocate() (mem []byte, free func() error, err error) {
+	size := l.size()
 	if size > uint64(maxInt) {
-		return nil, fmt.Errorf("%w: %d bytes", ErrNoMemory, size)
+		return nil, nil, fmt.Errorf("%w: %d bytes", ErrNoMemory, size)
 	}
-	mem, free, err := allocate(int(size))
-	if err != nil {
-		return nil, fmt.Errorf("%w: %d bytes: %w", ErrNoMemory, size, err)
+	if mem, free, err = allocate(int(size)); err != nil {
+		return nil, nil, fmt.Errorf("%w: %d bytes: %w", ErrNoMemory, size, err)
 	}
-	s.frees = append(s.frees, free)
-	return mem, nil
+	return mem, free, nil
+}
+
+// allocate gets memory that lasts until the segment is freed.
+func (s *segment) allocate() ([]byte, error) {
+	mem, free, err := s.layout.allocate()
+	if err == nil {
+		s.frees = append(s.frees, free)
+	}
+	return mem, err
 }
 
 // use makes mem the segment's memory. The previous memory stays valid until close: the sender may be reading it.
@@ -52,21 +64,28 @@ func (s *segment) read(f io.ReaderAt) error {
 	if err != nil {
 		return err
 	}
-	if _, err := f.ReadAt(mem, 0); err != nil && err != io.EOF { // the file ends after its last line
+	if err := readInto(mem, f); err != nil {
 		return err
 	}
 	s.use(mem)
-	s.indexRoom, s.lineRoom = room{}, room{}
+	return nil
+}
+
+func readInto(mem []byte, f io.ReaderAt) error {
+	if _, err := f.ReadAt(mem, 0); err != io.EOF { // the file ends after its last line
+		return err
+	}
 	return nil
 }
 
 // free releases the memory.
 func (s *segment) free() error {
-	var errs []error
+	s.spilled = false
+	errs := []error{s.dropSpare()}
 	for _, free := range s.frees {
 		errs = append(errs, free())
 	}
-	s.mem, s.index, s.data, s.file, s.frees = nil, nil, nil, nil, nil
+	s.mem, s.index, s.data, s.mapped, s.file, s.frees = nil, nil, nil, nil, nil, nil
 	return errors.Join(errs...)
 }
 

@@ -64,7 +64,6 @@ func (r *Ring) Release(last uint64) (n int) {
 		}
 	}
 	if n > 0 {
-		r.exhausted = false
 		_ = r.write(func() { r.set(numHead, oldest) })
 		r.about.Store(int64(r.usedLocked()))
 	}
@@ -115,17 +114,15 @@ func (r *Ring) copyNext(after uint64, dst []byte) (seq uint64, line []byte) {
 	if r.data == nil {
 		return 0, nil
 	}
-	in, end := r.segment, r.frontEnd()
-	for range 2 {
-		o := in.skipBad(in.firstBeyond(min(max(r.get(numHead), in.first), end), end, func(s slot) bool { return s.seq > after }), end)
-		for ; o < end; o = in.skipBad(o+1, end) {
+	for in, held := range r.segmentsLocked {
+		if in.data == nil {
+			continue
+		}
+		o := in.firstBeyond(held.from, held.end, func(s slot) bool { return s.seq > after })
+		for o = in.skipBad(o, held.end); o < held.end; o = in.skipBad(o+1, held.end) {
 			if s := in.slotOf(o); s.seq > after {
 				return s.seq, append(dst, in.data[s.off:s.off+s.len]...)
 			}
-		}
-		in, end = r.newest(), r.get(numTail)
-		if in.data == nil {
-			break
 		}
 	}
 	return 0, nil

@@ -103,22 +103,10 @@ func TestFileGrows(t *testing.T) {
 	}
 }
 
-func TestUnlimitedIsFullWhenTheDiskIs(t *testing.T) {
-	for _, kib := range []int{100, 104, 112} { // within a segment, and between two
-		r := unlimitedIn(t, small(t, kib))
-		b := body(record.Info, 500, "m")
-		for range 3 {
-			var held []byte
-			seq, err := r.Append(b, 70)
-			for ; err == nil; seq, err = r.Append(b, 70) {
-				held = append(held, line(b, seq)...)
-			}
-			if !errors.Is(err, ErrFull) || len(held) < kib<<9 || r.Fill() != 100 || !r.Durable() {
-				t.Fatalf("%d KiB: %v after %d bytes, %d %% full", kib, err, len(held), r.Fill())
-			}
-			if !bytes.Equal(take(t, r, 1000), held) || r.Fill() != 0 {
-				t.Fatalf("%d KiB: other lines come out than went in", kib)
-			}
+func TestQuotaAndFileSizeLimitAreNoSpace(t *testing.T) {
+	for _, errno := range []error{unix.ENOSPC, unix.EDQUOT, unix.EFBIG} {
+		if err := explain(&os.PathError{Op: "write", Err: errno}, "w.ring"); !errors.Is(err, ErrNoSpace) {
+			t.Error(err)
 		}
 	}
 }

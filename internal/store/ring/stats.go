@@ -82,10 +82,10 @@ func (r *Ring) fillLocked() int {
 	if r.data == nil { // closed
 		return 0
 	}
-	if r.exhausted {
-		return 100
+	if r.grows && r.newest().spilled {
+		return min(100, r.spilledLocked()/(r.maxSpill/100))
 	}
-	if r.grows() {
+	if r.grows {
 		return 0
 	}
 	held := r.get(numTail) - r.get(numHead)
@@ -102,14 +102,19 @@ func (r *Ring) usedLocked() int {
 	if n := uint64(len(r.later)); n > 0 {
 		later = (n-1)*r.layout.capacity + r.newest().end
 	}
+	return int(later) + r.frontUsedLocked()
+}
+
+// frontUsedLocked is the oldest segment's part of that.
+func (r *Ring) frontUsedLocked() int {
 	if r.get(numHead) >= r.frontEnd() {
-		return int(later)
+		return 0
 	}
 	begin := uint64(r.slotOf(r.get(numHead)).off)
 	if begin < r.end {
-		return int(later + r.end - begin)
+		return int(r.end - begin)
 	}
-	return int(later + uint64(len(r.data)) - begin + r.end)
+	return int(uint64(len(r.data)) - begin + r.end)
 }
 
 // Rejected returns how many records were admitted and then discarded.

@@ -68,7 +68,8 @@ type Run struct {
 	Crash    string    `json:"crash,omitempty"`  // message of the crash record, if there was a crash output
 	Damage   string    `json:"damage,omitempty"` // what was wrong with the file; it was then set aside under SetAside
 	SetAside string    `json:"set_aside,omitempty"`
-	// PowerLoss is set if the file was open when its machine or disk went down. The run may then have gone beyond Last.
+	// PowerLoss is set if the file was open when its machine or disk went down, or the disk refused even its header. The
+	// run may then have gone beyond Last.
 	PowerLoss bool `json:"power_loss,omitempty"`
 
 	Fields string    `json:"-"` // constant fields of the process
@@ -232,6 +233,10 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 	}
 	if damaged := r.Damaged(); damaged == 0 {
 		err = r.Remove()
+	} else if r.Spilled() {
+		d.cfg.Diagnostics.Error("records are lost: a dead worker kept them in memory while the disk was full", "records", damaged,
+			"app", run.App, "worker", run.Worker, "run", run.Run)
+		err = r.Remove()
 	} else {
 		run.Damage = fmt.Sprintf("%d records damaged", damaged)
 		run.SetAside, err = ring.SetAside(path)
@@ -294,7 +299,7 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 			err = d.all(ctx, s)
 		}
 	}
-	run.PowerLoss = !before.Sealed && info.MayLackEnd(r.Path())
+	run.PowerLoss = !before.Sealed && (info.MayLackEnd(r.Path()) || r.Outdated())
 	if err == nil && run.PowerLoss {
 		err = s.reportPowerLoss(ctx)
 	}

@@ -22,6 +22,9 @@ func (s *Sender) reportPowerLoss(ctx context.Context) error {
 	line.Start(s.ring.Modified(), record.Error, wire.OwnLogger, wire.MsgPowerLoss)
 	line.Any("of_run", info.Identity.Run)
 	line.Any("host", info.Machine.Host)
+	if s.ring.Outdated() {
+		line.Any("logbraid_reason", "the disk was full")
+	}
 	fields, _ := encode.ParseFields(info.Fields) // validated by the worker
 	line.Attrs(fields)
 	return s.link.sendRun(ctx, id, line, func(own *Sender) { own.subject, own.OnNoAck = s.subject, s.OnNoAck })

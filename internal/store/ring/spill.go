@@ -1,0 +1,132 @@
+package ring
+
+import (
+	"errors"
+	"runtime/debug"
+)
+
+// While the disk is full, a ring spills to memory. The segment that cannot be written continues in a copy, and an
+// unlimited ring adds segments that have no file. Check writes them to disk when there is room again (writeback.go).
+//
+// The header stays in the file, where it has its space already, and goes on counting the records. So after a kill, a
+// drainer of any version finds the spilled ones missing, and the collector reports them as lost. If the header cannot
+// be written either, a marker takes its place (marker.go).
+
+// maxSpill is how many bytes an unlimited ring holds in spilled segments: as many as a limited one of the default size.
+const maxSpill = 16 << 20
+
+// fullDisk is a panic value that Ring.write recovers.
+type fullDisk struct{ error }
+
+// write runs f, which writes to the ring's memory under mu. If a file cannot be written, the ring spills and f runs
+// again, so f must have no visible effect before its last store. An error means that spilling failed too, and nothing
+// has changed.
+//
+// Allocated space is no guarantee: on a copy-on-write file system such as btrfs or ZFS, every change of a page may need
+// new space. A full disk then causes a memory fault, which kills the program unless it has asked for a panic.
+func (r *Ring) write(f func()) error {
+	if r.base.file == nil {
+		f()
+		return nil
+	}
+	for {
+		fault := attempt(f)
+		if fault == nil {
+			return nil
+		}
+		if s := r.newest(); !s.spilled {
+			if err := s.spill(); err != nil {
+				return err
+			}
+		} else if !r.detached {
+			r.detachLocked()
+		} else {
+			return fault
+		}
+		r.fault = fault
+	}
+}
+
+func attempt(f func()) (err error) {
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		switch v := recover().(type) {
+		case nil:
+		case fullDisk:
+			err = v.error
+		case interface{ Addr() uintptr }: // of the page that cannot be written
+			err = errors.New("cannot write a mapped page: the disk may be full")
+		default:
+			panic(v)
+		}
+	}()
+	f()
+	return nil
+}
+
+// spill continues the segment in memory, with a copy of its file if it has one. The file is left unchanged, to be
+// drained if the process dies. The mapping stays too, since the sender may be reading from it.
+func (s *segment) spill() (err error) {
+	if s.spare == nil {
+		if s.spare, s.freeSpare, err = s.layout.allocate(); err != nil {
+			return err
+		}
+	}
+	if s.file != nil {
+		if err := readInto(s.spare, s.file); err != nil {
+			return err
+		}
+	}
+	s.use(s.spare)
+	s.spilled, s.indexRoom, s.lineRoom = true, room{}, room{}
+	return nil
+}
+
+// dropSpare frees the memory of an earlier spill. The sender must not be reading from it.
+func (s *segment) dropSpare() error {
+	if s.spare == nil || s.spilled {
+		return nil
+	}
+	s.spare = nil
+	return s.freeSpare()
+}
+
+// admitSpilledLocked decides whether a line of n bytes may go into a spilled segment.
+func (r *Ring) admitSpilledLocked(n, share int) error {
+	if r.grows {
+		held := r.spilledLocked()
+		if held > 0 && held+n > r.maxSpill*share/100 {
+			return ErrFull
+		}
+	}
+	r.set(numSpilled, 1)
+	return nil
+}
+
+// spilledLocked returns how many bytes the spilled segments hold.
+func (r *Ring) spilledLocked() (n int) {
+	if r.segment.spilled {
+		n = r.frontUsedLocked()
+	}
+	for _, s := range r.later {
+		if s.spilled {
+			n += int(s.end) // only the oldest segment wraps around
+		}
+	}
+	return n
+}
+
+// Fault returns why the ring keeps records only in memory, or nil if it writes all of them to its files.
+func (r *Ring) Fault() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.fault
+}
+
+// Spilled reports whether the owner of a leftover had records only in memory when it ended. Those are then missing,
+// though the files are undamaged.
+func (r *Ring) Spilled() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.leftover != nil && r.numbers[numSpilled] == pack(1)
+}

@@ -1,0 +1,288 @@
+package ring
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A spillRig is a ring on a small disk, and the lines that it must hold.
+type spillRig struct {
+	*testing.T
+	disk string
+	r    *Ring
+	held []byte
+}
+
+func newSpillRig(t *testing.T) *spillRig { return &spillRig{T: t, disk: small(t, 4<<10)} }
+
+func (g *spillRig) must(err error) {
+	g.Helper()
+	if err != nil {
+		g.Fatal(err)
+	}
+}
+
+func (g *spillRig) dir() string { return filepath.Join(g.disk, "buffers") }
+
+func (g *spillRig) create(size int, unlimited bool) {
+	r, err := CreateOrSpill(filepath.Join(g.dir(), FileName(testID)), size, Owner{Identity: testID, Unlimited: unlimited})
+	g.must(err)
+	g.r = r
+	g.Cleanup(func() { _ = r.Close() })
+}
+
+// leave fills the disk except for so many pages. With -1 it deletes the filler.
+func (g *spillRig) leave(pages int) {
+	name := filepath.Join(g.disk, "filler")
+	g.must(os.RemoveAll(name))
+	var st unix.Statfs_t
+	g.must(unix.Statfs(g.disk, &st))
+	if n := int64(st.Bavail)*int64(st.Bsize) - int64(pages)*pageSize; pages >= 0 && n > 0 {
+		f, err := os.Create(name)
+		g.must(err)
+		g.must(errors.Join(unix.Fallocate(int(f.Fd()), 0, 0, n), f.Close()))
+	}
+}
+
+// add appends up to n records, and returns how many had room.
+func (g *spillRig) add(n, size, share int) int {
+	for i := range n {
+		b := body(record.Info, size, fmt.Sprint(i))
+		seq, err := g.r.Append(b, share)
+		if errors.Is(err, ErrFull) {
+			return i
+		}
+		g.must(err)
+		g.held = append(g.held, line(b, seq)...)
+	}
+	return n
+}
+
+func (g *spillRig) deliver(batches int) {
+	g.Helper()
+	rest, ok := bytes.CutPrefix(g.held, take(g.T, g.r, batches))
+	if !ok {
+		g.Fatal("other lines come out than went in")
+	}
+	g.held = rest
+}
+
+func (g *spillRig) check() {
+	_, err := g.r.Check()
+	g.must(err)
+}
+
+// killed checks what a drainer would find after a kill now: only true lines, in order, and a count of all others or a
+// marker. If the ring is durable, all are there. It returns how many are missing.
+func (g *spillRig) killed() (missing int) {
+	g.Helper()
+	dir, err := os.MkdirTemp(g.TempDir(), "")
+	g.must(err)
+	defer os.RemoveAll(dir)
+	g.must(os.CopyFS(dir, os.DirFS(g.dir())))
+	path, want := filepath.Join(dir, FileName(testID)), slices.Collect(bytes.Lines(g.held))
+	if _, _, err := OpenLeftover(markerName(path)); errors.Is(err, ErrUnreadable) != g.r.detached {
+		g.Fatalf("detached: %v; the marker: %v", g.r.detached, err)
+	}
+	if g.r.detached {
+		return len(want)
+	}
+	r, _, err := OpenLeftover(path)
+	g.must(err)
+	defer r.Close()
+	for got := range bytes.Lines(take(g.T, r, 1<<20)) {
+		at := slices.IndexFunc(want, func(l []byte) bool { return bytes.Equal(l, got) })
+		if at < 0 {
+			g.Fatalf("a drainer sends %.80q", got)
+		}
+		missing, want = missing+at, want[at+1:]
+	}
+	missing += len(want)
+	if r.Damaged() != missing || r.Seal().Last != g.r.Stats().Last {
+		g.Fatalf("%d are missing; a drainer counts %d, and ends the run at %d of %d", missing, r.Damaged(), r.Seal().Last, g.r.Stats().Last)
+	}
+	if missing > 0 && (g.r.Durable() || !r.Spilled()) {
+		g.Fatalf("%d are missing; durable: %v; spilled: %v", missing, g.r.Durable(), r.Spilled())
+	}
+	return missing
+}
+
+// recovers frees the disk, after which everything must be on it.
+func (g *spillRig) recovers() {
+	g.Helper()
+	g.leave(-1)
+	g.check()
+	if !g.r.Durable() || g.killed() > 0 {
+		g.Fatalf("not on disk: %v", g.r.Fault())
+	}
+}
+
+// ends delivers the rest, after which nothing must be left.
+func (g *spillRig) ends() {
+	g.Helper()
+	g.deliver(1 << 20)
+	if len(g.held) > 0 {
+		g.Fatalf("%d bytes do not come out", len(g.held))
+	}
+	g.must(errors.Join(g.r.Remove(), os.Remove(g.dir())))
+}
+
+// With the publisher's sizes: as much as a limited ring of 16 MiB holds at each share, and no more.
+func TestUnlimitedSpillsUpToTheLimit(t *testing.T) {
+	g := newSpillRig(t)
+	g.create(8<<20, true)
+	g.leave(0)
+	for _, share := range []int{70, 100} {
+		g.add(1<<20, 5000, share)
+		if limit := maxSpill / 100 * share; len(g.held) < limit-6000 || len(g.held) > limit+100 || g.r.Fill() < share-1 {
+			t.Fatalf("share %d: full at %d bytes, %d %%", share, len(g.held), g.r.Fill())
+		}
+	}
+	var rescued []byte
+	for _, l := range g.r.Held(0) {
+		rescued = append(rescued, l...)
+	}
+	if !bytes.Equal(rescued, g.held) {
+		t.Errorf("Held yields %d bytes of %d", len(rescued), len(g.held))
+	}
+	g.deliver(10)
+	if n := g.add(20, 5000, 100); n < 10 || n > 11 {
+		t.Errorf("10 records have made room for %d", n)
+	}
+	g.ends()
+}
+
+func TestSpillReturnsToDisk(t *testing.T) {
+	for _, unlimited := range []bool{false, true} {
+		for _, fullAtStart := range []bool{false, true} {
+			t.Run(fmt.Sprintf("unlimited=%v,fullAtStart=%v", unlimited, fullAtStart), func(t *testing.T) {
+				g, size := newSpillRig(t), 1<<20
+				if unlimited {
+					size = minCapacity
+				}
+				if fullAtStart {
+					g.leave(0)
+				}
+				g.create(size, unlimited)
+				g.r.maxSpill = 200 << 10
+				g.add(10, 500, 100)
+				g.leave(0)
+				n := g.add(200, 500, 100)
+				g.check()
+				if missing := g.killed(); n != 200 || missing < 150 {
+					t.Fatalf("%d of 200 have room, and a kill loses %d", n, missing)
+				}
+				g.recovers()
+				if n := g.add(1000, 500, 100); n != 1000 || !g.r.Durable() || g.killed() > 0 { // three times maxSpill
+					t.Fatalf("%d of 1000 have room afterwards: %v", n, g.r.Fault())
+				}
+				g.ends()
+			})
+		}
+	}
+}
+
+// The disk has room again before Check has run, so the newest segments are on disk and earlier ones are not.
+func TestKillLosesOnlyTheSpilledSegments(t *testing.T) {
+	g := newSpillRig(t)
+	g.create(minCapacity, true)
+	g.add(100, 500, 100)
+	g.leave(0)
+	g.add(100, 500, 100)
+	g.leave(-1)
+	g.add(100, 500, 100)
+	if missing := g.killed(); missing < 70 || missing > 130 || g.r.newest().spilled {
+		t.Errorf("%d are missing", missing)
+	}
+	g.recovers()
+	g.ends()
+}
+
+// The space that a failed attempt has taken is the collector's again.
+func TestFailedWriteBackKeepsNoSpace(t *testing.T) {
+	g := newSpillRig(t)
+	g.create(1<<20, false)
+	g.leave(0)
+	g.add(1000, 500, 100)
+	g.leave(50)
+	g.check()
+	var st unix.Statfs_t
+	g.must(unix.Statfs(g.disk, &st))
+	if free := int(st.Bavail) * int(st.Bsize); g.r.Durable() || free < 50*pageSize {
+		t.Errorf("%d bytes are free; durable: %v", free, g.r.Durable())
+	}
+}
+
+// protect makes stores to the ring's files fault, as on a full copy-on-write file system, or lets them succeed again.
+func (g *spillRig) protect(on bool) {
+	prot := unix.PROT_READ
+	if !on {
+		prot |= unix.PROT_WRITE
+	}
+	for _, s := range append([]*segment{g.r.base, g.r.segment}, g.r.later...) {
+		if s.mapped != nil {
+			g.must(unix.Mprotect(s.mapped, prot))
+		}
+	}
+}
+
+func TestHeaderCannotBeWritten(t *testing.T) {
+	g := newSpillRig(t)
+	g.create(1<<20, false)
+	g.add(10, 500, 100)
+	g.must(unix.Mprotect(g.r.mapped[:pageSize], unix.PROT_READ))
+	if n := g.add(10, 500, 100); n != 10 || !g.r.Outdated() || g.killed() == 0 {
+		t.Fatalf("%d have room; marked: %v", n, g.r.Outdated())
+	}
+	g.protect(false)
+	g.recovers()
+	if g.r.Outdated() {
+		t.Error("the marker stays")
+	}
+	g.ends()
+}
+
+// The disk fills and empties at random, while the owner appends and delivers. It may be killed after any step.
+func TestSpillKeepsEverything(t *testing.T) {
+	for seed := range uint64(24) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			g, random, unlimited := newSpillRig(t), rand.New(rand.NewPCG(seed, 6)), seed%3 > 0
+			g.leave(random.IntN(8) - 2)
+			g.create(minCapacity<<random.IntN(3), unlimited)
+			g.r.maxSpill = 100 << 10
+			for range 60 {
+				switch random.IntN(9) {
+				case 0, 1:
+					g.leave(random.IntN(3) * random.IntN(12))
+				case 2:
+					g.recovers()
+				case 3:
+					g.check()
+				case 4:
+					g.deliver(random.IntN(30))
+				case 5:
+					g.protect(true)
+					g.add(random.IntN(30), 500, 100)
+					g.protect(false)
+				default:
+					n := random.IntN(60)
+					if g.add(n, random.IntN(2000), 100) < n && unlimited && len(g.held) < g.r.maxSpill-2300 {
+						t.Fatalf("full at %d bytes", len(g.held))
+					}
+				}
+				g.killed()
+			}
+			g.ends()
+		})
+	}
+}

@@ -1,0 +1,118 @@
+package ring
+
+import (
+	"encoding/binary"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+)
+
+// writeBack moves what has spilled to disk, oldest first, as far as there is room. Log calls wait meanwhile: for one
+// failed write while the disk is full, and once for the whole copy.
+func (r *Ring) writeBack() {
+	r.naming.Lock()
+	defer r.naming.Unlock()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.fault == nil || r.base.mem == nil {
+		return
+	}
+	if r.writeBackHeaderLocked() != nil {
+		r.markLocked()
+		return
+	}
+	for s, held := range r.segmentsLocked {
+		if !s.spilled {
+			continue
+		}
+		if s.writeBack(held) != nil {
+			return
+		}
+		if s != r.segment && s != r.newest() {
+			_ = s.close() // Advance reads it again
+		}
+	}
+	r.fault = nil
+	_ = r.write(func() { r.set(numSpilled, 0) })
+}
+
+// writeBackHeaderLocked makes the header in the file current, and creates that file if there has been no room for it.
+func (r *Ring) writeBackHeaderLocked() error {
+	if !r.detached {
+		return nil
+	}
+	if r.base.file == nil {
+		if err := filesystem.MkdirAll(filepath.Dir(r.Path()), 0o700); err != nil {
+			return err
+		}
+		var held span // none, if the segment is retired
+		if r.segment == r.base {
+			held = r.frontLocked()
+		}
+		*numbersIn(r.base.mem) = *r.numbers
+		if err := r.base.writeBack(held); err != nil {
+			return err
+		}
+	} else if err := r.writeNumbers(r.base.file); err != nil {
+		return err
+	}
+	r.numbers, r.detached = numbersIn(r.base.mapped), false
+	r.stale = slices.DeleteFunc(r.stale, removed)
+	_ = r.unmarkLocked() // a marker that stays only makes the verdict unknown
+	return nil
+}
+
+func (r *Ring) writeNumbers(f *os.File) error {
+	numbers, _ := binary.Append(nil, binary.NativeEndian, r.numbers[:])
+	_, err := f.WriteAt(numbers, staticSize)
+	return err
+}
+
+// writeBack writes a spilled segment to its file, and continues there. After an error it is still spilled.
+func (s *segment) writeBack(held span) (err error) {
+	s.indexRoom.have, s.lineRoom.have = s.extent(held)
+	if s.file == nil {
+		err = s.create(s.mem[:pageSize+s.indexRoom.have])
+	} else {
+		err = s.overwrite()
+	}
+	if err != nil {
+		s.indexRoom, s.lineRoom = room{}, room{}
+	}
+	s.spilled = err != nil
+	return err
+}
+
+// extent returns how many bytes from the start of the index, and of the data, are in use.
+func (s *segment) extent(held span) (index, lines uint64) {
+	index = min(held.end-s.first, s.layout.slots) * slotSize
+	switch {
+	case held.from == held.end:
+		return index, 0
+	case uint64(s.slotOf(held.from).off) >= s.end: // the lines wrap around
+		return index, s.layout.capacity
+	}
+	return index, s.end
+}
+
+// overwrite updates the segment's file. The records that it still holds are rewritten with the same bytes, so a kill
+// cannot damage them.
+func (s *segment) overwrite() error {
+	before, err := s.file.Stat()
+	if err != nil {
+		return err
+	}
+	index, lines := s.roomsIn(s.file)
+	if _, err = s.file.WriteAt(s.data[:lines.have], int64(lines.base)); err == nil {
+		_, err = s.file.WriteAt(s.index[:index.have], int64(index.base))
+	}
+	if err != nil {
+		_ = s.file.Truncate(before.Size()) // the collector may need that space
+		return err
+	}
+	s.use(s.mapped)
+	s.indexRoom, s.lineRoom = index, lines
+	return nil
+}
