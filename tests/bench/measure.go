@@ -32,6 +32,7 @@ func measures() []Measure {
 		{"wrapped", "programs under embedded: the Python module, plain lines, memory of the relay", wrapped},
 		{"command", "a short job under Master.Command, beside -release", shortJobs},
 		{"run", "the start of logbraid run, and plain lines through it, beside -release", guest},
+		{"run-release", "plain lines through logbraid run, beside the same command of -release", runAgainstRelease},
 		{"start", "\"logbraid logs --tail 1\" and \"logbraid run -- true\", beside -release", starts},
 		{"aged", "a job in a directory of 20,000 jobs and in a new one, beside -release", aged},
 		{"standby", "wake-ups of an idle job that shares a directory, beside -release", idleStandby},

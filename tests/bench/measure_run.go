@@ -9,6 +9,40 @@ import (
 	"github.com/logbraid/logbraid/tests/bench/job"
 )
 
+// flood is a script that passes the file of preparePlainLines through the command in its arguments.
+const flood = `exec "$@" --handler json://logs/app.jsonl -- cat lines >/dev/null`
+
+// preparePlainLines creates dir, with a file of n plain lines.
+func preparePlainLines(dir string, n int) error {
+	var lines []byte
+	for i := range n {
+		lines = append(append(lines, job.Message(nil, 1, i)...), '\n')
+	}
+	if err := os.Mkdir(dir, 0o750); err != nil {
+		return err
+	}
+	return os.WriteFile(dir+"/lines", lines, 0o600)
+}
+
+// runAgainstRelease compares the throughput of "logbraid run" with that of the release.
+func runAgainstRelease(ctx context.Context, b *Bench) ([]Bar, error) {
+	programs, err := bothPrograms(ctx, b)
+	if programs == nil {
+		return nil, err
+	}
+	dir := filepath.Join(b.Dir, "run-release")
+	defer os.RemoveAll(dir)
+	if err := preparePlainLines(dir, b.Load.Records); err != nil {
+		return nil, err
+	}
+	under := func(program string) wrappedJob {
+		return wrappedJob{[]string{"sh", "-c", flood, "sh", program, "run"}, b.Load.Records}
+	}
+	plain, err := raceJobs(ctx, b, dir, under(programs[0]), under(programs[1]))
+	plain.What, plain.Peer, plain.Limit = "plain lines through logbraid run", theRelease, 0.95
+	return []Bar{plain}, err
+}
+
 // guest compares "logbraid run" with the release's embedded, which passes no output on.
 func guest(ctx context.Context, b *Bench) ([]Bar, error) {
 	const starts = 20 // in a round
@@ -23,14 +57,7 @@ func guest(ctx context.Context, b *Bench) ([]Bar, error) {
 	}
 	dir := filepath.Join(b.Dir, "run")
 	defer os.RemoveAll(dir)
-	var lines []byte
-	for i := range b.Load.Records {
-		lines = append(append(lines, job.Message(nil, 1, i)...), '\n')
-	}
-	if err := os.Mkdir(dir, 0o750); err != nil {
-		return nil, err
-	}
-	if err := os.WriteFile(dir+"/lines", lines, 0o600); err != nil {
+	if err := preparePlainLines(dir, b.Load.Records); err != nil {
 		return nil, err
 	}
 	var ours, theirs cost
@@ -42,7 +69,7 @@ func guest(ctx context.Context, b *Bench) ([]Bar, error) {
 			return nil, err
 		}
 	}
-	const peer, flood = "embedded of the release", `exec "$@" --handler json://logs/app.jsonl -- cat lines >/dev/null`
+	const peer = "embedded of the release"
 	plain, err := raceJobs(ctx, b, dir,
 		wrappedJob{[]string{"sh", "-c", flood, "sh", program, "run"}, b.Load.Records}, wrappedJob{[]string{"sh", "-c", flood, "sh", old}, b.Load.Records})
 	plain.What, plain.Peer, plain.Limit = "plain lines through logbraid run, passed on to /dev/null", peer, 0.8
