@@ -237,6 +237,9 @@ func (g *spillRig) protect(on bool) {
 }
 
 func TestHeaderCannotBeWritten(t *testing.T) {
+	if raceDetector {
+		t.Skip("a fault in an atomic store is fatal under the race detector")
+	}
 	g := newSpillRig(t)
 	g.create(1<<20, false)
 	g.add(10, 500, 100)
@@ -271,7 +274,7 @@ func TestSpillKeepsEverything(t *testing.T) {
 				case 4:
 					g.deliver(random.IntN(30))
 				case 5:
-					g.protect(true)
+					g.protect(!raceDetector)
 					g.add(random.IntN(30), 500, 100)
 					g.protect(false)
 				default:
