@@ -27,7 +27,11 @@ var (
 // documented runs the release's documented questions on one directory, which the release's demo has written, and those
 // about the sample log on that. Their exit codes and machine-readable answers must agree in full; keys and columns may be added.
 func (s *surface) documented(path string) {
-	lines := matches(question.String(), shell(s.t, s.old.src, `cat README.md docs/*.md docs/how-to/*.md`))
+	pages := "docs/*.md docs/how-to/*.md"
+	if s.old.since(s.t, "0.5.0") {
+		pages = "docs/start/*.md docs/guides/*.md docs/concepts/*.md docs/reference/*.md"
+	}
+	lines := matches(question.String(), shell(s.t, s.old.src, "cat README.md "+pages))
 	if _, err := os.Stat(filepath.Join(s.old.src, "docs/examples/losses")); err == nil {
 		lines = append(lines, "losses")
 	}

@@ -264,7 +264,17 @@ func (v tree) source(t *testing.T) string {
 	return shell(t, v.src, `find cmd internal pkg -name '*.go' ! -name '*_test.go' -exec cat {} +`)
 }
 
+// movedPages has the paths that pages have since 0.5.0. At the former path there may be a page with only a link.
+var movedPages = map[string]string{
+	"commands.md": "reference/commands.md", "settings.md": "reference/settings.md", "handlers.md": "reference/handlers.md",
+	"how-to/questions.md": "guides/search.md",
+}
+
+// page returns a page of the tree's manual, by the path that it had before 0.5.0.
 func (v tree) page(name string) string {
+	if text, err := os.ReadFile(filepath.Join(v.src, "docs", movedPages[name])); err == nil {
+		return string(text)
+	}
 	return string(must(os.ReadFile(filepath.Join(v.src, "docs", name))))
 }
 
