@@ -15,6 +15,9 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
+        go: [1.26.x]
+        include:
+          - {os: ubuntu-latest, go: 1.27.x}
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     env:
@@ -26,6 +29,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x
+          go-version: ${{ matrix.go }}
       - run: go run ./cmd/logbraid demo
       - run: go test ./...

@@ -46,7 +46,8 @@ var trees = [...]string{
 	"archive", "bufio", "bytes", "cmp", "compress", "container", "context", "crypto", "database", "debug", "embed",
 	"encoding", "errors", "expvar", "flag", "fmt", "go", "hash", "html", "image", "index", "internal", "io", "iter", "log",
 	"maps", "math", "mime", "net", "os", "path", "plugin", "reflect", "regexp", "runtime", "slices", "sort", "strconv",
-	"strings", "structs", "sync", "syscall", "testing", "text", "time", "unicode", "unique", "unsafe", "vendor", "weak",
+	"strings", "structs", "sync", "syscall", "testing", "text", "time", "unicode", "unique", "unsafe", "uuid", "vendor",
+	"weak",
 
 	"github.com/creack/pty", "github.com/gofrs/flock", "github.com/kelseyhightower/envconfig",
 	"github.com/klauspost/compress", "github.com/nats-io/nkeys", "github.com/nats-io/nuid", "github.com/sirupsen/logrus",
