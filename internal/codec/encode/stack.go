@@ -30,7 +30,8 @@ func (l *Line) noteStack(key string, v any) {
 	}
 }
 
-var goroutineHead = lazyregexp.New(`^goroutine \d+ [^\n]*\]:\n`)
+// goroutineHead allows for profiler labels, which Go prints since 1.27: "goroutine 7 [running] {job: a}:".
+var goroutineHead = lazyregexp.New(`^goroutine \d+ [^\n]*\](?: \{[^\n]*\})?:\n`)
 
 func isGoroutineDump(b []byte) bool {
 	return bytes.HasPrefix(b, []byte("goroutine ")) && goroutineHead.Match(b)
