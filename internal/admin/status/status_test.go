@@ -143,7 +143,7 @@ func TestSocket(t *testing.T) {
 				t.Errorf("stats: %+v, %v", r, err)
 			}
 			info, err := os.Stat(filepath.Join(stateDir(dir), socketName))
-			if err != nil || info.Mode().Perm() != 0o600 {
+			if err != nil || needs.Modes() && info.Mode().Perm() != 0o600 {
 				t.Errorf("socket: %v, %v", info, err)
 			}
 
