@@ -55,10 +55,11 @@ dockers_v2:
   - ids: [collector, logbraid]
     dockerfile: deploy/release/Dockerfile
     images: [ghcr.io/logbraid/logbraid-collector]
-    tags: ["{{ .Version }}", latest]
+    tags: ["{{ .Version }}", "{{ if not .Prerelease }}latest{{ end }}"]
 
 changelog: {disable: true}
 release:
   github: {owner: logbraid, name: logbraid}
+  prerelease: auto # a tag such as v1.2.3-rc.1 does not become the latest release
   extra_files: *python
   header: "[What changes for you](https://github.com/logbraid/logbraid/blob/{{ .Tag }}/CHANGELOG.md)"

@@ -47,13 +47,15 @@ PYTHON_SOURCES = ["README.md", "build_wheel.py", "embed.go", "hook/*.py", "logbr
 def _project() -> dict[str, Any]:
     """Read the last table of pyproject.toml. tomllib came with Python 3.11."""
     table = (HERE / "pyproject.toml").read_text("utf-8").partition("\n[project]\n")[2]
-    return {key: json.loads(value) for key, value in re.findall(r"(?m)^([\w-]+) = (.*)$", table)}
+    project = {key: json.loads(value) for key, value in re.findall(r"(?m)^([\w-]+) = (.*)$", table)}
+    return dict(project, urls=dict(re.findall(r'(?m)^urls\.(\w+) = "(.*)"$', table)))
 
 
 def _metadata(version: str) -> bytes:
     project = _project()
     lines = ["Metadata-Version: 2.2", "Name: logbraid", f"Version: {version}", f"Summary: {project['description']}",
              *(f"Classifier: {each}" for each in project["classifiers"]),
+             *(f"Project-URL: {label}, {url}" for label, url in project["urls"].items()),
              f"Requires-Python: {project['requires-python']}", "Description-Content-Type: text/markdown", "", ""]
     # A package index has no pages beside this one.
     readme = (HERE / "README.md").read_text("utf-8").replace("](../", f"]({REPOSITORY}/blob/main/")
@@ -75,6 +77,14 @@ def _platforms(target: tuple[str, str]) -> list[str]:
     return PLATFORMS.get(target) or [re.sub(r"\W", "_", sysconfig.get_platform())]
 
 
+def _linker_flags() -> str:
+    """Go takes the program's version from git. A source distribution has no history, so it passes its own."""
+    if not (HERE.parent / "PKG-INFO").is_file():
+        return "-ldflags=-s -w"
+    tag = re.sub(r"(?<=\d)(a|b|rc)(\d+)$", r"-\1.\2", _project()["version"])
+    return f"-ldflags=-s -w -X github.com/logbraid/logbraid/internal/base/version.packaged=v{tag}"
+
+
 def _compile() -> bytes | None:
     """Return the program for this machine, or say why there is none."""
     system, architecture = _target() if _target() in PLATFORMS else ("", "")  # empty: Go's own
@@ -86,7 +96,7 @@ def _compile() -> bytes | None:
             raise OSError("Go is not installed")
         with tempfile.TemporaryDirectory() as scratch:
             program = Path(scratch, "logbraid")
-            subprocess.run(["go", "build", "-ldflags=-s -w", "-o", str(program), "./cmd/logbraid"],
+            subprocess.run(["go", "build", _linker_flags(), "-o", str(program), "./cmd/logbraid"],
                            cwd=HERE.parent, env=environment, check=True)
             return program.read_bytes()
     except (OSError, subprocess.CalledProcessError) as error:

@@ -5,6 +5,7 @@ package programs
 import (
 	"archive/zip"
 	"io/fs"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -26,6 +27,9 @@ func TestSourceDistribution(t *testing.T) {
 	python := j.newVenv()
 	j.pip(python, "install", j.pack("--sdist"))
 	j.program(python, j.source("../../.ci/installed.py")).WaitOK()
+	p := j.program(filepath.Join(filepath.Dir(python), "logbraid"), "--version")
+	p.WaitOK()
+	j.equal(p.Stdout(), strings.Contains(p.Stdout(), " v1.2.3-rc.1"), true)
 }
 
 func TestSourceDistributionWithoutGo(t *testing.T) {
@@ -55,4 +59,6 @@ func TestWheelForWindows(t *testing.T) {
 	defer wheel.Close()
 	program, _ := fs.ReadFile(wheel, "logbraid-1.2.3rc1.data/scripts/logbraid.exe")
 	j.equal("program", string(program), "MZ")
+	metadata, _ := fs.ReadFile(wheel, "logbraid-1.2.3rc1.dist-info/METADATA")
+	j.equal("project URL", strings.Contains(string(metadata), "\nProject-URL: Source, https://github.com/logbraid/logbraid\n"), true)
 }

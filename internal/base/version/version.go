@@ -3,12 +3,17 @@
 package version
 
 import (
+	"cmp"
 	"runtime/debug"
 	"strings"
 	"sync"
 )
 
 const module = "github.com/logbraid/logbraid"
+
+// packaged is the version of a source distribution, which has no git history for Go to take one from. python/build_wheel.py
+// sets it with the linker's -X.
+var packaged string
 
 // Info is what the binary knows about its making.
 type Info struct {
@@ -24,7 +29,7 @@ type Info struct {
 
 // Get works in our own programs and in programs that import logbraid.
 var Get = sync.OnceValue(func() Info {
-	info := Info{Version: "devel"}
+	info := Info{Version: cmp.Or(packaged, "devel")}
 	build, ok := debug.ReadBuildInfo()
 	if !ok {
 		return info
