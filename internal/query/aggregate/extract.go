@@ -14,6 +14,7 @@ type batch struct {
 	keys    []byte  // for each record: its keys as JSON with a tab behind each, then a newline
 	values  []value // for each record: the query's arguments
 	scratch []byte  // the text of the values
+	ends    []int   // the offsets in keys of job end records, if the query reads a job's length
 }
 
 // An extractor does the costly part of a query, the parsing. It is a [reader.Batch].
@@ -44,7 +45,7 @@ func newExtractor(g *groups, extraction *filter.Extraction) *extractor {
 // Flush adds the batch to the groups.
 func (e *extractor) Flush() error {
 	err := e.groups.addBatch(&e.batch)
-	e.batch = batch{e.batch.keys[:0], e.batch.values[:0], e.batch.scratch[:0]}
+	e.batch = batch{e.batch.keys[:0], e.batch.values[:0], e.batch.scratch[:0], e.batch.ends[:0]}
 	return err
 }
 
@@ -57,6 +58,9 @@ func (e *extractor) Add(line []byte) (valid bool) {
 	}
 	if !e.picker.Pick(line) {
 		return false
+	}
+	if e.groups.ends != nil && filter.IsJobEnd(line) {
+		b.ends = append(b.ends, len(b.keys))
 	}
 	stamp := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
 	for i := range e.keys {

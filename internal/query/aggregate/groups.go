@@ -26,6 +26,7 @@ type groups struct {
 	byKey    map[string][]accumulator
 	keyBytes int
 	distinct valueSet
+	ends     *jobEnds // nil unless the query reads a job's length
 
 	records int
 	tallies []tally // by argument
@@ -63,27 +64,38 @@ func (g *groups) group(key []byte) []accumulator {
 }
 
 func (g *groups) addBatch(b *batch) error {
-	values := b.values
+	values, ends, width := b.values, b.ends, len(g.tallies)
 	var last []byte
 	var group []accumulator
+	at := 0
 	for key := range bytes.Lines(b.keys) {
-		g.records++
-		if !bytes.Equal(key, last) {
-			last, group = key, g.group(key)
-		}
-		for i, a := range group {
-			if f := &g.funcs[i]; f.argument < 0 {
-				a.add(nil)
-			} else if v := &values[f.argument]; v.isNumber || v.raw != nil && !f.numeric || f.always {
-				a.add(v)
+		if len(ends) > 0 && ends[0] == at {
+			g.ends.hold(key, values[:width])
+			ends = ends[1:]
+		} else {
+			if !bytes.Equal(key, last) {
+				last, group = key, g.group(key)
 			}
+			g.addRecord(group, values)
 		}
-		for i := range g.tallies {
-			g.tallies[i].add(&values[i])
-		}
-		values = values[len(g.tallies):]
+		values, at = values[width:], at+len(key)
 	}
 	return g.checkLimits()
+}
+
+// addRecord takes the query's arguments from the front of values.
+func (g *groups) addRecord(group []accumulator, values []value) {
+	g.records++
+	for i, a := range group {
+		if f := &g.funcs[i]; f.argument < 0 {
+			a.add(nil)
+		} else if v := &values[f.argument]; v.isNumber || v.raw != nil && !f.numeric || f.always {
+			a.add(v)
+		}
+	}
+	for i := range g.tallies {
+		g.tallies[i].add(&values[i])
+	}
 }
 
 func (t *tally) add(v *value) {

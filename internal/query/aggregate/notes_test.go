@@ -151,3 +151,20 @@ func TestSearchFindsWhatAFieldHolds(t *testing.T) {
 		}
 	}
 }
+
+func TestMinusInSort(t *testing.T) {
+	log := logOf(t, withX("7 7 7 9"))
+	for sort, want := range map[string]struct{ rows, note string }{
+		"-count":   {"[[9 1] [7 3]]", "--sort count puts the largest first"},
+		"-sum(x)":  {"[[9 1] [7 3]]", "--sort 'sum(x)' puts the largest first"},
+		"-x":       {"[[7 3] [9 1]]", "--sort x --reverse puts the largest first"},
+		"count":    {"[[7 3] [9 1]]", ""},
+		"-count+x": {"[[9 1] [7 3]]", ""},
+	} {
+		r := answer(t, log, filter.Spec{}, Spec{By: []string{"x"}, Sort: sort})
+		rows, notes := fmt.Sprintf("%s", r.Rows), strings.Join(r.Notes, "\n")
+		if rows != want.rows || !strings.Contains(notes, want.note) || (notes == "") != (want.note == "") {
+			t.Errorf("--sort %s: %s, %q", sort, rows, notes)
+		}
+	}
+}

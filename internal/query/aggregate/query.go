@@ -5,6 +5,7 @@
 //	run.go       the pipeline from the files to the groups
 //	extract.go   from lines to group keys and values, on all processors
 //	groups.go    the groups and their limits
+//	job_length.go keeps a job's length out of the program's figures
 //	term.go      what is read of a record; bucket.go makes intervals of numbers
 //	function.go  the table of functions; func_*.go has each
 //	formula.go   arithmetic between functions
@@ -25,6 +26,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/codec/units"
+	"github.com/logbraid/logbraid/internal/query/arith"
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
@@ -57,6 +59,7 @@ type Query struct {
 
 	sort             int // a column
 	descending       bool
+	sortNote         string // "" unless the sort may be misread
 	limit, maxGroups int
 }
 
@@ -130,13 +133,29 @@ func (q *Query) sortBy(name string) error {
 	}
 	f, err := q.parseColumn(name)
 	if f.formula != nil {
-		q.sort = len(q.columns)
+		q.sort, q.sortNote = len(q.columns), q.minusNote(f.formula)
 		q.add(name, f)
 		return nil
 	} else if err != nil && strings.Contains(name, "(") {
 		return err
 	}
 	return errors.New("is not among the columns: " + strings.Join(q.columns, ", "))
+}
+
+// minusNote is for a sort such as -count, which in other tools puts the largest first.
+func (q *Query) minusNote(f *formula) string {
+	if f.Op != arith.Negate || len(f.Operands) != 1 {
+		return ""
+	}
+	column := f.Operands[0].Text
+	largestFirst := column
+	if strings.ContainsAny(column, "( ") {
+		largestFirst = "'" + column + "'"
+	}
+	if slices.Contains(q.columns[:q.keys], column) {
+		largestFirst += " --reverse"
+	}
+	return "a minus in --sort negates the value and does not mean descending; --sort " + largestFirst + " puts the largest first"
 }
 
 func (q *Query) addKey(column string, t term) {

@@ -101,7 +101,7 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 		rows[i] = rows[i][:g.shown]
 	}
 	r := &Result{Columns: g.columns[:g.shown], Keys: g.keys, Rows: rows, Notes: []string{}}
-	for _, note := range slices.Concat(period, notes, g.notNumbers(), g.formulaNotes(), hints, uncompared, unfilled) {
+	for _, note := range slices.Concat(period, notes, g.notNumbers(), g.formulaNotes(), hints, uncompared, unfilled, []string{g.sortNote}) {
 		if note != "" && !slices.Contains(r.Notes, note) {
 			r.Notes = append(r.Notes, note)
 		}

@@ -2,13 +2,16 @@ package aggregate
 
 import (
 	"context"
+	"slices"
 
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
 // Run answers a query over the records that req selects.
 func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Result, error) {
+	ends := q.watchJobLength(req.Filter.Extract.JobLengthFields())
 	g := newGroups(&q)
+	g.ends = ends
 	req.Filter = req.Filter.Showing(q.fields...)
 	var extractors []*extractor
 	notes, err := log.Gather(ctx, req, func() reader.Batch {
@@ -19,5 +22,9 @@ func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Re
 	if err != nil {
 		return nil, err
 	}
-	return g.result(ctx, log, req.Filter, append(notes, misfits(extractors)...))
+	leftOut, err := g.addJobEnds()
+	if err != nil {
+		return nil, err
+	}
+	return g.result(ctx, log, req.Filter, slices.Concat(notes, misfits(extractors), leftOut))
 }

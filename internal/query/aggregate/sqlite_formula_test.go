@@ -123,7 +123,7 @@ func TestFormulas(t *testing.T) {
 		{"", of("sum(x)/count", "1/count"), "[[null null]]", ""},
 		{"18446744073709551615 18446744073709551613", of("sum(x)-2*min(x)", "sum(x)/count"), "[[2 18446744073709551614]]", ""},
 		{"2 3 3", Spec{By: []string{"x"}, Funcs: []string{`x*count+"x"`}}, "[[2 4] [3 9]]", ""},
-		{"2 3 3", Spec{By: []string{"x"}, Sort: "-sum(x)", Reverse: true}, "[[3 2] [2 1]]", ""},
+		{"2 3 3", Spec{By: []string{"x"}, Sort: "-sum(x)", Reverse: true}, "[[3 2] [2 1]]", "a minus in --sort"},
 		{"2 3 3", Spec{By: []string{"x"}, Having: []string{"not (sum(x) - max(x)) * 2 > 0 and count>0"}}, "[[2 1]]", ""},
 		{"1 3 3", Spec{By: []string{"x"}, Having: []string{"sum(x)>2*count() or count>=count + 1"}}, "[[3 2]]", ""},
 		{"1 3 3", Spec{By: []string{"x"}, Having: []string{"(sum(x)/count!=min(x)-2) count/6=1/3 count*2=4,5"}}, "[[3 2]]", ""},

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
 // A Top keeps the records with the largest or smallest values of a number, or of time. It holds at most twice as many as are
@@ -19,6 +20,8 @@ type Top struct {
 	full    bool // kept[:limit] is sorted, and what does not beat its last is of no interest
 	tally   tally
 	scratch []byte
+
+	ends *Top // ranks the job end records apart; nil unless the field is their length
 }
 
 type ranked struct {
@@ -36,8 +39,19 @@ func NewTop(field string, limit int, smallest bool) (*Top, error) {
 	return t, err
 }
 
+// UseExtraction says which fields are computed. Call it before Add, with nil if there are none.
+func (t *Top) UseExtraction(x *filter.Extraction) {
+	if slices.Contains(x.JobLengthFields(), t.field) {
+		t.ends = &Top{term: t.term, sign: t.sign, limit: t.limit}
+	}
+}
+
 // Add takes a record. It does not keep line.
 func (t *Top) Add(line []byte) {
+	if t.ends != nil && filter.IsJobEnd(line) {
+		t.ends.Add(line)
+		return
+	}
 	t.scratch = t.scratch[:0]
 	v := parseValue(t.read(jsonline.Lookup(line, t.field), &t.scratch))
 	t.tally.add(&v)
@@ -64,8 +78,18 @@ func (t *Top) trim() {
 	t.full = len(t.kept) == t.limit
 }
 
-// Result returns the records in order, how many were ranked, and what was left out.
+// sawField reports whether a record had the field. t may be nil.
+func (t *Top) sawField() bool { return t != nil && t.tally.numbers+t.tally.others > 0 }
+
+// Result returns the records in order, how many were ranked, and what was left out. The lengths of jobs are ranked only if no
+// other record has the field.
 func (t *Top) Result() (lines [][]byte, ranked uint64, notes []string) {
+	if t.ends.sawField() {
+		if !t.sawField() {
+			return t.ends.Result()
+		}
+		notes = []string{jobLengthNote}
+	}
 	t.trim()
 	for _, r := range t.kept {
 		lines = append(lines, r.line)
@@ -73,12 +97,12 @@ func (t *Top) Result() (lines [][]byte, ranked uint64, notes []string) {
 	if t.field == "time" {
 		return lines, t.tally.others, nil
 	}
-	return lines, t.tally.numbers, t.tally.notes(&t.term)
+	return lines, t.tally.numbers, append(notes, t.tally.notes(&t.term)...)
 }
 
 // Absent returns the field if no record had it.
 func (t *Top) Absent() []string {
-	if t.tally.numbers+t.tally.others > 0 {
+	if t.sawField() || t.ends.sawField() {
 		return nil
 	}
 	return []string{t.field}

@@ -9,6 +9,7 @@
 //	related.go    the records that share a field's value with a match
 //	notes.go      where an answer may not be what was meant
 //	              notes_values.go for types and spellings, notes_missing.go for shares, notes_renamed.go, notes_time.go
+//	job_length.go the key that a job's end record shares with programs
 //	matcher.go    a filter applied to one line after another
 //	clue.go       what a line must have to pass; scan.go searches blocks of lines for it
 //	sieve.go      most lines are sorted out before they are parsed

@@ -22,6 +22,8 @@ type Matcher struct {
 	renamed      renameCheck
 	seesAll      bool // no search sorts out lines before it
 
+	comparesLength, matchedJobEnd bool // a condition reads JobLength; an end record has passed
+
 	// The last answers: records of one logger, and of one worker, often follow each other.
 	logger, app, worker        string
 	loggerPasses, workerPasses bool
@@ -33,7 +35,7 @@ type Matcher struct {
 // NewMatcher prepares a filter.
 func NewMatcher(f Filter) *Matcher {
 	m := &Matcher{f: f, sieve: newSieve(f), byWorker: f.Run != "" || len(f.Apps)+len(f.Workers) > 0, tallies: make([]tally, len(f.Where))}
-	m.renamed.keys = f.ambiguousKeys()
+	m.renamed.keys, m.comparesLength = f.ambiguousKeys(), f.comparesJobLength()
 	if f.Grep != nil {
 		m.grep = newDFA(f.Grep)
 	}
@@ -63,6 +65,9 @@ func (m *Matcher) Match(line []byte) bool {
 		(m.f.Test == nil || m.f.Test(line))
 	if passes && len(m.renamed.keys) > 0 && m.renamed.picks() {
 		m.renamed.see(line)
+	}
+	if passes && m.comparesLength && IsJobEnd(line) {
+		m.matchedJobEnd = true
 	}
 	return passes
 }

@@ -58,7 +58,7 @@ func (t *tally) add(other tally) {
 
 // Misfits says where the answer of the matchers of one filter may not be what was meant: records left out because a field
 // could not be ordered against a value, a unit that was guessed, a value of --where that was taken literally, a value
-// that no field could equal, a reserved key that hides a logged field.
+// that no field could equal, a reserved key that hides a logged field, a job's length that was compared.
 func Misfits(matchers ...*Matcher) (notes []string) {
 	notes = matchers[0].f.Extract.notes()
 	add := func(more ...string) {
@@ -79,6 +79,9 @@ func Misfits(matchers ...*Matcher) (notes []string) {
 		if slices.ContainsFunc(matchers, func(m *Matcher) bool { return slices.Contains(m.renamed.found, key) }) {
 			add(renamedNote(key))
 		}
+	}
+	if slices.ContainsFunc(matchers, func(m *Matcher) bool { return m.matchedJobEnd }) {
+		add(jobEndNote)
 	}
 	for i, c := range matchers[0].f.Where {
 		var sum tally

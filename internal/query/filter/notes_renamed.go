@@ -21,13 +21,17 @@ func (f Filter) Showing(fields ...string) Filter {
 	return f
 }
 
+func (f Filter) comparedKeys() []string {
+	keys := f.Expr.Fields()
+	for _, c := range f.Where {
+		keys = append(keys, c.key)
+	}
+	return keys
+}
+
 // ambiguousKeys returns the common keys that a question uses. The value that time or level is compared with leaves no doubt.
 func (f Filter) ambiguousKeys() []string {
-	compared := f.Expr.Fields()
-	for _, c := range f.Where {
-		compared = append(compared, c.key)
-	}
-	used := append(slices.DeleteFunc(compared, func(key string) bool { return key == "time" || key == "level" }), f.shown...)
+	used := append(slices.DeleteFunc(f.comparedKeys(), func(key string) bool { return key == "time" || key == "level" }), f.shown...)
 	return slices.DeleteFunc(slices.Clone(commonKeys), func(key string) bool {
 		return !slices.Contains(used, key) || slices.Contains(used, "fields."+key)
 	})

@@ -63,6 +63,9 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 	if follow {
 		idle = out.Flush
 	}
+	if r.top != nil {
+		r.top.UseExtraction(req.Filter.Extract)
+	}
 	var shown *filter.Matcher // a reader that is stopped early has no notes on the comparisons, so they come from the records shown
 	if r.limit > 0 && !follow && req.Filter.Related == "" {
 		shown = filter.NewMatcher(req.Filter)

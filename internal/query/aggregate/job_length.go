@@ -1,0 +1,91 @@
+package aggregate
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+)
+
+const jobLengthNote = `left out the "` + filter.JobLength + `" of job end records, which is the job's length; --logger logbraid selects them`
+
+// jobEnds keeps a job's length apart from the program's figures under the same key. Whether a group has both is known only after
+// the last record, so the end records wait until then. There is one for each job.
+type jobEnds struct {
+	terms   []int // those of the query that read the length
+	counter int   // the function that counts the values of the key; it is not shown
+	held    []heldRecord
+}
+
+type heldRecord struct {
+	key    string
+	values []value
+}
+
+// watchJobLength returns nil if the query reads none of the fields. Otherwise it adds the counter to the query.
+func (q *Query) watchJobLength(fields []string) *jobEnds {
+	ends := &jobEnds{counter: len(q.funcs)}
+	reads := func(t term) bool { return slices.Contains(fields, t.field) }
+	if !slices.ContainsFunc(q.terms, reads) {
+		return nil
+	}
+	// The caller's copy of the query shares these.
+	q.funcs, q.columns, q.terms, q.fields = slices.Clone(q.funcs), slices.Clone(q.columns), slices.Clone(q.terms), slices.Clone(q.fields)
+	const column = "count(" + filter.JobLength + ")"
+	counter, _ := parseFunction(column) // it is valid
+	q.add(column, counter)
+	for i, t := range q.terms {
+		if reads(t) {
+			ends.terms = append(ends.terms, i)
+		}
+	}
+	return ends
+}
+
+// hold copies an end record of a batch.
+func (e *jobEnds) hold(key []byte, values []value) {
+	values = slices.Clone(values)
+	for i, v := range values {
+		if v.stamp != nil {
+			values[i].raw, values[i].stamp = bytes.Clone(v.raw), new(*v.stamp)
+		}
+	}
+	e.held = append(e.held, heldRecord{string(key), values})
+}
+
+// addJobEnds adds the end records to their groups. Where the program has the key too, they count as records without it.
+func (g *groups) addJobEnds() (notes []string, err error) {
+	if g.ends == nil || len(g.ends.held) == 0 {
+		return nil, nil
+	}
+	mixed := map[string]bool{}
+	for key, group := range g.byKey {
+		if group[g.ends.counter].(*count).n > 0 {
+			mixed[g.keyWithoutJobLength(key)] = true
+		}
+	}
+	for _, r := range g.ends.held {
+		if key := g.keyWithoutJobLength(r.key); mixed[key] {
+			r.key, notes = key, []string{jobLengthNote}
+			for _, term := range g.ends.terms {
+				if term >= g.keys {
+					r.values[term-g.keys] = value{}
+				}
+			}
+		}
+		g.addRecord(g.group([]byte(r.key)), r.values)
+	}
+	return notes, g.checkLimits()
+}
+
+// keyWithoutJobLength returns the key that a record would have without the field. So the rows of a histogram are judged together.
+func (g *groups) keyWithoutJobLength(key string) string {
+	cells := strings.Split(key, "\t")
+	for _, term := range g.ends.terms {
+		if term < g.keys {
+			cells[term] = null
+		}
+	}
+	return strings.Join(cells, "\t")
+}
