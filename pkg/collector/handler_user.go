@@ -10,6 +10,7 @@ import (
 	"iter"
 	"log/slog"
 	"runtime/debug"
+	"sync"
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/record"
@@ -22,8 +23,9 @@ import (
 // valid only during the call; copy what you keep.
 //
 // A handler cannot delay or damage the files. While more than Queue bytes wait for it, records are skipped and counted in
-// [HandlerStats].Skipped. An error or a panic is counted and reported to Config.Diagnostics, and a panic is also logged with
-// its stack as "log handler panicked". Those records are not retried. Records still queued when the process is killed are not
+// [HandlerStats].Skipped. The log and Config.Diagnostics get a warning at the first skip, and the count at Close.
+// An error or a panic is counted and reported to Config.Diagnostics, and a panic is also logged with its stack as
+// "log handler panicked". Those records are not retried. Records still queued when the process is killed are not
 // handled either, so a program that needs every record should read the files.
 //
 // [Collector.Close] waits until Handle has received all queued records, or until its context ends.
@@ -61,12 +63,27 @@ var newline = []byte{'\n'}
 // userLimit is enough for several of the largest groups.
 const userLimit = 4 * maxGroup
 
+const (
+	msgHandlerBehind  = "log handler is too slow; skipping records"
+	msgHandlerSkipped = "log handler skipped records"
+)
+
 func newUserHandler(index int, u UserHandler, notes *notes) *outlet {
 	o := &outlet{index: index, limit: cmp.Or(max(u.Queue, 0), userLimit), user: true}
 	if u.Handle == nil {
 		u.Handle = u.Handler.Handle
 		o.closer, _ = u.Handler.(io.Closer)
 	}
+	o.onSkip = sync.OnceFunc(func() {
+		notes.record(record.Warn, msgHandlerBehind, "logbraid_handler", u.Name)
+		notes.diagnose(slog.LevelWarn, msgHandlerBehind, u.Name)
+	})
+	o.onClose = sync.OnceFunc(func() {
+		if skipped := o.stats().Skipped; skipped > 0 {
+			notes.record(record.Info, msgHandlerSkipped, "logbraid_handler", u.Name, "logbraid_skipped", skipped)
+			notes.diagnose(slog.LevelWarn, msgHandlerSkipped, u.Name, "skipped", skipped)
+		}
+	})
 	reported, reportedAt := false, time.Time{}
 	o.deliver = func(data []byte, records, _ int) {
 		if records == 0 {
@@ -88,11 +105,13 @@ func newUserHandler(index int, u UserHandler, notes *notes) *outlet {
 	return o.start()
 }
 
-// awaitUserHandlers waits until the user handlers have emptied their queues, or ctx ends.
+// awaitUserHandlers waits until the user handlers have emptied their queues, or ctx ends. Then it reports what they have skipped,
+// while the log still takes records.
 func (r *router) awaitUserHandlers(ctx context.Context) {
 	for _, h := range r.handlers {
 		if o, ok := h.(*outlet); ok && o.user {
 			o.await(ctx)
+			o.onClose()
 		}
 	}
 }

@@ -23,6 +23,8 @@ type outlet struct {
 	// goroutine calls it.
 	deliver func(data []byte, records, skipped int)
 	finish  func() // is that goroutine's last call; may be nil
+	// Of a user handler. They do not wait for deliver, which may be blocked, and only their first call has an effect.
+	onSkip, onClose func()
 
 	done chan struct{} // closed when the goroutine has ended
 
@@ -81,6 +83,9 @@ func (o *outlet) committed(g *group) {
 	p := g.parts[o.index]
 	if p.records == 0 && p.skipped == 0 {
 		return
+	}
+	if o.user && p.skipped > 0 {
+		o.onSkip()
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -146,6 +151,9 @@ func (o *outlet) stats() HandlerStats {
 // close waits until everything queued is delivered, or ctx ends. A call that is blocked in deliver cannot be interrupted, and
 // stays blocked.
 func (o *outlet) close(ctx context.Context) error {
+	if o.user {
+		o.onClose() // an aborted writer has not called it
+	}
 	o.mu.Lock()
 	o.closed = true
 	o.changed.Broadcast()

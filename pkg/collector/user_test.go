@@ -107,3 +107,40 @@ func TestFormats(t *testing.T) {
 		t.Errorf("%d failures counted", failed)
 	}
 }
+
+func TestHandlerThatFallsBehindIsReported(t *testing.T) {
+	dir, said, release := t.TempDir(), &output{}, make(chan struct{})
+	server := startServer(t)
+	handled := 0
+	c := server.start(t, Config{
+		Dir: dir, Handlers: []string{"json://" + dir + "/app.jsonl"}, Diagnostics: slog.New(slog.NewTextHandler(said, nil)),
+		Extra: []UserHandler{
+			{Name: "fast", Handle: func(Lines) error { return nil }},
+			{Name: "db", Queue: 2000, Filter: record.Filter{Loggers: []string{"load"}}, Handle: func(records Lines) error {
+				<-release
+				handled += bytes.Count(records, newline)
+				return nil
+			}},
+		},
+	})
+	const total = 100
+	for range total {
+		if _, err := server.nc.Request("logs.etl.w1", []byte(`{"logger":"load","msg":"row"}`), hangs); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if n := strings.Count(said.String(), msgHandlerBehind); n != 1 {
+		t.Errorf("%d warnings while the handler is blocked:\n%s", n, said)
+	}
+	close(release)
+	closeNow(t, c)
+	r := &rig{t: t, at: dir}
+	r.expectRecords(msgHandlerBehind, 1)
+	r.expectRecords(msgHandlerSkipped, 1)
+	if want := fmt.Sprintf(`"logbraid_handler":"db","logbraid_skipped":%d,`, total-handled); !strings.Contains(r.read("app.jsonl"), want) {
+		t.Errorf("the log lacks %s", want)
+	}
+	if want := fmt.Sprintf("skipped=%d about=db\n", total-handled); strings.Count(said.String(), want) != 1 || strings.Contains(said.String(), "fast") {
+		t.Errorf("want %q once:\n%s", want, said)
+	}
+}
