@@ -84,7 +84,7 @@ var laterScripts = map[string][]script{
 	},
 	"0.5.0": {
 		{"endings", "logbraid", []string{
-			"logbraid run -- true", `logbraid run --log-args -- sh -c 'exit 7'`, `logbraid run -- python3 "$TESTDATA/python/tasks.py"`,
+			"logbraid run -- true", `logbraid run --log-args -- sh -c 'exit 7'`, `logbraid run --no-log-stdout -- python3 "$TESTDATA/python/tasks.py"`,
 			"=logbraid logs --level error --columns msg,exit_status,signal,trial", "=logbraid query 'count(duration_ms)' --app logbraid --csv",
 			`=logbraid jobs --json | grep -oE '"(status|exit_status|signal)": *[^,}]*'`, "logbraid jobs --failed",
 		}},
