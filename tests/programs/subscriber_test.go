@@ -62,5 +62,5 @@ func TestPlainSubscriber(t *testing.T) {
 	if err := nc.Publish("logs.etl.last", []byte(`{"run":"LAST","seq":1}`)); err != nil {
 		t.Fatal(err)
 	}
-	harness.Until(t, "the last record", func() bool { return strings.HasSuffix(subscriber.Stdout(), "\n1000 records\n1001 records\n") })
+	harness.Until(t, "the last record", func() bool { return strings.HasSuffix(subscriber.Stdout(), "\n1000 records\n1001 records") })
 }
