@@ -18,7 +18,7 @@ import (
 	"github.com/logbraid/logbraid/tests/harness"
 )
 
-func TestMain(m *testing.M) { harness.Main(m.Run, map[string]harness.Play{"go master": playGoMaster}) }
+func TestMain(m *testing.M) { harness.Main(m.Run, roles) }
 
 // A job is a working directory with a log in it.
 type job struct {

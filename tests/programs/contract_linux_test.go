@@ -1,0 +1,171 @@
+package programs
+
+import (
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/ui/logbraid"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+// The contract is a table: each promise must hold at each entry point. docs/concepts/guarantees.md shows the cells that cannot.
+
+// A promise is a row of the table.
+type promise struct {
+	name, title string
+	check       func(*cell)
+}
+
+var promises = []promise{
+	{"disk", "full disk", (*cell).fullDisk},
+	{"endings", "endings", (*cell).everyEnding},
+	{"kill", "killed master", (*cell).killedMaster},
+	{"retention", "retention", (*cell).retention},
+	{"paths", "relative paths", (*cell).relativePaths},
+}
+
+// A place is where an entry point's log is.
+type place string
+
+const (
+	own       place = "own"       // it has the directory
+	shared    place = "shared"    // another job has it
+	elsewhere place = "elsewhere" // a collector behind a NATS server has it
+)
+
+// An entry is a column of the table.
+type entry struct {
+	way     string // see cell.command
+	where   place
+	covers  []string // commands and functions; see TestEveryEntryPointHasAColumn
+	endings map[string]expected
+	limits  map[string]limit   // by promise
+	tier    func(t testing.TB) // skips it in the shorter runs; nil: never
+}
+
+// A limit is the part of a promise that cannot hold. The cell still checks the rest.
+type limit struct{ of, reason string }
+
+var (
+	scriptStatus = limit{"Python without a wrapper", "no process of logbraid is the script's parent. It learns of an uncaught exception or a crash, " +
+		"but not the status of `sys.exit`, nor which other signal ended the script"}
+	ownKill = limit{"a collector", "it cannot log what killed it. `errors` says that its job died, without the signal"}
+)
+
+var entries = []entry{
+	{way: "run", where: own, covers: []string{"run"}, endings: runEndings},
+	{way: "run", where: shared, endings: runEndings, tier: long.Costly},
+	{way: "run", where: elsewhere, endings: sentEndings, tier: long.Costly},
+	{way: "go", where: own, covers: []string{"embedded.FromEnv", "embedded.Start"}, endings: goMasterEndings, tier: long.Costly},
+	{way: "go", where: shared, endings: goMasterEndings, tier: long.Full},
+	{way: "python", where: own, covers: []string{"python"}, endings: pythonEndings, limits: map[string]limit{"endings": scriptStatus}, tier: long.Costly},
+	{way: "python", where: shared, endings: pythonEndings, limits: map[string]limit{"endings": scriptStatus}, tier: long.Full},
+	{way: "python", where: elsewhere, endings: sentPythonEndings, limits: map[string]limit{"endings": scriptStatus}, tier: long.Costly},
+	{way: "worker", where: elsewhere, covers: []string{"collect", "cmd/collector"}, endings: collectorEndings,
+		limits: map[string]limit{"endings": ownKill}, tier: long.Costly},
+	{way: "embedded", where: own, covers: []string{"cmd/embedded", "demo"}, endings: embeddedEndings, tier: long.Full},
+	{way: "embedded", where: shared, endings: embeddedEndings, tier: long.Full},
+	{way: "exec", where: elsewhere, covers: []string{"exec"}, endings: execEndings, tier: long.Full},
+}
+
+func TestContract(t *testing.T) {
+	t.Parallel()
+	for _, e := range entries {
+		for _, p := range promises {
+			t.Run(fmt.Sprintf("%s-%s/%s", e.way, e.where, p.name), func(t *testing.T) {
+				if e.tier != nil {
+					e.tier(t)
+				}
+				p.check(newCell(t, e))
+			})
+		}
+	}
+}
+
+func TestContractLimitsAreDocumented(t *testing.T) {
+	var want []string
+	for _, e := range entries {
+		for _, p := range promises {
+			if l, ok := e.limits[p.name]; ok {
+				want = append(want, fmt.Sprintf("| %s | %s | %s |", l.of, p.title, l.reason))
+			}
+		}
+		unseen := false
+		for _, x := range e.endings {
+			unseen = unseen || x.how == unknown
+		}
+		if _, limited := e.limits["endings"]; unseen != limited {
+			t.Errorf("%s-%s: an ending without its signal or status: %v; a reason: %v", e.way, e.where, unseen, limited)
+		}
+	}
+	page, err := os.ReadFile("../../docs/concepts/guarantees.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, table, _ := strings.Cut(string(page), "| entry point | promise | limit |\n|---|---|---|\n")
+	table, _, _ = strings.Cut(table, "\n\n")
+	got := strings.Split(table, "\n")
+	slices.Sort(got)
+	slices.Sort(want)
+	if want = slices.Compact(want); !slices.Equal(got, want) {
+		t.Errorf("guarantees.md has\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+// notEntryPoints start no program and write no job.
+var notEntryPoints = []string{
+	"cmd/logbraid", "config", "drain", "errors", "fields", "healthcheck", "jobs", "join-token", "level", "logs", "otlp-env", "page", "query",
+	"serve", "stats", "top", "verify",
+}
+
+// A new command, program or function that makes a master needs a column, or a place in notEntryPoints.
+func TestEveryEntryPointHasAColumn(t *testing.T) {
+	var found []string
+	for _, c := range logbraid.Command().Commands() {
+		found = append(found, c.Name())
+	}
+	programs, _ := filepath.Glob("../../cmd/*")
+	for _, path := range programs {
+		found = append(found, strings.TrimPrefix(path, "../../"))
+	}
+	found = append(found, masterFunctions(t)...)
+	known := slices.Clone(notEntryPoints)
+	for _, e := range entries {
+		known = append(known, e.covers...)
+	}
+	slices.Sort(found)
+	slices.Sort(known)
+	if !slices.Equal(found, known) {
+		t.Errorf("the product has\n%q\nthe table knows\n%q", found, known)
+	}
+}
+
+// masterFunctions are the exported functions of pkg/embedded that have a Master in their signature.
+func masterFunctions(t *testing.T) (names []string) {
+	files, _ := filepath.Glob("../../pkg/embedded/*.go")
+	for _, path := range slices.DeleteFunc(files, func(path string) bool { return strings.HasSuffix(path, "_test.go") }) {
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, decl := range file.Decls {
+			f, ok := decl.(*ast.FuncDecl)
+			if !ok || f.Recv != nil || !f.Name.IsExported() {
+				continue
+			}
+			for node := range ast.Preorder(f.Type) {
+				if name, ok := node.(*ast.Ident); ok && name.Name == "Master" {
+					names = append(names, "embedded."+f.Name.Name)
+				}
+			}
+		}
+	}
+	return names
+}

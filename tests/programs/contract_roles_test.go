@@ -1,0 +1,90 @@
+//go:build unix
+
+package programs
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/harness"
+)
+
+var roles = map[string]harness.Play{"go master": playGoMaster, "go worker": playGoWorker}
+
+// playGoMaster runs the command of its spec under embedded.FromEnv. SIGTERM stops the command by its context.
+func playGoMaster(r *harness.Role) error {
+	var command []string
+	if err := r.Spec(&command); err != nil {
+		return err
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
+	m, err := embedded.FromEnv(ctx)
+	if err != nil {
+		return err
+	}
+	defer m.Close(ctx)
+	// A host program may change its directory at any time.
+	if dir := os.Getenv("MOVE_TO"); dir != "" {
+		if err := os.Chdir(dir); err != nil {
+			return err
+		}
+	}
+	cmd := m.Command(ctx, "w1", command[0], command[1:]...)
+	if _, err := cmd.StdinPipe(); err != nil { // it ends with this process
+		return err
+	}
+	return cmd.Run()
+}
+
+func playGoWorker(r *harness.Role) error {
+	var action string
+	if err := r.Spec(&action); err != nil {
+		return err
+	}
+	publisher.Main(func(ctx context.Context, pub *publisher.Publisher) error { return act(ctx, pub.Logger(""), action) })
+	return nil
+}
+
+// act is the body of a Go program.
+func act(_ context.Context, log *publisher.Logger, action string) error {
+	switch action {
+	case "obey":
+		return obey(log)
+	}
+	return fmt.Errorf("unknown action %q", action)
+}
+
+// obey is the program "obeying" in Go.
+func obey(log *publisher.Logger) error {
+	orders, err := os.Open(os.Getenv("ORDERS"))
+	if err != nil {
+		return err
+	}
+	defer orders.Close()
+	for lines := bufio.NewScanner(orders); err == nil && lines.Scan(); {
+		var order string
+		var from, to int
+		fmt.Sscan(lines.Text(), &order, &from, &to)
+		switch order {
+		case "rows":
+			for n := from; n <= to; n++ {
+				log.Info(fmt.Sprintf("row %d %01000d", n, 0))
+			}
+		case "fail":
+			log.Error("table is missing")
+		case "move":
+			err = os.Chdir("moved")
+		}
+		if err == nil {
+			err = os.WriteFile(orders.Name()+".done", []byte(lines.Text()+"\n"), 0o600)
+		}
+	}
+	return err
+}
