@@ -138,6 +138,7 @@ func (p *Publisher) start() (err error) {
 	if p.ring, err = p.buffer(); err != nil {
 		return err
 	}
+	p.cfg.NATS = natsconn.WithAbsolutePaths(p.cfg.NATS) // after the buffer, whose default directory is named after the setting
 	p.full = min(p.cfg.Batch, p.cfg.Buffer/2)
 	p.over = newOverflow(p.ring, p.cfg, p.wakeSender)
 	to := p.target()

@@ -53,6 +53,7 @@ func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 	if err := Problems(cfg).Err(); err != nil {
 		return nil, err
 	}
+	cfg = WithAbsolutePaths(cfg)
 	e := &events{log: log, hooks: hooks, joins: Joins(cfg), over: make(chan struct{})}
 	var pin []nats.Option
 	if e.joins {
