@@ -144,7 +144,10 @@ func (c *cell) everyEnding() {
 	for _, e := range endings {
 		want, applies := c.endings[e.name]
 		if c.where == shared && want.status == "died" { // the leader sees it go
-			want.group, want.failure = scriptDied.group, scriptDied.failure
+			want.group = scriptDied.group
+			if c.way != "go" { // whose worker lives on, beside the master's own run
+				want.failure = scriptDied.failure
+			}
 		}
 		if applies {
 			c.Run(e.name, func(t *testing.T) { c.in(t).ends(e, want) })
@@ -198,7 +201,12 @@ func (c *cell) ends(e ending, want expected) {
 		return slices.IndexFunc(groups, func(g listedGroup) bool { return strings.HasPrefix(g.Level+" "+g.Title, want.group) })
 	}
 	if want.group != "" { // another process may log it
-		harness.Until(c.T, want.group, func() bool { return find() >= 0 })
+		harness.Until(c.T, want.group, func() bool {
+			if c.way == "exec" && e.name == "killed" { // it was its own relay, whose buffer the next start delivers
+				harness.Start(c.T, c.command(e.name, source{shell: "true"})).WaitOK()
+			}
+			return find() >= 0
+		})
 	}
 	group := find()
 	c.equal(fmt.Sprint("has ", want.group, " in ", groups), group >= 0, want.group != "")
@@ -263,19 +271,19 @@ func (j *job) serve() statusPage {
 }
 
 // failuresOn returns the failure of each run of an app on the timeline.
-func (j *job) failuresOn(get statusPage, app string) string {
+func (c *cell) failuresOn(get statusPage, app string) string {
 	var timeline struct {
 		Lanes []struct {
-			App  string
-			Runs []struct{ Failure string }
+			App, Name string
+			Runs      []struct{ Failure string }
 		}
 	}
-	j.equal("the page's runs", json.NewDecoder(get("runs")).Decode(&timeline), nil)
+	c.equal("the page's runs", json.NewDecoder(get("runs")).Decode(&timeline), nil)
 	failures := ""
 	for _, lane := range timeline.Lanes {
-		j.equal("a lane has an app", lane.App != "", true)
+		c.equal("a lane has an app", lane.App != "", true)
 		for _, run := range lane.Runs {
-			if lane.App == app {
+			if lane.App == app && (lane.Name != "master" || c.way != "go") {
 				failures += "[" + run.Failure + "]"
 			}
 		}

@@ -53,6 +53,7 @@ func (c *cell) killedMaster() {
 		c.holder.CloseInput()
 	}
 	s.end()
+	_, limited := c.limits["kill"]
 	harness.Until(c.T, "the program's buffer to be free", func() bool { return !c.hasOwnedBuffer() })
 
 	c.env, c.holder = patient, nil
@@ -60,6 +61,15 @@ func (c *cell) killedMaster() {
 		c.holder = c.collect()
 	}
 	next := c.startSubject()
+	if limited {
+		c.await(1, "output may be missing")
+		next.end()
+		c.wantRows(100)
+		c.equal("the last row on stderr", strings.Contains(s.Stderr(), "row 1000 "), true)
+		complete, report := c.complete()
+		c.equal(report, complete, false)
+		return
+	}
 	c.wantRows(1000)
 	c.equal("exit code of the next start; "+next.Stderr(), next.end(), 0)
 	c.wantRows(1000)
@@ -110,9 +120,10 @@ func (c *cell) retention() {
 		c.collect()
 	} else {
 		s.end()
-		c.startSubject()
+		s = c.startSubject()
 	}
 	c.equal("the job's death after the next start", died(), true)
+	s.end()
 }
 
 // A relative path in a setting means the directory in which the user started the program, wherever that moves to.
@@ -130,8 +141,8 @@ func (c *cell) relativePaths() {
 	s.do("rows 1 10")
 	s.do("fail")
 	c.await(1, "table is missing")
-	buffers, _ := filepath.Glob(c.path("buffers/*.ring"))
-	c.equal("a buffer file in buffers", len(buffers) > 0, true)
+	buffers, _ := c.shell("find buffers -name '*.ring'")
+	c.equal("a buffer file in buffers", buffers != "", true)
 	c.equal("exit code; "+s.Stderr(), s.end(), 0)
 	c.wantRows(10)
 	c.wantComplete()

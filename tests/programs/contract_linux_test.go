@@ -56,6 +56,8 @@ type limit struct{ of, reason string }
 var (
 	scriptStatus = limit{"Python without a wrapper", "no process of logbraid is the script's parent. It learns of an uncaught exception or a crash, " +
 		"but not the status of `sys.exit`, nor which other signal ended the script"}
+	scriptMaster = limit{"Python with `dir=`", "the master is also the script's relay. If it is killed, the script logs to stderr from then on, " +
+		"and the verdict is `unknown`"}
 	ownKill = limit{"a collector", "it cannot log what killed it. `errors` says that its job died, without the signal"}
 )
 
@@ -65,7 +67,8 @@ var entries = []entry{
 	{way: "run", where: elsewhere, endings: sentEndings, tier: long.Costly},
 	{way: "go", where: own, covers: []string{"embedded.FromEnv", "embedded.Start"}, endings: goMasterEndings, tier: long.Costly},
 	{way: "go", where: shared, endings: goMasterEndings, tier: long.Full},
-	{way: "python", where: own, covers: []string{"python"}, endings: pythonEndings, limits: map[string]limit{"endings": scriptStatus}, tier: long.Costly},
+	{way: "python", where: own, covers: []string{"python"}, endings: pythonEndings,
+		limits: map[string]limit{"endings": scriptStatus, "kill": scriptMaster}, tier: long.Costly},
 	{way: "python", where: shared, endings: pythonEndings, limits: map[string]limit{"endings": scriptStatus}, tier: long.Full},
 	{way: "python", where: elsewhere, endings: sentPythonEndings, limits: map[string]limit{"endings": scriptStatus}, tier: long.Costly},
 	{way: "worker", where: elsewhere, covers: []string{"collect", "cmd/collector"}, endings: collectorEndings,

@@ -54,7 +54,6 @@ func (c *cell) collect() *harness.Process {
 type source struct {
 	shell, python string
 	program       string // instead of a shell
-	goAction      string // see act
 }
 
 // command returns what starts a program through the entry point, under an app of its own.
@@ -72,7 +71,7 @@ func (c *cell) command(app string, s source) harness.Command {
 	case "go":
 		start.Role, start.Spec = "go master", args
 	case "worker":
-		start.Role, start.Spec = "go worker", s.goAction
+		start.Role = "go worker" // it always obeys
 		start.Env = append([]string{"LOGBRAID_BUFFER_DIR=" + c.path("state")}, start.Env...)
 	case "python":
 		setup := `import logbraid, os, sys; logbraid.setup_logging(dir="logs")`
@@ -90,7 +89,6 @@ func (c *cell) command(app string, s source) harness.Command {
 //	fail           log an error
 //	move           change the working directory
 var obeying = source{
-	goAction: "obey",
 	shell: `exec <"$ORDERS"; pad=$(printf %01000d 0)
 while read order from to; do
 	case $order in

@@ -43,22 +43,9 @@ func playGoMaster(r *harness.Role) error {
 	return cmd.Run()
 }
 
-func playGoWorker(r *harness.Role) error {
-	var action string
-	if err := r.Spec(&action); err != nil {
-		return err
-	}
-	publisher.Main(func(ctx context.Context, pub *publisher.Publisher) error { return act(ctx, pub.Logger(""), action) })
+func playGoWorker(*harness.Role) error {
+	publisher.Main(func(_ context.Context, pub *publisher.Publisher) error { return obey(pub.Logger("")) })
 	return nil
-}
-
-// act is the body of a Go program.
-func act(_ context.Context, log *publisher.Logger, action string) error {
-	switch action {
-	case "obey":
-		return obey(log)
-	}
-	return fmt.Errorf("unknown action %q", action)
 }
 
 // obey is the program "obeying" in Go.

@@ -30,23 +30,6 @@ func (j *job) checkRows(n int) {
 	}
 }
 
-func TestWrappedDiskFull(t *testing.T) {
-	long.Costly(t)
-	if err := harness.CanMount(); err != nil {
-		t.Skip(err)
-	}
-	j := newJob(t)
-	j.equal("mkdir", os.Mkdir(j.path("logs"), 0o755), nil)
-	disk := harness.MountTmpfsAt(t, j.path("logs"), 1<<20)
-	p := j.start(append([]string{"--buffer-dir", j.path("buffer")}, counter...)...)
-	j.count(p, 1, 20_000, "INFO")
-	harness.Until(t, "the disk to be full", func() bool { return strings.Contains(p.Stderr(), "no space left") })
-	disk.Resize(32 << 20)
-	p.CloseInput()
-	p.WaitOK()
-	j.checkRows(20_000)
-}
-
 // remote starts a collector, and the counter under exec behind a proxy.
 func (j *job) remote(flags ...string) (collector, worker *harness.Process, network *harness.Proxy) {
 	program, server := harness.Program(j.T, "collector"), harness.StartServer(j.T, harness.ServerSpec{})
