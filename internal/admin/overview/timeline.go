@@ -53,6 +53,7 @@ type Run struct {
 	gap         int64  // between two marks, at least
 	withPID     uint64 // records
 	childDied   bool
+	jobFailure  string // counts if the job has no other run, which may show only after its end
 }
 
 // A Lane is a worker with its runs, in the order of their beginnings. Its Worker has no numbers of the collector.
@@ -80,8 +81,8 @@ func (t *Timeline) Add(line []byte) {
 		if end.run != "" {
 			run := t.runOf(end.run, end.app, end.worker, at)
 			run.Failure = end.after(run.Failure)
-		} else if run := t.soleRuns[end.job]; run != nil { // a script or a single command: the job's end is its own
-			run.Failure = cmp.Or(run.Failure, end.failure)
+		} else if run := t.soleRuns[end.job]; run != nil {
+			run.jobFailure = end.failure
 		}
 		return
 	}
@@ -194,6 +195,11 @@ func (t *Timeline) mark(run *Run, at int64) {
 // Lanes returns the workers by name, and how many runs they lack. No Add may follow.
 func (t *Timeline) Lanes() (lanes []Lane, omitted int) {
 	t.attachProcesses()
+	for _, run := range t.soleRuns {
+		if run != nil { // a script or a single command: the job's end is its own
+			run.Failure = cmp.Or(run.Failure, run.jobFailure)
+		}
+	}
 	lanes = []Lane{}
 	for _, run := range slices.SortedFunc(maps.Values(t.runs), func(a, b *Run) int {
 		return cmp.Or(cmp.Compare(a.app, b.app), natural(a.worker, b.worker), cmp.Compare(a.First, b.First), cmp.Compare(a.ID, b.ID))

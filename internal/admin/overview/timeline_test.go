@@ -85,8 +85,9 @@ func TestTimelineShowsTheEndOfAJobWithOneRun(t *testing.T) {
 		at(0, anInfo, "a", "w1", run(script)), at(1, died, "logbraid", "collector", script),
 		at(2, anInfo, "b", "w1", run(raised)),
 		at(3, `"info","logger":"logbraid","msg":"logbraid job ended","error":"uncaught exception"`, "logbraid", "master", run(raised)),
-		at(4, anInfo, "c", "w1", run(pool)), at(5, anInfo, "c", "w2", run(pool)),
-		at(6, died+`,"dead_run":"`+run(pool)+`"`, "logbraid", "master", run(pool)),
+		at(4, anInfo, "c", "w1", run(pool)),
+		at(5, died+`,"dead_run":"`+run(pool)+`"`, "logbraid", "master", run(pool)),
+		at(6, anInfo, "c", "w2", run(pool)),
 	} {
 		timeline.Add(line)
 	}
