@@ -3,7 +3,6 @@ package ending
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -14,20 +13,17 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/store/task"
 )
 
-// A process with the Python module keeps its state in two files of a StateDir (python/logbraid/_state.py):
+// A process keeps its state in files of a StateDir:
 //
-//	PID.stack     empty until faulthandler reports a crash
-//	PID.context   slots of slotSize bytes, one for each open block of logbraid.context
-//
-// A slot in use is the line "+ID OUTER FIELDS": the block's number, that of the block around it or 0, and a JSON object.
-// The process writes the + last, so a kill leaves no half of a slot.
+//	PID.stack     only with the Python module: empty until faulthandler reports a crash
+//	PID.context   its tasks; see package task
 const (
-	stackSuffix, contextSuffix = ".stack", ".context"
+	stackSuffix, contextSuffix = ".stack", task.Suffix
 
-	slotSize    = 1024
-	maxFileSize = 64 * slotSize
+	maxFileSize = 64 << 10
 )
 
 // A StateDir is the directory of those files. Its presence tells the module that the relay logs deaths.
@@ -38,25 +34,66 @@ func StateDirIn(relayDir string) StateDir {
 	if relayDir == "" {
 		return ""
 	}
-	return StateDir(filepath.Join(relayDir, "processes"))
+	return StateDir(task.DirIn(relayDir))
 }
 
-// A State is what a Python process was doing when it ended.
+// A State is what a process was doing when it ended.
 type State struct {
-	Contexts []json.RawMessage `json:"contexts,omitempty"` // the fields of the innermost open blocks, oldest first
+	Contexts []json.RawMessage `json:"contexts,omitempty"` // the distinct fields of Tasks
 	Stack    string            `json:"stack,omitempty"`    // faulthandler's report
+
+	Tasks   []task.Task `json:"tasks,omitempty"`   // the innermost open tasks, oldest first
+	More    int         `json:"more,omitempty"`    // open tasks whose fields are unknown
+	Unwound []task.Task `json:"unwound,omitempty"` // by Go panics, which may have been recovered
+}
+
+// StateOf returns the state of a process with these tasks and this report of faulthandler, or nil if both are empty.
+func StateOf(table task.Table, stack string) *State {
+	if stack == "" && len(table.Open)+len(table.Unwound)+table.More == 0 {
+		return nil
+	}
+	s := &State{Stack: stack, Tasks: table.Innermost(), More: table.More, Unwound: table.Unwound}
+	for _, t := range s.Tasks {
+		if !slices.ContainsFunc(s.Contexts, func(c json.RawMessage) bool { return bytes.Equal(c, t.Fields) }) {
+			s.Contexts = append(s.Contexts, t.Fields)
+		}
+	}
+	return s
 }
 
 // Take returns the state of a process that has ended, and removes its files. It returns nil if they hold nothing.
 func (d StateDir) Take(pid int) *State {
-	s := &State{Contexts: innermost(d.read(pid, contextSuffix)), Stack: lastCrash(d.read(pid, stackSuffix))}
+	s := d.Peek(pid)
 	if d != "" {
 		_, _ = os.Remove(d.path(pid, contextSuffix)), os.Remove(d.path(pid, stackSuffix)) // or they go with the directory
 	}
-	if s.Stack == "" && len(s.Contexts) == 0 {
-		return nil
-	}
 	return s
+}
+
+// Peek is [StateDir.Take] without removing the files.
+func (d StateDir) Peek(pid int) *State {
+	return StateOf(d.Tasks(pid), lastCrash(d.read(pid, stackSuffix)))
+}
+
+// Tasks returns the tasks of a process, which may be running.
+func (d StateDir) Tasks(pid int) task.Table {
+	if d == "" {
+		return task.Table{}
+	}
+	return task.Read(d.path(pid, contextSuffix))
+}
+
+// PIDs returns the processes that have files, in ascending order. Some may have ended.
+func (d StateDir) PIDs() (pids []int) {
+	files, _ := os.ReadDir(string(d))
+	for _, f := range files {
+		name := strings.TrimSuffix(strings.TrimSuffix(f.Name(), stackSuffix), contextSuffix)
+		if pid, err := strconv.Atoi(name); err == nil {
+			pids = append(pids, pid)
+		}
+	}
+	slices.Sort(pids)
+	return slices.Compact(pids)
 }
 
 // Has reports whether a process has files that were not taken yet.
@@ -66,15 +103,8 @@ func (d StateDir) Has(pid int) bool {
 }
 
 // Crashed returns the processes whose files were not taken, although they report a fatal signal.
-func (d StateDir) Crashed() (pids []int) {
-	files, _ := os.ReadDir(string(d))
-	for _, f := range files {
-		pid, err := strconv.Atoi(strings.TrimSuffix(f.Name(), stackSuffix))
-		if err == nil && crashSignal(lastCrash(d.read(pid, stackSuffix))) != "" {
-			pids = append(pids, pid)
-		}
-	}
-	return pids
+func (d StateDir) Crashed() []int {
+	return slices.DeleteFunc(d.PIDs(), func(pid int) bool { return crashSignal(lastCrash(d.read(pid, stackSuffix))) == "" })
 }
 
 func (d StateDir) path(pid int, suffix string) string {
@@ -94,33 +124,6 @@ func (d StateDir) read(pid int, suffix string) []byte {
 	_, _ = f.Seek(-maxFileSize, io.SeekEnd) // fails for a shorter one
 	data, _ := io.ReadAll(io.LimitReader(f, maxFileSize))
 	return data
-}
-
-// innermost returns the different fields of the blocks that have no open block inside them.
-func innermost(slots []byte) (contexts []json.RawMessage) {
-	type block struct {
-		id     int
-		fields []byte
-	}
-	var blocks []block
-	enclosing := map[int]bool{}
-	for slot := range slices.Chunk(slots, slotSize) {
-		line, _, _ := bytes.Cut(slot, []byte("\n"))
-		var id, outer int
-		if _, err := fmt.Sscanf(string(line), "+%d %d {", &id, &outer); err != nil {
-			continue
-		}
-		if fields := line[bytes.IndexByte(line, '{'):]; json.Valid(fields) {
-			blocks, enclosing[outer] = append(blocks, block{id, fields}), true
-		}
-	}
-	slices.SortFunc(blocks, func(a, b block) int { return a.id - b.id })
-	for _, b := range blocks {
-		if !enclosing[b.id] && !slices.ContainsFunc(contexts, func(c json.RawMessage) bool { return bytes.Equal(c, b.fields) }) {
-			contexts = append(contexts, b.fields)
-		}
-	}
-	return contexts
 }
 
 const (
@@ -179,7 +182,8 @@ func (e *End) Explain(s *State) {
 var ownKeys = []string{"pid", "signal", "oom_kills", "exit_status", "exit_code", "state", "command", "contexts", "dead_run",
 	"last_seq", "recovered", "duration_ms", "error", "stack"}
 
-// Attrs are the fields that all contexts share, then contexts and stack. s may be nil.
+// Attrs are the fields that all tasks are known to share, then contexts, the number of further tasks, and stack.
+// s may be nil.
 func (s *State) Attrs() (attrs []slog.Attr) {
 	if s == nil {
 		return nil
@@ -194,13 +198,16 @@ func (s *State) Attrs() (attrs []slog.Attr) {
 				if slices.Contains(ownKeys, name) {
 					name = "fields." + name
 				}
-				if counts[field] == len(s.Contexts) {
+				if counts[field] == len(s.Contexts) && s.More == 0 {
 					attrs = append(attrs, slog.Any(name, json.RawMessage(value)))
 				}
 			})
 		}
 		list, _ := json.Marshal(s.Contexts) // each is valid
 		attrs = append(attrs, slog.Any("contexts", json.RawMessage(list)))
+	}
+	if s.More > 0 {
+		attrs = append(attrs, slog.Int(task.MoreKey, s.More))
 	}
 	if s.Stack != "" {
 		attrs = append(attrs, slog.String("stack", s.Stack))

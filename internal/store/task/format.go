@@ -1,0 +1,150 @@
+// Package task reads and writes the file in which a process keeps its open tasks: the blocks of logbraid.context
+// (python/logbraid/_state.py) and the calls of publisher.Do. The process maps the file, so it outlives a kill, and
+// reading it does not disturb the process.
+//
+// The file has 64 slots of 1,024 bytes. The first byte of a slot is its state. It is written last and cleared first, so
+// a kill leaves no half of a slot.
+//
+//	+ID OUTER FIELDS\nSTART\n              an open task
+//	!ID OUTER FIELDS\nSTART\nGOROUTINE\n   a Go task that a panic has unwound; the panic may have been recovered
+//
+// ID counts from 1, OUTER is the ID of the enclosing task or 0, FIELDS is a JSON object that includes the fields of the
+// enclosing tasks, and START is Unix time in nanoseconds. The last four bytes of the file count the open tasks that
+// have no slot, little-endian.
+//
+// Version 0.5.0 reads and writes only the first line of an open task, so that line and the sizes must not change.
+package task
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"encoding/json"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+)
+
+const (
+	// Suffix follows the pid in the name of a process's file.
+	Suffix = ".context"
+
+	// MoreKey is the key of [Table.More] in a record.
+	MoreKey = "logbraid_more_tasks"
+
+	slotSize, slots = 1024, 64
+	fileSize        = slots * slotSize
+	overflowAt      = fileSize - 4
+
+	stateFree, stateOpen, stateUnwound = 0, '+', '!'
+)
+
+// DirIn returns the directory of the files in a relay's directory.
+func DirIn(relayDir string) string { return filepath.Join(relayDir, "processes") }
+
+// A Task is a stretch of code with fields. Its JSON is stored in death notes.
+type Task struct {
+	ID     uint64          `json:"id"`              // unique in its process
+	Outer  uint64          `json:"outer,omitempty"` // ID of the enclosing task
+	Fields json.RawMessage `json:"fields"`
+	Start  time.Time       `json:"start,omitzero"` // zero if version 0.5.0 wrote it
+
+	Goroutine uint64 `json:"goroutine,omitempty"` // whose panic unwound it
+}
+
+// Age returns how long the task has been open, and whether that is known.
+func (t Task) Age(now time.Time) (time.Duration, bool) {
+	if t.Start.IsZero() {
+		return 0, false
+	}
+	return max(0, now.Sub(t.Start)), true
+}
+
+// A Table is a snapshot of a process's tasks. Its lists are oldest first.
+type Table struct {
+	Open    []Task // including those that enclose others
+	More    int    // open tasks that have no slot
+	Unwound []Task
+}
+
+// Innermost returns the open tasks that have no open task inside them.
+func (t Table) Innermost() []Task {
+	return slices.DeleteFunc(slices.Clone(t.Open), func(outer Task) bool {
+		return slices.ContainsFunc(t.Open, func(inner Task) bool { return inner.Outer == outer.ID })
+	})
+}
+
+// Read returns the tasks in a file, or none if it cannot be read. The process may be running: the file is read twice,
+// and a slot that changed meanwhile is left out, since it may be torn.
+func Read(path string) Table {
+	f, err := filesystem.Open(path)
+	if err != nil {
+		return Table{}
+	}
+	defer f.Close()
+	first, second := make([]byte, fileSize), make([]byte, fileSize)
+	_, _ = f.ReadAt(first, 0) // what is missing counts as free slots
+	_, _ = f.ReadAt(second, 0)
+	for at := 0; at < fileSize; at += slotSize {
+		end := min(at+slotSize, overflowAt)
+		if !bytes.Equal(first[at:end], second[at:end]) {
+			second[at] = stateFree
+		}
+	}
+	return parse(second)
+}
+
+func parse(file []byte) Table {
+	table := Table{More: max(0, int(int32(binary.LittleEndian.Uint32(file[overflowAt:]))))}
+	for slot := range slices.Chunk(file, slotSize) {
+		t, ok := parseSlot(slot)
+		switch {
+		case !ok:
+		case slot[0] == stateOpen:
+			table.Open = append(table.Open, t)
+		default:
+			table.Unwound = append(table.Unwound, t)
+		}
+	}
+	byID := func(a, b Task) int { return cmp.Compare(a.ID, b.ID) }
+	slices.SortFunc(table.Open, byID)
+	slices.SortFunc(table.Unwound, byID)
+	return table
+}
+
+func parseSlot(slot []byte) (t Task, ok bool) {
+	if slot[0] != stateOpen && slot[0] != stateUnwound {
+		return t, false
+	}
+	rest := slot[1:]
+	t.ID, rest = cutNumber(rest, ' ')
+	t.Outer, rest = cutNumber(rest, ' ')
+	fields, rest, _ := bytes.Cut(rest, []byte("\n"))
+	isObject := bytes.HasPrefix(fields, []byte("{")) && json.Valid(fields)
+	if t.ID == 0 || !isObject {
+		return t, false
+	}
+	t.Fields = bytes.Clone(fields)
+	// With version 0.5.0 the end of an earlier, longer line may follow. That ends in a brace, so it is no number.
+	start, rest := cutNumber(rest, '\n')
+	if start != 0 {
+		t.Start = time.Unix(0, int64(start))
+	}
+	if slot[0] == stateUnwound {
+		t.Goroutine, _ = cutNumber(rest, '\n')
+	}
+	return t, true
+}
+
+// cutNumber returns the number before the separator, or 0 if there is something else.
+func cutNumber(text []byte, separator byte) (n uint64, rest []byte) {
+	digits, rest, _ := bytes.Cut(text, []byte{separator})
+	n, err := strconv.ParseUint(string(digits), 10, 63)
+	if err != nil {
+		return 0, rest
+	}
+	return n, rest
+}
