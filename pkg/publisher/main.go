@@ -2,12 +2,11 @@ package publisher
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
-	"os/signal"
-	"syscall"
+
+	"github.com/logbraid/logbraid/internal/worker/entry"
 )
 
 // Main is the body of a worker's main function. It starts the publisher of the environment, as
@@ -31,32 +30,15 @@ func Main(run func(ctx context.Context, pub *Publisher) error) {
 
 func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int) {
 	defer p.Close(context.Background()) // for a panic; after the Close below it does nothing
-	ctx, cancel := untilSignal()
+	ctx, cancel := entry.UntilSignal()
 	defer cancel(nil)
 	err := run(ctx, p)
-	if err != nil && !(ctx.Err() != nil && errors.Is(err, context.Canceled)) {
+	if entry.Failed(ctx, err) {
 		code = 1
-		p.Logger("").Error("program failed", slog.Any("error", err))
+		p.Logger("").Error(entry.MsgFailed, slog.Any("error", err))
 	}
 	if err := p.Close(context.Background()); err != nil {
 		fmt.Fprintln(os.Stderr, "logbraid:", err)
 	}
 	return code
-}
-
-// untilSignal returns a context that the first SIGINT or SIGTERM ends.
-func untilSignal() (context.Context, context.CancelCauseFunc) {
-	ctx, cancel := context.WithCancelCause(context.Background())
-	signals := make(chan os.Signal, 1)
-	for _, sig := range []os.Signal{os.Interrupt, syscall.SIGTERM} {
-		if !signal.Ignored(sig) { // by nohup, or a shell's background job
-			signal.Notify(signals, sig)
-		}
-	}
-	go func() {
-		sig := <-signals
-		signal.Stop(signals) // the next one does what it does by default
-		cancel(fmt.Errorf("%v signal received", sig))
-	}()
-	return ctx, cancel
 }

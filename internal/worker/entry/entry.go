@@ -1,0 +1,37 @@
+// Package entry has what publisher.Main and embedded.Main share: which signals stop a program, and what counts as its failure.
+package entry
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+)
+
+// MsgFailed is the message of the record with the error that a program has returned.
+const MsgFailed = "program failed"
+
+// UntilSignal returns a context that the first SIGINT or SIGTERM ends.
+func UntilSignal() (context.Context, context.CancelCauseFunc) {
+	ctx, cancel := context.WithCancelCause(context.Background())
+	signals := make(chan os.Signal, 1)
+	for _, sig := range []os.Signal{os.Interrupt, syscall.SIGTERM} {
+		if !signal.Ignored(sig) { // by nohup, or a shell's background job
+			signal.Notify(signals, sig)
+		}
+	}
+	go func() {
+		sig := <-signals
+		signal.Stop(signals) // the next one does what it does by default
+		cancel(fmt.Errorf("%v signal received", sig))
+	}()
+	return ctx, cancel
+}
+
+// Failed reports whether err is a failure of a program that was run with ctx. Obeying a signal is none.
+func Failed(ctx context.Context, err error) bool {
+	stopped := ctx.Err() != nil && errors.Is(err, context.Canceled)
+	return err != nil && !stopped
+}
