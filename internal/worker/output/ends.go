@@ -24,6 +24,8 @@ type Options struct {
 	Tee          bool // pass the output on; see [Tee]
 	// OutputTTY makes stdout and stderr terminals that carry output alone, byte for byte. Input and /dev/tty stay ours.
 	OutputTTY bool
+	// OutliveTee keeps the command's streams open when a reader of the Tee has gone, so that they are still logged.
+	OutliveTee bool
 }
 
 // Validate reports whether PerProcess can be had.

@@ -110,6 +110,9 @@ func (r *Reader) passOn(stderr bool, text []byte) {
 // hangUp closes the streams that lead to d. What they hold is logged.
 func (r *Reader) hangUp(d *destination) {
 	d.closed.Store(true)
+	if r.options.OutliveTee {
+		return
+	}
 	r.finish(slices.DeleteFunc(r.open(), func(s *stream) bool { return s.records || r.destination(s.Stderr) != d }))
 }
 

@@ -95,7 +95,7 @@ func (e environment) withTee(on bool) environment {
 
 // withoutSecrets keeps our secrets from a command that may print its environment into the log. Those that a worker
 // needs have a NAME_FILE setting, and are handed over in a file. An error leaves none behind.
-func (e environment) withoutSecrets(dir *scratch) (_ environment, err error) {
+func (e environment) withoutSecrets(write func(name, text string) (path string, err error)) (_ environment, err error) {
 	kinds := map[string]string{}
 	for _, section := range settings.All {
 		for _, s := range section.Settings {
@@ -113,7 +113,7 @@ func (e environment) withoutSecrets(dir *scratch) (_ environment, err error) {
 		}
 		e = e.set(name, "")
 		if file := name + "_FILE"; kinds[file] != "" && e.get(file) == "" {
-			path, failure := dir.writeSecret(name, value)
+			path, failure := write(name, value)
 			e, err = e.set(file, path), errors.Join(err, failure)
 		}
 	}

@@ -23,12 +23,15 @@ type job struct {
 	Tee     output.Tee
 	Env     []string // of the command
 	Command string   // see Options.Command
+
+	TeePipes []*os.File // see Options.TeePipes
 }
 
 func (j job) closeEnds() {
 	for _, e := range j.Ends {
 		_ = e.File.Close()
 	}
+	closeAll(j.TeePipes...)
 }
 
 // ready is what a relay that has started tells its supervisor.
@@ -45,13 +48,14 @@ type local struct {
 	owned  bool   // pub is ours to close
 	will   string // see writeWill
 	dir    *scratch
+	pipes  []*os.File // see Options.TeePipes
 
 	stalled bool // see Result.Stalled
 }
 
 // openLocal reads into pub, or with nil into a publisher with the command's settings.
 func openLocal(j job, pub *publisher.Publisher, log *slog.Logger) (_ *local, err error) {
-	l := &local{pub: pub, owned: pub == nil}
+	l := &local{pub: pub, owned: pub == nil, pipes: j.TeePipes}
 	if l.owned {
 		if l.pub, err = newPublisher(j.Env, log); err != nil {
 			return nil, err
@@ -87,7 +91,7 @@ func startLocal(j job, pub *publisher.Publisher, log *slog.Logger) (*local, read
 		}
 		env = env.withPython(l.dir.path, sources)
 	}
-	if env, err = env.withoutSecrets(l.dir); err != nil {
+	if env, err = env.withoutSecrets(l.dir.writeSecret); err != nil {
 		log.Warn("the command gets no NATS credentials: give them as a file if it publishes by itself", "error", err)
 	}
 	return l, ready{l.pub.Identity().Run, env}, nil
@@ -146,6 +150,7 @@ func (l *local) awaitAcks(ctx context.Context) (stalled bool) {
 
 func (l *local) close(ctx context.Context, failed bool) (Result, error) {
 	err := l.closeOutput(ctx)
+	closeAll(l.pipes...)
 	if err == nil {
 		l.logUnreported()
 	}

@@ -8,6 +8,7 @@
 package relay
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -35,6 +36,10 @@ type Options struct {
 	InProcess bool
 	// Diagnostics takes the relay's own messages. Nil: none.
 	Diagnostics *slog.Logger
+	// TeeTo, with Tee, is where the output is passed on. A nil file means this process's own stream.
+	TeeTo output.Tee
+	// TeePipes are files of TeeTo that the relay closes when it is done with them, so that their readers see the end.
+	TeePipes []*os.File
 	// Terminal, with TTY, is shown our end of the command's terminal, which is valid during the call.
 	Terminal func(*os.File)
 	// Command, if set, has a relay process log under this name that its supervisor went away before the command's end. It is
@@ -82,9 +87,9 @@ func Attach(cmd *exec.Cmd, o Options) (*Relay, error) {
 		return nil, err
 	}
 	r := &Relay{cmd: cmd, theirs: theirs}
-	j := job{Options: o.Options, Ends: ends, Env: cmd.Environ(), Command: o.Command}
+	j := job{Options: o.Options, Ends: ends, Env: cmd.Environ(), Command: o.Command, TeePipes: o.TeePipes}
 	if o.Tee {
-		j.Tee = output.Tee{Stdout: os.Stdout, Stderr: os.Stderr}
+		j.Tee = output.Tee{Stdout: cmp.Or(o.TeeTo.Stdout, os.Stdout), Stderr: cmp.Or(o.TeeTo.Stderr, os.Stderr)}
 	}
 	if o.TTY && o.Terminal != nil {
 		o.Terminal(ends[0].File)

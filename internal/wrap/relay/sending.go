@@ -1,0 +1,88 @@
+package relay
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/worker/intake"
+	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/pkg/publisher"
+)
+
+// Sending completes the configuration of a supervisor whose collector is elsewhere. env gives its relays and commands the
+// same server, app and buffer directory.
+func Sending(cfg publisher.Config) (_ publisher.Config, env []string) {
+	cfg.NoCrashOutput = true // the relay uses that file
+	intake.ForWrapper(&cfg)
+	if !cfg.NATS.Configured() {
+		cfg.NATS.URL = natsconn.DefaultURL
+		env = append(env, "LOGBRAID_NATS_URL="+cfg.NATS.URL)
+	}
+	if cfg.BufferDir == "" {
+		var err error
+		if cfg.BufferDir, err = sender.StateDir(cfg.NATS, cmp.Or(cfg.Prefix, "logs")); err != nil {
+			cfg.Diagnostics.Warn("the buffer is in memory: records not delivered when the command ends will be lost", "error", err)
+		}
+	}
+	return cfg, append(env, "LOGBRAID_APP="+cfg.App, "LOGBRAID_BUFFER_DIR="+cfg.BufferDir)
+}
+
+// Secrets keeps credentials in files for commands that have no relay to do that. The zero value is ready, and safe for
+// concurrent use.
+type Secrets struct {
+	mu    sync.Mutex
+	files map[[2]string]string // paths, by variable and value
+	dirs  []*scratch
+}
+
+// Hide returns env, which has each name once, with our secrets replaced by the names of files. The variable of a secret is
+// set to "", so the result can be appended to os.Environ. After an error it has neither the secret nor its file.
+func (s *Secrets) Hide(env []string) ([]string, error) {
+	hidden, err := environment(env).withoutSecrets(func(name, text string) (string, error) {
+		return s.write(environment(env).get("LOGBRAID_BUFFER_DIR"), name, text)
+	})
+	hidden = slices.Clip(hidden)
+	for _, entry := range env {
+		if name, value, _ := strings.Cut(entry, "="); value != "" && hidden.get(name) == "" {
+			hidden = append(hidden, name+"=")
+		}
+	}
+	return hidden, err
+}
+
+// write creates each file once, since a running command may read it at any time.
+func (s *Secrets) write(bufferDir, name, text string) (string, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	key := [2]string{name, text}
+	if path, ok := s.files[key]; ok {
+		return path, nil
+	}
+	dir, err := newScratch(bufferDir, func(string) error { return nil })
+	if err != nil {
+		return "", err
+	}
+	path, err := dir.writeSecret(name, text)
+	if err != nil {
+		dir.remove()
+		return "", err
+	}
+	if s.files == nil {
+		s.files = map[[2]string]string{}
+	}
+	s.files[key], s.dirs = path, append(s.dirs, dir)
+	return path, nil
+}
+
+// Remove deletes the files.
+func (s *Secrets) Remove() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, dir := range s.dirs {
+		dir.remove()
+	}
+	s.files, s.dirs = nil, nil
+}
