@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // A Watch holds what is needed from a process's start to explain its end: the count of out-of-memory kills in its
@@ -54,9 +55,21 @@ func (w Watch) counted(e *End) *End {
 	return e
 }
 
+// explained holds the kills that already explain a death which this process has observed, each as a Watch from right
+// before it.
+var explained sync.Map
+
+// kills returns the number of kills since the start, and takes one of them as the cause of this death. It returns 0 if
+// each explains another death.
 func (w Watch) kills() uint64 {
 	now, _ := readOOMKills(w.counter)
-	return now - min(now, w.before)
+	for n := w.before; n < now; n++ {
+		_, taken := explained.LoadOrStore(Watch{w.counter, n}, true)
+		if !taken {
+			return now - w.before
+		}
+	}
+	return 0
 }
 
 // watchCgroup finds the counter for the text of /proc/PID/cgroup; see cgroups(7).

@@ -41,8 +41,10 @@ func TestOOMKillsSinceTheStart(t *testing.T) {
 			t.Errorf("%s: %d kills at the start", name, got)
 		}
 		count(5)
-		if got := w.kills(); got != c.want {
-			t.Errorf("%s: %d kills, want %d", name, got, c.want)
+		for death, want := range []uint64{c.want, c.want, 0} { // two kills explain two deaths
+			if got := w.kills(); got != want {
+				t.Errorf("%s: death %d has %d kills, want %d", name, death+1, got, want)
+			}
 		}
 	}
 }
