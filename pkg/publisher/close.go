@@ -23,6 +23,9 @@ func (p *Publisher) Close(ctx context.Context) error {
 		p.logPanic(v)
 		defer panic(v)
 	}
+	if !p.cfg.stderrLogged {
+		blameUnwinding()
+	}
 	return p.release(ctx)
 }
 

@@ -293,6 +293,11 @@ func (l *Line) Stack(s string) {
 	}
 }
 
+// StackText returns what [Line.Stack] has set.
+func (l *Line) StackText() string {
+	return string(jsonline.Unescape(bytes.TrimSuffix(bytes.TrimPrefix(l.stack, []byte(`"`)), []byte(`"`))))
+}
+
 // Caller sets the call site, such as "load/load.go:88": the last two elements of the path, and the line. An empty file
 // leaves none.
 func (l *Line) Caller(file string, line int) {

@@ -5,8 +5,9 @@
 // The file has 64 slots of 1,024 bytes. The first byte of a slot is its state. It is written last and cleared first, so
 // a kill leaves no half of a slot.
 //
-//	+ID OUTER FIELDS\nSTART\n              an open task
-//	!ID OUTER FIELDS\nSTART\nGOROUTINE\n   a Go task that a panic has unwound; the panic may have been recovered
+//	+ID OUTER FIELDS\nSTART\n   an open task
+//	!ID OUTER FIELDS\nSTART\n   a Go task that a panic has unwound; the panic may have been recovered
+//	XID OUTER FIELDS\nSTART\n   the same, after the panic was seen to be fatal
 //
 // ID counts from 1, OUTER is the ID of the enclosing task or 0, FIELDS is a JSON object that includes the fields of the
 // enclosing tasks, and START is Unix time in nanoseconds. The last four bytes of the file count the open tasks that
@@ -39,7 +40,7 @@ const (
 	fileSize        = slots * slotSize
 	overflowAt      = fileSize - 4
 
-	stateFree, stateOpen, stateUnwound = 0, '+', '!'
+	stateFree, stateOpen, stateUnwound, stateFatal = 0, '+', '!', 'X'
 )
 
 // DirIn returns the directory of the files in a relay's directory.
@@ -51,8 +52,6 @@ type Task struct {
 	Outer  uint64          `json:"outer,omitempty"` // ID of the enclosing task
 	Fields json.RawMessage `json:"fields"`
 	Start  time.Time       `json:"start,omitzero"` // zero if version 0.5.0 wrote it
-
-	Goroutine uint64 `json:"goroutine,omitempty"` // whose panic unwound it
 }
 
 // Age returns how long the task has been open, and whether that is known.
@@ -68,6 +67,7 @@ type Table struct {
 	Open    []Task // including those that enclose others
 	More    int    // open tasks that have no slot
 	Unwound []Task
+	Fatal   uint64 // ID of the unwound task that [MarkFatal] was called for, or 0
 }
 
 // Innermost returns the open tasks that have no open task inside them.
@@ -105,6 +105,8 @@ func parse(file []byte) Table {
 		case !ok:
 		case slot[0] == stateOpen:
 			table.Open = append(table.Open, t)
+		case slot[0] == stateFatal:
+			table.Unwound, table.Fatal = append(table.Unwound, t), max(table.Fatal, t.ID)
 		default:
 			table.Unwound = append(table.Unwound, t)
 		}
@@ -116,7 +118,7 @@ func parse(file []byte) Table {
 }
 
 func parseSlot(slot []byte) (t Task, ok bool) {
-	if slot[0] != stateOpen && slot[0] != stateUnwound {
+	if !slices.Contains([]byte{stateOpen, stateUnwound, stateFatal}, slot[0]) {
 		return t, false
 	}
 	rest := slot[1:]
@@ -129,12 +131,9 @@ func parseSlot(slot []byte) (t Task, ok bool) {
 	}
 	t.Fields = bytes.Clone(fields)
 	// With version 0.5.0 the end of an earlier, longer line may follow. That ends in a brace, so it is no number.
-	start, rest := cutNumber(rest, '\n')
+	start, _ := cutNumber(rest, '\n')
 	if start != 0 {
 		t.Start = time.Unix(0, int64(start))
-	}
-	if slot[0] == stateUnwound {
-		t.Goroutine, _ = cutNumber(rest, '\n')
 	}
 	return t, true
 }

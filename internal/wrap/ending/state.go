@@ -45,6 +45,10 @@ type State struct {
 	Tasks   []task.Task `json:"tasks,omitempty"`   // the innermost open tasks, oldest first
 	More    int         `json:"more,omitempty"`    // open tasks whose fields are unknown
 	Unwound []task.Task `json:"unwound,omitempty"` // by Go panics, which may have been recovered
+
+	// With Panicked, Tasks is the one whose panic ended the process, and the open ones are Bystanders. See panic.go.
+	Panicked   bool        `json:"panicked,omitempty"`
+	Bystanders []task.Task `json:"bystanders,omitempty"`
 }
 
 // StateOf returns the state of a process with these tasks and this report of faulthandler, or nil if both are empty.
@@ -52,13 +56,19 @@ func StateOf(table task.Table, stack string) *State {
 	if stack == "" && len(table.Open)+len(table.Unwound)+table.More == 0 {
 		return nil
 	}
-	s := &State{Stack: stack, Tasks: table.Innermost(), More: table.More, Unwound: table.Unwound}
-	for _, t := range s.Tasks {
+	s := &State{Stack: stack, More: table.More, Unwound: table.Unwound}
+	s.setTasks(table.Innermost())
+	s.Blame(table.Fatal)
+	return s
+}
+
+func (s *State) setTasks(tasks []task.Task) {
+	s.Tasks, s.Contexts = tasks, nil
+	for _, t := range tasks {
 		if !slices.ContainsFunc(s.Contexts, func(c json.RawMessage) bool { return bytes.Equal(c, t.Fields) }) {
 			s.Contexts = append(s.Contexts, t.Fields)
 		}
 	}
-	return s
 }
 
 // Take returns the state of a process that has ended, and removes its files. It returns nil if they hold nothing.
@@ -166,9 +176,15 @@ func Unobserved(s *State) *End {
 	return e
 }
 
-// Explain adds the state of a Python process to its end, if that is a failure. e and s may be nil.
+// Explain adds the state of a process to its end, if that is a failure. e and s may be nil.
 func (e *End) Explain(s *State) {
-	if e == nil || s == nil || e.Success() {
+	if e == nil || s == nil {
+		return
+	}
+	if !e.mayBePanic() {
+		s.acquit()
+	}
+	if e.Success() {
 		return
 	}
 	const firstException = 0x80000000 // of the NTSTATUS values with which Windows ends a process
@@ -188,6 +204,7 @@ func (s *State) Attrs() (attrs []slog.Attr) {
 	if s == nil {
 		return nil
 	}
+	partial := s.More > 0 && !s.Panicked
 	if len(s.Contexts) > 0 {
 		counts := map[[2]string]int{}
 		for _, fields := range s.Contexts {
@@ -198,7 +215,7 @@ func (s *State) Attrs() (attrs []slog.Attr) {
 				if slices.Contains(ownKeys, name) {
 					name = "fields." + name
 				}
-				if counts[field] == len(s.Contexts) && s.More == 0 {
+				if counts[field] == len(s.Contexts) && !partial {
 					attrs = append(attrs, slog.Any(name, json.RawMessage(value)))
 				}
 			})
@@ -206,7 +223,7 @@ func (s *State) Attrs() (attrs []slog.Attr) {
 		list, _ := json.Marshal(s.Contexts) // each is valid
 		attrs = append(attrs, slog.Any("contexts", json.RawMessage(list)))
 	}
-	if s.More > 0 {
+	if partial {
 		attrs = append(attrs, slog.Int(task.MoreKey, s.More))
 	}
 	if s.Stack != "" {

@@ -1,0 +1,9 @@
+package task
+
+import (
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/hermetic"
+)
+
+func TestMain(m *testing.M) { hermetic.Run(m.Run) }

@@ -1,0 +1,134 @@
+package publisher
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"log/slog"
+	"math"
+	"os"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// Do runs f as a task, and returns its error. f gets ctx with the fields args, as from [WithFields].
+//
+//	err := publisher.Do(ctx, train, "trial", 17)
+//
+// Until f returns, "logbraid tasks" lists the task. If the process panics, is killed or exits meanwhile, the log names
+// the task's fields, which include those of ctx. That needs a master or a wrapper such as "logbraid run".
+//
+// Calls may nest and run concurrently. Do does not recover a panic, and a task whose panic the caller recovers is not
+// blamed for a later death. The fields are encoded when the task begins, with the ReplaceAttr of the process's publisher
+// (see [SetDefault]). Beyond about 950 bytes, the longest are only on the task's own records. Beyond 64 open tasks,
+// further ones are only counted.
+func Do(ctx context.Context, f func(ctx context.Context) error, args ...any) error {
+	ctx = WithFields(ctx, args...)
+	tasks := ownTasks()
+	outer, _ := ctx.Value(taskKey{}).(uint64)
+	slot, returned := tasks.begin(outer, fieldsOf(ctx)), false
+	defer func() { tasks.End(slot, returned) }()
+	ctx = context.WithValue(ctx, taskKey{}, cmp.Or(slot.ID, outer))
+	err := task.Call(task.Ref{uint64(tasks.pid), slot.ID}, ctx, f)
+	returned = true
+	return err
+}
+
+// taskKey is the context key of the ID of the innermost task.
+type taskKey struct{}
+
+// processTasks are the tasks of this process, whichever publishers it has.
+type processTasks struct {
+	*task.Writer
+	pid     int
+	path    string // "": they are in memory only
+	relayed bool   // a relay reads the file
+}
+
+var (
+	ownTasks = sync.OnceValue(tasksFromEnv)
+	hasTasks atomic.Bool // ownTasks was called; a program that never calls Do gets no file
+)
+
+func tasksFromEnv() *processTasks {
+	hasTasks.Store(true)
+	pid, ofMaster := os.Getpid(), os.Getenv(task.PrefixVariable)
+	if prefix := cmp.Or(ofMaster, task.RelayPrefix(os.Getenv(relayVariable))); prefix != "" {
+		path := task.Path(prefix, pid)
+		w, err := task.Create(path)
+		if err == nil {
+			return &processTasks{Writer: w, pid: pid, path: path, relayed: ofMaster == ""}
+		}
+		if root := ofProcess.root.Load(); root != nil && !os.IsNotExist(err) { // the directory may be another machine's
+			root.pub.cfg.Diagnostics.Warn("if this process dies, its tasks will not be logged", "error", err)
+		}
+	}
+	return &processTasks{Writer: task.InMemory(), pid: pid}
+}
+
+// openTasks returns the tasks of this process, and whether a relay can read them too.
+func openTasks() (table task.Table, relayed bool) {
+	if !hasTasks.Load() {
+		return task.Table{}, false
+	}
+	return ownTasks().Table(), ownTasks().relayed
+}
+
+// blameUnwinding marks the task that the calling goroutine's panic has unwound, if any. Close calls it, because after
+// Close the runtime's crash output no longer reaches the log.
+func blameUnwinding() {
+	if hasTasks.Load() && ownTasks().path != "" {
+		task.MarkFatal(ownTasks().path, task.InStack(string(debug.Stack())).ID())
+	}
+}
+
+// begin encodes the fields as those of a record, so that keys, values and ReplaceAttr work as in a log call.
+func (t *processTasks) begin(outer uint64, fields []slog.Attr) task.Slot {
+	line := encode.GetLine()
+	line.Start(time.Unix(0, 0), record.Info, "", "")
+	line.Attrs(fields)
+	if root := ofProcess.root.Load(); root != nil {
+		if replace := root.pub.current().cfg.ReplaceAttr; replace != nil {
+			line = replacer(replace).record(line)
+		}
+	}
+	defer line.Free()
+	object := fieldsObject(line.Finish(math.MaxInt))
+	if len(object) > task.MaxFields {
+		object = withoutLongest(object, task.MaxFields)
+	}
+	return t.Begin(outer, object)
+}
+
+// fieldsObject turns what follows the message in a record's body into a JSON object, in place.
+func fieldsObject(body []byte) []byte {
+	head, _ := jsonline.ScanHead(body)
+	end, _ := jsonline.ScanValue(body, head.Rest+len(`,"msg":`), 1)
+	if end == len(body) {
+		return []byte("{}")
+	}
+	body[end] = '{'
+	return append(body[end:], '}')
+}
+
+// withoutLongest leaves out the longest members of a JSON object until it has at most limit bytes.
+func withoutLongest(object []byte, limit int) []byte {
+	var members [][]byte
+	for key, value := range jsonline.Fields(object) {
+		members = append(members, slices.Concat([]byte(`"`), key, []byte(`":`), value))
+	}
+	for size := len(object); size > limit && len(members) > 0; {
+		longest := slices.MaxFunc(members, func(a, b []byte) int { return len(a) - len(b) })
+		members = slices.DeleteFunc(members, func(m []byte) bool { return bytes.Equal(m, longest) })
+		size -= len(longest) + len(",")
+	}
+	return slices.Concat([]byte("{"), bytes.Join(members, []byte(",")), []byte("}"))
+}

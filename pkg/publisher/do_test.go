@@ -1,0 +1,124 @@
+package publisher
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"math/rand/v2"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+func listedTasks() (fields []string) {
+	table, _ := openTasks()
+	for _, t := range table.Innermost() {
+		fields = append(fields, string(t.Fields))
+	}
+	return fields
+}
+
+func TestDoFields(t *testing.T) {
+	var console bytes.Buffer
+	p, err := New(Config{Console: &console, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+		if a.Key == "password" {
+			a.Value = slog.StringValue("***")
+		}
+		return a
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer lendDefault(p)()
+	for want, args := range map[string][]any{
+		`{"study":"a"}`:                           nil,
+		`{"study":"b","trial":17}`:                {"trial", 17, "study", "b"},
+		`{"study":"a","db":{"password":"***"}}`:   {"db", map[string]string{"password": "hunter2"}},
+		`{"study":"a","trial":17}`:                {"input", strings.Repeat("x", 2000), "trial", 17},
+		`{"study":"a","fields.msg":"two\nlines"}`: {"msg", "two\nlines"},
+	} {
+		console.Reset()
+		err := Do(WithFields(t.Context(), "study", "a"), func(ctx context.Context) error {
+			if got := listedTasks(); !slices.Equal(got, []string{want}) {
+				t.Errorf("listed %s, want %s", got, want)
+			}
+			slog.New(p.SlogHandler()).InfoContext(ctx, "inside")
+			return io.EOF
+		}, args...)
+		if err != io.EOF || !strings.Contains(console.String(), "study=") {
+			t.Errorf("%s: returned %v and logged %q", want, err, &console)
+		}
+	}
+}
+
+// A modelTask is a call of Do in a goroutine of its own, which ends by running the function that it is sent.
+type modelTask struct {
+	ctx    context.Context
+	fields string
+	outer  *modelTask // the nearest one that is listed
+	listed bool       // the table had room
+	end    chan func() error
+	ended  chan struct{}
+}
+
+func startModelTask(outer *modelTask, n int) *modelTask {
+	m := &modelTask{fields: fmt.Sprintf(`{"n":%d}`, n), outer: outer, end: make(chan func() error), ended: make(chan struct{})}
+	if !outer.listed {
+		m.outer = outer.outer
+	}
+	began := make(chan context.Context)
+	go func() {
+		defer close(m.ended)
+		defer func() { _ = recover() }()
+		_ = Do(outer.ctx, func(ctx context.Context) error { began <- ctx; return (<-m.end)() }, "n", n)
+	}()
+	m.ctx = <-began
+	return m
+}
+
+func TestListedTasksAreExactlyThoseOpen(t *testing.T) {
+	seed := uint64(time.Now().UnixNano())
+	random := rand.New(rand.NewPCG(seed, 0))
+	endings := []func() error{
+		func() error { return nil },
+		func() error { return errors.New("failed") },
+		func() error { panic("recovered") },
+		func() error { runtime.Goexit(); return nil },
+		func() error { return Do(t.Context(), func(context.Context) error { panic("nested") }) },
+	}
+	var open []*modelTask
+	listed := 0
+	for step := 0; step < 1500 || len(open) > 0; step++ {
+		target := []int{5, 100, 30, 0}[min(step/500, 3)]
+		if random.IntN(2*target+1) > len(open) {
+			outer := &modelTask{ctx: t.Context()}
+			if len(open) > 0 && random.IntN(2) == 0 {
+				outer = open[random.IntN(len(open))]
+			}
+			m := startModelTask(outer, step)
+			m.listed, open = listed < 64, append(open, m)
+		} else if len(open) > 0 {
+			i := random.IntN(len(open))
+			open[i].end <- endings[random.IntN(len(endings))]
+			<-open[i].ended
+			open = slices.Delete(open, i, i+1)
+		}
+		inTable := slices.DeleteFunc(slices.Clone(open), func(m *modelTask) bool { return !m.listed })
+		listed = len(inTable)
+		var want []string
+		for _, m := range inTable {
+			if !slices.ContainsFunc(inTable, func(inner *modelTask) bool { return inner.outer == m }) {
+				want = append(want, m.fields)
+			}
+		}
+		table, _ := openTasks()
+		if got := listedTasks(); !slices.Equal(got, want) || table.More != len(open)-listed {
+			t.Fatalf("seed %d, step %d: listed %s and %d more, want %s and %d more", seed, step, got, table.More, want, len(open)-listed)
+		}
+	}
+}
