@@ -1,17 +1,22 @@
 package overview
 
 import (
+	"bytes"
 	"context"
 	"slices"
+	"strconv"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Context shows a record with n records of its run on each side. A record of a worker's death belongs to another run than the
-// dead one; its context is the last 2n records of that. The same holds for the death of a job.
+// dead one; its context is the last 2n records of that. The same holds for the death of a job, and for the death or task of
+// one of the processes that share a run.
 func Context(ctx context.Context, log *reader.Log, ref reader.Ref, n int, show func(reader.Found) error) error {
 	var found []reader.Found
 	err := log.Around(ctx, ref, n, func(f reader.Found) error {
@@ -20,18 +25,56 @@ func Context(ctx context.Context, log *reader.Log, ref reader.Ref, n int, show f
 		return nil
 	})
 	if i := slices.IndexFunc(found, func(f reader.Found) bool { return f.Match }); err == nil && i >= 0 {
-		if dead, ok := endingOf(0, found[i].Line).records(ref.Run); ok {
-			found = []reader.Found{{Line: found[i].Line, Match: true}}
-			err = log.Read(ctx, reader.Request{Filter: dead, Last: 2 * n}, func(f reader.Found) error {
-				f.Match = false
-				return show(f)
-			})
+		var last []reader.Found
+		last, err = lastRecords(ctx, log, found[i].Line, 2*n)
+		if last != nil {
+			found = last
 		}
 	}
 	for i := 0; err == nil && i < len(found); i++ {
 		err = show(found[i])
 	}
 	return err
+}
+
+// lastRecords returns up to n last records of what has ended, and then the line that reports it. It returns nil if the
+// line's neighbours are its context.
+func lastRecords(ctx context.Context, log *reader.Log, line []byte, n int) (last []reader.Found, err error) {
+	r, _ := record.Parse(line)
+	end := endingOf(0, line)
+	dead, ok := end.records(r.Run)
+	if !ok && (end.child != "" || isOfTask(&r)) {
+		dead, ok = earlierOfProcess(&r), true
+	}
+	if !ok {
+		return nil, nil
+	}
+	err = log.Read(ctx, reader.Request{Filter: dead, Last: n}, func(f reader.Found) error {
+		f.Line, f.Match = slices.Clone(f.Line), false
+		last = append(last, f)
+		return nil
+	})
+	return append(last, reader.Found{Line: line, Match: true}), err
+}
+
+// earlierOfProcess selects the records before r that have its run and pid. A Go process has a run of its own, so for
+// a task it adds what the worker's other runs logged while that was open.
+func earlierOfProcess(r *record.Record) filter.Filter {
+	pid := []byte(`,"pid":` + strconv.Itoa(pidOf(r)) + ",")
+	began := r.Time.Add(-time.Duration(intOf(r, wire.AgeKey)+1) * time.Millisecond)
+	return filter.Filter{Test: func(line []byte) bool {
+		tail, _ := jsonline.ScanTail(line)
+		if string(tail.Run) == r.Run {
+			return tail.Seq < r.Seq && bytes.Contains(line, pid)
+		}
+		sameWorker := string(tail.App) == r.App && string(tail.Worker) == r.Worker
+		if !sameWorker || string(wire.JobOf(tail.Run)) != wire.JobOf(r.Run) {
+			return false
+		}
+		head, _ := jsonline.ScanHead(line)
+		at, _ := time.Parse(time.RFC3339Nano, string(head.Time))
+		return at.After(began) && at.Before(r.Time)
+	}}
 }
 
 // records selects the records of what has ended, unless that is the run of the ending's own record.

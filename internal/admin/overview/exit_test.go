@@ -2,9 +2,12 @@ package overview
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -46,6 +49,14 @@ func TestGroupShowsHowItsProcessesEnded(t *testing.T) {
 		"ERROR logbraid child process failed: exit status 7 with trial=3 or trial=4": {
 			`"error","logger":"logbraid","msg":"child process failed","exit_status":7,"contexts":[{"trial":3},{"trial":4}]`,
 		},
+		"FATAL logbraid worker killed: SIGKILL with item=0 and 36 more": {
+			`"fatal","logger":"logbraid","msg":"worker killed","signal":"SIGKILL","contexts":[{"item":0}],"logbraid_more_tasks":36`,
+		},
+		`WARN logbraid task cut short: trial=3 after 2m5s, status=503 err="busy", and 36 more`: {
+			`"warn","logger":"logbraid","msg":"task cut short","trial":3,"pid":7,"logbraid_age_ms":125300`,
+			`"warn","logger":"logbraid","msg":"task cut short","status":503,"err":"busy","pid":8`,
+			`"warn","logger":"logbraid","msg":"task cut short","pid":8,"logbraid_more_tasks":36`,
+		},
 		"FATAL logbraid worker killed: SIGKILL (out of memory), SIGSEGV": {
 			`"fatal","logger":"logbraid","msg":"worker killed","signal":"SIGSEGV"`,
 			`"fatal","logger":"logbraid","msg":"worker killed","signal":"SIGKILL","oom_kills":1`,
@@ -71,5 +82,73 @@ func TestCrashStackKeepsTheGroup(t *testing.T) {
 	crashed := NewGroups(record.Warn).Add(exitLine(killed + `,"stack":"Fatal Python error: Aborted\n\n  File \"a.py\", line 2 in f"`)).Copy()
 	if crashed.ID != plain.ID || crashed.Title != plain.Title {
 		t.Errorf("with a stack %s %q, without %s %q", crashed.ID, crashed.Title, plain.ID, plain.Title)
+	}
+}
+
+// childLine is the record of a child whose trial and seq are its pid.
+func childLine(pid int, level, how, fields string) []byte {
+	line := exitLine(fmt.Sprintf(`%q,"logger":"logbraid","msg":"child process %s","pid":%d,"contexts":[{"trial":%[3]d}],%s`, level, how, pid, fields))
+	return []byte(strings.Replace(string(line), `"seq":1`, fmt.Sprint(`"seq":`, pid), 1))
+}
+
+func TestVanishedChildAndItsReportAreOneDeath(t *testing.T) {
+	const early = `"logbraid_unreported":true`
+	groups := NewGroups(record.Warn)
+	want := func(g *Group, count uint64, endings string, all int) {
+		t.Helper()
+		if g.Count != count || g.Unlisted() != 0 || strings.Join(g.Endings, ", ") != endings {
+			t.Errorf("%d × %s, want %d × %s", g.Count, g.What(), count, endings)
+		}
+		if len(groups.All()) != all {
+			t.Errorf("%d groups, want %d", len(groups.All()), all)
+		}
+	}
+	groups.Add(childLine(1, "fatal", "killed", `"signal":"SIGSEGV",`+early))
+	want(groups.Add(childLine(1, "fatal", "killed", `"signal":"SIGSEGV"`)), 1, "SIGSEGV with trial=1", 1)
+
+	groups.Add(childLine(2, "error", "died", early))
+	died := groups.Add(childLine(3, "error", "died", early))
+	died.MarkTold()
+	groups.Add(childLine(3, "error", "failed", `"exit_status":1`))
+	want(died, 1, "with trial=2", 3)
+	if died.Seq != 2 || !strings.Contains(died.Newest(), "pid=2") {
+		t.Errorf("the example is %d, %s", died.Seq, died.Example)
+	}
+	want(groups.Add(childLine(2, "error", "failed", `"exit_status":1`)), 2, "exit status 1 with trial=3, exit status 1 with trial=2", 2)
+	if !groups.Add(childLine(4, "error", "died", early)).Told {
+		t.Error("the same group would alert again")
+	}
+}
+
+func TestContextOfADeadChildIsItsOwn(t *testing.T) {
+	var file []byte
+	for seq := 1; seq <= 40; seq++ {
+		if seq == 30 {
+			file = append(append(file, childLine(30, "fatal", "killed", `"signal":"SIGKILL"`)...), '\n')
+			continue
+		}
+		pid := 300
+		if seq%8 == 0 {
+			pid = 30
+		}
+		line := exitLine(fmt.Sprintf(`"info","logger":"a","msg":"step","pid":%d`, pid))
+		file = fmt.Appendf(file, "%s%d}\n", line[:len(line)-len("1}")], seq)
+	}
+	path := filepath.Join(t.TempDir(), "app.jsonl")
+	if err := os.WriteFile(path, file, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	log, err := reader.Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var seqs []uint64
+	err = Context(t.Context(), log, reader.Ref{Run: "R", Seq: 30}, 1, func(f reader.Found) error {
+		r, err := record.Parse(f.Line)
+		seqs = append(seqs, r.Seq)
+		return err
+	})
+	if err != nil || fmt.Sprint(seqs) != "[16 24 30]" {
+		t.Errorf("records %v, %v", seqs, err)
 	}
 }

@@ -36,7 +36,7 @@ type Group struct {
 	Cause  string `json:"cause,omitempty"`  // the type of the root cause, where the stack has a chain of errors
 	Trace  string `json:"trace,omitempty"`  // fingerprint of the stack
 
-	Endings []string `json:"endings,omitempty"` // of failed processes: the newest signals and exit statuses, at most 8
+	Endings []string `json:"endings,omitempty"` // the newest signals and exit statuses of failed processes, or tasks; at most 8
 
 	Count   uint64    `json:"count"`
 	First   time.Time `json:"first"`

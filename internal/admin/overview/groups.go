@@ -7,6 +7,7 @@ import (
 	"hash/maphash"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
@@ -35,6 +36,8 @@ type Groups struct {
 
 	origins map[uint64]origin
 	seed    maphash.Seed
+
+	unreported unreported
 
 	all       int
 	forgotten int
@@ -68,7 +71,10 @@ func (g *Group) kind() kind {
 
 // NewGroups returns Groups of the records at a level and above.
 func NewGroups(level record.Level) *Groups {
-	return &Groups{level: level, byKind: map[kind][]*Group{}, known: map[saying]*Group{}, origins: map[uint64]origin{}, seed: maphash.MakeSeed()}
+	return &Groups{
+		level: level, byKind: map[kind][]*Group{}, known: map[saying]*Group{}, origins: map[uint64]origin{}, seed: maphash.MakeSeed(),
+		unreported: unreported{told: map[string]time.Time{}},
+	}
 }
 
 // An entry is a record, taken apart for grouping.
@@ -86,6 +92,9 @@ func (g *Groups) read(line []byte) (e entry, ok bool) {
 	r, err := record.Parse(line)
 	if err != nil || r.Logger == wire.OwnLogger && strings.HasPrefix(r.Msg, "level changed") { // somebody has asked for that
 		return e, false
+	}
+	if isOfTask(&r) { // one group, also if a task has a field such as status or err
+		return entry{record: r, saying: saying{kind{app: r.App, logger: r.Logger, level: r.Level}, r.Msg}}, true
 	}
 	r.Error, r.Stack = r.Cause(), stackOf(&r)
 	status := statusOf(&r)
@@ -132,6 +141,7 @@ func (g *Groups) Add(line []byte) *Group {
 	found.returnAt(e.record.Time)
 	found.addMessage(g.messageOf(&e, found), g.Causes && found.Told)
 	found.add(&e.record)
+	g.mergeDeath(&e.record, found)
 	if g.Charts {
 		found.times.Add(line)
 	}

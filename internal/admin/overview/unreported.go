@@ -1,0 +1,75 @@
+package overview
+
+import (
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// maxUnreported bounds the deaths that wait for a parent's report. Many never get one.
+const maxUnreported = 1000
+
+// unreported makes one death of two records: the relay's, which saw a child vanish, and the parent's later report.
+type unreported struct {
+	deaths []death              // oldest first
+	told   map[string]time.Time // Last of the groups that were Told and then emptied, by ID
+}
+
+// A death is a record with wire.UnreportedKey, as its group has counted it.
+type death struct {
+	process         processKey
+	group           *Group
+	time            time.Time
+	seq             uint64
+	ending, example string
+}
+
+// mergeDeath is called after a record was added to a group. A parent's report replaces the relay's record.
+func (g *Groups) mergeDeath(r *record.Record, group *Group) {
+	if !isOwn(r.Logger) || !wire.Outcomes[r.Msg].Child {
+		return
+	}
+	u, process := &g.unreported, processKey{r.Run, pidOf(r)}
+	if _, early := r.Get(wire.UnreportedKey); early {
+		group.Told = group.Told || r.Time.Sub(u.told[group.ID]) < Silence // or each such death would alert
+		u.deaths = append(u.deaths[max(0, len(u.deaths)-maxUnreported):], death{process, group, r.Time, r.Seq, describeExit(r), example(r.Line)})
+		return
+	}
+	i := slices.IndexFunc(u.deaths, func(d death) bool { return d.process == process })
+	if i < 0 {
+		return
+	}
+	d := u.deaths[i]
+	u.deaths = slices.Delete(u.deaths, i, i+1)
+	switch {
+	case d.group.Count > 1:
+		u.retract(d, d.group == group)
+	case !d.group.gone && d.group != group:
+		if d.group.Told {
+			u.told[d.group.ID] = d.group.Last
+		}
+		g.forget(d.group)
+	}
+}
+
+// retract takes a death out of a group that has other records. With replaced, its report is one of them.
+func (u *unreported) retract(d death, replaced bool) {
+	g := d.group
+	g.Count--
+	g.Messages[0].Count-- // all have the same
+	if replaced {
+		return
+	}
+	others := slices.DeleteFunc(slices.Clone(u.deaths), func(other death) bool { return other.group != g })
+	g.Endings = slices.DeleteFunc(g.Endings, func(ending string) bool { return ending == d.ending })
+	for _, other := range others {
+		g.Endings = newest(g.Endings, []string{other.ending}, maxEndings)
+	}
+	wasExample := g.Run == d.process.run && g.Seq == d.seq
+	if wasExample && len(others) > 0 {
+		last := others[len(others)-1]
+		g.Last, g.Run, g.Seq, g.Example, g.line = last.time, last.process.run, last.seq, last.example, nil
+	}
+}
