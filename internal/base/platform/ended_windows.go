@@ -1,0 +1,18 @@
+package platform
+
+import (
+	"errors"
+
+	"golang.org/x/sys/windows"
+)
+
+// Ended reports whether a process has ended, even if another still has its handle. In doubt it reports false.
+func Ended(pid int) bool {
+	process, err := windows.OpenProcess(windows.SYNCHRONIZE, false, uint32(pid))
+	if err != nil {
+		return pid > 0 && errors.Is(err, windows.ERROR_INVALID_PARAMETER)
+	}
+	defer windows.CloseHandle(process)
+	event, err := windows.WaitForSingleObject(process, 0)
+	return err == nil && event == windows.WAIT_OBJECT_0
+}
