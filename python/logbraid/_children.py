@@ -4,14 +4,16 @@ All pools start a BaseProcess, and learn its exit code from its Popen, which has
 """
 from __future__ import annotations
 
+import contextlib
 import functools
+import json
 import signal
 import sys
 import time
 from multiprocessing.process import BaseProcess
 from typing import Any, Callable
 
-from . import _pipe, _state
+from . import _console, _pipe, _state
 
 _ASKED, _REPORTED = "_logbraid_asked", "_logbraid_reported"  # of a Popen
 _REQUESTS = {getattr(signal, name, None) for name in ("SIGTERM", "SIGKILL", "SIGINT")}
@@ -64,6 +66,8 @@ def _asking(plain: Callable[..., Any]) -> Callable[..., Any]:
         if popen is not None:
             _reap_if_dying(popen)
             setattr(popen, _ASKED, True)
+            if getattr(popen, "returncode", 0) is None:
+                _state.mark_asked(popen.pid)
         return plain(process, *args, **kwargs)
 
     return end
@@ -90,6 +94,11 @@ def _report(popen: Any) -> None:
     code, mine = getattr(popen, "returncode", None), object()
     if not isinstance(code, int) or vars(popen).setdefault(_REPORTED, mine) is not mine or not _state.path(popen.pid):
         return
+    report = _state.take_report(popen.pid)
+    if report:
+        with contextlib.suppress(OSError, ValueError):  # stderr is closed
+            _console.write(report)
     asked = hasattr(popen, _ASKED) and (code >= 0 or -code in _REQUESTS)
-    expected = code == 1 and _state.take_logged(popen.pid) or asked
-    _pipe.send(b'{"exit":{"pid":%d,"code":%d,"expected":%b}}' % (popen.pid, code, b"true" if expected else b"false"))
+    logged = _state.take_logged(popen.pid) if code == 1 else ""
+    how = {"pid": popen.pid, "code": code, "expected": asked or bool(logged), "raised": logged == "raised"}
+    _pipe.send(json.dumps({"exit": how}).encode())

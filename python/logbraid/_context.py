@@ -11,6 +11,7 @@ import os
 from typing import Any, Callable
 
 from . import _encode, _state
+from ._table import Task
 
 _ATTRIBUTE = "_logbraid_context"  # of an exception that has left a block
 
@@ -54,8 +55,9 @@ class context:
         except ValueError:  # it began in another thread or task, or before a fork
             block.abandoned = True
         _current.set(tuple([each for each in blocks if each is not block and not each.abandoned]))
-        if block.slot:
-            block.slot.release()
+        if block.task:
+            innermost = error is not None and _ATTRIBUTE not in vars(error)
+            _state.end(block.task, error if innermost else None)
         if error is not None:
             _carry(error, block.fields)
 
@@ -63,12 +65,12 @@ class context:
 class _Block:
     """One execution of a with statement."""
 
-    __slots__ = ("own", "fields", "abandoned", "slot")
+    __slots__ = ("own", "fields", "abandoned", "task")
 
     def __init__(self, own: dict[str, object], outer: tuple[_Block, ...]) -> None:
         self.own, self.abandoned = own, False
         self.fields: dict[str, object] = {**_fields(outer), **own} if outer else own
-        self.slot: _state.Slot | None = _state.note(self.fields, outer[-1].slot if outer else None)
+        self.task: Task | None = _state.begin(self.fields, outer[-1].task if outer else None)
 
 
 def _fields(blocks: tuple[_Block, ...]) -> dict[str, object]:

@@ -5,7 +5,7 @@ import logging
 import sys
 import traceback
 
-from . import _console, _listener, _pipe
+from . import _console, _interrupts, _listener, _pipe
 from ._console import is_console
 from ._encode import encode
 
@@ -30,6 +30,8 @@ class Handler(logging.Handler):
             job = _pipe.job
             has_dir = job and job.dir  # without the calls of has_dir and expected, which each record would pay for
             sent = (has_dir or _pipe.expected()) and _pipe.send(encode(record), 0, record.process)
+            if record.exc_info and sent:
+                _interrupts.note_record(record)
             # With dir= the console gets nothing new; without, what it gets when the program runs alone.
             if not sent or (record.levelno >= logging.WARNING if has_dir else job or _console.PASSED_ON):
                 self._show(record, lost=not sent and _pipe.expected())

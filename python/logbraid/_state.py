@@ -1,30 +1,35 @@
 """Keeps what this process is doing in files that outlive it: its open blocks, and the stack of a crash.
 
-The relay reads them when the process has died. The format is described in internal/wrap/ending/state.go.
+The relay reads them when the process has died. The files are described in internal/wrap/ending/state.go.
 """
 from __future__ import annotations
 
 import atexit
 import functools
-import itertools
-import mmap
+import multiprocessing
 import os
 import signal
 import sys
+import threading
 from typing import Any
 
-from . import _encode, _handler, _listener, _masks, _relay
+from . import _encode, _handler, _interrupts, _listener, _masks, _notice, _pipe, _relay
 from ._descriptor import Descriptor
+from ._table import MOST_TEXT, Table, Task
 
-_SLOT, _SLOTS = 1024, 64
+_WATCHER = "_LOGBRAID_WATCHER"  # the directory of the files, for a descendant that does not call setup_logging
+_EXITS = SystemExit, KeyboardInterrupt
 _CRASHES = [getattr(signal, name) for name in "SIGSEGV SIGABRT SIGFPE SIGILL SIGBUS".split() if hasattr(signal, name)]
 
 _path = ""  # of this process's files, without a suffix
-_table: _Table | None = None
-_tables: dict[str, _Table] = {}  # never freed: a mapping would close its descriptor, which may be the program's by then
+_table: Table | None = None
+_tables: list[Table] = []  # never freed: a mapping would close its descriptor, which may be the program's by then
+_tried = False  # to make _table
+_lock = threading.RLock()  # for that
+_exiting_thread = 0  # once set, only its blocks are noted
+_unwound: Task | None = None  # the innermost task that the last SystemExit or KeyboardInterrupt has left
 _stack = Descriptor()  # faulthandler's file
 _ours = False  # faulthandler is enabled for us, not for the program
-_ids = itertools.count(1)
 
 
 def path(pid: int) -> str:
@@ -34,20 +39,38 @@ def path(pid: int) -> str:
 
 
 def keep() -> None:
-    """Begin to keep the state of this process."""
-    global _path, _table
+    """Begin to keep the state of this process. Descendants do so when they open a block."""
+    new = path(os.getpid())
+    if new and new != _path and _relay.trusted():
+        os.environ[_WATCHER] = os.path.dirname(new)
+        _keep_in(new)
+
+
+def _keep_in(new: str) -> None:
+    global _path, _table, _tried
     try:
         import faulthandler
     except ImportError:
         return  # a subinterpreter: the files of this pid are the main interpreter's
-    new = path(os.getpid())
-    if new and new != _path and _relay.trusted():
-        _path, _table = new, None
-        _remove(new + ".context")  # of an earlier process with this pid
-        try:
-            _catch_crashes(faulthandler, os.open(new + ".stack", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600))
-        except (OSError, RuntimeError):
-            pass  # a death is logged without a stack
+    _path, _table, _tried = new, None, False
+    for suffix in ".context", ".asked":  # of an earlier process with this pid
+        _remove(new + suffix)
+    try:
+        _catch_crashes(faulthandler, os.open(new + ".stack", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600))
+    except (OSError, RuntimeError):
+        pass  # a death is logged without a stack
+
+
+def _keep_for_ancestor() -> None:
+    """Begin to keep the state of a process that multiprocessing has not started, if an ancestor keeps its own."""
+    directory = os.environ.get(_WATCHER, "")
+    if not os.path.isdir(directory):
+        return
+    # After the job, another account may have made a directory of that name.
+    if sys.platform != "win32" and os.lstat(os.path.dirname(directory)).st_uid != os.geteuid():
+        raise PermissionError
+    _pipe.connect()  # where it has a pipe, the relay stays for it and sees its end at once
+    _keep_in(path(os.getpid()) or os.path.join(directory, str(os.getpid())))
 
 
 def _catch_crashes(faulthandler: Any, fd: int) -> None:
@@ -104,59 +127,135 @@ def _hide(faulthandler: Any) -> None:
     @functools.wraps(enable)
     def take_over(*args: Any, **kwargs: Any) -> None:
         global _ours
-        enable(*args, **kwargs)
-        _ours = False
+        shared = _ours and not (args or kwargs) and _share_with_parent()
+        if shared:
+            enable(_stack.fd)
+        else:
+            enable(*args, **kwargs)
+            _ours = False
 
     faulthandler.enable = take_over
-    faulthandler.is_enabled = functools.wraps(is_enabled)(lambda: is_enabled() and not _ours)
+    faulthandler.is_enabled = functools.wraps(is_enabled)(lambda: is_enabled() and (not _ours or _shared()))
 
 
-class _Table:
-    """The open blocks. The file is mapped, so entering and leaving a block needs no system call."""
+def _share_with_parent() -> bool:
+    """Have the parent print the report of a crash, and return whether it will.
 
-    def __init__(self, name: str) -> None:
-        self.free: list[int] = []  # offsets
-        try:
-            with open(name, "a+b") as file:
-                if not file.tell():  # else another thread is making the table too
-                    file.write(bytes(_SLOT * _SLOTS))  # not sparse: on a full disk that would end in SIGBUS
-                    file.flush()
-                self.slots = mmap.mmap(file.fileno(), _SLOT * _SLOTS)
-            self.free += range(_SLOT * (_SLOTS - 1), -1, -_SLOT)
-        except (OSError, ValueError):
-            pass
-
-
-class Slot:
-    """The place of an open block in the table."""
-
-    __slots__ = ("id", "_table", "_at")
-
-    def __init__(self, table: _Table, fields: dict[str, object], outer: Slot | None) -> None:
-        """Raise IndexError if the table is full."""
-        self.id: int = next(_ids)
-        line = b"%d %d %b\n" % (self.id, outer.id if outer else 0, _text(fields, _SLOT - 48))
-        self._table, self._at = table, table.free.pop()
-        table.slots[self._at + 1:self._at + 1 + len(line)] = line
-        table.slots[self._at] = 43  # "+"
-
-    def release(self) -> None:
-        if self._table is _table:  # not in a forked child, which shares its parent's mapping
-            self._table.slots[self._at] = 0
-            self._table.free.append(self._at)
-
-
-def note(fields: dict[str, object], outer: Slot | None = None) -> Slot | None:
-    """Note a block until the result is released."""
-    global _table
-    if not _path:
-        return None
-    if _table is None:
-        _table = _tables.setdefault(_path, _Table(_path + ".context"))  # one for all threads
+    joblib 1.5 enables faulthandler in each worker, for stderr, and faulthandler writes to only one file.
+    """
+    in_joblib = type(multiprocessing.current_process()).__module__.endswith("loky.backend.process")
+    if not (in_joblib and _path and _stack.intact()) or sys.stderr is not sys.__stderr__:
+        return False
     try:
-        return Slot(_table, fields, outer)
-    except IndexError:
+        os.link(_path + ".stack", _path + ".print")  # the relay may remove the first name before the parent looks
+    except OSError:
+        pass
+    return _shared()
+
+
+def _shared() -> bool:
+    return bool(_path) and os.path.exists(_path + ".print")
+
+
+def take_report(pid: int) -> str:
+    """Return what faulthandler would have printed in a child that has called _share_with_parent."""
+    name = path(pid) + ".print"
+    try:
+        with open(name, encoding="ascii", errors="replace") as file:
+            report = file.read()
+    except OSError:
+        return ""
+    _remove(name)
+    return report
+
+
+def _make_table() -> Table | None:
+    global _table, _tried
+    with _lock:
+        if _tried:
+            return _table
+        try:
+            if not _path:
+                _keep_for_ancestor()
+                if _path:
+                    _wrap_exit()
+            if _path:
+                _table = Table(_path + ".context")
+                _tables.append(_table)
+        except PermissionError:
+            _notice.once("the tasks of a process that runs under another account are not watched")
+        except (OSError, ValueError):
+            pass  # the relay is gone, or its disk is full
+        _tried = True
+        return _table
+
+
+def begin(fields: dict[str, object], outer: Task | None) -> Task | None:
+    """Note a block until end is called. Return None if nothing watches this process."""
+    table = _table if _tried else _make_table()
+    if table is None:
         return None
+    task = Task(_text(fields, MOST_TEXT), outer)
+    if not _exiting_thread or task.thread == _exiting_thread:
+        table.add(task)
+    return task
+
+
+def end(task: Task, error: BaseException | None) -> None:
+    """error is an exception for which this is the innermost block."""
+    global _unwound
+    table = _table
+    if table is None:
+        return
+    if error is not None and (task in table.open or task in table.overflow):
+        if _interrupts.is_interrupt(error):
+            _interrupts.mark(_path, task, error)
+        if isinstance(error, _EXITS):
+            _unwound = task
+    table.remove(task)
+
+
+def blame(error: BaseException, fields: dict[str, object]) -> None:
+    """Leave the task of an exception in the table, for the record of this process's death."""
+    if _table:
+        task = _unwound if _unwound and isinstance(error, _EXITS) else Task(_text(fields, MOST_TEXT), None)
+        _table.add(task)
+        _table.open.pop(task, None)  # so that nothing removes it
+
+
+def exiting(orderly: bool) -> None:
+    """Empty the table: daemon threads are not to blame for an exit. After an uncaught exception they are cut short."""
+    global _exiting_thread
+    _exiting_thread = threading.get_ident()
+    if _table is None:
+        return
+    tasks = _table.tasks()
+    enclosing = {task.outer for task in tasks}
+    for task in tasks:
+        if not orderly and task.id not in enclosing:
+            _interrupts.mark(_path, task)
+        _table.remove(task)
+
+
+@functools.lru_cache(None)
+def _wrap_exit() -> None:
+    """For a forked worker os._exit is the orderly way out, and it runs no exit handlers."""
+    plain = os._exit
+
+    def _exit(status: int) -> None:
+        global _exiting_thread
+        try:
+            _exiting_thread = threading.get_ident()
+            daemons = {thread.ident for thread in threading.enumerate() if thread.daemon} - {_exiting_thread}
+            for task in _table.tasks() if _table else ():
+                if task.thread in daemons:
+                    end(task, None)
+        finally:
+            plain(status)
+
+    functools.update_wrapper(_exit, plain)
+    _exit.__module__ = "os"  # where pickle finds it
+    setattr(os, "_exit", _exit)
 
 
 def masked(fields: dict[str, object]) -> dict[str, object]:
@@ -174,18 +273,29 @@ def _text(fields: dict[str, object], most: int) -> bytes:
         members.remove(max(members, key=len))
 
 
-def mark_logged() -> None:
+def mark_logged(error: BaseException) -> None:
     """Tell the parent that the exception which ends this process is in the log."""
+    if _path:
+        _touch(_path + (".interrupted" if isinstance(error, KeyboardInterrupt) else ".raised"))
+
+
+def mark_asked(pid: int) -> None:
+    """Tell the relay that a child is being ended on purpose, in case it is never reaped."""
+    child = path(pid)
+    if child and os.path.exists(child + ".stack"):
+        _touch(child + ".asked")
+
+
+def _touch(name: str) -> None:
     try:
-        if _path:
-            open(_path + ".logged", "wb").close()
+        open(name, "wb").close()
     except OSError:
         pass
 
 
-def take_logged(pid: int) -> bool:
-    """Report whether a child has called mark_logged."""
-    return _remove(path(pid) + ".logged")
+def take_logged(pid: int) -> str:
+    """Return "raised" or "interrupted" if a child has called mark_logged, else ""."""
+    return next((how for how in ("raised", "interrupted") if _remove(f"{path(pid)}.{how}")), "")
 
 
 def _remove(name: str) -> bool:
@@ -197,22 +307,26 @@ def _remove(name: str) -> bool:
 
 
 def _at_exit() -> None:
-    """A script that exits in order is not blamed for the blocks of its daemon threads."""
-    import multiprocessing
-
-    if _table and hasattr(_table, "slots") and multiprocessing.current_process().name == "MainProcess":
-        _table.slots[::_SLOT] = bytes(_SLOTS)
+    global _tried
+    # A child of multiprocessing may run exit handlers before it has joined its threads.
+    if not threading.main_thread().is_alive() or _is_main_process():
+        exiting(orderly=not _pipe._uncaught())
     if sys.platform == "win32" and hasattr(sys, "_logbraid_master"):
         # This process waits for the relay's end, and Windows removes no file that is open or mapped.
         _forget()
-        for table in _tables.values():
-            if hasattr(table, "slots"):
-                table.slots.close()
+        _tried = True
+        for table in _tables:
+            table.slots.close()
+
+
+def _is_main_process() -> bool:
+    return multiprocessing.current_process().name == "MainProcess"
 
 
 def _forget() -> None:
-    global _path, _table
-    _path, _table = "", None
+    """A forked child shares its parent's mapping, and must not write to it."""
+    global _path, _table, _tried, _lock, _exiting_thread, _unwound
+    _path, _table, _tried, _lock, _exiting_thread, _unwound = "", None, False, threading.RLock(), 0, None
     if _ours and _stack.intact():
         try:
             with open(os.devnull, "wb") as nowhere:

@@ -9,7 +9,9 @@ import threading
 from types import TracebackType
 from typing import Any, Callable
 
-from . import _calls, _context, _encode, _handler, _listener, _masks, _pipe, _relay, _state
+from . import _calls, _context, _encode, _handler, _interrupts, _listener, _masks, _pipe, _relay, _state
+
+_child_error: BaseException | None = None  # ends this child of multiprocessing, and is logged
 
 
 def install() -> None:
@@ -27,6 +29,8 @@ def _wrap_hooks() -> None:
 
     def excepthook(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
         _after(lambda: of_process(kind, error, trace), error, "uncaught exception")
+        if of_process is sys.__excepthook__ and _prints_take_fields():  # another hook may print nothing
+            _interrupts.logged(error)
 
     sys.excepthook = excepthook
     if of_thread:  # since Python 3.8
@@ -48,10 +52,14 @@ def _after(hook: Callable[[], object], error: BaseException | None, message: str
             _log(error, message)
 
 
+def _prints_take_fields() -> bool:
+    hook = sys.modules.get("_logbraid_relay")
+    return bool(hook and hook.owns(2) and _pipe.wrapped() and _state.path(0))
+
+
 def _add_to_prints(fields: dict[str, object]) -> bool:
     """Have a wrapper add fields to what this process prints to stderr from now on. Report whether it logs that."""
-    hook = sys.modules.get("_logbraid_relay")
-    if not (hook and hook.owns(2) and _pipe.wrapped() and _state.path(0)):
+    if not _prints_take_fields():
         return False
     try:
         sys.stderr.flush()
@@ -68,11 +76,16 @@ def _wrap_bootstrap() -> None:
     plain: Callable[..., int] = getattr(base, "_bootstrap")
 
     def bootstrap(self: Any, *args: Any, **kwargs: Any) -> int:
+        global _child_error
         if _state.path(0):
             _pipe.connect()  # from then on the relay counts out-of-memory kills for this process
             _state.keep()
         (_watch_run if sys.version_info >= (3, 11) else _watch_exit)(self)
-        return plain(self, *args, **kwargs)
+        code = plain(self, *args, **kwargs)
+        _interrupts.logged(_child_error)  # only now is it printed, and the parent may have ended us before
+        _state.exiting(orderly=_child_error is None)
+        _child_error = None
+        return code
 
     setattr(base, "_bootstrap", bootstrap)
 
@@ -110,12 +123,15 @@ def _watch_exit(process: Any) -> None:
 
 def _child_raised(error: BaseException, trace: TracebackType | None) -> None:
     """Give the child's end one record: the exception, or else the death that its parent reports."""
+    global _child_error
     fields = _context.of_exception(error)
+    succeeds = isinstance(error, SystemExit) and error.code in (None, 0)
     if not isinstance(error, SystemExit) and (
             _add_to_prints(fields) or _log(error, "uncaught exception in a child process", trace)):
-        _state.mark_logged()
-    elif fields:
-        _state.note(fields)
+        _state.mark_logged(error)
+        _child_error = error
+    elif fields and not succeeds:
+        _state.blame(error, fields)
 
 
 def _log(error: BaseException, message: str, trace: TracebackType | None = None) -> bool:

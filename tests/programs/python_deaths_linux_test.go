@@ -135,8 +135,13 @@ func (d death) check(j *job) {
 }
 
 // alsoLogged reports whether a record is one that accompanies an uncaught exception: the line that Python prints before that
-// of a child, or the exit status of a script.
+// of a child, or the exit status of a script. TestHangs checks the records of requested ends, and those that precede a slow
+// parent's report.
 func (d death) alsoLogged(r record) bool {
+	requested := d.ending == "terminate" || d.ending == "kill"
+	if requested && r.has(`"task cut short"`) || r.has(`"logbraid_unreported"`) {
+		return true
+	}
 	return d.ending == "raise" && !r.has("KeyError") && (r.has(`"msg":"Process `) || d.pool == "script")
 }
 

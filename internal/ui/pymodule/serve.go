@@ -151,6 +151,7 @@ type scriptRelay struct {
 // run answers the script's requests, and closes the relay after the last process of the job.
 func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies) error {
 	module := r.module
+	module.Follow(r.pid)
 	out.reply("ready " + module.Dir())
 	var exited time.Time // when the script said that it exits
 	stalled := false     // since then, a flush has waited in vain

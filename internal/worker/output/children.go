@@ -19,12 +19,16 @@ type Exit struct {
 	PID      int
 	Code     int64 // Python's exitcode: a signal is negative
 	Expected bool  // the parent has ended it, or the child has logged why it ends
+	Raised   bool  // what it has logged is an exception, and no Ctrl-C
+	Parent   int   `json:"-"`
 }
 
 // Children follows the processes that use the Python module. It is for concurrent use.
 type Children interface {
 	// Connected is called before a process gets a pipe of its own.
 	Connected(pid int)
+	// Disconnected is called when such a pipe has ended. The process may live on.
+	Disconnected(pid int)
 	// Exited returns the record of a child's end, or nil if it needs none.
 	Exited(Exit) *encode.Line
 }
@@ -32,11 +36,23 @@ type Children interface {
 // FollowChildren has the Reader log the ends of children. Call it before ServePython.
 func (r *Reader) FollowChildren(c Children) { r.children.Store(&c) }
 
-// A death is a record that waits for the last output of its process.
-type death struct {
-	pid  int
-	line *encode.Line
+// An Ending is a record that waits for the last output of its process.
+type Ending struct {
+	PID  int
+	Line *encode.Line
 }
+
+// LogEndings reads the reports that parents have sent so far, and then publishes what collect returns. It does not wait.
+// collect is called in the reading goroutine, unless the Reader is closed first.
+func (r *Reader) LogEndings(collect func() []Ending) {
+	r.do(func() {
+		r.catchUp(r.open())
+		r.deaths = append(r.deaths, collect()...)
+	})
+}
+
+// Done is closed when the Reader has stopped reading.
+func (r *Reader) Done() <-chan struct{} { return r.done }
 
 // takeMessage reports whether raw is a message, and not a record.
 func (src *source) takeMessage(raw []byte) bool {
@@ -54,8 +70,9 @@ func (src *source) takeMessage(raw []byte) bool {
 	case message.Exit == nil:
 		src.SetFields(message.Fields)
 	case children != nil:
+		message.Exit.Parent = src.pid
 		if line := (*children).Exited(*message.Exit); line != nil {
-			src.reader.deaths = append(src.reader.deaths, death{message.Exit.PID, line})
+			src.reader.deaths = append(src.reader.deaths, Ending{message.Exit.PID, line})
 		}
 	}
 	return true
@@ -66,12 +83,12 @@ func (r *Reader) logDeaths() {
 	for len(r.deaths) > 0 {
 		d := r.deaths[0]
 		r.deaths = r.deaths[1:]
-		r.catchUp(slices.DeleteFunc(r.open(), func(s *stream) bool { return s.pid != d.pid }))
+		r.catchUp(slices.DeleteFunc(r.open(), func(s *stream) bool { return s.pid != d.PID }))
 		for src := range r.waiting {
-			if src.pid == d.pid {
+			if src.pid == d.PID {
 				src.Expire()
 			}
 		}
-		r.merger.Put(d.line, func(l *encode.Line) { r.intake.Emit(l, nil) })
+		r.merger.Put(d.Line, func(l *encode.Line) { r.intake.Emit(l, nil) })
 	}
 }

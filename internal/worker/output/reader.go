@@ -51,7 +51,7 @@ type Reader struct {
 	merger         parse.Merger
 	waiting        map[*source]bool // for check
 	nextCheck      time.Time        // zero: none
-	deaths         []death
+	deaths         []Ending
 	err            error
 }
 
@@ -185,6 +185,9 @@ func (r *Reader) end(s *stream) {
 		r.endSource(src)
 	}
 	s.sources = nil
+	if children := r.children.Load(); children != nil && s.pid != 0 {
+		(*children).Disconnected(s.pid)
+	}
 	if r.releasing {
 		defer r.releaseUnused()
 	}

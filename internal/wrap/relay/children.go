@@ -1,94 +1,170 @@
 package relay
 
 import (
-	"log/slog"
 	"maps"
-	"os"
+	"runtime"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/output"
 	"github.com/logbraid/logbraid/internal/wrap/ending"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// children makes the records of the deaths of a Python program's children.
+// children follows the processes that keep their state in the relay's directory, and makes the records of their ends.
+// This file takes the reports of parents, unreported.go finds the other ends, and watch.go connects both to the relay.
 type children struct {
-	states ending.StateDir
+	states   ending.StateDir
+	hasEnded func(pid int) bool
+	wake     chan struct{} // holds a token when a record may become due
 
-	mu      sync.Mutex
-	watches map[int]ending.Watch // by pid
-	pruneAt int                  // a size of watches; no exit is reported for a process that is no child of multiprocessing
+	mu        sync.Mutex
+	processes map[int]*process // by pid
+	pruneAt   int              // a size of processes
+	command   commandNews
+	cuts      []cut
+	deaths    []death   // the recent ones
+	scanned   time.Time // when the processes were last checked
+}
+
+// A process stays known for a while after its end, since its parent may report late.
+type process struct {
+	watch   ending.Watch
+	foreign bool      // its pid is of another namespace, so only its parent can tell its end
+	closed  time.Time // when a pipe of its own last ended
+
+	ended  time.Time // zero while it runs
+	due    time.Time // when to stop waiting for a report
+	parent int       // 0: unknown
+	asked  bool      // its parent has ended it on purpose
+	alone  bool      // it did not end as part of the whole job
+	taken  bool      // state has replaced its files, and its tasks are accounted for
+	state  *ending.State
+}
+
+// commandNews is what the relay knows of the job's main process.
+type commandNews struct {
+	PID        int
+	Supervised bool // its end is the supervisor's to log
+	Ended      bool
+	Stopped    bool // from outside, which may have hit the whole job
 }
 
 const minPruneAt = 1024
 
-// servePython fills the relay's directory.
-func (l *local) servePython(dir string) error {
-	c := &children{states: ending.StateDirIn(dir), watches: map[int]ending.Watch{}, pruneAt: minPruneAt}
-	if err := os.Mkdir(string(c.states), 0o700); err != nil {
-		return err
-	}
-	l.output.FollowChildren(c)
-	return l.output.ServePython(dir)
+func newChildren(states ending.StateDir, hasEnded func(pid int) bool) *children {
+	return &children{states: states, hasEnded: hasEnded, wake: make(chan struct{}, 1), processes: map[int]*process{},
+		pruneAt: minPruneAt, scanned: time.Now()}
 }
 
 func (c *children) Connected(pid int) {
-	watch := ending.WatchProcess(pid)
+	watch, foreign := ending.WatchProcess(pid), runtime.GOOS == "linux" && c.hasEnded(pid)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.watches) >= c.pruneAt {
-		maps.DeleteFunc(c.watches, func(pid int, _ ending.Watch) bool { return !c.states.Has(pid) })
-		c.pruneAt = minPruneAt + len(c.watches)
-	}
-	c.watches[pid] = watch
+	*c.processLocked(pid) = process{watch: watch, foreign: foreign}
+}
+
+func (c *children) Disconnected(pid int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.processLocked(pid).closed = time.Now()
+	c.checkSoon()
 }
 
 func (c *children) Exited(exit output.Exit) *encode.Line {
 	c.mu.Lock()
-	watch := c.watches[exit.PID]
-	delete(c.watches, exit.PID)
-	c.mu.Unlock()
-	end, state := watch.OfCode(exit.Code), c.states.Take(exit.PID)
-	if end.Success() || exit.Expected {
-		return nil
+	defer c.mu.Unlock()
+	p := c.processLocked(exit.PID)
+	end, accounted := p.watch.OfCode(exit.Code), p.taken
+	c.takeLocked(exit.PID, p)
+	p.parent, p.asked = exit.Parent, exit.Expected && !exit.Raised
+	died := !end.Success() && !exit.Expected
+	if died || exit.Raised {
+		c.noteDeathLocked(p)
 	}
-	end.Explain(state)
-	return childRecord(exit.PID, end)
+	if died {
+		end.Explain(p.state)
+		level, msg := end.Describe()
+		line := childRecord(exit.PID, level, msg)
+		end.AddFields(line)
+		return line
+	}
+	// Version 0.5.0 leaves the tasks of daemon threads open at an orderly exit.
+	leftovers := end.Success() && hasAgelessTasks(p.state)
+	if !accounted && !leftovers {
+		c.cutLocked(cut{exit.PID, p, p.ended, p.state})
+	}
+	return nil
 }
 
-// logUnreported logs the crashes that no parent has reported: it was killed too, never waited, or is a shell.
-func (l *local) logUnreported() {
-	if l.dir == nil {
-		return
-	}
-	states := ending.StateDirIn(l.dir.path)
-	for _, pid := range states.Crashed() {
-		l.intake.Emit(childRecord(pid, ending.Unobserved(states.Take(pid))), nil)
-	}
+func hasAgelessTasks(s *ending.State) bool {
+	return s != nil && slices.ContainsFunc(s.Tasks, func(t task.Task) bool { return t.Start.IsZero() })
 }
 
-// childRecord is the record of a worker's end, but for its message: the worker is the whole program, which lives on.
-func childRecord(pid int, end *ending.End) *encode.Line {
-	level, msg := end.Describe()
+// childRecord begins the record of a worker's end, but for its message: the worker is the whole program, which lives on.
+func childRecord(pid int, level record.Level, msg string) *encode.Line {
 	line := encode.GetLine()
 	line.Start(time.Now(), level, wire.OwnLogger, wire.ChildMessage(msg))
 	line.Int("pid", int64(pid))
-	end.AddFields(line)
 	return line
 }
 
-// Explain adds to the command's end what it was doing, if it uses the Python module. Call it after cmd.Wait, before the
-// relay is closed. r and end may be nil.
-func (r *Relay) Explain(end *ending.End) {
-	if r != nil {
-		end.Explain(ending.StateDirIn(environment(r.cmd.Env).get(output.RelayVariable)).Take(r.cmd.Process.Pid))
+// take returns the state of a process whose end the caller logs.
+func (c *children) take(pid int) *ending.State {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	p := c.processLocked(pid)
+	c.takeLocked(pid, p)
+	return p.state
+}
+
+func (c *children) takeLocked(pid int, p *process) {
+	if p.ended.IsZero() {
+		p.ended = time.Now()
+	}
+	if !p.taken {
+		p.taken, p.state, p.asked = true, c.states.Take(pid), c.states.TakeAsked(pid)
 	}
 }
 
-// Died returns what is known of the end of the script, which went away without exiting in order.
-func (m *Module) Died(pid int) []slog.Attr {
-	end := ending.Unobserved(ending.StateDirIn(m.Dir()).Take(pid))
-	return append(end.SignalAttrs(), end.State.Attrs()...)
+func (c *children) processLocked(pid int) *process {
+	if c.processes[pid] != nil {
+		return c.processes[pid]
+	}
+	if len(c.processes) >= c.pruneAt {
+		maps.DeleteFunc(c.processes, c.expired)
+		c.pruneAt = minPruneAt + 2*len(c.processes)
+	}
+	c.processes[pid] = &process{}
+	return c.processes[pid]
+}
+
+// expired reports whether a process can be forgotten. The state of one that no parent has reported is kept longest.
+func (c *children) expired(pid int, p *process) bool {
+	switch {
+	case p.ended.IsZero():
+		return !c.states.Has(pid) && c.hasEnded(pid)
+	case p.state != nil && p.parent == 0:
+		return time.Since(p.ended) > 24*time.Hour
+	}
+	return time.Since(p.ended) > time.Minute
+}
+
+// openTasks returns the tasks of the running processes, by pid. c may be nil.
+func (c *children) openTasks() map[int]task.Table {
+	if c == nil {
+		return nil
+	}
+	tables := map[int]task.Table{}
+	for _, pid := range c.states.PIDs() {
+		table := c.states.Tasks(pid)
+		if len(table.Open)+table.More > 0 && !c.hasEnded(pid) {
+			tables[pid] = table
+		}
+	}
+	return tables
 }

@@ -50,7 +50,8 @@ type local struct {
 	dir    *scratch
 	pipes  []*os.File // see Options.TeePipes
 
-	stalled bool // see Result.Stalled
+	children *children // nil without dir
+	stalled  bool      // see Result.Stalled
 }
 
 // openLocal reads into pub, or with nil into a publisher with the command's settings.
@@ -129,6 +130,7 @@ func (l *local) await(ctx context.Context, d time.Duration) output.State {
 const flushTimeout = 2 * time.Second
 
 func (l *local) flush(ctx context.Context, failed bool) (Result, error) {
+	l.hurry(all)
 	err := l.output.Flush(ctx)
 	if failed {
 		l.intake.Failed()

@@ -72,6 +72,7 @@ type reader interface {
 	await(ctx context.Context, d time.Duration) output.State
 	flush(ctx context.Context, failed bool) (Result, error)
 	close(ctx context.Context, failed bool) (Result, error)
+	follow(commandNews)
 	// release lets it read on to the end of the output, and close by itself.
 	release()
 }
@@ -122,6 +123,9 @@ func (r *Relay) Started() {
 		_ = f.Close()
 	}
 	r.theirs = nil
+	if r.reader != nil && r.cmd.Process != nil {
+		r.reader.follow(commandNews{PID: r.cmd.Process.Pid, Supervised: true})
+	}
 }
 
 // Await waits up to d for the output to end.

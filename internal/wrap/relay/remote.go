@@ -32,6 +32,7 @@ type request struct {
 	Await time.Duration
 	Flush bool
 	Close bool
+	News  *commandNews // the only one without a reply
 
 	Failed bool // with Flush and Close: the command's exit status is not 0
 }
@@ -197,6 +198,8 @@ func (r *remote) close(ctx context.Context, failed bool) (Result, error) {
 	}
 	return answer.Result, err
 }
+
+func (r *remote) follow(news commandNews) { _ = r.encoder.Encode(request{News: &news}) }
 
 func (r *remote) release() { _ = r.requests.Close() }
 

@@ -1,0 +1,61 @@
+package ending
+
+import (
+	"encoding/json"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// NamesTasks reports whether the record of this end shows the open tasks to a reader of warnings and errors. If not,
+// they need the records of [State.CutShort]. e may be nil.
+func (e *End) NamesTasks() bool {
+	level, _ := e.Describe()
+	return e != nil && !e.Success() && level >= record.Warn
+}
+
+// HasTasks reports whether any task was open. s may be nil.
+func (s *State) HasTasks() bool { return s != nil && len(s.Tasks)+s.More > 0 }
+
+// CutShort returns a record for each innermost task of a process that ended at the given time, and one for all that had
+// no slot. s may be nil.
+func (s *State) CutShort(pid int, at time.Time, level record.Level) (lines []*encode.Line) {
+	if s == nil {
+		return nil
+	}
+	add := func(attrs ...slog.Attr) {
+		line := encode.GetLine()
+		line.Start(at, level, wire.OwnLogger, wire.MsgTaskCutShort)
+		line.Int("pid", int64(pid))
+		line.Attrs(attrs)
+		lines = append(lines, line)
+	}
+	for _, t := range s.Tasks {
+		add(taskAttrs(t, at)...)
+	}
+	if s.More > 0 {
+		add(slog.Int(task.MoreKey, s.More))
+	}
+	return lines
+}
+
+// taskAttrs are a task's fields, under the keys that they have in the record of a death, and its age.
+func taskAttrs(t task.Task, now time.Time) (attrs []slog.Attr) {
+	for key, value := range jsonline.Fields(t.Fields) {
+		name := string(jsonline.Unescape(key))
+		if slices.Contains(ownKeys, name) {
+			name = "fields." + name
+		}
+		attrs = append(attrs, slog.Any(name, json.RawMessage(value)))
+	}
+	if age, known := t.Age(now); known {
+		attrs = append(attrs, slog.Int64(wire.AgeKey, age.Milliseconds()))
+	}
+	return attrs
+}

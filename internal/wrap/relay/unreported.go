@@ -1,0 +1,218 @@
+package relay
+
+import (
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/internal/worker/output"
+	"github.com/logbraid/logbraid/internal/wrap/ending"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// An end is logged within five seconds: at worst an idleCheck finds it, and the next busyCheck logs it.
+const (
+	idleCheck = 4 * time.Second
+	busyCheck = 400 * time.Millisecond // while a record waits
+
+	// reportWait is how long a record waits for a better one: a parent's report, or that of an exception.
+	reportWait = 3 * time.Second
+	// cutWait lets a broken pool report the death that broke it, which it may do after ending the other workers.
+	cutWait = time.Second
+	// cleanupWindow is how close to a death the requested end of a sibling counts as its consequence.
+	cleanupWindow = 5 * time.Second
+)
+
+// A cut holds tasks that were cut short, until their level is known.
+type cut struct {
+	pid   int
+	of    *process
+	at    time.Time
+	state *ending.State
+}
+
+type death struct {
+	parent int // 0: unknown
+	at     time.Time
+}
+
+// An urgency selects the records that stop waiting.
+type urgency int
+
+const (
+	onlyDue  urgency = iota
+	alsoCuts         // the program wants its log complete, and goes on
+	all              // the job is over
+)
+
+func (c *children) checkSoon() {
+	select {
+	case c.wake <- struct{}{}:
+	default:
+	}
+}
+
+// follow takes news of the job's main process. c may be nil.
+func (c *children) follow(news commandNews) {
+	if c == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if news.Ended && !news.Stopped {
+		c.scanLocked()
+		for pid, p := range c.processes {
+			p.alone = p.alone || !p.ended.IsZero() && pid != news.PID
+		}
+	}
+	c.command = news
+}
+
+// scan notes which processes have ended, and reports whether collect has anything to wait for.
+func (c *children) scan() (waiting bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.scanLocked() || len(c.cuts) > 0 || len(c.states.Interrupts()) > 0
+}
+
+func (c *children) scanLocked() (waiting bool) {
+	now := time.Now()
+	for _, pid := range c.states.PIDs() {
+		p := c.processLocked(pid)
+		supervised := c.command.Supervised && pid == c.command.PID
+		if p.foreign || supervised {
+			continue
+		}
+		switch ended := c.hasEnded(pid); {
+		case !ended && !p.ended.IsZero(): // the pid is reused
+			delete(c.processes, pid)
+			continue
+		case !ended || p.taken:
+			continue
+		case p.ended.IsZero():
+			p.noteEnd(c.scanned, now)
+		}
+		waiting = true
+	}
+	c.scanned = now
+	return waiting
+}
+
+// noteEnd is for a process that has ended between two scans. If it had a pipe, that tells the time.
+func (p *process) noteEnd(previous, now time.Time) {
+	p.ended, p.due = now, previous.Add(reportWait)
+	if p.closed.After(previous) {
+		p.ended, p.due = p.closed, p.closed.Add(reportWait)
+	}
+	if p.due.Before(now.Add(busyCheck)) {
+		p.due = now.Add(busyCheck)
+	}
+}
+
+// collect returns the records of the ends that scan has found and no parent has reported, and of tasks cut short.
+func (c *children) collect(u urgency) (records []output.Ending) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	isDue := func(at time.Time) bool { return u == all || !time.Now().Before(at) }
+	for _, pid := range slices.Sorted(maps.Keys(c.processes)) {
+		p := c.processes[pid]
+		if p.taken || p.ended.IsZero() || !isDue(p.due) {
+			continue
+		}
+		line := c.vanishedLocked(pid, p)
+		if line != nil {
+			records = append(records, output.Ending{PID: pid, Line: line})
+		}
+	}
+	for _, mark := range c.states.Interrupts() {
+		if isDue(mark.At.Add(reportWait)) {
+			c.interruptedLocked(mark)
+		}
+	}
+	var waiting []cut
+	for _, cut := range c.cuts {
+		if u == onlyDue && !isDue(cut.at.Add(cutWait)) {
+			waiting = append(waiting, cut)
+			continue
+		}
+		for _, line := range cut.state.CutShort(cut.pid, cut.at, c.levelLocked(cut)) {
+			records = append(records, output.Ending{PID: cut.pid, Line: line})
+		}
+	}
+	c.cuts = waiting
+	return records
+}
+
+// vanishedLocked accounts for a process that no parent has reported. It returns the record of its death, if it was one.
+func (c *children) vanishedLocked(pid int, p *process) *encode.Line {
+	c.takeLocked(pid, p)
+	end := ending.Unobserved(p.state)
+	level, msg := end.Describe()
+	if end.Signal == "" {
+		withJob := !p.alone && (c.command.Ended || c.hasEnded(c.command.PID))
+		if p.asked || withJob || !p.state.HasTasks() {
+			c.cutLocked(cut{pid, p, p.ended, p.state})
+			return nil
+		}
+		level, msg = record.Error, wire.MsgWorkerDied
+	}
+	c.noteDeathLocked(p)
+	line := childRecord(pid, level, msg)
+	line.Attrs(slices.Concat(end.SignalAttrs(), p.state.Attrs(), []slog.Attr{slog.Bool(wire.UnreportedKey, true)}))
+	return line
+}
+
+// interruptedLocked takes a mark. If the task was also in the table when its process ended, it is accounted for there.
+func (c *children) interruptedLocked(mark ending.Interrupt) {
+	p, state := c.processLocked(mark.PID), mark.Take()
+	inTable := p.state
+	if !p.taken {
+		inTable = c.states.Peek(mark.PID)
+	}
+	if inTable == nil || !slices.ContainsFunc(inTable.Tasks, func(t task.Task) bool { return t.ID == mark.Task }) {
+		c.cutLocked(cut{mark.PID, p, mark.At, state})
+	}
+}
+
+func (c *children) cutLocked(tasks cut) {
+	if tasks.state.HasTasks() {
+		c.cuts = append(c.cuts, tasks)
+		c.checkSoon()
+	}
+}
+
+func (c *children) noteDeathLocked(p *process) {
+	c.deaths = slices.DeleteFunc(c.deaths, func(d death) bool { return time.Since(d.at) > time.Minute })
+	c.deaths = append(c.deaths, death{p.parent, p.ended})
+}
+
+// levelLocked is info for the tasks that a broken pool clears up, so that they do not hide the one that broke it.
+func (c *children) levelLocked(tasks cut) record.Level {
+	for _, d := range c.deaths {
+		siblings := d.parent == tasks.of.parent || min(d.parent, tasks.of.parent) == 0
+		if tasks.of.asked && siblings && tasks.at.Sub(d.at).Abs() <= cleanupWindow {
+			return record.Info
+		}
+	}
+	return record.Warn
+}
+
+// finish returns the remaining records when all output has ended.
+func (c *children) finish() []output.Ending {
+	// A dying process closes its pipes shortly before it counts as ended.
+	for began := time.Now(); len(c.openTasks()) > 0 && time.Since(began) < busyCheck; {
+		time.Sleep(5 * time.Millisecond)
+	}
+	c.mu.Lock()
+	c.command.Supervised = false
+	c.scanLocked()
+	for _, pid := range c.states.Crashed() { // certain, whatever its pid says
+		c.processLocked(pid).ended = time.Now()
+	}
+	c.mu.Unlock()
+	return c.collect(all)
+}

@@ -1,0 +1,53 @@
+"""Tasks that Ctrl-C or a signal handler's sys.exit unwinds. They leave the table, so each gets a mark for the relay.
+
+Whether the exception will be logged is not known yet. The relay therefore waits a moment, and the mark is removed if
+the exception's record names the task. The file is described in internal/wrap/ending/marks.go.
+"""
+from __future__ import annotations
+
+import contextlib
+import logging
+import os
+import traceback
+
+from ._table import Task
+
+_last: tuple[int, str] = 0, ""  # the exception's id and its mark; signal handlers run in one thread
+
+
+def is_interrupt(error: BaseException) -> bool:
+    return isinstance(error, KeyboardInterrupt) or isinstance(error, SystemExit) and _from_signal_handler(error)
+
+
+def _from_signal_handler(error: BaseException) -> bool:
+    """A handler is called with the frame that it interrupts. It may have unregistered itself since."""
+    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
+    for caller, frame in zip(frames, frames[1:]):
+        for value in list(frame.f_locals.values()):
+            last_argument = value[-1] if type(value) is tuple and value else value
+            if last_argument is caller:
+                return True
+    return False
+
+
+def mark(path: str, task: Task, error: BaseException | None = None) -> None:
+    """Have the relay log that a task was cut short. path is that of this process's files."""
+    global _last
+    name = f"{path}.{task.id}.cut"
+    with contextlib.suppress(OSError), open(name, "wb") as file:
+        file.write(b"+" + task.text)
+    if error is not None:
+        _last = id(error), name
+
+
+def note_record(record: logging.LogRecord) -> None:
+    """Call logged for the exception of a record that "logbraid errors" shows."""
+    if record.levelno >= logging.WARNING and isinstance(record.exc_info, tuple) and len(record.exc_info) == 3:
+        logged(record.exc_info[1])
+
+
+def logged(error: object) -> None:
+    """Remove the mark of an exception that is in the log with its task's fields."""
+    if id(error) == _last[0] and isinstance(error, (KeyboardInterrupt, SystemExit)):
+        with contextlib.suppress(OSError):
+            os.remove(_last[1])

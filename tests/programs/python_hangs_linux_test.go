@@ -1,0 +1,143 @@
+package programs
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+// A hang is a row of the table: where the log is, how the process of a hung trial was started, and what ends it.
+type hang struct{ log, start, ending string }
+
+var startMethods = []string{"fork", "spawn", "forkserver"}
+
+func allHangs() (all []hang) {
+	common := []string{"SIGINT", "caught", "SIGTERM", "SIGKILL", "handled", "exit", "daemon", "thread"}
+	ofChild := slices.Concat(common, []string{"vanish", "crash"})
+	endings := map[string][]string{"script": common, "osfork": ofChild, "subprocess": ofChild, "joblib": {"limit", "crash"}, "celery": {"limit", "crash"}}
+	for _, method := range startMethods {
+		endings[method] = slices.Concat(ofChild, []string{"limit", "terminate", "unreaped"})
+	}
+	for start := range endings {
+		for _, ending := range endings[start] {
+			all = append(all, hang{"dir", start, ending}, hang{"sent", start, ending})
+			if start == "script" || strings.HasSuffix(start, "fork") {
+				all = append(all, hang{"run", start, ending}, hang{"run-sent", start, ending})
+			}
+		}
+	}
+	return all
+}
+
+func TestHangs(t *testing.T) {
+	t.Parallel()
+	hangs := []hang{{"run", "fork", "limit"}, {"dir", "osfork", "SIGKILL"}, {"dir", "script", "caught"}, {"dir", "fork", "daemon"}}
+	if os.Getenv("CI") != "" {
+		hangs = append(hangs, hang{"sent", "fork", "vanish"}, hang{"run", "spawn", "SIGINT"}, hang{"dir", "subprocess", "handled"}, hang{"dir", "osfork", "daemon"})
+	}
+	if long.Wanted() || os.Getenv("TEST_FULL") != "" {
+		hangs = allHangs()
+	}
+	for _, h := range hangs {
+		t.Run(h.log+"/"+h.start+"/"+h.ending, func(t *testing.T) { h.check(newScript(t)) })
+	}
+}
+
+// want returns a pattern for each record that names the hung trial.
+func (h hang) want() []string {
+	const (
+		cut     = `"warn".*"task cut short".*"logbraid_age_ms":\d+`
+		crashed = `"fatal".*"child process killed".*"SIGSEGV".*in hang`
+		died    = `"error".*"child process died".*"logbraid_unreported":true`
+	)
+	reported := slices.Contains(startMethods, h.start)
+	switch h.ending {
+	case "exit", "daemon":
+		return nil
+	case "SIGINT":
+		if h.start != "subprocess" { // which has not set up logging
+			return []string{`"(warn|error)".*KeyboardInterrupt`}
+		}
+	case "SIGTERM", "SIGKILL":
+		if h.start == "script" && !h.killsWrapper() {
+			return []string{`"(warn|error)".*(died|ended by signal|command failed)`}
+		}
+	case "vanish":
+		if reported {
+			return []string{died, `"fatal".*"child process killed".*"SIGKILL"`}
+		}
+		return []string{died}
+	case "crash":
+		if reported {
+			return []string{crashed, crashed}
+		}
+		return []string{crashed}
+	case "limit":
+		if h.start == "celery" { // it sends TERM, and KILL if that takes over 0.1 s
+			return []string{cut + "|" + died}
+		}
+	}
+	return []string{cut}
+}
+
+func (h hang) killsWrapper() bool { return h.ending == "SIGKILL" && strings.HasPrefix(h.log, "run") }
+
+func (h hang) launch(j *job, setup string, wrapper ...string) *harness.Process {
+	_ = os.Remove(j.path("victim"))
+	module := "sys"
+	if h.start == "joblib" || h.start == "celery" {
+		module = h.start
+	}
+	return j.program(append(wrapper, j.python(module), "-B", j.source("testdata/python/hangs.py"), setup, h.start, h.ending)...)
+}
+
+// varying is what differs in faulthandler's report: thread IDs, and the module's own frames.
+var varying = regexp.MustCompile(`0x[0-9a-f]+|  File ".*/logbraid/.*", line \d+ in .*\n`)
+
+func codeAndConsole(p *harness.Process) string {
+	code := p.Wait()
+	return varying.ReplaceAllString(fmt.Sprint(code, "\n", p.Stdout(), p.Stderr()), "")
+}
+
+func (h hang) check(j *job) {
+	alone, setup, wrapper := codeAndConsole(h.launch(j, "alone")), "dir", []string(nil)
+	if strings.HasSuffix(h.log, "sent") {
+		j.masterElsewhere()
+		setup = "nodir"
+	}
+	if strings.HasPrefix(h.log, "run") {
+		wrapper = j.logbraid("run", "--quiet", "--")
+	}
+	naming := regexp.MustCompile(`.*"study".*\n`)
+	await := func(n int) (lines []string) {
+		harness.Until(j.T, fmt.Sprint(n, " records of the trial"), func() bool {
+			lines = naming.FindAllString(j.read("logs/app.jsonl"), -1)
+			return len(lines) >= n
+		})
+		return lines
+	}
+	p := h.launch(j, setup, wrapper...)
+	if slices.Contains([]string{"vanish", "crash", "unreaped"}, h.ending) {
+		await(1) // while the parent hangs
+		j.write("go", "")
+	}
+	j.equal("exit code and console", codeAndConsole(p), alone)
+	if h.killsWrapper() && h.log == "run" { // the master is gone too, so the next start delivers the relay's buffer
+		j.program(append(wrapper, "true")...).WaitOK()
+	}
+
+	want := h.want()
+	got := await(len(want))
+	j.equal(fmt.Sprint(got), len(got), len(want))
+	for i, line := range got {
+		j.equal(want[i]+" in "+line, regexp.MustCompile(want[i]).MatchString(line), true)
+		j.equal("the hung trial alone in "+line, strings.Contains(line, `"trial":17`) && !strings.Contains(line, `"trial":16`), true)
+		j.equal("the pid in "+line, strings.Contains(line, `"pid":`+j.read("victim")+",") || h.start == "script", true)
+	}
+}
