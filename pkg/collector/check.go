@@ -76,6 +76,12 @@ func (w *writer) admit(g *group, m *source.Message) error {
 	if err != nil {
 		return w.reject(g, m, b, lines, err)
 	}
+	if m.Tasks != "" {
+		w.takeTaskAnswer(r.id, m.Tasks)
+		if b.Last == 0 {
+			return nil // the run has logged nothing, and an answer does not begin it
+		}
+	}
 	if m.Stored() {
 		b.Oldest = 0 // the publisher's older records were stored before this batch, so there is nothing to request
 		if w.table.runs[b.Run] == nil && rejectionOf(w.history(g), b.Run) >= 0 {

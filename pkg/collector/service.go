@@ -1,16 +1,21 @@
 package collector
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"slices"
+	"strconv"
+	"strings"
 
+	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/micro"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// serve makes the collector a NATS service, which answers with its numbers and changes levels. There may be several: each
-// answers.
+// serve makes the collector a NATS service, which answers with its numbers, lists tasks and changes levels. There may be
+// several: each answers.
 func (c *Collector) serve(prefix string) error {
 	service, err := micro.AddService(c.conn, micro.Config{
 		Name:               "logbraid",
@@ -23,6 +28,10 @@ func (c *Collector) serve(prefix string) error {
 		return err
 	}
 	err = service.AddEndpoint("change-levels", micro.HandlerFunc(func(r micro.Request) {
+		if limit, ok := strings.CutPrefix(string(r.Data()), wire.TasksRequest); ok {
+			go c.replyTasks(r.Reply(), limit) // a level change must not wait for the workers' answers
+			return
+		}
 		var change LevelChange
 		err := json.Unmarshal(r.Data(), &change)
 		if err == nil {
@@ -44,4 +53,23 @@ func (c *Collector) serve(prefix string) error {
 			s.Runs = s.Runs[:len(s.Runs)/2]
 		}
 	}), micro.WithEndpointSubject(prefix+"-stats"))
+}
+
+// replyTasks sends as many of the oldest tasks as fit into a message. A micro.Request cannot be answered after its handler
+// has returned.
+func (c *Collector) replyTasks(to, limit string) {
+	n, _ := strconv.Atoi(limit) // or else the maximum
+	list, err := c.Tasks(context.Background(), n)
+	if err != nil && !errors.Is(err, errStandby) { // the active collector replies too
+		_ = c.conn.PublishMsg(&nats.Msg{Subject: to, Header: nats.Header{micro.ErrorCodeHeader: {"503"}, micro.ErrorHeader: {err.Error()}}})
+		return
+	}
+	for {
+		reply, _ := json.Marshal(list) // it came as JSON
+		err := c.conn.Publish(to, reply)
+		if !errors.Is(err, nats.ErrMaxPayload) || len(list.Tasks) == 0 {
+			return
+		}
+		list.Truncate(len(list.Tasks) / 2)
+	}
 }

@@ -46,7 +46,8 @@ type writer struct {
 	failover bool // Config.Failover
 
 	presence presence
-	health   health // shared with Stats and Close
+	surveys  sync.Map // of *survey, by the ID of its question
+	health   health   // shared with Stats and Close
 	refusals refusals
 
 	// Owned by the goroutine.

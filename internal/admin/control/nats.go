@@ -66,6 +66,11 @@ func (b *bus) connectLocked(ctx context.Context, cfg natsconn.Config) (err error
 	return nil
 }
 
+// A serviceError is a collector's refusal of a request.
+type serviceError struct{ code, text string }
+
+func (e *serviceError) Error() string { return e.text }
+
 // gather sends one request and passes each reply to take, which reports whether more are known to be due. It ends when
 // none is due and none has come for replyGap, or with ctx. No reply at all is an error.
 func (c *Client) gather(ctx context.Context, subject string, request []byte, take func(reply []byte) (due bool, err error)) error {
@@ -92,7 +97,7 @@ func (c *Client) gather(ctx context.Context, subject string, request []byte, tak
 				return fmt.Errorf("%w for the prefix %q on this NATS server", status.ErrNotRunning, c.prefix())
 			}
 			if wrong := m.Header.Get(micro.ErrorHeader); wrong != "" {
-				return errors.New(wrong)
+				return &serviceError{m.Header.Get(micro.ErrorCodeHeader), wrong}
 			}
 			due, err := take(m.Data)
 			if err != nil {

@@ -49,15 +49,19 @@ func howEnded(e reader.Ending) string {
 
 // JobDuration is for people. A > marks what is only the time until the job's last record.
 func JobDuration(j reader.Job) string {
-	d := time.Duration(j.DurationMS) * time.Millisecond
-	switch {
-	case d >= time.Minute:
-		d = d.Round(time.Second)
-	case d >= time.Second:
-		d = d.Round(100 * time.Millisecond)
-	}
+	d := roundDuration(time.Duration(j.DurationMS) * time.Millisecond)
 	if j.Status == reader.Died || j.Status == reader.Unknown {
 		return ">" + d.String()
 	}
 	return d.String()
+}
+
+func roundDuration(d time.Duration) time.Duration {
+	switch {
+	case d >= time.Minute:
+		return d.Round(time.Second)
+	case d >= time.Second:
+		return d.Round(100 * time.Millisecond)
+	}
+	return d
 }

@@ -12,6 +12,7 @@
 //	GET counts?FILTERS     the same without the fields, which take most of the time
 //	GET runs?FILTERS       their workers and runs
 //	GET jobs               the jobs of the log
+//	GET tasks              the oldest open tasks, which the workers are asked for (tasks.go)
 //	GET endings?FILTERS    the jobs that failed, were killed or died, as sentences
 //	GET download?FILTERS   the matches as a file (download.go)
 //
@@ -44,6 +45,7 @@ type Page struct {
 	end   context.CancelFunc
 
 	groups  groupTests
+	tasks   taskCache
 	readers chan struct{} // a token for each open stream or search
 
 	paging   turn
@@ -73,7 +75,7 @@ func (p *Page) Handler(token string) http.Handler {
 	mux.Handle("GET /", http.FileServerFS(static))
 	panels := newTurn()
 	for path, serve := range map[string]http.HandlerFunc{
-		"/view": p.serveView, "/live": p.serveLive, "/download": p.serveDownload,
+		"/view": p.serveView, "/live": p.serveLive, "/download": p.serveDownload, "/tasks": p.serveTasks,
 		"/search": p.scan(newTurn(), search), "/query": p.scan(newTurn(), query), "/around": p.scan(newTurn(), around),
 		"/summary": p.scan(panels, summarize), "/runs": p.scan(panels, timeline), "/jobs": p.scan(newTurn(), jobs),
 		"/endings": p.scan(newTurn(), endings), "/records": p.scan(p.paging, p.records), "/counts": p.scan(newTurn(), counts),

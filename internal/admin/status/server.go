@@ -55,9 +55,22 @@ func Mux(report func() (r Report, ready bool)) *http.ServeMux {
 	return mux
 }
 
-// Control adds to a Mux what changes something. Only the socket of a log directory offers it: who may use that may read the
-// log anyway.
+// Control adds to a Mux what changes something or shows a program's data. Only the socket of a log directory offers it: who
+// may use that may read the log anyway.
 func Control(mux *http.ServeMux, c *collector.Collector) {
+	mux.HandleFunc("POST /tasks", func(w http.ResponseWriter, r *http.Request) {
+		var limit int
+		if err := json.NewDecoder(r.Body).Decode(&limit); err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
+		list, err := c.Tasks(r.Context(), limit)
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+		_ = json.NewEncoder(w).Encode(list) // fails only when the client has gone
+	})
 	mux.HandleFunc("POST /levels", func(w http.ResponseWriter, r *http.Request) {
 		var change collector.LevelChange
 		err := json.NewDecoder(r.Body).Decode(&change)

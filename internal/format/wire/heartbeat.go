@@ -32,11 +32,13 @@ func (b Batch) IsHeartbeat() bool { return b.Alive && b.End }
 type RollCall struct {
 	Collector string `json:"collector"` // new at each start
 	Busy      int    `json:"busy"`      // workers from which this collector got records in the last seconds
+
+	Tasks TaskQuestion `json:"tasks,omitzero"` // only when a user has asked
 }
 
 // Encode returns the payload.
 func (c RollCall) Encode() []byte {
-	payload, _ := json.Marshal(c) // a string and a number
+	payload, _ := json.Marshal(c) // strings and numbers
 	return payload
 }
 

@@ -29,6 +29,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/decode"
 	"github.com/logbraid/logbraid/internal/format/compress"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
@@ -74,6 +75,7 @@ type Message struct {
 	Reply   string // the reply subject; "" if no publisher expects a reply
 	Header  string // the Logbraid header's value
 	Batch   bool   // it has that header; otherwise it is foreign
+	Tasks   string // the value of wire.TasksHeader
 	Data    []byte
 	Decoded int // the declared size of Data after decompression; 0 if it is not compressed
 
@@ -93,7 +95,7 @@ type Reach struct{ Last, Dropped uint64 }
 
 // NewMessage converts a message received from NATS.
 func NewMessage(subject string, headers nats.Header, data []byte) Message {
-	m := Message{Subject: subject, Data: data}
+	m := Message{Subject: subject, Data: data, Tasks: headers.Get(wire.TasksHeader)}
 	m.Header, m.Batch = decode.Header(headers)
 	m.ServerAnswer = !m.Batch && decode.IsServerAnswer(headers, data)
 	if strings.Contains(m.Header, " enc=") {
@@ -112,7 +114,7 @@ func (m *Message) Resent() bool { return m.Stored() || m.Batch && (m.Reply != ""
 // size estimates the memory that the message takes.
 func (m *Message) size() int {
 	const itself = 384 // the struct, nats.go's message and its headers
-	return itself + len(m.Subject) + len(m.Reply) + len(m.Header) + cap(m.Data)
+	return itself + len(m.Subject) + len(m.Reply) + len(m.Header) + len(m.Tasks) + cap(m.Data)
 }
 
 // An Answer is the reply that a publisher gets once its batch is committed.

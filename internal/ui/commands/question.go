@@ -23,9 +23,19 @@ type question struct {
 }
 
 func (q *question) addTableFlags(fs *pflag.FlagSet) {
+	q.addFormatFlags(fs)
+	addDirsFlag(fs)
+}
+
+func (q *question) addFormatFlags(fs *pflag.FlagSet) {
 	fs.BoolVar(&q.json, "json", false, "write JSON instead of a table")
 	fs.BoolVar(&q.csv, "csv", false, "write CSV with a header instead of a table")
-	addDirsFlag(fs)
+}
+
+func (q *question) checkFormat(wrong *problem.List) {
+	if q.json && q.csv {
+		wrong.Add("--csv", "", "cannot be combined with --json", "")
+	}
 }
 
 // open checks the flags, together with what else is wrong, and opens the log.
@@ -33,9 +43,7 @@ func (q *question) open(c *cobra.Command, also error) (*reader.Log, reader.Reque
 	dirs, loaded := loadDirs(c.Flags())
 	var wrong problem.List
 	req := q.request(&wrong, time.Now())
-	if q.json && q.csv {
-		wrong.Add("--csv", "", "cannot be combined with --json", "")
-	}
+	q.checkFormat(&wrong)
 	if err := loaded.Check(also, wrong.Err()); err != nil {
 		return nil, req, err
 	}

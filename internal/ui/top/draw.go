@@ -72,6 +72,9 @@ func (s *topScreen) overview() (lines []string, keys string) {
 		add("")
 	}
 
+	if rows := (s.height - len(lines) - 6) / 3; rows > 0 {
+		lines = append(lines, s.tasks.lines(rows)...)
+	}
 	room := max(2, s.height-len(lines)-4)
 	workers, chosen := s.workers()
 	rows := min(len(workers), room-min(len(v.Groups), room/2))

@@ -1,4 +1,4 @@
-// Package top shows a running log in the terminal: verdict, rates, workers, error groups, and the log of one worker.
+// Package top shows a running log in the terminal: verdict, rates, tasks, workers, error groups, and the log of one worker.
 package top
 
 import (
@@ -49,6 +49,7 @@ func Run(ctx context.Context, client *control.Client, dirs []string) error {
 	s := &topScreen{watch: watch, dirs: dirs, now: overview.View{OK: true, Verdict: "Reading the log ..."}}
 	program := tea.NewProgram(s, tea.WithContext(ctx))
 	s.redraw = func() { program.Send(struct{}{}) }
+	go pollTasks(ctx, client, dirs, program.Send)
 	_, err := program.Run()
 	if errors.Is(err, tea.ErrInterrupted) {
 		return nil
@@ -65,6 +66,7 @@ type topScreen struct {
 	dirs          []string
 	redraw        func() // any goroutine may call it
 	now           overview.View
+	tasks         openTasks
 	width, height int
 
 	order  string // of the workers: the key that chose it
@@ -91,6 +93,8 @@ func (s *topScreen) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	case overview.View:
 		s.now = msg
 		return s, s.look(time.Second)
+	case openTasks:
+		s.tasks = msg
 	case tea.KeyPressMsg:
 		return s, s.key(msg.String(), msg.Text)
 	}

@@ -5,6 +5,7 @@
 //   records.js   the log; line.js has one record, and its context
 //   panels.js    the data for chart.js, timeline.js and side.js
 //   query.js     aggregates
+//   tasks.js     the open tasks
 //   dom.js, format.js
 
 import {$, ask, button, visible} from "./dom.js"
@@ -14,6 +15,7 @@ import {onView, refreshPanels} from "./panels.js"
 import {hasQuery, refreshQuery} from "./query.js"
 import {jump, listen, pause, search, tend} from "./records.js"
 import {chipKeys, follow, go, mode, parameters, queryKeys, selection, set, setDefaultMode, sortKeys, state, timeKeys, toggle, withColumns} from "./state.js"
+import {refreshTasks} from "./tasks.js"
 import {watch} from "./verdict.js"
 
 let shownRecords, shownFilter
@@ -143,4 +145,5 @@ watch(view => {
   if (!known) setDefaultMode(view.finished ? "history" : "live")
   known = true
   onView()
+  refreshTasks(view)
 })

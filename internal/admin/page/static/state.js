@@ -62,6 +62,14 @@ export function go(change, again) {
 
 export const toggle = (key, value) => go(() => state.has(key, value) ? state.delete(key, value) : state.append(key, value))
 
+// showOnly replaces all filters, and shows the history.
+export const showOnly = (filter, since = "") => go(() => {
+  for (const key of [...filterKeys, "inrun"]) state.delete(key)
+  set("filter", filter)
+  set("since", since)
+  state.set("mode", "history")
+}, true)
+
 // narrow adds a condition to the search box. "not" also keeps the records that lack the field, which "!=" would not.
 export function narrow(condition, without) {
   const before = (state.get("filter") || "").trim(), term = (without ? "not " : "") + condition

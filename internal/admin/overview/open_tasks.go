@@ -1,0 +1,26 @@
+package overview
+
+import (
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// TaskAge returns a task's age as text; "-" if it is unknown.
+func TaskAge(t wire.Task) string {
+	if t.Started.IsZero() {
+		return "-"
+	}
+	return roundDuration(time.Duration(t.Age*1000) * time.Millisecond).String()
+}
+
+// TaskFields returns a task's fields as the text of a record has them.
+func TaskFields(t wire.Task) string {
+	var texts []string
+	for _, f := range record.SplitText(t.Fields).Fields {
+		texts = append(texts, f.Text)
+	}
+	return strings.Join(texts, " ")
+}

@@ -1,0 +1,84 @@
+package page
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/control"
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const (
+	maxTasks = 20
+	// tasksFresh is how long all viewers share one answer, so that more tabs do not cost the workers more.
+	tasksFresh = 2 * time.Second
+)
+
+// openTasks are the oldest of the tasks.
+type openTasks struct {
+	Tasks []taskRow `json:"tasks"`
+	All   int       `json:"all"`
+	Note  string    `json:"note"` // why some may be missing
+}
+
+type taskRow struct {
+	Worker string `json:"worker"`
+	PID    int    `json:"pid"`
+	Age    string `json:"age"`
+	Fields string `json:"fields"`
+	// Filter and Since select the task's records.
+	Filter string    `json:"filter"`
+	Since  time.Time `json:"since,omitzero"`
+}
+
+type taskCache struct {
+	mu   sync.Mutex // held while the workers are asked
+	at   time.Time
+	last openTasks
+}
+
+func (p *Page) serveTasks(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(p.openTasks()) // fails only when the client has gone
+}
+
+func (p *Page) openTasks() openTasks {
+	c := &p.tasks
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if time.Since(c.at) < tasksFresh {
+		return c.last
+	}
+	list, err := control.TasksIn(p.ctx, p.watch.Dirs, maxTasks)
+	open := openTasks{Tasks: []taskRow{}, All: len(list.Tasks) + list.Unlisted(), Note: text.Clip(control.UnansweredNote(list), maxCondition)}
+	if err != nil && !errors.Is(err, status.ErrNotRunning) {
+		open.Note = err.Error()
+	}
+	for _, t := range list.Tasks[:min(len(list.Tasks), maxTasks)] {
+		open.Tasks = append(open.Tasks, newTaskRow(t))
+	}
+	c.at, c.last = time.Now(), open
+	return open
+}
+
+func newTaskRow(t wire.Task) taskRow {
+	row := taskRow{
+		Worker: text.Printable(t.Worker), PID: t.PID, Age: overview.TaskAge(t), Fields: text.Clip(overview.TaskFields(t), maxLive),
+		Filter: "worker=" + filter.Quote(t.Worker),
+		Since:  t.Started.UTC().Truncate(time.Millisecond), // a record's time may be coarser than the task's
+	}
+	for _, f := range record.SplitText(t.Fields).Fields {
+		if condition := newPart(f.Text, f.Key, f.Value).Filter; condition != "" {
+			row.Filter += " " + condition
+		}
+	}
+	return row
+}

@@ -1,0 +1,88 @@
+package wire
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"slices"
+)
+
+// TasksHeader is the NATS header that carries a [TaskAnswer], as JSON in base64. The rest of the message is a heartbeat,
+// so older receivers accept it; they would reject a payload.
+const TasksHeader = "Logbraid-Tasks"
+
+const (
+	// MaxTasks is how many tasks one run lists at most.
+	MaxTasks = 10_000
+	// MaxTasksHeader is the size limit of [TasksHeader] in bytes. JetStream refuses headers of 64 KiB.
+	MaxTasksHeader = 60 << 10
+)
+
+// TasksRequest, followed by a limit, asks the collectors for a [TaskList] on [ChangeLevelsSubject], which operators may
+// use already. It is not JSON, so an older collector refuses it.
+const TasksRequest = "tasks "
+
+// A TaskQuestion is the part of a [RollCall] that asks for the open tasks.
+type TaskQuestion struct {
+	ID    string `json:"id"`    // has the form of a run
+	Limit int    `json:"limit"` // each run lists this many at most, the oldest
+}
+
+// Valid reports whether q is to be answered.
+func (q TaskQuestion) Valid() bool { return validRun(q.ID) && q.Limit > 0 }
+
+// A TaskAnswer is a run's answer to a [TaskQuestion], or one part of a long answer.
+type TaskAnswer struct {
+	ID     string `json:"id"`
+	Relay  bool   `json:"relay,omitempty"`  // the tasks are other processes', which may answer too
+	More   int    `json:"more,omitempty"`   // open tasks that are in no part
+	Total  int    `json:"total"`            // tasks in all parts
+	Offset int    `json:"offset,omitempty"` // tasks in the parts before this one
+	Tasks  []Task `json:"tasks,omitempty"`  // without app, worker and run, which the message gives
+}
+
+// TaskCarrier returns the Logbraid header of a message with [TasksHeader]. A run without an acknowledged batch promises no
+// heartbeats: an older collector would report it as vanished.
+func TaskCarrier(run string, acked Batch) Batch {
+	b := Heartbeat(acked)
+	b.Run, b.Alive = run, acked.Last > 0
+	return b
+}
+
+// Encode splits a whole answer into header values of at most size bytes. A task that fits into none counts in More.
+func (a TaskAnswer) Encode(size int) (headers []string) {
+	const envelope = 192 // bounds the JSON around the tasks
+	room := base64.StdEncoding.DecodedLen(size) - envelope
+	parts, used := [][]Task{nil}, 0
+	for _, t := range a.Tasks {
+		encoded, err := json.Marshal(t)
+		n := len(encoded) + len(",")
+		if err != nil || n > room {
+			a.More++
+			continue
+		}
+		if used+n > room {
+			parts, used = append(parts, nil), 0
+		}
+		parts[len(parts)-1] = append(parts[len(parts)-1], t)
+		used += n
+		a.Total++
+	}
+	for _, part := range parts {
+		a.Tasks = part
+		encoded, _ := json.Marshal(a) // each task was encoded above
+		headers = append(headers, base64.StdEncoding.EncodeToString(encoded))
+		a.Offset += len(part)
+	}
+	return headers
+}
+
+// ParseTaskAnswer reads the value of [TasksHeader], and reports whether it is valid.
+func ParseTaskAnswer(header string) (a TaskAnswer, ok bool) {
+	decoded, err := base64.StdEncoding.DecodeString(header)
+	if err != nil || json.Unmarshal(decoded, &a) != nil {
+		return a, false
+	}
+	inRange := min(a.More, a.Offset, a.Total) >= 0 && a.Total <= MaxTasks && len(a.Tasks) <= a.Total-a.Offset
+	noObject := func(t Task) bool { return len(t.Fields) == 0 || t.Fields[0] != '{' }
+	return a, inRange && !slices.ContainsFunc(a.Tasks, noObject)
+}

@@ -1,0 +1,159 @@
+package commands
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/logbraid/logbraid/internal/admin/control"
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/ui/table"
+)
+
+func newTasksCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "tasks",
+		Short: "List what the workers are doing now, oldest first",
+		Long: `Tasks lists the open blocks of logbraid.context (Python) and the running calls of
+publisher.Do (Go), on every machine that sends to the log. It neither stops nor
+signals a worker, and logs nothing. Workers that do not answer within two seconds
+are named on standard error.
+
+--filter sees a task's fields, and app, worker, run, pid and age (in seconds). If
+the task has a field of that name, ours is logbraid_pid or logbraid_age.
+
+With --nats-url it reaches all collectors of that server; the user must be allowed
+to publish to PREFIX-stats and PREFIX-change-levels.`,
+		Example: `  logbraid tasks
+  logbraid tasks --filter 'age>10m worker=gpu*'
+  logbraid tasks --filter trial=17 --json`,
+		Args: cli.NoArgs,
+	}
+	var q question
+	fs := c.Flags()
+	fs.StringArrayVar(&q.spec.Filters, "filter", nil, "an `expression` as for \"logbraid logs\": 'age>10m or trial=17'")
+	q.addFormatFlags(fs)
+	addControlFlags(fs)
+	fs.Lookup("dir").Usage = "The log directory. Several are shown as one log. [$LOGBRAID_DIR]"
+	_ = fs.MarkHidden("http") // it needs no token, so it shows no fields
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		var wrong problem.List
+		matcher := filter.NewMatcher(q.request(&wrong, time.Now()).Filter)
+		q.checkFormat(&wrong)
+		if err := wrong.Err(); err != nil {
+			return err
+		}
+		list, err := askForTasks(c, fs)
+		if errors.Is(err, status.ErrNotRunning) {
+			return fmt.Errorf(program.Hint(`%w; "logbraid errors" shows the tasks that a job's end cut short`), err)
+		}
+		if err != nil {
+			return err
+		}
+		open := len(list.Tasks)
+		list.Tasks = slices.DeleteFunc(list.Tasks, func(t wire.Task) bool { return !matcher.Match(taskAsRecord(t)) })
+		if q.json || q.csv {
+			err = q.write(c.OutOrStdout(), tasksData(list.Tasks))
+		} else if len(list.Tasks) > 0 {
+			err = tasksTable(list.Tasks).WriteText(c.OutOrStdout())
+		}
+		printTaskNotes(c.ErrOrStderr(), list, open)
+		return err
+	}
+	return c
+}
+
+func askForTasks(c *cobra.Command, fs *pflag.FlagSet) (wire.TaskList, error) {
+	client, err := controlClient(fs)
+	if err != nil {
+		return wire.TaskList{}, err
+	}
+	defer client.Close()
+	if client.Dir == "" {
+		return client.Tasks(c.Context(), 0)
+	}
+	dirs, _ := loadDirs(fs) // controlClient has checked them
+	return control.TasksIn(c.Context(), dirs, 0)
+}
+
+// taskAsRecord returns the line that a filter sees. The task's own fields win over pid and age.
+func taskAsRecord(t wire.Task) []byte {
+	line := fmt.Appendf(nil, `{"time":"%s","level":"info","logger":"","msg":""`, t.Started.UTC().Format(jsonline.TimeLayout))
+	add := func(key string, value any) {
+		encoded, _ := json.Marshal(value) // it came as JSON
+		line = append(append(jsonline.AppendString(append(line, ','), key), ':'), encoded...)
+	}
+	addOurs := func(key string, value any) {
+		add("logbraid_"+key, value)
+		if jsonline.Lookup(t.Fields, key) == nil {
+			add(key, value)
+		}
+	}
+	for key, value := range jsonline.Fields(t.Fields) {
+		add(string(key), json.RawMessage(value))
+	}
+	addOurs("pid", t.PID)
+	if !t.Started.IsZero() {
+		addOurs("age", t.Age)
+	}
+	add("app", t.App)
+	add("worker", t.Worker)
+	add("run", t.Run)
+	add("seq", 1)
+	return append(line, '}')
+}
+
+func tasksTable(tasks []wire.Task) *table.Table {
+	t := &table.Table{Columns: []string{"worker", "pid", "age", "fields"}}
+	severalApps := slices.ContainsFunc(tasks, func(task wire.Task) bool { return task.App != tasks[0].App })
+	for _, task := range tasks {
+		if severalApps {
+			task.Worker = task.App + "/" + task.Worker
+		}
+		t.Add(task.Worker, task.PID, overview.TaskAge(task), orNil(overview.TaskFields(task)))
+	}
+	return t
+}
+
+// tasksData is for JSON and CSV. It gets new columns at the end only.
+func tasksData(tasks []wire.Task) *table.Table {
+	t := &table.Table{Columns: []string{"app", "worker", "run", "pid", "started", "age", "fields"}}
+	for _, task := range tasks {
+		var started, age any
+		if !task.Started.IsZero() {
+			started, age = task.Started.UTC(), task.Age
+		}
+		t.Add(task.App, task.Worker, task.Run, task.PID, started, age, task.Fields)
+	}
+	return t
+}
+
+// printTaskNotes explains a list that is empty or may be incomplete. open is its length before the filter.
+func printTaskNotes(stderr io.Writer, list wire.TaskList, open int) {
+	for _, worker := range slices.Sorted(maps.Keys(list.More)) {
+		printNotes(stderr, fmt.Sprintf("and %d more in %s, which has too many to list", list.More[worker], text.Printable(worker)))
+	}
+	if open > 0 && len(list.Tasks) == 0 {
+		printNotes(stderr, fmt.Sprintf("no task matches; %d open", open))
+	}
+	if note := control.UnansweredNote(list); note != "" {
+		printNotes(stderr, note)
+	} else if open+list.Unlisted() == 0 {
+		printNotes(stderr, "no open tasks; a task is a block of logbraid.context in Python, or a call of publisher.Do in Go")
+	}
+}

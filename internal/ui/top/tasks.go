@@ -1,0 +1,73 @@
+package top
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+
+	"github.com/logbraid/logbraid/internal/admin/control"
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+const (
+	maxTasks   = 5
+	tasksEvery = 3 * time.Second
+)
+
+// openTasks is the last answer to the question for tasks.
+type openTasks struct {
+	list wire.TaskList
+	err  error
+}
+
+// pollTasks sends the open tasks to the screen until ctx ends.
+func pollTasks(ctx context.Context, client *control.Client, dirs []string, send func(tea.Msg)) {
+	own := &control.Client{NATS: client.NATS} // a client makes one request at a time, and the numbers must not wait
+	defer own.Close()
+	for {
+		var open openTasks
+		switch {
+		case len(dirs) > 0:
+			open.list, open.err = control.TasksIn(ctx, dirs, maxTasks)
+		case own.NATS != nil:
+			open.list, open.err = own.Tasks(ctx, maxTasks)
+		default:
+			return // HTTP has the numbers only
+		}
+		send(open)
+		select {
+		case <-time.After(tasksEvery):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// lines shows up to rows tasks. A job without tasks gets no section.
+func (o openTasks) lines(rows int) (lines []string) {
+	if all := len(o.list.Tasks) + o.list.Unlisted(); all > 0 {
+		lines = append(lines, fmt.Sprintf(program.Hint(`%stasks: %d open, oldest first; "logbraid tasks" lists all`), quiet, all))
+	}
+	for _, t := range o.list.Tasks[:min(len(o.list.Tasks), rows, maxTasks)] {
+		worker := text.Printable(t.App + "/" + t.Worker)
+		lines = append(lines, fmt.Sprintf("%-24.24s %10s  %spid %d%s  %s", worker, overview.TaskAge(t), quiet, t.PID, plain, overview.TaskFields(t)))
+	}
+	note := control.UnansweredNote(o.list)
+	if o.err != nil && !errors.Is(o.err, status.ErrNotRunning) {
+		note = text.Printable(o.err.Error())
+	}
+	if note != "" {
+		lines = append(lines, quiet+"tasks: "+note)
+	}
+	if len(lines) > 0 {
+		lines = append(lines, "")
+	}
+	return lines
+}

@@ -1,0 +1,155 @@
+package collector
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A Task is an open block of logbraid.context in Python, or a running call of publisher.Do. It has the fields App, Worker,
+// Run, PID, Started, Age (in seconds) and Fields (a JSON object). Started and Age are zero if the worker does not know them.
+type Task = wire.Task
+
+// A TaskList has the open Tasks, oldest first. More counts, by APP/WORKER, those that were left out. Unanswered names the
+// workers that did not answer: they are stopped, disconnected, backlogged or older than 0.6.0.
+type TaskList = wire.TaskList
+
+const (
+	// tasksTimeout is how long a question waits for a run that the collector knows.
+	tasksTimeout = 2 * time.Second
+	// tasksQuiet is how long it waits for one more answer. A run that has logged nothing is unknown until it answers.
+	tasksQuiet = 300 * time.Millisecond
+)
+
+// Tasks asks the workers for their open tasks, and waits up to two seconds for the answers. Each run lists its oldest, up
+// to limit; zero means the maximum of 10,000. Nothing is written to the log.
+func (c *Collector) Tasks(ctx context.Context, limit int) (TaskList, error) {
+	w := c.writer
+	switch {
+	case !c.conn.IsConnected():
+		return TaskList{}, errors.New("ask for tasks: the collector is not connected to NATS")
+	case w.presence.forbidden.Load():
+		return TaskList{}, fmt.Errorf("ask for tasks: the collector's NATS user may not publish to %q", c.levels.subject)
+	case w.role() == RoleStandby:
+		return TaskList{}, errStandby
+	}
+	if limit <= 0 {
+		limit = wire.MaxTasks
+	}
+	question := wire.TaskQuestion{ID: wire.NewRun(), Limit: limit}
+	s := &survey{answers: map[record.Identity]wire.TaskAnswer{}, arrived: make(chan struct{}, 1)}
+	w.surveys.Store(question.ID, s)
+	defer w.surveys.Delete(question.ID)
+
+	asked := w.table.openRuns()
+	call := wire.RollCall{Collector: w.self.id.Run, Busy: int(w.presence.busy.Load()), Tasks: question}
+	if err := c.conn.Publish(c.levels.subject, call.Encode()); err != nil {
+		return TaskList{}, fmt.Errorf("ask for tasks: %w", err)
+	}
+	for timeout := time.After(tasksTimeout); ; {
+		select {
+		case <-s.arrived:
+		case <-time.After(tasksQuiet):
+			if unanswered, due := s.missing(asked, w.table.openRuns()); !due {
+				return s.list(unanswered), nil
+			}
+		case <-timeout:
+			unanswered, _ := s.missing(asked, w.table.openRuns())
+			return s.list(unanswered), nil
+		case <-ctx.Done():
+			return TaskList{}, fmt.Errorf("ask for tasks: %w", context.Cause(ctx))
+		}
+	}
+}
+
+var errStandby = errors.New("ask for tasks: this collector is the standby; ask the active one")
+
+// openRuns returns the runs that may have tasks, and for each whether an answer is worth waiting for.
+func (t *table) openRuns() map[record.Identity]bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	open := map[record.Identity]bool{}
+	for _, r := range t.runs {
+		if r.subject == "" || r.done.ended || !t.takes(r.id.App, r.id.Worker) {
+			continue
+		}
+		responds := r.done.alive && !r.done.vanished
+		mayBeFrozen := r.contact.Load() != unheard && !r.done.standing.settled.End
+		if responds || mayBeFrozen {
+			open[r.id] = responds
+		}
+	}
+	return open
+}
+
+// A survey gathers the answers to one question.
+type survey struct {
+	arrived chan struct{} // holds a token after an answer
+
+	mu      sync.Mutex
+	answers map[record.Identity]wire.TaskAnswer // each with the tasks of all its parts so far
+}
+
+// takeTaskAnswer passes an answer to its survey. One that is invalid, late or for another collector is ignored.
+func (w *writer) takeTaskAnswer(from record.Identity, header string) {
+	part, valid := wire.ParseTaskAnswer(header)
+	if s, open := w.surveys.Load(part.ID); valid && open {
+		s.(*survey).add(from, part)
+	}
+}
+
+func (s *survey) add(from record.Identity, part wire.TaskAnswer) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	earlier := s.answers[from].Tasks
+	if part.Offset != len(earlier) {
+		return // redelivered, or after a lost part
+	}
+	for i := range part.Tasks {
+		t := &part.Tasks[i]
+		t.App, t.Worker, t.Run = from.App, from.Worker, from.Run
+	}
+	part.Tasks = append(earlier, part.Tasks...)
+	s.answers[from] = part
+	select {
+	case s.arrived <- struct{}{}:
+	default:
+	}
+}
+
+// missing names the workers whose runs were asked, are still open and have not answered in full. due reports whether one
+// of them is worth waiting for.
+func (s *survey) missing(asked, open map[record.Identity]bool) (workers []string, due bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for id := range asked {
+		a, begun := s.answers[id]
+		answered := begun && len(a.Tasks) == a.Total
+		if responds, isOpen := open[id]; isOpen && !answered {
+			workers, due = append(workers, id.App+"/"+id.Worker), due || responds
+		}
+	}
+	return workers, due
+}
+
+// list prefers a worker's own answer to its relay's, since the task's records have the worker's run.
+func (s *survey) list(unanswered []string) TaskList {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	own, relayed := []TaskList{{Unanswered: unanswered}}, []TaskList{}
+	for id, a := range s.answers {
+		list := TaskList{Tasks: a.Tasks, More: map[string]int{id.App + "/" + id.Worker: a.More + a.Total - len(a.Tasks)}}
+		if a.Relay {
+			relayed = append(relayed, list)
+		} else {
+			own = append(own, list)
+		}
+	}
+	return wire.MergeTasks(slices.Concat(own, relayed)...)
+}
