@@ -20,6 +20,7 @@ import (
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/internal/worker/stuck"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 )
 
@@ -119,6 +120,9 @@ type Config struct {
 	// CloseTimeout is how long a Close whose context has no deadline waits without an acknowledgement, and how long
 	// logrus's Fatal and the like wait for delivery before the process exits. Zero: 5 s.
 	CloseTimeout time.Duration `envconfig:"LOGBRAID_CLOSE_TIMEOUT"`
+	// StuckAfter is the age at which a task (see [Do]) gets one warning. If the process's wrapper or master has the
+	// setting too, its value applies. Zero: no warnings.
+	StuckAfter time.Duration `envconfig:"LOGBRAID_STUCK_AFTER"`
 
 	// Console receives the records if there is no server, with one Write for each. It also receives those that are
 	// logged after Close, and those that can be neither delivered nor kept in a file. Nil: standard error.
@@ -161,6 +165,7 @@ func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
 	cfg.Job = wire.JobFromEnv(environ)
+	cfg.StuckAfter = cmp.Or(stuck.FlagFromEnv(environ), cfg.StuckAfter)
 	cfg.unknown, cfg.stderrLogged = loaded.Unknown, stderrIsLogged(environ)
 	cfg.supervised = cfg.stderrLogged || os.Getenv(relayVariable) != ""
 	cfg.natsURLOnly = slices.ContainsFunc(loaded.Values, func(v settings.Value) bool { return v.Origin == "NATS_URL" })
@@ -245,6 +250,7 @@ func (c Config) problems() problem.List {
 	}
 	duration("LOGBRAID_BLOCK_TIMEOUT", c.BlockTimeout)
 	duration("LOGBRAID_CLOSE_TIMEOUT", c.CloseTimeout)
+	duration(stuck.Variable, c.StuckAfter)
 	if c.NATS.Configured() {
 		l = append(l, natsconn.Problems(c.NATS)...)
 	}

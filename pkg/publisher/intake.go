@@ -7,17 +7,19 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/intake"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 func init() {
 	intake.Of = func(p any) intake.Intake { return &inside{p: p.(*Publisher)} }
+	intake.TasksOf = func(p any) intake.Tasks { return &inside{p: p.(*Publisher)} }
 	intake.LendDefault = func(p any) func() { return lendDefault(p.(*Publisher)) }
 	intake.ForWrapper = func(cfg any) { cfg.(*Config).wrapper = true }
 }
 
-// inside implements [intake.Intake].
+// inside implements [intake.Intake] and [intake.Tasks].
 type inside struct {
 	p      *Publisher
 	resume uint64 // Throttle waits once this many records are acknowledged
@@ -103,3 +105,9 @@ func (in *inside) WatchLevels(watch func(map[string]record.Level) string) {
 	r.watch = func() string { return watch(in.p.levels.table().names) }
 	r.watch()
 }
+
+func (in *inside) AnswerWith(open func() map[int]task.Table) { in.p.tasks.watched.Store(&open) }
+
+func (in *inside) StuckAfter() time.Duration { return in.p.cfg.StuckAfter }
+
+func (in *inside) WarnStuck(fields []slog.Attr) { in.p.warnStuck(fields) }

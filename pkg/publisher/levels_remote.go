@@ -47,6 +47,9 @@ func (r *remoteLevels) listen(nc *nats.Conn) {
 	_, _ = nc.Subscribe(wire.LevelsSubject(r.p.cfg.Prefix), func(m *nats.Msg) {
 		var changes []wire.LevelChange
 		if call, ok := wire.ParseRollCall(m.Data); ok {
+			if call.Tasks.Valid() {
+				r.p.prepareAnswer(call.Tasks)
+			}
 			r.p.fleet.noteRollCall(call, time.Now())
 			r.p.appended()
 		} else if json.Unmarshal(m.Data, &changes) == nil {

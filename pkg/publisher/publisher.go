@@ -69,6 +69,7 @@ type Publisher struct {
 	sender *sender.Sender
 	state  atomic.Int32 // working, idle, pacing or gathering
 	fleet  fleet
+	tasks  taskAnswers
 	urgent atomic.Bool // the buffer holds an error record
 	wake   chan struct{}
 	full   int  // buffered bytes at which a message is sent at once
@@ -121,6 +122,7 @@ func New(cfg Config) (*Publisher, error) {
 		p.console = newConsole(cfg, p.id)
 		p.fallback.console = p.console
 		p.announceStderr()
+		p.watchStuck()
 		return p, nil
 	}
 	if cfg.Console == os.Stderr {
@@ -146,6 +148,7 @@ func (p *Publisher) start() (err error) {
 		to.Diagnostics = natsconn.ExpectHandovers(to.Diagnostics)
 	}
 	p.remote.p = p
+	p.tasks.waiting = make(chan *wire.TaskAnswer, maxAnswers)
 	link, ready, err := sender.ConnectWithin(p.cfg.connectWait(), to, natsconn.Hooks{
 		Connected:    func(nc *nats.Conn) { p.up.Store(true); p.remote.listen(nc) },
 		Disconnected: func(*nats.Conn, error) { p.up.Store(false) },
@@ -162,6 +165,7 @@ func (p *Publisher) start() (err error) {
 	go p.send(link, ready)
 	p.leftovers.start(p.cfg, to, p.closing)
 	go p.finish()
+	p.watchStuck()
 	return nil
 }
 

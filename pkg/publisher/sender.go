@@ -45,6 +45,7 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 	var gathered time.Time // when the fleet's interval is over
 	for {
 		p.over.report()
+		p.sendAnswers()
 		if !p.held() {
 			if !p.closed.Load() {
 				p.sender.KeepConnected()
@@ -104,7 +105,10 @@ func (p *Publisher) held() bool {
 	return admitted != released
 }
 
-func (p *Publisher) hasWork() bool { return p.held() || p.over.outage.Load() || p.fleet.called.Load() }
+func (p *Publisher) hasWork() bool {
+	asked := p.fleet.called.Load() || len(p.tasks.waiting) > 0
+	return p.held() || p.over.outage.Load() || asked
+}
 
 // mustSendNow reports whether the next message must be sent without delay.
 func (p *Publisher) mustSendNow() bool {

@@ -12,15 +12,18 @@ import multiprocessing
 import os
 from logging import CRITICAL, DEBUG, ERROR, INFO, WARNING, critical, debug, error, exception, getLogger, info, log
 from logging import warning
-from typing import Any, Callable, Iterable
+from typing import TYPE_CHECKING, Any, Callable, Iterable
 
 from . import _calls, _capture, _context, _encode, _forkserver, _handler, _listener, _masks, _master, _notice, _omitted
 from . import _pipe, _relay, _uncaught
-from . import _children, _state
+from . import _children, _state, _stuck
 from ._console import is_console  # noqa: F401 (released under this name)
 from ._context import context
 from ._handler import Handler
 from ._read import MissedRecordsWarning, read
+
+if TYPE_CHECKING:
+    from datetime import timedelta
 
 __all__ = [
     "setup_logging", "context", "read", "Setup", "Handler", "MissedRecordsWarning", "configure_worker",
@@ -44,7 +47,7 @@ class _Default(int):
 def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | logging.Handler] | None = None,
                   queue: object = None, *, keep_handlers: bool = False, dir: str | os.PathLike[str] | None = None,
                   names: bool | None = None, capture: Iterable[str] | None = None,
-                  root_handler: bool | None = None) -> Setup:
+                  root_handler: bool | None = None, stuck_after: float | str | timedelta | None = None) -> Setup:
     """Make each logging call of this process and its multiprocessing children one logbraid record.
 
     With dir, the log is written there, and the program's handlers and its console stay as they are. If that fails, the
@@ -59,6 +62,9 @@ def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | lo
 
     capture names libraries whose calls are logged too: "loguru", "structlog", "warnings". root_handler=False keeps
     logbraid's handler off the root logger, for libraries such as Flask that print only if they find no handler there.
+
+    stuck_after, in seconds or such as "10m", logs one warning for each block of context() that stays open longer, in
+    any process of the program. It overrides LOGBRAID_STUCK_AFTER.
 
     Calling it again applies its arguments and adds no second handler. The result may be used in a with statement.
     """
@@ -75,6 +81,7 @@ def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | lo
     if urls and dir is None:
         raise ValueError('handler URLs need a log directory, such as dir="logs"')
     captured = None if capture is None else _capture.checked(capture)
+    stuck_seconds = None if stuck_after is None else _stuck.checked(stuck_after)
     if not isinstance(level, _Default):
         _set_level(level)
     else:
@@ -94,6 +101,8 @@ def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | lo
         if own:
             _listener.start(own, lambda record: _calls.run_apart(record, _listener.handle))
     _install(keep_handlers)
+    if stuck_seconds is not None:
+        _stuck.apply(stuck_seconds)
     _capture.install(captured)
     if _capture.active is None:
         _omitted.check_loguru()

@@ -18,4 +18,5 @@ var workerSection = Section{"Workers",
 		{Variable: "LOGBRAID_BATCH", Kind: "size", Default: "1MiB", Desc: "Maximum message size"},
 		{Variable: "LOGBRAID_BATCH_COMPRESSION", Kind: "none|s2", Default: "none", Desc: "Compression of messages: saves network traffic and stream space, but makes them unreadable with `nats sub`"},
 		{Variable: "LOGBRAID_MAX_RECORD", Kind: "size", Default: "256KiB", Desc: "Maximum record size; a longer record is truncated and marked"},
+		{Variable: "LOGBRAID_STUCK_AFTER", Kind: "duration", Example: "10m", Desc: "Log one warning for each task that stays open longer than this; off by default"},
 	}}

@@ -7,6 +7,9 @@ const (
 	MsgLost    = "records lost"    // by the collector: fields count, first, last
 )
 
+// MsgTaskStuck is the warning for a task that is older than LOGBRAID_STUCK_AFTER. It has the task's fields, pid and AgeKey.
+const MsgTaskStuck = "task may be stuck"
+
 // OutputMissing is the message of the last record of a run whose relay was killed. What the wrapped command printed
 // afterwards never got a seq, so no count shows it.
 const OutputMissing = "output may be missing: the relay of a wrapped command was killed"

@@ -10,6 +10,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/worker/stuck"
 	"github.com/logbraid/logbraid/internal/wrap/process"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
@@ -40,8 +41,12 @@ func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Comma
 	c.Plain, c.TTY, c.PerProcess, c.NoPythonHook = on("no-parse"), on("tty"), on("per-process"), on("no-python-hook")
 	c.Tee, c.NoLogStdout = on("tee"), on("no-log-stdout")
 	for _, s := range settings.Settings(config) {
+		variable := s.Variable
+		if variable == stuck.Variable {
+			variable = stuck.FlagVariable
+		}
 		if texts := Given(fs)(s.FlagName()); texts != nil {
-			c.Env = append(c.Env, s.Variable+"="+texts[len(texts)-1])
+			c.Env = append(c.Env, variable+"="+texts[len(texts)-1])
 		}
 	}
 	var l problem.List

@@ -39,6 +39,7 @@ type commandSettings struct {
 	BlockTimeout time.Duration `envconfig:"LOGBRAID_BLOCK_TIMEOUT"`
 	Batch        int           `envconfig:"LOGBRAID_BATCH"`
 	MaxRecord    int           `envconfig:"LOGBRAID_MAX_RECORD"`
+	StuckAfter   time.Duration `envconfig:"LOGBRAID_STUCK_AFTER"`
 }
 
 // newOptions has the defaults of this program, which depend on whether a command is wrapped.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -36,6 +37,19 @@ type Intake interface {
 
 // Of returns the intake of a *publisher.Publisher. That package sets it.
 var Of func(publisher any) Intake
+
+// Tasks is what a relay needs of its publisher to report the tasks of other processes. It is for concurrent use.
+type Tasks interface {
+	// AnswerWith sets the source of the answers to "logbraid tasks". open returns tables by pid; any goroutine may call it.
+	AnswerWith(open func() map[int]task.Table)
+	// StuckAfter is the publisher's setting.
+	StuckAfter() time.Duration
+	// WarnStuck logs one result of a stuck.Detector. It waits as a log call does.
+	WarnStuck(fields []slog.Attr)
+}
+
+// TasksOf returns the Tasks of a *publisher.Publisher. That package sets it.
+var TasksOf func(publisher any) Tasks
 
 // ForWrapper marks a *publisher.Config as that of a wrapper, whose command must not wait for a server that does not
 // answer. That package sets it.

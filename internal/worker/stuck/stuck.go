@@ -1,0 +1,68 @@
+// Package stuck finds the tasks that are older than LOGBRAID_STUCK_AFTER. A relay warns of those of the processes that it
+// watches, and otherwise a publisher warns of its own process's.
+package stuck
+
+import (
+	"encoding/json"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/task"
+)
+
+// A Detector reports each task once. The zero value works, and it is safe for concurrent use.
+type Detector struct {
+	mu       sync.Mutex
+	reported map[key]time.Time // when the task was last seen
+}
+
+type key struct {
+	pid   int
+	id    uint64
+	start int64 // pids are reused
+}
+
+// forgetAfter is how long a reported task is remembered once it is no longer seen. One failed read of a process's file
+// must not repeat its warnings.
+const forgetAfter = time.Minute
+
+// Check returns the fields of a warning for each task that has newly reached the limit. tables are by pid. A task without a
+// start time is never reported.
+func (d *Detector) Check(tables map[int]task.Table, limit time.Duration, now time.Time) (warnings [][]slog.Attr) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.reported == nil {
+		d.reported = map[key]time.Time{}
+	}
+	for _, pid := range slices.Sorted(maps.Keys(tables)) {
+		for _, t := range tables[pid].Open {
+			k := key{pid, t.ID, t.Start.UnixNano()}
+			if _, reported := d.reported[k]; !reported {
+				age, known := t.Age(now)
+				if !known || age < limit {
+					continue
+				}
+				warnings = append(warnings, fields(pid, t, age))
+			}
+			d.reported[k] = now
+		}
+	}
+	maps.DeleteFunc(d.reported, func(_ key, seen time.Time) bool { return now.Sub(seen) > forgetAfter })
+	return warnings
+}
+
+func fields(pid int, t task.Task, age time.Duration) (attrs []slog.Attr) {
+	for key, value := range jsonline.Fields(t.Fields) {
+		name := string(jsonline.Unescape(key))
+		if name == "pid" {
+			name = "fields.pid"
+		}
+		attrs = append(attrs, slog.Any(name, json.RawMessage(value)))
+	}
+	return append(attrs, slog.Int("pid", pid), slog.Int64(wire.AgeKey, age.Milliseconds()))
+}

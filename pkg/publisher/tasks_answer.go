@@ -1,0 +1,68 @@
+package publisher
+
+import (
+	"os"
+	"sync/atomic"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/task"
+)
+
+// maxAnswers is how many answers may wait for the sender. With partitions, every collector asks at once.
+const maxAnswers = 256
+
+// taskAnswers holds what a publisher needs to answer "logbraid tasks".
+type taskAnswers struct {
+	watched atomic.Pointer[func() map[int]task.Table] // set by a relay: the tasks of its processes, by pid
+	waiting chan *wire.TaskAnswer
+}
+
+// ownsTasks reports whether p speaks for this process's tasks: it is the process's publisher, or none has a server.
+func (p *Publisher) ownsTasks() bool {
+	if p.cfg.wrapper {
+		return false
+	}
+	root := ofProcess.root.Load()
+	if root == nil {
+		return true
+	}
+	current := root.pub.current()
+	return current == p || current.closed.Load() || current.console != nil
+}
+
+// prepareAnswer runs outside the sender, which must not wait for a relay's files or locks.
+//
+// A process answers for itself even under a relay, and the collector drops the duplicates. A relay that has logged nothing
+// is unknown to the collector, which would not miss its answer.
+func (p *Publisher) prepareAnswer(q wire.TaskQuestion) {
+	a, now := &wire.TaskAnswer{ID: q.ID}, time.Now()
+	tables := map[int]task.Table{}
+	if watched := p.tasks.watched.Load(); watched != nil {
+		a.Relay, tables = true, (*watched)()
+	} else if p.ownsTasks() {
+		tables[os.Getpid()], _ = openTasks()
+	}
+	for pid, table := range tables {
+		a.More += table.More
+		for _, t := range table.Open {
+			age, _ := t.Age(now)
+			a.Tasks = append(a.Tasks, wire.Task{PID: pid, Started: t.Start.UTC(), Age: float64(age.Microseconds()) / 1e6, Fields: t.Fields})
+		}
+	}
+	wire.SortTasks(a.Tasks)
+	listed := min(len(a.Tasks), q.Limit, wire.MaxTasks)
+	a.More += len(a.Tasks) - listed
+	a.Tasks = a.Tasks[:listed]
+	select {
+	case p.tasks.waiting <- a:
+	default: // the sender is stalled, and the collector reports this run as unanswered
+	}
+}
+
+// sendAnswers runs in the sender, between two batches.
+func (p *Publisher) sendAnswers() {
+	for range len(p.tasks.waiting) {
+		p.sender.AnswerTasks(p.id.Run, *<-p.tasks.waiting)
+	}
+}
