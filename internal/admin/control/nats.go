@@ -104,7 +104,7 @@ func (c *Client) gather(ctx context.Context, subject string, request []byte, tak
 				return err
 			}
 			if quiet = time.After(replyGap); due {
-				quiet = time.After(AnswerTime)
+				quiet = time.After(AnswerTime + replyGap) // a collector may wait that long for its workers
 			}
 		case err := <-b.events:
 			if errors.Is(err, nats.ErrPermissionViolation) {

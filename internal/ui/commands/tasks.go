@@ -105,7 +105,7 @@ func taskAsRecord(t wire.Task) []byte {
 		}
 	}
 	for key, value := range jsonline.Fields(t.Fields) {
-		add(string(key), json.RawMessage(value))
+		add(string(jsonline.Unescape(key)), json.RawMessage(value))
 	}
 	addOurs("pid", t.PID)
 	if !t.Started.IsZero() {
