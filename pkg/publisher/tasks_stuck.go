@@ -21,7 +21,7 @@ func (p *Publisher) watchStuck() {
 		return
 	}
 	go func() {
-		for tick := time.Tick(time.Second); ; {
+		for tick := time.Tick(stuck.CheckEvery); ; {
 			select {
 			case <-p.closing:
 				return

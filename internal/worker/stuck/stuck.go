@@ -3,17 +3,17 @@
 package stuck
 
 import (
-	"encoding/json"
 	"log/slog"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/jsonline"
-	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
 )
+
+// CheckEvery is the time between two calls of [Detector.Check].
+const CheckEvery = time.Second
 
 // A Detector reports each task once. The zero value works, and it is safe for concurrent use.
 type Detector struct {
@@ -47,22 +47,11 @@ func (d *Detector) Check(tables map[int]task.Table, limit time.Duration, now tim
 				if !known || age < limit {
 					continue
 				}
-				warnings = append(warnings, fields(pid, t, age))
+				warnings = append(warnings, append([]slog.Attr{slog.Int("pid", pid)}, t.Attrs(now)...))
 			}
 			d.reported[k] = now
 		}
 	}
 	maps.DeleteFunc(d.reported, func(_ key, seen time.Time) bool { return now.Sub(seen) > forgetAfter })
 	return warnings
-}
-
-func fields(pid int, t task.Task, age time.Duration) (attrs []slog.Attr) {
-	for key, value := range jsonline.Fields(t.Fields) {
-		name := string(jsonline.Unescape(key))
-		if name == "pid" {
-			name = "fields.pid"
-		}
-		attrs = append(attrs, slog.Any(name, json.RawMessage(value)))
-	}
-	return append(attrs, slog.Int("pid", pid), slog.Int64(wire.AgeKey, age.Milliseconds()))
 }

@@ -1,13 +1,10 @@
 package ending
 
 import (
-	"encoding/json"
 	"log/slog"
-	"slices"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
-	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -37,25 +34,10 @@ func (s *State) CutShort(pid int, at time.Time, level record.Level) (lines []*en
 		lines = append(lines, line)
 	}
 	for _, t := range s.Tasks {
-		add(taskAttrs(t, at)...)
+		add(t.Attrs(at)...)
 	}
 	if s.More > 0 {
 		add(slog.Int(task.MoreKey, s.More))
 	}
 	return lines
-}
-
-// taskAttrs are a task's fields, under the keys that they have in the record of a death, and its age.
-func taskAttrs(t task.Task, now time.Time) (attrs []slog.Attr) {
-	for key, value := range jsonline.Fields(t.Fields) {
-		name := string(jsonline.Unescape(key))
-		if slices.Contains(ownKeys, name) {
-			name = "fields." + name
-		}
-		attrs = append(attrs, slog.Any(name, json.RawMessage(value)))
-	}
-	if age, known := t.Age(now); known {
-		attrs = append(attrs, slog.Int64(wire.AgeKey, age.Milliseconds()))
-	}
-	return attrs
 }

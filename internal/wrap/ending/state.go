@@ -194,10 +194,6 @@ func (e *End) Explain(s *State) {
 	e.State = s
 }
 
-// ownKeys are those of the records of endings, which a context's fields do not displace.
-var ownKeys = []string{"pid", "signal", "oom_kills", "exit_status", "exit_code", "state", "command", "contexts", "dead_run",
-	"last_seq", "recovered", "duration_ms", "error", "stack"}
-
 // Attrs are the fields that all tasks are known to share, then contexts, the number of further tasks, and stack.
 // s may be nil.
 func (s *State) Attrs() (attrs []slog.Attr) {
@@ -212,11 +208,8 @@ func (s *State) Attrs() (attrs []slog.Attr) {
 				name := string(jsonline.Unescape(key))
 				field := [2]string{name, string(value)}
 				counts[field]++
-				if slices.Contains(ownKeys, name) {
-					name = "fields." + name
-				}
 				if counts[field] == len(s.Contexts) && !partial {
-					attrs = append(attrs, slog.Any(name, json.RawMessage(value)))
+					attrs = append(attrs, slog.Any(task.RecordKey(name), json.RawMessage(value)))
 				}
 			})
 		}

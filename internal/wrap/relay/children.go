@@ -66,6 +66,7 @@ func (c *children) Connected(pid int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	*c.processLocked(pid) = process{watch: watch, foreign: foreign}
+	c.checkSoon() // it may be about to set stuck_after
 }
 
 func (c *children) Disconnected(pid int) {

@@ -21,13 +21,14 @@ func (l *local) servePython(dir string) error {
 		return err
 	}
 	l.children = c
-	go c.watch(l.output.Done(), func() { l.output.LogEndings(func() []output.Ending { return c.collect(onlyDue) }) })
+	checkLimit := l.reportTasks(c, dir)
+	go c.watch(l.output.Done(), checkLimit, func() { l.output.LogEndings(func() []output.Ending { return c.collect(onlyDue) }) })
 	return nil
 }
 
 // watch calls log while a record is waiting, until done is closed. It polls, because a process need not have a pipe,
-// and its descendants may keep one open.
-func (c *children) watch(done <-chan struct{}, log func()) {
+// and its descendants may keep one open. onCheck shares those wake-ups.
+func (c *children) watch(done <-chan struct{}, onCheck, log func()) {
 	timer, wake := time.NewTimer(idleCheck), c.wake
 	defer timer.Stop()
 	for {
@@ -36,6 +37,7 @@ func (c *children) watch(done <-chan struct{}, log func()) {
 			return
 		case <-wake:
 		case <-timer.C:
+			onCheck()
 			if !c.scan() {
 				timer.Reset(idleCheck)
 				wake = c.wake

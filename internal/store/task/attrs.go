@@ -1,0 +1,34 @@
+package task
+
+import (
+	"encoding/json"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// ownKeys are those of the records of endings, which a task's fields do not displace.
+var ownKeys = []string{"pid", "signal", "oom_kills", "exit_status", "exit_code", "state", "command", "contexts", "dead_run",
+	"last_seq", "recovered", "duration_ms", "error", "stack"}
+
+// RecordKey returns the key that a task's field has in logbraid's own records.
+func RecordKey(field string) string {
+	if slices.Contains(ownKeys, field) {
+		return "fields." + field
+	}
+	return field
+}
+
+// Attrs returns the task's fields and its age, for a record about it.
+func (t Task) Attrs(now time.Time) (attrs []slog.Attr) {
+	for key, value := range jsonline.Fields(t.Fields) {
+		attrs = append(attrs, slog.Any(RecordKey(string(jsonline.Unescape(key))), json.RawMessage(value)))
+	}
+	if age, known := t.Age(now); known {
+		attrs = append(attrs, slog.Int64(wire.AgeKey, age.Milliseconds()))
+	}
+	return attrs
+}
