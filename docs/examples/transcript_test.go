@@ -72,7 +72,8 @@ func TestReadmeOutput(t *testing.T) {
 	if err := os.CopyFS(filepath.Join(dir, "docs/examples/python"), os.DirFS("python")); err != nil {
 		t.Fatal(err)
 	}
-	if n := replay(t, dir, listing.Read(t, "../../README.md").All()); n < 3 {
+	needsRunningJob := func(b listing.Listing) bool { return strings.Contains(b.Text, "$ logbraid tasks") } // see TestHangExample
+	if n := replay(t, dir, slices.DeleteFunc(listing.Read(t, "../../README.md").All(), needsRunningJob)); n < 3 {
 		t.Errorf("only %d console listings", n)
 	}
 }

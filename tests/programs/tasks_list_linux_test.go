@@ -39,7 +39,7 @@ func (j *job) wantHung(p *harness.Process) {
 	warning := j.await(1, wire.MsgTaskStuck).with(wire.MsgTaskStuck)[0]
 	listed := j.awaitListed(1, "--filter", "age>=1s")[0]
 	j.equal("fields", string(listed.Fields), `{"trial":17}`)
-	j.equal(warning.String(), warning.has(`"level":"warn"`) && warning.has(fmt.Sprintf(`"trial":17,"pid":%d,`, listed.PID)), true)
+	j.equal(warning.String(), warning.has(`"level":"warn"`) && warning.has(fmt.Sprintf(`"pid":%d,"trial":17,`, listed.PID)), true)
 	j.awaitListed(1, "--filter", "age>=3s") // time for a second warning
 	j.write("go on", "")
 	p.WaitOK()

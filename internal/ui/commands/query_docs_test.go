@@ -169,6 +169,7 @@ func TestErrorsPageListings(t *testing.T) {
 	page, top := cutSection(t, repositoryFile(t, "docs/guides/errors.md"), "Top")
 	page, levels := cutSection(t, page, "Log more for a while")
 	page, _ = cutSection(t, page, "Alert on new errors")
+	page, _ = cutSection(t, page, "A job hangs") // see TestHangExample in tests/programs
 	sh.run(page)
 
 	_, log := sh.startJob()

@@ -16,9 +16,9 @@ func newTopCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "top",
 		Short: "Watch a running log in the terminal: workers, rates, errors",
-		Long: `Top shows the verdict, rates, workers and error groups of a running collector or
-master, beginning 15 minutes back. With --http or --nats-url it has no log files,
-and shows the collectors' numbers only.
+		Long: `Top shows the verdict, rates, oldest tasks, workers and error groups of a running
+collector or master, beginning 15 minutes back. With --http or --nats-url it has no
+log files, and shows no records; with --http no tasks either.
 
 Keys: f, r, e, n sort the workers by failure, records/s, errors, name; / finds
 workers; up and down choose one, enter shows its log. There e goes to the previous
