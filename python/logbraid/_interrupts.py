@@ -5,14 +5,17 @@ the exception's record names the task. The file is described in internal/wrap/en
 """
 from __future__ import annotations
 
+import collections
 import contextlib
 import logging
 import os
+import time
 import traceback
 
 from ._table import Task
 
 _last: tuple[int, str] = 0, ""  # the exception's id and its mark; signal handlers run in one thread
+_cancelled: collections.deque[tuple[float, Task]] = collections.deque(maxlen=64)  # the latest, with their times
 
 
 def is_interrupt(error: BaseException) -> bool:
@@ -38,6 +41,17 @@ def mark(path: str, task: Task, error: BaseException | None = None) -> None:
         file.write(b"+" + task.text)
     if error is not None:
         _last = id(error), name
+
+
+def note_cancelled(task: Task) -> None:
+    _cancelled.append((time.monotonic(), task))
+
+
+def take_cancelled() -> list[Task]:
+    """Return the tasks cancelled in the last second. At Ctrl-C asyncio.run cancels all, and then raises."""
+    tasks = [task for at, task in _cancelled.copy() if time.monotonic() - at < 1]
+    _cancelled.clear()
+    return tasks
 
 
 def note_record(record: logging.LogRecord) -> None:

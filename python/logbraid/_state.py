@@ -21,6 +21,7 @@ _WATCHER = "_LOGBRAID_WATCHER"  # the directory of the files, for a descendant t
 _EXITS = SystemExit, KeyboardInterrupt
 _CRASHES = [getattr(signal, name) for name in "SIGSEGV SIGABRT SIGFPE SIGILL SIGBUS".split() if hasattr(signal, name)]
 
+_set_up = False  # in this process, or in one that has forked it
 _path = ""  # of this process's files, without a suffix
 _table: Table | None = None
 _tables: list[Table] = []  # never freed: a mapping would close its descriptor, which may be the program's by then
@@ -40,7 +41,8 @@ def path(pid: int) -> str:
 
 def keep() -> None:
     """Begin to keep the state of this process. Descendants do so when they open a block."""
-    new = path(os.getpid())
+    global _set_up
+    _set_up, new = True, path(os.getpid())
     if new and new != _path and _relay.trusted():
         os.environ[_WATCHER] = os.path.dirname(new)
         _keep_in(new)
@@ -52,6 +54,8 @@ def _keep_in(new: str) -> None:
         import faulthandler
     except ImportError:
         return  # a subinterpreter: the files of this pid are the main interpreter's
+    for task in _table.tasks() if _table else ():  # the previous relay would not see them end
+        end(task, None)
     _path, _table, _tried = new, None, False
     for suffix in ".context", ".asked":  # of an earlier process with this pid
         _remove(new + suffix)
@@ -64,12 +68,13 @@ def _keep_in(new: str) -> None:
 def _keep_for_ancestor() -> None:
     """Begin to keep the state of a process that multiprocessing has not started, if an ancestor keeps its own."""
     directory = os.environ.get(_WATCHER, "")
-    if not os.path.isdir(directory):
+    if not directory:
         return
-    # After the job, another account may have made a directory of that name.
+    # After the job the directory is gone, or another account may have made one of that name.
     if sys.platform != "win32" and os.lstat(os.path.dirname(directory)).st_uid != os.geteuid():
         raise PermissionError
-    _pipe.connect()  # where it has a pipe, the relay stays for it and sees its end at once
+    if _set_up:
+        _pipe.connect()  # so that the relay stays for this process, and sees its end at once
     _keep_in(path(os.getpid()) or os.path.join(directory, str(os.getpid())))
 
 
@@ -212,6 +217,8 @@ def end(task: Task, error: BaseException | None) -> None:
             _interrupts.mark(_path, task, error)
         if isinstance(error, _EXITS):
             _unwound = task
+        elif type(error).__name__ == "CancelledError":  # without importing asyncio
+            _interrupts.note_cancelled(task)
     table.remove(task)
 
 
@@ -223,16 +230,18 @@ def blame(error: BaseException, fields: dict[str, object]) -> None:
         _table.open.pop(task, None)  # so that nothing removes it
 
 
-def exiting(orderly: bool) -> None:
+def exiting(uncaught: BaseException | None) -> None:
     """Empty the table: daemon threads are not to blame for an exit. After an uncaught exception they are cut short."""
     global _exiting_thread
     _exiting_thread = threading.get_ident()
     if _table is None:
         return
     tasks = _table.tasks()
+    if isinstance(uncaught, KeyboardInterrupt):
+        tasks += _interrupts.take_cancelled()
     enclosing = {task.outer for task in tasks}
     for task in tasks:
-        if not orderly and task.id not in enclosing:
+        if uncaught is not None and task.id not in enclosing:
             _interrupts.mark(_path, task)
         _table.remove(task)
 
@@ -310,7 +319,7 @@ def _at_exit() -> None:
     global _tried
     # A child of multiprocessing may run exit handlers before it has joined its threads.
     if not threading.main_thread().is_alive() or _is_main_process():
-        exiting(orderly=not _pipe._uncaught())
+        exiting(getattr(sys, "last_value", None) if _pipe._uncaught() else None)
     if sys.platform == "win32" and hasattr(sys, "_logbraid_master"):
         # This process waits for the relay's end, and Windows removes no file that is open or mapped.
         _forget()
@@ -327,6 +336,7 @@ def _forget() -> None:
     """A forked child shares its parent's mapping, and must not write to it."""
     global _path, _table, _tried, _lock, _exiting_thread, _unwound
     _path, _table, _tried, _lock, _exiting_thread, _unwound = "", None, False, threading.RLock(), 0, None
+    _interrupts.take_cancelled()
     if _ours and _stack.intact():
         try:
             with open(os.devnull, "wb") as nowhere:

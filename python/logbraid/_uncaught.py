@@ -83,7 +83,7 @@ def _wrap_bootstrap() -> None:
         (_watch_run if sys.version_info >= (3, 11) else _watch_exit)(self)
         code = plain(self, *args, **kwargs)
         _interrupts.logged(_child_error)  # only now is it printed, and the parent may have ended us before
-        _state.exiting(orderly=_child_error is None)
+        _state.exiting(_child_error)
         _child_error = None
         return code
 

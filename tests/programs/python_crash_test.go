@@ -4,6 +4,7 @@ package programs
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -45,6 +46,62 @@ with context(parent=True):
 	j.equal(log[0].String(), log[0].has(`"exit_status":1,"study":"a","fields.pid":5,`+
 		`"contexts":[{"study":"a","pid":5,"trial":2},{"study":"a","pid":5,"trial":3}]`), true)
 	j.equal(log[1].String(), log[1].has(`"exit_status":2,"app"`), true)
+}
+
+// Each child opens, nests, ends and fails blocks at random, and prints the innermost ones that its exit cuts short.
+func TestRandomBlocksAreCutShortExactly(t *testing.T) {
+	j := newScript(t)
+	p := j.script(crashPrelude + `
+import contextvars, random
+def play(seed):
+    rand, stacks = random.Random(seed), [(contextvars.Context(), []) for _ in range(8)]
+    for step in range(300):
+        scope, stack = rand.choice(stacks)
+        if len(stack) < 8 and rand.random() < 0.5:
+            stack.append((f"{seed}-{step}", context(id=f"{seed}-{step}", pad="x" * rand.randrange(1100))))
+            scope.run(stack[-1][1].__enter__)
+        elif stack:
+            scope.run(stack.pop()[1].__exit__, None, rand.choice([None, KeyError(), SystemExit()]), None)
+    print(*[stack[-1][0] for _, stack in stacks if stack], flush=True)
+    os._exit(0)
+for seed in range(10): child(lambda: play(seed))
+`)
+	j.write("ledger", p.Stdout())
+	open, missing := j.ledger("id")
+	j.equal(fmt.Sprint("missing: ", missing), open > 0 && missing == nil, true)
+	j.equal("records", len(j.log()), open)
+}
+
+func TestTasksBeyondTheTableAreCounted(t *testing.T) {
+	j := newScript(t)
+	j.script(crashPrelude + `
+import contextvars
+def many():
+    blocks = [(contextvars.Context(), context(item=item)) for item in range(110)]
+    for scope, block in blocks: scope.run(block.__enter__)
+    for scope, block in blocks[100:]: scope.run(block.__exit__, None, None, None)
+    os._exit(0)
+child(many)
+`)
+	log := j.log().with("task cut short")
+	j.equal(fmt.Sprint(log), len(log) == 65 && log[64].has(`"logbraid_more_tasks":36`), true)
+}
+
+func TestOtherAccountGetsOneNotice(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("needs root")
+	}
+	long.Costly(t)
+	j := newScript(t)
+	p := j.script(crashPrelude + `
+if not os.fork():
+    os.setuid(65534)
+    for trial in range(3):
+        with context(trial=trial): pass
+    os._exit(0)
+os.wait()
+`)
+	j.equal("stderr", p.Stderr(), "logbraid: the tasks of a process that runs under another account are not watched\n")
 }
 
 func TestProgramKeepsFaulthandler(t *testing.T) {

@@ -18,7 +18,7 @@ type hang struct{ log, start, ending string }
 var startMethods = []string{"fork", "spawn", "forkserver"}
 
 func allHangs() (all []hang) {
-	common := []string{"SIGINT", "caught", "SIGTERM", "SIGKILL", "handled", "exit", "daemon", "thread"}
+	common := []string{"SIGINT", "caught", "SIGTERM", "SIGKILL", "handled", "exit", "daemon", "thread", "asyncio"}
 	ofChild := slices.Concat(common, []string{"vanish", "crash"})
 	endings := map[string][]string{"script": common, "osfork": ofChild, "subprocess": ofChild, "joblib": {"limit", "crash"}, "celery": {"limit", "crash"}}
 	for _, method := range startMethods {
@@ -128,9 +128,13 @@ func (h hang) check(j *job) {
 		j.write("go", "")
 	}
 	j.equal("exit code and console", codeAndConsole(p), alone)
-	if h.killsWrapper() && h.log == "run" { // the master is gone too, so the next start delivers the relay's buffer
-		j.program(append(wrapper, "true")...).WaitOK()
+	if h.killsWrapper() && h.log == "run" { // the master is gone too
+		harness.Until(j.T, "a later start to deliver the relay's buffer", func() bool {
+			j.program(append(wrapper, "true")...).WaitOK()
+			return naming.MatchString(j.read("logs/app.jsonl"))
+		})
 	}
+	harness.Until(j.T, "the end of the script's master", func() bool { return len(j.masters()) == 0 })
 
 	want := h.want()
 	got := await(len(want))

@@ -3,6 +3,7 @@
 SETUP is dir, nodir, or alone for no logbraid at all. START is script, osfork, subprocess, joblib, celery or a start
 method of multiprocessing. The file "victim" gets the pid. Signals go to the process group, which is the test's job.
 """
+import asyncio
 import contextlib
 import ctypes
 import faulthandler
@@ -43,11 +44,26 @@ def trials(setup, ending):
             hang(ending)
 
 
+async def async_trials(setup):
+    async def trial(number, seconds):
+        with context(setup, trial=number):
+            await asyncio.sleep(seconds)
+
+    with context(setup, study="a"):
+        hung = asyncio.ensure_future(trial(17, 600))
+        await trial(16, 0)
+        tell("victim")
+        asyncio.get_running_loop().call_soon(os.killpg, 0, signal.SIGINT)
+        await hung
+
+
 def work(setup, ending):
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     signal.signal(signal.SIGINT, signal.default_int_handler)
     if ending == "handled":
         signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+    if ending == "asyncio":
+        asyncio.run(async_trials(setup))
     if ending in ("daemon", "thread"):
         threading.Thread(target=trials, args=(setup, ending), daemon=True).start()
         told()
@@ -124,7 +140,7 @@ def by_celery(setup, ending):
     os.makedirs(setup)
     app = celery.Celery("hangs", broker="filesystem://", broker_transport_options={
         "data_folder_in": setup, "data_folder_out": setup, "polling_interval": 0.05})
-    app.conf.update(worker_enable_remote_control=False, worker_lost_wait=0.1)
+    app.conf.update(worker_enable_remote_control=False)
     logging.disable()  # its reports have random ids
 
     def stop():
@@ -133,7 +149,7 @@ def by_celery(setup, ending):
             victim = file.read()
         until(lambda: not os.path.exists("/proc/" + victim))
         hang_until_logged(setup, ending)
-        os.kill(os.getpid(), signal.SIGTERM)
+        os.killpg(0, signal.SIGKILL)  # its own shutdown may hang while it replaces a worker
 
     celery.signals.worker_ready.connect(lambda **_: threading.Thread(target=stop, daemon=True).start(), weak=False)
     app.task(name="work", time_limit=3 if ending == "limit" else None)(work).delay(setup, ending)
