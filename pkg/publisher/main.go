@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"os"
 
-	"github.com/logbraid/logbraid/internal/worker/entry"
+	"github.com/logbraid/logbraid/internal/worker/mainfunc"
 )
 
 // Main is the body of a worker's main function. It starts the publisher of the environment, as
@@ -30,12 +30,12 @@ func Main(run func(ctx context.Context, pub *Publisher) error) {
 
 func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int) {
 	defer p.Close(context.Background()) // for a panic; after the Close below it does nothing
-	ctx, cancel := entry.UntilSignal()
+	ctx, cancel := mainfunc.UntilSignal()
 	defer cancel(nil)
 	err := run(ctx, p)
-	if entry.Failed(ctx, err) {
+	if mainfunc.Failed(ctx, err) {
 		code = 1
-		p.Logger("").Error(entry.MsgFailed, slog.Any("error", err))
+		p.Logger("").Error(mainfunc.MsgFailed, slog.Any("error", err))
 	}
 	if err := p.Close(context.Background()); err != nil {
 		fmt.Fprintln(os.Stderr, "logbraid:", err)

@@ -1,5 +1,5 @@
-// Package entry has what publisher.Main and embedded.Main share: which signals stop a program, and what counts as its failure.
-package entry
+// Package mainfunc has what publisher.Main and embedded.Main share: which signals stop a program, and what counts as its failure.
+package mainfunc
 
 import (
 	"context"
