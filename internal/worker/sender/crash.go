@@ -20,6 +20,10 @@ func CrashPath(ringPath string) string {
 	return strings.TrimSuffix(ringPath, ring.Suffix) + ".crash"
 }
 
+// Will begins the crash output of a process that no supervisor watches. If the process ends without closing its publisher,
+// and the runtime has added nothing, the drainer logs that it died.
+const Will = wire.MsgWorkerDied + "\n"
+
 // maxCrash limits how many bytes of a crash output are read: with GOTRACEBACK=all, a hundred thousand goroutines exceed
 // any record.
 const maxCrash = 8 << 20
@@ -106,17 +110,24 @@ func appendFinalRecords(r *ring.Ring) (crash string, err error) {
 		}
 	}
 	text, at, err := readCrash(CrashPath(r.Path()))
+	if text != Will || r.Stats().Sealed {
+		text = strings.TrimPrefix(text, Will)
+	}
 	if err != nil || text == "" {
 		return "", err
 	}
 	line := encode.GetLine()
 	defer line.Free()
-	if strings.TrimSpace(text) == wire.OutputMissing {
-		// A relay writes this when it starts. It died at some point before its next lease renewal.
-		died := r.Modified().Add(min(time.Since(r.Modified()), ring.CheckEvery))
+	// A will is written at the start. The process died at some point before its next lease renewal.
+	died := r.Modified().Add(min(time.Since(r.Modified()), ring.CheckEvery))
+	switch {
+	case strings.TrimSpace(text) == wire.OutputMissing: // a relay's will
 		line.Start(died, record.Fatal, wire.OwnLogger, wire.OutputMissing)
 		line.Int("relay_pid", int64(info.PID))
-	} else {
+	case text == Will:
+		line.Start(died, record.Error, wire.OwnLogger, wire.MsgWorkerDied)
+		line.Int("pid", int64(info.PID))
+	default:
 		startCrash(line, text, at, info.PID)
 	}
 	line.Attrs(fields)
