@@ -1,6 +1,6 @@
 // Package destination has the rule for where records go. It is the same for every entry point:
 //
-//  1. A Python script under a wrapper logs to that wrapper.
+//  1. A Python script or embedded.Main under a wrapper logs to that wrapper.
 //  2. A directory given in the call or by a flag gets the log, and [UnusedFromEnv] names a server that it overrides.
 //  3. Otherwise the records go to the server of [ServerFromEnv].
 //  4. Otherwise the entry point's default applies.
@@ -39,6 +39,14 @@ func UnusedFromEnv(dir string) string {
 		return ""
 	}
 	return ServerFromEnv()
+}
+
+// MasterSendsFromEnv reports whether a master whose directory would be dir sends to the server of [ServerFromEnv] instead.
+// It stays a master if it is to listen, or if the join token is its own, exported for its workers.
+func MasterSendsFromEnv(dir string) bool {
+	given, err := join.Read(os.Getenv("LOGBRAID_JOIN"), os.Getenv("LOGBRAID_JOIN_FILE"))
+	own := err == nil && join.KeysIn(filepath.Join(dir, statefile.DirName)).Issued(given)
+	return ServerFromEnv() != "" && value("LOGBRAID_LISTEN") == "" && !own
 }
 
 // JoinsFromEnv reports whether the environment has a join token of the master of dir.

@@ -70,6 +70,15 @@ func (k Keys) Certificate() (tls.Certificate, error) {
 	return cert, nil
 }
 
+// Issued reports whether a master with these keys has issued t, even if the last one did not listen.
+func (k Keys) Issued(t Token) bool {
+	if _, err := os.Stat(k.path("server.pem")); err != nil { // Certificate would create it
+		return false
+	}
+	cert, err := k.Certificate()
+	return err == nil && t.Fingerprint == fingerprint(cert.Leaf)
+}
+
 // keep reads a file, which it creates first if it is missing.
 func (k Keys) keep(name string, create func() ([]byte, error)) ([]byte, error) {
 	text, err := filesystem.ReadFile(k.path(name))

@@ -41,6 +41,9 @@ func FromContext(ctx context.Context) Job {
 	return This()
 }
 
+// InContext reports whether ctx is from [NewContext].
+func InContext(ctx context.Context) bool { return ctx.Value(contextKey{}) != nil }
+
 // StartFields say what runs and where. Without allArgs the command is only the program and its script.
 func (j Job) StartFields(app string, allArgs bool) []slog.Attr {
 	host, _ := os.Hostname()
