@@ -42,8 +42,14 @@ const pollEvery = 10 * time.Millisecond
 //
 // A ctx that has ended before the call, as that of signal.NotifyContext has after Ctrl-C, counts as one without a
 // deadline. When deferred directly, as in "defer m.Close(ctx)", Close also logs a panic of the deferring function, and
-// then re-panics.
+// then re-panics. Under [Main], which closes the master itself, Close only waits for delivery.
 func (m *Master) Close(ctx context.Context) error {
+	if ctx.Err() != nil {
+		ctx = context.WithoutCancel(ctx)
+	}
+	if m.inMain.Load() {
+		return m.flush(ctx)
+	}
 	recovered := recover()
 	if recovered != nil {
 		defer panic(recovered)
@@ -52,12 +58,14 @@ func (m *Master) Close(ctx context.Context) error {
 	if recovered != nil || unlogged {
 		m.records.setEnd(m.records.Ended(time.Now(), slog.String("error", "panic")))
 	}
-	if ctx.Err() != nil {
-		ctx = context.WithoutCancel(ctx)
-	}
 	if m.stillShared() {
 		return m.flush(ctx)
 	}
+	return m.shutDown(ctx, unlogged)
+}
+
+// shutDown closes the master once. unlogged is the result of notePanic.
+func (m *Master) shutDown(ctx context.Context, unlogged bool) error {
 	m.closeOnce.Do(func() {
 		m.closeErr = m.close(ctx)
 		m.unwatchCrash(unlogged)
@@ -67,14 +75,17 @@ func (m *Master) Close(ctx context.Context) error {
 
 // flush waits until what the buffers hold now is in the files and on the console.
 func (m *Master) flush(ctx context.Context) error {
-	buffers := m.buffers("")
+	buffers, await := m.buffers(""), m.awaitDelivery
+	if m.remote != nil {
+		buffers, await = m.ownBuffers(), m.awaitRemote
+	}
 	ctx, stop := m.progressContext(ctx, func() uint64 { return delivered(buffers) + m.leftovers.delivered.Load() })
 	defer stop()
-	m.awaitDelivery(ctx, buffers)
+	await(ctx, buffers)
 	err := context.Cause(ctx)
 	if m.leads.Load() {
 		err = cmp.Or(err, m.collector.CatchUp(ctx), m.collector.FlushConsole(ctx))
-	} else if err == nil {
+	} else if err == nil && m.standby != nil {
 		err = m.refresh(ctx, true)
 	}
 	if err != nil {
@@ -95,6 +106,9 @@ func (m *Master) close(ctx context.Context) error {
 	m.mu.Unlock()
 	m.records.setEnd(m.records.Ended(time.Now()))
 	m.awaitEnding(ctx)
+	if m.remote != nil {
+		return m.closeRemote(ctx)
+	}
 	if m.standby != nil {
 		leads, err := m.closeStandby(ctx)
 		if !leads {
@@ -211,9 +225,15 @@ func (m *Master) undelivered(cause error) error {
 	for _, run := range m.collectorStats().Runs {
 		committed[run.Run] = journal.Run{Last: run.Logged, Dropped: run.Dropped, Excess: run.Excess}
 	}
+	count := func(b ring.Listed) uint64 { return undelivered.Count(b, committed[b.Info.Identity.Run]) }
+	return undeliveredIn(m.ownBuffers(), count, cause)
+}
+
+// undeliveredIn returns an *UndeliveredError, or nil if each buffer's count is 0.
+func undeliveredIn(buffers []ring.Listed, count func(ring.Listed) uint64, cause error) error {
 	e := &UndeliveredError{Runs: map[record.Identity]uint64{}, Workers: map[string]uint64{}, cause: cause}
-	for _, b := range m.ownBuffers() {
-		n := undelivered.Count(b, committed[b.Info.Identity.Run])
+	for _, b := range buffers {
+		n := count(b)
 		if n > 0 {
 			e.Records += n
 			e.Workers[b.Info.Identity.Worker] += n

@@ -2,6 +2,7 @@ package embedded
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,11 +37,17 @@ const (
 type Cmd struct {
 	*exec.Cmd
 
+	// Tee logs the worker's output even if Stdout or Stderr is set, and passes it on to them. The same holds for Output and
+	// StdoutPipe. A writer that blocks holds up the worker; after one has failed, the output is still logged. Set it before
+	// Start.
+	Tee bool
+
 	m     *Master
 	ctx   context.Context
 	name  string
 	env   []string      // of WorkerEnv
 	pipes [][2]*os.File // of StdoutPipe and StderrPipe: our end, the worker's
+	tee   tee
 	done  chan struct{} // nil: not started; closed when err is set
 	err   error
 }
@@ -48,7 +55,8 @@ type Cmd struct {
 // Command prepares a worker process, in any language, as [exec.CommandContext] does:
 //
 //   - Env is this process's environment with [Master.WorkerEnv] of name. Append to it, such as LOGBRAID_FIELDS=trial=17.
-//   - Standard output and error are logged under name, unless you set Stdout or Stderr. A stack trace is one record.
+//   - Standard output and error are logged under name, unless you set Stdout or Stderr without Tee. A stack trace is
+//     one record.
 //   - A signal or an exit status other than 0 is logged as soon as the process has ended.
 //   - When ctx ends the worker gets SIGTERM, and SIGKILL after WaitDelay, which is 10 s. The log has the context's cause.
 //     If it then exits, it is logged as stopped, not as failed, whatever its status.
@@ -60,7 +68,7 @@ type Cmd struct {
 // Unlike in os/exec, [exec.ExitError.Stderr] is empty after [Cmd.Output]: standard error goes to the log. To keep it, set
 // Stderr.
 func (m *Master) Command(ctx context.Context, name, path string, args ...string) *Cmd {
-	c := &Cmd{Cmd: exec.CommandContext(ctx, path, args...), m: m, ctx: ctx, name: name, env: m.WorkerEnv(name)}
+	c := &Cmd{Cmd: exec.CommandContext(ctx, path, args...), m: m, ctx: ctx, name: name, env: m.workerEnv(name)}
 	c.Env = append(os.Environ(), c.env...)
 	c.WaitDelay = stopTimeout
 	c.Cancel = func() error {
@@ -97,16 +105,19 @@ func (c *Cmd) Start() error {
 	}
 	exited := c.m.supervise(c.name, c.Cmd)
 	c.done = make(chan struct{})
+	c.m.running.Store(c, nil)
 	go func() { // not in Wait: the caller may be waiting for another worker for hours
 		defer close(c.done)
+		defer c.m.running.Delete(c)
+		defer func() { c.err = cmp.Or(c.err, c.tee.wait(c.WaitDelay)) }()
 		c.err = c.Cmd.Wait()
 		c.m.ending.Add(1)
 		defer c.m.ending.Add(-1)
 		how, linger := watch.Of(c.ProcessState), c.m.linger
-		output.Explain(how)
 		if cause := stopCause(); cause != nil && how != nil {
 			how.Cause, how.Shutdown, linger = cause.Error(), cause == context.Canceled || isSignal(cause), stoppedLinger
 		}
+		output.Explain(how)
 		exited(host.End{OutputRun: c.finish(output, linger), How: how})
 	}()
 	return nil
@@ -149,15 +160,28 @@ func (c *Cmd) start() (*relay.Relay, error) {
 	case strings.TrimSpace(c.name) != c.name || c.name == "":
 		return nil, errors.New("the name is empty, or begins or ends with white space")
 	}
-	if !slices.Contains(c.Env, c.env[0]) { // the caller has replaced Env
+	if c.envReplaced() {
 		c.Env = append(c.Environ(), c.env...)
 	}
+	o := relay.Options{InProcess: c.m.cfg.NoRelay, Diagnostics: c.m.cfg.Diagnostics}
+	shown := c.Tee && c.Stderr != nil
+	if c.Tee {
+		if err := c.startTee(&o); err != nil {
+			closeFiles(o.TeePipes)
+			return nil, err
+		}
+	}
 	if c.Stdout != nil && c.Stderr != nil {
+		c.Env = c.m.withoutSecrets(c.Environ()) // otherwise the relay does that, whose files outlive the master
 		return nil, c.Cmd.Start()
 	}
-	output, err := relay.Attach(c.Cmd, relay.Options{InProcess: c.m.cfg.NoRelay, Diagnostics: c.m.cfg.Diagnostics})
+	output, err := relay.Attach(c.Cmd, o)
 	if err != nil {
+		closeFiles(o.TeePipes)
 		return nil, err
+	}
+	if shown {
+		c.m.shown.Store(output.Run(), true)
 	}
 	err = c.Cmd.Start()
 	output.Started()
@@ -165,6 +189,14 @@ func (c *Cmd) start() (*relay.Relay, error) {
 		c.finish(output, c.m.linger)
 	}
 	return output, err
+}
+
+// envReplaced reports whether the caller has set Env without the worker's variables. Some of those may be in this process's
+// environment too, so it looks for one that is not.
+func (c *Cmd) envReplaced() bool {
+	inherited := os.Environ()
+	i := slices.IndexFunc(c.env, func(entry string) bool { return !slices.Contains(inherited, entry) })
+	return !slices.Contains(c.Env, c.env[max(i, 0)])
 }
 
 // finish waits for the end of the output, and returns the run that has it.

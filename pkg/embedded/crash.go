@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -14,7 +15,9 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/intake"
 	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -35,17 +38,18 @@ func (m *Master) newCrashPath() string {
 	return filepath.Join(m.state.deaths(), fmt.Sprintf("%s-%d%s", wire.NewRun(), os.Getpid(), crashSuffix))
 }
 
-// watchCrash has the Go runtime copy a panic or fatal error of this process into a file, for the next master to log.
-func (m *Master) watchCrash() {
+// watchCrash has the Go runtime copy a panic or fatal error of this process into a file, for another process to log. The
+// file begins with will.
+func (m *Master) watchCrash(path, will string) {
 	crashOutput.Lock()
 	defer crashOutput.Unlock()
 	if m.cfg.NoCrashOutput || crashOutput.master != nil {
 		return
 	}
-	path := m.newCrashPath()
 	f, err := filesystem.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err == nil {
-		err = errors.Join(debug.SetCrashOutput(f, debug.CrashOptions{}), f.Close()) // it keeps a duplicate
+		_, err = f.WriteString(will)
+		err = errors.Join(err, debug.SetCrashOutput(f, debug.CrashOptions{}), f.Close()) // it keeps a duplicate
 	}
 	if err != nil {
 		m.cfg.Diagnostics.Warn("a panic of the master will not be in the log", "error", err)
@@ -53,6 +57,20 @@ func (m *Master) watchCrash() {
 	}
 	crashOutput.master, crashOutput.path = m, path
 }
+
+// watchCrashAsWorker is for a master that never has a collector. Its crash output is delivered with its buffer file.
+func (m *Master) watchCrashAsWorker() {
+	switch buffer := intake.Of(m.own).BufferPath(); {
+	case buffer == "" || stderrIsLogged():
+	case m.remote != nil:
+		m.watchCrash(sender.CrashPath(buffer), sender.Will)
+	case m.outer != nil:
+		m.watchCrash(sender.CrashPath(buffer), "")
+	}
+}
+
+// stderrIsLogged reports whether a supervisor makes records of what this process prints there.
+func stderrIsLogged() bool { return relay.Reads(os.Environ(), os.Stderr) }
 
 // unwatchCrash releases the crash output. With keep, the runtime continues to use the file until another one replaces
 // it.
@@ -69,7 +87,7 @@ func (m *Master) unwatchCrash(keep bool) {
 	}
 }
 
-// notePanic is called by Close with what it has recovered, and has that logged. It reports whether the goroutine is in
+// notePanic is called by Close and Main with what it has recovered, and has that logged. It reports whether the goroutine is in
 // a panic that Close could not recover, as in "defer func() { m.Close(ctx) }()", and that only the crash output will have.
 func (m *Master) notePanic(recovered any) (unlogged bool) {
 	stack := string(debug.Stack())
@@ -78,6 +96,14 @@ func (m *Master) notePanic(recovered any) (unlogged bool) {
 	}
 	if recovered == nil {
 		return strings.Contains(stack, "\npanic(")
+	}
+	sameLog := m.outer != nil || m.remote != nil
+	if sameLog && stderrIsLogged() {
+		return false // the supervisor logs what the runtime prints
+	}
+	if !m.leads.Load() && m.own != nil {
+		m.own.Logger(wire.OwnLogger).Log(record.Fatal, fmt.Sprintf("panic: %v", recovered), slog.Int("pid", os.Getpid()), slog.String("stack", stack))
+		return false
 	}
 	path := m.newCrashPath()
 	if err := os.WriteFile(path, fmt.Appendf(nil, "panic: %v\n\n%s", recovered, stack), 0o600); err != nil {

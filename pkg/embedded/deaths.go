@@ -94,9 +94,14 @@ func (m *Master) exited(n note) {
 		m.shown.Store(n.ID, true)
 	}
 	l := m.leftovers
-	// With Share the note's file is the way to the leader, also if that is this master.
-	filed := n.Exit != nil && l.notes.save(n) && m.job != ""
-	m.auth.release(n.Worker)
+	filed := true
+	if m.remote == nil {
+		n.Nested = m.outer != nil
+		filed = n.Exit != nil && l.notes.save(n) && n.filed()
+		m.auth.release(n.Worker)
+	} else if n.Exit != nil {
+		m.remote.deaths.add(n)
+	}
 	l.mu.Lock()
 	if n.Exit != nil && !filed {
 		l.exits = append(l.exits, n)
@@ -142,9 +147,17 @@ func (l *leftovers) report(ctx context.Context, last bool) {
 	}
 }
 
+// died reports whether the worker's end gets a record.
+func (w *worker) died() bool {
+	if w.exit == nil || w.exit.Exit.Cause != "" {
+		return true
+	}
+	return !w.exit.Exit.Expected && (!w.exit.Exit.Success() || w.unclosed())
+}
+
 // write logs a worker's death, if it was one, after the records that this process has logged for the worker.
 func (l *leftovers) write(ctx context.Context, w *worker) error {
-	if w.exit != nil && w.exit.Exit.Cause == "" && (w.exit.Exit.Expected || w.exit.Exit.Success() && !w.unclosed()) {
+	if !w.died() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)

@@ -18,7 +18,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// The master that FromEnv has started: a process has one, however many of its parts ask for it.
+// The master that FromEnv or Main has started: a process has one, however many of its parts ask for it.
 var ofProcess struct {
 	sync.Mutex
 	master *Master
@@ -31,11 +31,15 @@ var ofProcess struct {
 //
 // Later calls return the same master. Match each call with a [Master.Close]: the last one stops it, the others only
 // wait for delivery.
-func FromEnv(ctx context.Context) (*Master, error) {
+//
+// [Main] also logs how the program ends, and can send to another server.
+func FromEnv(ctx context.Context) (*Master, error) { return processMaster(ctx, startFromEnv) }
+
+func processMaster(ctx context.Context, start func(context.Context) (*Master, error)) (*Master, error) {
 	ofProcess.Lock()
 	defer ofProcess.Unlock()
 	if ofProcess.master == nil {
-		m, err := startFromEnv(ctx)
+		m, err := start(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -46,24 +50,38 @@ func FromEnv(ctx context.Context) (*Master, error) {
 }
 
 func startFromEnv(ctx context.Context) (*Master, error) {
-	env, err := load(nil)
+	env, check := load(nil)
+	if err := check(); err != nil {
+		return nil, err
+	}
+	m, err := Start(ctx, env.config())
 	if err != nil {
 		return nil, err
 	}
-	cfg := env.Master
-	cfg.NoColor = os.Getenv("NO_COLOR") != ""
-	cfg.Diagnostics = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: env.Diagnostics}))
-	m, err := Start(ctx, cfg)
-	if err != nil {
-		return nil, err
+	if m.outer != nil {
+		env.Worker.Worker = m.outer.masterName()
 	}
-	own, err := m.publisher(cmp.Or(env.Worker.Worker, ownName), env.Worker)
-	if err != nil {
-		m.unwatchCrash(false)
-		return nil, errors.Join(err, m.close(ctx))
+	return m, m.logAsProcess(ctx, env.Worker)
+}
+
+// logAsProcess starts the process's publisher. If that fails, it closes the master.
+func (m *Master) logAsProcess(ctx context.Context, cfg publisher.Config) (err error) {
+	name := cmp.Or(cfg.Worker, ownName)
+	if m.outer != nil {
+		cfg, _ = publisher.ConfigFromEnv(nil) // already validated; this one knows that the outer master logs standard error
 	}
-	publisher.SetDefault(own)
-	return m, nil
+	if m.own, err = m.publisher(name, cfg); err != nil {
+		return errors.Join(err, m.shutDown(ctx, false))
+	}
+	publisher.SetDefault(m.own)
+	m.watchCrashAsWorker()
+	return nil
+}
+
+// leaveProcess takes all users from the master of FromEnv.
+func (m *Master) leaveProcess() {
+	for m.stillShared() {
+	}
 }
 
 // stillShared takes one user from the master of FromEnv, and reports whether others are left.
@@ -89,8 +107,8 @@ func ConfigFromEnv() (Config, error) { return configFromEnv(nil) }
 
 // configFromEnv reads environ, in the form of os.Environ; nil means the process's own.
 func configFromEnv(environ []string) (Config, error) {
-	env, err := load(environ)
-	return env.Master, err
+	env, check := load(environ)
+	return env.Master, check()
 }
 
 // variables are all that a master's environment sets.
@@ -100,9 +118,18 @@ type variables struct {
 	Diagnostics slog.Level `envconfig:"LOGBRAID_DIAGNOSTICS"`
 }
 
-func load(environ []string) (variables, error) {
-	env := variables{Diagnostics: slog.LevelWarn}
-	loaded := settings.Load(settings.Source{Environ: environ}, &env)
+// config is the configuration of the process's master.
+func (v *variables) config() Config {
+	cfg := v.Master
+	cfg.NoColor = os.Getenv("NO_COLOR") != ""
+	cfg.Diagnostics = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: v.Diagnostics}))
+	return cfg
+}
+
+// load reads the variables. check lists their problems for a master with a log directory, after any changes by the caller.
+func load(environ []string) (env *variables, check func() error) {
+	env = &variables{Diagnostics: slog.LevelWarn}
+	loaded := settings.Load(settings.Source{Environ: environ}, env)
 	env.Worker.NATS = natsconn.Config{} // the master supplies its own address
 	if host, port, err := env.Master.listen(); err == nil {
 		env.Master.Port = port
@@ -110,7 +137,7 @@ func load(environ []string) (variables, error) {
 			env.Master.Listen = ""
 		}
 	}
-	return env, loaded.Check(loaded.Unknown.Err(), env.Master.Validate(), env.Worker.Validate())
+	return env, func() error { return loaded.Check(loaded.Unknown.Err(), env.Master.Validate(), env.Worker.Validate()) }
 }
 
 // inheritedByWorkers are variables that take effect through the workers' environment as long as Config leaves them alone.

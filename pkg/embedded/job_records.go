@@ -60,9 +60,9 @@ func (m *Master) jobBuffer(id string) (*ring.Ring, error) {
 	return ring.Create(filepath.Join(m.state.buffer(), ring.FileName(run)), jobBufferSize, ring.Owner{Identity: run, Prefix: m.cfg.Prefix})
 }
 
-// jobBuffers lists the files with this job's own records that the leader has not drained yet.
-func (m *Master) jobBuffers() []ring.Listed {
-	return slices.DeleteFunc(m.buffers(wire.JobWorker+"-"+m.job), func(b ring.Listed) bool { return b.Info.Identity.App != layout.OwnApp })
+// jobBuffers lists the files with a job's own records that the leader has not drained yet.
+func jobBuffers(dirs []string, id string) []ring.Listed {
+	return slices.DeleteFunc(ring.Readable(dirs, wire.JobWorker+"-"+id), func(b ring.Listed) bool { return b.Info.Identity.App != layout.OwnApp })
 }
 
 // leave puts one record into a buffer file and releases the file.

@@ -43,6 +43,9 @@ func (m *Master) answerStats(ctx context.Context, q statsRequest) (answer statsA
 	if q.Settle {
 		err = m.collector.CatchUp(ctx)
 	}
+	if q.Job == m.job { // a nested master
+		return statsAnswer{m.collector.JobStats(m.asJob()), true}, err
+	}
 	if q.Joined.IsZero() {
 		return statsAnswer{m.statsOf(q.Job), true}, err
 	}
@@ -93,6 +96,9 @@ func limitToJob(s *collector.Stats, job collector.Job) {
 func (m *Master) jobStats() (stats collector.Stats, unconfirmed bool) {
 	if m.leads.Load() {
 		return m.collector.JobStats(m.asJob()), false
+	}
+	if m.remote != nil {
+		return m.remote.stats(), true
 	}
 	m.askForStats()
 	s := m.standby

@@ -42,8 +42,12 @@ func (c Config) listen() (host string, port int, err error) {
 }
 
 // JoinToken returns what a worker on another machine needs in LOGBRAID_JOIN, as "logbraid join-token" prints it. It is
-// a secret: its holder may publish records for this app, and read none. It fails unless Config.Listen names a host.
+// a secret: its holder may publish records for this app, and read none. It fails unless Config.Listen names a host,
+// and may return [ErrNoCollector].
 func (m *Master) JoinToken() (string, error) {
+	if m.remote != nil {
+		return "", fmt.Errorf("get join token: %w", ErrNoCollector)
+	}
 	token, err := m.state.keys().Token()
 	if err != nil {
 		return "", fmt.Errorf("get join token: %w", err)

@@ -7,12 +7,10 @@ import (
 	"io/fs"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -91,7 +89,7 @@ func (l *leftovers) start() {
 		switch {
 		case n.Exit == nil:
 			l.drained(n)
-		case wire.JobOf(n.ID) == "": // every scan picks up the others
+		case !n.filed(): // every scan picks up the others
 			l.mu.Lock()
 			l.exits = append(l.exits, n)
 			l.mu.Unlock()
@@ -106,7 +104,7 @@ func (l *leftovers) start() {
 // onConnect records the runs of a worker that is connecting. A short run may end, and remove its buffer file, before
 // the next scan.
 func (l *leftovers) onConnect(name string) {
-	now := l.m.buffers(strings.TrimSuffix(ring.FileName(record.Identity{Worker: name}), ring.Suffix))
+	now := l.m.buffersOf(name)
 	l.mu.Lock()
 	l.connected = append(l.connected, now...)
 	l.mu.Unlock()
@@ -189,14 +187,17 @@ func (l *leftovers) filedExits() []note {
 	present := map[string]bool{}
 	notes := l.notes.load(func(id string) bool {
 		present[id] = true
-		return wire.JobOf(id) != "" && !l.filed[id]
+		return !l.filed[id]
 	})
 	l.filed = present
-	return slices.DeleteFunc(notes, func(n note) bool { return n.Exit == nil })
+	return slices.DeleteFunc(notes, func(n note) bool { return !n.filed() })
 }
 
 // target uses the current prefix, whichever prefix the workers used.
 func (l *leftovers) target() sender.Target {
+	if l.m.remote != nil {
+		return l.m.remote.deaths.target
+	}
 	return sender.Target{
 		NATS: l.m.inProcess("dead workers"), Prefix: l.m.cfg.Prefix, Stream: l.m.cfg.Stream.Name,
 		BatchCompression: l.m.cfg.BatchCompression, Diagnostics: l.m.cfg.Diagnostics,

@@ -41,7 +41,12 @@ type Master struct {
 	records   *jobRecords
 	job       string // in the IDs of its runs; "" without Config.Share
 	began     time.Time
-	standby   *standby // nil: the directory was free
+	standby   *standby             // nil: the directory was free
+	outer     *outer               // nil: it is not nested
+	remote    *remoteServer        // nil: it has a log directory
+	wraps     bool                 // it serves a command of logbraid, not a Go program
+	own       *publisher.Publisher // the process's; nil after Start
+	inMain    atomic.Bool          // Main closes it
 
 	closeTimeout        time.Duration // that of cfg, unless a wrapper has waited for so long already
 	showTimeout, linger time.Duration // the constant showTimeout and relay.Linger; tests raise them
@@ -58,6 +63,7 @@ type Master struct {
 	publishers map[string]*publisher.Publisher
 
 	shown     sync.Map       // runs that are not for the console
+	running   sync.Map       // each *Cmd that has started, until it is done
 	ending    atomic.Int64   // commands that have exited, until that is reported
 	watched   sync.WaitGroup // watchStore, until unwatch
 	unwatch   context.CancelFunc
@@ -69,32 +75,54 @@ type Master struct {
 // fails, and undoes everything, if the configuration is invalid (the error lists every problem), if the directory is in
 // use ([ErrRunning]) and not shared, or if the server cannot start. ctx bounds only the start.
 //
+// Under a wrapper such as "logbraid run" that has the same directory, the master becomes part of the wrapper's job.
+//
 // Start takes its settings from cfg alone, and warns of LOGBRAID_ variables that differ from it; [FromEnv] reads them.
 func Start(ctx context.Context, cfg Config) (*Master, error) {
 	if ignored := cfg.ignoredFromEnv(); len(ignored) > 0 && !cfg.NoEnvWarning {
-		cfg.warnings().Warn("the embedded master ignores these variables; embedded.FromEnv reads a master's settings from the environment, embedded.Start does not",
+		cfg.warnings().Warn("the embedded master ignores these variables; embedded.FromEnv reads a master's settings from the environment, embedded.Start does not, "+
+			"and only embedded.Main sends to another server",
 			"variables", strings.Join(ignored, ","))
 	}
-	given := cfg
-	cfg = cfg.withDefaults()
+	outer := outerFromEnv()
+	wrapped := outer.has(cfg.withDefaults().Dir) && outer.wrapper
+	if !wrapped || job.InContext(ctx) {
+		outer = nil
+	}
+	return startLocal(ctx, cfg, outer)
+}
+
+func newMaster(ctx context.Context, given Config, state state) *Master {
+	m := &Master{cfg: given.withDefaults(), given: given, state: state, began: time.Now(), publishers: map[string]*publisher.Publisher{}}
+	m.closeTimeout = m.cfg.CloseTimeout
+	m.showTimeout, m.linger = showTimeout, relay.Linger
+	m.records, m.wraps = &jobRecords{Job: job.FromContext(ctx)}, job.InContext(ctx)
+	m.leftovers = newLeftovers(m)
+	return m
+}
+
+// startLocal starts a master with a log directory. outer has that directory, or is nil.
+func startLocal(ctx context.Context, cfg Config, outer *outer) (*Master, error) {
+	if outer != nil && cfg.BufferDir == outer.buffers { // the outer master has set that, not the user
+		cfg.BufferDir = ""
+	}
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("start master: %w", err)
 	}
-	state, err := stateOf(cfg.Dir, cfg.BufferDir)
+	state, err := stateOf(cfg.withDefaults().Dir, cfg.BufferDir)
 	if err != nil {
 		return nil, fmt.Errorf("start master: %w", err)
 	}
-	m := &Master{cfg: cfg, given: given, state: state, began: time.Now(), publishers: map[string]*publisher.Publisher{}}
-	m.closeTimeout = cfg.CloseTimeout
-	m.showTimeout, m.linger = showTimeout, relay.Linger
-	m.records = &jobRecords{Job: job.FromContext(ctx)}
-	m.auth = newAuth(m.state.tokens(), cfg.Prefix)
+	m := newMaster(ctx, cfg, state)
+	m.auth = newAuth(m.state.tokens(), m.cfg.Prefix)
 	m.auth.keys = m.state.keys()
-	m.leftovers = newLeftovers(m)
 	m.auth.onConnect = m.leftovers.onConnect
-	if cfg.Share {
+	switch {
+	case cfg.Share:
 		err = m.share(ctx)
-	} else {
+	case outer != nil && outer.running():
+		m.nest(outer)
+	default:
 		err = m.lead(ctx, "")
 	}
 	if errors.Is(err, ErrRunning) && !cfg.Share {
@@ -175,7 +203,7 @@ func (m *Master) lead(ctx context.Context, run string) (err error) {
 		return err
 	}
 	m.leftovers.start()
-	m.watchCrash()
+	m.watchCrash(m.newCrashPath(), "")
 	watching, unwatch := context.WithCancel(context.Background())
 	m.unwatch = unwatch
 	if cfg.Delivery == collector.DeliveryStream {
@@ -210,7 +238,7 @@ func (m *Master) PageURL() string {
 	switch {
 	case m.leads.Load():
 		return m.admin.PageURL()
-	case m.cfg.HTTP != "":
+	case m.standby != nil:
 		return m.standby.page
 	}
 	return ""
@@ -234,8 +262,11 @@ func (m *Master) inProcess(name string) natsconn.Config {
 }
 
 // URL returns the server's address on this machine, by default nats://127.0.0.1:PORT. Clients need a token; see
-// [Master.WorkerEnv] and [Master.ReaderEnv].
+// [Master.WorkerEnv] and [Master.ReaderEnv]. If [Main] sends to another server, it is that one's, without credentials.
 func (m *Master) URL() string {
+	if m.remote != nil {
+		return m.remote.url()
+	}
 	if !m.leads.Load() {
 		return m.standby.url
 	}
@@ -244,8 +275,11 @@ func (m *Master) URL() string {
 
 // ChangeLevels temporarily changes the levels of running workers, as "logbraid level" does. It waits two seconds for
 // their replies, and returns the workers that have applied the change. For a "reset" it returns at once, with no
-// workers.
+// workers. It may return [ErrNoCollector].
 func (m *Master) ChangeLevels(ctx context.Context, change collector.LevelChange) (workers []record.Identity, err error) {
+	if m.remote != nil {
+		return nil, fmt.Errorf("change levels: %w", ErrNoCollector)
+	}
 	client := control.Client{Dir: m.state.log}
 	answers, err := client.ChangeLevels(ctx, control.LevelRequest{LevelChange: change, Local: m.Collector()})
 	for _, r := range answers.Records {
@@ -254,8 +288,8 @@ func (m *Master) ChangeLevels(ctx context.Context, change collector.LevelChange)
 	return workers, err
 }
 
-// Collector returns the master's collector. Do not close it; [Master.Close] does. With Config.Share it is nil while
-// another master has the directory.
+// Collector returns the master's collector. Do not close it; [Master.Close] does. It is nil while another master has
+// the directory, and if [Main] sends to another server.
 func (m *Master) Collector() *collector.Collector {
 	if !m.leads.Load() {
 		return nil
@@ -270,7 +304,7 @@ type Stats struct {
 	// share the directory.
 	Collector collector.Stats
 	// Unconfirmed reports that another master has the directory and does not answer. Collector is then its last answer,
-	// if any, and SinceStart is not complete.
+	// if any, and SinceStart is not complete. It is always set if Main sends to another server.
 	Unconfirmed bool
 	// Earlier are the runs that began before this master, with their totals at that time. Do not modify the map.
 	Earlier map[string]collector.Totals

@@ -37,9 +37,13 @@ type note struct {
 	Recovered uint64 `json:"recovered,omitempty"` // records that were still in its buffer
 	Closed    bool   `json:"-"`                   // its publisher was: such a note is not saved
 
-	Exit  *ending.End `json:"exit,omitempty"` // nil: the note is of a buffer
-	Shown bool        `json:"-"`              // its record is not for the console
+	Exit   *ending.End `json:"exit,omitempty"`   // nil: the note is of a buffer
+	Nested bool        `json:"nested,omitempty"` // a nested master has left it for the leader
+	Shown  bool        `json:"-"`                // its record is not for the console
 }
+
+// filed reports whether the note's file is its way to the leader. With Config.Share it is, also if that is this master.
+func (n note) filed() bool { return n.Exit != nil && (n.Nested || wire.JobOf(n.ID) != "") }
 
 const (
 	noteVersion = 1

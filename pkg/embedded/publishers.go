@@ -35,7 +35,7 @@ func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publis
 		return nil, fmt.Errorf("create publisher %q: %w", name, err)
 	}
 	cfg.BufferDir = m.state.buffer() // a master that is killed leaves it to its successor
-	if m.cfg.hasConsole() {
+	if m.cfg.hasConsole() && m.remote == nil {
 		show := &showErrors{m: m, name: name}
 		cfg.AfterError = show.wait
 	}
@@ -51,6 +51,9 @@ func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publis
 func (m *Master) connectionOf(name string) (natsconn.Config, error) {
 	if m.leads.Load() {
 		return m.inProcess(m.cfg.App + "/" + name), nil
+	}
+	if m.remote != nil {
+		return m.remote.nats, nil
 	}
 	token, err := m.auth.issue(name)
 	return natsconn.Config{URL: m.URL(), URLFile: m.state.address(), TokenFile: token, Inbox: inbox(wire.Token(name))}, err

@@ -36,7 +36,11 @@ func readerPermissions(prefix, stream string) *server.Permissions {
 }
 
 // ReaderEnv returns the environment variables that a program needs to read the log with consumer.ConfigFromEnv: the
-// server's address, and a read-only token.
+// server's address, and a read-only token. If [Main] sends to another server, they have the master's own credentials,
+// which may not permit reading.
 func (m *Master) ReaderEnv() []string {
+	if m.remote != nil {
+		return m.withoutSecrets(m.remoteConnection())
+	}
 	return append(m.connection(filepath.Join(m.state.tokens(), reader), reader), "LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
 }

@@ -1,6 +1,7 @@
 package embedded
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/ring"
 )
 
 // With Config.Share a directory has one leader, the master that holds its lock, and any number of standbys:
@@ -89,7 +91,7 @@ func (m *Master) join(ctx context.Context, holder filesystem.Holder, held bool, 
 	refused := func(why string) error {
 		return runningError(m.cfg.Dir, fmt.Errorf("%s has %s, and %s", holder, m.state.log, why))
 	}
-	if held && holder.ID != "" && !holder.Machine.Same(filesystem.ThisMachine()) {
+	if onOtherMachine(holder, held) {
 		return false, refused("only jobs on its machine can share it: send this job's records there with LOGBRAID_JOIN")
 	}
 	m.job = wire.NewRun()
@@ -110,15 +112,20 @@ func (m *Master) join(ctx context.Context, holder filesystem.Holder, held bool, 
 	default:
 		return true, refused("cannot be joined: " + err.Error())
 	}
-	address, _ := os.ReadFile(m.state.address())
 	waiting, cancel := context.WithCancel(context.Background())
-	m.standby = &standby{url: strings.TrimSpace(string(address)), cancel: cancel, done: make(chan struct{}), hurry: make(chan struct{})}
-	if _, serves := leader.Others["LOGBRAID_HTTP"]; serves && m.cfg.HTTP != "" {
-		m.standby.page, _ = page.URL(m.state.log, "") // without it the job only lacks a hint
-	}
+	m.standby = m.newStandby(leader, cancel)
 	m.beginSharedJob(ctx)
 	go m.standBy(waiting)
 	return false, nil
+}
+
+func (m *Master) newStandby(leader terms, cancel context.CancelFunc) *standby {
+	address, _ := os.ReadFile(m.state.address())
+	s := &standby{url: strings.TrimSpace(string(address)), cancel: cancel, done: make(chan struct{}), hurry: make(chan struct{})}
+	if _, serves := leader.Others["LOGBRAID_HTTP"]; serves && m.cfg.HTTP != "" {
+		s.page, _ = page.URL(m.state.log, "") // without it the job only lacks a hint
+	}
+	return s
 }
 
 // askTerms is for a leader that has not published its terms: it is still starting, or of an older release.
@@ -194,8 +201,8 @@ func (m *Master) closeStandby(ctx context.Context) (leads bool, err error) {
 	if !m.leads.Load() { // the end follows the job's other records
 		err = errors.Join(err, m.records.leaveEnd())
 	}
-	if unsettled == nil && ctx.Err() == nil {
-		unsettled = m.settle(ctx, func() bool { return len(m.jobBuffers()) == 0 })
+	if unsettled == nil && ctx.Err() == nil && m.outer == nil {
+		unsettled = m.settle(ctx, func() bool { return len(jobBuffers(m.state.bufferDirs, m.job)) == 0 })
 	}
 	m.standby.cancel()
 	<-m.standby.done
@@ -205,10 +212,11 @@ func (m *Master) closeStandby(ctx context.Context) (leads bool, err error) {
 	m.standby.mu.Lock()
 	m.standby.closed = true
 	m.standby.mu.Unlock()
-	if undelivered := m.undelivered(context.Cause(ctx)); undelivered != nil {
-		unsettled = undelivered
+	undelivered := m.undelivered(context.Cause(ctx))
+	if m.outer != nil { // the job's other processes may still be logging
+		undelivered = undeliveredIn(buffers, ring.Listed.Remaining, context.Cause(ctx))
 	}
-	return false, errors.Join(err, unsettled)
+	return false, errors.Join(err, cmp.Or(undelivered, unsettled))
 }
 
 // deathsLogged returns a test of whether the leader has logged how this job's workers ended. A note stays for as long as a

@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Layout of a master's state, under DIR/.logbraid. The collector keeps its lock
@@ -107,6 +108,11 @@ func (s state) announce(url string) (io.Closer, error) {
 		}
 	}
 	return natsconn.Announce(s.address())
+}
+
+// buffersOf are the buffer files of a worker's runs.
+func (m *Master) buffersOf(worker string) []ring.Listed {
+	return m.buffers(strings.TrimSuffix(ring.FileName(record.Identity{Worker: worker}), ring.Suffix))
 }
 
 // buffers are the buffer files, of living and dead workers, whose names begin with prefix. A damaged one is for the drainer to judge.

@@ -103,7 +103,8 @@ func (m *Master) terms() terms {
 // adopt takes from the leader what workers must agree on, and warns of settings that have no effect while it leads.
 func (m *Master) adopt(leader terms) {
 	own, log := m.terms(), m.given.warnings()
-	if !slices.Equal(own.Handlers, leader.Handlers) {
+	defers := m.outer != nil && len(m.cfg.Handlers)+len(m.cfg.Extra) == 0 // its default handlers will never be used
+	if !defers && !slices.Equal(own.Handlers, leader.Handlers) {
 		log.Warn("the master of the log directory has other handlers; they get this job's records while it runs",
 			"its", strings.Join(leader.Handlers, " "), "ours", strings.Join(own.Handlers, " "))
 	}
