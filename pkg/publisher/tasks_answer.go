@@ -1,12 +1,17 @@
 package publisher
 
 import (
+	"bytes"
+	"math"
 	"os"
 	"sync/atomic"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // maxAnswers is how many answers may wait for the sender. With partitions, every collector asks at once.
@@ -54,10 +59,24 @@ func (p *Publisher) prepareAnswer(q wire.TaskQuestion) {
 	listed := min(len(a.Tasks), q.Limit, wire.MaxTasks)
 	a.More += len(a.Tasks) - listed
 	a.Tasks = a.Tasks[:listed]
+	for i, t := range a.Tasks {
+		a.Tasks[i].Fields = asInRecord(t.Fields)
+	}
 	select {
 	case p.tasks.waiting <- a:
 	default: // the sender is stalled, and the collector reports this run as unanswered
 	}
+}
+
+// asInRecord renames reserved keys, such as worker to fields.worker. The Python module leaves that to the relay.
+func asInRecord(fields []byte) []byte {
+	line := encode.GetLine()
+	defer line.Free()
+	line.Start(time.Unix(0, 0), record.Info, "", "")
+	for key, value := range jsonline.Fields(fields) {
+		line.Raw(string(jsonline.Unescape(key)), value)
+	}
+	return bytes.Clone(fieldsObject(line.Finish(math.MaxInt)))
 }
 
 // sendAnswers runs in the sender, between two batches.

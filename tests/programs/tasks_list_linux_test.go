@@ -125,10 +125,12 @@ func TestTasksOfRemoteWorkers(t *testing.T) {
 			script := c.program(c.python("sys"), "-c", `import contextlib, logbraid, sys
 logbraid.setup_logging()
 with contextlib.ExitStack() as stack:
-    for n in range(70): stack.enter_context(logbraid.context(n=n, pad="x" * 800))
+    for n in range(70): stack.enter_context(logbraid.context(n=n, worker=3, pad="x" * 800))
+    open("all open", "w").close()
     sys.stdin.read()`)
+			harness.Until(t, "the tasks to open", func() bool { return c.exists("all open") })
 			for n, task := range c.awaitListed(64, "--nats-url", url) {
-				c.equal("oldest first", strings.HasPrefix(string(task.Fields), fmt.Sprintf(`{"n":%d,`, n)), true)
+				c.equal("oldest first, with the keys of records", strings.HasPrefix(string(task.Fields), fmt.Sprintf(`{"n":%d,"fields.worker":3,`, n)), true)
 			}
 			frozen.Signal(syscall.SIGSTOP)
 			p := c.program(c.logbraid("tasks", "--csv")...)

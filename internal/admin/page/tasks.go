@@ -76,7 +76,7 @@ func newTaskRow(t wire.Task) taskRow {
 		Since:  t.Started.UTC().Truncate(time.Millisecond), // a record's time may be coarser than the task's
 	}
 	for _, f := range record.SplitText(t.Fields).Fields {
-		if condition := newPart(f.Text, f.Key, f.Value).Filter; condition != "" {
+		if condition := newPart(f.Text, f.Key, f.Value).Filter; condition != "" && f.Key != "pid" { // Python's records rename it
 			row.Filter += " " + condition
 		}
 	}
