@@ -135,7 +135,8 @@ func (c *children) collect(u urgency) (records []output.Ending) {
 	}
 	var waiting []cut
 	for _, cut := range c.cuts {
-		if u == onlyDue && !isDue(cut.at.Add(cutWait)) {
+		reported := cut.of.parent != 0 // the others have waited already
+		if u == onlyDue && reported && !isDue(cut.at.Add(cutWait)) {
 			waiting = append(waiting, cut)
 			continue
 		}
