@@ -67,11 +67,12 @@ func (a TaskAnswer) Encode(size int) (headers []string) {
 		used += n
 		a.Total++
 	}
+	offset := 0
 	for _, part := range parts {
-		a.Tasks = part
+		a.Offset, a.Tasks = offset, part
 		encoded, _ := json.Marshal(a) // each task was encoded above
 		headers = append(headers, base64.StdEncoding.EncodeToString(encoded))
-		a.Offset += len(part)
+		offset += len(part)
 	}
 	return headers
 }
