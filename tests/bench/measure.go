@@ -41,6 +41,7 @@ func measures() []Measure {
 		{"python-console", "a Python call beside a console handler, beside -release", pythonCallAgainstRelease("console", "a Python call beside a console handler", 0.85)},
 		{"python-context", "a Python call outside logbraid.context, beside -release", pythonCallAgainstRelease("logbraid", "a Python call outside any block", 1.05)},
 		{"python-read", "logbraid.read of 100,000 records, beside -release", pythonRead},
+		{"listing", "logbraid tasks with 100 workers", listTasks},
 		{"idle", "1,000 idle workers, beside -release", idle},
 		{"query", "a group-by beside DuckDB, on 500 MB and 5 GB", groupBy},
 		{"release", "throughput beside that of -release", writeAgainstRelease},
