@@ -17,7 +17,7 @@ import (
 
 var programs = []string{"master", "worker"}
 
-// The README's Go listings are in the programs, indented by one level.
+// The README's Go listings are in the programs, perhaps indented by one level.
 func TestReadmeShowsThem(t *testing.T) {
 	shown := listing.Read(t, "../../README.md").In("go")
 	if len(shown) != len(programs) {
@@ -25,7 +25,7 @@ func TestReadmeShowsThem(t *testing.T) {
 	}
 	for i, name := range programs {
 		indented := "\t" + strings.ReplaceAll(strings.TrimSuffix(shown[i].Text, "\n"), "\n", "\n\t") + "\n"
-		if !strings.Contains(source(t, name), indented) {
+		if !strings.Contains(source(t, name), indented) && !strings.Contains(source(t, name), shown[i].Text) {
 			t.Errorf("docs/examples/%s/main.go lacks what the README shows:\n%s", name, indented)
 		}
 	}

@@ -1,17 +1,17 @@
 // Package embedded gives a program that starts worker processes one log for all of them. It runs a NATS server and the
 // collector inside that program, the master, and needs nothing else to be installed.
 //
-//	m, err := embedded.FromEnv(ctx) // the log goes to ./logs
-//	if err != nil {
-//		return err
+//	func main() { embedded.Main(run) } // logs to ./logs, with the error that run returns
+//
+//	func run(ctx context.Context, m *embedded.Master) error {
+//		slog.SetDefault(slog.New(publisher.Default().SlogHandler())) // the master's own records
+//		return m.Command(ctx, "w1", "./worker").Run()                // logs its output and exit, too
 //	}
-//	defer m.Close(ctx)
-//	slog.SetDefault(slog.New(publisher.Default().SlogHandler())) // the master's own records
-//	return m.Command(ctx, "w1", "./worker").Run()                // logs its output and exit, too
 //
 // The main names are:
 //
-//   - [FromEnv] starts the master with the settings of the LOGBRAID_ variables, and [Start] with a [Config].
+//   - [Main] runs a program as the master, or sends its records to another server.
+//   - [FromEnv] only starts the master, with the settings of the LOGBRAID_ variables, and [Start] with a [Config].
 //   - [Master.Command] prepares a worker.
 //   - [Master.Publisher] logs the master's own records.
 //   - [Master.Close] waits for delivery and stops the master.
@@ -52,7 +52,7 @@
 //
 // # Shutting down
 //
-// Wait for the workers, then call [Master.Close]. It returns nil when all that they have logged is in the files.
+// Without [Main], wait for the workers, then call [Master.Close]. It returns nil when all that they have logged is in the files.
 //
 // [embedding guide]: https://github.com/logbraid/logbraid/blob/main/docs/guides/go-master.md
 package embedded

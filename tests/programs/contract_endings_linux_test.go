@@ -84,6 +84,17 @@ var (
 			x.code, x.status = min(len(x.group), 1), "ended"
 		}
 	})
+	mainEndings = changed(goMasterEndings, func(name string, x *expected) {
+		if name != "killed" {
+			x.status = []string{"ok", "failed 1"}[x.code]
+		}
+	})
+	sentMainEndings = changed(mainEndings, func(name string, x *expected) {
+		x.status = ""
+		if name == "killed" {
+			x.group = "error worker died"
+		}
+	})
 	sentEndings = map[string]expected{
 		"ok":          {0, "", "", "", ""},
 		"code":        {7, "", "error command failed", "exit status 7", "failed"},
@@ -145,7 +156,7 @@ func (c *cell) everyEnding() {
 		want, applies := c.endings[e.name]
 		if c.where == shared && want.status == "died" { // the leader sees it go
 			want.group = scriptDied.group
-			if c.way != "go" { // whose worker lives on, beside the master's own run
+			if !c.goMaster() { // whose worker lives on, beside the master's own run
 				want.failure = scriptDied.failure
 			}
 		}
@@ -159,7 +170,7 @@ func (c *cell) everyEnding() {
 func TestAllClearNeedsAnExitStatus(t *testing.T) {
 	t.Parallel()
 	const unseen = "no warnings or errors; the exit status of 1 job is not in the log"
-	for way, want := range map[string]string{"run": "nothing went wrong", "go": unseen, "python": unseen} {
+	for way, want := range map[string]string{"run": "nothing went wrong", "main": "nothing went wrong", "go": unseen, "python": unseen} {
 		t.Run(way, func(t *testing.T) {
 			c := newCell(t, entry{way: way, where: own})
 			harness.Start(t, c.command("etl", source{shell: "true", python: "sys.exit(3)"})).Wait()
@@ -204,6 +215,9 @@ func (c *cell) ends(e ending, want expected) {
 		harness.Until(c.T, want.group, func() bool {
 			if c.way == "exec" && e.name == "killed" { // it was its own relay, whose buffer the next start delivers
 				harness.Start(c.T, c.command(e.name, source{shell: "true"})).WaitOK()
+			}
+			if c.way == "main" && c.where == elsewhere && e.name == "killed" { // likewise
+				c.act("nothing").WaitOK()
 			}
 			return find() >= 0
 		})
@@ -283,7 +297,7 @@ func (c *cell) failuresOn(get statusPage, app string) string {
 	for _, lane := range timeline.Lanes {
 		c.equal("a lane has an app", lane.App != "", true)
 		for _, run := range lane.Runs {
-			if lane.App == app && (lane.Name != "master" || c.way != "go") {
+			if lane.App == app && (lane.Name == goWorker || !c.goMaster()) {
 				failures += "[" + run.Failure + "]"
 			}
 		}

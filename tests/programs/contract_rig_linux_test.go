@@ -68,8 +68,10 @@ func (c *cell) command(app string, s source) harness.Command {
 		start.Args = append(c.logbraid(c.way, "--"), args...)
 	case "embedded":
 		start.Args = append([]string{harness.Program(c.T, "embedded"), "--"}, args...)
-	case "go":
-		start.Role, start.Spec = "go master", args
+	case "go", "wrapped go":
+		start = c.master(start, "go master", args)
+	case "main", "wrapped main":
+		start = c.master(start, "go main", args)
 	case "worker":
 		start.Role = "go worker" // it always obeys
 		start.Env = append([]string{"LOGBRAID_BUFFER_DIR=" + c.path("state")}, start.Env...)
@@ -82,6 +84,19 @@ func (c *cell) command(app string, s source) harness.Command {
 	}
 	return start
 }
+
+// master makes start play a Go master.
+func (c *cell) master(start harness.Command, role string, spec any) harness.Command {
+	start.Role, start.Spec = role, spec
+	if c.wrapped() {
+		start.Args = c.logbraid("run", "--dir", "logs", "--")
+	}
+	return start
+}
+
+func (e entry) wrapped() bool { return strings.HasPrefix(e.way, "wrapped ") }
+
+func (e entry) goMaster() bool { return e.way == "go" || e.way == "main" || e.wrapped() }
 
 // obeying takes orders from the named pipe $ORDERS, which outlives a killed master, and writes each to $ORDERS.done afterwards.
 //

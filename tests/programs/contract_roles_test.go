@@ -15,14 +15,10 @@ import (
 	"github.com/logbraid/logbraid/tests/harness"
 )
 
-var roles = map[string]harness.Play{"go master": playGoMaster, "go worker": playGoWorker}
+var roles = map[string]harness.Play{"go master": playGoMaster, "go main": playGoMain, "main act": playMainAct, "go worker": playGoWorker}
 
 // playGoMaster runs the command of its spec under embedded.FromEnv. SIGTERM stops the command by its context.
 func playGoMaster(r *harness.Role) error {
-	var command []string
-	if err := r.Spec(&command); err != nil {
-		return err
-	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	m, err := embedded.FromEnv(ctx)
@@ -30,13 +26,29 @@ func playGoMaster(r *harness.Role) error {
 		return err
 	}
 	defer m.Close(ctx)
+	return runSpec(ctx, m, r)
+}
+
+func playGoMain(r *harness.Role) error {
+	embedded.Main(func(ctx context.Context, m *embedded.Master) error { return runSpec(ctx, m, r) })
+	return nil
+}
+
+// goWorker is the name of a Go master's worker. A wrapper around the master has w1.
+const goWorker = "w2"
+
+func runSpec(ctx context.Context, m *embedded.Master, r *harness.Role) error {
+	var command []string
+	if err := r.Spec(&command); err != nil {
+		return err
+	}
 	// A host program may change its directory at any time.
 	if dir := os.Getenv("MOVE_TO"); dir != "" {
 		if err := os.Chdir(dir); err != nil {
 			return err
 		}
 	}
-	cmd := m.Command(ctx, "w1", command[0], command[1:]...)
+	cmd := m.Command(ctx, goWorker, command[0], command[1:]...)
 	if _, err := cmd.StdinPipe(); err != nil { // it ends with this process
 		return err
 	}
