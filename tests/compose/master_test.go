@@ -1,0 +1,61 @@
+//go:build linux
+
+package compose
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/freeport"
+	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/listing"
+	"github.com/logbraid/logbraid/tests/long"
+)
+
+// The example master on the host, with the guide's commands. tests/programs runs it the other ways.
+func TestGoMaster(t *testing.T) {
+	script := listing.Read(t, "../../docs/guides/go-master.md").With("docker compose up").Text
+	long.Full(t) // it builds images
+	if err := exec.Command("docker", "version").Run(); err != nil {
+		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
+	}
+	commands := composes(t)
+	if len(commands) == 0 {
+		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
+	}
+	standIns(t)
+	port, work := fmt.Sprint(freeport.Get(t)), t.TempDir()
+	p := &project{
+		t: t, name: fmt.Sprintf("lbtest%08x", rand.Uint32()), dir: buildContext(t), compose: commands[slices.Max(slices.Collect(maps.Keys(commands)))],
+		env: []string{"NATS_PORT=" + port, fmt.Sprintf("METRICS_PORT=%d", freeport.Get(t)), oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0",
+			"WORK=" + work, "XDG_STATE_HOME=" + t.TempDir(), "LOGBRAID_CLOSE_TIMEOUT=2m"},
+	}
+	if err := harness.Build(filepath.Join(work, "tables"), "../../docs/examples/tables"); err != nil {
+		t.Fatal(err)
+	}
+	for _, table := range harness.Tables {
+		if err := os.WriteFile(filepath.Join(work, table), []byte(harness.TableText(table, 0, harness.TableRows)), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Cleanup(p.remove)
+	run := `cd "$WORK"; ./tables ` + strings.Join(harness.Tables, " ") + ` || echo "exit $?"`
+	if out := p.shell(strings.NewReplacer("4222", port, "APPS=etl", "APPS=tables", "./etl", run).Replace(script)); !strings.HasSuffix(out, "exit 1") {
+		t.Errorf("the master has not failed:\n%s", out)
+	}
+	collector := p.containers("collector")[0]
+	harness.CheckTables(t, func(args ...string) string {
+		out, _ := execute("", nil, nil, append([]string{"docker", "exec", collector, "logbraid"}, args...)...)
+		return out
+	})
+	if _, err := os.Stat(filepath.Join(work, "logs")); err == nil {
+		t.Error("the master has written a log of its own")
+	}
+}
