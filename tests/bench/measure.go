@@ -31,6 +31,7 @@ func measures() []Measure {
 		{"fleet", "200 workers at 500 records/s each, beside -release", fleetLoad},
 		{"wrapped", "programs under embedded: the Python module, plain lines, memory of the relay", wrapped},
 		{"command", "a short job under Master.Command, beside -release", shortJobs},
+		{"main", "four workers under embedded.Main, beside embedded.FromEnv", mainAgainstFromEnv},
 		{"run", "the start of logbraid run, and plain lines through it, beside -release", guest},
 		{"run-release", "plain lines through logbraid run, beside the same command of -release", runAgainstRelease},
 		{"start", "\"logbraid logs --tail 1\" and \"logbraid run -- true\", beside -release", starts},
