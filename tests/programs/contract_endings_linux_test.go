@@ -184,6 +184,9 @@ func TestAllClearNeedsAnExitStatus(t *testing.T) {
 // ends runs one case under an app of its own, and compares the exit code, "jobs", "errors" and the page.
 func (c *cell) ends(e ending, want expected) {
 	known := len(c.jobsSoFar())
+	if e.signal == syscall.SIGKILL {
+		c.expectOrphan()
+	}
 	p := c.enter(e)
 	if e.signal != 0 {
 		harness.Until(c.T, "the start", func() bool { return c.way == "worker" || c.exists(e.name+".up") && c.hasLastWords(e) })
@@ -234,7 +237,11 @@ func (c *cell) ends(e ending, want expected) {
 	if want.how != unknown {
 		c.equal(want.how+" in "+said, strings.Contains(said, want.how), true)
 	}
-	if group >= 0 && e.program == "" {
+	ownDeath := c.goMaster() && c.where == elsewhere && e.name == "killed" // the last words are its worker's
+	if group >= 0 && e.program == "" && !ownDeath {
+		if c.wrapped() { // the master's own failure is in the same group
+			scope += " --worker " + goWorker
+		}
 		detail, _ := c.shell("logbraid errors " + scope + " " + groups[group].ID)
 		c.equal("last words in "+detail, strings.Contains(detail, "last words of "+e.name), true)
 	}

@@ -80,6 +80,7 @@ func (c *cell) killedMaster() {
 // A program that sends elsewhere belongs to the collector's job.
 func (c *cell) retention() {
 	c.env = append(c.env, "LOGBRAID_HANDLERS=json://"+c.path("logs/app.jsonl?rotate=50KiB&keep=2"))
+	c.expectOrphan()
 	c.prepare()
 	s := c.startSubject()
 	s.do("rows 1 1")

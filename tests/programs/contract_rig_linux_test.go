@@ -94,6 +94,13 @@ func (c *cell) master(start harness.Command, role string, spec any) harness.Comm
 	return start
 }
 
+// expectOrphan keeps a Go master from waiting for a wrapper that the test kills.
+func (c *cell) expectOrphan() {
+	if c.wrapped() {
+		c.env = append(slices.Clip(c.env), "LOGBRAID_CLOSE_TIMEOUT=100ms")
+	}
+}
+
 func (e entry) wrapped() bool { return strings.HasPrefix(e.way, "wrapped ") }
 
 func (e entry) goMaster() bool { return e.way == "go" || e.way == "main" || e.wrapped() }

@@ -84,8 +84,9 @@ func TestMasterUnderRun(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCell(t, entry{way: want.way})
-			c.env = append(c.env, strings.Fields(want.setting)...)
-			p := harness.Start(t, c.command("etl", source{shell: "echo row 1"}))
+			start := c.command("etl", source{shell: "echo row 1"})
+			start.Env = append(start.Env, strings.Fields(want.setting)...)
+			p := harness.Start(t, start)
 			p.WaitOK()
 			c.equal("jobs", len(c.jobs()), want.jobs)
 			c.equal("the wrapper's job", c.jobs()[0].brief(), "ok")
