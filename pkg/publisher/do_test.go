@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/store/task"
 )
 
 func listedTasks() (fields []string) {
@@ -121,4 +123,19 @@ func TestListedTasksAreExactlyThoseOpen(t *testing.T) {
 			t.Fatalf("seed %d, step %d: listed %s and %d more, want %s and %d more", seed, step, got, table.More, want, len(open)-listed)
 		}
 	}
+}
+
+// Run it without tests: the first Do of a process decides whether there is a file.
+func BenchmarkDo(b *testing.B) {
+	b.Setenv(task.PrefixVariable, b.TempDir()+"/")
+	b.Run("Do", func(b *testing.B) {
+		for n := 0; b.Loop(); n++ {
+			_ = Do(b.Context(), func(context.Context) error { return nil }, "study", "momentum", "trial", n)
+		}
+	})
+	b.Run("WithFields", func(b *testing.B) {
+		for n := 0; b.Loop(); n++ {
+			WithFields(b.Context(), "study", "momentum", "trial", n)
+		}
+	})
 }

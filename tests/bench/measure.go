@@ -16,6 +16,7 @@ type Measure struct {
 func measures() []Measure {
 	return []Measure{
 		{"calls", "the cost of a log call, beside zerolog's, slog's and logrus's own", callCosts},
+		{"do", "the cost of a task in Go", taskCost},
 		{"goroutines", "how long a log call takes when eight goroutines do nothing but log", goroutines},
 		{"latency", "from the log call to the line in the file, at 100 records/s", latency},
 		{"pace", "CPU of all processes at 1,000 records/s", paced},
