@@ -49,6 +49,9 @@ func TestGroupShowsHowItsProcessesEnded(t *testing.T) {
 		"ERROR logbraid child process failed: exit status 7 with trial=3 or trial=4": {
 			`"error","logger":"logbraid","msg":"child process failed","exit_status":7,"contexts":[{"trial":3},{"trial":4}]`,
 		},
+		"WARN logbraid worker stopped: too slow: with trial=3": {
+			`"warn","logger":"logbraid","msg":"worker stopped","exit_status":1,"contexts":[{"trial":3}],"error":"too slow"`,
+		},
 		"FATAL logbraid worker killed: SIGKILL with item=0 and 36 more": {
 			`"fatal","logger":"logbraid","msg":"worker killed","signal":"SIGKILL","contexts":[{"item":0}],"logbraid_more_tasks":36`,
 		},

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Two messages of the Python module travel as records do, which begin with {"time":
@@ -29,6 +30,8 @@ type Children interface {
 	Connected(pid int)
 	// Disconnected is called when such a pipe has ended. The process may live on.
 	Disconnected(pid int)
+	// Crashed is called with the stack trace of a fatal record that any process has printed.
+	Crashed(trace string)
 	// Exited returns the record of a child's end, or nil if it needs none.
 	Exited(Exit) *encode.Line
 }
@@ -53,6 +56,16 @@ func (r *Reader) LogEndings(collect func() []Ending) {
 
 // Done is closed when the Reader has stopped reading.
 func (r *Reader) Done() <-chan struct{} { return r.done }
+
+// noteCrash passes on the stack trace of a parsed record, if that is fatal.
+func (r *Reader) noteCrash(l *encode.Line) {
+	if l.Level() < record.Fatal {
+		return
+	}
+	if children := r.children.Load(); children != nil {
+		(*children).Crashed(l.StackText())
+	}
+}
 
 // takeMessage reports whether raw is a message, and not a record.
 func (src *source) takeMessage(raw []byte) bool {

@@ -100,7 +100,10 @@ func (r *Reader) source(c chunk) *source {
 		attrs = append(attrs, slog.Int("pid", c.pid))
 	}
 	src := &source{of: c.from, pid: c.pid, reader: r}
-	src.Stream = r.merger.Stream(c.pid, o, func(l *encode.Line) { r.intake.Emit(l, attrs) })
+	src.Stream = r.merger.Stream(c.pid, o, func(l *encode.Line) {
+		r.noteCrash(l)
+		r.intake.Emit(l, attrs)
+	})
 	c.from.sources[c.pid] = src
 	return src
 }

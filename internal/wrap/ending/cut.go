@@ -10,6 +10,26 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
+// CleanupWindow is how close to a death the requested end of a sibling counts as its consequence.
+const CleanupWindow = 5 * time.Second
+
+// Account is [End.Explain], and returns the tasks that the record of this end does not show. s may be nil.
+func (e *End) Account(s *State) (cut *State) {
+	e.Explain(s)
+	if !e.NamesTasks() {
+		return s
+	}
+	return s.BystanderTasks()
+}
+
+// CutLevel is the level of the tasks that this end has cut short. e may be nil.
+func (e *End) CutLevel() record.Level {
+	if e != nil && e.Cleanup {
+		return record.Info
+	}
+	return record.Warn
+}
+
 // NamesTasks reports whether the record of this end shows the open tasks to a reader of warnings and errors. If not,
 // they need the records of [State.CutShort]. e may be nil.
 func (e *End) NamesTasks() bool {

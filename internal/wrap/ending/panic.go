@@ -39,6 +39,17 @@ func (s *State) Blame(id uint64) {
 	s.Bystanders = slices.DeleteFunc(s.Bystanders, func(t task.Task) bool { return t.ID == outer })
 }
 
+// HasUnwound reports whether a stack trace could still name a task. s may be nil.
+func (s *State) HasUnwound() bool { return s != nil && len(s.Unwound) > 0 }
+
+// BystanderTasks returns the tasks that another one's panic has cut short, or nil. s may be nil.
+func (s *State) BystanderTasks() *State {
+	if s == nil || !s.Panicked {
+		return nil
+	}
+	return &State{Tasks: s.Bystanders, More: s.More}
+}
+
 // acquit undoes Blame: the program printed the trace itself, and went on.
 func (s *State) acquit() {
 	if s.Panicked {
@@ -47,5 +58,5 @@ func (s *State) acquit() {
 	}
 }
 
-// mayBePanic reports whether the Go runtime ends a process like this after a panic; with GOTRACEBACK=crash it aborts.
-func (e *End) mayBePanic() bool { return e.Status == 2 || e.Signal == "SIGABRT" }
+// MayBePanic reports whether the Go runtime ends a process like this after a panic; with GOTRACEBACK=crash it aborts.
+func (e *End) MayBePanic() bool { return e.Status == 2 || e.Signal == "SIGABRT" }

@@ -181,7 +181,7 @@ func (e *End) Explain(s *State) {
 	if e == nil || s == nil {
 		return
 	}
-	if !e.mayBePanic() {
+	if !e.MayBePanic() {
 		s.acquit()
 	}
 	if e.Success() {

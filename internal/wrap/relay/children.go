@@ -52,6 +52,9 @@ type commandNews struct {
 	Supervised bool // its end is the supervisor's to log
 	Ended      bool
 	Stopped    bool // from outside, which may have hit the whole job
+
+	Cut     *ending.State // its tasks that the record of its end does not show
+	Cleanup bool          // see ending.End
 }
 
 const minPruneAt = 1024
@@ -75,6 +78,8 @@ func (c *children) Disconnected(pid int) {
 	c.processLocked(pid).closed = time.Now()
 	c.checkSoon()
 }
+
+func (c *children) Crashed(trace string) { c.states.NotePanic(trace) }
 
 func (c *children) Exited(exit output.Exit) *encode.Line {
 	c.mu.Lock()

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/output"
 )
 
@@ -74,7 +75,7 @@ func (e environment) withPython(dir, sources string) environment {
 		path := append([]string{sources}, filepath.SplitList(e.get("PYTHONPATH"))...)
 		e = e.set("PYTHONPATH", strings.Join(path, string(os.PathListSeparator)))
 	}
-	return e.set(output.RelayVariable, dir)
+	return e.set(output.RelayVariable, dir).set(task.PrefixVariable, "")
 }
 
 // withConsolePython has Python print to a pipe as it does to a Windows console, where there is no hook to see to that: at

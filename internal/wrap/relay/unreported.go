@@ -23,8 +23,6 @@ const (
 	reportWait = 3 * time.Second
 	// cutWait lets a broken pool report the death that broke it, which it may do after ending the other workers.
 	cutWait = time.Second
-	// cleanupWindow is how close to a death the requested end of a sibling counts as its consequence.
-	cleanupWindow = 5 * time.Second
 )
 
 // A cut holds tasks that were cut short, until their level is known.
@@ -68,6 +66,11 @@ func (c *children) follow(news commandNews) {
 		for pid, p := range c.processes {
 			p.alone = p.alone || !p.ended.IsZero() && pid != news.PID
 		}
+	}
+	if news.Cut != nil {
+		p := c.processLocked(news.PID)
+		p.ended, p.taken, p.state = time.Now(), true, news.Cut
+		c.cutLocked(cut{news.PID, p, p.ended, p.state})
 	}
 	c.command = news
 }
@@ -151,6 +154,7 @@ func (c *children) collect(u urgency) (records []output.Ending) {
 // vanishedLocked accounts for a process that no parent has reported. It returns the record of its death, if it was one.
 func (c *children) vanishedLocked(pid int, p *process) *encode.Line {
 	c.takeLocked(pid, p)
+	c.cutLocked(cut{pid, p, p.ended, p.state.BystanderTasks()})
 	end := ending.Unobserved(p.state)
 	level, msg := end.Describe()
 	if end.Signal == "" {
@@ -193,9 +197,12 @@ func (c *children) noteDeathLocked(p *process) {
 
 // levelLocked is info for the tasks that a broken pool clears up, so that they do not hide the one that broke it.
 func (c *children) levelLocked(tasks cut) record.Level {
+	if c.command.Cleanup {
+		return record.Info
+	}
 	for _, d := range c.deaths {
 		siblings := d.parent == tasks.of.parent || min(d.parent, tasks.of.parent) == 0
-		if tasks.of.asked && siblings && tasks.at.Sub(d.at).Abs() <= cleanupWindow {
+		if tasks.of.asked && siblings && tasks.at.Sub(d.at).Abs() <= ending.CleanupWindow {
 			return record.Info
 		}
 	}

@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"context"
 	"log/slog"
 	"os"
 	"time"
@@ -78,13 +79,26 @@ func (r *Relay) Explain(end *ending.End) {
 	if r == nil || end == nil {
 		return
 	}
-	pid := r.cmd.Process.Pid
-	if end.NamesTasks() {
-		end.Explain(ending.StateDirIn(environment(r.cmd.Env).get(output.RelayVariable)).Take(pid))
+	pid, states := r.cmd.Process.Pid, ending.StateDirIn(environment(r.cmd.Env).get(output.RelayVariable))
+	if end.MayBePanic() && states.Peek(pid).HasUnwound() {
+		r.readTrace()
+	}
+	state := states.Take(pid)
+	cut := end.Account(state)
+	if cut != nil && cut != state {
+		state.Bystanders, state.More = nil, 0 // or a master would log them too
 	}
 	const firstSignalStatus = 129 // as shells report a signal
 	stopped := end.Signal != "" || end.Status >= firstSignalStatus || end.Cause != ""
-	r.reader.follow(commandNews{PID: pid, Ended: true, Stopped: stopped})
+	r.reader.follow(commandNews{PID: pid, Ended: true, Stopped: stopped, Cut: cut, Cleanup: end.Cleanup})
+}
+
+// readTrace waits until the relay has parsed what the command printed last, which tells the task of a Go panic.
+func (r *Relay) readTrace() {
+	ctx := context.Background()
+	if r.Await(ctx, time.Second) != output.Active { // else it may be blocked, and a flush would be too
+		_, _ = r.reader.flush(ctx, false) // Close reports the error
+	}
 }
 
 // Follow names the script. Processes that vanish together with it were cut short, and have not died by themselves.
