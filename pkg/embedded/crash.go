@@ -148,6 +148,9 @@ func (l *leftovers) reportCrashes(ctx context.Context) {
 		case crashed && l.send(ctx, record.Identity{App: l.m.cfg.App, Worker: ownName, Run: run}, line) != nil:
 			l.addCrashes(path)
 		default:
+			if crashed {
+				l.orphans.deaths.Add(1)
+			}
 			_ = os.Remove(path)
 		}
 		line.Free()

@@ -93,6 +93,7 @@ func (m *Master) exited(n note) {
 	if n.Shown {
 		m.shown.Store(n.ID, true)
 	}
+	m.noteTasks(&n)
 	l := m.leftovers
 	filed := true
 	if m.remote == nil {
@@ -105,6 +106,9 @@ func (m *Master) exited(n note) {
 	l.mu.Lock()
 	if n.Exit != nil && !filed {
 		l.exits = append(l.exits, n)
+	}
+	if level, _ := n.Exit.Describe(); n.Exit != nil && n.Exit.Cause == "" && level >= record.Error {
+		l.lastDeath = n.Time
 	}
 	delete(l.supervised, n.PID)
 	l.mu.Unlock()
@@ -139,7 +143,7 @@ func (l *leftovers) report(ctx context.Context, last bool) {
 		// The exit first: left alone it would become a second record, while the other note gives the same one again.
 		l.notes.remove(w.exit)
 		l.notes.remove(w.drain)
-		w.reported = true // if Exited comes later all the same, another record reports how
+		w.reported, w.logged = true, true // if Exited comes later all the same, another record reports how
 		return w.exit != nil
 	})
 	if failed != nil && last {
@@ -155,9 +159,17 @@ func (w *worker) died() bool {
 	return !w.exit.Exit.Expected && (!w.exit.Exit.Success() || w.unclosed())
 }
 
-// write logs a worker's death, if it was one, after the records that this process has logged for the worker.
+// write logs a worker's end after the records that this process has logged for the worker.
 func (l *leftovers) write(ctx context.Context, w *worker) error {
-	if !w.died() {
+	n := w.exit
+	if w.unclosed() {
+		n = w.drain
+	}
+	if _, shown := l.m.shown.Load(cmp.Or(w.exit, n).ID); shown {
+		l.m.shown.Store(n.ID, true)
+	}
+	lines := w.records(n.Time)
+	if len(lines) == 0 {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
@@ -165,17 +177,14 @@ func (l *leftovers) write(ctx context.Context, w *worker) error {
 	if p := l.m.openPublisher(w.name); p != nil {
 		_ = p.Flush(ctx)
 	}
-	n := w.exit
-	if w.unclosed() {
-		n = w.drain
+	err := l.send(ctx, record.Identity{App: n.App, Worker: w.name, Run: n.ID}, lines...)
+	if err == nil && w.died() {
+		l.orphans.deaths.Add(1)
 	}
-	line := encode.GetLine()
-	defer line.Free()
-	w.death(line, n.Time)
-	return l.send(ctx, record.Identity{App: n.App, Worker: w.name, Run: n.ID}, line)
+	return err
 }
 
-func (l *leftovers) send(ctx context.Context, id record.Identity, line *encode.Line) error {
+func (l *leftovers) send(ctx context.Context, id record.Identity, lines ...*encode.Line) error {
 	if l.link == nil {
 		link, err := sender.Connect(l.target(), natsconn.Hooks{})
 		if err != nil {
@@ -183,19 +192,36 @@ func (l *leftovers) send(ctx context.Context, id record.Identity, line *encode.L
 		}
 		l.link = link
 	}
-	err := l.link.SendRun(ctx, id, line)
+	err := l.link.SendRun(ctx, id, lines...)
 	if err == nil {
 		l.delivered.Add(1)
-		l.orphans.deaths.Add(1)
 	}
 	return err
 }
 
-// death builds the record of how a worker ended. It has a run of its own, because the dead run is over and its seqs
-// cannot be used.
-func (w *worker) death(line *encode.Line, at time.Time) {
-	end := cmp.Or(w.exit, &note{})
-	level, msg := end.Exit.Describe()
+// records returns the record of the worker's death, if it was one, and those of the tasks that its end cut short. They
+// have a run of their own, because the dead run is over and its seqs cannot be used.
+func (w *worker) records(at time.Time) (lines []*encode.Line) {
+	how, named, cut := w.tasks()
+	if w.died() {
+		death := w.death(how, at)
+		death.Attrs(named.Attrs())
+		lines = append(lines, death)
+	}
+	if !w.logged {
+		lines = append(lines, cut.CutShort(w.pid, at, how.CutLevel())...)
+	}
+	fields, _ := encode.ParseFields(cmp.Or(w.fields, cmp.Or(w.exit, &note{}).Fields)) // the worker has checked them
+	for _, line := range lines {
+		line.Defaults(fields)
+	}
+	return lines
+}
+
+// death begins the record of how a worker ended.
+func (w *worker) death(how *ending.End, at time.Time) *encode.Line {
+	line, end := encode.GetLine(), cmp.Or(w.exit, &note{})
+	level, msg := how.Describe()
 	if w.drain != nil && w.drain.App == layout.OwnApp && w.name == wire.JobWorker { // see jobRecords
 		msg = wire.MsgJobDied
 	}
@@ -210,7 +236,6 @@ func (w *worker) death(line *encode.Line, at time.Time) {
 		line.Uint("last_seq", w.drain.Last)
 		line.Uint("recovered", w.drain.Recovered)
 	}
-	end.Exit.AddFields(line)
-	fields, _ := encode.ParseFields(cmp.Or(w.fields, end.Fields)) // the worker has checked them
-	line.Attrs(fields)
+	how.AddFields(line)
+	return line
 }

@@ -48,6 +48,7 @@ type leftovers struct {
 	exits      []note         // from Exited, likewise
 	supervised map[int]string // workers whose exit will be reported, by process id
 	crashes    []string       // files with crash outputs of masters
+	lastDeath  time.Time      // of a worker that was not stopped
 
 	// Owned by the goroutine.
 	workers []*worker       // alive, or dead and not reported yet
@@ -71,6 +72,7 @@ type worker struct {
 	drain    *note     // set once its process is dead and the buffer is delivered
 	exit     *note     // nil: not known
 	reported bool      // its death has been logged
+	logged   bool      // and with it its tasks
 }
 
 // unclosed reports whether the worker left its publisher open, and that has not been logged yet.
@@ -125,6 +127,7 @@ func (l *leftovers) finish(ctx context.Context) {
 	l.scan(ctx)
 	l.reportCrashes(ctx)
 	l.report(ctx, true)
+	l.sweepTasks()
 	if l.link != nil {
 		l.link.Close()
 	}
@@ -134,12 +137,16 @@ func (l *leftovers) watch(ctx context.Context) {
 	defer close(l.done)
 	next := time.NewTimer(scanEvery)
 	defer next.Stop()
-	var expired, swept time.Time
+	var expired, swept, sweptTasks time.Time
 	for first := true; first || ctx.Err() == nil; first = false { // even the shortest job sweeps once
 		began := time.Now()
 		l.scan(ctx)
 		l.reportCrashes(ctx)
 		l.report(ctx, false)
+		if time.Since(sweptTasks) >= remember {
+			sweptTasks = time.Now()
+			l.sweepTasks()
+		}
 		if time.Since(swept) >= sweepEvery {
 			swept = time.Now()
 			l.m.auth.sweep(l.names(), swept)
@@ -210,6 +217,7 @@ func (l *leftovers) drain(ctx context.Context) (all error) {
 			ID: deathRun(run.Run), Time: time.Now(), App: run.App, Worker: run.Worker, PID: run.PID, Run: run.Run,
 			Fields: run.Fields, Last: run.Last, Recovered: run.Sent, Closed: run.Closed,
 		}
+		l.m.noteTasks(&n)
 		if l.drained(n).unclosed() {
 			l.notes.save(n)
 		}

@@ -37,6 +37,9 @@ type note struct {
 	Recovered uint64 `json:"recovered,omitempty"` // records that were still in its buffer
 	Closed    bool   `json:"-"`                   // its publisher was: such a note is not saved
 
+	Tasks    *ending.State `json:"tasks,omitempty"`    // unless a relay had them
+	Panicked uint64        `json:"panicked,omitempty"` // ID of the task in the crash output
+
 	Exit   *ending.End `json:"exit,omitempty"`   // nil: the note is of a buffer
 	Nested bool        `json:"nested,omitempty"` // a nested master has left it for the leader
 	Shown  bool        `json:"-"`                // its record is not for the console

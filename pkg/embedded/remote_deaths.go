@@ -59,8 +59,8 @@ func (r *remoteDeaths) add(exit note) {
 			d.drain = &note{ID: exit.ID, App: exit.App, Time: exit.Time, Last: b.Stats.Last, Recovered: b.Stats.Held, Closed: b.Stats.Sealed}
 		}
 	}
-	if d.died() {
-		d.save(r.m.state.buffer(), r.target.Prefix)
+	if lines := d.records(exit.Time); len(lines) > 0 {
+		d.save(r.m.state.buffer(), r.target.Prefix, lines)
 	} else if len(d.after) == 0 {
 		return
 	}
@@ -78,7 +78,7 @@ func (r *remoteDeaths) add(exit note) {
 }
 
 // save may fail, as on a full disk. The death is then lost if the master ends before the server is back.
-func (d *remoteDeath) save(dir, prefix string) {
+func (d *remoteDeath) save(dir, prefix string, lines []*encode.Line) {
 	if dir == "" {
 		return
 	}
@@ -86,12 +86,11 @@ func (d *remoteDeath) save(dir, prefix string) {
 	if err != nil {
 		return
 	}
-	line := encode.GetLine()
-	defer line.Free()
-	d.death(line, d.exit.Time)
-	if _, err := file.Append(line.Finish(deathBufferSize/4), 100); err != nil {
-		_ = file.Remove()
-		return
+	for _, line := range lines {
+		if _, err := file.Append(line.Finish(deathBufferSize/4), 100); err != nil {
+			_ = file.Remove()
+			return
+		}
 	}
 	file.Seal()
 	d.file = file

@@ -9,6 +9,7 @@ import (
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/input/otlpin"
+	"github.com/logbraid/logbraid/internal/store/task"
 )
 
 // WorkerEnv returns the environment variables that the named worker needs, for publisher.FromEnv or another client: the
@@ -33,6 +34,7 @@ func (m *Master) workerEnv(name string) []string {
 		"LOGBRAID_APP="+m.cfg.App,
 		"LOGBRAID_WORKER="+name,
 		"LOGBRAID_BUFFER_DIR="+m.state.buffer(),
+		task.PrefixVariable+"="+m.state.taskPrefix(name),
 		wire.JobVariable+"="+m.job,
 	)
 	if m.cfg.Buffer > 0 {

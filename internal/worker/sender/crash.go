@@ -12,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -50,6 +51,12 @@ func readCrash(path string) (text string, at time.Time, err error) {
 		return "", time.Time{}, fmt.Errorf("read crash output: %w", err)
 	}
 	return string(b), st.ModTime(), nil
+}
+
+// CrashedTask returns the ID of the task in which the process of a buffer file crashed, or 0.
+func CrashedTask(ringPath string) uint64 {
+	text, _, _ := readCrash(CrashPath(ringPath))
+	return task.InStack(text).ID()
 }
 
 // startCrash begins the record for a crash output. The message is a one-line summary, and the stack is the whole text.

@@ -27,5 +27,5 @@ func (s *Sender) reportPowerLoss(ctx context.Context) error {
 	}
 	fields, _ := encode.ParseFields(info.Fields) // validated by the worker
 	line.Attrs(fields)
-	return s.link.sendRun(ctx, id, line, func(own *Sender) { own.subject, own.OnNoAck = s.subject, s.OnNoAck })
+	return s.link.sendRun(ctx, id, []*encode.Line{line}, func(own *Sender) { own.subject, own.OnNoAck = s.subject, s.OnNoAck })
 }

@@ -10,24 +10,26 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// SendRun delivers a run that consists of one record. The collector writes a run's record once, so a caller that keeps
+// SendRun delivers a run that consists of a few records. The collector writes a run's records once, so a caller that keeps
 // the run id may repeat the call after a crash.
-func (l *Link) SendRun(ctx context.Context, id record.Identity, line *encode.Line) error {
-	err := l.sendRun(ctx, id, line, func(*Sender) {})
+func (l *Link) SendRun(ctx context.Context, id record.Identity, lines ...*encode.Line) error {
+	err := l.sendRun(ctx, id, lines, func(*Sender) {})
 	if errors.Is(err, errAborted) {
 		return context.Cause(ctx)
 	}
 	return err
 }
 
-func (l *Link) sendRun(ctx context.Context, id record.Identity, line *encode.Line, adjust func(*Sender)) error {
+func (l *Link) sendRun(ctx context.Context, id record.Identity, lines []*encode.Line, adjust func(*Sender)) error {
 	r, err := ring.New(4*maxCrashRecord, id)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = r.Close() }()
-	if _, err := r.Append(line.Finish(maxCrashRecord), 100); err != nil {
-		return err
+	for _, line := range lines {
+		if _, err := r.Append(line.Finish(maxCrashRecord), 100); err != nil {
+			return err
+		}
 	}
 	s := l.Sender(r)
 	s.Rejected, s.OnNoAck = func() {}, func(time.Duration) {}

@@ -1,0 +1,89 @@
+package embedded
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/platform"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/internal/wrap/ending"
+)
+
+// A Go worker without a relay keeps its tasks beside its buffer, in WORKER-PID.context. Both notes of its end copy them,
+// since either may be the only one.
+
+// taskPrefix is the worker's task.PrefixVariable.
+func (s state) taskPrefix(worker string) string {
+	if s.buffer() == "" {
+		return ""
+	}
+	return filepath.Join(s.buffer(), wire.Token(worker)+"-")
+}
+
+// noteTasks adds the tasks of a process that has ended to its note. An exit is the last use of their file.
+func (m *Master) noteTasks(n *note) {
+	if prefix := m.state.taskPrefix(n.Worker); prefix != "" {
+		path := task.Path(prefix, n.PID)
+		n.Tasks = ending.StateOf(task.Read(path), "")
+		if n.Exit != nil {
+			_ = os.Remove(path) // or sweepTasks does
+		}
+	}
+	if n.Exit != nil && !cmp.Or(n.Tasks, n.Exit.State).HasUnwound() {
+		return
+	}
+	for _, b := range m.buffersOf(n.Worker) {
+		if b.Info.PID == n.PID {
+			n.Panicked = cmp.Or(n.Panicked, sender.CrashedTask(b.Path))
+		}
+	}
+}
+
+// tasks returns how the worker ended, the tasks that the record of that names, and those that need records of their own.
+func (w *worker) tasks() (how *ending.End, named, cut *ending.State) {
+	exit, drain := cmp.Or(w.exit, &note{}), cmp.Or(w.drain, &note{})
+	tasks, panicked := cmp.Or(exit.Tasks, drain.Tasks), cmp.Or(exit.Panicked, drain.Panicked)
+	if exit.Exit == nil {
+		tasks.Blame(panicked)
+		return nil, tasks, tasks.BystanderTasks()
+	}
+	end := *exit.Exit
+	cmp.Or(tasks, end.State).Blame(panicked)
+	if tasks != nil {
+		cut = end.Account(tasks)
+	} else {
+		cut = end.State.BystanderTasks() // the relay has logged the rest, but may not have seen the panic
+	}
+	named, end.State = end.State, nil
+	return &end, named, cut
+}
+
+// diedLately reports whether a worker has just died, so that stopping others counts as its consequence.
+func (l *leftovers) diedLately() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return time.Since(l.lastDeath) <= ending.CleanupWindow
+}
+
+// sweepTasks removes the files of workers that have ended without a call of Exited.
+func (l *leftovers) sweepTasks() {
+	files, _ := os.ReadDir(l.m.state.buffer())
+	for _, f := range files {
+		name, isTasks := strings.CutSuffix(f.Name(), task.Suffix)
+		pid, _ := strconv.Atoi(name[strings.LastIndexByte(name, '-')+1:])
+		if !isTasks || !platform.Ended(pid) {
+			continue
+		}
+		_, awaited := l.awaited[pid]
+		if !awaited && !slices.ContainsFunc(l.workers, func(w *worker) bool { return w.pid == pid }) {
+			_ = os.Remove(filepath.Join(l.m.state.buffer(), f.Name()))
+		}
+	}
+}
