@@ -55,7 +55,7 @@ func Work(seed uint64, trial int, out io.Writer) (err error) {
 		r.Run, r.Accepted = pub.Identity().Run, pub.Stats().Logged
 		return json.NewEncoder(out).Encode(r)
 	}
-	return try(seed, trial, log, tell)
+	return publisher.Do(context.Background(), func(context.Context) error { return try(seed, trial, log, tell) }, "trial", trial)
 }
 
 // try runs a trial. One that fails is a result, too; the error is that of telling.
