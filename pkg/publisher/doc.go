@@ -28,6 +28,7 @@
 // # Fields of a context
 //
 // [WithFields] adds fields to a context; each slog or logrus call that is passed the context logs them.
+// [Do] runs a function with such fields as a task, which the log names if the process dies.
 //
 // # Names and levels
 //
