@@ -82,7 +82,7 @@ func (l *leftovers) sweepTasks() {
 			continue
 		}
 		_, awaited := l.awaited[pid]
-		if !awaited && !slices.ContainsFunc(l.workers, func(w *worker) bool { return w.pid == pid }) {
+		if !awaited && !slices.ContainsFunc(l.workers, func(w *worker) bool { return w.pid == pid && !w.logged }) {
 			_ = os.Remove(filepath.Join(l.m.state.buffer(), f.Name()))
 		}
 	}
