@@ -14,7 +14,7 @@ import traceback
 
 from ._table import Task
 
-_last: tuple[int, str] = 0, ""  # the exception's id and its mark; signal handlers run in one thread
+_last = 0, ""  # the exception's id and its mark; signal handlers run in one thread
 _cancelled: collections.deque[tuple[float, Task]] = collections.deque(maxlen=64)  # the latest, with their times
 
 
