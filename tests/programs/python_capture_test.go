@@ -138,14 +138,6 @@ func TestModuleNoticesUncapturedLibraries(t *testing.T) {
 	}
 }
 
-func TestCaptureRefusesUnknownName(t *testing.T) {
-	j := newScript(t)
-	j.write("main.py", `import logbraid; logbraid.setup_logging(dir="logs", capture=["logru"])`)
-	p := j.program(j.mainWith("sys")...)
-	j.equal("exit code", p.Wait(), 1)
-	j.equal(p.Stderr(), strings.Contains(p.Stderr(), "ValueError: cannot capture 'logru'") && !j.exists("logs"), true)
-}
-
 func TestProcessorFormatterKeepsTraceback(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)

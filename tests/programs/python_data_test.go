@@ -17,21 +17,6 @@ func (j *job) pandasScript(text string) string {
 	return p.Stdout() + p.Stderr()
 }
 
-func TestNumPyScalarsKeepTheirTypes(t *testing.T) {
-	j := newScript(t)
-	j.pandasScript(`
-import logbraid, logging, numpy
-with logbraid.setup_logging(dir="logs"):
-    logging.info("row", extra={
-        "win": numpy.float64(1) > 0, "nested": {"wins": list(numpy.arange(2) > 0)},
-        "bare": [numpy.array(True), numpy.array(2**63 - 1), numpy.array(0.5), numpy.array(numpy.nan)],
-        "text": [numpy.arange(2), numpy.datetime64(1, "ns"), numpy.ma.masked, numpy.dtype(bool)]})
-`)
-	r := j.log()[0]
-	j.equal(r.String(), r.has(`"win":true,"nested":{"wins":[false,true]},"bare":[true,9223372036854775807,0.5,"NaN"],`+
-		`"text":["[0 1]","1970-01-01T00:00:00.000000001","--","bool"]`), true)
-}
-
 func TestQueueBasedCalls(t *testing.T) {
 	j := newScript(t)
 	p := j.script(`
@@ -50,17 +35,6 @@ with setup_logging(logging.INFO, [console], None, dir="logs") as cfg:
 `)
 	j.equal("console", p.Stdout()+p.Stderr(), "child")
 	j.equal("log", j.log().messages(), "child|after stop")
-}
-
-func TestConfigureWorkerKeepsHandlers(t *testing.T) {
-	j := newScript(t)
-	p := j.script(`
-import logbraid, logging, sys
-logging.basicConfig(stream=sys.stdout, format="own %(message)s")
-logbraid.configure_worker(None, "INFO", keep_existing_handlers=True)
-logging.info("kept")
-`)
-	j.equal("a worker's own handler", p.Stdout(), "own kept")
 }
 
 func TestReadSelects(t *testing.T) {

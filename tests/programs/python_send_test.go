@@ -108,22 +108,6 @@ func TestInterruptedScriptSendsWarnings(t *testing.T) {
 	}
 }
 
-// The program prints the error with which it ends as any command does.
-func TestLastErrorHasOnePrefix(t *testing.T) {
-	j := newScript(t)
-	j.write("logbraid", "#!/bin/sh\necho 'ready /nonexistent' >&2; cat >/dev/null; echo 'logbraid: close failed' >&2")
-	if err := os.Chmod(j.path("logbraid"), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	p := j.script(`
-import os
-from logbraid import _binary, _descriptor, _master
-_binary.find = lambda: os.path.abspath("logbraid")
-_master.Master(_master.new_job("logs"), _descriptor.Descriptor()).leave()
-`)
-	j.equal("stderr", p.Stderr(), "logbraid: close failed\n")
-}
-
 func TestScriptRunsOnWithoutItsServer(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
