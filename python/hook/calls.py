@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from typing import Any, Callable
 
 _relay: Any = None  # the hook's copy of logbraid/_relay.py
+_frames = __import__("_logbraid_frames")  # and of logbraid/_frames.py
 _RLock = getattr(_thread, "RLock")
 _lock = _RLock()  # each handler has only its own
 
@@ -74,6 +75,7 @@ def _patch_logging(logging: ModuleType) -> None:
         except Exception:
             self.handleError(record)
 
+    _frames.hide(emit)
     logging.StreamHandler.emit = emit
 
 

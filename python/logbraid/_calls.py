@@ -2,6 +2,8 @@
 
 Logger.callHandlers is wrapped, and sends the record after the program's handlers have had it. Handler.handle is
 wrapped to note which filters have run by then, and to keep the console's text from being logged as well.
+
+Both take the place of logging's frame instead of adding one: some handlers find their caller at a fixed depth.
 """
 from __future__ import annotations
 
@@ -11,7 +13,7 @@ import sys
 import threading
 from typing import Any, Callable
 
-from . import _console, _listener, _masks, _notice, _pipe, _relay
+from . import _console, _frames, _listener, _masks, _notice, _pipe, _relay
 from ._encode import SENT, encode
 from ._handler import Handler, chain, handler
 
@@ -23,6 +25,9 @@ _installed = False
 
 class _Call:
     """A record on its way through the handlers."""
+
+    returned = False  # from a queue, after it was logged
+    captured = False  # a library passes on a call that capture= logs
 
     def __init__(self, record: logging.LogRecord) -> None:
         self.record = record  # so that its id stays taken, even in a child that another thread has forked
@@ -46,6 +51,8 @@ def install() -> None:
         setattr(logging.Logger, "callHandlers", _wrap_call_handlers(logging.Logger.callHandlers))
         setattr(logging.Logger, "hasHandlers", _wrap_has_handlers(logging.Logger.hasHandlers))
         setattr(logging, "basicConfig", _wrap_basic_config(logging.basicConfig))
+        _frames.hide(logging.Logger.callHandlers, logging.Handler.handle, _call_plain, _filter, _end, _finish,
+                     run_apart, _console.emit, _listener.handle, _masks.apply, _masks.run)
 
 
 def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any], None]:
@@ -67,10 +74,20 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
                 handler.emit(record)
         elif usual and _all_plain(root.handlers, handle):
             _call_plain(record, root.handlers)
-        elif id(record) not in _calls and _reaches_log(self, record):
-            dispatch(record, self, lambda: plain(self, record))
         else:
-            plain(self, record)
+            loggers, handlers = chain(self)
+            logged = id(record) not in _calls and _reaches_log(record, loggers, handlers)
+            call = _begin(record, handlers) if logged else None
+            try:
+                if not (unwrapped and handlers):
+                    return plain(self, record)
+                for logger in loggers:
+                    for each in logger.handlers:
+                        if record.levelno >= each.level:
+                            each.handle(record)
+            finally:  # the record is logged even if a handler raises
+                if call:
+                    _end(call, loggers, handlers)
 
     return callHandlers
 
@@ -87,7 +104,7 @@ def _all_plain(handlers: list[logging.Handler], handle: object) -> bool:
 
 
 def _call_plain(record: logging.LogRecord, handlers: list[logging.Handler]) -> None:
-    """Do what dispatch does, for handlers about which nothing has to be found out."""
+    """Run handlers about which nothing has to be found out, without _begin and _end."""
     call, taken = None, False
     try:
         for each in handlers:
@@ -118,9 +135,8 @@ def _call_plain(record: logging.LogRecord, handlers: list[logging.Handler]) -> N
             handler.emit(record)
 
 
-def _reaches_log(logger: logging.Logger, record: logging.LogRecord) -> bool:
+def _reaches_log(record: logging.LogRecord, loggers: list[logging.Logger], handlers: list[logging.Handler]) -> bool:
     """A logger that neither propagates to the root nor writes to the console may be kept apart on purpose."""
-    loggers, handlers = chain(logger)
     if loggers[-1] is logging.root or not handlers or any(
             isinstance(each, Handler) or _console.is_console(each) for each in handlers):
         return True
@@ -132,31 +148,34 @@ def _reaches_log(logger: logging.Logger, record: logging.LogRecord) -> bool:
     return False
 
 
-def dispatch(record: logging.LogRecord, logger: logging.Logger, run_handlers: Callable[[], object]) -> None:
-    """Run the program's handlers, then give the record to the log as their filters would have it."""
-    loggers, handlers = chain(logger)
-    returned, captured = SENT in record.__dict__, _is_captured(record)
+def _begin(record: logging.LogRecord, handlers: list[logging.Handler]) -> _Call:
+    """Note a record that the program's handlers are about to get. _end must follow."""
+    call = _Call(record)
+    call.returned, call.captured = SENT in record.__dict__, _is_captured(record)
     for each in handlers + _listener.handlers():
         if _pipe.expected():
             _masks.check(each)
         if _masks.is_queue(each):
             setattr(record, SENT, True)
-    call = _calls[id(record)] = _Call(record)
+    _calls[id(record)] = call
+    return call
+
+
+def _end(call: _Call, loggers: list[logging.Logger], handlers: list[logging.Handler]) -> None:
+    """Give the record to the log as the handlers' filters would have it."""
+    record = call.record
     try:
-        run_handlers()
-    finally:  # the record is logged even if a handler raises
-        try:
-            if captured:
-                if call.taker and record.levelno >= logging.WARNING and _pipe.has_dir():
-                    call.taker._show(record, lost=False)
-            elif not returned:
-                if not any(isinstance(each, Handler) for each in handlers) and record.levelno >= handler.level:
-                    handler.handle(record)
-                masked = _finish(record, call, loggers, handlers)
-                if call.taker:
-                    call.taker.emit(masked)
-        finally:
-            del _calls[id(record)]
+        if call.captured:
+            if call.taker and record.levelno >= logging.WARNING and _pipe.has_dir():
+                call.taker._show(record, lost=False)
+        elif not call.returned:
+            if not any(isinstance(each, Handler) for each in handlers) and record.levelno >= handler.level:
+                handler.handle(record)
+            masked = _finish(record, call, loggers, handlers)
+            if call.taker:
+                call.taker.emit(masked)
+    finally:
+        del _calls[id(record)]
 
 
 def log_only(record: logging.LogRecord, logger: logging.Logger) -> None:
@@ -224,25 +243,36 @@ def run_apart(record: logging.LogRecord, run_handlers: Callable[[logging.LogReco
 
 
 def _wrap_handle(plain: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:
+    unwrapped = getattr(plain, "__globals__", None) is vars(logging)
+
     def handle(self: logging.Handler, record: logging.LogRecord) -> Any:
         call = _calls.get(id(record))
         if call is None:
             if isinstance(self, Handler):  # called directly, as a sink of loguru
-                dispatch(record, logging.root, lambda: handle(self, record))
+                loggers, handlers = chain(logging.root)
+                call = _begin(record, handlers)
+                try:
+                    handle(self, record)
+                finally:
+                    _end(call, loggers, handlers)
                 return True
-            if SENT not in record.__dict__:
+            if SENT in record.__dict__:
+                call = _Call(record)  # behind a QueueListener
+            elif not unwrapped:
                 return plain(self, record)
-            call = _Call(record)  # behind a QueueListener
-        passed = _filter(self, record, call)
-        if passed and isinstance(self, Handler):
+        passed = _filter(self, record, call) if call else self.filter(record)
+        if passed and call and isinstance(self, Handler):
             call.taker = call.taker or self
         elif passed:
             record = passed if isinstance(passed, logging.LogRecord) and _FILTERS_REPLACE else record
             outer = _thread.emitting
             self.acquire()
             try:
-                _thread.emitting = record
-                _console.emit(self, record)
+                _thread.emitting = record if call else outer
+                if call and _relay.WRAPPER and _console._stream(self) is not None:
+                    _console.emit(self, record)
+                else:
+                    self.emit(record)
             finally:
                 _thread.emitting = outer
                 self.release()
@@ -259,7 +289,7 @@ def _filter(of: logging.Handler, record: logging.LogRecord, call: _Call) -> Any:
         return passed
     current = record
     for each in of.filters:
-        result = _masks.run(each, current)
+        result = each.filter(current) if hasattr(each, "filter") else each(current)  # _masks.run would add a frame
         if isinstance(result, logging.LogRecord) and _FILTERS_REPLACE:
             current = result
         if current is record:

@@ -1,10 +1,9 @@
 """Logs structlog's events as its last processor, the renderer, gets them: after those that add fields or mask."""
 from __future__ import annotations
 
-import functools
 import importlib
 import logging
-from typing import Any, Callable
+from typing import Any
 
 from . import _calls, _capture, _console, _relay
 from ._encode import exc_info
@@ -31,7 +30,8 @@ def _processors(bound: Any) -> Any:
             type(logger).__module__.startswith("loguru.") and "loguru" in (_capture.active or ())):
         return own
     *first, last = list(own) or [lambda logger, method, event: event]
-    extended = _Extended([*first, functools.partial(_render, last)])
+    call = _Call()
+    extended = _Extended([*first, call.before, last, call.after])
     extended.own = own
     return extended
 
@@ -44,19 +44,25 @@ class _Extended(list):  # type: ignore[type-arg]
     own: Any  # the program's list, which bind passes on and capture_logs changes in place
 
 
-def _render(renderer: Callable[[Any, str, Any], Any], logger: Any, method: str, event: Any) -> Any:
-    fields = dict(event) if isinstance(event, dict) else None  # renderers take the event apart
-    result = renderer(logger, method, event)
-    if fields is None:  # it was rendered earlier, and this processor may have masked the text
-        fields = {"event": result}
-    elif isinstance(result, dict):  # no renderer: the logger takes keywords
-        fields = dict(result)
-    _log(method, fields)
-    if _relay.WRAPPER and isinstance(result, str) and type(logger).__name__ in ("PrintLogger", "WriteLogger"):
-        with _console.Muted(result):
-            getattr(logger, method)(result)
-        raise _structlog.DropEvent
-    return result
+class _Call:
+    """Processors on both sides of the last one. A wrapper would be on the stack when that looks for its caller."""
+
+    def before(self, logger: Any, method: str, event: Any) -> Any:
+        self._fields = dict(event) if isinstance(event, dict) else None  # renderers take the event apart
+        return event
+
+    def after(self, logger: Any, method: str, result: Any) -> Any:
+        fields = self._fields
+        if fields is None:  # it was rendered earlier, and the last processor may have masked the text
+            fields = {"event": result}
+        elif isinstance(result, dict):  # no renderer: the logger takes keywords
+            fields = dict(result)
+        _log(method, fields)
+        if _relay.WRAPPER and isinstance(result, str) and type(logger).__name__ in ("PrintLogger", "WriteLogger"):
+            with _console.Muted(result):
+                getattr(logger, method)(result)
+            raise _structlog.DropEvent
+        return result
 
 
 def _log(method: str, fields: dict[str, Any]) -> None:
