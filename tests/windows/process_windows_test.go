@@ -20,6 +20,9 @@ func TestLastWords(t *testing.T) {
 			if n := count(dir, "last words"); n != 20 {
 				t.Errorf("%d of 20 records: %+v", n, records(dir))
 			}
+			if out := run(t, dir, 0, "errors").stdout.String(); strings.Count(out, "task=17") != 1 {
+				t.Errorf("errors does not name the task once:\n%s", out)
+			}
 			if n := count(dir, "boom"); how == "panic" && n != 1 {
 				t.Errorf("%d records of the panic: %+v", n, records(dir))
 			}

@@ -79,14 +79,17 @@ func crasherRole(args []string) {
 	for range 20 {
 		slog.New(pub.SlogHandler()).Info("last words")
 	}
-	switch args[0] {
-	case "panic":
-		panic("boom")
-	case "kill":
-		me, _ := os.FindProcess(os.Getpid())
-		check(me.Kill())
-	}
-	os.Exit(0)
+	check(publisher.Do(context.Background(), func(context.Context) error {
+		switch args[0] {
+		case "panic":
+			panic("boom")
+		case "kill":
+			me, _ := os.FindProcess(os.Getpid())
+			check(me.Kill())
+		}
+		os.Exit(0)
+		return nil
+	}, "task", 17))
 }
 
 // printerRole GATE prints a line, waits until the file GATE exists, and prints more. GATE.done says that it has.
