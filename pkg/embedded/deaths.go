@@ -56,6 +56,10 @@ func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.End)) {
 	l.mu.Lock()
 	l.supervised[n.PID] = name
 	l.mu.Unlock()
+	reported := func() {}
+	if m.standby != nil {
+		reported = l.notes.expect(n.PID)
+	}
 	var once sync.Once
 	return func(end host.End) {
 		once.Do(func() {
@@ -65,6 +69,7 @@ func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.End)) {
 				n.Run, n.Exit, n.Shown = end.OutputRun, &how, end.Shown
 			}
 			m.exited(n)
+			reported()
 		})
 	}
 }

@@ -54,7 +54,7 @@ type leftovers struct {
 	workers []*worker       // alive, or dead and not reported yet
 	filed   map[string]bool // IDs of the notes that the last scan has seen
 	scanned time.Time       // when the last scan began
-	awaited map[int]string  // supervised, as of the last scan
+	awaited map[int]string  // supervised, as of the last scan; a standby's workers have no name
 	link    *sender.Link    // for the records of deaths; nil before the first
 	failure string          // Drain's last error, so that it is logged once
 }
@@ -173,6 +173,11 @@ func (l *leftovers) scan(ctx context.Context) {
 	l.connected, l.exits = nil, nil
 	l.scanned, l.awaited = now, maps.Clone(l.supervised)
 	l.mu.Unlock()
+	for _, pid := range l.notes.expected() { // before their notes, so that no exit is missed between the two
+		if _, own := l.awaited[pid]; !own {
+			l.awaited[pid] = ""
+		}
+	}
 	exits = append(exits, l.filedExits()...)
 	for _, b := range slices.Concat(present, connected) {
 		w := l.worker(b.Info.Identity, b.Info.PID)
