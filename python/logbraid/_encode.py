@@ -6,6 +6,7 @@ import logging
 import math
 import numbers
 import os
+import re
 import sys
 import traceback
 from typing import Any, Callable
@@ -18,6 +19,8 @@ _NOT_EXTRA = _BUILT_IN | {"message", "asctime", SENT}  # the formatters of other
 _STRUCTLOG = ("_logger", "_name")  # what it attaches for its own Formatter
 _CALLER = os.environ.get("LOGBRAID_CALLER", "").lower() in ("1", "t", "true")
 _MAX_DEPTH = 32
+_NUMBERS = int, float, bool
+_CONTAINERS = dict, list, tuple, set, frozenset
 
 names = False  # whether records carry the names of their thread and process
 
@@ -44,7 +47,7 @@ def _value(value: object, parents: tuple[int, ...] = ()) -> str:
             return '"NaN"' if math.isnan(value) else '"+Inf"' if value > 0 else '"-Inf"'
         if value is None:
             return "null"
-        if isinstance(value, (dict, list, tuple, set, frozenset)):
+        if isinstance(value, _CONTAINERS):
             if id(value) in parents or len(parents) == _MAX_DEPTH:
                 return '"..."'
             parents += (id(value),)
@@ -61,6 +64,48 @@ def _value(value: object, parents: tuple[int, ...] = ()) -> str:
     except Exception:
         pass
     return _quote(_text(value))
+
+
+def utf8(text: str) -> bytes:
+    r"""Encode JSON. A lone surrogate would be read as U+FFFD, so it is spelled out: \xfc for a byte of os.fsdecode."""
+    try:
+        return text.encode()
+    except UnicodeEncodeError:
+        text = text.encode("utf-16", "surrogatepass").decode("utf-16", "surrogatepass")  # joins the pairs
+        text = re.sub("[\udc80-\udcff]", lambda match: rf"\\x{ord(match[0]) & 0xff:x}", text)
+        return re.sub("[\ud800-\udfff]", lambda match: rf"\\u{ord(match[0]):x}", text).encode()
+
+
+def bounded(fields: dict[str, object], most: int) -> bytes:
+    """Encode fields. The longest are left out until the rest fits."""
+    members = [f"{_quote(key)}:{_value(value)}" for key, value in fields.items()
+               if type(value) in _NUMBERS or _least_size(value, most) <= most]
+    while True:
+        text = utf8("{" + ",".join(members) + "}")
+        if len(text) <= most:
+            return text
+        members.remove(max(members, key=len))
+
+
+def _least_size(value: Any, most: int, parents: tuple[int, ...] = ()) -> int:
+    """Count characters and elements without encoding them, and stop beyond most."""
+    size = 1
+    try:
+        if isinstance(value, (str, bytes, bytearray)):
+            return len(value)
+        if isinstance(value, _CONTAINERS) and id(value) not in parents and len(parents) < _MAX_DEPTH:
+            size = len(value)
+            for each in value.values() if isinstance(value, dict) else value:
+                if size > most:
+                    break
+                if type(each) not in _NUMBERS:
+                    size += len(each) if type(each) is str else _least_size(each, most - size, (*parents, id(value)))
+        elif hasattr(type(value), "shape"):  # an array or a data frame; a lazy one has lengths that are no int
+            for length in value.shape:
+                size *= length if type(length) is int else 1
+    except Exception:
+        pass
+    return size
 
 
 def exc_info(value: Any) -> Any:
@@ -147,7 +192,7 @@ def encode(record: logging.LogRecord) -> bytes:
         rest += _exception(record)
     if _CALLER:
         rest += ',"caller":' + _quote(f"{record.pathname}:{record.lineno}")
-    return (
+    return utf8(
         f'{{"time":{int(record.created * 1e6)},"level":{int(record.levelno or 0)},'
         f'"logger":{_quote(record.name or "")},"msg":{_quote(message)}{rest}}}'
-    ).encode("utf-8", "backslashreplace")
+    )

@@ -1,3 +1,4 @@
+import json
 import logging
 
 import pytest
@@ -13,3 +14,14 @@ def test_numpy_scalars_keep_their_types():
         "text": [numpy.arange(2), numpy.datetime64(1, "ns"), numpy.ma.masked, numpy.dtype(bool)]}))
     assert (b'"win":true,"nested":{"wins":[false,true]},"bare":[true,9223372036854775807,0.5,"NaN"],'
             b'"text":["[0 1]","1970-01-01T00:00:00.000000001","--","bool"]') in line
+
+
+@pytest.mark.parametrize("name, stored", [
+    (b"m\xfcller \xc3\xa9".decode("utf-8", "surrogateescape"), r"m\xfcller é"),
+    ("dir\\\udcf6", r"dir\\xf6"),
+    ("windows \ud800, a pair \ud83d\udc80", "windows \\ud800, a pair \U0001f480"),
+], ids=ascii)
+def test_file_names_stay_distinct(name, stored):
+    line = json.loads(_encode.encode(logging.makeLogRecord({"msg": name, "sizes": {name: [name]}})))
+    assert (line["msg"], line["fields"]) == (stored, {"sizes": {stored: [stored]}})
+    assert json.loads(_encode.bounded({"path": name}, 100)) == {"path": stored}
