@@ -5,15 +5,18 @@ They become attributes of each LogRecord as it is made, like those of extra, so 
 from __future__ import annotations
 
 import contextvars
-import json
+import functools
 import logging
 import os
-from typing import Any, Callable
+import sys
+from typing import Any, Callable, TypeVar, cast
 
-from . import _encode, _state
+from . import _carried, _encode, _state
+from ._carried import of_exception as of_exception
 from ._table import Task
 
-_ATTRIBUTE = "_logbraid_context"  # of an exception that has left a block
+_Function = TypeVar("_Function", bound=Callable[..., Any])
+_PRUNE_FROM = 8  # blocks; ordinary nesting does not pay for it
 
 # The blocks of this thread or task, outermost first.
 _current: contextvars.ContextVar[tuple[_Block, ...]] = contextvars.ContextVar("logbraid", default=())
@@ -30,6 +33,8 @@ class context:
 
     Blocks nest, and an asyncio task keeps those in which it was created. A child process starts without any. A call's
     own extra wins. An exception that leaves the block takes the fields along, to the record that has it as exc_info.
+
+    It also works with async with, and as a decorator that makes each call of a plain or async function a block.
     """
 
     def __init__(self, **fields: object) -> None:
@@ -43,6 +48,8 @@ class context:
     def __enter__(self) -> None:
         install()
         outer = _current.get()
+        if len(outer) >= _PRUNE_FROM:
+            outer = _pruned(outer)
         block = _Block(self._own, outer)
         self._open[block] = _current.set((*outer, block))
 
@@ -55,20 +62,48 @@ class context:
         except ValueError:  # it began in another thread or task, or before a fork
             block.abandoned = True
         _current.set(tuple([each for each in blocks if each is not block and not each.abandoned]))
-        if block.task:
-            innermost = error is not None and _ATTRIBUTE not in vars(error)
-            _state.end(block.task, error if innermost else None)
-        if error is not None:
-            _carry(error, block.fields)
+        block.ended, innermost = True, False
+        try:
+            innermost = error is not None and _carried.add(error, block, blocks)
+        finally:  # error may be a RecursionError
+            if block.task:
+                _state.end(block.task, error if innermost else None)
+        if error is not None and before_carrying:
+            before_carrying()
+
+    async def __aenter__(self) -> None:
+        self.__enter__()
+
+    async def __aexit__(self, kind: object, error: BaseException | None, trace: object) -> None:
+        self.__exit__(kind, error, trace)
+
+    def __call__(self, function: _Function) -> _Function:
+        import inspect  # slow to import
+
+        is_generator = inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function)
+        if is_generator or inspect.isclass(function) or not callable(function):
+            raise TypeError(f"context decorates plain and async functions; use a with statement inside {function!r}")
+        fields = self._own  # not self: cloudpickle copies the closure, and an open block cannot be pickled
+
+        def call(*args: Any, **kwargs: Any) -> Any:
+            with context(**fields):
+                return function(*args, **kwargs)
+
+        async def call_async(*args: Any, **kwargs: Any) -> Any:
+            with context(**fields):
+                return await function(*args, **kwargs)
+
+        return cast(_Function, functools.wraps(function)(call_async if inspect.iscoroutinefunction(function) else call))
 
 
 class _Block:
     """One execution of a with statement."""
 
-    __slots__ = ("own", "fields", "abandoned", "task")
+    __slots__ = ("own", "fields", "ended", "abandoned", "handling", "task")
 
     def __init__(self, own: dict[str, object], outer: tuple[_Block, ...]) -> None:
-        self.own, self.abandoned = own, False
+        self.own, self.ended, self.abandoned = own, False, False
+        self.handling = id(sys.exc_info()[1])  # the exception in whose except clause it began
         self.fields: dict[str, object] = {**_fields(outer), **own} if outer else own
         self.task: Task | None = _state.begin(self.fields, outer[-1].task if outer else None)
 
@@ -81,42 +116,30 @@ def _fields(blocks: tuple[_Block, ...]) -> dict[str, object]:
     return fields
 
 
-class _Carried(dict):  # type: ignore[type-arg]
-    """The fields of an exception. They are pickled as JSON, which cannot fail and needs no logbraid to load."""
-
-    def __reduce__(self) -> tuple[Callable[[str], Any], tuple[str]]:
-        return json.loads, (_encode._value(self),)
-
-
-def _carry(error: BaseException, fields: dict[str, object]) -> None:
-    if before_carrying:
-        before_carrying()
-    try:
-        setattr(error, _ATTRIBUTE, _Carried({**fields, **of_exception(error)}))
-    except Exception:
-        pass  # its class is frozen
+def _pruned(blocks: tuple[_Block, ...]) -> tuple[_Block, ...]:
+    """Leave out the ended blocks that later ones hide. They pile up if each task starts the next."""
+    kept: list[_Block] = []
+    hidden: set[str] = set()
+    for block in reversed(blocks):
+        if not block.ended:
+            kept.append(block)
+        elif not (block.abandoned or hidden.issuperset(block.own)):
+            kept.append(block)
+            hidden.update(block.own)
+    return tuple(reversed(kept))
 
 
-def of_exception(error: BaseException | None) -> dict[str, object]:
-    """Return the fields of the blocks that an exception has left, or else those of its nearest cause."""
-    seen = set()
-    while isinstance(error, BaseException) and id(error) not in seen:
-        fields: dict[str, object] | None = vars(error).get(_ATTRIBUTE)
-        if fields:
-            return fields
-        seen.add(id(error))
-        error = error.__cause__
-    return {}
-
-
-def apply(record: logging.LogRecord) -> None:
-    """Add the fields that a record lacks. Logger.makeRecord does this; call it for a record that is made otherwise."""
-    fields = _fields(_current.get())
+def _apply(record: logging.LogRecord, extra: Any) -> None:
+    """Add the fields that extra lacks. They replace what a record factory has set."""
+    blocks = _current.get()
+    fields = _fields(blocks)
     if isinstance(record.exc_info, tuple) and len(record.exc_info) == 3:
-        fields.update(of_exception(record.exc_info[1]))
-    add = record.__dict__.setdefault
-    for key, value in fields.items():
-        add(key, value)
+        error = record.exc_info[1]
+        caught_in_block = blocks and not blocks[-1].ended and error is sys.exc_info()[1]
+        fields.update(of_exception(error, blocks[-1] if caught_in_block else None))
+    for key in extra or ():
+        fields.pop(key, None)
+    record.__dict__.update(fields)
 
 
 def install() -> None:
@@ -131,7 +154,7 @@ def install() -> None:
                    func: Any = None, extra: Any = None, sinfo: Any = None) -> logging.LogRecord:
         record = plain(self, name, level, fn, lno, msg, args, exc_info, func, extra, sinfo)  # faster than *args
         if exc_info or _current.get():
-            apply(record)
+            _apply(record, extra)
         return record
 
     setattr(logging.Logger, "makeRecord", makeRecord)

@@ -1,0 +1,101 @@
+"""The fields that an exception takes along from the blocks that it leaves.
+
+A future raises one exception object in all that wait for it. So the fields belong to a raise, not to the object.
+"""
+from __future__ import annotations
+
+import contextvars
+import json
+import weakref
+from threading import get_ident
+from typing import TYPE_CHECKING, Any, Callable, NamedTuple
+
+from . import _encode
+
+if TYPE_CHECKING:
+    from ._context import _Block
+
+_ATTRIBUTE = "_logbraid_context"
+
+
+class _Raise(NamedTuple):
+    fields: dict[str, object]  # with those of source
+    own: dict[str, object] = {}  # of the first block that it has left
+    blocks: tuple[_Block, ...] = ()  # that were open around it
+    thread: int = 0
+    source: Any = None  # the _Raise in the worker that the exception came from
+
+
+class _Key:
+    """Identifies the last raise of a thread or task, without keeping its values alive."""
+
+
+_key = contextvars.ContextVar("logbraid raise", default=_Key())
+
+
+class _Carried(dict):  # type: ignore[type-arg]
+    """The fields of the last raise. They are pickled as JSON, which cannot fail and needs no logbraid to load."""
+
+    last: _Raise
+    raises: weakref.WeakKeyDictionary[_Key, _Raise]
+
+    def __reduce__(self) -> tuple[Callable[[str], Any], tuple[str]]:
+        return json.loads, (_encode._value(self),)
+
+
+def add(error: BaseException, block: _Block, blocks: tuple[_Block, ...]) -> bool:
+    """Note that error leaves block, one of blocks. Report whether that is the first which this raise leaves."""
+    inner = _find(error, block)
+    first = not inner or _ATTRIBUTE not in vars(error)
+    fields, own, source = dict(block.fields), block.fields, inner
+    if inner:
+        fields.update(inner.fields)
+        if block in inner.blocks or own.keys() == inner.own.keys():  # the latter bounds the chain of sources
+            own, source = inner.own, inner.source
+    carried = _Carried(fields)
+    carried.raises = getattr(vars(error).get(_ATTRIBUTE), "raises", weakref.WeakKeyDictionary())
+    _key.set(_Key())
+    carried.last = carried.raises[_key.get()] = _Raise(fields, own, blocks, get_ident(), source)
+    try:
+        setattr(error, _ATTRIBUTE, carried)
+    except Exception:
+        pass  # its class is frozen
+    return first
+
+
+def of_exception(error: BaseException | None, raised_in: _Block | None = None) -> dict[str, object]:
+    """Return the fields of the blocks that an exception has left, or else those of its nearest cause."""
+    found = _find(error, raised_in)
+    return found.fields if found else {}
+
+
+def _find(error: BaseException | None, block: _Block | None) -> _Raise | None:
+    """Return the last raise of error or of its nearest cause. With a block, skip those that have not led to it."""
+    effects = set()
+    while isinstance(error, BaseException) and id(error) not in effects and not vars(error).get(_ATTRIBUTE):
+        effects.add(id(error))
+        error = error.__cause__
+    carried = vars(error).get(_ATTRIBUTE) if isinstance(error, BaseException) else None
+    if not isinstance(carried, _Carried):
+        return _Raise(carried) if carried else None  # unpickled
+    mine = carried.raises.get(_key.get())
+    found = mine or carried.last
+    if not block or block.handling == id(error):
+        return found
+    while found and block not in found.blocks:
+        raised_again = found is mine and not effects
+        if not (raised_again or _contradicts(found, block.fields)):
+            break
+        found = found.source
+    return found
+
+
+def _contradicts(other: _Raise, fields: dict[str, object]) -> bool:
+    """Report whether a raise was that of another waiter. A pool's thread inherits no block, and may reuse a name."""
+    if other.thread != get_ident() and other.own.keys() != fields.keys():
+        return False
+    shared = other.own.keys() & fields.keys()
+    try:
+        return [other.own[key] for key in shared] != [fields[key] for key in shared]
+    except Exception:
+        return True  # arrays
