@@ -44,7 +44,8 @@ class _Default(int):
     """A level that the caller did not give."""
 
 
-def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | logging.Handler] | None = None,
+def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(INFO),
+                  handlers: Iterable[str | logging.Handler] | None = None,
                   queue: object = None, *, keep_handlers: bool = False, dir: str | os.PathLike[str] | None = None,
                   names: bool | None = None, capture: Iterable[str] | None = None,
                   root_handler: bool | None = None, stuck_after: float | str | timedelta | None = None) -> Setup:
@@ -57,6 +58,7 @@ def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | lo
     LOGBRAID_NATS_URL names. The root logger's other handlers are removed unless keep_handlers is true.
 
     level is the root logger's, as a number or a name. With dir, the default leaves a root logger with handlers alone.
+    A list of pairs sets those of several loggers, where "" is the root: [("", "INFO"), ("urllib3", "ERROR")].
     handlers are handler URLs, which replace the default files of dir, and logging.Handlers, which run in this process
     for the records of all. names adds the fields "thread" and "process". queue is accepted and not needed.
 
@@ -82,9 +84,9 @@ def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | lo
         raise ValueError('handler URLs need a log directory, such as dir="logs"')
     captured = None if capture is None else _capture.checked(capture)
     stuck_seconds = None if stuck_after is None else _stuck.checked(stuck_after)
-    if not isinstance(level, _Default):
-        _set_level(level)
-    else:
+    levels = {} if isinstance(level, _Default) else _checked_levels(level)
+    _set_levels(levels)
+    if "" not in levels:
         _default_level(dir)
     if root_handler is not None:
         _root_handler = root_handler
@@ -116,11 +118,25 @@ def setup_logging(level: int | str = _Default(INFO), handlers: Iterable[str | lo
     return Setup()
 
 
-def _set_level(level: int | str) -> None:
+def _checked_levels(level: Any) -> dict[str, int]:
+    """Return numbers by logger name, with "" for the root."""
+    levels = {}
+    for pair in level if isinstance(level, Iterable) and not isinstance(level, (int, str)) else [("", level)]:
+        is_pair = isinstance(pair, (tuple, list)) and len(pair) == 2
+        if not (is_pair and isinstance(pair[0], str)):
+            raise TypeError(f'level takes a number, a name, or pairs such as [("urllib3", "ERROR")]; got {level!r}')
+        name, own = pair
+        levels["" if name == "root" else name] = logging.Logger("", own.upper() if isinstance(own, str) else own).level
+    return levels
+
+
+def _set_levels(levels: dict[str, int]) -> None:
     global _level_given
-    logging.root.setLevel(level.upper() if isinstance(level, str) else level)
-    _level_given = True
-    _omitted.watch_level(0)
+    for name, level in levels.items():
+        logging.getLogger(name).setLevel(level)
+    if "" in levels:
+        _level_given = True
+        _omitted.watch_level(0)
 
 
 def _default_level(dir: str | os.PathLike[str] | None) -> None:
@@ -258,7 +274,7 @@ class Setup:
 MPLoggingConfig = Setup  # its name in queue-based programs
 
 
-def configure_worker(queue: object = None, level: int | str | None = None,
+def configure_worker(queue: object = None, level: int | str | Iterable[tuple[str, int | str]] | None = None,
                      keep_existing_handlers: bool = False) -> None:
     """Accept the pool initializer of a queue-based program. Children need none; level sets the root logger's.
 
@@ -267,4 +283,4 @@ def configure_worker(queue: object = None, level: int | str | None = None,
     if not _set_up:
         setup_logging(keep_handlers=keep_existing_handlers)
     if level is not None:
-        _set_level(level)
+        _set_levels(_checked_levels(level))

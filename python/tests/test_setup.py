@@ -18,3 +18,17 @@ def test_configure_worker_keeps_handlers(capfd):
     logbraid.configure_worker(None, "INFO", keep_existing_handlers=True)
     logging.info("kept")
     assert capfd.readouterr().out == "own kept\n"
+
+
+@pytest.mark.parametrize("set_up", [logbraid.setup_logging, logbraid.configure_worker])
+@pytest.mark.parametrize("more, root", [([], 20), ([("", 30)], 30), ([["root", "ERROR"]], 40)])
+def test_level_pairs(set_up, more, root):
+    set_up(level=[("etl", "debug"), ("etl.sql", logging.ERROR), *more])
+    assert [logging.getLogger(name).getEffectiveLevel() for name in ("etl.load", "etl.sql", "other")] == [10, 40, root]
+
+
+@pytest.mark.parametrize("bad, message", [("db", "pairs such as"), ((10, "db"), "pairs such as"), (("", "lo"), "'LO'")])
+def test_bad_level_pair_changes_nothing(bad, message):
+    with pytest.raises((TypeError, ValueError), match=message):
+        logbraid.setup_logging([("etl", 10), bad])
+    assert logging.getLogger("etl").level == 0
