@@ -13,7 +13,7 @@ import time
 from multiprocessing.process import BaseProcess
 from typing import Any, Callable
 
-from . import _console, _pipe, _state
+from . import _console, _pipe, _signals, _state
 
 _ASKED, _REPORTED = "_logbraid_asked", "_logbraid_reported"  # of a Popen
 _REQUESTS = {getattr(signal, name, None) for name in ("SIGTERM", "SIGKILL", "SIGINT")}
@@ -86,8 +86,8 @@ def _reap_if_dying(popen: Any) -> None:
                 if popen.poll() is not None:
                     return
                 time.sleep(0.005)
-    except (OSError, ValueError):
-        pass  # the program has closed the sentinel
+    except (OSError, ValueError) as error:
+        _signals.reraise(error)  # else the program has closed the sentinel
 
 
 def _report(popen: Any) -> None:

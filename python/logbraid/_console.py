@@ -9,7 +9,7 @@ import sys
 import threading
 from typing import Any
 
-from . import _pipe, _relay
+from . import _pipe, _relay, _signals
 
 if sys.platform == "win32":
     from . import _windows
@@ -73,7 +73,8 @@ def _fd(stream: Any) -> int:
     """Return 1 or 2 for a plain stream on stdout or stderr, else 0."""
     try:
         fd = stream.fileno() if isinstance(stream, io.TextIOWrapper) else 0
-    except (OSError, ValueError):
+    except (OSError, ValueError) as error:
+        _signals.reraise(error)
         return 0
     return {"/dev/stdout": 1, "/dev/stderr": 2}.get(getattr(stream, "name", ""), fd if fd in (1, 2) else 0) if fd else 0
 

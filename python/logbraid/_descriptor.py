@@ -36,7 +36,9 @@ class Descriptor:
     def intact(self) -> bool:
         try:
             status = self._fstat(self.fd)
-        except OSError:
+        except OSError as error:
+            if error.errno is None:  # a signal handler's TimeoutError
+                raise
             return False
         return status.st_ino == self._inode and status.st_dev == self._device
 

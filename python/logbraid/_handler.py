@@ -5,7 +5,7 @@ import logging
 import sys
 import traceback
 
-from . import _console, _interrupts, _listener, _pipe
+from . import _console, _interrupts, _listener, _pipe, _signals
 from ._console import is_console
 from ._encode import encode
 
@@ -37,7 +37,8 @@ class Handler(logging.Handler):
                 self._show(record, lost=not sent and _pipe.expected())
         except RecursionError:
             raise
-        except Exception:
+        except Exception as error:
+            _signals.reraise(error)
             self.handleError(record)
 
     def _show(self, record: logging.LogRecord, lost: bool) -> None:

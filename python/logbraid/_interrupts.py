@@ -10,8 +10,8 @@ import contextlib
 import logging
 import os
 import time
-import traceback
 
+from . import _signals
 from ._table import Task
 
 _last = 0, ""  # the exception's id and its mark; signal handlers run in one thread
@@ -19,18 +19,7 @@ _cancelled: collections.deque[tuple[float, Task]] = collections.deque(maxlen=64)
 
 
 def is_interrupt(error: BaseException) -> bool:
-    return isinstance(error, KeyboardInterrupt) or isinstance(error, SystemExit) and _from_signal_handler(error)
-
-
-def _from_signal_handler(error: BaseException) -> bool:
-    """A handler is called with the frame that it interrupts. It may have unregistered itself since."""
-    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
-    for caller, frame in zip(frames, frames[1:]):
-        for value in list(frame.f_locals.values()):
-            last_argument = value[-1] if type(value) is tuple and value else value
-            if last_argument is caller:
-                return True
-    return False
+    return isinstance(error, KeyboardInterrupt) or isinstance(error, SystemExit) and _signals.from_handler(error)
 
 
 def mark(path: str, task: Task, error: BaseException | None = None) -> None:

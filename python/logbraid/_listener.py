@@ -13,7 +13,7 @@ import sys
 import threading
 from typing import TYPE_CHECKING, Callable
 
-from . import _masks, _notice
+from . import _masks, _notice, _signals
 from ._console import is_console
 from ._descriptor import Descriptor
 from ._encode import forwarded
@@ -132,7 +132,8 @@ class _Client:
                     line = self._waiting.popleft()
                     if not self._gone:
                         self._write(b"\n" + line)  # an exception may have cut the last one
-            except OSError:
+            except OSError as error:
+                _signals.reraise(error)
                 self._gone = True  # the block has ended, or the main process
             finally:
                 self._busy = False

@@ -12,7 +12,7 @@ import sys
 import types
 from typing import Any, Iterable, Iterator, List, Tuple
 
-from . import _notice
+from . import _notice, _signals
 
 Filter = Any  # an object with a filter method, or a function
 Packed = List[Tuple[str, str, str, List[bytes]]]  # place, logger, description, pickles
@@ -45,7 +45,8 @@ def apply(record: logging.LogRecord, filters: Iterable[Filter], applied: list[Fi
             vars(record).update(vars(original))
         try:
             result = run(each, record)
-        except Exception:
+        except Exception as error:
+            _signals.reraise(error)
             continue  # it counts on what its handler's level or an earlier filter would have kept from it
         if isinstance(result, logging.LogRecord):
             record = result
@@ -60,7 +61,8 @@ def missing(filters: Iterable[Filter], present: list[Filter]) -> list[Filter]:
 def _equal(a: Filter, b: Filter) -> bool:
     try:
         return a is b or type(a) is type(b) and hasattr(a, "filter") and bool(vars(a) == vars(b))
-    except Exception:
+    except Exception as error:
+        _signals.reraise(error)
         return False
 
 
@@ -137,7 +139,8 @@ def _copy(each: Filter) -> Filter:
         if isinstance(each, types.MethodType):
             return types.MethodType(each.__func__, _copy(each.__self__))
         return copy.copy(each)
-    except Exception:
+    except Exception as error:
+        _signals.reraise(error)
         return each
 
 
@@ -163,8 +166,8 @@ def pack(own: logging.Handler, listener: list[logging.Handler]) -> Packed:
         for pickler in picklers:
             try:
                 pickles.append(pickler.dumps(each))
-            except Exception:
-                pass
+            except Exception as error:
+                _signals.reraise(error)
         packed.append((place, logger, _name(each), pickles))
     return packed
 

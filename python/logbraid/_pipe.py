@@ -9,7 +9,7 @@ import signal
 import sys
 import threading
 
-from . import _levels, _notice, _relay
+from . import _levels, _notice, _relay, _signals
 from ._descriptor import Descriptor
 from ._master import Job, Master
 
@@ -72,11 +72,11 @@ def connect() -> bool:
         try:
             if expected() and not failed:
                 _open()
-        except OSError as error:
+        except BaseException as error:
+            if not isinstance(error, OSError) or _signals.from_handler(error):
+                _pid = 0  # Ctrl-C or a time limit during the start; the next record tries again
+                raise
             _give_up(str(error))
-        except BaseException:  # Ctrl-C during the start; the next record tries again
-            _pid = 0
-            raise
         if _relay.DIRECTORY and _relay.trusted():
             _levels.follow(_relay.DIRECTORY)
         return _pipe.fd >= 0
@@ -96,8 +96,8 @@ def _open() -> None:
     except ConnectionRefusedError:
         if _relay.DIRECTORY != _relay.WRAPPER:
             raise OSError(_KILLED) from None
-    except OSError:
-        pass
+    except OSError as error:
+        _signals.reraise(error)
     if job:  # there was no relay yet, or it ended when the processes that it knew had
         _start(job)
         if not _request():

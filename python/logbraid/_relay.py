@@ -32,7 +32,9 @@ def identity(fd: int) -> str:
     """Name the open file behind fd, the same in every process."""
     try:
         status = os.fstat(fd)
-    except OSError:
+    except OSError as error:
+        if error.errno is None:  # a signal handler's TimeoutError
+            raise
         return "-"
     return f"{status.st_dev}:{status.st_ino}"
 
