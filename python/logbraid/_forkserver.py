@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import os
 import sys
+import traceback
 
 from . import _pipe
 
@@ -14,12 +15,9 @@ _MODULE = "multiprocessing.forkserver"
 
 def is_caller() -> bool:
     """Report whether the caller runs in a fork server itself, and not in one of its children."""
-    frame = sys._getframe()
-    while _MODULE in sys.modules and frame.f_back:
-        frame = frame.f_back
-        if frame.f_globals.get("__name__") == _MODULE:
-            return frame.f_code.co_name == "main"
-    return False
+    frames = traceback.walk_stack(sys._getframe())
+    functions = {frame.f_code.co_name for frame, _ in frames if frame.f_globals.get("__name__") == _MODULE}
+    return "main" in functions and "_serve_one" not in functions
 
 
 def release_pipe() -> None:

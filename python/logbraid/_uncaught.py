@@ -91,9 +91,12 @@ def _wrap_bootstrap() -> None:
 
 
 def _watch_run(process: Any) -> None:
-    own = process.run
+    own, of_instance = process.run, "run" in vars(process)
 
     def run() -> None:
+        del process.run  # the program may pickle its Process
+        if of_instance:
+            process.run = own
         try:
             own()
         except BaseException as error:
