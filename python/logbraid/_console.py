@@ -19,6 +19,7 @@ PASSED_ON = os.environ.get("_LOGBRAID_TEE") == "1"  # the wrapper shows the prog
 
 class _Thread(threading.local):
     muted: str | None = None  # the message of the call
+    writing = ""  # the text that write is giving to a replacement of sys.stderr
 
 
 thread = _Thread()
@@ -126,10 +127,21 @@ class _Unlogged:
 
 def write(text: str) -> None:
     """Show the text of a record on stderr."""
-    stream: Any = sys.stderr
-    if stream:
-        (_Unlogged(stream) if _logged(stream) else stream).write(text)
-        stream.flush()
+    outer = thread.writing
+    stream: Any = sys.__stderr__ if outer else sys.stderr  # a replacement may log what it gets
+    try:
+        thread.writing = outer if stream is sys.__stderr__ else text
+        if stream:
+            (_Unlogged(stream) if _logged(stream) else stream).write(text)
+            getattr(stream, "flush", lambda: None)()
+    finally:
+        thread.writing = outer
+
+
+def is_echo(record: logging.LogRecord) -> bool:
+    """During write, report whether a record repeats a line of the text. A signal handler may log meanwhile too."""
+    message = record.getMessage().strip()
+    return not message or any(line in message for line in map(str.strip, thread.writing.splitlines()) if line)
 
 
 def emit(handler: logging.Handler, record: logging.LogRecord) -> None:

@@ -27,6 +27,8 @@ class Handler(logging.Handler):
 
     def emit(self, record: logging.LogRecord) -> None:
         try:
+            if _console.thread.writing and _console.is_echo(record) and _pipe.connect():
+                return
             job = _pipe.job
             has_dir = job and job.dir  # without the calls of has_dir and expected, which each record would pay for
             sent = (has_dir or _pipe.expected()) and _pipe.send(encode(record), 0, record.process)
