@@ -6,31 +6,34 @@ signals belong to the program. The loggers' own levels are never changed, so the
 """
 from __future__ import annotations
 
+import io
 import json
 import logging
 import mmap
 import os
 from typing import Callable
 
-from . import _notice
+from . import _descriptor, _notice
 
 refused: Callable[[logging.Logger], None] | None = None  # is told of calls from INFO up that a logger's level refuses
 
 _followed = ""
+_wrapper: object = None  # the program may have wrapped it in turn
 
 
 def follow(directory: str) -> None:
     """Put the relay's levels before the program's own, in place of an earlier relay's."""
-    global _followed
+    global _followed, _wrapper
     if directory == _followed:
         return
     _followed = directory
     try:
-        with open(os.path.join(directory, "generation"), "rb") as file:
-            generation: mmap.mmap | bytes = mmap.mmap(file.fileno(), 1, access=mmap.ACCESS_READ)
+        with io.FileIO(os.path.join(directory, "generation")) as file:  # a test may have replaced open
+            generation: mmap.mmap | bytes = _descriptor.map_file(file.fileno(), 1, mmap.ACCESS_READ)
     except (OSError, ValueError):
         return
-    own = getattr(logging.Logger.isEnabledFor, "own", logging.Logger.isEnabledFor)
+    unfollow()
+    own = getattr(_wrapper, "own") if logging.Logger.isEnabledFor is _wrapper else logging.Logger.isEnabledFor
     seen = -1
     levels: dict[str, int] = {}
 
@@ -53,20 +56,23 @@ def follow(directory: str) -> None:
 
     def unmap() -> None:
         nonlocal generation
+        if isinstance(generation, mmap.mmap):
+            _descriptor.release(generation)
         generation = generation[:1]
 
     vars(is_enabled_for).update(own=own, unmap=unmap)
+    _wrapper = is_enabled_for
     setattr(logging.Logger, "isEnabledFor", is_enabled_for)
 
 
 def unfollow() -> None:
     """Keep the levels as they are. On Windows the relay cannot remove its directory while the byte is mapped."""
-    getattr(logging.Logger.isEnabledFor, "unmap", lambda: None)()
+    getattr(_wrapper, "unmap", lambda: None)()
 
 
 def _read(directory: str) -> dict[str, int]:
     try:
-        with open(os.path.join(directory, "levels"), "rb") as file:
+        with io.FileIO(os.path.join(directory, "levels")) as file:
             return dict(json.load(file))
     except (OSError, ValueError):
         return {}
@@ -75,8 +81,8 @@ def _read(directory: str) -> dict[str, int]:
 def _show_warnings(directory: str) -> None:
     """A relay that sends to a server changes the same byte when it has a warning, such as a refused token."""
     try:
-        with open(os.path.join(directory, "warnings"), encoding="utf-8", errors="replace") as file:
-            lines = file.readlines()
+        with io.FileIO(os.path.join(directory, "warnings")) as file:
+            lines = file.read().decode("utf-8", "replace").splitlines(keepends=True)
     except OSError:
         return
     for line in lines:

@@ -175,14 +175,16 @@ class _Server:
         self._listener.bind(self.address)
         self._listener.listen(socket.SOMAXCONN)
         self._listener.setblocking(False)
+        self._intact = Descriptor().own(self._listener.fileno()).intact  # until a daemon closes all descriptors
         self._woken, self._wake = socket.socketpair()
         self._unread: dict[socket.socket, bytes] = {}  # by connection
         self._thread = threading.Thread(target=self._run, name="logbraid-handlers", daemon=True)
         self._thread.start()
 
     def close(self) -> None:
-        self._wake.send(b".")
-        self._thread.join()
+        if self._intact():
+            self._wake.send(b".")
+            self._thread.join()
         self.close_sockets()
         try:
             os.remove(self.address)
@@ -191,8 +193,9 @@ class _Server:
             pass
 
     def close_sockets(self) -> None:
+        intact = self._intact()
         for each in (self._listener, self._wake, self._woken, *self._unread):
-            each.close()
+            (each.close if intact else each.detach)()
 
     def _run(self) -> None:
         import selectors
@@ -202,6 +205,8 @@ class _Server:
             selector.register(self._woken, selectors.EVENT_READ)
             while True:
                 ready = [key.fileobj for key, _ in selector.select()]
+                if not self._intact():
+                    return
                 if self._woken in ready:
                     break
                 for connection in self._accept() if self._listener in ready else ():

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 
 from . import _binary, _notice
 from ._descriptor import Descriptor
+from ._relay import system
 
 if sys.platform == "win32":
     from . import _windows
@@ -72,8 +73,8 @@ class Master:
     """The process that start has made. It runs while any process has a pipe to it or, after a fork, the lifeline."""
 
     # leave also runs while the interpreter shuts down, when the names of modules are gone.
-    _getpid, _read, _write = staticmethod(os.getpid), staticmethod(os.read), staticmethod(os.write)
-    _getsid = staticmethod(getattr(os, "getsid", int))
+    _getpid, _read, _write = staticmethod(os.getpid), staticmethod(system.read), staticmethod(system.write)
+    _getsid, _mkdir = staticmethod(getattr(os, "getsid", int)), staticmethod(system.mkdir)
 
     def __init__(self, job: Job, pipe: Descriptor) -> None:
         """Return when it is ready, or raise OSError. pipe is this process's pipe for records, which leave closes."""
@@ -84,7 +85,7 @@ class Master:
         try:
             try:
                 for ends in (self._requests, self._lifeline), (self._replies, theirs):
-                    for end, fd in zip(ends, os.pipe()):
+                    for end, fd in zip(ends, system.pipe()):
                         end.adopt(fd)
                 self._spawn(job, theirs.fd)
             finally:
@@ -145,6 +146,10 @@ class Master:
     def _usable(self) -> bool:
         return self._pid == self._getpid() and self._lifeline.intact() and self._replies.intact()
 
+    def is_detached(self) -> bool:
+        """Report whether this process has started it, and the program has closed the lifeline, as a daemon does."""
+        return self._pid == self._getpid() and self._lifeline.fd >= 0 and not self._lifeline.intact()
+
     def flush(self, request: bytes = b"f") -> bool:
         """Wait until the files have what the job has logged so far. Report whether the process is still there."""
         if not self._usable():
@@ -165,6 +170,11 @@ class Master:
                 self._write(2, b"logbraid: %b\n" % message.encode())
         elif self._lifeline.intact() and self._getsid(0) != self._session:
             self._write(self._lifeline.fd, b"e")  # a daemon has taken over from the script, which left with os._exit
+        elif self.is_detached():
+            try:
+                self._mkdir(self.directory + "/detached")
+            except OSError:
+                pass  # it has ended already
         self._close()
 
     def __del__(self) -> None:

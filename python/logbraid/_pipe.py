@@ -90,8 +90,10 @@ def disconnect() -> None:
 
 
 def _open() -> None:
+    master = getattr(sys, "_logbraid_master", None)
+    detached = master and master.is_detached()  # only a new one can learn how this process ends
     try:
-        if _relay.DIRECTORY and _request():
+        if _relay.DIRECTORY and not detached and _request():
             return
     except ConnectionRefusedError:
         if _relay.DIRECTORY != _relay.WRAPPER:
@@ -122,7 +124,7 @@ def _request() -> bool:
         hook = sys.modules.get("_logbraid_relay")
         words, pipes = ["stdout"] if hook and hook.owns(1) else [], []
     if pipes or words == ["stdout"]:
-        _pipe.adopt(pipes[0] if pipes else os.dup(1))
+        _pipe.adopt(pipes[0] if pipes else _relay.system.dup(1))
     return _pipe.fd >= 0
 
 

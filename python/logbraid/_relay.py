@@ -14,6 +14,9 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
 
+# The module behind os. pyfakefs, eventlet and mocks replace the functions of os, for the program's own files.
+system: Any = sys.modules.get("posix") or sys.modules["nt"]
+
 WRAPPER = os.environ.get("_LOGBRAID_RELAY", "")  # the directory of a wrapper's relay
 DIRECTORY = WRAPPER  # of the relay in use
 
@@ -31,7 +34,7 @@ _PAYLOAD = (4096 if sys.platform == "linux" else 512) - len(_FRAME % (0, 0, 0, b
 def identity(fd: int) -> str:
     """Name the open file behind fd, the same in every process."""
     try:
-        status = os.fstat(fd)
+        status = system.fstat(fd)
     except OSError as error:
         if error.errno is None:  # a signal handler's TimeoutError
             raise
@@ -44,8 +47,8 @@ def trusted() -> bool:
     if sys.platform == "win32":
         return os.path.isdir(DIRECTORY)  # it is in the user's profile
     try:
-        owner = os.lstat(DIRECTORY).st_uid
-        return owner in (0, os.geteuid()) or owner == os.stat(__file__).st_uid
+        owner = system.lstat(DIRECTORY).st_uid
+        return owner in (0, os.geteuid()) or owner == system.stat(__file__).st_uid
     except OSError:
         return False
 
@@ -74,7 +77,7 @@ def send(pipe: int, data: bytes, kind: int = 0) -> None:
     size = len(data)
     if size <= _PAYLOAD:
         try:
-            os.write(pipe, _FRAME % (kind | _FIRST | _LAST, size >> 8, size & 255, data))
+            system.write(pipe, _FRAME % (kind | _FIRST | _LAST, size >> 8, size & 255, data))
             return
         except BlockingIOError:
             pass
@@ -83,7 +86,7 @@ def send(pipe: int, data: bytes, kind: int = 0) -> None:
         piece = data[at:at + _PAYLOAD]
         flags = kind | (_FIRST if at == 0 else 0) | (_LAST if at + _PAYLOAD >= size else 0)
         try:
-            os.write(pipe, _FRAME % (flags, len(piece) >> 8, len(piece) & 255, piece))
+            system.write(pipe, _FRAME % (flags, len(piece) >> 8, len(piece) & 255, piece))
             at += _PAYLOAD
         except BlockingIOError:  # asyncio or a child has made the pipe non-blocking
             import select
@@ -105,7 +108,7 @@ def _own_pipes() -> None:
         try:
             for targets, pipe in zip(words, pipes):
                 for target in map(int, targets):
-                    os.dup2(pipe, target, os.get_inheritable(target))
+                    system.dup2(pipe, target, system.get_inheritable(target))
                     _own[target] = os.getpid(), identity(target)
                     stream = sys.__stdout__ if target == 1 else sys.__stderr__
                     # A line that waits in Python's buffer would die with the process.
@@ -114,7 +117,7 @@ def _own_pipes() -> None:
                         _allow_reentry(stream.buffer, target)
         finally:
             for pipe in pipes:
-                os.close(pipe)
+                system.close(pipe)
     except Exception:
         pass  # the inherited pipes work, only shared
 
@@ -129,7 +132,7 @@ def _allow_reentry(buffer: Any, fd: int) -> None:
         rest = memoryview(data).cast("B")
         size = len(rest)
         while rest:
-            rest = rest[os.write(fd, rest):]
+            rest = rest[system.write(fd, rest):]
         return size
 
     def guarded(method: Callable[..., Any]) -> Callable[..., Any]:

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import atexit
 import functools
+import io
 import multiprocessing
 import os
 import signal
@@ -14,7 +15,7 @@ import threading
 from typing import Any
 
 from . import _encode, _handler, _interrupts, _listener, _masks, _notice, _pipe, _relay
-from ._descriptor import Descriptor
+from ._descriptor import Descriptor, release
 from ._table import MOST_TEXT, Table, Task
 
 _WATCHER = "_LOGBRAID_WATCHER"  # the directory of the files, for a descendant that does not call setup_logging
@@ -24,7 +25,6 @@ _CRASHES = [getattr(signal, name) for name in "SIGSEGV SIGABRT SIGFPE SIGILL SIG
 _set_up = False  # in this process, or in one that has forked it
 _path = ""  # of this process's files, without a suffix
 _table: Table | None = None
-_tables: list[Table] = []  # never freed: a mapping would close its descriptor, which may be the program's by then
 _tried = False  # to make _table
 _lock = threading.RLock()  # for that
 _exiting_thread = 0  # once set, only its blocks are noted
@@ -56,6 +56,8 @@ def _keep_in(new: str) -> None:
         return  # a subinterpreter: the files of this pid are the main interpreter's
     for task in _table.tasks() if _table else ():  # the previous relay would not see them end
         end(task, None)
+    if _table:
+        release(_table.slots)
     _path, _table, _tried = new, None, False
     for suffix in ".context", ".asked":  # of an earlier process with this pid
         _remove(new + suffix)
@@ -96,7 +98,7 @@ def _catch_crashes(faulthandler: Any, fd: int) -> None:
 
 def _redirect(fd: int) -> None:
     """Give faulthandler another file. Disabling it would undo the signal handlers that the program has set since."""
-    os.dup2(fd, _stack.fd, inheritable=False)
+    _relay.system.dup2(fd, _stack.fd, inheritable=False)
     _stack.own(_stack.fd)
 
 
@@ -186,7 +188,6 @@ def _make_table() -> Table | None:
                     _wrap_exit()
             if _path:
                 _table = Table(_path + ".context")
-                _tables.append(_table)
         except PermissionError:
             _notice.once("the tasks of a process that runs under another account are not watched")
         except (OSError, ValueError):
@@ -322,9 +323,10 @@ def _at_exit() -> None:
         exiting(getattr(sys, "last_value", None) if _pipe._uncaught() else None)
     if sys.platform == "win32" and hasattr(sys, "_logbraid_master"):
         # This process waits for the relay's end, and Windows removes no file that is open or mapped.
+        table = _table
         _forget()
         _tried = True
-        for table in _tables:
+        if table:
             table.slots.close()
 
 
@@ -339,7 +341,7 @@ def _forget() -> None:
     _interrupts.take_cancelled()
     if _ours and _stack.intact():
         try:
-            with open(os.devnull, "wb") as nowhere:
+            with io.FileIO(os.devnull, "w") as nowhere:
                 _redirect(nowhere.fileno())
         except OSError:
             pass

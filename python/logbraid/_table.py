@@ -1,10 +1,13 @@
 """The mapped file with this process's open blocks. Its format is described in internal/store/task/format.go."""
 from __future__ import annotations
 
+import io
 import itertools
 import mmap
 from threading import get_ident
 from time import time_ns
+
+from ._descriptor import map_file
 
 _SLOT, _SLOTS = 1024, 64
 MOST_TEXT = _SLOT - 56  # the rest is for the ids, the start and, in the last slot, the overflow count
@@ -17,10 +20,9 @@ class Table:
 
     def __init__(self, name: str) -> None:
         """Raise OSError or ValueError if the file cannot be made."""
-        with open(name, "w+b") as file:
+        with io.FileIO(name, "w+") as file:  # a test may have replaced open
             file.write(bytes(_SLOT * _SLOTS))  # not sparse: on a full disk that would end in SIGBUS
-            file.flush()
-            self.slots = mmap.mmap(file.fileno(), _SLOT * _SLOTS)
+            self.slots = map_file(file.fileno(), _SLOT * _SLOTS, mmap.ACCESS_WRITE)
         self.open: dict[Task, int] = {}  # the offsets of their slots
         self.overflow: dict[Task, bool] = {}  # open, without a slot
         self._free = list(range(_SLOT * (_SLOTS - 1), -1, -_SLOT))

@@ -36,7 +36,8 @@ import (
 //	i    done i      the same, when that exception is a KeyboardInterrupt
 //	l    done l      the same, when the script has closed its pipes. Without other processes the command ends instead
 //
-// Any other line is a message for the user. A script that closes the lifeline without one of the last four has died.
+// Any other line is a message for the user. A script that closes the lifeline without one of the last four has died,
+// unless it [outlivesLifeline].
 const (
 	exitRequests     = "exil"
 	uncaughtRequest  = 'x'
@@ -200,7 +201,12 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 			defer cancel()
 		}
 	case exited.IsZero() && r.announcesExit:
-		r.ending.Died(module.Died(r.pid)...)
+		closed := time.Now()
+		if outlivesLifeline(r.pid, module.Dir()) {
+			r.ending.Ends(closed)
+		} else {
+			r.ending.Died(module.Died(r.pid)...)
+		}
 	}
 	for !finished {
 		finished = module.Finish(ctx, time.Hour)
