@@ -9,6 +9,7 @@ from __future__ import annotations
 import itertools
 import json
 import os
+import re
 import sys
 from typing import Any, NamedTuple
 
@@ -69,6 +70,11 @@ def _script() -> str:
     return json.dumps({"args": args, "dir": _working_directory(), "pid": os.getpid()})
 
 
+def _escape_spaces(url: str) -> str:
+    """Percent-encode white space, which separates URLs in the variable, unless another URL follows it."""
+    return re.sub(r"\s(?!\s*\w+://)", lambda space: "".join(f"%{byte:02X}" for byte in space[0].encode()), url.strip())
+
+
 class Master:
     """The process that start has made. It runs while any process has a pipe to it or, after a fork, the lifeline."""
 
@@ -104,11 +110,12 @@ class Master:
 
         command = [_binary.find(), "python", "serve", f"--dir={job.dir}" if job.dir else "--send"]
         command += [f"--script={job.app}"]
-        command += [f"--handler={url}" for url in job.urls]
+        env = {**os.environ, "_LOGBRAID_SCRIPT": _script()}
+        if job.urls:  # not as flags: a URL may hold a key, and every account can read a command line
+            env["LOGBRAID_HANDLERS"] = " ".join(map(_escape_spaces, job.urls))
         shows = any(url.lower().startswith("console:") for url in job.urls)
         cwd = job.cwd if os.access(job.cwd, os.X_OK) else "/"  # it may be deleted, or closed to the account since
-        how: dict[str, Any] = dict(stdin=self._requests.fd, stdout=subprocess.DEVNULL, stderr=replies, cwd=cwd,
-                                   env={**os.environ, "_LOGBRAID_SCRIPT": _script()})
+        how: dict[str, Any] = dict(stdin=self._requests.fd, stdout=subprocess.DEVNULL, stderr=replies, cwd=cwd, env=env)
         if sys.platform == "win32":
             return _windows.spawn(command, shows, **how)
         console: list[int] = []

@@ -101,6 +101,7 @@ func serveCommand() *cobra.Command {
 		if err := loaded.Check(cfg.Validate()); err != nil {
 			return &cli.Exit{Code: cli.Usage, Err: err}
 		}
+		_ = os.Unsetenv("LOGBRAID_HANDLERS") // the script's handlers= are not for an alert command
 		cfg.Share, cfg.HTTPAuth, cfg.NoEnvWarning, cfg.NoColor = true, true, true, os.Getenv("NO_COLOR") != ""
 		cfg.Version, cfg.Diagnostics = version.Get().Version, slog.New(sentences{slog.LevelWarn, out.say})
 		cfg.ConsoleOut, cfg.ConsoleErr = io.Discard, io.Discard // the program has its own console handlers

@@ -1,0 +1,14 @@
+//go:build unix
+
+package alert
+
+import (
+	"os/exec"
+	"syscall"
+)
+
+// cancelAsGroup makes a timeout kill what the shell has started, too.
+func cancelAsGroup(c *exec.Cmd) {
+	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) }
+}

@@ -1,0 +1,6 @@
+package alert
+
+import "os/exec"
+
+// cancelAsGroup does nothing: on Windows a timeout kills only the shell.
+func cancelAsGroup(*exec.Cmd) {}
