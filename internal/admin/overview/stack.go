@@ -35,6 +35,7 @@ var (
 	runtimeFile     = lazyregexp.New(`(?i)^<frozen |^node:|^/rustc/|/lib(?:64)?/python[\d.]*/|/python\d+/lib/|/lib/ruby/`)
 	runtimeFunction = lazyregexp.New(`^(?:javax?|jdk|sun|kotlinx?|scala|System|Microsoft|runtime|testing|reflect|sync|net/http|log/slog|runtime/debug)\.|^panic$`)
 	libraryFile     = lazyregexp.New(`/(?:site-packages|dist-packages|node_modules|vendor|gems|\.cargo)/|@v\d`)
+	ourPythonFile   = lazyregexp.New(`/(?:logbraid/_|_logbraid_)\w+\.py\b`)
 	generated       = lazyregexp.New(`(\.func|\.gowrap|\$|Proxy|Accessor|-input-)[\d.]+|0x[0-9a-f]+`)
 )
 
@@ -159,6 +160,16 @@ func (t trace) own() []frame {
 	return t.frames
 }
 
+// culprit returns the innermost of the application's frames, passing over the wrappers of our Python module.
+// Those stay in [trace.own], on which stored group IDs depend.
+func (t trace) culprit() frame {
+	others := slices.DeleteFunc(slices.Clone(t.frames), func(f frame) bool { return ourPythonFile.MatchString(f.file) })
+	if len(others) > 0 {
+		t.frames = others
+	}
+	return t.own()[0]
+}
+
 // An origin is what a group keeps of a trace. It is zero for a text without frames.
 type origin struct {
 	fingerprint string
@@ -173,7 +184,7 @@ func originOf(stack string) origin {
 		return origin{}
 	}
 	own := t.own()
-	o := origin{where: text.Clip(own[0].String(), maxText)}
+	o := origin{where: text.Clip(t.culprit().String(), maxText)}
 	if len(t.types) > 0 {
 		o.errorType = text.Clip(t.types[0], maxText)
 	}
