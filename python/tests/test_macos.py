@@ -37,7 +37,7 @@ def test_handlers_get_what_the_socket_holds_at_the_end(monkeypatch):
 def test_dead_relay_raises_no_sigpipe(script):
     """SIGPIPE goes to the process, so blocking it in the thread that writes does not protect a program with threads."""
     done = script("""
-        import fcntl, os, sys
+        import fcntl, sys
         platform, sys.platform = sys.platform, "darwin"
         from logbraid import _pipe
 
@@ -49,7 +49,7 @@ def test_dead_relay_raises_no_sigpipe(script):
             if not quiet.get(fd):
                 sys.exit("SIGPIPE")
             raise BrokenPipeError
-        fcntl.fcntl, os.write = control, write
+        fcntl.fcntl, sys.modules["posix"].write = control, write
 
         try:
             _pipe._send_without_sigpipe(b"record", 0)

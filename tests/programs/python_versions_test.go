@@ -20,10 +20,12 @@ func TestForkServerInFirstProcess(t *testing.T) {
 		t.Skip("cannot make a PID namespace")
 	}
 	t.Parallel()
-	for _, preload := range []string{"__main__", "setup"} {
+	for _, preload := range []string{"__main__", "setup", "nested"} {
 		t.Run(preload, func(t *testing.T) {
 			j := newScript(t)
 			j.write("setup.py", `import logbraid, logging; logbraid.setup_logging(dir="logs"); logging.info("imported")`)
+			// Python 3.15 preloads in a function that the server's main calls.
+			j.write("nested.py", `from multiprocessing import forkserver; exec("import setup", vars(forkserver))`)
 			j.write("main.py", `
 import logging, multiprocessing, setup, sys
 def place(n): logging.info("item")
