@@ -10,7 +10,7 @@ import weakref
 from threading import get_ident
 from typing import TYPE_CHECKING, Any, Callable, NamedTuple
 
-from . import _encode
+from . import _encode, _signals
 
 if TYPE_CHECKING:
     from ._context import _Block
@@ -58,8 +58,8 @@ def add(error: BaseException, block: _Block, blocks: tuple[_Block, ...]) -> bool
     carried.last = carried.raises[_key.get()] = _Raise(fields, own, blocks, get_ident(), source)
     try:
         setattr(error, _ATTRIBUTE, carried)
-    except Exception:
-        pass  # its class is frozen
+    except Exception as failure:
+        _signals.reraise(failure)  # else its class is frozen
     return first
 
 
@@ -97,5 +97,6 @@ def _contradicts(other: _Raise, fields: dict[str, object]) -> bool:
     shared = other.own.keys() & fields.keys()
     try:
         return [other.own[key] for key in shared] != [fields[key] for key in shared]
-    except Exception:
+    except Exception as error:
+        _signals.reraise(error)
         return True  # arrays

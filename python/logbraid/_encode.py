@@ -11,6 +11,8 @@ import sys
 import traceback
 from typing import Any, Callable
 
+from . import _signals
+
 _quote: Callable[[str], str] = getattr(json.encoder, "encode_basestring")
 
 _BUILT_IN = frozenset(vars(logging.LogRecord("", 0, "", 0, "", None, None)))
@@ -28,7 +30,8 @@ names = False  # whether records carry the names of their thread and process
 def _text(value: object) -> str:
     try:
         return str(value)
-    except Exception:
+    except Exception as error:
+        _signals.reraise(error)
         return f"<unprintable {type(value).__name__}>"
 
 
@@ -61,8 +64,8 @@ def _value(value: object, parents: tuple[int, ...] = ()) -> str:
             scalar: Any = value
             if scalar.shape == () and scalar.dtype.kind in "biuf":
                 return _value(scalar.item())
-    except Exception:
-        pass
+    except Exception as error:
+        _signals.reraise(error)
     return _quote(_text(value))
 
 
@@ -103,8 +106,8 @@ def _least_size(value: Any, most: int, parents: tuple[int, ...] = ()) -> int:
         elif hasattr(type(value), "shape"):  # an array or a data frame; a lazy one has lengths that are no int
             for length in value.shape:
                 size *= length if type(length) is int else 1
-    except Exception:
-        pass
+    except Exception as error:
+        _signals.reraise(error)
     return size
 
 
@@ -153,7 +156,8 @@ def forwarded(record: logging.LogRecord) -> bytes:
     attributes = dict(record.__dict__, args=None, exc_info=None)
     try:
         attributes["msg"] = record.getMessage()
-    except Exception:
+    except Exception as error:
+        _signals.reraise(error)
         attributes["msg"] = f"{_text(record.msg)} {_text(record.args)}"
     if record.exc_info and record.exc_info[0] is not None and not record.exc_text:
         attributes["exc_text"] = logging.Formatter().formatException(record.exc_info)
@@ -166,6 +170,7 @@ def encode(record: logging.LogRecord) -> bytes:
     try:
         message = record.getMessage()
     except Exception as error:
+        _signals.reraise(error)
         message = _text(record.msg)
         fields.append(f'"args":{_value(record.args)},"format_error":{_quote(_text(error))}')
     attributes = record.__dict__
