@@ -4,12 +4,12 @@ from __future__ import annotations
 import importlib
 import logging
 import warnings
-from typing import Any, Iterable, Mapping
+from typing import Any, Iterable
 
-from . import _calls, _console, _omitted
+from . import _console, _omitted
+from ._capture_record import log
 
 _NAMES = ("loguru", "structlog", "warnings")
-_ATTRIBUTES = frozenset([*dir(logging.makeLogRecord({})), "message", "asctime"])
 
 active: list[str] | None = None  # None until the program has given capture=
 
@@ -51,31 +51,6 @@ def check_omitted() -> None:
     if active is None:
         _omitted.check_loguru()
         _omitted.check_structlog()
-
-
-def log(name: str, level: int, message: object, fields: Mapping[str, object], exc_info: Any = None,
-        **attributes: object) -> None:
-    """Log a library's call with the level and the filters of logging's logger of that name, but not to its handlers."""
-    logger = _logger(name)
-    if logger.isEnabledFor(level):
-        record = logger.makeRecord(name, level, "", 0, message, (), exc_info)
-        vars(record).update(attributes)
-        for key, value in fields.items():
-            vars(record)[f"fields.{key}" if key in _ATTRIBUTES else key] = value
-        _calls.log_only(record, logger)
-
-
-def _logger(name: str) -> logging.Logger:
-    """Return a logger like getLogger(name), without registering it: dictConfig would disable it."""
-    logger, known = logging.Logger(name), logging.root.manager.loggerDict
-    logger.parent, nearest = logging.root, name
-    while nearest:
-        found = known.get(nearest)
-        if isinstance(found, logging.Logger):
-            logger.parent, logger.filters = found, found.filters if nearest == name else []
-            break
-        nearest = nearest.rpartition(".")[0]
-    return logger
 
 
 class _ShowWarning:

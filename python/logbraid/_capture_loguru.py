@@ -8,12 +8,16 @@ import logging
 import threading
 from typing import Any, Callable
 
-from . import _calls, _capture, _console
+from . import _calls, _console
+from ._capture_record import log
 
+installed = False
 _last = threading.local()  # the time object of the call that a thread has logged last
 
 
 def install() -> None:
+    global installed
+    installed = True
     logger = importlib.import_module("loguru").logger
     add, remove = type(logger).add, type(logger).remove
     ids: list[int] = []
@@ -65,7 +69,7 @@ def _log(call: dict[str, Any]) -> bool:
     again = getattr(_last, "time", None) is call["time"]  # attach has two sinks for a moment
     _last.time = call["time"]
     if not (again or _calls.passes_on(call["message"])):
-        _capture.log(call["name"] or "loguru", call["level"].no, call["message"], call["extra"],
-                     exc_info=call["exception"] and tuple(call["exception"]), created=call["time"].timestamp(),
-                     pathname=call["file"].path, lineno=call["line"], funcName=call["function"])
+        log(call["name"] or "loguru", call["level"].no, call["message"], call["extra"],
+            exc_info=call["exception"] and tuple(call["exception"]), created=call["time"].timestamp(),
+            pathname=call["file"].path, lineno=call["line"], funcName=call["function"])
     return False

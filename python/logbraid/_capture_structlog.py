@@ -5,7 +5,8 @@ import importlib
 import logging
 from typing import Any
 
-from . import _calls, _capture, _console, _relay
+from . import _calls, _capture_loguru, _console, _relay
+from ._capture_record import log
 from ._encode import exc_info
 
 _LEVELS = {"trace": 5, "debug": 10, "info": 20, "warn": 30, "warning": 30, "err": 40, "error": 40, "exception": 40,
@@ -27,7 +28,7 @@ def _processors(bound: Any) -> Any:
     own, logger = vars(bound)["_processors"], getattr(bound, "_logger", None)
     # These reach the log by themselves. logging's filters expect the message that structlog has made for them.
     if isinstance(logger, (logging.Logger, logging.LoggerAdapter)) or (
-            type(logger).__module__.startswith("loguru.") and "loguru" in (_capture.active or ())):
+            type(logger).__module__.startswith("loguru.") and _capture_loguru.installed):
         return own
     *first, last = list(own) or [lambda logger, method, event: event]
     call = _Call()
@@ -73,5 +74,5 @@ def _log(method: str, fields: dict[str, Any]) -> None:
         del fields["level"]
     name, text, stack = (fields.pop(key) if isinstance(fields.get(key), str) else None
                          for key in ("logger", "exception", "stack"))
-    _capture.log(name or "structlog", _LEVELS.get(method, logging.INFO), message, fields,
-                 exc_info=exc_info(fields.pop("exc_info", None)), exc_text=text, stack_info=stack)
+    log(name or "structlog", _LEVELS.get(method, logging.INFO), message, fields,
+        exc_info=exc_info(fields.pop("exc_info", None)), exc_text=text, stack_info=stack)
