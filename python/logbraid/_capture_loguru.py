@@ -8,7 +8,7 @@ import logging
 import threading
 from typing import Any, Callable
 
-from . import _calls, _console
+from . import _calls, _console, _loguru_level
 from ._capture_record import log
 
 installed = False
@@ -29,6 +29,7 @@ def install() -> None:
         while len(ids) > 1:
             with contextlib.suppress(ValueError):  # the program has removed it
                 remove(logger, ids.pop(0))
+        _loguru_level.update(logger, _log)
 
     def then_attach(plain: Callable[..., Any]) -> Callable[..., Any]:
         @functools.wraps(plain)
@@ -37,9 +38,11 @@ def install() -> None:
                 return plain(*args, **kwargs)
             finally:
                 attach()
+                _loguru_level.update(args[0], _log)  # a deep copy has its own sinks
 
         return method
 
+    _loguru_level.install()
     attach()
     type(logger).add, type(logger).remove = then_attach(add), then_attach(remove)
 

@@ -17,13 +17,16 @@ from . import _descriptor, _notice
 
 refused: Callable[[logging.Logger], None] | None = None  # is told of calls from INFO up that a logger's level refuses
 
+# Reports that the relay enables no call of a level, and that refused need not be told of it.
+ignores: Callable[[float], bool] = lambda level: True
+
 _followed = ""
 _wrapper: object = None  # the program may have wrapped it in turn
 
 
 def follow(directory: str) -> None:
     """Put the relay's levels before the program's own, in place of an earlier relay's."""
-    global _followed, _wrapper
+    global ignores, _followed, _wrapper
     if directory == _followed:
         return
     _followed = directory
@@ -34,14 +37,15 @@ def follow(directory: str) -> None:
         return
     unfollow()
     own = getattr(_wrapper, "own") if logging.Logger.isEnabledFor is _wrapper else logging.Logger.isEnabledFor
-    seen = -1
+    seen, lowest = -1, 0.0
     levels: dict[str, int] = {}
 
     def is_enabled_for(self: logging.Logger, level: int) -> bool:
-        nonlocal seen, levels
+        nonlocal seen, levels, lowest
         now = generation[0]
         if now != seen:
-            levels, seen = _read(directory), now
+            levels = _read(directory)
+            lowest, seen = min(levels.values(), default=float("inf")), now
             _show_warnings(directory)
         if levels:
             threshold = _threshold(self, levels)
@@ -54,12 +58,17 @@ def follow(directory: str) -> None:
             report(self)
         return False
 
+    def ignores_level(level: float) -> bool:
+        current = generation[0] == seen
+        return current and level < lowest and not (refused and level >= logging.INFO)
+
     def unmap() -> None:
         nonlocal generation
         if isinstance(generation, mmap.mmap):
             _descriptor.release(generation)
         generation = generation[:1]
 
+    ignores = ignores_level
     vars(is_enabled_for).update(own=own, unmap=unmap)
     _wrapper = is_enabled_for
     setattr(logging.Logger, "isEnabledFor", is_enabled_for)
