@@ -15,7 +15,7 @@ from logging import warning
 from typing import TYPE_CHECKING, Any, Callable, Iterable
 
 from . import _calls, _capture, _context, _encode, _forkserver, _handler, _listener, _masks, _master, _notice, _omitted
-from . import _pipe, _relay, _uncaught
+from . import _passed, _pipe, _relay, _uncaught
 from . import _children, _state, _stuck
 from ._console import is_console  # noqa: F401 (released under this name)
 from ._context import context
@@ -84,6 +84,7 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
         raise ValueError('handler URLs need a log directory, such as dir="logs"')
     captured = None if capture is None else _capture.checked(capture)
     stuck_seconds = None if stuck_after is None else _stuck.checked(stuck_after)
+    level_before = logging.root.level
     levels = {} if isinstance(level, _Default) else _checked_levels(level)
     _set_levels(levels)
     if "" not in levels:
@@ -102,7 +103,10 @@ def setup_logging(level: int | str | Iterable[tuple[str, int | str]] = _Default(
             _pipe.use(_master.new_job())
         if own:
             _listener.start(own, lambda record: _calls.run_apart(record, _listener.handle))
+            _passed.handlers = _listener.handlers() or _passed.handlers
     _install(keep_handlers)
+    if "" not in levels:
+        _omitted.level_changed(level_before)
     if stuck_seconds is not None:
         _stuck.apply(stuck_seconds)
     _capture.install(captured)
@@ -180,7 +184,7 @@ def _install(keep_handlers: bool) -> None:
 
 
 def _job() -> list[Any]:
-    return [_pipe.job, _relay.DIRECTORY, _pipe.failed, _listener.address if _listener.active else None]
+    return [_pipe.job, _relay.DIRECTORY, _pipe.failed, _listener.address if _listener.active else None, _passed.keys()]
 
 
 def _tell_children() -> None:
@@ -190,13 +194,14 @@ def _tell_children() -> None:
         os.environ.pop(_PARENT, None)
 
 
-def _join(job: list[Any] | None, directory: str, failed: bool, listener: str | None) -> None:
+def _join(job: list[Any] | None, directory: str, failed: bool, listener: str | None, passed: list[str]) -> None:
     """Become part of the job that _job has described in the parent."""
     if job:
         _pipe.use(_master.Job(job[0], tuple(job[1]), *job[2:]), directory)
         _pipe.failed = _pipe.failed or failed
     if listener is not None:
         _listener.join(listener)
+        _passed.inherited = passed
 
 
 class _Inherited:

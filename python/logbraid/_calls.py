@@ -7,15 +7,16 @@ Both take the place of logging's frame instead of adding one: some handlers find
 """
 from __future__ import annotations
 
+import copy
 import functools
 import logging
 import sys
 import threading
 from typing import Any, Callable
 
-from . import _console, _frames, _listener, _masks, _notice, _pipe, _relay
+from . import _console, _frames, _listener, _masks, _omitted, _passed, _pipe, _relay, _signals
 from ._encode import SENT, encode
-from ._handler import Handler, chain, handler
+from ._handler import Handler, chain, handler, wraps_ours
 
 last_error = 0  # the id of the exception that was logged last
 
@@ -27,6 +28,7 @@ class _Call:
     """A record on its way through the handlers."""
 
     returned = False  # from a queue, after it was logged
+    apart = False  # it is with the handlers of handlers=
     captured = False  # a library passes on a call that capture= logs
 
     def __init__(self, record: logging.LogRecord) -> None:
@@ -37,6 +39,7 @@ class _Call:
 
 class _Thread(threading.local):
     emitting: logging.LogRecord | None = None  # what a handler of the program is being given
+    captures = 0  # calls that log_only has had
 
 
 _thread = _Thread()
@@ -52,12 +55,12 @@ def install() -> None:
         setattr(logging.Logger, "hasHandlers", _wrap_has_handlers(logging.Logger.hasHandlers))
         setattr(logging, "basicConfig", _wrap_basic_config(logging.basicConfig))
         _frames.hide(logging.Logger.callHandlers, logging.Handler.handle, _call_plain, _filter, _end, _finish,
-                     run_apart, _console.emit, _listener.handle, _masks.apply, _masks.run)
+                     run_apart, _handle_patched, _console.emit, _listener.handle, _masks.apply, _masks.run)
 
 
 def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any], None]:
     root, alone, unwrapped = logging.root, [handler], plain.__globals__ is vars(logging)
-    handle = logging.Handler.handle
+    handle = logging.Handler.handle if vars(logging.Handler.handle)["unwrapped"] else None
 
     def callHandlers(self: logging.Logger, record: logging.LogRecord) -> None:
         global last_error
@@ -76,8 +79,8 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
             _call_plain(record, root.handlers)
         else:
             loggers, handlers = chain(self)
-            logged = id(record) not in _calls and _reaches_log(record, loggers, handlers)
-            call = _begin(record, handlers) if logged else None
+            new, captures = id(record) not in _calls, _thread.captures
+            call = _begin(record, handlers) if new and _reaches_log(loggers, handlers) else None
             try:
                 if not (unwrapped and handlers):
                     return plain(self, record)
@@ -88,6 +91,8 @@ def _wrap_call_handlers(plain: Callable[[Any, Any], None]) -> Callable[[Any, Any
             finally:  # the record is logged even if a handler raises
                 if call:
                     _end(call, loggers, handlers)
+                elif new and captures == _thread.captures:  # else a handler has passed it to a captured library
+                    _omitted.not_propagated(record, loggers[-1], handlers)
 
     return callHandlers
 
@@ -135,17 +140,14 @@ def _call_plain(record: logging.LogRecord, handlers: list[logging.Handler]) -> N
             handler.emit(record)
 
 
-def _reaches_log(record: logging.LogRecord, loggers: list[logging.Logger], handlers: list[logging.Handler]) -> bool:
+def _reaches_log(loggers: list[logging.Logger], handlers: list[logging.Handler]) -> bool:
     """A logger that neither propagates to the root nor writes to the console may be kept apart on purpose."""
-    if loggers[-1] is logging.root or not handlers or any(
-            isinstance(each, Handler) or _console.is_console(each) for each in handlers):
-        return True
-    places = [getattr(each, "baseFilename", type(each).__name__) for each in handlers
-              if record.levelno >= each.level and not isinstance(each, logging.NullHandler)]
-    if places and _pipe.expected():
-        _notice.once(f"the records of the logger {loggers[-1].name!r} are not in the log: it does not propagate, and"
-                     f" writes to {', '.join(map(str, places))}")
-    return False
+    return loggers[-1] is logging.root or not handlers or any(map(_leads_to_log, handlers))
+
+
+def _leads_to_log(each: logging.Handler) -> bool:
+    ours = isinstance(each, Handler) or wraps_ours(each) or hasattr(getattr(each, "queue", None), "logbraid_queue")
+    return ours or _console.is_console(each) or _passed.has(each)
 
 
 def _begin(record: logging.LogRecord, handlers: list[logging.Handler]) -> _Call:
@@ -155,7 +157,7 @@ def _begin(record: logging.LogRecord, handlers: list[logging.Handler]) -> _Call:
     for each in handlers + _listener.handlers():
         if _pipe.expected():
             _masks.check(each)
-        if _masks.is_queue(each):
+        if _masks.is_queue(each) or wraps_ours(each):
             setattr(record, SENT, True)
     _calls[id(record)] = call
     return call
@@ -172,6 +174,9 @@ def _end(call: _Call, loggers: list[logging.Logger], handlers: list[logging.Hand
             if not any(isinstance(each, Handler) for each in handlers) and record.levelno >= handler.level:
                 handler.handle(record)
             masked = _finish(record, call, loggers, handlers)
+            if SENT in masked.__dict__:  # which emit ignores
+                masked = copy.copy(masked)
+                delattr(masked, SENT)
             if call.taker:
                 call.taker.emit(masked)
     finally:
@@ -180,6 +185,7 @@ def _end(call: _Call, loggers: list[logging.Logger], handlers: list[logging.Hand
 
 def log_only(record: logging.LogRecord, logger: logging.Logger) -> None:
     """Give a record to the log and to handlers=, masked as a record of logger is. No other handler gets it."""
+    _thread.captures += 1
     loggers, handlers = chain(logger)
     if loggers[-1] is not logging.root:
         loggers, handlers = [*loggers, logging.root], handlers + logging.root.handlers
@@ -191,7 +197,8 @@ def log_only(record: logging.LogRecord, logger: logging.Logger) -> None:
         masked = _finish(record, call, loggers, handlers)
         if call.taker and _pipe.expected():
             _pipe.send(encode(masked), 0, record.process)
-    except Exception:
+    except Exception as error:
+        _signals.reraise(error)
         handler.handleError(record)
     finally:
         del _calls[id(record)]
@@ -201,7 +208,8 @@ def passes_on(message: str) -> bool:
     """Report whether a library's call comes from a handler that passes a record of logging on to it."""
     try:
         return _thread.emitting is not None and _thread.emitting.getMessage() in message
-    except Exception:
+    except Exception as error:
+        _signals.reraise(error)
         return False
 
 
@@ -210,28 +218,32 @@ def _is_captured(record: logging.LogRecord) -> bool:
     message = _console.thread.muted
     try:
         return message is not None and (hasattr(record, "extra") or message in record.getMessage())
-    except Exception:
+    except Exception as error:
+        _signals.reraise(error)
         return False
 
 
 def _finish(record: logging.LogRecord, call: _Call, loggers: list[logging.Logger],
             handlers: list[logging.Handler]) -> logging.LogRecord:
     """Run the filters that logging has not, and handlers=. Return the record for the log."""
-    filters = list(_masks.of_handlers([*handlers, handler]))
+    filters = list(_masks.of_handlers([each for each in (*handlers, handler) if not _passed.has(each)]))
     if _masks.detached:
-        filters += _masks.missing([each for one in loggers for each in _masks.detached.get(one.name, ())], filters)
+        detached = [each for one in loggers for each in _masks.detached.get(one.name, ())]
+        filters += _masks.missing(detached, list(_masks.of_handlers([*handlers, handler])))
     masked = _masks.apply(record, filters, call.applied)
     if _listener.active:
         _listener.forward(masked)
         if _listener.handlers():
             call.applied += run_apart(masked, _listener.handle)
-        masked = _masks.apply(masked, [*_masks.of_handlers(_listener.handlers()), *_masks.of_listener], call.applied)
+        filters = list(_masks.of_handlers([*_listener.handlers(), *filter(_passed.has, handlers)]))
+        masked = _masks.apply(masked, filters + _masks.missing(_masks.of_listener, filters), call.applied)
     return masked
 
 
 def run_apart(record: logging.LogRecord, run_handlers: Callable[[logging.LogRecord], None]) -> list[_masks.Filter]:
     """Run handlers on a record that gets into the log elsewhere, and return the filters that were applied."""
     key, call = id(record), _Call(record)
+    call.apart = True
     outer, _calls[key] = _calls.get(key), call
     try:
         run_handlers(record)
@@ -260,6 +272,10 @@ def _wrap_handle(plain: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:
                 call = _Call(record)  # behind a QueueListener
             elif not unwrapped:
                 return plain(self, record)
+        if call and not call.apart and _passed.has(self):
+            return True
+        if call and not unwrapped and not isinstance(self, Handler):
+            return _handle_patched(plain, self, call)
         passed = _filter(self, record, call) if call else self.filter(record)
         if passed and call and isinstance(self, Handler):
             call.taker = call.taker or self
@@ -269,7 +285,7 @@ def _wrap_handle(plain: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:
             self.acquire()
             try:
                 _thread.emitting = record if call else outer
-                if call and _relay.WRAPPER and _console._stream(self) is not None:
+                if call and _relay.WRAPPER and _console.stream_of(self) is not None:
                     _console.emit(self, record)
                 else:
                     self.emit(record)
@@ -278,7 +294,23 @@ def _wrap_handle(plain: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:
                 self.release()
         return passed
 
+    vars(handle)["unwrapped"] = unwrapped
     return handle
+
+
+def _handle_patched(patched: Callable[[Any, Any], Any], of: logging.Handler, call: _Call) -> Any:
+    """Run a Handler.handle that the program had patched before setup_logging."""
+    outer = _thread.emitting, _console.thread.muted
+    try:
+        _thread.emitting = call.record
+        if _relay.WRAPPER and _console.is_console(of):
+            _console.allow_muting()
+            _console.thread.muted = str(call.record.msg)
+        passed = patched(of, call.record)
+    finally:
+        _thread.emitting, _console.thread.muted = outer
+    call.applied += of.filters if passed is True or passed is call.record else []
+    return passed
 
 
 def _filter(of: logging.Handler, record: logging.LogRecord, call: _Call) -> Any:

@@ -54,8 +54,12 @@ def allow_muting() -> None:
 
 class _MutableWrite:
     def __init__(self, stream: io.TextIOWrapper) -> None:
-        self.transparent = "write" not in vars(stream)  # tells the start-up hook that the program has no tap here
-        self._stream, self._plain = stream, stream.write
+        self._stream, self._plain, self._tapped = stream, stream.write, "write" in vars(stream)
+
+    @property
+    def transparent(self) -> bool:
+        """Whether the start-up hook may log text without calling this."""
+        return not self._tapped and thread.muted is None
 
     def __call__(self, text: str) -> int:
         if thread.muted is not None and isinstance(text, str) and _logged(self._stream):
@@ -63,7 +67,7 @@ class _MutableWrite:
         return self._plain(text)
 
 
-def _stream(handler: logging.Handler) -> Any:
+def stream_of(handler: logging.Handler) -> Any:
     if hasattr(getattr(handler, "console", None), "capture"):  # Rich
         return getattr(handler, "console").file
     stream = getattr(handler, "stream", None)
@@ -82,7 +86,7 @@ def _fd(stream: Any) -> int:
 
 def is_console(handler: logging.Handler) -> bool:
     """Report whether a handler writes to the process's stdout or stderr."""
-    stream = _stream(handler)
+    stream = stream_of(handler)
     return stream is not None and (stream is sys.stderr or stream is sys.stdout or bool(_fd(stream)))
 
 
@@ -148,7 +152,7 @@ def emit(handler: logging.Handler, record: logging.LogRecord) -> None:
     """Have a handler, whose lock is held, emit a record that the log gets by itself."""
     if not _relay.WRAPPER:
         return handler.emit(record)
-    stream = _stream(handler)
+    stream = stream_of(handler)
     if type(stream).__name__ == "AnsiToWin32" and _logged(getattr(stream, "wrapped", None)):  # colorama, for Werkzeug
         allow_muting()
         with Muted(str(record.msg)):

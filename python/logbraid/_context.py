@@ -11,7 +11,7 @@ import os
 import sys
 from typing import Any, Callable, TypeVar, cast
 
-from . import _carried, _encode, _state
+from . import _carried, _encode, _frames, _handler, _omitted, _relay, _state
 from ._carried import of_exception as of_exception
 from ._table import Task
 
@@ -46,7 +46,8 @@ class context:
         self._open: dict[_Block, contextvars.Token[tuple[_Block, ...]]] = {}
 
     def __enter__(self) -> None:
-        install()
+        if not _installed:
+            _install_without_setup()
         outer = _current.get()
         if len(outer) >= _PRUNE_FROM:
             outer = _pruned(outer)
@@ -157,7 +158,15 @@ def install() -> None:
             _apply(record, extra)
         return record
 
+    _frames.hide(makeRecord)  # from a record factory
     setattr(logging.Logger, "makeRecord", makeRecord)
+
+
+def _install_without_setup() -> None:
+    install()
+    has_effect = _state._WATCHER in os.environ or any(isinstance(h, _handler.Handler) for h in logging.root.handlers)
+    if _relay.WRAPPER and not has_effect:
+        _omitted.no_setup()
 
 
 def _after_fork() -> None:

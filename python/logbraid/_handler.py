@@ -7,7 +7,7 @@ import traceback
 
 from . import _console, _interrupts, _listener, _pipe, _signals
 from ._console import is_console
-from ._encode import encode
+from ._encode import SENT, encode
 
 
 class Handler(logging.Handler):
@@ -26,6 +26,8 @@ class Handler(logging.Handler):
         _pipe.disconnect()
 
     def emit(self, record: logging.LogRecord) -> None:
+        if SENT in record.__dict__:
+            return  # from a handler that wraps this one; the logging call has sent it
         try:
             if _console.thread.writing and _console.is_echo(record) and _pipe.connect():
                 return
@@ -46,6 +48,7 @@ class Handler(logging.Handler):
     def _show(self, record: logging.LogRecord, lost: bool) -> None:
         named = logging.root.manager.loggerDict.get(record.name)
         handlers = chain(named if isinstance(named, logging.Logger) else logging.root)[1]
+        handlers = [self if wraps_ours(each) else each for each in handlers]
         last_resort = logging.lastResort
         if record.name == _listener.UNCAUGHT and record.exc_info and not record.pathname:
             return
@@ -65,6 +68,11 @@ class Handler(logging.Handler):
 
 
 handler = Handler()  # the one that setup_logging adds to the root logger; it goes on working if it is removed
+
+
+def wraps_ours(other: logging.Handler) -> bool:
+    """Report whether a handler passes records on to logbraid's, as that of multiprocessing-logging does."""
+    return Handler in map(type, other.__dict__.values())
 
 
 def _in_root_function() -> bool:

@@ -75,3 +75,119 @@ charge()
 		})
 	}
 }
+
+func TestDisabledLoguruCallStaysDisabled(t *testing.T) {
+	long.Costly(t)
+	j := newScript(t)
+	j.write("main.py", `
+import copy, logbraid, logging, pickle
+from loguru import logger
+def runs(text, module="shop", logger=logger):
+    ran = []
+    exec("debug('{}', value)", dict(__name__=module, debug=logger.opt(lazy=True).debug, value=lambda: ran.append(1) or text))
+    return bool(ran)
+logger.remove()
+logbraid.setup_logging(dir="logs", capture=["loguru"])
+for other in copy.deepcopy(logger), pickle.loads(pickle.dumps(logger)):
+    assert not runs("copy", logger=other)
+    other.add(len, level="DEBUG"); assert runs("copy's sink", logger=other)
+logger.info("no sink")
+logger.add(len, level="INFO")
+logger.debug("request {'sku': 1}", user=3)
+assert not runs("disabled") and runs("environment", "etl")
+logging.getLogger("db").setLevel("DEBUG"); assert runs("module", "db.pool") and not runs("another module")
+exec("helper()", dict(__name__="db", helper=lambda: logger.opt(depth=1).debug("depth")))
+logging.root.setLevel("DEBUG"); assert runs("root")
+logging.root.setLevel("INFO"); assert not runs("raised again")
+logger.add(len, level="DEBUG"); assert runs("own sink")
+`)
+	j.env = append(j.env, "LOGBRAID_LEVELS=etl=debug")
+	j.console(j.mainWith("loguru"), false)
+	j.equal("log", j.log().messages(), "no sink|environment|module|depth|root")
+}
+
+func TestConfiguredHandlerInHandlersGetsEachRecordOnce(t *testing.T) {
+	j := newScript(t)
+	j.script(`
+import logbraid, logging, multiprocessing
+class Own(logging.FileHandler):
+    def format(self, record): return record.msg + " by " + multiprocessing.current_process().name
+def mark(record): record.msg += "!"; return True
+own = Own("own.log"); own.addFilter(mark)
+logging.basicConfig(level="INFO", format="%(levelname)s", handlers=[own, logging.FileHandler("other.log")])
+if __name__ == "__main__":
+    with logbraid.setup_logging(dir="logs", handlers=[own]):
+        logging.info("call")
+        for method in "fork", "spawn":
+            child = multiprocessing.get_context(method).Process(target=logging.info, args=["call"]); child.start(); child.join()
+    logging.info("call")
+`)
+	j.equal("own file", j.read("own.log"), strings.Repeat("call! by MainProcess\n", 4))
+	j.equal("a handler that was not passed", j.read("other.log"), strings.Repeat("INFO\n", 4))
+	j.equal("log", j.log().messages(), "call!|call!|call!|call!")
+}
+
+// multiprocessing-logging wraps each handler of the root logger, and sends the records through a queue.
+func TestWrappedHandlerLogsOnce(t *testing.T) {
+	j := newScript(t)
+	p := j.script(`
+import logbraid, logging, pickle
+class Forwarder(logging.Handler):
+    def __init__(self, inner): super().__init__(); self.inner = inner
+    def emit(self, record): self.waiting = pickle.dumps(record)
+logbraid.setup_logging(dir="logs")
+outer, = logging.root.handlers = [Forwarder(each) for each in logging.root.handlers]
+for method in "emit", "handle":
+    logging.getLogger("etl").warning(method)
+    getattr(outer.inner, method)(pickle.loads(outer.waiting))
+`)
+	j.equal("log", j.log().messages(), "emit|handle")
+	j.equal("console", p.Stderr(), "emit\nhandle\n")
+}
+
+func TestEarlierPatchOfHandleStillRuns(t *testing.T) {
+	j := newScript(t)
+	j.write("main.py", `
+import logbraid, logging
+plain, seen = logging.Handler.handle, []
+logging.Handler.handle = lambda self, record: seen.append(record) or plain(self, record)
+logging.basicConfig()
+logbraid.setup_logging(dir="logs")
+logging.warning("one"); logging.warning("two\nlines")
+assert len(seen) == 2
+`)
+	j.equal("console", j.console(j.underRun(j.mainWith("sys")...), false), "\nstderr:\nWARNING:root:one\nWARNING:root:two\nlines\n")
+	j.equal("log", j.log().messages(), "one|two\nlines")
+}
+
+func TestModuleNamesWhatItDoesNotLog(t *testing.T) {
+	t.Parallel()
+	const setUp, block = "cfg = logbraid.setup_logging(dir='logs')\n", "for n in 1, 2:\n  with logbraid.context(trial=n): pass"
+	const apart = "log = logging.getLogger('search'); log.propagate = False\n" +
+		"log.addHandler(logging.handlers.QueueHandler(q)); log.error('a'); log.error('b')"
+	for name, c := range map[string]struct {
+		program, hint string
+		wrapped       bool
+	}{
+		"queue":              {setUp + "q = queue.Queue()\n" + apart, "propagate = True", false},
+		"level":              {"logging.root.setLevel('DEBUG')\n" + setUp, "to keep DEBUG", false},
+		"no setup_logging":   {block, "call logbraid.setup_logging()", true},
+		"nothing is omitted": {"logging.root.setLevel('INFO')\n" + setUp + "q = cfg.queue\n" + apart + "\n" + block, "", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			j := newScript(t)
+			j.write("main.py", "import logbraid, logging.handlers, queue\n"+c.program)
+			command := j.mainWith("sys")
+			if c.wrapped {
+				command = j.underRun(command...)
+			}
+			j.console(command, false)
+			log := j.log()
+			if c.hint == "" {
+				j.equal("log", log.messages(), "a|b")
+				return
+			}
+			j.equal(log.messages(), len(log) == 1 && log[0].has(c.hint) && log[0].has(`"level":"warn"`), true)
+		})
+	}
+}

@@ -1,0 +1,34 @@
+"""Recognizes the handlers of handlers= where they are on a logger too. Only the main process's listener runs them."""
+from __future__ import annotations
+
+import logging
+import os
+
+from . import _listener, _masks
+
+handlers: list[logging.Handler] = []  # a forked child keeps them
+inherited: list[str] = []  # the result of keys in the parent of a child, which may have made its own copies
+
+
+def has(handler: logging.Handler) -> bool:
+    return _listener.active and (handler in handlers or bool(inherited) and _key(handler) in inherited)
+
+
+def keys() -> list[str]:
+    """Describe those that are on a logger, unless a child could not tell them from another handler."""
+    configured = [each for logger in _masks.loggers() for each in logger.handlers] if _listener.active else []
+    passed = {_key(each) for each in configured if has(each)}
+    return sorted(passed.union(inherited) - {_key(each) for each in configured if not has(each)})
+
+
+def _key(handler: logging.Handler) -> str:
+    place = getattr(handler, "baseFilename", None) or getattr(getattr(handler, "stream", None), "name", None)
+    return f"{type(handler).__qualname__} {getattr(handler, 'name', None)} {place}"
+
+
+def _after_fork() -> None:
+    inherited[:] = keys()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_after_fork)
