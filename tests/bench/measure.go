@@ -44,6 +44,7 @@ func measures() []Measure {
 		{"python-console", "a Python call beside a console handler, beside -release", pythonCallAgainstRelease("console", "a Python call beside a console handler", 0.85)},
 		{"python-context", "a Python call outside logbraid.context, beside -release", pythonCallAgainstRelease("logbraid", "a Python call outside any block", 1.05)},
 		{"python-block", "entering and leaving logbraid.context, beside -release", pythonCallAgainstRelease("context", "a Python block", 1.2)},
+		{"python-loguru", "a disabled loguru call with capture=, beside loguru alone", disabledLoguruCall},
 		{"python-read", "logbraid.read of 100,000 records, beside -release", pythonRead},
 		{"listing", "logbraid tasks with 100 workers", listTasks},
 		{"idle", "1,000 idle workers, beside -release", idle},

@@ -2,7 +2,9 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -29,7 +31,7 @@ func timePythonCalls(ctx context.Context, b *Bench, cases ...pythonCall) (median
 	for range 3 * b.Rounds {
 		for i, c := range cases {
 			job := wrappedJob{slices.Concat(c.python, []string{script, c.name, strconv.Itoa(calls), result}), calls}
-			if c.name == "context" {
+			if slices.Contains([]string{"context", "loguru", "captured"}, c.name) {
 				job.records = 0
 			}
 			if _, err := job.run(ctx, dir); err != nil {
@@ -62,6 +64,24 @@ func pythonBesideFileHandler(ctx context.Context, b *Bench, python []string) ([]
 		versus("a logging call: CPU time of the calling thread", Pair{"a plain FileHandler", cpu[0], cpu[1], "µs"}, noLimit),
 		{What: "entering and leaving `logbraid.context`: CPU time, µs", Got: cpu[2], Limit: 2 * cpu[0], AtMost: true, Detail: "without filters"},
 	}, nil
+}
+
+// disabledLoguruCall measures a debug call that neither a sink nor the log wants. It runs with the measures of -release.
+func disabledLoguruCall(ctx context.Context, b *Bench) ([]Bar, error) {
+	pythons, err := bothPythons(ctx, b)
+	if pythons == nil {
+		return nil, err
+	}
+	python := pythons[0]
+	if exec.CommandContext(ctx, python[0], "-c", "import loguru").Run() != nil {
+		fmt.Fprintln(b.Progress, "skipped: needs loguru")
+		return nil, nil
+	}
+	cpu, err := timePythonCalls(ctx, b, pythonCall{python, "captured"}, pythonCall{python, "loguru"})
+	if err != nil {
+		return nil, err
+	}
+	return []Bar{versus("a disabled loguru call: CPU time", Pair{"loguru alone", cpu[0], cpu[1], "µs"}, 2)}, nil
 }
 
 // pythonCallAgainstRelease returns the measure that runs a case of calls.py in turns with the release.
