@@ -72,7 +72,7 @@ def _name(thing: object) -> str:
 
 def check(handler: logging.Handler) -> None:
     """Warn if a handler may mask by means that cannot be repeated for the log."""
-    formatter = handler.formatter
+    formatter = getattr(handler, "formatter", None)  # logging needs only handle and level of a handler
     if type(formatter) not in layouts and getattr(formatter, "logbraid_masks", True):
         parts = [getattr(formatter, name, None) for name in ("format", "formatMessage", "formatException")]
         modules = {getattr(part, "__module__", None) or "logging" for part in
@@ -93,7 +93,7 @@ def is_queue(handler: logging.Handler) -> bool:
 
 def of_handlers(handlers: Iterable[logging.Handler]) -> Iterator[Filter]:
     for handler in handlers:
-        yield from handler.filters
+        yield from getattr(handler, "filters", ())
         target = getattr(handler, "target", None)  # of a MemoryHandler
         if isinstance(target, logging.Handler):
             yield from target.filters

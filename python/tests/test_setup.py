@@ -1,10 +1,12 @@
 import logging
 import os
 import sys
+import types
 
 import pytest
 
 import logbraid
+from logbraid import _pipe
 
 
 def test_capture_refuses_an_unknown_name():
@@ -32,3 +34,13 @@ def test_bad_level_pair_changes_nothing(bad, message):
     with pytest.raises((TypeError, ValueError), match=message):
         logbraid.setup_logging([("etl", 10), bad])
     assert logging.getLogger("etl").level == 0
+
+
+def test_handler_needs_only_handle_and_level(monkeypatch):
+    handled, sent = [], []
+    monkeypatch.setattr(_pipe, "expected", lambda: True)
+    monkeypatch.setattr(_pipe, "send", lambda line, *_: sent.append(line) or True)
+    logging.root.addHandler(types.SimpleNamespace(handle=handled.append, level=0))
+    logbraid.setup_logging(keep_handlers=True)
+    logging.info("once")
+    assert (len(handled), len(sent)) == (1, 1)
