@@ -201,7 +201,7 @@ def begin(fields: dict[str, object], outer: Task | None) -> Task | None:
     table = _table if _tried else _make_table()
     if table is None:
         return None
-    task = Task(_text(fields, MOST_TEXT), outer)
+    task = Task(_encode.bounded(masked(fields), MOST_TEXT), outer)
     if not _exiting_thread or task.thread == _exiting_thread:
         table.add(task)
     return task
@@ -226,7 +226,8 @@ def end(task: Task, error: BaseException | None) -> None:
 def blame(error: BaseException, fields: dict[str, object]) -> None:
     """Leave the task of an exception in the table, for the record of this process's death."""
     if _table:
-        task = _unwound if _unwound and isinstance(error, _EXITS) else Task(_text(fields, MOST_TEXT), None)
+        unwound = _unwound if isinstance(error, _EXITS) else None
+        task = unwound or Task(_encode.bounded(masked(fields), MOST_TEXT), None)
         _table.add(task)
         _table.open.pop(task, None)  # so that nothing removes it
 
@@ -271,16 +272,6 @@ def _wrap_exit() -> None:
 def masked(fields: dict[str, object]) -> dict[str, object]:
     """Return fields as the filters of this process leave them. No filter can run once it is dead."""
     return _masks.of_fields(fields, _masks.of_loggers() + _masks.at_root(_handler.handler, _listener.handlers()))
-
-
-def _text(fields: dict[str, object], most: int) -> bytes:
-    """Encode fields. The longest are left out until the rest fits."""
-    members = [f"{_encode._quote(key)}:{_encode._value(value)}" for key, value in masked(fields).items()]
-    while True:
-        text = ("{" + ",".join(members) + "}").encode("utf-8", "backslashreplace")
-        if len(text) <= most:
-            return text
-        members.remove(max(members, key=len))
 
 
 def mark_logged(error: BaseException) -> None:

@@ -10,7 +10,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 
 import pytest
 
-from logbraid import _context, _encode, context
+from logbraid import _context, _encode, _state, context
 
 log = logging.getLogger("test")
 
@@ -157,6 +157,26 @@ def test_chain_of_tasks_keeps_few_blocks(records):
     asyncio.run(main())
     assert max(depths) < 10
     assert fields(records[1:]) == [{"site": "a", "page": number, "step": "fetch"} for number in range(200)]
+
+
+def test_block_encodes_no_large_value(tmp_path):
+    encoded = []
+
+    class Spy:
+        def __str__(self):
+            encoded.append(type(self))
+            return "x" * 2000
+
+    class Blob(Spy, bytes):
+        pass
+
+    class Frame(Spy):
+        shape = 500, 20
+
+    _state._path = str(tmp_path / "1")
+    with context(trial=1, blob=Blob(2000), frame=Frame(), nested={"rows": [Spy()] * 2000}, small=[{"a": b"b"}]):
+        assert b"""{"trial":1,"small":[{"a":"b'b'"}]}""" in (tmp_path / "1.context").read_bytes()
+    assert not encoded
 
 
 def test_decorator(records):
