@@ -6,8 +6,9 @@ from __future__ import annotations
 
 import contextvars
 import json
+import os
 import weakref
-from threading import get_ident
+from threading import RLock, get_ident
 from typing import TYPE_CHECKING, Any, Callable, NamedTuple
 
 from . import _encode, _signals
@@ -16,6 +17,7 @@ if TYPE_CHECKING:
     from ._context import _Block
 
 _ATTRIBUTE = "_logbraid_context"
+_lock = RLock()  # for replacing it
 
 
 class _Raise(NamedTuple):
@@ -37,7 +39,8 @@ class _Carried(dict):  # type: ignore[type-arg]
     """The fields of the last raise. They are pickled as JSON, which cannot fail and needs no logbraid to load."""
 
     last: _Raise
-    raises: weakref.WeakKeyDictionary[_Key, _Raise]
+    key: _Key  # of last
+    earlier: weakref.WeakKeyDictionary[_Key, _Raise] | None = None  # for other threads and tasks
 
     def __reduce__(self) -> tuple[Callable[[str], Any], tuple[str]]:
         return json.loads, (_encode._value(self),)
@@ -45,22 +48,26 @@ class _Carried(dict):  # type: ignore[type-arg]
 
 def add(error: BaseException, block: _Block, blocks: tuple[_Block, ...]) -> bool:
     """Note that error leaves block, one of blocks. Report whether that is the first which this raise leaves."""
-    inner = _find(error, block)
-    first = not inner or _ATTRIBUTE not in vars(error)
-    fields, own, source = dict(block.fields), block.fields, inner
+    marked = _ATTRIBUTE in vars(error)
+    inner = _find(error, block) if marked or error.__cause__ is not None else None
+    fields, own, source = block.fields, block.fields, inner
     if inner:
-        fields.update(inner.fields)
+        fields = {**fields, **inner.fields}
         if block in inner.blocks or own.keys() == inner.own.keys():  # the latter bounds the chain of sources
             own, source = inner.own, inner.source
     carried = _Carried(fields)
-    carried.raises = getattr(vars(error).get(_ATTRIBUTE), "raises", weakref.WeakKeyDictionary())
-    _key.set(_Key())
-    carried.last = carried.raises[_key.get()] = _Raise(fields, own, blocks, get_ident(), source)
+    carried.last, carried.key = _Raise(fields, own, blocks, get_ident(), source), _Key()
+    _key.set(carried.key)
     try:
-        setattr(error, _ATTRIBUTE, carried)
+        with _lock:
+            previous = vars(error).get(_ATTRIBUTE)
+            if isinstance(previous, _Carried):
+                carried.earlier = previous.earlier or weakref.WeakKeyDictionary()
+                carried.earlier[previous.key] = previous.last
+            setattr(error, _ATTRIBUTE, carried)
     except Exception as failure:
         _signals.reraise(failure)  # else its class is frozen
-    return first
+    return not (inner and marked)
 
 
 def of_exception(error: BaseException | None, raised_in: _Block | None = None) -> dict[str, object]:
@@ -78,7 +85,10 @@ def _find(error: BaseException | None, block: _Block | None) -> _Raise | None:
     carried = vars(error).get(_ATTRIBUTE) if isinstance(error, BaseException) else None
     if not isinstance(carried, _Carried):
         return _Raise(carried) if carried else None  # unpickled
-    mine = carried.raises.get(_key.get())
+    key = _key.get()
+    mine = carried.last if key is carried.key else None
+    if carried.earlier:
+        mine = carried.earlier.get(key, mine)
     found = mine or carried.last
     if not block or block.handling == id(error):
         return found
@@ -100,3 +110,12 @@ def _contradicts(other: _Raise, fields: dict[str, object]) -> bool:
     except Exception as error:
         _signals.reraise(error)
         return True  # arrays
+
+
+def _after_fork() -> None:
+    global _lock
+    _lock = RLock()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_after_fork)

@@ -57,12 +57,13 @@ class context:
     def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
         # With generators, blocks end in any order, and in any thread or task.
         blocks = _current.get()
-        block = ([each for each in blocks if each in self._open] or list(self._open))[-1]
+        in_order = blocks and blocks[-1] in self._open
+        block = blocks[-1] if in_order else ([each for each in blocks if each in self._open] or list(self._open))[-1]
         try:
             _current.reset(self._open.pop(block))
         except ValueError:  # it began in another thread or task, or before a fork
             block.abandoned = True
-        _current.set(tuple([each for each in blocks if each is not block and not each.abandoned]))
+        _current.set(blocks[:-1] if in_order else tuple([each for each in blocks if each is not block]))
         block.ended, innermost = True, False
         try:
             innermost = error is not None and _carried.add(error, block, blocks)
