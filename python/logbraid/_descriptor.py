@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import mmap
+import os
 import sys
 
 from ._relay import system
@@ -38,7 +39,7 @@ class Descriptor:
 
     def intact(self) -> bool:
         try:
-            status = self._fstat(self.fd)
+            status: os.stat_result = self._fstat(self.fd)
         except OSError as error:
             if error.errno is None:  # a signal handler's TimeoutError
                 raise
