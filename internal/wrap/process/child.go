@@ -55,8 +55,8 @@ type End struct {
 	Err error
 }
 
-// start calls ready with the run of the output, right before the command starts.
-func start(cmd *exec.Cmd, o relay.Options, ready func(run string)) (*Child, error) {
+// start calls ready with the run of the output, right before launch starts the command.
+func start(cmd *exec.Cmd, o relay.Options, launch func(*exec.Cmd) (group, error), ready func(run string)) (*Child, error) {
 	name := cmd.Args[0]
 	r, err := relay.Attach(cmd, o)
 	if err != nil {
@@ -64,7 +64,7 @@ func start(cmd *exec.Cmd, o relay.Options, ready func(run string)) (*Child, erro
 	}
 	ready(r.Run())
 	watch := ending.WatchChild()
-	g, err := startGroup(cmd)
+	g, err := launch(cmd)
 	r.Started()
 	if err != nil {
 		_, closeErr := r.Close(context.Background())

@@ -45,7 +45,7 @@ func startShellWith(t *testing.T, script string, tty bool) *shell {
 	}
 	cmd := &exec.Cmd{Path: path, Args: []string{"sh", "-c", script}, Env: append(os.Environ(), "MARK="+filepath.Join(t.TempDir(), "mark"))}
 	ownGroup(cmd)
-	if s.Child, err = start(cmd, relay.Options{Options: output.Options{TTY: tty}, Publisher: pub}, func(string) {}); err != nil {
+	if s.Child, err = start(cmd, relay.Options{Options: output.Options{TTY: tty}, Publisher: pub}, startGroup, func(string) {}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = s.signal(os.Kill, true) })

@@ -58,3 +58,6 @@ func SignalCode(os.Signal) int { return 130 }
 
 // SignalName is the signal as people write it.
 func SignalName(sig os.Signal) string { return sig.String() }
+
+// startSingle is startGroup: Windows has no socket activation.
+func startSingle(cmd *exec.Cmd) (group, error) { return startGroup(cmd) }

@@ -62,7 +62,7 @@ func New(command Command, log *slog.Logger, say func(string)) *Supervisor {
 }
 
 // Start starts a copy with further variables. Its output goes to pub, or with nil to a relay process. A copy that is alone
-// gets our input. The error has an [*exec.Error] if the program is not found or not executable.
+// gets our input, sockets and watchdog. The error has an [*exec.Error] if the program is not found or not executable.
 func (s *Supervisor) Start(env []string, pub *publisher.Publisher, alone bool) (*Child, error) {
 	path, err := s.command.Find()
 	if err != nil {
@@ -93,7 +93,11 @@ func (s *Supervisor) Start(env []string, pub *publisher.Publisher, alone bool) (
 	if s.command.Guest && o.TTY && o.Terminal == nil {
 		o.TTY, o.OutputTTY = false, true
 	}
-	c, err := start(cmd, o, func(run string) {
+	launch := startGroup
+	if alone {
+		launch = startSingle
+	}
+	c, err := start(cmd, o, launch, func(run string) {
 		s.front.ready(s.signals)
 		if s.Ready != nil {
 			s.Ready(run)
