@@ -193,6 +193,9 @@ func checkDir(dir string) string {
 			return dir + " is not a directory"
 		case err == nil:
 			f, err := os.CreateTemp(dir, ".logbraid-*")
+			if isDiskFull(err) { // not a bad setting; the start reports it
+				return ""
+			}
 			if err != nil {
 				return "cannot be written to: " + cause(err)
 			}

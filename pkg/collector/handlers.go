@@ -122,6 +122,9 @@ func (p *plan) openHandlers(dir *logdir.Dir, notes *notes) (*router, error) {
 			r.add(name, record.Filter{}, newExportHandler(h, r.handlers[handlerurl.LogFor(p.handlers, h.Filter.Level)].(*fileHandler), p, notes))
 		case kinds.Path:
 			f, err := newFileHandler(i, h, dir, owner, notes, p.Formats)
+			if isDiskFull(err) { // not a bad setting: a service manager must retry
+				return nil, errors.Join(fmt.Errorf("open handler %s: %w", h.URL, err), r.close(context.Background()))
+			}
 			if err != nil {
 				l.Add(settingHandlers, h.URL, err.Error(), kind.Example)
 				continue
