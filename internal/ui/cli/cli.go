@@ -51,6 +51,7 @@ func (e *Exit) Unwrap() error { return e.Err }
 func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	prepare(root)
 	root.SetArgs(args)
+	root.SetErr(withPriorities(root.ErrOrStderr()))
 	// What cobra refuses before a command runs is a matter of usage.
 	usage := true
 	root.PersistentPreRun = func(*cobra.Command, []string) { usage = false }
@@ -61,7 +62,7 @@ func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	var exit *Exit
 	coded := errors.As(err, &exit)
 	if !coded || exit.Err != nil {
-		fmt.Fprintf(root.ErrOrStderr(), "%s: %v\n", root.Name(), err)
+		fmt.Fprintf(AsError(root.ErrOrStderr()), "%s: %v\n", root.Name(), err)
 	}
 	switch {
 	case coded:

@@ -137,8 +137,12 @@ func exitByVerdict(w io.Writer, name string, s collector.Stats) error {
 	if v.Complete() && s.Active > 0 {
 		open = fmt.Sprintf(" so far; runs still open: %d", s.Active)
 	}
+	code := v.Without(verdict.Unseen, verdict.Unfinished).ExitCode()
+	if code != 0 {
+		w = cli.AsError(w)
+	}
 	fmt.Fprintf(w, "%s: verdict since the start: %s%s\n", name, v, open)
-	if code := v.Without(verdict.Unseen, verdict.Unfinished).ExitCode(); code != 0 {
+	if code != 0 {
 		return &cli.Exit{Code: code}
 	}
 	return nil
