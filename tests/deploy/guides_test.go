@@ -115,7 +115,7 @@ func TestGuideServiceWithALog(t *testing.T) {
 	need(t, "systemd-analyze")
 	dir := t.TempDir()
 	unit := strings.NewReplacer("/usr/local/bin/logbraid", `"`+harness.Program(t, "logbraid")+`"`, "/var/log/shop", `"`+dir+`"`, "/usr/bin/gunicorn", "echo serving").
-		Replace(listing.Read(t, "../../docs/guides/deploy.md").With("[Service]").Text)
+		Replace(listing.Read(t, "../../docs/guides/deploy.md").With("LogsDirectory=shop").Text)
 	path := filepath.Join(t.TempDir(), "shop.service")
 	if err := os.WriteFile(path, []byte(unit), 0o644); err != nil {
 		t.Fatal(err)
