@@ -95,7 +95,7 @@ func TestModuleAndOtherHandlers(t *testing.T) {
 	for _, flag := range []string{"--tty=false", "--tty", "--no-python-hook", "--no-parse"} {
 		t.Run(flag, func(t *testing.T) {
 			j := newJob(t)
-			j.equal("log", j.run(flag, "--", j.python("sys"), "-c", withHandlers).messages(), "kept|replaced")
+			j.equal("log", j.run(flag, "--", j.python("sys"), "-c", withHandlers).messages(), "kept|setup_logging changed the root logger's level to INFO|replaced")
 			j.equal("own file", j.read("own.log"), "kept\n")
 		})
 	}
