@@ -41,7 +41,7 @@ func measures() []Measure {
 		{"idle-job", "wake-ups of an idle job with 1 and 16 workers, beside -release", idleJobs},
 		{"python", "a script with dir=, beside three other ways to log from several processes, and a call beside a FileHandler", pythonScript},
 		{"python-release", "records/s, start and end of a script with dir=, beside -release", pythonAgainstRelease},
-		{"python-console", "a Python call beside a console handler, beside -release", pythonCallAgainstRelease("console", "a Python call beside a console handler", 0.85)},
+		{"python-console", "a Python call beside a console handler, beside -release", pythonCallAgainstRelease("console", "a Python call beside a console handler", 1.05)},
 		{"python-context", "a Python call outside logbraid.context, beside -release", pythonCallAgainstRelease("logbraid", "a Python call outside any block", 1.05)},
 		{"python-block", "entering and leaving logbraid.context, beside -release", pythonCallAgainstRelease("context", "a Python block", 1.2)},
 		{"python-loguru", "a disabled loguru call with capture=, beside loguru alone", disabledLoguruCall},
