@@ -48,10 +48,17 @@ func (w *writer) openSource(ctx context.Context, p *plan, nc *nats.Conn) (source
 		StreamOptions: source.StreamOptions{
 			Name: p.Stream.Name, Prefix: p.Prefix, Apps: p.Apps, MaxBytes: p.Stream.MaxBytes, Compression: p.Stream.Compression, Replicas: p.Stream.Replicas,
 			Duplicates: p.Stream.Duplicates, OnDisk: p.Stream.OnDisk, Domain: p.NATS.Domain, Keep: p.keep, Forget: p.Stream.Forget, Dir: p.dir, Failover: p.Failover,
-			Synced: w.dir.Synced, Report: w.notes.report, Gap: w.streamGap, Diagnostics: w.notes.log,
+			Synced: w.dir.Synced, Gap: w.streamGap, Diagnostics: w.notes.log,
+			Report: func(msg string, fields ...any) {
+				w.beforeInput()
+				w.notes.report(msg, fields...)
+			},
 		},
 		Direct: p.Delivery == DeliveryDirect, Partitions: p.partitions, Runs: w.committedRuns,
-		Note: func(msg string, fields ...any) { w.notes.record(record.Info, msg, fields...) },
+		Note: func(msg string, fields ...any) {
+			w.beforeInput()
+			w.notes.record(record.Info, msg, fields...)
+		},
 	}, w.queue)
 }
 
