@@ -50,7 +50,7 @@ func (f *failover) Start(ctx context.Context, at Position) error {
 	} else if err != nil {
 		return err
 	}
-	f.turns.begin(func(ctx context.Context) { f.alternate(ctx, at) })
+	f.turns.begin(func(ctx context.Context) { f.alternate(ctx, at) }, f.watchSettings)
 	return nil
 }
 
