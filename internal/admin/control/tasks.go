@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -32,7 +33,7 @@ func (c *Client) Tasks(ctx context.Context, limit int) (wire.TaskList, error) {
 }
 
 // TasksIn is [Client.Tasks] for log directories on this machine. It returns [status.ErrNotRunning] only if none of them
-// has a collector.
+// has a collector. A standby is an error only if no other collector answers.
 func TasksIn(ctx context.Context, dirs []string, limit int) (wire.TaskList, error) {
 	ctx, cancel := context.WithTimeout(ctx, tasksTimeout)
 	defer cancel()
@@ -43,10 +44,13 @@ func TasksIn(ctx context.Context, dirs []string, limit int) (wire.TaskList, erro
 	}
 	asking.Wait()
 	running := false
+	var standby error
 	for i, err := range errs {
 		switch {
 		case err == nil:
 			running = true
+		case status.IsStandby(err):
+			standby = err
 		case status.IsNotFound(err):
 			return wire.TaskList{}, fmt.Errorf("%s: %w", dirs[i], errNoTasks)
 		case errors.Is(err, status.ErrNoSocket): // its advice, --http, does not apply
@@ -56,7 +60,7 @@ func TasksIn(ctx context.Context, dirs []string, limit int) (wire.TaskList, erro
 		}
 	}
 	if !running {
-		return wire.TaskList{}, errors.Join(errs...)
+		return wire.TaskList{}, cmp.Or(standby, errors.Join(errs...))
 	}
 	return wire.MergeTasks(lists...), nil
 }

@@ -41,6 +41,12 @@ func IsNotFound(err error) bool {
 	return ok && e.status == http.StatusNotFound
 }
 
+// IsStandby reports whether a standby has refused a request that only the active collector can answer.
+func IsStandby(err error) bool {
+	e, ok := errors.AsType[*responseError](err)
+	return ok && e.status == http.StatusMisdirectedRequest
+}
+
 // A Target is a collector to ask: that of a log directory on this machine, or
 // the one at an HTTP address.
 type Target struct {

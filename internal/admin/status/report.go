@@ -62,6 +62,14 @@ func (r Report) Live() error {
 	return nil
 }
 
+const pairVerdict = `the failover pair's verdict, run "stats --nats-url URL" while both run, or "verify" with both directories`
+
+// needsPartner reports whether the verdict has findings that the other log of a failover pair may explain.
+func (r Report) needsPartner() bool {
+	partial := r.Verdict.Count(verdict.Unseen) > 0 || r.Verdict.Count(verdict.Unfinished) > 0
+	return r.Role != "" && partial
+}
+
 // Headline is the first line of the page and of top: health, then the verdict. ok means healthy and complete.
 func (r Report) Headline() (text string, ok bool) {
 	v := r.Verdict.With()
@@ -71,6 +79,9 @@ func (r Report) Headline() (text string, ok bool) {
 	}
 	if !v.Complete() && r.SinceStart.Complete() && r.Logged > r.Before.Logged {
 		holds += ". Nothing is missing since this start"
+	}
+	if r.needsPartner() {
+		holds += ". For " + pairVerdict
 	}
 	switch err := r.Health(); {
 	case err != nil && v.Complete():

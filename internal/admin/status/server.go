@@ -65,6 +65,10 @@ func Control(mux *http.ServeMux, c *collector.Collector) {
 			return
 		}
 		list, err := c.Tasks(r.Context(), limit)
+		if err != nil && c.Stats().Role == collector.RoleStandby {
+			http.Error(w, err.Error(), http.StatusMisdirectedRequest)
+			return
+		}
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return

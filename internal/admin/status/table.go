@@ -86,7 +86,7 @@ func delay(half, most time.Duration) string {
 }
 
 // Notes has a line for each number that is not zero and that a user may want
-// to know about.
+// to know about, and one if the verdict needs the other log of a pair.
 func (r Report) Notes() string {
 	var b strings.Builder
 	for _, n := range []struct {
@@ -103,6 +103,9 @@ func (r Report) Notes() string {
 		if n.n > 0 {
 			fmt.Fprintf(&b, "%d %s\n", n.n, n.what)
 		}
+	}
+	if r.needsPartner() {
+		b.WriteString("this directory has only its own turns; for " + pairVerdict + "\n")
 	}
 	return b.String()
 }

@@ -77,6 +77,11 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 		verdict.Finding{Cause: verdict.Corrupt, Count: t.corrupt},
 	)...)
 	r.Verdict.Accepted = accepted
+	partial := r.Verdict.Count(verdict.Unseen) > 0 || r.Verdict.Count(verdict.Unfinished) > 0
+	alone := len(dirs) == 1 && dirs[0].state.Shared
+	if partial && alone {
+		r.Notes = append(r.Notes, "after a failover or handover, another collector has the rest of a run; verify their directories together")
+	}
 	// An empty file proves something only where a journal says that all records were filtered out or have expired.
 	if r.Records == 0 && r.Verdict.Complete() && accepted == nil && (len(accounts) == 0 || r.Text > 0) {
 		r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "the files hold no record"})
