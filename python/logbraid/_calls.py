@@ -320,8 +320,8 @@ def _filter(of: logging.Handler, record: logging.LogRecord, call: _Call) -> Any:
         call.applied += of.filters if passed is True or passed is record else []
         return passed
     current = record
-    each: _masks.Filter
-    for each in of.filters:
+    filters: list[_masks.Filter] = of.filters
+    for each in filters:
         result = each.filter(current) if hasattr(each, "filter") else each(current)  # _masks.run would add a frame
         if isinstance(result, logging.LogRecord) and _FILTERS_REPLACE:
             current = result

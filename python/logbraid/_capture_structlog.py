@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import importlib
 import logging
+import sys
 from typing import Any
 
 from . import _calls, _capture_loguru, _console, _relay
@@ -26,23 +27,19 @@ def install() -> None:
 
 def _processors(bound: Any) -> Any:
     own, logger = vars(bound)["_processors"], getattr(bound, "_logger", None)
+    if sys._getframe(1).f_code.co_name != "_process_event":  # bind, repr and the program get their own list
+        return own
     # These reach the log by themselves. logging's filters expect the message that structlog has made for them.
     if isinstance(logger, (logging.Logger, logging.LoggerAdapter)) or (
             type(logger).__module__.startswith("loguru.") and _capture_loguru.installed):
         return own
     *first, last = list(own) or [lambda logger, method, event: event]
     call = _Call()
-    extended = _Extended([*first, call.before, last, call.after])
-    extended.own = own
-    return extended
+    return [*first, call.before, last, call.after]
 
 
 def _set_processors(bound: Any, processors: Any) -> None:
-    vars(bound)["_processors"] = processors.own if isinstance(processors, _Extended) else processors
-
-
-class _Extended(list):  # type: ignore[type-arg]
-    own: Any  # the program's list, which bind passes on and capture_logs changes in place
+    vars(bound)["_processors"] = processors
 
 
 class _Call:

@@ -44,3 +44,11 @@ def test_handler_needs_only_handle_and_level(monkeypatch):
     logbraid.setup_logging(keep_handlers=True)
     logging.info("once")
     assert (len(handled), len(sent)) == (1, 1)
+
+
+@pytest.mark.parametrize("processors", [None, [print]])
+def test_capture_leaves_structlog_its_processors(processors):
+    bound = pytest.importorskip("structlog").BoundLoggerBase(None, processors, {})
+    alone = repr(bound.bind(a=1))
+    logbraid.setup_logging(capture=["structlog"])
+    assert repr(bound.bind(a=1)) == alone
