@@ -72,7 +72,7 @@ handler = Handler()  # the one that setup_logging adds to the root logger; it go
 
 def wraps_ours(other: logging.Handler) -> bool:
     """Report whether a handler passes records on to logbraid's, as that of multiprocessing-logging does."""
-    return Handler in map(type, other.__dict__.values())
+    return Handler in map(type, getattr(other, "__dict__", {}).values())
 
 
 def _in_root_function() -> bool:
