@@ -63,9 +63,9 @@ func TestScriptSendsToServer(t *testing.T) {
 	alone := j.runMain(4)
 	sending := j.withEnv("LOGBRAID_JOIN_FILE=token")
 	j.equal("console", sending.runMain(4), alone)
-	j.equal("log at the script's end", j.log().messages(), "first|child fork|child spawn|last")
+	j.equal("log at the script's end", j.log().messages(), "setup_logging changed the root logger's level to INFO|first|child fork|child spawn|last")
 	j.equal("app", j.log()[0].App, "etl")
-	j.equal("field", j.log()[0].has(`"trial":7`), true)
+	j.equal("field", j.log()[1].has(`"trial":7`), true)
 
 	for reason, env := range map[string]string{"the logbraid program is not in PATH": "PATH=/nonexistent", "LOGBRAID_APP": "LOGBRAID_APP=other"} {
 		got := sending.withEnv(env).runMain(4)
@@ -76,7 +76,7 @@ func TestScriptSendsToServer(t *testing.T) {
 	}
 	master.CloseInput()
 	master.WaitOK()
-	j.equal("records", len(j.log()), 4)
+	j.equal("records", len(j.log()), 5)
 	complete, report := j.complete()
 	j.equal(report, complete, true)
 }
