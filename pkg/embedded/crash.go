@@ -101,7 +101,7 @@ func (m *Master) notePanic(recovered any) (unlogged bool) {
 	if sameLog && stderrIsLogged() {
 		return false // the supervisor logs what the runtime prints
 	}
-	if !m.leads.Load() && m.own != nil {
+	if m.inMain.Load() || !m.leads.Load() && m.own != nil {
 		m.own.Logger(wire.OwnLogger).Log(record.Fatal, fmt.Sprintf("panic: %v", recovered), slog.Int("pid", os.Getpid()), slog.String("stack", stack))
 		return false
 	}

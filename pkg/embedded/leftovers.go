@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -255,7 +256,7 @@ func (l *leftovers) exited(e note) {
 		case e.Exit.Expected && w.unclosed():
 			l.notes.remove(w.drain)
 			w.reported = true
-		case w.name == e.Worker && (found == nil || w.unclosed() || !found.unclosed()):
+		case w.isSubjectOf(e) && (found == nil || w.unclosed() || !found.unclosed()):
 			found = w
 		}
 	}
@@ -264,6 +265,13 @@ func (l *leftovers) exited(e note) {
 		l.workers = append(l.workers, found)
 	}
 	found.exit = &e
+}
+
+// isSubjectOf reports whether the record of an exit of w's process belongs to w. A nested master logs under a name of its
+// own, not under the one that its wrapper knows.
+func (w *worker) isSubjectOf(exit note) bool {
+	nested := w.name == ownName && wire.JobOf(w.run) == wire.JobOf(exit.ID)
+	return w.name == exit.Worker || nested
 }
 
 // worker returns the entry of a run, and creates it if necessary.

@@ -66,6 +66,9 @@ func startForMain(ctx context.Context) (*Master, error) {
 		cfg.Diagnostics.Warn(unused+" is not used", "log", cfg.withDefaults().Dir)
 	}
 	m, err := startLocal(ctx, cfg, outer)
+	if errors.Is(err, ErrRunning) && destination.JoinsFromEnv(dir) {
+		err = fmt.Errorf("%w; the join token is not used, because it was issued for this directory", err)
+	}
 	if err != nil {
 		return nil, err
 	}

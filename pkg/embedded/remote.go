@@ -49,9 +49,8 @@ func startRemoteFromEnv(env *variables) (*Master, error) {
 	}
 	cfg.App, cfg.Prefix, cfg.Stream.Name = own.App, own.Prefix, own.Stream // a join token sets them
 	own.Diagnostics = cfg.Diagnostics
-	own, _ = relay.Sending(own)
-	if own.BufferDir != "" {
-		if own.BufferDir, err = filepath.Abs(own.BufferDir); err != nil {
+	if sending, _ := relay.Sending(own); sending.BufferDir != "" {
+		if own.BufferDir, err = filepath.Abs(sending.BufferDir); err != nil {
 			return nil, problem.Problem{Setting: "LOGBRAID_BUFFER_DIR", Reason: err.Error()}
 		}
 	}
@@ -131,6 +130,9 @@ func (m *Master) closeRemote(ctx context.Context) error {
 	}
 	last, cancel := relay.LastChance(ctx)
 	defer cancel()
-	errs = append(errs, m.closePublishers(last), undeliveredIn(buffers, ring.Listed.Remaining, context.Cause(ctx)))
+	errs = append(errs, m.closePublishers(last))
+	if err := undeliveredIn(buffers, ring.Listed.Remaining, context.Cause(ctx)); err != nil {
+		errs = append(errs, fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, m.state.buffer()))
+	}
 	return errors.Join(errs...)
 }

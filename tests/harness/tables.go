@@ -43,8 +43,8 @@ func CheckTables(t testing.TB, logbraid func(args ...string) string) {
 		got = map[string][]string{}
 		for line := range strings.Lines(logbraid("logs", "--json", "--app", "tables")) {
 			var r struct{ Worker, Logger, Msg, Row, Error string }
-			// w1 is a wrapper's name for its command, and stderr has a publisher's warnings of an outage.
-			if json.Unmarshal([]byte(line), &r) == nil && r.Worker != "w1" && r.Logger != "stderr" {
+			// A wrapper logs that the master has failed, and stderr has a publisher's warnings of an outage.
+			if json.Unmarshal([]byte(line), &r) == nil && r.Worker+" "+r.Msg != "master worker failed" && r.Logger != "stderr" {
 				key := r.Worker + "/" + r.Logger
 				got[key] = append(got[key], strings.TrimSpace(r.Msg+" "+r.Row+r.Error))
 			}

@@ -73,7 +73,7 @@ func TestMasterRunsEveryWay(t *testing.T) {
 			x.check(x.launch(harness.Program(x.T, "embedded"), "--dir", "../logs", "--"), "failed 1")
 		},
 		"joined": func(x tables) {
-			x.holder = x.program(x.logbraid("run", "--app", "tables", "--listen", "127.0.0.1:0", "--", "sh", "-c", "echo up; exec cat")...)
+			x.holder = x.program(x.logbraid("run", "--app", "tables", "--listen", "127.0.0.1:0", "--", "sh", "-c", "echo up >&2; exec cat")...)
 			x.await(1, "up")
 			token, _ := x.shell("logbraid join-token")
 			x.env = append(x.env, "LOGBRAID_JOIN="+token)

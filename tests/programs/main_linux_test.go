@@ -46,7 +46,7 @@ func TestMainEndings(t *testing.T) {
 				if want.status == "died" && e.way == "main" {
 					c.act("nothing").WaitOK() // delivers the buffer
 				} else if want.status == "died" {
-					want.status = fmt.Sprint("failed ", want.code)
+					want.status, want.msg = fmt.Sprint("failed ", want.code), strings.Replace(want.msg, "died", "failed", 1)
 				}
 				if e.where == elsewhere {
 					want.status = "running"
@@ -61,6 +61,10 @@ func TestMainEndings(t *testing.T) {
 				log := c.log()
 				c.equal(log.messages(), len(log.with(want.msg)), 1)
 				c.equal(log.messages(), len(log.with("last words")), 1)
+				if e.wrapped() && want.code != 0 {
+					c.equal("endings", log.with("worker ").messages(), "worker failed")
+					c.equal("the worker that failed", log.with("worker failed")[0].Worker, "master")
+				}
 				c.equal("the worker", log.with("last words")[0].Worker, "master")
 			})
 		}
@@ -113,6 +117,17 @@ func TestMainStaysAMaster(t *testing.T) {
 
 	c.env = append(env, "LOGBRAID_LEVELS=loud")
 	c.equal("exit code with a bad setting", c.act("ok").Wait(), 2)
+}
+
+func TestRemoteMasterHasTasks(t *testing.T) {
+	c := newCell(t, entry{way: "main", where: elsewhere})
+	c.prepare()
+	c.act("task")
+	c.await(1, "waiting")
+	harness.Until(t, "the master's task", func() bool {
+		tasks, _ := c.shell("logbraid tasks")
+		return strings.Contains(tasks, "table=orders")
+	})
 }
 
 func TestMainWithAnotherServer(t *testing.T) {

@@ -31,6 +31,13 @@ var mainActs = map[string]func(context.Context, *embedded.Master) error{
 		<-ctx.Done()
 		return ctx.Err()
 	},
+	"task": func(ctx context.Context, _ *embedded.Master) error {
+		return publisher.Do(ctx, func(ctx context.Context) error {
+			publisher.Info("waiting")
+			<-ctx.Done()
+			return nil
+		}, "table", "orders")
+	},
 	"elsewhere": actElsewhere,
 }
 
