@@ -28,6 +28,8 @@ class LoguruReset:
     def pytest_runtest_call(self) -> None:
         attach = inspect.getclosurevars(sys.modules["loguru"].logger.add).nonlocals["attach"]
         inspect.getclosurevars(attach).nonlocals["ids"].clear()
+        for name in "", *logging.root.manager.loggerDict:  # tests leave them at DEBUG, which enables captured calls
+            logging.getLogger(name).setLevel(logging.NOTSET if name else logging.INFO)
 
 
 def main(suite: str, mode: str, *arguments: str) -> int:
