@@ -15,6 +15,8 @@ type TextOptions struct {
 	// only with Color.
 	Worker string
 	App    bool // put the app before the worker's name: etl.load[shop/w3]
+	// Zone is the time zone in which the record's time is shown, with its offset; nil means UTC.
+	Zone *time.Location
 }
 
 // AppendText appends a line of the log as text, with its newline:
@@ -30,7 +32,7 @@ func AppendText(dst, line []byte, o TextOptions) []byte {
 	if n := len(line); n > 0 && line[n-1] == '\n' {
 		line = line[:n-1]
 	}
-	if !o.Color && !o.App {
+	if !o.Color && !o.App && o.Zone == nil {
 		if out, ok := appendPlain(dst, line); ok {
 			return out
 		}
@@ -50,7 +52,7 @@ func appendAny(dst, line []byte, o TextOptions) []byte {
 		paint = &colors
 	}
 	dst = append(dst, paint.faint...)
-	dst = v.appendTime(dst)
+	dst = v.appendTime(dst, o.Zone)
 	dst = append(dst, paint.reset...)
 	dst = append(dst, ' ')
 	dst = append(dst, paint.levels[v.level]...)
@@ -188,9 +190,14 @@ func text(value []byte) []byte {
 	return value
 }
 
-func (v *view) appendTime(dst []byte) []byte {
+func (v *view) appendTime(dst []byte, zone *time.Location) []byte {
 	if v.time == nil {
 		return append(dst, "-                          "...)
+	}
+	if zone != nil {
+		if t, err := time.Parse(time.RFC3339Nano, string(v.time)); err == nil {
+			return t.In(zone).AppendFormat(dst, "2006-01-02T15:04:05.000000Z07:00")
+		}
 	}
 	dst = append(dst, v.time[:len("2006-01-02T15:04:05.000000")]...)
 	return append(dst, 'Z')

@@ -94,13 +94,14 @@ func (v View) Progress() []string {
 	return lines
 }
 
-// Clock shows a time as briefly as it can be understood now. It is in UTC, like the records beside it.
+// Clock shows a time as briefly as it can be understood now. It is in now's zone.
 func Clock(t, now time.Time) string {
-	switch t, now = t.UTC(), now.UTC(); {
+	t = t.In(now.Location())
+	switch {
 	case t.Year() != now.Year():
-		return t.Format("2006-01-02 15:04Z")
+		return t.Format("2006-01-02 15:04Z07:00")
 	case t.YearDay() != now.YearDay():
-		return t.Format("01-02 15:04Z")
+		return t.Format("01-02 15:04Z07:00")
 	}
-	return t.Format("15:04:05Z")
+	return t.Format("15:04:05Z07:00")
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/csvline"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
@@ -37,9 +38,11 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 				columns = append(columns, name)
 			}
 		}
+		zone, _ := zoneOf(r) // open has checked it
 		cells := jsonline.NewPicker(columns...)
 		write = func(line []byte) []byte {
 			cells.Pick(line)
+			timezone.ConvertRow(columns, cells.Values, zone)
 			return csvline.Append(out.AvailableBuffer(), cells.Values, false)
 		}
 		_, _ = out.Write(csvline.AppendHeader(nil, columns)) // Flush has the error

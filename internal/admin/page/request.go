@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -22,10 +24,24 @@ const (
 	scanTurn   = 100 * time.Millisecond
 )
 
-// open reads a request's filters. Times without a zone are UTC, as everything on the page. progress may be nil.
+// zoneOf returns the time zone that a request names in "tz", or UTC.
+func zoneOf(r *http.Request) (*time.Location, error) {
+	name := cmp.Or(r.URL.Query().Get("tz"), "UTC")
+	zone, err := timezone.Load(name)
+	if err != nil {
+		return nil, problem.Problem{Setting: "tz", Value: name, Reason: err.Error()}
+	}
+	return zone, nil
+}
+
+// open reads a request's filters. Times without an offset are in the request's zone. progress may be nil.
 func (p *Page) open(r *http.Request, progress func(done, total int64)) (*reader.Log, reader.Request, error) {
 	v := r.URL.Query()
-	f, err := filter.SpecFromURL(v).Parse(time.Now().UTC())
+	zone, err := zoneOf(r)
+	if err != nil {
+		return nil, reader.Request{}, err
+	}
+	f, err := filter.SpecFromURL(v).Parse(timezone.Now(zone))
 	if err != nil {
 		return nil, reader.Request{}, err
 	}

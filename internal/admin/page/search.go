@@ -128,6 +128,7 @@ func operandEnd(text string) int {
 func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	v := r.URL.Query()
 	spec := aggregate.Spec{Funcs: splitFunctions(strings.Join(v["func"], " ")), By: v["by"], Every: v.Get("every"), MaxGroups: maxGroups}
+	spec.Zone, _ = zoneOf(r) // open has checked it
 	if len(spec.Funcs) == 0 {
 		spec.Funcs = []string{"count"}
 	}

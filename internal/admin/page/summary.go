@@ -184,5 +184,6 @@ func endings(r *http.Request, log *reader.Log, req reader.Request) (any, error) 
 	if errors.Is(err, reader.ErrNoLog) {
 		err = nil
 	}
-	return append([]string{}, overview.EndingLines(jobs, time.Now())...), err
+	zone, _ := zoneOf(r) // open has checked it
+	return append([]string{}, overview.EndingLines(jobs, time.Now().In(zone))...), err
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
@@ -122,23 +121,7 @@ func (e *extractor) bucketOf(stamp []byte) []byte {
 		return nil
 	}
 	t = e.intervalStart(t)
-	e.from, e.to = t.AppendFormat(e.from[:0], jsonline.TimeLayout), t.Add(e.every).AppendFormat(e.to[:0], jsonline.TimeLayout)
+	e.from, e.to = t.AppendFormat(e.from[:0], jsonline.TimeLayout), e.intervalEnd(t).AppendFormat(e.to[:0], jsonline.TimeLayout)
 	e.bucket = e.appendTimeKey(e.bucket[:0], t)
 	return e.bucket
-}
-
-// intervalStart counts intervals from 1970 in UTC; weeks begin on Monday.
-func (q *Query) intervalStart(t time.Time) time.Time {
-	var shift time.Duration // Truncate counts from a Monday in the year 1
-	if epoch := time.Unix(0, 0); q.every%(7*units.Day) != 0 {
-		shift = epoch.Sub(epoch.Truncate(q.every))
-	}
-	return t.Add(-shift).Truncate(q.every).Add(shift)
-}
-
-func (q *Query) appendTimeKey(dst []byte, start time.Time) []byte {
-	if q.every%time.Second != 0 {
-		return start.AppendFormat(dst, `"2006-01-02T15:04:05.000Z"`)
-	}
-	return start.AppendFormat(dst, `"2006-01-02T15:04:05Z"`)
 }

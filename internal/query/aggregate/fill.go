@@ -91,9 +91,9 @@ func (q *Query) times(present []string, since, until time.Time) iter.Seq[[]byte]
 		if len(ends) == 0 {
 			return
 		}
-		t, last := q.intervalStart(slices.MinFunc(ends, time.Time.Compare).UTC()), slices.MaxFunc(ends, time.Time.Compare)
+		t, last := q.intervalStart(slices.MinFunc(ends, time.Time.Compare)), slices.MaxFunc(ends, time.Time.Compare)
 		for !t.After(last) && yield(q.appendTimeKey(nil, t)) {
-			t = t.Add(q.every)
+			t = q.intervalEnd(t)
 		}
 	}
 }

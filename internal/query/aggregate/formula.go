@@ -26,7 +26,7 @@ func (noValues) result() json.RawMessage { return nil }
 
 // parseColumn reads a function, or arithmetic between functions and keys.
 func (q *Query) parseColumn(column string) (function, error) {
-	f, notFunction := parseFunction(column)
+	f, notFunction := q.parseFunction(column)
 	several := hasSeveralCalls(column)
 	if notFunction == nil && !several {
 		return f, nil
@@ -65,7 +65,7 @@ func (q *Query) parseOperand(o filter.Operand) (key int, f function, err error) 
 	if key = slices.Index(q.columns[:q.keys], o.Text); key >= 0 {
 		return key, f, nil
 	}
-	f, err = parseFunction(o.Text)
+	f, err = q.parseFunction(o.Text)
 	switch {
 	case o.Quoted || errors.Is(err, errFunction) && !strings.Contains(o.Text, "("):
 		err = fmt.Errorf("%q is neither a function nor a field of --by; --compute does arithmetic on the fields of a record", o.Text)

@@ -33,7 +33,7 @@ func (q *Query) watchJobLength(fields []string) *jobEnds {
 	// The caller's copy of the query shares these.
 	q.funcs, q.columns, q.terms, q.fields = slices.Clone(q.funcs), slices.Clone(q.columns), slices.Clone(q.terms), slices.Clone(q.fields)
 	const column = "count(" + filter.JobLength + ")"
-	counter, _ := parseFunction(column) // it is valid
+	counter, _ := q.parseFunction(column) // it is valid
 	q.add(column, counter)
 	for i, t := range q.terms {
 		if reads(t) {

@@ -4,6 +4,7 @@
 //	query.go     what is asked
 //	run.go       the pipeline from the files to the groups
 //	extract.go   from lines to group keys and values, on all processors
+//	interval.go  intervals of time, in a time zone
 //	groups.go    the groups and their limits
 //	job_length.go keeps a job's length out of the program's figures
 //	term.go      what is read of a record; bucket.go makes intervals of numbers
@@ -26,6 +27,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/codec/units"
+	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/query/arith"
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
@@ -42,6 +44,8 @@ type Spec struct {
 	ShowEmpty bool     // likewise, but only if they are few and change no ranking
 	Limit     int      // rows; 0 means all
 	MaxGroups int      // 0 means DefaultMaxGroups
+
+	Zone *time.Location // aligns Every, and is that of typed and shown times; for nil see package timezone
 }
 
 // A Query is a parsed Spec.
@@ -53,6 +57,7 @@ type Query struct {
 	terms   []term   // the keys, then the functions' arguments
 	fields  []string // that the terms read
 	every   time.Duration
+	zone    *time.Location
 
 	having          *filter.Expr
 	fill, showEmpty bool
@@ -66,7 +71,7 @@ type Query struct {
 // Parse checks a query. The error is a [problem.List] of everything that is wrong, by the names of the flags.
 func (s Spec) Parse() (Query, error) {
 	var wrong problem.List
-	q := Query{limit: s.Limit, maxGroups: cmp.Or(s.MaxGroups, DefaultMaxGroups)}
+	q := Query{zone: s.Zone, limit: s.Limit, maxGroups: cmp.Or(s.MaxGroups, DefaultMaxGroups)}
 	if s.Every != "" {
 		var err error
 		if q.every, err = units.ParseDuration(s.Every); err != nil || q.every < time.Millisecond {
@@ -104,7 +109,7 @@ func (s Spec) Parse() (Query, error) {
 		}
 	}
 	for _, text := range s.Having {
-		having, err := filter.ParseRowExpr(text, time.Now(), q.havingColumn)
+		having, err := filter.ParseRowExpr(text, timezone.Now(q.zone), q.havingColumn)
 		if err != nil {
 			wrong.Add("--having", "", err.Error(), "")
 		}
@@ -211,7 +216,7 @@ func (q *Query) column(name string) int {
 	if i := slices.Index(q.columns, name); i >= 0 {
 		return i
 	}
-	want, err := parseFunction(name)
+	want, err := q.parseFunction(name)
 	if err != nil {
 		return -1
 	}

@@ -99,6 +99,7 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 	}
 	for i := range rows {
 		rows[i] = rows[i][:g.shown]
+		g.convertTimes(rows[i])
 	}
 	r := &Result{Columns: g.columns[:g.shown], Keys: g.keys, Rows: rows, Notes: []string{}}
 	for _, note := range slices.Concat(period, notes, g.notNumbers(), g.formulaNotes(), hints, uncompared, unfilled, []string{g.sortNote}) {

@@ -41,6 +41,7 @@ func SpecFromURL(v url.Values) Spec {
 func (s Spec) Parse(now time.Time) (Filter, error) {
 	var wrong problem.List
 	parseTime := func(text string) (time.Time, error) { return units.ParseTime(text, now) }
+	parseWhere := func(text string) (Condition, error) { return parseCondition(text, now) }
 	patterns := func(flag string, given []string) (all []string) {
 		for _, text := range given {
 			all = append(all, parse(&wrong, option{flag, "'etl*,!etl2'"}, text, record.ParsePatterns)...)
@@ -54,7 +55,7 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 	}
 	f.Loggers, f.Apps, f.Workers = patterns("--logger", s.Loggers), patterns("--app", s.Apps), patterns("--worker", s.Workers)
 	for _, text := range s.Where {
-		f.Where = append(f.Where, parse(&wrong, option{"--where", "table=orders, or 'gain<=0' in quotes"}, text, ParseCondition))
+		f.Where = append(f.Where, parse(&wrong, option{"--where", "table=orders, or 'gain<=0' in quotes"}, text, parseWhere))
 	}
 	for _, text := range s.Filters {
 		e, err := ParseExpr(text, now)

@@ -102,6 +102,9 @@ func prepare(root *cobra.Command) {
 
 // flagError says what is wrong with a flag in our words, and which one was meant.
 func flagError(c *cobra.Command, err error) error {
+	if problems := problem.In(err); problems != nil {
+		return problems
+	}
 	var invalid *pflag.InvalidValueError
 	if errors.As(err, &invalid) {
 		return fmt.Errorf("--%s=%q: not a valid %s", invalid.GetFlag().Name, invalid.GetValue(), invalid.GetFlag().Value.Type())

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/query/aggregate"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/ui/table"
@@ -38,6 +39,13 @@ the examples are truncated, then the types omitted; piped output has everything.
 			return err
 		}
 		defer printNotes(c.ErrOrStderr(), notes...)
+		for _, f := range fields {
+			if f.Name == "time" {
+				for i, example := range f.Examples {
+					f.Examples[i] = timezone.ShownJSON(example, q.zone)
+				}
+			}
+		}
 		if q.json {
 			return cli.WriteJSON(c.OutOrStdout(), fields)
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/ui/table"
@@ -53,6 +54,7 @@ The status is one of:
 	fs.StringVar(&q.spec.Since, "since", "", "the jobs that ran at or after a `time`: 15m, 2w, yesterday, 10:30, 2026-11-22T10:00")
 	fs.StringArrayVar(&q.spec.Apps, "app", nil, "the jobs of applications, as `patterns`")
 	fs.IntVarP(&last, "tail", "n", 0, "show only the newest `number` jobs")
+	addZoneFlag(fs, &q.zone)
 	q.addTableFlags(fs)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		var wrong problem.List
@@ -74,13 +76,16 @@ The status is one of:
 		if fs.Changed("tail") {
 			jobs = jobs[max(0, len(jobs)-last):]
 		}
+		for i, j := range jobs {
+			jobs[i].Started, jobs[i].Ended = timezone.Shown(j.Started, q.zone), timezone.Shown(j.Ended, q.zone)
+		}
 		switch {
 		case q.json:
 			return cli.WriteJSON(c.OutOrStdout(), jobs)
 		case q.csv:
 			return jobsCSV(jobs).WriteCSV(c.OutOrStdout())
 		}
-		return jobsTable(jobs, time.Now()).WriteText(c.OutOrStdout())
+		return jobsTable(jobs, timezone.Shown(time.Now(), q.zone)).WriteText(c.OutOrStdout())
 	}
 	return c
 }
@@ -131,7 +136,7 @@ func jobsCSV(jobs []reader.Job) *table.Table {
 		"status", "exit_status", "signal", "error", "duration_ms", "command", "host", "cwd",
 	}}
 	for _, j := range jobs {
-		t.Add(j.Number, j.ID, j.Started.UTC().Format(time.RFC3339), (time.Duration(j.DurationMS) * time.Millisecond).Round(time.Second).String(),
+		t.Add(j.Number, j.ID, j.Started.Format(time.RFC3339), (time.Duration(j.DurationMS) * time.Millisecond).Round(time.Second).String(),
 			j.Records, j.Warnings, j.Errors, j.Workers, strings.Join(j.Apps, " "), j.Dir,
 			j.Status, j.ExitStatus, j.Signal, j.Error, j.DurationMS, j.Command, j.Host, j.Cwd)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
@@ -46,7 +45,7 @@ func newLogsCommand() *cobra.Command {
 needs no running collector, and does not slow one down. FILE is one of several
 JSON logs, such as logs/orders.jsonl, the log file of any other program, or - for
 standard input. Several files or directories are merged by time, each run in order
-and each record once. Times are shown in UTC. Skipped lines and deleted files are
+and each record once. Skipped lines and deleted files are
 reported on standard error. Records of several apps are shown as logger[app/worker].
 
 --filter takes comparisons (status>=500, status=500,502, route=/api/*, msg~^GET),
@@ -80,10 +79,11 @@ records that the stream still has.`,
 	l.ranking.addFlags(fs)
 	fs.BoolVar(&l.json, "json", false, "write the records as stored, in JSON Lines")
 	fs.BoolVar(&l.csv, "csv", false, "write CSV with a header")
-	fs.StringArrayVar(&l.columns, "columns", nil, "the `fields` for --csv (default "+defaultColumns+")")
+	fs.StringArrayVar(&l.columns, "columns", nil, "show only these `fields`: aligned on a terminal, otherwise as CSV (default for --csv: "+defaultColumns+")")
+	color := addColorFlag(fs)
 	addDirsFlag(fs, &l.logsSettings)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		out := newPrinter(c, l.json)
+		out := records.NewPrinter(c.OutOrStdout(), c.ErrOrStderr(), records.Options{JSON: l.json, Color: color.enable(c.OutOrStdout()), Zone: l.zone})
 		return cli.UntilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
 			return errors.Join(l.show(ctx, fs, args, out), out.Flush())
 		})
@@ -95,7 +95,7 @@ const defaultColumns = csvline.RecordColumns
 
 // check reads the flags, and adds to wrong what is wrong with them.
 func (l *logsFlags) check(fs *pflag.FlagSet, wrong *problem.List) reader.Request {
-	req := l.request(wrong, time.Now())
+	req := l.request(wrong)
 	if req.Last, req.Around = l.last, l.around; l.last < 0 || l.around < 0 {
 		wrong.Add("--tail, --context", fmt.Sprintf("%d, %d", l.last, l.around), "must not be negative", "100")
 	}
@@ -150,7 +150,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 		if err := loaded.Check(wrong.Err(), l.Consumer.Validate()); err != nil {
 			return err
 		}
-		out.UseCSV(l.columns)
+		out.UseColumns(l.columns, l.csv)
 		out.NameApps()
 		return out.FromNATS(ctx, l.Consumer, filter.NewMatcher(req.Filter))
 	}
@@ -171,7 +171,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	if log.Piped() && !fs.Changed("tail") {
 		req.Last = 0
 	}
-	out.UseCSV(l.columns)
+	out.UseColumns(l.columns, l.csv)
 	out.NameApps()
 	req.OwnHints = !l.follow
 	if fs.Changed("columns") {
@@ -193,8 +193,4 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	}
 	notes, err := log.Explain(ctx, filter.NewHintsForAnswer(req.Filter, absent...))
 	return errors.Join(err, out.Notes(notes...))
-}
-
-func newPrinter(c *cobra.Command, json bool) *records.Printer {
-	return records.NewPrinter(c.OutOrStdout(), c.ErrOrStderr(), json, os.Getenv("NO_COLOR") == "")
 }

@@ -42,7 +42,7 @@ Functions combine with + - * /, brackets, abs, round and log10, also in --having
 and --sort: 'sum(gain)/count()'. --compute does the same with a record's fields.
 
 Values that are not numbers are left out and counted on standard error; number(FIELD)
-reads text such as 1.50 and 1.5s. Times are shown in UTC. "logbraid fields" lists
+reads text such as 1.50 and 1.5s. "logbraid fields" lists
 the fields.`,
 		Example: `  logbraid query count 'sum(gain)' --logger trades --by trial --sort 'sum(gain)' --limit 10
   logbraid query 'p50(bars)' 'p99(bars)' --by worker --csv
@@ -67,6 +67,7 @@ the fields.`,
 	q.addTableFlags(fs)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		q.files, spec.Funcs = cutFiles(args, isFunction)
+		spec.Zone = q.zone
 		spec.ShowEmpty = !q.json && !q.csv && table.IsTerminal(c.OutOrStdout())
 		query, wrong := spec.Parse()
 		log, req, err := q.open(c, wrong)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"sync/atomic"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -42,7 +41,7 @@ func (q *question) checkFormat(wrong *problem.List) {
 func (q *question) open(c *cobra.Command, also error) (*reader.Log, reader.Request, error) {
 	dirs, loaded := loadDirs(c.Flags())
 	var wrong problem.List
-	req := q.request(&wrong, time.Now())
+	req := q.request(&wrong)
 	q.checkFormat(&wrong)
 	if err := loaded.Check(also, wrong.Err()); err != nil {
 		return nil, req, err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
@@ -17,7 +18,8 @@ import (
 type selection struct {
 	spec       filter.Spec
 	job        string
-	overridden []string // a note for each value that a later one has replaced
+	zone       *time.Location // nil without --tz
+	overridden []string       // a note for each value that a later one has replaced
 }
 
 // A lastValue is a flag of which only the last value counts.
@@ -45,8 +47,9 @@ func (s *selection) addFlags(fs *pflag.FlagSet) {
 	fs.StringArrayVar(&s.spec.Filters, "filter", nil,
 		"an `expression` with and, or, not, comparisons and words to search for: 'level>=error or status=500,502 route=/api/*'")
 	single(&s.spec.Level, "level", "l", "this `level` and above")
-	single(&s.spec.Since, "since", "", "from a `time` on: 15m, 2w, yesterday, 10:30, 2026-11-22T10:00; local unless it ends in Z or an offset")
+	single(&s.spec.Since, "since", "", "from a `time` on: 15m, 2w, yesterday, 10:30, 2026-11-22T10:00; local or in --tz, unless it ends in Z or an offset")
 	single(&s.spec.Until, "until", "", "before a `time`, written as for --since")
+	addZoneFlag(fs, &s.zone)
 	single(&s.job, "job", "", "one `job`: last, previous, or a number or ID from \"logbraid jobs\"")
 	fs.StringArrayVar(&s.spec.Loggers, "logger", nil, "loggers, as `patterns`: etl.*, !etl.sql")
 	fs.StringArrayVar(&s.spec.Apps, "app", nil, "applications, as `patterns`")
@@ -65,8 +68,8 @@ func (s *selection) addRelatedFlag(fs *pflag.FlagSet) {
 }
 
 // request reads what was given, and adds to wrong what is wrong with it.
-func (s *selection) request(wrong *problem.List, now time.Time) reader.Request {
-	f, err := s.spec.Parse(now)
+func (s *selection) request(wrong *problem.List) reader.Request {
+	f, err := s.spec.Parse(timezone.Now(s.zone))
 	*wrong = append(*wrong, problem.In(err)...)
 	return reader.Request{Filter: f, Job: s.job}
 }

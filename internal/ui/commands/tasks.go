@@ -19,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/ui/cli"
@@ -47,13 +48,14 @@ to publish to PREFIX-stats and PREFIX-change-levels.`,
 	var q question
 	fs := c.Flags()
 	fs.StringArrayVar(&q.spec.Filters, "filter", nil, "an `expression` as for \"logbraid logs\": 'age>10m or trial=17'")
+	addZoneFlag(fs, &q.zone)
 	q.addFormatFlags(fs)
 	addControlFlags(fs)
 	fs.Lookup("dir").Usage = "The log directory. Several are shown as one log. [$LOGBRAID_DIR]"
 	_ = fs.MarkHidden("http") // it needs no token, so it shows no fields
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		var wrong problem.List
-		matcher := filter.NewMatcher(q.request(&wrong, time.Now()).Filter)
+		matcher := filter.NewMatcher(q.request(&wrong).Filter)
 		q.checkFormat(&wrong)
 		if err := wrong.Err(); err != nil {
 			return err
@@ -68,7 +70,7 @@ to publish to PREFIX-stats and PREFIX-change-levels.`,
 		open := len(list.Tasks)
 		list.Tasks = slices.DeleteFunc(list.Tasks, func(t wire.Task) bool { return !matcher.Match(taskAsRecord(t)) })
 		if q.json || q.csv {
-			err = q.write(c.OutOrStdout(), tasksData(list.Tasks))
+			err = q.write(c.OutOrStdout(), tasksData(list.Tasks, q.zone))
 		} else if len(list.Tasks) > 0 {
 			err = tasksTable(list.Tasks).WriteText(c.OutOrStdout())
 		}
@@ -131,12 +133,12 @@ func tasksTable(tasks []wire.Task) *table.Table {
 }
 
 // tasksData is for JSON and CSV. It gets new columns at the end only.
-func tasksData(tasks []wire.Task) *table.Table {
+func tasksData(tasks []wire.Task, zone *time.Location) *table.Table {
 	t := &table.Table{Columns: []string{"app", "worker", "run", "pid", "started", "age", "fields"}}
 	for _, task := range tasks {
 		var started, age any
 		if !task.Started.IsZero() {
-			started, age = task.Started.UTC(), task.Age
+			started, age = timezone.Shown(task.Started, zone), task.Age
 		}
 		t.Add(task.App, task.Worker, task.Run, task.PID, started, age, task.Fields)
 	}

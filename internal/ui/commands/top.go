@@ -3,6 +3,7 @@ package commands
 import (
 	"errors"
 	"os"
+	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
@@ -27,6 +28,8 @@ error, n to the next, f to the live log, and escape back. q quits.`,
   logbraid top --dir /var/log/etl`,
 		Args: cli.NoArgs,
 	}
+	var zone *time.Location
+	addZoneFlag(c.Flags(), &zone)
 	addControlFlags(c.Flags())
 	c.Flags().Lookup("dir").Usage = "The log directory. Several are shown as one log. [$LOGBRAID_DIR]"
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -42,7 +45,7 @@ error, n to the next, f to the live log, and escape back. q quits.`,
 		if client.Dir != "" {
 			dirs, _ = loadDirs(c.Flags())
 		}
-		return top.Run(c.Context(), client, dirs)
+		return top.Run(c.Context(), client, dirs, zone)
 	}
 	return c
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -33,6 +34,7 @@ type Options struct {
 
 	New, Most, Follow, JSON bool
 
+	Zone  *time.Location // of the times shown; nil: UTC
 	Out   io.Writer
 	Width int                      // of the terminal that Out writes to; 0: it is none
 	Show  func(reader.Found) error // prints a record, or a note on what was not read
@@ -132,10 +134,20 @@ func (l *lister) count(f reader.Found) error {
 	case known && shown.NewCauses() == nil:
 		return nil
 	case l.JSON:
-		return cli.WriteJSON(l.Out, []overview.Group{shown.Copy()})
+		return l.writeJSON([]overview.Group{shown.Copy()})
 	}
-	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n", overview.Clock(g.Last, time.Now()), g.Who(), g.ID, shown.What())
+	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n", overview.Clock(g.Last, l.now()), g.Who(), g.ID, shown.What())
 	return err
+}
+
+func (l *lister) now() time.Time { return timezone.Shown(time.Now(), l.Zone) }
+
+func (l *lister) writeJSON(list []overview.Group) error {
+	for i := range list {
+		g := &list[i]
+		g.First, g.Since, g.Last = timezone.Shown(g.First, l.Zone), timezone.Shown(g.Since, l.Zone), timezone.Shown(g.Last, l.Zone)
+	}
+	return cli.WriteJSON(l.Out, list)
 }
 
 // onlyNew leaves out the groups that the job before had with all their causes.
@@ -190,10 +202,10 @@ func (l *lister) listOnce(ctx context.Context) error {
 			}
 		}
 	}
-	bad, empty := overview.EndingLines(jobs, time.Now()), allClear(jobs)
+	bad, empty := overview.EndingLines(jobs, l.now()), allClear(jobs)
 	switch {
 	case l.JSON:
-		err := cli.WriteJSON(l.Out, list)
+		err := l.writeJSON(list)
 		for _, line := range bad {
 			err = cmp.Or(err, l.Show(reader.Found{Missed: line}))
 		}
@@ -227,7 +239,7 @@ func allClear(jobs []reader.Job) string {
 
 // write prints the groups, and below them the lines on jobs that ended badly.
 func (l *lister) write(list []overview.Group, forgotten int, lines []string) error {
-	err := l.writeGroups(list, forgotten, time.Now())
+	err := l.writeGroups(list, forgotten, l.now())
 	if len(list) > 0 && len(lines) > 0 {
 		lines = slices.Insert(lines, 0, "")
 	}
@@ -246,7 +258,7 @@ func (l *lister) showGroup(ctx context.Context) error {
 	}
 	g := all[i]
 	if !l.JSON {
-		_ = l.writeGroup(*g, time.Now()) // Flush has the error
+		_ = l.writeGroup(*g, l.now()) // Flush has the error
 		fmt.Fprintf(l.Out, "\napp: %s\nworkers: %s\nnewest runs: %s\n%s\n\n",
 			text.Printable(g.App), text.Printable(strings.Join(g.Workers, " ")), text.Printable(strings.Join(g.Runs, " ")),
 			fmt.Sprintf(program.Hint(`all its records: "logbraid logs --group %s" on the same log`), g.ID))

@@ -1,4 +1,4 @@
-// Package records prints records for the commands: as text, JSON or CSV.
+// Package records prints records for the commands: as text, columns, JSON or CSV.
 package records
 
 import (
@@ -6,18 +6,17 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
-	"os"
+	"time"
 
-	"golang.org/x/term"
-
-	"github.com/logbraid/logbraid/internal/base/platform"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/csvline"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/ui/table"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -28,26 +27,30 @@ type Printer struct {
 	terminal bool
 	json     bool
 	color    bool
-	text     []byte    // of one record
-	apps     *appNames // nil: text never names them
+	zone     *time.Location
+	text     []byte     // of one record
+	ahead    *lookahead // nil: no record is held, and text never names the app
 
 	extraction *filter.Extraction
 	extended   []byte
 
-	// Of CSV.
+	// Of CSV and aligned columns.
 	columns []string
 	cells   *jsonline.Picker
 	filled  []bool
+	aligned *table.Stream // nil: CSV
 }
 
-// NewPrinter writes records to w and notes to stderr. Only a terminal gets colour.
-func NewPrinter(w, stderr io.Writer, json, color bool) *Printer {
-	o := &Printer{w: bufio.NewWriterSize(w, 64<<10), stderr: stderr, json: json}
-	if f, ok := w.(*os.File); ok {
-		o.terminal = term.IsTerminal(int(f.Fd()))
-		o.color = color && platform.EnableEscapes(f.Fd())
-	}
-	return o
+// Options say how records are written. The zero value gives plain text in UTC.
+type Options struct {
+	JSON  bool
+	Color bool           // of text
+	Zone  *time.Location // of text and columns; nil: UTC
+}
+
+// NewPrinter writes records to w and notes to stderr.
+func NewPrinter(w, stderr io.Writer, o Options) *Printer {
+	return &Printer{w: bufio.NewWriterSize(w, 64<<10), stderr: stderr, terminal: table.IsTerminal(w), json: o.JSON, color: o.Color, zone: o.Zone}
 }
 
 // Write puts other text between the records.
@@ -87,15 +90,31 @@ func (o *Printer) Found(f reader.Found) error {
 	return o.record(f.Line)
 }
 
-// UseCSV has records written as CSV with these columns, if there are any, and writes the header.
-func (o *Printer) UseCSV(columns []string) {
-	if o.columns, o.cells, o.filled = columns, jsonline.NewPicker(columns...), make([]bool, len(columns)); columns != nil {
+// UseColumns has only these fields written, if there are any: aligned on a terminal, and as CSV elsewhere or if csv is set.
+func (o *Printer) UseColumns(columns []string, csv bool) {
+	o.columns, o.cells, o.filled = columns, jsonline.NewPicker(columns...), make([]bool, len(columns))
+	switch {
+	case columns == nil:
+	case o.terminal && !csv:
+		o.aligned, o.ahead = table.NewStream(columns), &lookahead{holding: true}
+	default:
 		o.w.Write(csvline.AppendHeader(nil, columns))
 	}
 }
 
+// row returns a record's values for the columns. They are valid until the next call.
+func (o *Printer) row(line []byte) [][]byte {
+	o.cells.Pick(line)
+	for i, cell := range o.cells.Values {
+		o.filled[i] = o.filled[i] || cell != nil
+	}
+	timezone.ConvertRow(o.columns, o.cells.Values, o.zone)
+	return o.cells.Values
+}
+
 // EmptyColumns returns those that no record had.
 func (o *Printer) EmptyColumns() (names []string) {
+	o.release()
 	for i, name := range o.columns {
 		if !o.filled[i] {
 			names = append(names, name)
@@ -123,18 +142,14 @@ func (o *Printer) record(line []byte) error {
 		return nil
 	}
 	if late {
-		if err := o.Notes(fmt.Sprintf("records below show their app; those above are from %s", text.Printable(o.apps.first))); err != nil {
+		if err := o.Notes(fmt.Sprintf("records below show their app; those above are from %s", text.Printable(o.ahead.first))); err != nil {
 			return err
 		}
 	}
 	var err error
 	switch {
-	case o.columns != nil:
-		o.cells.Pick(line)
-		for i, cell := range o.cells.Values {
-			o.filled[i] = o.filled[i] || cell != nil
-		}
-		o.text = csvline.Append(o.text[:0], o.cells.Values, o.terminal)
+	case o.columns != nil && o.aligned == nil:
+		o.text = csvline.Append(o.text[:0], o.row(line), o.terminal)
 		_, err = o.w.Write(o.text)
 	case o.json:
 		o.text = append(append(o.text[:0], line...), '\n')
@@ -154,8 +169,13 @@ func (o *Printer) writeText(line []byte) error {
 		_, err := o.w.WriteString("--\n")
 		return err
 	}
-	options := record.TextOptions{Color: o.color, Stack: true}
-	if several := o.apps != nil && o.apps.several; several || o.color {
+	if o.aligned != nil {
+		o.text = o.aligned.Append(o.text[:0], o.row(line))
+		_, err := o.w.Write(o.text)
+		return err
+	}
+	options := record.TextOptions{Color: o.color, Stack: true, Zone: o.zone}
+	if several := o.ahead != nil && o.ahead.several; several || o.color {
 		tail, _ := jsonline.ScanTail(line)
 		options.App = several && string(tail.App) != layout.OwnApp
 		if o.color {

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
@@ -15,8 +17,7 @@ import (
 // On a terminal every worker has its colour, always the same.
 func TestWorkerColors(t *testing.T) {
 	var shown bytes.Buffer
-	o := NewPrinter(&shown, os.Stderr, false, true)
-	o.color = true
+	o := NewPrinter(&shown, os.Stderr, Options{Color: true})
 	for i := range 4 {
 		worker := fmt.Sprint("w", i%2)
 		line := fmt.Sprintf(`{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl","msg":"m%d","app":"etl","worker":"%s","run":"r","seq":1}`, i, worker)
@@ -48,7 +49,7 @@ func TestSeveralAppsAreToldApart(t *testing.T) {
 		"a flush a b a":     "[w1] [w1] those above are from a [b/w1] [a/w1]",
 	} {
 		var shown bytes.Buffer
-		o := NewPrinter(&shown, &shown, false, false)
+		o := NewPrinter(&shown, &shown, Options{})
 		o.NameApps()
 		var err error
 		apart := false
@@ -66,5 +67,26 @@ func TestSeveralAppsAreToldApart(t *testing.T) {
 		if got := strings.Join(regexp.MustCompile(`\[.*\]|--|those.*`).FindAllString(shown.String(), -1), " "); got != want || err != nil {
 			t.Errorf("%s: %v\n%s", given, err, &shown)
 		}
+	}
+}
+
+func TestColumnsOnATerminal(t *testing.T) {
+	for csv, want := range map[bool]string{
+		false: "msg          n\na            1\n日本語  0.1234\n\"\\x1b\"       -\nmuch longer       7\n",
+		true:  "msg,n\na,1\n日本語,0.1234\n\"\"\"\\x1b\"\"\",\nmuch longer,7\n",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var shown bytes.Buffer
+			o := NewPrinter(&shown, &shown, Options{})
+			o.terminal = true
+			o.UseColumns([]string{"msg", "n"}, csv)
+			add := func(line string) error { return o.Found(reader.Found{Line: []byte(line), Apart: true}) }
+			err := errors.Join(add(`{"msg":"a","n":1}`), add(`{"msg":"日本語","n":0.1234}`), add(`{"msg":"\u001b"}`))
+			time.Sleep(2 * maxHeldTime) // a slow search does not keep the first rows back
+			err = errors.Join(err, add(`{"msg":"much longer","n":7}`))
+			if err != nil || shown.String() != want || o.EmptyColumns() != nil {
+				t.Errorf("%v\n%s\nwant\n%s", err, &shown, want)
+			}
+		})
 	}
 }

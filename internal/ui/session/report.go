@@ -134,7 +134,7 @@ func (r *report) write(out io.Writer) error {
 	_ = t.Flush()
 	if n := len(r.Errors); n > 0 {
 		b.WriteByte('\n')
-		_ = overview.WriteGroups(&b, r.Errors[:min(n, mostErrors)], n-mostErrors, time.Now())
+		_ = overview.WriteGroups(&b, r.Errors[:min(n, mostErrors)], n-mostErrors, time.Now().UTC())
 		b.WriteByte('\n')
 	}
 	if r.Total.Accepted == 0 {

@@ -104,31 +104,43 @@ func align(cells []string, right bool) (width int) {
 		width = max(width, min(ansi.StringWidth(cell), maxCell))
 	}
 	for n, cell := range cells {
-		if pad := strings.Repeat(" ", max(0, width-ansi.StringWidth(cell))); right {
-			cells[n] = pad + cell
-		} else {
-			cells[n] = cell + pad
-		}
+		cells[n] = pad(cell, width, right)
 	}
 	return width
+}
+
+func pad(cell string, width int, right bool) string {
+	spaces := strings.Repeat(" ", max(0, width-ansi.StringWidth(cell)))
+	if right {
+		return spaces + cell
+	}
+	return cell + spaces
 }
 
 // column returns the heading and the cells of a column, and whether it holds numbers only.
 func (t *Table) column(i int) (cells []string, numbers bool) {
 	cells, numbers = append(cells, text.Printable(t.Columns[i])), true
 	for _, row := range t.Rows {
-		cell := string(row[i])
-		switch {
-		case isNull(row[i]):
-			cell = "-"
-		case !isNumber(row[i]):
-			cell, numbers = cmp.Or(text.Printable(jsonline.Text(row[i])), `""`), false
-		case i >= t.Keys && bytes.ContainsAny(row[i], ".eE"):
+		cell, isText := cellText(row[i])
+		if isText {
+			numbers = false
+		} else if i >= t.Keys && bytes.ContainsAny(row[i], ".eE") {
 			cell = rounded(cell)
 		}
 		cells = append(cells, cell)
 	}
 	return cells, numbers
+}
+
+// cellText returns a JSON value as it is shown, and whether it is neither a number nor missing.
+func cellText(value []byte) (cell string, isText bool) {
+	switch {
+	case isNull(value):
+		return "-", false
+	case isNumber(value):
+		return string(value), false
+	}
+	return cmp.Or(text.Printable(jsonline.Text(value)), `""`), true
 }
 
 // rounded keeps six significant digits of a number, and its cents.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/format/text"
@@ -24,6 +25,7 @@ const (
 type workerLog struct {
 	dirs   []string
 	worker record.Filter
+	zone   *time.Location
 	redraw func()
 	close  context.CancelFunc // ends what is being read
 
@@ -34,8 +36,8 @@ type workerLog struct {
 	state string     // for the title
 }
 
-func openWorkerLog(dirs []string, w overview.Worker, redraw func()) *workerLog {
-	l := &workerLog{dirs: dirs, worker: record.Filter{Apps: []string{w.App}, Workers: []string{w.Name}}, redraw: redraw, close: func() {}}
+func openWorkerLog(dirs []string, w overview.Worker, zone *time.Location, redraw func()) *workerLog {
+	l := &workerLog{dirs: dirs, worker: record.Filter{Apps: []string{w.App}, Workers: []string{w.Name}}, zone: zone, redraw: redraw, close: func() {}}
 	l.key("end", 0)
 	return l
 }
@@ -90,7 +92,7 @@ func (l *workerLog) change(ctx context.Context, do func()) error {
 func (l *workerLog) follow(ctx context.Context, log *reader.Log) error {
 	return log.Follow(ctx, reader.Request{Filter: filter.Filter{Filter: l.worker}, Last: maxLogLines, Light: true}, func(f reader.Found) error {
 		return l.change(ctx, func() {
-			l.text = append(l.text, screenLines(f)...)
+			l.text = append(l.text, l.screenLines(f)...)
 			l.text = l.text[max(0, len(l.text)-maxLogLines):]
 		})
 	}, func() error { l.redraw(); return nil })
@@ -120,7 +122,7 @@ func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, 
 	var text []string
 	marked := 0
 	err = overview.Context(ctx, log, at, aroundError, func(f reader.Found) error {
-		lines := screenLines(f)
+		lines := l.screenLines(f)
 		if f.Match {
 			marked, lines[0] = len(text), red+"> "+plain+lines[0]
 		}
@@ -135,11 +137,11 @@ func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, 
 	})
 }
 
-func screenLines(f reader.Found) []string {
+func (l *workerLog) screenLines(f reader.Found) []string {
 	if f.Missed != "" {
 		return []string{quiet + "-- " + f.Missed + " --"}
 	}
-	text := record.AppendText(nil, f.Line, record.TextOptions{Color: true, Stack: true})
+	text := record.AppendText(nil, f.Line, record.TextOptions{Color: true, Stack: true, Zone: l.zone})
 	return strings.Split(string(text[:len(text)-1]), "\n")
 }
 

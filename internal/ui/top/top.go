@@ -20,8 +20,8 @@ import (
 )
 
 // Run takes over the terminal until the user quits or ctx ends. It shows the collectors of dirs, of which one must be running;
-// with one directory or none, those that client reaches.
-func Run(ctx context.Context, client *control.Client, dirs []string) error {
+// with one directory or none, those that client reaches. Records are shown in zone; nil means UTC.
+func Run(ctx context.Context, client *control.Client, dirs []string, zone *time.Location) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	ask := func() (status.Report, error) {
@@ -46,7 +46,7 @@ func Run(ctx context.Context, client *control.Client, dirs []string) error {
 	}
 	watch := overview.Config{Dirs: dirs, Since: time.Now().Add(-overview.Window), Report: report}.Start()
 	defer watch.Close()
-	s := &topScreen{watch: watch, dirs: dirs, now: overview.View{OK: true, Verdict: "Reading the log ..."}}
+	s := &topScreen{watch: watch, dirs: dirs, zone: zone, now: overview.View{OK: true, Verdict: "Reading the log ..."}}
 	program := tea.NewProgram(s, tea.WithContext(ctx))
 	s.redraw = func() { program.Send(struct{}{}) }
 	go pollTasks(ctx, client, dirs, program.Send)
@@ -64,6 +64,7 @@ var orders = map[string]string{"f": "failure", "r": "rate", "e": "errors", "n": 
 type topScreen struct {
 	watch         *overview.Watch
 	dirs          []string
+	zone          *time.Location
 	redraw        func() // any goroutine may call it
 	now           overview.View
 	tasks         openTasks
@@ -137,7 +138,7 @@ func (s *topScreen) key(key, text string) tea.Cmd {
 		s.move(1)
 	case key == "enter":
 		if workers, chosen := s.workers(); len(workers) > 0 && len(s.dirs) > 0 {
-			s.log = openWorkerLog(s.dirs, workers[chosen], s.redraw)
+			s.log = openWorkerLog(s.dirs, workers[chosen], s.zone, s.redraw)
 		}
 	}
 	return nil

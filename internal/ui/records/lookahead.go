@@ -9,15 +9,15 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Records are printed as they are found, so it is not known at first whether they are of several apps. The first ones are
-// held back until a second app appears, other output follows, or one of these limits is reached.
+// Records are printed as they are found, so it is not known at first whether they are of several apps, or how wide their
+// columns are. The first ones are held back until a second app appears, other output follows, or a limit is reached.
 const (
 	maxHeld     = 256 << 10
 	maxHeldTime = 200 * time.Millisecond // on a terminal
 )
 
-// appNames decides whether records are printed with their app.
-type appNames struct {
+// A lookahead holds the first records, and decides whether records are printed with their app.
+type lookahead struct {
 	tail  jsonline.TailScanner
 	first string
 
@@ -31,12 +31,12 @@ type appNames struct {
 // NameApps has text name each record's app, if the records are of several. logbraid's own do not count.
 func (o *Printer) NameApps() {
 	if !o.json && o.columns == nil {
-		o.apps = &appNames{holding: true}
+		o.ahead = &lookahead{holding: true}
 	}
 }
 
 // isSecond reports whether a record is of another app than the first.
-func (a *appNames) isSecond(line []byte) bool {
+func (a *lookahead) isSecond(line []byte) bool {
 	if !a.tail.Scan(line) || len(a.tail.App) == 0 || string(a.tail.App) == layout.OwnApp {
 		return false
 	}
@@ -49,13 +49,13 @@ func (a *appNames) isSecond(line []byte) bool {
 // hold takes each line that is to be printed as text, and reports whether it has kept it. late says that it is the first of a
 // second app, and that records were printed without their app.
 func (o *Printer) hold(line []byte) (held, late bool) {
-	a := o.apps
+	a := o.ahead
 	if a == nil || a.several {
 		return false, false
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.several = len(line) > 0 && a.isSecond(line)
+	a.several = o.aligned == nil && len(line) > 0 && a.isSecond(line)
 	if !a.holding {
 		return false, a.several
 	}
@@ -72,7 +72,7 @@ func (o *Printer) hold(line []byte) (held, late bool) {
 
 // release prints the records that are held. Without any, later ones are still held.
 func (o *Printer) release() {
-	if a := o.apps; a != nil {
+	if a := o.ahead; a != nil {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		if len(a.held) > 0 {
@@ -82,7 +82,12 @@ func (o *Printer) release() {
 }
 
 func (o *Printer) releaseLocked() {
-	a := o.apps
+	a := o.ahead
+	if o.aligned != nil {
+		for line := range bytes.Lines(a.held) {
+			o.aligned.Measure(o.row(line[:len(line)-1]))
+		}
+	}
 	for line := range bytes.Lines(a.held) {
 		_ = o.writeText(line[:len(line)-1]) // the next write meets the error
 	}

@@ -1,0 +1,62 @@
+// Package timezone converts times to the zone that a reader asks for. A nil zone is the default: typed times are local, and
+// shown times are UTC.
+package timezone
+
+import (
+	"cmp"
+	"errors"
+	"strings"
+	"time"
+	_ "time/tzdata" // Windows and small images have no zone database, and browsers use names that Debian's lacks
+)
+
+// Load finds a zone by its IANA name, "local" or "UTC".
+func Load(name string) (*time.Location, error) {
+	switch strings.ToLower(name) {
+	case "local":
+		return time.Local, nil
+	case "utc":
+		return time.UTC, nil
+	}
+	zone, err := time.LoadLocation(name)
+	if err != nil || name == "" {
+		return nil, errors.New("must be local, UTC, or an IANA time zone such as Europe/Berlin")
+	}
+	return zone, nil
+}
+
+// Now returns the current time in the zone in which typed times are read.
+func Now(zone *time.Location) time.Time { return time.Now().In(cmp.Or(zone, time.Local)) }
+
+// Shown returns t in the zone in which times are shown. The zero time stays as it is.
+func Shown(t time.Time, zone *time.Location) time.Time {
+	if zone == nil || t.IsZero() {
+		return t.UTC()
+	}
+	return t.In(zone)
+}
+
+// ShownJSON converts a JSON string with an RFC 3339 time in UTC, and keeps its fractional digits. It returns any other value as it is.
+func ShownJSON(value []byte, zone *time.Location) []byte {
+	if zone == nil {
+		return value
+	}
+	const seconds, end = `"2006-01-02T15:04:05`, `Z"`
+	t, err := time.Parse(seconds+end, string(value))
+	if err != nil || len(value) < len(seconds+end) {
+		return value
+	}
+	t = t.In(zone)
+	shown := t.AppendFormat(make([]byte, 0, len(value)+len("07:00")), seconds)
+	shown = append(shown, value[len(seconds):len(value)-len(end)]...)
+	return t.AppendFormat(shown, `Z07:00"`)
+}
+
+// ConvertRow converts the record's time among the values of some of its fields.
+func ConvertRow(fields []string, values [][]byte, zone *time.Location) {
+	for i, name := range fields {
+		if name == "time" {
+			values[i] = ShownJSON(values[i], zone)
+		}
+	}
+}

@@ -1,0 +1,93 @@
+package aggregate
+
+import (
+	"cmp"
+	"encoding/json"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/units"
+	"github.com/logbraid/logbraid/internal/format/timezone"
+)
+
+// Intervals of time follow the wall clock of the query's zone, so a day may have 23 or 25 hours. Their keys are in UTC, in which
+// they sort as text, until the rows are final.
+
+// intervalStart returns the start of the interval that t is in, in UTC.
+func (q *Query) intervalStart(t time.Time) time.Time {
+	t = t.In(cmp.Or(q.zone, time.UTC))
+	for {
+		start := q.wallStart(t).Add(-offset(t))
+		change, _ := t.ZoneBounds()
+		if change.IsZero() || start.After(change) {
+			return start
+		}
+		if q.startsInterval(change) {
+			return change.UTC()
+		}
+		t = change.Add(-1)
+	}
+}
+
+// intervalEnd returns the start of the next interval, in UTC.
+func (q *Query) intervalEnd(t time.Time) time.Time {
+	t = t.In(cmp.Or(q.zone, time.UTC))
+	for {
+		end := q.wallStart(t).Add(q.every).Add(-offset(t))
+		_, change := t.ZoneBounds()
+		if change.IsZero() {
+			return end
+		}
+		if !change.After(t) { // ZoneBounds ends a leap year one day early
+			change = t.Add(units.Day)
+		}
+		if end.Before(change) {
+			return end
+		}
+		if q.startsInterval(change) {
+			return change.UTC()
+		}
+		t = change
+	}
+}
+
+// startsInterval reports whether a change of offset moves the clock into another interval, or repeats a whole one.
+func (q *Query) startsInterval(change time.Time) bool {
+	before := change.Add(-1)
+	return !q.wallStart(before).Equal(q.wallStart(change)) || offset(before)-offset(change) >= q.every
+}
+
+// wallStart rounds down what the clock shows at t, and returns it as if it were UTC. It counts from 1970; weeks begin on Monday.
+func (q *Query) wallStart(t time.Time) time.Time {
+	var shift time.Duration // Truncate counts from a Monday in the year 1
+	if epoch := time.Unix(0, 0); q.every%(7*units.Day) != 0 {
+		shift = epoch.Sub(epoch.Truncate(q.every))
+	}
+	return t.UTC().Add(offset(t) - shift).Truncate(q.every).Add(shift)
+}
+
+func offset(t time.Time) time.Duration {
+	_, seconds := t.Zone()
+	return time.Duration(seconds) * time.Second
+}
+
+func (q *Query) appendTimeKey(dst []byte, start time.Time) []byte {
+	if q.every%time.Second != 0 {
+		return start.AppendFormat(dst, `"2006-01-02T15:04:05.000Z"`)
+	}
+	return start.AppendFormat(dst, `"2006-01-02T15:04:05Z"`)
+}
+
+// convertTimes puts the cells that are made of the field time into the query's zone.
+func (q *Query) convertTimes(row []json.RawMessage) {
+	for i := range row {
+		var field string
+		if i < q.keys {
+			field = q.terms[i].field
+		} else {
+			field = q.funcs[i-q.keys].term.field
+		}
+		if field == "time" {
+			row[i] = timezone.ShownJSON(row[i], q.zone)
+		}
+	}
+}

@@ -1,0 +1,69 @@
+package commands
+
+import (
+	"io"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/logbraid/logbraid/internal/base/platform"
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/format/timezone"
+)
+
+// A zoneFlag is --tz. Without the flag its zone stays nil.
+type zoneFlag struct{ zone **time.Location }
+
+func addZoneFlag(fs *pflag.FlagSet, zone **time.Location) {
+	fs.Var(zoneFlag{zone}, "tz", "show and read times in this `zone`: local, or a name such as Europe/Berlin; without it they are shown in UTC and read as local")
+}
+
+func (f zoneFlag) Type() string { return "zone" }
+
+func (f zoneFlag) String() string {
+	if *f.zone == nil {
+		return ""
+	}
+	return (*f.zone).String()
+}
+
+func (f zoneFlag) Set(name string) error {
+	zone, err := timezone.Load(name)
+	if err != nil {
+		return problem.Problem{Setting: "--tz", Value: name, Reason: err.Error()}
+	}
+	*f.zone = zone
+	return nil
+}
+
+// A colorFlag is --color.
+type colorFlag string
+
+func addColorFlag(fs *pflag.FlagSet) *colorFlag {
+	f := colorFlag("auto")
+	fs.Var(&f, "color", "`when` to colour records: always, never, or auto for a terminal unless NO_COLOR is set")
+	return &f
+}
+
+func (f *colorFlag) Type() string   { return "when" }
+func (f *colorFlag) String() string { return string(*f) }
+
+func (f *colorFlag) Set(when string) error {
+	if !slices.Contains([]string{"always", "never", "auto"}, when) {
+		return problem.Problem{Setting: "--color", Value: when, Reason: "must be always, never or auto"}
+	}
+	*f = colorFlag(when)
+	return nil
+}
+
+// enable reports whether w gets colour, and prepares a terminal for it.
+func (f *colorFlag) enable(w io.Writer) bool {
+	if *f == "never" || *f == "auto" && os.Getenv("NO_COLOR") != "" {
+		return false
+	}
+	file, ok := w.(*os.File)
+	capable := ok && platform.EnableEscapes(file.Fd())
+	return capable || *f == "always"
+}
