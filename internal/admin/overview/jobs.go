@@ -18,7 +18,7 @@ const listedEndings = 5
 func EndingLines(jobs []reader.Job, now time.Time) (lines []string) {
 	bad := slices.DeleteFunc(slices.Clone(jobs), func(j reader.Job) bool { return !j.Status.Bad() })
 	for _, j := range slices.Backward(bad[max(0, len(bad)-listedEndings):]) {
-		what := j.Command
+		what := j.Title()
 		if what == "" {
 			what = strings.Join(j.Apps, ", ")
 		}

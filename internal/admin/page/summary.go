@@ -173,7 +173,7 @@ func jobs(r *http.Request, log *reader.Log, _ reader.Request) (any, error) {
 	all, err := log.Jobs(r.Context(), nil)
 	list := []job{}
 	for _, j := range slices.Backward(all[max(0, len(all)-maxJobs):]) {
-		list = append(list, job{j.Number, j.ID, j.Started, j.Records, j.Errors, j.Apps, j.Command, j.Brief(), overview.JobDuration(j)})
+		list = append(list, job{j.Number, j.ID, j.Started, j.Records, j.Errors, j.Apps, j.Title(), j.Brief(), overview.JobDuration(j)})
 	}
 	return list, err
 }

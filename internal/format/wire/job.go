@@ -24,6 +24,9 @@ const (
 	MsgJobDied = "logbraid job died"
 )
 
+// LabelKey is the field of a start record that names the job without its arguments, where that differs from "command".
+const LabelKey = "logbraid_label"
+
 // JobWorker is the worker name of the records that a job which has joined a master writes about itself.
 const JobWorker = "master"
 

@@ -53,6 +53,7 @@ func (e Ending) Brief() string {
 // about is what a start record says of its job.
 type about struct {
 	Command string `json:"command,omitempty"`
+	Label   string `json:"label,omitempty"`
 	Host    string `json:"host,omitempty"`
 	Cwd     string `json:"cwd,omitempty"`
 	App     string `json:"app,omitempty"`
@@ -60,6 +61,7 @@ type about struct {
 
 func aboutOf(field func(key string) (string, bool)) (a about) {
 	a.Command, _ = field("command")
+	a.Label, _ = field(wire.LabelKey)
 	a.Host, _ = field("host")
 	a.Cwd, _ = field("cwd")
 	a.App, _ = field("of_app")

@@ -37,6 +37,7 @@ type Job struct {
 	Apps     []string  `json:"apps"`
 
 	Command string `json:"command,omitempty"`
+	Label   string `json:"label,omitempty"` // see Title
 	Host    string `json:"host,omitempty"`
 	Cwd     string `json:"cwd,omitempty"`
 	Ending

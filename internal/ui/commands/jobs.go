@@ -29,7 +29,7 @@ send to it from elsewhere belong to it.
 
 The --job flag of logs, query, fields and errors takes a number or an ID from this
 list. Numbers change when retention deletes old jobs; IDs do not. On a narrow
-terminal the ID and the app are omitted; piped output has them. --json and --csv
+terminal some columns are omitted; piped output has them. --json and --csv
 have more fields.
 
 The status is one of:
@@ -114,7 +114,11 @@ func shortCommand(command string) string {
 }
 
 func jobsTable(jobs []reader.Job, now time.Time) *table.Table {
-	t := &table.Table{Columns: []string{"number", "id", "started", "status", "duration", "errors", "app", "command"}, Optional: []string{"id", "app"}}
+	t := &table.Table{
+		Columns:  []string{"number", "id", "started", "status", "duration", "errors", "app", "command"},
+		Optional: []string{"app", "errors", "duration"}, // never the ID, by which "errors" names a job
+		MinLast:  20,
+	}
 	severalDirs := slices.ContainsFunc(jobs, func(j reader.Job) bool { return j.Dir != jobs[0].Dir })
 	if severalDirs {
 		t.Columns = slices.Insert(t.Columns, len(t.Columns)-1, "dir")
@@ -124,7 +128,7 @@ func jobsTable(jobs []reader.Job, now time.Time) *table.Table {
 		if severalDirs {
 			row = append(row, j.Dir)
 		}
-		t.Add(append(row, orNil(shortCommand(j.Command)))...)
+		t.Add(append(row, orNil(shortCommand(j.Title())))...)
 	}
 	return t
 }

@@ -40,7 +40,7 @@ func (j Job) command(allArgs bool) string {
 // script returns the arguments that name what an interpreter runs. Any other argument may be a secret, so a script must be
 // a file that exists.
 func (j Job) script() []string {
-	program := strings.TrimRight(strings.TrimSuffix(filepath.Base(j.Args[0]), ".exe"), "0123456789.")
+	program := strings.TrimRight(j.program(), "0123456789.")
 	interprets := slices.Contains(interpreters, program)
 	for i, arg := range j.Args[1:] {
 		switch rest := j.Args[i+2:]; {

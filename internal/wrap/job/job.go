@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -47,9 +48,13 @@ func InContext(ctx context.Context) bool { return ctx.Value(contextKey{}) != nil
 // StartFields say what runs and where. Without allArgs the command is only the program and its script.
 func (j Job) StartFields(app string, allArgs bool) []slog.Attr {
 	host, _ := os.Hostname()
-	fields := []slog.Attr{slog.String("command", j.command(allArgs)), slog.String("host", host), slog.String("cwd", j.Dir), slog.Int("pid", j.PID)}
+	command := j.command(allArgs)
+	fields := []slog.Attr{slog.String("command", command), slog.String("host", host), slog.String("cwd", j.Dir), slog.Int("pid", j.PID)}
 	if app != "" {
 		fields = append(fields, slog.String("of_app", app))
+	}
+	if label := j.label(); label != command {
+		fields = append(fields, slog.String(wire.LabelKey, text.Clip(label, maxLabel)))
 	}
 	return fields
 }

@@ -1,0 +1,96 @@
+package job
+
+import (
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+)
+
+const maxLabel = 256 // bytes
+
+var (
+	// tools take a subcommand or target as their first word, which is no secret.
+	tools     = []string{"make", "go", "npm", "cargo", "git"}
+	plainWord = lazyregexp.New(`^[A-Za-z][\w-]{0,31}$`)
+	// toolOption cannot take the next word as its value.
+	toolOption = lazyregexp.New(`=|^(-j\d+|-[skq]|--silent|--quiet)$`)
+
+	// launchers run the command that follows their options, variables and numbers.
+	launchers   = []string{"timeout", "flock", "nice", "ionice", "nohup", "env", "time"}
+	launcherArg = lazyregexp.New(`^-|=|^[\d.]+[smhd]?$`)
+	shells      = []string{"sh", "bash", "dash", "ksh", "zsh"}
+)
+
+// label tells apart jobs whose program is the same: "make backup", "timeout ... pg_dump". It is at least the command without
+// arguments, and like that has no word that may be a secret.
+func (j Job) label() string {
+	command := j.command(false)
+	if j.Name != "" || len(j.Args) == 0 {
+		return command
+	}
+	program := quote(j.Args[0])
+	if word := j.subcommand(); word != "" {
+		return program + " " + word + strings.TrimPrefix(command, program)
+	}
+	inner := Job{Args: j.launched(), Dir: j.Dir}
+	hasScript := command != program && !j.isShellText()
+	if hasScript || len(inner.Args) == 0 {
+		return command
+	}
+	name, label := inner.Args[0], inner.label()
+	_, err := exec.LookPath(name)
+	isPath := name != filepath.Base(name) && j.isFile(name)
+	telling := !j.isShellText() || label != name // a shell's text may well begin with echo
+	if isPath || err == nil && telling {
+		return command + " ... " + label
+	}
+	return command
+}
+
+func (j Job) program() string { return strings.TrimSuffix(filepath.Base(j.Args[0]), ".exe") }
+
+func (j Job) isShellText() bool {
+	return slices.Contains(shells, j.program()) && len(j.Args) > 2 && j.Args[1] == "-c"
+}
+
+// subcommand returns the first word after a tool, unless that may be the value of an option.
+func (j Job) subcommand() string {
+	if !slices.Contains(tools, j.program()) {
+		return ""
+	}
+	for i := 1; i < len(j.Args); i++ {
+		switch arg := j.Args[i]; {
+		case plainWord.MatchString(arg):
+			return arg
+		case arg == "-C":
+			i++
+		case !toolOption.MatchString(arg):
+			return ""
+		}
+	}
+	return ""
+}
+
+// launched returns the command that a launcher runs, or that is all of a shell's text.
+func (j Job) launched() []string {
+	if j.isShellText() && !strings.ContainsAny(j.Args[2], "\"'`\\;&|(\n") {
+		return strings.Fields(j.Args[2])
+	}
+	if !slices.Contains(launchers, j.program()) {
+		return nil
+	}
+	needsLockFile := j.program() == "flock"
+	for i, arg := range j.Args[1:] {
+		switch {
+		case launcherArg.MatchString(arg):
+		case needsLockFile:
+			needsLockFile = false
+		default:
+			return j.Args[i+1:]
+		}
+	}
+	return nil
+}
