@@ -1,4 +1,4 @@
-// Package alert tells people what went wrong in a log: each group once, and again when it comes back after an hour of
+// Package alert tells people what went wrong in a log: each group once for each command, and again after an hour of
 // silence. It reads the log's files, so it cannot hold up the writer.
 //
 // Its state file holds the groups and the place up to which they count the log. A new start goes on from there.
@@ -10,6 +10,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -58,7 +59,9 @@ type Alert struct {
 	file      string       // that tail reads, below dir
 	handler   int          // that writes it; -1: none does
 	groups    *overview.Groups
-	earlier   []overview.Group // see regroup
+	commands  commands
+	jobs      map[string]command // by job ID; a cache
+	earlier   []overview.Group   // see regroup
 	saved     time.Time
 	due       time.Time // when the next message leaves; zero: there is nothing to tell
 	quiet     time.Time // before it nothing is sent
@@ -78,6 +81,7 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 	stats := cfg.Stats()
 	a := &Alert{
 		Config: cfg, dir: stats.Dir, send: send, end: make(chan struct{}), done: make(chan struct{}),
+		commands: commands{}, jobs: map[string]command{},
 		groups: overview.NewGroups(cfg.Level), backoff: backoff.Backoff{First: gather, Max: maxRetry * 2 / 3},
 	}
 	a.groups.Causes = cfg.Causes
@@ -180,20 +184,26 @@ func (a *Alert) read(limit time.Duration) error {
 		} else if err != nil {
 			return err
 		}
-		if g := a.groups.Add(line); g != nil && g.Count == 1 {
+		g := a.groups.Add(line)
+		if g == nil {
+			continue
+		}
+		if g.Count == 1 {
 			a.inherit(g)
 		}
+		a.commands.add(g, a.commandOf(line), line)
 	}
 }
 
 // maxAlike is how many new groups of a kind get a line each. More are taken for one message that is new each time.
 const maxAlike = 10
 
-// news returns the groups that are not told yet or have a new cause, a list for each line: the most severe first, then as they came.
+// news returns the groups that are not told yet or have a new cause or command, a list for each line: the most severe first, then as they came.
 func (a *Alert) news() (lines [][]*overview.Group) {
 	for _, alike := range a.groups.ByKind() {
 		alike = slices.DeleteFunc(alike, func(g *overview.Group) bool {
-			return g.Told && (!a.Causes || g.NewCauses() == nil) || g.Level < a.Level
+			changed := a.Causes && g.NewCauses() != nil || len(a.commands.pending(g)) > 0
+			return g.Told && !changed || g.Level < a.Level
 		})
 		if len(alike) > maxAlike {
 			lines = append(lines, alike)
@@ -211,14 +221,15 @@ func (a *Alert) news() (lines [][]*overview.Group) {
 func (a *Alert) tell(limit time.Duration, lastLine string) (ok bool) {
 	defer a.save("")
 	a.due = time.Time{}
-	text, told := message(a.news())
+	text, told := message(a.news(), a.commands)
 	if text = strings.TrimSpace(text + "\n" + lastLine); text == "" {
 		return true
 	}
-	before := make([]overview.Group, len(told))
+	before, commandsBefore := make([]overview.Group, len(told)), maps.Clone(a.commands)
 	for i, g := range told {
 		before[i] = g.Copy()
 		g.MarkTold()
+		a.commands.markSent(g)
 	}
 	a.save(text)
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
@@ -232,6 +243,7 @@ func (a *Alert) tell(limit time.Duration, lastLine string) (ok bool) {
 	for i, g := range told {
 		*g = before[i]
 	}
+	a.commands = commandsBefore
 	a.Diagnostics.Warn("could not send an alert; retrying", "error", err)
 	a.due, a.throttled = time.Now().Add(export.Pause(&a.backoff, err)), time.Now().Add(export.RetryAfter(err))
 	return false

@@ -1,6 +1,7 @@
 package alert
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,13 +18,16 @@ const (
 )
 
 // message says what is new, for people. It returns the groups that have found room in it.
-func message(news [][]*overview.Group) (string, []*overview.Group) {
+func message(news [][]*overview.Group, commands commands) (string, []*overview.Group) {
 	var b strings.Builder
 	for i, alike := range news {
 		g := alike[0]
-		line := text.Clip(text.Printable(g.App)+": "+describe(g), maxLine)
+		line := text.Clip(text.Printable(g.App)+": "+describe(g, commands.pending(g)), maxLine)
 		if g.Where != "" { // two bugs may have the same message
 			line += text.Clip(text.Printable(" ("+strings.TrimSpace(g.Type+" in "+g.Where)+")"), maxLine/3)
+		}
+		if names := commands.names(g); names != "" {
+			line += " [" + text.Clip(text.Printable(names), maxLine) + "]"
 		}
 		if len(alike) > 1 {
 			line += fmt.Sprintf(" (and %d more groups of this logger)", len(alike)-1)
@@ -36,8 +40,12 @@ func message(news [][]*overview.Group) (string, []*overview.Group) {
 	return strings.TrimSuffix(b.String(), "\n"), slices.Concat(news...)
 }
 
-// describe gives a new group's count and newest record, or a known group's new causes.
-func describe(g *overview.Group) string {
+// describe gives a new group's count and newest record, or a known group's new causes, or its record from a new command.
+func describe(g *overview.Group, pending []command) string {
+	if g.Told && g.NewCauses() == nil {
+		_, line, _ := strings.Cut(cmp.Or(pending[0].Example, g.Example), " ")
+		return line
+	}
 	if g.Told {
 		var causes []string
 		for _, m := range g.NewCauses() {

@@ -1,6 +1,7 @@
 package alert
 
 import (
+	"maps"
 	"path/filepath"
 	"time"
 
@@ -20,6 +21,8 @@ type state struct {
 	Place   layout.Place     `json:"place"`
 	Groups  []overview.Group `json:"groups"`
 	Sending string           `json:"sending,omitempty"` // a message that is on its way
+
+	Commands commands `json:"commands,omitempty"`
 
 	Rules   int              `json:"rules"`             // overview.Rules by which Groups were formed
 	Earlier []overview.Group `json:"earlier,omitempty"` // see regroup
@@ -44,6 +47,7 @@ func (a *Alert) load(began layout.Place) {
 		s.Groups = append(s.Groups, g)
 	}
 	a.earlier = s.Earlier
+	maps.Copy(a.commands, s.Commands)
 	if s.Rules != overview.Rules {
 		a.regroup(s.Groups, s.Rules)
 	} else {
@@ -61,7 +65,11 @@ func (a *Alert) load(began layout.Place) {
 func (a *Alert) save(sending string) {
 	a.saved = time.Now()
 	groups, _ := a.groups.List()
-	s := state{Version: version, File: a.file, Place: a.tail.Place, Groups: groups, Sending: sending, Rules: overview.Rules, Earlier: a.earlier}
+	a.commands = a.commands.of(groups)
+	s := state{
+		Version: version, File: a.file, Place: a.tail.Place, Groups: groups, Sending: sending, Rules: overview.Rules, Earlier: a.earlier,
+		Commands: a.commands,
+	}
 	if err := statefile.SaveJSON(a.path(), s, statefile.Private); err != nil {
 		a.Diagnostics.Warn("cannot save which alerts were sent; a restart may send them again", "error", err)
 	}

@@ -53,6 +53,9 @@ type Group struct {
 	// Told is set by who has told people of the group. If it then comes back after silence, it counts from 0 and is not Told.
 	Told bool `json:"told,omitempty"`
 
+	// ShowApp has Who name the app.
+	ShowApp bool `json:"-"`
+
 	// Bars are the numbers of the last quarter of an hour before Last, in half minutes, oldest first.
 	Bars   [30]uint32 `json:"bars"`
 	newest int64      // number of the last bar, counted from 1970
@@ -135,6 +138,13 @@ func (g *Group) Unnamed() bool { return g.Logger == "stderr" || g.Logger == "std
 
 // Who names the workers, or says how many they are.
 func (g *Group) Who() string {
+	if g.ShowApp {
+		return text.Printable(g.App) + "/" + g.workers()
+	}
+	return g.workers()
+}
+
+func (g *Group) workers() string {
 	switch n := len(g.Workers); {
 	case n >= maxNames:
 		return fmt.Sprintf("%d+ workers", n)
@@ -185,12 +195,13 @@ func (g *Group) add(r *record.Record) {
 // Newest brings Example up to date and returns it. Of the groups that [Groups] returns, only that of Add needs this.
 func (g *Group) Newest() string {
 	if len(g.line) > 0 {
-		g.Example, g.line = example(g.line), g.line[:0]
+		g.Example, g.line = Example(g.line), g.line[:0]
 	}
 	return g.Example
 }
 
-func example(line []byte) string {
+// Example returns a record as a group shows it.
+func Example(line []byte) string {
 	first, _, _ := bytes.Cut(record.AppendText(nil, line, record.TextOptions{Stack: true}), []byte("\n")) // without the stack
 	return text.Clip(string(first), maxExample)
 }
@@ -222,7 +233,7 @@ func (g *Group) join(other *Group) {
 		g.Last, g.Example, g.Run, g.Seq = other.Last, other.Example, other.Run, other.Seq
 		g.line = g.line[:0]
 		if len(other.line) > 2*maxExample { // too long to keep
-			g.Example = example(other.line)
+			g.Example = Example(other.line)
 		} else {
 			g.line = append(g.line, other.line...)
 		}

@@ -34,7 +34,7 @@ func (g *Groups) mergeDeath(r *record.Record, group *Group) {
 	u, process := &g.unreported, processKey{r.Run, pidOf(r)}
 	if _, early := r.Get(wire.UnreportedKey); early {
 		group.Told = group.Told || r.Time.Sub(u.told[group.ID]) < Silence // or each such death would alert
-		u.deaths = append(u.deaths[max(0, len(u.deaths)-maxUnreported):], death{process, group, r.Time, r.Seq, describeExit(r), example(r.Line)})
+		u.deaths = append(u.deaths[max(0, len(u.deaths)-maxUnreported):], death{process, group, r.Time, r.Seq, describeExit(r), Example(r.Line)})
 		return
 	}
 	i := slices.IndexFunc(u.deaths, func(d death) bool { return d.process == process })

@@ -1,0 +1,107 @@
+package alert
+
+import (
+	"cmp"
+	"hash/crc32"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/reader"
+)
+
+// Different jobs can share an app, such as "timeout" or "make", and so their groups. A group alerts once for each command.
+
+const (
+	maxCommands   = 50 // of a group within overview.Silence; further ones do not alert
+	maxCachedJobs = 1000
+)
+
+// A command is one whose jobs have logged records of a group.
+type command struct {
+	Hash    uint32    `json:"hash"`              // covers the arguments, if they were logged
+	Name    string    `json:"name"`              // without them: it is sent to other systems
+	Unclear bool      `json:"unclear,omitempty"` // the default app name does not identify it
+	Last    time.Time `json:"last"`
+	Pending bool      `json:"pending,omitempty"` // no alert has covered it yet
+	Example string    `json:"example,omitempty"` // its first record, if the group had alerted by then
+}
+
+// commands are by group ID.
+type commands map[string][]command
+
+// commandOf returns the command of a record's job. It has no name for a worker that no job of this directory has started.
+func (a *Alert) commandOf(line []byte) command {
+	tail, _ := jsonline.ScanTail(line)
+	job := string(wire.JobOf(tail.Run))
+	c, cached := a.jobs[job]
+	if cached || job == "" {
+		return c
+	}
+	if len(a.jobs) >= maxCachedJobs {
+		clear(a.jobs)
+	}
+	full, label := reader.NotedCommand(a.dir, job)
+	a.jobs[job] = command{
+		Hash: crc32.ChecksumIEEE([]byte(full + "\n" + label)), Name: cmp.Or(label, full), Unclear: label != "" || strings.Contains(full, " ... "),
+	}
+	return a.jobs[job]
+}
+
+// add notes the command of a record that the group has just counted.
+func (all commands) add(g *overview.Group, c command, line []byte) {
+	if c.Name == "" {
+		return
+	}
+	// A group that an older release has alerted on, or that was merged from others, has no commands yet.
+	inherited := g.Told && len(all[g.ID]) == 0
+	list := slices.DeleteFunc(all[g.ID], func(old command) bool { return !old.Pending && g.Last.Sub(old.Last) >= overview.Silence })
+	if i := slices.IndexFunc(list, func(old command) bool { return old.Hash == c.Hash }); i >= 0 {
+		list[i].Last = g.Last
+	} else if len(list) < maxCommands {
+		c.Last, c.Pending = g.Last, !inherited
+		if c.Pending && g.Told {
+			c.Example = overview.Example(line)
+		}
+		list = append(list, c)
+	}
+	all[g.ID] = list
+}
+
+func (all commands) pending(g *overview.Group) []command {
+	return slices.DeleteFunc(slices.Clone(all[g.ID]), func(c command) bool { return !c.Pending })
+}
+
+// names lists the commands that a group's alert is about, unless its app is enough.
+func (all commands) names(g *overview.Group) string {
+	var names []string
+	for _, c := range all.pending(g) {
+		if c.Unclear || len(all[g.ID]) > 1 {
+			names = append(names, c.Name)
+		}
+	}
+	return strings.Join(slices.Compact(names), ", ")
+}
+
+// markSent leaves the earlier list unchanged, so that a shallow copy of the map can undo it.
+func (all commands) markSent(g *overview.Group) {
+	list := slices.Clone(all[g.ID])
+	for i := range list {
+		list[i].Pending, list[i].Example = false, ""
+	}
+	all[g.ID] = list
+}
+
+// of returns the commands of the groups that still exist.
+func (all commands) of(groups []overview.Group) commands {
+	kept := commands{}
+	for _, g := range groups {
+		if list := all[g.ID]; len(list) > 0 {
+			kept[g.ID] = list
+		}
+	}
+	return kept
+}

@@ -1,0 +1,39 @@
+package alert
+
+import (
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/reader"
+)
+
+func TestGroupAlertsOnceForEachCommand(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLog(t)
+		fail := func(command, label string, want ...string) {
+			t.Helper()
+			l.job = wire.NewRun()
+			if err := reader.NoteSharedJob(t.Context(), l.dir, l.job, slog.String("command", command), slog.String(wire.LabelKey, label)); err != nil {
+				t.Fatal(err)
+			}
+			a := l.start()
+			l.error("no route")
+			a.Close()
+			l.want(want...)
+		}
+		fail("make", "make backup", "no route [make backup]")
+		fail("make", "make report", "no route [make report]")
+		fail("make", "make backup")
+		l.failNext(1)
+		fail("./sync secret", "./sync")
+		fail("make", "make report", "no route [./sync]")
+		for range 2 { // one command keeps the group from falling silent
+			time.Sleep(40 * time.Minute)
+			fail("make", "make report")
+		}
+		fail("make", "make backup", "no route [make backup]")
+	})
+}
