@@ -52,6 +52,7 @@ type lister struct {
 
 	narrowed bool // the user has asked for a part of the log
 	firstJob bool
+	apps     appCount
 }
 
 // Run reads the log and prints.
@@ -86,8 +87,8 @@ func Run(ctx context.Context, o Options) (err error) {
 
 // readJobBefore reads all of that job, whatever the filters: an error is not new because another worker had it last time.
 func (l *lister) readJobBefore(ctx context.Context) error {
-	l.Request.Job = cmp.Or(l.Request.Job, "last")
-	job, err := l.log.JobBefore(ctx, l.Request.Job)
+	current, job, err := l.jobsToCompare(ctx)
+	l.Request.Job = current
 	if errors.Is(err, reader.ErrNoJob) {
 		l.firstJob = true // or Request.Job is none either, which reading it reports
 		return nil
@@ -121,10 +122,14 @@ func (l *lister) count(f reader.Found) error {
 			return l.count(reader.Found{Missed: "invalid records are left out; the first: " + text.Printable(err.Error())})
 		}
 	}
+	if g != nil {
+		l.apps.add(g.App)
+	}
 	if !l.listed || g == nil || g.Told && g.NewCauses() == nil {
 		return nil
 	}
 	shown, told := g.Copy(), g.Told
+	shown.ShowApp = l.apps.several
 	g.MarkTold()
 	if told { // only what has just become new, if the job before did not have it either
 		shown.Messages = shown.NewCauses()
@@ -136,7 +141,7 @@ func (l *lister) count(f reader.Found) error {
 	case l.JSON:
 		return l.writeJSON([]overview.Group{shown.Copy()})
 	}
-	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n", overview.Clock(g.Last, l.now()), g.Who(), g.ID, shown.What())
+	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n", overview.Clock(g.Last, l.now()), shown.Who(), g.ID, shown.What())
 	return err
 }
 
@@ -192,6 +197,9 @@ func (l *lister) listOnce(ctx context.Context) error {
 	jobs, err := l.log.Endings(ctx, l.Request)
 	if err != nil && !(l.Follow && errors.Is(err, reader.ErrNoLog)) {
 		return err
+	}
+	for _, j := range jobs {
+		l.apps.add(j.Apps...)
 	}
 	if len(list) == 0 && !l.log.Foreign() {
 		ctx, cancel := context.WithTimeout(ctx, verifyTime)

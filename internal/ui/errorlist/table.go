@@ -1,19 +1,43 @@
 package errorlist
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/table"
 )
 
+// An appCount detects whether a log has several apps besides logbraid's own.
+type appCount struct {
+	first   string
+	several bool
+}
+
+func (c *appCount) add(apps ...string) {
+	for _, app := range apps {
+		if app != layout.OwnApp {
+			c.first = cmp.Or(c.first, app)
+			c.several = c.several || app != c.first
+		}
+	}
+}
+
 // writeGroups gives the messages the room of a narrow terminal. "errors ID" shows what it leaves out.
 func (l *lister) writeGroups(list []overview.Group, more int, now time.Time) error {
+	optional := []string{"FIRST", "WORKERS"}
+	if l.apps.several { // the workers' column names the app
+		optional = optional[:1]
+		for i := range list {
+			list[i].ShowApp = true
+		}
+	}
 	if l.Width == 0 || len(list) == 0 {
 		return overview.WriteGroups(l.Out, list, more, now)
 	}
-	err := table.WriteWrapped(l.Out, l.Width, overview.GroupRows(list, false, now), "FIRST", "WORKERS")
+	err := table.WriteWrapped(l.Out, l.Width, overview.GroupRows(list, false, now), optional...)
 	if err == nil && more > 0 {
 		_, err = fmt.Fprintf(l.Out, "and %d more\n", more)
 	}
