@@ -56,7 +56,7 @@ type Worker struct {
 	Seen   time.Time `json:"seen"`
 
 	Records uint64 `json:"records"`
-	Failure string `json:"failure,omitempty"` // the last of any of its runs: killed, died, failed, crashed or vanished
+	Failure string `json:"failure,omitempty"` // the last in its latest job: killed, died, failed, crashed or vanished
 
 	// As the collector counts them.
 	Dropped uint64 `json:"dropped"`
@@ -66,6 +66,7 @@ type Worker struct {
 
 type worker struct {
 	Worker
+	jobs   workerJobs
 	seen   [jsonline.TimeLen]byte
 	first  int64                              // second of its first record
 	recent [8]struct{ second, records int64 } // each at its second modulo 8
@@ -104,6 +105,10 @@ func (a *Activity) Add(line []byte) record.Level {
 	if w == nil || w.Run != string(tail.Run) {
 		w = a.worker(string(tail.App), string(tail.Worker))
 		w.Run, a.who = string(tail.Run), w
+		newJob := w.jobs.add(w.Run)
+		if newJob {
+			w.Failure = ""
+		}
 	}
 	copy(w.seen[:], at)
 	if r := &w.recent[uint64(a.second)%uint64(len(w.recent))]; r.second == a.second {

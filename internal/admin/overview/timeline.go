@@ -60,6 +60,8 @@ type Run struct {
 type Lane struct {
 	Worker
 	Runs []*Run `json:"runs"`
+
+	jobs workerJobs
 }
 
 // Add counts a line of the log.
@@ -208,7 +210,11 @@ func (t *Timeline) Lanes() (lanes []Lane, omitted int) {
 			lanes = append(lanes, Lane{Worker: Worker{App: run.app, Name: run.worker}})
 		}
 		l := &lanes[len(lanes)-1]
-		l.Runs, l.Run, l.Failure = append(l.Runs, run), run.ID, cmp.Or(run.Failure, l.Failure)
+		l.Runs, l.Run = append(l.Runs, run), run.ID
+		newJob := l.jobs.add(run.ID)
+		if newJob || run.Failure != "" && l.jobs.isLatest(run.ID) {
+			l.Failure = run.Failure
+		}
 		l.Records, l.Errors = l.Records+run.Records, l.Errors+run.Errors
 		if last := time.UnixMilli(run.Last).UTC(); last.After(l.Seen) {
 			l.Seen = last

@@ -100,3 +100,24 @@ func TestTimelineShowsTheEndOfAJobWithOneRun(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+func TestWorkerHasTheFailureOfItsLatestJob(t *testing.T) {
+	const failed = `"error","logger":"logbraid","msg":"worker failed"`
+	first, second := wire.NewRun(), wire.NewRun()
+	steps := []struct{ job, what, want string }{
+		{first, failed, "failed"}, {first, anInfo, "failed"}, {second, anInfo, ""}, {first, failed, ""}, {second, failed, "failed"}, {first, anInfo, "failed"},
+	}
+	for n, last := range steps {
+		var timeline Timeline
+		activity := NewActivity()
+		for i, step := range steps[:n+1] {
+			line := at(i, step.what, "a", "w1", wire.InJob(step.job, wire.NewRun()))
+			timeline.Add(line)
+			activity.Add(line)
+		}
+		lanes, _ := timeline.Lanes()
+		if live := activity.Workers(noon)[0].Failure; live != last.want || lanes[0].Failure != last.want {
+			t.Errorf("step %d: live %q, history %q, want %q", n, live, lanes[0].Failure, last.want)
+		}
+	}
+}

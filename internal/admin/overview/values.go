@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 // The limits of a Values, which bound its memory to some 20 MB.
@@ -22,6 +23,10 @@ type Values struct {
 	last   []*Field // of the last record, in its order: the next one mostly has the same
 	at     int
 	name   []byte
+
+	tail       jsonline.TailScanner
+	own        *Values // of the records of the app logbraid, with all their fields
+	hasProgram bool    // there are other records
 
 	Unlisted bool // there are more fields
 }
@@ -44,13 +49,31 @@ type Value struct {
 	Count uint64
 }
 
-// Add counts a line of the log.
+// Add counts a line of the log. Of the collector's records only the common keys count, unless there are no other records: its
+// settings would crowd out the program's fields.
 func (v *Values) Add(line []byte) {
+	if !v.tail.Scan(line) || string(v.tail.App) != wire.OwnLogger {
+		v.hasProgram = true
+		v.walk(line, v.visit)
+		return
+	}
+	if v.own == nil {
+		v.own = new(Values)
+	}
+	v.own.walk(line, v.own.visit)
+	v.walk(line, func(name, value []byte) {
+		if jsonline.Reserved(string(name)) {
+			v.visit(name, value)
+		}
+	})
+}
+
+func (v *Values) walk(line []byte, visit func(name, value []byte)) {
 	if v.fields == nil {
 		v.fields, v.name = map[string]*Field{}, make([]byte, 0, maxValueLength)
 	}
 	v.at = 0
-	jsonline.Walk(line, v.name, v.visit)
+	jsonline.Walk(line, v.name, visit)
 }
 
 func (v *Values) visit(name, value []byte) {
@@ -140,6 +163,9 @@ func (f *Field) Commonest() []Value {
 
 // Fields returns the fields, the commonest first.
 func (v *Values) Fields() []*Field {
+	if v.own != nil && !v.hasProgram {
+		return v.own.Fields()
+	}
 	return slices.SortedFunc(maps.Values(v.fields), func(a, b *Field) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Name, b.Name))
 	})
