@@ -59,7 +59,7 @@ func search(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 
 // chart returns the bars for a request's range of time. Related records may lie outside the range, which selects only the matches.
 func chart(h *overview.Histogram, req reader.Request) overview.Bars {
-	if req.Filter.Related != "" {
+	if len(req.Filter.Related) > 0 {
 		return h.Bars(time.Time{}, time.Time{})
 	}
 	return h.Bars(req.Filter.Since, req.Filter.Until)

@@ -27,6 +27,9 @@ const (
 // LabelKey is the field of a start record that names the job without its arguments, where that differs from "command".
 const LabelKey = "logbraid_label"
 
+// JobField is the field that readers derive for a record: the ID of its job. It is never stored.
+const JobField = "logbraid_job"
+
 // JobWorker is the worker name of the records that a job which has joined a master writes about itself.
 const JobWorker = "master"
 

@@ -71,10 +71,10 @@ func randomComputation(r *rand.Rand) (f filter.Spec, s Spec, sql string) {
 		f.Filters, where = append(f.Filters, condition), where+" AND "+condition
 	}
 	if r.IntN(2) == 0 {
-		f.Related = oneOf(r, "trial", "id", "side", "bars", "request.status", "big")
+		f.Related = []string{oneOf(r, "trial", "id", "side", "bars", "request.status", "big")}
 		rare := fmt.Sprintf("seq>%d", oneOf(r, 1000, 1950, 1995))
 		f.Filters = append(f.Filters, rare)
-		where = fmt.Sprintf("%q IN (SELECT %[1]q FROM computed WHERE %s AND %s)", f.Related, where, rare)
+		where = fmt.Sprintf("%q IN (SELECT %[1]q FROM computed WHERE %s AND %s)", f.Related[0], where, rare)
 	}
 
 	function := func(name, field string) [2]string {

@@ -34,9 +34,9 @@ type Filter struct {
 	Extract      *Extraction    // has the conditions in place of Where and Expr
 	Expr         *Expr
 
-	// Related, unless empty, is a field. The other parts then only choose the matches, and the records that are asked for are all
-	// that share the field's value with a match. That takes two searches: package reader makes them, and a Matcher ignores it.
-	Related string
+	// Related, unless empty, are fields. The other parts then only choose the matches, and the records that are asked for are all
+	// that share their values with a match. That takes two searches: package reader makes them, and a Matcher ignores it.
+	Related []string
 
 	// Test, unless nil, is asked last, about lines that may not be valid JSON. Several goroutines may call it at once.
 	Test func(line []byte) bool

@@ -85,9 +85,7 @@ func NewHints(f Filter, fields ...string) *Hints {
 	h.doubtNames("logger", f.Loggers)
 	h.doubtNames("app", f.Apps)
 	h.doubtNames("worker", f.Workers)
-	if f.Related != "" {
-		fields = append(slices.Clip(fields), f.Related)
-	}
+	fields = slices.Concat(fields, f.Related)
 	if f.Extract != nil {
 		fields = slices.Concat(f.Extract.inputs(), fields)
 		f = f.Extract.then

@@ -1,11 +1,16 @@
 package filter
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"strconv"
+	"strings"
+	"sync/atomic"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 // The limits of a Relation: how many values it holds, and their total size.
@@ -17,18 +22,21 @@ const (
 // ErrTooManyRelated comes when the matches have more values than a Relation holds.
 var ErrTooManyRelated = errors.New("too many matches for --related")
 
-// A Relation collects the values that the matches of a filter have in the field [Filter.Related], for one goroutine.
+// A Relation collects the values that the matches of a filter have in the fields [Filter.Related], for one goroutine.
 type Relation struct {
-	field   string
+	fields  []string
+	jobOf   func(line []byte) string
 	extract *Extraction
-	values  map[string]struct{}
+	values  map[string]string // to the job of their first match
 	size    int
 	lacking uint64 // matches without a value
+
+	spansJobs atomic.Bool // a value has turned up in a second job
 }
 
-// NewRelation prepares for the matches of f.
-func NewRelation(f Filter) *Relation {
-	r := &Relation{field: f.Related, values: map[string]struct{}{}}
+// NewRelation prepares for the matches of f. jobOf returns a record's job or "", and must be safe for concurrent use.
+func NewRelation(f Filter, jobOf func(line []byte) string) *Relation {
+	r := &Relation{fields: f.Related, jobOf: jobOf, values: map[string]string{}}
 	if x := f.Extract; x != nil {
 		r.extract = &Extraction{patterns: x.patterns, computations: x.computations} // without the conditions
 	}
@@ -37,29 +45,49 @@ func NewRelation(f Filter) *Relation {
 
 // Add takes a match. It does not keep line.
 func (r *Relation) Add(line []byte) error {
-	value, ok := r.valueOf(nil, line)
+	key, ok := r.appendKey(nil, line)
 	if !ok {
 		r.lacking++
 		return nil
-	} else if _, known := r.values[string(value)]; known {
+	} else if _, known := r.values[string(key)]; known {
 		return nil
 	}
 	const advice = "narrow the filter, or choose a field with fewer values"
-	r.size += len(value)
+	r.size += len(key)
 	if len(r.values) == MaxRelated {
-		return fmt.Errorf("%w: more than %s values of %q; %s", ErrTooManyRelated, text.Count(MaxRelated), r.field, advice)
+		return fmt.Errorf("%w: more than %s values of %s; %s", ErrTooManyRelated, text.Count(MaxRelated), r.Names(), advice)
 	} else if r.size > maxRelatedBytes {
-		return fmt.Errorf("%w: more than %d MiB in the values of %q; %s", ErrTooManyRelated, maxRelatedBytes>>20, r.field, advice)
+		return fmt.Errorf("%w: more than %d MiB in the values of %s; %s", ErrTooManyRelated, maxRelatedBytes>>20, r.Names(), advice)
 	}
-	r.values[string(value)] = struct{}{}
+	r.values[string(key)] = r.jobOf(line)
 	return nil
 }
 
+// appendKey appends a record's values of all the fields.
+func (r *Relation) appendKey(key, line []byte) (_ []byte, ok bool) {
+	if len(r.fields) == 1 {
+		return r.valueOf(key, line, r.fields[0])
+	}
+	var scratch [32]byte
+	for _, field := range r.fields {
+		value, ok := r.valueOf(scratch[:0], line, field)
+		if !ok && field != wire.JobField { // another program's log has no jobs to keep apart
+			return nil, false
+		}
+		key = append(binary.AppendUvarint(key, uint64(len(value))), value...)
+	}
+	return key, true
+}
+
 // valueOf returns a record's value in one spelling: 17, 17.0 and "17" are the same, as they are for trial=17. It may use scratch.
-func (r *Relation) valueOf(scratch, line []byte) (value []byte, ok bool) {
-	value = jsonline.Lookup(line, r.field)
+func (r *Relation) valueOf(scratch, line []byte, field string) (value []byte, ok bool) {
+	if field == wire.JobField {
+		job := r.jobOf(line)
+		return append(scratch, job...), job != ""
+	}
+	value = jsonline.Lookup(line, field)
 	if value == nil && r.extract != nil {
-		value = jsonline.Lookup(r.extract.Append(nil, line), r.field)
+		value = jsonline.Lookup(r.extract.Append(nil, line), field)
 	}
 	if value == nil || string(value) == "null" {
 		return nil, false
@@ -78,11 +106,26 @@ func (r *Relation) valueOf(scratch, line []byte) (value []byte, ok bool) {
 // be called afterwards.
 func (r *Relation) Filter() Filter {
 	return Filter{Extract: r.extract, Test: func(line []byte) bool {
-		var scratch [32]byte
-		value, ok := r.valueOf(scratch[:0], line)
-		_, known := r.values[string(value)]
-		return ok && known
+		var scratch [64]byte
+		key, ok := r.appendKey(scratch[:0], line)
+		job, known := r.values[string(key)]
+		related := ok && known
+		if related && !r.spansJobs.Load() && job != r.jobOf(line) {
+			r.spansJobs.Store(true)
+		}
+		return related
 	}}
+}
+
+// Names lists the fields for a message. It omits the job beside others, since no match is left out for lack of it.
+func (r *Relation) Names() string {
+	var names []string
+	for _, field := range r.fields {
+		if field != wire.JobField || len(r.fields) == 1 {
+			names = append(names, strconv.Quote(field))
+		}
+	}
+	return strings.Join(names, " or ")
 }
 
 // Notes reports the matches that are related to nothing.
@@ -90,5 +133,13 @@ func (r *Relation) Notes() []string {
 	if r.lacking == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("matches left out because they have no field %q for --related: %s", r.field, text.Count(r.lacking))}
+	return []string{fmt.Sprintf("matches left out because they have no field %s for --related: %s", r.Names(), text.Count(r.lacking))}
+}
+
+// JobNotes reports that a search with [Relation.Filter] has related records of different jobs to each other.
+func (r *Relation) JobNotes() []string {
+	if !r.spansJobs.Load() {
+		return nil
+	}
+	return []string{fmt.Sprintf("the related records span several jobs; add --related %s to keep to the job of each match", wire.JobField)}
 }

@@ -7,8 +7,23 @@ import (
 	"testing"
 )
 
+func noJob([]byte) string { return "" }
+
+func TestRelatedBySeveralFields(t *testing.T) {
+	r := NewRelation(Filter{Related: []string{"a", "logbraid_job", "b"}}, noJob)
+	if err := errors.Join(r.Add(line("m", `"a":1,"b":23`)), r.Add(line("m", `"a":4,"b":5`))); err != nil {
+		t.Fatal(err)
+	}
+	m := NewMatcher(r.Filter())
+	for fields, want := range map[string]bool{`"b":23,"a":"1"`: true, `"a":12,"b":3`: false, `"a":1,"b":5`: false, `"a":1`: false} {
+		if m.Match(line("m", fields)) != want {
+			t.Errorf("%s: want %t", fields, want)
+		}
+	}
+}
+
 func TestRelatedValues(t *testing.T) {
-	r := NewRelation(Filter{Related: "id"})
+	r := NewRelation(Filter{Related: []string{"id"}}, noJob)
 	for _, field := range []string{`"id":17`, `"id":"ä"`, `"id":[1, 2]`, `"id":1790000000000000001`, `"id":null`, `"other":1`} {
 		if err := r.Add(line("m", field)); err != nil {
 			t.Fatal(err)
@@ -30,7 +45,7 @@ func TestRelatedValues(t *testing.T) {
 
 func TestRelatedLimits(t *testing.T) {
 	for padding, fit := range map[int]int{0: MaxRelated, 1<<20 - 8: 64} {
-		r := NewRelation(Filter{Related: "id"})
+		r := NewRelation(Filter{Related: []string{"id"}}, noJob)
 		record := []byte(`{"id":"` + strings.Repeat("x", padding))
 		add := func(n int) error { return r.Add(append(strconv.AppendInt(record, int64(n), 10), `"}`...)) }
 		for n := range fit {

@@ -21,7 +21,7 @@ type Spec struct {
 	Filters                       []string // expressions, which all apply
 	Extract                       []string // regular expressions whose named groups become fields
 	Compute                       []string // NAME=FORMULA: fields made by arithmetic, after those of Extract and in this order
-	Related                       string   // a field; see [Filter.Related]
+	Related                       []string // fields; see [Filter.Related]
 }
 
 // SpecFromURL reads query parameters, which are named as the flags are.
@@ -32,7 +32,7 @@ func SpecFromURL(v url.Values) Spec {
 	return Spec{
 		Level: v.Get("level"), Since: v.Get("since"), Until: v.Get("until"), Run: v.Get("run"), Grep: v.Get("grep"), Text: v.Get("text"),
 		Loggers: all("logger"), Apps: all("app"), Workers: all("worker"), Where: all("where"), Filters: all("filter"), Extract: all("extract"),
-		Compute: all("compute"), Related: v.Get("related"),
+		Compute: all("compute"), Related: all("related"),
 	}
 }
 
@@ -49,7 +49,12 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 		return all
 	}
 	const times = "15m, 2w, yesterday, 10:30, or '2026-11-22 10:00'"
-	f := Filter{Run: s.Run, Related: s.Related}
+	f := Filter{Run: s.Run}
+	for _, field := range s.Related {
+		if field != "" && !slices.Contains(f.Related, field) {
+			f.Related = append(f.Related, field)
+		}
+	}
 	if s.Level != "" {
 		f.Level = parse(&wrong, option{"--level", "warn"}, s.Level, record.ParseLevel)
 	}

@@ -281,7 +281,7 @@ type output struct {
 }
 
 func (l *Log) run(ctx context.Context, req Request, out output) error {
-	if req.Filter.Related != "" {
+	if len(req.Filter.Related) > 0 {
 		return l.runRelated(ctx, req, out)
 	}
 	req.UntilEnd = req.UntilEnd && out.wait != nil

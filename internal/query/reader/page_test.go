@@ -59,7 +59,7 @@ func TestPagesHaveWhatReadHas(t *testing.T) {
 	}
 	l.compress(2)
 	l.appendTo(l.path, string(bytes.TrimSpace(randomLog(r, 20_000, 4))))
-	for _, spec := range slices.Concat(searches, []filter.Spec{{Level: "fatal", Related: "worker"}}) {
+	for _, spec := range slices.Concat(searches, []filter.Spec{{Level: "fatal", Related: []string{"worker"}}}) {
 		f, err := spec.Parse(noon)
 		if err != nil {
 			t.Fatal(err)

@@ -5,20 +5,34 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
 // Relate resolves Filter.Related, by one search for the matches. The request that it returns asks for every record of the job that
-// shares the field's value with a match. The notes say what that search left out. The error may be [filter.ErrTooManyRelated].
+// shares the fields' values with a match. The notes say what that search left out. The error may be [filter.ErrTooManyRelated].
 //
 // Read, Follow, Scan and Gather do this themselves. It is for a caller that reads several times, or matches lines itself.
 func (l *Log) Relate(ctx context.Context, req Request) (_ Request, notes []string, err error) {
-	if req.Filter.Related == "" {
+	if len(req.Filter.Related) == 0 {
 		return req, nil, nil
 	}
-	relation := filter.NewRelation(req.Filter)
+	relation, notes, err := l.findMatches(ctx, req)
+	if err != nil {
+		return req, nil, err
+	}
+	req.Filter = relation.Filter()
+	return req, notes, nil
+}
+
+func (l *Log) findMatches(ctx context.Context, req Request) (relation *filter.Relation, notes []string, err error) {
+	relation = filter.NewRelation(req.Filter, func(line []byte) string {
+		tail, _ := jsonline.ScanTail(line)
+		return string(wire.JobOf(tail.Run))
+	})
 	matches := Request{Filter: req.Filter, Job: req.Job, Progress: req.Progress, Unordered: true}
-	matches.Filter.Related = ""
+	matches.Filter.Related = nil
 	err = l.run(ctx, matches, output{skipped: new(skipped), show: func(f Found) error {
 		if f.Missed == "" {
 			return relation.Add(f.Line)
@@ -26,21 +40,17 @@ func (l *Log) Relate(ctx context.Context, req Request) (_ Request, notes []strin
 		notes = append(notes, f.Missed)
 		return nil
 	}})
-	if err != nil {
-		return req, nil, err
-	}
-	req.Filter = relation.Filter()
-	return req, append(notes, relation.Notes()...), nil
+	return relation, append(notes, relation.Notes()...), err
 }
 
 // runRelated is run for a request with Filter.Related.
 func (l *Log) runRelated(ctx context.Context, req Request, out output) error {
-	related, notes, err := l.Relate(ctx, req)
+	relation, notes, err := l.findMatches(ctx, req)
 	if err != nil {
 		return err
 	}
 	if out.wait != nil {
-		notes = append(notes, fmt.Sprintf("following only the values of %q that have matched so far", req.Filter.Related))
+		notes = append(notes, fmt.Sprintf("following only the values of %s that have matched so far", relation.Names()))
 	}
 	show := out.show
 	if err := showNotes(show, notes); err != nil {
@@ -52,5 +62,9 @@ func (l *Log) runRelated(ctx context.Context, req Request, out output) error {
 		}
 		return show(f)
 	}
-	return l.run(ctx, related, out)
+	req.Filter = relation.Filter()
+	if err := l.run(ctx, req, out); err != nil {
+		return err
+	}
+	return showNotes(show, relation.JobNotes())
 }

@@ -116,8 +116,8 @@ func (l *logsFlags) check(fs *pflag.FlagSet, wrong *problem.List) reader.Request
 	if until := req.Filter.Until; !until.IsZero() && until.Before(time.Now()) {
 		l.follow = false
 	}
-	if l.follow && l.spec.Related != "" {
-		wrong.Add("--related", l.spec.Related, "needs all matches first, and cannot be combined with --follow or --until-end", "")
+	if l.follow && l.relates() {
+		wrong.Add("--related", l.spec.Related[0], "needs all matches first, and cannot be combined with --follow or --until-end", "")
 	}
 	req.UntilEnd = l.untilEnd && l.follow
 	switch {

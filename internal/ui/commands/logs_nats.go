@@ -16,7 +16,7 @@ func (l *logsFlags) overNATS(wrong *problem.List, q filter.Filter) {
 		wrong.Add("--since", l.spec.Since, "in direct delivery nothing is stored", "--delivery stream --since "+l.spec.Since)
 	}
 	for flag, given := range map[string]bool{"--tail": l.last > 0, "--until": l.spec.Until != "", "--job": l.job != "", "--context": l.around > 0,
-		"--sort": l.ranking.field != "", "--limit": l.ranking.limit > 0, "--related": l.spec.Related != ""} {
+		"--sort": l.ranking.field != "", "--limit": l.ranking.limit > 0, "--related": l.relates()} {
 		if given {
 			wrong.Add(flag, "", "only works on the log files, not over NATS", "--dir logs")
 		}

@@ -67,7 +67,7 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 		r.top.UseExtraction(req.Filter.Extract)
 	}
 	var shown *filter.Matcher // a reader that is stopped early has no notes on the comparisons, so they come from the records shown
-	if r.limit > 0 && !follow && req.Filter.Related == "" {
+	if r.limit > 0 && !follow && len(req.Filter.Related) == 0 {
 		shown = filter.NewMatcher(req.Filter)
 	}
 	err = log.Follow(ctx, req, func(f reader.Found) error {

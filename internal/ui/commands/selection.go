@@ -3,6 +3,7 @@ package commands
 import (
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -63,9 +64,11 @@ func (s *selection) addFlags(fs *pflag.FlagSet) {
 
 // addRelatedFlag is for the commands that show or aggregate whole trials and requests.
 func (s *selection) addRelatedFlag(fs *pflag.FlagSet) {
-	fs.Var(lastValue{&s.spec.Related, "related", &s.overridden}, "related",
-		"every record that has the same value in this `field` as a match of the other filters")
+	fs.StringArrayVar(&s.spec.Related, "related", nil,
+		"every record that has the same value in this `field` as a match of the other filters; if repeated, in all of them")
 }
+
+func (s *selection) relates() bool { return strings.Join(s.spec.Related, "") != "" }
 
 // request reads what was given, and adds to wrong what is wrong with it.
 func (s *selection) request(wrong *problem.List) reader.Request {
