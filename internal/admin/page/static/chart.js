@@ -1,16 +1,18 @@
 // Charts over time: their axes, zooming, and the records by level.
 
 import {$, draw, make, tip} from "./dom.js"
-import {clock, count, day, iso, short} from "./format.js"
+import {clock, count, day, iso, short, wall} from "./format.js"
 import {go, state} from "./state.js"
+import {stepEnd, stepStart} from "./zone.js"
 
 const levelNames = ["debug", "info", "warn", "error"]
 
 // scale maps a range of time to the pixels of an element. The margins hold the workers' names and a scrollbar.
-export function scale(element, {from, to, step}) {
+// With zoned, its steps follow the clock of the page's zone.
+export function scale(element, {from, to, step, zoned}) {
   const width = element.clientWidth, left = width < 600 ? 58 : 84, right = width - 18
   return {
-    from, to, step, width, left, right,
+    from, to, step, zoned, width, left, right,
     x: time => left + (time - from) / (to - from) * (right - left),
     time: x => from + (x - left) / (right - left) * (to - from),
   }
@@ -30,9 +32,9 @@ function ticks({from, to, left, right}) {
   const least = (to - from) / Math.max(4, (right - left) / 105)
   const step = tickSteps.find(step => step >= least) || nice(least / 864e5) * 864e5
   const end = step < 100 ? 23 : step < 1e3 ? 21 : step < 6e4 ? 19 : 16, all = []
-  for (let time = Math.ceil(from / step) * step, last = day(Date.now()); time <= to; last = day(time), time += step) {
+  for (let time = stepEnd(stepStart(from - 1, step), step), last = day(Date.now()); time <= to; last = day(time), time = stepEnd(time, step)) {
     const date = day(time) === last ? "" : day(time).slice(5) + " "
-    all.push({time, label: step >= 864e5 ? day(time) : date + iso(time).slice(11, end)})
+    all.push({time, label: step >= 864e5 ? day(time) : date + wall(time).slice(11, end)})
   }
   return all
 }
@@ -60,8 +62,10 @@ export function zoomable(element, present, clicked) {
   element.onpointerdown = down => {
     const s = present()
     if (!s || down.button || !down.target.closest("svg") || xOf(down) < s.left - 4) return
-    const stepAt = event => Math.floor(Math.max(s.from, Math.min(s.to - 1, s.time(xOf(event)))) / s.step) * s.step
-    const range = event => [Math.min(stepAt(down), stepAt(event)), Math.max(stepAt(down), stepAt(event)) + s.step]
+    const startOf = time => s.zoned ? stepStart(time, s.step) : Math.floor(time / s.step) * s.step
+    const endOf = start => s.zoned ? stepEnd(start, s.step) : start + s.step
+    const stepAt = event => startOf(Math.max(s.from, Math.min(s.to - 1, s.time(xOf(event)))))
+    const range = event => [Math.min(stepAt(down), stepAt(event)), endOf(Math.max(stepAt(down), stepAt(event)))]
     const selection = element.appendChild(make("div", "selection")), dragging = new AbortController()
     const on = (type, listener) => addEventListener(type, listener, {signal: dragging.signal})
     const end = event => {

@@ -1,4 +1,6 @@
-// Numbers and times as text. All times are UTC, as in the log's files.
+// Numbers and times as text. Times are in the page's zone, except those of iso.
+
+import {offset} from "./zone.js"
 
 const whole = new Intl.NumberFormat("en"), compact = new Intl.NumberFormat("en", {notation: "compact", maximumSignificantDigits: 3})
 
@@ -11,11 +13,12 @@ export const counted = (n, noun) => count(n) + " " + plural(n, noun)
 
 // cut shortens the long fraction at the end of a text, and shows that it has.
 export const cut = text =>
-  text.replace(/((?:^|=)-?(?:0\.0*\d{4}|[1-9]\d*\.\d{4}))\d{4,}$/, (_, start) => start.replace(/(\.\d*?\d)0*$/, "$1") + "…")
+  text.replace(/((?:^|=)-?(?:0\.0*\d{4}|[1-9]\d*\.\d{4}))\d{4,}(?=(?:e[-+]?\d+)?$)/, (_, start) => start.replace(/(\.\d*?\d)0*$/, "$1") + "…")
 
 export const iso = time => new Date(time).toISOString()
-export const day = time => iso(time).slice(0, 10)
-export const clock = (time, end = 19) => iso(time).slice(day(time) === day(Date.now()) ? 11 : 0, end).replace("T", " ")
+export const wall = time => iso(new Date(time).getTime() + offset(new Date(time))).slice(0, -1)
+export const day = time => wall(time).slice(0, 10)
+export const clock = (time, end = 19) => wall(time).slice(day(time) === day(Date.now()) ? 11 : 0, end).replace("T", " ")
 
 export function size(bytes) {
   const units = ["B", "kB", "MB", "GB", "TB"]

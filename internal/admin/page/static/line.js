@@ -1,8 +1,8 @@
 // One record as a line of the log, and the dialog with its context.
 
 import {$, ask, button, make, visible} from "./dom.js"
-import {counted, cut, iso, kind} from "./format.js"
-import {go, hasMatches, parameters, pick, recordKeys, state, writeAddress} from "./state.js"
+import {counted, cut, kind, wall} from "./format.js"
+import {go, hasMatches, jobField, parameters, pick, recordKeys, showOne, state, writeAddress} from "./state.js"
 
 // searched returns an expression for the words and quoted texts of the search, or nothing.
 export function searched() {
@@ -21,12 +21,15 @@ function marked(text, words) {
 // hue gives a worker the same colour every time.
 const hue = name => "s" + [...name].reduce((sum, c) => (sum * 31 + c.codePointAt(0)) % 7, 0)
 
-// relate returns the button beside a field's value that widens the search to all records that share this field with a match.
+// relate returns the button beside a field's value that widens the search to all records that share this field and the job with a match.
 function relate({key, filter}) {
   if (!key || !filter || !hasMatches() || key === state.get("related")) return ""
-  const e = button("relate", "", `Related: all records of each ${visible(key)} that has a match`, event => {
+  const e = button("relate", "", `Related: all records of each ${visible(key)} that has a match, within its job`, event => {
     event.stopPropagation()
-    go(() => state.set("related", key))
+    go(() => {
+      state.set("related", key)
+      if (key !== jobField) state.append("related", jobField)
+    })
   })
   e.ariaLabel = "Related by " + key
   return e
@@ -35,7 +38,7 @@ function relate({key, filter}) {
 // line returns a record's element. Options: whole keeps all digits, words are marked, and columns are left out of the fields.
 export function line(r, {whole, words, columns = []}) {
   const [logger, worker, message, ...fields] = r.parts, shown = part => ({...part, text: marked(whole ? part.text : cut(part.text), words)})
-  const time = Object.assign(make("time", "", iso(r.time).slice(11, 23)), {title: r.time})
+  const time = Object.assign(make("time", "", wall(r.time).slice(11, 23)), {title: r.time})
   const text = make("span", "text", marked(message.text, words),
     ...fields.filter(f => !columns.includes(f.key)).flatMap(f => [" ", pick(shown(f), ["error", "err"].includes(f.key) ? "field cause" : "field"), relate(f)]))
   const e = make("div", `line ${kind(r.level)}${r.match ? " here" : ""}`, time, make("b", "", r.level.toUpperCase()),
@@ -98,7 +101,4 @@ $("around").onclose = () => {
   writeAddress()
 }
 
-$("whole-run").onclick = ({target}) => go(() => {
-  for (const key of new Set(state.keys())) if (!["column", "hide", "tall"].includes(key)) state.delete(key)
-  state.set("inrun", target.value)
-})
+$("whole-run").onclick = ({target}) => showOne("inrun", target.value)

@@ -6,7 +6,7 @@
 //   panels.js    the data for chart.js, timeline.js and side.js
 //   query.js     aggregates
 //   tasks.js     the open tasks
-//   dom.js, format.js
+//   dom.js, format.js, zone.js
 
 import {$, ask, button, visible} from "./dom.js"
 import {clock, counted, day, iso} from "./format.js"
@@ -14,9 +14,10 @@ import {around, move} from "./line.js"
 import {onView, refreshPanels} from "./panels.js"
 import {hasQuery, refreshQuery} from "./query.js"
 import {jump, listen, pause, search, tend} from "./records.js"
-import {chipKeys, follow, go, mode, parameters, queryKeys, selection, set, setDefaultMode, sortKeys, state, timeKeys, toggle, withColumns} from "./state.js"
+import {chipKeys, follow, go, jobField, mode, parameters, queryKeys, selection, set, setDefaultMode, sortKeys, state, timeKeys, toggle, withColumns} from "./state.js"
 import {refreshTasks} from "./tasks.js"
 import {watch} from "./verdict.js"
+import {localZone, zone} from "./zone.js"
 
 let shownRecords, shownFilter
 
@@ -49,15 +50,28 @@ function timeRange() {
   return `${shown(since)} to ${exact(since) && exact(until) && day(since) === day(until) ? shown(until).split(" ").pop() : shown(until)}`
 }
 
+function showZone() {
+  const select = $("zone")
+  if (select.shown && select.shown !== zone() && $("job").listed) { // the list has times
+    $("job").listed = 0
+    listJobs()
+  }
+  select.shown = zone()
+  choose(select, state.get("tz") || "")
+}
+
 function showToolbar() {
+  showZone()
   const filter = state.get("filter") || ""
   if (filter !== shownFilter) $("filter").value = shownFilter = filter // or else what is being typed stays
   for (const id of ["level", "job"]) choose($(id), state.get(id) || "")
   for (const key of timeKeys) $("times").elements[key].value = state.get(key) || ""
   for (const format of ["json", "csv"]) $(format).href = `download?${format === "csv" ? withColumns() : selection()}&format=${format}`
   const chip = (text, remove) => button("", visible(text), "Remove this filter", () => go(remove))
+  const relatedChip = field => field === jobField ? chip("same job", () => state.delete("related", field))
+    : chip("related " + field, () => state.delete("related"))
   $("chips").replaceChildren(...[...parameters(chipKeys, "inrun", "inpid")].map(([key, value]) =>
-    chip(key === "where" ? value : `${key.replace(/^in/, "")} ${value}`, () => state.delete(key, value))))
+    key === "related" ? relatedChip(value) : chip(key === "where" ? value : `${key.replace(/^in/, "")} ${value}`, () => state.delete(key, value))))
   if (parameters(timeKeys).size) $("chips").append(chip(timeRange(), () => setTimes("", "")))
   for (const e of $("toggles").children) e.ariaPressed = e.dataset.panel === "query" ? hasQuery() : !state.has("hide", e.dataset.panel)
 }
@@ -92,6 +106,8 @@ $("filters").onsubmit = event => {
   go(() => set("filter", $("filter").value), true)
 }
 for (const id of ["level", "job"]) $(id).onchange = () => go(() => set(id, $(id).value))
+$("zone").add(new Option("Local time", localZone))
+$("zone").onchange = () => go(() => set("tz", $("zone").value))
 $("job").onpointerenter = $("job").onfocus = listJobs
 $("times").onclick = ({target}) => {
   if (target.type !== "button") return

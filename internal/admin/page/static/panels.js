@@ -7,9 +7,10 @@ import {chartLevels, scale, zoomable} from "./chart.js"
 import {$, ask, cancel, make, note, reading, tip} from "./dom.js"
 import {clock, count, counted, interval, iso} from "./format.js"
 import {order, showFields, showGroups, showWorkers, sortBy} from "./side.js"
-import {aroundRun, go, isFiltered, mode, selection, state} from "./state.js"
+import {aroundRun, go, isFiltered, mode, selection, showOne, state} from "./state.js"
 import {clickTimeline, extent, showTimeline} from "./timeline.js"
 import {latest, watch} from "./verdict.js"
+import {zone} from "./zone.js"
 
 let present // scale of the chart and the timeline
 
@@ -111,7 +112,7 @@ function showPlot() {
   present = scale($("plot"), covered)
   const bars = fromView() ? viewBars() : live() ? summary.answer?.chart : counts.answer?.chart
   chartLevels(present, chart && (bars || {levels: []}), fromView() ? latest.slot : 1)
-  $("span").textContent = "UTC" + (chart && bars?.levels.some(bar => bar.some(Boolean)) ? ` · records per ${fromView() ? "second" : interval(bars.width)}` : "")
+  $("span").textContent = zone() + (chart && bars?.levels.some(bar => bar.some(Boolean)) ? ` · records per ${fromView() ? "second" : interval(bars.width)}` : "")
   const {lanes = [], all_lanes: all, notes = []} = runs.answer || {}
   if (timeline) showTimeline(present, lanes)
   const shown = lanes.flatMap(lane => lane.runs)
@@ -130,6 +131,17 @@ function showSummary() {
 
 const endings = {} // of the jobs that failed, were killed or died: key, and lines or problem
 
+// jobLink leads from the line of a failed job to its last records and its errors.
+function jobLink(line) {
+  const id = line.match(/^job (\w+) /)?.[1]
+  if (!id) return line
+  return Object.assign(make("a", "", line), {href: "#job=" + id, title: "Show this job", onclick: event => {
+    if (event.ctrlKey || event.metaKey) return
+    event.preventDefault()
+    showOne("job", id)
+  }})
+}
+
 // readEndings reads the whole log, so a live page asks again only when a collector has come or gone, and only if it would
 // otherwise show no problem.
 function readEndings(since, needed) {
@@ -137,7 +149,7 @@ function readEndings(since, needed) {
   if (key === endings.key) return
   const done = (lines, problem) => {
     Object.assign(endings, {lines, problem})
-    $("endings").replaceChildren(...(lines || []).map(line => make("p", "", line)))
+    $("endings").replaceChildren(...(lines || []).map(line => make("p", "", jobLink(line))))
   }
   endings.key = key
   cancel($("endings"))

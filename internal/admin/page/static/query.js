@@ -86,11 +86,11 @@ function chartSeries({columns, keys, every, rows, notes}) {
   if (all.size > most) notes.push(`the largest ${most} of ${count(all.size)} series`)
   const series = [...all.values()].sort((a, b) => b.weight - a.weight).slice(0, most).sort((a, b) => natural(a.name, b.name))
   const extreme = (f, key) => f(...series.map(s => f(...s.points.map(p => p[key]))))
-  const times = scale($("query-panel"), {from: extreme(Math.min, "time"), to: extreme(Math.max, "time") + every, step: every}), {x} = times
+  const times = scale($("query-panel"), {from: extreme(Math.min, "time"), to: extreme(Math.max, "time") + every, step: every, zoned: true}), {x} = times
   const {svg, y} = axes(times, {height: 130, low: extreme(Math.min, "n"), high: extreme(Math.max, "n")}), chart = make("div", "zoomable", svg)
   zoomable(chart, () => times)
   series.forEach(({name, points}, s) => {
-    const joined = i => points[i]?.time - points[i - 1]?.time <= every
+    const joined = i => points[i]?.time - points[i - 1]?.time <= 1.5 * every // a day may have 25 hours
     svg.append(draw("path", {class: "s" + s, d: points.map((p, i) => `${joined(i) ? "L" : "M"}${x(p.time + every / 2)} ${y(p.n)}`).join("")}))
     for (const p of points.filter((_, i) => points.length <= 100 || !joined(i) && !joined(i + 1))) {
       svg.appendChild(draw("circle", {class: "s" + s, cx: x(p.time + every / 2), cy: y(p.n), r: 2})).append(draw("title", {}, `${clock(p.time)} ${name}: ${p.text}`))

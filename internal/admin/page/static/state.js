@@ -7,6 +7,8 @@ export const timeKeys = ["since", "until"], queryKeys = ["func", "by", "every"],
 export const chipKeys = ["group", "text", "worker", "logger", "where", "app", "grep", "related"]
 const filterKeys = ["filter", "level", "job", ...timeKeys, ...chipKeys]
 
+export const jobField = "logbraid_job"
+
 export let state = new URLSearchParams()
 let changed, defaultMode
 
@@ -26,7 +28,7 @@ export function setDefaultMode(mode) {
 export const hasMatches = () => parameters(filterKeys.filter(key => !["job", "related", ...timeKeys].includes(key))).size > 0
 
 // aroundRun returns the filters but for the chosen run and process, so that the timeline keeps showing the other runs.
-export const aroundRun = () => parameters(filterKeys)
+export const aroundRun = () => parameters(filterKeys, "tz")
 
 // selection returns all filters. A run includes the records in which others tell of its end.
 export function selection() {
@@ -69,6 +71,12 @@ export const showOnly = (filter, since = "") => go(() => {
   set("since", since)
   state.set("mode", "history")
 }, true)
+
+// showOne replaces all but the layout with one job or run.
+export const showOne = (key, id) => go(() => {
+  for (const key of new Set(state.keys())) if (!["column", "hide", "tall", "tz"].includes(key)) state.delete(key)
+  state.set(key, id)
+})
 
 // narrow adds a condition to the search box. "not" also keeps the records that lack the field, which "!=" would not.
 export function narrow(condition, without) {

@@ -2,6 +2,7 @@
 
 import {$, make, refusal} from "./dom.js"
 import {clock, count, plural, rate, size, span} from "./format.js"
+import {zone} from "./zone.js"
 
 export let latest // view
 let stream, listener, order = "", heard = Date.now(), refused = ""
@@ -27,7 +28,7 @@ setInterval(() => {
   if (document.hidden) return
   if (Date.now() - heard > 4000) {
     document.body.classList.add("stale")
-    headline("bad", refused || `No answer since ${clock(heard)} UTC: the program has ended, or cannot be reached`)
+    headline("bad", refused || `No answer since ${clock(heard)} ${zone()}: the program has ended, or cannot be reached`)
   }
   if (stream.readyState === EventSource.CLOSED) watch()
 }, 2000)
