@@ -5,9 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
-	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -24,7 +22,7 @@ func (j Job) Matches(f filter.Filter) bool {
 }
 
 // Endings returns the jobs of a request's job, apps and time, with their status, oldest first.
-// It is several times faster than Jobs, since it reads only logbraid's own records. So the jobs have no numbers or counts.
+// The jobs have no numbers or counts, and only the app of their start record.
 // A request that selects records by anything else, or only fatal ones, gets none.
 func (l *Log) Endings(ctx context.Context, req Request) ([]Job, error) {
 	if f := req.Filter; f.Level > record.Error || len(f.Loggers)+len(f.Workers)+len(f.Where) > 0 || f.Run != "" ||
@@ -36,12 +34,17 @@ func (l *Log) Endings(ctx context.Context, req Request) ([]Job, error) {
 		return nil, err
 	}
 	sources = slices.DeleteFunc(slices.Clone(sources), func(s Source) bool { return s.foreign })
-	own := record.Filter{Loggers: []string{wire.OwnLogger}, Apps: []string{layout.OwnApp}}
 	jobs, err := jobsOf(sources, func(s Source) ([]Job, error) {
 		if req.Job != "" {
 			return s.oneJob(ctx, req.Job)
 		}
-		jobs, _, err := s.jobs(ctx, filter.Filter{Filter: own})
+		jobs, _, err := s.jobs(ctx)
+		for i, j := range jobs {
+			jobs[i].Workers, jobs[i].Apps = 0, []string{}
+			if j.app != "" {
+				jobs[i].Apps = []string{j.app}
+			}
+		}
 		return jobs, err
 	})
 	jobs = slices.DeleteFunc(jobs, func(j Job) bool { return !j.Matches(req.Filter) })

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/timeindex"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -41,33 +41,34 @@ func collectorMark(run string, when time.Time, at position) mark {
 	return mark{id: run, kind: started, started: when, at: at}
 }
 
-// A markFinder is shown the records of one source.
+// A markFinder is shown the zones of one source.
 type markFinder struct {
 	source   Source
 	filtered bool
 	notes    []jobNote // one for each ID
 	byAnchor map[anchor][]int
-	seqs     map[uint64]bool     // of the anchors
+	index    *index
 	found    map[string]bool     // by the id of each note
-	ends     map[string]position // behind the last record of each job that run IDs name
+	ends     map[string]position // behind the last zone of each job that run IDs name
 	lives    lives
 }
 
 func (s Source) newMarkFinder() *markFinder {
 	f := &markFinder{
 		source: s, filtered: s.Output.Filter != "", lives: lives{},
-		byAnchor: map[anchor][]int{}, seqs: map[uint64]bool{}, found: map[string]bool{}, ends: map[string]position{},
+		byAnchor: map[anchor][]int{}, found: map[string]bool{}, ends: map[string]position{},
 	}
 	for _, n := range layout.ReadNotes[jobNote](s.Dir, layout.Jobs) {
 		if !n.isFor(s) || f.noted(n.ID) {
 			continue
 		}
 		f.byAnchor[n.anchor()] = append(f.byAnchor[n.anchor()], len(f.notes))
-		f.notes, f.seqs[n.Seq], f.found[n.ID] = append(f.notes, n), true, false
+		f.notes, f.found[n.ID] = append(f.notes, n), false
 		if n.Command != "" {
 			f.lives[n.ID] = life{about: n.about, noted: true}
 		}
 	}
+	f.index = s.newIndex(f.notes)
 	return f
 }
 
@@ -89,19 +90,12 @@ func (f *markFinder) see(r record.Record, at position) (marks []mark) {
 	return nil
 }
 
-// notedAfter returns the jobs that begin behind a line. There are several if some wrote nothing to this log.
-func (f *markFinder) notedAfter(line []byte, at position) (marks []mark) {
-	if len(f.notes) == 0 {
+// notedAfter returns the jobs that begin behind a zone. There are several if some wrote nothing to this log.
+func (f *markFinder) notedAfter(z timeindex.Summary, at position) (marks []mark) {
+	if z.LastRun == "" {
 		return nil
 	}
-	if seq, _, _ := jsonline.ScanSeq(line); !f.seqs[seq] {
-		return nil
-	}
-	tail, ok := jsonline.ScanTail(line)
-	if !ok {
-		return nil
-	}
-	for _, i := range f.byAnchor[anchor{string(tail.Run), tail.Seq}] {
+	for _, i := range f.byAnchor[anchor{z.LastRun, z.LastSeq}] {
 		if n := f.notes[i]; !f.found[n.ID] {
 			marks, f.found[n.ID] = append(marks, n.mark(at)), true
 		}
@@ -109,17 +103,11 @@ func (f *markFinder) notedAfter(line []byte, at position) (marks []mark) {
 	return marks
 }
 
-// noteEnd returns the job that a line's run ID names, if any.
-func (f *markFinder) noteEnd(line []byte, end position) (job []byte) {
-	tail, _ := jsonline.ScanTail(line)
-	job = wire.JobOf(tail.Run)
-	if len(job) == 0 {
-		return nil
+// noteEnd takes the end of a zone in which run IDs name a job.
+func (f *markFinder) noteEnd(job string, end position) {
+	if job != "" && !end.before(f.ends[job]) {
+		f.ends[job] = end
 	}
-	if last, seen := f.ends[string(job)]; !seen || last.before(end) {
-		f.ends[string(job)] = end
-	}
-	return job
 }
 
 // earlierJob is the ID of records whose job's start is neither in the files nor in a note.
@@ -210,22 +198,30 @@ func (f *markFinder) settled(jobs []mark, i int) bool {
 // marksBack returns the newest marks, oldest first. It reads backwards until enough is content, or has them all.
 func (f *markFinder) marksBack(ctx context.Context, all []part, enough func([]mark) bool) ([]mark, error) {
 	whole := wholeOf(all)
-	var marks, piece []mark
+	var marks []mark
 	firstOrphan := whole.to
-	err := whole.backwards(ctx, func(line []byte, begin, end position) {
-		if r, ok := lifeRecord(line); ok {
-			piece = append(piece, f.see(r, begin)...)
+	for i, p := range slices.Backward(all) {
+		done, err := f.index.backwards(ctx, p, func(zones []timeindex.Summary) bool {
+			var piece []mark
+			for _, z := range zones {
+				begin, end := position{i, z.From}, position{i, z.To}
+				if r, ok := lifeRecord([]byte(z.Line)); ok {
+					piece = append(piece, f.see(r, begin)...)
+				}
+				piece = append(piece, f.notedAfter(z, end)...)
+				for _, share := range z.Shares {
+					f.noteEnd(share.Job, end)
+					if begin.before(firstOrphan) && !f.noted(share.Job) {
+						firstOrphan = begin
+					}
+				}
+			}
+			marks = slices.Insert(marks, 0, piece...)
+			return len(piece) > 0 && enough(marks)
+		})
+		if err != nil || done {
+			return marks, err
 		}
-		piece = append(piece, f.notedAfter(line, end)...)
-		if job := f.noteEnd(line, end); begin.before(firstOrphan) && !f.noted(string(job)) {
-			firstOrphan = begin
-		}
-	}, func(position) bool {
-		marks, piece = slices.Concat(piece, marks), nil
-		return enough(marks)
-	})
-	if err != nil || enough(marks) {
-		return marks, err
 	}
 	if len(marks) == 0 {
 		return f.complete(nil, len(f.notes) == 0 || firstOrphan != whole.to), nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
 
 // Jobs that share a directory write at the same time. A record whose run ID names a job belongs to that job, wherever it
@@ -47,6 +48,20 @@ func (j jobScope) has(line []byte) bool {
 	t := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
 	return string(tail.Run) == j.id || slices.ContainsFunc(j.leads, func(in [2]string) bool {
 		return string(t) >= in[0] && (in[1] == "" || string(t) < in[1])
+	})
+}
+
+// mayBeIn reports whether has can be true for a record of a zone.
+func (j *jobScope) mayBeIn(z timeindex.Summary) bool {
+	return slices.ContainsFunc(z.Shares, func(s timeindex.Share) bool {
+		switch {
+		case j.id == earlierJob:
+			return !j.finder.noted(s.Job)
+		case s.Job != "":
+			return s.Job == j.id
+		}
+		return slices.ContainsFunc(s.Runs, func(r timeindex.Run) bool { return r.ID == j.id }) ||
+			slices.ContainsFunc(j.leads, func(in [2]string) bool { return !timeindex.Period{Since: in[0], Until: in[1]}.Misses(z.Bounds) })
 	})
 }
 

@@ -2,13 +2,14 @@ package reader
 
 import (
 	"cmp"
+	"context"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
 
 // jobTallies count a log's records by job, from its beginning.
@@ -21,31 +22,69 @@ type jobTallies struct {
 	unled   string    // the job whose collector wrote the orphans, if its end is among them
 }
 
-func newJobTallies(f *markFinder) *jobTallies {
+// tally counts the source's jobs from the index. The notes say what could not be read.
+func (s Source) tally(ctx context.Context) (t *jobTallies, notes []string, err error) {
 	orphans := newJobTally()
-	return &jobTallies{finder: f, byID: map[string]*jobTally{}, orphans: orphans, leader: orphans}
+	t = &jobTallies{finder: s.newMarkFinder(), byID: map[string]*jobTally{}, orphans: orphans, leader: orphans}
+	var damage skipped
+	var counter timeindex.Counter // of another program's log, which has no index
+	err = s.walk(ctx, Request{unchecked: true}, output{skipped: &damage, instead: func(p part) error {
+		x := t.finder.index
+		zones, err := x.zones(ctx, p, stretch{0, math.MaxInt64})
+		x.save(p)
+		delete(x.files, p.Path)
+		for _, z := range zones {
+			t.add(z)
+			damage.take(&skipped{z.Invalid, z.Long})
+		}
+		return err
+	}, show: func(f Found) error {
+		if f.Missed != "" {
+			notes = append(notes, f.Missed)
+		} else {
+			t.addLine(&counter, f.Line)
+		}
+		return nil
+	}})
+	t.add(counter.Take(0, 0, nil))
+	return t, append(notes, damage.notes()...), err
 }
 
-func (t *jobTallies) add(line []byte) {
-	r, own := lifeRecord(line)
+// addLine counts a record outside the index. A pipe may carry life records, each of which is a zone.
+func (t *jobTallies) addLine(counter *timeindex.Counter, line []byte) {
+	if _, life := lifeRecord(line); !life {
+		counter.Add(line)
+		return
+	}
+	t.add(counter.Take(0, 0, nil))
+	counter.Add(line)
+	z := counter.Take(0, 0, nil)
+	z.Line = string(line)
+	t.add(z)
+}
+
+func (t *jobTallies) add(z timeindex.Summary) {
+	r, own := lifeRecord([]byte(z.Line))
 	if own {
 		t.begin(t.finder.see(r, position{}))
 	}
-	// A job's counts have its start, once, and not its end: they are the same whichever version has written the log.
-	switch tally := t.of(line); {
-	case r.Msg == wire.MsgJobEnded && own:
-		if tally == t.orphans && wire.JobOf(r.Run) == "" {
-			t.unled = r.Run
+	for _, share := range z.Shares {
+		// A job's counts have its start, once, and not its end: they are the same whichever version has written the log.
+		switch tally := t.of(share.Job); {
+		case r.Msg == wire.MsgJobEnded && own:
+			if tally == t.orphans && wire.JobOf(r.Run) == "" {
+				t.unled = r.Run
+			}
+		case r.Msg == wire.MsgJobStarted && own && tally != t.orphans:
+			if !tally.hasStart {
+				tally.add(share)
+			}
+			tally.hasStart = true
+		default:
+			tally.add(share)
 		}
-	case r.Msg == wire.MsgJobStarted && own && tally != t.orphans:
-		if !tally.hasStart {
-			tally.add(line)
-		}
-		tally.hasStart = true
-	default:
-		tally.add(line)
 	}
-	t.begin(t.finder.notedAfter(line, position{}))
+	t.begin(t.finder.notedAfter(z, position{}))
 }
 
 func (t *jobTallies) begin(marks []mark) {
@@ -64,26 +103,26 @@ func (t *jobTallies) tally(id string) *jobTally {
 	return t.byID[id]
 }
 
-// of returns the tally that a line belongs to.
-func (t *jobTallies) of(line []byte) *jobTally {
-	job := t.finder.noteEnd(line, position{})
-	if tally := t.byID[string(job)]; tally != nil {
+// of returns the tally for records whose run IDs name a job, or none.
+func (t *jobTallies) of(job string) *jobTally {
+	t.finder.noteEnd(job, position{})
+	if tally := t.byID[job]; tally != nil {
 		return tally
 	}
-	noted := t.finder.noted(string(job))
+	noted := t.finder.noted(job)
 	if len(job) == 0 || len(t.marks) == 0 && !noted {
 		return t.leader
 	}
 	if !noted { // a place for a job whose start is not in the files
-		t.marks = append(t.marks, mark{id: string(job), kind: joined})
+		t.marks = append(t.marks, mark{id: job, kind: joined})
 	}
-	return t.tally(string(job))
+	return t.tally(job)
 }
 
 // list returns all marks, and one for each job in the order of their starts, once all records were added.
 func (t *jobTallies) list() (marks, jobs []mark) {
-	marks = t.finder.complete(t.marks, t.orphans.records > 0)
-	if t.orphans.records > 0 {
+	marks = t.finder.complete(t.marks, t.orphans.Records > 0)
+	if t.orphans.Records > 0 {
 		// They belong to the last collector that began before them.
 		owner := marks[0]
 		for _, m := range marks {
@@ -111,53 +150,33 @@ func (t *jobTallies) list() (marks, jobs []mark) {
 
 // A jobTally counts the records of one job.
 type jobTally struct {
-	records, warnings, errors uint64
-
-	first              time.Time
-	newest, lastOutput []byte // times; the second leaves out logbraid's own records
-	hasStart           bool
-	workers            map[[2]string]bool // app and name
-	tail               jsonline.TailScanner
-	run                string
+	timeindex.Share
+	hasStart bool
+	workers  map[[2]string]bool // app and name
 }
 
 func newJobTally() *jobTally { return &jobTally{workers: map[[2]string]bool{}} }
 
-func (t *jobTally) add(line []byte) {
-	head, _ := jsonline.ScanHead(line)
-	t.records++
-	if t.first.IsZero() {
-		_ = t.first.UnmarshalText(head.Time) // or that of the next record
-	}
-	if string(head.Time) > string(t.newest) {
-		t.newest = append(t.newest[:0], head.Time...)
-	}
-	if string(head.Logger) != wire.OwnLogger && string(head.Time) > string(t.lastOutput) {
-		t.lastOutput = append(t.lastOutput[:0], head.Time...)
-	}
-	if level := record.Level(head.Level); level == record.Warn {
-		t.warnings++
-	} else if level > record.Warn {
-		t.errors++
-	}
-	if t.tail.Scan(line) && t.run != string(t.tail.Run) && string(t.tail.App) != wire.OwnLogger {
-		t.run = string(t.tail.Run)
-		t.workers[[2]string{string(t.tail.App), string(t.tail.Worker)}] = true
+func (t *jobTally) add(share timeindex.Share) {
+	t.Add(share)
+	for _, run := range share.Runs {
+		if run.App != wire.OwnLogger {
+			t.workers[[2]string{run.App, run.Worker}] = true
+		}
 	}
 }
 
 // merge adds the records that precede t's.
 func (t *jobTally) merge(before *jobTally) {
-	t.records, t.warnings, t.errors = t.records+before.records, t.warnings+before.warnings, t.errors+before.errors
-	t.first, t.newest = before.first, []byte(max(string(t.newest), string(before.newest)))
-	t.lastOutput = []byte(max(string(t.lastOutput), string(before.lastOutput)))
+	t.Add(before.Share)
+	t.First = before.First
 	maps.Copy(t.workers, before.workers)
 }
 
 func (t *jobTally) job(dir string, m mark) Job {
 	j := Job{
-		ID: m.id, Dir: dir, Started: cmp.Or(m.started, t.first), Ended: timeOf(t.newest),
-		Records: t.records, Warnings: t.warnings, Errors: t.errors, Workers: len(t.workers), Apps: []string{},
+		ID: m.id, Dir: dir, Started: cmp.Or(m.started, timeOf(t.First)), Ended: timeOf(t.Newest),
+		Records: t.Records, Warnings: t.Warnings, Errors: t.Errors, Workers: len(t.workers), Apps: []string{},
 	}
 	for worker := range t.workers {
 		j.Apps = append(j.Apps, worker[0])
@@ -168,7 +187,7 @@ func (t *jobTally) job(dir string, m mark) Job {
 }
 
 // timeOf is zero for no time.
-func timeOf(text []byte) (t time.Time) {
-	_ = t.UnmarshalText(text)
+func timeOf(text string) (t time.Time) {
+	_ = t.UnmarshalText([]byte(text))
 	return t
 }

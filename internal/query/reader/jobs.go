@@ -13,8 +13,6 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
-	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -44,12 +42,13 @@ type Job struct {
 	DurationMS int64 `json:"duration_ms"` // of a running job so far; of another without an end record, until Ended
 
 	goneBy time.Time // the latest time at which it may have run
+	app    string    // of its start record
 }
 
-// Jobs reads the whole log and lists its jobs, oldest first. note, unless nil, learns what could not be read.
+// Jobs lists the log's jobs, oldest first. note, unless nil, learns what could not be read.
 func (l *Log) Jobs(ctx context.Context, note func(string)) ([]Job, error) {
 	jobs, err := jobsOf(l.sources, func(s Source) ([]Job, error) {
-		jobs, notes, err := s.jobs(ctx, filter.Filter{})
+		jobs, notes, err := s.jobs(ctx)
 		for i := 0; note != nil && i < len(notes); i++ {
 			note(notes[i])
 		}
@@ -90,19 +89,13 @@ func (j Job) knowsMore(other Job) bool {
 	return cmp.Or(cmp.Compare(rank(j.Status), rank(other.Status)), cmp.Compare(j.Records, other.Records)) > 0
 }
 
-// jobs lists the jobs by the records that pass a filter.
-func (s Source) jobs(ctx context.Context, f filter.Filter) (jobs []Job, notes []string, err error) {
-	e, finder := s.evidence(), s.newMarkFinder()
-	tallies := newJobTallies(finder)
-	if len(f.Loggers) > 0 { // the records of a job whose start is deleted may all be filtered out
-		if err := s.seeFirstOrphan(ctx, tallies); err != nil {
-			return nil, nil, err
-		}
+func (s Source) jobs(ctx context.Context) (jobs []Job, notes []string, err error) {
+	e := s.evidence()
+	tallies, notes, err := s.tally(ctx)
+	if err != nil {
+		return nil, nil, err
 	}
-	notes, err = s.Alone().Scan(ctx, Request{Filter: f}, func(line []byte) error {
-		tallies.add(line)
-		return nil
-	}, func() (int, error) { return 0, nil })
+	finder := tallies.finder
 	e.addWaiting(finder.lives)
 	marks, listed := tallies.list()
 	if tallies.byID[tallies.unled] == nil {
@@ -112,28 +105,11 @@ func (s Source) jobs(ctx context.Context, f filter.Filter) (jobs []Job, notes []
 	for _, m := range listed {
 		tally := tallies.tally(m.id)
 		j := tally.job(s.Dir, m)
-		e.describe(&j, m, collectors, finder.lives[m.id], timeOf(tally.lastOutput))
+		e.describe(&j, m, collectors, finder.lives[m.id], timeOf(tally.LastOutput))
+		j.app = finder.lives[m.id].App
 		jobs = append(jobs, j)
 	}
 	return jobs, notes, err
-}
-
-// seeFirstOrphan counts the first record that is of no job with a note, unless it is logbraid's own.
-func (s Source) seeFirstOrphan(ctx context.Context, tallies *jobTallies) error {
-	err := s.Alone().Read(ctx, Request{}, func(f Found) error {
-		tail, ok := jsonline.ScanTail(f.Line)
-		if !ok || tallies.finder.noted(string(wire.JobOf(tail.Run))) {
-			return nil
-		}
-		if string(tail.App) != layout.OwnApp {
-			tallies.orphans.add(f.Line)
-		}
-		return errEnough
-	})
-	if errors.Is(err, errEnough) {
-		return nil
-	}
-	return err
 }
 
 // JobBefore names the job that ran before another in the same directory; "" stands for the last. The error is [ErrNoJob] if

@@ -184,8 +184,8 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Found) error, i
 
 // searchesEveryLine reports whether a request that matches nothing takes the whole log through a Scan and a Matcher.
 func (l *Log) searchesEveryLine(req Request) bool {
-	return req.Job == "" && req.Filter.Since.IsZero() && req.SkipTo.IsZero() && req.Around == 0 && req.ref.Seq == 0 &&
-		!req.Committed && !slices.ContainsFunc(l.sources, func(s Source) bool { return s.foreign })
+	return req.Job == "" && req.Filter.Since.IsZero() && req.Filter.Until.IsZero() && req.SkipTo.IsZero() && req.Around == 0 &&
+		req.ref.Seq == 0 && !req.Committed && !slices.ContainsFunc(l.sources, func(s Source) bool { return s.foreign })
 }
 
 // Scan calls see for each record that is asked for, in no particular order. It has checked only the ends of a line: see
@@ -276,8 +276,9 @@ type output struct {
 	wait    func(time.Duration) error // pauses a reader that follows; nil: it ends with the files
 	skipped *skipped
 
-	newBatch     func() Batch // nil, or takes the matches in place of show
-	oneProcessor bool         // many walks run at the same time
+	newBatch     func() Batch     // nil, or takes the matches in place of show
+	instead      func(part) error // nil, or takes each file in place of a search
+	oneProcessor bool             // many walks run at the same time
 }
 
 func (l *Log) run(ctx context.Context, req Request, out output) error {

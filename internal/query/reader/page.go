@@ -64,7 +64,7 @@ func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, erro
 		return Page{}, err
 	}
 	req.Filter = scope.filter
-	r, s := &reader{shower: newShower(req, output{skipped: new(skipped)})}, span{all, scope.from, scope.to}
+	r, s := &reader{shower: newShower(req, output{skipped: new(skipped)})}, span{all, scope.from, scope.to, scope.skipper}
 	r.searcher = &searcher{scan: filter.NewScan(r.Filter)}
 	p := &pager{reader: r, span: s, limit: at.Limit, origin: position{part: -1}}
 	if at.From != "" {
@@ -121,26 +121,21 @@ func (p *pager) forward(ctx context.Context) (Page, error) {
 	var found []placedLine
 	p.span.advance(p.origin)
 	for i := p.span.from.part; i <= p.span.to.part; i++ {
-		begin, end := int64(0), int64(-1)
-		if i == p.span.from.part {
-			begin = p.span.from.offset
-		}
-		if i == p.span.to.part {
-			end = p.span.to.offset
-		}
-		err := p.search(ctx, i, begin, end, func(line []byte, at position) error {
-			if p.enough(len(found)) {
-				return errEnough
+		for _, w := range p.span.wanted(i) {
+			err := p.search(ctx, i, w.from, w.to, func(line []byte, at position) error {
+				if p.enough(len(found)) {
+					return errEnough
+				}
+				if line != nil && at != p.origin {
+					found = append(found, placedLine{slices.Clone(line), at})
+				}
+				return nil
+			})
+			if errors.Is(err, errEnough) {
+				return p.page(found, true), nil
+			} else if err != nil {
+				return Page{}, err
 			}
-			if line != nil && at != p.origin {
-				found = append(found, placedLine{slices.Clone(line), at})
-			}
-			return nil
-		})
-		if errors.Is(err, errEnough) {
-			return p.page(found, true), nil
-		} else if err != nil {
-			return Page{}, err
 		}
 	}
 	return p.page(found, false), nil

@@ -13,6 +13,7 @@ type PageScope struct {
 
 	files    [3]uint32 // how many, and the heads of the first and the last: what the rest holds for
 	from, to position
+	skipper  skipper
 	filter   filter.Filter // with the job's test
 }
 
@@ -48,6 +49,6 @@ func (c *PageScope) locate(ctx context.Context, l *Log, req Request, all []part)
 	if req.Job != "" && s.to == wholeOf(all).to && !packed {
 		s.to.offset = size // what is appended may be another job's
 	}
-	c.files, c.from, c.to, c.filter = files, s.from, s.to, r.Filter
+	c.files, c.from, c.to, c.skipper, c.filter = files, s.from, s.to, s.skipper, r.Filter
 	return nil
 }

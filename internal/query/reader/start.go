@@ -2,6 +2,9 @@ package reader
 
 import (
 	"context"
+	"math"
+	"slices"
+	"time"
 
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/query/filter"
@@ -22,6 +25,7 @@ func (p position) before(q position) bool {
 type span struct {
 	all      []part
 	from, to position
+	skipper  skipper
 }
 
 func wholeOf(all []part) span { return span{all: all, to: position{len(all) - 1, -1}} }
@@ -53,6 +57,12 @@ func (r *reader) locate(ctx context.Context, all []part) (s span, err error) {
 	if scope.mixed || r.wait != nil && scope.id != earlierJob {
 		only(scope.has)
 	}
+	if r.wait == nil {
+		scope.skipper.index = scope.finder.index
+	}
+	if scope.mixed && r.Around == 0 { // context may be another job's
+		scope.skipper.job = &scope
+	}
 	if r.watch == nil || r.watch.over {
 		return r.narrow(ctx, scope.span)
 	}
@@ -66,15 +76,18 @@ func (r *reader) locate(ctx context.Context, all []part) (s span, err error) {
 // narrow moves the beginning of a span by the request's time, cursor and number of records.
 func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
 	all := s.all
+	r.skipOutsidePeriod(&s.skipper)
 	if since := r.Filter.Since; !since.IsZero() {
-		r.old = timeindex.Before(r.source.Dir, r.source.Name, since, r.SkipBelow)
-		if s.advance(behindOld(all, r.old)); r.Light && tooMuch(all[s.from.part:], s.from.offset) {
+		s.advance(s.firstWanted())
+		if r.Light && tooMuch(all[s.from.part:], s.from.offset) {
 			s.advance(guessByTime(ctx, all, since))
 			s.advance(firstChanged(all, since))
 		}
 	}
 	if !r.SkipTo.IsZero() {
-		s.advance(behindOld(all, timeindex.Before(r.source.Dir, r.source.Name, r.SkipTo, 0)))
+		since := s
+		since.skipper = skipper{written: timeindex.Outside(r.source.Dir, r.source.Name, timeindex.PeriodOf(r.SkipTo, time.Time{}), 0)}
+		s.advance(since.firstWanted())
 	}
 	if r.From.Head != 0 {
 		at, found := r.From.find(all)
@@ -92,21 +105,17 @@ func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
 	return s, err
 }
 
-// behindOld returns the first position that the time index does not rule out.
-func behindOld(all []part, old timeindex.Index) (at position) {
-	for i, p := range all {
-		zones, whole := old.Skip(p.File)
-		at = position{part: i}
-		for _, z := range zones {
-			if z.From == at.offset {
-				at.offset = z.To
-			}
-		}
-		if !whole && at.offset != p.size() {
-			break
-		}
+// skipOutsidePeriod sets a skipper to the request's period. A follower's files change under their summaries, and a job's final
+// report, which sets SkipBelow, must not pay for loading those of earlier jobs: both use the writer's zones only.
+func (r *reader) skipOutsidePeriod(k *skipper) {
+	k.period = timeindex.PeriodOf(r.Filter.Since, r.Filter.Until)
+	if k.period == (timeindex.Period{}) {
+		return
 	}
-	return at
+	k.written = timeindex.Outside(r.source.Dir, r.source.Name, k.period, r.SkipBelow)
+	if k.index == nil && r.wait == nil && r.SkipBelow == 0 {
+		k.index = r.source.newIndex(nil)
+	}
 }
 
 // fromEnd finds a position before the newest r.Last records that match, and sets how many matches to skip from there.
@@ -152,22 +161,18 @@ func (s span) backwards(ctx context.Context, see func(line []byte, begin, end po
 func (s span) piecesBack(read func(part int, begin, end int64) error, enough func(begin position) bool) error {
 	size := int64(64 << 10)
 	for i := s.to.part; i >= s.from.part; i-- {
-		first, end := int64(0), int64(-1)
-		if i == s.from.part {
-			first = s.from.offset
-		}
-		if i == s.to.part {
-			end = s.to.offset
-		}
-		for end != first {
-			if stored, packed := s.all[i].stat(); end < 0 && !packed {
-				end = max(first, stored) // it may grow faster than it is read
+		for _, w := range slices.Backward(s.wanted(i)) {
+			stored, packed := s.all[i].stat()
+			if w.to == math.MaxInt64 && !packed {
+				w.to = max(w.from, stored) // it may grow faster than it is read
 			}
-			begin := s.all[i].piece(first, end, size)
-			if err := read(i, begin, end); err != nil || enough(position{i, begin}) {
-				return err
+			for more := true; more; more = w.to != w.from {
+				begin := s.all[i].piece(w.from, w.to, size)
+				if err := read(i, begin, w.to); err != nil || enough(position{i, begin}) {
+					return err
+				}
+				w.to, size = begin, min(2*size, maxBehind/8)
 			}
-			end, size = begin, min(2*size, maxBehind/8)
 		}
 	}
 	return nil

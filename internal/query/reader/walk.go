@@ -13,7 +13,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
-	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
 
 const tooFast = "records skipped: live tail cannot keep up"
@@ -21,10 +20,10 @@ const tooFast = "records skipped: live tail cannot keep up"
 // A reader goes through the files of one source.
 type reader struct {
 	*shower
-	source Source
-	old    timeindex.Index // what is older than asked for
-	read   int64           // bytes
-	limit  int64           // it ends when it has read so many; 0: no limit
+	source  Source
+	skipper skipper
+	read    int64 // bytes
+	limit   int64 // it ends when it has read so many; 0: no limit
 
 	// Each is made when it is first needed.
 	searcher *searcher
@@ -34,7 +33,7 @@ type reader struct {
 
 	// Of the file that is being read.
 	end   int64
-	zones []timeindex.Zone // ahead, to be skipped
+	ahead []stretch // to be read, the current one first
 
 	done, total int64 // stored bytes of the files before it, and of all
 
@@ -102,6 +101,13 @@ func (r *reader) first(ctx context.Context) error {
 	asked, err := r.locate(ctx, all)
 	if err != nil {
 		return err
+	}
+	r.skipper = asked.skipper
+	readsPeriod := !r.Filter.Until.IsZero() && r.Last == 0 && !r.Light
+	if readsPeriod && r.skipper.index != nil {
+		if err := asked.summarize(ctx); err != nil {
+			return err
+		}
 	}
 	if asked.to.offset >= 0 {
 		r.wait = nil // that job is over
@@ -190,11 +196,22 @@ func (r *reader) fileDeleted() error {
 }
 
 func (r *reader) part(ctx context.Context, p part, offset int64) error {
-	var whole bool
-	if r.zones, whole = r.old.Skip(p.File); whole && p.Active == nil {
+	if r.instead != nil {
+		err := r.instead(p)
+		if errors.Is(err, fs.ErrNotExist) {
+			return r.fileDeleted()
+		}
+		return err
+	}
+	r.ahead = r.skipper.wanted(p, stretch{offset, r.end})
+	if len(r.ahead) == 0 {
+		if p.Active != nil { // only a file that does not grow is skipped to its end
+			r.wait = nil
+		}
 		return nil
 	}
-	l, err := p.lines(offset)
+	r.end = r.ahead[len(r.ahead)-1].to
+	l, err := p.lines(r.ahead[0].from)
 	if errors.Is(err, fs.ErrNotExist) {
 		return r.fileDeleted()
 	} else if err != nil {
@@ -252,15 +269,15 @@ func (r *reader) piece(ctx context.Context, l *lines) error {
 		return r.eachLine(ctx, l, end)
 	case !r.usePool():
 		return r.searchPiece(ctx, l, end)
-	case len(r.zones) > 0 && !l.packed:
-		return r.searchAhead(ctx, l, min(r.end, r.zones[0].From))
+	case len(r.ahead) > 1 && !l.packed:
+		return r.searchAhead(ctx, l, min(r.end, r.ahead[0].to))
 	}
 	return r.searchAhead(ctx, l, r.end)
 }
 
 func (r *reader) betweenPieces(l *lines) error {
-	for ; len(r.zones) > 0 && r.zones[0].From <= l.in.Offset && !l.packed; r.zones = r.zones[1:] {
-		l.seek(max(l.in.Offset, r.zones[0].To), math.MaxInt64)
+	for ; len(r.ahead) > 1 && r.ahead[0].to <= l.in.Offset && !l.packed; r.ahead = r.ahead[1:] {
+		l.seek(max(l.in.Offset, r.ahead[1].from), math.MaxInt64)
 	}
 	if r.Progress != nil {
 		at, _ := l.stored.Seek(0, io.SeekCurrent)

@@ -15,7 +15,8 @@ import (
 const (
 	Jobs      = "jobs"      // where a job begins if its start record is filtered out or may come late
 	Starts    = "starts"    // the job of each collector, for when retention has deleted its start record
-	Times     = "times"     // the time index
+	Times     = "times"     // the time index: the zones that the writer notes
+	Index     = "index"     // a directory: the zones that readers have counted
 	Consumers = "consumers" // a directory: the cursors of durable consumers
 )
 

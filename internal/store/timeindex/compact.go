@@ -3,6 +3,7 @@ package timeindex
 import (
 	"encoding/json"
 	"os"
+	"slices"
 
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -22,13 +23,13 @@ func compact(dir string) {
 		return
 	}
 	zones := layout.ReadNotes[Zone](dir, layout.Times)
-	joined := join(zones)
+	joined := join(slices.DeleteFunc(zones, func(z Zone) bool { return !z.valid() }))
 	if len(zones)-len(joined) < worthSaving {
 		return
 	}
 	var text []byte
 	for _, z := range joined {
-		line, _ := json.Marshal(z) // numbers and strings
+		line, _ := json.Marshal(z.sealed()) // numbers and strings
 		text = append(append(text, '\n'), line...)
 	}
 	_ = statefile.Save(path, text, statefile.Shared) // the long index is as true
@@ -42,9 +43,6 @@ func join(zones []Zone) (joined []Zone) {
 	}
 	last := map[file]int{} // in joined
 	for _, z := range zones {
-		if z.Version != version {
-			continue
-		}
 		f := file{z.Log, z.Head}
 		if i, ok := last[f]; !ok || !joined[i].extend(z) {
 			last[f], joined = len(joined), append(joined, z)
@@ -58,7 +56,7 @@ func (z *Zone) extend(next Zone) bool {
 	if z.Last || z.To != next.From || next.To-z.From > zoneSize {
 		return false
 	}
-	next.From, next.Newest = z.From, max(z.Newest, next.Newest)
+	next.From, next.Oldest, next.Newest = z.From, min(z.Oldest, next.Oldest), max(z.Newest, next.Newest)
 	if z.Worst == 0 || next.Worst == 0 {
 		next.Worst = 0
 	} else {

@@ -38,19 +38,31 @@ func (w *Writer) Wrote(at layout.Place, lines []byte) {
 	if jumped {
 		w.generation, z.From, z.Last, z.Head = at.Generation, at.Offset, false, w.head(at, lines)
 	}
-	newest := jsonline.Bytes(z.Newest)
+	oldest, newest := jsonline.Bytes(z.Oldest), jsonline.Bytes(z.Newest)
 	for line := range bytes.Lines(lines) {
 		const from, to = len(jsonline.HeadOpen), len(jsonline.HeadOpen) + jsonline.TimeLen
 		if len(line) > to && bytes.Compare(line[from:to], newest) > 0 {
 			newest = line[from:to]
 		}
+		if len(line) > to {
+			oldest = older(oldest, line[from:to])
+		}
 		level, _ := jsonline.ScanLevel(line)
 		z.Worst = max(z.Worst, cmp.Or(level, math.MaxInt8)) // a line of another form may have any
 	}
-	z.Newest, z.To, z.End = string(newest), at.Offset+int64(len(lines)), crc32.ChecksumIEEE(lines[max(0, len(lines)-endSize):])
+	z.Oldest, z.Newest = string(oldest), string(newest)
+	z.To, z.End = at.Offset+int64(len(lines)), crc32.ChecksumIEEE(lines[max(0, len(lines)-endSize):])
 	if jumped && at.Offset > 0 {
 		w.Flush() // at once, since it voids the zones that recovery has cut off
 	}
+}
+
+// older returns the older of two times; the first may be empty.
+func older(a, b []byte) []byte {
+	if len(a) == 0 || bytes.Compare(b, a) < 0 {
+		return b
+	}
+	return a
 }
 
 func (w *Writer) head(at layout.Place, lines []byte) uint32 {
@@ -65,7 +77,7 @@ func (w *Writer) head(at layout.Place, lines []byte) uint32 {
 func (w *Writer) Flush() {
 	z := &w.zone
 	if z.To > z.From && z.Head != 0 {
-		_ = layout.AppendNote(w.dir, layout.Times, z) // readers then read the zone
+		_ = layout.AppendNote(w.dir, layout.Times, z.sealed()) // readers then read the zone
 	}
-	z.From, z.Newest, z.Worst = z.To, "", 0
+	z.From, z.Oldest, z.Newest, z.Worst = z.To, "", "", 0
 }

@@ -1,0 +1,245 @@
+package reader
+
+import (
+	"context"
+	"io"
+	"math"
+	"slices"
+	"sort"
+	"sync"
+
+	"github.com/logbraid/logbraid/internal/store/timeindex"
+)
+
+const (
+	// summarySize is the most that is read in vain at each end of a job or a period.
+	summarySize = 4 << 20
+	// worthSaving is how much of the active file must be newly counted before its summaries are saved again.
+	worthSaving = 16 << 10
+)
+
+// An index gives one question the summaries of a source's zones. It loads those that are saved and counts the others from the
+// text, so the caller's code is the same with and without the cache.
+//
+// A zone ends wherever a job can begin: around each life record, and after each record that a job's note names.
+type index struct {
+	source  Source
+	cache   timeindex.Cache
+	anchors map[string][]uint64     // the sorted seqs that notes name, by run
+	files   map[string]*indexedFile // by path
+	canSave func() bool             // prunes the cache when it is first called
+}
+
+type indexedFile struct {
+	timeindex.File
+	stable  int64 // recovery does not cut the text before this offset
+	unsaved int64 // bytes of stable text that were counted
+}
+
+func (s Source) newIndex(notes []jobNote) *index {
+	x := &index{source: s, cache: timeindex.Cache{Dir: s.Dir, Log: s.Name}, anchors: map[string][]uint64{}, files: map[string]*indexedFile{}}
+	for _, n := range notes {
+		x.anchors[n.Run] = append(x.anchors[n.Run], n.Seq)
+	}
+	for _, seqs := range x.anchors {
+		slices.Sort(seqs)
+	}
+	x.canSave = sync.OnceValue(func() bool {
+		stray := s.named && s.Output.Path != s.Name // nothing would prune its summaries
+		if stray || !x.cache.Writable() {
+			return false
+		}
+		x.cache.Prune()
+		return true
+	})
+	return x
+}
+
+func (x *index) load(p part) (*indexedFile, error) {
+	if f := x.files[p.Path]; f != nil {
+		return f, nil
+	}
+	saved, err := x.cache.Load(p.File)
+	if err != nil {
+		return nil, err
+	}
+	f := &indexedFile{File: saved}
+	f.stable = f.end()
+	if p.Active != nil && !f.Packed {
+		f.stable = min(f.stable, x.source.committed(p))
+	}
+	f.Zones = slices.DeleteFunc(f.Zones, x.hidesAnchor)
+	if f.Packed && len(f.Zones) < len(saved.Zones) {
+		f.Zones = nil
+	}
+	x.files[p.Path] = f
+	return f, nil
+}
+
+// hidesAnchor reports whether a job may begin inside a zone: its note was written after the zone was counted.
+func (x *index) hidesAnchor(z timeindex.Summary) bool {
+	for _, share := range z.Shares {
+		for _, run := range share.Runs {
+			seqs := x.anchors[run.ID]
+			for i, _ := slices.BinarySearch(seqs, run.MinSeq); i < len(seqs) && seqs[i] <= run.MaxSeq; i++ {
+				if run.ID != z.LastRun || seqs[i] != z.LastSeq {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
+// end is where the text ended when the file was loaded.
+func (f *indexedFile) end() int64 {
+	if f.Packed {
+		return math.MaxInt64
+	}
+	return f.Size
+}
+
+// after returns the first zone that ends after an offset.
+func (f *indexedFile) after(offset int64) int {
+	return sort.Search(len(f.Zones), func(i int) bool { return f.Zones[i].To > offset })
+}
+
+// zones returns the summaries that cover a stretch of a file, or all of a compressed one. With an error they cover its beginning.
+func (x *index) zones(ctx context.Context, p part, s stretch) (zones []timeindex.Summary, err error) {
+	f, err := x.load(p)
+	switch {
+	case err != nil:
+		return nil, err
+	case f.Packed && f.Zones != nil:
+		return f.Zones, nil
+	case f.Packed:
+		zones, err = x.count(ctx, p, stretch{0, math.MaxInt64}, f.stable)
+		if err == nil {
+			f.Zones, f.unsaved = zones, f.Size
+		}
+		return zones, err
+	}
+	first := f.after(s.from)
+	next, end := first, min(s.to, f.Size)
+	for at := s.from; at < end && err == nil; {
+		gap := stretch{at, end}
+		if next < len(f.Zones) {
+			gap.to = min(end, f.Zones[next].From)
+		}
+		if gap.to <= at {
+			at, next = f.Zones[next].To, next+1
+			continue
+		}
+		zones, err = x.count(ctx, p, gap, f.stable)
+		f.Zones = slices.Insert(f.Zones, next, zones...)
+		f.unsaved += max(0, min(gap.to, f.stable)-at)
+		at, next = gap.to, next+len(zones)
+	}
+	return f.Zones[first:next], err
+}
+
+// count reads the lines that begin in a stretch. A zone also ends at the offset stable, so that all before it can be saved.
+func (x *index) count(ctx context.Context, p part, s stretch, stable int64) (zones []timeindex.Summary, err error) {
+	l, err := p.lines(s.from)
+	if err != nil {
+		return nil, err
+	}
+	defer l.close()
+	l.final = true
+	var counter timeindex.Counter
+	var damage skipped
+	from, to, end := s.from, s.from, endAt(l.file, s.from)
+	cut := func(line []byte) {
+		if to > from {
+			z := counter.Take(from, to, end)
+			z.Invalid, z.Long, z.Line = damage.invalid, damage.long, string(line)
+			zones, from, damage = append(zones, z), to, skipped{}
+		}
+	}
+	for to < s.to {
+		var line []byte
+		line, err = l.next(ctx)
+		if err != nil {
+			break
+		}
+		_, life := lifeRecord(line)
+		leavesStable := to <= stable && stable < l.in.Offset
+		if life || leavesStable || to-from >= summarySize {
+			cut(nil)
+		}
+		to, end = l.in.Offset, appendEnd(end, l.in.Raw())
+		damage.take(&l.skipped)
+		if line == nil {
+			continue
+		}
+		run, seq := counter.Add(line)
+		if life {
+			cut(line)
+		} else if _, named := slices.BinarySearch(x.anchors[run], seq); named {
+			cut(nil)
+		}
+	}
+	cut(nil)
+	if err == io.EOF {
+		err = nil
+	}
+	return zones, err
+}
+
+// appendEnd returns the last endSize bytes of end and text together, in end's memory.
+func appendEnd(end, text []byte) []byte {
+	text = text[max(0, len(text)-endSize):]
+	kept := copy(end, end[max(0, len(end)+len(text)-endSize):])
+	return append(end[:kept], text...)
+}
+
+// save stores what was counted of a file, for later questions.
+func (x *index) save(p part) {
+	f := x.files[p.Path]
+	if f == nil || f.unsaved == 0 {
+		return
+	}
+	worthIt := p.Active == nil || f.unsaved >= worthSaving
+	if worthIt && x.canSave() {
+		f.Save(f.stable)
+		f.unsaved = 0
+	}
+}
+
+// backwards calls see with the zones of one piece of a file after another, the newest piece first, until it returns true. The first
+// pieces are small, since a question about the last job must not count the whole log.
+func (x *index) backwards(ctx context.Context, p part, see func([]timeindex.Summary) (enough bool)) (enough bool, err error) {
+	f, err := x.load(p)
+	if err != nil {
+		return false, ignoreGone(err)
+	}
+	defer x.save(p)
+	for end, size := f.end(), int64(pieceSize); end > 0 && !enough; size = min(2*size, summarySize) {
+		begin := f.piece(p, end, size)
+		zones, err := x.zones(ctx, p, stretch{begin, end})
+		if ignoreEnd(ignoreGone(err)) != nil {
+			return false, err
+		}
+		end, enough = begin, see(zones)
+	}
+	return enough, nil
+}
+
+// piece returns where a piece of about a size begins. It has summaries for all of it, or for none.
+func (f *indexedFile) piece(p part, end, size int64) int64 {
+	if f.Packed {
+		return 0
+	}
+	begin := end
+	i := sort.Search(len(f.Zones), func(i int) bool { return f.Zones[i].From >= end }) - 1
+	for ; i >= 0 && f.Zones[i].To >= begin && end-begin < size; i-- {
+		begin = f.Zones[i].From
+	}
+	switch {
+	case begin < end:
+		return begin
+	case i >= 0:
+		return p.piece(f.Zones[i].To, end, size)
+	}
+	return p.piece(0, end, size)
+}

@@ -1,0 +1,158 @@
+package reader
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/timeindex"
+)
+
+// bulk logs a record that is large enough for its file's summaries to be saved.
+func (l *jobLog) bulk(run string) { l.log(run, "w1", strings.Repeat("x", 2*pieceSize), "") }
+
+func (l *liveLog) summaries() []string {
+	paths, err := filepath.Glob(layout.State(l.dir(), layout.Index, "*"))
+	l.must(err)
+	return paths
+}
+
+// edit replaces text in a file, and moves its modification time by some duration. With 0 the index cannot notice, so the edit
+// shows whether that text is read.
+func (l *liveLog) edit(path, from, to string, later time.Duration) {
+	info, err := os.Stat(path)
+	l.must(err)
+	text, err := os.ReadFile(path)
+	l.must(err)
+	if !bytes.Contains(text, []byte(from)) {
+		l.t.Fatalf("%s has no %s", path, from)
+	}
+	l.must(os.WriteFile(path, bytes.Replace(text, []byte(from), []byte(to), 1), 0o600))
+	l.must(os.Chtimes(path, time.Time{}, info.ModTime().Add(later)))
+}
+
+func TestSummariesSpareReading(t *testing.T) {
+	l := newJobLog(t)
+	l.lead(jobA)
+	l.work(jobA)
+	l.lead(jobB)
+	l.bulk(inJob(jobB))
+	hidden := inJob(jobB)
+	l.bulk(hidden)
+	l.lead(jobC)
+	l.work(jobA) // late
+	log, jobs := open(t, l.dir()), jobA+":3 "+jobB+":3 "+jobC+":1"
+	wantJobs(t, log, jobs)
+
+	l.edit(l.path, hidden, inJob(jobA), 0)
+	wantJobs(t, log, jobs)
+	wantRead(t, log, Request{Job: "1"}, 1, 2, 7)
+	wantRead(t, log, Request{Job: jobA, Last: 2}, 2, 7)
+	for _, forward := range []bool{false, true} {
+		page, err := log.Page(t.Context(), Request{Job: jobA}, PageRequest{Limit: 9, Forward: forward})
+		if err != nil || len(page.Records) != 3 {
+			t.Errorf("forward %v: %d records, %v", forward, len(page.Records), err)
+		}
+	}
+
+	l.edit(l.path, "", "", time.Second)
+	wantRead(t, log, Request{Job: "1"}, 1, 2, 5, 7)
+}
+
+func TestDamagedSummaries(t *testing.T) {
+	l := newJobLog(t)
+	l.lead(jobA)
+	l.work(jobA)
+	l.rotate(1)
+	log := open(t, l.dir())
+	wantJobs(t, log, jobA+":2")
+	path := l.summaries()[0]
+	whole, err := os.ReadFile(path)
+	l.must(err)
+	load := func(data []byte) int {
+		l.must(os.WriteFile(path, data, 0o600))
+		f, err := timeindex.Cache{Dir: l.dir(), Log: "app.jsonl"}.Load(layout.File{Path: l.name(1)})
+		l.must(err)
+		return len(f.Zones)
+	}
+	if n := load(whole); n != 2 {
+		t.Fatalf("%d zones are saved", n)
+	}
+	for i := 0; i < len(whole); i += 7 {
+		flipped := bytes.Clone(whole)
+		flipped[i] ^= 1
+		if load(flipped)+load(whole[:i]) > 0 {
+			t.Fatalf("damage at byte %d goes unnoticed", i)
+		}
+	}
+	wantJobs(t, log, jobA+":2")
+}
+
+func TestSummariesOfACutFile(t *testing.T) {
+	l := newJobLog(t)
+	l.lead(jobA)
+	l.bulk(inJob(jobA))
+	backup, err := os.ReadFile(l.path)
+	l.must(err)
+	l.lead(jobB)
+	l.work(jobB)
+	log := open(t, l.dir())
+	wantJobs(t, log, jobA+":2 "+jobB+":2")
+	l.must(os.WriteFile(l.path, backup, 0o600))
+	l.lead(jobC)
+	l.work(jobC)
+	l.work(jobC)
+	wantJobs(t, log, jobA+":2 "+jobC+":3")
+}
+
+func TestNoteInsideASavedZone(t *testing.T) {
+	l, run := newJobLog(t), inJob(jobA)
+	l.lead(jobA)
+	l.bulk(run)
+	l.bulk(run)
+	log := open(t, l.dir())
+	wantJobs(t, log, jobA+":3")
+	note := newJobNote(jobB, nil)
+	note.Log, note.Run, note.Seq = "app.jsonl", run, 2
+	l.must(layout.AppendNote(l.dir(), layout.Jobs, note))
+	wantJobs(t, log, jobA+":3 "+jobB+":0")
+}
+
+func TestSummariesGoWithTheirFiles(t *testing.T) {
+	l := newJobLog(t)
+	for i, job := range []string{jobA, jobB, jobC} {
+		l.lead(job)
+		l.rotate(i + 1)
+	}
+	log := open(t, l.dir())
+	wantJobs(t, log, jobA+":1 "+jobB+":1 "+jobC+":1")
+	l.must(os.Remove(l.name(1)))
+	l.compress(2)
+	wantJobs(t, log, jobB+":1 "+jobC+":1")
+	if got := l.summaries(); len(got) != 2 {
+		t.Errorf("summaries of two files: %v", got)
+	}
+}
+
+func TestUntilSkipsZonesButNoLateRecord(t *testing.T) {
+	l := newLog(t)
+	index := timeindex.NewWriter(l.dir(), "app.jsonl")
+	for i, text := range []string{numbered(1, 1), "text\n" + numbered(1, 50), numbered(1, 51, 2, 52)} {
+		l.appendTo(l.path, text)
+		index.Wrote(layout.Place{Generation: uint64(i + 1)}, []byte(text))
+		l.rotate(i + 1)
+	}
+	index.Flush()
+	req := Request{Filter: filter.Filter{Until: noon.Add(10 * time.Second)}}
+	wantRead(t, open(t, l.dir()), req, 1, 2)
+
+	oldest := func(second int) string { return fmt.Sprintf(`"oldest":"2026-11-21T12:00:%02d`, second) }
+	l.edit(layout.State(l.dir(), layout.Times), oldest(2), oldest(42), 0)
+	wantRead(t, open(t, l.dir()), req, 1, 2)
+}

@@ -1,0 +1,108 @@
+package timeindex
+
+import (
+	"bytes"
+	"encoding/binary"
+	"hash/crc32"
+)
+
+// A file of summaries is the magic line, the fields in the order of [stored.code], and a CRC-32 of both. Numbers are uvarints;
+// a string or a list follows its length. Decoding JSON would cost more than reading a job.
+//
+// Raise the version also when a line is counted differently.
+const magic = "logbraid index 1\n"
+
+// stored is the content of a file of summaries.
+type stored struct {
+	Size     int64 // of the log file, in stored bytes
+	modified int64 // its time, in Unix nanoseconds
+	Zones    []Summary
+}
+
+func (s *stored) code(c *coder) {
+	number(c, &s.Size, &s.modified)
+	list(c, &s.Zones, func(z *Summary) {
+		number(c, &z.From, &z.To)
+		number(c, &z.End)
+		number(c, &z.Invalid, &z.Long)
+		number(c, &z.LastSeq)
+		c.text(&z.Oldest, &z.Newest, &z.LastRun, &z.Line)
+		list(c, &z.Shares, func(s *Share) {
+			number(c, &s.Records, &s.Warnings, &s.Errors)
+			c.text(&s.Job, &s.First, &s.Newest, &s.LastOutput)
+			list(c, &s.Runs, func(r *Run) {
+				number(c, &r.MinSeq, &r.MaxSeq)
+				c.text(&r.ID, &r.App, &r.Worker)
+			})
+		})
+	})
+}
+
+func (s stored) encode() []byte {
+	c := coder{data: []byte(magic)}
+	s.code(&c)
+	return binary.LittleEndian.AppendUint32(c.data, crc32.ChecksumIEEE(c.data))
+}
+
+// decode returns the zero value for a file that is damaged or of another version.
+func decode(data []byte) (s stored) {
+	end := max(0, len(data)-crc32.Size)
+	body, ours := bytes.CutPrefix(data[:end], []byte(magic))
+	if !ours || crc32.ChecksumIEEE(data[:end]) != binary.LittleEndian.Uint32(data[end:]) {
+		return s
+	}
+	c := coder{decoding: true, data: body, all: string(body)}
+	s.code(&c)
+	if c.failed {
+		return stored{}
+	}
+	return s
+}
+
+// A coder encodes or decodes, so that one function lists the fields for both.
+type coder struct {
+	decoding, failed bool
+	data             []byte // written so far, or left to read
+	all              string // the input, whose memory the decoded strings share
+}
+
+func number[T int | int64 | uint32 | uint64](c *coder, fields ...*T) {
+	for _, f := range fields {
+		if !c.decoding {
+			c.data = binary.AppendUvarint(c.data, uint64(*f))
+			continue
+		}
+		value, n := binary.Uvarint(c.data)
+		*f, c.data, c.failed = T(value), c.data[max(0, n):], c.failed || n <= 0
+	}
+}
+
+func (c *coder) length(n int) int {
+	number(c, &n)
+	if c.decoding && uint(n) > uint(len(c.data)) {
+		c.failed = true
+		return 0
+	}
+	return n
+}
+
+func (c *coder) text(fields ...*string) {
+	for _, f := range fields {
+		n := c.length(len(*f))
+		if c.decoding {
+			*f, c.data = c.all[len(c.all)-len(c.data):][:n], c.data[n:]
+		} else {
+			c.data = append(c.data, *f...)
+		}
+	}
+}
+
+func list[T any](c *coder, items *[]T, code func(*T)) {
+	n := c.length(len(*items))
+	if c.decoding && n > 0 {
+		*items = make([]T, n)
+	}
+	for i := range n {
+		code(&(*items)[i])
+	}
+}

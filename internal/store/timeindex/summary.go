@@ -1,0 +1,134 @@
+package timeindex
+
+import (
+	"cmp"
+	"hash/crc32"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A Summary is a zone that a reader has counted. It depends on the zone's text alone, so it stays true whatever happens to the
+// rest of the log.
+type Summary struct {
+	Bounds
+	Shares        []Share // in the order of their first records
+	Invalid, Long int     // lines that are not records
+
+	LastRun string // of the last record
+	LastSeq uint64
+	Line    string // of a zone that is one record on the start or end of a job
+}
+
+// A Share counts the records of a zone whose run IDs name the same job.
+type Share struct {
+	Job                       string // "": they name none
+	Records, Warnings, Errors uint64
+	First, Newest             string // times
+	LastOutput                string // the newest time without logbraid's own records
+	Runs                      []Run
+}
+
+// A Run is the range of one run's seqs in a zone.
+type Run struct {
+	ID, App, Worker string
+	MinSeq, MaxSeq  uint64
+}
+
+// A Counter makes a Summary. The zero value is ready.
+type Counter struct {
+	tail       jsonline.TailScanner
+	byIdentity map[string]*runCount
+	runs       []*runCount // in the order of their first records
+	last       *runCount
+}
+
+type runCount struct {
+	Run
+	identity                   string // as it is in a line
+	records, warnings, errors  uint64
+	first                      string
+	oldest, newest, lastOutput []byte
+	lastSeq                    uint64
+}
+
+// Add counts a record in the collector's layout, and returns its run and seq.
+func (c *Counter) Add(line []byte) (run string, seq uint64) {
+	head, _ := jsonline.ScanHead(line)
+	r := c.runOf(line)
+	t := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
+	if r.records == 0 {
+		r.first, r.MinSeq = string(t), c.tail.Seq
+	}
+	if r.records == 0 || string(t) < string(r.oldest) {
+		r.oldest = append(r.oldest[:0], t...)
+	}
+	if string(t) > string(r.newest) {
+		r.newest = append(r.newest[:0], t...)
+	}
+	if string(head.Logger) != wire.OwnLogger && string(t) > string(r.lastOutput) {
+		r.lastOutput = append(r.lastOutput[:0], t...)
+	}
+	r.records++
+	if level := record.Level(head.Level); level == record.Warn {
+		r.warnings++
+	} else if level > record.Warn {
+		r.errors++
+	}
+	r.lastSeq, r.MinSeq, r.MaxSeq = c.tail.Seq, min(r.MinSeq, c.tail.Seq), max(r.MaxSeq, c.tail.Seq)
+	return r.ID, r.lastSeq
+}
+
+func (c *Counter) runOf(line []byte) *runCount {
+	var identity []byte
+	if c.tail.Scan(line) {
+		_, seqAt, _ := jsonline.ScanSeq(line)
+		identity = line[c.tail.Start:seqAt]
+	} else {
+		c.tail = jsonline.TailScanner{}
+	}
+	if c.last == nil || c.last.identity != string(identity) {
+		c.last = c.byIdentity[string(identity)]
+	}
+	if c.last == nil {
+		if c.byIdentity == nil {
+			c.byIdentity = map[string]*runCount{}
+		}
+		c.last = &runCount{identity: string(identity), Run: Run{ID: string(c.tail.Run), App: string(c.tail.App), Worker: string(c.tail.Worker)}}
+		c.byIdentity[c.last.identity], c.runs = c.last, append(c.runs, c.last)
+	}
+	return c.last
+}
+
+// Take returns what was counted as the summary of a range, and resets the Counter. end is the text before to, at least 64 bytes.
+func (c *Counter) Take(from, to int64, end []byte) Summary {
+	z := Summary{Bounds: Bounds{From: from, To: to, End: crc32.ChecksumIEEE(end[max(0, len(end)-endSize):])}}
+	if c.last != nil {
+		z.LastRun, z.LastSeq = c.last.ID, c.last.lastSeq
+	}
+	byJob := map[string]int{}
+	for _, r := range c.runs {
+		job := wire.JobOf(r.ID)
+		if _, known := byJob[job]; !known {
+			byJob[job], z.Shares = len(z.Shares), append(z.Shares, Share{Job: job})
+		}
+		s := &z.Shares[byJob[job]]
+		s.Add(Share{
+			Records: r.records, Warnings: r.warnings, Errors: r.errors,
+			First: r.first, Newest: string(r.newest), LastOutput: string(r.lastOutput),
+		})
+		if r.identity != "" {
+			s.Runs = append(s.Runs, r.Run)
+		}
+		z.Oldest, z.Newest = min(cmp.Or(z.Oldest, r.first), string(r.oldest)), max(z.Newest, s.Newest)
+	}
+	*c = Counter{}
+	return z
+}
+
+// Add adds the counts and times of later records, but not their runs.
+func (s *Share) Add(later Share) {
+	s.Records, s.Warnings, s.Errors = s.Records+later.Records, s.Warnings+later.Warnings, s.Errors+later.Errors
+	s.First, s.Newest, s.LastOutput = cmp.Or(s.First, later.First), max(s.Newest, later.Newest), max(s.LastOutput, later.LastOutput)
+}
