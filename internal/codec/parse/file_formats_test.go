@@ -32,7 +32,7 @@ func TestLevelAndTimeInAFile(t *testing.T) {
 		{"Wed 19 May 08:00:01 UTC 2021 backup done", record.Info, utc},
 		{"Wed May 19 11:00:01 +03 2021 backup done", record.Info, utc},
 		{"Wed May 19 10:00:01 2021 +0200 backup done", record.Info, utc},
-		{"Wed May 19 08:00:01 CEST 2021 backup done", record.Info, local(2021, 5, 19)},
+		{"Wed May 19 08:00:01 CEST 2021 backup done", record.Info, time.Date(2021, 5, 19, 6, 0, 1, 0, time.UTC)},
 		{"Wed May 19 08:00:01 2021 backup done", record.Info, local(2021, 5, 19)},
 		{"May 19 08:00:01 2021 rows loaded", record.Info, local(2026, 5, 19)},
 		{"24/11/30 08:00:01 WARN TaskSetManager: lost task", record.Warn, local(2024, 11, 30)},

@@ -34,7 +34,7 @@ func parseTime(s string) (time.Time, bool) {
 			return t, true
 		}
 	}
-	return time.Time{}, false
+	return parseAbbreviated(s)
 }
 
 // parseEpoch reads seconds, milliseconds, microseconds or nanoseconds since 1970, told apart by how many

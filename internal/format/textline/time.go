@@ -6,12 +6,14 @@ import (
 	"bytes"
 	"strings"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
 // ScanTime returns how long the time is that b begins with, in any form that shows hours and minutes,
 // or seconds since 1970; 0 if there is none.
 func ScanTime(b []byte) (end int) {
-	clock := false
+	clock, zoned := false, false
 	for i := 0; i < len(b); {
 		w := timeWord(b[i:])
 		switch {
@@ -21,7 +23,8 @@ func ScanTime(b []byte) (end int) {
 		case !clock && isDigit(w[0]):
 			colon := bytes.IndexByte(w, ':')
 			clock = colon > 0 && len(w) > colon+2 && isDigit(w[colon+2]) || i == 0 && len(w)-len(bytes.TrimLeft(w, "0123456789")) >= 10
-		case clock && isZone(w):
+		case clock && isZone(w), clock && !zoned && isOffset(w, b[i+len(w):]):
+			zoned = true
 		default:
 			return end
 		}
@@ -68,8 +71,27 @@ func isZone(w []byte) bool {
 	return (w[0] == '+' || w[0] == '-') && len(w) == 5
 }
 
+// isOffset reports whether w is a zone such as "-03" or "+05:30". A message may begin with a signed number too, so more of a head
+// must follow: a bracket, a separator, or a level such as "LOG:".
+func isOffset(w, behind []byte) bool {
+	signed := w[0] == '+' || w[0] == '-'
+	sized := len(w) == len("-03") || len(w) == len("+05:30") && w[3] == ':'
+	if !signed || !sized {
+		return false
+	}
+	next := bytes.TrimLeft(behind, " ")
+	if string(w[1:3]) > "14" || len(next) == 0 {
+		return false
+	}
+	word := next[:len(next)-len(bytes.TrimLeft(next, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"))]
+	if len(word) >= len("LOG") {
+		return jsonline.LevelOf(word) != 0 || bytes.HasPrefix(next[len(word):], []byte(":"))
+	}
+	return strings.IndexByte("[]:", next[0]) >= 0 || bytes.HasPrefix(next, []byte(`,"`)) || bytes.HasPrefix(next, []byte(",,"))
+}
+
 // ParseTime reads a time that is whole: date, time of day and zone, as RFC 3339 has them, and with
-// the usual liberties: a space for the T, slashes, a comma before the fraction, " UTC", "+0100".
+// the usual liberties: a space for the T, slashes, a comma before the fraction, " UTC", "+0100", "-03".
 func ParseTime(b []byte) (time.Time, bool) {
 	const dateAndTime = len("2006-01-02T15:04:05")
 	if len(b) <= dateAndTime || len(b) > 40 || b[4] != '-' && b[4] != '/' {
@@ -91,6 +113,8 @@ func ParseTime(b []byte) (time.Time, bool) {
 	switch zone := bytes.TrimLeft(s[n:], " "); {
 	case string(zone) == "UTC", string(zone) == "GMT":
 		s = append(s[:n], 'Z')
+	case len(zone) == 3:
+		s = append(append(s[:n], zone...), ":00"...)
 	case len(zone) == 5:
 		s = append(append(append(s[:n], zone[:3]...), ':'), b[len(b)-2:]...)
 	default:
