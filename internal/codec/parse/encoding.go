@@ -121,3 +121,28 @@ func endsLinesWithReturn(sample []byte) bool {
 	whole := sample[:bytes.LastIndexByte(sample, '\r')]
 	return bytes.IndexByte(condense(bytes.Clone(whole)), '\r') >= 0
 }
+
+// A holeFilter drops the NULs before a line. After logrotate's copytruncate, a writer without O_APPEND continues at its old
+// offset, and the hole before that reads as NULs.
+type holeFilter struct {
+	inLine  bool
+	skipped int64
+	out     []byte
+}
+
+// convert returns b without such NULs, valid until the next call.
+func (f *holeFilter) convert(b []byte) []byte {
+	if len(b) > 0 && bytes.IndexByte(b, 0) < 0 {
+		f.inLine = b[len(b)-1] != '\n'
+		return b
+	}
+	f.out = f.out[:0]
+	for _, c := range b {
+		if c == 0 && !f.inLine {
+			f.skipped++
+			continue
+		}
+		f.out, f.inLine = append(f.out, c), c != '\n'
+	}
+	return f.out
+}

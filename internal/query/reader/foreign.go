@@ -96,6 +96,13 @@ func (r *foreignReader) take(line []byte) {
 	}
 }
 
+// noteNULs reports the NUL bytes that a parser has skipped in a source.
+func (r *foreignReader) noteNULs(parser *parse.File, source string) {
+	if n := parser.SkippedNULs(); n > 0 && r.err == nil {
+		r.err = showRemark(r.show, fmt.Sprintf("skipped %d NUL bytes in %s; rotation with copytruncate can leave them", n, source))
+	}
+}
+
 // newParser returns a parser whose records have an identity. Those that have a part of one stay as they are.
 func newParser(worker, source string, changed func() time.Time, emit func(line []byte)) *parse.File {
 	hash := fnv.New64a()

@@ -115,6 +115,7 @@ func (r *foreignReader) readFile(ctx context.Context, p part, rotations int) err
 		return err
 	}
 	f.parser.End()
+	r.noteNULs(f.parser, p.Path)
 	switch {
 	case r.err != nil:
 		return r.err

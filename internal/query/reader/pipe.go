@@ -88,6 +88,7 @@ func (r *foreignReader) readPipe(ctx context.Context, p *pipe) error {
 			r.err = r.pause(0)
 		}
 		if r.err != nil || p.ended == io.EOF {
+			r.noteNULs(p.parser, p.name())
 			return r.err
 		} else if errors.Is(p.ended, errDamaged) {
 			return r.missed("records are missing here: " + p.ended.Error())
