@@ -89,6 +89,7 @@ var Formats = []Format{
 
 	{Name: "BIND", Example: "23-Dec-2026 02:21:15.642 zoneload: error: zone x/IN: not loaded due to errors.", Level: record.Error},
 	{Name: "Node's warnings", Example: "(node:23867) [DEP0005] DeprecationWarning: Buffer() is deprecated", Level: record.Warn},
+	{Name: "TAP", Example: "not ok 2 - loads all rows", Level: record.Error},
 
 	// By their shape.
 	{Name: "klog", Example: "W1222 22:31:17.779366   11102 main.go:109] disk space low", Level: record.Warn, Logger: "main.go", Shape: "@0000 00:00:00.# # $:#] "},
@@ -111,6 +112,7 @@ var Formats = []Format{
 	{Name: "Python's runtime", Example: "Fatal Python error: Aborted", Level: record.Fatal, Shape: "Fatal Python error: "},
 	{Name: "Java's exceptions", Example: `Exception in thread "main" java.lang.Error: bad row`, Level: record.Error, Shape: `Exception in thread "~" ~.`},
 	{Name: "go test", Example: "--- FAIL: TestLoad (0.02s)", Level: record.Error, Shape: "--- FAIL: "},
+	{Name: "pytest", Example: "FAILED test_load.py::test_rows - assert 2 == 3", Level: record.Error, Shape: "FAILED ~::"},
 	{Name: "make", Example: "make: *** [Makefile:3: all] Error 2", Level: record.Error, Shape: "mak~: *** "},
 	{Name: "C++", Example: "terminate called after throwing an instance of 'std::runtime_error'", Level: record.Fatal, Shape: "terminate called "},
 	{Name: "Elixir's exceptions", Example: "** (RuntimeError) bad row 7", Level: record.Error, Shape: "** ("},

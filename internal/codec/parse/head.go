@@ -21,6 +21,7 @@ type head struct {
 	msg    []byte       // not nil: the message, in place of the whole line
 	logfmt bool         // the whole line is key=value pairs
 	timed  bool         // a time of any form stands in front
+	tap    bool         // the line is TAP's "not ok"
 }
 
 const (
@@ -37,6 +38,9 @@ func readHead(line []byte) head {
 	line = withoutLeadingControls(line)
 	if h, ok := matchShape(line); ok {
 		return h
+	}
+	if level := levelOfTAP(line); level != 0 {
+		return head{level: level, tap: true}
 	}
 	if h, ok := readLogfmt(line); ok {
 		return h

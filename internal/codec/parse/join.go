@@ -27,7 +27,8 @@ type joiner struct {
 
 	block
 	progress
-	copy []byte // of prev, if it is not the first line
+	copy []byte     // of prev, if it is not the first line
+	held []envelope // of the unsure lines
 
 	stderr       bool     // the stream is standard error
 	marksCrashes bool     // see Options
@@ -125,6 +126,7 @@ func (j *joiner) add(line []byte, at time.Time) {
 	}
 	j.remember(line, k)
 	if j.lines++; k == unsure {
+		j.held = append(j.held[:j.unsure], j.around)
 		j.unsure++
 		return
 	}
@@ -196,8 +198,16 @@ func (j *joiner) close() {
 	at := j.last
 	j.block, j.progress = block{message: j.message[:0], rest: j.rest[:0]}, progress{}
 	if len(again) > 0 {
-		for line := range bytes.SplitSeq(again[1:], []byte("\n")) {
-			j.add(line, at)
-		}
+		j.addAgain(again[1:], at)
 	}
+}
+
+// addAgain adds the lines that were unsure, each in its own envelope.
+func (j *joiner) addAgain(lines []byte, at time.Time) {
+	current, held := j.around, slices.Clone(j.held)
+	for i, line := range bytes.Split(lines, []byte("\n")) {
+		j.around = held[i]
+		j.add(line, at)
+	}
+	j.around = current
 }

@@ -134,6 +134,12 @@ func adoptJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 	} else {
 		d.start(dst, o.head, withoutColours(o.msg))
 	}
+	o.addRest(dst, raw)
+	return true
+}
+
+// addRest adds all that follows the message.
+func (o *object) addRest(dst *encode.Line, raw []byte) {
 	o.fields(dst, raw)
 	if o.err == nil && o.stack != nil {
 		if said := saidByPython(o.stack); said != nil {
@@ -143,9 +149,12 @@ func adoptJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 	if o.err != nil {
 		dst.Raw("error", o.err)
 	}
-	dst.Stack(textOf(o.stack))
-	dst.Caller(textOf(o.file), o.line)
-	return true
+	if o.stack != nil { // or else a wrapped line keeps its own
+		dst.Stack(textOf(o.stack))
+	}
+	if o.file != nil {
+		dst.Caller(textOf(o.file), o.line)
+	}
 }
 
 // levelOfObject returns the level of a JSON line of which only the beginning is there.
@@ -178,6 +187,19 @@ func (o *object) fill() {
 			filled[k.slot] = o.take(k, v)
 			o.used[i] = filled[k.slot]
 		}
+	}
+	if log := o.found[logPlace]; log != nil && o.level == 0 {
+		o.fillFromECS(log)
+	}
+}
+
+var logPlace = place([]byte("log"))
+
+// fillFromECS reads the Elastic Common Schema's nested form, "log":{"level":"error","logger":"app"}. The object stays a field.
+func (o *object) fillFromECS(log []byte) {
+	o.level = levelByWord(member(log, "level"))
+	if o.level != 0 && o.logger == nil {
+		o.logger = member(log, "logger")
 	}
 }
 
@@ -288,7 +310,7 @@ func (o *object) takeCaller(key string, v []byte) bool {
 
 // inner returns the line that a container printed, where this one only wraps it.
 func (o *object) inner() []byte {
-	if i := place([]byte("log")); o.used[i] {
+	if o.used[logPlace] {
 		return o.msg
 	}
 	return nil

@@ -53,6 +53,8 @@ var marked = func() (first [256]bool) {
 func (j *joiner) kindOf(line []byte) kind {
 	expected := j.trace || j.awaits || j.unsure > 0
 	switch {
+	case j.head.tap:
+		return j.kindAfterTAP(line)
 	case blank(line):
 		if expected {
 			return unsure
@@ -116,7 +118,9 @@ func (j *joiner) mayBeRaised(line []byte) bool {
 func (j *joiner) kindOfIndented(line []byte) kind {
 	text := trimSpace(line)
 	switch {
-	case j.mayBeCrash(text):
+	case j.mayBeCrash(text), levelOfTAP(line) != 0:
+		return other
+	case j.stderr && isShellTrace(j.message): // the command's output must not become info
 		return other
 	case isFrame(text) && (j.trace || j.head.level != 0 || !isTestLog(text)):
 		return frame

@@ -116,6 +116,15 @@ func (s *sink) whole(line []byte) {
 			return
 		}
 	}
+	if mayBeRFC3339(line) {
+		s.takeStamped(line)
+	} else {
+		s.take(line)
+	}
+}
+
+// take gives a line to its lane or to the joiner.
+func (s *sink) take(line []byte) {
 	if bar, behind := cutBar(line); behind != nil {
 		s.joiner.add(bar, s.now)
 		line = behind
@@ -177,6 +186,11 @@ func levelOfStart(line []byte) record.Level {
 
 // block takes the lines of one record from the joiner.
 func (s *sink) block(b *block) {
+	if b.envelope.hasHeader() {
+		restored := *b // the joiner needs its own for further parts
+		restored.restoreHeader()
+		b = &restored
+	}
 	var request storedRequest
 	if f := s.o.file; f != nil {
 		if f.keeps(b) {
@@ -185,7 +199,8 @@ func (s *sink) block(b *block) {
 		request = f.complete(b)
 	}
 	l := encode.GetLine()
-	d := Defaults{Time: cmp.Or(b.envelope.time, s.timeOf(b.at)), Level: s.o.Level, Logger: s.o.Logger, Keys: s.o.Keys, stored: s.o.file != nil}
+	d := Defaults{Time: s.timeOf(b.at), Level: s.o.Level, Logger: s.o.Logger, Keys: s.o.Keys, stored: s.o.file != nil}
+	b.envelope.setDefaults(&d)
 	if len(b.rest) > 0 || !d.startJSON(l, b.message) {
 		d.startBlock(l, b)
 		request.addFileFields(l)

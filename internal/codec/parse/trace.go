@@ -19,8 +19,9 @@ const (
 func (d Defaults) startBlock(l *encode.Line, b *block) {
 	h, message, stack := b.head, b.message, bytes.TrimLeft(b.rest, "\n")
 	if !b.trace || hasPrefix(stack, pythonStack) {
-		if h.level == 0 && d.Level > record.Info && isProgress(message) {
-			h.level = record.Info // progress is no warning, though it is drawn on standard error
+		warnsByDefault := h.level == 0 && d.Level > record.Info
+		if warnsByDefault && (isProgress(message) || isShellTrace(message)) {
+			h.level = record.Info // these are no warnings, though they go to standard error
 		}
 		d.start(l, h, b.envelope.asPrinted(message))
 		l.Stack(textOf(validText(stack)))

@@ -1,0 +1,151 @@
+package parse
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/textline"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A journalEnvelope is what journalctl or syslog has put around a line. It has a header or an entry.
+type journalEnvelope struct {
+	header string // of the short forms, as printed: "Mar 10 10:00:02 web1 shop[812]: "
+	sender string // the part of it that becomes the field prefix
+
+	entry  []byte // of the JSON form
+	level  record.Level
+	logger string
+}
+
+// openSyslog reads a line of syslog, or of journalctl's short, short-precise, short-iso and short-full forms.
+func openSyslog(line []byte) (e envelope, inner []byte, ok bool) {
+	n := bytes.IndexByte(line, ' ')
+	iso := isDigit(line[0])
+	if !iso {
+		n = textline.ScanTime(line)
+	}
+	if n <= 0 || !hasPrefix(line[n:], " ") {
+		return e, nil, false
+	}
+	host, rest, _ := bytes.Cut(line[n+1:], []byte(" "))
+	tag, inner, _ := bytes.Cut(rest, []byte(" "))
+	if isTag(host, true) { // --no-hostname
+		inner = rest
+	} else if !isTag(tag, iso) || !isHost(host) {
+		return e, nil, false
+	}
+	header := string(line[:len(line)-len(inner)])
+	e.source, e.stamped = strings.TrimSpace(header[n:]), true
+	e.journal = &journalEnvelope{header: header, sender: e.source}
+	e.time, _ = textline.ParseTime(line[:n])
+	return e, inner, true
+}
+
+// mayBeSyslog reports whether a line may begin with an RFC 3339 time, a month or a weekday.
+func mayBeSyslog(line []byte) bool {
+	if len(line) <= dateAndClock {
+		return false
+	}
+	return line[3] == ' ' && isDigit(line[5]) || mayBeRFC3339(line)
+}
+
+func isHost(word []byte) bool {
+	return len(word) > 0 && nameLen(word) == len(word) && levelByWord(word) == 0
+}
+
+// isTag recognizes "shop[812]:". "kernel:" counts unless needsPID is set: after an ISO time, it is as likely part of a sentence.
+func isTag(word []byte, needsPID bool) bool {
+	if !hasSuffix(word, ":") {
+		return false
+	}
+	name, pid, hasPID := bytes.Cut(word[:len(word)-1], []byte("["))
+	if len(name) == 0 || levelByWord(name) != 0 {
+		return false
+	}
+	if !hasPID {
+		return !needsPID && nameLen(name) == len(name)
+	}
+	n := digits(pid)
+	return n > 0 && string(pid[n:]) == "]"
+}
+
+// restoreHeader puts syslog's header back before a mere message: there it is the line's own head, and names the program.
+func (b *block) restoreHeader() {
+	e := &b.envelope
+	if b.trace || isLogLine(b.message, &b.head) {
+		return
+	}
+	if _, isRequest := readRequest(b.message); isRequest {
+		return
+	}
+	line := append([]byte(e.journal.header), e.asPrinted(b.message)...)
+	h := readHead(line)
+	if b.head.level != 0 && (h.level != b.head.level || len(b.head.logger) > 0) {
+		return
+	}
+	b.message, b.head, e.journal, e.prefix = line, h, nil, ""
+}
+
+// openEntry reads a line of journalctl -o json.
+func openEntry(line []byte) (e envelope, inner []byte, ok bool) {
+	var o object
+	var host, program, pid []byte
+	whole := jsonline.ScanObject(line, func(key, value []byte) {
+		o.note(key, value)
+		switch string(key) {
+		case "MESSAGE":
+			inner, ok = entryText(value)
+		case "_HOSTNAME":
+			host = value
+		case "SYSLOG_IDENTIFIER":
+			program = value
+		case "_PID":
+			pid = value
+		}
+	})
+	if !whole || !ok || o.dialect&syslog == 0 {
+		return e, nil, false
+	}
+	o.fill()
+	if o.timed {
+		e.time, e.stamped = o.time, true
+	}
+	// The level is part of the source, so that an error never continues an info record.
+	e.source = string(host) + string(program) + string(pid) + "/" + o.level.String()
+	e.journal = &journalEnvelope{entry: bytes.Clone(line), level: o.level, logger: string(o.logger)}
+	return e, withoutColours(bytes.TrimRight(inner, "\r\n")), true
+}
+
+// mayBeEntry spares other JSON a scan. The journal's keys are in capitals, in any order.
+func mayBeEntry(line []byte) bool {
+	key := trimSpace(line[1:])
+	return len(key) > 2 && (key[1] == '_' || isUpper(key[1:2]) && key[2] < 'a')
+}
+
+// entryText reads a string, or the array of bytes that journalctl writes for text with colours or invalid UTF-8.
+func entryText(value []byte) ([]byte, bool) {
+	if value[0] != '[' {
+		return content(value), value[0] == '"'
+	}
+	var text []byte
+	err := json.Unmarshal(value, &text)
+	return text, err == nil
+}
+
+// addEntryFields adds the keys of a journal entry, except for its message and time. PRIORITY stays, since the message may have
+// another level.
+func addEntryFields(dst *encode.Line, entry []byte) {
+	var o object
+	jsonline.ScanObject(entry, o.note)
+	o.fill()
+	for i, k := range &jsonKeys {
+		if k.slot == slotMsg || k.slot == slotLevel {
+			o.used[i] = k.key == "message"
+		}
+	}
+	o.addRest(dst, entry)
+}

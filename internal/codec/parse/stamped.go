@@ -1,0 +1,88 @@
+package parse
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/textline"
+)
+
+// cutStamp removes the timestamp that kubectl logs --timestamps and docker logs -t put before each line. For any other line it
+// returns the zero time and the line.
+//
+// Many loggers begin with an RFC 3339 time of their own, which belongs to the head. A runtime's has nine decimals. Any other is
+// cut only before a complete log line or a stack trace; inTrace is set while such a trace may continue.
+func cutStamp(line []byte, inTrace bool) (time.Time, []byte) {
+	if !mayBeRFC3339(line) {
+		return time.Time{}, line
+	}
+	stamp, inner, _ := bytes.Cut(line, []byte(" "))
+	if len(stamp) <= dateAndClock || beginsWithLevel(inner) {
+		return time.Time{}, line
+	}
+	byRuntime := digits(stamp[dateAndClock+1:]) == 9
+	if !standsAlone(line, inner, byRuntime || inTrace) {
+		return time.Time{}, line
+	}
+	_, _, hasSource := openTimed(line)
+	at, ok := textline.ParseTime(stamp)
+	if !ok || hasSource {
+		return time.Time{}, line
+	}
+	return at, inner
+}
+
+const dateAndClock = len("2006-01-02T15:04:05")
+
+func mayBeRFC3339(line []byte) bool {
+	return len(line) > dateAndClock && line[10] == 'T' && line[4] == '-'
+}
+
+// beginsWithLevel recognizes the usual rest of a head after a logger's own time: "ERROR ", " WARN ", "[info] ".
+func beginsWithLevel(text []byte) bool {
+	word, _, _ := bytes.Cut(bytes.TrimLeft(text, " "), []byte(" "))
+	if hasPrefix(word, "[") {
+		return levelByWord(bytes.TrimSuffix(word[1:], []byte("]"))) != 0
+	}
+	return isUpper(word) && levelByWord(word) != 0
+}
+
+// standsAlone reports whether inner, the line after its timestamp, is parsed without that. If the timestamp is likely a
+// runtime's, only a level that depends on it keeps it there.
+func standsAlone(line, inner []byte, likely bool) bool {
+	if blank(inner) || isSpace(inner[0]) {
+		return likely
+	}
+	h := readHead(inner)
+	switch {
+	case isLogLine(inner, &h), string(inner) == pythonTrace:
+		return true
+	case !likely:
+		return false
+	}
+	return h.level != 0 || h.timed || readHead(line).level == 0
+}
+
+// isLogLine reports whether text, whose head is h, is a logger's complete line, and not just a message.
+func isLogLine(text []byte, h *head) bool {
+	if h.logfmt || h.shaped {
+		return true
+	}
+	if hasPrefix(text, "{") {
+		return hasSuffix(bytes.TrimSpace(text), "}")
+	}
+	return h.timed && h.level != 0
+}
+
+// takeStamped takes a line that may begin with a runtime's timestamp. Such lines need no lane: they have one source.
+func (s *sink) takeStamped(line []byte) {
+	j := &s.joiner
+	outer := j.around
+	inTrace := j.envelope.stamped && (j.trace || j.awaits)
+	at, inner := cutStamp(line, inTrace)
+	if !at.IsZero() {
+		j.around.time, j.around.stamped = at, true
+	}
+	s.take(inner)
+	j.around = outer
+}

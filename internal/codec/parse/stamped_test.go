@@ -1,0 +1,177 @@
+package parse
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+const (
+	runtimeStamp = "2026-03-10T10:00:02.123456789Z "
+	syslogHeader = "Mar 10 10:00:02 web1 shop[812]: "
+)
+
+func entryOf(priority int, message any) string {
+	text, _ := json.Marshal(message)
+	return fmt.Sprintf(`{"_PID":"812","PRIORITY":"%d","MESSAGE":%s,"__REALTIME_TIMESTAMP":"1773136802000000"}`, priority, text)
+}
+
+// stampForms are what precedes a line. "json" stands for a journal entry.
+var stampForms = []string{
+	runtimeStamp, "2026-03-10T11:00:02.123456789+01:00 ", syslogHeader, "Mar 10 10:00:02.123456 shop[812]: ",
+	"2026-03-10T10:00:02+0000 web1 shop[812]: ", "Tue 2026-03-10 10:00:02 UTC web1 shop[812]: ", "json",
+}
+
+func stampLines(form, text string) string {
+	var out strings.Builder
+	for line := range strings.Lines(text) {
+		if form == "json" {
+			out.WriteString(entryOf(6, strings.TrimSuffix(line, "\n")) + "\n")
+		} else {
+			out.WriteString(form + line)
+		}
+	}
+	return out.String()
+}
+
+// problems lists the warnings and errors of a file whose lines are in a form.
+func problems(t *testing.T, form, text string) string {
+	var out strings.Builder
+	for _, r := range inFile(t, stampLines(form, text), lastChange, 4096) {
+		if r.Level >= record.Warn {
+			fmt.Fprintf(&out, "%s %q %q %q\n", r.Level, strings.TrimPrefix(r.Msg, form), r.Error, r.Stack)
+		}
+	}
+	return out.String()
+}
+
+func TestTracesBehindAStamp(t *testing.T) {
+	files, _ := filepath.Glob("testdata/traces/*.txt")
+	if len(files) == 0 {
+		t.Fatal("no samples")
+	}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := problems(t, "", string(text))
+		for _, form := range stampForms {
+			if got := problems(t, form, string(text)); got != want {
+				t.Errorf("%s behind %q:\n%.600s\nwant\n%.600s", file, form, got, want)
+				break
+			}
+		}
+	}
+}
+
+func TestLinesBehindAStamp(t *testing.T) {
+	for _, line := range []string{
+		`{"level":"error","msg":"payment refused","status":502}`,
+		`level=error msg="no cash" status=500`,
+		`E0310 10:00:06.000000       1 watch.go:138] failed to watch`,
+		`2026-03-10 10:00:02,329 - etl.load - ERROR - no such file`,
+	} {
+		for _, form := range append(stampForms, "2026-03-10T10:00:02.5Z ") {
+			for name, read := range map[string]func(string) string{
+				"file":   func(s string) string { return behindTime(inFile(t, s, lastChange, 7)[0]) },
+				"stream": func(s string) string { return behindTime(parsed(t, false, s)[0]) },
+				"adopt":  func(s string) string { _, rest, _ := strings.Cut(adopt(s), `"level":`); return rest },
+			} {
+				if got, want := read(stampLines(form, line)), strings.TrimSuffix(read(line), "}"); !strings.HasPrefix(got, want) {
+					t.Errorf("%s behind %q:\n%s\nwant\n%s", name, form, got, want)
+				}
+			}
+			if at := inFile(t, stampLines(form, line), lastChange, 7)[0].Time; at.Month() != time.March || at.Second() != 2 {
+				t.Errorf("%s%s: %v", form, line, at)
+			}
+		}
+	}
+}
+
+func TestEnvelopeKeysAndLevels(t *testing.T) {
+	for _, c := range [][2]string{
+		{syslogHeader + "ERROR no cash", `"error","msg":"ERROR no cash","prefix":"web1 shop[812]:"}`},
+		{"[pod/web/app] " + runtimeStamp + `{"level":"warn","msg":"m"}`, `"warn","msg":"m","prefix":"[pod/web/app]"}`},
+		{entryOf(3, "10:00:02 no cash"), `"error","msg":"10:00:02 no cash","_PID":"812","PRIORITY":"3"}`},
+		{entryOf(3, "level=info msg=m"), `"info","msg":"m","_PID":"812","PRIORITY":"3"}`},
+		{entryOf(4, "one\ntwo"), `"warn","msg":"one\ntwo","_PID":"812","PRIORITY":"4"}`},
+		{entryOf(6, []rune("\x1b[31mERROR\x1b[0m m")), `"error","msg":"ERROR m","_PID":"812","PRIORITY":"6"}`},
+		{entryOf(4, ""), `"warn","msg":"","_PID":"812"}`},
+		{`{"log":{"level":"error","logger":"db"},"message":"m"}`, `"error","logger":"db","msg":"m","log":{"level":"error","logger":"db"}}`},
+		{`{"level":"info","log":{"level":"error"},"message":"m"}`, `"info","msg":"m","log":{"level":"error"}}`},
+	} {
+		if got := inFile(t, c[0], lastChange, 100); len(got) != 1 || strings.Replace(behindTime(got[0]), `"logger":"",`, "", 1) != c[1] {
+			t.Errorf("%s:\n%s\nwant %s", c[0], shown(got), c[1])
+		}
+	}
+}
+
+func TestOwnTimeStaysInTheMessage(t *testing.T) {
+	lines := []string{
+		runtimeStamp + "ERROR app: x", runtimeStamp + "    WARN app: y", runtimeStamp + "app.db ERROR z",
+		"2026-03-10T10:00:02Z results", "2026-03-10T10:00:02Z   seven", syslogHeader + "Started", syslogHeader + "error: x",
+	}
+	got := parsed(t, false, strings.Join(lines, "\n"))
+	for i, line := range lines {
+		if len(got) != len(lines) || got[i].Msg != line {
+			t.Fatalf("%s:\n%s", line, shown(got))
+		}
+	}
+}
+
+func TestTracesInAJournal(t *testing.T) {
+	const trace = pythonTrace + "\n  File \"a.py\", line 5, in f\nValueError: flat\n"
+	for _, pad := range []string{"", strings.Repeat(" ", len(syslogHeader))} {
+		got := inFile(t, syslogHeader+"error: failed\n"+stampLines(pad, trace), lastChange, 100)
+		if len(got) != 1 || got[0].Error != "ValueError: flat" {
+			t.Errorf("without headers:\n%s", shown(got))
+		}
+	}
+	text := stampLines(syslogHeader, "panic: flat\n\ngoroutine 1 [running]:\n") + "Mar 10 10:00:02 web1 cron[9]: between\n" +
+		stampLines(syslogHeader, "main.main()\n\t/a.go:3 +0x1\n") + stampLines("Mar 10 10:01:00 web1 shop[813]: ", "started\nready\n")
+	if got := inFile(t, text, lastChange, 100); len(got) != 4 || !strings.Contains(got[1].Stack, "/a.go:3") {
+		t.Errorf("interleaved:\n%s", shown(got))
+	}
+}
+
+func TestUnsureLineKeepsItsStamp(t *testing.T) {
+	got := inFile(t, runtimeStamp+"error: x\n"+runtimeStamp+"Results:\n2026-03-10T11:00:00.000000000Z later\n", lastChange, 100)
+	if len(got) != 3 || !got[1].Time.Equal(got[0].Time) {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestMixedAndTornEnvelopesLoseNoLine(t *testing.T) {
+	forms := append([]string{"", "web-1 | ", "web-1 | " + runtimeStamp, runtimeStamp + syslogHeader, runtimeStamp + "stdout F "}, stampForms...)
+	lines := []string{"", " ", "{", pythonTrace, `  File "@"`, "ValueError: @", "error: @:", "@:", "panic: @", "\tat f(@)", "not ok 1 @", `{"msg":"@"}`, "[1] @"}
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 500 {
+		var text, form, got string
+		for i := range 12 {
+			if random.IntN(3) == 0 {
+				form = forms[random.IntN(len(forms))]
+			}
+			line := stampLines(form, strings.ReplaceAll(lines[random.IntN(len(lines))], "@", fmt.Sprintf("x%dx", i))+"\n")
+			if random.IntN(8) == 0 {
+				line = line[:random.IntN(len(line))] + "\n"
+			}
+			text += line
+		}
+		for _, r := range inFile(t, text, lastChange, 50) {
+			got += string(r.Line)
+		}
+		for i := range 12 {
+			if mark := fmt.Sprintf("x%dx", i); strings.Contains(text, mark) && !strings.Contains(got, mark) {
+				t.Fatalf("%s is lost from\n%s", mark, text)
+			}
+		}
+	}
+}
