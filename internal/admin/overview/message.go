@@ -18,6 +18,9 @@ var (
 	loguruHead = mustCompile(`^[^|\n]{0,80}\| [A-Z]+ *\| \S+:\d+ - `)    // Loguru's default format
 	logrusHead = mustCompile(`^(?:WARN|ERRO|FATA|PANI)\[[^\]]*\] *`)     // logrus on a terminal
 	levelHead  = mustCompile(`^.{0,80}?\b(?:WARN|ERROR|CRITICAL|FATAL)`) // any other
+
+	// java.util.logging prints time, class and method on a line of their own.
+	javaHead = mustCompile(`^.{0,80}\d:\d\d:\d\d(?: \S+){0,2} \S*[^:\s]\n(?:SEVERE|WARNING): `)
 )
 
 // unwrap reduces a line of text to what the program has passed to its logger, so that it groups as a structured record would.
@@ -33,6 +36,8 @@ func unwrap(r *record.Record) {
 		r.Msg = r.Msg[len(loguruHead.FindString(r.Msg)):]
 	case strings.IndexByte(head, '[') == len("WARN") && logrusHead.in(head):
 		r.Msg = r.Msg[len(logrusHead.FindString(head)):]
+	case strings.Contains(r.Msg, "\n") && javaHead.in(r.Msg):
+		r.Msg = r.Msg[len(javaHead.FindString(r.Msg)):]
 	case levelHead.in(head) && !strings.Contains(r.Msg, "\n"):
 		r.Msg = record.SplitText(r.Line).Msg
 	}
