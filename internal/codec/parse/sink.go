@@ -116,6 +116,9 @@ func (s *sink) whole(line []byte) {
 			return
 		}
 	}
+	if hasPrefix(line, byteOrderMark) && isWrapped(line[len(byteOrderMark):]) {
+		line = line[len(byteOrderMark):]
+	}
 	if mayBeRFC3339(line) {
 		s.takeStamped(line)
 	} else {

@@ -82,6 +82,7 @@ func TestLinesBehindAStamp(t *testing.T) {
 		for _, form := range append(stampForms, "2026-03-10T10:00:02.5Z ") {
 			for name, read := range map[string]func(string) string{
 				"file":   func(s string) string { return behindTime(inFile(t, s, lastChange, 7)[0]) },
+				"BOM":    func(s string) string { return inFile(t, byteOrderMark+s, lastChange, 7)[0].Level.String() },
 				"stream": func(s string) string { return behindTime(parsed(t, false, s)[0]) },
 				"adopt":  func(s string) string { _, rest, _ := strings.Cut(adopt(s), `"level":`); return rest },
 			} {
