@@ -14,10 +14,10 @@ import {around, move} from "./line.js"
 import {onView, refreshPanels} from "./panels.js"
 import {hasQuery, refreshQuery} from "./query.js"
 import {jump, listen, pause, search, tend} from "./records.js"
-import {chipKeys, follow, go, jobField, mode, parameters, queryKeys, selection, set, setDefaultMode, sortKeys, state, timeKeys, toggle, withColumns} from "./state.js"
+import {chipKeys, follow, go, jobField, localZone, mode, parameters, queryKeys, selection, set, setDefaultMode, sortKeys, state, timeKeys, toggle, withColumns} from "./state.js"
 import {refreshTasks} from "./tasks.js"
 import {watch} from "./verdict.js"
-import {localZone, zone} from "./zone.js"
+import {zone} from "./zone.js"
 
 let shownRecords, shownFilter
 

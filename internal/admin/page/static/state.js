@@ -8,6 +8,7 @@ export const chipKeys = ["group", "text", "worker", "logger", "where", "app", "g
 const filterKeys = ["filter", "level", "job", ...timeKeys, ...chipKeys]
 
 export const jobField = "logbraid_job"
+export const localZone = Intl.DateTimeFormat().resolvedOptions().timeZone
 
 export let state = new URLSearchParams()
 let changed, defaultMode
@@ -47,6 +48,7 @@ export function follow(callback) {
   changed = callback
   window.onhashchange = () => {
     state = new URLSearchParams(location.hash.slice(1))
+    if (state.get("tz") === "local") state.set("tz", localZone) // the server may be in another
     changed()
   }
   window.onhashchange()

@@ -2,7 +2,6 @@
 
 import {state} from "./state.js"
 
-export const localZone = Intl.DateTimeFormat().resolvedOptions().timeZone
 export const zone = () => state.get("tz") || "UTC"
 
 const formats = new Map() // by zone
