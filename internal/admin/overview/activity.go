@@ -38,6 +38,8 @@ type Activity struct {
 	workers map[string]*worker
 	records uint64
 
+	successes successes
+
 	// The last answers: records that follow each other are mostly of one slot and one worker.
 	at     [len("2006-01-02T15:04:05")]byte
 	second int64
@@ -119,6 +121,9 @@ func (a *Activity) Add(line []byte) record.Level {
 	if level >= record.Error {
 		w.Errors++
 	}
+	if w.App == wire.OwnLogger {
+		a.successes.add(line)
+	}
 	if w.Records++; level >= record.Error || w.App == wire.OwnLogger {
 		a.noteFailure(w, level, line)
 	}
@@ -188,6 +193,7 @@ func (a *Activity) Workers(now time.Time) []Worker {
 		}
 		one := w.Worker
 		one.Seen, _ = time.Parse(time.RFC3339Nano, string(w.seen[:]))
+		one.Failure = a.successes.failureOf(one)
 		seconds := min(rateSeconds, end-w.first)
 		for _, r := range w.recent {
 			if end-seconds <= r.second && r.second < end {

@@ -24,6 +24,7 @@ type Timeline struct {
 	runs      map[string]*Run
 	soleRuns  map[string]*Run // by job; nil for a job with several
 	processes map[processKey]*Run
+	successes successes
 	marks     int
 	omitted   int
 	pid       *jsonline.Picker
@@ -80,6 +81,7 @@ func (t *Timeline) Add(line []byte) {
 		end = endingOf(level, line)
 	}
 	if own {
+		t.successes.add(line)
 		if end.run != "" {
 			run := t.runOf(end.run, end.app, end.worker, at)
 			run.Failure = end.after(run.Failure)
@@ -219,6 +221,9 @@ func (t *Timeline) Lanes() (lanes []Lane, omitted int) {
 		if last := time.UnixMilli(run.Last).UTC(); last.After(l.Seen) {
 			l.Seen = last
 		}
+	}
+	for i := range lanes {
+		lanes[i].Failure = t.successes.failureOf(lanes[i].Worker)
 	}
 	return lanes, t.omitted
 }

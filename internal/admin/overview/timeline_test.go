@@ -103,15 +103,21 @@ func TestTimelineShowsTheEndOfAJobWithOneRun(t *testing.T) {
 
 func TestWorkerHasTheFailureOfItsLatestJob(t *testing.T) {
 	const failed = `"error","logger":"logbraid","msg":"worker failed"`
-	first, second := wire.NewRun(), wire.NewRun()
+	const own = `"info","logger":"logbraid","msg":"logbraid job `
+	first, second, silent := wire.NewRun(), wire.NewRun(), wire.NewRun()
 	steps := []struct{ job, what, want string }{
 		{first, failed, "failed"}, {first, anInfo, "failed"}, {second, anInfo, ""}, {first, failed, ""}, {second, failed, "failed"}, {first, anInfo, "failed"},
+		{silent, own + `started","of_app":"a"`, "failed"}, {silent, own + `ended","exit_status":0`, ""},
 	}
 	for n, last := range steps {
 		var timeline Timeline
 		activity := NewActivity()
 		for i, step := range steps[:n+1] {
-			line := at(i, step.what, "a", "w1", wire.InJob(step.job, wire.NewRun()))
+			app := "a"
+			if step.job == silent {
+				app = wire.OwnLogger
+			}
+			line := at(i, step.what, app, "w1", wire.InJob(step.job, wire.NewRun()))
 			timeline.Add(line)
 			activity.Add(line)
 		}
