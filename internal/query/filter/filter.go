@@ -40,6 +40,8 @@ type Filter struct {
 
 	// Test, unless nil, is asked last, about lines that may not be valid JSON. Several goroutines may call it at once.
 	Test func(line []byte) bool
+	// InJob is like Test, but is asked before the conditions, whose notes must not count the records of other jobs.
+	InJob func(line []byte) bool
 
 	mentions []string // of [Hints.Narrow]: a Scan leaves out most lines that have none of these keys
 	watch    *watch   // of [Hints.Watch]

@@ -60,7 +60,7 @@ func (m *Matcher) Match(line []byte) bool {
 	if m.f.watch != nil {
 		m.f.watch.see(line)
 	}
-	passes := !m.harmless(line) && m.InScope(line) && m.matchHead(line) && m.sieve.passes(line) &&
+	passes := !m.harmless(line) && m.InScope(line) && m.matchHead(line) && m.sieve.passes(line) && (m.f.InJob == nil || m.f.InJob(line)) &&
 		(m.grep == nil || m.matchText(m.grep, line)) && m.matchFields(line) && m.matchExpr(line) && m.matchExtracted(line) &&
 		(m.f.Test == nil || m.f.Test(line))
 	if passes && len(m.renamed.keys) > 0 && m.renamed.picks() {

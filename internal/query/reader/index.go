@@ -59,9 +59,13 @@ func (x *index) load(p part) (*indexedFile, error) {
 	if f := x.files[p.Path]; f != nil {
 		return f, nil
 	}
-	saved, err := x.cache.Load(p.File)
-	if err != nil {
-		return nil, err
+	saved, recalled := x.source.memory.recall(p)
+	if !recalled {
+		var err error
+		if saved, err = x.cache.Load(p.File); err != nil {
+			return nil, err
+		}
+		x.source.memory.keep(p, saved)
 	}
 	f := &indexedFile{File: saved}
 	f.stable = f.end()
@@ -199,6 +203,7 @@ func (x *index) save(p part) {
 	if f == nil || f.unsaved == 0 {
 		return
 	}
+	x.source.memory.keep(p, f.File)
 	worthIt := p.Active == nil || f.unsaved >= worthSaving
 	if worthIt && x.canSave() {
 		f.Save(f.stable)

@@ -74,13 +74,6 @@ func OfJob(id string, joined bool) func(line []byte) bool {
 	return jobScope{id: id, leads: [][2]string{{}}}.has
 }
 
-func both(a, b func([]byte) bool) func([]byte) bool {
-	if a == nil {
-		return b
-	}
-	return func(line []byte) bool { return b(line) && a(line) }
-}
-
 // jobMarks are those of marks at which a job begins: the first of each.
 func jobMarks(marks []mark) (jobs []mark) {
 	seen := make(map[string]bool, len(marks))

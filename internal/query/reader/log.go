@@ -32,6 +32,8 @@ type Source struct {
 
 	foreign bool  // it is another program's
 	pipe    *pipe // nil: it is a file
+
+	memory *indexMemory
 }
 
 // Open finds the JSON log in each of some directories. A path may also name a JSON file, even one that is yet to be written, or
@@ -39,7 +41,13 @@ type Source struct {
 func Open(paths ...string) (*Log, error) { return openLog(paths, false) }
 
 // OpenWithPipes is Open for a program that opens its log once. A path may also be [Stdin] or a named pipe.
-func OpenWithPipes(paths ...string) (*Log, error) { return openLog(paths, true) }
+func OpenWithPipes(paths ...string) (*Log, error) {
+	l, err := openLog(paths, true)
+	for i := 0; err == nil && i < len(l.sources); i++ {
+		l.sources[i].memory = new(indexMemory)
+	}
+	return l, err
+}
 
 func openLog(paths []string, pipes bool) (*Log, error) {
 	l := &Log{}

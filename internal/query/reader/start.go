@@ -49,21 +49,18 @@ func (r *reader) locate(ctx context.Context, all []part) (s span, err error) {
 	if err != nil {
 		return s, err
 	}
-	asked := r.Filter.Test
 	only := func(has func([]byte) bool) {
-		r.Filter.Test = both(asked, has)
+		r.Filter.InJob = has
 		r.matcher = filter.NewMatcher(r.Filter)
 	}
 	if scope.mixed || r.wait != nil && scope.id != earlierJob {
 		only(scope.has)
 	}
-	if r.wait == nil {
-		scope.skipper.index = scope.finder.index
-	}
 	if scope.mixed && r.Around == 0 { // context may be another job's
 		scope.skipper.job = &scope
 	}
 	if r.watch == nil || r.watch.over {
+		scope.skipper.index = scope.finder.index
 		return r.narrow(ctx, scope.span)
 	}
 	scope.to = wholeOf(all).to // a later collector may deliver what the job has left
@@ -130,7 +127,6 @@ func (r *reader) fromEnd(ctx context.Context, s span) (position, error) {
 		matches, read = matches+n, read+size
 		return err
 	}, func(begin position) bool {
-		read = max(read, s.all[begin.part].size()-begin.offset) // also lines that are no records take time
 		if found, r.skip = begin, max(0, matches-want); matches >= want {
 			return matches >= want+r.Around || read > near // with the records before the first match
 		}

@@ -103,6 +103,9 @@ func (r *reader) first(ctx context.Context) error {
 		return err
 	}
 	r.skipper = asked.skipper
+	if r.wait != nil {
+		r.skipper.index = nil // it knows files by their paths, which rotation gives to others
+	}
 	readsPeriod := !r.Filter.Until.IsZero() && r.Last == 0 && !r.Light
 	if readsPeriod && r.skipper.index != nil {
 		if err := asked.summarize(ctx); err != nil {

@@ -29,7 +29,12 @@ type File struct {
 	Packed bool
 
 	path string
-	mode fs.FileMode
+	info fs.FileInfo // of the log file
+}
+
+// Describes reports whether a log file is as it was when f was loaded. info may be nil.
+func (f File) Describes(info fs.FileInfo) bool {
+	return os.SameFile(f.info, info) && info.Size() == f.Size && info.ModTime().UnixNano() == f.modified
 }
 
 // Load returns the summaries that still hold for a file. The error is one of the log file.
@@ -70,7 +75,7 @@ func (c Cache) identify(h *os.File) (File, error) {
 		return text[:n]
 	}
 	key := sample(0)
-	f := File{Packed: layout.Packed(bytes.NewReader(key)), mode: info.Mode()&statefile.Shared | statefile.Private}
+	f := File{Packed: layout.Packed(bytes.NewReader(key)), info: info}
 	f.Size, f.modified = info.Size(), info.ModTime().UnixNano()
 	if f.Packed {
 		key = binary.AppendVarint(append(key, sample(f.Size-endSize)...), f.Size)
@@ -105,7 +110,7 @@ func (f File) Save(upTo int64) {
 	if i := slices.IndexFunc(f.Zones, func(z Summary) bool { return z.To > upTo }); i >= 0 {
 		f.Zones = f.Zones[:i]
 	}
-	_ = statefile.Save(f.path, f.encode(), f.mode) // the next reader counts again
+	_ = statefile.Save(f.path, f.encode(), f.info.Mode()&statefile.Shared|statefile.Private) // the next reader counts again
 }
 
 // Prune removes the summaries of files that were deleted or compressed.
