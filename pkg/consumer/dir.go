@@ -133,9 +133,15 @@ func (d *dirReader) read(ctx context.Context, out deliver) error {
 			return err
 		}
 	}
+	f, err := source.Alone().DeriveJob(ctx, d.cfg.filter())
+	if err != nil {
+		return err
+	} else if f.UsesJob() {
+		d.match = filter.NewMatcher(f)
+	}
 	// The filter is applied here, since gaps show only among all records.
 	req := reader.Request{
-		Job: cmp.Or(d.job, d.cfg.Job), UntilEnd: d.cfg.UntilEnd, Committed: true, From: d.at.Cursor, SkipTo: d.cfg.Since, Sift: d.cfg.filter(),
+		Job: cmp.Or(d.job, d.cfg.Job), UntilEnd: d.cfg.UntilEnd, Committed: true, From: d.at.Cursor, SkipTo: d.cfg.Since, Sift: f,
 	}
 	if req.From.Head != 0 {
 		req.SkipTo = time.Time{}

@@ -7,12 +7,14 @@ import (
 	"errors"
 	"io/fs"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/format/timezone"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -44,6 +46,9 @@ func (p *Page) open(r *http.Request, progress func(done, total int64)) (*reader.
 	f, err := filter.SpecFromURL(v).Parse(timezone.Now(zone))
 	if err != nil {
 		return nil, reader.Request{}, err
+	}
+	if slices.Contains(columnsOf(r), wire.JobField) {
+		f = f.Showing(wire.JobField)
 	}
 	req := reader.Request{Filter: f, Job: v.Get("job"), Progress: progress}
 	if !p.watch.Since.IsZero() {

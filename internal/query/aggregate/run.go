@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
@@ -13,6 +14,11 @@ func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Re
 	g := newGroups(&q)
 	g.ends = ends
 	req.Filter = req.Filter.Showing(q.fields...)
+	for _, t := range q.arguments() {
+		if slices.Contains(t.condition.Fields(), wire.JobField) {
+			req.Filter = req.Filter.Showing(wire.JobField)
+		}
+	}
 	var extractors []*extractor
 	notes, err := log.Gather(ctx, req, func() reader.Batch {
 		e := newExtractor(g, req.Filter.Extract)

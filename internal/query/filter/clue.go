@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/needle"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -60,6 +61,9 @@ func exprClue(e *Expr) (c clue) {
 }
 
 func comparisonClue(c *comparison) clue {
+	if c.key == wire.JobField { // it is not in the line
+		return clue{}
+	}
 	if c.key == "level" {
 		t := newFieldTest(c)
 		return levelClue(func(l record.Level) bool { return t.test(jsonline.AppendString(nil, l.String())) != no })

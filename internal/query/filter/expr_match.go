@@ -1,7 +1,5 @@
 package filter
 
-import "github.com/logbraid/logbraid/internal/format/jsonline"
-
 // A node is an Expr with what one matcher needs to evaluate it.
 type node struct {
 	op    exprOp
@@ -46,7 +44,7 @@ func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *fieldTest
 		if !n.sieve.passes(line) {
 			return no, nil
 		}
-		value := jsonline.Lookup(line, t.key)
+		value := m.lookup(line, t.key)
 		if value != nil && value[0] != 'n' {
 			t.present++
 			if !t.equaled && t.picks() {

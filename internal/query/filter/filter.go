@@ -10,6 +10,7 @@
 //	notes.go      where an answer may not be what was meant
 //	              notes_values.go for types and spellings, notes_missing.go for shares, notes_renamed.go, notes_time.go
 //	job_length.go the key that a job's end record shares with programs
+//	job_field.go  the derived field logbraid_job
 //	matcher.go    a filter applied to one line after another
 //	clue.go       what a line must have to pass; scan.go searches blocks of lines for it
 //	sieve.go      most lines are sorted out before they are parsed
@@ -42,6 +43,7 @@ type Filter struct {
 	Test func(line []byte) bool
 	// InJob is like Test, but is asked before the conditions, whose notes must not count the records of other jobs.
 	InJob func(line []byte) bool
+	JobOf JobOf // nil: no record has a job
 
 	mentions []string // of [Hints.Narrow]: a Scan leaves out most lines that have none of these keys
 	watch    *watch   // of [Hints.Watch]

@@ -28,8 +28,8 @@ type Matcher struct {
 	logger, app, worker        string
 	loggerPasses, workerPasses bool
 
-	tail           jsonline.TailScanner
-	text, extended []byte
+	tail                jsonline.TailScanner
+	text, extended, job []byte
 }
 
 // NewMatcher prepares a filter.
@@ -44,6 +44,7 @@ func NewMatcher(f Filter) *Matcher {
 	}
 	if x := f.Extract; x != nil && (x.then.Where != nil || x.then.Expr != nil) {
 		m.then = NewMatcher(x.then)
+		m.then.f.JobOf = f.JobOf
 	}
 	if !f.Since.IsZero() {
 		m.since = f.Since.UTC().AppendFormat(nil, jsonline.TimeLayout)
@@ -123,7 +124,7 @@ func (m *Matcher) matchFields(line []byte) bool {
 	misfit := -1
 	for i := range m.f.Where {
 		c := &m.f.Where[i]
-		value := jsonline.Lookup(line, c.key)
+		value := m.lookup(line, c.key)
 		if value == nil {
 			return false
 		}

@@ -26,6 +26,7 @@ var ErrTooManyRelated = errors.New("too many matches for --related")
 type Relation struct {
 	fields  []string
 	jobOf   func(line []byte) string
+	shown   []string // of the related records
 	extract *Extraction
 	values  map[string]string // to the job of their first match
 	size    int
@@ -37,6 +38,9 @@ type Relation struct {
 // NewRelation prepares for the matches of f. jobOf returns a record's job or "", and must be safe for concurrent use.
 func NewRelation(f Filter, jobOf func(line []byte) string) *Relation {
 	r := &Relation{fields: f.Related, jobOf: jobOf, values: map[string]string{}}
+	if f.ShowsJob() {
+		r.shown = []string{wire.JobField}
+	}
 	if x := f.Extract; x != nil {
 		r.extract = &Extraction{patterns: x.patterns, computations: x.computations} // without the conditions
 	}
@@ -105,7 +109,7 @@ func (r *Relation) valueOf(scratch, line []byte, field string) (value []byte, ok
 // Filter returns the filter for the records that have one of the values. It makes the same fields as the first one. Add must not
 // be called afterwards.
 func (r *Relation) Filter() Filter {
-	return Filter{Extract: r.extract, Test: func(line []byte) bool {
+	return Filter{Extract: r.extract, JobOf: r.jobOf, shown: r.shown, Test: func(line []byte) bool {
 		var scratch [64]byte
 		key, ok := r.appendKey(scratch[:0], line)
 		job, known := r.values[string(key)]

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 // A sieve sorts out lines that cannot match a search, without parsing them. What it lets pass is checked properly.
@@ -27,6 +28,9 @@ func newSieve(q Filter) sieve {
 		}
 	}
 	for _, c := range q.Where {
+		if c.key == wire.JobField { // it is not in the line
+			continue
+		}
 		f := field{key: []byte(c.key[strings.LastIndexByte(c.key, '.')+1:] + `"`)}
 		if boolean := strings.EqualFold(c.text, "true") || strings.EqualFold(c.text, "false"); c.op == "=" && c.typed == c.text && !boolean {
 			f.value, f.number = []byte(strings.TrimLeft(c.text, beforeValue)), c.number

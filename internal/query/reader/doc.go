@@ -13,6 +13,7 @@
 //	jobs.go     the list of jobs; job_marks.go finds where each begins, job_scope.go which records it has
 //	            job_notes.go and job_starts.go keep the starts that are not in the files
 //	job_life.go what a job's own records say; job_status.go adds what the locks say, job_watch.go when a follower is done
+//	job_field.go the job of a record, as a derived field
 //	walk.go     from there through all files
 //	blocks.go   many lines at a time; parallel.go: on all processors
 //	follow.go   and on into what is still written

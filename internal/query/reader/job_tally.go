@@ -20,12 +20,23 @@ type jobTallies struct {
 	orphans *jobTally // the records before the first mark
 	leader  *jobTally // whose collector is writing
 	unled   string    // the job whose collector wrote the orphans, if its end is among them
+
+	ranges map[string][]tallyRange // by run; nil unless they are asked for
+}
+
+// A tallyRange is a jobRange whose job may not be known yet.
+type tallyRange struct {
+	first, last uint64
+	of          *jobTally
 }
 
 // tally counts the source's jobs from the index. The notes say what could not be read.
-func (s Source) tally(ctx context.Context) (t *jobTallies, notes []string, err error) {
+func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, notes []string, err error) {
 	orphans := newJobTally()
 	t = &jobTallies{finder: s.newMarkFinder(), byID: map[string]*jobTally{}, orphans: orphans, leader: orphans}
+	if withRanges {
+		t.ranges = map[string][]tallyRange{}
+	}
 	var damage skipped
 	var counter timeindex.Counter // of another program's log, which has no index
 	err = s.walk(ctx, Request{unchecked: true}, output{skipped: &damage, instead: func(p part) error {
@@ -69,8 +80,12 @@ func (t *jobTallies) add(z timeindex.Summary) {
 		t.begin(t.finder.see(r, position{}))
 	}
 	for _, share := range z.Shares {
+		tally := t.of(share.Job)
+		if t.ranges != nil {
+			t.noteRanges(share.Runs, tally)
+		}
 		// A job's counts have its start, once, and not its end: they are the same whichever version has written the log.
-		switch tally := t.of(share.Job); {
+		switch {
 		case r.Msg == wire.MsgJobEnded && own:
 			if tally == t.orphans && wire.JobOf(r.Run) == "" {
 				t.unled = r.Run
@@ -87,6 +102,27 @@ func (t *jobTallies) add(z timeindex.Summary) {
 	t.begin(t.finder.notedAfter(z, position{}))
 }
 
+func (t *jobTallies) noteRanges(runs []timeindex.Run, of *jobTally) {
+	for _, run := range runs {
+		ranges := t.ranges[run.ID]
+		if n := len(ranges) - 1; n >= 0 && ranges[n].of == of {
+			ranges[n].first, ranges[n].last = min(ranges[n].first, run.MinSeq), max(ranges[n].last, run.MaxSeq)
+		} else {
+			t.ranges[run.ID] = append(ranges, tallyRange{run.MinSeq, run.MaxSeq, of})
+		}
+	}
+}
+
+// addRanges adds each run's ranges to a table, once all records were added.
+func (t *jobTallies) addRanges(table jobTable) {
+	t.list() // finds the job of the orphans
+	for run, ranges := range t.ranges {
+		for _, r := range ranges {
+			table[run] = append(table[run], jobRange{r.first, r.last, r.of.Job})
+		}
+	}
+}
+
 func (t *jobTallies) begin(marks []mark) {
 	for _, m := range marks {
 		t.marks = append(t.marks, m)
@@ -99,6 +135,7 @@ func (t *jobTallies) begin(marks []mark) {
 func (t *jobTallies) tally(id string) *jobTally {
 	if t.byID[id] == nil {
 		t.byID[id] = newJobTally()
+		t.byID[id].Job = id
 	}
 	return t.byID[id]
 }
@@ -134,6 +171,7 @@ func (t *jobTallies) list() (marks, jobs []mark) {
 			}
 		}
 		t.tally(owner.id).merge(t.orphans)
+		t.orphans.Job = owner.id
 	}
 	begins := map[string]bool{}
 	for _, m := range marks {

@@ -91,7 +91,7 @@ func (j Job) knowsMore(other Job) bool {
 
 func (s Source) jobs(ctx context.Context) (jobs []Job, notes []string, err error) {
 	e := s.evidence()
-	tallies, notes, err := s.tally(ctx)
+	tallies, notes, err := s.tally(ctx, false)
 	if err != nil {
 		return nil, nil, err
 	}

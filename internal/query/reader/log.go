@@ -245,6 +245,9 @@ func (l *Log) Gather(ctx context.Context, req Request, newBatch func() Batch) (n
 
 // Explain reads the log until hints has found all its fields, and returns what there is to say of the others.
 func (l *Log) Explain(ctx context.Context, hints *filter.Hints) ([]string, error) {
+	if !l.Foreign() {
+		hints.HasJobs()
+	}
 	err := l.explain(ctx, hints, filter.Filter{}, func() bool { return hints.Done() || hints.CanNarrow() })
 	if err == nil && hints.CanNarrow() {
 		err = l.explain(ctx, hints, hints.Narrow(), hints.Settled)
@@ -289,9 +292,15 @@ type output struct {
 	oneProcessor bool             // many walks run at the same time
 }
 
-func (l *Log) run(ctx context.Context, req Request, out output) error {
+func (l *Log) run(ctx context.Context, req Request, out output) (err error) {
 	if len(req.Filter.Related) > 0 {
 		return l.runRelated(ctx, req, out)
+	}
+	if req.Filter, err = l.DeriveJob(ctx, req.Filter); err != nil {
+		return err
+	}
+	if req.Filter.ShowsJob() {
+		out = out.withJobField(req.Filter.JobOf)
 	}
 	req.UntilEnd = req.UntilEnd && out.wait != nil
 	if req.UntilEnd {

@@ -212,6 +212,9 @@ func (p *pager) search(ctx context.Context, part int, begin, end int64, see func
 func (p *pager) page(found []placedLine, more bool) Page {
 	page, heads := Page{More: more}, map[int]uint32{}
 	for _, f := range found {
+		if p.Filter.ShowsJob() {
+			f.line = p.Filter.JobOf.Append(nil, f.line)
+		}
 		if _, known := heads[f.at.part]; !known {
 			heads[f.at.part] = p.span.all[f.at.part].head()
 		}

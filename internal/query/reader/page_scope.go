@@ -17,10 +17,13 @@ type PageScope struct {
 	filter   filter.Filter // with the job's test
 }
 
-// relate resolves Filter.Related, once.
+// relate resolves Filter.Related and Filter.JobOf, once.
 func (c *PageScope) relate(ctx context.Context, l *Log, req Request) (Request, error) {
 	if c.related == nil {
 		resolved, _, err := l.Relate(ctx, req)
+		if err == nil {
+			resolved.Filter, err = l.DeriveJob(ctx, resolved.Filter)
+		}
 		if err != nil {
 			return req, err
 		}

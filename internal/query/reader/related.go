@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/logbraid/logbraid/internal/format/jsonline"
-	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
@@ -27,10 +25,13 @@ func (l *Log) Relate(ctx context.Context, req Request) (_ Request, notes []strin
 }
 
 func (l *Log) findMatches(ctx context.Context, req Request) (relation *filter.Relation, notes []string, err error) {
-	relation = filter.NewRelation(req.Filter, func(line []byte) string {
-		tail, _ := jsonline.ScanTail(line)
-		return string(wire.JobOf(tail.Run))
-	})
+	if req.Filter, err = l.DeriveJob(ctx, req.Filter); err != nil {
+		return nil, nil, err
+	}
+	if req.Filter.JobOf == nil {
+		req.Filter.JobOf = l.namedJobOf(ctx)
+	}
+	relation = filter.NewRelation(req.Filter, req.Filter.JobOf)
 	matches := Request{Filter: req.Filter, Job: req.Job, Progress: req.Progress, Unordered: true}
 	matches.Filter.Related = nil
 	err = l.run(ctx, matches, output{skipped: new(skipped), show: func(f Found) error {

@@ -68,6 +68,9 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 	}
 	var shown *filter.Matcher // a reader that is stopped early has no notes on the comparisons, so they come from the records shown
 	if r.limit > 0 && !follow && len(req.Filter.Related) == 0 {
+		if req.Filter, err = log.DeriveJob(ctx, req.Filter); err != nil {
+			return 0, err
+		}
 		shown = filter.NewMatcher(req.Filter)
 	}
 	err = log.Follow(ctx, req, func(f reader.Found) error {

@@ -14,6 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/internal/codec/units"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
@@ -61,7 +63,7 @@ func readCommand() *cobra.Command {
 		}
 		err = cli.UntilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
 			program := bufio.NewReadWriter(bufio.NewReader(c.InOrStdin()), out)
-			return errors.Join(read(ctx, log, cfg, newColumns(names), program), out.Flush())
+			return errors.Join(read(ctx, log, cfg, names, program), out.Flush())
 		})
 		// An interrupted read is abandoned after a moment, but the checkpoint must be saved however slow the disk is.
 		return errors.Join(err, log.Close())
@@ -69,8 +71,8 @@ func readCommand() *cobra.Command {
 	return c
 }
 
-func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, columns *columns, program *bufio.ReadWriter) error {
-	out := program.Writer
+func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, names []string, program *bufio.ReadWriter) error {
+	out, columns, withJob := program.Writer, newColumns(names), jobColumn(ctx, cfg.Dir, names)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	handled := make(chan byte)
@@ -88,7 +90,11 @@ func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, column
 		} else if err != nil {
 			return err
 		} else {
-			_, _ = out.Write(columns.of(rec.Line)) // Flush has the error
+			line, err := withJob(rec.Line)
+			if err != nil {
+				return err
+			}
+			_, _ = out.Write(columns.of(line)) // Flush has the error
 			_ = out.WriteByte('\n')
 		}
 		if cfg.Follow || cfg.Durable != "" {
@@ -109,6 +115,29 @@ func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, column
 		writeNote(out, "hint", fmt.Sprintf("none of the records has the column %q", name))
 	}
 	return nil
+}
+
+// jobColumn returns a function that adds logbraid_job to a line, if that is one of the columns. It opens the log at the first line,
+// since a follower may start before the log exists.
+func jobColumn(ctx context.Context, dir string, columns []string) func(line []byte) ([]byte, error) {
+	f := filter.Filter{}.Showing(columns...)
+	var extended []byte
+	return func(line []byte) ([]byte, error) {
+		if !f.ShowsJob() {
+			return line, nil
+		}
+		if f.JobOf == nil {
+			log, err := reader.Open(dir)
+			if err != nil {
+				return nil, err
+			}
+			if f, err = log.DeriveJob(ctx, f); err != nil {
+				return nil, err
+			}
+		}
+		extended = f.JobOf.Append(extended[:0], line)
+		return extended, nil
+	}
 }
 
 func writeNote(out io.Writer, kind, text string) {

@@ -1,0 +1,49 @@
+package filter
+
+import (
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+)
+
+// A JobOf returns the ID of a record's job, or "": the value of [wire.JobField]. Several goroutines may call it at once.
+type JobOf func(line []byte) string
+
+// Append appends a line with the field, if the record has a job.
+func (jobOf JobOf) Append(dst, line []byte) []byte {
+	job := jobOf(line)
+	tail, ok := jsonline.ScanTail(line)
+	if !ok || job == "" {
+		return append(dst, line...)
+	}
+	dst = append(append(dst, line[:tail.Start]...), `,"`+wire.JobField+`":`...)
+	return append(jsonline.AppendString(dst, job), line[tail.Start:]...)
+}
+
+// ShowsJob reports whether the field is part of the answer; see [Filter.Showing].
+func (f Filter) ShowsJob() bool { return slices.Contains(f.shown, wire.JobField) }
+
+// UsesJob reports whether f needs its JobOf.
+func (f Filter) UsesJob() bool {
+	if f.Extract != nil && f.Extract.then.UsesJob() {
+		return true
+	}
+	return slices.Contains(slices.Concat(f.comparedKeys(), f.shown, f.Related), wire.JobField)
+}
+
+// lookup returns the JSON of a stored or derived field, valid until the next call.
+func (m *Matcher) lookup(line []byte, key string) []byte {
+	if m.f.JobOf != nil && key == wire.JobField {
+		if job := m.f.JobOf(line); job != "" {
+			m.job = jsonline.AppendString(m.job[:0], job)
+			return m.job
+		}
+	}
+	return jsonline.Lookup(line, key)
+}
+
+// HasJobs tells h that the log's records have the field, though no line shows it.
+func (h *Hints) HasJobs() {
+	h.open = slices.DeleteFunc(h.open, func(d doubt) bool { return d.key == wire.JobField })
+}

@@ -1,0 +1,159 @@
+package reader
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sort"
+	"sync"
+	"sync/atomic"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/filter"
+)
+
+// The field wire.JobField is the job under which Jobs counts a record. A run and a seq identify a record, and the index has each
+// run's seqs by zone, so the field needs only the line and not its position.
+
+// A jobRange is seqs of one run that belong to one job.
+type jobRange struct {
+	first, last uint64
+	job         string
+}
+
+// A jobTable has the ranges of each run, ordered by their first seqs.
+type jobTable map[string][]jobRange
+
+func (t jobTable) find(run []byte, seq uint64) (job string, found bool) {
+	ranges := t[string(run)]
+	begun := ranges[:sort.Search(len(ranges), func(i int) bool { return ranges[i].first > seq })]
+	for _, r := range slices.Backward(begun) { // ranges overlap if a run has returned to a directory
+		if seq <= r.last || r.job == string(wire.JobOf(run)) {
+			return r.job, true
+		}
+	}
+	return "", false
+}
+
+// A jobLookup extends its table when it meets a newer record.
+type jobLookup struct {
+	log   *Log
+	table atomic.Pointer[jobTable]
+
+	mu    sync.Mutex
+	files string // the sizes and times of the active files before table was made
+}
+
+func newJobLookup(l *Log) *jobLookup {
+	j := &jobLookup{log: l}
+	j.table.Store(&jobTable{})
+	return j
+}
+
+func (j *jobLookup) of(ctx context.Context, tail jsonline.Tail) string {
+	job, found := j.table.Load().find(tail.Run, tail.Seq)
+	if !found && tail.Seq > 0 && !isForeignRun(tail) {
+		_ = j.update(ctx) // the search meets the same error
+		job, _ = j.table.Load().find(tail.Run, tail.Seq)
+	}
+	return job
+}
+
+// isForeignRun reports whether newParser has made up a record's identity. Its run is hexadecimal, which ours are by rare chance.
+func isForeignRun(tail jsonline.Tail) bool {
+	return string(tail.App) == ForeignApp && len(bytes.Trim(tail.Run, "0123456789abcdef")) == 0
+}
+
+// update makes the table again if the log has changed.
+func (j *jobLookup) update(ctx context.Context) error {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	sources, files := j.log.ownSources(), ""
+	for _, s := range sources {
+		files += "\n"
+		if info, err := os.Stat(s.Path); err == nil {
+			files += fmt.Sprint(info.Size(), info.ModTime().UnixNano())
+		}
+	}
+	if files == j.files {
+		return nil
+	}
+	j.files = files
+	table := jobTable{}
+	for _, s := range sources {
+		tallies, _, err := s.tally(ctx, true)
+		if err != nil && !errors.Is(err, ErrNoLog) {
+			return err
+		}
+		tallies.addRanges(table)
+	}
+	for _, ranges := range table {
+		slices.SortStableFunc(ranges, func(a, b jobRange) int { return cmp.Compare(a.first, b.first) })
+	}
+	j.table.Store(&table)
+	return nil
+}
+
+// ownSources returns those that logbraid has written.
+func (l *Log) ownSources() []Source {
+	return slices.DeleteFunc(slices.Clone(l.sources), func(s Source) bool { return s.foreign })
+}
+
+// DeriveJob sets the JobOf of a filter that uses the field. Every search does this itself; it is for a caller that matches lines.
+func (l *Log) DeriveJob(ctx context.Context, f filter.Filter) (filter.Filter, error) {
+	if f.JobOf != nil || !f.UsesJob() {
+		return f, nil
+	}
+	j, later := newJobLookup(l), context.WithoutCancel(ctx) // a PageScope keeps the filter for further requests
+	f.JobOf = func(line []byte) string {
+		tail, _ := jsonline.ScanTail(line)
+		return j.of(later, tail)
+	}
+	return f, j.update(ctx)
+}
+
+// namedJobOf tells jobs apart for a note. It needs the index only for a run ID that names no job.
+func (l *Log) namedJobOf(ctx context.Context) filter.JobOf {
+	j := newJobLookup(l)
+	return func(line []byte) string {
+		tail, _ := jsonline.ScanTail(line)
+		if job := wire.JobOf(tail.Run); len(job) > 0 {
+			return string(job)
+		}
+		return j.of(ctx, tail)
+	}
+}
+
+// withJobField returns an output that adds the field to each record before out gets it.
+func (out output) withJobField(jobOf filter.JobOf) output {
+	var line []byte
+	with := out
+	with.match = nil
+	with.show = func(f Found) error {
+		if f.Line != nil {
+			line = jobOf.Append(line[:0], f.Line)
+			f.Line = line
+		}
+		return out.show(f)
+	}
+	if out.newBatch != nil {
+		with.newBatch = func() Batch { return &jobBatch{Batch: out.newBatch(), jobOf: jobOf} }
+	}
+	return with
+}
+
+type jobBatch struct {
+	Batch
+	jobOf filter.JobOf
+	line  []byte
+}
+
+func (b *jobBatch) Add(line []byte) bool {
+	b.line = b.jobOf.Append(b.line[:0], line)
+	return b.Batch.Add(b.line)
+}

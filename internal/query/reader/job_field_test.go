@@ -1,0 +1,91 @@
+package reader
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/filter"
+)
+
+// jobLetter is the first letter of a line's job, or "-".
+func jobLetter(line []byte) string {
+	if job := jsonline.Lookup(line, wire.JobField); job != nil {
+		return string(job[1])
+	}
+	return "-"
+}
+
+func TestJobField(t *testing.T) {
+	l, remote := newJobLog(t), wire.NewRun()
+	l.log(remote, "far", "working", "")
+	l.lead(jobA)
+	l.log(remote, "far", "working", `,"trial":7`)
+	l.join(jobB)
+	l.work(jobB)
+	l.lead(jobC)
+	l.log(inJob(jobA), "w1", "late", `,"trial":7`)
+	l.log(remote, "far", "working", `,"trial":7`)
+	log := open(t, l.dir())
+	for want, spec := range map[string]filter.Spec{
+		"eAABCAC": {},
+		"AAA":     {Where: []string{"logbraid_job=" + jobA}},
+		"eBCC":    {Filters: []string{"logbraid_job!=" + jobA}},
+		"BA":      {Filters: []string{"logbraid_job=B* or late"}},
+		"C":       {Filters: []string{"logbraid_job=C* and twice=14"}, Compute: []string{"twice=trial*2"}},
+		"AA":      {Grep: "late", Related: []string{"trial", wire.JobField}},
+	} {
+		f, err := spec.Parse(noon)
+		l.must(err)
+		for want, f := range map[string]filter.Filter{want: f.Showing(wire.JobField), strings.Repeat("-", len(want)): f} {
+			read, paged := "", ""
+			l.must(log.Read(t.Context(), Request{Filter: f}, func(f Found) error {
+				read += jobLetter(f.Line) + f.Missed
+				return nil
+			}))
+			page, err := log.Page(t.Context(), Request{Filter: f}, PageRequest{Limit: 9})
+			l.must(err)
+			for _, r := range page.Records {
+				paged += jobLetter(r.Line)
+			}
+			if read != want || paged != want {
+				t.Errorf("%+v: read %s, paged %s; want %s", spec, read, paged, want)
+			}
+		}
+	}
+}
+
+func TestJobFieldOfNewerAndForeignRecords(t *testing.T) {
+	l, remote := newJobLog(t), wire.NewRun()
+	l.lead(jobA)
+	l.log(remote, "far", "working", "")
+	got, req := "", Request{Filter: filter.Filter{}.Showing(wire.JobField)}
+	show := func(f Found) error {
+		got += jobLetter(f.Line) + f.Missed
+		return nil
+	}
+	err := open(t, l.dir()).Follow(t.Context(), req, show, func() error {
+		if len(got) > 2 {
+			return errEnough
+		}
+		l.log(remote, "far", "working", "")
+		l.lead(jobB)
+		l.log(remote, "far", "working", "")
+		return nil
+	})
+	if got != "AAABB" || !errors.Is(err, errEnough) {
+		t.Errorf("followed %s, %v", got, err)
+	}
+
+	other := filepath.Join(t.TempDir(), "other.log")
+	l.must(os.WriteFile(other, []byte("2026-11-21T12:00:00Z INFO some text\n"), 0o600))
+	got, req.Unordered = "", true
+	l.must(open(t, other, l.dir()).Read(t.Context(), req, show))
+	if got != "-AAABB" {
+		t.Errorf("beside another program's log: %s", got)
+	}
+}
