@@ -16,7 +16,7 @@ func (l *Log) Caveats() (notes []string) {
 		if s.foreign {
 			continue
 		}
-		for _, note := range []string{s.Lacks(), s.Strays(l.sources...), s.Shortened(), s.Undelivered()} {
+		for _, note := range []string{s.copyNote, s.Lacks(), s.Strays(l.sources...), s.Shortened(), s.Undelivered()} {
 			if note != "" && !slices.Contains(notes, note) {
 				notes = append(notes, note)
 			}

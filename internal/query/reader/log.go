@@ -33,7 +33,8 @@ type Source struct {
 	foreign bool  // it is another program's
 	pipe    *pipe // nil: it is a file
 
-	memory *indexMemory
+	memory   *indexMemory
+	copyNote string // on text files with the same records that were named too
 }
 
 // Open finds the JSON log in each of some directories. A path may also name a JSON file, even one that is yet to be written, or
@@ -67,6 +68,7 @@ func openLog(paths []string, pipes bool) (*Log, error) {
 			l.sources = append(l.sources, s)
 		}
 	}
+	l.sources = withoutTextCopies(l.sources)
 	return l, nil
 }
 

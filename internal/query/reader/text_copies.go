@@ -1,0 +1,53 @@
+package reader
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+// withoutTextCopies leaves out the files of text handlers that are named beside their directory's JSON log, as the shell's * does.
+// Text has no run and seq, so its records would count twice. The JSON source gets a note.
+func withoutTextCopies(sources []Source) []Source {
+	var copies []Source
+	for _, text := range sources {
+		if !text.isOwnText() {
+			continue
+		}
+		isTwin := func(s Source) bool { return s.Output.JSON && sameFile(s.Dir, text.Dir) }
+		whole := slices.IndexFunc(sources, func(s Source) bool { return isTwin(s) && s.getsEveryRecord() })
+		if whole >= 0 {
+			copies = append(copies, text)
+			sources[whole].copyNote = fmt.Sprintf("text copies of %s, such as %s, are skipped; to read one, name it alone", sources[whole].Path, text.Path)
+		} else if i := slices.IndexFunc(sources, isTwin); i >= 0 {
+			sources[i].copyNote = fmt.Sprintf("records that are in both %s and %s count twice", sources[i].Path, text.Path)
+		}
+	}
+	return slices.DeleteFunc(sources, func(s Source) bool { return slices.Contains(copies, s) })
+}
+
+// isOwnText reports whether a text handler of the directory wrote the file, which may be a rotated one.
+func (s Source) isOwnText() bool {
+	if !s.foreign || s.pipe != nil {
+		return false
+	}
+	output := s.Output
+	if rotated, ok := layout.ParseRotated(path.Base(s.Name)); ok && output.Path == "" {
+		outputs, _ := layout.ReadOutputs(s.Dir)
+		output, _ = layout.OutputOf(outputs, path.Join(path.Dir(s.Name), rotated.Base))
+	}
+	return output.Path != "" && !output.JSON
+}
+
+func (s Source) getsEveryRecord() bool {
+	return s.Output.Lacks() == "" && !layout.Placeholder.MatchString(s.Output.Path)
+}
+
+func sameFile(a, b string) bool {
+	x, errA := os.Stat(a)
+	y, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(x, y)
+}

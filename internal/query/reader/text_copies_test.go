@@ -1,0 +1,52 @@
+package reader
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+func TestTextCopiesCountOnce(t *testing.T) {
+	for _, c := range []struct {
+		filter, names string
+		records       int
+		note          string
+	}{
+		{"", "app.jsonl app.log app.log.1", 1, "are skipped"},
+		{"", "app.log . other.log", 2, "are skipped"},
+		{"", "app.log.1 other.log", 2, ""},
+		{"level=info", "app.jsonl app.log.1", 2, "count twice"},
+	} {
+		dir := t.TempDir()
+		if err := os.Mkdir(layout.State(dir), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := layout.WriteOutputs(dir, []layout.Output{{Path: "app.jsonl", JSON: true, Main: true, Filter: c.filter}, {Path: "app.log"}}); err != nil {
+			t.Fatal(err)
+		}
+		stored := []byte(line("w1", 1, record.Info, "a"))
+		text := record.AppendText(nil, stored, record.TextOptions{})
+		for name, content := range map[string][]byte{"app.jsonl": stored, "app.log": text, "app.log.1": text, "other.log": text} {
+			if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		var paths []string
+		for name := range strings.FieldsSeq(c.names) {
+			paths = append(paths, filepath.Join(dir, name))
+		}
+		log, err := Open(paths...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		records := 0
+		err = log.Read(t.Context(), Request{}, func(Found) error { records++; return nil })
+		if notes := strings.Join(log.Caveats(), "\n"); err != nil || records != c.records || !strings.Contains(notes, c.note) {
+			t.Errorf("%+v: %d records, %v, %s", c, records, err, notes)
+		}
+	}
+}
