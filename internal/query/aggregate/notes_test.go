@@ -61,6 +61,13 @@ func TestNotesComeFromTheComparison(t *testing.T) {
 		{expr("tags!=2"), 1, ""},
 		{expr("grad=inf"), 0, "write grad=+Inf"},
 		{expr("grad=+Inf"), 1, ""},
+		{expr(`grad="inf"`), 0, "write grad=+Inf"},
+		{expr("grad=np.inf"), 0, "write grad=+Inf"},
+		{expr("grad=-nan"), 0, "write grad=NaN"},
+		{expr("grad=+Inf,nan"), 1, "write grad=NaN"},
+		{where("grad=float('-inf')"), 0, "write grad=-Inf"},
+		{expr("infinity"), 0, "write FIELD=+Inf"},
+		{expr("expected=actual/2"), 0, "--compute 'diff=expected-(actual/2)' --filter 'diff=0'"},
 		{expr("shop=007"), 2, "also equals the number 7"},
 		{where("shop!=007"), 0, "also equals the number 7"},
 		{expr(`shop="007"`), 1, ""},
@@ -120,7 +127,7 @@ func TestNotesOfFunctionsAndKeys(t *testing.T) {
 		{Spec{By: []string{"app,fields.app"}}, `[["a" "store" 1] ["a" null 3]]`, ""},
 		{Spec{By: []string{"worker"}}, `[["w" 4]]`, ""},
 		{Spec{Having: []string{"count!=many"}}, "[[4]]", `"count" is not text`},
-		{Spec{Having: []string{"sum(expected)!=sum(actual)"}}, "[[4]]", "write sum(expected)-sum(actual)"},
+		{Spec{Having: []string{"sum(expected)!=sum(actual)"}}, "[[4]]", "write 'sum(expected)-sum(actual)!=0'"},
 		{Spec{Having: []string{"count=many"}}, "[]", `"count" is not text`},
 	} {
 		r := answer(t, log, filter.Spec{}, tt.spec)

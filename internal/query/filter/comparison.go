@@ -2,6 +2,7 @@ package filter
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -37,6 +38,9 @@ func (c *comparison) add(op, value string, quoted bool, now time.Time) error {
 		if _, err := record.ParseLevel(value); err != nil {
 			return err
 		}
+	}
+	if c.asNumber && v.nonFinite != "" {
+		return errors.New(v.nonFiniteAdvice())
 	}
 	if c.asNumber && v.number == nil {
 		return fmt.Errorf("%q is neither a number nor a duration", value)

@@ -8,7 +8,8 @@
 //	compute.go    fields made by arithmetic; formula.go reads arithmetic, formula_row.go in a comparison of rows
 //	related.go    the records that share a field's value with a match
 //	notes.go      where an answer may not be what was meant
-//	              notes_values.go for types and spellings, notes_missing.go for shares, notes_renamed.go, notes_time.go
+//	              notes_values.go for types and spellings, notes_missing.go for shares, notes_renamed.go, notes_time.go,
+//	              notes_nonfinite.go
 //	job_length.go the key that a job's end record shares with programs
 //	job_field.go  the derived field logbraid_job
 //	matcher.go    a filter applied to one line after another

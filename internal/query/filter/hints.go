@@ -30,7 +30,7 @@ type Hints struct {
 	reserved []Condition // on a key that every record has
 	renamed  []string    // those of their keys that a program has logged too
 	lists    []Condition // of --where, on a field that is a list
-	colons   []string    // words that look like another language's comparison
+	words    []string    // notes on words that were probably not meant as text
 }
 
 // A doubt is a condition that no record so far could have met.
@@ -100,7 +100,9 @@ func NewHints(f Filter, fields ...string) *Hints {
 	f.Expr.walk(func(e *Expr) {
 		switch c := e.field; {
 		case colonComparison.MatchString(e.word):
-			h.colons = append(h.colons, e.word)
+			h.words = append(h.words, fmt.Sprintf("%q was searched for as text; to compare a field write %s", e.word, strings.Replace(e.word, ":", "=", 1)))
+		case e.word != "" && nonFiniteWordNote(e.word) != "":
+			h.words = append(h.words, nonFiniteWordNote(e.word))
 		case c != nil:
 			h.open = append(h.open, doubtOf(c))
 		}
@@ -213,9 +215,7 @@ func (h *Hints) addNames(line []byte) {
 
 // Notes returns a sentence for each field or name in doubt.
 func (h *Hints) Notes() (notes []string) {
-	for _, word := range h.colons {
-		notes = append(notes, fmt.Sprintf("%q was searched for as text; to compare a field write %s", word, strings.Replace(word, ":", "=", 1)))
-	}
+	notes = slices.Clone(h.words)
 	for _, c := range h.lists {
 		notes = append(notes, c.listNote())
 	}
@@ -240,7 +240,7 @@ func (h *Hints) Notes() (notes []string) {
 		} else if strings.ContainsAny(d.key, "=<>") {
 			note = fmt.Sprintf("no record has the field %q; count_if(%[1]s) counts the records that meet a condition", d.key)
 		} else if h.isFormula(d.key) {
-			note = fmt.Sprintf("no record has the field %q; --compute 'NAME=%[1]s' computes a field", d.key)
+			note = fmt.Sprintf("no record has the field %q; add --compute 'NAME=%[1]s' and write NAME in its place", d.key)
 		} else if near := h.nearest(strings.ToLower(d.key)); near != "" {
 			note = fmt.Sprintf("no record has the field %q; did you mean %q?", d.key, h.names[near])
 		}

@@ -14,6 +14,7 @@ type tally struct {
 	misfits int  // records that only the type of the field kept out
 	guessed bool // a number of unknown unit was compared with a duration
 	equaled bool // a field had the very value
+	literal bool // a field had the very value, and that is another spelling of infinity or NaN
 	list    bool // a field was a list
 
 	types   typeSet // of the fields, and of the elements of lists
@@ -36,7 +37,7 @@ func (t *tally) sawEqual(c *Condition, value []byte) {
 	if c.orders() {
 		return
 	}
-	t.equaled = true
+	t.equaled, t.literal = true, t.literal || c.misspellsNonFinite()
 	if c.hasLeadingZeros() && isNumber(value) {
 		t.padded = c.text
 	}
@@ -52,6 +53,7 @@ func (t *tally) lookForFields(line []byte, values ...Condition) {
 
 func (t *tally) add(other tally) {
 	t.misfits += other.misfits
+	t.literal = t.literal || other.literal
 	t.guessed, t.equaled, t.list = t.guessed || other.guessed, t.equaled || other.equaled, t.list || other.list
 	t.types, t.named, t.padded = t.types|other.types, cmp.Or(t.named, other.named), cmp.Or(t.padded, other.padded)
 }
@@ -103,6 +105,9 @@ func Misfits(matchers ...*Matcher) (notes []string) {
 			sum.add(m.fields[i].tally)
 		}
 		for _, c := range t.values {
+			if t.negated {
+				c.op = "!=" // as it was typed
+			}
 			add(c.notes(sum, t.asNumber)...)
 			add(c.valueNotes(sum, t.negated || c.orders() || sum.equaled || matchers[0].seesAll)...)
 		}
@@ -138,6 +143,8 @@ func (c *Condition) valueNotes(t tally, representative bool) (notes []string) {
 	}
 	spelling := c.spellingNote()
 	switch {
+	case c.misspellsNonFinite() && !t.literal:
+		notes = append(notes, fmt.Sprintf("%q was compared as text; %s", c.text, c.nonFiniteAdvice()))
 	case spelling != "" && !t.equaled:
 		notes = append(notes, spelling)
 	case !representative:
@@ -145,6 +152,8 @@ func (c *Condition) valueNotes(t tally, representative bool) (notes []string) {
 		notes = append(notes, c.fieldNote(t.types))
 	case t.types == numberType && c.unquoted && function.MatchString(c.text):
 		notes = append(notes, c.functionNote())
+	case t.types == numberType && c.isArithmetic():
+		notes = append(notes, c.arithmeticNote())
 	case !c.orders() && t.types&^listType != 0 && !c.canEqual(t.types):
 		notes = append(notes, c.typeNote(t.types))
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/arith"
 )
 
 // A typeSet has a bit for each JSON type but null.
@@ -66,6 +67,8 @@ func (c *Condition) typeNote(types typeSet) string {
 		note += fmt.Sprintf("; for a pattern write %s* in --filter", strings.TrimRight(c.text, "xX"))
 	case types&numberType != 0 && digits:
 		note += "; for a number leave out the quotes"
+	case types == numberType && c.isArithmetic():
+		return c.arithmeticNote()
 	case types == boolType:
 		note += "; compare it with true or false"
 	case types == objectType:
@@ -91,7 +94,7 @@ func (c *Condition) namesField(line []byte) bool {
 func (c *Condition) fieldNote(types typeSet) string {
 	note := fmt.Sprintf("%q is compared with the text %q, not with the field of that name; ", c.key, c.text)
 	if types&numberType != 0 {
-		return note + fmt.Sprintf("to compare two numbers use --compute 'diff=%s-%s' and compare diff with 0", c.key, c.text)
+		return note + c.differenceAdvice(c.text)
 	}
 	return note + fmt.Sprintf("a query with --by %s,%s lists the pairs", c.key, c.text)
 }
@@ -99,7 +102,24 @@ func (c *Condition) fieldNote(types typeSet) string {
 var function = lazyregexp.New(`^(count$|[\w.]+\()`)
 
 func (c *Condition) functionNote() string {
-	return fmt.Sprintf("%q is compared with the text %q; to compare two functions in --having write %[1]s-%[2]s and compare that with 0", c.key, c.text)
+	return fmt.Sprintf("%q is compared with the text %q; to compare two functions in --having write '%[1]s-%[2]s%[3]s0'", c.key, c.text, c.op)
+}
+
+// isArithmetic reports whether the value reads as a formula with a field, such as b/2.
+func (c *Condition) isArithmetic() bool {
+	if !c.unquoted || c.nonFinite != "" {
+		return false
+	}
+	f, err := ParseFormula(c.text)
+	return err == nil && f.Op != arith.Operand && len(f.Operands) > 0
+}
+
+func (c *Condition) arithmeticNote() string {
+	return fmt.Sprintf("%q is compared with the text %q; %s", c.key, c.text, c.differenceAdvice("("+c.text+")"))
+}
+
+func (c *Condition) differenceAdvice(operand string) string {
+	return fmt.Sprintf("to compare two numbers use --compute 'diff=%s-%s' --filter 'diff%s0'", c.key, operand, c.op)
 }
 
 // hasLeadingZeros reports whether the value is a number that is spelt as a code is.
@@ -111,18 +131,6 @@ func (c *Condition) hasLeadingZeros() bool {
 func (c *Condition) spellingNote() string {
 	if !c.unquoted {
 		return ""
-	}
-	var stored string
-	switch strings.ToLower(c.text) {
-	case "inf", "+inf", "infinity", "+infinity":
-		stored = "+Inf"
-	case "-inf", "-infinity":
-		stored = "-Inf"
-	case "nan":
-		stored = "NaN"
-	}
-	if stored != "" && stored != c.text {
-		return fmt.Sprintf("%q was compared as text; that number is stored as the text %q, so write %s=%[2]s", c.text, stored, Quote(c.key))
 	}
 	network, err := netip.ParsePrefix(c.text)
 	if err != nil {

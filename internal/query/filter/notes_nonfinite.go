@@ -1,0 +1,46 @@
+package filter
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+)
+
+var nonFiniteSpelling = lazyregexp.New(`^([+-]?)(?:(?:math|np|numpy|torch)?\.|float\(['"]([+-]?))?(inf|infinity|∞|nan)(?:['"]\))?$`)
+
+// storedNonFinite returns the string that the log has for a spelling of infinity or NaN; "" for other text.
+func storedNonFinite(text string) string {
+	parts := nonFiniteSpelling.FindStringSubmatch(strings.ToLower(text))
+	switch {
+	case parts == nil:
+		return ""
+	case parts[3] == "nan":
+		return "NaN"
+	case strings.Count(parts[1]+parts[2], "-") == 1:
+		return "-Inf"
+	}
+	return "+Inf"
+}
+
+// misspellsNonFinite reports whether the value means infinity or NaN, but does not find it: such strings have no order either.
+func (c *Condition) misspellsNonFinite() bool {
+	return c.nonFinite != "" && (c.nonFinite != c.text || c.orders())
+}
+
+func (c *Condition) nonFiniteAdvice() string {
+	op := "="
+	if asked := c.op + c.nonFinite; c.op == "!=" || asked == "<+Inf" || asked == ">-Inf" {
+		op = "!="
+	}
+	return fmt.Sprintf("that number is stored as the text %q, so write %s%s%[1]s", c.nonFinite, Quote(c.key), op)
+}
+
+// nonFiniteWordNote is for a word to search for, which ignores case; "" unless it misses the number that it names.
+func nonFiniteWordNote(word string) string {
+	stored := storedNonFinite(word)
+	if stored == "" || strings.Contains(strings.ToLower(stored), strings.ToLower(word)) {
+		return ""
+	}
+	return fmt.Sprintf("%q was searched for as text; that number is stored as the text %q, so write FIELD=%[2]s", word, stored)
+}
