@@ -49,7 +49,7 @@ func HintFor(name, text string) string {
 		case "demo":
 			b.WriteString(prefix + "embedded")
 		case "config", "drain", "errors", "exec", "fields", "healthcheck", "jobs", "join-token", "level", "logs", "otlp-env", "page",
-			"query", "serve", "stats", "top", "verify":
+			"query", "serve", "stats", "tasks", "top", "verify":
 			b.WriteString(prefix + "collector " + command)
 		default: // "logbraid run", which no other program has, or the product's name in a sentence
 			b.WriteString("logbraid " + command)

@@ -97,11 +97,18 @@ func Find(dir string) (Log, error) {
 		names = append(names, l.Name)
 	}
 	if len(names) == 0 {
-		return Log{}, fmt.Errorf("%w in %s; --dir names another directory", ErrNoLog, dir)
+		return Log{}, noLogIn(dir)
 	}
 	if len(names) > 10 {
 		names = append(names[:10], "...")
 	}
 	return Log{}, fmt.Errorf(program.Hint("%s has %w: add the handler json://%[1]s/app.jsonl, or name one to \"logbraid logs\": %[3]s"),
 		dir, ErrSeveral, strings.Join(names, ", "))
+}
+
+func noLogIn(dir string) error {
+	if outputs, _ := ReadOutputs("."); slices.ContainsFunc(outputs, func(o Output) bool { return o.Main }) {
+		return fmt.Errorf(`%w in %s; the current directory has one, which "--dir ." reads`, ErrNoLog, dir)
+	}
+	return fmt.Errorf("%w in %s; --dir names another directory", ErrNoLog, dir)
 }

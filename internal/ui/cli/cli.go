@@ -13,6 +13,8 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -29,6 +31,9 @@ const (
 	Usage   = 2 // usage or settings; nothing was started
 	Loss    = 3 // records are missing, twice, out of order or torn
 )
+
+// ReadOnly is an annotation of a command that starts nothing.
+const ReadOnly = "read only"
 
 // Exit ends the program with a code of its own. Err may be nil when everything has been said.
 type Exit struct {
@@ -57,6 +62,7 @@ func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	root.PersistentPreRun = func(*cobra.Command, []string) { usage = false }
 	c, err := root.ExecuteContextC(ctx)
 	if err == nil {
+		noteVersionOnly(c)
 		return 0
 	}
 	var exit *Exit
@@ -67,6 +73,9 @@ func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	switch {
 	case coded:
 		return exit.Code
+	case problem.In(err) != nil && c.Annotations[ReadOnly] != "":
+		fmt.Fprintf(root.ErrOrStderr(), "For help: %s --help\n", c.CommandPath())
+		return Usage
 	case problem.In(err) != nil:
 		fmt.Fprintf(root.ErrOrStderr(), "Nothing was started. All settings: %s --help\n", c.CommandPath())
 		return Usage
@@ -78,6 +87,20 @@ func Run(ctx context.Context, root *cobra.Command, args []string) int {
 		return Usage
 	}
 	return Failure
+}
+
+// noteVersionOnly is for a -v that was probably meant as "verbose", or as in grep.
+func noteVersionOnly(c *cobra.Command) {
+	fs := c.Flags()
+	asked, _ := fs.GetBool("version") // false if the command has no such flag
+	if !asked || fs.Changed("help") || fs.NFlag()+fs.NArg() < 2 {
+		return
+	}
+	note := "-v is --version, so the other arguments were ignored"
+	if fs.Lookup("filter") != nil {
+		note += "; to exclude records use --filter 'not WORD'"
+	}
+	c.PrintErrln(c.Root().Name()+":", note)
 }
 
 // prepare gives a program our help and errors, and each of its commands --version.
@@ -125,12 +148,25 @@ func flagError(c *cobra.Command, err error) error {
 	return err
 }
 
-// WriteJSON writes v for programs, and for people who read it all the same.
+// WriteJSON writes v for programs, and for people who read it all the same. No string in it can control a terminal.
 func WriteJSON(w io.Writer, v any) error {
-	enc := json.NewEncoder(w)
+	var encoded strings.Builder
+	enc := json.NewEncoder(&encoded)
 	enc.SetEscapeHTML(false)
 	enc.SetIndent("", "  ")
-	return enc.Encode(v)
+	if err := enc.Encode(v); err != nil {
+		return err
+	}
+	out := make([]byte, 0, encoded.Len())
+	for _, r := range encoded.String() {
+		if r > '~' && unicode.In(r, unicode.Cc, unicode.Bidi_Control) { // the encoder has escaped those below
+			out = fmt.Appendf(out, `\u%04x`, r)
+		} else {
+			out = utf8.AppendRune(out, r)
+		}
+	}
+	_, err := w.Write(out)
+	return err
 }
 
 // Count writes a number as people read it: 1,234,567.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -11,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
-const helpWidth = 100 // columns
+const helpWidth = 80 // columns
 
 // FlagsOf is an annotation of a command: the other command that has the same settings, and shows them.
 const FlagsOf = "flags of"
@@ -27,13 +28,13 @@ func help(c *cobra.Command) string {
 	}
 	fmt.Fprintf(&b, "Usage:\n  %s\n", c.UseLine())
 	if c.Long != "" {
-		fmt.Fprintf(&b, "\n%s\n", c.Long)
+		fmt.Fprintf(&b, "\n%s\n", reflow(program.HintFor(c.Root().Name(), c.Long)))
 	}
 	if c.HasAvailableSubCommands() {
 		fmt.Fprintf(&b, "\nCommands (%s COMMAND --help for details):\n", c.CommandPath())
 		for _, sub := range c.Commands() {
 			if sub.IsAvailableCommand() {
-				fmt.Fprintf(&b, "  %-12s %s\n", sub.Name(), sub.Short)
+				fmt.Fprintf(&b, "%s\n", fill(fmt.Sprintf("  %-12s ", sub.Name()), sub.Short))
 			}
 		}
 	}
@@ -60,4 +61,29 @@ func writeFlags(b *strings.Builder, c *cobra.Command, title string) {
 	if group.HasAvailableFlags() {
 		fmt.Fprintf(b, "\n%s:\n%s", title, group.FlagUsagesWrapped(helpWidth))
 	}
+}
+
+// reflow fills the paragraphs that have a line wider than the help. Those with an indented line are tables, and stay.
+func reflow(text string) string {
+	paragraphs := strings.Split(text, "\n\n")
+	for i, p := range paragraphs {
+		tooWide := slices.ContainsFunc(strings.Split(p, "\n"), func(line string) bool { return len(line) > helpWidth })
+		if tooWide && !strings.Contains("\n"+p, "\n ") {
+			paragraphs[i] = fill("", p)
+		}
+	}
+	return strings.Join(paragraphs, "\n\n")
+}
+
+// fill wraps text between words, after a label by whose width further lines are indented.
+func fill(label, text string) string {
+	var filled, line string
+	for word := range strings.FieldsSeq(text) {
+		if line != "" && len(label)+len(line)+len(word) > helpWidth {
+			filled += strings.TrimSpace(line) + "\n" + strings.Repeat(" ", len(label))
+			line = ""
+		}
+		line += word + " "
+	}
+	return label + filled + strings.TrimSpace(line)
 }

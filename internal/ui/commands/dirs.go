@@ -1,11 +1,14 @@
 package commands
 
 import (
+	"errors"
+	"fmt"
 	"io"
 	"os"
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/logbraid/logbraid/internal/config/settings"
@@ -72,4 +75,14 @@ func openLog(dirs []string, stderr io.Writer) (*reader.Log, error) {
 		printNotes(stderr, log.Caveats()...)
 	}
 	return log, err
+}
+
+// existingPaths refuses an argument that names nothing, as a mistake of usage.
+func existingPaths(c *cobra.Command, args []string) error {
+	for _, arg := range args {
+		if _, err := os.Stat(arg); errors.Is(err, os.ErrNotExist) {
+			return fmt.Errorf("unexpected argument %q: no such directory; usage: %s", arg, c.UseLine())
+		}
+	}
+	return nil
 }

@@ -21,7 +21,7 @@ import (
 
 func newJobsCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "jobs",
+		Use:   "jobs [DIR...]",
 		Short: "List the jobs in a log: what ran, for how long, and how it ended",
 		Long: `Jobs lists the jobs in a log, oldest first. A job is one start of a program that
 opens or shares a log directory, with the runs of all its workers. Workers that
@@ -39,12 +39,12 @@ The status is one of:
   killed   by a signal
   ended    it closed its log; logbraid was not its parent and saw no exit status
   died     it is gone without an end record, as after kill -9 or a power cut
-  unknown  an older version wrote it, or the log or its state do not show the end`,
+  unknown  an older version wrote it, or the log does not show the end`,
 		Example: `  logbraid jobs
   logbraid jobs --failed --since yesterday
   logbraid jobs --app backup --tail 7
   logbraid logs --job 2 --level error`,
-		Args: cli.NoArgs,
+		Args: existingPaths,
 	}
 	var q question
 	var failed bool
@@ -56,7 +56,8 @@ The status is one of:
 	fs.IntVarP(&last, "tail", "n", 0, "show only the newest `number` jobs")
 	addZoneFlag(fs, &q.zone)
 	q.addTableFlags(fs)
-	c.RunE = func(c *cobra.Command, _ []string) error {
+	c.RunE = func(c *cobra.Command, args []string) error {
+		q.files = args
 		var wrong problem.List
 		if last < 0 {
 			wrong.Add("--tail", strconv.Itoa(last), "must not be negative", "10")

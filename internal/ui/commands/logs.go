@@ -3,8 +3,8 @@ package commands
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -58,7 +58,7 @@ records that the stream still has.`,
   logbraid logs --job last -f --until-end
   logbraid logs --level warn --since 10m
   logbraid logs --grep 'timeout|refused' -C 3 --worker w3
-  logbraid logs --filter 'level>=error or (status=500,502 and not "health check")'
+  logbraid logs --filter 'level>=error or (status=500,502 and not health)'
   logbraid logs --filter 'level>=error' --related trial
   logbraid logs --sort duration_ms --limit 10
   kubectl logs web | logbraid logs --level warn -
@@ -96,8 +96,12 @@ const defaultColumns = csvline.RecordColumns
 // check reads the flags, and adds to wrong what is wrong with them.
 func (l *logsFlags) check(fs *pflag.FlagSet, wrong *problem.List) reader.Request {
 	req := l.request(wrong)
-	if req.Last, req.Around = l.last, l.around; l.last < 0 || l.around < 0 {
-		wrong.Add("--tail, --context", fmt.Sprintf("%d, %d", l.last, l.around), "must not be negative", "100")
+	req.Last, req.Around = l.last, l.around
+	if l.last < 0 {
+		wrong.Add("--tail", strconv.Itoa(l.last), "must not be negative", "100")
+	}
+	if l.around < 0 {
+		wrong.Add("--context", strconv.Itoa(l.around), "must not be negative", "3")
 	}
 	l.ranking.check(fs, wrong)
 	if l.csv && l.columns == nil {

@@ -29,7 +29,7 @@ func newQueryCommand() *cobra.Command {
 		Long: `Query streams through a running or finished log, rotated and compressed files
 too. It takes the files and the filters of "logbraid logs". The functions are:
 
-  count             records (the default); count(FIELD) those that have the field
+  count             records (the default); count(FIELD) those with the field
   count_if(EXPR)    records that match an expression, written as for --filter
   share(EXPR)       those as a fraction of all, from 0 to 1
   sum(FIELD)        also avg, min and max
@@ -44,7 +44,7 @@ and --sort: 'sum(gain)/count()'. --compute does the same with a record's fields.
 Values that are not numbers are left out and counted on standard error; number(FIELD)
 reads text such as 1.50 and 1.5s. "logbraid fields" lists
 the fields.`,
-		Example: `  logbraid query count 'sum(gain)' --logger trades --by trial --sort 'sum(gain)' --limit 10
+		Example: `  logbraid query count 'sum(gain)' --by trial --sort 'sum(gain)' --limit 10
   logbraid query 'p50(bars)' 'p99(bars)' --by worker --csv
   logbraid query count 'share(level>=error)' --every 1m
   logbraid query 'span(time)' --by trial --having 'count>100'

@@ -9,19 +9,18 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/internal/admin/page"
-	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
 func newServeCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "serve",
+		Use:   "serve [DIR...]",
 		Short: "Browse a finished or running log: search, charts, error groups",
 		Long: `Serve shows the status page for log directories, with or without a running
 collector, until it is interrupted. It writes no file. Open the URL that it
 prints: it holds the token, if the page needs one.`,
-		Example: `  logbraid serve --dir logs
-  logbraid serve --dir a --dir b --http 8080`,
-		Args: cli.NoArgs,
+		Example: `  logbraid serve logs
+  logbraid serve a b --http 8080`,
+		Args: existingPaths,
 	}
 	s := struct {
 		HTTP string `envconfig:"LOGBRAID_HTTP"`
@@ -31,8 +30,11 @@ prints: it holds the token, if the page needs one.`,
 	addDirsFlag(fs, &s)
 	flag := fs.Lookup("http")
 	flag.DefValue, flag.Usage = s.HTTP, "Where to listen; a port alone listens on loopback only, and 0 picks a free one [$LOGBRAID_HTTP]"
-	c.RunE = func(c *cobra.Command, _ []string) error {
+	c.RunE = func(c *cobra.Command, args []string) error {
 		dirs, loaded := loadDirs(fs, &s)
+		if len(args) > 0 {
+			dirs = args
+		}
 		address, wrong := page.Address(s.HTTP)
 		if err := loaded.Check(wrong); err != nil {
 			return err

@@ -1,0 +1,48 @@
+package commands
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+)
+
+// reading gives a command that only reads a log the errors of one.
+func reading(build func() *cobra.Command) func() *cobra.Command {
+	return func() *cobra.Command {
+		c := build()
+		c.Annotations = map[string]string{cli.ReadOnly: "true"}
+		run := c.RunE
+		c.RunE = func(c *cobra.Command, args []string) error {
+			err := run(c, args)
+			if err == nil || c.Flags().Lookup("filter") == nil {
+				return err
+			}
+			return suggestFilter(err, args)
+		}
+		return c
+	}
+}
+
+var comparison = lazyregexp.New(`^[\pL_][\pL\d_.]* *!?[=<>~]`)
+
+// suggestFilter extends an error about an argument that names no file, and looks like a comparison or a word to search for.
+func suggestFilter(err error, args []string) error {
+	for _, arg := range args {
+		if _, missing := os.Stat(arg); !errors.Is(missing, fs.ErrNotExist) || !strings.Contains(err.Error(), arg) {
+			continue
+		}
+		isWord := errors.Is(err, reader.ErrNoLog) && strings.Contains(err.Error(), " "+arg+";") && !strings.ContainsAny(arg, `./\`)
+		if isWord || comparison.MatchString(arg) {
+			return fmt.Errorf("%w\nTo search for it, use --filter '%s'", err, strings.ReplaceAll(arg, `'`, `'\''`))
+		}
+	}
+	return err
+}
