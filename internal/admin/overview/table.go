@@ -19,7 +19,7 @@ func GroupRows(list []Group, all bool, now time.Time) [][]string {
 	if all {
 		messages = maxMessages
 	}
-	rows := [][]string{{"COUNT", "FIRST", "LAST", "WORKERS", "ID", "WHAT"}}
+	rows := [][]string{{"count", "first", "last", "workers", "id", "what"}}
 	for _, g := range list {
 		rows = append(rows, []string{fmt.Sprint(g.Count), Clock(g.First, now), Clock(g.Last, now), g.Who(), g.ID, g.What()})
 		for _, line := range g.messageLines(messages) {

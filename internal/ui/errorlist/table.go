@@ -27,7 +27,7 @@ func (c *appCount) add(apps ...string) {
 
 // writeGroups gives the messages the room of a narrow terminal. "errors ID" shows what it leaves out.
 func (l *lister) writeGroups(list []overview.Group, more int, now time.Time) error {
-	optional := []string{"FIRST", "WORKERS"}
+	optional := []string{"first", "workers"}
 	if l.apps.several { // the workers' column names the app
 		optional = optional[:1]
 		for i := range list {
@@ -49,5 +49,5 @@ func (l *lister) writeGroup(g overview.Group, now time.Time) error {
 	if l.Width == 0 {
 		return overview.WriteGroup(l.Out, g, now)
 	}
-	return table.WriteWrapped(l.Out, l.Width, overview.GroupRows([]overview.Group{g}, true, now), "WORKERS")
+	return table.WriteWrapped(l.Out, l.Width, overview.GroupRows([]overview.Group{g}, true, now), "workers")
 }

@@ -33,8 +33,8 @@ func list(t *testing.T, o Options) (out string, notes []string) {
 }
 
 func TestOnlyANarrowTerminalLosesColumns(t *testing.T) {
-	const whole = `^COUNT +FIRST +LAST +WORKERS +ID +WHAT\n1 .*refused the connection\n$`
-	for width, want := range map[int]string{0: whole, 200: whole, 80: `^COUNT +LAST +ID +WHAT\n1 .{70,78}\n {34}refused the connection\n$`} {
+	const whole = `^count +first +last +workers +id +what\n1 .*refused the connection\n$`
+	for width, want := range map[int]string{0: whole, 200: whole, 80: `^count +last +id +what\n1 .{70,78}\n {34}refused the connection\n$`} {
 		if out, _ := list(t, Options{Width: width}); !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("%d columns:\n%s", width, out)
 		}
