@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/tests/harness"
 )
 
 // A shellCase is a script, its exit code, and a pattern for its stdout followed by its stderr.
@@ -47,6 +49,8 @@ func TestZoneAndColor(t *testing.T) {
 	if err := os.WriteFile(dir+"/h.log", hourly, 0o600); err != nil {
 		t.Fatal(err)
 	}
+	server := startProgram(t, dir, nil, "serve", "logs", "--http", "0", "--tz", "Etc/GMT+5")
+	harness.Until(t, "the URL with the zone", func() bool { return strings.HasSuffix(server.Stdout(), "/#tz=Etc%2FGMT%2B5") })
 	const query = "logbraid query h.log --csv --tz Europe/Berlin "
 	checkScripts(t, dir, []shellCase{
 		{query + `--every 1d`, 0, `^time,count\n.*26T00:00:00\+02:00,24\n.*27T00:00:00\+02:00,25\n.*28T00:00:00\+01:00,24$`},

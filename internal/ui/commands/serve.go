@@ -2,9 +2,11 @@ package commands
 
 import (
 	"fmt"
+	"net/url"
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -27,6 +29,9 @@ prints: it holds the token, if the page needs one.`,
 		Auth bool   `envconfig:"LOGBRAID_HTTP_AUTH"`
 	}{HTTP: "9464"}
 	fs := c.Flags()
+	var zone *time.Location
+	addZoneFlag(fs, &zone)
+	fs.Lookup("tz").Usage = "the time `zone` that the printed URL opens the page in: local, or a name such as Europe/Berlin"
 	addDirsFlag(fs, &s)
 	flag := fs.Lookup("http")
 	flag.DefValue, flag.Usage = s.HTTP, "Where to listen; a port alone listens on loopback only, and 0 picks a free one [$LOGBRAID_HTTP]"
@@ -48,9 +53,20 @@ prints: it holds the token, if the page needs one.`,
 		if server.Open() {
 			c.PrintErrln(c.Root().Name()+": warning:", page.OpenWarning)
 		}
-		fmt.Fprintln(c.OutOrStdout(), server.URL)
+		fmt.Fprintln(c.OutOrStdout(), server.URL+zoneFragment(zone))
 		<-ctx.Done()
 		return server.Close()
 	}
 	return c
+}
+
+// zoneFragment sets the page's time zone switch.
+func zoneFragment(zone *time.Location) string {
+	switch zone {
+	case nil, time.UTC:
+		return ""
+	case time.Local:
+		return "#tz=local" // the browser's
+	}
+	return "#tz=" + url.QueryEscape(zone.String())
 }
