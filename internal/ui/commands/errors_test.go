@@ -53,11 +53,11 @@ func TestErrorsOverJobsAndDirectories(t *testing.T) {
 		t.Fatal(err)
 	}
 	for args, want := range map[string]string{ // stdout, then stderr
-		"--new":                            `^COUNT.*\n1 .*Z .*disk full$`,
+		"--new":                            `^count.*\n1 .*Z .*disk full$`,
 		"--new --job previous":             `^nothing new`,
 		"--new --dir other":                `disk full\n.*no earlier job`,
-		"--most --dir logs --dir other":    `^COUNT.*\n3 .*timeout after #\n +2 x timeout after # ms\n +1 x timeout after 2 s\n2 .*disk full\n1 .*only once$`,
-		"--dir floats.jsonl":               `^COUNT.*\n1 .*\n.*invalid records are left out.*seq`,
+		"--most --dir logs --dir other":    `^count.*\n3 .*timeout after #\n +2 x timeout after # ms\n +1 x timeout after 2 s\n2 .*disk full\n1 .*only once$`,
+		"--dir floats.jsonl":               `^count.*\n1 .*\n.*invalid records are left out.*seq`,
 		"--dir clean":                      `^no warnings or errors; the exit status of 1 job is not in the log$`,
 		"--level fatal":                    `^no warnings or errors match the filters$`,
 		"--logger trades,!x --worker w*":   `^no warnings or errors match the filters$`,
@@ -92,7 +92,7 @@ func TestNewCauseAndRecordsOfGroup(t *testing.T) {
 	jobWithErrors(t, dir+"/logs", "", "child 1 ended: exit status 1", "row 1 is bad")
 	jobWithErrors(t, dir+"/logs", "", "child 2 ended: exit status 1", "child 3 ended: exit status 137", "child 4 ended: exit status 1", "row 2 is bad")
 	_, stdout, stderr := runProgram(t, dir, nil, "errors", "--new")
-	m := regexp.MustCompile(`^COUNT.*\n3 .* (\w{6})  ERROR orders child 3 ended: exit status 137 .*\n +1 x NEW child 3 ended: exit status 137\n +2 x child # ended: exit status 1$`).FindStringSubmatch(stdout)
+	m := regexp.MustCompile(`^count.*\n3 .* (\w{6})  ERROR orders child 3 ended: exit status 137 .*\n +1 x NEW child 3 ended: exit status 137\n +2 x child # ended: exit status 1$`).FindStringSubmatch(stdout)
 	if m == nil {
 		t.Fatal(stdout, stderr)
 	}

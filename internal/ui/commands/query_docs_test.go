@@ -150,8 +150,8 @@ func pythonShell(t *testing.T, answers map[string]string) *manualShell {
 
 func TestErrorsPageListings(t *testing.T) {
 	sh := pythonShell(t, map[string]string{
-		"errors --most": `^COUNT.*\n4 .* WARN sync order # has no address\n`,
-		"errors -f":     `^COUNT.*\n.* FATAL logbraid worker killed: SIGKILL\n^C`,
+		"errors --most": `^count.*\n4 .* WARN sync order # has no address\n`,
+		"errors -f":     `^count.*\n.* FATAL logbraid worker killed: SIGKILL\n^C`,
 		"--group":       `^(.* order 1[78] has no address.*\n){4}$`,
 		"--failed":      `^number.*\n +3 .* failed .*\n +4 .* killed .*\n$`,
 		"--app backup":  `^number.*\n +1 .* ok .*\n$`,
