@@ -11,6 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/arith"
 )
 
@@ -241,6 +242,10 @@ func (h *Hints) Notes() (notes []string) {
 			note = fmt.Sprintf("no record has the field %q; count_if(%[1]s) counts the records that meet a condition", d.key)
 		} else if h.isFormula(d.key) {
 			note = fmt.Sprintf("no record has the field %q; add --compute 'NAME=%[1]s' and write NAME in its place", d.key)
+		} else if d.key == wire.JobField {
+			note = fmt.Sprintf("no record has the field %q; it is derived only for logbraid's own files", d.key)
+		} else if slices.Contains(jobNames, strings.ToLower(d.key)) {
+			note = h.jobNote(d.key)
 		} else if near := h.nearest(strings.ToLower(d.key)); near != "" {
 			note = fmt.Sprintf("no record has the field %q; did you mean %q?", d.key, h.names[near])
 		}
@@ -249,6 +254,17 @@ func (h *Hints) Notes() (notes []string) {
 		}
 	}
 	return notes
+}
+
+// jobNames are likely guesses at wire.JobField.
+var jobNames = []string{"job", "job_id", "logbraid.job", "logbraid-job"}
+
+func (h *Hints) jobNote(key string) string {
+	note := fmt.Sprintf("no record has the field %q; in logbraid's own files %q is the job's ID", key, wire.JobField)
+	if near := h.nearest(strings.ToLower(key)); near != "" {
+		note += fmt.Sprintf("; or did you mean %q?", h.names[near])
+	}
+	return note
 }
 
 // isFormula reports whether a name is arithmetic on fields that exist.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -31,6 +32,7 @@ type Relation struct {
 	values  map[string]string // to the job of their first match
 	size    int
 	lacking uint64 // matches without a value
+	jobless bool   // a match is of no known job
 
 	spansJobs atomic.Bool // a value has turned up in a second job
 }
@@ -63,7 +65,8 @@ func (r *Relation) Add(line []byte) error {
 	} else if r.size > maxRelatedBytes {
 		return fmt.Errorf("%w: more than %d MiB in the values of %s; %s", ErrTooManyRelated, maxRelatedBytes>>20, r.Names(), advice)
 	}
-	r.values[string(key)] = r.jobOf(line)
+	job := r.jobOf(line)
+	r.values[string(key)], r.jobless = job, r.jobless || job == ""
 	return nil
 }
 
@@ -140,8 +143,11 @@ func (r *Relation) Notes() []string {
 	return []string{fmt.Sprintf("matches left out because they have no field %s for --related: %s", r.Names(), text.Count(r.lacking))}
 }
 
-// JobNotes reports that a search with [Relation.Filter] has related records of different jobs to each other.
+// JobNotes reports that a search with [Relation.Filter] has related records of different jobs to each other, or may have.
 func (r *Relation) JobNotes() []string {
+	if r.jobless && slices.Contains(r.fields, wire.JobField) {
+		return []string{fmt.Sprintf("jobs are not kept apart in a pipe or another program's file, which have no %q", wire.JobField)}
+	}
 	if !r.spansJobs.Load() {
 		return nil
 	}
