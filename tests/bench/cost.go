@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -57,11 +58,15 @@ func (c *cost) wallBeside(peer string, theirs *cost) Pair {
 	return Pair{peer, median(c.wall), median(theirs.wall), "s"}
 }
 
-// command builds one of the project's commands, once.
+// command builds one of the project's commands, once, unless TEST_COMMANDS names a directory that has them.
 func (b *Bench) command(ctx context.Context, name string) (path string, err error) {
 	path = filepath.Join(b.Dir, name)
 	if _, err := os.Stat(path); err == nil {
 		return path, nil
+	}
+	if built := os.Getenv("TEST_COMMANDS"); built != "" {
+		program, err := filepath.Abs(filepath.Join(built, name))
+		return path, errors.Join(err, os.Symlink(program, path))
 	}
 	if out, err := exec.CommandContext(ctx, "go", "-C", "../..", "build", "-o", path, "./cmd/"+name).CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build %s: %w: %s", name, err, out)
@@ -89,4 +94,22 @@ func ownCPU(pid int) (float64, error) {
 	var user, system float64
 	_, err = fmt.Sscan(string(bytes.Join(bytes.Fields(text[bytes.LastIndexByte(text, ')')+1:])[userAt:], []byte(" "))), &user, &system)
 	return (user + system) / ticksPerSecond, err
+}
+
+// bytesRead returns rchar of proc_pid_io(5), which counts reads from the page cache too, and those of reaped children.
+func bytesRead(pid int) (n int64, err error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
+	if err == nil {
+		_, err = fmt.Sscanf(string(text), "rchar: %d", &n)
+	}
+	return n, err
+}
+
+// readBy returns the bytes that a command reads. The bench must read nothing else meanwhile.
+func readBy(ctx context.Context, args []string) (int64, error) {
+	var c cost
+	before, err1 := bytesRead(os.Getpid())
+	err2 := c.run(ctx, "", args)
+	after, err3 := bytesRead(os.Getpid())
+	return after - before - int64(len(c.output)), errors.Join(err1, err2, err3)
 }

@@ -58,11 +58,7 @@ func paging(ctx context.Context, b *Bench) (bars []Bar, err error) {
 			return Bar{What: what + ": percent of the log read", Got: 100 * float64(n) / float64(log.Size()), Limit: 1, AtMost: true,
 				Detail: fmt.Sprintf("%.2f of %d MB", float64(n)/1e6, log.Size()/1e6)}
 		}
-		first := share(view.what, read[0])
-		if strings.Contains(view.query, "job=") { // finding the start of a job reads all that follows it
-			first.Limit = noLimit
-		}
-		bars = append(bars, first, share(fmt.Sprintf("the costliest of the next %d pages", furtherPages), slices.Max(read[1:])))
+		bars = append(bars, share(view.what, read[0]), share(fmt.Sprintf("the costliest of the next %d pages", furtherPages), slices.Max(read[1:])))
 	}
 	return bars, nil
 }
@@ -118,9 +114,9 @@ func (s pageServer) firstLine(ctx context.Context, route string) (string, error)
 
 // page asks for 200 records, and returns their bookmarks and the bytes that the server read meanwhile.
 func (s pageServer) page(ctx context.Context, query string) (bookmarks []string, read int64, err error) {
-	before, err1 := s.bytesRead()
+	before, err1 := bytesRead(s.pid)
 	text, err2 := s.firstLine(ctx, "records?limit=200&"+query)
-	after, err3 := s.bytesRead()
+	after, err3 := bytesRead(s.pid)
 	var page struct{ Records []struct{ Bookmark string } }
 	if err := errors.Join(err1, err2, err3, json.Unmarshal([]byte(text), &page)); err != nil || len(page.Records) != 200 {
 		return nil, 0, errors.Join(fmt.Errorf("%s: no full page: %.200s", query, text), err)
@@ -129,13 +125,4 @@ func (s pageServer) page(ctx context.Context, query string) (bookmarks []string,
 		bookmarks = append(bookmarks, r.Bookmark)
 	}
 	return bookmarks, after - before, nil
-}
-
-// bytesRead returns rchar of proc_pid_io(5), which counts reads from the page cache too.
-func (s pageServer) bytesRead() (n int64, err error) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", s.pid))
-	if err == nil {
-		_, err = fmt.Sscanf(string(text), "rchar: %d", &n)
-	}
-	return n, err
 }
