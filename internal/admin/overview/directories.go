@@ -33,17 +33,22 @@ func ask(ctx context.Context, dirs []string) (reports []status.Report, finished 
 
 // Verdict returns that of the directories' collectors if all of them run, and otherwise that of their files.
 func Verdict(ctx context.Context, dirs []string) verdict.Verdict {
+	return VerdictWith(ctx, dirs, verify.Options{})
+}
+
+// VerdictWith is Verdict with options for checking the files.
+func VerdictWith(ctx context.Context, dirs []string, o verify.Options) verdict.Verdict {
 	if reports, finished := ask(ctx, dirs); len(finished) == 0 {
 		return status.Merge(reports).Stats.Verdict
 	}
-	return stored(ctx, dirs).Verdict
+	return stored(ctx, dirs, o).Verdict
 }
 
-func stored(ctx context.Context, dirs []string) verdict.Log {
+func stored(ctx context.Context, dirs []string, o verify.Options) verdict.Log {
 	if log, err := reader.Open(dirs...); err == nil && log.Foreign() {
 		return unproven("another program has written this log")
 	}
-	r, err := verify.Examine(ctx, dirs, verify.Options{})
+	r, err := verify.Examine(ctx, dirs, o)
 	switch {
 	case err == nil:
 		return r.Log()
@@ -98,7 +103,7 @@ func (c *checker) log(ctx context.Context, dirs []string) verdict.Log {
 	case !c.busy:
 		c.busy = true
 		go func() {
-			v := stored(ctx, dirs)
+			v := stored(ctx, dirs, verify.Options{})
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			c.busy, c.files, c.last = false, now, v

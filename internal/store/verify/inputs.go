@@ -39,6 +39,10 @@ func Examine(ctx context.Context, paths []string, o Options) (Result, error) {
 		v.report.Notes = append(v.report.Notes, "only sequence numbers were checked, so records missing at the end of a run cannot be detected")
 	}
 	for _, d := range dirs {
+		measured := len(paths) == 1 && d.takeMeasured(ctx, o) // several logs complete each other by their seqs
+		if measured {
+			continue
+		}
 		if err := d.read(ctx, v); err != nil {
 			return Result{}, err
 		}

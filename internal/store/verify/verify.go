@@ -5,6 +5,7 @@
 //	verify.go     the lines of each file: none is torn
 //	run.go        of each run every seq is there once and in order, or reported as dropped
 //	catalog.go    every file that the journal lists is there, with all its lines
+//	measured.go   the same from counts that a reader already has
 //	accounts.go   what the journals count as dropped, lost, unseen or unfinished
 //	buffers.go    records that wait in buffer files
 //	accept.go     what a person has accepted of that
@@ -46,6 +47,9 @@ type Options struct {
 	Stdin    io.Reader // what "-" stands for
 	// Progress is how many lines have been read, about. Nil: nobody looks.
 	Progress *atomic.Uint64
+	// Measure, unless nil, returns the files of a log with their sizes and records, or nil. A directory whose files all match
+	// its catalog is then not read, and only the report's verdict is valid.
+	Measure func(ctx context.Context, log string) []layout.Measured
 }
 
 const (

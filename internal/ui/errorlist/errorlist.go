@@ -14,9 +14,11 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -202,9 +204,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 		l.apps.add(j.Apps...)
 	}
 	if len(list) == 0 && !l.log.Foreign() {
-		ctx, cancel := context.WithTimeout(ctx, verifyTime)
-		defer cancel()
-		if v := overview.Verdict(ctx, l.Dirs); !v.Complete() { // I11
+		if v := l.verdict(ctx); !v.Complete() { // missing records may have been errors
 			if err := l.count(reader.Found{Missed: "verdict: " + v.String()}); err != nil {
 				return err
 			}
@@ -231,6 +231,16 @@ func (l *lister) listOnce(ctx context.Context) error {
 	}
 	_, err = fmt.Fprintln(l.Out, empty)
 	return err
+}
+
+// verdict is that of the whole log. A question about a job or a period must not read it all, and uses the index's counts.
+func (l *lister) verdict(ctx context.Context) verdict.Verdict {
+	ctx, cancel := context.WithTimeout(ctx, verifyTime)
+	defer cancel()
+	if l.Request.Job == "" && l.Request.Filter.Period() == nil {
+		return overview.Verdict(ctx, l.Dirs)
+	}
+	return overview.VerdictWith(ctx, l.Dirs, verify.Options{Measure: l.log.Measure})
 }
 
 // allClear is the answer for a complete log without errors. A job whose exit status was not seen may still have failed.
