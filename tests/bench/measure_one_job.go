@@ -66,6 +66,7 @@ func (l nightLog) reads(ctx context.Context, alone nightLog) (bars []Bar, err er
 		{"`fields --job N`", l.aboutJob("fields"), job * 3 / 2},
 		{"`query count` with the job's `--since` and `--until`", l.command("query", "count", "--since", since, "--until", until), job * 3 / 2},
 		{"`errors` with the same", l.command("errors", "--since", since, "--until", until), job * 3 / 2},
+		{"`errors --job N` that finds none", l.aboutJob("errors --level fatal"), job * 3 / 2},
 		{"`errors --new`, which compares two jobs", l.command("errors", "--new"), job * 3},
 	} {
 		read, err := readBy(ctx, q.command)
