@@ -1,0 +1,343 @@
+//go:build unix
+
+package index
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// A question is a command line, with the answer that the scan gives.
+type question struct {
+	line    string
+	want    string
+	summary func(stdout string) string // in the form of want; nil: the scan has no answer
+}
+
+type answer struct {
+	code           int
+	stdout, stderr string
+}
+
+func (h *history) ask(program, line string) answer {
+	var stdout, stderr strings.Builder
+	cmd := exec.CommandContext(h.t.Context(), program, strings.Fields(line)...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = h.root, &stdout, &stderr
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: h.reader}
+	if err := cmd.Run(); cmd.ProcessState == nil {
+		h.t.Fatalf("%s: %v", line, err)
+	}
+	return answer{cmd.ProcessState.ExitCode(), stdout.String(), stderr.String()}
+}
+
+func (h *history) check() {
+	h.t.Helper()
+	h.compare(func(q question) error {
+		got := h.ask(h.now, q.line)
+		return cmp.Or(q.verify(got), h.againstNoIndex(q, got), h.againstRelease(q, got), h.againstVerify(q, got))
+	})
+}
+
+// compare asks random questions. A running master writes records of its own at any time, so a difference counts only if the
+// log has not changed meanwhile.
+func (h *history) compare(verify func(question) error) {
+	h.t.Helper()
+	for r := h.fork(); ; {
+		all := h.settledScan()
+		var err error
+		list := questions(r, all, h.jobsWithoutTrace())
+		if h.brief {
+			list = list[:2]
+		}
+		for _, q := range list {
+			err = errors.Join(err, verify(q))
+		}
+		if err == nil {
+			return
+		}
+		if slices.Equal(all, h.settledScan()) {
+			h.t.Fatal(err)
+		}
+	}
+}
+
+// jobsWithoutTrace lists the jobs and leaves the index as it was, so that any question may be the first to find it stale.
+func (h *history) jobsWithoutTrace() []listedJob {
+	if !h.frozen {
+		defer h.setIndex(h.index())
+	}
+	got := h.ask(h.now, "jobs --json")
+	jobs := decode[listedJob](got.stdout)
+	if len(jobs) == 0 {
+		h.t.Fatalf("no jobs: %+v", got)
+	}
+	return jobs
+}
+
+func (h *history) againstScan(q question) error { return q.verify(h.ask(h.now, q.line)) }
+
+func (q question) verify(got answer) error {
+	const mayBeIncomplete = 3
+	switch {
+	case q.summary == nil:
+		return nil
+	case got.code != 0 && got.code != mayBeIncomplete:
+		return fmt.Errorf("%s: exit code %d: %s", q.line, got.code, got.stderr)
+	}
+	return q.differs(q.summary(got.stdout), "the scan", q.want)
+}
+
+func (h *history) againstNoIndex(q question, got answer) error {
+	defer h.setIndex(h.index())
+	h.setIndex(nil)
+	without := h.ask(h.now, q.line)
+	if h.jobsRun() { // notes on open runs and their buffers change at any time
+		got.stderr, without.stderr = "", ""
+	}
+	return q.differs(q.stable(got), "without the index", q.stable(without))
+}
+
+// againstRelease covers what the scan does not know, such as the status of jobs.
+func (h *history) againstRelease(q question, got answer) error {
+	// 0.5.0 forgets a job whose start is deleted, and groups errors differently.
+	changed := h.expired || strings.HasPrefix(q.line, "errors") || strings.Contains(q.line, "logbraid_job")
+	if *release == "" || changed {
+		return nil
+	}
+	old := h.ask(*release, q.line)
+	got.stderr, old.stderr = "", "" // notes may be reworded
+	return q.differs(q.stable(got), "the release", q.stable(old))
+}
+
+// noErrors has an empty answer, which comes with the log's verdict.
+const noErrors = "errors --json --grep nowhere"
+
+// againstVerify compares the verdict from the index with that of a question about the whole log, which verifies each line.
+func (h *history) againstVerify(q question, got answer) error {
+	if !strings.HasPrefix(q.line, noErrors) || h.jobsRun() {
+		return nil
+	}
+	verdict := regexp.MustCompile("verdict: .*").FindString
+	return q.differs(verdict(got.stderr), "of the whole log", verdict(h.ask(h.now, noErrors).stderr))
+}
+
+func (h *history) jobsRun() bool {
+	return slices.ContainsFunc(h.jobs, func(j job) bool { return !j.Exited() })
+}
+
+// stable leaves out of an answer what depends on the clock.
+func (q question) stable(a answer) string {
+	switch strings.Fields(q.line)[0] {
+	case "jobs":
+		a.stdout = fmt.Sprintf("%+v", decode[listedJob](a.stdout))
+	case "errors":
+		a.stdout = fmt.Sprintf("%+v", decode[group](a.stdout))
+	}
+	return fmt.Sprintf("%+v", a)
+}
+
+func (q question) differs(got, source, want string) error {
+	if got == want {
+		return nil
+	}
+	same := 0
+	for same < min(len(got), len(want)) && got[same] == want[same] {
+		same++
+	}
+	from := max(0, same-200)
+	return fmt.Errorf("%s, from byte %d:\n%.600s\n%s:\n%.600s", q.line, from, got[from:], source, want[from:])
+}
+
+type listedJob struct {
+	ID, Started, Ended, Status, Command        string
+	Number, Records, Warnings, Errors, Workers int
+	Apps                                       []string
+}
+
+type group struct {
+	ID, Text, First, Last string
+	Count                 int
+}
+
+// decode returns nothing for the output of a command that failed.
+func decode[V any](stdout string) (list []V) {
+	_ = json.Unmarshal([]byte(stdout), &list)
+	return list
+}
+
+func questions(r *rand.Rand, all []record, jobs []listedJob) []question {
+	whole := selection{records: all, known: true}
+	some := func() selection {
+		return oneOf(r, whole.ofJob(r, jobs), whole.ofPeriod(r), whole.ofJob(r, jobs).ofPeriod(r))
+	}
+	list := []question{
+		jobCounts(all), countByJob(all), whole.ofJob(r, jobs).logs(), whole.ofPeriod(r).logs(), some().tail(1 + r.IntN(30)).logs(),
+		some().count(), some().errors(), {line: noErrors + some().flags},
+		{line: "logs --json -C 2" + oneOf(r, some(), some().ofErrors()).flags},
+		oneOf(r, some().ofErrors().logs(), question{line: "errors --json --new"}, question{line: "fields --json" + some().flags}),
+	}
+	r.Shuffle(len(list), func(a, b int) { list[a], list[b] = list[b], list[a] })
+	return list
+}
+
+// jobCounts expects each job that starts in the files, with its records. Those include its start once, and not its end.
+func jobCounts(all []record) question {
+	type counts struct{ records, warnings, errors int }
+	want, joined := map[string]counts{}, map[string]bool{}
+	for _, r := range all {
+		joins := r.Msg == "logbraid job started"
+		if r.Msg == "logbraid job ended" || joins && joined[r.job] {
+			continue
+		}
+		joined[r.job] = joined[r.job] || joins
+		c := want[r.job]
+		c.records++
+		switch r.Level {
+		case "warn":
+			c.warnings++
+		case "error", "fatal":
+			c.errors++
+		}
+		want[r.job] = c
+	}
+	for id := range want {
+		if !isWhole(all, id) {
+			delete(want, id)
+		}
+	}
+	return question{"jobs --json", fmt.Sprint(want), func(stdout string) string {
+		got := map[string]counts{}
+		for _, j := range decode[listedJob](stdout) {
+			if isWhole(all, j.ID) {
+				got[j.ID] = counts{j.Records, j.Warnings, j.Errors}
+			}
+		}
+		return fmt.Sprint(got)
+	}}
+}
+
+// countByJob asks for the derived field.
+func countByJob(all []record) question {
+	ofWholeJobs := func(counts map[string]int) string {
+		maps.DeleteFunc(counts, func(job string, _ int) bool { return !isWhole(all, job) })
+		return fmt.Sprint(counts)
+	}
+	want := map[string]int{}
+	for _, r := range all {
+		want[r.job]++
+	}
+	return question{"query count --csv --by logbraid_job", ofWholeJobs(want), func(stdout string) string {
+		got := map[string]int{}
+		for _, row := range strings.Fields(stdout)[1:] {
+			job, count, _ := strings.Cut(row, ",")
+			got[job] = must(strconv.Atoi(count))
+		}
+		return ofWholeJobs(got)
+	}}
+}
+
+// isWhole reports whether the job's start is in the files, so that they alone show which records are its own.
+func isWhole(all []record, job string) bool {
+	return slices.ContainsFunc(all, func(r record) bool {
+		joins := r.Msg == "logbraid job started" && r.job == job
+		return joins || r.Msg == "logbraid collector started" && r.Run == job
+	})
+}
+
+// A selection is some flags, and the records that pass them.
+type selection struct {
+	flags   string
+	records []record
+	known   bool // see isWhole
+}
+
+func (s selection) where(flags string, keep func(record) bool) selection {
+	s.flags += " " + flags
+	s.records = slices.DeleteFunc(slices.Clone(s.records), func(r record) bool { return !keep(r) })
+	return s
+}
+
+func (s selection) ofJob(r *rand.Rand, jobs []listedJob) selection {
+	j := oneOf(r, oneOf(r, jobs, jobs[max(0, len(jobs)-3):])...)
+	name := oneOf(r, j.ID, strconv.Itoa(j.Number))
+	if j.Number == len(jobs) {
+		name = oneOf(r, name, "last")
+	}
+	s.known = isWhole(s.records, j.ID)
+	return s.where("--job "+name, func(r record) bool { return r.job == j.ID })
+}
+
+// ofPeriod takes its limits from records, where an error of one nanosecond shows.
+func (s selection) ofPeriod(r *rand.Rand) selection {
+	if len(s.records) == 0 {
+		return s
+	}
+	since, until := oneOf(r, s.records...).Time, oneOf(r, s.records...).Time
+	if !since.Before(until) {
+		since, until = until, since.Add(time.Nanosecond)
+	}
+	limits := oneOf(r, "since", "until", "both")
+	if limits != "until" {
+		s = s.where("--since "+since.Format(time.RFC3339Nano), func(r record) bool { return !r.Time.Before(since) })
+	}
+	if limits != "since" {
+		s = s.where("--until "+until.Format(time.RFC3339Nano), func(r record) bool { return r.Time.Before(until) })
+	}
+	return s
+}
+
+func (s selection) ofErrors() selection {
+	return s.where("--level error", func(r record) bool { return r.Level == "error" || r.Level == "fatal" })
+}
+
+func (s selection) tail(n int) selection {
+	s.flags += fmt.Sprint(" --tail ", n)
+	s.records = s.records[max(0, len(s.records)-n):]
+	return s
+}
+
+func (s selection) question(command, want string, summary func(string) string) question {
+	if !s.known {
+		summary = nil
+	}
+	return question{command + s.flags, want, summary}
+}
+
+func (s selection) logs() question {
+	list := func(records []record) string {
+		var text strings.Builder
+		for _, r := range records {
+			fmt.Fprintln(&text, r.Run, r.Seq, r.Msg)
+		}
+		return text.String()
+	}
+	return s.question("logs --json", list(s.records), func(stdout string) string { return list(must(parse([]byte(stdout)))) })
+}
+
+func (s selection) count() question {
+	return s.question("query count --csv", fmt.Sprint("count\n", len(s.records)), strings.TrimSpace)
+}
+
+func (s selection) errors() question {
+	steps := s.where("", func(r record) bool { return r.Msg == "step" && r.Level != "info" })
+	return s.question("errors --json", strconv.Itoa(len(steps.records)), func(stdout string) string {
+		count := 0
+		for _, g := range decode[group](stdout) {
+			if g.Text == "step" {
+				count += g.Count
+			}
+		}
+		return strconv.Itoa(count)
+	})
+}
