@@ -60,7 +60,7 @@ type Alert struct {
 	handler   int          // that writes it; -1: none does
 	groups    *overview.Groups
 	commands  commands
-	jobs      map[string]command // by job ID; a cache
+	jobs      map[string]command // by job and app; a cache
 	earlier   []overview.Group   // see regroup
 	saved     time.Time
 	due       time.Time // when the next message leaves; zero: there is nothing to tell

@@ -33,22 +33,23 @@ type command struct {
 // commands are by group ID.
 type commands map[string][]command
 
-// commandOf returns the command of a record's job. It has no name for a worker that no job of this directory has started.
+// commandOf returns the command of a record's job. It has no name for another app that sends from elsewhere.
 func (a *Alert) commandOf(line []byte) command {
 	tail, _ := jsonline.ScanTail(line)
-	job := string(wire.JobOf(tail.Run))
-	c, cached := a.jobs[job]
-	if cached || job == "" {
+	job, app := string(wire.JobOf(tail.Run)), string(tail.App)
+	key := job + "/" + app
+	c, cached := a.jobs[key]
+	if cached {
 		return c
 	}
 	if len(a.jobs) >= maxCachedJobs {
 		clear(a.jobs)
 	}
-	full, label := reader.NotedCommand(a.dir, job)
-	a.jobs[job] = command{
+	full, label := reader.NotedCommand(a.dir, job, app)
+	a.jobs[key] = command{
 		Hash: crc32.ChecksumIEEE([]byte(full + "\n" + label)), Name: cmp.Or(label, full), Unclear: label != "" || strings.Contains(full, " ... "),
 	}
-	return a.jobs[job]
+	return a.jobs[key]
 }
 
 // add notes the command of a record that the group has just counted.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
 func TestGroupAlertsOnceForEachCommand(t *testing.T) {
@@ -35,5 +36,16 @@ func TestGroupAlertsOnceForEachCommand(t *testing.T) {
 			fail("make", "make report")
 		}
 		fail("make", "make backup", "no route [make backup]")
+
+		// Without sharing, no run ID names the job.
+		l.job = ""
+		note := map[string]any{"id": wire.NewRun(), "command": "./load", "app": "shop"}
+		if err := layout.AppendNote(l.dir, layout.Starts, note); err != nil {
+			t.Fatal(err)
+		}
+		a := l.start()
+		l.error("no route")
+		a.Close()
+		l.want("no route [./load]")
 	})
 }

@@ -38,7 +38,7 @@ type Activity struct {
 	workers map[string]*worker
 	records uint64
 
-	successes successes
+	jobs jobHistory
 
 	// The last answers: records that follow each other are mostly of one slot and one worker.
 	at     [len("2006-01-02T15:04:05")]byte
@@ -107,7 +107,7 @@ func (a *Activity) Add(line []byte) record.Level {
 	if w == nil || w.Run != string(tail.Run) {
 		w = a.worker(string(tail.App), string(tail.Worker))
 		w.Run, a.who = string(tail.Run), w
-		newJob := w.jobs.add(w.Run)
+		newJob := w.jobs.add(a.jobs.jobOf(w.Run))
 		if newJob {
 			w.Failure = ""
 		}
@@ -122,7 +122,7 @@ func (a *Activity) Add(line []byte) record.Level {
 		w.Errors++
 	}
 	if w.App == wire.OwnLogger {
-		a.successes.add(line)
+		a.jobs.add(line)
 	}
 	if w.Records++; level >= record.Error || w.App == wire.OwnLogger {
 		a.noteFailure(w, level, line)
@@ -193,7 +193,7 @@ func (a *Activity) Workers(now time.Time) []Worker {
 		}
 		one := w.Worker
 		one.Seen, _ = time.Parse(time.RFC3339Nano, string(w.seen[:]))
-		one.Failure = a.successes.failureOf(one)
+		one.Failure = a.jobs.failureOf(one)
 		seconds := min(rateSeconds, end-w.first)
 		for _, r := range w.recent {
 			if end-seconds <= r.second && r.second < end {

@@ -24,7 +24,7 @@ type Timeline struct {
 	runs      map[string]*Run
 	soleRuns  map[string]*Run // by job; nil for a job with several
 	processes map[processKey]*Run
-	successes successes
+	jobs      jobHistory
 	marks     int
 	omitted   int
 	pid       *jsonline.Picker
@@ -51,6 +51,7 @@ type Run struct {
 	AllProcesses int    `json:"all_processes,omitempty"` // with those that are left out
 
 	app, worker string
+	job         string
 	gap         int64  // between two marks, at least
 	withPID     uint64 // records
 	childDied   bool
@@ -81,7 +82,7 @@ func (t *Timeline) Add(line []byte) {
 		end = endingOf(level, line)
 	}
 	if own {
-		t.successes.add(line)
+		t.jobs.add(line)
 		if end.run != "" {
 			run := t.runOf(end.run, end.app, end.worker, at)
 			run.Failure = end.after(run.Failure)
@@ -142,7 +143,7 @@ func (t *Timeline) runOf(id, app, worker string, at int64) *Run {
 	} else if len(t.runs) >= maxRunsKept {
 		t.evict()
 	}
-	t.runs[id] = &Run{ID: id, First: at, Last: at, app: app, worker: worker, gap: 1}
+	t.runs[id] = &Run{ID: id, First: at, Last: at, app: app, worker: worker, job: t.jobs.jobOf(id), gap: 1}
 	job := wire.JobOf(id)
 	if _, several := t.soleRuns[job]; several {
 		t.soleRuns[job] = nil
@@ -213,8 +214,8 @@ func (t *Timeline) Lanes() (lanes []Lane, omitted int) {
 		}
 		l := &lanes[len(lanes)-1]
 		l.Runs, l.Run = append(l.Runs, run), run.ID
-		newJob := l.jobs.add(run.ID)
-		if newJob || run.Failure != "" && l.jobs.isLatest(run.ID) {
+		newJob := l.jobs.add(run.job)
+		if newJob || run.Failure != "" && l.jobs.isLatest(run.job) {
 			l.Failure = run.Failure
 		}
 		l.Records, l.Errors = l.Records+run.Records, l.Errors+run.Errors
@@ -223,7 +224,7 @@ func (t *Timeline) Lanes() (lanes []Lane, omitted int) {
 		}
 	}
 	for i := range lanes {
-		lanes[i].Failure = t.successes.failureOf(lanes[i].Worker)
+		lanes[i].Failure = t.jobs.failureOf(lanes[i].Worker)
 	}
 	return lanes, t.omitted
 }

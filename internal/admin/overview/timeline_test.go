@@ -3,6 +3,7 @@ package overview
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -108,13 +109,14 @@ func TestWorkerHasTheFailureOfItsLatestJob(t *testing.T) {
 	steps := []struct{ job, what, want string }{
 		{first, failed, "failed"}, {first, anInfo, "failed"}, {second, anInfo, ""}, {first, failed, ""}, {second, failed, "failed"}, {first, anInfo, "failed"},
 		{silent, own + `started","of_app":"a"`, "failed"}, {silent, own + `ended","exit_status":0`, ""},
+		{"", failed, "failed"}, {"", `"info","logger":"logbraid","msg":"logbraid collector started"`, "failed"}, {"", anInfo, ""}, // not shared
 	}
 	for n, last := range steps {
 		var timeline Timeline
 		activity := NewActivity()
 		for i, step := range steps[:n+1] {
 			app := "a"
-			if step.job == silent {
+			if strings.Contains(step.what, `"msg":"logbraid `) {
 				app = wire.OwnLogger
 			}
 			line := at(i, step.what, app, "w1", wire.InJob(step.job, wire.NewRun()))

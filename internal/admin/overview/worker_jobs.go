@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -15,25 +16,25 @@ type workerJobs []string
 
 const maxWorkerJobs = 64
 
-// add notes the job of a run, and reports whether that supersedes another.
-func (jobs *workerJobs) add(run string) bool {
-	job := wire.JobOf(run)
-	if job == "" || slices.Contains(*jobs, job) {
+// add notes a job, and reports whether it supersedes another.
+func (jobs *workerJobs) add(job string) bool {
+	if slices.Contains(*jobs, job) {
 		return false
 	}
 	*jobs = newest(*jobs, []string{job}, maxWorkerJobs)
 	return len(*jobs) > 1
 }
 
-// isLatest reports whether a run is of no superseded job.
-func (jobs workerJobs) isLatest(run string) bool {
-	return !slices.Contains(jobs[:max(0, len(jobs)-1)], wire.JobOf(run))
+// isLatest reports whether no other job has superseded this one.
+func (jobs workerJobs) isLatest(job string) bool {
+	return !slices.Contains(jobs[:max(0, len(jobs)-1)], job)
 }
 
-// successes tracks each app's last successful job, whose workers may have logged nothing. The zero value is empty.
-type successes struct {
+// A jobHistory tracks the jobs that a log starts and ends. The zero value is empty.
+type jobHistory struct {
+	leader  string               // the job whose collector started last
 	running map[string]jobStart  // by job
-	started map[string]time.Time // by app
+	started map[string]time.Time // by app: its last successful job, whose workers may have logged nothing
 }
 
 type jobStart struct {
@@ -42,30 +43,35 @@ type jobStart struct {
 }
 
 // add takes a record of the app logbraid.
-func (s *successes) add(line []byte) {
-	if s.running == nil || len(s.running)+len(s.started) > maxWorkers {
-		s.running, s.started = map[string]jobStart{}, map[string]time.Time{}
+func (h *jobHistory) add(line []byte) {
+	if h.running == nil || len(h.running)+len(h.started) > maxWorkers {
+		h.running, h.started = map[string]jobStart{}, map[string]time.Time{}
 	}
 	r, _ := record.Parse(line)
 	job := wire.JobOfOwn(r.Run)
-	start, known := s.running[job]
+	if r.Msg == wire.MsgCollectorStarted {
+		h.leader = job
+	}
+	start, known := h.running[job]
 	starts := r.Msg == wire.MsgCollectorStarted || r.Msg == wire.MsgJobStarted
 	switch {
 	case starts && !known:
 		app, _ := r.Str("of_app")
-		s.running[job] = jobStart{app, r.Time}
+		h.running[job] = jobStart{app, r.Time}
 	case r.Msg == wire.MsgJobEnded:
-		delete(s.running, job)
-		if status, _ := r.Get("exit_status"); string(status) == "0" && start.at.After(s.started[start.app]) {
-			s.started[start.app] = start.at
+		delete(h.running, job)
+		if status, _ := r.Get("exit_status"); string(status) == "0" && start.at.After(h.started[start.app]) {
+			h.started[start.app] = start.at
 		}
 	}
 }
 
-// failureOf returns a worker's failure, unless a successful job of its app has started since. A worker that no job has started
-// keeps it.
-func (s *successes) failureOf(w Worker) string {
-	if wire.JobOf(w.Run) != "" && s.started[w.App].After(w.Seen) {
+// jobOf returns the job of a run that is logging now. Only in a shared directory does its ID name that.
+func (h *jobHistory) jobOf(run string) string { return cmp.Or(wire.JobOf(run), h.leader) }
+
+// failureOf returns a worker's failure, unless a successful job of its app has started since.
+func (h *jobHistory) failureOf(w Worker) string {
+	if h.started[w.App].After(w.Seen) {
 		return ""
 	}
 	return w.Failure

@@ -18,15 +18,23 @@ func (j Job) Title() string {
 	return j.Command
 }
 
-// NotedCommand returns the command and label of a recent job from the state directory, without reading the log. Both are empty
-// for an unknown job.
-func NotedCommand(dir, job string) (command, label string) {
+// NotedCommand returns the command and label of a recent job from the state directory, without reading the log. An empty job
+// stands for the one that holds the directory, if that has the app. Both results are empty for an unknown job.
+func NotedCommand(dir, job, app string) (command, label string) {
+	var leader jobNote
 	for _, file := range []string{layout.Starts, layout.Jobs} {
 		for _, n := range layout.ReadNotes[jobNote](dir, file) {
-			if n.ID == job && n.Command != "" {
+			switch {
+			case n.Command == "":
+			case n.ID == job:
 				return n.Command, n.Label
+			case !n.Joined && !n.Started.Before(leader.Started):
+				leader = n
 			}
 		}
 	}
-	return "", ""
+	if job != "" || leader.App != app {
+		return "", ""
+	}
+	return leader.Command, leader.Label
 }
