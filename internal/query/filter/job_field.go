@@ -1,7 +1,9 @@
 package filter
 
 import (
+	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -41,6 +43,24 @@ func (m *Matcher) lookup(line []byte, key string) []byte {
 		}
 	}
 	return jsonline.Lookup(line, key)
+}
+
+// jobNameNotes reports a comparison of the field with a name that only --job takes.
+func (f Filter) jobNameNotes() []string {
+	conditions := slices.Clone(f.Where)
+	f.Expr.walk(func(e *Expr) {
+		if e.field != nil {
+			conditions = append(conditions, e.field.values...)
+		}
+	})
+	for _, c := range conditions {
+		_, err := strconv.ParseUint(c.text, 10, 24) // an ID is longer
+		isName := err == nil || c.text == "last" || c.text == "previous"
+		if c.key == wire.JobField && isName {
+			return []string{fmt.Sprintf("%s is a job's ID, never %q; --job %[2]s selects that job", wire.JobField, c.text)}
+		}
+	}
+	return nil
 }
 
 // HasJobs tells h that the log's records have the field, though no line shows it.

@@ -62,7 +62,7 @@ func (t *tally) add(other tally) {
 // could not be ordered against a value, a unit that was guessed, a value of --where that was taken literally, a value
 // that no field could equal, a reserved key that hides a logged field, a job's length that was compared.
 func Misfits(matchers ...*Matcher) (notes []string) {
-	notes = matchers[0].f.Extract.notes()
+	notes = append(matchers[0].f.Extract.notes(), matchers[0].f.jobNameNotes()...)
 	add := func(more ...string) {
 		for _, note := range more {
 			if !slices.Contains(notes, note) {

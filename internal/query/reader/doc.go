@@ -9,6 +9,7 @@
 //	foreign.go  the log of another program; foreign_file.go reads a file, pipe.go standard input
 //	start.go    where the records begin that are asked for
 //	index.go    the summaries of zones, saved or counted; skip.go: which zones a request need not read
+//	            index_memory.go keeps them during one command
 //	guess.go    the start for readers that must be quick in a log without a time index
 //	jobs.go     the list of jobs; job_marks.go finds where each begins, job_scope.go which records it has
 //	            job_notes.go and job_starts.go keep the starts that are not in the files

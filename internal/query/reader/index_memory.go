@@ -11,7 +11,10 @@ import (
 
 // An indexMemory keeps summaries from one question of a command to the next: the job's number, its place, its ending. So they are
 // loaded once, and counted once where they cannot be saved. A nil one keeps nothing.
-type indexMemory struct{ byPath sync.Map }
+type indexMemory struct {
+	byPath sync.Map
+	jobIDs sync.Map // by number
+}
 
 func (m *indexMemory) keep(p part, f timeindex.File) {
 	if m != nil {

@@ -156,3 +156,18 @@ func TestUntilSkipsZonesButNoLateRecord(t *testing.T) {
 	l.edit(layout.State(l.dir(), layout.Times), oldest(2), oldest(42), 0)
 	wantRead(t, open(t, l.dir()), req, 1, 2)
 }
+
+func TestCommandCountsOnceWhereNothingIsSaved(t *testing.T) {
+	l, hidden := newJobLog(t), inJob(jobB)
+	l.must(os.WriteFile(layout.State(l.dir(), layout.Index), nil, 0o600))
+	l.lead(jobA)
+	l.lead(jobB)
+	l.bulk(hidden)
+	log, err := OpenWithPipes(l.dir())
+	l.must(err)
+	wantJobs(t, log, jobA+":1 "+jobB+":2")
+	l.edit(l.path, hidden, inJob(jobA), 0)
+	wantJobs(t, log, jobA+":1 "+jobB+":2")
+	l.work(jobA)
+	wantJobs(t, log, jobA+":3 "+jobB+":1")
+}

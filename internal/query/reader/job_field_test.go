@@ -89,3 +89,13 @@ func TestJobFieldOfNewerAndForeignRecords(t *testing.T) {
 		t.Errorf("beside another program's log: %s", got)
 	}
 }
+
+func TestJobFieldIsNoNumber(t *testing.T) {
+	l := newJobLog(t)
+	l.lead(jobA)
+	f, err := filter.Spec{Filters: []string{"logbraid_job=1"}}.Parse(noon)
+	l.must(err)
+	if notes := wantRead(t, open(t, l.dir()), Request{Filter: f}, missed); !strings.Contains(notes, "--job 1 selects") {
+		t.Error(notes)
+	}
+}

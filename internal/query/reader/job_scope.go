@@ -89,6 +89,9 @@ func jobMarks(marks []mark) (jobs []mark) {
 func (s Source) findJob(ctx context.Context, all []part, job string) (jobScope, error) {
 	f := s.newMarkFinder()
 	marks, err := f.marksBack(ctx, all, func(marks []mark) bool {
+		if pick(marks, job) < 0 { // which is cheaper to find out
+			return false
+		}
 		jobs := jobMarks(marks)
 		return f.settled(jobs, pick(jobs, job))
 	})

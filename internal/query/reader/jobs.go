@@ -158,11 +158,11 @@ func noJob(name string) error {
 // withJob returns the sources that have the request's job, and replaces a job's number by its ID.
 func (l *Log) withJob(ctx context.Context, req *Request) (sources []Source, err error) {
 	if n, err := strconv.ParseUint(req.Job, 10, 24); err == nil { // an ID is longer
-		jobs, err := l.Jobs(ctx, nil)
-		if err != nil || n == 0 || int(n) > len(jobs) {
+		id, err := l.numberedJob(ctx, int(n))
+		if id == "" {
 			return nil, cmp.Or(err, noJob(req.Job))
 		}
-		req.Job = jobs[n-1].ID
+		req.Job = id
 	}
 	if req.Job == "" || req.Job == "last" || len(l.sources) == 1 && (!l.Foreign() || req.Job == earlierJob) {
 		return l.sources, nil
@@ -181,6 +181,23 @@ func (l *Log) withJob(ctx context.Context, req *Request) (sources []Source, err 
 		return nil, noJob(req.Job)
 	}
 	return sources, nil
+}
+
+// numberedJob returns the ID of a job, or "".
+func (l *Log) numberedJob(ctx context.Context, n int) (string, error) {
+	memory := new(indexMemory)
+	if len(l.sources) == 1 {
+		memory = cmp.Or(l.sources[0].memory, memory)
+	}
+	if id, known := memory.jobIDs.Load(n); known {
+		return id.(string), nil
+	}
+	jobs, err := l.Jobs(ctx, nil)
+	if err != nil || n == 0 || n > len(jobs) {
+		return "", err
+	}
+	memory.jobIDs.Store(n, jobs[n-1].ID)
+	return jobs[n-1].ID, nil
 }
 
 // pick returns the index of a job among the newest marks; less than 0 if it is not there.
