@@ -60,20 +60,23 @@ func (l nightLog) reads(ctx context.Context, alone nightLog) (bars []Bar, err er
 		what    string
 		command []string
 		limit   int64
+		onPage  bool
 	}{
-		{"`jobs`", l.command("jobs"), whole / 50},
-		{"`logs --job N --tail 10`", l.aboutJob("logs --tail 10"), tailLimit},
-		{"`fields --job N`", l.aboutJob("fields"), job * 3 / 2},
-		{"`query count` with the job's `--since` and `--until`", l.command("query", "count", "--since", since, "--until", until), job * 3 / 2},
-		{"`errors` with the same", l.command("errors", "--since", since, "--until", until), job * 3 / 2},
-		{"`errors --job N` that finds none", l.aboutJob("errors --level fatal"), job * 3 / 2},
-		{"`errors --new`, which compares two jobs", l.command("errors", "--new"), job * 3},
+		{"`jobs`", l.command("jobs"), whole / 50, true},
+		{"`logs --job N --tail 10`", l.aboutJob("logs --tail 10"), tailLimit, true},
+		{"`fields --job N`", l.aboutJob("fields"), job * 3 / 2, false},
+		{"`query count` with the job's `--since` and `--until`", l.command("query", "count", "--since", since, "--until", until), job * 3 / 2, true},
+		{"`errors` with the same", l.command("errors", "--since", since, "--until", until), job * 3 / 2, false},
+		{"`errors --job N` that finds none", l.aboutJob("errors --level fatal"), job * 3 / 2, false},
+		{"`errors --new`, which compares two jobs", l.command("errors", "--new"), job * 3, false},
 	} {
 		read, err := readBy(ctx, q.command)
 		if err != nil {
 			return nil, err
 		}
-		bars = append(bars, readBar(q.what, read, q.limit, fmt.Sprintf("of %d", whole/1e6)))
+		bar := readBar(q.what, read, q.limit, fmt.Sprintf("of %d", whole/1e6))
+		bar.TerminalOnly = !q.onPage
+		bars = append(bars, bar)
 	}
 	return bars, nil
 }
