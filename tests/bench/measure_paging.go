@@ -30,6 +30,9 @@ func paging(ctx context.Context, b *Bench) (bars []Bar, err error) {
 	if err := demoLog(ctx, dir, *pagingSize); err != nil {
 		return nil, err
 	}
+	if err := new(cost).run(ctx, "", []string{logbraid, "jobs", "--dir", dir}); err != nil { // builds the index
+		return nil, err
+	}
 	log, err := os.Stat(filepath.Join(dir, "app.jsonl"))
 	if err != nil {
 		return nil, err
