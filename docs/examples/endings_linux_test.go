@@ -56,6 +56,7 @@ func (e ending) records() int {
 func TestEveryEnding(t *testing.T) {
 	t.Parallel()
 	master, worker := buildWithEndings(t, "master"), buildWithEndings(t, "worker")
+	fromEnv := buildWithEndings(t, "testdata/fromenv")
 	for _, e := range endings {
 		for _, buffered := range []bool{true, false} {
 			run := func(who string, test func(*testing.T, string, ending, bool), program string) {
@@ -65,6 +66,7 @@ func TestEveryEnding(t *testing.T) {
 				})
 			}
 			run("master", masterEnds, master)
+			run("FromEnv", masterEnds, fromEnv)
 			run("command", commandEnds, worker)
 			run("worker", workerEnds, worker)
 		}
@@ -147,7 +149,7 @@ func workerEnv(e ending, bufferDir bool) []string {
 // buildWithEndings builds a README program in which only the context and the last statement are replaced.
 func buildWithEndings(t *testing.T, name string) string {
 	t.Helper()
-	text := strings.Replace(source(t, name), "context.Background()", "begin()", 1)
+	text := strings.NewReplacer("context.Background()", "begin()", "embedded.Main(", "begin(); embedded.Main(").Replace(source(t, name))
 	text = text[:strings.LastIndex(text, "\treturn ")] + "\treturn end(ctx)\n}\n"
 	dir := t.TempDir()
 	changed, overlay, program := filepath.Join(dir, "main.go"), filepath.Join(dir, "overlay.json"), filepath.Join(dir, name)
