@@ -105,7 +105,12 @@ func TestLongOutageAfterFullDisk(t *testing.T) {
 			}
 			w.Kill()
 			r.Server.Continue()
-			r.drain()
+			next := r.worker("w2", "16MiB") // once it closes, it gives a slow collector only two seconds
+			harness.Until(t, "the dead worker's buffer to be delivered", func() bool {
+				names, _ := r.files()
+				return !strings.Contains(names, " w1-")
+			})
+			r.Finish(next)
 			if stats := r.Check(); stats.Verdict.State != verdict.Complete {
 				t.Errorf("%+v", stats.Verdict)
 			}
