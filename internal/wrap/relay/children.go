@@ -50,6 +50,7 @@ type process struct {
 type commandNews struct {
 	PID        int
 	Supervised bool // its end is the supervisor's to log
+	Orphaned   bool // its supervisor has gone, so no news of its end will come
 	Ended      bool
 	Stopped    bool // from outside, which may have hit the whole job
 

@@ -209,10 +209,20 @@ func (c *children) levelLocked(tasks cut) record.Level {
 	return record.Warn
 }
 
+// awaitsCommand reports whether the record of a child depends on whether the command was killed with its supervisor.
+func (c *children) awaitsCommand() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.command.Orphaned && !c.hasEnded(c.command.PID) && c.scanLocked()
+}
+
 // finish returns the remaining records when all output has ended.
 func (c *children) finish() []output.Ending {
 	// A dying process closes its pipes shortly before it counts as ended.
 	for began := time.Now(); len(c.openTasks()) > 0 && time.Since(began) < busyCheck; {
+		time.Sleep(5 * time.Millisecond)
+	}
+	for began := time.Now(); c.awaitsCommand() && time.Since(began) < reportWait; {
 		time.Sleep(5 * time.Millisecond)
 	}
 	c.mu.Lock()

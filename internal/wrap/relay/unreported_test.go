@@ -110,3 +110,20 @@ func TestEndsAreLoggedOnceWithinFiveSeconds(t *testing.T) {
 		}
 	}
 }
+
+// One signal kills the whole job, and the command is the last to count as ended.
+func TestCommandDiesLast(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFamily(t)
+		f.follow(commandNews{PID: mainPID, Orphaned: true})
+		f.end(2)
+		f.end(3)
+		time.AfterFunc(time.Second, func() { f.end(mainPID) })
+		for _, e := range f.finish() {
+			f.put(e.Line)
+		}
+		if got, want := <-f.log+"|"+<-f.log, "warn task cut short 2|warn task cut short 3"; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
