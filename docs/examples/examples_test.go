@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/listing"
-	"github.com/logbraid/logbraid/tests/needs"
+	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
 var programs = []string{"master", "worker"}

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/listing"
-	"github.com/logbraid/logbraid/tests/long"
-	"github.com/logbraid/logbraid/tests/needs"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
 // variable matches what differs between two runs of a listing.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // A model of the protocol: one run's publisher, a network that loses, duplicates and reorders, and a

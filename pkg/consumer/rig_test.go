@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
-	"github.com/logbraid/logbraid/tests/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
 // guard only keeps a broken test from hanging.

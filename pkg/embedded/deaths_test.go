@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/needs"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
 // How workers may end, and what the log says about it.

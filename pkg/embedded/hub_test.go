@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/tests/freeport"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
 )
 
 // Why the hub is away can be told, without its password. tests/faults has the rest.

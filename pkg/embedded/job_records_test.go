@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	logreader "github.com/logbraid/logbraid/internal/query/reader"
-	"github.com/logbraid/logbraid/tests/needs"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
 func jobsIn(t *testing.T, dir string) map[string]logreader.Job {

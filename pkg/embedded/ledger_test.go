@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/publisher"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 func init() { otherRoles["ledger"] = roleLedger }

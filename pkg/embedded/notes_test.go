@@ -13,7 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/publisher"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // Masters are killed before, while and after they log the deaths of workers. Each death is in the log once.

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/tests/needs"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
 // needsRelay skips a test of what only a relay process provides.

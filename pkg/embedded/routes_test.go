@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
-	"github.com/logbraid/logbraid/tests/needs"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
 // nats-server's imports register these routes on the default mux. The package comment, the guide and SECURITY.md

@@ -14,7 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/tests/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
 // A capture is the least that a publisher needs on the other side: a server in this process, and a

@@ -23,7 +23,7 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
-	"github.com/logbraid/logbraid/tests/freeport"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
 )
 
 // storing is a server with JetStream, with the means to look into its streams.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/authority"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/authority"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // body is the second line of a PEM text: enough to know it again.

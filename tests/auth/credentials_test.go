@@ -12,7 +12,7 @@ import (
 
 	"github.com/nats-io/jwt/v2"
 
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // A kind is one way to say who one is. Generations of it count from 0; a server takes one of them, and no other.

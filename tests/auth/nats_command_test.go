@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/listing"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/listing"
 )
 
 // The listings of docs/guides/own-nats.md#the-nats-command, run with the real nats command.

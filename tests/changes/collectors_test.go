@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/checker"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/checker"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // A second collector with a log directory of its own takes the same records by direct delivery, and more. It refuses to start and names the first, also

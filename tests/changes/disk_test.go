@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // The disk gets full. Small batches still fit now and then, large ones do not. That is told once, in the log and on standard error, and the

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/tests/checker"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/checker"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // The same with masters: the embedded command is started again and again, and mostly killed while its workers log. They outlive it, and the

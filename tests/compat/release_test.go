@@ -24,9 +24,9 @@ import (
 
 	"github.com/gofrs/flock"
 
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/hermetic"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // scratch is a directory for what several tests use.

@@ -13,10 +13,10 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
-	"github.com/logbraid/logbraid/tests/checker"
-	"github.com/logbraid/logbraid/tests/freeport"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/checker"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // All volumes share a small disk, and the collector is away until the stream is full. The backlog leaves room to write it:

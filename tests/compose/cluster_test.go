@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/logbraid/logbraid/tests/checker"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/checker"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // testCluster starts deploy/cluster with one command, and goes to four collectors and back.

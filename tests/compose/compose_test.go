@@ -19,10 +19,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/checker"
-	"github.com/logbraid/logbraid/tests/freeport"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/checker"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // TestMain is for the harness's conditions only; no process here is a role of this binary.

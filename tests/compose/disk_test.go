@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/tests/freeport"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 var fullDisk = flag.Bool("full-disk", false, "also fill the disk under the shipped set-ups, as the long run does")

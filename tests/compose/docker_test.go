@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // A project is one run of the shipped docker-compose.yml, under a name of its own, in a copy of what the images are built from.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/listing"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/listing"
 )
 
 func guide(t *testing.T) listing.Page { return listing.Read(t, "../../docs/guides/deploy.md") }

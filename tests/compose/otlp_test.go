@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/freeport"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/listing"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // With OTLP_LISTEN another service of the project logs through the collector, for an app that APPS does not name.

@@ -15,9 +15,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/freeport"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // The guide's Python service, from its listings. It is stopped while the server is away, and then killed.

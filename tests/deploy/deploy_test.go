@@ -16,7 +16,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/pkg/collector"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 func TestMain(m *testing.M) { harness.Main(m.Run, nil) }

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/authority"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/listing"
+	"github.com/logbraid/logbraid/tests/lib/authority"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/listing"
 )
 
 // linkRepository makes the shell's directory look like the repository's root, as far as listings need it.

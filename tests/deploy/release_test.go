@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // What goreleaser builds of a tag says so: the tag, without "+dirty" for files that goreleaser itself has made.

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/freeport"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // The shipped storage settings, watchdog and Kubernetes probe, with busybox as in the NATS image. The test restarts the server

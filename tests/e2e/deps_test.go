@@ -31,7 +31,7 @@ func TestForbiddenImports(t *testing.T) {
 		"pkg/consumer": {"github.com/nats-io/nats-server", "github.com/spf13/cobra", "github.com/prometheus/", "github.com/sirupsen/",
 			ours + "pkg/publisher", ours + "pkg/collector", ours + "pkg/embedded", ours + "internal/store/logdir"},
 		"pkg/embedded":          {"github.com/spf13/cobra", "github.com/prometheus/", ours + "cmd/"},
-		"tests/checker":         {ours + "pkg/", ours + "internal/"},
+		"tests/lib/checker":     {ours + "pkg/", ours + "internal/"},
 		"internal/store/ring":   {"github.com/nats-io/", "github.com/sirupsen/"},
 		"internal/store/logdir": {"github.com/nats-io/", "github.com/sirupsen/"},
 	}

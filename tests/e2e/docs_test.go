@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 var fenced = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?)^ *```")

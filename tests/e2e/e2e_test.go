@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 func TestMain(m *testing.M) { harness.Main(m.Run, nil) }

@@ -12,7 +12,7 @@ func TestEveryTestPackageStartsHermetically(t *testing.T) {
 	const format = `{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}},{{join .TestImports ","}},{{join .XTestImports ","}},{{end}}`
 	packages := goList(t, "-f", format, "./...")
 	for _, line := range packages {
-		if !strings.Contains(line, "/tests/hermetic,") && !strings.Contains(line, "/tests/harness,") {
+		if !strings.Contains(line, "/tests/lib/hermetic,") && !strings.Contains(line, "/tests/lib/harness,") {
 			name, _, _ := strings.Cut(line, ",")
 			t.Errorf("%s needs a TestMain that calls hermetic.Run or harness.Main", name)
 		}

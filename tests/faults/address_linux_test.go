@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/broker/join"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 func TestJoinTokenFollowsTheAddress(t *testing.T) {

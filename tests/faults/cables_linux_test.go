@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // Workers on one machine, the NATS server on a second, the collector on a third. The machines are network namespaces. Their cables are

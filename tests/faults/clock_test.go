@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/tests/checker"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/checker"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // Clocks. That of a worker stands still and jumps by decades: its records stay in the order of their calls. That of the

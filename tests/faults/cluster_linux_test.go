@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // Each server of a NATS cluster is a machine of its own; the collector and a worker are on the first one's. Their cables are pulled out: one after the

@@ -11,7 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/pkg/record"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // Durable consumers of a directory that stop and resume get each record once and no gap, while files are rotated and

@@ -9,7 +9,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 func TestMain(m *testing.M) { harness.Main(m.Run, programs) }

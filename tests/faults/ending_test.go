@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/publisher"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // programs are the roles of this package: programs that end in other ways than a worker.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/publisher"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // A forkSpec says what a program logs before it starts itself anew, and how it does that.

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/freeport"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // Two masters whose apps and workers have the same names are leaf nodes of one hub, where a collector hears both. The hub is killed and

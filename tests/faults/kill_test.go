@@ -5,7 +5,7 @@ package faults
 import (
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // A worker is killed, and the master writes what it left in its buffer file.

@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/logbraid/logbraid/tests/checker"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/checker"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 func limited(t *testing.T, limit string) harness.Option {

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/checker"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/checker"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // meddle has a worker log while somebody else does something to the log files; again and again they say.

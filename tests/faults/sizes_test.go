@@ -12,7 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/pkg/publisher"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // Records of nothing, of more than is allowed, and of 64 MiB; and batches that would be longer than the server's

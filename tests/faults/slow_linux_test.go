@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // A disk that takes 100 ms for each sync, FSYNC=always. The workers wait; the resident memory of collector, server and worker

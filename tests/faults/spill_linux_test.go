@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // spillRig is a collector, and a small disk for a worker's buffer.

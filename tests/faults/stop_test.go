@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // callsReturn shows that log calls wait for no acknowledgement while the buffer has room: all return, none of what they have logged

@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/record"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 var mark = regexp.MustCompile(`mark-[a-z]+`)

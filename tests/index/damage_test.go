@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // The files of the other jobs are damaged in a way that only decompression detects.

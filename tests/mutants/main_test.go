@@ -3,7 +3,7 @@ package mutants
 import (
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
 )
 
 func TestMain(m *testing.M) { hermetic.Run(m.Run) }

@@ -19,10 +19,10 @@ import (
 
 	"github.com/logbraid/logbraid/internal/handler/export"
 	exporter "github.com/logbraid/logbraid/internal/handler/otlp"
-	"github.com/logbraid/logbraid/tests/freeport"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/listing"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 const token = "a-token-for-the-tests"

@@ -5,7 +5,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 func TestBestEffortRunsWithoutALog(t *testing.T) {

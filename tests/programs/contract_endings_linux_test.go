@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // An ending is a way to end. A program logs its last words first, and creates the file APP.up before it waits.

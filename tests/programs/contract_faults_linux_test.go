@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // The disk of the log and the buffers is full for a while. Nothing is dropped that 16 MiB would hold.

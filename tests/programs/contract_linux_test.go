@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/ui/logbraid"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // The contract is a table: each promise must hold at each entry point. docs/concepts/guarantees.md shows the cells that cannot.

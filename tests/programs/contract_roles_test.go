@@ -12,7 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 var roles = map[string]harness.Play{"go master": playGoMaster, "go main": playGoMain, "main act": playMainAct, "go worker": playGoWorker}

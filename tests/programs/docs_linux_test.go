@@ -3,8 +3,8 @@ package programs
 import (
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/listing"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // The guide uses --per-process and shows the output of GNU tar.

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/wrap/process"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // goTaskEndings has the tasks that the log must name after each ending of playGoTasks.

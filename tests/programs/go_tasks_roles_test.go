@@ -15,7 +15,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 func init() { roles["go tasks"], roles["go task master"] = playGoTasks, playGoTaskMaster }

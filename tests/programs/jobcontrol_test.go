@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // atPrompt types "sh job.sh" behind a wrapper into an interactive shell, and returns when the script has printed 42.

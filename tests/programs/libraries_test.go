@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // A request that is being served outlasts two reloads.

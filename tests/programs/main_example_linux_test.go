@@ -8,9 +8,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
-	"github.com/logbraid/logbraid/tests/needs"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
 // A tables is a directory for the master of docs/examples/tables. The master runs in app/, so ./logs is another's log.

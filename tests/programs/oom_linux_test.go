@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // memoryCgroup makes a cgroup with a memory limit below the test's own, and returns its cgroup.procs.

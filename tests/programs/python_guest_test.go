@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // mainWith returns the command line that runs main.py on a Python with these modules.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // newScript is a job whose Python finds the module and the logbraid program, without a wrapper.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // pack runs the build backend as a release does, and returns the path of the file that it has made.

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/broker/destination"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // joinableMaster starts a master for the app "etl", and writes its join token to the file "token".

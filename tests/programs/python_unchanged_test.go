@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
-	"github.com/logbraid/logbraid/tests/needs"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
 // Each program calls setup(), checks itself with assert, and must print nothing.

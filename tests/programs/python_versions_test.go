@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/needs"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
 // A fork server outlives the script, and the end of a container's first process kills all others. Python 3.14 has the

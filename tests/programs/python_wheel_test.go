@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // newVenv makes a venv that sees the system's packages and that any account can use, and returns its Python.

@@ -15,7 +15,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 func TestMain(m *testing.M) { harness.Main(m.Run, roles) }

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/needs"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
 func (j *job) logbraid(args ...string) []string {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/wrap/process"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // family is a parent and a child that print each signal they get.

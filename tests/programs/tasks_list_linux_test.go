@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/listing"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // hangingScript is testdata/hang in Python. It holds the GIL while it waits.

@@ -17,9 +17,9 @@ import (
 
 	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/pkg/collector"
-	"github.com/logbraid/logbraid/tests/checker"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/checker"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 func TestFailoverNeedsItsSettings(t *testing.T) {

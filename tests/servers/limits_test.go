@@ -15,10 +15,10 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/logbraid/logbraid/tests/authority"
-	"github.com/logbraid/logbraid/tests/freeport"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/authority"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 func account(limits string) string {

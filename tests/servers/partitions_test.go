@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/store/verify"
-	"github.com/logbraid/logbraid/tests/checker"
-	"github.com/logbraid/logbraid/tests/harness"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/checker"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 const mapping = `mappings { "logs.*.*": "logs.{{partition(12,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}" }`

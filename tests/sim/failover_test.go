@@ -18,7 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/pkg/collector"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 const (

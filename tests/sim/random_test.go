@@ -14,7 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/accept"
 	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/pkg/consumer"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 var (

@@ -38,8 +38,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/publisher"
-	"github.com/logbraid/logbraid/tests/hermetic"
-	"github.com/logbraid/logbraid/tests/needs"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
 func TestMain(m *testing.M) {

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/tests/checker"
-	"github.com/logbraid/logbraid/tests/freeport"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/checker"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 const rotating = "LOGBRAID_HANDLERS=json://logs/app.jsonl?rotate=64KiB"

@@ -13,7 +13,7 @@ import (
 
 	system "golang.org/x/sys/windows"
 
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // checkLedgers compares messages with the ledgers of pool.py: each record once and in order. The terminated child may have one

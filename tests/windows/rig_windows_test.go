@@ -19,7 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/ui/logbraid"
 	embeddedProgram "github.com/logbraid/logbraid/internal/ui/master"
-	"github.com/logbraid/logbraid/tests/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
 )
 
 // TestMain makes the test binary every program that the tests start: one of roles, embedded, or else logbraid.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
-	"github.com/logbraid/logbraid/tests/checker"
+	"github.com/logbraid/logbraid/tests/lib/checker"
 )
 
 var roles = map[string]func(args []string){

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/handler/export"
-	"github.com/logbraid/logbraid/tests/needs"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
 func TestWebhookFailures(t *testing.T) {

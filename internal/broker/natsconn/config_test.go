@@ -10,7 +10,7 @@ import (
 
 	"github.com/nats-io/nkeys"
 
-	"github.com/logbraid/logbraid/tests/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
 const secret = "s3cr3t"

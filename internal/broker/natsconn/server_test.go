@@ -11,7 +11,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 
-	"github.com/logbraid/logbraid/tests/authority"
+	"github.com/logbraid/logbraid/tests/lib/authority"
 )
 
 // calls collects what the hooks tell.

@@ -8,7 +8,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 
-	"github.com/logbraid/logbraid/tests/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
 // Two collectors start at the same moment at different servers of a cluster: one of them is refused.

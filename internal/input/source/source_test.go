@@ -12,7 +12,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/logbraid/logbraid/tests/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
 // hangs is after how long a test believes that something will never happen; no slow machine may reach it.

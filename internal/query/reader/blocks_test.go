@@ -20,7 +20,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 func oneOf[E any](r *rand.Rand, all ...E) E { return all[r.IntN(len(all))] }

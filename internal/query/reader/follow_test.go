@@ -17,7 +17,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/record"
-	"github.com/logbraid/logbraid/tests/needs"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
 // A liveLog is one that a test writes while a reader follows it, in virtual time.

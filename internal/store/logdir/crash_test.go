@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/hermetic"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 var rounds = flag.Int("rounds", long.Or(1, 40), "how often the random tests go through all their points")

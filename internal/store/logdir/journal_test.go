@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/journal"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // TestDamagedJournal cuts the journal at every byte, and changes every byte; in the short run, every seventh. What cannot be read is made anew

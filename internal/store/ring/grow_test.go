@@ -12,7 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/pkg/record"
-	"github.com/logbraid/logbraid/tests/needs"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
 func unlimitedIn(t *testing.T, dir string) *Ring {

@@ -17,7 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // Damage of any one byte in a cell's number must be noticed. check is linear but

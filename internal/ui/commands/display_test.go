@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // A shellCase is a script, its exit code, and a pattern for its stdout followed by its stderr.

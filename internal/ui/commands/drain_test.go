@@ -20,7 +20,7 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/drain"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // leftover leaves the buffer of a worker that logged n records and was killed

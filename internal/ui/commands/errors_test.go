@@ -12,7 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/pkg/embedded"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // jobWithErrors runs a job that logs one info record and some errors. options are those of its JSON file.

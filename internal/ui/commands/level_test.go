@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/record"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // Workers take another level, say so, and take it back by themselves, even if the master is dead by then.

@@ -5,7 +5,7 @@ package commands
 import (
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
 )
 
 func TestMain(m *testing.M) { hermetic.Run(m.Run) }

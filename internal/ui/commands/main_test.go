@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/ui/cli"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // asProgram makes the test binary be the collector program.

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // A manualShell runs the listings of a page in order, as its reader would.

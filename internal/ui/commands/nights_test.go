@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // nightlySearch runs twelve trials, and keeps a ledger that does not pass through logbraid. Night 2 crashes in trial 7.

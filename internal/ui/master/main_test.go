@@ -19,7 +19,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/ui/cli"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // The main job: what it says at its end agrees with what the files hold, the records of the worker that it killed among them.

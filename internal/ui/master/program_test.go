@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/ui/cli"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // TestMain makes this binary the program, so that what the tests run is what is

@@ -17,7 +17,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/process"
-	"github.com/logbraid/logbraid/tests/harness"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
 // onConsole shows everything there, so that tests can wait for it.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/task"
-	"github.com/logbraid/logbraid/tests/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
 )
 
 func TestMain(m *testing.M) { hermetic.Run(m.Run) }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/creack/pty"
 
-	"github.com/logbraid/logbraid/tests/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
 )
 
 // A Terminal is a real one, with a program in it.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/publisher"
-	"github.com/logbraid/logbraid/tests/checker"
+	"github.com/logbraid/logbraid/tests/lib/checker"
 )
 
 // A WorkerSpec describes a worker: a process with one publisher, configured by its environment, and a ledger.

@@ -8,7 +8,7 @@ import (
 	"log/slog"
 
 	"github.com/logbraid/logbraid/pkg/publisher"
-	"github.com/logbraid/logbraid/tests/checker"
+	"github.com/logbraid/logbraid/tests/lib/checker"
 )
 
 // Ledgered is a publisher that notes in a ledger what it logged, for roles and for tests that log from their own process. One goroutine

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/store/verify"
-	"github.com/logbraid/logbraid/tests/checker"
+	"github.com/logbraid/logbraid/tests/lib/checker"
 )
 
 // Agree holds what "collector verify" says of a destination against what the checker has said of it: two programs that share no

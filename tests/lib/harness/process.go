@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/tests/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
 )
 
 // A Command is a process to be started: a role of this binary, or a program.

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/logbraid/logbraid/tests/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
 )
 
 const (

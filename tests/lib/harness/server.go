@@ -15,7 +15,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 
-	"github.com/logbraid/logbraid/tests/freeport"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
 )
 
 // A ServerSpec describes an external nats-server process.

@@ -5,7 +5,7 @@ package harness
 import (
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/long"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // Both runs a test in both deliveries, at the same time as others, since most of them mostly wait. The short run takes direct delivery

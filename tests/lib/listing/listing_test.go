@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
 )
 
 func TestMain(m *testing.M) { hermetic.Run(m.Run) }

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/collector"
-	"github.com/logbraid/logbraid/tests/checker"
+	"github.com/logbraid/logbraid/tests/lib/checker"
 )
 
 // A Rig is one log and all that stands around it. Its collector has a NATS server of its own (External), or is a master that brings one
