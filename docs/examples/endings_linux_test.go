@@ -18,8 +18,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
 )
 
-// An ending is a way in which a program ends; see testdata/endings.go.
-type ending struct {
+// A programEnding is a way in which a program ends; see testdata/endings.go.
+type programEnding struct {
 	name   string
 	code   int    // -1: a signal
 	text   string // names the cause; "": the last reason
@@ -27,7 +27,7 @@ type ending struct {
 	twice  bool   // the program logs it and then panics with it
 }
 
-var endings = []ending{
+var endings = []programEnding{
 	{name: "return"},
 	{name: "returned error", code: 1, stderr: true},
 	{name: "log.Fatal", code: 1},
@@ -43,9 +43,9 @@ var endings = []ending{
 	{name: "Ctrl-C"},
 }
 
-func (e ending) cause() string { return cmp.Or(e.text, "the last reason") }
+func (e programEnding) cause() string { return cmp.Or(e.text, "the last reason") }
 
-func (e ending) records() int {
+func (e programEnding) records() int {
 	if e.twice {
 		return 2
 	}
@@ -59,7 +59,7 @@ func TestEveryEnding(t *testing.T) {
 	fromEnv := buildWithEndings(t, "testdata/fromenv")
 	for _, e := range endings {
 		for _, buffered := range []bool{true, false} {
-			run := func(who string, test func(*testing.T, string, ending, bool), program string) {
+			run := func(who string, test func(*testing.T, string, programEnding, bool), program string) {
 				t.Run(fmt.Sprintf("%s/%s/buffer dir %v", who, e.name, buffered), func(t *testing.T) {
 					t.Parallel()
 					test(t, program, e, buffered)
@@ -74,7 +74,7 @@ func TestEveryEnding(t *testing.T) {
 }
 
 // A master's reason is on the terminal at once, and in the log after the next start.
-func masterEnds(t *testing.T, program string, e ending, bufferDir bool) {
+func masterEnds(t *testing.T, program string, e programEnding, bufferDir bool) {
 	dir := t.TempDir()
 	cmd := exec.Command(program)
 	cmd.Env = []string{hermetic.Env(t), "ENDING=" + e.name, "LOGBRAID_DIR=" + dir}
@@ -94,7 +94,7 @@ func masterEnds(t *testing.T, program string, e ending, bufferDir bool) {
 }
 
 // Under Command the log has the reason once, and one record of a death unless the exit status is 0.
-func commandEnds(t *testing.T, program string, e ending, bufferDir bool) {
+func commandEnds(t *testing.T, program string, e programEnding, bufferDir bool) {
 	dir := t.TempDir()
 	m := startMaster(t, dir)
 	cmd := m.Command(t.Context(), "w1", program)
@@ -126,7 +126,7 @@ func commandEnds(t *testing.T, program string, e ending, bufferDir bool) {
 }
 
 // Where nobody reads a worker's output the reason is in the log, or else on its standard error.
-func workerEnds(t *testing.T, program string, e ending, bufferDir bool) {
+func workerEnds(t *testing.T, program string, e programEnding, bufferDir bool) {
 	dir := t.TempDir()
 	m := startMaster(t, dir)
 	cmd := exec.Command(program)
@@ -139,7 +139,7 @@ func workerEnds(t *testing.T, program string, e ending, bufferDir bool) {
 	}
 }
 
-func workerEnv(e ending, bufferDir bool) []string {
+func workerEnv(e programEnding, bufferDir bool) []string {
 	if bufferDir {
 		return []string{"ENDING=" + e.name}
 	}

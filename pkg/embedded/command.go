@@ -119,7 +119,7 @@ func (c *Cmd) Start() error {
 			how.Cleanup = c.m.leftovers.diedLately()
 		}
 		output.Explain(how)
-		exited(host.End{OutputRun: c.finish(output, linger), How: how})
+		exited(host.CommandEnd{OutputRun: c.finish(output, linger), How: how})
 	}()
 	return nil
 }

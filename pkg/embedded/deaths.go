@@ -46,11 +46,11 @@ func (m *Master) Exited(name string, st *os.ProcessState) {
 // does not count as a death. Call exited after cmd.Wait, with the run in which the command's output was logged, or "".
 func (m *Master) Supervise(name string, cmd *exec.Cmd) (exited func(outputRun string)) {
 	report, watch := m.supervise(name, cmd), ending.WatchProcess(cmd.Process.Pid)
-	return func(outputRun string) { report(host.End{OutputRun: outputRun, How: watch.Of(cmd.ProcessState)}) }
+	return func(outputRun string) { report(host.CommandEnd{OutputRun: outputRun, How: watch.Of(cmd.ProcessState)}) }
 }
 
 // supervise is Supervise for a caller that knows more of the end than its exit status.
-func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.End)) {
+func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.CommandEnd)) {
 	n := note{Worker: name, PID: cmd.Process.Pid, Fields: fieldsOf(cmd.Environ())}
 	l := m.leftovers
 	l.mu.Lock()
@@ -61,7 +61,7 @@ func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.End)) {
 		reported = l.notes.expect(n.PID)
 	}
 	var once sync.Once
-	return func(end host.End) {
+	return func(end host.CommandEnd) {
 		once.Do(func() {
 			if cmd.ProcessState != nil && end.How != nil {
 				how := *end.How
@@ -224,7 +224,7 @@ func (w *worker) records(at time.Time) (lines []*encode.Line) {
 }
 
 // death begins the record of how a worker ended.
-func (w *worker) death(how *ending.End, at time.Time) *encode.Line {
+func (w *worker) death(how *ending.ProcessEnd, at time.Time) *encode.Line {
 	line, end := encode.GetLine(), cmp.Or(w.exit, &note{})
 	level, msg := how.Describe()
 	if w.drain != nil && w.drain.App == layout.OwnApp && w.name == wire.JobWorker { // see jobRecords

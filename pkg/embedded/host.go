@@ -19,7 +19,7 @@ func (in inside) Shown(run string) { in.m.shown.Store(run, true) }
 
 func (in inside) Joined() bool { return in.m.standby != nil }
 
-func (in inside) Supervise(name string, cmd *exec.Cmd) func(host.End) {
+func (in inside) Supervise(name string, cmd *exec.Cmd) func(host.CommandEnd) {
 	return in.m.supervise(name, cmd)
 }
 

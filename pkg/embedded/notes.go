@@ -40,9 +40,9 @@ type note struct {
 	Tasks    *ending.State `json:"tasks,omitempty"`    // unless a relay had them
 	Panicked uint64        `json:"panicked,omitempty"` // ID of the task in the crash output
 
-	Exit   *ending.End `json:"exit,omitempty"`   // nil: the note is of a buffer
-	Nested bool        `json:"nested,omitempty"` // a nested master has left it for the leader
-	Shown  bool        `json:"-"`                // its record is not for the console
+	Exit   *ending.ProcessEnd `json:"exit,omitempty"`   // nil: the note is of a buffer
+	Nested bool               `json:"nested,omitempty"` // a nested master has left it for the leader
+	Shown  bool               `json:"-"`                // its record is not for the console
 }
 
 // filed reports whether the note's file is its way to the leader. With Config.Share it is, also if that is this master.

@@ -47,7 +47,7 @@ func (m *Master) noteTasks(n *note) {
 }
 
 // tasks returns how the worker ended, the tasks that the record of that names, and those that need records of their own.
-func (w *worker) tasks() (how *ending.End, named, cut *ending.State) {
+func (w *worker) tasks() (how *ending.ProcessEnd, named, cut *ending.State) {
 	exit, drain := cmp.Or(w.exit, &note{}), cmp.Or(w.drain, &note{})
 	tasks, panicked := cmp.Or(exit.Tasks, drain.Tasks), cmp.Or(exit.Panicked, drain.Panicked)
 	if exit.Exit == nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// An ending is a way to end. A program logs its last words first, and creates the file APP.up before it waits.
-type ending struct {
+// A programEnding is a way to end. A program logs its last words first, and creates the file APP.up before it waits.
+type programEnding struct {
 	name string
 	source
 	signal syscall.Signal // for the entry point, once the program waits
@@ -23,7 +23,7 @@ type ending struct {
 
 var waits = source{shell: `: >"$LOGBRAID_APP.up"; exec cat`, python: `open(os.environ["LOGBRAID_APP"] + ".up", "w"); sys.stdin.read()`}
 
-var endings = []ending{
+var endings = []programEnding{
 	{name: "ok", source: source{shell: "true", python: "pass"}},
 	{name: "code", source: source{shell: "exit 7", python: "sys.exit(7)"}},
 	{name: "exception", source: source{python: "1 / 0"}},
@@ -182,7 +182,7 @@ func TestAllClearNeedsAnExitStatus(t *testing.T) {
 }
 
 // ends runs one case under an app of its own, and compares the exit code, "jobs", "errors" and the page.
-func (c *cell) ends(e ending, want expected) {
+func (c *cell) ends(e programEnding, want expected) {
 	known := len(c.jobsSoFar())
 	if e.signal == syscall.SIGKILL {
 		c.expectOrphan()
@@ -252,10 +252,12 @@ func (c *cell) ends(e ending, want expected) {
 	}
 }
 
-func (c *cell) hasLastWords(e ending) bool { return len(c.log().with("last words of "+e.name)) > 0 }
+func (c *cell) hasLastWords(e programEnding) bool {
+	return len(c.log().with("last words of "+e.name)) > 0
+}
 
 // enter starts a program that ends as e says.
-func (c *cell) enter(e ending) *harness.Process {
+func (c *cell) enter(e programEnding) *harness.Process {
 	if c.way == "worker" {
 		return c.collect()
 	}

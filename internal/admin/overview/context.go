@@ -78,7 +78,7 @@ func earlierOfProcess(r *record.Record) filter.Filter {
 }
 
 // records selects the records of what has ended, unless that is the run of the ending's own record.
-func (e ending) records(own string) (f filter.Filter, ok bool) {
+func (e runEnding) records(own string) (f filter.Filter, ok bool) {
 	if e.job == "" {
 		return filter.Filter{Run: e.run}, e.run != "" && e.run != own
 	}

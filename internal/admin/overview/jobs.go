@@ -25,7 +25,7 @@ func EndingLines(jobs []reader.Job, now time.Time) (lines []string) {
 		if what != "" {
 			what = text.Printable(what) + ", "
 		}
-		lines = append(lines, fmt.Sprintf("job %s (%sstarted %s) %s", j.ID, what, Clock(j.Started, now), howEnded(j.Ending)))
+		lines = append(lines, fmt.Sprintf("job %s (%sstarted %s) %s", j.ID, what, Clock(j.Started, now), howEnded(j.JobEnding)))
 	}
 	if more := len(bad) - listedEndings; more > 0 {
 		lines = append(lines, fmt.Sprintf(program.Hint(`and %d more; "logbraid jobs --failed" lists all`), more))
@@ -33,7 +33,7 @@ func EndingLines(jobs []reader.Job, now time.Time) (lines []string) {
 	return lines
 }
 
-func howEnded(e reader.Ending) string {
+func howEnded(e reader.JobEnding) string {
 	switch {
 	case e.Status == reader.Killed:
 		return "was killed by " + text.Printable(e.Signal)

@@ -77,7 +77,7 @@ func (t *Timeline) Add(line []byte) {
 		return
 	}
 	level, own := record.Level(severity), string(t.tail.App) == wire.OwnLogger
-	var end ending
+	var end runEnding
 	if level >= record.Warn || own {
 		end = endingOf(level, line)
 	}

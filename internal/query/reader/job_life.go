@@ -31,8 +31,8 @@ func (s Status) Bad() bool { return s == Failed || s == Killed || s == Died }
 // Unseen reports whether the job is over, and the log does not show whether it succeeded.
 func (s Status) Unseen() bool { return s == Ended || s == Unknown }
 
-// An Ending is a job's status with what its end record says.
-type Ending struct {
+// A JobEnding is a job's status with what its end record says.
+type JobEnding struct {
 	Status     Status `json:"status"`
 	ExitStatus *int64 `json:"exit_status,omitempty"`
 	Signal     string `json:"signal,omitempty"`
@@ -40,7 +40,7 @@ type Ending struct {
 }
 
 // Brief is the status with the exit status or signal, such as "failed (4)".
-func (e Ending) Brief() string {
+func (e JobEnding) Brief() string {
 	switch {
 	case e.Status == Killed:
 		return fmt.Sprintf("%s (%s)", e.Status, e.Signal)
@@ -73,7 +73,7 @@ type life struct {
 	about
 	noted bool // about is from a note: the start record is filtered out or deleted, and the end may be too
 
-	end        Ending // no Status: there is no such record
+	end        JobEnding // no Status: there is no such record
 	ended      time.Time
 	durationMS *int64 // nil: a master has found the job dead
 }
@@ -120,8 +120,8 @@ func (all lives) add(r record.Record) {
 	all[id] = l
 }
 
-func endingOf(r record.Record) Ending {
-	e := Ending{ExitStatus: number(r, "exit_status"), Error: r.Error}
+func endingOf(r record.Record) JobEnding {
+	e := JobEnding{ExitStatus: number(r, "exit_status"), Error: r.Error}
 	if signal, ok := r.Get("signal"); ok {
 		e.Signal = jsonline.Text(signal)
 	}

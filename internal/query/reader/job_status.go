@@ -142,7 +142,7 @@ func collectorsOf(marks []mark, unled string) []mark {
 
 // describe completes a job that has the times of its records. lastOutput is that of the newest which logbraid did not write.
 func (e evidence) describe(j *Job, begins mark, collectors []mark, l life, lastOutput time.Time) {
-	j.Command, j.Label, j.Host, j.Cwd, j.Ending = l.Command, l.Label, l.Host, l.Cwd, l.end
+	j.Command, j.Label, j.Host, j.Cwd, j.JobEnding = l.Command, l.Label, l.Host, l.Cwd, l.end
 	j.Status = e.status(begins, collectors[len(collectors)-1], l)
 	if len(j.Apps) == 0 && l.App != "" {
 		j.Apps = []string{l.App}

@@ -38,7 +38,7 @@ type Job struct {
 	Label   string `json:"label,omitempty"` // see Title
 	Host    string `json:"host,omitempty"`
 	Cwd     string `json:"cwd,omitempty"`
-	Ending
+	JobEnding
 	DurationMS int64 `json:"duration_ms"` // of a running job so far; of another without an end record, until Ended
 
 	goneBy time.Time // the latest time at which it may have run

@@ -77,30 +77,30 @@ settings, 1 if the log cannot be opened or the output cannot be written. With
 
 func runGuest(c *cobra.Command, args []string) error {
 	fs := c.Flags()
-	var ending session.Ending
-	ending.Quiet, _ = fs.GetBool("quiet")
-	ending.Strict, _ = fs.GetBool("strict")
-	ending.BestEffort, _ = fs.GetBool("best-effort")
-	if ending.BestEffort && ending.Strict {
+	var policy session.ExitPolicy
+	policy.Quiet, _ = fs.GetBool("quiet")
+	policy.Strict, _ = fs.GetBool("strict")
+	policy.BestEffort, _ = fs.GetBool("best-effort")
+	if policy.BestEffort && policy.Strict {
 		return refuse(fs, []string{"strict"}, "cannot be combined with --best-effort, which ignores logging failures")
 	}
-	if ending.BestEffort && !fs.Changed("close-timeout") && strings.TrimSpace(os.Getenv("LOGBRAID_CLOSE_TIMEOUT")) == "" {
+	if policy.BestEffort && !fs.Changed("close-timeout") && strings.TrimSpace(os.Getenv("LOGBRAID_CLOSE_TIMEOUT")) == "" {
 		_ = fs.Set("close-timeout", "2s") // a valid value
 	}
 	if sendsElsewhere(fs) {
-		return runElsewhere(c, args, ending)
+		return runElsewhere(c, args, policy)
 	}
 	misplaced := refuse(fs, flagsOnlyOf(new(publisher.Config), new(options), new(commandSettings)),
 		"applies only when sending to a remote log, but this command writes a log directory")
 	o, err := loadOptions(fs, args)
 	o.command.Guest, o.command.Tee, o.Config.Share = true, true, true
 	if err := problem.Join(misplaced, err).Err(); err != nil { // a directory that cannot be written is among these
-		return ending.WithoutLog(o.command, o.Workers, err, c.ErrOrStderr())
+		return policy.WithoutLog(o.command, o.Workers, err, c.ErrOrStderr())
 	}
-	if notice := destination.NoticeFromEnv(o.Config.Dir); notice != "" && !ending.Quiet && !o.json {
+	if notice := destination.NoticeFromEnv(o.Config.Dir); notice != "" && !policy.Quiet && !o.json {
 		fmt.Fprintln(c.ErrOrStderr(), "logbraid:", notice)
 	}
-	cfg := session.Config{Master: o.Config, Command: o.command, Workers: o.Workers, Diagnostics: o.Diagnostics, JSON: o.json, Ending: ending}
+	cfg := session.Config{Master: o.Config, Command: o.command, Workers: o.Workers, Diagnostics: o.Diagnostics, JSON: o.json, ExitPolicy: policy}
 	return session.Run(c.Context(), cfg, c.OutOrStdout(), c.ErrOrStderr())
 }
 
@@ -118,7 +118,7 @@ func namesServer(fs *pflag.FlagSet) bool {
 	})
 }
 
-func runElsewhere(c *cobra.Command, args []string, ending session.Ending) error {
+func runElsewhere(c *cobra.Command, args []string, policy session.ExitPolicy) error {
 	fs := c.Flags()
 	local := slices.DeleteFunc(flagsOnlyOf(new(options), new(publisher.Config)), func(name string) bool {
 		return name == "http-auth" || name == "share" || name == "diagnostics" // the first is always set
@@ -128,9 +128,9 @@ func runElsewhere(c *cobra.Command, args []string, ending session.Ending) error 
 	command, cfg, err := cli.SendingCommand(fs, args, misplaced)
 	command.Guest, command.Tee, command.Nested = true, true, !namesServer(fs)
 	if err != nil {
-		return ending.WithoutLog(command, 1, err, c.ErrOrStderr())
+		return policy.WithoutLog(command, 1, err, c.ErrOrStderr())
 	}
-	return session.Send(c.Context(), command, cfg, ending, c.ErrOrStderr())
+	return session.Send(c.Context(), command, cfg, policy, c.ErrOrStderr())
 }
 
 // flagsOnlyOf lists the flags for the settings of config that none of the others has.

@@ -134,8 +134,8 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 	return scriptRelay{module: module, ending: host.Of(master), pid: script.PID, announcesExit: announcesExit, patience: patience}.run(ctx, requests, out)
 }
 
-// An ending is told how the script ends. The methods are those of [host.Master].
-type ending interface {
+// A scriptEndReporter is told how the script ends. The methods are those of [host.Master].
+type scriptEndReporter interface {
 	Ends(at time.Time, how ...slog.Attr)
 	Died(how ...slog.Attr)
 	Stalled()
@@ -144,7 +144,7 @@ type ending interface {
 // A scriptRelay is a relay that has started, wherever its records go.
 type scriptRelay struct {
 	module        *relay.Module
-	ending        ending
+	ending        scriptEndReporter
 	pid           int           // of the script
 	announcesExit bool          // see scriptFromEnv
 	patience      time.Duration // how long a flush waits without an acknowledgement

@@ -57,11 +57,11 @@ func (s *session) abandon(ctx context.Context, supervisor *process.Supervisor, c
 }
 
 // WithoutLog returns how a wrapper ends whose log cannot be opened. With BestEffort it runs the command all the same.
-func (e Ending) WithoutLog(command process.Command, copies int, cause error, stderr io.Writer) error {
+func (p ExitPolicy) WithoutLog(command process.Command, copies int, cause error, stderr io.Writer) error {
 	if _, decided := errors.AsType[*cli.Exit](cause); decided { // by a signal, or by the command's own failure to start
 		return cause
 	}
-	if !e.BestEffort {
+	if !p.BestEffort {
 		return cause
 	}
 	fmt.Fprintln(stderr, "logbraid: running the command without a log:", strings.Join(strings.Fields(cause.Error()), " "))

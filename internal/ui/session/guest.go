@@ -18,8 +18,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// An Ending says how "logbraid run" ends.
-type Ending struct {
+// An ExitPolicy says how "logbraid run" ends.
+type ExitPolicy struct {
 	Quiet  bool // without its line
 	Strict bool // with the exit code of the verdict, if the command's is 0
 	// BestEffort runs the command even if no log can be opened.
@@ -88,10 +88,10 @@ func shortPath(dir string) string {
 }
 
 // Send is "logbraid run" with a log elsewhere. An exit code other than 0 is a [*cli.Exit].
-func Send(ctx context.Context, command process.Command, cfg publisher.Config, ending Ending, stderr io.Writer) error {
+func Send(ctx context.Context, command process.Command, cfg publisher.Config, policy ExitPolicy, stderr io.Writer) error {
 	end, err := process.Exec(ctx, command, cfg, stderr)
 	if err != nil {
-		return ending.WithoutLog(command, 1, cli.StartFailure(command, err), stderr)
+		return policy.WithoutLog(command, 1, cli.StartFailure(command, err), stderr)
 	}
 	out := end.Output
 	findings := []verdict.Finding{{Cause: verdict.Dropped, Count: out.Dropped}, {Cause: verdict.Undelivered, Count: out.Buffered}}
@@ -99,7 +99,7 @@ func Send(ctx context.Context, command process.Command, cfg publisher.Config, en
 		findings = append(findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: end.Err.Error()})
 	}
 	v, code := verdict.Of(findings...), process.ExitCode(end.State)
-	if !ending.Quiet {
+	if !policy.Quiet {
 		fmt.Fprintln(stderr, "logbraid:", records(out.Logged-min(out.Logged, out.Dropped+out.Buffered)), "sent")
 	}
 	if !v.Complete() {
@@ -109,7 +109,7 @@ func Send(ctx context.Context, command process.Command, cfg publisher.Config, en
 		fmt.Fprintln(stderr, "logbraid:", out.TeeError)
 		code = cmp.Or(code, cli.Failure)
 	}
-	if ending.Strict {
+	if policy.Strict {
 		code = cmp.Or(code, v.ExitCode())
 	}
 	process.DieAs(end.State)

@@ -31,7 +31,7 @@ type Config struct {
 	Workers     int // copies of the command
 	Diagnostics slog.Level
 	JSON        bool // the report's form
-	Ending           // with Command.Guest
+	ExitPolicy       // with Command.Guest
 }
 
 type session struct {
@@ -49,8 +49,8 @@ type session struct {
 type member struct {
 	name   string
 	began  time.Time
-	exited func(host.End) // has the master log its death
-	process.End
+	exited func(host.CommandEnd) // has the master log its death
+	process.ChildEnd
 }
 
 // Run ends when the commands have, and writes the report. An exit code other than 0 is a [*cli.Exit].
@@ -192,9 +192,9 @@ func (s *session) start(supervisor *process.Supervisor) error {
 
 func workerName(i int) string { return fmt.Sprintf("w%d", i+1) }
 
-func (s *session) ended(i int, e process.End) {
+func (s *session) ended(i int, e process.ChildEnd) {
 	m := s.members[i]
-	m.End = e
+	m.ChildEnd = e
 	if process.ExitCode(e.State) != 0 {
 		s.failed = cmp.Or(s.failed, m)
 	}
@@ -205,7 +205,7 @@ func (s *session) ended(i int, e process.End) {
 			s.say(m.name + ": " + process.LeftBehind)
 		}
 	}
-	m.exited(host.End{OutputRun: e.Output.Run, How: e.How, Shown: s.single()})
+	m.exited(host.CommandEnd{OutputRun: e.Output.Run, How: e.How, Shown: s.single()})
 }
 
 // showProgress keeps a terminal up to date.

@@ -39,15 +39,15 @@ type Children interface {
 // FollowChildren has the Reader log the ends of children. Call it before ServePython.
 func (r *Reader) FollowChildren(c Children) { r.children.Store(&c) }
 
-// An Ending is a record that waits for the last output of its process.
-type Ending struct {
+// An ExitRecord is a record that waits for the last output of its process.
+type ExitRecord struct {
 	PID  int
 	Line *encode.Line
 }
 
 // LogEndings reads the reports that parents have sent so far, and then publishes what collect returns. It does not wait.
 // collect is called in the reading goroutine, unless the Reader is closed first.
-func (r *Reader) LogEndings(collect func() []Ending) {
+func (r *Reader) LogEndings(collect func() []ExitRecord) {
 	r.do(func() {
 		r.catchUp(r.open())
 		r.deaths = append(r.deaths, collect()...)
@@ -85,7 +85,7 @@ func (src *source) takeMessage(raw []byte) bool {
 	case children != nil:
 		message.Exit.Parent = src.pid
 		if line := (*children).Exited(*message.Exit); line != nil {
-			src.reader.deaths = append(src.reader.deaths, Ending{message.Exit.PID, line})
+			src.reader.deaths = append(src.reader.deaths, ExitRecord{message.Exit.PID, line})
 		}
 	}
 	return true

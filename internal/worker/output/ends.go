@@ -39,8 +39,8 @@ func (o Options) Validate() error {
 	return nil
 }
 
-// An End is the reading end of one of a command's streams.
-type End struct {
+// A ReadEnd is the reading end of one of a command's streams.
+type ReadEnd struct {
 	File   *os.File
 	Stderr bool
 	// Writer identifies the other end, as "device:inode".
@@ -50,13 +50,13 @@ type End struct {
 }
 
 // Connect sets those of cmd.Stdout and cmd.Stderr that are nil. The caller closes theirs once cmd has started.
-func Connect(cmd *exec.Cmd, o Options) (ours []End, theirs []*os.File, err error) {
+func Connect(cmd *exec.Cmd, o Options) (ours []ReadEnd, theirs []*os.File, err error) {
 	if o.TTY {
 		r, w, err := terminal(cmd)
 		if err != nil {
 			return nil, nil, fmt.Errorf("open terminal: %w", err)
 		}
-		return []End{{File: r, Terminal: identity(w)}}, []*os.File{w}, nil
+		return []ReadEnd{{File: r, Terminal: identity(w)}}, []*os.File{w}, nil
 	}
 	open := os.Pipe
 	switch {
@@ -85,7 +85,7 @@ func Connect(cmd *exec.Cmd, o Options) (ours []End, theirs []*os.File, err error
 		} else {
 			cmd.Stderr = w
 		}
-		end := End{File: r, Stderr: i == 1}
+		end := ReadEnd{File: r, Stderr: i == 1}
 		if o.OutputTTY {
 			end.Terminal = identity(w)
 		} else {
@@ -96,7 +96,7 @@ func Connect(cmd *exec.Cmd, o Options) (ours []End, theirs []*os.File, err error
 	return ours, theirs, nil
 }
 
-// Identity names the pipe or file behind f, as End.Writer does.
+// Identity names the pipe or file behind f, as ReadEnd.Writer does.
 func Identity(f *os.File) string { return identity(f) }
 
 func sameFile(a, b *os.File) bool { return identity(a) != "" && identity(a) == identity(b) }

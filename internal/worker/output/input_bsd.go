@@ -22,7 +22,7 @@ type input struct {
 }
 
 // newInput takes over e.File.
-func newInput(e End) (*input, error) {
+func newInput(e ReadEnd) (*input, error) {
 	defer e.File.Close()
 	fd, err := unix.FcntlInt(e.File.Fd(), unix.F_DUPFD_CLOEXEC, 3)
 	if err != nil {

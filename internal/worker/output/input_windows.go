@@ -23,7 +23,7 @@ type input struct {
 }
 
 // newInput takes over e.File.
-func newInput(e End) (*input, error) {
+func newInput(e ReadEnd) (*input, error) {
 	return &input{file: e.File, handle: windows.Handle(e.File.Fd())}, nil
 }
 

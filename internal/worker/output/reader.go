@@ -36,7 +36,7 @@ type Reader struct {
 
 	mu      sync.Mutex
 	streams map[*stream]bool
-	writers map[string]*stream // by End.Writer
+	writers map[string]*stream // by ReadEnd.Writer
 	dir     string             // of ServePython
 	tasks   []func()           // see do
 
@@ -51,12 +51,12 @@ type Reader struct {
 	merger         parse.Merger
 	waiting        map[*source]bool // for check
 	nextCheck      time.Time        // zero: none
-	deaths         []Ending
+	deaths         []ExitRecord
 	err            error
 }
 
 // Start reads ends, which are the Reader's to close from now on. tee is for Options.Tee.
-func Start(to intake.Intake, ends []End, tee Tee, o Options) (*Reader, error) {
+func Start(to intake.Intake, ends []ReadEnd, tee Tee, o Options) (*Reader, error) {
 	w, err := newWatcher()
 	if err != nil {
 		return nil, fmt.Errorf("watch output: %w", err)
@@ -67,7 +67,7 @@ func Start(to intake.Intake, ends []End, tee Tee, o Options) (*Reader, error) {
 		stdout: destination{file: tee.Stdout}, stderr: destination{file: tee.Stderr}, binary: map[string]bool{},
 	}
 	for _, e := range ends {
-		err = errors.Join(err, r.add(&stream{End: e, credentials: o.PerProcess}))
+		err = errors.Join(err, r.add(&stream{ReadEnd: e, credentials: o.PerProcess}))
 	}
 	r.watchDestinations()
 	go r.run()

@@ -91,7 +91,7 @@ func (r *Reader) answer(conn *net.UnixConn) {
 	case what == "unlogged":
 		for _, s := range r.open() {
 			if s.Writer == stdoutID || s.Terminal == stdoutID {
-				a.offer(r, "pipe", pid, &stream{End: s.End, unlogged: true})
+				a.offer(r, "pipe", pid, &stream{ReadEnd: s.ReadEnd, unlogged: true})
 			}
 		}
 	case what == "streams" && stdout == stderr:
@@ -143,8 +143,8 @@ func (a *answer) offer(r *Reader, word string, pid int, replaced *stream) {
 	if err != nil {
 		return
 	}
-	end := End{File: ours, Stderr: replaced.Stderr, Writer: identity(theirs)}
-	if r.add(&stream{End: end, pid: pid, records: replaced.records, unlogged: replaced.unlogged}) != nil {
+	end := ReadEnd{File: ours, Stderr: replaced.Stderr, Writer: identity(theirs)}
+	if r.add(&stream{ReadEnd: end, pid: pid, records: replaced.records, unlogged: replaced.unlogged}) != nil {
 		_ = theirs.Close()
 		return
 	}

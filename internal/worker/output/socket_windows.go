@@ -86,7 +86,7 @@ func (l *pipeListener) admit(pipe windows.Handle, r *Reader) {
 		_ = windows.CloseHandle(pipe)
 		return
 	}
-	s := &stream{End: End{File: os.NewFile(uintptr(pipe), "records")}, pid: int(pid), records: true}
+	s := &stream{ReadEnd: ReadEnd{File: os.NewFile(uintptr(pipe), "records")}, pid: int(pid), records: true}
 	if r.add(s) == nil {
 		r.module.Store(true)
 		s.input.write([]byte(l.secret))

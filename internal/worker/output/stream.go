@@ -12,7 +12,7 @@ import (
 
 // A stream is a pipe, socket or terminal that is being read.
 type stream struct {
-	End
+	ReadEnd
 	watched
 	pid         int  // of the Python process that asked for it; 0: inherited by any
 	credentials bool // a socket that names the writer of each chunk

@@ -35,9 +35,9 @@ func TestCloseReadsAllThatATerminalHolds(t *testing.T) {
 	}
 	defer theirs.Close()
 	in := &slowIntake{resume: make(chan struct{})}
-	end := End{File: ours, Terminal: identity(theirs)}
+	end := ReadEnd{File: ours, Terminal: identity(theirs)}
 	lines := fill(t, theirs)
-	r, err := Start(in, []End{end}, Tee{}, Options{Plain: true})
+	r, err := Start(in, []ReadEnd{end}, Tee{}, Options{Plain: true})
 	if err != nil {
 		t.Fatal(err)
 	}

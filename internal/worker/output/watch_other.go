@@ -31,7 +31,7 @@ func newWatcher() (*watcher, error) {
 }
 
 func (w *watcher) add(s *stream) (err error) {
-	if s.input, err = newInput(s.End); err != nil {
+	if s.input, err = newInput(s.ReadEnd); err != nil {
 		return err
 	}
 	s.taken, s.removed = make(chan struct{}, 1), make(chan struct{})

@@ -18,7 +18,7 @@ func watchPipe(t *testing.T) (w *watcher, s *stream, theirs *os.File) {
 		t.Fatal(err)
 	}
 	t.Cleanup(w.close)
-	s = &stream{End: End{File: ours}}
+	s = &stream{ReadEnd: ReadEnd{File: ours}}
 	if err := w.add(s); err != nil {
 		t.Fatal(err)
 	}

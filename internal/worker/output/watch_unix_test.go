@@ -21,7 +21,7 @@ func TestRemovedStreamIsClosedAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer w.close()
-	s := &stream{End: End{File: ours}}
+	s := &stream{ReadEnd: ReadEnd{File: ours}}
 	if err := w.add(s); err != nil {
 		t.Fatal(err)
 	}

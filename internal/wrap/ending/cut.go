@@ -13,8 +13,8 @@ import (
 // CleanupWindow is how close to a death the requested end of a sibling counts as its consequence.
 const CleanupWindow = 5 * time.Second
 
-// Account is [End.Explain], and returns the tasks that the record of this end does not show. s may be nil.
-func (e *End) Account(s *State) (cut *State) {
+// Account is [ProcessEnd.Explain], and returns the tasks that the record of this end does not show. s may be nil.
+func (e *ProcessEnd) Account(s *State) (cut *State) {
 	e.Explain(s)
 	if !e.NamesTasks() {
 		return s
@@ -23,7 +23,7 @@ func (e *End) Account(s *State) (cut *State) {
 }
 
 // CutLevel is the level of the tasks that this end has cut short. e may be nil.
-func (e *End) CutLevel() record.Level {
+func (e *ProcessEnd) CutLevel() record.Level {
 	if e != nil && e.Cleanup {
 		return record.Info
 	}
@@ -32,7 +32,7 @@ func (e *End) CutLevel() record.Level {
 
 // NamesTasks reports whether the record of this end shows the open tasks to a reader of warnings and errors. If not,
 // they need the records of [State.CutShort]. e may be nil.
-func (e *End) NamesTasks() bool {
+func (e *ProcessEnd) NamesTasks() bool {
 	level, _ := e.Describe()
 	return e != nil && !e.Success() && level >= record.Warn
 }

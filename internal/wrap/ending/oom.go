@@ -32,7 +32,7 @@ func watch(process string) Watch {
 
 // Of is the package's [Of] with the out-of-memory kills since the start. Call it as soon as the process has ended.
 // It returns nil for a process that was not waited for.
-func (w Watch) Of(st *os.ProcessState) *End {
+func (w Watch) Of(st *os.ProcessState) *ProcessEnd {
 	if st == nil {
 		return nil
 	}
@@ -40,15 +40,15 @@ func (w Watch) Of(st *os.ProcessState) *End {
 }
 
 // OfCode is [Watch.Of] for an exit code as Python gives it: a signal is negative.
-func (w Watch) OfCode(code int64) *End {
+func (w Watch) OfCode(code int64) *ProcessEnd {
 	if code >= 0 {
-		return &End{Status: int(code)}
+		return &ProcessEnd{Status: int(code)}
 	}
 	sig := signalNumbered(int(-code))
-	return w.counted(&End{Status: -1, Signal: sig.name, Polite: sig.polite})
+	return w.counted(&ProcessEnd{Status: -1, Signal: sig.name, Polite: sig.polite})
 }
 
-func (w Watch) counted(e *End) *End {
+func (w Watch) counted(e *ProcessEnd) *ProcessEnd {
 	if e.Signal == "SIGKILL" {
 		e.OOMKills = w.kills()
 	}

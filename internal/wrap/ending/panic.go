@@ -59,4 +59,4 @@ func (s *State) acquit() {
 }
 
 // MayBePanic reports whether the Go runtime ends a process like this after a panic; with GOTRACEBACK=crash it aborts.
-func (e *End) MayBePanic() bool { return e.Status == 2 || e.Signal == "SIGABRT" }
+func (e *ProcessEnd) MayBePanic() bool { return e.Status == 2 || e.Signal == "SIGABRT" }

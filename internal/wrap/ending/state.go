@@ -168,8 +168,8 @@ func crashSignal(stack string) string {
 }
 
 // Unobserved is the end of a process that no parent has reported. Only a crash tells its signal. s may be nil.
-func Unobserved(s *State) *End {
-	e := &End{Status: -1, State: s}
+func Unobserved(s *State) *ProcessEnd {
+	e := &ProcessEnd{Status: -1, State: s}
 	if s != nil {
 		e.Signal = crashSignal(s.Stack)
 	}
@@ -177,7 +177,7 @@ func Unobserved(s *State) *End {
 }
 
 // Explain adds the state of a process to its end, if that is a failure. e and s may be nil.
-func (e *End) Explain(s *State) {
+func (e *ProcessEnd) Explain(s *State) {
 	if e == nil || s == nil {
 		return
 	}

@@ -16,7 +16,7 @@ type Master interface {
 	// Joined reports whether another master had the directory at the start.
 	Joined() bool
 	// Supervise is the master's method of that name, with more to say about the end.
-	Supervise(name string, cmd *exec.Cmd) (exited func(End))
+	Supervise(name string, cmd *exec.Cmd) (exited func(CommandEnd))
 	// NotStarted logs that a command could not be started. The caller shows the error, so the console does not.
 	NotStarted(name string, env []string, err error)
 	// Ends says when and how the job ends, for the record that Close writes: exit_status, signal or error. The first call counts.
@@ -28,11 +28,11 @@ type Master interface {
 	Stalled()
 }
 
-// An End is what a supervisor knows of a command's end.
-type End struct {
+// A CommandEnd is what a supervisor knows of a command's end.
+type CommandEnd struct {
 	OutputRun string
-	How       *ending.End // nil: the command was not waited for
-	Shown     bool        // the user learns of it by the supervisor's own exit status
+	How       *ending.ProcessEnd // nil: the command was not waited for
+	Shown     bool               // the user learns of it by the supervisor's own exit status
 }
 
 // Of returns the inside of an *embedded.Master. That package sets it.

@@ -20,7 +20,7 @@ import (
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 )
 
-// LeftBehind is what to log when End.Left.
+// LeftBehind is what to log when ChildEnd.Left.
 const LeftBehind = "the command has ended, but processes that it had started held its output and said nothing: they were ended"
 
 // A Child is a started command with its process group and its relay.
@@ -40,10 +40,10 @@ type Child struct {
 	gone     bool        // wait is over: the process id may be another process's by now
 }
 
-// An End says how a command has ended.
-type End struct {
+// A ChildEnd says how a command has ended.
+type ChildEnd struct {
 	State *os.ProcessState
-	How   *ending.End // for its record; Polite includes Asked
+	How   *ending.ProcessEnd // for its record; Polite includes Asked
 	Took  time.Duration
 	// Left: descendants held the output open without printing, and were ended or cut off.
 	Left bool
@@ -74,12 +74,12 @@ func start(cmd *exec.Cmd, o relay.Options, launch func(*exec.Cmd) (group, error)
 }
 
 // wait returns when the command has ended and its output is published. ctx ends the wait for the output.
-func (c *Child) wait(ctx context.Context) End {
+func (c *Child) wait(ctx context.Context) ChildEnd {
 	err := c.Cmd.Wait()
 	if _, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = nil
 	}
-	e := End{State: c.Cmd.ProcessState, Took: time.Since(c.began)}
+	e := ChildEnd{State: c.Cmd.ProcessState, Took: time.Since(c.began)}
 	if e.State == nil {
 		e.State = &os.ProcessState{}
 	}

@@ -22,7 +22,7 @@ import (
 // shell starts a script and collects its output.
 type shell struct {
 	*Child
-	end      End
+	end      ChildEnd
 	out, err []string
 	began    chan struct{} // closed at the first line
 }

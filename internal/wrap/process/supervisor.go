@@ -120,7 +120,7 @@ func (s *Supervisor) Kill() { s.forward(os.Kill, true) }
 // Run passes on signals until every copy has ended and deliver has returned, and returns deliver's error. ended is
 // called for each copy with its index, one call at a time. The end of ctx quits at once, which deliver sees by the end
 // of its own context.
-func (s *Supervisor) Run(ctx context.Context, ended func(int, End), deliver func(context.Context) error) error {
+func (s *Supervisor) Run(ctx context.Context, ended func(int, ChildEnd), deliver func(context.Context) error) error {
 	s.signals.catchIgnored(s.front != nil)
 	defer s.watchChildren()()
 	defer s.front.close()
@@ -152,7 +152,7 @@ func (s *Supervisor) Run(ctx context.Context, ended func(int, End), deliver func
 	}
 }
 
-func (s *Supervisor) waitAll(ctx context.Context, ended func(int, End)) {
+func (s *Supervisor) waitAll(ctx context.Context, ended func(int, ChildEnd)) {
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	for i, c := range s.children {

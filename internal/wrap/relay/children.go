@@ -55,7 +55,7 @@ type commandNews struct {
 	Stopped    bool // from outside, which may have hit the whole job
 
 	Cut     *ending.State // its tasks that the record of its end does not show
-	Cleanup bool          // see ending.End
+	Cleanup bool          // see ending.ProcessEnd
 }
 
 const minPruneAt = 1024

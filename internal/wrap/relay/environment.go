@@ -40,7 +40,7 @@ func (e environment) set(name, value string) environment {
 	return e
 }
 
-func (e environment) withStreams(ends []output.End) environment {
+func (e environment) withStreams(ends []output.ReadEnd) environment {
 	for _, end := range ends {
 		if end.Stderr {
 			e = e.set(stderrVariable, end.Writer)

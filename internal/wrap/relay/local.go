@@ -19,7 +19,7 @@ import (
 // A job is what a relay is to read.
 type job struct {
 	Options output.Options
-	Ends    []output.End
+	Ends    []output.ReadEnd
 	Tee     output.Tee
 	Env     []string // of the command
 	Command string   // see Options.Command

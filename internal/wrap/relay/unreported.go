@@ -117,7 +117,7 @@ func (p *process) noteEnd(previous, now time.Time) {
 }
 
 // collect returns the records of the ends that scan has found and no parent has reported, and of tasks cut short.
-func (c *children) collect(u urgency) (records []output.Ending) {
+func (c *children) collect(u urgency) (records []output.ExitRecord) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	isDue := func(at time.Time) bool { return u == all || !time.Now().Before(at) }
@@ -128,7 +128,7 @@ func (c *children) collect(u urgency) (records []output.Ending) {
 		}
 		line := c.vanishedLocked(pid, p)
 		if line != nil {
-			records = append(records, output.Ending{PID: pid, Line: line})
+			records = append(records, output.ExitRecord{PID: pid, Line: line})
 		}
 	}
 	for _, mark := range c.states.Interrupts() {
@@ -144,7 +144,7 @@ func (c *children) collect(u urgency) (records []output.Ending) {
 			continue
 		}
 		for _, line := range cut.state.CutShort(cut.pid, cut.at, c.levelLocked(cut)) {
-			records = append(records, output.Ending{PID: cut.pid, Line: line})
+			records = append(records, output.ExitRecord{PID: cut.pid, Line: line})
 		}
 	}
 	c.cuts = waiting
@@ -217,7 +217,7 @@ func (c *children) awaitsCommand() bool {
 }
 
 // finish returns the remaining records when all output has ended.
-func (c *children) finish() []output.Ending {
+func (c *children) finish() []output.ExitRecord {
 	// A dying process closes its pipes shortly before it counts as ended.
 	for began := time.Now(); len(c.openTasks()) > 0 && time.Since(began) < busyCheck; {
 		time.Sleep(5 * time.Millisecond)

@@ -23,7 +23,7 @@ func (l *local) servePython(dir string) error {
 	}
 	l.children = c
 	checkLimit := l.reportTasks(c, dir)
-	go c.watch(l.output.Done(), checkLimit, func() { l.output.LogEndings(func() []output.Ending { return c.collect(onlyDue) }) })
+	go c.watch(l.output.Done(), checkLimit, func() { l.output.LogEndings(func() []output.ExitRecord { return c.collect(onlyDue) }) })
 	return nil
 }
 
@@ -54,7 +54,7 @@ func (c *children) watch(done <-chan struct{}, onCheck, log func()) {
 // hurry has the next flush of the output include records that are still waiting.
 func (l *local) hurry(u urgency) {
 	if c := l.children; c != nil {
-		l.output.LogEndings(func() []output.Ending {
+		l.output.LogEndings(func() []output.ExitRecord {
 			c.scan()
 			return c.collect(u)
 		})
@@ -75,7 +75,7 @@ func (l *local) follow(news commandNews) { l.children.follow(news) }
 
 // Explain adds to the command's end what it was doing. If the record of that end would not show its tasks, the relay
 // logs them as cut short. Call it after cmd.Wait, before the relay is closed. r and end may be nil.
-func (r *Relay) Explain(end *ending.End) {
+func (r *Relay) Explain(end *ending.ProcessEnd) {
 	if r == nil || end == nil {
 		return
 	}
