@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	typed "github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/handler/export"
@@ -58,10 +58,10 @@ type Alert struct {
 	tail      *reader.Tail // nil: there is no log yet
 	file      string       // that tail reads, below dir
 	handler   int          // that writes it; -1: none does
-	groups    *overview.Groups
+	groups    *groups.Set
 	commands  commands
 	jobs      map[string]command // by job and app; a cache
-	earlier   []overview.Group   // see regroup
+	earlier   []groups.Group     // see regroup
 	saved     time.Time
 	due       time.Time // when the next message leaves; zero: there is nothing to tell
 	quiet     time.Time // before it nothing is sent
@@ -82,7 +82,7 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 	a := &Alert{
 		Config: cfg, dir: stats.Dir, send: send, end: make(chan struct{}), done: make(chan struct{}),
 		commands: commands{}, jobs: map[string]command{},
-		groups: overview.NewGroups(cfg.Level), backoff: backoff.Backoff{First: gather, Max: maxRetry * 2 / 3},
+		groups: groups.NewSet(cfg.Level), backoff: backoff.Backoff{First: gather, Max: maxRetry * 2 / 3},
 	}
 	a.groups.Causes = cfg.Causes
 	var urls []string
@@ -199,9 +199,9 @@ func (a *Alert) read(limit time.Duration) error {
 const maxAlike = 10
 
 // news returns the groups that are not told yet or have a new cause or command, a list for each line: the most severe first, then as they came.
-func (a *Alert) news() (lines [][]*overview.Group) {
+func (a *Alert) news() (lines [][]*groups.Group) {
 	for _, alike := range a.groups.ByKind() {
-		alike = slices.DeleteFunc(alike, func(g *overview.Group) bool {
+		alike = slices.DeleteFunc(alike, func(g *groups.Group) bool {
 			changed := a.Causes && g.NewCauses() != nil || len(a.commands.pending(g)) > 0
 			return g.Told && !changed || g.Level < a.Level
 		})
@@ -211,7 +211,7 @@ func (a *Alert) news() (lines [][]*overview.Group) {
 			lines = slices.AppendSeq(lines, slices.Chunk(alike, 1))
 		}
 	}
-	slices.SortFunc(lines, func(a, b []*overview.Group) int {
+	slices.SortFunc(lines, func(a, b []*groups.Group) int {
 		return cmp.Or(cmp.Compare(b[0].Level, a[0].Level), a[0].First.Compare(b[0].First), cmp.Compare(a[0].ID, b[0].ID))
 	})
 	return lines
@@ -225,7 +225,7 @@ func (a *Alert) tell(limit time.Duration, lastLine string) (ok bool) {
 	if text = strings.TrimSpace(text + "\n" + lastLine); text == "" {
 		return true
 	}
-	before, commandsBefore := make([]overview.Group, len(told)), maps.Clone(a.commands)
+	before, commandsBefore := make([]groups.Group, len(told)), maps.Clone(a.commands)
 	for i, g := range told {
 		before[i] = g.Copy()
 		g.MarkTold()

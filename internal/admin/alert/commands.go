@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/reader"
@@ -16,7 +16,7 @@ import (
 // Different jobs can share an app, such as "timeout" or "make", and so their groups. A group alerts once for each command.
 
 const (
-	maxCommands   = 50 // of a group within overview.Silence; further ones do not alert
+	maxCommands   = 50 // of a group within groups.Silence; further ones do not alert
 	maxCachedJobs = 1000
 )
 
@@ -53,31 +53,31 @@ func (a *Alert) commandOf(line []byte) command {
 }
 
 // add notes the command of a record that the group has just counted.
-func (all commands) add(g *overview.Group, c command, line []byte) {
+func (all commands) add(g *groups.Group, c command, line []byte) {
 	if c.Name == "" {
 		return
 	}
 	// A group that an older release has alerted on, or that was merged from others, has no commands yet.
 	inherited := g.Told && len(all[g.ID]) == 0
-	list := slices.DeleteFunc(all[g.ID], func(old command) bool { return !old.Pending && g.Last.Sub(old.Last) >= overview.Silence })
+	list := slices.DeleteFunc(all[g.ID], func(old command) bool { return !old.Pending && g.Last.Sub(old.Last) >= groups.Silence })
 	if i := slices.IndexFunc(list, func(old command) bool { return old.Hash == c.Hash }); i >= 0 {
 		list[i].Last = g.Last
 	} else if len(list) < maxCommands {
 		c.Last, c.Pending = g.Last, !inherited
 		if c.Pending && g.Told {
-			c.Example = overview.Example(line)
+			c.Example = groups.Example(line)
 		}
 		list = append(list, c)
 	}
 	all[g.ID] = list
 }
 
-func (all commands) pending(g *overview.Group) []command {
+func (all commands) pending(g *groups.Group) []command {
 	return slices.DeleteFunc(slices.Clone(all[g.ID]), func(c command) bool { return !c.Pending })
 }
 
 // names lists the commands that a group's alert is about, unless its app is enough.
-func (all commands) names(g *overview.Group) string {
+func (all commands) names(g *groups.Group) string {
 	var names []string
 	for _, c := range all.pending(g) {
 		if c.Unclear || len(all[g.ID]) > 1 {
@@ -88,7 +88,7 @@ func (all commands) names(g *overview.Group) string {
 }
 
 // markSent leaves the earlier list unchanged, so that a shallow copy of the map can undo it.
-func (all commands) markSent(g *overview.Group) {
+func (all commands) markSent(g *groups.Group) {
 	list := slices.Clone(all[g.ID])
 	for i := range list {
 		list[i].Pending, list[i].Example = false, ""
@@ -97,9 +97,9 @@ func (all commands) markSent(g *overview.Group) {
 }
 
 // of returns the commands of the groups that still exist.
-func (all commands) of(groups []overview.Group) commands {
+func (all commands) of(list []groups.Group) commands {
 	kept := commands{}
-	for _, g := range groups {
+	for _, g := range list {
 		if list := all[g.ID]; len(list) > 0 {
 			kept[g.ID] = list
 		}

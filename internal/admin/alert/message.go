@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	typed "github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/text"
 )
@@ -18,7 +18,7 @@ const (
 )
 
 // message says what is new, for people. It returns the groups that have found room in it.
-func message(news [][]*overview.Group, commands commands) (string, []*overview.Group) {
+func message(news [][]*groups.Group, commands commands) (string, []*groups.Group) {
 	var b strings.Builder
 	for i, alike := range news {
 		g := alike[0]
@@ -41,7 +41,7 @@ func message(news [][]*overview.Group, commands commands) (string, []*overview.G
 }
 
 // describe gives a new group's count and newest record, or a known group's new causes, or its record from a new command.
-func describe(g *overview.Group, pending []command) string {
+func describe(g *groups.Group, pending []command) string {
 	if g.Told && g.NewCauses() == nil {
 		_, line, _ := strings.Cut(cmp.Or(pending[0].Example, g.Example), " ")
 		return line

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/handler/export"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -16,18 +16,18 @@ const version = 1
 
 // state is what a new start must know.
 type state struct {
-	Version int              `json:"version"`
-	File    string           `json:"file"`
-	Place   layout.Place     `json:"place"`
-	Groups  []overview.Group `json:"groups"`
-	Sending string           `json:"sending,omitempty"` // a message that is on its way
+	Version int            `json:"version"`
+	File    string         `json:"file"`
+	Place   layout.Place   `json:"place"`
+	Groups  []groups.Group `json:"groups"`
+	Sending string         `json:"sending,omitempty"` // a message that is on its way
 
 	Commands commands `json:"commands,omitempty"`
 
-	Rules   int              `json:"rules"`             // overview.Rules by which Groups were formed
-	Earlier []overview.Group `json:"earlier,omitempty"` // see regroup
+	Rules   int            `json:"rules"`             // groups.Rules by which Groups were formed
+	Earlier []groups.Group `json:"earlier,omitempty"` // see regroup
 
-	Told []overview.Group `json:"told,omitempty"` // version 0 has these instead of Groups, and no Place
+	Told []groups.Group `json:"told,omitempty"` // version 0 has these instead of Groups, and no Place
 }
 
 func (a *Alert) path() string { return layout.State(a.dir, layout.Alerts) }
@@ -48,7 +48,7 @@ func (a *Alert) load(began layout.Place) {
 	}
 	a.earlier = s.Earlier
 	maps.Copy(a.commands, s.Commands)
-	if s.Rules != overview.Rules {
+	if s.Rules != groups.Rules {
 		a.regroup(s.Groups, s.Rules)
 	} else {
 		for _, g := range s.Groups {
@@ -64,10 +64,10 @@ func (a *Alert) load(began layout.Place) {
 
 func (a *Alert) save(sending string) {
 	a.saved = time.Now()
-	groups, _ := a.groups.List()
-	a.commands = a.commands.of(groups)
+	list, _ := a.groups.List()
+	a.commands = a.commands.of(list)
 	s := state{
-		Version: version, File: a.file, Place: a.tail.Place, Groups: groups, Sending: sending, Rules: overview.Rules, Earlier: a.earlier,
+		Version: version, File: a.file, Place: a.tail.Place, Groups: list, Sending: sending, Rules: groups.Rules, Earlier: a.earlier,
 		Commands: a.commands,
 	}
 	if err := statefile.SaveJSON(a.path(), s, statefile.Private); err != nil {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -21,8 +21,8 @@ const regroupTime = 10 * time.Second
 // much silence a group alerts again anyway. A group whose records are gone is kept in a.earlier.
 //
 // Groups of rules 1 lack only their messages, unless their records have the field err. They stay, and are counted anew.
-func (a *Alert) regroup(old []overview.Group, rules int) {
-	var told []overview.Group
+func (a *Alert) regroup(old []groups.Group, rules int) {
+	var told []groups.Group
 	var last time.Time
 	for _, g := range old {
 		if g.Told {
@@ -32,7 +32,7 @@ func (a *Alert) regroup(old []overview.Group, rules int) {
 		}
 	}
 	a.earlier = append(a.earlier, told...)
-	counts := map[*overview.Group]uint64{}
+	counts := map[*groups.Group]uint64{}
 	for i := 0; rules == 1 && i < len(told); i++ {
 		g := told[i].Copy()
 		counts[&g], g.Count = g.Count, 0
@@ -41,10 +41,10 @@ func (a *Alert) regroup(old []overview.Group, rules int) {
 	if log, err := reader.Open(filepath.Join(a.dir, a.file)); err == nil && len(told) > 0 {
 		ctx, cancel := context.WithTimeout(context.Background(), regroupTime)
 		defer cancel()
-		f := filter.Filter{Filter: record.Filter{Level: a.Level}, Since: last.Add(-overview.Silence), Until: last.Add(1)}
+		f := filter.Filter{Filter: record.Filter{Level: a.Level}, Since: last.Add(-groups.Silence), Until: last.Add(1)}
 		a.trouble(log.Read(ctx, reader.Request{Filter: f}, func(f reader.Found) error {
 			r, err := record.Parse(f.Line)
-			if err != nil || !slices.ContainsFunc(told, func(g overview.Group) bool {
+			if err != nil || !slices.ContainsFunc(told, func(g groups.Group) bool {
 				return g.App == r.App && g.Logger == r.Logger && g.Level == r.Level && !r.Time.Before(g.First) && !r.Time.After(g.Last)
 			}) {
 				return nil
@@ -52,7 +52,7 @@ func (a *Alert) regroup(old []overview.Group, rules int) {
 			if g := a.groups.Add(f.Line); g != nil {
 				g.MarkTold()
 			}
-			a.earlier = slices.DeleteFunc(a.earlier, func(g overview.Group) bool { return g.Run == r.Run && g.Seq == r.Seq })
+			a.earlier = slices.DeleteFunc(a.earlier, func(g groups.Group) bool { return g.Run == r.Run && g.Seq == r.Seq })
 			return nil
 		}))
 	}
@@ -73,8 +73,8 @@ func (a *Alert) regroup(old []overview.Group, rules int) {
 }
 
 // inherit lets a new group succeed an old one that it resembles. Each has one successor: a second is a bug that it had hidden.
-func (a *Alert) inherit(g *overview.Group) {
-	a.earlier = slices.DeleteFunc(a.earlier, func(old overview.Group) bool { return g.Last.Sub(old.Last) >= overview.Silence })
+func (a *Alert) inherit(g *groups.Group) {
+	a.earlier = slices.DeleteFunc(a.earlier, func(old groups.Group) bool { return g.Last.Sub(old.Last) >= groups.Silence })
 	if i := slices.IndexFunc(a.earlier, g.Resembles); i >= 0 {
 		g.Told, a.earlier = true, slices.Delete(a.earlier, i, i+1)
 	}

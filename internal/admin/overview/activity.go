@@ -6,7 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/histogram"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -24,17 +26,10 @@ const (
 	maxWorkers = 20_000
 )
 
-// Levels are numbers of records: debug and below, info, warn, error and above.
-type Levels [4]uint64
-
-func (l *Levels) add(level record.Level) {
-	l[min(max(level, record.Debug), record.Error)-record.Debug]++
-}
-
 // Activity counts the records of the last quarter of an hour, by level and by worker, each at the time that its worker's clock
 // said. It is not for concurrent use.
 type Activity struct {
-	seconds map[int64]*Levels // counted from 1970
+	seconds map[int64]*histogram.Levels // counted from 1970
 	workers map[string]*worker
 	records uint64
 
@@ -43,7 +38,7 @@ type Activity struct {
 	// The last answers: records that follow each other are mostly of one slot and one worker.
 	at     [len("2006-01-02T15:04:05")]byte
 	second int64
-	levels *Levels
+	levels *histogram.Levels
 	who    *worker
 	tail   jsonline.TailScanner
 }
@@ -76,7 +71,7 @@ type worker struct {
 
 // NewActivity returns one that has seen nothing.
 func NewActivity() *Activity {
-	return &Activity{seconds: map[int64]*Levels{}, workers: map[string]*worker{}}
+	return &Activity{seconds: map[int64]*histogram.Levels{}, workers: map[string]*worker{}}
 }
 
 // Add counts a line of the log, given without its newline, and returns its level; 0 if it is no record.
@@ -95,12 +90,12 @@ func (a *Activity) Add(line []byte) record.Level {
 		copy(a.at[:], at)
 		a.second = t.Unix()
 		if a.levels = a.seconds[a.second]; a.levels == nil {
-			a.levels = &Levels{}
+			a.levels = &histogram.Levels{}
 			a.seconds[a.second] = a.levels
 			a.forget()
 		}
 	}
-	a.levels.add(level)
+	a.levels.Add(level)
 	a.records++
 
 	w := a.who
@@ -154,7 +149,7 @@ func (a *Activity) worker(app, name string) *worker {
 }
 
 // Chart returns the numbers up to now, oldest first, each over a number of seconds.
-func (a *Activity) Chart(now time.Time, seconds int) (slots [Slots]Levels) {
+func (a *Activity) Chart(now time.Time, seconds int) (slots [Slots]histogram.Levels) {
 	end := (now.Unix()/int64(seconds) + 1) * int64(seconds)
 	for i := range slots {
 		for s := range seconds {
@@ -172,7 +167,7 @@ func (a *Activity) Chart(now time.Time, seconds int) (slots [Slots]Levels) {
 func counted(now time.Time) int64 { return now.Add(-300 * time.Millisecond).Unix() }
 
 // Rates returns the records per second of each level.
-func (a *Activity) Rates(now time.Time) (rates [len(Levels{})]float64) {
+func (a *Activity) Rates(now time.Time) (rates [len(histogram.Levels{})]float64) {
 	for s := range int64(rateSeconds) {
 		if levels := a.seconds[counted(now)-1-s]; levels != nil {
 			for i, n := range levels {
@@ -202,14 +197,6 @@ func (a *Activity) Workers(now time.Time) []Worker {
 		}
 		list = append(list, one)
 	}
-	slices.SortFunc(list, func(a, b Worker) int { return cmp.Or(cmp.Compare(a.App, b.App), natural(a.Name, b.Name)) })
+	slices.SortFunc(list, func(a, b Worker) int { return cmp.Or(cmp.Compare(a.App, b.App), text.CompareNames(a.Name, b.Name)) })
 	return list
-}
-
-// natural puts w2 before w10.
-func natural(a, b string) int {
-	if len(a) != len(b) && len(a) > 0 && len(b) > 0 && a[0] == b[0] {
-		return cmp.Compare(len(a), len(b))
-	}
-	return cmp.Compare(a, b)
 }

@@ -5,8 +5,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/histogram"
 	"github.com/logbraid/logbraid/pkg/record"
 )
+
+var noon = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
+
+// line returns a record of a numbered worker, ms milliseconds after noon.
+func line(worker int, ms uint64, level record.Level, logger, msg string) []byte {
+	what := fmt.Sprintf(`%q,"logger":%q,"msg":%q`, level, logger, msg)
+	return at(int(ms), what, "jobs", fmt.Sprint("w", worker), fmt.Sprintf("RUN%07d", worker))
+}
 
 func TestActivity(t *testing.T) {
 	a := NewActivity()
@@ -15,14 +24,14 @@ func TestActivity(t *testing.T) {
 		if seq%100 == 50 {
 			level = record.Fatal
 		}
-		a.Add(line(int(seq%2)*8+2, seq, level, "etl", "m", nil))
+		a.Add(line(int(seq%2)*8+2, seq, level, "etl", "m"))
 	}
 	now := noon.Add(30*time.Second - time.Millisecond)
 	chart := a.Chart(now, 10)
-	if want := (Levels{0, 9900, 0, 100}); chart[Slots-1] != want || chart[Slots-2] != want || chart[Slots-4] != (Levels{}) {
+	if want := (histogram.Levels{0, 9900, 0, 100}); chart[Slots-1] != want || chart[Slots-2] != want || chart[Slots-4] != (histogram.Levels{}) {
 		t.Errorf("%v", chart)
 	}
-	if chart := a.Chart(now, 1); chart[Slots-1] != (Levels{0, 990, 0, 10}) || chart[Slots-31] != (Levels{}) {
+	if chart := a.Chart(now, 1); chart[Slots-1] != (histogram.Levels{0, 990, 0, 10}) || chart[Slots-31] != (histogram.Levels{}) {
 		t.Errorf("by the second: %v", chart)
 	}
 	workers := a.Workers(now)
@@ -36,9 +45,9 @@ func TestActivity(t *testing.T) {
 	if late := a.Workers(now.Add(time.Minute)); late[0].Rate != 0 {
 		t.Errorf("a minute later: %+v", late)
 	}
-	a.Add(line(7, 1, record.Error, "logbraid", "worker died", nil))
+	a.Add(line(7, 1, record.Error, "logbraid", "worker died"))
 	for i := range uint64(maxWorkers + 100) {
-		a.Add(line(int(100+i), 40_000+i*10_000, record.Info, "etl", fmt.Sprint(i), nil))
+		a.Add(line(int(100+i), 40_000+i*10_000, record.Info, "etl", fmt.Sprint(i)))
 	}
 	if w := SortWorkers(a.Workers(now), ""); w[0].Failure != "crashed" || w[1].Name != "w7" || w[1].Failure != "died" || w[2].Failure != "" {
 		t.Errorf("the failed workers are not kept, or not first: %+v", w[:3])

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
@@ -43,7 +44,7 @@ func lastRecords(ctx context.Context, log *reader.Log, line []byte, n int) (last
 	r, _ := record.Parse(line)
 	end := endingOf(0, line)
 	dead, ok := end.records(r.Run)
-	if !ok && (end.child != "" || isOfTask(&r)) {
+	if !ok && (end.child != "" || groups.IsOfTask(&r)) {
 		dead, ok = earlierOfProcess(&r), true
 	}
 	if !ok {
@@ -60,8 +61,8 @@ func lastRecords(ctx context.Context, log *reader.Log, line []byte, n int) (last
 // earlierOfProcess selects the records before r that have its run and pid. A Go process has a run of its own, so for
 // a task it adds what the worker's other runs logged while that was open.
 func earlierOfProcess(r *record.Record) filter.Filter {
-	pid := []byte(`,"pid":` + strconv.Itoa(pidOf(r)) + ",")
-	began := r.Time.Add(-time.Duration(intOf(r, wire.AgeKey)+1) * time.Millisecond)
+	pid := []byte(`,"pid":` + strconv.Itoa(groups.IntField(r, "pid")) + ",")
+	began := r.Time.Add(-time.Duration(groups.IntField(r, wire.AgeKey)+1) * time.Millisecond)
 	return filter.Filter{Test: func(line []byte) bool {
 		tail, _ := jsonline.ScanTail(line)
 		if string(tail.Run) == r.Run {

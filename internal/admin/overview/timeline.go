@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -207,7 +208,7 @@ func (t *Timeline) Lanes() (lanes []Lane, omitted int) {
 	}
 	lanes = []Lane{}
 	for _, run := range slices.SortedFunc(maps.Values(t.runs), func(a, b *Run) int {
-		return cmp.Or(cmp.Compare(a.app, b.app), natural(a.worker, b.worker), cmp.Compare(a.First, b.First), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(cmp.Compare(a.app, b.app), text.CompareNames(a.worker, b.worker), cmp.Compare(a.First, b.First), cmp.Compare(a.ID, b.ID))
 	}) {
 		if n := len(lanes); n == 0 || lanes[n-1].App != run.app || lanes[n-1].Name != run.worker {
 			lanes = append(lanes, Lane{Worker: Worker{App: run.app, Name: run.worker}})

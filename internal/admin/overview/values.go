@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
@@ -157,7 +158,7 @@ func (f *Field) Commonest() []Value {
 	for text, n := range f.values {
 		all = append(all, Value{text, *n})
 	}
-	slices.SortFunc(all, func(a, b Value) int { return cmp.Or(cmp.Compare(b.Count, a.Count), natural(a.JSON, b.JSON)) })
+	slices.SortFunc(all, func(a, b Value) int { return cmp.Or(cmp.Compare(b.Count, a.Count), text.CompareNames(a.JSON, b.JSON)) })
 	return all
 }
 

@@ -2,12 +2,16 @@ package overview
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/groups"
+	"github.com/logbraid/logbraid/internal/admin/histogram"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
@@ -35,15 +39,15 @@ type View struct {
 	Half time.Duration `json:"half"`
 	Most time.Duration `json:"most"`
 
-	Slot      int                    `json:"slot"` // seconds that a bar of the chart stands for
-	Chart     [Slots]Levels          `json:"chart"`
-	Rates     [len(Levels{})]float64 `json:"rates"`      // records per second, by level
-	Workers   []Worker               `json:"workers"`    // the failed ones first
-	Groups    []Group                `json:"groups"`     // the one that appeared last is the first
-	AllGroups int                    `json:"all_groups"` // how many there are
-	Files     []File                 `json:"files"`
-	Free      uint64                 `json:"free"`   // bytes on the disk; 0: not known
-	Missed    string                 `json:"missed"` // why chart, workers and groups do not count all records; "": they do
+	Slot      int                              `json:"slot"` // seconds that a bar of the chart stands for
+	Chart     [Slots]histogram.Levels          `json:"chart"`
+	Rates     [len(histogram.Levels{})]float64 `json:"rates"`      // records per second, by level
+	Workers   []Worker                         `json:"workers"`    // the failed ones first
+	Groups    []groups.Group                   `json:"groups"`     // the one that appeared last is the first
+	AllGroups int                              `json:"all_groups"` // how many there are
+	Files     []File                           `json:"files"`
+	Free      uint64                           `json:"free"`   // bytes on the disk; 0: not known
+	Missed    string                           `json:"missed"` // why chart, workers and groups do not count all records; "": they do
 }
 
 const (
@@ -97,9 +101,9 @@ func (w *Watch) View() View {
 	v.Chart, v.Rates, v.Workers = w.activity.Chart(now, v.Slot), w.activity.Rates(now), w.activity.Workers(now)
 	v.addRuns(r, len(w.Dirs) == 0)
 	// Not by their last record: groups that go on would change places all the time.
-	groups, forgotten := w.groups.List()
-	slices.SortFunc(groups, func(a, b Group) int { return cmp.Or(b.Since.Compare(a.Since), cmp.Compare(a.ID, b.ID)) })
-	v.Groups, v.AllGroups = groups[:min(len(groups), maxShown)], len(groups)+forgotten
+	list, forgotten := w.groups.List()
+	slices.SortFunc(list, func(a, b groups.Group) int { return cmp.Or(b.Since.Compare(a.Since), cmp.Compare(a.ID, b.ID)) })
+	v.Groups, v.AllGroups = list[:min(len(list), maxShown)], len(list)+forgotten
 	w.last = v
 	return v
 }
@@ -127,4 +131,19 @@ func (v *View) addRuns(r status.Report, all bool) {
 		}
 	}
 	v.Workers, v.AllWorkers = SortWorkers(v.Workers, ""), len(v.Workers)
+}
+
+// Progress says how a job goes, in one line, and the newest error in another.
+func (v View) Progress() []string {
+	lines := []string{fmt.Sprintf("workers: %d   records/s: %.0f   errors so far: %d", v.Active, v.Rate, v.Errors)}
+	if v.Missed != "" {
+		lines[0] += " or more"
+	}
+	if !v.OK {
+		lines[0] += "   " + text.Printable(v.Verdict)
+	}
+	if v.Newest != "" {
+		lines = append(lines, "newest: "+v.Newest)
+	}
+	return lines
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/query/filter"
@@ -44,7 +45,7 @@ type Watch struct {
 
 	mu       sync.Mutex
 	activity *Activity
-	groups   *Groups
+	groups   *groups.Set
 	errors   uint64
 	newest   string
 	missed   string // what the reader last left out
@@ -61,7 +62,7 @@ func Start(dir string, since time.Time, report func() (status.Report, bool)) *Wa
 // Start begins to read.
 func (c Config) Start() *Watch {
 	ctx, end := context.WithCancel(context.Background())
-	w := &Watch{Config: c, began: time.Now(), end: end, activity: NewActivity(), groups: NewGroups(record.Warn)}
+	w := &Watch{Config: c, began: time.Now(), end: end, activity: NewActivity(), groups: groups.NewSet(record.Warn)}
 	if len(c.Dirs) > 0 {
 		w.done.Go(func() { w.read(ctx) })
 	}

@@ -21,7 +21,7 @@ func (jobs *workerJobs) add(job string) bool {
 	if slices.Contains(*jobs, job) {
 		return false
 	}
-	*jobs = newest(*jobs, []string{job}, maxWorkerJobs)
+	*jobs = append((*jobs)[max(0, len(*jobs)+1-maxWorkerJobs):], job)
 	return len(*jobs) > 1
 }
 

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -80,7 +80,7 @@ func (g *groupTests) narrow(ctx context.Context, log *reader.Log, req reader.Req
 	if req.Filter.Test != nil {
 		return req, nil
 	}
-	req, err := overview.OfGroup(ctx, log, req, id)
+	req, err := groups.OfGroup(ctx, log, req, id)
 	if err != nil {
 		return req, err
 	}

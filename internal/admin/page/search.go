@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/histogram"
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/text"
@@ -27,11 +28,11 @@ const (
 
 // found is the answer to a search.
 type found struct {
-	Total   int           `json:"total"`
-	Earlier int           `json:"earlier"` // matches before Records; as the parameter "before" it asks for the page before
-	Records []line        `json:"records"`
-	Chart   overview.Bars `json:"chart"`
-	Notes   []string      `json:"notes"`
+	Total   int            `json:"total"`
+	Earlier int            `json:"earlier"` // matches before Records; as the parameter "before" it asks for the page before
+	Records []line         `json:"records"`
+	Chart   histogram.Bars `json:"chart"`
+	Notes   []string       `json:"notes"`
 }
 
 // search counts all matches, and returns the last ones before a position among them: 100, or as many as "limit" says.
@@ -42,7 +43,7 @@ func search(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 		return nil, err
 	}
 	var result found
-	var histogram overview.Histogram
+	var histogram histogram.Histogram
 	var err error
 	last := newLastLines(min(max(limit, 1), maxPage), columnsOf(r))
 	result.Notes, err = each(r, log, req, func(line []byte) {
@@ -58,7 +59,7 @@ func search(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 }
 
 // chart returns the bars for a request's range of time. Related records may lie outside the range, which selects only the matches.
-func chart(h *overview.Histogram, req reader.Request) overview.Bars {
+func chart(h *histogram.Histogram, req reader.Request) histogram.Bars {
 	if len(req.Filter.Related) > 0 {
 		return h.Bars(time.Time{}, time.Time{})
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/groups"
+	"github.com/logbraid/logbraid/internal/admin/histogram"
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
@@ -49,17 +51,17 @@ func each(r *http.Request, log *reader.Log, req reader.Request, add func(line []
 
 // summary is what the records of a search have in common.
 type summary struct {
-	Total     uint64        `json:"total"`
-	Chart     overview.Bars `json:"chart"`
-	Groups    []group       `json:"groups"` // the most severe first, then the commonest
-	AllGroups int           `json:"all_groups"`
-	Fields    []field       `json:"fields"`
-	Unlisted  bool          `json:"unlisted"` // there are more fields
-	Notes     []string      `json:"notes"`
+	Total     uint64         `json:"total"`
+	Chart     histogram.Bars `json:"chart"`
+	Groups    []group        `json:"groups"` // the most severe first, then the commonest
+	AllGroups int            `json:"all_groups"`
+	Fields    []field        `json:"fields"`
+	Unlisted  bool           `json:"unlisted"` // there are more fields
+	Notes     []string       `json:"notes"`
 }
 
 type group struct {
-	overview.Group
+	groups.Group
 	Chart []uint64 `json:"chart"` // its records in each bar of the summary's chart
 }
 
@@ -86,22 +88,22 @@ func counts(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 
 func newSummary(r *http.Request, log *reader.Log, req reader.Request, withFields bool) (summary, error) {
 	s := summary{Groups: []group{}, Fields: []field{}}
-	var histogram overview.Histogram
+	var histogram histogram.Histogram
 	var values overview.Values
-	groups := overview.NewGroups(record.Warn)
-	groups.Charts = true
+	set := groups.NewSet(record.Warn)
+	set.Charts = true
 	var err error
 	s.Notes, err = each(r, log, req, func(line []byte) {
 		s.Total++
 		histogram.Add(line)
-		groups.Add(line)
+		set.Add(line)
 		if withFields {
 			values.Add(line)
 		}
 	})
 	s.Chart, s.Unlisted = chart(&histogram, req), values.Unlisted
-	list, forgotten := groups.List()
-	slices.SortFunc(list, func(a, b overview.Group) int {
+	list, forgotten := set.List()
+	slices.SortFunc(list, func(a, b groups.Group) int {
 		return cmp.Or(cmp.Compare(b.Level, a.Level), cmp.Compare(b.Count, a.Count), cmp.Compare(a.ID, b.ID))
 	})
 	s.AllGroups = len(list) + forgotten

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
@@ -114,12 +114,12 @@ func TestErrorsShowsLastRecordsOfKilledWorker(t *testing.T) {
 	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true}, m.WorkerEnv("w1"))
 	w.Log(30)
 	w.Kill()
-	var groups []overview.Group
+	var list []groups.Group
 	harness.Until(t, "the death", func() bool {
 		_, stdout, _ := runProgram(t, dir, nil, "errors", "--json", "--grep", "worker died")
-		return json.Unmarshal([]byte(stdout), &groups) == nil && len(groups) == 1
+		return json.Unmarshal([]byte(stdout), &list) == nil && len(list) == 1
 	})
-	_, stdout, stderr := runProgram(t, dir, nil, "errors", groups[0].ID, "--json")
+	_, stdout, stderr := runProgram(t, dir, nil, "errors", list[0].ID, "--json")
 	if !regexp.MustCompile(`^(.*\n){9}.*"seq":30}\n.*worker died.*$`).MatchString(stdout) {
 		t.Error(stdout, stderr)
 	}

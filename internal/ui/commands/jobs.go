@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/ui/cli"
@@ -125,7 +126,7 @@ func jobsTable(jobs []reader.Job, now time.Time) *table.Table {
 		t.Columns = slices.Insert(t.Columns, len(t.Columns)-1, "dir")
 	}
 	for _, j := range jobs {
-		row := []any{j.Number, j.ID, overview.Clock(j.Started, now), j.Brief(), overview.JobDuration(j), j.Errors, orNil(strings.Join(j.Apps, ","))}
+		row := []any{j.Number, j.ID, text.Clock(j.Started, now), j.Brief(), overview.JobDuration(j), j.Errors, orNil(strings.Join(j.Apps, ","))}
 		if severalDirs {
 			row = append(row, j.Dir)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/format/csvline"
 	"github.com/logbraid/logbraid/internal/query/aggregate"
@@ -168,7 +168,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	}
 	if l.group != "" {
 		var err error
-		if req, err = overview.OfGroup(ctx, log, req, l.group); err != nil {
+		if req, err = groups.OfGroup(ctx, log, req, l.group); err != nil {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/verdict"
@@ -46,10 +47,10 @@ type Options struct {
 type lister struct {
 	Options
 	log     *reader.Log
-	groups  *overview.Groups
-	before  *overview.Groups // of the job before; empty without New
-	partial bool             // records may have escaped the reading
-	invalid bool             // a record could not be grouped
+	groups  *groups.Set
+	before  *groups.Set // of the job before; empty without New
+	partial bool        // records may have escaped the reading
+	invalid bool        // a record could not be grouped
 	listed  bool
 
 	narrowed bool // the user has asked for a part of the log
@@ -60,7 +61,7 @@ type lister struct {
 // Run reads the log and prints.
 func Run(ctx context.Context, o Options) (err error) {
 	level := cmp.Or(o.Request.Filter.Level, record.Warn)
-	l := &lister{Options: o, groups: overview.NewGroups(level), before: overview.NewGroups(level)}
+	l := &lister{Options: o, groups: groups.NewSet(level), before: groups.NewSet(level)}
 	l.groups.Causes = o.New && o.Follow
 	l.narrowed, l.Request.Filter.Level = o.New || !reflect.ValueOf(o.Request).IsZero(), level
 	if l.log, err = reader.OpenWithPipes(o.Dirs...); err != nil {
@@ -141,15 +142,15 @@ func (l *lister) count(f reader.Found) error {
 	case known && shown.NewCauses() == nil:
 		return nil
 	case l.JSON:
-		return l.writeJSON([]overview.Group{shown.Copy()})
+		return l.writeJSON([]groups.Group{shown.Copy()})
 	}
-	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n", overview.Clock(g.Last, l.now()), shown.Who(), g.ID, shown.What())
+	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n", text.Clock(g.Last, l.now()), shown.Who(), g.ID, shown.What())
 	return err
 }
 
 func (l *lister) now() time.Time { return timezone.Shown(time.Now(), l.Zone) }
 
-func (l *lister) writeJSON(list []overview.Group) error {
+func (l *lister) writeJSON(list []groups.Group) error {
 	for i := range list {
 		g := &list[i]
 		g.First, g.Since, g.Last = timezone.Shown(g.First, l.Zone), timezone.Shown(g.Since, l.Zone), timezone.Shown(g.Last, l.Zone)
@@ -158,8 +159,8 @@ func (l *lister) writeJSON(list []overview.Group) error {
 }
 
 // onlyNew leaves out the groups that the job before had with all their causes.
-func (l *lister) onlyNew(list []overview.Group) ([]overview.Group, error) {
-	news, unsure := []overview.Group{}, []string{}
+func (l *lister) onlyNew(list []groups.Group) ([]groups.Group, error) {
+	news, unsure := []groups.Group{}, []string{}
 	for _, g := range list {
 		known, maybe := l.before.Compare(&g)
 		if maybe {
@@ -194,7 +195,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 		return err
 	}
 	if l.Most {
-		slices.SortStableFunc(list, func(a, b overview.Group) int { return cmp.Compare(b.Count, a.Count) })
+		slices.SortStableFunc(list, func(a, b groups.Group) int { return cmp.Compare(b.Count, a.Count) })
 	}
 	jobs, err := l.log.Endings(ctx, l.Request)
 	if err != nil && !(l.Follow && errors.Is(err, reader.ErrNoLog)) {
@@ -256,7 +257,7 @@ func allClear(jobs []reader.Job) string {
 }
 
 // write prints the groups, and below them the lines on jobs that ended badly.
-func (l *lister) write(list []overview.Group, forgotten int, lines []string) error {
+func (l *lister) write(list []groups.Group, forgotten int, lines []string) error {
 	err := l.writeGroups(list, forgotten, l.now())
 	if len(list) > 0 && len(lines) > 0 {
 		lines = slices.Insert(lines, 0, "")
@@ -270,9 +271,9 @@ func (l *lister) write(list []overview.Group, forgotten int, lines []string) err
 
 func (l *lister) showGroup(ctx context.Context) error {
 	all := l.groups.All()
-	i := slices.IndexFunc(all, func(g *overview.Group) bool { return g.ID == l.ID })
+	i := slices.IndexFunc(all, func(g *groups.Group) bool { return g.ID == l.ID })
 	if i < 0 {
-		return overview.NoGroup(l.ID)
+		return groups.NoGroup(l.ID)
 	}
 	g := all[i]
 	if !l.JSON {

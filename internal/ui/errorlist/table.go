@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/table"
 )
@@ -26,7 +26,7 @@ func (c *appCount) add(apps ...string) {
 }
 
 // writeGroups gives the messages the room of a narrow terminal. "errors ID" shows what it leaves out.
-func (l *lister) writeGroups(list []overview.Group, more int, now time.Time) error {
+func (l *lister) writeGroups(list []groups.Group, more int, now time.Time) error {
 	optional := []string{"first", "workers"}
 	if l.apps.several { // the workers' column names the app
 		optional = optional[:1]
@@ -35,9 +35,9 @@ func (l *lister) writeGroups(list []overview.Group, more int, now time.Time) err
 		}
 	}
 	if l.Width == 0 || len(list) == 0 {
-		return overview.WriteGroups(l.Out, list, more, now)
+		return groups.WriteTable(l.Out, list, more, now)
 	}
-	err := table.WriteWrapped(l.Out, l.Width, overview.GroupRows(list, false, now), optional...)
+	err := table.WriteWrapped(l.Out, l.Width, groups.Rows(list, false, now), optional...)
 	if err == nil && more > 0 {
 		_, err = fmt.Fprintf(l.Out, "and %d more\n", more)
 	}
@@ -45,9 +45,9 @@ func (l *lister) writeGroups(list []overview.Group, more int, now time.Time) err
 }
 
 // writeGroup may leave out the workers, which follow in full.
-func (l *lister) writeGroup(g overview.Group, now time.Time) error {
+func (l *lister) writeGroup(g groups.Group, now time.Time) error {
 	if l.Width == 0 {
-		return overview.WriteGroup(l.Out, g, now)
+		return groups.WriteOne(l.Out, g, now)
 	}
-	return table.WriteWrapped(l.Out, l.Width, overview.GroupRows([]overview.Group{g}, true, now), "workers")
+	return table.WriteWrapped(l.Out, l.Width, groups.Rows([]groups.Group{g}, true, now), "workers")
 }

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/text"
@@ -23,8 +23,8 @@ import (
 // A searchReport is what the search ends with.
 type searchReport struct {
 	*search.Summary
-	Wrong   []overview.Group `json:"wrong"` // what went wrong
-	Verdict verdict.Verdict  `json:"verdict"`
+	Wrong   []groups.Group  `json:"wrong"` // what went wrong
+	Verdict verdict.Verdict `json:"verdict"`
 
 	file      string // that was read back
 	partial   string // why Wrong may lack some
@@ -34,7 +34,7 @@ type searchReport struct {
 
 func newSearchReport(s *search.Summary, stats collector.Stats, began time.Time) (*searchReport, error) {
 	v := stats.SinceStart
-	r := &searchReport{Summary: s, Wrong: []overview.Group{}, Verdict: v.With(
+	r := &searchReport{Summary: s, Wrong: []groups.Group{}, Verdict: v.With(
 		verdict.Finding{Cause: verdict.Lost, Count: s.Accepted - min(s.Accepted, max(s.Committed, s.Written)+v.Missing)},
 		verdict.Finding{Cause: verdict.Corrupt, Count: s.Disorder},
 		verdict.Finding{Cause: verdict.Unfinished, Count: uint64(stats.Active)},
@@ -47,7 +47,7 @@ func newSearchReport(s *search.Summary, stats collector.Stats, began time.Time) 
 		return nil, err
 	}
 	r.file = filepath.Join(s.Dir, log.Name)
-	r.Wrong, r.partial, err = overview.WentWrong(context.Background(), s.Dir, began)
+	r.Wrong, r.partial, err = groups.WentWrong(context.Background(), s.Dir, began)
 	return r, err
 }
 
@@ -64,7 +64,7 @@ func (r *searchReport) write(out io.Writer) error {
 	b.WriteString("\n")
 	row("best", r.Best.String())
 	var wrong []string
-	for _, g := range slices.SortedFunc(slices.Values(r.Wrong), func(a, b overview.Group) int {
+	for _, g := range slices.SortedFunc(slices.Values(r.Wrong), func(a, b groups.Group) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(b.Level, a.Level))
 	}) {
 		wrong = append(wrong, fmt.Sprintf("%2d x %s", g.Count, g.What()))

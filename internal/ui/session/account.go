@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
@@ -57,7 +57,7 @@ func (s *session) report(closeErr error) *report {
 func (s *session) listErrors(ctx context.Context, r *report) {
 	var err error
 	own := reader.OfJob(s.master.Job(), host.Of(s.master).Joined())
-	r.Errors, r.ErrorsPartial, err = overview.Summarize(ctx, r.Directory, reader.Request{Filter: filter.Filter{Since: s.began, Test: own}})
+	r.Errors, r.ErrorsPartial, err = groups.Summarize(ctx, r.Directory, reader.Request{Filter: filter.Filter{Since: s.began, Test: own}})
 	switch {
 	case ctx.Err() != nil:
 		r.ErrorsPartial = "the list of errors is incomplete: reading was interrupted by a signal"

@@ -8,7 +8,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -26,16 +26,16 @@ type report struct {
 	Earlier row `json:"earlier"`
 	// Others are workers that the session did not start, such as those of other machines, and runs that the collector
 	// no longer lists one by one.
-	Others      row              `json:"others"`
-	Total       row              `json:"total"`
-	Handlers    []handler        `json:"handlers"` // the collector's own records are among theirs
-	Problems    []string         `json:"problems,omitempty"`
-	Errors      []overview.Group `json:"errors,omitempty"` // what went wrong since this start, the newest first
-	Accounted   bool             `json:"accounted"`
-	Interrupted bool             `json:"interrupted,omitempty"`
-	Unconfirmed bool             `json:"unconfirmed,omitempty"` // the master that has the directory did not answer at the end
-	Exit        int              `json:"exit"`
-	Undelivered uint64           `json:"undelivered"` // Total's, under its first name
+	Others      row            `json:"others"`
+	Total       row            `json:"total"`
+	Handlers    []handler      `json:"handlers"` // the collector's own records are among theirs
+	Problems    []string       `json:"problems,omitempty"`
+	Errors      []groups.Group `json:"errors,omitempty"` // what went wrong since this start, the newest first
+	Accounted   bool           `json:"accounted"`
+	Interrupted bool           `json:"interrupted,omitempty"`
+	Unconfirmed bool           `json:"unconfirmed,omitempty"` // the master that has the directory did not answer at the end
+	Exit        int            `json:"exit"`
+	Undelivered uint64         `json:"undelivered"` // Total's, under its first name
 
 	ErrorsPartial string `json:"errors_partial,omitempty"` // why Errors may lack some
 
@@ -134,7 +134,7 @@ func (r *report) write(out io.Writer) error {
 	_ = t.Flush()
 	if n := len(r.Errors); n > 0 {
 		b.WriteByte('\n')
-		_ = overview.WriteGroups(&b, r.Errors[:min(n, mostErrors)], n-mostErrors, time.Now().UTC())
+		_ = groups.WriteTable(&b, r.Errors[:min(n, mostErrors)], n-mostErrors, time.Now().UTC())
 		b.WriteByte('\n')
 	}
 	if r.Total.Accepted == 0 {

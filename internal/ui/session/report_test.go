@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -123,14 +123,14 @@ func TestLineCountsErrors(t *testing.T) {
 	} {
 		r := &report{
 			Directory: "logs", Total: row{Written: c.records}, ErrorsPartial: c.partial, Verdict: verdict.Of(),
-			Errors: []overview.Group{{Level: record.Error, Count: c.errors}, {Level: record.Warn, Count: 7}},
+			Errors: []groups.Group{{Level: record.Error, Count: c.errors}, {Level: record.Warn, Count: 7}},
 		}
 		var b strings.Builder
 		if err := r.writeLine(&b, false); err != nil || b.String() != "logbraid: "+c.want+"\n" {
 			t.Errorf("got %q, %v; want %q", b.String(), err, c.want)
 		}
 	}
-	r := &report{Directory: "logs", Errors: []overview.Group{{Level: record.Error, Count: 3, Workers: []string{"collector"}}}}
+	r := &report{Directory: "logs", Errors: []groups.Group{{Level: record.Error, Count: 3, Workers: []string{"collector"}}}}
 	if got := r.errorCounts(5); got != ", and 3 errors: see logbraid errors" {
 		t.Errorf("with five records and three errors of the collector: %q", got)
 	}

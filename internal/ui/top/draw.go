@@ -9,6 +9,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"github.com/charmbracelet/x/ansi"
 
+	"github.com/logbraid/logbraid/internal/admin/histogram"
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/text"
@@ -117,7 +118,7 @@ func rate(perSecond float64) string {
 }
 
 // bars draws the records of one level as a line.
-func bars(chart []overview.Levels, level int) string {
+func bars(chart []histogram.Levels, level int) string {
 	const steps = "▁▂▃▄▅▆▇█"
 	var sums []uint64
 	for _, levels := range chart {

@@ -1,4 +1,4 @@
-package overview
+package groups
 
 const (
 	maxShapes   = 5000

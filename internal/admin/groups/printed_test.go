@@ -1,4 +1,4 @@
-package overview
+package groups
 
 import (
 	"strings"
@@ -13,7 +13,7 @@ func TestPrintedFailuresAreNamed(t *testing.T) {
 		"FAILED tests/test_a.py::test_%s - assert 2 == 3",
 		"not ok 1 - finds the %s",
 	} {
-		groups := NewGroups(record.Warn)
+		groups := NewSet(record.Warn)
 		for i, msg := range each(format, "cache", "disk") {
 			groups.Add(line(1, uint64(i+1), record.Error, "stdout", msg, nil))
 		}

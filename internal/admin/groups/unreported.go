@@ -1,4 +1,4 @@
-package overview
+package groups
 
 import (
 	"slices"
@@ -17,6 +17,12 @@ type unreported struct {
 	told   map[string]time.Time // Last of the groups that were Told and then emptied, by ID
 }
 
+// A processKey identifies one of the processes that share a run.
+type processKey struct {
+	run string
+	pid int
+}
+
 // A death is a record with wire.UnreportedKey, as its group has counted it.
 type death struct {
 	process         processKey
@@ -27,8 +33,8 @@ type death struct {
 }
 
 // mergeDeath is called after a record was added to a group. A parent's report replaces the relay's record.
-func (g *Groups) mergeDeath(r *record.Record, group *Group) {
-	if !isOwn(r.Logger) || !wire.Outcomes[r.Msg].Child {
+func (g *Set) mergeDeath(r *record.Record, group *Group) {
+	if !wire.IsEndingLogger(r.Logger) || !wire.Outcomes[r.Msg].Child {
 		return
 	}
 	u, process := &g.unreported, processKey{r.Run, pidOf(r)}

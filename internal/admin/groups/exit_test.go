@@ -1,34 +1,12 @@
-package overview
+package groups
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
-
-func TestFailureIsTheSameWhereverTheLogIs(t *testing.T) {
-	for _, c := range []struct {
-		level                 record.Level
-		worker, command, want string
-	}{
-		{record.Error, "worker failed", "command failed", "failed"},
-		{record.Error, "worker failed to start", "command failed to start", "failed"},
-		{record.Fatal, "worker killed", "command failed", "killed"},
-		{record.Warn, "worker ended by signal", "command failed", ""},
-	} {
-		for logger, msg := range map[string]string{"logbraid": c.worker, "exec": c.command} {
-			line := exitLine(fmt.Sprintf(`%q,"logger":%q,"msg":%q`, c.level, logger, msg))
-			if got := endingOf(c.level, line).failure; got != c.want {
-				t.Errorf("%s: got %q, want %q", line, got, c.want)
-			}
-		}
-	}
-}
 
 func exitLine(fromLevel string) []byte {
 	return []byte(`{"time":"2026-01-02T03:04:05.000000000Z","level":` + fromLevel + `,"app":"a","worker":"w1","run":"R","seq":1}`)
@@ -66,7 +44,7 @@ func TestGroupShowsHowItsProcessesEnded(t *testing.T) {
 			`"fatal","logger":"logbraid","msg":"worker killed","signal":"SIGSEGV"`,
 		},
 	} {
-		groups := NewGroups(record.Warn)
+		groups := NewSet(record.Warn)
 		for _, line := range lines {
 			groups.Add(exitLine(line))
 		}
@@ -81,8 +59,8 @@ func TestGroupShowsHowItsProcessesEnded(t *testing.T) {
 
 func TestCrashStackKeepsTheGroup(t *testing.T) {
 	const killed = `"fatal","logger":"logbraid","msg":"worker killed","signal":"SIGSEGV"`
-	plain := NewGroups(record.Warn).Add(exitLine(killed)).Copy()
-	crashed := NewGroups(record.Warn).Add(exitLine(killed + `,"stack":"Fatal Python error: Aborted\n\n  File \"a.py\", line 2 in f"`)).Copy()
+	plain := NewSet(record.Warn).Add(exitLine(killed)).Copy()
+	crashed := NewSet(record.Warn).Add(exitLine(killed + `,"stack":"Fatal Python error: Aborted\n\n  File \"a.py\", line 2 in f"`)).Copy()
 	if crashed.ID != plain.ID || crashed.Title != plain.Title {
 		t.Errorf("with a stack %s %q, without %s %q", crashed.ID, crashed.Title, plain.ID, plain.Title)
 	}
@@ -96,7 +74,7 @@ func childLine(pid int, level, how, fields string) []byte {
 
 func TestVanishedChildAndItsReportAreOneDeath(t *testing.T) {
 	const early = `"logbraid_unreported":true`
-	groups := NewGroups(record.Warn)
+	groups := NewSet(record.Warn)
 	want := func(g *Group, count uint64, endings string, all int) {
 		t.Helper()
 		if g.Count != count || g.Unlisted() != 0 || strings.Join(g.Endings, ", ") != endings {
@@ -120,38 +98,5 @@ func TestVanishedChildAndItsReportAreOneDeath(t *testing.T) {
 	want(groups.Add(childLine(2, "error", "failed", `"exit_status":1`)), 2, "exit status 1 with trial=3, exit status 1 with trial=2", 2)
 	if !groups.Add(childLine(4, "error", "died", early)).Told {
 		t.Error("the same group would alert again")
-	}
-}
-
-func TestContextOfADeadChildIsItsOwn(t *testing.T) {
-	var file []byte
-	for seq := 1; seq <= 40; seq++ {
-		if seq == 30 {
-			file = append(append(file, childLine(30, "fatal", "killed", `"signal":"SIGKILL"`)...), '\n')
-			continue
-		}
-		pid := 300
-		if seq%8 == 0 {
-			pid = 30
-		}
-		line := exitLine(fmt.Sprintf(`"info","logger":"a","msg":"step","pid":%d`, pid))
-		file = fmt.Appendf(file, "%s%d}\n", line[:len(line)-len("1}")], seq)
-	}
-	path := filepath.Join(t.TempDir(), "app.jsonl")
-	if err := os.WriteFile(path, file, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	log, err := reader.Open(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var seqs []uint64
-	err = Context(t.Context(), log, reader.Ref{Run: "R", Seq: 30}, 1, func(f reader.Found) error {
-		r, err := record.Parse(f.Line)
-		seqs = append(seqs, r.Seq)
-		return err
-	})
-	if err != nil || fmt.Sprint(seqs) != "[16 24 30]" {
-		t.Errorf("records %v, %v", seqs, err)
 	}
 }

@@ -1,4 +1,4 @@
-package overview
+package groups
 
 import (
 	"bytes"
@@ -24,8 +24,8 @@ func with(line []byte, key string, value any) []byte {
 }
 
 // grouped groups errors. With stack they are exceptions of one statement.
-func grouped(stack bool, texts ...string) *Groups {
-	g := NewGroups(record.Warn)
+func grouped(stack bool, texts ...string) *Set {
+	g := NewSet(record.Warn)
 	for i, text := range texts {
 		if stack {
 			g.Add(with(line(1, uint64(i+1), record.Error, "a", "step failed", nil), "stack", python("/v1", 1, "f", "g()", text)))
@@ -85,7 +85,7 @@ func TestNewCause(t *testing.T) {
 }
 
 func TestGroupShowsItsMessages(t *testing.T) {
-	for want, g := range map[string]*Groups{
+	for want, g := range map[string]*Set{
 		"ERROR a ORA-00942 (and 1 other message)|2 x ORA-00942|1 x ORA-01653": grouped(false, "ORA-01653", "ORA-00942", "ORA-00942"),
 		`ERROR a no key #|1 x no key "a"|1 x no key "b"`:                      grouped(false, `no key "a"`, `no key "b"`),
 		"ERROR a timeout after # ms":                                          grouped(false, "timeout after 5 ms", "timeout after 6 ms"),
@@ -111,7 +111,7 @@ func TestGroupShowsItsMessages(t *testing.T) {
 }
 
 func TestErrIsTheError(t *testing.T) {
-	g := NewGroups(record.Warn)
+	g := NewSet(record.Warn)
 	for i, err := range []any{"connection refused", map[string]string{"message": "connection refused"}, "permission denied", nil, "<nil>"} {
 		g.Add(with(line(1, uint64(i+1), record.Error, "a", "job failed", nil), "err", err))
 	}
@@ -159,7 +159,7 @@ func writeLog(t *testing.T, lines [][]byte) (dir string) {
 func TestRecordsOfGroup(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var lines [][]byte
-	g := NewGroups(record.Warn)
+	g := NewSet(record.Warn)
 	for seq := range uint64(300) {
 		text := []string{"no price for " + name(random), name(random) + " has no way to " + name(random), fmt.Sprint("took ", seq, " ms"), "disk full"}[random.IntN(4)]
 		l := line(1, seq+1, record.Warn+record.Level(random.IntN(2)), "a", text, nil)
@@ -222,7 +222,7 @@ func TestSummaryIsBounded(t *testing.T) {
 func TestShapesChangeNothing(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	formats := []string{"took %d ms", "exit status %d", "ORA-%05d", "GET /a: %d", "abc%d failed", "12:00:%d ERROR disk full", "code 0x%d"}
-	quick, plain := NewGroups(record.Warn), NewGroups(record.Warn)
+	quick, plain := NewSet(record.Warn), NewSet(record.Warn)
 	for seq := range uint64(500) {
 		text := func() string {
 			return fmt.Sprintf(formats[random.IntN(len(formats))], []int{1, 2, 137, 404, 500}[random.IntN(5)])

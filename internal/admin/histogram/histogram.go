@@ -1,4 +1,5 @@
-package overview
+// Package histogram counts records by time and level, for the charts of the status page.
+package histogram
 
 import (
 	"slices"
@@ -7,6 +8,14 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/pkg/record"
 )
+
+// Levels holds record counts: debug and below, info, warn, error and above.
+type Levels [4]uint64
+
+// Add counts one record.
+func (l *Levels) Add(level record.Level) {
+	l[min(max(level, record.Debug), record.Error)-record.Debug]++
+}
 
 const maxBars = 240
 
@@ -45,7 +54,7 @@ func (h *Histogram) Add(line []byte) {
 		h.span(t.UnixMilli())
 		h.bar = h.barAt(t.UnixMilli())
 	}
-	h.bar.add(record.Level(level))
+	h.bar.Add(record.Level(level))
 }
 
 func (h *Histogram) span(ms int64) {
@@ -68,8 +77,8 @@ func (h *Histogram) span(ms int64) {
 	}
 }
 
-// join adds the counts of another histogram.
-func (h *Histogram) join(other *Histogram) {
+// Merge adds the counts of another histogram.
+func (h *Histogram) Merge(other *Histogram) {
 	if other.bars == nil {
 		return
 	}
@@ -108,4 +117,15 @@ func (h *Histogram) Bars(since, until time.Time) Bars {
 		}
 	}
 	return b
+}
+
+// Over returns the number of records in each bar of a chart. The chart must be of records that include those of h.
+func (h *Histogram) Over(chart Bars) []uint64 {
+	counts := make([]uint64, len(chart.Levels))
+	for at, levels := range h.bars {
+		for _, n := range levels {
+			counts[(at-chart.From)/chart.Width] += n
+		}
+	}
+	return counts
 }

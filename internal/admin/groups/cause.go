@@ -1,4 +1,4 @@
-package overview
+package groups
 
 import (
 	"cmp"
@@ -138,7 +138,7 @@ func (g *Group) MarkTold() {
 
 // Compare looks for a group of another reading among these. If they have it, it marks as New the messages whose cause they have
 // not; unsure says that they had too many different messages to tell.
-func (g *Groups) Compare(group *Group) (has, unsure bool) {
+func (g *Set) Compare(group *Group) (has, unsure bool) {
 	same := g.same(group)
 	for i := range group.Messages {
 		m := &group.Messages[i]

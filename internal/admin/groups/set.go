@@ -1,4 +1,4 @@
-package overview
+package groups
 
 import (
 	"cmp"
@@ -20,8 +20,8 @@ const (
 	maxKnown  = 10 * maxGroups
 )
 
-// Groups finds the groups of a log. It is not for concurrent use.
-type Groups struct {
+// Set finds the groups of a log. It is not for concurrent use.
+type Set struct {
 	// Causes has Add mark a message as New if its group was Told without that cause.
 	Causes bool
 	// Charts has Add keep what [Group.Over] needs.
@@ -69,9 +69,9 @@ func (g *Group) kind() kind {
 	return kind{g.App, g.Logger, g.Type, g.Level, len(g.words), g.Status, g.Trace}
 }
 
-// NewGroups returns Groups of the records at a level and above.
-func NewGroups(level record.Level) *Groups {
-	return &Groups{
+// NewSet returns Set of the records at a level and above.
+func NewSet(level record.Level) *Set {
+	return &Set{
 		level: level, byKind: map[kind][]*Group{}, known: map[saying]*Group{}, origins: map[uint64]origin{}, seed: maphash.MakeSeed(),
 		unreported: unreported{told: map[string]time.Time{}},
 	}
@@ -85,7 +85,7 @@ type entry struct {
 }
 
 // read takes a line of the log apart, if it belongs into a group.
-func (g *Groups) read(line []byte) (e entry, ok bool) {
+func (g *Set) read(line []byte) (e entry, ok bool) {
 	if level, _ := jsonline.ScanLevel(line); record.Level(level) < g.level {
 		return e, false
 	}
@@ -93,7 +93,7 @@ func (g *Groups) read(line []byte) (e entry, ok bool) {
 	if err != nil || r.Logger == wire.OwnLogger && strings.HasPrefix(r.Msg, "level changed") { // somebody has asked for that
 		return e, false
 	}
-	if isOfTask(&r) { // one group, also if a task has a field such as status or err
+	if IsOfTask(&r) { // one group, also if a task has a field such as status or err
 		return entry{record: r, saying: saying{kind{app: r.App, logger: r.Logger, level: r.Level}, r.Msg}}, true
 	}
 	r.Error, r.Stack = r.Cause(), stackOf(&r)
@@ -125,7 +125,7 @@ func (e *entry) group() *Group {
 }
 
 // Add counts a line of the log, given without its newline, and returns its group; nil if it is not severe enough.
-func (g *Groups) Add(line []byte) *Group {
+func (g *Set) Add(line []byte) *Group {
 	e, ok := g.read(line)
 	if !ok {
 		return nil
@@ -149,7 +149,7 @@ func (g *Groups) Add(line []byte) *Group {
 }
 
 // messageOf returns a record's message; or another of its shape, if the group cannot tell the difference.
-func (g *Groups) messageOf(e *entry, group *Group) Message {
+func (g *Set) messageOf(e *entry, group *Group) Message {
 	text := said(&e.record, e.origin)
 	m := g.messages.get(func() Message { return newMessage(text) }, text)
 	if m.said == text || !hasCode(m.Pattern) && slices.ContainsFunc(group.Messages, func(known Message) bool { return known.Varies && known.Pattern == m.Pattern }) {
@@ -159,7 +159,7 @@ func (g *Groups) messageOf(e *entry, group *Group) Message {
 }
 
 // originOf remembers stacks by their hash: a bug repeats itself, and parsing costs more than all the rest.
-func (g *Groups) originOf(stack string) origin {
+func (g *Set) originOf(stack string) origin {
 	if stack == "" {
 		return origin{}
 	}
@@ -176,7 +176,7 @@ func (g *Groups) originOf(stack string) origin {
 }
 
 // find returns the group that takes a candidate's records: an existing one, or the candidate.
-func (g *Groups) find(group *Group) *Group {
+func (g *Set) find(group *Group) *Group {
 	k, words := group.kind(), group.words
 	for _, other := range g.byKind[k] {
 		if group.byStack() {
@@ -219,7 +219,7 @@ func (g *Groups) find(group *Group) *Group {
 }
 
 // Put adds a group, such as one of an earlier reading.
-func (g *Groups) Put(group *Group) {
+func (g *Set) Put(group *Group) {
 	if g.all >= maxGroups {
 		g.makeRoom()
 	}
@@ -234,7 +234,7 @@ func (g *Groups) Put(group *Group) {
 }
 
 // same returns the groups that stand for the same bug as a group of another reading.
-func (g *Groups) same(group *Group) []*Group {
+func (g *Set) same(group *Group) []*Group {
 	if group.words == nil {
 		group.words = normalize(group.Text)
 	}
@@ -243,7 +243,7 @@ func (g *Groups) same(group *Group) []*Group {
 	})
 }
 
-func (g *Groups) forget(group *Group) {
+func (g *Set) forget(group *Group) {
 	k := group.kind()
 	if g.byKind[k] = slices.DeleteFunc(g.byKind[k], func(other *Group) bool { return other == group }); len(g.byKind[k]) == 0 {
 		delete(g.byKind, k)
@@ -253,7 +253,7 @@ func (g *Groups) forget(group *Group) {
 }
 
 // makeRoom forgets the oldest group of the kind that has most. So a message that is new each time pushes out only its like.
-func (g *Groups) makeRoom() {
+func (g *Set) makeRoom() {
 	var oldest *Group
 	most := 0
 	for _, groups := range g.byKind {
@@ -268,7 +268,7 @@ func (g *Groups) makeRoom() {
 }
 
 // ByKind returns the groups themselves, in lists of those with one app, logger, level, type and number of words.
-func (g *Groups) ByKind() (lists [][]*Group) {
+func (g *Set) ByKind() (lists [][]*Group) {
 	for _, groups := range g.byKind {
 		for _, group := range groups {
 			group.Newest()
@@ -279,14 +279,14 @@ func (g *Groups) ByKind() (lists [][]*Group) {
 }
 
 // All returns the groups themselves, the newest first. They are valid until the next Add.
-func (g *Groups) All() []*Group {
+func (g *Set) All() []*Group {
 	all := slices.Concat(g.ByKind()...)
 	slices.SortFunc(all, func(a, b *Group) int { return cmp.Or(b.Last.Compare(a.Last), cmp.Compare(a.ID, b.ID)) })
 	return all
 }
 
 // List returns copies of the groups, the newest first, and how many were forgotten.
-func (g *Groups) List() (list []Group, forgotten int) {
+func (g *Set) List() (list []Group, forgotten int) {
 	list = make([]Group, 0, g.all)
 	for _, group := range g.All() {
 		list = append(list, group.Copy())

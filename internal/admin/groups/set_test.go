@@ -1,4 +1,4 @@
-package overview
+package groups
 
 import (
 	"errors"
@@ -66,7 +66,7 @@ func line(worker int, seq uint64, level record.Level, logger, msg string, err er
 
 // count returns how many groups the errors make.
 func count(errs ...string) int {
-	g := NewGroups(record.Warn)
+	g := NewSet(record.Warn)
 	for i, text := range errs {
 		g.Add(line(1, uint64(i+1), record.Error, "a", "job failed", errors.New(text)))
 	}
@@ -115,7 +115,7 @@ func TestErrorType(t *testing.T) {
 
 // A message that is new each time takes neither the memory nor the other groups.
 func TestMessageNewEachTime(t *testing.T) {
-	g := NewGroups(record.Warn)
+	g := NewSet(record.Warn)
 	random := rand.New(rand.NewPCG(1, 2))
 	word := func() string {
 		b := make([]byte, 8)

@@ -1,4 +1,4 @@
-package overview
+package groups
 
 import (
 	"cmp"
@@ -24,7 +24,7 @@ func OfGroup(ctx context.Context, log *reader.Log, req reader.Request, id string
 	selected, whole := reader.Request{Filter: req.Filter, Job: req.Job, Progress: req.Progress}, reader.Request{Progress: req.Progress}
 	whole.Filter.Level = min(req.Filter.Level, record.Warn)
 	for _, among := range []reader.Request{selected, whole} {
-		groups := NewGroups(among.Filter.Level)
+		groups := NewSet(among.Filter.Level)
 		var found *Group
 		err := log.Read(ctx, among, func(f reader.Found) error {
 			found = groups.Add(f.Line)
@@ -51,7 +51,7 @@ func NoGroup(id string) error {
 // memberOf returns a test for the records of a group, for concurrent use.
 func memberOf(group *Group) func(line []byte) bool {
 	var mu sync.Mutex
-	g := NewGroups(record.Trace)
+	g := NewSet(record.Trace)
 	want, answers := group.kind(), map[saying]bool{}
 	return func(line []byte) bool {
 		mu.Lock()

@@ -1,4 +1,4 @@
-package overview
+package groups
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/admin/histogram"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -60,10 +61,10 @@ type Group struct {
 	Bars   [30]uint32 `json:"bars"`
 	newest int64      // number of the last bar, counted from 1970
 
-	times Histogram // empty without Groups.Charts
-	words []string  // of Text
-	line  []byte    // the newest record, until somebody asks for it as text
-	gone  bool      // forgotten, or one with others
+	times histogram.Histogram // empty without Set.Charts
+	words []string            // of Text
+	line  []byte              // the newest record, until somebody asks for it as text
+	gone  bool                // forgotten, or one with others
 }
 
 const (
@@ -151,19 +152,11 @@ func (g *Group) workers() string {
 	case n > 3:
 		return fmt.Sprintf("%d workers", n)
 	}
-	return text.Printable(strings.Join(slices.SortedFunc(slices.Values(g.Workers), natural), ", "))
+	return text.Printable(strings.Join(slices.SortedFunc(slices.Values(g.Workers), text.CompareNames), ", "))
 }
 
 // Over returns the group's number of records in each bar of a chart of records that include its own.
-func (g *Group) Over(chart Bars) []uint64 {
-	counts := make([]uint64, len(chart.Levels))
-	for at, levels := range g.times.bars {
-		for _, n := range levels {
-			counts[(at-chart.From)/chart.Width] += n
-		}
-	}
-	return counts
-}
+func (g *Group) Over(chart histogram.Bars) []uint64 { return g.times.Over(chart) }
 
 // Ref finds the example in the log.
 func (g *Group) Ref() reader.Ref { return reader.Ref{Time: g.Last, Run: g.Run, Seq: g.Seq} }
@@ -192,7 +185,7 @@ func (g *Group) add(r *record.Record) {
 	})
 }
 
-// Newest brings Example up to date and returns it. Of the groups that [Groups] returns, only that of Add needs this.
+// Newest brings Example up to date and returns it. Of the groups that [Set] returns, only that of Add needs this.
 func (g *Group) Newest() string {
 	if len(g.line) > 0 {
 		g.Example, g.line = Example(g.line), g.line[:0]
@@ -219,7 +212,7 @@ func (g *Group) moveBars(newest int64) {
 
 // join adds what another group has.
 func (g *Group) join(other *Group) {
-	g.times.join(&other.times)
+	g.times.Merge(&other.times)
 	g.moveBars(other.newest)
 	for i := range other.Bars {
 		if at := i - int(g.newest-other.newest); at >= 0 {

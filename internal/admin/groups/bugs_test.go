@@ -1,4 +1,4 @@
-package overview
+package groups
 
 import (
 	"encoding/json"
@@ -85,7 +85,7 @@ func TestOneBugOneGroup(t *testing.T) {
 			bugs = append(bugs, each(fmt.Sprintf(form, status), 1, 404))
 		}
 	}
-	groups, owner := NewGroups(record.Warn), map[string]string{}
+	groups, owner := NewSet(record.Warn), map[string]string{}
 	for restart := range 2 {
 		for _, texts := range bugs {
 			var ids []string
@@ -106,13 +106,13 @@ func TestOneBugOneGroup(t *testing.T) {
 				t.Errorf("%.80q make the groups %s", texts, ids)
 			}
 		}
-		// Groups that were saved take the same records.
+		// Set that were saved take the same records.
 		saved, _ := json.Marshal(groups.All())
 		var list []*Group
 		if err := json.Unmarshal(saved, &list); err != nil {
 			t.Fatal(err)
 		}
-		groups = NewGroups(record.Warn)
+		groups = NewSet(record.Warn)
 		for _, g := range list {
 			groups.Put(g)
 		}
@@ -124,7 +124,7 @@ func TestGroupsOfTwoCausesReadDifferently(t *testing.T) {
 		stack, _ := json.Marshal(python("/v1", 1, "f", "g()", cause+": no") + "\nThe above exception was the direct cause of the following exception:\n\n" +
 			python("/v1", 3, "f", "raise", "RuntimeError: failed"))
 		raw := strings.Replace(string(line(1, 1, record.Error, "a", "step", nil)), `,"app"`, `,"stack":`+string(stack)+`,"app"`, 1)
-		if got, want := NewGroups(record.Warn).Add([]byte(raw)).What(), "ERROR a step: RuntimeError: failed, caused by "+cause+": no in f (job.py)"; got != want {
+		if got, want := NewSet(record.Warn).Add([]byte(raw)).What(), "ERROR a step: RuntimeError: failed, caused by "+cause+": no in f (job.py)"; got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
@@ -152,7 +152,7 @@ func TestPanicIsPlacedWhereItBegan(t *testing.T) {
 func FuzzGroups(f *testing.F) {
 	f.Add(python("/v1", 10, "load", "d[k]", "KeyError: 'a'"), `level=error msg="a [1, 2] 5 ms" status=404`)
 	f.Fuzz(func(t *testing.T, a, b string) {
-		g := NewGroups(record.Warn)
+		g := NewSet(record.Warn)
 		first := g.Add(line(1, 1, record.Error, "a", a, nil))
 		g.Add(line(1, 2, record.Error, "a", b, nil))
 		if g.Add(line(1, 3, record.Error, "a", a, nil)) != first {

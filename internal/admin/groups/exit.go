@@ -1,4 +1,4 @@
-package overview
+package groups
 
 import (
 	"cmp"
@@ -28,21 +28,18 @@ var childEntry = lazyregexp.New(`multiprocessing.(?:spawn|forkserver)\.py", line
 func isExit(r *record.Record) bool {
 	outcome, ends := wire.Outcomes[r.Msg]
 	bad := ends && !outcome.Orderly
-	return isOwn(r.Logger) && (bad || r.Msg == wire.MsgJobDied)
+	return wire.IsEndingLogger(r.Logger) && (bad || r.Msg == wire.MsgJobDied)
 }
 
-// isOwn reports whether a logger is one that logbraid writes endings to.
-func isOwn(logger string) bool { return logger == wire.OwnLogger || logger == wire.CommandLogger }
-
-// isOfTask reports whether a record is logbraid's own about one task.
-func isOfTask(r *record.Record) bool {
-	return (r.Msg == wire.MsgTaskCutShort || r.Msg == wire.MsgTaskStuck) && isOwn(r.Logger)
+// IsOfTask reports whether a record is logbraid's own about one task.
+func IsOfTask(r *record.Record) bool {
+	return (r.Msg == wire.MsgTaskCutShort || r.Msg == wire.MsgTaskStuck) && wire.IsEndingLogger(r.Logger)
 }
 
-func pidOf(r *record.Record) int { return intOf(r, "pid") }
+func pidOf(r *record.Record) int { return IntField(r, "pid") }
 
-// intOf returns the whole part of a numeric field, or 0.
-func intOf(r *record.Record, key string) int {
+// IntField returns the whole part of a numeric field, or 0.
+func IntField(r *record.Record, key string) int {
 	value, _ := r.Get(key)
 	n, _ := strconv.ParseFloat(string(value), 64)
 	return int(n)
@@ -52,10 +49,10 @@ func intOf(r *record.Record, key string) int {
 // record of a task it returns that task, and for any other "".
 // It is not part of a group's ID or title, which scripts and alerts.json keep.
 func describeExit(r *record.Record) string {
-	if isOfTask(r) {
+	if IsOfTask(r) {
 		return describeTask(r)
 	}
-	if r.Msg == wire.MsgWorkerStopped && isOwn(r.Logger) {
+	if r.Msg == wire.MsgWorkerStopped && wire.IsEndingLogger(r.Logger) {
 		return strings.TrimSpace(withTasks("", r))
 	}
 	if !isExit(r) {
@@ -110,7 +107,7 @@ func withTasks(how string, r *record.Record) string {
 		how += " with " + strings.Join(tasks, " or ")
 	}
 	how = text.Clip(how, maxText)
-	switch more := intOf(r, task.MoreKey); {
+	switch more := IntField(r, task.MoreKey); {
 	case more == 0:
 		return how
 	case len(tasks) == 0:
@@ -122,7 +119,7 @@ func withTasks(how string, r *record.Record) string {
 
 // describeTask returns the fields and age in the record of a task, such as "trial=3 after 2m5s".
 func describeTask(r *record.Record) string {
-	if more := intOf(r, task.MoreKey); more > 0 {
+	if more := IntField(r, task.MoreKey); more > 0 {
 		return fmt.Sprintf("and %d more", more)
 	}
 	what := text.Clip(describeFields(r.Line, func(key string) bool {
@@ -130,7 +127,7 @@ func describeTask(r *record.Record) string {
 		return ours || jsonline.Reserved(key)
 	}), maxText)
 	if _, known := r.Get(wire.AgeKey); known {
-		age := time.Duration(intOf(r, wire.AgeKey)) * time.Millisecond
+		age := time.Duration(IntField(r, wire.AgeKey)) * time.Millisecond
 		if age >= time.Second {
 			age = age.Round(time.Second)
 		}

@@ -1,4 +1,4 @@
-package overview
+package groups
 
 import (
 	"context"
@@ -43,7 +43,7 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 	}
 	ctx, cancel := context.WithTimeout(ctx, summaryLimit)
 	defer cancel()
-	s := summary{log: source.Alone(), req: req, groups: NewGroups(record.Warn)}
+	s := summary{log: source.Alone(), req: req, groups: NewSet(record.Warn)}
 	cut := ""
 	if err = s.pass(ctx, record.Warn); errors.Is(err, errCutShort) {
 		// The error that has ended the job must not hide behind a flood of warnings.
@@ -63,7 +63,7 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 type summary struct {
 	log              *reader.Log
 	req              reader.Request
-	groups           *Groups
+	groups           *Set
 	warnings, errors uint64 // that are in the groups
 }
 

@@ -1,4 +1,4 @@
-package overview_test
+package groups_test
 
 import (
 	"fmt"
@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -137,11 +137,11 @@ func TestPlantedFaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	groups := overview.NewGroups(record.Warn)
-	if err := log.Read(ctx, reader.Request{}, func(f reader.Found) error { groups.Add(f.Line); return nil }); err != nil {
+	set := groups.NewSet(record.Warn)
+	if err := log.Read(ctx, reader.Request{}, func(f reader.Found) error { set.Add(f.Line); return nil }); err != nil {
 		t.Fatal(err)
 	}
-	list, _ := groups.List()
+	list, _ := set.List()
 	found := 0
 	for _, g := range list {
 		t.Logf("%6d %s %s", g.Count, g.ID, g.What())

@@ -1,0 +1,20 @@
+// Package groups sorts warnings and errors into groups, one for each bug. The errors command, alerts, the status page and a
+// job's final report all use it.
+//
+//	set.go         the groups of a log: which group a record joins
+//	group.go       one group: counts, times, workers and an example
+//	message.go     a record's message, stack and HTTP status
+//	fold.go        replaces the values in a message with placeholders
+//	normalize.go   dates, units and lists
+//	variants.go    words that vary, such as names
+//	stack.go       the fingerprint of a stack trace
+//	cause.go       the distinct messages of a group, and which of them is a new cause
+//	pattern.go     the part of those messages that is compared
+//	exit.go        records of failed processes and their tasks
+//	unreported.go  counts a vanished child and its parent's late report as one death
+//	expression.go  regular expressions that run on every record
+//	shapes.go      a cache for texts that differ only in digits
+//	members.go     selects the records of one group
+//	summary.go     the groups at the end of a job, in bounded time
+//	table.go       groups as a text table
+package groups

@@ -1,0 +1,80 @@
+package groups
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/text"
+)
+
+// listedMessages is how many messages stand below a group in a table.
+const listedMessages = 3
+
+// Rows returns the cells that [WriteTable] writes, headings first; with all, those of [WriteOne].
+func Rows(list []Group, all bool, now time.Time) [][]string {
+	messages := listedMessages
+	if all {
+		messages = maxMessages
+	}
+	rows := [][]string{{"count", "first", "last", "workers", "id", "what"}}
+	for _, g := range list {
+		rows = append(rows, []string{fmt.Sprint(g.Count), text.Clock(g.First, now), text.Clock(g.Last, now), g.Who(), g.ID, g.What()})
+		for _, line := range g.messageLines(messages) {
+			rows = append(rows, []string{"", "", "", "", "", "  " + line})
+		}
+	}
+	return rows
+}
+
+// WriteTable writes groups as a table for people, each with its commonest messages. more is how many the list lacks.
+func WriteTable(w io.Writer, list []Group, more int, now time.Time) error {
+	return writeTable(w, list, more, false, now)
+}
+
+// WriteOne writes one group with all its messages.
+func WriteOne(w io.Writer, g Group, now time.Time) error {
+	return writeTable(w, []Group{g}, 0, true, now)
+}
+
+func writeTable(w io.Writer, list []Group, more int, all bool, now time.Time) error {
+	if len(list) == 0 {
+		return nil // whether nothing went wrong depends on the verdict
+	}
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	for _, row := range Rows(list, all, now) {
+		fmt.Fprintln(t, strings.Join(row, "\t"))
+	}
+	if more > 0 {
+		fmt.Fprintf(t, "and %d more\n", more)
+	}
+	return t.Flush()
+}
+
+// messageLines lists the new messages and the commonest others, unless the title says it all.
+func (g *Group) messageLines(most int) (lines []string) {
+	all, rest := g.byCount(), g.Count
+	if len(all) == 0 || len(all) == 1 && !all[0].New && g.Unlisted() == 0 {
+		return nil
+	}
+	if len(all) == most+1 && g.Unlisted() == 0 { // as short as saying that there is more
+		most++
+	}
+	width := len(fmt.Sprint(g.Count))
+	for i, m := range all {
+		if m.New {
+			lines = append(lines, fmt.Sprintf("%*d x NEW %s", width, m.Count, text.Printable(m.String())))
+		} else if i < most {
+			lines = append(lines, fmt.Sprintf("%*d x %s", width, m.Count, text.Printable(m.String())))
+		} else {
+			break
+		}
+		rest -= m.Count
+	}
+	if rest > 0 {
+		lines = append(lines, fmt.Sprintf("%*d x other messages", width, rest))
+	}
+	return lines
+}

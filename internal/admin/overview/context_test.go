@@ -1,0 +1,48 @@
+package overview
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// withSeq replaces the seq of a line from at.
+func withSeq(line []byte, seq int) string {
+	return fmt.Sprintf("%s%d}", line[:len(line)-len("1}")], seq)
+}
+
+func TestContextOfADeadChildIsItsOwn(t *testing.T) {
+	var file []byte
+	for seq := 1; seq <= 40; seq++ {
+		if seq == 30 {
+			file = fmt.Appendf(file, "%s\n", withSeq(at(0, ofPID(childKilled, 30), "a", "w1", "R"), seq))
+			continue
+		}
+		pid := 300
+		if seq%8 == 0 {
+			pid = 30
+		}
+		file = fmt.Appendf(file, "%s\n", withSeq(at(0, ofPID(anInfo, pid), "a", "w1", "R"), seq))
+	}
+	path := filepath.Join(t.TempDir(), "app.jsonl")
+	if err := os.WriteFile(path, file, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	log, err := reader.Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var seqs []uint64
+	err = Context(t.Context(), log, reader.Ref{Run: "R", Seq: 30}, 1, func(f reader.Found) error {
+		r, err := record.Parse(f.Line)
+		seqs = append(seqs, r.Seq)
+		return err
+	})
+	if err != nil || fmt.Sprint(seqs) != "[16 24 30]" {
+		t.Errorf("records %v, %v", seqs, err)
+	}
+}
