@@ -1,4 +1,4 @@
-// Package backoff is the pause between the attempts of something that fails.
+// Package backoff computes exponential delays between retries.
 package backoff
 
 import (
@@ -6,23 +6,23 @@ import (
 	"time"
 )
 
-// A Backoff doubles a pause from First to Max. One goroutine uses it.
+// A Backoff doubles its delay from First up to Max. It is not safe for concurrent use.
 type Backoff struct {
 	First, Max time.Duration
 	last       time.Duration
 }
 
-// Next returns the next pause.
+// Next returns the next delay.
 func (b *Backoff) Next() time.Duration {
 	b.last = min(max(2*b.last, b.First), b.Max)
 	return b.last
 }
 
-// Jittered is Next and up to half as much again, so that many clients do not return together.
+// Jittered returns Next plus up to 50% of random jitter, so that many clients do not retry at the same time.
 func (b *Backoff) Jittered() time.Duration {
 	pause := b.Next()
 	return pause + rand.N(pause/2+1)
 }
 
-// Reset follows a success: the next pause is First.
+// Reset makes the next delay First again. Call it after a success.
 func (b *Backoff) Reset() { b.last = 0 }
