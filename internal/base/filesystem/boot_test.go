@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Without a boot id, recovery takes every kill for a power cut. A path that is not there has no mount id, like any path
-// on Linux before 6.8.
+// Without a boot id, recovery would treat every kill as a power loss. A nonexistent path has no mount id, like any path on
+// Linux before 6.8.
 func TestBootIsKnownWithoutAMountID(t *testing.T) {
 	dir := t.TempDir()
 	alone, mounted := OS{}.Boot(filepath.Join(dir, "none")), OS{}.Boot(dir)

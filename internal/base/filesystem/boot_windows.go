@@ -7,7 +7,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// bootID is the time of the boot. Setting the clock moves BootTime, and adds as much to BootTimeBias.
+// bootID returns the boot time, corrected for clock changes: setting the clock shifts BootTime and adds the same amount to
+// BootTimeBias.
 func bootID() string {
 	var info struct { // SYSTEM_TIMEOFDAY_INFORMATION
 		BootTime, CurrentTime, TimeZoneBias int64

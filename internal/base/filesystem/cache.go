@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// A file that grows by burstSize in less than burstTime gives back the page cache of those bytes once they are on the disk, so
-// that the kernel need not find new memory for each write. In a virtual machine that is a third of a saturated writer's work.
-// A slower writer leaves the cache to the readers.
+// When a file grows by burstSize in less than burstTime, those bytes are dropped from the page cache after the fsync, so
+// that the kernel need not find new memory for each write. In a virtual machine that is a third of a saturated writer's
+// work. With a slower writer the pages stay cached for readers.
 const (
 	burstSize = 32 << 20
 	burstTime = time.Second
@@ -17,14 +17,15 @@ const (
 type growth struct {
 	mu   sync.Mutex
 	from int64
-	at   time.Time // when the file had that size
+	at   time.Time // when the file's size was from
 }
 
-// synced takes the size of the file after an fsync. If that ends a burst, it returns the offset at which the burst began.
+// synced records the size of the file after an fsync. If that completes a burst, it returns the offset at which the burst
+// began.
 func (g *growth) synced(size int64, now time.Time) (from int64, burst bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	from = min(g.from, size) // it may have been cut
+	from = min(g.from, size) // the file may have been truncated
 	if size-from < burstSize {
 		g.from = from
 		return 0, false

@@ -10,7 +10,7 @@ func TestOnlyABurstGivesBackItsCache(t *testing.T) {
 	for _, c := range []struct {
 		name        string
 		every       time.Duration
-		step, share int64 // bytes between two fsyncs; percent given back
+		step, share int64 // bytes between two fsyncs; percentage dropped from the cache
 	}{
 		{"slow", time.Second, 1000, 0},
 		{"100,000 records/s", time.Second, 25 * mb, 0},

@@ -1,5 +1,6 @@
-// Package filesystem is what the log directory needs of a file system, and no more, so that a test can make every single
-// call fail. OS is the real one.
+// Package filesystem is the minimal file system interface that the log directory needs, so that a test can make any single
+// call fail. OS is the real implementation. The package also has portable helpers for opening, renaming and locking files
+// and for setting their owner.
 package filesystem
 
 import (
@@ -8,53 +9,55 @@ import (
 	"time"
 )
 
-// FS opens and locks directories. All methods of FS, Root and Handle may be called by several goroutines.
+// FS opens and locks directories. All methods of FS, Root and Handle are safe for concurrent use.
 type FS interface {
-	// Open opens the directory at path. It and its parents are made (0750) where they are missing, and are then on the disk.
+	// Open opens the directory at path. It creates the directory and its parents (0750) if they are missing, and fsyncs the
+	// new entries.
 	Open(path string) (Root, error)
-	// Stat describes the file or directory that path leads to. Mode has fs.ModeSymlink as well if path is a symbolic link.
+	// Stat describes the file or directory at path, following symbolic links. If path is a link, Mode also has
+	// fs.ModeSymlink.
 	Stat(path string) (Info, error)
-	// Boot names this start of the system, and if possible this mount of the file system that path is on. While it is the same,
-	// nothing that was written can have been lost to a power cut. Empty: not known.
+	// Boot returns an id of the current boot and, if possible, of the current mount of path's file system. While the id is
+	// unchanged, no written data can have been lost to a power failure. It is empty if unknown.
 	Boot(path string) string
-	// SameBoot reports whether what Boot has said of path before still holds.
+	// SameBoot reports whether boot, an earlier result of Boot for path, is still current.
 	SameBoot(path, boot string) bool
-	// Lock takes the lock file at path for this caller alone. It returns ErrLocked when another has it.
+	// Lock takes an exclusive lock on the lock file at path. It returns ErrLocked if the lock is already held.
 	Lock(path string) (Lock, error)
 }
 
-// Root is an open directory with all that is below it. It stays that directory, wherever its path leads later. Names are
-// relative, with slashes, and never lead out of it.
+// Root is an open directory tree. It keeps referring to the same directory even if that is moved or its path is reused.
+// Names are relative and slash-separated, and cannot escape the tree.
 type Root interface {
-	// Open opens a regular file; with os.O_CREATE it is made (0640) if missing, and so are the directories above it. A
-	// symbolic link at the end of name is an error.
+	// Open opens a regular file. With os.O_CREATE it creates a missing file (0640) and its parent directories. It is an
+	// error if the last element of name is a symbolic link.
 	Open(name string, flag int) (Handle, error)
-	// Mkdir makes a directory (0700) unless there is one.
+	// Mkdir creates a directory (0700) unless it exists.
 	Mkdir(name string) error
-	// Lstat describes the file itself, also if it is a symbolic link.
+	// Lstat describes the file without following a symbolic link.
 	Lstat(name string) (Info, error)
-	// List names everything in a directory, in any order.
+	// List returns the names of a directory's entries, in any order.
 	List(dir string) ([]string, error)
-	// Rename replaces what newname names.
+	// Rename renames oldname to newname, replacing any existing file.
 	Rename(oldname, newname string) error
 	Remove(name string) error
-	// SetTime sets the time of the last modification.
+	// SetTime sets the modification time.
 	SetTime(name string, t time.Time) error
-	// SetAccess gives a regular file permissions and, as far as the process may, an owner. A missing one is made, and nobody
-	// else can open it before.
+	// SetAccess sets a regular file's permissions and, as far as the process is allowed to, its owner. A missing file is
+	// first created as private, so that no other user can open it in the meantime.
 	SetAccess(name string, mode fs.FileMode, owner Owner) error
-	// Sync forces a directory's entries to the disk.
+	// Sync fsyncs a directory's entries.
 	Sync(dir string) error
 	Close() error
 }
 
 // Handle is an open file.
 type Handle interface {
-	io.Writer // at the end, with os.O_APPEND
+	io.Writer // appends; requires os.O_APPEND
 	io.ReaderAt
 	io.WriterAt // without os.O_APPEND
 	Truncate(size int64) error
-	// Sync forces content and length to the disk.
+	// Sync fsyncs the file's content and length.
 	Sync() error
 	Stat() (Info, error)
 	Close() error
@@ -72,5 +75,5 @@ type Info struct {
 // Owner is a file's user and group; zero where the system has none.
 type Owner struct{ User, Group int }
 
-// FileID tells files of one machine apart. The zero value means that the file system does not say.
+// FileID identifies a file on one machine. The zero value means that the file system provides no identity.
 type FileID struct{ Device, Inode uint64 }

@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// A Holder is who a lock file names. The file has a sentence for people, all that older versions write and read, and
-// then this as JSON.
+// A Holder identifies the process that holds a lock file. The file contains a human-readable line, which is all that older
+// versions write and read, followed by the Holder as JSON.
 type Holder struct {
-	ID       string  `json:"id"` // of one time that the lock was taken
+	ID       string  `json:"id"` // unique to each acquisition of the lock
 	Process  int     `json:"process"`
 	Since    int64   `json:"since"` // in Unix seconds
 	Machine  Machine `json:"machine"`
@@ -24,7 +24,7 @@ type Holder struct {
 	Beat     uint64  `json:"beat"`
 	Released bool    `json:"released,omitempty"`
 
-	sentence string // of an older version
+	sentence string // the human-readable line, if an older version wrote the file
 }
 
 const (
@@ -56,7 +56,7 @@ func (h Holder) text() []byte {
 
 func readHolder(f io.ReaderAt) (h Holder) {
 	text := make([]byte, textSize)
-	n, _ := f.ReadAt(text, textAt) // it may be about to be written
+	n, _ := f.ReadAt(text, textAt) // the holder may not have written it yet
 	sentence, fields, _ := bytes.Cut(text[:n], []byte{'\n'})
 	if json.Unmarshal(fields, &h) != nil {
 		return Holder{sentence: string(bytes.TrimSpace(sentence))}
@@ -64,13 +64,14 @@ func readHolder(f io.ReaderAt) (h Holder) {
 	return h
 }
 
-// cannotSee reports whether another holder may be alive although h gets the lock.
-func (h Holder) cannotSee(other Holder) bool {
+// mayMissLockOf reports whether other may still hold the lock even though h can acquire it, because their file locks are not
+// visible to each other.
+func (h Holder) mayMissLockOf(other Holder) bool {
 	sameLocks := h.Machine.Same(other.Machine) && h.Device == other.Device
 	return other.ID != "" && !other.Released && (h.Shared || other.Shared) && !sameLocks
 }
 
-// HolderOf reports who holds the lock file at path now. It changes nothing, and needs read access only.
+// HolderOf returns the current holder of the lock file at path. It changes nothing and needs only read access.
 func HolderOf(path string) (h Holder, held bool) {
 	f, err := os.OpenFile(path, os.O_RDONLY|openFlags, 0)
 	if err != nil {
@@ -79,10 +80,10 @@ func HolderOf(path string) (h Holder, held bool) {
 	defer f.Close()
 	h = readHolder(f)
 	if free, err := tryLock(f, false); free {
-		_ = unlock(f) // Close follows
+		_ = unlock(f) // Close releases it anyway
 	} else if err == nil {
 		return h, true
 	}
 	info, err := f.Stat()
-	return h, err == nil && holderAt(path).cannotSee(h) && time.Since(info.ModTime()).Abs() < leaseTime
+	return h, err == nil && holderAt(path).mayMissLockOf(h) && time.Since(info.ModTime()).Abs() < leaseTime
 }

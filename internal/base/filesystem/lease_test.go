@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// lockFrom takes a lock as a machine does whose file system keeps locks to itself.
+// lockFrom takes a lock as if from a machine whose file locks are not visible to other machines.
 func lockFrom(host, path string, shared bool) (*fileLock, error) {
 	me := holderAt(path)
 	me.Machine, me.Shared = Machine{Boot: "boot of " + host, Host: host}, shared
@@ -59,7 +59,7 @@ func TestLockOfAnotherMachine(t *testing.T) {
 					return
 				}
 				defer second.Close()
-				// One that was only stopped learns of its successor before it writes, and leaves that one's lock alone.
+				// A holder that was only paused detects its successor before writing, and does not disturb the new lock.
 				if err := first.Check(); c.waits && (!errors.Is(err, ErrTaken) || !strings.Contains(err.Error(), "on host b")) {
 					t.Error(err)
 				}
@@ -82,7 +82,8 @@ func TestFileSystemWithoutLocks(t *testing.T) {
 	}
 }
 
-// On SMB a locked file can only be used through the descriptor that has the lock. Here no other can reach it.
+// On SMB a locked file can only be used through the descriptor that has the lock. The test simulates that by renaming the
+// file.
 func TestLockUsesOneDescriptor(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
 	l, err := takeLock(path, holderAt(path), func(f *os.File, exclusive bool) (bool, error) {

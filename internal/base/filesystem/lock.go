@@ -10,32 +10,35 @@ import (
 )
 
 var (
-	// ErrLocked comes when another process, or another part of this one, has the lock. The error's text says who.
+	// ErrLocked is returned when another process, or another part of this one, holds the lock. The error text names the
+	// holder.
 	ErrLocked = errors.New("the log directory is locked")
-	// ErrTaken comes from Lock.Check when another machine has taken the lock from us.
+	// ErrTaken is returned by Lock.Check when another machine has taken over the lock.
 	ErrTaken = errors.New("the log directory was taken over")
 )
 
-// A Lock is a lock that was taken.
+// A Lock is an acquired lock.
 type Lock interface {
 	// Check returns ErrTaken once another process holds the lock. It does I/O only when a heartbeat is overdue.
 	Check() error
 	Close() error
 }
 
-// A network file system may keep locks on each machine, so that two machines both get the same one. The holder therefore
-// also writes a heartbeat into the lock file. Another machine watches that, and compares no clocks.
+// On a network file system, locks may be local to each machine, so that two machines can both acquire the same one. The
+// holder therefore also writes a heartbeat into the lock file. Another machine polls the file for changes, so no clocks are
+// compared.
 const (
 	beatEvery = time.Second
-	leaseTime = 10 * time.Second // without a heartbeat, after which another machine takes over
+	leaseTime = 10 * time.Second // another machine takes over after this long without a heartbeat
 	// settleTime is how long two machines that start at once get to see each other's claim.
 	settleTime = 250 * time.Millisecond
 )
 
-// Lock takes the lock file at path, two directories below the one that it guards, and writes into it who holds it.
+// Lock acquires the lock file at path and writes the holder into it. path is two levels below the directory that it guards.
 //
-// The lock belongs to the open file, not to the process: a second caller in the same process is refused too, and a child does not
-// inherit it. The kernel frees it when the holder dies, however it does. If that was on another machine, Lock waits out its lease.
+// The lock belongs to the open file, not to the process: a second caller in the same process is refused too, and a child
+// does not inherit it. The kernel releases it when the holder dies for any reason. If the holder was on another machine,
+// Lock waits for its lease to expire.
 func (OS) Lock(path string) (Lock, error) { return takeLock(path, holderAt(path), tryLock) }
 
 // fileLock reads and writes through the descriptor that is locked: SMB refuses any other.
@@ -43,9 +46,9 @@ type fileLock struct {
 	path string
 
 	mu        sync.Mutex
-	file      *os.File // nil: closed
+	file      *os.File // nil after Close
 	me        Holder
-	confirmed time.Time // when the file last named us
+	confirmed time.Time // when the file was last confirmed to name this holder
 	taken     error
 	timer     *time.Timer
 }
@@ -58,7 +61,7 @@ func takeLock(path string, me Holder, try func(f *os.File, exclusive bool) (bool
 	l := &fileLock{path: path, file: f, me: me}
 	ok, err := try(f, true)
 	for tries := 0; !ok && err == nil && tries < 5; tries++ {
-		time.Sleep(10 * time.Millisecond) // HolderOf takes it for a moment
+		time.Sleep(10 * time.Millisecond) // HolderOf takes the lock briefly
 		ok, err = try(f, true)
 	}
 	switch {
@@ -85,10 +88,10 @@ func (l *fileLock) heldBy(err error, h Holder) error {
 	return fmt.Errorf("%w by %s: %s", err, h, filepath.Dir(filepath.Dir(l.path)))
 }
 
-// claim writes our name into the file, once its last holder is known to be gone.
+// claim writes l.me into the file, once the previous holder is known to be gone.
 func (l *fileLock) claim() error {
 	last := l.read()
-	for end := time.Now().Add(leaseTime); l.me.cannotSee(last) && time.Now().Before(end); {
+	for end := time.Now().Add(leaseTime); l.me.mayMissLockOf(last) && time.Now().Before(end); {
 		time.Sleep(beatEvery / 10)
 		now := l.read()
 		if now.ID != "" && now != last {
@@ -109,9 +112,9 @@ func (l *fileLock) claim() error {
 	return nil
 }
 
-// read returns who the file names now.
+// read returns the holder that the file currently names.
 func (l *fileLock) read() Holder {
-	if l.me.Shared { // opening a file makes NFS and FUSE drop what they have cached of it
+	if l.me.Shared { // opening a file makes NFS and FUSE invalidate their cache of it
 		if f, err := os.OpenFile(l.path, os.O_RDONLY|openFlags, 0); err == nil {
 			f.Close()
 		}
@@ -140,12 +143,12 @@ func (l *fileLock) renewLocked() bool {
 	if l.file == nil || l.taken != nil {
 		return false
 	}
-	began := time.Now().Round(0) // by the wall clock, which also counts the time that the machine was suspended
+	began := time.Now().Round(0) // wall clock, which also counts time that the machine was suspended
 	if now := l.read(); now.ID != "" && now.ID != l.me.ID {
 		l.taken = l.heldBy(ErrTaken, now)
 		return false
 	}
-	if l.me.Beat++; l.write() == nil { // the writer meets a failing disk itself
+	if l.me.Beat++; l.write() == nil { // a failing disk is left for the log writer to detect
 		l.confirmed = began
 	}
 	return true
@@ -160,7 +163,7 @@ func (l *fileLock) Check() error {
 	return l.taken
 }
 
-// Close says in the file that the lock is free, so that the next machine need not wait.
+// Close marks the lock as released in the file, so that the next machine need not wait for the lease to expire.
 func (l *fileLock) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -172,5 +175,5 @@ func (l *fileLock) Close() error {
 	l.renewLocked()
 	f := l.file
 	l.file = nil
-	return errors.Join(unlock(f), f.Close()) // a child that is about to exec still shares the descriptor
+	return errors.Join(unlock(f), f.Close()) // unlock explicitly: a child that is about to exec still shares the descriptor
 }

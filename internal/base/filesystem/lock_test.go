@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestLocked: the second is refused and told who the first is, until that lets go.
+// A second Lock fails with an error that names the holder, until the first is closed.
 func TestLocked(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "lock")

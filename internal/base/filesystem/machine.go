@@ -2,11 +2,11 @@ package filesystem
 
 import "os"
 
-// A Machine is a running kernel: the scope in which a file lock is certain to work. Containers on one host are one
-// machine; a host is another one after a reboot.
+// A Machine is a running kernel: the scope in which a file lock is certain to work. Containers on one host are the same
+// machine. After a reboot, a host is a different machine.
 type Machine struct {
 	Boot string // the kernel's boot id; empty where the system has none
-	Host string // for people; each container has its own
+	Host string // for display; differs between containers
 }
 
 // ThisMachine describes the machine that the process runs on.
@@ -15,7 +15,7 @@ func ThisMachine() Machine {
 	return Machine{Boot: bootID(), Host: host}
 }
 
-// Boot is the system's boot id with the session of the file system or else, where the system has one, the id of the mount.
+// Boot returns the system's boot id, followed by the file system's [Session] or, failing that, the mount id if there is one.
 func (OS) Boot(path string) string {
 	boot := bootID()
 	if boot == "" {
@@ -27,12 +27,13 @@ func (OS) Boot(path string) string {
 	return boot + mountID(path)
 }
 
-// SameBoot takes the id of the mount also where there is a session: journals up to 0.3.0 hold it on every file system.
+// SameBoot implements [FS]. It accepts the mount id even where there is a session, because journals written by versions up
+// to 0.3.0 store the mount id on every file system.
 func (o OS) SameBoot(path, boot string) bool {
 	return bootID() != "" && (boot == o.Boot(path) || boot == bootID()+mountID(path))
 }
 
-// Same reports whether two descriptions are of one machine.
+// Same reports whether m and o are the same machine.
 func (m Machine) Same(o Machine) bool {
 	if m.Boot != "" || o.Boot != "" {
 		return m.Boot == o.Boot
@@ -40,10 +41,10 @@ func (m Machine) Same(o Machine) bool {
 	return m.Host == o.Host
 }
 
-// LockProvesDeath reports whether getting the lock of the file at path proves that its last owner, who ran on m, is gone.
-// It does on the same machine, and on a file system that one machine mounts at a time, so also after a reboot or after a
-// volume has moved to another node. Elsewhere locks may be local to each machine: only a heartbeat that has stopped proves it.
-// The zero Machine, of an owner who noted none, counts as this one.
+// LockProvesDeath reports whether acquiring the lock on the file at path proves that its last owner, which ran on m, is
+// gone. That is true on the same machine. It is also true on a file system that only one machine mounts at a time, even
+// after a reboot or after the volume has moved to another node. Elsewhere locks may be local to each machine, and only a
+// stopped heartbeat is proof. The zero Machine, from an owner that recorded none, counts as this machine.
 func (m Machine) LockProvesDeath(path string) bool {
 	return m == Machine{} || m.Same(ThisMachine()) || !MayBeShared(path)
 }

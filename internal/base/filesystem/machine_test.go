@@ -2,7 +2,7 @@ package filesystem
 
 import "testing"
 
-// A journal of a release must not look like one from before a power cut.
+// A journal written by an earlier release must not look like one from before a power loss.
 func TestSameBootKnowsTheReleasedForm(t *testing.T) {
 	dir := t.TempDir()
 	if bootID() == "" {

@@ -7,9 +7,9 @@ import (
 	"os"
 )
 
-// On Windows a file that package os has opened cannot be renamed or removed until it is closed, so a reader would stop
-// the writer. Files that another process may rename or remove are opened with OpenFile or these functions, which differ
-// from those of package os only there.
+// On Windows a file opened by package os cannot be renamed or removed until it is closed, so a reader would block the
+// writer. Use OpenFile or the functions below for files that another process may rename or remove. They differ from those of
+// package os only on Windows.
 
 // Open opens a file for reading.
 func Open(path string) (*os.File, error) { return openFile(path, os.O_RDONLY, 0) }
@@ -29,19 +29,20 @@ func ReadFile(path string) ([]byte, error) {
 	return text.Bytes(), err
 }
 
-// Rename replaces newpath. On Windows it waits a moment for those who have either file open.
+// Rename renames oldpath to newpath, replacing any existing file. On Windows it retries briefly while either file is open
+// elsewhere.
 func Rename(oldpath, newpath string) error {
 	return retryWhileOpen(func() error { return os.Rename(oldpath, newpath) })
 }
 
-// Remove removes a file. Its name is gone when Remove returns, also while others have it open.
+// Remove removes a file. The name is gone when Remove returns, even if the file is still open elsewhere.
 func Remove(path string) error { return unlink(path, os.Rename, os.Remove) }
 
-// Pinned reports whether some program has a file open in a way that keeps it from being renamed or replaced. Only
-// Windows has that.
+// Pinned reports whether some program has a file open in a way that prevents renaming or replacing it. That happens only on
+// Windows.
 func Pinned(path string) bool { return pinned(path) }
 
-// IsAt reports whether path still names an open file.
+// IsAt reports whether path still refers to the open file f.
 func IsAt(f *os.File, path string) (bool, error) {
 	opened, err := f.Stat()
 	if err != nil {

@@ -17,7 +17,7 @@ func openFile(path string, flag int, mode fs.FileMode) (*os.File, error) {
 
 func lstat(path string) (fs.FileInfo, error) { return os.Lstat(path) }
 
-// An open file is in nobody's way here.
+// On Unix an open file can always be renamed or removed, so these are trivial.
 
 func retryWhileOpen(do func() error) error { return do() }
 

@@ -23,7 +23,7 @@ var (
 )
 
 func openFile(path string, flag int, mode fs.FileMode) (f *os.File, err error) {
-	how := opening{access: windows.FILE_GENERIC_READ, disposition: windows.OPEN_EXISTING, flags: uint32(flag & NoFollow)}
+	how := openArgs{access: windows.FILE_GENERIC_READ, disposition: windows.OPEN_EXISTING, flags: uint32(flag & NoFollow)}
 	switch {
 	case flag&(os.O_WRONLY|os.O_RDWR|os.O_CREATE) == 0:
 		how.flags |= windows.FILE_FLAG_BACKUP_SEMANTICS // it may be a directory
@@ -52,13 +52,13 @@ func openFile(path string, flag int, mode fs.FileMode) (f *os.File, err error) {
 	return f, err
 }
 
-// An opening holds the arguments of CreateFile.
-type opening struct {
+// openArgs holds the arguments of CreateFile.
+type openArgs struct {
 	access, disposition, flags uint32
 	security                   *windows.SecurityAttributes
 }
 
-func (o opening) open(path string) (*os.File, error) {
+func (o openArgs) open(path string) (*os.File, error) {
 	name, err := windows.UTF16PtrFromString(path)
 	if err == nil {
 		err = lastNTStatus.Find()
@@ -66,7 +66,7 @@ func (o opening) open(path string) (*os.File, error) {
 	if err != nil {
 		return nil, &fs.PathError{Op: "open", Path: path, Err: err}
 	}
-	runtime.LockOSThread() // the last status is the thread's
+	runtime.LockOSThread() // the last NT status is per thread
 	defer runtime.UnlockOSThread()
 	h, err := windows.CreateFile(name, o.access, shareAll, o.security, o.disposition, o.flags, 0)
 	if err == windows.ERROR_ACCESS_DENIED {
@@ -81,9 +81,10 @@ func (o opening) open(path string) (*os.File, error) {
 	return os.NewFile(uintptr(h), path), nil
 }
 
-// lstat asks a handle. What os.Lstat returns learns the file's identity later, by name, and os.SameFile hides a failure of that.
+// lstat gets the information from an open handle. The result of os.Lstat loads the file's identity lazily, by name, and
+// os.SameFile hides a failure to load it.
 func lstat(path string) (fs.FileInfo, error) {
-	f, err := opening{disposition: windows.OPEN_EXISTING, flags: NoFollow | windows.FILE_FLAG_BACKUP_SEMANTICS}.open(path)
+	f, err := openArgs{disposition: windows.OPEN_EXISTING, flags: NoFollow | windows.FILE_FLAG_BACKUP_SEMANTICS}.open(path)
 	if err != nil {
 		return nil, err
 	}
@@ -91,17 +92,17 @@ func lstat(path string) (fs.FileInfo, error) {
 	return f.Stat()
 }
 
-// openPatience outlasts a virus scanner, an indexer, or a reader of a small file.
-const openPatience = 2 * time.Second
+// inUseTimeout is long enough to outlast a virus scanner, an indexer, or a reader of a small file.
+const inUseTimeout = 2 * time.Second
 
-// retryWhileOpen repeats a rename or removal that an open handle may be in the way of. For the file that a rename
-// replaces, Windows reports that as "access denied".
+// retryWhileOpen retries a rename or removal that an open handle may be blocking. If the open file is the target of a
+// rename, Windows reports "access denied".
 func retryWhileOpen(do func() error) error {
 	began := time.Now()
 	for pause := time.Millisecond; ; pause = min(2*pause, 20*time.Millisecond) {
 		err := do()
 		inUse := errors.Is(err, windows.ERROR_SHARING_VIOLATION) || errors.Is(err, windows.ERROR_ACCESS_DENIED)
-		if !inUse || time.Since(began) > openPatience {
+		if !inUse || time.Since(began) > inUseTimeout {
 			return err
 		}
 		time.Sleep(pause)
@@ -109,7 +110,7 @@ func retryWhileOpen(do func() error) error {
 }
 
 // unlink renames a file before it removes it. On FAT and SMB a removed file keeps its name until the last reader has closed
-// it. A rotated file would seem to be there still, and its compressed copy would be deleted as unfinished.
+// it. A rotated file would then seem to still exist, and its compressed copy would be deleted as unfinished.
 func unlink(name string, rename func(from, to string) error, remove func(string) error) error {
 	doomed := filepath.Join(filepath.Dir(name), ".removed-"+rand.Text())
 	if err := retryWhileOpen(func() error { return rename(name, doomed) }); err != nil {
@@ -122,9 +123,9 @@ func unlink(name string, rename func(from, to string) error, remove func(string)
 	return err
 }
 
-// pinned asks for the access that a rename needs.
+// pinned tries to open the file with the access that a rename needs.
 func pinned(path string) bool {
-	f, err := opening{access: windows.DELETE, disposition: windows.OPEN_EXISTING, flags: NoFollow}.open(path)
+	f, err := openArgs{access: windows.DELETE, disposition: windows.OPEN_EXISTING, flags: NoFollow}.open(path)
 	if err == nil {
 		f.Close()
 	}

@@ -41,7 +41,8 @@ func TestPrivateMeansTheOwnerAlone(t *testing.T) {
 	}
 }
 
-// A handle of ours pins nothing, and the name of a removed file is free at once. One of package os does pin.
+// A file opened by this package is not pinned, and its name is free as soon as it is removed. A file opened by package os is
+// pinned.
 func TestOpenFilesCanBeRemoved(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "app.log")
 	if err := os.WriteFile(path, []byte("text"), 0o600); err != nil {

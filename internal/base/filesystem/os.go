@@ -14,7 +14,7 @@ import (
 // OS is the operating system's file system.
 type OS struct{}
 
-// Open is as FS says.
+// Open implements [FS].
 func (OS) Open(path string) (Root, error) {
 	if err := makeDir(path); err != nil {
 		return nil, err
@@ -26,7 +26,7 @@ func (OS) Open(path string) (Root, error) {
 	return osRoot{root}, nil
 }
 
-// makeDir is os.MkdirAll, with what it makes on the disk when it returns.
+// makeDir is like os.MkdirAll, but fsyncs the parent of each directory that it creates.
 func makeDir(path string) error {
 	if fi, err := os.Stat(path); err == nil && fi.IsDir() {
 		return nil
@@ -42,7 +42,7 @@ func makeDir(path string) error {
 	}
 	f, err := os.Open(parent)
 	if errors.Is(err, fs.ErrPermission) {
-		return nil // we may make something there, and not look
+		return nil // the parent is writable but not readable, so it cannot be synced
 	}
 	if err != nil {
 		return err
@@ -51,7 +51,7 @@ func makeDir(path string) error {
 	return syncDir(f)
 }
 
-// Stat is as FS says.
+// Stat implements [FS].
 func (OS) Stat(path string) (Info, error) {
 	entry, err := os.Lstat(path)
 	if err != nil {
@@ -62,7 +62,7 @@ func (OS) Stat(path string) (Info, error) {
 	return info, err
 }
 
-// osRoot is an os.Root, so that no name leads out of it.
+// osRoot wraps an os.Root, so that no name can escape the directory.
 type osRoot struct{ *os.Root }
 
 func (r osRoot) Open(name string, flag int) (Handle, error) {
@@ -89,17 +89,17 @@ func (r osRoot) SetAccess(name string, mode fs.FileMode, owner Owner) error {
 		return err
 	}
 	if now.Owner.Group != owner.Group && f.Chown(-1, owner.Group) != nil {
-		mode = mode&^0o070 | mode&0o007<<3 // another group gets no more than everybody
+		mode = mode&^0o070 | mode&0o007<<3 // the group is not the intended one, so it gets only the permissions of others
 	}
 	_ = f.Chmod(mode.Perm()) // some file systems have no modes
 	if now.Owner.User != owner.User {
-		_ = f.Chown(owner.User, -1) // only root may
+		_ = f.Chown(owner.User, -1) // only root may change the user
 	}
 	return nil
 }
 
 func (r osRoot) openRegular(name string, flag int, mode fs.FileMode) (*os.File, error) {
-	// O_NONBLOCK is among openFlags so that a FIFO in the file's place cannot hang us.
+	// openFlags includes O_NONBLOCK so that opening a FIFO in the file's place does not block.
 	f, err := openOwned(r.Root, name, flag|openFlags, mode)
 	if flag&os.O_CREATE != 0 && errors.Is(err, fs.ErrNotExist) {
 		if err := mkdirOwned(r.Root, path.Dir(name), 0o750); err != nil {
@@ -110,7 +110,7 @@ func (r osRoot) openRegular(name string, flag int, mode fs.FileMode) (*os.File, 
 	if err != nil {
 		return nil, err
 	}
-	// os.Root follows links that stay inside. Comparing the entry with what was opened shows one.
+	// os.Root follows symbolic links that stay inside the root. Detect one by comparing the entry with the opened file.
 	opened, err := f.Stat()
 	if err == nil {
 		var entry fs.FileInfo
@@ -125,7 +125,7 @@ func (r osRoot) openRegular(name string, flag int, mode fs.FileMode) (*os.File, 
 	return f, nil
 }
 
-// ErrNotRegular comes from Open for what is no regular file.
+// ErrNotRegular is returned by Root.Open for anything but a regular file.
 var ErrNotRegular = fmt.Errorf("not a regular file (a symbolic link is not followed): %w", syscall.EINVAL)
 
 func (r osRoot) Mkdir(name string) error {
@@ -134,7 +134,7 @@ func (r osRoot) Mkdir(name string) error {
 		return nil
 	}
 	if owner, ok := otherOwner(r.Root, path.Dir(name)); ok && err == nil {
-		giveName(r.Root, name, owner)
+		chownPath(r.Root, name, owner)
 	}
 	return err
 }
@@ -182,7 +182,7 @@ func (h osHandle) Sync() error {
 	}
 	if info, err := h.File.Stat(); err == nil {
 		if from, burst := h.growth.synced(info.Size(), time.Now()); burst {
-			forgetPages(h.File, from)
+			dropPageCache(h.File, from)
 		}
 	}
 	return nil

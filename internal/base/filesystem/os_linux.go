@@ -8,10 +8,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Session names the time for which the file system of path has been mounted: while it is the same, the kernel has kept all
-// that was written. It is the same in all containers. It is empty where that is not known, as for all but ext4 and XFS.
+// Session returns an id for the period during which path's file system has been mounted. While the id is unchanged, the
+// kernel has kept all written data. It is the same in all containers. It is empty if unknown, as on all file systems except
+// ext4 and XFS.
 //
-// Their directory in sysfs is made anew, with another inode, when they are mounted.
+// The id is the inode of the file system's directory in sysfs, which is recreated on each mount.
 func Session(path string) string {
 	var st unix.Stat_t
 	if unix.Stat(path, &st) != nil {
@@ -26,7 +27,7 @@ func Session(path string) string {
 	return ""
 }
 
-// mountID is another one after each mount, and with each start of a container. It needs Linux 6.8.
+// mountID returns an id that changes with each mount and each container start. It is empty before Linux 6.8.
 func mountID(path string) string {
 	const mountIDUnique = 0x4000
 	var st unix.Statx_t
@@ -36,8 +37,8 @@ func mountID(path string) string {
 	return fmt.Sprintf("/%d", st.Mnt_id)
 }
 
-// forgetPages drops the page cache of a file from an offset on, as far as it is on the disk.
-func forgetPages(f *os.File, from int64) {
+// dropPageCache evicts a file's pages from the given offset onward, if they are already on disk.
+func dropPageCache(f *os.File, from int64) {
 	if c, err := f.SyscallConn(); err == nil {
 		_ = c.Control(func(fd uintptr) { _ = unix.Fadvise(int(fd), from, 0, unix.FADV_DONTNEED) })
 	}

@@ -4,11 +4,11 @@ package filesystem
 
 import "os"
 
-// Session is not known here.
+// Session is available only on Linux.
 func Session(string) string { return "" }
 
-// mountID is not known here.
+// mountID is available only on Linux.
 func mountID(string) string { return "" }
 
-// forgetPages does nothing: this is for Linux.
-func forgetPages(*os.File, int64) {}
+// dropPageCache is implemented only on Linux.
+func dropPageCache(*os.File, int64) {}

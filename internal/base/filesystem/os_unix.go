@@ -19,7 +19,7 @@ func identity(fi fs.FileInfo) FileID {
 
 func syncDir(f *os.File) error { return f.Sync() }
 
-// MaxOpen is half of what the process may have open, which leaves room for connections.
+// MaxOpen returns how many log files may be open: half of the process's limit, which leaves room for connections.
 func MaxOpen() int {
 	var limit syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil {

@@ -7,13 +7,13 @@ import (
 
 const openFlags = 0
 
-// identity is not told by fs.FileInfo here: files are known by length and checksum.
+// identity returns zero, because fs.FileInfo has no file id on Windows. Files are recognized by length and checksum instead.
 func identity(fs.FileInfo) FileID { return FileID{} }
 
-// syncDir does nothing: directories cannot be synced here.
+// syncDir does nothing, because Windows cannot sync directories.
 func syncDir(*os.File) error { return nil }
 
-// MaxOpen is how many log files may be open. Handles have no limit to speak of.
+// MaxOpen returns how many log files may be open. Windows has no practical limit on handles.
 func MaxOpen() int { return 4096 }
 
 func ownerOf(fs.FileInfo) Owner { return Owner{} }

@@ -7,27 +7,28 @@ import (
 	"path/filepath"
 )
 
-// What root creates in another user's log directory belongs to that user, so that one run with sudo does not lock a
-// service out of its own log.
+// Files that root creates in another user's log directory are chowned to that user, so that one run with sudo does not lock
+// a service out of its own log.
 
-// OpenFile is os.OpenFile. A file that it creates belongs to the owner of its directory. On Windows too, a mode without
-// rights for group and others makes it private, and it can be renamed or removed while it is open.
+// OpenFile is like os.OpenFile, but a file that root creates belongs to the owner of its directory. As on Unix, on Windows a
+// mode without group and other permissions makes the file private, and the file can be renamed or removed while it is open.
 func OpenFile(path string, flag int, mode fs.FileMode) (*os.File, error) {
 	return openOwned(hostDir{}, path, flag, mode)
 }
 
-// Touch creates a private, empty file as OpenFile does, for another library to open. That one reports what is wrong.
+// Touch creates a private, empty file as OpenFile does, for another library to open. It ignores errors, which that library
+// will report.
 func Touch(path string) {
 	if f, err := OpenFile(path, os.O_RDONLY|os.O_CREATE|os.O_EXCL, 0o600); err == nil {
 		_ = f.Close()
 	}
 }
 
-// MkdirAll is os.MkdirAll. The directories that it creates belong to the owner of their parent. On Windows too, mode
-// 0700 makes them private.
+// MkdirAll is like os.MkdirAll, but the directories that root creates belong to the owner of their parent. Mode 0700 makes
+// them private on Windows too.
 func MkdirAll(path string, mode fs.FileMode) error { return mkdirOwned(hostDir{}, path, mode) }
 
-// GiveTree gives root's files and directories below dir to the owner of dir. It is for what other libraries create.
+// GiveTree chowns root's files and directories below dir to the owner of dir. Use it for files that other libraries create.
 func GiveTree(dir string) {
 	owner, ok := otherOwner(hostDir{}, dir)
 	if !ok {
@@ -40,7 +41,7 @@ func GiveTree(dir string) {
 	defer root.Close()
 	_ = fs.WalkDir(root.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && (entry.IsDir() || entry.Type().IsRegular()) {
-			giveName(root, name, owner)
+			chownPath(root, name, owner)
 		}
 		return nil
 	})
@@ -79,11 +80,11 @@ func openOwned(in namespace, name string, flag int, mode fs.FileMode) (*os.File,
 		return in.OpenFile(name, flag, mode)
 	}
 	f, err := in.OpenFile(name, flag|os.O_EXCL, mode)
-	if errors.Is(err, fs.ErrExist) { // it keeps its owner
+	if errors.Is(err, fs.ErrExist) { // an existing file keeps its owner
 		return in.OpenFile(name, flag, mode)
 	}
 	if err == nil {
-		give(f, owner)
+		chownFromRoot(f, owner)
 	}
 	return f, err
 }
@@ -100,14 +101,14 @@ func mkdirOwned(in namespace, name string, mode fs.FileMode) error {
 		return err
 	}
 	if owner, ok := otherOwner(in, parent); ok {
-		giveName(in, name, owner)
+		chownPath(in, name, owner)
 	}
 	return nil
 }
 
-func giveName(in namespace, name string, owner Owner) {
+func chownPath(in namespace, name string, owner Owner) {
 	if f, err := in.OpenFile(name, os.O_RDONLY|openFlags, 0); err == nil {
-		give(f, owner)
+		chownFromRoot(f, owner)
 		_ = f.Close()
 	}
 }

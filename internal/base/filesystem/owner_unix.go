@@ -8,8 +8,9 @@ import (
 	"syscall"
 )
 
-// give changes the owner of a file of root's. A file with a second name may be a link to one outside the log directory.
-func give(f *os.File, to Owner) {
+// chownFromRoot changes the owner of a file that root owns. It skips a file with several hard links, which may be a link to
+// a file outside the log directory.
+func chownFromRoot(f *os.File, to Owner) {
 	info, err := f.Stat()
 	if err != nil {
 		return

@@ -10,12 +10,13 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-func give(*os.File, Owner) {}
+func chownFromRoot(*os.File, Owner) {}
 
 func isPrivate(mode fs.FileMode) bool { return mode&0o077 == 0 }
 
-// PrivateAttributes stand for the modes 0600 and 0700, which Windows ignores: access for this user, and for the system and
-// the administrators, who are what root is elsewhere. Nothing is inherited from above, and everything below inherits it.
+// PrivateAttributes returns the equivalent of the modes 0600 and 0700, which Windows ignores. It grants access to this user,
+// and to the system and the administrators, which correspond to root. Nothing is inherited from the parent, and all children
+// inherit this access.
 var PrivateAttributes = sync.OnceValues(func() (*windows.SecurityAttributes, error) {
 	user, err := windows.GetCurrentProcessToken().GetTokenUser()
 	if err != nil {
@@ -41,7 +42,7 @@ func mkdirAll(path string, mode fs.FileMode) error {
 		}
 	}
 	err := mkdirPrivate(path)
-	if info, statErr := os.Stat(path); statErr == nil && info.IsDir() { // perhaps by another process
+	if info, statErr := os.Stat(path); statErr == nil && info.IsDir() { // another process may have created it
 		return nil
 	}
 	return err

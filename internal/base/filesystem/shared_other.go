@@ -2,5 +2,6 @@
 
 package filesystem
 
-// MayBeShared reports whether other machines may have the file system of path mounted. Here that is not known.
+// MayBeShared reports whether other machines may have the file system of path mounted. On this system that is unknown, so it
+// assumes so.
 func MayBeShared(string) bool { return true }

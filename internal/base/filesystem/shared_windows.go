@@ -6,7 +6,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// MayBeShared reports whether other machines may have the file system of path mounted: it is a network drive, or of no known kind.
+// MayBeShared reports whether other machines may have the file system of path mounted. It assumes so for a network drive or
+// a drive of unknown type.
 func MayBeShared(path string) bool {
 	absolute, err := filepath.Abs(path)
 	if err != nil {
