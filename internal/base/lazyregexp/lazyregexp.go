@@ -1,5 +1,5 @@
-// Package lazyregexp compiles a regular expression when it is first used. Those of package variables would otherwise take a
-// quarter of each command's start. The methods are those of [regexp.Regexp].
+// Package lazyregexp compiles a regular expression on first use. Compiling the package-level expressions at init would take
+// a quarter of each command's startup time. The methods are those of [regexp.Regexp].
 package lazyregexp
 
 import (
@@ -10,7 +10,7 @@ import (
 // A Regexp is safe for concurrent use.
 type Regexp struct{ Compiled func() *regexp.Regexp }
 
-// New takes an expression that is known to be valid; the first use of another one panics.
+// New returns a Regexp for an expression that is known to be valid. An invalid expression panics on first use.
 func New(text string) Regexp {
 	return Regexp{sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(text) })}
 }
