@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// Ended reports whether a process has ended, even if its parent has not reaped it. In doubt it reports false.
+// Ended reports whether a process has exited, even if its parent has not reaped it. It reports false if unsure.
 func Ended(pid int) bool {
 	return pid > 0 && (isZombie(pid) || errors.Is(syscall.Kill(pid, 0), syscall.ESRCH))
 }

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// Ended reports whether a process has ended, even if another still has its handle. In doubt it reports false.
+// Ended reports whether a process has exited, even if another process still has a handle to it. It reports false if unsure.
 func Ended(pid int) bool {
 	process, err := windows.OpenProcess(windows.SYNCHRONIZE, false, uint32(pid))
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package platform answers questions about pipes, sockets and terminals that Unix and Windows answer differently.
+// Package platform hides the differences between Unix and Windows for pipes, sockets, terminals and processes.
 package platform
 
 import (
@@ -8,15 +8,16 @@ import (
 	"golang.org/x/term"
 )
 
-// IsBrokenPipe reports whether a write has failed because nobody reads the pipe any more.
+// IsBrokenPipe reports whether a write failed because the pipe's reader has closed it.
 func IsBrokenPipe(err error) bool { return isAny(err, brokenPipe) }
 
-// IsRefused reports whether a dial has failed because nobody listens at the address.
+// IsRefused reports whether a dial failed with "connection refused".
 func IsRefused(err error) bool { return isAny(err, refused) }
 
 func isAny(err error, targets []error) bool {
 	return slices.ContainsFunc(targets, func(target error) bool { return errors.Is(err, target) })
 }
 
-// EnableEscapes prepares a terminal for colours and cursor movement. It reports false if fd is no terminal, or cannot do that.
+// EnableEscapes prepares a terminal for colours and cursor movement. It reports false if fd is not a terminal or does not
+// support escape sequences.
 func EnableEscapes(fd uintptr) bool { return term.IsTerminal(int(fd)) && enableEscapes(fd) }

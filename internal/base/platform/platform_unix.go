@@ -5,7 +5,7 @@ package platform
 import "syscall"
 
 var (
-	brokenPipe = []error{syscall.EPIPE, syscall.ECONNRESET} // some shells make their pipes of sockets
+	brokenPipe = []error{syscall.EPIPE, syscall.ECONNRESET} // some shells implement pipes with sockets
 	refused    = []error{syscall.ECONNREFUSED}
 )
 

@@ -2,5 +2,5 @@
 
 package platform
 
-// isZombie cannot tell here, so a process counts as running until it is reaped.
+// isZombie is not implemented on this system, so a process counts as running until it is reaped.
 func isZombie(int) bool { return false }
