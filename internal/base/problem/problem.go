@@ -1,7 +1,6 @@
-// Package problem says what is wrong with a setting, in a form that its
-// reader can act on: which variable or flag, what it held, why that will not
-// do, and what would. A [List] carries all of them at once, because nobody
-// wants to start a program five times to learn about five typing errors.
+// Package problem describes invalid settings in a form that the user can act on: the variable or flag, its value, why it is
+// invalid, and a valid example. A [List] reports all problems at once, so that the user need not start a program five times
+// to find five typos.
 package problem
 
 import (
@@ -12,18 +11,18 @@ import (
 	"strings"
 )
 
-// Problem is one thing wrong with one setting.
+// Problem is one error in one setting.
 type Problem struct {
 	// Setting is where the value came from, as its user wrote it: an
 	// environment variable (LOGBRAID_BUFFER), a flag (--buffer), or the name
 	// of a field when the value was given in code.
 	Setting string
-	// Value is what was given, cut and masked already where it is a secret.
-	// Empty when nothing was given or when it must not be shown.
+	// Value is the given value, already shortened and masked if it is a secret. It is empty if no value was given or it must
+	// not be shown.
 	Value string
-	// Reason says what is wrong, without repeating Setting or Value.
+	// Reason describes the error, without repeating Setting or Value.
 	Reason string
-	// Example is a value that would do; may be empty.
+	// Example is a valid value. It may be empty.
 	Example string
 }
 
@@ -31,7 +30,7 @@ type Problem struct {
 // variable) from hiding the other problems.
 const maxValue = 120
 
-// Error is one line: setting, value, reason, example.
+// Error formats the setting, value, reason and example as one line.
 func (p Problem) Error() string {
 	text := p.Reason
 	if p.Value != "" {
@@ -49,8 +48,7 @@ func (p Problem) Error() string {
 	return text
 }
 
-// List is every problem that was found. The zero value holds none; use
-// [List.Err] to turn it into an error.
+// List collects problems. The zero value is empty. Use [List.Err] to turn it into an error.
 type List []Problem
 
 // Add appends a problem with a setting. value must be masked already when it
@@ -59,8 +57,8 @@ func (l *List) Add(setting, value, reason, example string) {
 	*l = append(*l, Problem{Setting: setting, Value: value, Reason: reason, Example: example})
 }
 
-// Err is nil when the list is empty, and the list otherwise. (A List that is
-// returned as an error directly would not be nil when it is empty.)
+// Err returns nil if the list is empty, and the list otherwise. (An empty List returned directly as an error would not be
+// nil.)
 func (l List) Err() error {
 	if len(l) == 0 {
 		return nil
@@ -68,8 +66,7 @@ func (l List) Err() error {
 	return l
 }
 
-// Error is the problem itself when there is one, and one line for each below a
-// heading when there are several.
+// Error formats a single problem as its own line, and several as a heading followed by one line each.
 func (l List) Error() string {
 	if len(l) == 1 {
 		return l[0].Error()
@@ -92,7 +89,7 @@ func (l List) Unwrap() []error {
 	return errs
 }
 
-// Join is the problems that several errors carry, each once.
+// Join returns the problems in errs, without duplicates.
 func Join(errs ...error) List {
 	var all List
 	for _, err := range errs {
