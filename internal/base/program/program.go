@@ -1,4 +1,4 @@
-// Package program names our commands as the user of this process types them.
+// Package program rewrites logbraid command names in messages to match the running executable.
 //
 // Help, hints and errors are written for "logbraid". The programs "collector" and "embedded" have the same commands under
 // other names, and their users may not have "logbraid" installed.
@@ -10,8 +10,9 @@ import (
 	"strings"
 )
 
-// Hint returns text with each "logbraid COMMAND" as the user of this process types it. Give it our own words only, and
-// format the user's data in afterwards. In any program but "collector" and "embedded" the text stays as it is.
+// Hint returns text with each "logbraid COMMAND" replaced by this program's equivalent. Pass only logbraid's own text, and
+// format user data into the result afterwards. In any program other than "collector" and "embedded", text is returned
+// unchanged.
 func Hint(text string) string {
 	if len(os.Args) == 0 {
 		return text
@@ -19,10 +20,10 @@ func Hint(text string) string {
 	return HintFor(filepath.Base(os.Args[0]), text)
 }
 
-// Name is the program that has the reading commands, for the start of a message.
+// Name returns the name of the program that provides the reading commands, such as "logs", for use as a message prefix.
 func Name() string { return strings.TrimSuffix(Hint("logbraid logs"), " logs") }
 
-// HintFor is [Hint] for the program with that file name.
+// HintFor is like [Hint] for the executable with the given file name.
 func HintFor(name, text string) string {
 	name, archived := strings.CutPrefix(strings.TrimSuffix(name, ".exe"), "logbraid-")
 	if name != "collector" && name != "embedded" {
