@@ -1,4 +1,4 @@
-// Package progress ends a wait when there is no progress any more, however long it has lasted.
+// Package progress provides a timeout that expires only when progress stops, however long the whole wait takes.
 package progress
 
 import (
@@ -6,18 +6,18 @@ import (
 	"time"
 )
 
-// Context returns a context that ends when count has not grown for as long as patience. The cause is a [Stalled].
-// count is called by another goroutine.
+// Context returns a context that is canceled, with a [Stalled] cause, when count stops changing. It polls count from another
+// goroutine at intervals of patience, so cancellation takes one to two intervals after the last change.
 func Context(ctx context.Context, patience time.Duration, count func() uint64) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
-		look := time.NewTicker(patience)
-		defer look.Stop()
+		ticker := time.NewTicker(patience)
+		defer ticker.Stop()
 		for before := count(); ; {
 			select {
 			case <-ctx.Done():
 				return
-			case <-look.C:
+			case <-ticker.C:
 			}
 			now := count()
 			if now == before {
@@ -29,7 +29,7 @@ func Context(ctx context.Context, patience time.Duration, count func() uint64) (
 	return ctx, func() { cancel(nil) }
 }
 
-// Stalled is how long there was no progress. It counts as context.DeadlineExceeded.
+// Stalled is the error for a wait that made no progress for this duration. It matches context.DeadlineExceeded.
 type Stalled time.Duration
 
 func (s Stalled) Error() string { return "no progress for " + time.Duration(s).String() }

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// A wait lasts as long as something is delivered now and then.
+// The context stays alive as long as the count keeps growing.
 func TestContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var delivered atomic.Uint64
