@@ -1,5 +1,5 @@
-// Package statefile saves and loads the small files of a state directory. docs/reference/formats.md lists them, each with what
-// damage or a newer version leads to; the caller of [Load] decides that.
+// Package statefile saves and loads the small files of a state directory. docs/reference/formats.md lists the files, and
+// what happens when each is damaged or from a newer version. The caller of [Load] decides that.
 package statefile
 
 import (
@@ -16,7 +16,8 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// DirName is the state directory's name in a log directory. It stands here for workers, which do not link package layout.
+// DirName is the name of the state directory inside a log directory. It is defined here because workers need it and do not
+// link package layout.
 const DirName = ".logbraid"
 
 // The modes of state files.
@@ -26,17 +27,17 @@ const (
 )
 
 var (
-	// ErrNewer comes from Load for a file whose version is above the caller's.
+	// ErrNewer is returned by Load for a file whose version is higher than the caller's.
 	ErrNewer = errors.New("from a newer logbraid")
-	// ErrDamaged comes from Load for a file that is not what the caller has saved.
+	// ErrDamaged is returned by Load for a file that cannot be decoded.
 	ErrDamaged = errors.New("is damaged")
 )
 
-// temporaryPrefix begins the name of a file that Save has not finished.
+// temporaryPrefix is the name prefix of the temporary file that Save writes and then renames.
 const temporaryPrefix = ".new-"
 
-// Save replaces a file in one step. A reader sees the old text or the new one, never a part, also after a power cut. The
-// file belongs to the owner of its directory.
+// Save replaces a file atomically. A reader sees the old or the new content, never a partial file, even after a power loss.
+// The file belongs to the owner of its directory.
 func Save(path string, text []byte, mode fs.FileMode) error {
 	temporary := filepath.Join(filepath.Dir(path), temporaryPrefix+rand.Text()[:12])
 	f, err := filesystem.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
@@ -54,10 +55,10 @@ func Save(path string, text []byte, mode fs.FileMode) error {
 	return err
 }
 
-// SaveText is Save for a private file.
+// SaveText calls Save with mode Private.
 func SaveText(path, text string) error { return Save(path, []byte(text), Private) }
 
-// SaveJSON is Save for one line of JSON. state has a key "version".
+// SaveJSON saves state as one line of JSON. state must have a "version" key.
 func SaveJSON(path string, state any, mode fs.FileMode) error {
 	text, err := json.Marshal(state)
 	if err != nil {
@@ -66,7 +67,8 @@ func SaveJSON(path string, state any, mode fs.FileMode) error {
 	return Save(path, append(text, '\n'), mode)
 }
 
-// Load reads what SaveJSON has saved, up to a version. A missing file leaves state as it is, and is no error.
+// Load decodes a file written by SaveJSON into state. version is the highest version that the caller supports. A missing
+// file is not an error and leaves state unchanged.
 func Load(path string, version int, state any) (found bool, err error) {
 	text, err := filesystem.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -84,7 +86,7 @@ func Load(path string, version int, state any) (found bool, err error) {
 	return true, nil
 }
 
-// Sweep removes what processes left in a directory that were killed during a Save.
+// Sweep removes the temporary files that processes killed during a Save left in dir, once they are an hour old.
 func Sweep(dir string) {
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {
