@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// An Acceptance says that a person has taken note of findings, so that they no longer count.
+// An Acceptance records that a person has acknowledged findings, so that they no longer count.
 type Acceptance struct {
 	Time     time.Time `json:"time"`
 	By       string    `json:"by"` // user@host
@@ -15,8 +15,8 @@ type Acceptance struct {
 	Findings []Finding `json:"findings,omitempty"`
 }
 
-// And returns the later of two acceptances, with the findings of both. Either may be nil. One acceptance may stand in
-// several logs, and counts once.
+// And returns the later of two acceptances, with the findings of both. Either may be nil. The same acceptance may be stored
+// in several logs; it is recognized by its time and counted once.
 func (a *Acceptance) And(b *Acceptance) *Acceptance {
 	switch {
 	case a == nil:
@@ -31,7 +31,7 @@ func (a *Acceptance) And(b *Acceptance) *Acceptance {
 	return &both
 }
 
-// String is one line that is safe on a terminal.
+// String formats the acceptance as one line that is safe to print on a terminal.
 func (a *Acceptance) String() string {
 	text := printable(fmt.Sprintf("accepted by %s on %s (%s)", a.By, a.Time.UTC().Format("2006-01-02 15:04 UTC"), a.Reason))
 	if len(a.Findings) > 0 {
@@ -40,15 +40,15 @@ func (a *Acceptance) String() string {
 	return text
 }
 
-// An Excuse is an accepted finding that shows in the files, and not in the journal's counts. Key says what it is about,
-// such as one file. Whatever goes beyond Count is a new finding.
+// An Excuse is an accepted finding that is detected in the log files rather than in the journal's counts. Key identifies its
+// subject, such as one file. Any amount above Count is a new finding.
 type Excuse struct {
 	Cause Cause  `json:"cause"`
 	Key   string `json:"key,omitempty"`
 	Count uint64 `json:"count"`
 }
 
-// Excused returns how much of a finding is accepted.
+// Excused returns the accepted count for a cause and key, or 0 if there is no such excuse.
 func (h History) Excused(cause Cause, key string) uint64 {
 	i, found := slices.BinarySearchFunc(h.Excuses, Excuse{Cause: cause, Key: key}, Excuse.Compare)
 	if !found {
@@ -57,7 +57,7 @@ func (h History) Excused(cause Cause, key string) uint64 {
 	return h.Excuses[i].Count
 }
 
-// Compare is the order of History.Excuses.
+// Compare defines the sort order of History.Excuses.
 func (e Excuse) Compare(other Excuse) int {
 	return cmp.Or(cmp.Compare(e.Cause, other.Cause), cmp.Compare(e.Key, other.Key))
 }

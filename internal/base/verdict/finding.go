@@ -16,32 +16,32 @@ type Finding struct {
 // A Cause names a kind of finding. The names appear in JSON, in metrics and in the journal, and never change.
 type Cause string
 
-// Causes that make a log incomplete, with what they count.
+// Causes that make the verdict Incomplete. Each comment gives what Finding.Count counts.
 const (
-	Lost         Cause = "lost"          // records that never arrived and that nobody can resend
+	Lost         Cause = "lost"          // records that never arrived and cannot be resent
 	Removed      Cause = "removed"       // records that were committed and are no longer in the files
 	Dropped      Cause = "dropped"       // records that a publisher dropped and reported
 	Rejected     Cause = "rejected"      // records that the collector rejected and has not received since
 	Undelivered  Cause = "undelivered"   // records left in buffer files
 	ForeignLost  Cause = "foreign_lost"  // foreign messages that the collector had to discard
-	Refused      Cause = "refused"       // requests of authenticated senders that an input refused for good
-	FilesMissing Cause = "files_missing" // log files that are gone or cut, retention aside
+	Refused      Cause = "refused"       // requests from authenticated senders that an input rejected permanently
+	FilesMissing Cause = "files_missing" // log files that were deleted or truncated, other than by retention
 	Corrupt      Cause = "corrupt"       // lines that are torn, duplicated or out of order
 )
 
-// Causes that leave it unknown, with what they count.
+// Causes that make the verdict Unknown. Each comment gives what Finding.Count counts.
 const (
-	Damaged     Cause = "damaged"      // times that committed files were found deleted, cut or rolled back
+	Damaged     Cause = "damaged"      // times that committed files were found deleted, truncated or rolled back
 	StreamGap   Cause = "stream_gap"   // times that the stream was purged or replaced before it was read
 	Vanished    Cause = "vanished"     // runs that went silent without closing
-	Unfinished  Cause = "unfinished"   // runs that have not closed, and that nobody watches
-	RelayKilled Cause = "relay_killed" // wrapped commands whose output nobody read to its end
+	Unfinished  Cause = "unfinished"   // runs that have not closed, and are not known to be alive
+	RelayKilled Cause = "relay_killed" // wrapped commands whose output was not read to its end
 	PowerLoss   Cause = "power_loss"   // runs whose buffer file was open when its machine or disk went down
-	Unseen      Cause = "unseen"       // records that this log never saw, and another may have
-	Unproven    Cause = "unproven"     // anything else that prevents a proof; the detail says what
+	Unseen      Cause = "unseen"       // records that this log never received, but another log may have
+	Unproven    Cause = "unproven"     // anything else that prevents a proof; Detail describes it
 )
 
-// A scope says which jobs a finding counts against.
+// A scope selects the jobs that a finding counts against.
 type scope int
 
 const (
@@ -49,7 +49,7 @@ const (
 	ofDirectory              // every job that was running at the time
 )
 
-type meaning struct {
+type causeInfo struct {
 	cause      Cause
 	scope      scope
 	state      State
@@ -57,8 +57,8 @@ type meaning struct {
 	unit, text string
 }
 
-// meanings is in the order in which findings are shown.
-var meanings = [...]meaning{
+// causeTable describes every cause, in the order in which findings are shown.
+var causeTable = [...]causeInfo{
 	{Lost, ofRun, Incomplete, true, "record", "lost"},
 	{Removed, ofDirectory, Incomplete, true, "record", "missing from the log files"},
 	{Dropped, ofRun, Incomplete, true, "record", "dropped by workers"},
@@ -80,33 +80,34 @@ var meanings = [...]meaning{
 
 // Causes lists all causes.
 func Causes() []Cause {
-	all := make([]Cause, len(meanings))
-	for i, m := range meanings {
+	all := make([]Cause, len(causeTable))
+	for i, m := range causeTable {
 		all[i] = m.cause
 	}
 	return all
 }
 
-// meaning also returns the cause's rank. A cause from a later version leaves the verdict unknown.
-func (c Cause) meaning() (meaning, int) {
-	for i, m := range meanings {
+// info returns the cause's row of causeTable and its index. A cause from a later version sorts last and has the state
+// Unknown.
+func (c Cause) info() (causeInfo, int) {
+	for i, m := range causeTable {
 		if m.cause == c {
 			return m, i
 		}
 	}
-	return meaning{c, ofDirectory, Unknown, false, "case", "of " + string(c)}, len(meanings)
+	return causeInfo{c, ofDirectory, Unknown, false, "case", "of " + string(c)}, len(causeTable)
 }
 
-// OfDirectory reports whether the cause concerns the log as a whole, and so every job that was running. Any other concerns
-// one run, and only the job that owns it.
+// OfDirectory reports whether the cause concerns the log as a whole, and so every job that was running. Any other cause
+// concerns one run, and only the job that owns it.
 func (c Cause) OfDirectory() bool {
-	m, _ := c.meaning()
+	m, _ := c.info()
 	return m.scope == ofDirectory
 }
 
-// String describes the finding on one line that is safe on a terminal.
+// String formats the finding as one line that is safe to print on a terminal.
 func (f Finding) String() string {
-	m, _ := f.Cause.meaning()
+	m, _ := f.Cause.info()
 	if f.Count != 1 {
 		m.unit += "s"
 	}

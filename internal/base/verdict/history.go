@@ -2,34 +2,35 @@ package verdict
 
 import "slices"
 
-// History is what a log directory knows beyond its table of runs. The collector keeps it in the journal, so a restart
-// never improves a verdict. A History is a value: its slices and maps are replaced, never changed.
+// History holds the inputs to a log directory's verdict that are not in its run table. The collector stores it in the
+// journal, so a restart never improves a verdict. A History is a value: its slices and maps are replaced, never modified in
+// place.
 type History struct {
 	Evicted    Evicted     `json:"evicted,omitzero"`
-	Incidents  []Finding   `json:"incidents,omitempty"` // that belong to no run, one for each cause
+	Incidents  []Finding   `json:"incidents,omitempty"` // findings that belong to no run, one per cause
 	Rejections []Rejection `json:"rejections,omitempty"`
 
-	// HandedOver counts the unseen records that another collector has vouched for when their partition moved.
+	// HandedOver counts the unseen records that another collector vouched for when their partition moved.
 	HandedOver uint64 `json:"handed_over,omitempty"`
 
 	Settled []Finding       `json:"settled,omitempty"` // the part of Totals that no longer counts
-	Found   map[Cause]Dated `json:"found,omitempty"`   // of those that still count
+	Found   map[Cause]Dated `json:"found,omitempty"`   // when each finding that still counts reached its count
 
 	Accepted   *Acceptance `json:"accepted,omitempty"`
-	AcceptedAt int64       `json:"accepted_at,omitempty"` // like Dated.Time
+	AcceptedAt int64       `json:"accepted_at,omitempty"` // same clock and unit as Dated.Time
 	Excuses    []Excuse    `json:"excuses,omitempty"`     // sorted
 }
 
-// Dated says since when the findings of a cause have had a count. Time is that of the log, in Unix milliseconds.
+// Dated records when the findings of a cause reached Count. Time is on the log's clock, in Unix milliseconds.
 type Dated struct {
 	Count uint64 `json:"count"`
 	Time  int64  `json:"time"`
 }
 
-// Evicted sums up the runs that have left the run table.
+// Evicted holds the totals of the runs that were evicted from the run table.
 type Evicted struct {
 	Runs       uint64 `json:"runs"`
-	Unfinished uint64 `json:"unfinished,omitempty"` // of these, those that had not closed
+	Unfinished uint64 `json:"unfinished,omitempty"` // how many of Runs had not closed
 
 	Logged  uint64 `json:"logged"`
 	Dropped uint64 `json:"dropped,omitempty"`
@@ -38,44 +39,45 @@ type Evicted struct {
 	Excess  uint64 `json:"excess,omitempty"`
 }
 
-// A Rejection stands for the rejected batches of a run. It is removed when a later batch of the run is accepted.
+// A Rejection summarizes the rejected batches of a run. It is removed when a later batch of the run is accepted.
 type Rejection struct {
 	Run     string `json:"run"`
 	Last    uint64 `json:"last"`    // the highest seq among them
 	Records uint64 `json:"records"` // each counted once, however often it was sent
 	Reason  string `json:"reason"`
-	Settled uint64 `json:"settled,omitempty"` // of Records
+	Settled uint64 `json:"settled,omitempty"` // how many of Records no longer count
 }
 
-// Totals returns the counts that only ever grow, settled or not: those of evicted runs and of incidents. Damage is not
-// among them, since it ends when the files are restored.
+// Totals returns the monotonic counts, including their settled part: those of evicted runs and of incidents. It omits
+// Damaged, which is cleared when the files are restored.
 func (h History) Totals() []Finding {
 	e := h.Evicted
 	return Of(h.Incidents...).Without(Damaged).With(
 		Finding{Cause: Lost, Count: e.Lost},
-		Finding{Cause: Dropped, Count: less(e.Dropped, e.Excess)},
+		Finding{Cause: Dropped, Count: subSat(e.Dropped, e.Excess)},
 		Finding{Cause: Unseen, Count: e.Unseen},
 		Finding{Cause: Unfinished, Count: e.Unfinished},
 	).Findings
 }
 
-// Findings returns what the history contributes to a verdict, apart from damage.
+// Findings returns the history's unsettled findings, except Damaged.
 func (h History) Findings() []Finding {
 	var findings []Finding
 	for _, r := range h.Rejections {
-		findings = append(findings, Finding{Rejected, less(r.Records, r.Settled), r.Reason})
+		findings = append(findings, Finding{Rejected, subSat(r.Records, r.Settled), r.Reason})
 	}
 	settled := Verdict{Findings: h.Settled}
 	for _, f := range h.Totals() {
-		f.Count = less(f.Count, settled.Count(f.Cause))
+		f.Count = subSat(f.Count, settled.Count(f.Cause))
 		findings = append(findings, f)
 	}
 	return Of(findings...).Findings
 }
 
-// Settle returns the history in which the findings of a cause no longer count, as far as an earlier state of it had them.
+// Settle returns a copy of h in which the findings of a cause no longer count, up to the counts in as, an earlier snapshot
+// of the same history.
 func (h History) Settle(cause Cause, as History) History {
-	more := less(Verdict{Findings: as.Totals()}.Count(cause), Verdict{Findings: h.Settled}.Count(cause))
+	more := subSat(Verdict{Findings: as.Totals()}.Count(cause), Verdict{Findings: h.Settled}.Count(cause))
 	h.Settled = Of(h.Settled...).With(Finding{Cause: cause, Count: more}).Findings
 	if cause != Rejected {
 		return h
@@ -91,7 +93,7 @@ func (h History) Settle(cause Cause, as History) History {
 	return h
 }
 
-// With returns the history with more incidents. Each cause keeps the detail of its new incident.
+// With returns a copy of h with the incidents added. A new incident's detail replaces the old detail of its cause.
 func (h History) With(incidents ...Finding) History {
 	h.Incidents = Of(slices.Concat(incidents, h.Incidents)...).Findings
 	return h

@@ -5,76 +5,79 @@ import (
 	"slices"
 )
 
-// A Share is one log's account of a run.
+// A Share holds one log's counts and state for a run.
 type Share struct {
-	Run, Name string // Name is for people; "" if the run is known from the lines in the files alone
+	Run, Name string // Name is for display; "" if the run is known only from lines in the log files
 
-	// Of the seqs up to Last, so many were dropped, lost or never seen here. Excess were written although dropped.
+	// Dropped, Lost and Unseen count the seqs up to Last that were dropped, lost, or never received by this log. Excess
+	// counts records that were written although the publisher reported them as dropped.
 	Last, Dropped, Lost, Unseen, Excess uint64
-	// Early are those of the lost that are the run's first. An earlier log may have them after all.
+	// Early counts the lost records that are at the very start of the run. An earlier log may still have them.
 	Early uint64
-	// Skipped says where the latest unseen records are, in a log of a failover pair.
+	// Skipped holds the seq ranges of the latest unseen records, in a log of a failover pair.
 	Skipped Spans
 
 	Ended, Vanished bool
-	Active          bool // a running collector hears it
-	Shared          bool // collectors take turns with the runs
+	Active          bool // a running collector is receiving the run
+	Shared          bool // other logs have received part of the records, so a run can move between logs
 	Settled         Settled
 }
 
-// Settled is what no longer counts against a run: a person has accepted it, or it is older than the retained log.
+// Settled holds the amounts that no longer count against a run, because a person has accepted them or they are older than
+// the retained log.
 type Settled struct {
 	Lost    uint64 `json:"lost,omitempty"`
-	Dropped uint64 `json:"dropped,omitempty"` // less the excess
+	Dropped uint64 `json:"dropped,omitempty"` // net of Share.Excess
 	Unseen  uint64 `json:"unseen,omitempty"`
-	End     bool   `json:"end,omitempty"` // that the run has not closed; this ends when it is heard again
+	End     bool   `json:"end,omitempty"` // the run's missing close is settled; reset when the run sends again
 }
 
-// All returns what settles everything that the share lacks now.
+// All returns the Settled value that would settle all of the share's current findings.
 func (s Share) All() Settled {
-	return Settled{Lost: s.Lost, Dropped: less(s.Dropped, s.Excess), Unseen: s.Unseen, End: !s.Ended && !s.Active}
+	return Settled{Lost: s.Lost, Dropped: subSat(s.Dropped, s.Excess), Unseen: s.Unseen, End: !s.Ended && !s.Active}
 }
 
-// An Account is what all logs together say about a run.
+// An Account is the combined state of a run across all logs.
 type Account struct {
 	Name                        string
 	Last, Dropped, Lost, Unseen uint64
 	Active                      bool
-	// Open is why the run's last records may be missing; "" if they are not, or that is settled.
+	// Open is the reason why the run's last records may be missing. It is "" if they cannot be, or if that is settled.
 	Open Cause
 
-	unsettled Settled // the most that counts
+	unsettled Settled // upper bounds for the counts of the findings
 }
 
-// Join balances the shares of one run against each other: what one log has not seen, another may have. It sorts them.
+// Join combines the shares of one run. Records that one log has not seen do not count if another log has them. Join sorts
+// shares in place.
 func Join(shares ...Share) (a Account) {
 	slices.SortFunc(shares, func(a, b Share) int {
 		return cmp.Or(cmp.Compare(a.Unseen+a.Early, b.Unseen+b.Early), cmp.Compare(a.Unseen, b.Unseen), cmp.Compare(b.Last, a.Last), cmp.Compare(a.Lost, b.Lost))
 	})
 	var ended, shared, early bool
-	var seen, lost uint64 // by all together
+	var seen, lost uint64 // summed over all shares
 	for _, s := range shares {
-		// Copies of a log, and logs that follow each other, have each run from some seq on.
+		// Copies of a log, and consecutive logs, each cover the run from some seq onward.
 		if s.Last > a.Last {
-			a.Unseen, a.Lost, a.Last = a.Unseen+less(s.Unseen, a.Last), a.Lost+less(s.Lost, min(s.Early, a.Last)), s.Last
+			a.Unseen, a.Lost, a.Last = a.Unseen+subSat(s.Unseen, a.Last), a.Lost+subSat(s.Lost, min(s.Early, a.Last)), s.Last
 		}
 		all, u := s.All(), &a.unsettled
 		a.Name, a.Dropped = cmp.Or(a.Name, s.Name), max(a.Dropped, all.Dropped)
-		seen, lost = seen+less(s.Last+s.Excess, s.Dropped+s.Unseen), lost+s.Lost
+		seen, lost = seen+subSat(s.Last+s.Excess, s.Dropped+s.Unseen), lost+s.Lost
 		ended, shared, early, a.Active = ended || s.Ended, shared || s.Shared, early || s.Early > 0, a.Active || s.Active
-		u.Lost, u.Unseen = add(u.Lost, less(s.Lost, s.Settled.Lost)), add(u.Unseen, less(s.Unseen, s.Settled.Unseen))
-		u.Dropped = max(u.Dropped, less(all.Dropped, s.Settled.Dropped))
+		u.Lost, u.Unseen = addSat(u.Lost, subSat(s.Lost, s.Settled.Lost)), addSat(u.Unseen, subSat(s.Unseen, s.Settled.Unseen))
+		u.Dropped = max(u.Dropped, subSat(all.Dropped, s.Settled.Dropped))
 	}
 	if shared && !early && len(shares) > 1 {
-		a.Lost, a.Unseen = lost, less(a.Last, a.Dropped+seen)
+		a.Lost, a.Unseen = lost, subSat(a.Last, a.Dropped+seen)
 	}
-	a.Unseen = max(a.Unseen, less(skippedByAll(shares, a.Last), a.Dropped))
+	a.Unseen = max(a.Unseen, subSat(skippedByAll(shares, a.Last), a.Dropped))
 	// The journal of a frozen collector still lists a run as active after its partner has found the worker gone.
 	if slices.ContainsFunc(shares, func(s Share) bool { return s.Skipped != "" && s.Vanished && s.Last == a.Last }) {
 		a.Active = slices.ContainsFunc(shares, func(s Share) bool { return s.Active && s.Last == a.Last })
 	}
 	switch {
-	case ended || a.Name == "": // a rebuilt journal does not know which runs have ended
+	case ended || a.Name == "": // a rebuilt journal does not record which runs have ended
 		a.Active = false
 	case a.Active, slices.ContainsFunc(shares, func(s Share) bool { return s.Last == a.Last && s.Settled.End }):
 	case slices.ContainsFunc(shares, func(s Share) bool { return s.Vanished && !s.Settled.End }):
@@ -85,7 +88,7 @@ func Join(shares ...Share) (a Account) {
 	return a
 }
 
-// Findings returns what counts against the run; nil if nothing does.
+// Findings returns the unsettled findings of the run, or nil if there are none.
 func (a Account) Findings() (findings []Finding) {
 	for _, f := range [...]Finding{
 		{Cause: Lost, Count: min(a.Lost, a.unsettled.Lost)},
@@ -113,14 +116,14 @@ func Accounts(shares []Share) map[string]Account {
 	return accounts
 }
 
-// A Log is a verdict with the runs that it rests on. It may list only some of them.
+// A Log is one log's verdict and the runs that it is based on. Runs may be a subset of them.
 type Log struct {
 	Verdict Verdict
 	Runs    []Share
 }
 
-// Merge gives the verdict over several logs. It has no finding that none of them has, and lacks those that one log explains
-// for another.
+// Merge returns the combined verdict of several logs. It never adds a finding, and it removes the findings of one log that
+// another log explains.
 func Merge(logs ...Log) Verdict {
 	var all []Share
 	var sum, rest []Finding
@@ -129,7 +132,7 @@ func Merge(logs ...Log) Verdict {
 		v, ofRuns := l.Verdict.With(), verdictOfRuns(l.Runs)
 		for _, f := range v.Findings {
 			sum = append(sum, f)
-			f.Count = less(f.Count, ofRuns.Count(f.Cause))
+			f.Count = subSat(f.Count, ofRuns.Count(f.Cause))
 			rest = append(rest, f)
 		}
 		all, accepted = append(all, l.Runs...), accepted.And(v.Accepted)
@@ -154,11 +157,12 @@ func verdictOfRuns(shares []Share) Verdict {
 	return OfUnordered(findings)
 }
 
-// OfUnordered is Of for findings that come in no order: it gives the same example each time. It sorts them.
+// OfUnordered is like Of for findings in arbitrary order. It first sorts them in place, so that the detail it keeps is
+// deterministic.
 func OfUnordered(findings []Finding) Verdict {
 	slices.SortFunc(findings, func(a, b Finding) int { return cmp.Compare(a.Detail, b.Detail) })
 	return Of(findings...)
 }
 
-// less is a - b, and at least 0.
-func less(a, b uint64) uint64 { return a - min(a, b) }
+// subSat returns a - b, saturating at 0.
+func subSat(a, b uint64) uint64 { return a - min(a, b) }

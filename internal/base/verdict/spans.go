@@ -8,26 +8,28 @@ import (
 	"strings"
 )
 
-// Spans are ascending ranges of a run's seqs, such as "1-94 201-350". They are text so that a struct with them can be compared.
+// Spans are ascending ranges of a run's seqs, such as "1-94 201-350". The type is a string so that structs containing it are
+// comparable.
 type Spans string
 
-// maxSpans bounds what the journal repeats with each commit of a run. Older spans are still in the run's counts.
+// maxSpans limits the size of Spans, which the journal rewrites with each commit of a run. Older spans remain in the run's
+// counts.
 const maxSpans = 16
 
-// With returns the spans and one that follows them.
+// With returns s with the range first-last appended, keeping the latest maxSpans ranges.
 func (s Spans) With(first, last uint64) Spans {
 	all := append(strings.Fields(string(s)), fmt.Sprintf("%d-%d", first, last))
 	return Spans(strings.Join(all[max(0, len(all)-maxSpans):], " "))
 }
 
-// skippedByAll counts the seqs up to last that each of the logs has skipped or not reached. Counts alone cannot show them
-// where logs overlap: a record that two have would make up for one that none has.
+// skippedByAll counts the seqs up to last that every log has either skipped or not reached. Counts alone cannot reveal them
+// when logs overlap: a record in two logs would cancel out a record in none.
 func skippedByAll(shares []Share, last uint64) (n uint64) {
 	if !slices.ContainsFunc(shares, func(s Share) bool { return s.Skipped != "" }) {
 		return 0
 	}
 	type edge struct {
-		after uint64 // the seq behind which the number of logs that lack the records changes
+		after uint64 // the number of logs that lack the records changes after this seq
 		by    int
 	}
 	edges := []edge{{after: math.MaxUint64}}
@@ -45,7 +47,7 @@ func skippedByAll(shares []Share, last uint64) (n uint64) {
 	for i, e := range edges[:len(edges)-1] {
 		lacking += e.by
 		if lacking >= len(shares) {
-			n += less(min(edges[i+1].after, last), e.after)
+			n += subSat(min(edges[i+1].after, last), e.after)
 		}
 	}
 	return n

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Logs have random stretches of a run. Together they lack exactly the records that none of them has.
+// Each log holds random ranges of a run. The joined account must lack exactly the records that no log has.
 func TestJoinOfOverlappingLogs(t *testing.T) {
 	random := rand.New(rand.NewPCG(55, 2))
 	for range 500 {

@@ -1,13 +1,16 @@
-// Package verdict decides whether a log is complete . Whoever knows of missing records states a [Finding];
-// [Of] alone turns findings into a state, a sentence and an exit code. It imports nothing of logbraid, so the
+// Package verdict decides whether a log is complete. Code that detects missing records reports a [Finding]; only [Of] turns
+// findings into a verdict, with its state, text and exit code. The package imports no other logbraid package, so the
 // collector, verify and every front end can use it.
 //
-//	finding.go  the causes
-//	run.go      what counts against a run, and the verdict over several logs
-//	history.go  what belongs to no run
+//	verdict.go  the Verdict type and Of
+//	finding.go  findings and their causes
+//	run.go      the findings of a run, and the combined verdict of several logs
+//	spans.go    ranges of skipped seqs, for logs that overlap
+//	history.go  findings that are not in the run table
 //	accept.go   findings that a person has accepted
 //
-// The verdict covers the retained log: a finding is settled when the records of its time have expired, or when it is accepted.
+// The verdict covers only the retained log. A finding is settled, and no longer counts, once retention has removed the
+// records of its time or a person has accepted it.
 package verdict
 
 import (
@@ -26,16 +29,18 @@ const (
 	Unknown    State = "unknown"    // records may be missing
 )
 
-// A Verdict says what a log holds. The zero value proves nothing, and counts as unknown.
+// A Verdict describes how complete a log is. The zero value proves nothing and is treated as Unknown.
 type Verdict struct {
 	State    State     `json:"state"`
 	Missing  uint64    `json:"missing"`            // records that are known to be missing; there may be more
 	Findings []Finding `json:"findings,omitempty"` // one for each cause, the certain ones first
-	// Accepted holds findings of the retained log that do not count because a person has accepted them; nil: there are none.
+	// Accepted holds the findings in the retained log that do not count because a person has accepted them. It is nil if
+	// there are none.
 	Accepted *Acceptance `json:"accepted,omitempty"`
 }
 
-// Of gives the verdict. Findings with a count of 0 are ignored. Those of one cause are added up, and keep the first detail.
+// Of returns the verdict for the findings. Findings with a count of 0 are ignored. Findings with the same cause are summed
+// and keep the first non-empty detail.
 func Of(findings ...Finding) Verdict {
 	v := Verdict{State: Complete}
 	for _, f := range findings {
@@ -46,28 +51,28 @@ func Of(findings ...Finding) Verdict {
 			v.Findings = append(v.Findings, f)
 		} else {
 			old := &v.Findings[i]
-			old.Count, old.Detail = add(old.Count, f.Count), cmp.Or(old.Detail, f.Detail)
+			old.Count, old.Detail = addSat(old.Count, f.Count), cmp.Or(old.Detail, f.Detail)
 		}
-		m, _ := f.Cause.meaning()
+		m, _ := f.Cause.info()
 		if v.State != Incomplete {
 			v.State = m.state
 		}
 		if m.missing {
-			v.Missing = add(v.Missing, f.Count)
+			v.Missing = addSat(v.Missing, f.Count)
 		}
 	}
 	slices.SortStableFunc(v.Findings, func(a, b Finding) int {
-		_, i := a.Cause.meaning()
-		_, j := b.Cause.meaning()
+		_, i := a.Cause.info()
+		_, j := b.Cause.info()
 		return cmp.Compare(i, j)
 	})
 	return v
 }
 
-// add saturates: a forged header can claim more losses than a number holds.
-func add(a, b uint64) uint64 { return a + min(b, math.MaxUint64-a) }
+// addSat returns a + b, saturating at the maximum: a forged header can claim enough losses to overflow a uint64.
+func addSat(a, b uint64) uint64 { return a + min(b, math.MaxUint64-a) }
 
-// With returns the verdict with more findings.
+// With returns a copy of v with the findings added.
 func (v Verdict) With(findings ...Finding) Verdict {
 	if v.State == "" {
 		v.Findings = []Finding{{Unproven, 1, "no verdict was reported"}}
@@ -93,10 +98,10 @@ func (v Verdict) Count(cause Cause) uint64 {
 	return 0
 }
 
-// Complete reports whether no record is or may be missing, but for what was accepted.
+// Complete reports whether no record is or may be missing, apart from accepted findings.
 func (v Verdict) Complete() bool { return v.State == Complete }
 
-// ExitCode is 0 for a complete log, and 3 when records are or may be missing.
+// ExitCode returns 0 for a complete log, and 3 if records are or may be missing.
 func (v Verdict) ExitCode() int {
 	if v.Complete() {
 		return 0
@@ -104,7 +109,8 @@ func (v Verdict) ExitCode() int {
 	return 3
 }
 
-// String is one line that is safe on a terminal: "complete", or "incomplete: 12 records lost; ...".
+// String formats the verdict as one line that is safe to print on a terminal: "complete", or "incomplete: 12 records lost;
+// ...".
 func (v Verdict) String() string {
 	v = v.With()
 	switch {
