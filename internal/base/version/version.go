@@ -1,5 +1,4 @@
-// Package version says which logbraid this is, from what the Go toolchain
-// writes into every binary.
+// Package version reports the logbraid version, from the build information that the Go toolchain embeds in every binary.
 package version
 
 import (
@@ -11,23 +10,23 @@ import (
 
 const module = "github.com/logbraid/logbraid"
 
-// packaged is the version of a source distribution, which has no git history for Go to take one from. python/build_wheel.py
-// sets it with the linker's -X.
+// packaged is the version of a source distribution, which has no git history for Go to derive one from.
+// python/build_wheel.py sets it with the linker's -X flag.
 var packaged string
 
-// Info is what the binary knows about its making.
+// Info describes how the binary was built.
 type Info struct {
-	Version string `json:"version"` // v1.2.3, for a build between releases with the time and the revision; or "devel"
+	Version string `json:"version"` // v1.2.3, a pseudo-version between releases, or "devel"
 	Go      string `json:"go"`
 	NATS    string `json:"nats"` // of nats.go
 
-	// Of our own programs, built in a git checkout.
+	// These are set only in logbraid's own programs, when built in a git checkout.
 	Revision string `json:"revision,omitempty"`
 	Modified bool   `json:"modified,omitempty"`
 	Time     string `json:"time,omitempty"`
 }
 
-// Get works in our own programs and in programs that import logbraid.
+// Get returns the build information. It works in logbraid's own programs and in programs that import logbraid.
 var Get = sync.OnceValue(func() Info {
 	info := Info{Version: cmp.Or(packaged, "devel")}
 	build, ok := debug.ReadBuildInfo()
