@@ -64,7 +64,10 @@ func Join(shares ...Share) (a Account) {
 		all, u := s.All(), &a.unsettled
 		a.Name, a.Dropped = cmp.Or(a.Name, s.Name), max(a.Dropped, all.Dropped)
 		seen, lost = seen+subSat(s.Last+s.Excess, s.Dropped+s.Unseen), lost+s.Lost
-		ended, shared, early, a.Active = ended || s.Ended, shared || s.Shared, early || s.Early > 0, a.Active || s.Active
+		ended = ended || s.Ended
+		shared = shared || s.Shared
+		early = early || s.Early > 0
+		a.Active = a.Active || s.Active
 		u.Lost, u.Unseen = addSat(u.Lost, subSat(s.Lost, s.Settled.Lost)), addSat(u.Unseen, subSat(s.Unseen, s.Settled.Unseen))
 		u.Dropped = max(u.Dropped, subSat(all.Dropped, s.Settled.Dropped))
 	}
