@@ -68,7 +68,9 @@ func readHolder(f io.ReaderAt) (h Holder) {
 // visible to each other.
 func (h Holder) mayMissLockOf(other Holder) bool {
 	sameLocks := h.Machine.Same(other.Machine) && h.Device == other.Device
-	return other.ID != "" && !other.Released && (h.Shared || other.Shared) && !sameLocks
+	claimed := other.ID != "" && !other.Released
+	shared := h.Shared || other.Shared
+	return claimed && shared && !sameLocks
 }
 
 // HolderOf returns the current holder of the lock file at path. It changes nothing and needs only read access.

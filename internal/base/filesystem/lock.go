@@ -148,7 +148,8 @@ func (l *fileLock) renewLocked() bool {
 		l.taken = l.heldBy(ErrTaken, now)
 		return false
 	}
-	if l.me.Beat++; l.write() == nil { // a failing disk is left for the log writer to detect
+	l.me.Beat++
+	if l.write() == nil { // a failing disk is left for the log writer to detect
 		l.confirmed = began
 	}
 	return true

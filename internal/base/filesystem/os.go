@@ -114,7 +114,8 @@ func (r osRoot) openRegular(name string, flag int, mode fs.FileMode) (*os.File, 
 	opened, err := f.Stat()
 	if err == nil {
 		var entry fs.FileInfo
-		if entry, err = r.Root.Lstat(name); err == nil && (!entry.Mode().IsRegular() || !os.SameFile(opened, entry)) {
+		entry, err = r.Root.Lstat(name)
+		if err == nil && (!entry.Mode().IsRegular() || !os.SameFile(opened, entry)) {
 			err = &fs.PathError{Op: "open", Path: name, Err: ErrNotRegular}
 		}
 	}

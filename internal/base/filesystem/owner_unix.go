@@ -15,7 +15,9 @@ func chownFromRoot(f *os.File, to Owner) {
 	if err != nil {
 		return
 	}
-	if st, ok := info.Sys().(*syscall.Stat_t); ok && st.Uid == 0 && (info.IsDir() || st.Nlink == 1) {
+	st, ok := info.Sys().(*syscall.Stat_t)
+	ownedByRoot := ok && st.Uid == 0
+	if ownedByRoot && (info.IsDir() || st.Nlink == 1) {
 		_ = f.Chown(to.User, to.Group) // some file systems have no owners
 	}
 }
