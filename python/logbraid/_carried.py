@@ -9,12 +9,10 @@ import json
 import os
 import weakref
 from threading import RLock, get_ident
-from typing import TYPE_CHECKING, Any, Callable, NamedTuple
+from typing import Any, Callable, NamedTuple
 
 from . import _encode, _signals
-
-if TYPE_CHECKING:
-    from ._context import _Block
+from ._block import Block
 
 _ATTRIBUTE = "_logbraid_context"
 _lock = RLock()  # for replacing it
@@ -23,7 +21,7 @@ _lock = RLock()  # for replacing it
 class _Raise(NamedTuple):
     fields: dict[str, object]  # with those of source
     own: dict[str, object] = {}  # of the first block that it has left
-    blocks: tuple[_Block, ...] = ()  # that were open around it
+    blocks: tuple[Block, ...] = ()  # that were open around it
     thread: int = 0
     source: Any = None  # the _Raise in the worker that the exception came from
 
@@ -46,7 +44,7 @@ class _Carried(dict):  # type: ignore[type-arg]
         return json.loads, (_encode._value(self),)
 
 
-def add(error: BaseException, block: _Block, blocks: tuple[_Block, ...]) -> bool:
+def add(error: BaseException, block: Block, blocks: tuple[Block, ...]) -> bool:
     """Note that error leaves block, one of blocks. Report whether that is the first which this raise leaves."""
     marked = _ATTRIBUTE in vars(error)
     inner = _find(error, block) if marked or error.__cause__ is not None else None
@@ -70,13 +68,13 @@ def add(error: BaseException, block: _Block, blocks: tuple[_Block, ...]) -> bool
     return not (inner and marked)
 
 
-def of_exception(error: BaseException | None, raised_in: _Block | None = None) -> dict[str, object]:
+def of_exception(error: BaseException | None, raised_in: Block | None = None) -> dict[str, object]:
     """Return the fields of the blocks that an exception has left, or else those of its nearest cause."""
     found = _find(error, raised_in)
     return found.fields if found else {}
 
 
-def _find(error: BaseException | None, block: _Block | None) -> _Raise | None:
+def _find(error: BaseException | None, block: Block | None) -> _Raise | None:
     """Return the last raise of error or of its nearest cause. With a block, skip those that have not led to it."""
     effects = set()
     while isinstance(error, BaseException) and id(error) not in effects and not vars(error).get(_ATTRIBUTE):

@@ -12,14 +12,14 @@ import sys
 from typing import Any, Callable, TypeVar, cast
 
 from . import _carried, _encode, _frames, _handler, _omitted, _relay, _state
+from ._block import Block, fields_of, pruned
 from ._carried import of_exception as of_exception
-from ._table import Task
 
 _Function = TypeVar("_Function", bound=Callable[..., Any])
 _PRUNE_FROM = 8  # blocks; ordinary nesting does not pay for it
 
 # The blocks of this thread or task, outermost first.
-_current: contextvars.ContextVar[tuple[_Block, ...]] = contextvars.ContextVar("logbraid", default=())
+_current: contextvars.ContextVar[tuple[Block, ...]] = contextvars.ContextVar("logbraid", default=())
 _installed = False
 
 before_carrying: Callable[[], None] | None = None  # called when an exception leaves a block
@@ -43,15 +43,15 @@ class context:
             raise ValueError(f"{taken!r} is an attribute of every LogRecord; give the field another name")
         self._own = fields
         # Several, if the object is used by more than one with statement at a time.
-        self._open: dict[_Block, contextvars.Token[tuple[_Block, ...]]] = {}
+        self._open: dict[Block, contextvars.Token[tuple[Block, ...]]] = {}
 
     def __enter__(self) -> None:
         if not _installed:
             _install_without_setup()
         outer = _current.get()
         if len(outer) >= _PRUNE_FROM:
-            outer = _pruned(outer)
-        block = _Block(self._own, outer)
+            outer = pruned(outer)
+        block = Block(self._own, outer)
         self._open[block] = _current.set((*outer, block))
 
     def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
@@ -98,43 +98,10 @@ class context:
         return cast(_Function, functools.wraps(function)(call_async if inspect.iscoroutinefunction(function) else call))
 
 
-class _Block:
-    """One execution of a with statement."""
-
-    __slots__ = ("own", "fields", "ended", "abandoned", "handling", "task")
-
-    def __init__(self, own: dict[str, object], outer: tuple[_Block, ...]) -> None:
-        self.own, self.ended, self.abandoned = own, False, False
-        self.handling = id(sys.exc_info()[1])  # the exception in whose except clause it began
-        self.fields: dict[str, object] = {**_fields(outer), **own} if outer else own
-        self.task: Task | None = _state.begin(self.fields, outer[-1].task if outer else None)
-
-
-def _fields(blocks: tuple[_Block, ...]) -> dict[str, object]:
-    fields: dict[str, object] = {}
-    for block in blocks:
-        if not block.abandoned:
-            fields.update(block.own)
-    return fields
-
-
-def _pruned(blocks: tuple[_Block, ...]) -> tuple[_Block, ...]:
-    """Leave out the ended blocks that later ones hide. They pile up if each task starts the next."""
-    kept: list[_Block] = []
-    hidden: set[str] = set()
-    for block in reversed(blocks):
-        if not block.ended:
-            kept.append(block)
-        elif not (block.abandoned or hidden.issuperset(block.own)):
-            kept.append(block)
-            hidden.update(block.own)
-    return tuple(reversed(kept))
-
-
 def _apply(record: logging.LogRecord, extra: Any) -> None:
     """Add the fields that extra lacks. They replace what a record factory has set."""
     blocks = _current.get()
-    fields = _fields(blocks)
+    fields = fields_of(blocks)
     if isinstance(record.exc_info, tuple) and len(record.exc_info) == 3:
         error = record.exc_info[1]
         caught_in_block = blocks and not blocks[-1].ended and error is sys.exc_info()[1]
