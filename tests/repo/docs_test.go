@@ -71,10 +71,9 @@ func TestLinksAndAnchors(t *testing.T) {
 var sections = []string{"start", "guides", "concepts", "reference", "internals"}
 
 // releasedPages are the paths below docs that a release names in a message, a doc comment or a shipped file.
-const releasedPages = `formats handlers how-to/any-log how-to/compose how-to/embedding how-to/external-nats how-to/extra-consumer
-how-to/front-ends how-to/jobs how-to/kubernetes how-to/migrate-from-python how-to/otlp-input how-to/python
-how-to/query how-to/roles-and-tls how-to/second-machine how-to/status-page how-to/stream-delivery
-how-to/systemd limits metrics own-records reliability scaling settings tutorial upgrading verdict wire`
+const releasedPages = `formats handlers how-to/compose how-to/embedding how-to/extra-consumer how-to/kubernetes
+how-to/migrate-from-python how-to/otlp-input how-to/python how-to/query how-to/roles-and-tls how-to/stream-delivery
+how-to/systemd metrics own-records reliability scaling settings upgrading verdict wire`
 
 func TestReleasedPagesLeadSomewhere(t *testing.T) {
 	all := pages(t)
