@@ -6,7 +6,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 )
 
-// A request is what a line of an access log says. The Common Log Format and its relatives share this part:
+// A request holds the fields of an access log line. The Common Log Format and its variants share this part:
 //
 //	"GET /orders?page=2 HTTP/1.1" 200 2326
 type request struct {
@@ -20,11 +20,11 @@ func readRequest(line []byte) (r request, ok bool) {
 		return r, false
 	}
 	before, text, _ := bytes.Cut(line[:at], []byte(` "`))
-	_, behind, _ := bytes.Cut(line[at:], []byte(`" `))
+	_, after, _ := bytes.Cut(line[at:], []byte(`" `))
 	r.method, text, _ = bytes.Cut(text, []byte(" "))
 	r.path, _, _ = bytes.Cut(text, []byte("?"))
-	status, behind, _ := bytes.Cut(behind, []byte(" "))
-	size, _, _ := bytes.Cut(behind, []byte(" "))
+	status, after, _ := bytes.Cut(after, []byte(" "))
+	size, _, _ := bytes.Cut(after, []byte(" "))
 	r.size, ok = wholeNumber(size)
 	if !ok {
 		r.size = -1

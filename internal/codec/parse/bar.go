@@ -2,8 +2,8 @@ package parse
 
 import "bytes"
 
-// barEnd returns where the progress bar ends that a line shows, or -1. A bar has a rate in its closing brackets:
-// " 40%|####      | 8/20 [00:02<00:03, 4.1it/s, loss=0.3]", "8it [00:02, 1.5s/it]".
+// barEnd returns the offset at which the progress bar in line ends, or -1. A bar has a rate in its final brackets: "
+// 40%|####      | 8/20 [00:02<00:03, 4.1it/s, loss=0.3]", "8it [00:02, 1.5s/it]".
 func barEnd(line []byte) int {
 	for at := 0; ; {
 		i := bytes.IndexByte(line[at:], '[')
@@ -22,11 +22,11 @@ func barEnd(line []byte) int {
 	}
 }
 
-// cutBar separates a progress bar, which ends in no newline, from a log line that was printed behind it or over it.
-// behind is nil for any other line.
-func cutBar(line []byte) (bar, behind []byte) {
+// cutBar separates a progress bar, which has no trailing newline, from a log line that was printed after it or over it. For
+// any other line, after is nil.
+func cutBar(line []byte) (bar, after []byte) {
 	state := 0
-	if bytes.IndexByte(line, '\r') >= 0 { // many times as fast as the search from the end
+	if bytes.IndexByte(line, '\r') >= 0 { // many times faster than LastIndexByte
 		state = bytes.LastIndexByte(line, '\r') + 1
 	}
 	end := state
@@ -35,14 +35,14 @@ func cutBar(line []byte) (bar, behind []byte) {
 	} else if state == 0 || !bytes.ContainsAny(line[:state], "%/") {
 		return nil, nil
 	}
-	behind = trimSpace(line[end:])
-	if hasPrefix(behind, `{"`) || string(behind) == pythonTrace || readHead(behind).level != 0 {
-		return bytes.TrimRight(line[:end], "\r"), behind
+	after = trimSpace(line[end:])
+	if hasPrefix(after, `{"`) || string(after) == pythonTrace || readHead(after).level != 0 {
+		return bytes.TrimRight(line[:end], "\r"), after
 	}
 	return nil, nil
 }
 
-// barLabel returns what stands before the share or count of a line that is a progress bar and nothing else.
+// barLabel returns the text before a progress bar's share or count. It reports false unless the whole line is a bar.
 func barLabel(line []byte) ([]byte, bool) {
 	line = bytes.TrimRight(line, " ")
 	if barEnd(line) != len(line) {
@@ -52,7 +52,7 @@ func barLabel(line []byte) ([]byte, bool) {
 	return label, true
 }
 
-// isProgress reports whether a line holds nothing but states of progress bars.
+// isProgress reports whether a line consists only of progress bar states.
 func isProgress(line []byte) bool {
 	for state := range bytes.SplitSeq(line, []byte("\r")) {
 		if _, ok := barLabel(bytes.TrimSuffix(state, []byte(cursorUp))); !ok { // a nested bar moves the cursor up again

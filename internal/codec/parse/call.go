@@ -2,7 +2,8 @@ package parse
 
 import "bytes"
 
-// call takes lines that are known to be from one logging call or exception. What cannot be one text record is read as any output.
+// call takes lines that are known to come from one logging call or exception. Input that cannot be a single text record is
+// parsed as ordinary output.
 func (s *sink) call(raw []byte) {
 	text := bytes.ReplaceAll(withoutColours(raw), []byte("\r\n"), []byte("\n"))
 	text = bytes.Trim(text, "\n")
@@ -14,18 +15,18 @@ func (s *sink) call(raw []byte) {
 		return
 	}
 	s.now = s.o.Now()
-	s.settleLanes(s)
+	s.flushOtherLanes(s)
 	j := &s.joiner
 	j.flush()
 	j.begin(first, s.now)
 	end := endOfMessage(text, len(first))
 	j.message, j.rest = append(j.message, text[len(first):end]...), append(j.rest, text[end:]...)
-	j.sure, j.trace = len(j.rest), bytes.Contains(text, []byte(pythonTrace))
+	j.confirmed, j.trace = len(j.rest), bytes.Contains(text, []byte(pythonTrace))
 	j.close()
 }
 
-// endOfMessage returns where the stack begins in a call's text, whose first line ends at end. As in any output, indented
-// lines that follow the first are a stack.
+// endOfMessage returns the offset at which the stack begins in a call's text, whose first line ends at end. As in ordinary
+// output, indented lines after the first are a stack.
 func endOfMessage(text []byte, end int) int {
 	if end == len(text) || isSpace(text[end+1]) || beginsStack(text[:end]) {
 		return end

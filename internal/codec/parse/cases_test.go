@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// parsed returns the records of text that comes on standard error, in one read for each argument.
+// parsed returns the records for text on standard error, with one read for each argument.
 func parsed(t *testing.T, marksCrashes bool, reads ...string) []record.Record {
 	s := newStream(t, 1<<16)
 	o := s.sink.o
@@ -24,7 +24,7 @@ func parsed(t *testing.T, marksCrashes bool, reads ...string) []record.Record {
 	return s.records
 }
 
-// shown returns records as app.log has them, without their times, and with a stack's number of lines in its place.
+// shown formats records as in app.log, without their times, and with each stack replaced by its number of lines.
 func shown(records []record.Record) string {
 	var lines []string
 	for _, r := range records {
@@ -39,7 +39,7 @@ func shown(records []record.Record) string {
 }
 
 func TestFormatStringsFromTheFirstLine(t *testing.T) {
-	for _, format := range []string{ // T time, L level, N logger, P process; in lower case padded
+	for _, format := range []string{ // T time, L level, N logger, P process; lower case is padded
 		"L:N:M", "T - N - L - M", "T L N: M", "T [L] N: M", "T P N l M", "T n l M", "T n l P M", "n: l M", "N - L - M", "T - L - N - M",
 		"T - N - P - L - M", "T | l | N | M", "T:L:N:M", "[T][N][L] - M", "T [N] L: M", "T [P] L N: M",
 		"T N L M", "T - P - N - L - M", "T|N|L|M", "T | L | P | N | M", "N | L | M", "L - N - M", "T\tN\tL\tM", "T:N:L:M",
@@ -160,7 +160,7 @@ func TestUnfinishedLineIsShownAndNotTorn(t *testing.T) {
 	}
 }
 
-// FuzzEnvelopes: whatever stands around it, no word is lost.
+// FuzzEnvelopes checks that no word is lost, whatever envelope surrounds it.
 func FuzzEnvelopes(f *testing.F) {
 	pieces := []string{"\n", "\n", "\n", " ", "  ", ":", "[rank1]: ", "[rank2]:", "web-1  | ", "3: ", "2026-12-25T09:00:00Z stdout P ", "2026-12-25T09:00:00Z stdout F ",
 		pythonTrace, `  File "a.py"`, "ValueError: ", "INFO:a:", "ERROR ", "a=1 ", `"`, "10:00:00 ", "[", "]", "|", " - ", "1it [00:01, 1it/s]", "\x1b[2K"}

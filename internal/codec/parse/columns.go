@@ -7,13 +7,13 @@ import (
 )
 
 // Programs compose heads from a format string: time, level, logger, process and thread in any order, with the same few
-// separators. The scanner stops at a bare name, since a sentence may begin there. The rules here look further, and
-// ask for other evidence: the level spelled out in capitals, in a column of its own.
+// separators. The headScanner stops at a bare name, since a sentence may begin there. The rules here look further, but
+// require other evidence: the level spelled out in capitals, in a separate column.
 
-// A column is a name in a head, with the separator behind it.
+// A column is a name in a head, with the separator that follows it.
 type column struct{ name, gap []byte }
 
-// maxColumns is how many names may stand before the level.
+// maxColumns is how many names may precede the level.
 const maxColumns = 3
 
 // cutColumn returns the column that b begins with, and what follows it.
@@ -32,13 +32,13 @@ func gapLen(b []byte) int {
 	return len(b)
 }
 
-// setApart reports whether more than the space between two words follows the column.
-func (c column) setApart() bool { return len(c.gap) > 0 && string(c.gap) != " " }
+// delimited reports whether the column is followed by a separator other than a single space.
+func (c column) delimited() bool { return len(c.gap) > 0 && string(c.gap) != " " }
 
-// sign is the separator without its spaces.
-func (c column) sign() string { return textOf(bytes.TrimSpace(c.gap)) }
+// separator returns the gap after the column, without spaces.
+func (c column) separator() string { return textOf(bytes.TrimSpace(c.gap)) }
 
-// readColumns completes the head from b, the line behind its time if it begins with one.
+// readColumns completes the head from b, which is the line without its leading time, if any.
 func (s *headScanner) readColumns(b []byte) {
 	timed := s.stampEnd > 0
 	if timed {
@@ -52,21 +52,21 @@ func (s *headScanner) readColumns(b []byte) {
 		c, b = cutColumn(b)
 		if level := levelInCapitals(c.name); level != 0 {
 			if level == s.level || s.level == 0 && s.isLevelColumn(before[:n], c) {
-				if s.level == 0 { // the scanner has gone on into the message
+				if s.level == 0 { // the scanner has run into the message
 					s.level, s.logger = level, nil
 				}
 				s.loggerInColumns(before[:n], c, b)
 			}
 			return
 		}
-		if len(c.name) == 0 || n == maxColumns || !timed && !c.setApart() {
+		if len(c.name) == 0 || n == maxColumns || !timed && !c.delimited() {
 			return
 		}
 		before[n] = c
 	}
 }
 
-// beginsAsSentence is the quick way out for plain text: a word that is no level in capitals, one space, another word.
+// beginsAsSentence is a fast check for plain text: a word that does not begin with a capital, one space, another word.
 func beginsAsSentence(b []byte) bool {
 	n := nameLen(b)
 	return n+1 < len(b) && b[0] > 'Z' && b[n] == ' ' && isLetter(b[n+1])
@@ -82,20 +82,20 @@ func levelInCapitals(name []byte) record.Level {
 	return 0
 }
 
-// isLevelColumn tells a level from a word of a sentence.
+// isLevelColumn reports whether level is a column of the head, rather than a word of a sentence.
 func (s *headScanner) isLevelColumn(before []column, level column) bool {
 	const width = len("CRITICAL ") // of %(levelname)-8s and its space
-	padded := level.sign() == "" && len(level.name)+len(level.gap) == width
+	padded := level.separator() == "" && len(level.name)+len(level.gap) == width
 	if s.stampEnd > 0 {
 		names := 0
 		for _, c := range before {
-			if !isProcessName(c.name) && !c.setApart() {
+			if !isProcessName(c.name) && !c.delimited() {
 				names++
 			}
 		}
-		return names <= 1 && (padded || level.setApart() || s.asctime && len(level.gap) > 0)
+		return names <= 1 && (padded || level.delimited() || s.asctime && len(level.gap) > 0)
 	}
-	return len(before) > 0 && (padded || level.sign() != "" && level.sign() == before[0].sign())
+	return len(before) > 0 && (padded || level.separator() != "" && level.separator() == before[0].separator())
 }
 
 // loggerInColumns finds the logger before the level, or in rest, which follows it.
@@ -111,19 +111,19 @@ func (s *headScanner) loggerInColumns(before []column, level column, rest []byte
 		}
 	}
 	next, rest := cutColumn(rest)
-	for len(next.name) > 0 && isProcessName(next.name) && next.setApart() {
+	for len(next.name) > 0 && isProcessName(next.name) && next.delimited() {
 		next, rest = cutColumn(rest)
 	}
-	switch sign := level.sign(); {
+	switch separator := level.separator(); {
 	case s.logger != nil || isProcessName(next.name):
-	case sign == "|" && (next.sign() == "|" || string(next.gap) == ":"): // Loguru has name:function:line
+	case separator == "|" && (next.separator() == "|" || string(next.gap) == ":"): // Loguru has name:function:line
 		s.logger = next.name
-	case sign == "-" && next.sign() == "-":
+	case separator == "-" && next.separator() == "-":
 		s.head.word = next.name
 	}
 }
 
-// isProcessName reports whether a name is rather that of a process or thread than of a logger: 4711, MainThread,
+// isProcessName reports whether a name is more likely that of a process or thread than of a logger: 4711, MainThread,
 // ForkPoolWorker-3, ThreadPoolExecutor-0_1.
 func isProcessName(name []byte) bool {
 	stem := bytes.TrimRight(name, "0123456789_")

@@ -1,3 +1,3 @@
-// Package parse makes log records of what other programs print: of lines of text and of JSON, and of
-// stack traces. It knows neither publisher nor collector; they take the records that it makes.
+// Package parse converts the output of other programs into log records: text lines, JSON lines and stack traces. It depends
+// on neither the publisher nor the collector; both consume its records.
 package parse

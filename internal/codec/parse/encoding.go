@@ -11,12 +11,12 @@ import (
 // Latin-1 characters in UTF-16.
 type transcoder struct {
 	decided bool
-	order   binary.ByteOrder // nil: not UTF-16
+	order   binary.ByteOrder // nil if not UTF-16
 	rest    []byte           // the first bytes, or an incomplete character
 	out     []byte
 }
 
-// convert returns the text that b completes, valid until the next call. With end set it holds nothing back.
+// convert returns the text that b completes, valid until the next call. If end is set, nothing stays buffered.
 func (t *transcoder) convert(b []byte, end bool) []byte {
 	if t.decided && t.order == nil {
 		return b
@@ -72,18 +72,18 @@ func sniffUTF16(b []byte) (binary.ByteOrder, []byte) {
 	return nil, b
 }
 
-// lineEndSample is how many bytes without a newline show that a text does not end its lines with one.
+// lineEndSample is how many bytes without a newline are enough to conclude that a text's lines do not end in one.
 const lineEndSample = 64 << 10
 
-// A lineEndFilter converts the line ends of a text that has only carriage returns. In any other text they redraw a line, and
-// stay. The first newline ends the conversion.
+// A lineEndFilter converts carriage returns to newlines in a text that uses them as line ends. In any other text they redraw
+// a line, and are kept. The first newline ends the conversion.
 type lineEndFilter struct {
 	decided bool
 	returns bool   // carriage returns end lines
 	sample  []byte // the text so far, until decided
 }
 
-// convert returns the text that b completes. With now set, a sample with a carriage return is enough however short it is.
+// convert returns the text that b completes. If now is set, it decides from the sample so far, however short.
 func (f *lineEndFilter) convert(b []byte, now bool) []byte {
 	if !f.decided {
 		f.sample = append(f.sample, b...)
@@ -104,10 +104,11 @@ func (f *lineEndFilter) convert(b []byte, now bool) []byte {
 	return append(bytes.ReplaceAll(b[:newline], []byte("\r"), []byte("\n")), b[newline:]...)
 }
 
-// holdsReturn reports whether the sample may have a whole line.
+// holdsReturn reports whether the sample contains a carriage return, and so possibly a whole line.
 func (f *lineEndFilter) holdsReturn() bool { return bytes.IndexByte(f.sample, '\r') >= 0 }
 
-// endsLinesWithReturn tells lines from the states of a progress bar. Log lines may differ in their numbers only, as those do.
+// endsLinesWithReturn reports whether the carriage returns in sample end lines, rather than redraw a progress bar. It checks
+// for a log line first, because log lines, like a bar's states, may differ only in their numbers.
 func endsLinesWithReturn(sample []byte) bool {
 	first, _, found := bytes.Cut(bytes.TrimLeft(sample, "\r"), []byte("\r"))
 	if !found || bytes.IndexByte(sample, '\n') >= 0 || barEnd(first) >= 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// adoptExact starts dst as a record of the Python module, in which nothing has to be guessed. It returns false if raw
-// is no JSON object.
+// adoptExact starts dst from a record sent by the Python module, whose keys are fixed, so that no heuristics are needed. It
+// returns false if raw is not a JSON object.
 //
 //	time    microseconds since 1970
 //	level   Python's number

@@ -23,9 +23,9 @@ func readStoredRequest(line []byte) (r storedRequest, ok bool) {
 	if r.request, ok = readRequest(line); ok {
 		return r, true
 	}
-	_, behind, _ := bytes.Cut(bytes.ReplaceAll(text, []byte(`\"`), nil), []byte(`" `))
-	status, behind, _ := bytes.Cut(behind, []byte(" "))
-	size, _, _ := bytes.Cut(behind, []byte(" "))
+	_, after, _ := bytes.Cut(bytes.ReplaceAll(text, []byte(`\"`), nil), []byte(`" `))
+	status, after, _ := bytes.Cut(after, []byte(" "))
+	size, _, _ := bytes.Cut(after, []byte(" "))
 	r.malformed = true
 	r.status, ok = wholeNumber(status)
 	r.size = -1
@@ -50,7 +50,7 @@ func clientOf(before []byte) []byte {
 	if address := asAddress(host); address != nil {
 		return address
 	}
-	if string(ident) == "-" && len(host) > 1 && nameLen(host) == len(host) && !isUpper(host) { // a name, but no level
+	if string(ident) == "-" && len(host) > 1 && nameLen(host) == len(host) && !isUpper(host) { // a host name, not a level
 		return host
 	}
 	return asAddress(host[bytes.LastIndexByte(host, ':')+1:]) // INFO:werkzeug:10.0.0.7

@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// The formats here are read in a File only. In a running program's output they would change what is stored.
+// The formats here are parsed only in a File. In a running program's output they would change the stored records.
 
 var fileShapes = []Format{
 	{Name: "HDFS", Shape: "000000 000000 # & $"},
@@ -32,14 +32,14 @@ func readStoredHead(line []byte) head {
 	return readHead(line)
 }
 
-// yearFirstForms are heads whose date begins with a two-digit year. Only the rest of the head tells Spark's date from one that
-// begins with the day or the month: a level of Log4j, then a class.
+// yearFirstForms match heads whose date begins with a two-digit year. Spark's date is distinguished from one that begins
+// with the day or the month only by the rest of the head: a Log4j level, then a class.
 var yearFirstForms = []lazyregexp.Regexp{
 	lazyregexp.New(`^(\d\d)(\d\d)(\d\d) (\d\d)(\d\d)(\d\d) +\d+ +[A-Z]+ `), // HDFS
 	lazyregexp.New(`^(\d\d)/(\d\d)/(\d\d) (\d\d):(\d\d):(\d\d) (?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL) +(?:[\w$]+\.)*[A-Z][\w$]*: `),
 }
 
-// readYearFirst returns the time of a line of one of yearFirstForms; false for any other line.
+// readYearFirst returns the time of a line that matches one of yearFirstForms. It reports false for any other line.
 func (s *stampReader) readYearFirst(line []byte) (time.Time, bool) {
 	if n := digits(line); n != 6 && (n != 2 || !hasPrefix(line[n:], "/")) {
 		return time.Time{}, false
@@ -53,7 +53,7 @@ func (s *stampReader) readYearFirst(line []byte) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// fillFromOTel fills the empty slots of an OpenTelemetry log record. Its keys stay fields as well.
+// fillFromOTel fills the empty slots from an OpenTelemetry log record. The keys that it reads are also kept as fields.
 func (o *object) fillFromOTel(raw []byte) {
 	var byName, byNumber record.Level
 	var body []byte
@@ -89,8 +89,8 @@ func (o *object) fillFromOTel(raw []byte) {
 	}
 }
 
-// appendParsed appends a JSON object with the members that only the parser has found in it: its level, and the logger, error,
-// stack and caller if it has them under other keys. parsed is the parser's record.
+// appendParsed appends object, extended by the members that only the parser found in it: the level, and the logger, error,
+// stack and caller if they are under other keys. parsed is the parser's record.
 func appendParsed(dst, object, parsed []byte) []byte {
 	dst = append(dst, object[:bytes.LastIndexByte(object, '}')]...)
 	jsonline.ScanObject(parsed, func(key, value []byte) {

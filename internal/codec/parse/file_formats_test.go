@@ -11,8 +11,8 @@ import (
 
 var lastChange = time.Date(2026, 12, 1, 8, 0, 0, 0, time.Local)
 
-// behindTime returns a record from its level on.
-func behindTime(r record.Record) string {
+// afterTime returns a record's text, starting at its level.
+func afterTime(r record.Record) string {
 	_, rest, _ := strings.Cut(string(r.Line), `,"level":`)
 	return rest
 }
@@ -64,7 +64,7 @@ func TestJSONInAFileKeepsItsKeys(t *testing.T) {
 		`{"severityText":"ERROR","body":"x"}`:                              `"error","logger":"","msg":"x","severityText":"ERROR","body":"x"}`,
 		`{"to":"bob","body":"x"}`:                                          `"info","logger":"","msg":"","to":"bob","body":"x"}`,
 	} {
-		if got := behindTime(inFile(t, line, lastChange, 1000)[0]); got != want {
+		if got := afterTime(inFile(t, line, lastChange, 1000)[0]); got != want {
 			t.Errorf("%s\n got %s\nwant %s", line, got, want)
 		}
 	}
@@ -129,7 +129,7 @@ func TestUndatedLinesAreHeldUpToALimit(t *testing.T) {
 
 func TestCarriageReturnsInAFile(t *testing.T) {
 	for text, want := range map[string]int{
-		"2026/03/10 10:00:00 row 1\r2026/03/10 10:00:00 row 2\r": 2, // alike but for numbers, as a bar's states are
+		"2026/03/10 10:00:00 row 1\r2026/03/10 10:00:00 row 2\r": 2, // they differ only in numbers, like a bar's states
 		"one\rtwo\rthree":                  3,
 		"one\r\ntwo\r\n":                   2,
 		"INFO: one\rtwo\n":                 1,

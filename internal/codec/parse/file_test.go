@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// inFile returns the records of a file that was last changed at a time, and is read in pieces of a size.
+// inFile returns the records of a file with the given modification time, read in pieces of size bytes.
 func inFile(t *testing.T, text string, changed time.Time, size int) (records []record.Record) {
 	f := NewFile(func() time.Time { return changed }, func(line []byte) {
 		r, err := record.Parse(slices.Clone(line))
@@ -26,7 +26,7 @@ func inFile(t *testing.T, text string, changed time.Time, size int) (records []r
 	return records
 }
 
-// Every example of the table that shows a time of day has that in a file, on 22 or 23 December.
+// In a file, every example in Formats with a time of day gets that time, on 22 or 23 December.
 func TestTimesOfAllFormatsInAFile(t *testing.T) {
 	changed := time.Date(2026, 12, 23, 12, 0, 0, 0, time.Local)
 	for _, f := range Formats {

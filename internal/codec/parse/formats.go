@@ -6,35 +6,35 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Format is a row of the table of formats. Most rows are understood by readHead's rules, and are
-// here as its test and its documentation. A form that breaks the rules has a shape as well.
+// A Format is a row of the format table. Most rows are recognized by readHead's general rules, and serve only as test and
+// documentation. A format that breaks those rules also has a Shape.
 type Format struct {
 	Name    string
 	Example string
-	Level   record.Level // what is found in the example; 0: nothing
+	Level   record.Level // the level found in the example; 0 if none
 	Logger  string
-	Time    string // RFC 3339, where the example has date, time and zone
-	Message string // where it is not the whole line
+	Time    string // RFC 3339; set if the example has date, time and zone
+	Message string // set if it is not the whole line
 
-	// Shape is the beginning of a line of this form:
+	// Shape is a pattern for the start of a line in this format:
 	//
 	//	0  a digit          @  the level's letter or sign
 	//	#  digits           %  a syslog priority
-	//	~  no spaces, up to what follows in the shape
+	//	~  no spaces, up to the next character of the shape
 	//	$  the logger, which may be empty
 	//	&  the level's name
-	//	   (space) spaces   everything else stands for itself
+	//	   (space) spaces   any other character matches itself
 	//
-	// A shape without @, & or % means the example's level.
+	// A shape without @, & or % implies the example's level.
 	Shape string
 }
 
-// Formats are the known formats. The table is also their test, and their documentation: docs/reference/formats.md
-// is made of it by go generate. To add a format, add a row; a test says whether it is understood.
+// Formats are the known formats. The table is also their test and documentation: go generate builds
+// docs/reference/formats.md from it. To add a format, add a row; TestFormats checks that it is recognized.
 //
 //go:generate go test . -run TestFormats -update
 var Formats = []Format{
-	// Understood by the rules of readHead.
+	// Recognized by the rules of readHead.
 	{Name: "Python, basicConfig", Example: "WARNING:etl.load:disk almost full", Level: record.Warn, Logger: "etl.load"},
 	{Name: "Python, with time and name", Example: "2026-12-22 22:31:18,329 - etl.load - ERROR - no such file", Level: record.Error, Logger: "etl.load"},
 	{Name: "Python, with time, level and name", Example: "2026-12-22 22:31:18,329 ERROR etl.load: no such file", Level: record.Error, Logger: "etl.load"},
@@ -91,7 +91,7 @@ var Formats = []Format{
 	{Name: "Node's warnings", Example: "(node:23867) [DEP0005] DeprecationWarning: Buffer() is deprecated", Level: record.Warn},
 	{Name: "TAP", Example: "not ok 2 - loads all rows", Level: record.Error},
 
-	// By their shape.
+	// Recognized by their shape.
 	{Name: "klog", Example: "W1222 22:31:17.779366   11102 main.go:109] disk space low", Level: record.Warn, Logger: "main.go", Shape: "@0000 00:00:00.# # $:#] "},
 	{Name: "glog for C++", Example: "W20261222 22:35:01.413219 21085 glog.cpp:2] disk space low", Level: record.Warn, Logger: "glog.cpp", Shape: "@00000000 00:00:00.# # $:#] "},
 	{Name: "capnslog", Example: "2026-12-22 22:30:59.311257 W | raft: disk space low", Level: record.Warn, Logger: "raft", Shape: "0000-00-00 00:00:00.# @ | $:"},
@@ -117,7 +117,7 @@ var Formats = []Format{
 	{Name: "C++", Example: "terminate called after throwing an instance of 'std::runtime_error'", Level: record.Fatal, Shape: "terminate called "},
 	{Name: "Elixir's exceptions", Example: "** (RuntimeError) bad row 7", Level: record.Error, Shape: "** ("},
 
-	// JSON, see jsonKeys, and lines around lines.
+	// JSON (see jsonKeys), and envelopes.
 	{Name: "zap", Example: `{"level":"warn","ts":1797978661.5,"logger":"store","msg":"disk almost full"}`, Level: record.Warn, Logger: "store", Time: "2026-12-22T22:31:01.5Z", Message: "disk almost full"},
 	{Name: "zerolog, logrus, slog, winston", Example: `{"level":"error","time":"2026-12-22T22:31:01.5Z","message":"no such file"}`, Level: record.Error, Time: "2026-12-22T22:31:01.5Z", Message: "no such file"},
 	{Name: "hclog", Example: `{"@level":"warn","@message":"disk almost full","@module":"vault.core","@timestamp":"2026-12-22T22:31:00.120639Z"}`, Level: record.Warn, Logger: "vault.core", Time: "2026-12-22T22:31:00.120639Z", Message: "disk almost full"},
@@ -138,7 +138,7 @@ var Formats = []Format{
 	{Name: "Kubernetes, likewise", Example: `2026-12-22T22:31:01.5Z stdout F {"level":"error","msg":"no such file"}`, Level: record.Error, Time: "2026-12-22T22:31:01.5Z", Message: "no such file"},
 }
 
-// shapes holds for each first byte of a line the few formats whose shape it may have.
+// shapes maps the first byte of a line to the few formats whose shape it may match.
 var shapes = func() (by [256][]*Format) {
 	for i, f := range Formats {
 		for c := range by {
@@ -213,7 +213,7 @@ func (f *Format) match(b []byte) (level record.Level, logger []byte, ok bool) {
 	return level, logger, true
 }
 
-// levelBySeverity reads the severities of RFC 5424, which syslog, systemd, journald and GELF use.
+// levelBySeverity converts a severity of RFC 5424, which syslog, systemd, journald and GELF use.
 func levelBySeverity(n int) record.Level {
 	return [8]record.Level{record.Panic, record.Fatal, record.Fatal, record.Error, record.Warn, record.Info, record.Info, record.Debug}[n&7]
 }

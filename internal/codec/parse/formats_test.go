@@ -12,7 +12,7 @@ import (
 
 const page = "../../../docs/reference/formats.md"
 
-// TestFormats: each example is understood as its row says, and the page says the same.
+// TestFormats checks that each example is parsed as its row specifies, and that the reference page is up to date.
 func TestFormats(t *testing.T) {
 	var rows strings.Builder
 	for _, f := range Formats {

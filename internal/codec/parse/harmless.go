@@ -10,14 +10,15 @@ import (
 const numberPattern = `[-+]?(\d*\.?\d+(e[-+]?\d+)?(%|[nµm]?s)?|NaN|Inf)`
 
 var (
-	// bareValue is <nil>, or a number that no sentence follows: "3", "3, loss: 0.2", "3 loss=0.2".
+	// bareValue matches <nil>, or a number that is not followed by a sentence: "3", "3, loss: 0.2", "3 loss=0.2".
 	bareValue = lazyregexp.New(`^<nil>($|[\s,;.)])|^` + numberPattern + `\.?(\s*$|[,;]\s|\t|\s+[\w.]+(=|: ` + numberPattern + `))`)
-	// fraction begins a measurement: "0.0132 after 10 epochs". A whole number there is a status or a count of failures.
+	// fraction matches the start of a measurement: "0.0132 after 10 epochs". An integer in that position is a status or a
+	// count of failures.
 	fraction = lazyregexp.New(`^[-+]?(\d*\.\d+(e[-+]?\d+)?|\d+e-\d+)%?\s`)
 )
 
-// isHarmless reports whether the word that gives a line of package log its level only labels a value, or is an ordinary
-// word: "err: <nil>", "error: 0.0132", "alert: sent to 3 subscribers".
+// isHarmless reports whether the level word in a line from package log only labels a value, or is an ordinary word: "err:
+// <nil>", "error: 0.0132", "alert: sent to 3 subscribers".
 func isHarmless(line []byte) bool {
 	line, _, _ = bytes.Cut(withoutLeadingControls(line), []byte("\n"))
 	for at := 0; at < min(len(line), headBytes); {

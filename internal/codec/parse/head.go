@@ -9,18 +9,18 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A head is what a line says of itself before its message.
+// A head is the metadata that precedes a line's message: level, logger and time.
 type head struct {
-	level  record.Level // 0: it does not say
+	level  record.Level // 0 if the line has none
 	logger []byte       // aliases the line
-	word   []byte       // it may be the logger's name, or the message's first word: "INFO search: ..."
-	time   time.Time    // zero: none, or one without date or zone
-	stamp  []byte       // that time as it is written
-	shaped bool         // it has a shape of the table, whose time is not read
+	word   []byte       // either the logger's name or the message's first word: "INFO search: ..."
+	time   time.Time    // zero if the line has none, or one without date or zone
+	stamp  []byte       // the time as written
+	shaped bool         // the line matches a Format.Shape; its time is not parsed
 	tabbed bool         // a tab follows the level, as in zap's console format
-	msg    []byte       // not nil: the message, in place of the whole line
+	msg    []byte       // if not nil, the message to use instead of the whole line
 	logfmt bool         // the whole line is key=value pairs
-	timed  bool         // a time of any form stands in front
+	timed  bool         // a time of any form precedes the message
 	tap    bool         // the line is TAP's "not ok"
 }
 
@@ -29,11 +29,11 @@ const (
 	headItems = 12
 )
 
-// readHead reads the head of a line without colours, in one pass that ends where the message begins.
+// readHead parses the head of a line without colours, in one pass that ends where the message begins.
 //
-// A level counts where loggers put it: at the very start of the line, or behind a time, with nothing
-// before it but names, numbers, brackets and signs. A word of a sentence never counts: "0 errors",
-// "log level is ERROR". When in doubt there is no level, for a wrong one is worse.
+// A level is recognized only where loggers put it: at the very start of the line, or after a time, preceded only by names,
+// numbers, brackets and punctuation. A word of a sentence is never a level: "0 errors", "log level is ERROR". In case of
+// doubt there is no level, because a wrong one is worse than none.
 func readHead(line []byte) head {
 	line = withoutLeadingControls(line)
 	if h, ok := matchShape(line); ok {
@@ -55,26 +55,26 @@ func readHead(line []byte) head {
 	return s.head
 }
 
-// A headScanner goes through a line item by item.
+// A headScanner scans a line item by item.
 type headScanner struct {
 	head
 	rest []byte // of the line
-	last item   // what stood before it
+	last item   // the item before rest
 
-	read     int  // bytes taken
-	stampEnd int  // behind the time, if the line begins with one in digits
+	read     int  // bytes consumed
+	stampEnd int  // offset after the time, if the line begins with one in digits
 	asctime  bool // that time ends like Python's, in a comma and milliseconds
 }
 
 type item int
 
 const (
-	something item = iota // a host, a program, a file, a thread, a number, a sign, something in brackets
+	otherItem item = iota // a host, program, file, thread, number, punctuation, or text in brackets
 	stamp                 // a time
-	label                 // a name with a colon: the message may begin behind it
+	label                 // a name with a colon; the message may begin after it
 )
 
-// take goes on behind an item of n bytes.
+// take consumes an item of n bytes. It always returns true.
 func (s *headScanner) take(what item, n int) bool {
 	s.last, s.rest, s.read = what, s.rest[n:], s.read+n
 	return true
@@ -94,10 +94,10 @@ func (s *headScanner) item() bool {
 	case isDigit(c) || isLetter(c) || c == '/' || c == '_':
 		return s.word()
 	}
-	return s.timed && s.take(something, 1)
+	return s.timed && s.take(otherItem, 1)
 }
 
-// takeTime notes a time, which with its brackets is the next n bytes.
+// takeTime records a time, which with its brackets occupies the next n bytes.
 func (s *headScanner) takeTime(text []byte, n int) {
 	s.setTime(text)
 	if s.read == 0 && isDigit(text[0]) {
@@ -110,8 +110,8 @@ func (h *head) setTime(text []byte) {
 	h.timed, h.stamp = true, text
 }
 
-// group reads what stands in brackets: a level, "[error]", "[DEBUG/MainProcess]", "[core:notice]",
-// or a time, a thread, a process.
+// group reads an item in brackets: a level ("[error]", "[DEBUG/MainProcess]", "[core:notice]"), a time, a thread or a
+// process.
 func (s *headScanner) group() bool {
 	closing := s.rest[0] + 2
 	if s.rest[0] == '(' {
@@ -133,14 +133,15 @@ func (s *headScanner) group() bool {
 		s.takeTime(text[:n], end+1)
 		text, _, _ = bytes.Cut(bytes.TrimLeft(text[n:], ":, "), []byte(" ")) // "[2026-12-22T10:00:00Z WARN app::store]"
 	}
-	s.take(something, end+1)
-	return !s.found(levelInGroup(text), s.rest)
+	s.take(otherItem, end+1)
+	return !s.endAtLevel(levelInGroup(text), s.rest)
 }
 
-// found ends the head at its level, if it is one. Its logger may stand behind that.
-func (s *headScanner) found(l record.Level, behind []byte) bool {
+// endAtLevel sets the level and reports whether it is nonzero, which ends the head. In that case it looks for the logger in
+// after.
+func (s *headScanner) endAtLevel(l record.Level, after []byte) bool {
 	if s.level = l; l != 0 {
-		s.findLogger(behind)
+		s.findLogger(after)
 	}
 	return l != 0
 }
@@ -155,7 +156,7 @@ func levelInGroup(text []byte) record.Level {
 	return levelByWord(text)
 }
 
-// word reads a level, or a name or a number that may stand before one.
+// word reads a level, or a name or number that may precede one.
 func (s *headScanner) word() bool {
 	b := s.rest
 	n := 0
@@ -163,58 +164,58 @@ func (s *headScanner) word() bool {
 		n++
 	}
 	if l := levelByWord(b[:n]); l != 0 && s.isLevel(b[:n], b[n:]) {
-		return !s.found(l, b[n:])
+		return !s.endAtLevel(l, b[n:])
 	}
 	for n < len(b) && !isSpace(b[n]) {
 		n++
 	}
-	word, behind := b[:n], b[n:]
+	word, after := b[:n], b[n:]
 	colon := word[n-1] == ':'
 	if !s.timed && !colon && !isDigit(b[0]) {
-		return false // a sentence, as most lines without a head
+		return false // a sentence, like most lines without a head
 	}
-	if l := levelAtEnd(word, behind); l != 0 && !saysNone(behind) {
+	if l := levelAtEnd(word, after); l != 0 && !meansNone(after) {
 		s.level = l
 		return false
 	}
-	next, _, _ := bytes.Cut(trimSpace(behind), []byte(" "))
+	next, _, _ := bytes.Cut(trimSpace(after), []byte(" "))
 	switch {
 	case len(next) == 0:
 		return false
 	case colon:
 		return s.take(label, n)
 	case isDigit(word[0]):
-		return (s.timed || next[0] == '[') && s.take(something, n)
-	case hasPrefix(behind, " - "):
+		return (s.timed || next[0] == '[') && s.take(otherItem, n)
+	case hasPrefix(after, " - "):
 		if !isProcessName(word) {
 			s.logger = word
 		}
 	case !bytes.ContainsAny(word, ".[/@_-0123456789") && (isLetter(next[0]) || isDigit(next[0])) && bytes.IndexByte(next, '[') < 0:
 		return false // the sentence begins
 	}
-	return s.take(something, n)
+	return s.take(otherItem, n)
 }
 
-// isLevel reports whether a level word stands there as one, with rest behind it.
+// isLevel reports whether a level word, followed by rest, is used as a level here.
 func (s *headScanner) isLevel(word, rest []byte) bool {
 	switch {
 	case len(rest) == 0:
 		return isUpper(word)
 	case rest[0] == ':':
-		return !saysNone(rest[1:]) // "errors: 0" counts something
+		return !meansNone(rest[1:]) // "errors: 0" is a count
 	case isUpper(word):
 		return s.last != label && bytes.IndexByte([]byte(" \t[(|!"), rest[0]) >= 0 // "PASS: ERROR is shown"
 	}
-	// A lower-case word behind the time is a level if it stands in a column of its own.
+	// A lower-case word after the time is a level if it is in a separate column.
 	return s.last == stamp && (rest[0] == '\t' || hasPrefix(rest, "  "))
 }
 
 // levelAtEnd finds the level that ends a word: "app.ERROR:" (Monolog), "GLib-WARNING **:",
 // "UserWarning:", "ValueError:".
-func levelAtEnd(word, behind []byte) record.Level {
+func levelAtEnd(word, after []byte) record.Level {
 	word, colon := bytes.CutSuffix(word, []byte(":"))
 	switch i := bytes.LastIndexAny(word, ".-"); {
-	case !colon && !hasPrefix(behind, " **"):
+	case !colon && !hasPrefix(after, " **"):
 	case i >= 0 && isUpper(word[i+1:]):
 		return levelByWord(word[i+1:])
 	case hasSuffix(word, "Warning"):
@@ -225,8 +226,8 @@ func levelAtEnd(word, behind []byte) record.Level {
 	return 0
 }
 
-// saysNone reports whether a value tells that there is nothing to tell of: "errors: 0", "error: none".
-func saysNone(value []byte) bool {
+// meansNone reports whether a label's value makes it a count or a negation, rather than a level: "errors: 0", "error: none".
+func meansNone(value []byte) bool {
 	if i := bytes.IndexAny(value, ",;\t"); i >= 0 {
 		value = value[:i]
 	}
@@ -237,8 +238,8 @@ func saysNone(value []byte) bool {
 	return digits(value) == len(value)
 }
 
-// findLogger finds a logger's name in b, which stands behind the level: "WARNING:etl.load:...",
-// "INFO [main] app.Store - ...", and "INFO etl.load: ..." if the line has a time.
+// findLogger finds a logger's name in b, the text after the level: "WARNING:etl.load:...", "INFO [main] app.Store - ...",
+// and "INFO etl.load: ..." if the line has a time.
 func (h *head) findLogger(b []byte) {
 	if rest, ok := bytes.CutPrefix(b, []byte(":")); ok {
 		if n := nameLen(rest); n > 0 && hasPrefix(rest[n:], ":") {
@@ -249,30 +250,30 @@ func (h *head) findLogger(b []byte) {
 	h.tabbed = hasPrefix(b, "\t")
 	for {
 		b = bytes.TrimLeft(b, " \t-|0123456789")
-		_, behind, ok := bytes.Cut(b, []byte("]"))
+		_, after, ok := bytes.Cut(b, []byte("]"))
 		if !ok || b[0] != '[' {
 			break
 		}
-		b = behind
+		b = after
 	}
 	n := nameLen(b)
-	name, behind := b[:n], b[n:]
+	name, after := b[:n], b[n:]
 	switch {
 	case n == 0:
-	case h.tabbed && hasPrefix(behind, "\t"):
+	case h.tabbed && hasPrefix(after, "\t"):
 		h.logger = name
 	case bytes.IndexByte(name, '.') < 0:
-		if h.timed && hasPrefix(behind, ": ") {
+		if h.timed && hasPrefix(after, ": ") {
 			h.word = name
 		}
 	default:
-		if behind = trimSpace(behind); hasPrefix(behind, "- ") || hasPrefix(behind, ": ") {
+		if after = trimSpace(after); hasPrefix(after, "- ") || hasPrefix(after, ": ") {
 			h.logger = name
 		}
 	}
 }
 
-// nameLen returns how many bytes of b can be a logger's name.
+// nameLen returns the length of the longest prefix of b that can be a logger's name.
 func nameLen(b []byte) int {
 	for i, c := range b {
 		if !isLetter(c) && !isDigit(c) && c != '.' && c != '_' && c != '$' && c != '-' && c != '/' {
@@ -282,7 +283,7 @@ func nameLen(b []byte) int {
 	return len(b)
 }
 
-// levelByWord knows the words that loggers write for their levels, in any case.
+// levelByWord returns the level that w names, ignoring case, or 0.
 func levelByWord(w []byte) record.Level {
 	if len(w) < 3 {
 		return 0
@@ -290,7 +291,8 @@ func levelByWord(w []byte) record.Level {
 	return record.Level(jsonline.LevelOf(w))
 }
 
-// levelByLetter knows the letters of klog, logcat, Ruby and their like, and Redis's sign for a warning.
+// levelByLetter returns the level for a letter as klog, logcat, Ruby and others print it, or for Redis's warning sign. It
+// returns 0 for any other byte.
 func levelByLetter(c byte) record.Level {
 	if c == '#' {
 		return record.Warn
@@ -306,7 +308,7 @@ func isDigit(c byte) bool   { return '0' <= c && c <= '9' }
 func isLetter(c byte) bool  { return 'a' <= c|' ' && c|' ' <= 'z' }
 func isBracket(c byte) bool { return c == '[' || c == '(' || c == '{' || c == '<' }
 
-// trimSpace returns b without the spaces that it begins with.
+// trimSpace returns b without leading spaces and tabs.
 func trimSpace(b []byte) []byte {
 	for len(b) > 0 && isSpace(b[0]) {
 		b = b[1:]

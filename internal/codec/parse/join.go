@@ -9,88 +9,88 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// The limits of one record's lines. What goes beyond is given out in parts.
+// Limits on the lines of one record. A larger record is emitted in parts.
 const (
-	maxLines  = 4096
-	maxTime   = 5 * time.Second
-	maxUnsure = 8 // lines that wait for one that proves them
+	maxLines     = 4096
+	maxTime      = 5 * time.Second
+	maxTentative = 8 // lines buffered until a later one confirms them
 )
 
-// A joiner puts together the lines of one record: a stack trace, or a message of several lines. One
-// rule serves all languages, see kindOf: a line that follows is sure to belong, or it belongs if a sure
-// one follows soon, or it begins a record of its own. In the last case so does every unsure line before
-// it. Only a sure line extends the time for which a record waits for its next one.
+// A joiner assembles the lines of one record: a stack trace, or a multi-line message. One rule serves all languages, see
+// kindOf. A following line is either confirmed (it belongs to the record), tentative (it belongs if a confirmed line follows
+// soon), or unrelated (it begins a new record). An unrelated line also excludes the tentative lines before it. Only a
+// confirmed line extends the record's timeout.
 type joiner struct {
-	max  int           // bytes of text
-	wait time.Duration // for the next line of a trace
-	give func(*block)
+	max       int           // bytes of text
+	wait      time.Duration // for the next line of a trace
+	emitBlock func(*block)
 
 	block
-	progress
-	copy []byte     // of prev, if it is not the first line
-	held []envelope // of the unsure lines
+	blockState
+	prevBuf []byte     // backs prev, unless that is the first line
+	held    []envelope // of the tentative lines
 
 	stderr       bool     // the stream is standard error
 	marksCrashes bool     // see Options
-	stored       bool     // the text is a File's: how it arrives says nothing
-	around       envelope // of the line at hand
-	together     bool     // that line came in one read with the one before it
+	stored       bool     // the text is from a File, so read boundaries mean nothing
+	lineEnvelope envelope // of the current line
+	sameRead     bool     // the current line arrived in the same read as the previous one
 
-	named    bool // the stream shows loggers: a single word in their place is one, too
-	nameless bool // it had a line with time and level, and nothing in the logger's place
-	words    int  // lines that had such a word
-	mixed    bool // it had a record without a head: the program prints here as well
+	hasLoggers  bool // the stream has logger names, so a single word in that position is one too
+	lacksLogger bool // it had a line with time and level, but nothing in the logger's position
+	words       int  // lines that had such a word
+	mixed       bool // it had a record without a head, so the program also prints to it directly
 }
 
-// A progress says how far the block is.
-type progress struct {
-	sure    int       // how much of rest is sure
-	unsure  int       // how many lines are behind that
-	lines   int       // in all
-	last    time.Time // when the last sure line came
-	prev    []byte    // the last line that is not empty
-	blank   bool      // an empty one came behind it
-	awaits  bool      // the first line leads up to a trace
-	telling bool      // an exception's message may go on
-	inText  bool      // a message of several lines may go on, see continuesText
-	raised  bool      // the last line that is sure is, or follows, the exception behind Python's frames
-	python  bool      // it is a trace of Python's, which ends with the exception
+// A blockState is the joiner's state for the open block.
+type blockState struct {
+	confirmed    int       // length of the confirmed prefix of rest
+	tentative    int       // number of lines after that prefix
+	lines        int       // total number of lines
+	last         time.Time // arrival of the last confirmed line
+	prev         []byte    // the last non-blank line
+	blank        bool      // a blank line followed prev
+	expectsTrace bool      // the first line suggests that a trace follows
+	inException  bool      // an exception's message may continue
+	inText       bool      // a multi-line message may continue, see continuesText
+	raised       bool      // the last confirmed line is, or follows, the exception after Python's frames
+	python       bool      // the trace is Python's, which ends with the exception
 }
 
-// A block is a line with those that belong to it.
+// A block is a line and its continuation lines.
 type block struct {
 	message []byte // the first line
 	rest    []byte // the others, each with a newline before it
 	trace   bool
-	part    int // 0: all of it. Later parts have the same message, and go on with the rest
+	part    int // 0 if the block is whole. Later parts repeat the message and continue rest
 	at      time.Time
 	head    head // the message's
 
 	envelope envelope // the message's
 }
 
-// open reports whether a record waits for more lines.
+// open reports whether a record is waiting for more lines.
 func (j *joiner) open() bool { return len(j.message) > 0 }
 
-// due returns until when the block waits for its next line. A plain line waits a little only: what
-// belongs to it is mostly written together with it.
+// due returns the deadline for the block's next line. A plain line has a short timeout, because its continuation is usually
+// written together with it.
 func (j *joiner) due() time.Time {
 	if j.incomplete() {
 		return j.last.Add(max(j.wait, maxTime))
 	}
-	if j.trace || j.awaits {
+	if j.trace || j.expectsTrace {
 		return j.last.Add(j.wait)
 	}
 	return j.last.Add(j.wait / 10)
 }
 
-// giveOn gives out what is sure of a block that goes on.
-func (j *joiner) giveOn(now time.Time) {
-	unsure := slices.Clone(j.rest[j.sure:])
-	j.rest = j.rest[:j.sure]
+// emitPart emits the confirmed lines as one part of the block, which stays open.
+func (j *joiner) emitPart(now time.Time) {
+	tentative := slices.Clone(j.rest[j.confirmed:])
+	j.rest = j.rest[:j.confirmed]
 	j.part++
-	j.give(&j.block)
-	j.rest, j.sure, j.lines, j.at = append(j.rest[:0], unsure...), 0, j.unsure, now
+	j.emitBlock(&j.block)
+	j.rest, j.confirmed, j.lines, j.at = append(j.rest[:0], tentative...), 0, j.tentative, now
 }
 
 // add takes the next line of the stream.
@@ -103,10 +103,10 @@ func (j *joiner) add(line []byte, at time.Time) {
 	}
 	k := j.kindOf(line)
 	j.noteText(line, k)
-	if k == unsure && j.unsure == maxUnsure || k == more && j.unsure > 0 && isSpace(line[0]) {
-		k = other
+	if k == tentative && j.tentative == maxTentative || k == continuation && j.tentative > 0 && isSpace(line[0]) {
+		k = unrelated
 	}
-	if k == other {
+	if k == unrelated {
 		j.close()
 		j.add(line, at)
 		return
@@ -115,32 +115,32 @@ func (j *joiner) add(line []byte, at time.Time) {
 		j.message = append(append(j.message, '\n'), line...)
 		if j.head.level == 0 {
 			j.head.level = readHead(line).level
-			j.awaits = j.awaits || j.head.level >= record.Error
+			j.expectsTrace = j.expectsTrace || j.head.level >= record.Error
 		}
 	} else {
 		j.rest = append(append(j.rest, '\n'), line...)
 	}
 	if !blank(line) {
-		j.copy = append(j.copy[:0], line...)
-		j.prev = j.copy
+		j.prevBuf = append(j.prevBuf[:0], line...)
+		j.prev = j.prevBuf
 	}
 	j.remember(line, k)
-	if j.lines++; k == unsure {
-		j.held = append(j.held[:j.unsure], j.around)
-		j.unsure++
+	if j.lines++; k == tentative {
+		j.held = append(j.held[:j.tentative], j.lineEnvelope)
+		j.tentative++
 		return
 	}
-	j.sure, j.unsure, j.last = len(j.rest), 0, at
+	j.confirmed, j.tentative, j.last = len(j.rest), 0, at
 	if len(j.message)+len(j.rest) > j.max || j.lines >= maxLines || at.Sub(j.at) > max(maxTime, j.wait) {
-		j.giveOn(at)
+		j.emitPart(at)
 	}
 }
 
 // begin opens a block with its first line.
 func (j *joiner) begin(line []byte, at time.Time) {
 	j.message = append(j.message, line...)
-	j.at, j.last, j.lines, j.envelope = at, at, 1, j.around
-	if line[0] == '{' && line[len(line)-1] == '}' { // JSON has all in one line
+	j.at, j.last, j.lines, j.envelope = at, at, 1, j.lineEnvelope
+	if line[0] == '{' && line[len(line)-1] == '}' { // a JSON record is a single line
 		j.close()
 		return
 	}
@@ -148,15 +148,15 @@ func (j *joiner) begin(line []byte, at time.Time) {
 	if len(j.head.word) > 0 {
 		j.words++
 	} else if j.head.timed && j.head.level != 0 && len(j.head.logger) == 0 {
-		j.nameless = true
+		j.lacksLogger = true
 	}
-	likely := !j.nameless && bytes.ContainsFunc(j.head.word, unicode.IsLower) // AH02155 is a code
-	if j.named = j.named || len(j.head.logger) > 0 || j.words > 2; (j.named || likely) && j.head.logger == nil {
+	likely := !j.lacksLogger && bytes.ContainsFunc(j.head.word, unicode.IsLower) // AH02155 is a code
+	if j.hasLoggers = j.hasLoggers || len(j.head.logger) > 0 || j.words > 2; (j.hasLoggers || likely) && j.head.logger == nil {
 		j.head.logger = j.head.word
 	}
 	j.prev = j.message
-	j.remember(line, other)
-	j.awaits = j.telling || j.head.level >= record.Error || j.leadsToTrace()
+	j.remember(line, unrelated)
+	j.expectsTrace = j.inException || j.head.level >= record.Error || j.leadsToTrace()
 	j.inText = j.head.level != 0 && hasSuffix(line, ":")
 }
 
@@ -167,47 +167,47 @@ func (j *joiner) readHead(line []byte) head {
 	return readHead(line)
 }
 
-// remember notes what the next line's kind depends on.
+// remember updates the state that kindOf needs for the next line.
 func (j *joiner) remember(line []byte, k kind) {
 	if j.blank = blank(line); j.blank {
 		return
 	}
 	j.trace = j.trace || k == frame
-	j.telling = k != frame && (j.telling || isThrown(line))
+	j.inException = k != frame && (j.inException || isThrown(line))
 	j.python = j.python || string(line) == pythonTrace || hasPrefix(line, `  File "`)
 }
 
-// flush gives out all that is held.
+// flush emits all buffered lines.
 func (j *joiner) flush() {
 	for j.open() {
 		j.close()
 	}
 }
 
-// close gives out the block, which is open. The unsure lines begin anew, and may open the next one.
+// close emits the open block. Its tentative lines are added again, and may open the next block.
 func (j *joiner) close() {
-	again := slices.Clone(j.rest[j.sure:])
-	j.rest = j.rest[:j.sure]
+	pending := slices.Clone(j.rest[j.confirmed:])
+	j.rest = j.rest[:j.confirmed]
 	j.mixed = j.mixed || j.head.level == 0 && !j.trace
-	if j.part == 0 || j.sure > 0 {
+	if j.part == 0 || j.confirmed > 0 {
 		if j.part > 0 {
 			j.part++
 		}
-		j.give(&j.block)
+		j.emitBlock(&j.block)
 	}
 	at := j.last
-	j.block, j.progress = block{message: j.message[:0], rest: j.rest[:0]}, progress{}
-	if len(again) > 0 {
-		j.addAgain(again[1:], at)
+	j.block, j.blockState = block{message: j.message[:0], rest: j.rest[:0]}, blockState{}
+	if len(pending) > 0 {
+		j.replay(pending[1:], at)
 	}
 }
 
-// addAgain adds the lines that were unsure, each in its own envelope.
-func (j *joiner) addAgain(lines []byte, at time.Time) {
-	current, held := j.around, slices.Clone(j.held)
+// replay adds the lines that were tentative, each with its original envelope.
+func (j *joiner) replay(lines []byte, at time.Time) {
+	current, held := j.lineEnvelope, slices.Clone(j.held)
 	for i, line := range bytes.Split(lines, []byte("\n")) {
-		j.around = held[i]
+		j.lineEnvelope = held[i]
 		j.add(line, at)
 	}
-	j.around = current
+	j.lineEnvelope = current
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A journalEnvelope is what journalctl or syslog has put around a line. It has a header or an entry.
+// A journalEnvelope is the wrapping that journalctl or syslog adds to a line. It has either a header or an entry.
 type journalEnvelope struct {
 	header string // of the short forms, as printed: "Mar 10 10:00:02 web1 shop[812]: "
 	sender string // the part of it that becomes the field prefix
@@ -73,7 +73,8 @@ func isTag(word []byte, needsPID bool) bool {
 	return n > 0 && string(pid[n:]) == "]"
 }
 
-// restoreHeader puts syslog's header back before a mere message: there it is the line's own head, and names the program.
+// restoreHeader puts syslog's header back in front of a bare message. For such a message the header is the line's head, and
+// names the program.
 func (b *block) restoreHeader() {
 	e := &b.envelope
 	if b.trace || isLogLine(b.message, &b.head) {
@@ -120,7 +121,7 @@ func openEntry(line []byte) (e envelope, inner []byte, ok bool) {
 	return e, withoutColours(bytes.TrimRight(inner, "\r\n")), true
 }
 
-// mayBeEntry spares other JSON a scan. The journal's keys are in capitals, in any order.
+// mayBeEntry is a fast check that lets other JSON skip the scan. journald's keys are in capitals, in any order.
 func mayBeEntry(line []byte) bool {
 	key := trimSpace(line[1:])
 	return len(key) > 2 && (key[1] == '_' || isUpper(key[1:2]) && key[2] < 'a')

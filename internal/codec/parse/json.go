@@ -15,7 +15,7 @@ import (
 type slot int8
 
 const (
-	noSlot slot = iota // the key only tells who wrote the line
+	noSlot slot = iota // the key only identifies the logging library
 	slotTime
 	slotLevel
 	slotMsg
@@ -26,8 +26,8 @@ const (
 	slots
 )
 
-// A dialect is what some loggers write, and is known by keys of theirs. Keys that other programs use
-// for fields of their own count only there.
+// A dialect is a set of logging libraries, detected by their characteristic keys. Keys that other programs use for ordinary
+// fields fill a slot only in the matching dialect.
 type dialect uint16
 
 const (
@@ -35,21 +35,21 @@ const (
 	bunyan                      // also pino
 	logrus                      //
 	syslog                      // GELF and journald: levels from 0, the worst, to 7
-	docker                      // holds a line that a container printed
+	docker                      // wraps a line that a container printed
 	dotnet                      // Serilog, and the console of .NET
 	monolog                     // PHP
 	mongodb                     //
 )
 
 type jsonKey struct {
-	slot  slot
-	key   string // in lower case; any case is taken
-	shows dialect
-	needs dialect // one of these; 0: any line's
+	slot    slot
+	key     string // in lower case; matched ignoring case
+	implies dialect
+	needs   dialect // the line must have one of these; 0 for any line
 }
 
-// jsonKeys are the keys that may fill each slot. The first of them counts that is there and usable.
-// All other fields are kept as they are, in their order.
+// jsonKeys are the keys that may fill each slot. The first that is present and usable wins. All other fields are kept
+// unchanged, in their order.
 var jsonKeys = [...]jsonKey{
 	{slotTime, "time", 0, 0}, {slotTime, "ts", 0, 0}, {slotTime, "timestamp", 0, 0}, {slotTime, "@timestamp", 0, 0},
 	{slotTime, "asctime", python, 0}, {slotTime, "@t", dotnet, 0}, {slotTime, "datetime", 0, 0}, {slotTime, "instant", 0, 0},
@@ -80,7 +80,7 @@ var jsonKeys = [...]jsonKey{
 	{noSlot, "syslog_identifier", syslog, 0}, {noSlot, "ctx", mongodb, 0},
 }
 
-// keysByLen has the places in jsonKeys by the keys' lengths: few share one.
+// keysByLen groups the indexes of jsonKeys by key length. Few keys share a length.
 var keysByLen = func() (byLen [24][]int) {
 	for i, k := range jsonKeys {
 		byLen[len(k.key)] = append(byLen[len(k.key)], i)
@@ -88,8 +88,8 @@ var keysByLen = func() (byLen [24][]int) {
 	return byLen
 }()
 
-// place returns where in jsonKeys a key stands, or -1.
-func place(key []byte) int {
+// keyIndex returns the index of a key in jsonKeys, or -1.
+func keyIndex(key []byte) int {
 	if len(key) < len(keysByLen) {
 		for _, i := range keysByLen[len(key)] {
 			if k := jsonKeys[i].key; k == string(key) || bytes.EqualFold(key, jsonline.Bytes(k)) {
@@ -102,11 +102,11 @@ func place(key []byte) int {
 
 // An object is one JSON line.
 type object struct {
-	keys    *Keys
-	found   [len(jsonKeys)][]byte // the values of jsonKeys, as JSON
-	used    [len(jsonKeys)]bool   // which of them have filled a slot
-	dialect dialect
-	rivals  [slots]int // how many keys could fill each slot
+	keys       *Keys
+	found      [len(jsonKeys)][]byte // the values of jsonKeys, as JSON
+	used       [len(jsonKeys)]bool   // which of them have filled a slot
+	dialect    dialect
+	candidates [slots]int // how many keys could fill each slot
 
 	head
 	msg    []byte
@@ -117,7 +117,7 @@ type object struct {
 	spread []byte // an object whose fields become the record's own
 }
 
-// adoptJSON starts dst as the record that raw stands for. It returns false if raw is no JSON object.
+// adoptJSON starts dst as the record for raw. It returns false if raw is not a JSON object.
 func adoptJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 	o := object{keys: keysOf(raw, d.Keys)}
 	if !jsonline.ScanObject(raw, o.note) {
@@ -138,18 +138,18 @@ func adoptJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 	return true
 }
 
-// addRest adds all that follows the message.
+// addRest adds everything that follows the message.
 func (o *object) addRest(dst *encode.Line, raw []byte) {
 	o.fields(dst, raw)
 	if o.err == nil && o.stack != nil {
-		if said := saidByPython(o.stack); said != nil {
-			o.err = jsonline.AppendString(nil, textOf(said))
+		if exception := pythonException(o.stack); exception != nil {
+			o.err = jsonline.AppendString(nil, textOf(exception))
 		}
 	}
 	if o.err != nil {
 		dst.Raw("error", o.err)
 	}
-	if o.stack != nil { // or else a wrapped line keeps its own
+	if o.stack != nil { // otherwise a wrapped line keeps its own stack
 		dst.Stack(textOf(o.stack))
 	}
 	if o.file != nil {
@@ -157,7 +157,7 @@ func (o *object) addRest(dst *encode.Line, raw []byte) {
 	}
 }
 
-// levelOfObject returns the level of a JSON line of which only the beginning is there.
+// levelOfObject returns the level of a JSON line, given only its beginning.
 func levelOfObject(raw []byte) record.Level {
 	o := object{keys: keysOf(raw, nil)}
 	jsonline.ScanObject(raw, o.note)
@@ -166,13 +166,13 @@ func levelOfObject(raw []byte) record.Level {
 }
 
 func (o *object) note(key, value []byte) {
-	i := o.keys.place(jsonline.Unescape(key))
+	i := o.keys.keyIndex(jsonline.Unescape(key))
 	if i < 0 {
 		return
 	}
-	if o.rivals[jsonKeys[i].slot]++; o.found[i] == nil {
+	if o.candidates[jsonKeys[i].slot]++; o.found[i] == nil {
 		o.found[i] = value
-		o.dialect |= jsonKeys[i].shows
+		o.dialect |= jsonKeys[i].implies
 	}
 }
 
@@ -188,12 +188,12 @@ func (o *object) fill() {
 			o.used[i] = filled[k.slot]
 		}
 	}
-	if log := o.found[logPlace]; log != nil && o.level == 0 {
+	if log := o.found[logKeyIndex]; log != nil && o.level == 0 {
 		o.fillFromECS(log)
 	}
 }
 
-var logPlace = place([]byte("log"))
+var logKeyIndex = keyIndex([]byte("log"))
 
 // fillFromECS reads the Elastic Common Schema's nested form, "log":{"level":"error","logger":"app"}. The object stays a field.
 func (o *object) fillFromECS(log []byte) {
@@ -203,8 +203,8 @@ func (o *object) fillFromECS(log []byte) {
 	}
 }
 
-// take fills k's slot with v. It returns false if v is of no use there, or is more than the slot can
-// hold, so that it has to stay a field.
+// take fills k's slot with v. It returns false if v must stay a field, because it is unusable or contains more than the slot
+// can hold.
 func (o *object) take(k jsonKey, v []byte) bool {
 	text := content(v)
 	switch k.slot {
@@ -220,7 +220,7 @@ func (o *object) take(k jsonKey, v []byte) bool {
 		return o.takeCaller(k.key, v)
 	case slotMsg:
 		switch {
-		case k.key == "fields": // Rust's tracing has the message in there
+		case k.key == "fields": // Rust's tracing nests the message in it
 			if text = member(v, "message"); text == nil {
 				return false
 			}
@@ -242,8 +242,8 @@ func (o *object) take(k jsonKey, v []byte) bool {
 	return true
 }
 
-// levelOf reads a level by name or number. The same number means different things: 50 is an error to
-// pino and fatal to Python, 3 an error to syslog.
+// levelOf parses a level by name or number. A number depends on the dialect: 50 is error in pino and fatal in Python, 3 is
+// error in syslog.
 func (o *object) levelOf(v []byte) record.Level {
 	n, number := wholeNumber(v)
 	switch {
@@ -262,7 +262,7 @@ func (o *object) levelOf(v []byte) record.Level {
 	return 0
 }
 
-// takeError takes an error: a text, or an object with its type, its message and its stack.
+// takeError takes an error: a string, or an object with type, message and stack.
 func (o *object) takeError(v []byte) bool {
 	if string(v) == "null" {
 		return true
@@ -270,7 +270,7 @@ func (o *object) takeError(v []byte) bool {
 	o.err = v
 	message := member(v, "message")
 	if message == nil {
-		return true // a text, or any object: it is the error, as it is
+		return true // a string or another object is used unchanged
 	}
 	kind, stack := member(v, "type", "name"), member(v, "stack", "stack_trace", "extendedStackTrace")
 	taken := 1
@@ -300,7 +300,7 @@ func (o *object) takeCaller(key string, v []byte) bool {
 	case v[0] != '"':
 		return false
 	case key == "pathname" || key == "filename":
-		i := place([]byte("lineno"))
+		i := keyIndex([]byte("lineno"))
 		line, o.used[i] = o.found[i], o.found[i] != nil
 	}
 	o.file = file
@@ -308,19 +308,19 @@ func (o *object) takeCaller(key string, v []byte) bool {
 	return true
 }
 
-// inner returns the line that a container printed, where this one only wraps it.
+// inner returns the line that a container printed, if this object only wraps it, or else nil.
 func (o *object) inner() []byte {
-	if o.used[logPlace] {
+	if o.used[logKeyIndex] {
 		return o.msg
 	}
 	return nil
 }
 
-// fields adds what has filled no slot.
+// fields adds the members that have not filled a slot.
 func (o *object) fields(dst *encode.Line, raw []byte) {
 	jsonline.ScanObject(raw, func(key, value []byte) {
 		key = jsonline.Unescape(key)
-		if i := o.keys.place(key); i >= 0 && o.used[i] && &value[0] == &o.found[i][0] { // of a key that comes twice only one is used
+		if i := o.keys.keyIndex(key); i >= 0 && o.used[i] && &value[0] == &o.found[i][0] { // of duplicate keys, only one is used
 			if o.spread != nil && &value[0] == &o.spread[0] {
 				jsonline.ScanObject(value, func(key, value []byte) {
 					if string(key) != "message" {
@@ -330,7 +330,7 @@ func (o *object) fields(dst *encode.Line, raw []byte) {
 			}
 			return
 		}
-		if string(key) == "error" { // its place is taken, or will be
+		if string(key) == "error" { // the name is reserved for the record's error
 			key = []byte("fields.error")
 		}
 		dst.Raw(textOf(key), value)
@@ -350,7 +350,7 @@ func member(object []byte, names ...string) (found []byte) {
 	return found
 }
 
-// content returns a string's text, and any other value's JSON, without a copy where it can.
+// content returns a string's text, or any other value's JSON. It avoids a copy where possible.
 func content(v []byte) []byte {
 	if v[0] == '"' {
 		return jsonline.Unescape(v[1 : len(v)-1])
@@ -358,7 +358,7 @@ func content(v []byte) []byte {
 	return v
 }
 
-// timeOf reads a text, a number, MongoDB's {"$date":...} or Log4j's {"epochSecond":...}.
+// timeOf parses a string, a number, MongoDB's {"$date":...} or Log4j's {"epochSecond":...}.
 func timeOf(v []byte) (time.Time, bool) {
 	if v[0] != '{' {
 		return parseTime(textOf(content(v)))

@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// nonFinite are the words that Python's json module writes for numbers that JSON lacks, and the encoder's for them.
+// nonFinite maps the words that Python's json module writes for non-finite numbers to the strings that package encode uses.
 var nonFinite = [...]struct{ word, quoted string }{{"NaN", `"NaN"`}, {"-Infinity", `"-Inf"`}, {"Infinity", `"+Inf"`}}
 
 // quoteNonFinite replaces those words outside strings, and reports whether there was one.
@@ -50,7 +50,7 @@ type loguruLine struct {
 	}
 }
 
-// adoptLoguru starts dst with such a line. It returns false for any other.
+// adoptLoguru starts dst from a loguruLine. It returns false for any other line.
 func adoptLoguru(dst *encode.Line, raw []byte, d Defaults) bool {
 	if !hasPrefix(raw, `{"text":`) {
 		return false

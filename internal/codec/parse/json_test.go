@@ -12,7 +12,7 @@ import (
 
 var noon = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 
-// adopt returns what raw becomes, without the head's time where it is the default.
+// adopt returns the record for raw, without the time if that is the default.
 func adopt(raw string) string {
 	l := encode.GetLine()
 	defer l.Free()
@@ -118,7 +118,7 @@ func TestParseTime(t *testing.T) {
 	}
 }
 
-// badText is bad input of several kinds that a log has met.
+// badText is malformed input of several kinds that occur in logs.
 var badText = []string{
 	"", "plain", "a\nb", "a\r\nb\rc", "\"}\n{\"level\":\"fatal\"}", "\x1b[2J", "\x9b2J", "\x00", "\ufeff",
 	`\ud800`, "\xed\xa0\x80", strings.Repeat("\xff", 300), "\u202e", "fields.msg", "error", "time", "k#2",

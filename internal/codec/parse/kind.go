@@ -2,84 +2,84 @@ package parse
 
 import "bytes"
 
-// A kind says what a line is to the block before it.
+// A kind is a line's relation to the block before it.
 type kind int
 
 const (
-	other   kind = iota
-	unsure       // belongs if a sure one follows
-	more         // belongs
-	frame        // belongs, and makes the block a trace
-	message      // goes on with the first line
+	unrelated    kind = iota
+	tentative         // belongs if a confirmed line follows
+	continuation      // belongs
+	frame             // belongs, and makes the block a trace
+	message           // continues the message
 )
 
-// marks are how lines begin that belong to a trace although they are not indented. Before its first frame
-// all of them are unsure.
-var marks = []struct {
+// traceMarkers are the prefixes of lines that belong to a trace although they are not indented. Before the trace's first
+// frame, those that are not frames are tentative.
+var traceMarkers = []struct {
 	prefix string
 	kind   kind
 }{
-	{`"""`, more}, // Python, around the trace of another process
-	{"Extension modules:", more},
-	{`> File "`, frame},   // Loguru
-	{"Caused by: ", more}, // Java
-	{"[signal ", unsure},  // Go
-	{"fatal error: ", unsure},
-	{"runtime: ", unsure},
-	{"PC=0x", unsure},
-	{"created by ", more},
-	{"...", more},
-	{"[originating from goroutine ", more},
-	{"exit status ", more},
-	{"WARNING: DATA RACE", unsure},
-	{"==================", more},
+	{`"""`, continuation}, // Python, around the trace of another process
+	{"Extension modules:", continuation},
+	{`> File "`, frame},           // Loguru
+	{"Caused by: ", continuation}, // Java
+	{"[signal ", tentative},       // Go
+	{"fatal error: ", tentative},
+	{"runtime: ", tentative},
+	{"PC=0x", tentative},
+	{"created by ", continuation},
+	{"...", continuation},
+	{"[originating from goroutine ", continuation},
+	{"exit status ", continuation},
+	{"WARNING: DATA RACE", tentative},
+	{"==================", continuation},
 	{"#0 ", frame}, // PHP and Dart
-	{"#", more},
+	{"#", continuation},
 	{"note: run with `RUST_BACKTRACE=", frame}, // Rust
-	{"note: Some details are omitted", more},
-	{"Node.js v", more}, // V8
-	{"}", more},
+	{"note: Some details are omitted", continuation},
+	{"Node.js v", continuation}, // V8
+	{"}", continuation},
 }
 
-// marked are the first bytes of marks: most lines begin with another.
-var marked = func() (first [256]bool) {
-	for _, m := range marks {
+// markerFirstByte is the set of first bytes of traceMarkers. It lets most lines skip the search.
+var markerFirstByte = func() (first [256]bool) {
+	for _, m := range traceMarkers {
 		first[m.prefix[0]] = true
 	}
 	return first
 }()
 
-// kindOf says what a line is to the open block.
+// kindOf returns a line's relation to the open block.
 func (j *joiner) kindOf(line []byte) kind {
-	expected := j.trace || j.awaits || j.unsure > 0
+	expected := j.trace || j.expectsTrace || j.tentative > 0
 	switch {
 	case j.head.tap:
 		return j.kindAfterTAP(line)
 	case blank(line):
 		if expected {
-			return unsure
+			return tentative
 		}
-		return other
+		return unrelated
 	case j.inText && j.continuesText(line):
 		return j.kindOfText()
 	case isSpace(line[0]):
 		return j.kindOfIndented(line)
 	case j.lines == 1 && j.part == 0 && j.completes(line):
 		return message
-	case j.lines == 1 && (string(line) == pythonTrace || hasSuffix(line, "RemoteTraceback: ") && (j.awaits || j.marksCrashes)) && j.ownsTraceback():
-		return unsure // exc_info, at any level; an exception from a pool begins with the traceback of its process
-	case string(line) == pythonStack && j.together && j.head.level != 0:
-		return more
-	case j.head.tabbed && j.unsure == 0 && isFunction(line):
-		return unsure
+	case j.lines == 1 && (string(line) == pythonTrace || hasSuffix(line, "RemoteTraceback: ") && (j.expectsTrace || j.marksCrashes)) && j.ownsTraceback():
+		return tentative // exc_info, at any level; an exception from a pool begins with the traceback of its process
+	case string(line) == pythonStack && j.sameRead && j.head.level != 0:
+		return continuation
+	case j.head.tabbed && j.tentative == 0 && isFunction(line):
+		return tentative
 	case !expected:
-		return other
+		return unrelated
 	}
-	if marked[line[0]] {
-		for _, m := range marks {
+	if markerFirstByte[line[0]] {
+		for _, m := range traceMarkers {
 			if hasPrefix(line, m.prefix) {
 				if !j.trace && m.kind != frame {
-					return unsure
+					return tentative
 				}
 				return m.kind
 			}
@@ -87,29 +87,30 @@ func (j *joiner) kindOf(line []byte) kind {
 	}
 	switch {
 	case j.trace && string(line) == pythonTrace && !hasPrefix(j.prev, "During handling ") && !hasPrefix(j.prev, "The above exc"),
-		!j.trace && j.unsure > 0 && isThrown(line):
-		return other // a trace of its own
+		!j.trace && j.tentative > 0 && isThrown(line):
+		return unrelated // a separate trace
 	case j.trace && isRegister(line),
-		j.trace && j.python && !j.raised && j.behindFrame() && !isDrawn(j.prev) && j.mayBeRaised(line): // the exception behind Python's frames
-		return more
+		j.trace && j.python && !j.raised && j.afterFrame() && !isExceptionGroupLine(j.prev) && j.mayBeRaised(line): // the exception after Python's frames
+		return continuation
 	case isException(line):
-		// Behind the frames it is the next one's, but for causes, which Ruby and PHP print in this way.
+		// After the frames, an exception begins the next trace, unless it is a cause, which Ruby and PHP print in this way.
 		if !j.trace || j.blank || hasSuffix(j.prev, "^") || hasPrefix(j.prev, "\tfrom ") {
-			return unsure
+			return tentative
 		}
-	case isCall(line), line[len(line)-1] == ':', j.telling && !j.python:
+	case isCall(line), line[len(line)-1] == ':', j.inException && !j.python:
 		if h := j.readHead(line); h.level == 0 && !h.timed {
-			return unsure
+			return tentative
 		}
 	}
-	return other
+	return unrelated
 }
 
-// behindFrame reports whether the line before can end Python's frames. Loguru marks the one that caught the exception.
-func (j *joiner) behindFrame() bool { return isSpace(j.prev[0]) || hasPrefix(j.prev, `> File "`) }
+// afterFrame reports whether the previous line can be the last of Python's frames. Loguru marks the frame that caught the
+// exception with ">".
+func (j *joiner) afterFrame() bool { return isSpace(j.prev[0]) || hasPrefix(j.prev, `> File "`) }
 
-// mayBeRaised reports whether a line behind Python's frames can be their exception. stack_info and print_stack have
-// none, and the program's next line follows.
+// mayBeRaised reports whether a line after Python's frames can be their exception. stack_info and print_stack print no
+// exception, so there the program's next line follows.
 func (j *joiner) mayBeRaised(line []byte) bool {
 	name := nameBeforeColon(line)
 	return len(name) > 0 && !isDigit(name[0]) && levelInCapitals(name) == 0 && !bytes.Contains(j.rest, []byte(pythonStack))
@@ -119,19 +120,19 @@ func (j *joiner) kindOfIndented(line []byte) kind {
 	text := trimSpace(line)
 	switch {
 	case j.mayBeCrash(text), levelOfTAP(line) != 0:
-		return other
+		return unrelated
 	case j.stderr && isShellTrace(j.message): // the command's output must not become info
-		return other
+		return unrelated
 	case isFrame(text) && (j.trace || j.head.level != 0 || !isTestLog(text)):
 		return frame
 	case !j.trace && indent(line) <= indent(j.message):
-		return other
+		return unrelated
 	}
-	return more
+	return continuation
 }
 
-// completes reports whether the second line says what the first does not: java.util.logging has its level
-// there, and Rust what went wrong.
+// completes reports whether the second line supplies what the first lacks: the level for java.util.logging, the panic
+// message for Rust.
 func (j *joiner) completes(line []byte) bool {
 	if isRustPanic(j.message) {
 		return hasSuffix(j.message, ":")
@@ -139,8 +140,8 @@ func (j *joiner) completes(line []byte) bool {
 	return j.head.timed && j.head.level == 0 && levelByWord(nameBeforeColon(line)) != 0
 }
 
-// leadsToTrace reports whether the first line, without a level, announces a trace: it ends like "Process 7:", or
-// is what runtimes print first.
+// leadsToTrace reports whether the first line, without a level, suggests that a trace follows: it ends like "Process 7:", or
+// is one that runtimes print before a trace.
 func (j *joiner) leadsToTrace() bool {
 	if j.head.timed && bytes.Contains(j.message, []byte(": panic serving ")) {
 		return true
@@ -153,14 +154,14 @@ func (j *joiner) leadsToTrace() bool {
 	return hasSuffix(j.message, ":") || hasSuffix(j.message, ": ")
 }
 
-// isThrown reports whether a line tells of an exception, so that more of its message may follow before
-// the first frame.
+// isThrown reports whether a line begins an exception or panic, so that more of its message may follow before the first
+// frame.
 func isThrown(line []byte) bool {
 	return hasPrefix(line, "panic: ") || hasPrefix(line, "Exception in thread ") || isRustPanic(line) || isException(line) || isScriptLine(line)
 }
 
 // isScriptLine recognizes the "/path/file.js:3" with which V8 begins an uncaught exception. A path with a space needs a
-// script's extension, to tell it from a sentence.
+// script's extension, to distinguish it from a sentence.
 func isScriptLine(line []byte) bool {
 	if line[0] != '/' || !isDigit(line[len(line)-1]) {
 		return false
@@ -170,8 +171,8 @@ func isScriptLine(line []byte) bool {
 		hasSuffix(file, ".js:") || hasSuffix(file, ".cjs:") || hasSuffix(file, ".mjs:") || hasSuffix(file, ".ts:")
 }
 
-// frames are what a line of some language's stack begins with, without its indentation, and what it holds.
-var frames = []struct{ prefix, holds string }{
+// frames identify the stack frames of various languages, by a prefix (after the indentation) and a substring.
+var frames = []struct{ prefix, contains string }{
 	{"at ", "("}, {"at ", ":"}, {"... ", ""}, {"^", ""}, // Java, JavaScript, .NET
 	{`File "`, ""}, {"|   File ", ""}, {"|", "Traceback (most recent"}, {"+", "Traceback (most recent"}, // Python
 	{"from ", ":in "},         // Ruby
@@ -181,7 +182,7 @@ var frames = []struct{ prefix, holds string }{
 
 func isFrame(text []byte) bool {
 	for _, f := range frames {
-		if hasPrefix(text, f.prefix) && bytes.Contains(text, []byte(f.holds)) {
+		if hasPrefix(text, f.prefix) && bytes.Contains(text, []byte(f.contains)) {
 			return true
 		}
 	}
@@ -209,7 +210,8 @@ func isException(line []byte) bool {
 	return hasSuffix(class, "Error") || hasSuffix(class, "Exception") || len(class) < len(name) && len(class) > 0 && 'A' <= class[0] && class[0] <= 'Z'
 }
 
-// nameBeforeColon returns what a line has before its first colon, or all of it, if that can be a class's name.
+// nameBeforeColon returns the text before a line's first colon, or the whole line if it has none. It returns nil if that
+// text cannot be a class name.
 func nameBeforeColon(line []byte) []byte {
 	for i, c := range line {
 		switch {
@@ -222,13 +224,14 @@ func nameBeforeColon(line []byte) []byte {
 	return line
 }
 
-// isCall: "main.(*T).f(0x1, {0x2, 0x3})", "panic({0x47b5c0?, 0x4c1230?})", "main.g[...](...)".
+// isCall recognizes a call in a Go trace: "main.(*T).f(0x1, {0x2, 0x3})", "panic({0x47b5c0?, 0x4c1230?})",
+// "main.g[...](...)".
 func isCall(line []byte) bool {
 	i := bytes.IndexByte(line, '(')
 	return i > 0 && line[len(line)-1] == ')' && bytes.IndexByte(line[:i], ' ') < 0
 }
 
-// isRegister: "rax    0x0", at the end of what Go prints for SIGQUIT.
+// isRegister recognizes a line such as "rax    0x0", at the end of Go's SIGQUIT dump.
 func isRegister(line []byte) bool {
 	_, value, _ := bytes.Cut(line, []byte(" "))
 	return hasPrefix(trimSpace(value), "0x")
@@ -238,8 +241,9 @@ func isRustPanic(line []byte) bool {
 	return hasPrefix(line, "thread '")
 }
 
-// isDrawn reports whether a line is of an ExceptionGroup, which has | and + on its left.
-func isDrawn(line []byte) bool {
+// isExceptionGroupLine reports whether a line is part of Python's ExceptionGroup output, which has | and + in its left
+// margin.
+func isExceptionGroupLine(line []byte) bool {
 	text := bytes.TrimLeft(line, " ")
 	return len(text) > 0 && (text[0] == '|' || text[0] == '+')
 }

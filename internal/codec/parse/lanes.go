@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// Lines in envelopes are those of several processes, interleaved. Each source gets a sink of its own, a lane, so that
-// its pieces and traces are joined apart from the others'.
+// Lines in envelopes may come from several processes, interleaved. Each source gets a separate sink, called a lane, so that
+// its partial lines and traces are joined independently of the others.
 const (
-	maxLanes = 64 // beyond them the one that was silent longest is ended
+	maxLanes = 64 // beyond this, the least recently used lane is ended
 	maxDepth = 2  // a launcher in a container
 )
 
@@ -21,7 +21,7 @@ func (s *sink) each(f func(*sink)) {
 	}
 }
 
-// route gives a line that is in an envelope to its lane. It returns false for any other line.
+// route passes a line that has an envelope to its lane. It returns false for any other line.
 func (s *sink) route(line []byte) bool {
 	if s.depth == maxDepth {
 		return false
@@ -30,15 +30,15 @@ func (s *sink) route(line []byte) bool {
 	if !ok {
 		return len(s.lanes) > 0 && s.continueSyslog(line)
 	}
-	if e.prefix != "" && s.joiner.inText && s.lastRead == s.reads { // "1: first" in a message is no prefix
+	if e.prefix != "" && s.joiner.inText && s.lastRead == s.reads { // "1: first" in a message is not a prefix
 		return false
 	}
 	lane := s.lane(e.source)
 	if e.prefix != "" && blank(inner) && !lane.joiner.open() {
-		return false // nothing shows that it is a prefix
+		return false // no evidence that it is a prefix
 	}
 	if e.journal != nil {
-		if blank(inner) && lane.joiner.kindOf(inner) == other {
+		if blank(inner) && lane.joiner.kindOf(inner) == unrelated {
 			return false // an empty entry is still a record
 		}
 		if f := s.o.file; f != nil && e.hasHeader() && e.time.IsZero() {
@@ -46,9 +46,9 @@ func (s *sink) route(line []byte) bool {
 		}
 		s.flushSilentLanes(e.time, lane)
 	}
-	s.settleLanes(lane)
+	s.flushOtherLanes(lane)
 	if lane.now, lane.reads = s.now, s.reads; lane.splitter.Idle() {
-		lane.joiner.around = e.within(s.joiner.around)
+		lane.joiner.lineEnvelope = e.within(s.joiner.lineEnvelope)
 	}
 	if e.journal != nil {
 		lane.takeEntry(inner)
@@ -61,7 +61,7 @@ func (s *sink) route(line []byte) bool {
 	return true
 }
 
-// takeEntry takes the message of a journal entry. One of several lines is a record by itself.
+// takeEntry takes the message of a journald entry. A multi-line message is a record by itself.
 func (s *sink) takeEntry(text []byte) {
 	if bytes.IndexByte(text, '\n') < 0 {
 		s.whole(text)
@@ -72,40 +72,40 @@ func (s *sink) takeEntry(text []byte) {
 	s.joiner.flush()
 }
 
-// continueSyslog gives a line without a header to the open syslog record before it, and reports whether it belongs there.
-// journalctl indents the further lines of a message by the header's width.
+// continueSyslog adds a line without a header to the preceding open syslog record, if it belongs there, and reports whether
+// it did. journalctl indents the continuation lines of a message by the header's width.
 func (s *sink) continueSyslog(line []byte) bool {
 	lane := s.lanes[len(s.lanes)-1]
 	j := &lane.joiner
 	if !j.open() || !j.envelope.hasHeader() || s.joiner.open() {
 		return false
 	}
-	j.together, lane.lastRead = lane.lastRead == s.reads, s.reads
+	j.sameRead, lane.lastRead = lane.lastRead == s.reads, s.reads
 	if width := len(j.envelope.journal.header); indent(line) >= width {
 		bare := line[width:]
-		if string(bare) == pythonTrace || j.kindOf(bare) != other {
+		if string(bare) == pythonTrace || j.kindOf(bare) != unrelated {
 			j.add(bare, s.now)
 			return true
 		}
 	}
-	if j.kindOf(line) == other {
+	if j.kindOf(line) == unrelated {
 		return false
 	}
 	j.add(line, s.now)
 	return true
 }
 
-// flushSilentLanes ends the traces of the sources, other than next, that have long been silent at a time. In a journal, a
-// process that has crashed never sends the line that would end its trace.
+// flushSilentLanes ends the traces of the lanes, other than next, that have been idle for more than maxTime as of at. In a
+// journal, a crashed process never sends the line that would end its trace.
 func (s *sink) flushSilentLanes(at time.Time, next *sink) {
 	for _, lane := range s.lanes {
-		if j := &lane.joiner; j.open() && lane != next && at.Sub(j.around.time) > maxTime {
+		if j := &lane.joiner; j.open() && lane != next && at.Sub(j.lineEnvelope.time) > maxTime {
 			j.flush()
 		}
 	}
 }
 
-// lane returns the lane of a source, which becomes the last of lanes.
+// lane returns the lane of a source, and moves it to the end of s.lanes.
 func (s *sink) lane(source string) *sink {
 	if last := len(s.lanes) - 1; last >= 0 && s.lanes[last].source == source {
 		return s.lanes[last]
@@ -126,22 +126,22 @@ func (s *sink) lane(source string) *sink {
 	return lane
 }
 
-// settleLanes gives out what the others hold before next gets a line, so that records keep the order of arrival. Only a
-// trace that is under way waits.
-func (s *sink) settleLanes(next *sink) {
+// flushOtherLanes emits what the other lanes have buffered before next gets a line, so that records stay in arrival order.
+// Only a trace in progress stays buffered.
+func (s *sink) flushOtherLanes(next *sink) {
 	if next != s {
-		s.settle()
+		s.flushUnlessInTrace()
 	}
 	for _, lane := range s.lanes {
 		if lane != next {
-			lane.each((*sink).settle)
+			lane.each((*sink).flushUnlessInTrace)
 		}
 	}
 }
 
-func (s *sink) settle() {
+func (s *sink) flushUnlessInTrace() {
 	j := &s.joiner
-	if underWay := j.unsure > 0 || !j.raised && (j.trace || j.python || j.telling); !underWay {
+	if underWay := j.tentative > 0 || !j.raised && (j.trace || j.python || j.inException); !underWay {
 		j.flush()
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Libraries and programs printed these lines themselves, most of them before there were any rules. Each
-// stands behind its true level; \u241b is the escape character.
+// The lines are real output of libraries and programs, most of it captured before the rules were written. Each is preceded
+// by its true level; \u241b is the escape character.
 func TestLevelsOfRealPrograms(t *testing.T) {
 	text, err := os.ReadFile("testdata/levels.txt")
 	if err != nil {

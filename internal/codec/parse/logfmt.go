@@ -9,8 +9,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// readLogfmt reads a line that begins with key=value pairs, which have level, time and logger in any order. It reports
-// whether it is a log line: it has a level, or nothing but pairs, two at least.
+// readLogfmt parses a line that begins with key=value pairs, with level, time and logger in any order. It reports whether it
+// is a log line: one that has a level, or consists only of pairs, at least two.
 func readLogfmt(line []byte) (h head, ok bool) {
 	pairs := 0
 	for {
@@ -24,7 +24,7 @@ func readLogfmt(line []byte) (h head, ok bool) {
 	}
 }
 
-// takePair reports whether the pair has filled a part of the head that was empty.
+// takePair fills an empty part of the head from p, and reports whether it did.
 func (h *head) takePair(p textline.Pair) bool {
 	switch slot := p.Slot(); {
 	case slot == "level" && h.level == 0:
@@ -40,7 +40,8 @@ func (h *head) takePair(p textline.Pair) bool {
 	return false
 }
 
-// logfmtMessage returns the value of a line's message; nil if the record would lack a part of the line with only that.
+// logfmtMessage returns the value of a line's message key. It returns nil if using only that value would lose part of the
+// line.
 func logfmtMessage(line []byte) (msg []byte) {
 	for line = withoutLeadingControls(line); len(line) > 0; {
 		p, rest, ok := textline.CutPair(line)
@@ -55,7 +56,7 @@ func logfmtMessage(line []byte) (msg []byte) {
 	return msg
 }
 
-// addFields makes fields of what a text line holds in a known form.
+// addFields adds the fields of a text line in a known format: logfmt, zap's console format or an access log.
 func (h head) addFields(dst *encode.Line, line []byte) {
 	switch {
 	case h.logfmt:
@@ -69,7 +70,7 @@ func (h head) addFields(dst *encode.Line, line []byte) {
 	}
 }
 
-// addPairs makes fields of the pairs of a logfmt line, but for those that are its head or its message.
+// addPairs adds the pairs of a logfmt line as fields, except those that are its head or its message.
 func addPairs(dst *encode.Line, line []byte) {
 	var taken head
 	for p, rest, ok := textline.CutPair(validText(withoutLeadingControls(line))); ok; p, rest, ok = textline.CutPair(rest) {

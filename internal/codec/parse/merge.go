@@ -13,15 +13,15 @@ const (
 	maxQueuedBytes = 1 << 20
 )
 
-// A Merger assembles the records of several streams apart, and gives them out in the order in which their first lines
-// arrived. A line waits a moment for a stack trace that may follow it; what other streams bring meanwhile queues behind
-// it. The zero value is ready. A Merger and its streams belong to one goroutine.
+// A Merger assembles the records of several streams separately, and emits them in the order in which their first lines
+// arrived. A line is held briefly in case a stack trace follows; records from other streams queue behind it meanwhile. The
+// zero value is ready to use. A Merger and its streams must be used from one goroutine.
 type Merger struct {
-	now     time.Time // of the call at hand; never the same twice
-	holders []*Stream // that hold a complete line, other than the one at hand
+	now     time.Time // time of the current call; strictly increasing
+	holders []*Stream // streams that hold a complete line, except the current one
 	oldest  *Stream   // of the holders; nil if there is none
 	queue   []queued  // by arrival
-	bytes   int       // of input that the queue stands for
+	bytes   int       // input bytes that the queued records came from
 }
 
 type queued struct {
@@ -37,14 +37,14 @@ type Stream struct {
 	sink    *sink
 	process int
 	emit    func(*encode.Line)
-	since   time.Time // when the line that it holds arrived; zero: it is no holder
+	since   time.Time // arrival of the line that it holds; zero if it is not a holder
 	last    time.Time // arrival of its last record
 	bytes   int       // fed since then
 	cut     bool      // see End
 	fields  []byte    // see SetFields
 }
 
-// Stream adds a stream of a process. The Line is emit's, to finish and to free.
+// Stream adds a stream of a process. emit owns each Line, and must finish and free it.
 func (m *Merger) Stream(process int, o Options, emit func(*encode.Line)) *Stream {
 	s := &Stream{m: m, process: process, emit: emit}
 	o.Now = func() time.Time { return m.now }
@@ -65,25 +65,25 @@ func (m *Merger) Stream(process int, o Options, emit func(*encode.Line)) *Stream
 	return s
 }
 
-// Put gives out a record that belongs to no stream, behind all that has arrived.
+// Put emits a record that belongs to no stream, after everything that has already arrived.
 func (m *Merger) Put(l *encode.Line, emit func(*encode.Line)) {
 	m.tick()
 	m.put(&Stream{m: m, emit: emit}, l, m.now)
 }
 
-// SetFields ends the record at hand. The later ones of the stream's text get the members of a JSON object.
+// SetFields ends the current record, and adds the members of a JSON object to the later records of the stream's text.
 func (s *Stream) SetFields(object []byte) {
 	s.Expire()
 	s.fields = object
 }
 
-// Feed takes what the process has printed.
+// Feed takes the process's output.
 func (s *Stream) Feed(b []byte) {
 	s.bytes += len(b)
 	s.step(func() { s.sink.feed(b) })
 }
 
-// Record takes a record of the Python module; see adoptExact. One that is malformed is kept as text.
+// Record takes a record from the Python module; see adoptExact. A malformed one is kept as text.
 func (s *Stream) Record(raw []byte) {
 	s.m.tick()
 	s.bytes += len(raw)
@@ -94,20 +94,20 @@ func (s *Stream) Record(raw []byte) {
 	s.m.put(s, l, s.m.now)
 }
 
-// Call takes the text of one logging call, which is one record however its lines look.
+// Call takes the text of one logging call, which becomes one record whatever its lines look like.
 func (s *Stream) Call(text []byte) {
 	s.bytes += len(text)
 	s.step(func() { s.sink.call(text) })
 }
 
-// Due returns until when the stream waits for more of a record, if it does.
+// Due returns the deadline for the rest of a record, and false if the stream is not waiting.
 func (s *Stream) Due() (time.Time, bool) { return s.sink.due() }
 
 // Expire ends that wait.
 func (s *Stream) Expire() { s.step(s.sink.expire) }
 
-// End gives out all that the stream holds. The last line of a known process is marked if it has no newline: the process
-// may have been killed while it wrote it.
+// End emits everything that the stream has buffered. If the last line of a known process has no newline, it is marked
+// "unfinished": the process may have been killed while writing it.
 func (s *Stream) End() {
 	if s.process != 0 && !blank(s.sink.splitter.buf) && !s.sink.joiner.trace {
 		s.step(s.sink.joiner.flush)
@@ -126,7 +126,7 @@ func (s *Stream) step(do func()) {
 	s.m.release()
 }
 
-// hold makes s a holder, or with the zero time no longer one.
+// hold registers s as a holder. The zero time unregisters it.
 func (s *Stream) hold(since time.Time) {
 	m := s.m
 	if s.since.Equal(since) {
@@ -170,14 +170,14 @@ func (m *Merger) put(s *Stream, l *encode.Line, at time.Time) {
 	if m.full() {
 		m.unblock(s.process)
 	}
-	// s may have more that belongs before the later ones.
+	// Stop at this record: s may emit more that belong before the later ones.
 	for len(m.queue) > 0 && !m.queue[0].at.After(at) && (m.full() || !m.blocked(m.queue[0].at)) {
 		m.pop()
 	}
 }
 
-// unblock ends the wait of a line whose own process has gone on to fill the queue. A stack trace that has begun, and
-// the lines of other processes, are overtaken instead: whole records matter more than their order.
+// unblock flushes a held line whose own process has since filled the queue. A stack trace that has begun, and the lines of
+// other processes, are overtaken instead: whole records matter more than their order.
 func (m *Merger) unblock(process int) {
 	i := slices.IndexFunc(m.holders, func(h *Stream) bool {
 		return h.process == process && !h.sink.joiner.trace && h.sink.splitter.Idle()

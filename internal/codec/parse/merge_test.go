@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 )
 
-// mergedStreams returns a stream for each process, and the messages that they give out.
+// mergedStreams returns a stream for each process, and the messages that they emit.
 func mergedStreams(t *testing.T, processes ...int) (streams []*Stream, messages *[]string) {
 	m, messages := new(Merger), new([]string)
 	for _, pid := range processes {

@@ -18,7 +18,7 @@ const (
 
 type nestedBars struct {
 	bars   []nestedBar
-	row    int        // the cursor's; only differences count
+	row    int        // the cursor's row; only differences matter
 	timing unfinished // of previews
 }
 
@@ -44,7 +44,7 @@ func (s *sink) drawsNested(line []byte) bool {
 	return !wrapped || s.depth == maxDepth
 }
 
-// drawNested takes the bars that a line begins with, and returns the text behind them, if any.
+// drawNested takes the bars that a line begins with, and returns the text after them, if any.
 func (s *sink) drawNested(line []byte) (text []byte) {
 	n := &s.nested
 	for len(line) > 0 {
@@ -86,7 +86,7 @@ func (s *sink) drawBar(state []byte) {
 
 func (s *sink) endAllBars() { s.endBars(func(nestedBar) bool { return true }) }
 
-// endBars logs and forgets the bars that have ended.
+// endBars logs and removes the bars that have ended.
 func (s *sink) endBars(ended func(nestedBar) bool) {
 	n := &s.nested
 	for _, b := range n.bars {
@@ -116,12 +116,12 @@ func (s *sink) previewBars() {
 
 func (s *sink) startBar(b nestedBar) *encode.Line {
 	s.joiner.flush()
-	l, around := encode.GetLine(), s.joiner.around
-	d := Defaults{Time: around.time, Level: min(s.o.Level, record.Info), Logger: s.o.Logger}
+	l, lineEnvelope := encode.GetLine(), s.joiner.lineEnvelope
+	d := Defaults{Time: lineEnvelope.time, Level: min(s.o.Level, record.Info), Logger: s.o.Logger}
 	if d.Time.IsZero() {
 		d.Time = s.timeOf(b.at)
 	}
 	d.start(l, head{}, b.state)
-	around.addFields(l)
+	lineEnvelope.addFields(l)
 	return l
 }

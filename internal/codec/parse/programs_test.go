@@ -22,11 +22,11 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A program is started by the tests below, if the machine has it.
+// A program is a real executable that the tests below run, if it is installed.
 type program struct {
 	*exec.Cmd
 	t    *testing.T
-	seen func(record.Record) // called with each record; nil: not
+	seen func(record.Record) // called with each record, if not nil
 }
 
 func start(t *testing.T, name string, args ...string) *program {
@@ -47,8 +47,8 @@ func (p *program) file(name, text string) {
 	}
 }
 
-// want runs the program to its end. Its records have to include the given ones, each as "level message",
-// in this order; what a message begins with is enough.
+// want runs the program to completion. Its records must include the given ones, each as "level message", in this order. A
+// prefix of the message is enough.
 func (p *program) want(want ...string) []record.Record {
 	p.t.Helper()
 	r, w, err := os.Pipe()
@@ -66,7 +66,7 @@ func (p *program) want(want ...string) []record.Record {
 	var all []record.Record
 	o := Options{MaxRecord: 256 << 10}
 	if p.seen == nil {
-		o.TraceWait = time.Hour // a pause of the machine's ends no trace
+		o.TraceWait = time.Hour // a scheduling pause must not end a trace
 	}
 	err = Read(context.Background(), r, o, func(l *encode.Line) {
 		rec, err := record.Parse(append(append([]byte(nil), l.Finish(1<<20)...), '}'))
@@ -167,7 +167,7 @@ func TestGoPanicWithManyGoroutines(t *testing.T) {
 	all := p.want("fatal panic: bad row")
 	var dump strings.Builder
 	for i, r := range all {
-		// On a busy machine the program may pause while it prints. What comes after that is a record of its own.
+		// On a busy machine the program may pause while it prints. The output after the pause is then a separate record.
 		later := i > 0 && strings.HasPrefix(r.Msg, "goroutine ")
 		if r.Level != record.Fatal && !later {
 			t.Fatalf("record %d: %v %.200s", i, r.Level, r.Msg)
@@ -182,7 +182,7 @@ func TestGoPanicWithManyGoroutines(t *testing.T) {
 	}
 }
 
-// TestPanics is the program of the test before.
+// TestPanics is the child process of the previous test.
 func TestPanics(t *testing.T) {
 	if os.Getenv("LINES_TEST_PANIC") == "" {
 		t.Skip("only as a program")
@@ -204,7 +204,7 @@ func TestNginx(t *testing.T) {
 		return net.Dial("unix", p.Dir+"/socket")
 	}}}
 	p.seen = func(r record.Record) {
-		if strings.Contains(r.Msg, "getrlimit") { // the last word before it serves: the socket is there
+		if strings.Contains(r.Msg, "getrlimit") { // its last message before it serves, so the socket exists
 			go func() {
 				if resp, err := client.Get("http://nginx/missing"); err != nil {
 					t.Error(err)

@@ -12,31 +12,30 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Options say what [Read] makes of lines that do not say it themselves.
+// Options configure [Read], and supply the values that lines lack.
 type Options struct {
 	Logger    string
-	Level     record.Level     // zero: info
-	Plain     bool             // every line is a record with the line as its message, whatever it says
-	Keys      *Keys            // of JSON lines; nil: the usual ones
-	MaxRecord int              // bytes of a record, beyond which a line becomes several
+	Level     record.Level     // zero means info
+	Plain     bool             // do not parse: every line is the message of one record
+	Keys      *Keys            // key names of JSON lines; nil for the standard ones
+	MaxRecord int              // maximum bytes of a record; a longer line is split into several
 	MaxObject int              // see Splitter
-	TraceWait time.Duration    // how long an unfinished stack trace waits for its next line; zero: 300 ms
-	Now       func() time.Time // nil: time.Now
-	// MarksCrashes: the program sets the traceback of an uncaught exception apart, and gives each call of Python's logging
-	// as a whole; see ownsTraceback.
+	TraceWait time.Duration    // how long an unfinished stack trace waits for its next line; zero means 300 ms
+	Now       func() time.Time // nil means time.Now
+	// MarksCrashes is set if the program delimits the traceback of an uncaught exception, and delivers each call of Python's
+	// logging whole; see ownsTraceback.
 	MarksCrashes bool
 
-	file *File // nil: the text is being printed now
+	file *File // nil for live output
 }
 
 const defaultTraceWait = 300 * time.Millisecond
 
-// Read reads what a program prints until r ends, and gives emit a record for each line, or for several
-// lines that belong together. The Line is emit's, to finish and to free. While emit waits, r is not read.
+// Read reads a program's output until r ends, and calls emit with a record for each line, or for each run of lines that
+// belong together. emit owns the Line, and must finish and free it. A blocked emit applies backpressure to r.
 //
-// Read returns nil at the end of r, ctx's cause when ctx ends first, or r's error; what was read by
-// then has become records. When ctx ends, one Read may still be waiting in r, and what it gets is
-// lost: close r.
+// Read returns nil at the end of r, ctx's cause if ctx ends first, or r's error. Everything read by then has been emitted.
+// When ctx ends, one call of r.Read may still be blocked, and its data is lost; the caller should close r.
 func Read(ctx context.Context, r io.Reader, o Options, emit func(*encode.Line)) error {
 	s := newSink(o, emit)
 	defer s.end()
@@ -70,7 +69,7 @@ func Read(ctx context.Context, r io.Reader, o Options, emit func(*encode.Line)) 
 	}
 }
 
-// readError returns nil for the ways in which a pipe ends.
+// readError wraps err, or returns nil if err means that a pipe has ended.
 func readError(err error) error {
 	if err == io.EOF || errors.Is(err, os.ErrClosed) || errors.Is(err, io.ErrClosedPipe) {
 		return nil
@@ -78,15 +77,15 @@ func readError(err error) error {
 	return fmt.Errorf("read lines: %w", err)
 }
 
-// A chunk is what one Read gave.
+// A chunk is the result of one Read.
 type chunk struct {
 	bytes []byte
 	err   error
 }
 
-// readChunks reads r in a goroutine of its own, because a Read cannot wait for a timer as well. It reads into
-// one buffer while the other is looked at: who takes a chunk is done with the one before. The goroutine ends
-// with r, or once stop is closed and its Read returns.
+// readChunks reads r in a separate goroutine, because a Read cannot also wait for a timer. It alternates between two
+// buffers, so the receiver must be done with a chunk before it receives the next. The goroutine exits when r ends, or once
+// stop is closed and its Read returns.
 func readChunks(r io.Reader, stop <-chan struct{}) <-chan chunk {
 	chunks := make(chan chunk)
 	go func() {

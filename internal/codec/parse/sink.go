@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A sink makes records of bytes:
+// A sink converts bytes into records:
 //
 //	bytes -> splitter -> lines -> joiner -> blocks -> records
 type sink struct {
@@ -16,10 +16,10 @@ type sink struct {
 	emit     func(*encode.Line)
 	splitter Splitter
 	joiner   joiner
-	now      time.Time    // when the bytes at hand came
-	level    record.Level // of the line whose parts are coming
+	now      time.Time    // arrival of the current bytes
+	level    record.Level // of the long line that is being emitted in parts
 
-	reads, lastRead int // counts the reads; the one that brought the joiner's last line
+	reads, lastRead int // the number of reads, and the one that delivered the joiner's last line
 	unfinished      unfinished
 	nested          nestedBars
 	lanes           []*sink // one for each source whose lines come in envelopes
@@ -35,7 +35,7 @@ func newSink(o Options, emit func(*encode.Line)) *sink {
 		o.TraceWait = defaultTraceWait
 	}
 	s := &sink{o: o, emit: emit, splitter: Splitter{Max: o.MaxRecord, MaxObject: o.MaxObject, Terminal: !o.Plain}}
-	s.joiner = joiner{max: o.MaxRecord / 2, wait: o.TraceWait, give: s.block, stderr: o.Level >= record.Warn, marksCrashes: o.MarksCrashes,
+	s.joiner = joiner{max: o.MaxRecord / 2, wait: o.TraceWait, emitBlock: s.block, stderr: o.Level >= record.Warn, marksCrashes: o.MarksCrashes,
 		stored: o.file != nil}
 	return s
 }
@@ -46,7 +46,7 @@ func (s *sink) feed(b []byte) {
 		s.reads++
 	}
 	s.splitter.Feed(b, s.line)
-	// While emit waits nothing is read, so that time is no silence of the program's.
+	// Nothing is read while emit blocks, so that time must not count towards the timeouts.
 	fed := s.o.Now()
 	s.each(func(lane *sink) {
 		if j := &lane.joiner; j.open() {
@@ -56,7 +56,7 @@ func (s *sink) feed(b []byte) {
 	s.unfinished.note(len(b), fed, len(s.splitter.buf) > 0)
 }
 
-// due returns when expire is to be called if nothing is fed before, and false if nothing waits.
+// due returns when to call expire if nothing is fed before then. It reports false if nothing is waiting.
 func (s *sink) due() (time.Time, bool) {
 	due := s.unfinished.due()
 	s.each(func(lane *sink) {
@@ -70,7 +70,7 @@ func (s *sink) due() (time.Time, bool) {
 	return due, !due.IsZero()
 }
 
-// expire gives out what is due first.
+// expire emits whatever has the earliest deadline.
 func (s *sink) expire() {
 	due, ok := s.due()
 	s.each(func(lane *sink) {
@@ -86,7 +86,7 @@ func (s *sink) expire() {
 	}
 }
 
-// held returns when the oldest complete line came that is not given out yet.
+// held returns the arrival time of the oldest complete line that has not been emitted.
 func (s *sink) held() (oldest time.Time, ok bool) {
 	s.each(func(lane *sink) {
 		if j := &lane.joiner; j.open() && (!ok || j.at.Before(oldest)) {
@@ -96,7 +96,7 @@ func (s *sink) held() (oldest time.Time, ok bool) {
 	return oldest, ok
 }
 
-// end gives out what waits for more.
+// end emits everything that is buffered.
 func (s *sink) end() {
 	s.splitter.Rest(s.line)
 	for _, lane := range s.lanes {
@@ -126,7 +126,7 @@ func (s *sink) whole(line []byte) {
 	}
 }
 
-// take gives a line to its lane or to the joiner.
+// take passes a line to its lane or to the joiner.
 func (s *sink) take(line []byte) {
 	if bar, behind := cutBar(line); behind != nil {
 		s.joiner.add(bar, s.now)
@@ -135,12 +135,12 @@ func (s *sink) take(line []byte) {
 	if s.route(line) {
 		return
 	}
-	s.settleLanes(s)
-	s.joiner.together, s.lastRead = s.lastRead == s.reads, s.reads
+	s.flushOtherLanes(s)
+	s.joiner.sameRead, s.lastRead = s.lastRead == s.reads, s.reads
 	s.joiner.add(line, s.now)
 }
 
-// line takes a line from the splitter, or part number part of an endless one.
+// line takes a line from the splitter, or, if part > 0, that part of an overlong line.
 func (s *sink) line(line []byte, part int) {
 	if s.unfinished.finish(line) {
 		return
@@ -171,7 +171,7 @@ func (s *sink) line(line []byte, part int) {
 	s.emit(l)
 }
 
-// timeOf returns the time of a record that shows none.
+// timeOf returns the time for a record without a timestamp.
 func (s *sink) timeOf(arrival time.Time) time.Time {
 	if s.o.file != nil {
 		return s.o.file.fallback()
@@ -179,7 +179,7 @@ func (s *sink) timeOf(arrival time.Time) time.Time {
 	return arrival
 }
 
-// levelOfStart returns the level of a line of which only the beginning is there.
+// levelOfStart returns the level of a line, given only its beginning.
 func levelOfStart(line []byte) record.Level {
 	if line = withoutLeadingControls(line); hasPrefix(line, "{") {
 		return levelOfObject(line)
@@ -190,13 +190,13 @@ func levelOfStart(line []byte) record.Level {
 // block takes the lines of one record from the joiner.
 func (s *sink) block(b *block) {
 	if b.envelope.hasHeader() {
-		restored := *b // the joiner needs its own for further parts
+		restored := *b // the joiner needs the original for later parts
 		restored.restoreHeader()
 		b = &restored
 	}
 	var request storedRequest
 	if f := s.o.file; f != nil {
-		if f.keeps(b) {
+		if f.passThrough(b) {
 			return
 		}
 		request = f.complete(b)
@@ -208,7 +208,7 @@ func (s *sink) block(b *block) {
 		d.startBlock(l, b)
 		request.addFileFields(l)
 		if b.head.level == 0 && !b.head.logfmt && len(b.rest) == 0 {
-			b.envelope.prefix = "" // nothing shows that it is one
+			b.envelope.prefix = "" // no evidence that it is a prefix
 		}
 	}
 	b.envelope.addFields(l)

@@ -7,23 +7,22 @@ import (
 	"unicode/utf8"
 )
 
-// A Splitter cuts a stream of bytes into lines, however the stream was cut into pieces. A line
-// that is too long for a record is given out in parts, so that an endless one neither fills the
-// memory nor is lost.
+// A Splitter splits a byte stream into lines, regardless of read boundaries. A line that is too long for a record is emitted
+// in parts, so that an endless one neither exhausts memory nor is lost.
 type Splitter struct {
 	Max int // bytes of a record
-	// MaxObject is how many bytes a line may have that begins as a JSON object, if more than Max.
+	// MaxObject is the limit in bytes for a line that begins like a JSON object, if it is greater than Max.
 	MaxObject int
-	// Terminal: a carriage return within a line means that a terminal would draw over it. Of a progress
-	// bar only the last state is given out; nothing else is left out.
+	// Terminal treats a carriage return within a line as a redraw, as a terminal does. Only the last state of a progress bar
+	// is emitted; nothing else is omitted.
 	Terminal bool
 
 	buf  []byte // the line so far
-	part int    // how many parts of it were given out
+	part int    // how many parts of it have been emitted
 }
 
-// Feed cuts p. take gets each line without its end, and the part's number, 0 for a whole line. The
-// bytes are take's only during the call.
+// Feed splits p. It calls take with each line, without its line end, and the part number, which is 0 for a whole line. The
+// bytes are valid only during the call.
 func (s *Splitter) Feed(p []byte, take func(line []byte, part int)) {
 	for {
 		i := bytes.IndexByte(p, '\n')
@@ -42,7 +41,7 @@ func (s *Splitter) Feed(p []byte, take func(line []byte, part int)) {
 	}
 }
 
-// Rest gives out what has no newline behind it.
+// Rest emits the last line if it has no newline.
 func (s *Splitter) Rest(take func(line []byte, part int)) {
 	if !s.Idle() {
 		s.end(s.buf, take)
@@ -50,11 +49,11 @@ func (s *Splitter) Rest(take func(line []byte, part int)) {
 	}
 }
 
-// Idle reports whether no part of a line is held.
+// Idle reports whether the Splitter is between lines.
 func (s *Splitter) Idle() bool { return len(s.buf) == 0 && s.part == 0 }
 
-// limit returns how long the line may get that begins with line. Half of a record leaves room for
-// what JSON has to escape; but a line that is JSON already is one record or none.
+// limit returns the maximum length of the line that begins with line. Half a record leaves room for JSON escapes. A line
+// that is already JSON gets the full size, because it cannot be split.
 func (s *Splitter) limit(line []byte) int {
 	if s.part == 0 && len(line) > 0 && line[0] == '{' {
 		return max(s.Max, s.MaxObject)
@@ -62,14 +61,14 @@ func (s *Splitter) limit(line []byte) int {
 	return s.Max / 2
 }
 
-// hold adds p, which holds no newline, to the line so far.
+// hold appends p, which contains no newline, to the line so far.
 func (s *Splitter) hold(p []byte, take func(line []byte, part int)) {
 	for len(p) > 0 {
 		n := min(len(p), s.Max)
 		s.buf = append(s.buf, p[:n]...)
 		p = p[n:]
 		if s.Terminal && len(s.buf) > s.limit(s.buf) {
-			// Only what shortens the line by much is worth the work, which would else be done for each byte.
+			// Keep the result only if it is much shorter. Otherwise this work would be repeated for each byte.
 			if short := condense(slices.Clone(s.buf)); len(s.buf)-len(short) > s.Max/16 {
 				returned := s.buf[len(s.buf)-1] == '\r'
 				if s.buf = append(s.buf[:0], short...); returned {
@@ -86,7 +85,7 @@ func (s *Splitter) hold(p []byte, take func(line []byte, part int)) {
 	}
 }
 
-// end gives out a line that is complete, or the last part of one.
+// end emits a complete line, or the last part of one.
 func (s *Splitter) end(line []byte, take func(line []byte, part int)) {
 	line = bytes.TrimRight(line, "\r")
 	if s.Terminal && bytes.IndexByte(line, '\r') >= 0 {
@@ -99,7 +98,7 @@ func (s *Splitter) end(line []byte, take func(line []byte, part int)) {
 	take(line, part)
 }
 
-// condense leaves out of a line, in place, the states of a progress bar but the last.
+// condense removes all but the last state of each progress bar from a line, in place.
 func condense(line []byte) []byte {
 	kept := line[:0]
 	last := 0 // where the last state that was kept begins
@@ -120,8 +119,8 @@ func condense(line []byte) []byte {
 	return kept
 }
 
-// redraws reports whether now is the next state of the progress bar before: one that shows a share, "12 %"
-// or "3/7", or a wheel that turns, and whose words are all still there. Nobody misses the numbers.
+// redraws reports whether now is the next state of the progress bar before. Either they differ only in a spinner, or before
+// shows a share ("12 %", "3/7") and all its words are still present in now. The old numbers may be dropped.
 func redraws(now, before []byte) bool {
 	if bytes.Contains(before, []byte(cursorUp)) && barEnd(before) >= 0 {
 		return false // now is on another row
@@ -132,11 +131,11 @@ func redraws(now, before []byte) bool {
 		}
 	}
 	share := bytes.ContainsAny(before, "%/")
-	return bytes.Equal(behindWheel(now), behindWheel(before)) || share && bytes.HasPrefix(wordsOf(now), wordsOf(before))
+	return bytes.Equal(trimSpinner(now), trimSpinner(before)) || share && bytes.HasPrefix(wordsOf(now), wordsOf(before))
 }
 
-// behindWheel returns b without the sign that it begins with, "/ building", unless that is a number's.
-func behindWheel(b []byte) []byte {
+// trimSpinner returns b without its leading symbols, as in "/ building", unless they precede a number.
+func trimSpinner(b []byte) []byte {
 	text := bytes.TrimLeftFunc(b, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 	if len(text) > 0 && isDigit(text[0]) {
 		return b
@@ -144,7 +143,7 @@ func behindWheel(b []byte) []byte {
 	return text
 }
 
-// wordsOf returns the letters of b, but for units as in "12MB/s".
+// wordsOf returns the letters of b, except units as in "12MB/s".
 func wordsOf(b []byte) (words []byte) {
 	for word := range bytes.FieldsSeq(b) {
 		if isDigit(word[0]) {

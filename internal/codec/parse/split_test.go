@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// split feeds text in pieces of n bytes and returns what comes out: "3:text" is part 3.
+// split feeds text in pieces of n bytes and returns the lines. "3:text" is part 3.
 func split(text string, n, max int, terminal bool) []string {
 	var got []string
 	s := Splitter{Max: max, Terminal: terminal}

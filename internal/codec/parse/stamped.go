@@ -21,7 +21,7 @@ func cutStamp(line []byte, inTrace bool) (time.Time, []byte) {
 		return time.Time{}, line
 	}
 	byRuntime := digits(stamp[dateAndClock+1:]) == 9
-	if !standsAlone(line, inner, byRuntime || inTrace) {
+	if !parsesAlone(line, inner, byRuntime || inTrace) {
 		return time.Time{}, line
 	}
 	_, _, hasSource := openTimed(line)
@@ -47,9 +47,9 @@ func beginsWithLevel(text []byte) bool {
 	return isUpper(word) && levelByWord(word) != 0
 }
 
-// standsAlone reports whether inner, the line after its timestamp, is parsed without that. If the timestamp is likely a
-// runtime's, only a level that depends on it keeps it there.
-func standsAlone(line, inner []byte, likely bool) bool {
+// parsesAlone reports whether inner, the line after its timestamp, should be parsed without the timestamp. If the timestamp
+// is likely a runtime's, it is kept only if the line's level cannot be found without it.
+func parsesAlone(line, inner []byte, likely bool) bool {
 	if blank(inner) || isSpace(inner[0]) {
 		return likely
 	}
@@ -77,12 +77,12 @@ func isLogLine(text []byte, h *head) bool {
 // takeStamped takes a line that may begin with a runtime's timestamp. Such lines need no lane: they have one source.
 func (s *sink) takeStamped(line []byte) {
 	j := &s.joiner
-	outer := j.around
-	inTrace := j.envelope.stamped && (j.trace || j.awaits)
+	outer := j.lineEnvelope
+	inTrace := j.envelope.stamped && (j.trace || j.expectsTrace)
 	at, inner := cutStamp(line, inTrace)
 	if !at.IsZero() {
-		j.around.time, j.around.stamped = at, true
+		j.lineEnvelope.time, j.lineEnvelope.stamped = at, true
 	}
 	s.take(inner)
-	j.around = outer
+	j.lineEnvelope = outer
 }

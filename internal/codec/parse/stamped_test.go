@@ -23,7 +23,7 @@ func entryOf(priority int, message any) string {
 	return fmt.Sprintf(`{"_PID":"812","PRIORITY":"%d","MESSAGE":%s,"__REALTIME_TIMESTAMP":"1773136802000000"}`, priority, text)
 }
 
-// stampForms are what precedes a line. "json" stands for a journal entry.
+// stampForms are the prefixes of a line. "json" means a journald entry.
 var stampForms = []string{
 	runtimeStamp, "2026-03-10T11:00:02.123456789+01:00 ", syslogHeader, "Mar 10 10:00:02.123456 shop[812]: ",
 	"2026-03-10T10:00:02+0000 web1 shop[812]: ", "Tue 2026-03-10 10:00:02 UTC web1 shop[812]: ", "json",
@@ -41,7 +41,7 @@ func stampLines(form, text string) string {
 	return out.String()
 }
 
-// problems lists the warnings and errors of a file whose lines are in a form.
+// problems lists the warnings and errors of a file whose lines have the given form.
 func problems(t *testing.T, form, text string) string {
 	var out strings.Builder
 	for _, r := range inFile(t, stampLines(form, text), lastChange, 4096) {
@@ -81,9 +81,9 @@ func TestLinesBehindAStamp(t *testing.T) {
 	} {
 		for _, form := range append(stampForms, "2026-03-10T10:00:02.5Z ") {
 			for name, read := range map[string]func(string) string{
-				"file":   func(s string) string { return behindTime(inFile(t, s, lastChange, 7)[0]) },
+				"file":   func(s string) string { return afterTime(inFile(t, s, lastChange, 7)[0]) },
 				"BOM":    func(s string) string { return inFile(t, byteOrderMark+s, lastChange, 7)[0].Level.String() },
-				"stream": func(s string) string { return behindTime(parsed(t, false, s)[0]) },
+				"stream": func(s string) string { return afterTime(parsed(t, false, s)[0]) },
 				"adopt":  func(s string) string { _, rest, _ := strings.Cut(adopt(s), `"level":`); return rest },
 			} {
 				if got, want := read(stampLines(form, line)), strings.TrimSuffix(read(line), "}"); !strings.HasPrefix(got, want) {
@@ -109,7 +109,7 @@ func TestEnvelopeKeysAndLevels(t *testing.T) {
 		{`{"log":{"level":"error","logger":"db"},"message":"m"}`, `"error","logger":"db","msg":"m","log":{"level":"error","logger":"db"}}`},
 		{`{"level":"info","log":{"level":"error"},"message":"m"}`, `"info","msg":"m","log":{"level":"error"}}`},
 	} {
-		if got := inFile(t, c[0], lastChange, 100); len(got) != 1 || strings.Replace(behindTime(got[0]), `"logger":"",`, "", 1) != c[1] {
+		if got := inFile(t, c[0], lastChange, 100); len(got) != 1 || strings.Replace(afterTime(got[0]), `"logger":"",`, "", 1) != c[1] {
 			t.Errorf("%s:\n%s\nwant %s", c[0], shown(got), c[1])
 		}
 	}

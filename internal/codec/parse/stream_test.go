@@ -14,13 +14,13 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A stream is what a program prints, fed in pieces, with what came out of it.
+// A stream feeds a program's output to a sink in pieces, and collects the records.
 type stream struct {
 	t       *testing.T
 	sink    *sink
 	now     time.Time
 	records []record.Record
-	most    int // bytes that were held
+	most    int // the most bytes that were buffered
 }
 
 func newStream(t *testing.T, max int) *stream {
@@ -58,9 +58,9 @@ func (s *stream) messages() (all []string) {
 	return all
 }
 
-// holds reports where the text of the records, one behind the other, stops being text. Spaces do not
-// count, and a message may also stand in its stack.
-func holds(text string, records []record.Record) error {
+// checkText returns an error if the concatenated text of the records differs from text. Spaces are ignored, and a message
+// may be repeated in its stack.
+func checkText(text string, records []record.Record) error {
 	left := squeeze(text)
 	for i, r := range records {
 		all := squeeze(r.Msg) + squeeze(r.Stack)
@@ -88,8 +88,7 @@ func squeeze(text string) string {
 	}, text)
 }
 
-// FuzzStream: every byte that came in is in the log, in order, and no more than a fixed number of them
-// is held back.
+// FuzzStream checks that every input byte is in the log, in order, and that the number of buffered bytes is bounded.
 func FuzzStream(f *testing.F) {
 	inputs, _ := filepath.Glob("testdata/traces/*.txt")
 	var lines []string
@@ -117,9 +116,9 @@ func FuzzStream(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string, seed uint64, limit int) {
 		limit = min(max(limit, 64), 1<<20)
-		text = strings.NewReplacer("\r", "", "{", "(", "\x1b", "").Replace(text) // see the tests of each
+		text = strings.NewReplacer("\r", "", "{", "(", "\x1b", "").Replace(text) // each of these has separate tests
 		s := newStream(t, limit)
-		s.sink.depth = maxDepth // envelopes become fields, and have a test of their own
+		s.sink.depth = maxDepth // envelopes become fields, and have a separate test
 		random := rand.New(rand.NewPCG(seed, 2))
 		for left := text; left != ""; {
 			n := min(1+random.IntN(300), len(left))
@@ -131,7 +130,7 @@ func FuzzStream(f *testing.F) {
 			}
 		}
 		s.sink.end()
-		if err := holds(string(validText(withoutColours([]byte(text)))), s.records); err != nil {
+		if err := checkText(string(validText(withoutColours([]byte(text)))), s.records); err != nil {
 			t.Errorf("limit %d: %v", limit, err)
 		}
 		if s.most > 4*limit+300 {
@@ -140,7 +139,7 @@ func FuzzStream(f *testing.F) {
 	})
 }
 
-// A cause without frames once held back all that came after it.
+// A cause without frames must not hold back the lines after it.
 func TestWhatFollowsATraceIsNotHeldBack(t *testing.T) {
 	s := newStream(t, 1<<18)
 	s.feed("Exception in thread \"main\" java.lang.Error: bad\n\tat M.main(M.java:5)\nCaused by: java.io.IOException: disk full\n\t... 1 more\n")
@@ -157,7 +156,7 @@ func TestWhatFollowsATraceIsNotHeldBack(t *testing.T) {
 	}
 }
 
-// Only a line that is proven to belong extends the time, and that only up to a limit.
+// Only a confirmed line extends the timeout, and only up to a limit.
 func TestTimeThatATraceMayTake(t *testing.T) {
 	s := newStream(t, 1<<18)
 	s.feed("Traceback (most recent call last):\n  File \"x.py\", line 1, in f\n")
@@ -191,12 +190,12 @@ func TestLongTraceIsGivenOutInParts(t *testing.T) {
 			t.Errorf("part %s at level %v, want %d", part, r.Level, i+1)
 		}
 	}
-	if err := holds(text, s.records); err != nil {
+	if err := checkText(text, s.records); err != nil {
 		t.Error(err)
 	}
 }
 
-// What a terminal would draw over, or read as a command, stays in the log. A progress bar does not.
+// Text that a terminal would overwrite, or interpret as a command, stays in the log. A progress bar does not.
 func TestNothingIsErased(t *testing.T) {
 	for text, want := range map[string]string{
 		"login FAILED for mallory\rlogin ok for alice\n":                                             "login FAILED for mallory\rlogin ok for alice",
@@ -247,7 +246,7 @@ func TestLongLineKeepsItsLevel(t *testing.T) {
 	}
 }
 
-// "INFO best: trial 7" may be a logger's name or a message. The lines before tell.
+// "INFO best: trial 7" may be a logger's name or a message. The earlier lines decide.
 func TestLoggersWithoutADot(t *testing.T) {
 	const time = "2026-12-22 22:31:18,329 "
 	for want, text := range map[string]string{
@@ -268,7 +267,7 @@ func TestLoggersWithoutADot(t *testing.T) {
 	}
 }
 
-// Nothing but colours is an empty line, however long.
+// A line with only colour codes is empty, however long.
 func TestColoursAlone(t *testing.T) {
 	for _, plain := range []bool{false, true} {
 		s := newStream(t, 1<<10)

@@ -9,8 +9,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/textline"
 )
 
-// localLayouts are those without a zone, or with words. A fraction is accepted after any seconds, also
-// after a comma.
+// localLayouts are the layouts without a zone, or with names of days and months. A fraction is accepted after any seconds,
+// also after a comma.
 var localLayouts = []string{
 	"2006-01-02T15:04:05",
 	"2006-01-02 15:04:05", // Python's asctime
@@ -37,8 +37,8 @@ func parseTime(s string) (time.Time, bool) {
 	return parseAbbreviated(s)
 }
 
-// parseEpoch reads seconds, milliseconds, microseconds or nanoseconds since 1970, told apart by how many
-// digits they have. It keeps every digit. A number before 1973 is more likely none of them.
+// parseEpoch parses seconds, milliseconds, microseconds or nanoseconds since 1970, distinguished by their number of digits.
+// It keeps every digit. It rejects a time before 1973: such a number is probably not a timestamp.
 func parseEpoch(s string) (time.Time, bool) {
 	if strings.ContainsAny(s, "eE") && strings.Trim(s, "0123456789.eE+") == "" {
 		f, _ := strconv.ParseFloat(s, 64)

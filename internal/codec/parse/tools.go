@@ -25,12 +25,13 @@ func levelOfTAP(line []byte) record.Level {
 	return record.Error
 }
 
-// kindAfterTAP keeps a test's indented diagnostics with it. They are no stack trace: the test's name identifies the failure.
+// kindAfterTAP keeps a test's indented diagnostics with it. They are not a stack trace: the test's name identifies the
+// failure.
 func (j *joiner) kindAfterTAP(line []byte) kind {
 	if indent(line) > indent(j.message) && levelOfTAP(line) == 0 {
-		return more
+		return continuation
 	}
-	return other
+	return unrelated
 }
 
 // isShellTrace recognizes what set -x prints with the default PS4: a plus sign for each level of nesting, then the command.

@@ -13,46 +13,45 @@ const (
 	pythonStack = "Stack (most recent call last):" // of stack_info, where nothing was raised
 )
 
-// startBlock begins the record of a block. Its message is the first line, and the others are the stack. A
-// trace whose first line says nothing, such as Python's "Traceback", has what happened as its message, and
-// the whole of it in the stack.
+// startBlock begins the record of a block. The first line is its message, and the others are its stack. If the first line of
+// a trace is uninformative, such as Python's "Traceback", the exception becomes the message, and the whole trace the stack.
 func (d Defaults) startBlock(l *encode.Line, b *block) {
 	h, message, stack := b.head, b.message, bytes.TrimLeft(b.rest, "\n")
 	if !b.trace || hasPrefix(stack, pythonStack) {
 		warnsByDefault := h.level == 0 && d.Level > record.Info
 		if warnsByDefault && (isProgress(message) || isShellTrace(message)) {
-			h.level = record.Info // these are no warnings, though they go to standard error
+			h.level = record.Info // these are not warnings, although they go to standard error
 		}
 		d.start(l, h, b.envelope.asPrinted(message))
 		l.Stack(textOf(validText(stack)))
 		h.addFields(l, message)
 		return
 	}
-	said := b.said()
-	if bytes.HasPrefix(message, said) {
-		said = message
+	exception := b.exception()
+	if bytes.HasPrefix(message, exception) {
+		exception = message
 	}
-	if h.level == 0 && !h.timed && !bytes.Equal(said, message) {
+	if h.level == 0 && !h.timed && !bytes.Equal(exception, message) {
 		if b.part <= 1 {
 			stack = append(append(bytes.Clone(message), '\n'), stack...)
 		}
-		message, h.level = said, max(readHead(said).level, record.Error)
+		message, h.level = exception, max(readHead(exception).level, record.Error)
 	} else {
 		message = b.envelope.asPrinted(message)
 	}
 	h.level = cmp.Or(h.level, record.Error)
 	d.start(l, h, message)
 	first, _, _ := bytes.Cut(stack, []byte("\n"))
-	if !h.tabbed || !isFunction(first) { // zap's stack says where the call was, not what went wrong
-		l.Str("error", textOf(validText(said)))
+	if !h.tabbed || !isFunction(first) { // zap's stack shows where the call was, not what went wrong
+		l.Str("error", textOf(validText(exception)))
 	}
 	l.Stack(textOf(validText(stack)))
 	h.addFields(l, b.message)
 }
 
-// said returns the line of a trace that says what happened: the last exception of a chain of Python's,
-// which is the one that got away, and the first of any other language's, which names its causes later.
-func (b *block) said() []byte {
+// exception returns the text of a trace that describes the failure. In a Python chain that is the last exception, the one
+// that propagated. In other languages it is the first, because they print the causes after it.
+func (b *block) exception() []byte {
 	text, _, _ := bytes.Cut(append(bytes.Clone(b.message), b.rest...), []byte("\n"+pythonStack))
 	text, _, _ = bytes.Cut(text, []byte("\nCall stack:\n")) // of a logging call that failed
 	if i := bytes.Index(text, []byte("+ Exception Group Traceback")); i >= 0 {
@@ -63,8 +62,8 @@ func (b *block) said() []byte {
 		}
 	}
 	if i := bytes.LastIndex(text, []byte(pythonTrace)); i >= 0 {
-		if said := saidByPython(text[i:]); said != nil {
-			return said
+		if exception := pythonException(text[i:]); exception != nil {
+			return exception
 		}
 		return b.message
 	}
@@ -76,9 +75,9 @@ func (b *block) said() []byte {
 	return b.message
 }
 
-// saidByPython returns what a traceback ends with: the exception and its message, which may have more
-// than one line. It returns nil for any other text.
-func saidByPython(stack []byte) []byte {
+// pythonException returns the end of a traceback: the exception and its message, which may span several lines. It returns
+// nil for any other text.
+func pythonException(stack []byte) []byte {
 	if !hasPrefix(stack, pythonTrace) {
 		return nil
 	}
@@ -90,7 +89,7 @@ func saidByPython(stack []byte) []byte {
 		case len(line) > 0 && !hasPrefix(line, "  ") && !hasPrefix(line, "> File ") && !hasPrefix(line, "Traceback"):
 			return rest
 		case !more:
-			return nil // the trace broke off
+			return nil // the trace is truncated
 		}
 		rest = after
 	}

@@ -16,8 +16,7 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files anew")
 
-// joined returns what Read makes of a text: of each record its level and its message, and how its stack
-// begins and ends.
+// joined returns a summary of Read's records for a text: each one's level and message, and how its stack begins and ends.
 func joined(t *testing.T, text string, max int) string {
 	var b strings.Builder
 	o := Options{MaxRecord: max, TraceWait: time.Hour, Now: func() time.Time { return noon }}

@@ -12,17 +12,18 @@ import (
 const (
 	firstPreview = 2 * time.Second
 	lastPreview  = time.Minute
-	stdioBlock   = 1024 // buffers of standard libraries are multiples of it
+	stdioBlock   = 1024 // stdio buffer sizes are multiples of it
 )
 
 type unfinished struct {
-	since   time.Time     // the line's start, or its last preview; zero: there is none
+	since   time.Time     // when the line began, or its last preview; zero if there is no such line
 	pause   time.Duration // until the next preview, if longer than the first
 	changed bool          // since the last preview
-	shown   []byte        // the last preview, if it said all that the finished line would
+	shown   []byte        // the last preview, unless the line is split into parts
 }
 
-// note is told of each read. One of whole blocks is from a buffer that ran full: the program has finished that line.
+// note records a read of n bytes. A read of whole blocks comes from a full stdio buffer, so the program has already finished
+// that line and it needs no preview.
 func (u *unfinished) note(n int, now time.Time, waiting bool) {
 	if n == 0 {
 		return
@@ -32,7 +33,7 @@ func (u *unfinished) note(n int, now time.Time, waiting bool) {
 	}
 }
 
-// due is the time of the next preview, or zero.
+// due returns the time of the next preview, or zero.
 func (u *unfinished) due() time.Time {
 	if !u.changed {
 		return time.Time{}
@@ -40,7 +41,7 @@ func (u *unfinished) due() time.Time {
 	return u.since.Add(max(u.pause, firstPreview))
 }
 
-// finish takes the finished line, and reports whether a preview has shown just that.
+// finish takes the finished line, and reports whether a preview has already shown exactly that text.
 func (u *unfinished) finish(line []byte) bool {
 	if u.since.IsZero() {
 		return false
@@ -63,7 +64,7 @@ func (s *sink) preview() {
 		line = condense(line)
 	}
 	if text := withoutColours(line); !s.o.Plain && s.splitter.part == 0 && hasSuffix(text, cursorUp) && s.drawsNested(text) {
-		// The state is whole. Its preview is one of the nested bars'.
+		// The bar's state is complete, so it is previewed with the nested bars.
 		s.splitter.buf = append(s.splitter.buf[:0], s.drawNested(text)...)
 		line = bytes.Clone(s.splitter.buf)
 	}

@@ -13,7 +13,7 @@ import (
 //	main.insert
 //		/srv/load/load.go:94
 
-// addZapFields makes fields of a line's last column.
+// addZapFields adds the members of a line's last column as fields.
 func addZapFields(dst *encode.Line, line []byte) {
 	object := validText(line[bytes.LastIndexByte(line, '\t')+1:])
 	if !jsonline.ScanObject(object, func(_, _ []byte) {}) {
@@ -24,7 +24,7 @@ func addZapFields(dst *encode.Line, line []byte) {
 	})
 }
 
-// isFunction: "main.insert", "example.com/load.(*Store).Put.func1".
+// isFunction recognizes a function name: "main.insert", "example.com/load.(*Store).Put.func1".
 func isFunction(line []byte) bool {
 	return bytes.IndexByte(line, '.') > 0 && !bytes.ContainsAny(line, " \t")
 }

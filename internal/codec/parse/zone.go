@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// zoneHours are the offsets of common abbreviations that have one meaning. CST, PST, IST and BST have several.
+// zoneHours are the offsets of common unambiguous abbreviations. CST, PST, IST and BST are ambiguous.
 var zoneHours = map[string]int{"CET": 1, "CEST": 2, "EET": 2, "EEST": 3, "JST": 9, "KST": 9, "AEST": 10, "AEDT": 11}
 
-// zoneNamed returns the zone that an abbreviation means around a local time, or nil. The local zone's own abbreviations tell
-// the two passes of a repeated hour apart.
+// zoneNamed returns the zone that an abbreviation means around a local time, or nil. The local zone's own abbreviations
+// distinguish the two occurrences of the hour that repeats when daylight saving time ends.
 func zoneNamed(name string, local time.Time) *time.Location {
 	for _, shift := range [...]time.Duration{0, -3 * time.Hour, 3 * time.Hour} {
 		if own, east := local.Add(shift).Zone(); own == name {
@@ -23,8 +23,8 @@ func zoneNamed(name string, local time.Time) *time.Location {
 }
 
 // abbreviationAt returns the word that follows a time of day, if it can be a zone's abbreviation.
-func abbreviationAt(behind []byte) string {
-	word := trimSpace(behind)
+func abbreviationAt(after []byte) string {
+	word := trimSpace(after)
 	word = word[:nameLen(word)]
 	if !isUpper(word) || levelByWord(word) != 0 {
 		return ""
