@@ -30,8 +30,12 @@ func readRequest(line []byte) (r request, ok bool) {
 		r.size = -1
 	}
 	r.status, ok = wholeNumber(status)
-	return r, ok && len(status) == 3 && isUpper(r.method) && (hasSuffix(before, "]") || hasSuffix(before, " -"))
+	hasStatus := ok && len(status) == 3
+	return r, hasStatus && isUpper(r.method) && precedesRequest(before)
 }
+
+// precedesRequest reports whether text ends like the part of an access log line before the quoted request.
+func precedesRequest(text []byte) bool { return hasSuffix(text, "]") || hasSuffix(text, " -") }
 
 func (r request) addFields(dst *encode.Line) {
 	dst.Str("method", textOf(r.method))

@@ -8,8 +8,7 @@ func (s *sink) call(raw []byte) {
 	text := bytes.ReplaceAll(withoutColours(raw), []byte("\r\n"), []byte("\n"))
 	text = bytes.Trim(text, "\n")
 	first, _, _ := bytes.Cut(text, []byte("\n"))
-	_, _, wrapped := openEnvelope(first)
-	if s.o.Plain || wrapped || blank(first) || len(text) > s.joiner.max || hasPrefix(bytes.TrimSpace(withoutLeadingControls(first)), "{") {
+	if s.o.Plain || len(text) > s.joiner.max || !beginsTextRecord(first) {
 		s.joiner.flush()
 		s.feed(raw)
 		return
@@ -23,6 +22,12 @@ func (s *sink) call(raw []byte) {
 	j.message, j.rest = append(j.message, text[len(first):end]...), append(j.rest, text[end:]...)
 	j.confirmed, j.trace = len(j.rest), bytes.Contains(text, []byte(pythonTrace))
 	j.close()
+}
+
+// beginsTextRecord reports whether a line is ordinary text: not in an envelope, not blank and not JSON.
+func beginsTextRecord(line []byte) bool {
+	_, _, wrapped := openEnvelope(line)
+	return !wrapped && !blank(line) && !hasPrefix(bytes.TrimSpace(withoutLeadingControls(line)), "{")
 }
 
 // endOfMessage returns the offset at which the stack begins in a call's text, whose first line ends at end. As in ordinary

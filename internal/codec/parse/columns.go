@@ -25,11 +25,19 @@ func cutColumn(b []byte) (column, []byte) {
 
 func gapLen(b []byte) int {
 	for i, c := range b {
-		if !isSpace(c) && c != '|' && c != ':' && c != '[' && c != ']' && c != '-' {
+		if !isGapByte(c) {
 			return i
 		}
 	}
 	return len(b)
+}
+
+func isGapByte(c byte) bool {
+	switch c {
+	case ' ', '\t', '|', ':', '[', ']', '-':
+		return true
+	}
+	return false
 }
 
 // delimited reports whether the column is followed by a separator other than a single space.
@@ -59,7 +67,10 @@ func (s *headScanner) readColumns(b []byte) {
 			}
 			return
 		}
-		if len(c.name) == 0 || n == maxColumns || !timed && !c.delimited() {
+		if len(c.name) == 0 || n == maxColumns {
+			return
+		}
+		if !timed && !c.delimited() {
 			return
 		}
 		before[n] = c
@@ -69,7 +80,8 @@ func (s *headScanner) readColumns(b []byte) {
 // beginsAsSentence is a fast check for plain text: a word that does not begin with a capital, one space, another word.
 func beginsAsSentence(b []byte) bool {
 	n := nameLen(b)
-	return n+1 < len(b) && b[0] > 'Z' && b[n] == ' ' && isLetter(b[n+1])
+	wordFollows := n+1 < len(b) && b[n] == ' ' && isLetter(b[n+1])
+	return wordFollows && b[0] > 'Z'
 }
 
 func levelInCapitals(name []byte) record.Level {
@@ -93,9 +105,16 @@ func (s *headScanner) isLevelColumn(before []column, level column) bool {
 				names++
 			}
 		}
-		return names <= 1 && (padded || level.delimited() || s.asctime && len(level.gap) > 0)
+		if names > 1 {
+			return false
+		}
+		afterAsctime := s.asctime && len(level.gap) > 0
+		return padded || level.delimited() || afterAsctime
 	}
-	return len(before) > 0 && (padded || level.separator() != "" && level.separator() == before[0].separator())
+	if len(before) == 0 {
+		return false
+	}
+	return padded || level.separator() != "" && level.separator() == before[0].separator()
 }
 
 // loggerInColumns finds the logger before the level, or in rest, which follows it.
@@ -103,7 +122,7 @@ func (s *headScanner) loggerInColumns(before []column, level column, rest []byte
 	for _, c := range before {
 		switch bracketed := bytes.IndexByte(c.gap, ']') >= 0; {
 		case isProcessName(c.name):
-		case bracketed && (s.logger != nil || s.head.word != nil || string(c.name) == "main"): // a thread
+		case bracketed && s.isThread(c.name):
 		case s.stampEnd == 0 && !s.isLevelColumn(before, level):
 		default:
 			s.logger, s.head.word = c.name, nil
@@ -123,9 +142,15 @@ func (s *headScanner) loggerInColumns(before []column, level column, rest []byte
 	}
 }
 
+// isThread reports whether a name in brackets is a thread's: it is "main", or the head already has a possible logger.
+func (s *headScanner) isThread(name []byte) bool {
+	return s.logger != nil || s.head.word != nil || string(name) == "main"
+}
+
 // isProcessName reports whether a name is more likely that of a process or thread than of a logger: 4711, MainThread,
 // ForkPoolWorker-3, ThreadPoolExecutor-0_1.
 func isProcessName(name []byte) bool {
 	stem := bytes.TrimRight(name, "0123456789_")
-	return len(stem) == 0 || isDigit(name[0]) || hasSuffix(stem, "-") || string(name) == "MainProcess" || string(name) == "MainThread"
+	numbered := len(stem) == 0 || isDigit(name[0]) || hasSuffix(stem, "-")
+	return numbered || string(name) == "MainProcess" || string(name) == "MainThread"
 }

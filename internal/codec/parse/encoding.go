@@ -24,7 +24,8 @@ func (t *transcoder) convert(b []byte, end bool) []byte {
 	b, t.rest = append(t.rest, b...), nil
 	if !t.decided {
 		// In UTF-16 a newline is next to a zero byte. A short line without one need not wait for the next.
-		shortLine := len(b) > 1 && b[len(b)-1] == '\n' && bytes.IndexByte(b, 0) < 0 && b[0] < 0xfe
+		endsLine := len(b) > 1 && b[len(b)-1] == '\n'
+		shortLine := endsLine && bytes.IndexByte(b, 0) < 0 && b[0] < 0xfe
 		if len(b) < 4 && !end && !shortLine {
 			t.rest = b
 			return nil
@@ -64,13 +65,16 @@ func sniffUTF16(b []byte) (binary.ByteOrder, []byte) {
 	case hasPrefix(b, "\xfe\xff"):
 		return binary.BigEndian, b[2:]
 	case len(b) < 4:
-	case b[0] != 0 && b[1] == 0 && b[2] != 0 && b[3] == 0:
+	case isLatin1Unit(b[1], b[0]) && isLatin1Unit(b[3], b[2]):
 		return binary.LittleEndian, b
-	case b[0] == 0 && b[1] != 0 && b[2] == 0 && b[3] != 0:
+	case isLatin1Unit(b[0], b[1]) && isLatin1Unit(b[2], b[3]):
 		return binary.BigEndian, b
 	}
 	return nil, b
 }
+
+// isLatin1Unit reports whether two bytes are the UTF-16 code unit of a Latin-1 character other than NUL.
+func isLatin1Unit(high, low byte) bool { return high == 0 && low != 0 }
 
 // lineEndSample is how many bytes without a newline are enough to conclude that a text's lines do not end in one.
 const lineEndSample = 64 << 10
@@ -116,7 +120,8 @@ func endsLinesWithReturn(sample []byte) bool {
 	}
 	first = withoutLeadingControls(withoutColours(first))
 	h := readStoredHead(first)
-	if _, isRequest := readStoredRequest(first); isRequest || h.level != 0 || h.timed || h.logfmt || hasPrefix(first, "{") {
+	hasHead := h.level != 0 || h.timed || h.logfmt
+	if _, isRequest := readStoredRequest(first); isRequest || hasHead || hasPrefix(first, "{") {
 		return true
 	}
 	whole := sample[:bytes.LastIndexByte(sample, '\r')]

@@ -16,11 +16,12 @@ type storedRequest struct {
 
 func readStoredRequest(line []byte) (r storedRequest, ok bool) {
 	before, text, found := bytes.Cut(line, []byte(` "`))
-	if !found || !hasSuffix(before, "]") && !hasSuffix(before, " -") {
+	if !found || !precedesRequest(before) {
 		return r, false
 	}
 	r.client = clientOf(withoutLeadingControls(before))
-	if r.request, ok = readRequest(line); ok {
+	r.request, ok = readRequest(line)
+	if ok {
 		return r, true
 	}
 	_, after, _ := bytes.Cut(bytes.ReplaceAll(text, []byte(`\"`), nil), []byte(`" `))
@@ -32,7 +33,9 @@ func readStoredRequest(line []byte) (r storedRequest, ok bool) {
 	if n, isNumber := wholeNumber(size); isNumber {
 		r.size = n
 	}
-	return r, ok && len(status) == 3 && r.client != nil && (r.size >= 0 || string(size) == "-")
+	hasStatus := ok && len(status) == 3
+	hasSize := r.size >= 0 || string(size) == "-"
+	return r, hasStatus && hasSize && r.client != nil
 }
 
 // clientOf returns the client in what precedes the request, or nil:
@@ -50,10 +53,15 @@ func clientOf(before []byte) []byte {
 	if address := asAddress(host); address != nil {
 		return address
 	}
-	if string(ident) == "-" && len(host) > 1 && nameLen(host) == len(host) && !isUpper(host) { // a host name, not a level
+	if string(ident) == "-" && isClientName(host) {
 		return host
 	}
 	return asAddress(host[bytes.LastIndexByte(host, ':')+1:]) // INFO:werkzeug:10.0.0.7
+}
+
+// isClientName reports whether word can be a client's host name. A word in capitals is taken for a level.
+func isClientName(word []byte) bool {
+	return len(word) > 1 && nameLen(word) == len(word) && !isUpper(word)
 }
 
 func cutLastWord(b []byte) (before, word []byte) {

@@ -47,7 +47,8 @@ func readHead(line []byte) head {
 	}
 	s := headScanner{rest: line[:min(len(line), headBytes)]}
 	for range headItems {
-		if s.rest = trimSpace(s.rest); len(s.rest) == 0 || !s.item() {
+		s.rest = trimSpace(s.rest)
+		if len(s.rest) == 0 || !s.item() {
 			break
 		}
 	}
@@ -91,7 +92,7 @@ func (s *headScanner) item() bool {
 	switch c := s.rest[0]; {
 	case isBracket(c):
 		return s.group()
-	case isDigit(c) || isLetter(c) || c == '/' || c == '_':
+	case isAlphanumeric(c), c == '/', c == '_':
 		return s.word()
 	}
 	return s.timed && s.take(otherItem, 1)
@@ -113,7 +114,7 @@ func (h *head) setTime(text []byte) {
 // group reads an item in brackets: a level ("[error]", "[DEBUG/MainProcess]", "[core:notice]"), a time, a thread or a
 // process.
 func (s *headScanner) group() bool {
-	closing := s.rest[0] + 2
+	closing := s.rest[0] + 2 // in ASCII, ] } > are two after [ { <
 	if s.rest[0] == '(' {
 		closing = ')'
 	}
@@ -140,7 +141,8 @@ func (s *headScanner) group() bool {
 // endAtLevel sets the level and reports whether it is nonzero, which ends the head. In that case it looks for the logger in
 // after.
 func (s *headScanner) endAtLevel(l record.Level, after []byte) bool {
-	if s.level = l; l != 0 {
+	s.level = l
+	if l != 0 {
 		s.findLogger(after)
 	}
 	return l != 0
@@ -190,7 +192,7 @@ func (s *headScanner) word() bool {
 		if !isProcessName(word) {
 			s.logger = word
 		}
-	case !bytes.ContainsAny(word, ".[/@_-0123456789") && (isLetter(next[0]) || isDigit(next[0])) && bytes.IndexByte(next, '[') < 0:
+	case !bytes.ContainsAny(word, ".[/@_-0123456789") && isAlphanumeric(next[0]) && bytes.IndexByte(next, '[') < 0:
 		return false // the sentence begins
 	}
 	return s.take(otherItem, n)
@@ -231,7 +233,8 @@ func meansNone(value []byte) bool {
 	if i := bytes.IndexAny(value, ",;\t"); i >= 0 {
 		value = value[:i]
 	}
-	switch value = bytes.TrimSpace(value); string(bytes.ToLower(value)) {
+	value = bytes.TrimSpace(value)
+	switch string(bytes.ToLower(value)) {
 	case "none", "null", "nil", "false", "no", "off", "low":
 		return true
 	}
@@ -267,7 +270,8 @@ func (h *head) findLogger(b []byte) {
 			h.word = name
 		}
 	default:
-		if after = trimSpace(after); hasPrefix(after, "- ") || hasPrefix(after, ": ") {
+		after = trimSpace(after)
+		if hasPrefix(after, "- ") || hasPrefix(after, ": ") {
 			h.logger = name
 		}
 	}
@@ -276,11 +280,23 @@ func (h *head) findLogger(b []byte) {
 // nameLen returns the length of the longest prefix of b that can be a logger's name.
 func nameLen(b []byte) int {
 	for i, c := range b {
-		if !isLetter(c) && !isDigit(c) && c != '.' && c != '_' && c != '$' && c != '-' && c != '/' {
+		if !isNameByte(c) {
 			return i
 		}
 	}
 	return len(b)
+}
+
+// isNameByte reports whether c can be part of a logger's name.
+func isNameByte(c byte) bool {
+	if isAlphanumeric(c) {
+		return true
+	}
+	switch c {
+	case '.', '_', '$', '-', '/':
+		return true
+	}
+	return false
 }
 
 // levelByWord returns the level that w names, ignoring case, or 0.
@@ -297,16 +313,25 @@ func levelByLetter(c byte) record.Level {
 	if c == '#' {
 		return record.Warn
 	}
-	if 'A' <= c && c <= 'Z' {
+	if 'A' <= c && c <= 'Z' { // isCapital would exceed the inlining budget
 		return record.Level(jsonline.LevelOf([]byte{c}))
 	}
 	return 0
 }
 
-func isSpace(c byte) bool   { return c == ' ' || c == '\t' }
-func isDigit(c byte) bool   { return '0' <= c && c <= '9' }
-func isLetter(c byte) bool  { return 'a' <= c|' ' && c|' ' <= 'z' }
-func isBracket(c byte) bool { return c == '[' || c == '(' || c == '{' || c == '<' }
+func isSpace(c byte) bool        { return c == ' ' || c == '\t' }
+func isDigit(c byte) bool        { return '0' <= c && c <= '9' }
+func isLetter(c byte) bool       { return 'a' <= c|' ' && c|' ' <= 'z' }
+func isCapital(c byte) bool      { return 'A' <= c && c <= 'Z' }
+func isAlphanumeric(c byte) bool { return isLetter(c) || isDigit(c) }
+
+func isBracket(c byte) bool {
+	switch c {
+	case '[', '(', '{', '<':
+		return true
+	}
+	return false
+}
 
 // trimSpace returns b without leading spaces and tabs.
 func trimSpace(b []byte) []byte {
@@ -318,7 +343,7 @@ func trimSpace(b []byte) []byte {
 
 func isUpper(w []byte) bool {
 	for _, c := range w {
-		if c < 'A' || c > 'Z' {
+		if !isCapital(c) {
 			return false
 		}
 	}

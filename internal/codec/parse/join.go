@@ -103,7 +103,9 @@ func (j *joiner) add(line []byte, at time.Time) {
 	}
 	k := j.kindOf(line)
 	j.noteText(line, k)
-	if k == tentative && j.tentative == maxTentative || k == continuation && j.tentative > 0 && isSpace(line[0]) {
+	tooManyTentative := k == tentative && j.tentative == maxTentative
+	indentedAfterTentative := k == continuation && j.tentative > 0 && isSpace(line[0])
+	if tooManyTentative || indentedAfterTentative {
 		k = unrelated
 	}
 	if k == unrelated {
@@ -125,7 +127,8 @@ func (j *joiner) add(line []byte, at time.Time) {
 		j.prev = j.prevBuf
 	}
 	j.remember(line, k)
-	if j.lines++; k == tentative {
+	j.lines++
+	if k == tentative {
 		j.held = append(j.held[:j.tentative], j.lineEnvelope)
 		j.tentative++
 		return
@@ -151,7 +154,8 @@ func (j *joiner) begin(line []byte, at time.Time) {
 		j.lacksLogger = true
 	}
 	likely := !j.lacksLogger && bytes.ContainsFunc(j.head.word, unicode.IsLower) // AH02155 is a code
-	if j.hasLoggers = j.hasLoggers || len(j.head.logger) > 0 || j.words > 2; (j.hasLoggers || likely) && j.head.logger == nil {
+	j.hasLoggers = j.hasLoggers || len(j.head.logger) > 0 || j.words > 2
+	if (j.hasLoggers || likely) && j.head.logger == nil {
 		j.head.logger = j.head.word
 	}
 	j.prev = j.message
@@ -169,7 +173,8 @@ func (j *joiner) readHead(line []byte) head {
 
 // remember updates the state that kindOf needs for the next line.
 func (j *joiner) remember(line []byte, k kind) {
-	if j.blank = blank(line); j.blank {
+	j.blank = blank(line)
+	if j.blank {
 		return
 	}
 	j.trace = j.trace || k == frame

@@ -124,7 +124,10 @@ func openEntry(line []byte) (e envelope, inner []byte, ok bool) {
 // mayBeEntry is a fast check that lets other JSON skip the scan. journald's keys are in capitals, in any order.
 func mayBeEntry(line []byte) bool {
 	key := trimSpace(line[1:])
-	return len(key) > 2 && (key[1] == '_' || isUpper(key[1:2]) && key[2] < 'a')
+	if len(key) <= 2 {
+		return false
+	}
+	return key[1] == '_' || isCapital(key[1]) && key[2] < 'a'
 }
 
 // entryText reads a string, or the array of bytes that journalctl writes for text with colours or invalid UTF-8.

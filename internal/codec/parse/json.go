@@ -170,7 +170,8 @@ func (o *object) note(key, value []byte) {
 	if i < 0 {
 		return
 	}
-	if o.candidates[jsonKeys[i].slot]++; o.found[i] == nil {
+	o.candidates[jsonKeys[i].slot]++
+	if o.found[i] == nil {
 		o.found[i] = value
 		o.dialect |= jsonKeys[i].implies
 	}
@@ -183,7 +184,9 @@ func (o *object) fill() {
 		if v == nil {
 			continue
 		}
-		if k := jsonKeys[i]; k.slot != noSlot && !filled[k.slot] && (k.needs == 0 || k.needs&o.dialect != 0) {
+		k := jsonKeys[i]
+		inDialect := k.needs == 0 || k.needs&o.dialect != 0
+		if k.slot != noSlot && !filled[k.slot] && inDialect {
 			filled[k.slot] = o.take(k, v)
 			o.used[i] = filled[k.slot]
 		}
@@ -221,7 +224,8 @@ func (o *object) take(k jsonKey, v []byte) bool {
 	case slotMsg:
 		switch {
 		case k.key == "fields": // Rust's tracing nests the message in it
-			if text = member(v, "message"); text == nil {
+			text = member(v, "message")
+			if text == nil {
 				return false
 			}
 			o.spread = v
@@ -294,7 +298,8 @@ func (o *object) takeCaller(key string, v []byte) bool {
 	file, line := content(v), []byte(nil)
 	switch {
 	case key == "source":
-		if file, line = member(v, "file"), member(v, "line"); file == nil || line == nil {
+		file, line = member(v, "file"), member(v, "line")
+		if file == nil || line == nil {
 			return false
 		}
 	case v[0] != '"':
@@ -386,7 +391,7 @@ func wholeNumber(v []byte) (int, bool) {
 // digits returns how many digits b begins with.
 func digits(b []byte) int {
 	i := 0
-	for i < len(b) && '0' <= b[i] && b[i] <= '9' {
+	for i < len(b) && isDigit(b[i]) {
 		i++
 	}
 	return i

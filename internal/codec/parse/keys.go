@@ -11,10 +11,13 @@ var zapDevelopment = Keys{Time: "T", Level: "L", Msg: "M", Logger: "N", Stack: "
 // keysOf returns given, if it is not nil, or else the keys of the encoder detected from the object raw. nil means the
 // standard keys.
 func keysOf(raw []byte, given *Keys) *Keys {
-	if given == nil && hasPrefix(raw, `{"L":"`) && levelByWord(member(raw, "L")) != 0 && member(raw, "M") != nil {
+	if given != nil {
+		return given
+	}
+	if hasPrefix(raw, `{"L":"`) && levelByWord(member(raw, "L")) != 0 && member(raw, "M") != nil {
 		return &zapDevelopment
 	}
-	return given
+	return nil
 }
 
 // primaryKeyIndex holds the index in jsonKeys of each slot's first key, which is the name that a record uses for it.

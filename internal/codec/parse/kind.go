@@ -66,8 +66,8 @@ func (j *joiner) kindOf(line []byte) kind {
 		return j.kindOfIndented(line)
 	case j.lines == 1 && j.part == 0 && j.completes(line):
 		return message
-	case j.lines == 1 && (string(line) == pythonTrace || hasSuffix(line, "RemoteTraceback: ") && (j.expectsTrace || j.marksCrashes)) && j.ownsTraceback():
-		return tentative // exc_info, at any level; an exception from a pool begins with the traceback of its process
+	case j.lines == 1 && j.beginsTraceback(line) && j.ownsTraceback():
+		return tentative // exc_info, at any level
 	case string(line) == pythonStack && j.sameRead && j.head.level != 0:
 		return continuation
 	case j.head.tabbed && j.tentative == 0 && isFunction(line):
@@ -86,15 +86,14 @@ func (j *joiner) kindOf(line []byte) kind {
 		}
 	}
 	switch {
-	case j.trace && string(line) == pythonTrace && !hasPrefix(j.prev, "During handling ") && !hasPrefix(j.prev, "The above exc"),
+	case j.trace && string(line) == pythonTrace && !chainsTraceback(j.prev),
 		!j.trace && j.tentative > 0 && isThrown(line):
 		return unrelated // a separate trace
-	case j.trace && isRegister(line),
-		j.trace && j.python && !j.raised && j.afterFrame() && !isExceptionGroupLine(j.prev) && j.mayBeRaised(line): // the exception after Python's frames
+	case j.trace && isRegister(line), j.trace && j.isPythonException(line):
 		return continuation
 	case isException(line):
 		// After the frames, an exception begins the next trace, unless it is a cause, which Ruby and PHP print in this way.
-		if !j.trace || j.blank || hasSuffix(j.prev, "^") || hasPrefix(j.prev, "\tfrom ") {
+		if !j.trace || j.mayPrecedeCause() {
 			return tentative
 		}
 	case isCall(line), line[len(line)-1] == ':', j.inException && !j.python:
@@ -105,6 +104,36 @@ func (j *joiner) kindOf(line []byte) kind {
 	return unrelated
 }
 
+// beginsTraceback reports whether a line begins a Python traceback. An exception from a pool begins with the traceback of
+// its process.
+func (j *joiner) beginsTraceback(line []byte) bool {
+	if string(line) == pythonTrace {
+		return true
+	}
+	return hasSuffix(line, "RemoteTraceback: ") && (j.expectsTrace || j.marksCrashes)
+}
+
+// chainsTraceback reports whether a line is the one that Python prints between the tracebacks of chained exceptions.
+func chainsTraceback(line []byte) bool {
+	return hasPrefix(line, "During handling ") || hasPrefix(line, "The above exc")
+}
+
+// mayPrecedeCause reports whether an exception after the previous line may still be part of the same trace.
+func (j *joiner) mayPrecedeCause() bool {
+	return j.blank || hasSuffix(j.prev, "^") || hasPrefix(j.prev, "\tfrom ")
+}
+
+// inPythonFrames reports whether the block is a Python trace whose exception has not been printed yet.
+func (j *joiner) inPythonFrames() bool { return j.python && !j.raised }
+
+// isPythonException reports whether a line is the exception after Python's frames.
+func (j *joiner) isPythonException(line []byte) bool {
+	if !j.inPythonFrames() {
+		return false
+	}
+	return j.afterFrame() && !isExceptionGroupLine(j.prev) && j.mayBeRaised(line)
+}
+
 // afterFrame reports whether the previous line can be the last of Python's frames. Loguru marks the frame that caught the
 // exception with ">".
 func (j *joiner) afterFrame() bool { return isSpace(j.prev[0]) || hasPrefix(j.prev, `> File "`) }
@@ -113,17 +142,19 @@ func (j *joiner) afterFrame() bool { return isSpace(j.prev[0]) || hasPrefix(j.pr
 // exception, so there the program's next line follows.
 func (j *joiner) mayBeRaised(line []byte) bool {
 	name := nameBeforeColon(line)
-	return len(name) > 0 && !isDigit(name[0]) && levelInCapitals(name) == 0 && !bytes.Contains(j.rest, []byte(pythonStack))
+	mayBeClass := len(name) > 0 && !isDigit(name[0]) && levelInCapitals(name) == 0
+	return mayBeClass && !bytes.Contains(j.rest, []byte(pythonStack))
 }
 
 func (j *joiner) kindOfIndented(line []byte) kind {
 	text := trimSpace(line)
+	mayBeTestOutput := !j.trace && j.head.level == 0
 	switch {
 	case j.mayBeCrash(text), levelOfTAP(line) != 0:
 		return unrelated
 	case j.stderr && isShellTrace(j.message): // the command's output must not become info
 		return unrelated
-	case isFrame(text) && (j.trace || j.head.level != 0 || !isTestLog(text)):
+	case isFrame(text) && (!mayBeTestOutput || !isTestLog(text)):
 		return frame
 	case !j.trace && indent(line) <= indent(j.message):
 		return unrelated
@@ -157,7 +188,8 @@ func (j *joiner) leadsToTrace() bool {
 // isThrown reports whether a line begins an exception or panic, so that more of its message may follow before the first
 // frame.
 func isThrown(line []byte) bool {
-	return hasPrefix(line, "panic: ") || hasPrefix(line, "Exception in thread ") || isRustPanic(line) || isException(line) || isScriptLine(line)
+	byPrefix := hasPrefix(line, "panic: ") || hasPrefix(line, "Exception in thread ") || isRustPanic(line)
+	return byPrefix || isException(line) || isScriptLine(line)
 }
 
 // isScriptLine recognizes the "/path/file.js:3" with which V8 begins an uncaught exception. A path with a space needs a
@@ -166,9 +198,12 @@ func isScriptLine(line []byte) bool {
 	if line[0] != '/' || !isDigit(line[len(line)-1]) {
 		return false
 	}
+	if bytes.IndexByte(line, ' ') < 0 {
+		return true
+	}
 	file := bytes.TrimRight(line, "0123456789")
-	return bytes.IndexByte(line, ' ') < 0 ||
-		hasSuffix(file, ".js:") || hasSuffix(file, ".cjs:") || hasSuffix(file, ".mjs:") || hasSuffix(file, ".ts:")
+	isJavaScript := hasSuffix(file, ".js:") || hasSuffix(file, ".cjs:") || hasSuffix(file, ".mjs:")
+	return isJavaScript || hasSuffix(file, ".ts:")
 }
 
 // frames identify the stack frames of various languages, by a prefix (after the indentation) and a substring.
@@ -207,7 +242,11 @@ func isException(line []byte) bool {
 	}
 	name := nameBeforeColon(line)
 	class := name[bytes.LastIndexByte(name, '.')+1:]
-	return hasSuffix(class, "Error") || hasSuffix(class, "Exception") || len(class) < len(name) && len(class) > 0 && 'A' <= class[0] && class[0] <= 'Z'
+	if hasSuffix(class, "Error") || hasSuffix(class, "Exception") {
+		return true
+	}
+	qualified := len(class) < len(name)
+	return qualified && len(class) > 0 && isCapital(class[0])
 }
 
 // nameBeforeColon returns the text before a line's first colon, or the whole line if it has none. It returns nil if that
@@ -217,11 +256,23 @@ func nameBeforeColon(line []byte) []byte {
 		switch {
 		case c == ':':
 			return line[:i]
-		case !isLetter(c) && !isDigit(c) && c != '_' && c != '.' && c != '$' && c != '<' && c != '>' && c < 0x80:
+		case !isClassNameByte(c):
 			return nil
 		}
 	}
 	return line
+}
+
+// isClassNameByte reports whether c can be part of a qualified class name. Any byte outside ASCII can.
+func isClassNameByte(c byte) bool {
+	if isAlphanumeric(c) {
+		return true
+	}
+	switch c {
+	case '_', '.', '$', '<', '>':
+		return true
+	}
+	return c >= 0x80
 }
 
 // isCall recognizes a call in a Go trace: "main.(*T).f(0x1, {0x2, 0x3})", "panic({0x47b5c0?, 0x4c1230?})",

@@ -47,7 +47,8 @@ func (s *sink) route(line []byte) bool {
 		s.flushSilentLanes(e.time, lane)
 	}
 	s.flushOtherLanes(lane)
-	if lane.now, lane.reads = s.now, s.reads; lane.splitter.Idle() {
+	lane.now, lane.reads = s.now, s.reads
+	if lane.splitter.Idle() {
 		lane.joiner.lineEnvelope = e.within(s.joiner.lineEnvelope)
 	}
 	if e.journal != nil {
@@ -141,7 +142,9 @@ func (s *sink) flushOtherLanes(next *sink) {
 
 func (s *sink) flushUnlessInTrace() {
 	j := &s.joiner
-	if underWay := j.tentative > 0 || !j.raised && (j.trace || j.python || j.inException); !underWay {
+	traceBegun := j.trace || j.python || j.inException
+	inProgress := j.tentative > 0 || traceBegun && !j.raised
+	if !inProgress {
 		j.flush()
 	}
 }

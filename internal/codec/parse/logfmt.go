@@ -92,5 +92,6 @@ func isLiteral(v []byte) bool {
 		return string(v) == "true" || string(v) == "false"
 	}
 	end, bad := jsonline.ScanNumber(v, 0)
-	return bad == "" && end == len(v) && (!bytes.ContainsAny(v, "eE") || bytes.ContainsAny(v, ".+-"))
+	isNumber := bad == "" && end == len(v)
+	return isNumber && (!bytes.ContainsAny(v, "eE") || bytes.ContainsAny(v, ".+-"))
 }

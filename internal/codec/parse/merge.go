@@ -133,10 +133,12 @@ func (s *Stream) hold(since time.Time) {
 		return
 	}
 	m.holders = slices.DeleteFunc(m.holders, func(h *Stream) bool { return h == s })
-	if s.since = since; !since.IsZero() {
+	s.since = since
+	if !since.IsZero() {
 		m.holders = append(m.holders, s)
 	}
-	if m.oldest = nil; len(m.holders) > 0 {
+	m.oldest = nil
+	if len(m.holders) > 0 {
 		m.oldest = slices.MinFunc(m.holders, func(a, b *Stream) int { return a.since.Compare(b.since) })
 	}
 }
@@ -171,7 +173,10 @@ func (m *Merger) put(s *Stream, l *encode.Line, at time.Time) {
 		m.unblock(s.process)
 	}
 	// Stop at this record: s may emit more that belong before the later ones.
-	for len(m.queue) > 0 && !m.queue[0].at.After(at) && (m.full() || !m.blocked(m.queue[0].at)) {
+	for len(m.queue) > 0 && !m.queue[0].at.After(at) {
+		if !m.full() && m.blocked(m.queue[0].at) {
+			break
+		}
 		m.pop()
 	}
 }

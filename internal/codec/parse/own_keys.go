@@ -43,7 +43,10 @@ func (o *object) preferOwnKeys(raw []byte) {
 	stamped := keys[stamp] == "time"
 	msg := slices.IndexFunc(keys[2:], func(k string) bool { return k != "logger" && k != "caller" && k != "func" }) + 2
 	second := o.keys.keyIndex(jsonline.Bytes(keys[1]))
-	if second >= 0 && jsonKeys[second].slot == slotTime && (keys[msg] == "msg" || keys[msg] == "message") && !(stamped && keys[1] == "time") {
+	timeIsSecond := second >= 0 && jsonKeys[second].slot == slotTime
+	zapOrder := timeIsSecond && (keys[msg] == "msg" || keys[msg] == "message")
+	mayBeZerolog := stamped && keys[1] == "time"
+	if zapOrder && !mayBeZerolog {
 		prefer(1)
 		prefer(msg)
 		return

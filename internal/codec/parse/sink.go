@@ -181,7 +181,8 @@ func (s *sink) timeOf(arrival time.Time) time.Time {
 
 // levelOfStart returns the level of a line, given only its beginning.
 func levelOfStart(line []byte) record.Level {
-	if line = withoutLeadingControls(line); hasPrefix(line, "{") {
+	line = withoutLeadingControls(line)
+	if hasPrefix(line, "{") {
 		return levelOfObject(line)
 	}
 	return readHead(line).level

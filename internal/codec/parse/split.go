@@ -71,7 +71,8 @@ func (s *Splitter) hold(p []byte, take func(line []byte, part int)) {
 			// Keep the result only if it is much shorter. Otherwise this work would be repeated for each byte.
 			if short := condense(slices.Clone(s.buf)); len(s.buf)-len(short) > s.Max/16 {
 				returned := s.buf[len(s.buf)-1] == '\r'
-				if s.buf = append(s.buf[:0], short...); returned {
+				s.buf = append(s.buf[:0], short...)
+				if returned {
 					s.buf = append(s.buf, '\r')
 				}
 			}

@@ -68,11 +68,19 @@ func (b *block) exception() []byte {
 		return b.message
 	}
 	for line := range bytes.SplitSeq(text, []byte("\n")) {
-		if len(line) > 0 && (isThrown(line) && line[0] != '/' || hasPrefix(line, "fatal error: ") || hasPrefix(line, "WARNING: DATA RACE")) {
+		if len(line) > 0 && describesFailure(line) {
 			return bytes.TrimPrefix(line, []byte("Next "))
 		}
 	}
 	return b.message
+}
+
+// describesFailure reports whether a non-empty line of a trace describes the failure. V8's "/path/file.js:3" only locates it.
+func describesFailure(line []byte) bool {
+	if isThrown(line) && line[0] != '/' {
+		return true
+	}
+	return hasPrefix(line, "fatal error: ") || hasPrefix(line, "WARNING: DATA RACE")
 }
 
 // pythonException returns the end of a traceback: the exception and its message, which may span several lines. It returns
@@ -85,8 +93,9 @@ func pythonException(stack []byte) []byte {
 	rest := stack[max(0, bytes.LastIndex(stack, []byte("\n  File "))+1):]
 	for {
 		line, after, more := bytes.Cut(rest, []byte("\n"))
+		inFrames := hasPrefix(line, "  ") || hasPrefix(line, "> File ") || hasPrefix(line, "Traceback")
 		switch {
-		case len(line) > 0 && !hasPrefix(line, "  ") && !hasPrefix(line, "> File ") && !hasPrefix(line, "Traceback"):
+		case len(line) > 0 && !inFrames:
 			return rest
 		case !more:
 			return nil // the trace is truncated

@@ -28,7 +28,8 @@ func (u *unfinished) note(n int, now time.Time, waiting bool) {
 	if n == 0 {
 		return
 	}
-	if u.changed = waiting && n%stdioBlock != 0; u.changed && u.since.IsZero() {
+	u.changed = waiting && n%stdioBlock != 0
+	if u.changed && u.since.IsZero() {
 		u.since = now
 	}
 }
@@ -63,7 +64,8 @@ func (s *sink) preview() {
 	if !s.o.Plain {
 		line = condense(line)
 	}
-	if text := withoutColours(line); !s.o.Plain && s.splitter.part == 0 && hasSuffix(text, cursorUp) && s.drawsNested(text) {
+	parsed := !s.o.Plain && s.splitter.part == 0
+	if text := withoutColours(line); parsed && hasSuffix(text, cursorUp) && s.drawsNested(text) {
 		// The bar's state is complete, so it is previewed with the nested bars.
 		s.splitter.buf = append(s.splitter.buf[:0], s.drawNested(text)...)
 		line = bytes.Clone(s.splitter.buf)
