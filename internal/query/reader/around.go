@@ -8,27 +8,27 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// A Ref names one record.
+// A Ref identifies one record.
 type Ref struct {
-	Time time.Time // a hint where to look first
+	Time time.Time // a hint for where to search first
 	Run  string
 	Seq  uint64
 }
 
-// near is how many bytes of the log are searched for context, on each side of a record.
-const near = 64 << 20
+// contextWindow is how many bytes of the log are searched for context on each side of a record.
+const contextWindow = 64 << 20
 
 // Around calls show for one record, and for up to n records of its run before and after it in the same directory.
 func (l *Log) Around(ctx context.Context, ref Ref, n int, show func(Found) error) error {
-	behind := -1
+	shownAfter := -1
 	out := output{skipped: new(skipped), show: func(f Found) error {
 		if f.Missed != "" {
 			return nil
 		}
-		if f.Match || behind >= 0 {
-			behind++
+		if f.Match || shownAfter >= 0 {
+			shownAfter++
 		}
-		if err := show(f); err != nil || behind < n {
+		if err := show(f); err != nil || shownAfter < n {
 			return err
 		}
 		return errEnough
@@ -38,7 +38,7 @@ func (l *Log) Around(ctx context.Context, ref Ref, n int, show func(Found) error
 			err := s.walk(ctx, Request{Filter: filter.Filter{Run: ref.Run}, Around: n, ref: ref, guess: guess}, out)
 			if errors.Is(err, errEnough) {
 				return nil
-			} else if err != nil || behind >= 0 {
+			} else if err != nil || shownAfter >= 0 {
 				return err
 			}
 		}

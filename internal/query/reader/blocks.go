@@ -10,11 +10,12 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A Batch gathers the matches in one stretch of the log. Several are filled at the same time, each by one goroutine.
+// A Batch collects the matches in one stretch of the log. Several batches are filled concurrently, each by one goroutine.
 type Batch interface {
-	// Add takes a record of which only the ends are checked, and reports whether it is valid. It must not keep line.
+	// Add takes a record of which only the start and end were validated, and reports whether it is valid. It must not retain
+	// line.
 	Add(line []byte) (valid bool)
-	// Flush passes on what was added, and empties the batch. The goroutine that reads the log calls it, in the order of the log.
+	// Flush delivers the added records and empties the batch. The goroutine that reads the log calls it, in log order.
 	Flush() error
 }
 
@@ -45,14 +46,14 @@ func (b *lineBatch) Flush() error {
 	return nil
 }
 
-func (s *shower) batch() Batch {
+func (s *emitter) batch() Batch {
 	if s.newBatch != nil {
 		return s.newBatch()
 	}
 	return &lineBatch{check: !s.unchecked && !s.Light, show: s.matched}
 }
 
-// A searcher finds the matches in blocks of lines, for one goroutine.
+// A searcher finds the matches in blocks of lines. It is not safe for concurrent use.
 type searcher struct {
 	scan    *filter.Scan
 	matcher *filter.Matcher
@@ -68,7 +69,7 @@ func (s *searcher) search(block []byte, into Batch, skipped *skipped) {
 	}
 }
 
-// searchPiece shows what is asked for among the lines that begin before an offset.
+// searchPiece emits the requested records among the lines that start before end.
 func (r *reader) searchPiece(ctx context.Context, l *lines, end int64) error {
 	if r.searcher == nil {
 		r.searcher, r.found = &searcher{scan: filter.NewScan(r.Filter), matcher: r.matcher}, r.batch()
@@ -83,29 +84,29 @@ func (r *reader) searchPiece(ctx context.Context, l *lines, end int64) error {
 	})
 }
 
-// searchWithContext gives the shower the candidates of a block, and those lines between them that can be their context.
+// searchWithContext passes the emitter a block's candidates, and the lines between them that may be their context.
 func (r *reader) searchWithContext(block []byte) error {
 	at := 0
 	for begin, end := range r.searcher.scan.Candidates(block) {
-		if err := r.between(block[at:begin]); err != nil {
+		if err := r.emitContext(block[at:begin]); err != nil {
 			return err
 		}
-		if err := r.stored(block[begin:end]); err != nil {
+		if err := r.emitRaw(block[begin:end]); err != nil {
 			return err
 		}
 		at = end + 1
 	}
-	return r.between(block[at:])
+	return r.emitContext(block[at:])
 }
 
-// between takes lines of which none matches.
-func (r *reader) between(text []byte) error {
+// emitContext takes lines without a match, and passes the emitter those that may be context.
+func (r *reader) emitContext(text []byte) error {
 	for len(text) > 0 {
 		if r.after == 0 {
-			return r.storedLines(r.lastInScope(text, r.Around+1)) // one more tells the shower that lines were left out
+			return r.emitRawLines(r.lastInScope(text, r.Around+1)) // the extra one makes the emitter mark a gap
 		}
 		line, rest, _ := bytes.Cut(text, []byte("\n"))
-		if err := r.stored(line); err != nil {
+		if err := r.emitRaw(line); err != nil {
 			return err
 		}
 		text = rest
@@ -113,7 +114,7 @@ func (r *reader) between(text []byte) error {
 	return nil
 }
 
-// lastInScope returns as much of the end of some lines as has n records that can be context.
+// lastInScope returns the shortest suffix of text with n records that can be context, or all of text if it has fewer.
 func (r *reader) lastInScope(text []byte, n int) []byte {
 	begin := len(text)
 	for n > 0 && begin > 0 {
@@ -126,17 +127,17 @@ func (r *reader) lastInScope(text []byte, n int) []byte {
 	return text[begin:]
 }
 
-func (r *reader) storedLines(text []byte) error {
+func (r *reader) emitRawLines(text []byte) error {
 	for line := range bytes.Lines(text) {
-		if err := r.stored(line[:len(line)-1]); err != nil {
+		if err := r.emitRaw(line[:len(line)-1]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// stored gives the shower a line as it stands in the file, without its newline.
-func (r *reader) stored(text []byte) error {
+// emitRaw passes the emitter the record in a line as read from the file, without its newline. It counts a damaged line.
+func (r *reader) emitRaw(text []byte) error {
 	line, damaged := r.searcher.record(layout.Trim(text))
 	if damaged {
 		r.skipped.invalid++
@@ -150,10 +151,11 @@ func (r *reader) stored(text []byte) error {
 	return r.line(line)
 }
 
-// countMatches counts what the request would show between two offsets of a file. An end of -1 is that of the file.
+// countMatches counts the request's matches between two offsets of a file. An end of math.MaxInt64 means the end of the
+// file.
 func (r *reader) countMatches(ctx context.Context, p part, begin, end int64) (matches int, read int64, err error) {
 	if r.probe == nil {
-		r.probe = &reader{shower: newShower(Request{Filter: r.Filter, Light: r.Light, unchecked: r.unchecked}, output{skipped: new(skipped)})}
+		r.probe = &reader{emitter: newEmitter(Request{Filter: r.Filter, Light: r.Light, unchecked: r.unchecked}, output{skipped: new(skipped)})}
 	}
 	l, err := p.lines(begin)
 	if err != nil {
@@ -162,6 +164,6 @@ func (r *reader) countMatches(ctx context.Context, p part, begin, end int64) (ma
 	defer l.close()
 	r.probe.match = func([]byte) error { matches++; return nil }
 	l.final, r.probe.end = true, end&math.MaxInt64
-	_, err = r.probe.some(ctx, l)
+	_, err = r.probe.readTurn(ctx, l)
 	return matches, l.in.Offset - begin, ignoreEnd(err)
 }

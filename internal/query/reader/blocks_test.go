@@ -25,7 +25,7 @@ import (
 
 func oneOf[E any](r *rand.Rand, all ...E) E { return all[r.IntN(len(all))] }
 
-// rareLine is a line that a search for literal bytes would get wrong.
+// rareLine returns a line that a search for literal bytes would get wrong.
 func rareLine(r *rand.Rand, n int) string {
 	text := line(oneOf(r, "w1", "w2", "rare"), n, oneOf(r, record.Debug, record.Info, record.Warn, record.Error, record.Fatal), "MSG")
 	msg := oneOf(r, `refused`, `REFUSED`, `\u0072efused`, `re\nfused`, `Ärger`, `\u00c4rger`, `a\/b`, `a/b`, `say \"no\"`, `x`, `1717`)
@@ -71,9 +71,9 @@ var searches = []filter.Spec{
 	{Filters: []string{"z=r*"}, Extract: []string{`(?<z>r.f)`}},
 }
 
-// plainly answers a request line by line.
-func plainly(text []byte, req Request) (shown, misfits []string) {
-	s := newShower(req, output{skipped: new(skipped), show: func(f Found) error { shown = append(shown, describe(f)); return nil }})
+// readLineByLine is the reference implementation: it evaluates a request one line at a time.
+func readLineByLine(text []byte, req Request) (shown, misfits []string) {
+	s := newEmitter(req, output{skipped: new(skipped), show: func(f Found) error { shown = append(shown, describe(f)); return nil }})
 	for stored := range bytes.Lines(text) {
 		if line, _ := new(canonicalizer).record(layout.Trim(stored[:len(stored)-1])); line != nil {
 			_ = s.line(line) // show does not fail
@@ -84,7 +84,7 @@ func plainly(text []byte, req Request) (shown, misfits []string) {
 
 func describe(f Found) string { return fmt.Sprint(f.Match, f.Apart, string(f.Line)) }
 
-func sameAsPlainly(t *testing.T, path string, text []byte, req Request) (notes, wantNotes []string) {
+func sameAsLineByLine(t *testing.T, path string, text []byte, req Request) (notes, wantNotes []string) {
 	t.Helper()
 	var got []string
 	err := open(t, path).run(t.Context(), req, output{skipped: new(skipped), show: func(f Found) error {
@@ -95,7 +95,7 @@ func sameAsPlainly(t *testing.T, path string, text []byte, req Request) (notes, 
 		}
 		return nil
 	}})
-	want, wantNotes := plainly(text, req)
+	want, wantNotes := readLineByLine(text, req)
 	if req.Last > 0 {
 		want = want[max(0, len(want)-req.Last):]
 	}
@@ -107,7 +107,7 @@ func sameAsPlainly(t *testing.T, path string, text []byte, req Request) (notes, 
 	return notes, wantNotes
 }
 
-// The log is large enough for all processors, and its rare lines fall on the borders of blocks and tasks.
+// The log is large enough for a parallel search, and its rare lines fall on the boundaries of blocks and tasks.
 func TestBlockScanSelectsWhatLinesDo(t *testing.T) {
 	for seed := range uint64(long.Or(1, 20)) {
 		r := rand.New(rand.NewPCG(seed, 44))
@@ -118,18 +118,18 @@ func TestBlockScanSelectsWhatLinesDo(t *testing.T) {
 		for i, spec := range searches {
 			f, err := spec.Parse(time.Now())
 			l.must(err)
-			if notes, want := sameAsPlainly(t, l.path, text, Request{Filter: f}); !slices.Equal(notes, want) {
+			if notes, want := sameAsLineByLine(t, l.path, text, Request{Filter: f}); !slices.Equal(notes, want) {
 				t.Errorf("%+v: notes %q, want %q", spec, notes, want)
 			}
 			switch (i + int(seed)) % 4 {
 			case 0:
-				sameAsPlainly(t, packed, text, Request{Filter: f})
+				sameAsLineByLine(t, packed, text, Request{Filter: f})
 			case 1:
-				sameAsPlainly(t, l.path, text, Request{Filter: f, Around: 1 + r.IntN(3)})
+				sameAsLineByLine(t, l.path, text, Request{Filter: f, Around: 1 + r.IntN(3)})
 			case 2:
-				sameAsPlainly(t, l.path, text, Request{Filter: f, Last: 1 + r.IntN(200)})
+				sameAsLineByLine(t, l.path, text, Request{Filter: f, Last: 1 + r.IntN(200)})
 			case 3:
-				sameAsPlainly(t, l.path, text, Request{Filter: f, Committed: true})
+				sameAsLineByLine(t, l.path, text, Request{Filter: f, Committed: true})
 			}
 		}
 	}
@@ -156,7 +156,7 @@ func TestAnErrorOfShowEndsTheSearch(t *testing.T) {
 			err := open(t, l.path).Read(t.Context(), req, func(Found) error {
 				shown++
 				if shown == last {
-					return io.EOF // not to be taken for the end of the file
+					return io.EOF // must not be mistaken for the end of the file
 				}
 				return nil
 			})
@@ -191,11 +191,11 @@ func FuzzBlockScan(f *testing.F) {
 			}
 		}
 		text, req := []byte(common+lines+"\n"), Request{Filter: filled}
-		want, _ := plainly(text, req)
+		want, _ := readLineByLine(text, req)
 		var got []string
-		s := newShower(req, output{show: func(f Found) error { got = append(got, describe(f)); return nil }})
+		s := newEmitter(req, output{show: func(f Found) error { got = append(got, describe(f)); return nil }})
 		search, found := &searcher{scan: filter.NewScan(filled), matcher: s.matcher}, s.batch()
-		search.search(text[:len(common)], found, new(skipped)) // the plan is made for these
+		search.search(text[:len(common)], found, new(skipped)) // the scan plans its search from this block
 		search.search(text[len(common):], found, new(skipped))
 		if err := found.Flush(); err != nil || !slices.Equal(got, want) {
 			t.Errorf("found %q, want %q", got, want)

@@ -8,9 +8,9 @@ import (
 	"github.com/logbraid/logbraid/internal/store/undelivered"
 )
 
-// Caveats says why the files hold only a part of what was logged: a handler's filter, changed handlers, a truncated file, one
-// under a name that is not read, records that wait in buffer files.
-// It can take a moment to tell those from records that are on their way.
+// Caveats returns the reasons why the files hold only part of what was logged: a handler's filter, changed handlers, a
+// truncated file, a file with an unrecognized name, or records stuck in buffer files. It may wait briefly to distinguish
+// stuck records from those in transit.
 func (l *Log) Caveats() (notes []string) {
 	for _, s := range l.sources {
 		if s.foreign {
@@ -25,7 +25,8 @@ func (l *Log) Caveats() (notes []string) {
 	return notes
 }
 
-// Lacks says which records of its directory the source never got; "" if it got all, or was asked for by its name.
+// Lacks returns a note on the records of the directory that the source never received. It returns "" if the source received
+// all of them, or if the user named the file.
 func (s Source) Lacks() string {
 	if lacks := s.Output.Lacks(); lacks != "" && !s.named {
 		return fmt.Sprintf("this is only part of the log in %s: %s", s.Dir, lacks)
@@ -33,10 +34,10 @@ func (s Source) Lacks() string {
 	return ""
 }
 
-// stuckAfter is how long a buffer may release nothing while a collector is at work.
+// stuckAfter is how long a buffer may release nothing, while a collector runs, before its records count as stuck.
 const stuckAfter = 400 * time.Millisecond
 
-// Undelivered says how many records are stuck in the directory's buffer files; "" if none are.
+// Undelivered returns a note on how many records are stuck in the directory's buffer files, or "" if none are.
 func (s Source) Undelivered() string {
 	held := undelivered.Records(s.Dir, stuckAfter)
 	if held == 0 {

@@ -11,19 +11,20 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A Cursor stands behind a record of one source. Unlike a [layout.Place] it needs no journal: it goes by what the files hold.
+// A Cursor is the position after a record of one source. Unlike a [layout.Place] it needs no journal, because it identifies
+// the file and the record by their content.
 type Cursor struct {
-	Head   uint32 `json:"head"` // of the file; 0: before all records
+	Head   uint32 `json:"head"` // identifies the file; 0 means before all records
 	Offset int64  `json:"offset"`
 	End    uint32 `json:"end"` // checksum of the end of the line
 }
 
-// cursorBehind takes a line as it stands in the text, with its newline, and the offset behind it.
-func cursorBehind(head uint32, offset int64, raw []byte) Cursor {
+// cursorAfter returns the cursor after a line. raw is the unmodified line with its newline, and offset is its end.
+func cursorAfter(head uint32, offset int64, raw []byte) Cursor {
 	return Cursor{head, offset, crc32.ChecksumIEEE(raw[max(0, len(raw)-endSize):])}
 }
 
-// eachLine shows the lines that begin before an offset one by one, each with its cursor.
+// eachLine emits the lines that start before end one at a time, each with its cursor.
 func (r *reader) eachLine(ctx context.Context, l *lines, end int64) error {
 	if r.searcher == nil {
 		r.searcher = &searcher{scan: filter.NewScan(r.Sift)}
@@ -34,8 +35,8 @@ func (r *reader) eachLine(ctx context.Context, l *lines, end int64) error {
 		showUpTo := func(to int, ruledOut bool) error {
 			for raw := range bytes.Lines(block[at:to]) {
 				at += len(raw)
-				r.at, r.ruledOut = cursorBehind(r.at.Head, offset+int64(at), raw), ruledOut
-				if err := r.stored(raw[:len(raw)-1]); err != nil {
+				r.at, r.ruledOut = cursorAfter(r.at.Head, offset+int64(at), raw), ruledOut
+				if err := r.emitRaw(raw[:len(raw)-1]); err != nil {
 					return err
 				}
 			}
@@ -53,8 +54,8 @@ func (r *reader) eachLine(ctx context.Context, l *lines, end int64) error {
 	})
 }
 
-// find returns the cursor's position; false if its file is gone. If the record is no longer where it was, as after a power
-// cut, the position is the beginning of the file.
+// find returns the cursor's position, or false if its file is gone. If the record is no longer at its offset, as after a
+// power cut, the position is the start of the file.
 func (c Cursor) find(all []part) (position, bool) {
 	for i, p := range slices.Backward(all) {
 		if p.head() != c.Head {
@@ -62,10 +63,10 @@ func (c Cursor) find(all []part) (position, bool) {
 		}
 		l, err := p.lines(max(0, c.Offset-endSize))
 		if err != nil {
-			return position{part: i}, true // whoever reads there meets the error
+			return position{part: i}, true // reading the file reports the error
 		}
 		defer l.close()
-		if _, err := l.in.Next(); err != nil || cursorBehind(c.Head, l.in.Offset, l.in.Raw()) != c {
+		if _, err := l.in.Next(); err != nil || cursorAfter(c.Head, l.in.Offset, l.in.Raw()) != c {
 			return position{part: i}, true
 		}
 		return position{i, c.Offset}, true
@@ -73,16 +74,16 @@ func (c Cursor) find(all []part) (position, bool) {
 	return position{}, false
 }
 
-// committed returns how far a file may be read by one who wants committed records only. Without a journal that describes the
-// file, that is all of it.
+// committed returns the offset up to which a file holds committed records. It returns math.MaxInt64, meaning the whole file,
+// for a rotated file or one that no journal describes.
 func (s Source) committed(p part) int64 {
-	size := p.size() // first: a file gets bytes only after the journal has got its generation
+	size := p.size() // before the journal: a new generation is in the journal before its file gets any bytes
 	place, err := layout.Committed(s.Dir, s.Name)
 	if p.Active == nil || err != nil || place.Generation == 0 || !layout.SameFile(s.Path, p.Active) {
 		return math.MaxInt64
 	}
-	if 0 < place.Offset && place.Offset < size && !bytes.HasSuffix(endAt(p.Active, place.Offset), []byte("}\n")) {
-		return math.MaxInt64 // another tool has rewritten it
+	if 0 < place.Offset && place.Offset < size && !bytes.HasSuffix(bytesBefore(p.Active, place.Offset), []byte("}\n")) {
+		return math.MaxInt64 // no record ends at the offset, so another tool has rewritten the file
 	}
 	return min(size, place.Offset)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A consumer gets every record with its cursor, and loses no match by passing over those that are ruled out.
+// A consumer gets every record with its cursor, and loses no match by skipping those that are ruled out.
 func TestSiftRulesOutNoMatch(t *testing.T) {
 	text, l := randomLog(rand.New(rand.NewPCG(1, 44)), taskSize/2, 3), newLog(t)
 	l.appendTo(l.path, string(text))
@@ -18,8 +18,8 @@ func TestSiftRulesOutNoMatch(t *testing.T) {
 	head, offset := part{layout.File{Path: l.path}}.head(), int64(0)
 	for raw := range bytes.Lines(text) {
 		offset += int64(len(raw))
-		if line, _ := plainly(raw, Request{}); line != nil {
-			want = append(want, cursorBehind(head, offset, raw))
+		if line, _ := readLineByLine(raw, Request{}); line != nil {
+			want = append(want, cursorAfter(head, offset, raw))
 		}
 	}
 	var filters []filter.Filter

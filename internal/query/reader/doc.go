@@ -1,28 +1,61 @@
-// Package reader reads a log from its JSON files: the rotated and compressed ones first, then the one that is being
-// written, and on as it grows. It changes no log file and holds no lock, and it needs no running program.
+// Package reader reads a log from its JSON files: first the rotated and compressed ones, then the active file, which it
+// can follow as it grows. It modifies no log file, holds no lock, and needs no running collector.
 //
-//	log.go      one or several directories as one log, and what can be asked of it
-//	caveats.go  why the files may be only a part of the log; shortened.go compares them with the journal
-//	strays.go   files of the log under names that are not read
-//	part.go     one file
-//	lines.go    its records, however another tool has rewritten them
-//	foreign.go  the log of another program; foreign_file.go reads a file, pipe.go standard input
-//	start.go    where the records begin that are asked for
-//	index.go    the summaries of zones, saved or counted; skip.go: which zones a request need not read
-//	            index_memory.go keeps them during one command
-//	guess.go    the start for readers that must be quick in a log without a time index
-//	jobs.go     the list of jobs; job_marks.go finds where each begins, job_scope.go which records it has
-//	            job_notes.go and job_starts.go keep the starts that are not in the files
-//	job_life.go what a job's own records say; job_status.go adds what the locks say, job_watch.go when a follower is done
-//	job_field.go the job of a record, as a derived field
-//	walk.go     from there through all files
-//	blocks.go   many lines at a time; parallel.go: on all processors
-//	follow.go   and on into what is still written
-//	pace.go     how a reader leaves the processors to the writer
-//	show.go     a record that is asked for, with its context
-//	merge.go    several logs by time, each run in order; seen.go: each record once
-//	page.go     a page of matches before or after a bookmark; page_scope.go: what the pages of a search share
-//	around.go   one record and its context
-//	cursor.go   for consumers: committed records only, from where the last reader stopped
-//	tail.go     for the collector's own exporters, whom it tells what is committed
+// The package uses these terms:
+//
+//	active file  the file that the collector is writing
+//	generation   a file's number; the collector counts 1, 2, 3, ... as it rotates
+//	head         a checksum of a file's first line, which identifies the file after renaming and compression
+//	text         a file's uncompressed content; offsets refer to it, while "stored bytes" are those on disk
+//	zone         a range of whole lines that the time index describes; see package timeindex
+//	foreign      written by another program
+//	follower     a reader that waits for new records; see [Log.Follow]
+//
+// Sources and files:
+//
+//	log.go          Log, Request and the main entry points
+//	part.go         one file of a log
+//	lines.go        reading a file's records, including those that another tool has reformatted
+//	foreign.go      foreign logs; foreign_file.go reads them from files, pipe.go from pipes
+//	text_copies.go  skipping text files that duplicate a JSON log
+//	caveats.go      reasons why the files may hold only part of the log
+//	shortened.go    files that are missing or shorter than the journal records
+//	strays.go       files that look like part of the log but have unrecognized names
+//	measure.go      byte and record counts for verification
+//
+// Choosing what to read:
+//
+//	start.go    the span of the files that a request covers
+//	index.go    zone summaries, loaded or computed; index_memory.go caches them during one command
+//	skip.go     the zones that a request can skip
+//	guess.go    an estimated start, for readers that must be fast without a time index
+//	related.go  resolving Filter.Related
+//	period.go   the note for a time range that misses the log
+//
+// Reading:
+//
+//	walk.go    reading the files of one source in order
+//	blocks.go  searching many lines at a time; parallel.go does so on all processors
+//	show.go    emitting matches with their context
+//	follow.go  following across rotation, truncation and crash recovery
+//	pace.go    throttling a follower so that the writer gets the CPU
+//	merge.go   merging sources by time, each run in order; survey.go is its first pass
+//	seen.go    deduplication by run and seq
+//	page.go    paging from a bookmark; page_scope.go holds the state that pages share
+//	around.go  one record and its context
+//	cursor.go  committed records and resumable cursors, for consumers
+//	tail.go    committed records, for the collector's own exporters
+//
+// Jobs:
+//
+//	jobs.go         listing and selecting jobs; job_tally.go counts their records
+//	job_marks.go    where each job begins
+//	job_scope.go    which records belong to a job
+//	job_notes.go    notes for start records that are filtered out or late; job_starts.go for deleted ones
+//	job_life.go     parsing a job's start and end records
+//	job_status.go   a job's status, from those records, the lock and the buffer files
+//	job_endings.go  the status of the jobs that a request covers
+//	job_command.go  a job's command and label
+//	job_watch.go    when a follower has read all of a job
+//	job_field.go    a record's job as a derived field
 package reader

@@ -27,7 +27,7 @@ func open(t *testing.T, paths ...string) *Log {
 	return log
 }
 
-// newLog is an empty log in a directory that has a place for state.
+// newLog returns an empty log in a directory that has a state directory.
 func newLog(t *testing.T) *liveLog {
 	l := &liveLog{t: t, path: filepath.Join(t.TempDir(), "app.jsonl"), each: func() {}}
 	l.must(os.Mkdir(layout.State(l.dir()), 0o700))
@@ -158,7 +158,7 @@ func TestCompressedAfterListing(t *testing.T) {
 	}
 }
 
-// A backtest logs its simulated times, and now and then an error with the real one.
+// A backtest logs simulated times, and occasionally an error with the real time.
 func TestSinceAmongHistoricTimes(t *testing.T) {
 	l := newLog(t)
 	for n := 1; n <= 6; n++ {
@@ -174,7 +174,7 @@ func TestSinceAmongHistoricTimes(t *testing.T) {
 	}
 }
 
-// Whatever happens to the writer, the time index hides no record that is asked for.
+// Whatever happens to the writer, the time index hides no requested record.
 func TestTimeIndexChangesNoAnswer(t *testing.T) {
 	for seed := range uint64(25) {
 		r, l := rand.New(rand.NewPCG(seed, 1)), newLog(t)
@@ -208,7 +208,7 @@ func TestTimeIndexChangesNoAnswer(t *testing.T) {
 	}
 }
 
-// A line that is no record shows whether its zone was read.
+// An invalid line is reported if its zone is read, which shows whether the zone was skipped.
 func TestTimeIndexSparesReading(t *testing.T) {
 	l := newLog(t)
 	index := timeindex.NewWriter(l.dir(), "app.jsonl")

@@ -11,54 +11,55 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// maxPassed is how many files a reader recognizes. One would do if files were only ever deleted oldest first.
-const maxPassed = 8
+// maxDoneHeads is how many finished files a follower remembers. One would suffice if files were always deleted oldest first.
+const maxDoneHeads = 8
 
-// pass notes that a file needs no more reading. It may be renamed and compressed; its first line stays the same.
-func (r *reader) pass(p part) {
+// markDone records that a follower need not read a file again. It stores the file's head, which survives renaming and
+// compression.
+func (r *reader) markDone(p part) {
 	if r.wait != nil {
-		r.passHead(p.head())
+		r.markHeadDone(p.head())
 	}
 }
 
-func (r *reader) passHead(head uint32) {
-	if head != 0 && !slices.Contains(r.passed, head) {
-		r.passed = append(r.passed[max(0, len(r.passed)-maxPassed):], head)
+func (r *reader) markHeadDone(head uint32) {
+	if head != 0 && !slices.Contains(r.doneHeads, head) {
+		r.doneHeads = append(r.doneHeads[max(0, len(r.doneHeads)-maxDoneHeads):], head)
 	}
 }
 
-// newer reads the files that have come since the last listing.
-func (r *reader) newer(ctx context.Context) error {
+// readNewFiles reads the files that have appeared since the last listing, or pauses if there are none.
+func (r *reader) readNewFiles(ctx context.Context) error {
 	all, done, err := openParts(r.source.Path)
 	if err != nil {
 		return err
 	}
 	defer done()
-	if n := newestRotated(all); 0 < n && n < r.rotated {
-		r.rotated = 0 // the directory was emptied, and the numbers begin again
+	if n := newestRotated(all); 0 < n && n < r.rotatedGen {
+		r.rotatedGen = 0 // the directory was emptied, and the generations restarted
 	}
 	unread, offset := r.unread(all)
-	if r.resume = 0; !slices.ContainsFunc(unread, func(p part) bool { return p.Active != nil || p.head() != 0 }) {
+	if r.resumeAt = 0; !slices.ContainsFunc(unread, func(p part) bool { return p.Active != nil || p.head() != 0 }) {
 		return r.idle()
 	}
-	if len(unread) == len(all) && offset == 0 && len(r.passed) > 0 && all[0].Scheme > layout.Own && all[0].head() != 0 {
-		if err := r.fileDeleted(); err != nil { // logrotate's names do not say whether one lay between
+	if len(unread) == len(all) && offset == 0 && len(r.doneHeads) > 0 && all[0].Scheme > layout.Own && all[0].head() != 0 {
+		if err := r.fileDeleted(); err != nil { // logrotate's names do not show whether a file is missing in between
 			return err
 		}
 	}
-	return r.parts(ctx, unread, offset, -1)
+	return r.readParts(ctx, unread, offset, -1)
 }
 
-// unread returns the files behind the newest that the reader has passed, and the offset in the first.
+// unread returns the files after the newest finished one, and the offset at which to start in the first of them.
 func (r *reader) unread(all []part) ([]part, int64) {
 	for i, p := range slices.Backward(all) {
-		at := slices.Index(r.passed, p.head())
+		at := slices.Index(r.doneHeads, p.head())
 		if p.Active != nil || at < 0 {
 			continue
 		}
-		if at == len(r.passed)-1 {
-			if r.rotated, r.unnamed = max(r.rotated, p.Generation), 0; r.resume > 0 {
-				return all[i:], r.resume // logrotate's copy
+		if at == len(r.doneHeads)-1 {
+			if r.rotatedGen, r.unnumbered = max(r.rotatedGen, p.Generation), 0; r.resumeAt > 0 {
+				return all[i:], r.resumeAt // resume in the copy that logrotate's copytruncate made
 			}
 		}
 		return all[i+1:], 0
@@ -66,58 +67,59 @@ func (r *reader) unread(all []part) ([]part, int64) {
 	return all, 0
 }
 
-// maxCut is more than one commit writes into a file.
-const maxCut = 16 << 20
+// maxRollback bounds how much crash recovery can truncate from a file. It is more than one commit writes.
+const maxRollback = 16 << 20
 
-// growing reads the file that is being written, until the writer has gone on to another or somebody has emptied it.
+// followActive follows the active file until the writer switches to another file or the file is emptied.
 //
-// A collector that was killed in the middle of a commit cuts that off at its next start, and writes the records again, perhaps in
-// another order. Then the end of the file is read again, and what was seen is not shown twice.
-func (r *reader) growing(ctx context.Context, p part, l *lines) error {
-	r.unnamed++
+// If a collector is killed during a commit, its next start truncates the partial commit and writes the records again,
+// possibly in another order. followActive detects this because the bytes before its offset have changed. It then rereads the
+// end of the file, and r.seen suppresses the duplicates.
+func (r *reader) followActive(ctx context.Context, p part, l *lines) error {
+	r.unnumbered++
 	var head uint32
-	defer func() { r.passHead(head) }()
-	begin, end := p.lineBehind(l.in.Offset-maxCut), endAt(l.file, l.in.Offset)
+	defer func() { r.markHeadDone(head) }()
+	begin, end := p.lineAfter(l.in.Offset-maxRollback), bytesBefore(l.file, l.in.Offset)
 	var err error
 	if r.seen != nil {
 		err = p.each(ctx, begin, l.in.Offset, func(line []byte, _, _ int64) { r.seen.add(line) })
 	}
 	for err == nil {
-		left := r.writerLeft(p.Active) // asked first: what was written until then is read below
+		switched := r.writerSwitched(p.Active) // check before reading, so that the read below includes the last writes
 		at, size := l.in.Offset, p.size()
-		if cut := !bytes.Equal(end, endAt(l.file, at)); cut && head != 0 && head != p.head() {
-			r.resume = at
+		if cut := !bytes.Equal(end, bytesBefore(l.file, at)); cut && head != 0 && head != p.head() {
+			r.resumeAt = at
 			return nil
 		} else if cut {
-			at = max(min(begin, size), p.lineBehind(min(at, size)-maxCut))
+			at = max(min(begin, size), p.lineAfter(min(at, size)-maxRollback))
 		}
 		if head == 0 {
 			head = p.head()
 		}
 		if r.at.Head, r.end = head, math.MaxInt64; r.Committed && (head == 0 && size < layout.MaxLine || size == at) {
-			r.end = at // which spares an idle reader the journal
+			r.end = at // an idle follower need not read the journal
 		} else if r.Committed {
 			r.end = r.source.committed(p)
 		}
-		if r.Light && size-at > maxBehind {
-			at = p.lineBehind(size - maxBehind/2)
+		if r.Light && size-at > maxBacklog {
+			at = p.lineAfter(size - maxBacklog/2)
 			if err := r.missed(tooFast); err != nil {
 				return err
 			}
 		}
 		if at != l.in.Offset {
-			end = endAt(l.file, at)
+			end = bytesBefore(l.file, at)
 		}
 		l.seek(at, math.MaxInt64)
 		var atEnd bool
-		if atEnd, err = r.some(ctx, l); l.in.Offset != at {
-			end = append(end[:0], l.end()...)
+		if atEnd, err = r.readTurn(ctx, l); l.in.Offset != at {
+			end = append(end[:0], l.lastBytes()...)
 		}
 		switch {
 		case err != nil:
 		case !atEnd:
 			err = r.nextTurn()
-		case left:
+		case switched:
 			return nil
 		default:
 			err = r.idle()
@@ -126,33 +128,33 @@ func (r *reader) growing(ctx context.Context, p part, l *lines) error {
 	return err
 }
 
-// endSize is enough of a line's end for its run and seq, which no other line has.
+// endSize is how many bytes of a line's end identify it. They include its run and seq, which no other line has.
 const endSize = 64
 
-// endAt returns what stands before an offset now.
-func endAt(f io.ReaderAt, offset int64) []byte {
+// bytesBefore reads the last endSize bytes before an offset.
+func bytesBefore(f io.ReaderAt, offset int64) []byte {
 	end := make([]byte, min(offset, endSize))
-	n, _ := f.ReadAt(end, offset-int64(len(end))) // a file that was cut has less
+	n, _ := f.ReadAt(end, offset-int64(len(end))) // a truncated file returns fewer
 	return end[:n]
 }
 
-// writerLeft reports whether the writer has gone on from f to another file. A new name does not prove that: the writer
+// writerSwitched reports whether the writer has switched from f to another file. A rename does not prove that: the writer
 // takes up to a second to notice that another program has renamed its file.
-func (r *reader) writerLeft(f *os.File) bool {
+func (r *reader) writerSwitched(f *os.File) bool {
 	if layout.SameFile(r.source.Path, f) {
 		return false
 	}
 	all, done, err := openParts(r.source.Path)
 	if err == nil && len(all) == 0 {
-		r.rotated = 0 // the directory was emptied
+		r.rotatedGen = 0 // the directory was emptied
 	}
 	defer done()
-	if n := newestRotated(all); n > 0 && n != r.rotated {
+	if n := newestRotated(all); n > 0 && n != r.rotatedGen {
 		return true
 	}
 	for _, p := range slices.Backward(all) {
 		if head := p.head(); head != 0 {
-			return p.Active != nil || head != part{layout.File{Active: f}}.head() && !slices.Contains(r.passed, head)
+			return p.Active != nil || head != part{layout.File{Active: f}}.head() && !slices.Contains(r.doneHeads, head)
 		}
 	}
 	return false

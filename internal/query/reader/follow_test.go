@@ -20,7 +20,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
-// A liveLog is one that a test writes while a reader follows it, in virtual time.
+// A liveLog is a log that a test writes while a reader follows it, in virtual time.
 type liveLog struct {
 	t    *testing.T
 	path string
@@ -30,7 +30,7 @@ type liveLog struct {
 	got []int
 }
 
-// missed stands for a reader's word that it has left something out.
+// missed represents a Found.Missed note in a list of record numbers.
 const missed = 0
 
 func withLog(t *testing.T, test func(l *liveLog)) {
@@ -45,7 +45,7 @@ func (l *liveLog) must(err error) {
 	}
 }
 
-// numbered returns records that have the same length, and each a run of its own.
+// numbered returns records with a message of the given size, each in a separate run.
 func numbered(size int, numbers ...int) string {
 	var b strings.Builder
 	for _, n := range numbers {
@@ -102,7 +102,7 @@ func (l *liveLog) follow(q Request, others ...string) {
 	synctest.Wait()
 }
 
-// after returns what the reader has shown since the last call, when some more time has passed.
+// after waits for d, and returns what the reader has shown since the last call.
 func (l *liveLog) after(d time.Duration) []int {
 	time.Sleep(d)
 	synctest.Wait()
@@ -146,7 +146,7 @@ func TestFollowTellsOfDeletedFiles(t *testing.T) {
 		l.must(errors.Join(os.Remove(l.name(1)), os.Remove(l.name(2))))
 		l.want(1, missed, 3, 4)
 
-		// The one that the reader has open is not missed.
+		// The file that the reader has open is not missed.
 		l.rotate(4)
 		l.write(5)
 		l.rotate(5)
@@ -155,7 +155,7 @@ func TestFollowTellsOfDeletedFiles(t *testing.T) {
 	})
 }
 
-// The collector writes on into a file that logrotate has renamed, until it notices.
+// The collector keeps writing to a file that logrotate has renamed, until it notices.
 func TestFollowRenamedByAnother(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		l.write(1)
@@ -169,7 +169,8 @@ func TestFollowRenamedByAnother(t *testing.T) {
 	})
 }
 
-// A collector was killed in a commit. Then the reader begins, and then a new collector cuts off more than the reader has shown.
+// A collector is killed during a commit. The reader starts, and then a new collector truncates more than the reader has
+// shown.
 func TestFollowCutBeforeItsBeginning(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		l.write(upTo(1, 99)...)
@@ -199,7 +200,7 @@ func TestFollowNewDirectory(t *testing.T) {
 	})
 }
 
-// A file may begin with an old record: its worker was cut off for a while.
+// A file may begin with an old record whose worker was disconnected for a while.
 func TestSinceWithLateRecord(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		l.write(2, 5)
@@ -210,7 +211,7 @@ func TestSinceWithLateRecord(t *testing.T) {
 	})
 }
 
-// A reader that can keep up is never held back. One that cannot pauses, and shows everything later.
+// A reader that can keep up is never throttled. One that cannot pauses, and shows everything later.
 func TestFollowStepsBack(t *testing.T) {
 	for faster, want := range map[int][2]int{1: {195, 200}, 3: {30, 70}} { // records shown in two seconds
 		withLog(t, func(l *liveLog) {
@@ -240,7 +241,7 @@ func TestLightLeavesOut(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		large := func(n int) { // mostly holes
 			l.write(n)
-			for size := int64(1 << 20); size < maxBehind+2<<20; size += 1 << 20 {
+			for size := int64(1 << 20); size < maxBacklog+2<<20; size += 1 << 20 {
 				l.must(os.Truncate(l.path, size))
 				l.appendTo(l.path, "\n")
 			}
@@ -248,7 +249,7 @@ func TestLightLeavesOut(t *testing.T) {
 		large(1)
 		l.write(2)
 		l.follow(Request{Light: true, Last: 10})
-		l.want(missed, 2, missed) // the last counts the lines of holes
+		l.want(missed, 2, missed) // the last note counts the holes as invalid lines
 		l.rotate(1)
 		large(3)
 		l.rotate(2)

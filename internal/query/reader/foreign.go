@@ -13,15 +13,15 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A foreign file is another program's log. It is parsed while it is read, always from its beginning. Each file is one run of a
-// worker that has its name.
+// A foreign file is another program's log. It is parsed as it is read, always from the start. Each file becomes one run of a
+// worker that is named after the file.
 
 // ForeignApp is the app of a foreign file's records.
 const ForeignApp = "file"
 
 const chunkSize = 64 << 10
 
-// Foreign reports whether the log has only files of other programs. There is no verdict on those.
+// Foreign reports whether the log consists only of other programs' files. Those have no verdict.
 func (l *Log) Foreign() bool {
 	for _, s := range l.sources {
 		if !s.foreign {
@@ -33,9 +33,9 @@ func (l *Log) Foreign() bool {
 
 // A foreignReader shows the records of one foreign source.
 type foreignReader struct {
-	*shower
+	*emitter
 	tail *newest
-	err  error // of showing a record
+	err  error // the first error from showing a record
 }
 
 func (s Source) walkForeign(ctx context.Context, req Request, out output) error {
@@ -44,7 +44,7 @@ func (s Source) walkForeign(ctx context.Context, req Request, out output) error 
 	if req.Last != 0 {
 		out.match, out.show = nil, r.hold
 	}
-	r.shower = newShower(req, out)
+	r.emitter = newEmitter(req, out)
 	var err error
 	if s.pipe != nil {
 		err = r.readPipe(ctx, s.pipe)
@@ -60,7 +60,7 @@ func (s Source) walkForeign(ctx context.Context, req Request, out output) error 
 	return showNotes(r.show, filter.Misfits(r.matcher))
 }
 
-// hold keeps back the records until it is known which are the last.
+// hold buffers records until it is known which are the last ones.
 func (r *foreignReader) hold(f Found) error {
 	if f.Missed != "" {
 		return r.tail.show(f)
@@ -73,7 +73,7 @@ func (r *foreignReader) hold(f Found) error {
 	return r.tail.add(f)
 }
 
-// caughtUp is called at the end of what has been written so far.
+// caughtUp flushes the held records. It is called on reaching the current end of the input.
 func (r *foreignReader) caughtUp() error {
 	r.Last = 0
 	if r.err != nil {
@@ -82,7 +82,7 @@ func (r *foreignReader) caughtUp() error {
 	return r.tail.flush()
 }
 
-// pause is caughtUp for a reader that follows.
+// pause calls caughtUp and then waits. It is for a follower.
 func (r *foreignReader) pause(d time.Duration) error {
 	if err := r.caughtUp(); err != nil {
 		return err
@@ -103,7 +103,8 @@ func (r *foreignReader) noteNULs(parser *parse.File, source string) {
 	}
 }
 
-// newParser returns a parser whose records have an identity. Those that have a part of one stay as they are.
+// newParser returns a parser that adds an identity and a seq to each record. A record that already has an app, worker, run
+// or seq is left unchanged.
 func newParser(worker, source string, changed func() time.Time, emit func(line []byte)) *parse.File {
 	hash := fnv.New64a()
 	hash.Write([]byte(source))

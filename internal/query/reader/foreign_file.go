@@ -18,17 +18,17 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// isForeign reports whether the newest file of a log that has any text begins without a record of ours. Of an empty
-// log the name decides.
+// isForeign reports whether the newest non-empty file of a log lacks a logbraid record near its start. If all files are
+// empty, the name decides.
 func isForeign(path string) bool {
-	all, done, _ := openParts(path) // whoever reads the files meets the error
+	all, done, _ := openParts(path) // reading the files reports the error
 	defer done()
 	for i := len(all) - 1; i >= 0; i-- {
 		text, done, err := all[i].unpacked()
 		if err != nil {
 			return false
 		}
-		ours, empty := beginsAsOurs(layout.NewLines(text))
+		ours, empty := startsWithOwnRecord(layout.NewLines(text))
 		if done(); !empty {
 			return !ours
 		}
@@ -36,8 +36,9 @@ func isForeign(path string) bool {
 	return len(all) > 0 && !strings.Contains(filepath.Base(path), "json")
 }
 
-// beginsAsOurs looks past the first lines, which may be torn.
-func beginsAsOurs(in *layout.Lines) (ours, empty bool) {
+// startsWithOwnRecord reports whether a logbraid record starts in the first chunkSize bytes. It checks more than the first
+// line, which may be torn.
+func startsWithOwnRecord(in *layout.Lines) (ours, empty bool) {
 	for in.Offset < chunkSize {
 		line, err := in.Next()
 		if err != nil {
@@ -51,7 +52,7 @@ func beginsAsOurs(in *layout.Lines) (ours, empty bool) {
 	return false, false
 }
 
-// unpacked returns the text of a file. Reading a plain one goes on behind its end when it has grown.
+// unpacked returns the text of a file. If the file is not compressed and grows, reading can continue after io.EOF.
 func (p part) unpacked() (text io.Reader, done func(), err error) {
 	f, release, err := p.Open()
 	if err != nil {
@@ -69,7 +70,7 @@ func (p part) unpacked() (text io.Reader, done func(), err error) {
 	return unpacked, func() { unpacked.Close(); release() }, nil
 }
 
-// readFiles reads a file behind its rotated ones, and follows it over rotations.
+// readFiles reads a log's rotated files and then its active file. A follower continues across rotations.
 func (r *foreignReader) readFiles(ctx context.Context, path string) error {
 	all, done, err := openParts(path)
 	if err != nil {
@@ -105,7 +106,7 @@ func (r *foreignReader) readFile(ctx context.Context, p part, rotations int) err
 	absolute, _ := filepath.Abs(p.Path)
 	f.parser = newParser(filepath.Base(p.Path), fmt.Sprint(absolute, rotations), func() time.Time { return f.changed }, r.take)
 	if _, packed := p.stat(); packed && p.Active != nil {
-		r.wait = nil // a compressed file that was named does not grow
+		r.wait = nil // the user named a compressed file, which cannot grow
 	}
 	err = r.feed(ctx, f)
 	if err == nil && p.Active != nil && r.wait != nil {
@@ -127,7 +128,7 @@ func (r *foreignReader) readFile(ctx context.Context, p part, rotations int) err
 	return nil
 }
 
-// A foreignFile is one that is being read.
+// A foreignFile is the state of a foreign file that is being read.
 type foreignFile struct {
 	part
 	text    io.Reader
@@ -137,9 +138,9 @@ type foreignFile struct {
 	buf     []byte
 }
 
-// feed parses up to the end of what is written.
+// feed parses the file up to its current end.
 func (r *foreignReader) feed(ctx context.Context, f *foreignFile) error {
-	size := f.part.text()
+	size := f.part.textSize()
 	for r.err == nil && ctx.Err() == nil {
 		n, err := f.text.Read(f.buf)
 		f.parser.Feed(f.buf[:n])
@@ -160,18 +161,18 @@ func (r *foreignReader) feed(ctx context.Context, f *foreignFile) error {
 	return cmp.Or(r.err, ctx.Err())
 }
 
-// follow goes on until the file is emptied, or another has its name.
+// follow polls the file until it is truncated or another file takes its name.
 func (r *foreignReader) follow(ctx context.Context, f *foreignFile) error {
-	for before, left := f.read, false; !left; {
+	for before, replaced := f.read, false; !replaced; {
 		f.parser.Release()
-		if f.read == before { // or else a stack trace may be half written
+		if f.read == before { // flush only when idle, since a stack trace may be half written
 			f.parser.Flush()
 		}
 		if err := r.pause(pollEvery); err != nil {
 			return err
 		}
 		_, gone := os.Stat(f.Path)
-		left = gone == nil && !layout.SameFile(f.Path, f.Active) || f.size() < f.read // asked first: what was written until then is read below
+		replaced = gone == nil && !layout.SameFile(f.Path, f.Active) || f.size() < f.read // check before reading, so that the read below includes the last writes
 		before, f.changed = f.read, time.Now()
 		if err := r.feed(ctx, f); err != nil {
 			return err

@@ -14,7 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// foreignLines are logfmt, each logged in the second of its number.
+// foreignLines returns logfmt lines. Each line's number is also the second of its time.
 func foreignLines(numbers ...int) (text string) {
 	for _, n := range numbers {
 		text += fmt.Sprintf("time=2026-12-22T22:00:%02dZ level=info n=%[1]d\n", n)
@@ -22,7 +22,7 @@ func foreignLines(numbers ...int) (text string) {
 	return text
 }
 
-// numbersInto notes the field n of each record, and each note.
+// numbersInto returns a show function that collects the field n of each record, and each note.
 func numbersInto(got *[]string) func(Found) error {
 	return func(f Found) error {
 		*got = append(*got, f.Missed+string(jsonline.Lookup(f.Line, "n")))

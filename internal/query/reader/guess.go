@@ -8,11 +8,12 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// guessByTime returns a position that is probably before the first record since a time. It samples the log, oldest first, and
-// goes two samples back from the first that is late enough. Among records with historic times that can be too late.
+// guessByTime returns a position that is probably before the first record at or after since. It samples the log, oldest
+// first, and backs up two samples from the first one that is late enough. If records carry historic times, the result can be
+// too late.
 func guessByTime(ctx context.Context, all []part, since time.Time) position {
 	lateEnough := func(p part, offset int64) (late bool) {
-		_ = p.each(ctx, offset, offset+1, func(line []byte, _, _ int64) { // whoever reads there meets the error
+		_ = p.each(ctx, offset, offset+1, func(line []byte, _, _ int64) { // reading the file reports the error
 			r, _ := record.Parse(line)
 			late = !r.Time.Before(since)
 		})
@@ -29,7 +30,7 @@ func guessByTime(ctx context.Context, all []part, since time.Time) position {
 		size, packed := all[i].stat()
 		step := max(4<<20, size/200)
 		for offset := step; offset < size && !packed; offset += step {
-			begin := all[i].lineBehind(offset)
+			begin := all[i].lineAfter(offset)
 			if lateEnough(all[i], begin) {
 				return at
 			}
@@ -39,9 +40,9 @@ func guessByTime(ctx context.Context, all []part, since time.Time) position {
 	return at
 }
 
-// firstChanged returns the first file that was written since a time. A Light reader would skip a large older one, and say that
-// it has missed something.
-func firstChanged(all []part, since time.Time) (at position) {
+// firstModifiedSince returns the start of the first file that was modified at or after since, or else of the last file.
+// Without it, a Light reader would skip a large older file and falsely report missed records.
+func firstModifiedSince(all []part, since time.Time) (at position) {
 	for ; at.part < len(all)-1; at.part++ {
 		if info, err := os.Stat(all[at.part].Path); err != nil || !info.ModTime().Before(since) {
 			break

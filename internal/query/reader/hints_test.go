@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// manyLines is more than the hints parse before they narrow, and enough for all processors.
+// manyLines is more than the hints parse before they narrow, and enough for a parallel search.
 var manyLines = strings.Repeat(numbered(100, 1), 3*taskSize/200)
 
 func withField(level record.Level, field string) string {
@@ -27,7 +27,8 @@ func where(t *testing.T, conditions ...string) filter.Filter {
 	return f
 }
 
-// The note on the damaged line comes between the search and the hint. Only a second scan would find what is written then.
+// The note on the damaged line is delivered between the search and the hint. Only a second scan would find a record that is
+// written at that point.
 func TestAbsentFieldTakesNoSecondScan(t *testing.T) {
 	l := newLog(t)
 	l.appendTo(l.path, manyLines+withField(record.Warn, `"users":"user"`)+manyLines+"damaged\n")
@@ -42,7 +43,7 @@ func TestAbsentFieldTakesNoSecondScan(t *testing.T) {
 	}
 }
 
-// One record has the field, and the search has no reason of its own to look at it.
+// One record has the field, and the search itself has no reason to parse that record.
 func TestRareFieldIsNotCalledAbsent(t *testing.T) {
 	rare := withField(record.Info, `"user":"ann"`)
 	for name, text := range map[string]string{

@@ -12,28 +12,29 @@ import (
 )
 
 const (
-	// summarySize is the most that is read in vain at each end of a job or a period.
+	// summarySize is the size at which a counted zone is cut. It bounds what is read needlessly at each end of a job or a
+	// period.
 	summarySize = 4 << 20
-	// worthSaving is how much of the active file must be newly counted before its summaries are saved again.
+	// worthSaving is how many bytes of the active file must be newly counted before its summaries are saved again.
 	worthSaving = 16 << 10
 )
 
-// An index gives one question the summaries of a source's zones. It loads those that are saved and counts the others from the
-// text, so the caller's code is the same with and without the cache.
+// An index provides the summaries of a source's zones for one query. It loads saved summaries and counts the others from the
+// text, so callers work the same with and without the cache.
 //
-// A zone ends wherever a job can begin: around each life record, and after each record that a job's note names.
+// A zone ends wherever a job can begin: before and after each lifecycle record, and after each record that a job note names.
 type index struct {
 	source  Source
 	cache   timeindex.Cache
 	anchors map[string][]uint64     // the sorted seqs that notes name, by run
 	files   map[string]*indexedFile // by path
-	canSave func() bool             // prunes the cache when it is first called
+	canSave func() bool             // prunes the cache on the first call
 }
 
 type indexedFile struct {
 	timeindex.File
-	stable  int64 // recovery does not cut the text before this offset
-	unsaved int64 // bytes of stable text that were counted
+	stable  int64 // crash recovery does not truncate the text before this offset
+	unsaved int64 // bytes of stable text that were counted but not saved
 }
 
 func (s Source) newIndex(notes []jobNote) *index {
@@ -80,7 +81,8 @@ func (x *index) load(p part) (*indexedFile, error) {
 	return f, nil
 }
 
-// hidesAnchor reports whether a job may begin inside a zone: its note was written after the zone was counted.
+// hidesAnchor reports whether a job may begin inside a zone. That happens if the job's note was written after the zone was
+// counted.
 func (x *index) hidesAnchor(z timeindex.Summary) bool {
 	for _, share := range z.Shares {
 		for _, run := range share.Runs {
@@ -95,7 +97,7 @@ func (x *index) hidesAnchor(z timeindex.Summary) bool {
 	return false
 }
 
-// end is where the text ended when the file was loaded.
+// end returns the end of the text at the time of loading, or math.MaxInt64 for a compressed file.
 func (f *indexedFile) end() int64 {
 	if f.Packed {
 		return math.MaxInt64
@@ -103,12 +105,13 @@ func (f *indexedFile) end() int64 {
 	return f.Size
 }
 
-// after returns the first zone that ends after an offset.
+// after returns the index of the first zone that ends after an offset.
 func (f *indexedFile) after(offset int64) int {
 	return sort.Search(len(f.Zones), func(i int) bool { return f.Zones[i].To > offset })
 }
 
-// zones returns the summaries that cover a stretch of a file, or all of a compressed one. With an error they cover its beginning.
+// zones returns the summaries that cover a stretch of a file, or all of a compressed file. After an error they cover only
+// its beginning.
 func (x *index) zones(ctx context.Context, p part, s stretch) (zones []timeindex.Summary, err error) {
 	f, err := x.load(p)
 	switch {
@@ -142,7 +145,8 @@ func (x *index) zones(ctx context.Context, p part, s stretch) (zones []timeindex
 	return f.Zones[first:next], err
 }
 
-// count reads the lines that begin in a stretch. A zone also ends at the offset stable, so that all before it can be saved.
+// count summarizes the lines that start in a stretch. It also ends a zone at the offset stable, so that everything before
+// that can be saved.
 func (x *index) count(ctx context.Context, p part, s stretch, stable int64) (zones []timeindex.Summary, err error) {
 	l, err := p.lines(s.from)
 	if err != nil {
@@ -152,7 +156,7 @@ func (x *index) count(ctx context.Context, p part, s stretch, stable int64) (zon
 	l.final = true
 	var counter timeindex.Counter
 	var damage skipped
-	from, to, end := s.from, s.from, endAt(l.file, s.from)
+	from, to, end := s.from, s.from, bytesBefore(l.file, s.from)
 	cut := func(line []byte) {
 		if to > from {
 			z := counter.Take(from, to, end)
@@ -166,9 +170,9 @@ func (x *index) count(ctx context.Context, p part, s stretch, stable int64) (zon
 		if err != nil {
 			break
 		}
-		_, life := lifeRecord(line)
+		_, isLifecycle := lifecycleRecord(line)
 		leavesStable := to <= stable && stable < l.in.Offset
-		if life || leavesStable || to-from >= summarySize {
+		if isLifecycle || leavesStable || to-from >= summarySize {
 			cut(nil)
 		}
 		to, end = l.in.Offset, appendEnd(end, l.in.Raw())
@@ -177,7 +181,7 @@ func (x *index) count(ctx context.Context, p part, s stretch, stable int64) (zon
 			continue
 		}
 		run, seq := counter.Add(line)
-		if life {
+		if isLifecycle {
 			cut(line)
 		} else if _, named := slices.BinarySearch(x.anchors[run], seq); named {
 			cut(nil)
@@ -190,14 +194,14 @@ func (x *index) count(ctx context.Context, p part, s stretch, stable int64) (zon
 	return zones, err
 }
 
-// appendEnd returns the last endSize bytes of end and text together, in end's memory.
+// appendEnd returns the last endSize bytes of end followed by text. It reuses end's memory.
 func appendEnd(end, text []byte) []byte {
 	text = text[max(0, len(text)-endSize):]
 	kept := copy(end, end[max(0, len(end)+len(text)-endSize):])
 	return append(end[:kept], text...)
 }
 
-// save stores what was counted of a file, for later questions.
+// save stores a file's new summaries for later queries.
 func (x *index) save(p part) {
 	f := x.files[p.Path]
 	if f == nil || f.unsaved == 0 {
@@ -211,8 +215,8 @@ func (x *index) save(p part) {
 	}
 }
 
-// backwards calls see with the zones of one piece of a file after another, the newest piece first, until it returns true. The first
-// pieces are small, since a question about the last job must not count the whole log.
+// backwards calls see with the zones of each piece of a file, newest piece first, until see returns true. The first pieces
+// are small, since a query about the last job must not count the whole log.
 func (x *index) backwards(ctx context.Context, p part, see func([]timeindex.Summary) (enough bool)) (enough bool, err error) {
 	f, err := x.load(p)
 	if err != nil {
@@ -230,7 +234,8 @@ func (x *index) backwards(ctx context.Context, p part, see func([]timeindex.Summ
 	return enough, nil
 }
 
-// piece returns where a piece of about a size begins. It has summaries for all of it, or for none.
+// piece returns the start of a piece of about size bytes that ends at end. Summaries cover either all of the piece or none
+// of it.
 func (f *indexedFile) piece(p part, end, size int64) int64 {
 	if f.Packed {
 		return 0

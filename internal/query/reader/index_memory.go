@@ -9,8 +9,8 @@ import (
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
 
-// An indexMemory keeps summaries from one question of a command to the next: the job's number, its place, its ending. So they are
-// loaded once, and counted once where they cannot be saved. A nil one keeps nothing.
+// An indexMemory caches summaries across the queries of one command, such as those for a job's number, location and ending.
+// Summaries are thus loaded once, and counted once even where they cannot be saved. A nil indexMemory caches nothing.
 type indexMemory struct {
 	byPath sync.Map
 	jobIDs sync.Map // by number
@@ -23,7 +23,7 @@ func (m *indexMemory) keep(p part, f timeindex.File) {
 	}
 }
 
-// recall returns the summaries of a file that has not changed since.
+// recall returns a file's cached summaries, and whether they exist and the file is unchanged.
 func (m *indexMemory) recall(p part) (f timeindex.File, ok bool) {
 	if m == nil {
 		return f, false
@@ -35,7 +35,7 @@ func (m *indexMemory) recall(p part) (f timeindex.File, ok bool) {
 	var info os.FileInfo // nil after an error
 	if p.Active != nil {
 		info, _ = p.Active.Stat()
-	} else if p.Scheme != layout.Counted { // such a name may be another file's by now
+	} else if p.Scheme != layout.Counted { // logrotate may have given a Counted name to another file
 		info, _ = os.Stat(p.Path)
 	}
 	f = kept.(timeindex.File)

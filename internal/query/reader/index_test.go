@@ -23,8 +23,8 @@ func (l *liveLog) summaries() []string {
 	return paths
 }
 
-// edit replaces text in a file, and moves its modification time by some duration. With 0 the index cannot notice, so the edit
-// shows whether that text is read.
+// edit replaces text in a file, and shifts its modification time by later. With 0 the index cannot detect the edit, so the
+// result shows whether that text is read.
 func (l *liveLog) edit(path, from, to string, later time.Duration) {
 	info, err := os.Stat(path)
 	l.must(err)

@@ -7,7 +7,8 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Title is the command for display: the label, unless the command has all of its words, as with --log-args.
+// Title returns the command for display. That is the label, unless the command contains all of the label's words, as with
+// --log-args.
 func (j Job) Title() string {
 	words := func(text string) []string { return strings.Fields(strings.ReplaceAll(text, "'", " ")) }
 	for _, word := range words(j.Label) {
@@ -19,7 +20,7 @@ func (j Job) Title() string {
 }
 
 // NotedCommand returns the command and label of a recent job from the state directory, without reading the log. An empty job
-// stands for the one that holds the directory, if that has the app. Both results are empty for an unknown job.
+// means the one that holds the directory, provided that its app is app. Both results are empty for an unknown job.
 func NotedCommand(dir, job, app string) (command, label string) {
 	var leader jobNote
 	for _, file := range []string{layout.Starts, layout.Jobs} {

@@ -9,7 +9,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Matches reports whether the job has one of a filter's apps, and may have run in its time. Nothing else of the filter counts.
+// Matches reports whether the job has one of the filter's apps and may have run during its time range. It ignores the rest
+// of the filter.
 func (j Job) Matches(f filter.Filter) bool {
 	if j.goneBy.Before(f.Since) || !f.Until.IsZero() && !j.Started.Before(f.Until) {
 		return false
@@ -21,9 +22,9 @@ func (j Job) Matches(f filter.Filter) bool {
 	return slices.ContainsFunc(j.Apps, func(app string) bool { return apps.MatchIdentity(app, "") })
 }
 
-// Endings returns the jobs of a request's job, apps and time, with their status, oldest first.
-// The jobs have no numbers or counts, and only the app of their start record.
-// A request that selects records by anything else, or only fatal ones, gets none.
+// Endings returns the jobs that match a request's job, apps and time range, with their status, oldest first. The jobs have
+// no numbers or counts, and only the app of their start record. The result is empty if the request selects records by
+// anything else, or selects only fatal ones.
 func (l *Log) Endings(ctx context.Context, req Request) ([]Job, error) {
 	if f := req.Filter; f.Level > record.Error || len(f.Loggers)+len(f.Workers)+len(f.Where) > 0 || f.Run != "" ||
 		f.Grep != nil || f.Expr != nil || f.Extract != nil || f.Test != nil {
@@ -54,16 +55,16 @@ func (l *Log) Endings(ctx context.Context, req Request) ([]Job, error) {
 	return jobs, err
 }
 
-// oneJob reads back from the end of the log only as far as the job's start.
+// oneJob returns a single job with its status. It reads backwards from the end of the log only as far as the job's start.
 func (s Source) oneJob(ctx context.Context, job string) ([]Job, error) {
 	e := s.evidence()
 	scope, err := s.scopeOf(ctx, job)
 	if err != nil {
 		return nil, err
 	}
-	e.addWaiting(scope.finder.lives)
+	e.addWaiting(scope.finder.lifecycles)
 	j := Job{ID: scope.id, Dir: s.Dir, Started: scope.begins.started}
-	e.describe(&j, scope.begins, collectorsOf(scope.marks, scope.unled()), scope.finder.lives[scope.id], time.Time{})
+	e.describe(&j, scope.begins, collectorsOf(scope.marks, scope.fallbackLeader()), scope.finder.lifecycles[scope.id], time.Time{})
 	return []Job{j}, nil
 }
 
@@ -76,7 +77,7 @@ func (s Source) scopeOf(ctx context.Context, job string) (jobScope, error) {
 	return s.findJob(ctx, all, job)
 }
 
-// JobID returns the ID of a job that is named as in a Request, so that "last" can be asked for again.
+// JobID resolves a job name, as in Request.Job, to its ID. A caller can thus keep referring to the job that is "last" now.
 func (s Source) JobID(ctx context.Context, job string) (string, error) {
 	req := Request{Job: job}
 	if _, err := s.Alone().withJob(ctx, &req); err != nil || s.foreign {

@@ -17,10 +17,10 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// The field wire.JobField is the job under which Jobs counts a record. A run and a seq identify a record, and the index has each
-// run's seqs by zone, so the field needs only the line and not its position.
+// The derived field wire.JobField is the job under which Jobs counts a record. A run and a seq identify a record, and the
+// index has each run's seqs by zone, so deriving the field needs only the line and not its position.
 
-// A jobRange is seqs of one run that belong to one job.
+// A jobRange is a range of one run's seqs that belong to one job.
 type jobRange struct {
 	first, last uint64
 	job         string
@@ -40,13 +40,13 @@ func (t jobTable) find(run []byte, seq uint64) (job string, found bool) {
 	return "", false
 }
 
-// A jobLookup extends its table when it meets a newer record.
+// A jobLookup maps records to jobs. It rebuilds its table when it meets a record that the table lacks.
 type jobLookup struct {
 	log   *Log
 	table atomic.Pointer[jobTable]
 
 	mu    sync.Mutex
-	files string // the sizes and times of the active files before table was made
+	files string // the sizes and modification times of the active files before table was built
 }
 
 func newJobLookup(l *Log) *jobLookup {
@@ -58,18 +58,19 @@ func newJobLookup(l *Log) *jobLookup {
 func (j *jobLookup) of(ctx context.Context, tail jsonline.Tail) string {
 	job, found := j.table.Load().find(tail.Run, tail.Seq)
 	if !found && tail.Seq > 0 && !isForeignRun(tail) {
-		_ = j.update(ctx) // the search meets the same error
+		_ = j.update(ctx) // the search reports the same error
 		job, _ = j.table.Load().find(tail.Run, tail.Seq)
 	}
 	return job
 }
 
-// isForeignRun reports whether newParser has made up a record's identity. Its run is hexadecimal, which ours are by rare chance.
+// isForeignRun reports whether newParser generated a record's identity. Such a run ID is hexadecimal, which a real one is
+// only by rare chance.
 func isForeignRun(tail jsonline.Tail) bool {
 	return string(tail.App) == ForeignApp && len(bytes.Trim(tail.Run, "0123456789abcdef")) == 0
 }
 
-// update makes the table again if the log has changed.
+// update rebuilds the table if the log has changed.
 func (j *jobLookup) update(ctx context.Context) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -99,12 +100,13 @@ func (j *jobLookup) update(ctx context.Context) error {
 	return nil
 }
 
-// ownSources returns those that logbraid has written.
+// ownSources returns the sources that logbraid wrote.
 func (l *Log) ownSources() []Source {
 	return slices.DeleteFunc(slices.Clone(l.sources), func(s Source) bool { return s.foreign })
 }
 
-// DeriveJob sets the JobOf of a filter that uses the field. Every search does this itself; it is for a caller that matches lines.
+// DeriveJob sets JobOf in a filter that uses the job field. Every search does this itself; DeriveJob is for a caller that
+// does its own matching.
 func (l *Log) DeriveJob(ctx context.Context, f filter.Filter) (filter.Filter, error) {
 	if f.JobOf != nil || !f.UsesJob() {
 		return f, nil
@@ -117,7 +119,8 @@ func (l *Log) DeriveJob(ctx context.Context, f filter.Filter) (filter.Filter, er
 	return f, j.update(ctx)
 }
 
-// namedJobOf tells jobs apart for a note. It needs the index only for a run ID that names no job.
+// namedJobOf returns a cheaper JobOf that distinguishes jobs for a note. It uses the index only for a run ID that names no
+// job.
 func (l *Log) namedJobOf(ctx context.Context) filter.JobOf {
 	j := newJobLookup(l)
 	return func(line []byte) string {

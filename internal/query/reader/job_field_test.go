@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// jobLetter is the first letter of a line's job, or "-".
+// jobLetter returns the first letter of a line's job, or "-".
 func jobLetter(line []byte) string {
 	if job := jsonline.Lookup(line, wire.JobField); job != nil {
 		return string(job[1])

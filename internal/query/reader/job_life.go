@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Status says whether a job runs, or how it ended.
+// A Status is whether a job is running, or how it ended.
 type Status string
 
 // The statuses of a job.
@@ -21,8 +21,8 @@ const (
 	Failed  Status = "failed"  // with an exit status other than 0, or an error
 	Killed  Status = "killed"  // by a signal
 	Ended   Status = "ended"   // it closed its log, and its exit status was never seen
-	Died    Status = "died"    // it is gone and wrote no end
-	Unknown Status = "unknown" // the log has no records of its life, or the directory's state cannot be read
+	Died    Status = "died"    // it is gone and wrote no end record
+	Unknown Status = "unknown" // the log has no lifecycle records for it, or the directory's state cannot be read
 )
 
 // Bad reports whether the job failed, was killed or died.
@@ -31,7 +31,7 @@ func (s Status) Bad() bool { return s == Failed || s == Killed || s == Died }
 // Unseen reports whether the job is over, and the log does not show whether it succeeded.
 func (s Status) Unseen() bool { return s == Ended || s == Unknown }
 
-// A JobEnding is a job's status with what its end record says.
+// A JobEnding is a job's status with the details from its end record.
 type JobEnding struct {
 	Status     Status `json:"status"`
 	ExitStatus *int64 `json:"exit_status,omitempty"`
@@ -39,7 +39,7 @@ type JobEnding struct {
 	Error      string `json:"error,omitempty"`
 }
 
-// Brief is the status with the exit status or signal, such as "failed (4)".
+// Brief returns the status with the exit status or signal, such as "failed (4)".
 func (e JobEnding) Brief() string {
 	switch {
 	case e.Status == Killed:
@@ -50,8 +50,8 @@ func (e JobEnding) Brief() string {
 	return string(e.Status)
 }
 
-// about is what a start record says of its job.
-type about struct {
+// startInfo holds the fields of a job's start record.
+type startInfo struct {
 	Command string `json:"command,omitempty"`
 	Label   string `json:"label,omitempty"`
 	Host    string `json:"host,omitempty"`
@@ -59,7 +59,7 @@ type about struct {
 	App     string `json:"app,omitempty"`
 }
 
-func aboutOf(field func(key string) (string, bool)) (a about) {
+func startInfoOf(field func(key string) (string, bool)) (a startInfo) {
 	a.Command, _ = field("command")
 	a.Label, _ = field(wire.LabelKey)
 	a.Host, _ = field("host")
@@ -68,22 +68,23 @@ func aboutOf(field func(key string) (string, bool)) (a about) {
 	return a
 }
 
-// A life is what a job's own records say about it.
-type life struct {
-	about
-	noted bool // about is from a note: the start record is filtered out or deleted, and the end may be too
+// A lifecycle holds the data of a job's start and end records.
+type lifecycle struct {
+	startInfo
+	noted bool // startInfo is from a note: the start record was filtered out or deleted, and the end record may be too
 
-	end        JobEnding // no Status: there is no such record
+	end        JobEnding // Status is empty if there is no end record
 	ended      time.Time
-	durationMS *int64 // nil: a master has found the job dead
+	durationMS *int64 // nil without an end record, or if a master found the job dead
 }
 
-// showsEnd reports whether the log gets an end record of the job. Older versions record no command, and no end.
-func (l life) showsEnd() bool { return l.Command != "" && !l.noted }
+// expectsEnd reports whether the log should receive an end record for the job. Older versions record neither a command nor
+// an end.
+func (l lifecycle) expectsEnd() bool { return l.Command != "" && !l.noted }
 
-// lifeRecord parses a line if it is one of logbraid's records on the start or end of a job. A command that prints another
-// log has records with the same text, but under its own app and worker.
-func lifeRecord(line []byte) (r record.Record, ok bool) {
+// lifecycleRecord parses a line if it is one of logbraid's own records of a job's start or end. A command that prints
+// another log produces records with the same text, but with its own app and worker; those are rejected.
+func lifecycleRecord(line []byte) (r record.Record, ok bool) {
 	rest := line[min(len(line), len(jsonline.HeadOpen)+jsonline.TimeLen):]
 	const own = `","logger":"logbraid","msg":"logbraid `
 	if !bytes.HasPrefix(rest, []byte(`","level":"info`+own)) && !bytes.HasPrefix(rest, []byte(`","level":"error`+own)) {
@@ -103,19 +104,19 @@ func lifeRecord(line []byte) (r record.Record, ok bool) {
 	return r, (r.Msg == wire.MsgJobEnded || r.Msg == wire.MsgJobDied) && (collector || standby)
 }
 
-// lives are by job ID.
-type lives map[string]life
+// lifecycles maps job IDs to their lifecycles.
+type lifecycles map[string]lifecycle
 
-// add takes life records in any order.
-func (all lives) add(r record.Record) {
+// add applies a lifecycle record. The records may be added in any order.
+func (all lifecycles) add(r record.Record) {
 	id := wire.JobOfOwn(r.Run)
 	l := all[id]
 	switch {
 	case r.Msg == wire.MsgJobEnded, r.Msg == wire.MsgJobDied && l.end.Status == "":
 		l.end, l.ended, l.durationMS = endingOf(r), r.Time, number(r, "duration_ms")
-	case l.showsEnd():
+	case l.expectsEnd():
 	case r.Msg == wire.MsgJobStarted, r.Msg == wire.MsgCollectorStarted && id == r.Run:
-		l.about, l.noted = aboutOf(r.Str), false
+		l.startInfo, l.noted = startInfoOf(r.Str), false
 	}
 	all[id] = l
 }

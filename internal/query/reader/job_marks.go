@@ -12,8 +12,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A job begins with the collector's start record. A file with a filter may not get that, and the start record of a job that
-// joins a running master may arrive late. These jobs begin at their notes; see job_notes.go.
+// A job normally begins at the collector's start record. But a file with a filter may not receive that record, and the start
+// record of a job that joins a running master may arrive late. Such jobs begin where their notes indicate; see job_notes.go.
 
 // A mark is where a job begins, or where one takes over a shared directory; see job_scope.go.
 type mark struct {
@@ -21,8 +21,8 @@ type mark struct {
 	kind    markKind
 	started time.Time
 	at      position
-	late    bool // the job's note is missing, and its records may precede the mark
-	deleted bool // its start record is, and it is known from layout.Starts
+	late    bool // the job has no note, and its records may precede the mark
+	deleted bool // its start record was deleted, and it is known from layout.Starts
 }
 
 type markKind int
@@ -33,7 +33,7 @@ const (
 	tookOver                 // a job that had joined has started a collector
 )
 
-// collectorMark is the mark of a collector's start.
+// collectorMark returns the mark for a collector's start.
 func collectorMark(run string, when time.Time, at position) mark {
 	if job := wire.JobOf(run); job != "" {
 		return mark{id: job, kind: tookOver, started: when, at: at}
@@ -41,21 +41,21 @@ func collectorMark(run string, when time.Time, at position) mark {
 	return mark{id: run, kind: started, started: when, at: at}
 }
 
-// A markFinder is shown the zones of one source.
+// A markFinder finds the marks in the zones of one source.
 type markFinder struct {
-	source   Source
-	filtered bool
-	notes    []jobNote // one for each ID
-	byAnchor map[anchor][]int
-	index    *index
-	found    map[string]bool     // by the id of each note
-	ends     map[string]position // behind the last zone of each job that run IDs name
-	lives    lives
+	source     Source
+	filtered   bool
+	notes      []jobNote // one for each ID
+	byAnchor   map[anchor][]int
+	index      *index
+	found      map[string]bool     // has a key for each note's ID; true once the note's anchor is found
+	ends       map[string]position // the end of the last zone of each job that a run ID names
+	lifecycles lifecycles
 }
 
 func (s Source) newMarkFinder() *markFinder {
 	f := &markFinder{
-		source: s, filtered: s.Output.Filter != "", lives: lives{},
+		source: s, filtered: s.Output.Filter != "", lifecycles: lifecycles{},
 		byAnchor: map[anchor][]int{}, found: map[string]bool{}, ends: map[string]position{},
 	}
 	for _, n := range layout.ReadNotes[jobNote](s.Dir, layout.Jobs) {
@@ -65,7 +65,7 @@ func (s Source) newMarkFinder() *markFinder {
 		f.byAnchor[n.anchor()] = append(f.byAnchor[n.anchor()], len(f.notes))
 		f.notes, f.found[n.ID] = append(f.notes, n), false
 		if n.Command != "" {
-			f.lives[n.ID] = life{about: n.about, noted: true}
+			f.lifecycles[n.ID] = lifecycle{startInfo: n.startInfo, noted: true}
 		}
 	}
 	f.index = s.newIndex(f.notes)
@@ -77,20 +77,21 @@ func (f *markFinder) noted(id string) bool {
 	return ok
 }
 
-// see takes a life record. It returns the job that the record starts, unless a note marks that job.
+// see applies a lifecycle record. It returns the mark of the job that the record starts, unless that job has a note.
 func (f *markFinder) see(r record.Record, at position) (marks []mark) {
-	f.lives.add(r)
+	f.lifecycles.add(r)
 	switch job := wire.JobOf(r.Run); {
 	case r.Msg == wire.MsgCollectorStarted && !f.noted(r.Run):
 		return []mark{collectorMark(r.Run, r.Time, at)}
 	case r.Msg == wire.MsgJobStarted && !f.noted(job):
-		_, late := r.Get("command") // older versions wait for this record before they start the job
+		_, late := r.Get("command") // older versions omit the command, and wait for this record before starting the job
 		return []mark{{id: job, kind: joined, started: r.Time, at: at, late: late}}
 	}
 	return nil
 }
 
-// notedAfter returns the jobs that begin behind a zone. There are several if some wrote nothing to this log.
+// notedAfter returns the marks of the noted jobs that begin right after a zone. There are several if some wrote nothing to
+// this log.
 func (f *markFinder) notedAfter(z timeindex.Summary, at position) (marks []mark) {
 	if z.LastRun == "" {
 		return nil
@@ -103,8 +104,8 @@ func (f *markFinder) notedAfter(z timeindex.Summary, at position) (marks []mark)
 	return marks
 }
 
-// noteEnd takes the end of a zone in which run IDs name a job.
-func (f *markFinder) noteEnd(job string, end position) {
+// extendEnd records the end of a zone that has records whose run IDs name job.
+func (f *markFinder) extendEnd(job string, end position) {
 	if job != "" && !end.before(f.ends[job]) {
 		f.ends[job] = end
 	}
@@ -113,8 +114,8 @@ func (f *markFinder) noteEnd(job string, end position) {
 // earlierJob is the ID of records whose job's start is neither in the files nor in a note.
 const earlierJob = "earlier"
 
-// complete adds to the marks that were found those of notes whose record is not in the files, once all records were shown.
-// orphans says whether records of no noted job stand before the first mark.
+// complete returns found plus the marks of the notes whose anchor records are not in the files. Call it after all zones have
+// been seen. orphans reports whether records that belong to no noted job precede the first mark.
 func (f *markFinder) complete(found []mark, orphans bool) []mark {
 	old := slices.IndexFunc(f.notes, func(n jobNote) bool {
 		return f.found[n.ID] || len(found) > 0 && n.Started.After(found[0].started)
@@ -128,7 +129,7 @@ func (f *markFinder) complete(found []mark, orphans bool) []mark {
 		slices.SortStableFunc(before, func(a, b jobNote) int { return a.Started.Compare(b.Started) })
 	}
 	marks := f.oldest(before, orphans)
-	// The record of a later note was lost in a power cut. Its job is placed by its time.
+	// If a later note's anchor is missing, it was lost in a power cut. Place its job by start time.
 	for _, n := range f.notes[old:] {
 		if f.found[n.ID] || !n.Joined {
 			continue
@@ -145,8 +146,8 @@ func (f *markFinder) complete(found []mark, orphans bool) []mark {
 	return append(marks, found...)
 }
 
-// oldest returns the jobs that begin before the first record, from the notes before the first mark. Retention has deleted all
-// records of most of them.
+// oldest returns the marks of the jobs that begin before the first record, given the notes that precede the first mark. It
+// omits the many jobs whose records retention has deleted entirely.
 func (f *markFinder) oldest(notes []jobNote, orphans bool) (marks []mark) {
 	var last, lastLeader anchor
 	leader := ""
@@ -168,7 +169,7 @@ func (f *markFinder) oldest(notes []jobNote, orphans bool) (marks []mark) {
 			newest := n.anchor() == last && mayHaveNone
 			keep = hasRecords || newest || n.ID == leader
 			if !keep {
-				_, keep = state().standbys[n.ID] // it runs, or its death is not logged yet
+				_, keep = state().standbys[n.ID] // it is running, or its death is not logged yet
 			}
 		}
 		if keep {
@@ -178,8 +179,8 @@ func (f *markFinder) oldest(notes []jobNote, orphans bool) (marks []mark) {
 	return marks
 }
 
-// settled reports whether the newest marks suffice for the job at jobs[i]: no record of it, and no mark of a later job, can
-// be further back.
+// settled reports whether the newest marks suffice for the job at jobs[i]. They do if neither a record of that job nor the
+// mark of a later job can be further back in the log.
 func (f *markFinder) settled(jobs []mark, i int) bool {
 	if i < 0 || jobs[i].late {
 		return false
@@ -195,7 +196,7 @@ func (f *markFinder) settled(jobs []mark, i int) bool {
 	return true
 }
 
-// marksBack returns the newest marks, oldest first. It reads backwards until enough is content, or has them all.
+// marksBack returns the newest marks, oldest first. It reads backwards until enough returns true or the log is exhausted.
 func (f *markFinder) marksBack(ctx context.Context, all []part, enough func([]mark) bool) ([]mark, error) {
 	whole := wholeOf(all)
 	var marks []mark
@@ -205,12 +206,12 @@ func (f *markFinder) marksBack(ctx context.Context, all []part, enough func([]ma
 			var piece []mark
 			for _, z := range zones {
 				begin, end := position{i, z.From}, position{i, z.To}
-				if r, ok := lifeRecord([]byte(z.Line)); ok {
+				if r, ok := lifecycleRecord([]byte(z.Line)); ok {
 					piece = append(piece, f.see(r, begin)...)
 				}
 				piece = append(piece, f.notedAfter(z, end)...)
 				for _, share := range z.Shares {
-					f.noteEnd(share.Job, end)
+					f.extendEnd(share.Job, end)
 					if begin.before(firstOrphan) && !f.noted(share.Job) {
 						firstOrphan = begin
 					}

@@ -16,23 +16,23 @@ import (
 
 const jobNoteVersion = 1
 
-// A jobNote is one line of layout.Jobs or layout.Starts. In the first it names the record after which a job begins, so it
-// holds however the files are renamed or rewritten.
+// A jobNote is one line of layout.Jobs or layout.Starts. In layout.Jobs it names the record after which a job begins, its
+// anchor. It therefore stays valid when the files are renamed or rewritten.
 type jobNote struct {
 	Version int       `json:"version"`
 	ID      string    `json:"id"`
 	Started time.Time `json:"started"`
 	Log     string    `json:"log"`
-	Run     string    `json:"after_run,omitempty"` // none: the log was empty
+	Run     string    `json:"after_run,omitempty"` // empty if the log was empty
 	Seq     uint64    `json:"after_seq,omitempty"`
 	Joined  bool      `json:"joined,omitempty"`
 	Ended   bool      `json:"ended,omitempty"` // see NoteEnd
-	about
+	startInfo
 }
 
-// newJobNote takes the fields of the job's start record.
+// newJobNote returns a note for a job, given the fields of its start record.
 func newJobNote(id string, fields []slog.Attr) jobNote {
-	return jobNote{Version: jobNoteVersion, ID: id, Started: time.Now().UTC(), about: aboutOf(func(key string) (string, bool) {
+	return jobNote{Version: jobNoteVersion, ID: id, Started: time.Now().UTC(), startInfo: startInfoOf(func(key string) (string, bool) {
 		i := slices.IndexFunc(fields, func(a slog.Attr) bool { return a.Key == key })
 		if i < 0 {
 			return "", false
@@ -43,7 +43,7 @@ func newJobNote(id string, fields []slog.Attr) jobNote {
 
 func (n jobNote) isFor(s Source) bool { return n.Version == jobNoteVersion && n.Log == s.Name }
 
-// hasJobs reports whether jobs are noted for an output.
+// hasJobs reports whether job notes are written for an output.
 func hasJobs(o layout.Output) bool {
 	return o.JSON && !o.Former && !layout.Placeholder.MatchString(o.Path)
 }
@@ -72,7 +72,7 @@ func NoteJob(ctx context.Context, dir, id string, fields ...slog.Attr) error {
 }
 
 // NoteSharedJob marks the start of a job that joins a running master, in every JSON log. Call it before the job logs anything.
-// It needs neither the directory's lock nor an answer from its holder.
+// It needs neither the directory's lock nor a reply from its holder.
 func NoteSharedJob(ctx context.Context, dir, id string, fields ...slog.Attr) error {
 	note := newJobNote(id, fields)
 	note.Joined = true
@@ -96,7 +96,8 @@ func noteJob(ctx context.Context, dir string, note jobNote) (err error) {
 	return nil
 }
 
-// write names the last committed record. Recovery may cut a later one, and write it again after the job's own.
+// write anchors the note at the last committed record, and appends it to layout.Jobs. An uncommitted record would not do:
+// crash recovery may truncate it and write it again after the job's own records.
 func (n jobNote) write(ctx context.Context, dir string) error {
 	s := Source{Log: layout.Log{Path: filepath.Join(dir, n.Log), Name: n.Log}, Dir: dir}
 	all, done, err := openParts(s.Path)

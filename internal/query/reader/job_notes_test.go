@@ -14,7 +14,7 @@ import (
 
 const jobA, jobB, jobC, jobD = "AAAAAAAAAA", "BBBBBBBBBB", "CCCCCCCCCC", "DDDDDDDDDD"
 
-// A jobLog is a log that jobs write now. Its records are numbered.
+// A jobLog is a log that jobs write with the current time. Its records are numbered.
 type jobLog struct {
 	*liveLog
 	n int
@@ -28,7 +28,7 @@ func newJobLog(t *testing.T) *jobLog {
 
 func inJob(job string) string { return wire.InJob(job, wire.NewRun()) }
 
-// line is one of logbraid's own if its worker is. fields begin with a comma.
+// line returns a record, which is one of logbraid's own if the worker is. fields must begin with a comma.
 func (l *jobLog) line(run, worker, msg, fields string) string {
 	l.n++
 	app, level := "etl", "info"
@@ -66,7 +66,7 @@ func TestJoinedJobHasOneMark(t *testing.T) {
 	wantJobs(t, open(t, l.dir()), jobA+":1 "+jobB+":0 "+jobC+":0")
 	wantRead(t, open(t, l.dir()), Request{Job: jobB})
 	l.work(jobB)
-	l.appendTo(l.path, strings.Repeat("\n", 200<<10)) // more than a reader takes at a time
+	l.appendTo(l.path, strings.Repeat("\n", 200<<10)) // more than a reader's first piece
 	l.begin(jobC)
 	l.begin(jobB)
 	log := open(t, l.dir())

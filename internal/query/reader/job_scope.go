@@ -12,25 +12,25 @@ import (
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
 
-// Jobs that share a directory write at the same time. A record whose run ID names a job belongs to that job, wherever it
-// stands. Any other belongs to the job whose collector wrote it.
+// Jobs that share a directory write concurrently. A record whose run ID names a job belongs to that job, wherever it is in
+// the log. Any other record belongs to the job whose collector wrote it.
 
-// A jobScope says which records are a job's.
+// A jobScope determines which records belong to a job.
 type jobScope struct {
 	span
 	id    string
 	mixed bool // the span may have records of other jobs
-	// leads are the times in which its own collector ran, as they stand in a line; "" is no limit. A filter does not know
-	// where a line stands.
-	leads [][2]string
+	// leadPeriods are the [start, end) times during which the job's own collector ran, formatted as in a line; "" means no
+	// limit. They are times because a filter sees only a line, not its position.
+	leadPeriods [][2]string
 
-	begins mark   // without a time if its start is not in the files
-	marks  []mark // its own and the later ones, at least
+	begins mark   // has no time if the job's start is not in the files
+	marks  []mark // at least the job's own mark and the later ones
 	finder *markFinder
 }
 
-// unled is the job's ID unless it has joined another's collector; see collectorsOf.
-func (j jobScope) unled() string {
+// fallbackLeader returns the job's ID, or "" if it joined another job's collector. See collectorsOf.
+func (j jobScope) fallbackLeader() string {
 	if j.begins.kind == joined {
 		return ""
 	}
@@ -46,7 +46,7 @@ func (j jobScope) has(line []byte) bool {
 		return string(job) == j.id
 	}
 	t := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
-	return string(tail.Run) == j.id || slices.ContainsFunc(j.leads, func(in [2]string) bool {
+	return string(tail.Run) == j.id || slices.ContainsFunc(j.leadPeriods, func(in [2]string) bool {
 		return string(t) >= in[0] && (in[1] == "" || string(t) < in[1])
 	})
 }
@@ -61,20 +61,20 @@ func (j *jobScope) mayBeIn(z timeindex.Summary) bool {
 			return s.Job == j.id
 		}
 		return slices.ContainsFunc(s.Runs, func(r timeindex.Run) bool { return r.ID == j.id }) ||
-			slices.ContainsFunc(j.leads, func(in [2]string) bool { return !timeindex.Period{Since: in[0], Until: in[1]}.Misses(z.Bounds) })
+			slices.ContainsFunc(j.leadPeriods, func(in [2]string) bool { return !timeindex.Period{Since: in[0], Until: in[1]}.Misses(z.Bounds) })
 	})
 }
 
-// OfJob returns a test for the records that were written since a job began, as a Filter takes it. joined says that the
-// job has used another's collector.
+// OfJob returns a Filter predicate that selects a job's records among those written since the job began. joined means that
+// the job has used another job's collector.
 func OfJob(id string, joined bool) func(line []byte) bool {
 	if joined {
 		return jobScope{id: id}.has
 	}
-	return jobScope{id: id, leads: [][2]string{{}}}.has
+	return jobScope{id: id, leadPeriods: [][2]string{{}}}.has
 }
 
-// jobMarks are those of marks at which a job begins: the first of each.
+// jobMarks returns the marks at which jobs begin: the first of each job, ignoring takeovers.
 func jobMarks(marks []mark) (jobs []mark) {
 	seen := make(map[string]bool, len(marks))
 	for _, m := range marks {
@@ -85,20 +85,20 @@ func jobMarks(marks []mark) (jobs []mark) {
 	return jobs
 }
 
-// findJob returns where a job stands in the source's files.
+// findJob locates a job in the source's files.
 func (s Source) findJob(ctx context.Context, all []part, job string) (jobScope, error) {
 	f := s.newMarkFinder()
 	marks, err := f.marksBack(ctx, all, func(marks []mark) bool {
-		if pick(marks, job) < 0 { // which is cheaper to find out
+		if indexOfJob(marks, job) < 0 { // a cheap check before calling jobMarks
 			return false
 		}
 		jobs := jobMarks(marks)
-		return f.settled(jobs, pick(jobs, job))
+		return f.settled(jobs, indexOfJob(jobs, job))
 	})
 	found := jobScope{span: wholeOf(all), id: strings.ToUpper(job), mixed: len(f.ends) > 0, marks: marks, finder: f}
 	found.begins.id = found.id
 	jobs := jobMarks(marks)
-	i := pick(jobs, job)
+	i := indexOfJob(jobs, job)
 	if err != nil || i < 0 {
 		if _, named := f.ends[found.id]; named && err == nil { // its start is not in the files
 			return found, nil
@@ -118,17 +118,18 @@ func (s Source) findJob(ctx context.Context, all []part, job string) (jobScope, 
 	if next := slices.IndexFunc(marks[1:], func(m mark) bool { return m.at != position{} }); next >= 0 {
 		found.to = marks[1+next].at
 	}
-	if job == "last" && !s.getsStarts(ctx, all) {
+	if job == "last" && !s.receivesStartRecords(ctx, all) {
 		return found, fmt.Errorf("%s does not show where jobs begin, since it does not get the collector's start record; use --since", s.Path)
 	}
 	return found, nil
 }
 
-// bound finds the end of a job, from its mark and the later ones, and the end of the last record that names it.
+// bound sets the job's end and leadPeriods. marks are the job's own mark and the later ones, and last is the end of the last
+// zone with a run ID that names the job.
 func (j *jobScope) bound(own mark, marks []mark, last position) {
 	collectors := slices.DeleteFunc(slices.Clone(marks), func(m mark) bool { return m.kind == joined })
 	if own.kind == started && len(collectors) > 1 && !collectors[1].at.before(last) {
-		j.to, j.leads = collectors[1].at, [][2]string{{}}
+		j.to, j.leadPeriods = collectors[1].at, [][2]string{{}}
 		return
 	}
 	for i, m := range collectors {
@@ -142,7 +143,7 @@ func (j *jobScope) bound(own mark, marks []mark, last position) {
 		if i+1 < len(collectors) {
 			in[1] = collectors[i+1].started.UTC().Format(jsonline.TimeLayout)
 		}
-		j.leads = append(j.leads, in)
+		j.leadPeriods = append(j.leadPeriods, in)
 	}
 	j.mixed = j.mixed || own.kind == joined
 }

@@ -10,16 +10,17 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A job that runs for long outlives its start record: retention deletes it. So each collector also notes its start in
-// layout.Starts, which is read only for the records that precede the oldest start in the files. It is apart from layout.Jobs,
-// where the jobs that join a service would push out the service's note.
+// Retention can delete the start record of a long-running job. So each collector also notes its start in layout.Starts,
+// which is read only for the records that precede the oldest start in the files. It is separate from layout.Jobs, where the
+// notes of jobs that join a service would evict the service's note.
 
-// NoteStart keeps the ID and the start fields of a collector's job. Call it once the start record is written.
+// NoteStart saves the ID and the start fields of a collector's job. Call it once the start record is written.
 func NoteStart(dir, run string, fields []slog.Attr) error {
 	return noteInStarts(dir, newJobNote(run, fields))
 }
 
-// NoteEnd is called before the collector writes its job's end. Once that record is deleted too, the job is forgotten.
+// NoteEnd notes that a collector's job is ending. Call it before writing the end record. Once retention has deleted that
+// record too, the job is no longer listed.
 func NoteEnd(dir, run string) error {
 	n := newJobNote(run, nil)
 	n.Ended = true
@@ -37,10 +38,10 @@ func noteInStarts(dir string, n jobNote) (err error) {
 	return err
 }
 
-// deletedStart returns the note of the collector that ran before the first one among found, if the files still have something
-// of its time. orphans is as for complete.
+// deletedStart returns the note of the collector that ran before the first collector in found, if the files still have
+// records from its time. orphans is as for complete.
 func (f *markFinder) deletedStart(found []mark, orphans bool) (n jobNote, ok bool) {
-	var next time.Time // zero: no collector has started since
+	var next time.Time // zero if no collector has started since
 	if i := slices.IndexFunc(found, func(m mark) bool { return m.kind != joined }); i >= 0 {
 		next = found[i].started
 	}
@@ -62,15 +63,15 @@ func (f *markFinder) deletedStart(found []mark, orphans bool) (n jobNote, ok boo
 		}
 	}
 	job := wire.JobOfOwn(n.ID)
-	l := f.lives[job]
+	l := f.lifecycles[job]
 	switch {
 	case n.ID == "", ended && l.end.Status == "":
 		return n, false
-	case job == n.ID: // it did not take over, so this was its start
-		l.about = n.about
+	case job == n.ID: // not a takeover, so this note describes the job's start
+		l.startInfo = n.startInfo
 	}
 	l.noted = false // it has not ended, or its end record is in the files
-	f.lives[job] = l
-	n.Run = n.ID // an anchor that no other note has
+	f.lifecycles[job] = l
+	n.Run = n.ID // a unique anchor, by which jobNote.mark recognizes a deleted start
 	return n, orphans || next.IsZero() || slices.ContainsFunc(f.notes, sharedWith)
 }

@@ -11,7 +11,7 @@ import (
 
 var service = []slog.Attr{slog.String("command", "serve"), slog.Int("pid", 7)}
 
-// expire deletes all that was written so far, as retention does.
+// expire deletes everything written so far, as retention does.
 func (l *jobLog) expire() {
 	l.rotate(1)
 	l.must(os.Remove(l.name(1)))
@@ -50,7 +50,7 @@ func TestJobOutlivesItsStartRecord(t *testing.T) {
 		wantRead(t, open(t, l.dir()), Request{Job: name}, 2)
 	}
 
-	l.must(os.Remove(layout.State(l.dir(), layout.Starts))) // as an older version leaves it
+	l.must(os.Remove(layout.State(l.dir(), layout.Starts))) // older versions write no such file
 	wantNames(t, wantStatus(t, "unknown, ok", l.dir()), "(earlier )("+jobB+" python3 etl.py)")
 }
 

@@ -15,23 +15,23 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// evidence is what a directory's state says about jobs that have no end in the log. A job that runs holds the directory's
-// lock or, if it has joined another's collector, a buffer file for its end record. Process IDs prove nothing: they are
-// reused, and differ between containers.
+// evidence is the state of a directory from which the status of a job without an end record is inferred. A running job holds
+// the directory's lock or, if it has joined another job's collector, a buffer file for its end record. Process IDs prove
+// nothing: they are reused, and differ between containers.
 //
-// Gather it before reading the log. A job that lets go of its lock meanwhile has written its end first.
+// Gather the evidence before reading the log. A job that releases its lock in between has written its end record first.
 type evidence struct {
 	at time.Time
 
 	lockKnown bool
 	held      bool
 	heldSince int64     // in Unix seconds
-	heartbeat time.Time // the last of whoever held the lock
+	heartbeat time.Time // the last heartbeat of the lock's latest holder
 
 	buffersKnown bool
-	standbys     map[string]bool // by job: whether the owner of the file for its end is alive
-	waiting      []record.Record // starts and ends that are still in buffer files
-	streams      bool            // a record that has left its buffer may be in the stream, and not yet in the log
+	standbys     map[string]bool // by job: whether the owner of the buffer file for its end record is alive
+	waiting      []record.Record // lifecycle records that are still in buffer files
+	streams      bool            // there is a stream, so a record may have left its buffer but not yet be in the log
 }
 
 func (s Source) evidence() evidence {
@@ -55,7 +55,7 @@ func (s Source) evidence() evidence {
 	return e
 }
 
-// readBuffers looks at the files of joined jobs. missing says that a buffer directory does not exist on this machine.
+// readBuffers reads the buffer files of joined jobs. missing reports that a buffer directory does not exist on this machine.
 func (e *evidence) readBuffers(dir string) (missing bool, failed error) {
 	for _, dir := range layout.BufferDirs(dir) {
 		files, err := ring.List(dir, wire.JobWorker+"-")
@@ -89,20 +89,20 @@ func (e *evidence) readBuffer(f ring.Listed) {
 		e.standbys[job] = false
 	}
 	for _, line := range lines {
-		if r, ok := lifeRecord(bytes.TrimSuffix(line, []byte("\n"))); ok {
+		if r, ok := lifecycleRecord(bytes.TrimSuffix(line, []byte("\n"))); ok {
 			e.waiting = append(e.waiting, r)
 		}
 	}
 }
 
-func (e evidence) addWaiting(all lives) {
+func (e evidence) addWaiting(all lifecycles) {
 	for _, r := range e.waiting {
 		all.add(r)
 	}
 }
 
 // status decides the status of the job that begins at a mark. leader is the newest start of a collector in the log.
-func (e evidence) status(job, leader mark, l life) Status {
+func (e evidence) status(job, leader mark, l lifecycle) Status {
 	alive, hasBuffer := e.standbys[job.id]
 	leads := leader.id == job.id
 	switch {
@@ -114,7 +114,7 @@ func (e evidence) status(job, leader mark, l life) Status {
 		return Running
 	case hasBuffer:
 		return Died
-	case !l.showsEnd(), !e.covers(job, leader):
+	case !l.expectsEnd(), !e.covers(job, leader):
 		return Unknown
 	case job.kind == joined && e.held && e.streams && !leads:
 		return Running
@@ -122,7 +122,7 @@ func (e evidence) status(job, leader mark, l life) Status {
 	return Died
 }
 
-// covers reports whether the job would show in the evidence if it were running.
+// covers reports whether the evidence would show the job if it were running.
 func (e evidence) covers(job, leader mark) bool {
 	if job.kind == joined {
 		return e.buffersKnown
@@ -130,18 +130,19 @@ func (e evidence) covers(job, leader mark) bool {
 	return e.lockKnown || leader.id != job.id
 }
 
-// collectorsOf returns the starts of collectors among marks. If retention has left none, the collector of the job that is
-// named by unled may still run.
-func collectorsOf(marks []mark, unled string) []mark {
+// collectorsOf returns the collector starts among marks. If retention has left none, it returns a placeholder for the job
+// fallbackLeader, whose collector may still be running.
+func collectorsOf(marks []mark, fallbackLeader string) []mark {
 	collectors := slices.DeleteFunc(slices.Clone(marks), func(m mark) bool { return m.kind == joined || m.started.IsZero() })
 	if len(collectors) == 0 {
-		return []mark{{id: unled, started: time.Now()}}
+		return []mark{{id: fallbackLeader, started: time.Now()}}
 	}
 	return collectors
 }
 
-// describe completes a job that has the times of its records. lastOutput is that of the newest which logbraid did not write.
-func (e evidence) describe(j *Job, begins mark, collectors []mark, l life, lastOutput time.Time) {
+// describe fills in a job's command, status and duration. j must already have the times of its records. lastOutput is the
+// time of the newest record that is not logbraid's own.
+func (e evidence) describe(j *Job, begins mark, collectors []mark, l lifecycle, lastOutput time.Time) {
 	j.Command, j.Label, j.Host, j.Cwd, j.JobEnding = l.Command, l.Label, l.Host, l.Cwd, l.end
 	j.Status = e.status(begins, collectors[len(collectors)-1], l)
 	if len(j.Apps) == 0 && l.App != "" {
@@ -169,7 +170,7 @@ func (e evidence) describe(j *Job, begins mark, collectors []mark, l life, lastO
 }
 
 // diedBy returns the latest time at which a job can have died.
-func (e evidence) diedBy(begins mark, collectors []mark, l life) time.Time {
+func (e evidence) diedBy(begins mark, collectors []mark, l lifecycle) time.Time {
 	switch next := slices.Index(collectors, begins) + 1; {
 	case l.end.Status != "":
 		return l.ended

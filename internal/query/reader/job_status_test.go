@@ -27,7 +27,7 @@ func (l *jobLog) lock() io.Closer {
 	return lock
 }
 
-// buffer makes a buffer file of a job, and holds it until it is closed.
+// buffer creates a buffer file for a job, and owns it until it is closed.
 func (l *jobLog) buffer(job, app, worker string) *ring.Ring {
 	dir, id := layout.State(l.dir(), layout.Buffers), record.Identity{App: app, Worker: worker, Run: inJob(job)}
 	l.must(os.MkdirAll(dir, 0o700))
@@ -64,7 +64,7 @@ func (l *jobLog) end(run, fields string) {
 	l.log(run, worker, wire.MsgJobEnded, `,"duration_ms":5000`+fields)
 }
 
-// wantStatus also checks that both ways to the endings agree with the list.
+// wantStatus checks the statuses that Jobs lists, and that Endings agrees, both with and without Request.Job.
 func wantStatus(t *testing.T, want string, paths ...string) []Job {
 	t.Helper()
 	log := open(t, paths...)
@@ -167,7 +167,7 @@ func TestStatusInFilteredFile(t *testing.T) {
 	wantStatus(t, "unknown", l.dir())
 }
 
-// untilEnd follows a job. Each time that the follower has read all there is, the next step runs.
+// untilEnd follows a job, and runs the next step each time the follower is idle.
 func (l *jobLog) untilEnd(job string, want []int, steps ...func()) {
 	l.t.Helper()
 	var got []int
@@ -204,7 +204,7 @@ func TestUntilEndOfLeader(t *testing.T) {
 	})
 	l.untilEnd(jobA, []int{1, 2, 3, 4})
 
-	// It is killed. The directory is free for a moment, and then a standby delivers what its worker has left.
+	// Job B is killed. The directory is free for a moment, and then a standby delivers its worker's remaining records.
 	left := l.buffer(jobB, "etl", "w1")
 	l.standBy(jobC)
 	l.untilEnd(jobB, []int{5, 6, 10}, func() {

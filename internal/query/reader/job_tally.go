@@ -14,14 +14,14 @@ import (
 
 // jobTallies count a log's records by job, from its beginning.
 type jobTallies struct {
-	finder  *markFinder
-	marks   []mark
-	byID    map[string]*jobTally
-	orphans *jobTally // the records before the first mark
-	leader  *jobTally // whose collector is writing
-	unled   string    // the job whose collector wrote the orphans, if its end is among them
+	finder         *markFinder
+	marks          []mark
+	byID           map[string]*jobTally
+	orphans        *jobTally // the records before the first mark
+	leader         *jobTally // the job whose collector is writing
+	fallbackLeader string    // the job whose collector wrote the orphans, if its end record is among them
 
-	ranges map[string][]tallyRange // by run; nil unless they are asked for
+	ranges map[string][]tallyRange // by run; nil unless requested
 }
 
 // A tallyRange is a jobRange whose job may not be known yet.
@@ -30,7 +30,7 @@ type tallyRange struct {
 	of          *jobTally
 }
 
-// tally counts the source's jobs from the index. The notes say what could not be read.
+// tally counts the source's jobs from the index. The notes describe what could not be read.
 func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, notes []string, err error) {
 	orphans := newJobTally()
 	t = &jobTallies{finder: s.newMarkFinder(), byID: map[string]*jobTally{}, orphans: orphans, leader: orphans}
@@ -38,8 +38,8 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 		t.ranges = map[string][]tallyRange{}
 	}
 	var damage skipped
-	var counter timeindex.Counter // of another program's log, which has no index
-	err = s.walk(ctx, Request{unchecked: true}, output{skipped: &damage, instead: func(p part) error {
+	var counter timeindex.Counter // for a foreign log, which has no index
+	err = s.walk(ctx, Request{unchecked: true}, output{skipped: &damage, visitFile: func(p part) error {
 		x := t.finder.index
 		zones, err := x.zones(ctx, p, stretch{0, math.MaxInt64})
 		x.save(p)
@@ -61,9 +61,9 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 	return t, append(notes, damage.notes()...), err
 }
 
-// addLine counts a record outside the index. A pipe may carry life records, each of which is a zone.
+// addLine counts a record without the index. A pipe may carry lifecycle records, each of which forms its own zone.
 func (t *jobTallies) addLine(counter *timeindex.Counter, line []byte) {
-	if _, life := lifeRecord(line); !life {
+	if _, isLifecycle := lifecycleRecord(line); !isLifecycle {
 		counter.Add(line)
 		return
 	}
@@ -75,7 +75,7 @@ func (t *jobTallies) addLine(counter *timeindex.Counter, line []byte) {
 }
 
 func (t *jobTallies) add(z timeindex.Summary) {
-	r, own := lifeRecord([]byte(z.Line))
+	r, own := lifecycleRecord([]byte(z.Line))
 	if own {
 		t.begin(t.finder.see(r, position{}))
 	}
@@ -84,11 +84,12 @@ func (t *jobTallies) add(z timeindex.Summary) {
 		if t.ranges != nil {
 			t.noteRanges(share.Runs, tally)
 		}
-		// A job's counts have its start, once, and not its end: they are the same whichever version has written the log.
+		// A job's counts include its start record, once, but not its end record. They are thus the same whichever version
+		// wrote the log.
 		switch {
 		case r.Msg == wire.MsgJobEnded && own:
 			if tally == t.orphans && wire.JobOf(r.Run) == "" {
-				t.unled = r.Run
+				t.fallbackLeader = r.Run
 			}
 		case r.Msg == wire.MsgJobStarted && own && tally != t.orphans:
 			if !tally.hasStart {
@@ -113,7 +114,7 @@ func (t *jobTallies) noteRanges(runs []timeindex.Run, of *jobTally) {
 	}
 }
 
-// addRanges adds each run's ranges to a table, once all records were added.
+// addRanges adds each run's ranges to a table. Call it after all records have been added.
 func (t *jobTallies) addRanges(table jobTable) {
 	t.list() // finds the job of the orphans
 	for run, ranges := range t.ranges {
@@ -140,9 +141,9 @@ func (t *jobTallies) tally(id string) *jobTally {
 	return t.byID[id]
 }
 
-// of returns the tally for records whose run IDs name a job, or none.
+// of returns the tally for records whose run IDs name job, which is "" if they name none.
 func (t *jobTallies) of(job string) *jobTally {
-	t.finder.noteEnd(job, position{})
+	t.finder.extendEnd(job, position{})
 	if tally := t.byID[job]; tally != nil {
 		return tally
 	}
@@ -150,17 +151,17 @@ func (t *jobTallies) of(job string) *jobTally {
 	if len(job) == 0 || len(t.marks) == 0 && !noted {
 		return t.leader
 	}
-	if !noted { // a place for a job whose start is not in the files
+	if !noted { // a placeholder mark for a job whose start is not in the files
 		t.marks = append(t.marks, mark{id: job, kind: joined})
 	}
 	return t.tally(job)
 }
 
-// list returns all marks, and one for each job in the order of their starts, once all records were added.
+// list returns all marks, and one mark per job in start order. Call it after all records have been added.
 func (t *jobTallies) list() (marks, jobs []mark) {
 	marks = t.finder.complete(t.marks, t.orphans.Records > 0)
 	if t.orphans.Records > 0 {
-		// They belong to the last collector that began before them.
+		// The orphans belong to the last collector that started before them.
 		owner := marks[0]
 		for _, m := range marks {
 			if len(t.marks) > 0 && m == t.marks[0] {
@@ -224,7 +225,7 @@ func (t *jobTally) job(dir string, m mark) Job {
 	return j
 }
 
-// timeOf is zero for no time.
+// timeOf parses a record's time. It returns the zero time for "".
 func timeOf(text string) (t time.Time) {
 	_ = t.UnmarshalText([]byte(text))
 	return t

@@ -17,19 +17,19 @@ import (
 // errJobOver ends the walk of a Request with UntilEnd.
 var errJobOver = errors.New("the job is over")
 
-// A jobWatch tells a follower when it has read all of a job. It sees every line that the follower reads.
+// A jobWatch detects when a follower has read all of a job. It is passed every line that the follower reads.
 type jobWatch struct {
-	source  Source
-	job     mark
-	lives   lives
-	leader  mark // the newest start of a collector
-	leading bool // the job's collector wrote the current line
+	source     Source
+	job        mark
+	lifecycles lifecycles
+	leader     mark // the newest start of a collector
+	leading    bool // the job's collector wrote the current line
 
-	over     bool // all that will reach the log was committed when the follower last reached its end
-	stranded bool // records of the job wait in buffers, and no master is there to deliver them
+	over     bool // all of the job that will reach the log was committed when the follower last reached the log's end
+	stranded bool // records of the job remain in buffers, and no master is running to deliver them
 }
 
-// checkUntilEnd returns why a request cannot end with its job.
+// checkUntilEnd returns an error if a request cannot use UntilEnd.
 func checkUntilEnd(req Request, sources []Source) error {
 	switch {
 	case req.Job == "":
@@ -42,8 +42,8 @@ func checkUntilEnd(req Request, sources []Source) error {
 	return nil
 }
 
-// watchJob prepares to follow a job until its end. If it is over already, there is nothing to follow. It has to be asked before
-// the files are listed for reading.
+// watchJob prepares to follow a job until its end, or turns following off if the job is already over. Call it before listing
+// the files for reading.
 func (r *reader) watchJob(ctx context.Context) error {
 	e := r.source.evidence()
 	scope, err := r.source.scopeOf(ctx, r.Job)
@@ -61,10 +61,10 @@ func (r *reader) watchJob(ctx context.Context) error {
 	return nil
 }
 
-// beginAt sets where the follower begins.
+// beginAt initializes the watch for a follower that starts at from.
 func (w *jobWatch) beginAt(scope jobScope, from position) {
-	w.job, w.lives, w.leading = scope.begins, scope.finder.lives, scope.begins.kind != joined
-	for _, m := range collectorsOf(scope.marks, scope.unled()) {
+	w.job, w.lifecycles, w.leading = scope.begins, scope.finder.lifecycles, scope.begins.kind != joined
+	for _, m := range collectorsOf(scope.marks, scope.fallbackLeader()) {
 		w.leader = m
 		if !m.at.before(w.job.at) && !from.before(m.at) {
 			w.leading = m.id == w.job.id
@@ -73,12 +73,12 @@ func (w *jobWatch) beginAt(scope jobScope, from position) {
 }
 
 func (w *jobWatch) see(line []byte) {
-	r, ok := lifeRecord(line)
+	r, ok := lifecycleRecord(line)
 	if !ok {
 		return
 	}
 	if wire.JobOfOwn(r.Run) == w.job.id {
-		w.lives.add(r)
+		w.lifecycles.add(r)
 	}
 	if r.Msg == wire.MsgCollectorStarted {
 		w.leader = collectorMark(r.Run, r.Time, position{})
@@ -95,51 +95,52 @@ func (w *jobWatch) has(line []byte) bool {
 	return w.leading || string(tail.Run) == w.job.id
 }
 
-// check sets over.
+// check updates w.over and w.stranded.
 func (w *jobWatch) check(e evidence) error {
 	for _, r := range e.waiting {
-		if r.Msg == wire.MsgJobStarted { // an end counts once it is in the log
-			w.lives.add(r)
+		if r.Msg == wire.MsgJobStarted { // an end record counts only once it is in the log
+			w.lifecycles.add(r)
 		}
 	}
-	l := w.lives[w.job.id]
+	l := w.lifecycles[w.job.id]
 	status := e.status(w.job, w.leader, l)
 	if status == Unknown && !e.covers(w.job, w.leader) {
-		if !l.showsEnd() {
+		if !l.expectsEnd() {
 			return fmt.Errorf("cannot tell when job %s ends: %s has no record of its command, and the directory's lock and buffers cannot be read",
 				w.job.id, w.source.Path)
 		}
-		return nil // only its end record can tell
+		return nil // only its end record can show that it is over
 	}
 	if status == Running {
 		return nil
 	}
-	waits := w.waits(l.end.Status != "")
-	delivers := e.held
+	undelivered := w.hasUndelivered(l.end.Status != "")
+	canDeliver := e.held
 	for _, alive := range e.standbys {
-		delivers = delivers || alive // it takes over
+		canDeliver = canDeliver || alive // a live standby will take over
 	}
-	w.over, w.stranded = !waits || !delivers, waits && !delivers
+	w.over, w.stranded = !undelivered || !canDeliver, undelivered && !canDeliver
 	return nil
 }
 
-// waits reports whether the job has left something that a master is yet to write. After a job's end, a worker that lives on
-// with an empty buffer is not waited for.
-func (w *jobWatch) waits(ended bool) bool {
+// hasUndelivered reports whether the job has left records or death notes that a master has yet to write. Once the job has
+// ended, a surviving worker with an empty buffer does not count.
+func (w *jobWatch) hasUndelivered(ended bool) bool {
 	if slices.ContainsFunc(ring.Readable(layout.BufferDirs(w.source.Dir), ""), func(f ring.Listed) bool {
 		return wire.JobOf(f.Info.Identity.Run) == w.job.id && (!ended || f.Stats.Held > 0 || !f.Owned())
 	}) {
 		return true
 	}
-	// After the buffers: a note is saved before its buffer file is removed.
-	notes, _ := os.ReadDir(layout.State(w.source.Dir, layout.Deaths)) // another account goes by the log alone
+	// Check the death notes after the buffers: a note is saved before its buffer file is removed.
+	notes, _ := os.ReadDir(layout.State(w.source.Dir, layout.Deaths)) // a user who cannot read them relies on the log alone
 	return slices.ContainsFunc(notes, func(note os.DirEntry) bool {
 		id, whole := strings.CutSuffix(note.Name(), ".json")
 		return whole && wire.JobOf(id) == w.job.id
 	})
 }
 
-// idle is the pause of a follower that has reached the end of the log. Once its job is over, it reads to the end once more.
+// idle pauses a follower that has reached the end of the log. Once the watched job is over, it lets the follower read to the
+// end once more, and then returns errJobOver.
 func (r *reader) idle() error {
 	if r.watch == nil {
 		return r.pause(pollEvery)

@@ -17,11 +17,11 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// ErrNoJob comes when the log does not have the job that is asked for.
+// ErrNoJob is returned when the log does not have the requested job.
 var ErrNoJob = errors.New("no such job")
 
-// A Job is one start of a master or collector, with what was written until the next. Of jobs that share a
-// directory, each has the records of its own workers.
+// A Job is one start of a master or collector, with the records written until the next start. If jobs share a directory,
+// each has the records of its own workers.
 type Job struct {
 	Number   int       `json:"number"` // 1 is the oldest that is still in the files
 	ID       string    `json:"id"`     // stays the same when older files are deleted
@@ -30,7 +30,7 @@ type Job struct {
 	Ended    time.Time `json:"ended"`   // without an end record, the newest time among its records
 	Records  uint64    `json:"records"` // without its end record
 	Warnings uint64    `json:"warnings"`
-	Errors   uint64    `json:"errors"` // and worse
+	Errors   uint64    `json:"errors"` // including more severe levels
 	Workers  int       `json:"workers"`
 	Apps     []string  `json:"apps"`
 
@@ -39,13 +39,13 @@ type Job struct {
 	Host    string `json:"host,omitempty"`
 	Cwd     string `json:"cwd,omitempty"`
 	JobEnding
-	DurationMS int64 `json:"duration_ms"` // of a running job so far; of another without an end record, until Ended
+	DurationMS int64 `json:"duration_ms"` // so far for a running job; until Ended for any other without an end record
 
-	goneBy time.Time // the latest time at which it may have run
+	goneBy time.Time // the latest time at which it may have been running
 	app    string    // of its start record
 }
 
-// Jobs lists the log's jobs, oldest first. note, unless nil, learns what could not be read.
+// Jobs lists the log's jobs, oldest first. Unless note is nil, it is called with a message for whatever could not be read.
 func (l *Log) Jobs(ctx context.Context, note func(string)) ([]Job, error) {
 	jobs, err := jobsOf(l.sources, func(s Source) ([]Job, error) {
 		jobs, notes, err := s.jobs(ctx)
@@ -71,7 +71,7 @@ func jobsOf(sources []Source, list func(Source) ([]Job, error)) ([]Job, error) {
 		for _, j := range more {
 			if i, known := places[j.ID]; !known || j.ID == earlierJob {
 				places[j.ID], jobs = len(jobs), append(jobs, j)
-			} else if j.knowsMore(jobs[i]) {
+			} else if j.isMoreComplete(jobs[i]) {
 				jobs[i] = j
 			}
 		}
@@ -82,9 +82,9 @@ func jobsOf(sources []Source, list func(Source) ([]Job, error)) ([]Job, error) {
 	return jobs, nil
 }
 
-// knowsMore compares a job in a directory and in its copy. A copy that was made during the job has only a part of it, and
-// neither its end nor its lock.
-func (j Job) knowsMore(other Job) bool {
+// isMoreComplete reports whether j is a better description than other of the same job, found in a directory and in its copy.
+// A copy made during the job has only part of its records, and neither its end record nor its lock.
+func (j Job) isMoreComplete(other Job) bool {
 	rank := func(s Status) int { return -slices.Index([]Status{Running, Died, Unknown}, s) }
 	return cmp.Or(cmp.Compare(rank(j.Status), rank(other.Status)), cmp.Compare(j.Records, other.Records)) > 0
 }
@@ -96,24 +96,24 @@ func (s Source) jobs(ctx context.Context) (jobs []Job, notes []string, err error
 		return nil, nil, err
 	}
 	finder := tallies.finder
-	e.addWaiting(finder.lives)
+	e.addWaiting(finder.lifecycles)
 	marks, listed := tallies.list()
-	if tallies.byID[tallies.unled] == nil {
-		finder.lives[earlierJob] = finder.lives[tallies.unled]
+	if tallies.byID[tallies.fallbackLeader] == nil {
+		finder.lifecycles[earlierJob] = finder.lifecycles[tallies.fallbackLeader]
 	}
 	collectors := collectorsOf(marks, earlierJob)
 	for _, m := range listed {
 		tally := tallies.tally(m.id)
 		j := tally.job(s.Dir, m)
-		e.describe(&j, m, collectors, finder.lives[m.id], timeOf(tally.LastOutput))
-		j.app = finder.lives[m.id].App
+		e.describe(&j, m, collectors, finder.lifecycles[m.id], timeOf(tally.LastOutput))
+		j.app = finder.lifecycles[m.id].App
 		jobs = append(jobs, j)
 	}
 	return jobs, notes, err
 }
 
-// JobBefore names the job that ran before another in the same directory; "" stands for the last. The error is [ErrNoJob] if
-// there was none.
+// JobBefore returns the name of the job that ran before job in the same directory. An empty job means the last one. The
+// error is [ErrNoJob] if there was none.
 func (l *Log) JobBefore(ctx context.Context, job string) (string, error) {
 	req := Request{Job: cmp.Or(job, "last")}
 	sources, err := l.withJob(ctx, &req)
@@ -131,11 +131,11 @@ func (l *Log) JobBefore(ctx context.Context, job string) (string, error) {
 		f := s.newMarkFinder()
 		marks, err := f.marksBack(ctx, all, func(marks []mark) bool {
 			jobs := jobMarks(marks)
-			return f.settled(jobs, pick(jobs, req.Job)-1)
+			return f.settled(jobs, indexOfJob(jobs, req.Job)-1)
 		})
 		done()
 		marks = jobMarks(marks)
-		switch i := pick(marks, req.Job); {
+		switch i := indexOfJob(marks, req.Job); {
 		case err != nil:
 			return "", err
 		case i > 0 && req.Job == "last":
@@ -157,7 +157,7 @@ func noJob(name string) error {
 
 // withJob returns the sources that have the request's job, and replaces a job's number by its ID.
 func (l *Log) withJob(ctx context.Context, req *Request) (sources []Source, err error) {
-	if n, err := strconv.ParseUint(req.Job, 10, 24); err == nil { // an ID is longer
+	if n, err := strconv.ParseUint(req.Job, 10, 24); err == nil { // an ID is too long to parse as such a number
 		id, err := l.numberedJob(ctx, int(n))
 		if id == "" {
 			return nil, cmp.Or(err, noJob(req.Job))
@@ -183,7 +183,7 @@ func (l *Log) withJob(ctx context.Context, req *Request) (sources []Source, err 
 	return sources, nil
 }
 
-// numberedJob returns the ID of a job, or "".
+// numberedJob returns the ID of job number n, or "" if there is none.
 func (l *Log) numberedJob(ctx context.Context, n int) (string, error) {
 	memory := new(indexMemory)
 	if len(l.sources) == 1 {
@@ -200,26 +200,29 @@ func (l *Log) numberedJob(ctx context.Context, n int) (string, error) {
 	return jobs[n-1].ID, nil
 }
 
-// pick returns the index of a job among the newest marks; less than 0 if it is not there.
-func pick(marks []mark, job string) int {
+// indexOfJob returns the index of a job in marks, which must end with the newest mark. The result is negative if the job is
+// absent.
+func indexOfJob(marks []mark, job string) int {
 	switch job {
 	case "last":
 		return len(marks) - 1
 	case "previous":
 		return len(marks) - 2
-	case earlierJob: // also if a note has kept its ID
+	case earlierJob: // also matches a job whose ID is known only from a note
 		return slices.IndexFunc(marks, func(m mark) bool { return m.id == earlierJob || m.deleted })
 	}
 	return slices.IndexFunc(marks, func(m mark) bool { return strings.EqualFold(m.id, job) })
 }
 
-// getsStarts reports whether a log without a start record has lost it to retention, or is yet to get it, and so holds one job.
-func (s Source) getsStarts(ctx context.Context, all []part) bool {
+// receivesStartRecords reports whether the log's handler writes collector start records. If so, a log without one has lost
+// it to retention or has yet to receive it, and so holds a single job. Without noted outputs, it guesses from the oldest
+// file.
+func (s Source) receivesStartRecords(ctx context.Context, all []part) bool {
 	if _, noted := layout.ReadOutputs(s.Dir); noted {
 		return s.Output.Path == s.Name && s.Output.Filter == ""
 	}
 	unfiltered := false
-	_ = all[0].each(ctx, 0, near, func(line []byte, _, _ int64) { // it has just been read
+	_ = all[0].each(ctx, 0, contextWindow, func(line []byte, _, _ int64) { // the file was just read, so errors are ignored
 		level, _ := jsonline.ScanLevel(line)
 		unfiltered = unfiltered || record.Level(level) <= record.Info
 	})

@@ -14,10 +14,11 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// errDamaged ends a compressed file that cannot be read to its end.
+// errDamaged is wrapped by the error for a compressed file that cannot be read to its end.
 var errDamaged = errors.New("is truncated or damaged")
 
-// errEndOfText means that a file has no whole line any more. It is not io.EOF where a caller's function might return that too.
+// errEndOfText means that a file has no more whole lines. It replaces io.EOF where a caller's callback might also return
+// io.EOF.
 var errEndOfText = errors.New("end of the text")
 
 func endOfText(err error) error {
@@ -27,7 +28,7 @@ func endOfText(err error) error {
 	return err
 }
 
-// lines reads the records of one file, and brings those that another tool has rewritten into the collector's layout.
+// lines reads the records of one file. It converts those that another tool has reformatted to the collector's layout.
 type lines struct {
 	file   *os.File
 	stored *io.SectionReader // of file
@@ -36,22 +37,22 @@ type lines struct {
 	in     *layout.Lines
 	close  func()
 
-	final   bool // nothing more is expected, so the last line needs no newline
-	drained bool // text is at its end
+	final   bool // the file is not expected to grow, so the last line needs no newline
+	drained bool // text has reached EOF; set only if final
 	skipped skipped
 
 	canonicalizer
 	read int
-	last []byte // the end of the last line, as it stood in the text
+	last []byte // the last bytes read, unmodified; kept only if not final
 }
 
-// A canonicalizer brings one line after another into the collector's layout.
+// A canonicalizer converts lines to the collector's layout, reusing one buffer.
 type canonicalizer struct {
 	tail      jsonline.TailScanner
 	rewritten []byte
 }
 
-// record returns a line's record, valid until the next call; nil if the line is blank or damaged.
+// record returns a line's record, valid until the next call, or nil if the line is blank or damaged.
 func (c *canonicalizer) record(line []byte) (record []byte, damaged bool) {
 	if c.tail.IsCanonical(line) {
 		return line, false
@@ -64,7 +65,7 @@ func (c *canonicalizer) record(line []byte) (record []byte, damaged bool) {
 	return nil, len(bytes.TrimSpace(line)) > 0
 }
 
-// lines opens a file at an offset of its text, at which a line begins.
+// lines opens a file at an offset of its text, which must be the start of a line.
 func (p part) lines(offset int64) (*lines, error) {
 	f, done, err := p.Open()
 	if err != nil {
@@ -88,7 +89,7 @@ func (p part) lines(offset int64) (*lines, error) {
 	return l, nil
 }
 
-// seek goes on between two offsets of a file that is not compressed.
+// seek continues reading at from, up to to. The file must not be compressed.
 func (l *lines) seek(from, to int64) {
 	l.stored = io.NewSectionReader(l.file, 0, to)
 	_, _ = l.stored.Seek(from, io.SeekStart) // fails only for a negative offset
@@ -96,7 +97,7 @@ func (l *lines) seek(from, to int64) {
 	l.in.Reset(l, from)
 }
 
-// Read gives l.in the text and, if that is final, a newline behind it.
+// Read implements io.Reader for l.in. If l.final is set, it ends an unterminated last line with a newline.
 func (l *lines) Read(p []byte) (int, error) {
 	if l.drained {
 		return 0, io.EOF
@@ -111,15 +112,15 @@ func (l *lines) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// next returns the next record, without its newline and valid until the next call; nil for a line that is none. io.EOF means
-// that there is no whole line any more.
+// next returns the next record without its newline, valid until the next call, or nil for a line that is not a record. It
+// returns io.EOF when no whole line is left.
 func (l *lines) next(ctx context.Context) ([]byte, error) {
 	if l.read++; l.read%1024 == 1 && ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
 	line, err := l.in.Next()
 	if err == nil || err == layout.ErrTooLong {
-		l.noteEnd(l.in.Raw())
+		l.saveLastBytes(l.in.Raw())
 	}
 	switch {
 	case err == layout.ErrTooLong:
@@ -135,11 +136,11 @@ func (l *lines) next(ctx context.Context) ([]byte, error) {
 	return line, nil
 }
 
-// blocks calls see with the lines that begin before an offset, many at a time and as they stand in the text.
+// blocks calls see with the unmodified lines that start before an offset, many at a time.
 func (l *lines) blocks(ctx context.Context, before int64, see func(block []byte) error) error {
 	for l.in.Offset < before && ctx.Err() == nil {
 		block := l.in.Buffered(before)
-		if len(block) == 0 { // next reads on, and deals with a line that is too long or not finished
+		if len(block) == 0 { // next refills the buffer, and handles an overlong or incomplete line
 			line, err := l.next(ctx)
 			if err != nil {
 				return endOfText(err)
@@ -148,7 +149,7 @@ func (l *lines) blocks(ctx context.Context, before int64, see func(block []byte)
 			}
 			continue
 		}
-		l.noteEnd(block)
+		l.saveLastBytes(block)
 		if err := see(block); err != nil {
 			return err
 		}
@@ -156,21 +157,23 @@ func (l *lines) blocks(ctx context.Context, before int64, see func(block []byte)
 	return ctx.Err()
 }
 
-func (l *lines) noteEnd(text []byte) {
+func (l *lines) saveLastBytes(text []byte) {
 	if !l.final {
 		l.last = append(l.last[:0], text[max(0, len(text)-endSize):]...)
 	}
 }
 
-// end returns what stood before the offset when it was read.
-func (l *lines) end() []byte {
+// lastBytes returns the bytes before the current offset as they were when they were read. If too few were saved, it reads
+// them from the file.
+func (l *lines) lastBytes() []byte {
 	if len(l.last) < endSize {
-		return endAt(l.file, l.in.Offset)
+		return bytesBefore(l.file, l.in.Offset)
 	}
 	return l.last
 }
 
-// beingWritten tells a last line that the collector is still writing from a torn one.
+// beingWritten reports whether an incomplete last line is still being written rather than torn. It waits up to 50 ms for the
+// file to grow.
 func (l *lines) beingWritten() bool {
 	for tries := 0; tries < 5 && !l.packed; tries++ {
 		if info, err := l.file.Stat(); err == nil && info.Size() >= l.in.Offset {
@@ -192,7 +195,7 @@ func (l *lines) failed(err error) error {
 	return fmt.Errorf("%s %w (%v)", l.file.Name(), errDamaged, err)
 }
 
-// ignoreEnd takes away the errors of a file that ends, also in the middle of a compressed block.
+// ignoreEnd returns nil for the errors that mean the end of a file, including an end inside a compressed block.
 func ignoreEnd(err error) error {
 	if err == io.EOF || errors.Is(err, errDamaged) {
 		return nil
@@ -203,7 +206,7 @@ func ignoreEnd(err error) error {
 // skipped counts the lines that are not records.
 type skipped struct{ invalid, long int }
 
-// take moves another count into s.
+// take adds from's counts to s, and resets from.
 func (s *skipped) take(from *skipped) {
 	s.invalid, s.long, *from = s.invalid+from.invalid, s.long+from.long, skipped{}
 }

@@ -15,10 +15,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// ErrNoLog comes when a directory has no JSON log.
+// ErrNoLog is returned when a directory has no JSON log.
 var ErrNoLog = layout.ErrNoLog
 
-// errEnough ends a walk early.
+// errEnough is returned by a callback to end a walk early.
 var errEnough = errors.New("there is nothing more to look for")
 
 // A Log is the records of one or several directories. It holds no file open, and is safe for concurrent use.
@@ -28,20 +28,21 @@ type Log struct{ sources []Source }
 type Source struct {
 	layout.Log
 	Dir   string // the log directory
-	named bool   // its user asked for this very file, and knows what it lacks
+	named bool   // the user named this file, so Lacks and Strays do not warn about it
 
-	foreign bool  // it is another program's
-	pipe    *pipe // nil: it is a file
+	foreign bool  // written by another program
+	pipe    *pipe // nil for a file
 
 	memory   *indexMemory
-	copyNote string // on text files with the same records that were named too
+	copyNote string // the caveat about text copies; see withoutTextCopies
 }
 
-// Open finds the JSON log in each of some directories. A path may also name a JSON file, even one that is yet to be written, or
-// the log file of another program.
+// Open finds the JSON log in each of the given directories. A path may also name a JSON file, even one that does not exist
+// yet, or the log file of another program.
 func Open(paths ...string) (*Log, error) { return openLog(paths, false) }
 
-// OpenWithPipes is Open for a program that opens its log once. A path may also be [Stdin] or a named pipe.
+// OpenWithPipes is Open for a command that opens its log once. A path may also be [Stdin] or a named pipe. The Log caches
+// index summaries between requests.
 func OpenWithPipes(paths ...string) (*Log, error) {
 	l, err := openLog(paths, true)
 	for i := 0; err == nil && i < len(l.sources); i++ {
@@ -72,7 +73,7 @@ func openLog(paths []string, pipes bool) (*Log, error) {
 	return l, nil
 }
 
-// Locate finds the log that one path of [Open] stands for.
+// Locate returns the source for one path, which is interpreted as by [Open].
 func Locate(path string) (Source, error) {
 	path = filepath.Clean(path)
 	info, err := os.Stat(path)
@@ -92,73 +93,78 @@ func Locate(path string) (Source, error) {
 	return s, nil
 }
 
-// namesFile tells a file that does not exist now from a directory such as run.1.
+// namesFile guesses whether a path that does not exist names a log file rather than a directory such as run.1.
 func namesFile(path string) bool {
 	rotated, _ := layout.ListRotated(path)
 	ext := filepath.Ext(path)
 	return strings.Contains(ext, "json") || ext == ".log" || ext != "" && len(rotated) > 0
 }
 
-// Alone is the log of this source only.
+// Alone returns a Log with only this source.
 func (s Source) Alone() *Log { return &Log{[]Source{s}} }
 
-// A Request says which records are asked for, and how they are read. The zero value asks for all.
+// A Request selects records and controls how they are read. The zero value selects all.
 type Request struct {
 	Filter filter.Filter
-	Job    string // "last", "previous", or a job's ID or number; "": all
-	Last   int    // only the newest records, so many; 0: all, -1: none
-	// Around is how many records before and after each match are shown as well: records of the time, the run, the apps and
-	// the workers that are asked for, whatever they say.
+	Job    string // "last", "previous", or a job's ID or number; "" for all jobs
+	Last   int    // how many of the newest matches to show; 0 for all, -1 for none
+	// Around is how many records of context to show before and after each match. Context records pass the filter's time
+	// range, run, apps and workers; its other conditions do not apply to them.
 	Around int
 
-	// Light has Follow take at most about a twentieth of a processor. It leaves out what is written faster than it can read, and
-	// says so. For the Last records it searches only the newest part of a large log.
+	// Light limits Follow to about 5% of a processor. Follow then skips records if the log grows faster than it can read,
+	// and reports the gap. For Last it searches only the newest part of a large log.
 	Light bool
-	// Unordered has Read go through several directories one after another, which is faster than merging them.
+	// Unordered makes Read read several directories one after another, which is faster than merging them.
 	Unordered bool
-	// SkipBelow, with Filter.Since, leaves unread what the index knows to have no record of this level. Damage there goes unreported.
+	// SkipBelow, together with Filter.Since, skips the zones in which the index shows no record of this level or higher.
+	// Damage in those zones is not reported.
 	SkipBelow record.Level
-	// OwnHints says that the caller explains an answer that is not empty, with [filter.NewHintsForAnswer].
+	// OwnHints means that the caller produces the hints for a non-empty result itself, with [filter.NewHintsForAnswer].
 	OwnHints bool
-	// Progress is called now and then, with the stored bytes of the log that is being read.
+	// Progress is called periodically with the bytes read and the total, both in stored bytes of the current source.
 	Progress func(done, total int64)
 
-	// Committed stops at the journal's last commit, and gives each record its Cursor. It is for a log of one source, as are:
+	// Committed stops at the journal's last commit, and gives each record its Cursor. Committed, From, SkipTo and UntilEnd
+	// require a log with one source.
 	Committed bool
-	From      Cursor    // begin behind this record
-	SkipTo    time.Time // begin anywhere before the first record since then
-	// UntilEnd has Follow return when Job has ended or died, and all of it is read. It implies Committed.
+	From      Cursor    // resume after this record
+	SkipTo    time.Time // start anywhere before the first record at or after this time
+	// UntilEnd makes Follow return once Job has ended or died and all its records are read. It implies Committed.
 	UntilEnd bool
-	// Sift is the filter of a caller who needs all records and matches them itself. It leaves nothing out: see Found.RuledOut.
+	// Sift is a prefilter for a caller that needs every record and does its own matching. It omits nothing and only sets
+	// Found.RuledOut.
 	Sift filter.Filter
 
-	ref       Ref  // the record that Around looks for
-	guess     bool // where it stands
+	ref       Ref  // the record that Log.Around searches for
+	guess     bool // start near an estimate of ref's position
 	unchecked bool // the caller parses the lines, so they need no validation
 }
 
-// Read calls show for the records that are asked for, oldest first, and returns when there are no more.
+// Read calls show for each selected record, oldest first, and returns at the end of the log.
 func (l *Log) Read(ctx context.Context, req Request, show func(Found) error) error {
 	return l.Follow(ctx, req, show, nil)
 }
 
-// Follow reads as Read does, and goes on with what is written from then on, over rotations and new starts of the collector.
-// Nothing comes twice, and show learns where something is left out. Follow calls idle before each pause. It ends with ctx's
-// error, or one of the disk, show or idle; or with the job that is asked for, if another had begun already.
+// Follow is like Read, but then waits for new records, across rotations and collector restarts. It delivers no record twice,
+// and reports gaps to show in Found.Missed. It calls idle before each pause.
+//
+// Follow returns when ctx ends, or with an error from the disk, show or idle. It also returns at the end of the requested
+// job if a later job had already started.
 func (l *Log) Follow(ctx context.Context, req Request, show func(Found) error, idle func() error) error {
-	doubtful, hints := !req.Light && req.Last >= 0, filter.NewHints(req.Filter)
+	needsHints, hints := !req.Light && req.Last >= 0, filter.NewHints(req.Filter)
 	if err := showRemark(show, req.Filter.Period().EndNote()); err != nil {
 		return err
 	}
 	matched := false
-	if doubtful && idle == nil && l.searchesEveryLine(req) {
+	if needsHints && idle == nil && l.searchesEveryLine(req) {
 		req.Filter = hints.Watch(req.Filter)
 	}
 	explain := func() error {
-		if !doubtful {
+		if !needsHints {
 			return nil
 		}
-		doubtful = false
+		needsHints = false
 		notes, err := l.Explain(ctx, hints)
 		return errors.Join(err, showNotes(show, notes))
 	}
@@ -176,7 +182,7 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Found) error, i
 		if !matched && f.Match {
 			matched = true
 			hints.StopWatching()
-			doubtful, hints = doubtful && !req.OwnHints && req.Last == 0, filter.NewHintsForAnswer(req.Filter)
+			needsHints, hints = needsHints && !req.OwnHints && req.Last == 0, filter.NewHintsForAnswer(req.Filter)
 		}
 		return show(f)
 	}})
@@ -192,14 +198,15 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Found) error, i
 	return err
 }
 
-// searchesEveryLine reports whether a request that matches nothing takes the whole log through a Scan and a Matcher.
+// searchesEveryLine reports whether a request without matches passes every line of the log through a Scan and a Matcher, as
+// [filter.Hints.Watch] requires.
 func (l *Log) searchesEveryLine(req Request) bool {
 	return req.Job == "" && req.Filter.Since.IsZero() && req.Filter.Until.IsZero() && req.SkipTo.IsZero() && req.Around == 0 &&
 		req.ref.Seq == 0 && !req.Committed && !slices.ContainsFunc(l.sources, func(s Source) bool { return s.foreign })
 }
 
-// Scan calls see for each record that is asked for, in no particular order. It has checked only the ends of a line: see
-// parses the rest, and finish returns how many lines it found invalid. The notes say what was left out.
+// Scan calls see for each selected record, in no particular order. It validates only the start and end of each line: see
+// must parse the rest, and finish returns how many lines see found invalid. The notes describe what was skipped.
 func (l *Log) Scan(ctx context.Context, req Request, see func(line []byte) error, finish func() (invalid int, err error)) (notes []string, err error) {
 	var skipped skipped
 	req.Unordered, req.unchecked = true, true
@@ -218,10 +225,11 @@ func (l *Log) Scan(ctx context.Context, req Request, see func(line []byte) error
 	return append(notes, skipped.notes()...), err
 }
 
-// Gather is Scan on all processors: the records go into batches, which parse them. It calls newBatch a few times.
+// Gather is a parallel Scan. It adds the records to batches, which parse them. It calls newBatch only a few times, since
+// batches are reused.
 func (l *Log) Gather(ctx context.Context, req Request, newBatch func() Batch) (notes []string, err error) {
 	var skipped skipped
-	rest, held := newBatch(), 0 // for the records that have to pass one by one, as those of several directories do
+	rest, held := newBatch(), 0 // for records that arrive one at a time, such as those of several directories
 	req.Unordered, req.unchecked = true, true
 	out := output{skipped: &skipped, show: func(f Found) error {
 		if f.Missed != "" {
@@ -245,7 +253,7 @@ func (l *Log) Gather(ctx context.Context, req Request, newBatch func() Batch) (n
 	return append(notes, skipped.notes()...), rest.Flush()
 }
 
-// Explain reads the log until hints has found all its fields, and returns what there is to say of the others.
+// Explain reads the log until hints has found all its fields, and returns notes on those that it did not find.
 func (l *Log) Explain(ctx context.Context, hints *filter.Hints) ([]string, error) {
 	if !l.Foreign() {
 		hints.HasJobs()
@@ -282,16 +290,16 @@ func (l *Log) explain(ctx context.Context, hints *filter.Hints, f filter.Filter,
 	return err
 }
 
-// An output is where a walk delivers.
+// An output receives the results of a walk.
 type output struct {
 	show    func(Found) error
-	match   func(line []byte) error   // nil, or does what show does with a match; a Found costs a tenth of a query's time
-	wait    func(time.Duration) error // pauses a reader that follows; nil: it ends with the files
+	match   func(line []byte) error   // optional fast path for matches; building a Found costs 10% of a query's time
+	wait    func(time.Duration) error // pauses a follower; nil if the walk ends at the end of the log
 	skipped *skipped
 
-	newBatch     func() Batch     // nil, or takes the matches in place of show
-	instead      func(part) error // nil, or takes each file in place of a search
-	oneProcessor bool             // many walks run at the same time
+	newBatch     func() Batch     // if set, matches go to batches instead of show
+	visitFile    func(part) error // if set, it is called for each file instead of searching it
+	oneProcessor bool             // no parallel search, because many walks run at once
 }
 
 func (l *Log) run(ctx context.Context, req Request, out output) (err error) {
@@ -309,7 +317,7 @@ func (l *Log) run(ctx context.Context, req Request, out output) (err error) {
 		if err := checkUntilEnd(req, l.sources); err != nil {
 			return err
 		}
-		req.Committed = true // the journal, unlike a file's size, says that a job's last records are there to stay
+		req.Committed = true // only the journal shows that a job's last records will not be rolled back
 	}
 	sources, err := l.withJob(ctx, &req)
 	switch {

@@ -24,7 +24,7 @@ import (
 
 var noon = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 
-// line is record n of a run; it is n seconds past noon.
+// line returns record n of a run. Its time is n seconds past noon.
 func line(worker string, n int, level record.Level, msg string) string {
 	l := encode.GetLine()
 	defer l.Free()
@@ -61,7 +61,7 @@ func writeLog(t *testing.T) string {
 	return path
 }
 
-// shown collects the numbers of records: 7 for a match, -7 for one around it.
+// shown returns a show function that collects record numbers: 7 for a match, -7 for context.
 func shown(list *[]int) func(Found) error {
 	return func(f Found) error {
 		if f.Line == nil {
@@ -118,8 +118,7 @@ func TestRead(t *testing.T) {
 	}
 }
 
-// A start is found in a file of any size; so are the newest records, and those since a time. What reading everything gives is
-// right by its simplicity.
+// Last and Since find the right start in a large file with lines of very different lengths.
 func TestStartOfLargeLog(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "app.jsonl")
 	var text strings.Builder
@@ -148,8 +147,8 @@ func TestStartOfLargeLog(t *testing.T) {
 	}
 }
 
-// A reader that follows sees each record once, whatever is done to the files: rotated, rotated twice before it looks,
-// compressed, deleted, and cut back by a collector that recovers.
+// A follower sees each record once, whether the files are rotated, rotated twice between polls, deleted, or truncated by
+// crash recovery.
 func TestFollow(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "app.jsonl")
 	appendText := func(text string) {
@@ -193,7 +192,7 @@ func TestFollow(t *testing.T) {
 				rotate(3)
 			},
 			func(n int) { appendText(line("w1", n, record.Info, "")) },
-			func(n int) { // what was not committed is cut off, and comes again behind another worker's records
+			func(n int) { // an uncommitted record is truncated, and written again after another worker's record
 				cut := line("w1", n, record.Info, "")
 				appendText(cut)
 				time.Sleep(2 * pollEvery)

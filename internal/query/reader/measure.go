@@ -8,7 +8,7 @@ import (
 )
 
 // Measure returns the bytes and records of each file of one source, from the index. It returns nil if the log has no source
-// of that path, or if a file is unreadable or has a line that is no record.
+// with that path, or if a file is unreadable or has a line that is not a record.
 func (l *Log) Measure(ctx context.Context, path string) []layout.Measured {
 	for _, s := range l.sources {
 		if s.Path == path && !s.foreign {

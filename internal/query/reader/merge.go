@@ -11,31 +11,31 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// A feed is one source of a merge, stopped at a record.
+// A feed is one source of a merge, suspended at a record.
 type feed struct {
-	next    func() (Found, bool) // an empty Found: it has nothing now
+	next    func() (Found, bool) // returns an empty Found if no record is available now
 	err     error                // why it ended
 	ended   bool
-	foreign bool      // its runs do not go on in another feed
-	due     time.Time // when it may be asked again, after it had nothing
+	foreign bool      // its runs cannot continue in another feed
+	due     time.Time // when to poll it again after it had no record
 
-	head  Found // no Line: it has none
+	head  Found // the next record; Line is nil if there is none
 	tail  jsonline.TailScanner
-	ahead map[string]*seqQueue // by run, what the survey found and was not taken yet
-	// When head was read, and when the feed last began a look that found nothing, by the merger's count.
+	ahead map[string]*seqQueue // by run, the seqs that the survey found and that are not yet emitted
+	// The values of merger.count when head was read, and when a new poll of the feed last found nothing.
 	readAt, emptyAt uint64
 }
 
-// A merger shows the oldest of its feeds' heads, unless that would overtake an earlier record of the same run. Times cannot
-// decide this: a program may log any time, and a log is in the order of its commits.
+// A merger emits the oldest of its feeds' heads, unless that would overtake an earlier record of the same run. Timestamps
+// cannot decide that: a program may log any time, and a log is in commit order.
 type merger struct {
 	feeds []*feed
 	count uint64
-	// lastFrom has the feed of each run's latest record, for the records that came after the survey.
+	// lastFrom holds the feed of each run's latest record. It helps to order records that were written after the survey.
 	lastFrom map[string]*feed
 }
 
-// merge reads several sources as one log. It reads each twice: first to learn which records it holds.
+// merge reads several sources as one log. It reads each twice; the first pass, the survey, finds which records it holds.
 func merge(ctx context.Context, sources []Source, req Request, out output) error {
 	m := &merger{lastFrom: map[string]*feed{}}
 	for _, s := range sources {
@@ -64,7 +64,7 @@ func merge(ctx context.Context, sources []Source, req Request, out output) error
 	}
 }
 
-// output has a walk hand its records and its pauses to the merger.
+// output returns an output that yields a walk's records and pauses to the merger.
 func (f *feed) output(yield func(Found) bool, merged output) output {
 	out := output{skipped: merged.skipped, oneProcessor: true, show: func(found Found) error {
 		if !yield(found) {
@@ -107,7 +107,7 @@ func (m *merger) drain(show func(Found) error, newest *newest) error {
 	}
 }
 
-// fill gives a feed its next head, if it has one now.
+// fill reads a feed's next head, if one is available now.
 func (m *merger) fill(f *feed, note func(Found) error) error {
 	for f.head.Line == nil && !f.ended && (f.due.IsZero() || !time.Now().Before(f.due)) {
 		fresh := !f.due.IsZero()
@@ -132,7 +132,8 @@ func (m *merger) fill(f *feed, note func(Found) error) error {
 	return nil
 }
 
-// choose returns the feed whose head comes next; nil if none has one. again means that a feed must be asked first.
+// choose returns the feed whose head is next, or nil if no feed has a head. again means that a feed must be polled before it
+// can choose.
 func (m *merger) choose() (best *feed, again bool) {
 	var oldest *feed
 	for _, f := range m.feeds {
@@ -176,7 +177,8 @@ func (m *merger) blocker(f *feed) *feed {
 	if f.ahead[string(f.tail.Run)] != nil || f.tail.Seq <= 1 {
 		return nil
 	}
-	// A run moves only when its earlier records are committed, so they are there once the other log has been read to its end.
+	// A run moves to another log only after its earlier records are committed. So they have been seen once the other log has
+	// been read to its end.
 	from := m.lastFrom[string(f.tail.Run)]
 	for _, other := range m.feeds {
 		if other.foreign {
@@ -193,7 +195,7 @@ func (m *merger) blocker(f *feed) *feed {
 	return nil
 }
 
-// take notes that f's head is shown.
+// take records that f's head is being emitted.
 func (m *merger) take(f *feed) {
 	run := f.tail.Run
 	if q := f.ahead[string(run)]; q != nil && !q.dropThrough(f.tail.Seq) {
@@ -207,12 +209,12 @@ func (m *merger) take(f *feed) {
 	}
 }
 
-// maxHeld bounds the context and the live records that newest holds back, for each feed.
+// maxHeld bounds, per feed, the context and live records that newest buffers.
 const maxHeld = 100_000
 
-// newest keeps the last matches of the merged log, of which each feed has brought as many.
+// newest keeps the last matches of the merged log. Each feed supplies up to that many.
 type newest struct {
-	last int // 0: it passes everything on
+	last int // how many matches to keep; 0 passes everything through
 	show func(Found) error
 	held []Found
 }

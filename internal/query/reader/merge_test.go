@@ -52,7 +52,7 @@ func TestMergeKeepsRunsInOrder(t *testing.T) {
 			write(1, 100)
 			logs[0].follow(req, logs[1].path, logs[2].path)
 			got := logs[0].after(time.Second)
-			for n := 101; n < 200; n += 2 * runs { // while it follows, a run moves at most once between two looks
+			for n := 101; n < 200; n += 2 * runs { // while following, a run moves at most once between two polls
 				write(n, n+runs-1)
 				got = append(got, logs[0].after(time.Second)...)
 			}

@@ -8,23 +8,23 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Follow reads in turns. It pauses after a turn if it is Light, or if the log has grown more than twice as fast as it could read.
-// Then it cannot keep up anyway, and the writer needs the processors. See docs/adr/0002.
+// A follower reads in turns. It pauses after a turn if it is Light, or if the log grew by more than twice what it read. In
+// that case it cannot keep up anyway, and the writer needs the CPU. See docs/adr/0002.
 const (
 	pollEvery = 100 * time.Millisecond // the pause at the end of the log, and between Light turns
 	lightTurn = 5 * time.Millisecond
 	fullTurn  = 100 * time.Millisecond
-	stepBack  = 400 * time.Millisecond // the pause of a reader that cannot keep up
+	backoff   = 400 * time.Millisecond // the pause of a reader that cannot keep up
 
-	// maxBehind is how many bytes a Light reader has before it, at most.
-	maxBehind = 128 << 20
+	// maxBacklog is how many unread bytes a Light reader tolerates before it skips ahead.
+	maxBacklog = 128 << 20
 )
 
-// A turn says how things stood at its beginning, and when it ends.
+// A turn holds a deadline, and the bytes read and the file size at the turn's start.
 type turn struct {
 	end  time.Time
 	read int64
-	size int64 // of the file that is being written
+	size int64 // of the active file
 }
 
 func (t turn) over() bool { return !time.Now().Before(t.end) }
@@ -45,10 +45,10 @@ func (r *reader) nextTurn() error {
 	r.beginTurn()
 	grown := r.turn.size - last.size
 	if grown < 0 {
-		grown = r.turn.size // at least: it was rotated
+		grown = r.turn.size // the file was rotated, so this is a lower bound
 	}
 	if grown > 2*(r.read-last.read) {
-		return r.pause(stepBack)
+		return r.pause(backoff)
 	}
 	return nil
 }
@@ -56,9 +56,9 @@ func (r *reader) nextTurn() error {
 func (r *reader) pause(d time.Duration) error {
 	notes := r.skipped.notes()
 	*r.skipped = skipped{}
-	if !r.Light && !r.toldMisfits { // once: a follower has no end at which to count them
+	if !r.Light && !r.misfitsReported { // report them once, since a follower has no end at which to total them
 		misfits := filter.Misfits(r.matcher)
-		notes, r.toldMisfits = append(notes, misfits...), misfits != nil
+		notes, r.misfitsReported = append(notes, misfits...), misfits != nil
 	}
 	if err := showNotes(r.show, notes); err != nil {
 		return err
@@ -76,11 +76,11 @@ func sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// tooMuch reports whether files have more than maxBehind of text behind an offset in the first.
-func tooMuch(all []part, offset int64) bool {
+// exceedsBacklog reports whether the files hold more than maxBacklog bytes of text after an offset in the first.
+func exceedsBacklog(all []part, offset int64) bool {
 	text := -offset
 	for _, p := range all {
-		if text += p.text(); text > maxBehind {
+		if text += p.textSize(); text > maxBacklog {
 			return true
 		}
 	}

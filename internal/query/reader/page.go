@@ -13,8 +13,8 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// shortPage is how many bytes of text are searched to fill a page that already has a record. Rare matches so come a few at a
-// time, and not all at the end.
+// shortPage is how many bytes of text are searched before a partly filled page is returned. Rare matches thus arrive a few
+// at a time, instead of all at the end of the search.
 const shortPage = 32 << 20
 
 var (
@@ -24,16 +24,16 @@ var (
 
 // A PageRequest selects consecutive matches. The zero value asks for the newest one.
 type PageRequest struct {
-	From    string // the bookmark of a record, which is not part of the page; "": the end of the log, or with Forward its start
+	From    string // the bookmark of a record, which the page excludes; "" for the end of the log, or its start with Forward
 	Forward bool
 	Limit   int
-	Scope   *PageScope // nil, or the same for all pages of a search, which call one at a time
+	Scope   *PageScope // optional; shared by the pages of one search, which must not be requested concurrently
 }
 
 // A Page is consecutive matches, oldest first.
 type Page struct {
 	Records []Bookmarked
-	More    bool // the log goes on in the page's direction, perhaps without a match; never set without Records
+	More    bool // the log continues in the page's direction, perhaps without a match; never set without Records
 }
 
 // A Bookmarked is a record with its position. The bookmark survives rotation and compression.
@@ -42,9 +42,10 @@ type Bookmarked struct {
 	Bookmark string
 }
 
-// Page returns up to Limit matches next to a bookmark, and reads only that part of the log; a compressed file is read from its
-// start. Several sources, and the log of another program, have no positions to seek to and are read from the start.
-// Of req it uses the selection and Progress. It skips damage silently: Read reports that.
+// Page returns up to Limit matches next to a bookmark, and reads only that part of the log. A compressed file is read from
+// its start. So are a log with several sources and a foreign log, which have no positions to seek to.
+//
+// Page uses only the selection and Progress of req. It skips damage silently; Read reports it.
 func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, error) {
 	at.Limit = max(1, at.Limit)
 	scope := cmp.Or(at.Scope, new(PageScope))
@@ -64,7 +65,7 @@ func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, erro
 		return Page{}, err
 	}
 	req.Filter = scope.filter
-	r, s := &reader{shower: newShower(req, output{skipped: new(skipped)})}, span{all, scope.from, scope.to, scope.skipper}
+	r, s := &reader{emitter: newEmitter(req, output{skipped: new(skipped)})}, span{all, scope.from, scope.to, scope.skipper}
 	r.searcher = &searcher{scan: filter.NewScan(r.Filter)}
 	p := &pager{reader: r, span: s, limit: at.Limit, origin: position{part: -1}}
 	if at.From != "" {
@@ -81,7 +82,7 @@ func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, erro
 	return p.backward(ctx)
 }
 
-// A bookmark is a file's place in the list, its head, and the offset at which a line begins in its text.
+// A bookmark consists of a file's index in the list, its head, and the offset of a line in its text.
 const bookmarkFormat = "%d-%x-%d"
 
 func findBookmark(all []part, bookmark string) (at position, err error) {
@@ -90,7 +91,7 @@ func findBookmark(all []part, bookmark string) (at position, err error) {
 	if err != nil || at.offset < 0 {
 		return at, errBookmark
 	}
-	for at.part = min(at.part, len(all)-1); at.part >= 0; at.part-- { // retention moves a file towards the front
+	for at.part = min(at.part, len(all)-1); at.part >= 0; at.part-- { // retention lowers a file's index
 		if all[at.part].head() != head {
 			continue
 		}
@@ -105,11 +106,11 @@ func findBookmark(all []part, bookmark string) (at position, err error) {
 type pager struct {
 	*reader
 	span   span
-	origin position // of the bookmark; in part -1 if there is none
+	origin position // of the bookmark; its part is -1 if there is none
 	limit  int
 }
 
-// A placedLine is a match and where it begins.
+// A placedLine is a match and its position.
 type placedLine struct {
 	line []byte
 	at   position
@@ -168,8 +169,8 @@ func (p *pager) backward(ctx context.Context) (Page, error) {
 	return p.page(found, more), err
 }
 
-// search calls see for the matches between two offsets of a file, and with a nil line after each block. An end of -1 is that
-// of the file.
+// search calls see for each match between two offsets of a file, and with a nil line after each block. An end of
+// math.MaxInt64 means the end of the file.
 func (p *pager) search(ctx context.Context, part int, begin, end int64, see func(line []byte, at position) error) error {
 	l, err := p.span.all[part].lines(begin)
 	if err != nil {
@@ -223,7 +224,7 @@ func (p *pager) page(found []placedLine, more bool) Page {
 	return page
 }
 
-// lastMatches keeps the last matches that it is given, and reuses the memory of the others.
+// lastMatches is a ring buffer of the last limit matches. It reuses the memory of evicted ones.
 type lastMatches struct {
 	limit, added int
 	ring         []placedLine
@@ -243,9 +244,9 @@ func (m *lastMatches) inOrder() []placedLine {
 	return slices.Concat(m.ring[oldest:], m.ring[:oldest])
 }
 
-// pageByNumber is Page for a log whose bookmarks are the numbers of its matches.
+// pageByNumber is Page for a log that cannot seek. A bookmark is then the ordinal number of a match.
 func (l *Log) pageByNumber(ctx context.Context, req Request, at PageRequest) (Page, error) {
-	first, end := int64(0), int64(math.MaxInt64) // the page is the last of these matches
+	first, end := int64(0), int64(math.MaxInt64) // the page is the last Limit matches in [first, end)
 	if at.From != "" {
 		_, err := fmt.Sscanf(at.From, "n%d", &end)
 		if err != nil || end < 0 {

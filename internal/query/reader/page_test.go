@@ -123,7 +123,7 @@ func TestBookmarkSurvivesRotation(t *testing.T) {
 	}
 }
 
-// The further pages of a job stay with that job, though it is no longer the last. After a rotation the job is looked up again.
+// Later pages stay with their job, even if it is no longer the last. After a rotation the job is looked up again.
 func TestPageScopeIsKept(t *testing.T) {
 	l := newLog(t)
 	l.startJob("AAA", 1)

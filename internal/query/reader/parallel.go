@@ -16,16 +16,16 @@ import (
 const (
 	taskSize   = 1 << 20
 	maxWorkers = 8
-	// tasksAhead is how many tasks may wait for the reader, for each worker. Their matches bound the memory of a search.
+	// tasksAhead is how many tasks per worker may be queued. Their matches bound the memory of a search.
 	tasksAhead = 4
 )
 
-// A pool searches stretches of a file on all processors, and flushes their batches in the order of the file. Each worker reads
-// its own stretch, since that copy is most of the work of a search; only a compressed file is read by the reader.
+// A pool searches stretches of a file on all processors, and flushes their batches in file order. Each worker reads its own
+// stretch, since that copy is most of the work of a search. Only a compressed file is read by the reader's goroutine.
 type pool struct {
-	shower  *shower
+	emitter *emitter
 	workers []*worker
-	todo    chan *task // nil: the workers are not running
+	todo    chan *task // nil if the workers are not running
 	running sync.WaitGroup
 	queue   []*task // oldest first
 	free    []*task
@@ -36,32 +36,32 @@ type worker struct {
 	lines lines
 }
 
-// A task is some whole lines: a stretch of a file, or text.
+// A task is a range of whole lines to search: a stretch of file or, if file is nil, text.
 type task struct {
 	file     *os.File
 	from, to int64
 	text     []byte
 
-	done    sync.WaitGroup // the rest is the worker's until then
+	done    sync.WaitGroup // the worker owns the fields below until done
 	found   Batch
 	skipped skipped
 	err     error
 }
 
-// usePool reports whether the next piece is searched on all processors. A small log is not worth it, and a reader that follows
-// leaves them to the writer.
+// usePool reports whether to search the next piece in parallel, and creates the pool if needed. A small log is not worth it,
+// and a follower leaves the processors to the writer.
 func (r *reader) usePool() bool {
 	if r.read < taskSize || r.wait != nil || r.Light || r.oneProcessor || r.Around > 0 || r.ref.Seq > 0 {
 		return false
 	}
 	if r.pool == nil {
-		r.pool = newPool(r.shower)
+		r.pool = newPool(r.emitter)
 	}
 	return true
 }
 
-func newPool(s *shower) *pool {
-	p := &pool{shower: s}
+func newPool(s *emitter) *pool {
+	p := &pool{emitter: s}
 	for range min(runtime.GOMAXPROCS(0), maxWorkers) {
 		w := &worker{searcher: searcher{scan: filter.NewScan(s.Filter), matcher: filter.NewMatcher(s.Filter)}}
 		w.lines.in = layout.NewLines(nil)
@@ -70,7 +70,7 @@ func newPool(s *shower) *pool {
 	return p
 }
 
-// searchAhead gives the pool the next lines of a file that begin before end.
+// searchAhead submits the next lines of a file that start before end to the pool.
 func (r *reader) searchAhead(ctx context.Context, l *lines, end int64) (err error) {
 	end = min(end, l.in.Offset+taskSize)
 	if end <= l.in.Offset {
@@ -93,7 +93,7 @@ func (r *reader) searchAhead(ctx context.Context, l *lines, end int64) (err erro
 		return err
 	}
 	r.pool.free = append(r.pool.free, t)
-	return r.searchPiece(ctx, l, end) // the end of the file, which may grow, or lack its newline
+	return r.searchPiece(ctx, l, end) // the end of the file, which may grow or lack its newline
 }
 
 func (p *pool) start(ctx context.Context, t *task) error {
@@ -118,7 +118,7 @@ func (p *pool) start(ctx context.Context, t *task) error {
 	return p.flushOldest()
 }
 
-// stop ends the workers, and gives up the tasks that were not flushed.
+// stop ends the workers and discards the tasks that were not flushed.
 func (p *pool) stop() {
 	if p != nil && p.todo != nil {
 		close(p.todo)
@@ -129,7 +129,7 @@ func (p *pool) stop() {
 
 func (p *pool) newTask() *task {
 	if len(p.free) == 0 {
-		return &task{found: p.shower.batch()}
+		return &task{found: p.emitter.batch()}
 	}
 	t := p.free[len(p.free)-1]
 	p.free, t.file, t.text = p.free[:len(p.free)-1], nil, t.text[:0]
@@ -147,18 +147,18 @@ func (w *worker) do(ctx context.Context, t *task) error {
 	defer t.skipped.take(&w.lines.skipped)
 	w.lines.file = t.file
 	w.lines.seek(t.from, t.to)
-	if err := w.lines.blocks(ctx, t.to, search); err != errEndOfText { // somebody has cut the file
+	if err := w.lines.blocks(ctx, t.to, search); err != errEndOfText { // errEndOfText means that the file was truncated
 		return err
 	}
 	return nil
 }
 
-// flushOldest waits for the oldest task and passes its matches on. After an error the later tasks are given up.
+// flushOldest waits for the oldest task and delivers its matches. After an error it discards the later tasks.
 func (p *pool) flushOldest() error {
 	t := p.queue[0]
 	t.done.Wait()
 	p.queue, p.free = p.queue[1:], append(p.free, t)
-	p.shower.skipped.take(&t.skipped)
+	p.emitter.skipped.take(&t.skipped)
 	err := cmp.Or(t.found.Flush(), t.err)
 	if err != nil {
 		p.stop()
@@ -166,7 +166,7 @@ func (p *pool) flushOldest() error {
 	return err
 }
 
-// flush ends all tasks. A nil pool has none.
+// flush waits for all tasks and delivers their matches. It does nothing on a nil pool.
 func (p *pool) flush() error {
 	for p != nil && len(p.queue) > 0 {
 		if err := p.flushOldest(); err != nil {
@@ -176,14 +176,14 @@ func (p *pool) flush() error {
 	return nil
 }
 
-// lineFrom returns where the first line from an offset on begins; false if the file has no newline there.
+// lineFrom returns the start of the first line at or after an offset, or false if no newline follows.
 func (l *lines) lineFrom(offset int64) (int64, bool) {
-	var near [2 << 10]byte
-	for at := offset - 1; ; at += int64(len(near)) {
-		n, err := l.file.ReadAt(near[:], at)
-		if i := bytes.IndexByte(near[:n], '\n'); i >= 0 {
+	var window [2 << 10]byte
+	for at := offset - 1; ; at += int64(len(window)) {
+		n, err := l.file.ReadAt(window[:], at)
+		if i := bytes.IndexByte(window[:n], '\n'); i >= 0 {
 			return at + int64(i) + 1, true
-		} else if err != nil { // reading the lines meets it again
+		} else if err != nil { // reading the lines reports the error
 			return 0, false
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // A part is one file of a log.
 type part struct{ layout.File }
 
-// openParts returns the files of a log, oldest first, and what closes them.
+// openParts returns the files of a log, oldest first, and a function that closes them.
 func openParts(path string) (all []part, done func(), err error) {
 	files, err := layout.List(path)
 	for _, f := range files {
@@ -20,7 +20,7 @@ func openParts(path string) (all []part, done func(), err error) {
 	return all, func() { layout.Close(files) }, err
 }
 
-// newestRotated returns the highest generation; 0 if the collector has rotated no file.
+// newestRotated returns the highest generation, or 0 if the collector has rotated no file.
 func newestRotated(all []part) (generation uint64) {
 	for _, p := range all {
 		generation = max(generation, p.Generation)
@@ -35,7 +35,7 @@ func ignoreGone(err error) error {
 	return err
 }
 
-// stat returns the file's size, 0 if it is gone, and whether it is compressed by now.
+// stat returns the file's stored size, or 0 if it is gone, and whether it is now compressed.
 func (p part) stat() (size int64, packed bool) {
 	f, done, err := p.Open()
 	if err != nil {
@@ -54,8 +54,8 @@ func (p part) size() int64 {
 	return size
 }
 
-// text is about how many bytes of text the file has.
-func (p part) text() int64 {
+// textSize returns the file's uncompressed size, which for a compressed file is an estimate.
+func (p part) textSize() int64 {
 	size, packed := p.stat()
 	if packed {
 		return 10 * size
@@ -63,20 +63,21 @@ func (p part) text() int64 {
 	return size
 }
 
-// head identifies the file; 0 if it has no line, or cannot be read.
+// head returns the checksum that identifies the file, or 0 if the file has no line or cannot be read.
 func (p part) head() uint32 {
-	head, _ := p.Head() // whoever reads the file meets the error
+	head, _ := p.Head() // reading the file reports the error
 	return head
 }
 
-// lineBehind returns where the first line behind an offset begins; 0 for an offset before the file, and in a compressed file.
-func (p part) lineBehind(offset int64) int64 {
+// lineAfter returns the start of the first line after an offset, or the end of the file if there is none. It returns 0 if
+// the offset is not positive or the file is compressed.
+func (p part) lineAfter(offset int64) int64 {
 	if _, packed := p.stat(); packed || offset <= 0 {
 		return 0
 	}
 	l, err := p.lines(offset)
 	if err != nil {
-		return 0 // whoever reads there meets the error
+		return 0 // reading the file reports the error
 	}
 	defer l.close()
 	if _, err := l.in.Next(); err != nil && err != layout.ErrTooLong {
@@ -85,7 +86,8 @@ func (p part) lineBehind(offset int64) int64 {
 	return l.in.Offset
 }
 
-// each calls see for the records between two offsets, with where each begins and ends. An end of -1 is that of the file.
+// each calls see for each record between two offsets, with the record's start and end. An end of -1 means the end of the
+// file.
 func (p part) each(ctx context.Context, begin, end int64, see func(line []byte, begin, end int64)) error {
 	l, err := p.lines(begin)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// ExplainPeriod is for an empty answer. It returns a note if the filter's time range misses the log, and else "". It looks at
-// the first and the last record only, so that an empty --since stays as fast as the time index makes it.
+// ExplainPeriod explains an empty result. It returns a note if the filter's time range lies outside the log's, and otherwise
+// "". It reads only the first and last record, so that an empty --since stays as fast as the time index makes it.
 func (l *Log) ExplainPeriod(ctx context.Context, f filter.Filter) string {
 	if f.Period() == nil {
 		return ""
@@ -29,7 +29,8 @@ func (l *Log) ExplainPeriod(ctx context.Context, f filter.Filter) string {
 	return f.Period().MissNote(slices.MinFunc(times, time.Time.Compare), slices.MaxFunc(times, time.Time.Compare))
 }
 
-// firstTime returns that of the first record that a request finds. A log that cannot be read again has none.
+// firstTime returns the time of the first record that a request finds. ok is false if there is none, or if the source cannot
+// be read again.
 func (s Source) firstTime(ctx context.Context, req Request) (t time.Time, ok bool) {
 	_ = s.walk(ctx, req, output{skipped: new(skipped), oneProcessor: true, show: func(f Found) error {
 		r, err := record.Parse(f.Line)

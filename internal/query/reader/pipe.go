@@ -16,19 +16,20 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Stdin is the path that stands for standard input.
+// Stdin is the path that means standard input.
 const Stdin = "-"
 
 const (
-	// maxKept is how many bytes of a pipe's records are kept for a second reading, which hints and the context of a record need.
+	// maxKept is how many bytes of a pipe's records are kept for a second pass, which hints and a record's context need.
 	maxKept = 64 << 20
-	// pipeWait is how long a record waits for its next line, at least.
+	// pipeWait is the minimum time that a record waits for a continuation line.
 	pipeWait = 200 * time.Millisecond
-	// timeWait is how long the first records wait for a line that shows a time, unless the reader follows. The pipe may never end.
+	// timeWait is how long the first records wait for a line with a timestamp, since the pipe may never end. A follower does
+	// not wait.
 	timeWait = 2 * time.Second
 )
 
-// errReadOnce comes from a second reading of a pipe that had more than maxKept.
+// errReadOnce is returned by a second pass over a pipe that exceeded maxKept, or by a concurrent pass.
 var errReadOnce = errors.New("a pipe can be read only once; this input is too large to keep in memory, so save it to a file first")
 
 // isPipe reports whether a path can be read only once.
@@ -42,29 +43,29 @@ func (l *Log) Piped() bool {
 	return slices.ContainsFunc(l.sources, func(s Source) bool { return s.pipe != nil })
 }
 
-// A pipe is a foreign source that gives its text once: standard input, or a named pipe.
+// A pipe is a foreign source that can be read only once: standard input or a named pipe.
 type pipe struct {
 	path string
 
-	mu      sync.Mutex // held during a reading
+	mu      sync.Mutex // held during a pass
 	chunks  chan chunk
 	parser  *parse.File
 	records [][]byte // all that were parsed, unless dropped is set
 	size    int
 	dropped bool
-	ended   error         // io.EOF at its end
-	begun   bool          // it has given text
-	waited  time.Duration // for more, since then
+	ended   error         // io.EOF after a normal end
+	begun   bool          // the first chunk has arrived
+	waited  time.Duration // time spent waiting for more since then
 }
 
-// A chunk is what one read gave.
+// A chunk is the result of one read.
 type chunk struct {
 	text []byte
 	err  error
 }
 
-// readPipe shows the records that an earlier reading has kept, and then the others as they come. The pipe's end is the end,
-// also for a reader that follows.
+// readPipe emits the records kept from an earlier pass, and then new ones as they arrive. It returns at the end of the pipe,
+// even for a follower.
 func (r *foreignReader) readPipe(ctx context.Context, p *pipe) error {
 	if !p.mu.TryLock() {
 		return errReadOnce
@@ -123,7 +124,8 @@ func (p *pipe) start() {
 	go p.read()
 }
 
-// tick gives out what has waited long enough. quiet is set if nothing has come since the last tick.
+// tick makes the parser emit the records that have waited long enough. quiet means that nothing has arrived since the last
+// tick.
 func (p *pipe) tick(quiet, following bool) {
 	if !p.begun || len(p.chunks) > 0 {
 		return
@@ -146,7 +148,7 @@ func (p *pipe) feed(c chunk) {
 	}
 }
 
-// read has a goroutine of its own, since a read cannot be interrupted. It ends with the pipe or with the program.
+// read runs in its own goroutine, since a read cannot be interrupted. It ends when the pipe or the program does.
 func (p *pipe) read() {
 	f, buf := os.Stdin, make([]byte, chunkSize)
 	var err error
@@ -184,7 +186,7 @@ func unpackStream(in io.Reader) (io.ReadCloser, error) {
 	first := make([]byte, 512)
 	n, err := in.Read(first)
 	first = first[:n]
-	if err == io.EOF { // a terminal would wait for another end
+	if err == io.EOF { // reading a terminal again would wait for a second EOF
 		return io.NopCloser(bytes.NewReader(first)), nil
 	} else if err != nil {
 		return nil, err

@@ -21,7 +21,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// openStdin opens standard input as a log, and returns what writes to it.
+// openStdin opens standard input as a log, and returns the write end of its pipe.
 func openStdin(t *testing.T) (*Log, *os.File) {
 	r, w, err := os.Pipe()
 	if err != nil {

@@ -8,10 +8,12 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// Relate resolves Filter.Related, by one search for the matches. The request that it returns asks for every record of the job that
-// shares the fields' values with a match. The notes say what that search left out. The error may be [filter.ErrTooManyRelated].
+// Relate resolves Filter.Related with one search for the matches. The returned request selects every record of the job that
+// shares the fields' values with a match. The notes describe what that search skipped. The error may be
+// [filter.ErrTooManyRelated].
 //
-// Read, Follow, Scan and Gather do this themselves. It is for a caller that reads several times, or matches lines itself.
+// Read, Follow, Scan and Gather do this themselves. Relate is for a caller that reads several times or does its own
+// matching.
 func (l *Log) Relate(ctx context.Context, req Request) (_ Request, notes []string, err error) {
 	if len(req.Filter.Related) == 0 {
 		return req, nil, nil
@@ -58,7 +60,7 @@ func (l *Log) runRelated(ctx context.Context, req Request, out output) error {
 		return err
 	}
 	out.show = func(f Found) error {
-		if slices.Contains(notes, f.Missed) { // both searches meet the same damage
+		if slices.Contains(notes, f.Missed) { // both searches report the same damage
 			return nil
 		}
 		return show(f)

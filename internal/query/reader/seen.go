@@ -2,14 +2,15 @@ package reader
 
 import "github.com/logbraid/logbraid/internal/format/jsonline"
 
-// seen is a set of records, a bit for each. It does not rely on their order: a run can be spread over several logs.
+// seen is a set of records, with one bit per run and seq. It does not rely on their order, since a run can be spread over
+// several logs.
 type seen struct {
 	blocks, older map[blockKey]*block
-	limit         int // of blocks, past which the older ones are forgotten; 0: none
+	limit         int // at this many blocks, older is discarded and blocks replaces it; 0 for no limit
 
 	tail jsonline.TailScanner
 	key  blockKey
-	last *block // of key
+	last *block // the block of key, cached
 }
 
 type (
@@ -22,13 +23,13 @@ type (
 
 const (
 	blockSeqs = 1024
-	// maxFollowed bounds the memory of a reader that never ends. It is more runs than write at the same time.
+	// maxFollowed bounds a follower's memory. It exceeds the number of runs that write at the same time.
 	maxFollowed = 100_000
 )
 
 func newSeen(limit int) *seen { return &seen{blocks: map[blockKey]*block{}, limit: limit} }
 
-// add reports whether a line is new. Every line is to a nil set.
+// add adds a line to the set and reports whether it is new. A nil set treats every line as new.
 func (s *seen) add(line []byte) bool {
 	if s == nil || !s.tail.Scan(line) {
 		return true
@@ -58,7 +59,7 @@ func (s *seen) block(key blockKey) *block {
 	return b
 }
 
-// once passes each record on to show only the first time.
+// once wraps show so that it skips duplicate records.
 func (s *seen) once(show func(Found) error) func(Found) error {
 	return func(f Found) error {
 		if !s.add(f.Line) {

@@ -14,13 +14,14 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Shortened names a file that is gone or holds less than was committed to it; "" if there is none, or no journal that can be read.
+// Shortened returns a note that names a file that is missing or holds less than was committed to it. It returns "" if there
+// is no such file, or no readable journal.
 func (s Source) Shortened() string {
 	first := s.shortFiles()
 	if len(first) == 0 {
 		return ""
 	}
-	again := s.shortFiles() // rotation and retention may have come between the journal and the listing
+	again := s.shortFiles() // rotation or retention may have run between reading the journal and listing the files
 	for _, generation := range slices.Sorted(maps.Keys(again)) {
 		if first[generation] != "" {
 			return fmt.Sprintf(program.Hint(`records are missing: %s is gone or shorter than what was committed to it; run "logbraid verify %s"`), again[generation], s.Dir)
@@ -29,13 +30,13 @@ func (s Source) Shortened() string {
 	return ""
 }
 
-// shortFiles returns their paths by generation.
+// shortFiles returns the paths of the missing and shortened files, by generation.
 func (s Source) shortFiles() map[uint64]string {
-	text, err := filesystem.ReadFile(layout.State(s.Dir, layout.Journal)) // before the listing, so that it is not newer
+	text, err := filesystem.ReadFile(layout.State(s.Dir, layout.Journal)) // before the listing, so that it is not newer than the files
 	if err != nil {
 		return nil
 	}
-	all, done, _ := openParts(s.Path) // whoever reads the files meets the error
+	all, done, _ := openParts(s.Path) // reading the files reports the error
 	defer done()
 	if len(all) == 0 {
 		return nil
@@ -46,7 +47,7 @@ func (s Source) shortFiles() map[uint64]string {
 	for _, p := range all {
 		files = append(files, p.measure(generations))
 	}
-	for _, path := range s.strays() { // they are reported as what they are
+	for _, path := range s.strays() { // Strays reports these, so they must not count as missing
 		files = append(files, part{layout.File{Path: path}}.measure(generations))
 	}
 	history := sync.OnceValue(func() verdict.History { return journal.Parse(text).Latest().History })
@@ -58,7 +59,7 @@ func (s Source) shortFiles() map[uint64]string {
 		}
 		switch active := m.Gen == state.Files[s.Name].Gen; {
 		case m.File != nil:
-			if m.Base == 0 { // too few bytes may still be enough lines
+			if m.Base == 0 { // a reformatted file may have fewer bytes but all its lines
 				m.File.Lines = part{m.File.File}.count()
 			}
 			if m.Lacking() {
@@ -66,14 +67,14 @@ func (s Source) shortFiles() map[uint64]string {
 			}
 		case active || all[0].Scheme != layout.Own:
 			short[m.Gen] = s.Path
-		case m.Gen < all[0].Number: // behind that, the walk notices a missing file
+		case m.Gen < all[0].Number: // the walk reports a gap after the oldest file
 			short[m.Gen] = layout.RotatedName(s.Path, m.Gen)
 		}
 	}
 	return short
 }
 
-// measure takes the file's size, and its head where the name is not enough.
+// measure returns the file's size, unless it is compressed, and its head, unless its name identifies it.
 func (p part) measure(all []journal.Generation) layout.Measured {
 	m := layout.Measured{File: p.File, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
 	if size, packed := p.stat(); !packed {
@@ -89,7 +90,7 @@ func (p part) measure(all []journal.Generation) layout.Measured {
 func (p part) count() (n int64) {
 	l, err := p.lines(0)
 	if err != nil {
-		return math.MaxInt64 // whoever reads the file meets the error
+		return math.MaxInt64 // reading the file reports the error
 	}
 	defer l.close()
 	for l.final = true; ; n++ {

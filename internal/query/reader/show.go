@@ -7,42 +7,42 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// A Found is a record that was asked for, or one that stands around it.
+// A Found is a matching record, a context record, or a note.
 type Found struct {
 	Line  []byte // without its newline; valid during the call only
-	Match bool   // false: it only stands around a match
-	Apart bool   // records lie between this one and the one shown before it; of a Request with Around
-	At    Cursor // behind it; of a Request with Committed
-	// RuledOut says that the record cannot pass the request's Sift. One that is not ruled out may still fail it.
+	Match bool   // false for a context record
+	Apart bool   // with Request.Around: records were omitted between the previous one and this one
+	At    Cursor // with Request.Committed: the cursor after this record
+	// RuledOut means that the record cannot pass the request's Sift. One that is not ruled out may still fail it.
 	RuledOut bool
 
-	// Missed says, in words for people, that records were left out here, or why none matched. There is no Line then.
+	// Missed is a note for the user: that records were skipped here, or why none matched. If it is set, Line is nil.
 	Missed string
-	// Remark says that Missed only shows how the time range was read: no record that was asked for is left out.
+	// Remark means that Missed only explains how the time range was interpreted. No requested record was skipped.
 	Remark bool
 }
 
-// A shower goes through lines and shows those that are asked for, with those around them.
-type shower struct {
+// An emitter filters lines, and passes the matches and their context to an output.
+type emitter struct {
 	Request
 	output
 	matcher *filter.Matcher
 	checker jsonline.Picker
-	seen    *seen  // nil: no line can come twice
-	at      Cursor // behind the current line
-	skip    int    // matches not to show
-	left    int    // matches to show after those; negative: all
+	seen    *seen  // nil if no line can be read twice
+	at      Cursor // after the current line
+	skip    int    // matches to skip first
+	left    int    // matches to show after those; negative for all
 
-	ruledOut bool // the current line
+	ruledOut bool // Found.RuledOut of the current line
 
-	before [][]byte // the last lines that were not shown, at most Around
-	after  int      // lines still to show behind a match
-	apart  bool     // lines were left out since the last one shown
-	any    bool     // something was shown
+	before   [][]byte // the last lines that were not shown, at most Around
+	after    int      // context lines still to show after a match
+	apart    bool     // lines were omitted since the last one shown
+	shownAny bool     // put has shown a line
 }
 
-func newShower(req Request, out output) *shower {
-	s := &shower{Request: req, output: out, matcher: filter.NewMatcher(req.Filter), left: -1}
+func newEmitter(req Request, out output) *emitter {
+	s := &emitter{Request: req, output: out, matcher: filter.NewMatcher(req.Filter), left: -1}
 	if out.wait != nil && !req.Committed {
 		s.seen = newSeen(maxFollowed)
 	}
@@ -65,7 +65,7 @@ func showRemark(show func(Found) error, remark string) error {
 	return show(Found{Missed: remark, Remark: true})
 }
 
-func (s *shower) matches(line []byte) bool {
+func (s *emitter) matches(line []byte) bool {
 	if s.ref.Seq > 0 {
 		if seq, _, _ := jsonline.ScanSeq(line); seq != s.ref.Seq {
 			return false
@@ -74,8 +74,9 @@ func (s *shower) matches(line []byte) bool {
 	return s.matcher.Match(line)
 }
 
-// valid checks the middle of a line that is about to be shown: a torn line and the next begin and end like one record.
-func (s *shower) valid(line []byte) bool {
+// valid validates the whole of a line that is about to be shown, and counts an invalid one. Checking the ends is not enough:
+// a torn line joined to the next one starts and ends like a record.
+func (s *emitter) valid(line []byte) bool {
 	if s.unchecked || s.Light || s.checker.Pick(line) {
 		return true
 	}
@@ -83,10 +84,10 @@ func (s *shower) valid(line []byte) bool {
 	return false
 }
 
-func (s *shower) missed(what string) error { return s.show(Found{Missed: what}) }
+func (s *emitter) missed(what string) error { return s.show(Found{Missed: what}) }
 
-// inTail counts a match, and reports whether it is one of those to show.
-func (s *shower) inTail() bool {
+// inTail counts a match, and reports whether it is among those that Request.Last selects.
+func (s *emitter) inTail() bool {
 	switch {
 	case s.skip > 0:
 		s.skip--
@@ -98,8 +99,8 @@ func (s *shower) inTail() bool {
 	return s.left < 0
 }
 
-// matched takes a valid line that passes the filter, of a request without context.
-func (s *shower) matched(line []byte) error {
+// matched emits a valid line that passes the filter, for a request without context.
+func (s *emitter) matched(line []byte) error {
 	switch {
 	case !s.seen.add(line), !s.inTail():
 		return nil
@@ -109,7 +110,7 @@ func (s *shower) matched(line []byte) error {
 	return s.show(Found{Line: line, Match: true, At: s.at, RuledOut: s.ruledOut})
 }
 
-func (s *shower) line(line []byte) error {
+func (s *emitter) line(line []byte) error {
 	if s.Around == 0 {
 		if !s.matches(line) || !s.valid(line) {
 			return nil
@@ -146,11 +147,11 @@ func (s *shower) line(line []byte) error {
 	return nil
 }
 
-func (s *shower) put(line []byte, match bool) error {
+func (s *emitter) put(line []byte, match bool) error {
 	if !match && !s.valid(line) {
 		return nil
 	}
-	f := Found{Line: line, Match: match, Apart: s.apart && s.any}
-	s.apart, s.any = false, true
+	f := Found{Line: line, Match: match, Apart: s.apart && s.shownAny}
+	s.apart, s.shownAny = false, true
 	return s.show(f)
 }

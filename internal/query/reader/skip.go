@@ -7,18 +7,18 @@ import (
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
 
-// A stretch is whole lines of a file's text. If to is math.MaxInt64, it reaches to the end of the file.
+// A stretch is a range of whole lines in a file's text. A to of math.MaxInt64 means the end of the file.
 type stretch struct{ from, to int64 }
 
-// A skipper knows which zones hold no record that is asked for. The zero value skips nothing.
+// A skipper determines which zones hold no requested record. The zero value skips nothing.
 type skipper struct {
 	period  timeindex.Period
 	written timeindex.Index // the writer's zones outside the period
-	index   *index          // nil: summaries are not used
-	job     *jobScope       // nil: any job
+	index   *index          // nil if summaries are not used
+	job     *jobScope       // nil for any job
 }
 
-// wanted returns what has to be read of a stretch of a file, in order. A compressed file has one stretch at most.
+// wanted returns the parts of a stretch that must be read, in order. For a compressed file it returns at most one.
 func (k skipper) wanted(p part, s stretch) []stretch {
 	rest, complete := k.bySummaries(p, s)
 	if len(rest) == 0 || complete {
@@ -41,7 +41,7 @@ func (k skipper) wanted(p part, s stretch) []stretch {
 	return wanted
 }
 
-// bySummaries is wanted without the writer's zones. complete says that those can add nothing.
+// bySummaries is wanted without the writer's zones. complete reports that those could not rule out any more.
 func (k skipper) bySummaries(p part, s stretch) (wanted []stretch, complete bool) {
 	if k.index == nil {
 		return s.without(nil), false
@@ -75,7 +75,7 @@ func (k skipper) rulesOut(z timeindex.Summary) bool {
 	return k.period.Misses(z.Bounds) || k.job != nil && !k.job.mayBeIn(z)
 }
 
-// withEnd has the last of some stretches reach to the end of a file that no longer grows, if it ends at the file's size.
+// withEnd extends the last stretch to math.MaxInt64 if it ends at size. The file must no longer be growing.
 func withEnd(all []stretch, size int64) []stretch {
 	if last := len(all) - 1; last >= 0 && all[last].to == size {
 		all[last].to = math.MaxInt64
@@ -83,7 +83,7 @@ func withEnd(all []stretch, size int64) []stretch {
 	return all
 }
 
-// without returns what is left of s outside some stretches, which are in order.
+// without returns the parts of s outside skip, which must be in order.
 func (s stretch) without(skip []stretch) (rest []stretch) {
 	for _, cut := range skip {
 		if to := min(cut.from, s.to); s.from < to {
@@ -97,7 +97,7 @@ func (s stretch) without(skip []stretch) (rest []stretch) {
 	return rest
 }
 
-// wanted returns what has to be read of one of the span's files.
+// wanted returns the stretches that must be read in the span's file i.
 func (s span) wanted(i int) []stretch {
 	in := stretch{0, math.MaxInt64}
 	if i == s.from.part {
@@ -109,7 +109,7 @@ func (s span) wanted(i int) []stretch {
 	return s.skipper.wanted(s.all[i], in)
 }
 
-// firstWanted returns the first position that is not skipped; without one, the beginning of the last file.
+// firstWanted returns the first position that is not skipped, or the start of the last file if there is none.
 func (s span) firstWanted() position {
 	for i := s.from.part; i <= s.to.part; i++ {
 		if wanted := s.wanted(i); len(wanted) > 0 {
@@ -119,12 +119,12 @@ func (s span) firstWanted() position {
 	return position{part: s.to.part}
 }
 
-// summarize counts what the span would read and has no summary, so that later questions read less.
+// summarize computes the missing summaries of what the span would read, so that later queries read less.
 func (s span) summarize(ctx context.Context) error {
 	x := s.skipper.index
 	for i := s.from.part; i <= s.to.part && ctx.Err() == nil; i++ {
 		for _, w := range s.wanted(i) {
-			if x.lacks(s.all[i], w) && x.canSave() {
+			if x.worthCounting(s.all[i], w) && x.canSave() {
 				_, _ = x.zones(ctx, s.all[i], w) // reading the file reports the error
 			}
 		}
@@ -133,8 +133,8 @@ func (s span) summarize(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// lacks reports whether enough of a stretch has no summary to be worth counting.
-func (x *index) lacks(p part, s stretch) bool {
+// worthCounting reports whether enough of a stretch lacks a summary to be worth counting.
+func (x *index) worthCounting(p part, s stretch) bool {
 	f, err := x.load(p)
 	if err != nil || f.Packed {
 		return err == nil && f.Zones == nil

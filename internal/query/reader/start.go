@@ -11,17 +11,17 @@ import (
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
 
-// A position is the beginning of a line in a list of parts.
+// A position is the start of a line in a list of parts.
 type position struct {
 	part   int
-	offset int64 // in its text; -1: its end, wherever that is
+	offset int64 // in the part's text; -1 for its end, wherever that is
 }
 
 func (p position) before(q position) bool {
 	return p.part < q.part || p.part == q.part && uint64(p.offset) < uint64(q.offset)
 }
 
-// A span is a stretch of a log.
+// A span is a range of a log, possibly across several files.
 type span struct {
 	all      []part
 	from, to position
@@ -30,7 +30,7 @@ type span struct {
 
 func wholeOf(all []part) span { return span{all: all, to: position{len(all) - 1, -1}} }
 
-// advance moves the beginning to a position, as far as that is within the span.
+// advance moves the start of the span forward to a position, but not past the span's end.
 func (s *span) advance(to position) {
 	if s.to.before(to) {
 		to = s.to
@@ -40,7 +40,7 @@ func (s *span) advance(to position) {
 	}
 }
 
-// locate finds the span that holds the records that are asked for, without reading much of what stands before them.
+// locate returns the span that holds the requested records, without reading much of what precedes them.
 func (r *reader) locate(ctx context.Context, all []part) (s span, err error) {
 	if r.Job == "" {
 		return r.narrow(ctx, wholeOf(all))
@@ -56,29 +56,29 @@ func (r *reader) locate(ctx context.Context, all []part) (s span, err error) {
 	if scope.mixed || r.wait != nil && scope.id != earlierJob {
 		only(scope.has)
 	}
-	if scope.mixed && r.Around == 0 { // context may be another job's
+	if scope.mixed && r.Around == 0 { // with Around, the context may belong to another job
 		scope.skipper.job = &scope
 	}
 	if r.watch == nil || r.watch.over {
 		scope.skipper.index = scope.finder.index
 		return r.narrow(ctx, scope.span)
 	}
-	scope.to = wholeOf(all).to // a later collector may deliver what the job has left
+	scope.to = wholeOf(all).to // a later collector may deliver the job's remaining records
 	s, err = r.narrow(ctx, scope.span)
 	r.watch.beginAt(scope, s.from)
 	only(r.watch.has)
 	return s, err
 }
 
-// narrow moves the beginning of a span by the request's time, cursor and number of records.
+// narrow advances the start of a span according to the request's times, cursor and Last.
 func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
 	all := s.all
 	r.skipOutsidePeriod(&s.skipper)
 	if since := r.Filter.Since; !since.IsZero() {
 		s.advance(s.firstWanted())
-		if r.Light && tooMuch(all[s.from.part:], s.from.offset) {
+		if r.Light && exceedsBacklog(all[s.from.part:], s.from.offset) {
 			s.advance(guessByTime(ctx, all, since))
-			s.advance(firstChanged(all, since))
+			s.advance(firstModifiedSince(all, since))
 		}
 	}
 	if !r.SkipTo.IsZero() {
@@ -94,7 +94,7 @@ func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
 	}
 	if r.guess {
 		s.advance(guessByTime(ctx, all, r.ref.Time))
-		s.from.offset = all[s.from.part].lineBehind(s.from.offset - near)
+		s.from.offset = all[s.from.part].lineAfter(s.from.offset - contextWindow)
 	}
 	if r.Last != 0 {
 		s.from, err = r.fromEnd(ctx, s)
@@ -102,8 +102,11 @@ func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
 	return s, err
 }
 
-// skipOutsidePeriod sets a skipper to the request's period. A follower's files change under their summaries, and a job's final
-// report, which sets SkipBelow, must not pay for loading those of earlier jobs: both use the writer's zones only.
+// skipOutsidePeriod configures k to skip the zones outside the request's time range.
+//
+// Two kinds of request use only the writer's zones, without summaries. One is a follower, whose files change after they are
+// summarized. The other is a job's final report, which sets SkipBelow and must not pay for loading the summaries of earlier
+// jobs.
 func (r *reader) skipOutsidePeriod(k *skipper) {
 	k.period = timeindex.PeriodOf(r.Filter.Since, r.Filter.Until)
 	if k.period == (timeindex.Period{}) {
@@ -115,7 +118,8 @@ func (r *reader) skipOutsidePeriod(k *skipper) {
 	}
 }
 
-// fromEnd finds a position before the newest r.Last records that match, and sets how many matches to skip from there.
+// fromEnd searches backwards for a position before the newest r.Last matches. It sets r.skip to the number of extra matches
+// after that position.
 func (r *reader) fromEnd(ctx context.Context, s span) (position, error) {
 	found, matches, read, gaveUp := s.from, 0, int64(0), false
 	want := max(0, r.Last)
@@ -128,15 +132,15 @@ func (r *reader) fromEnd(ctx context.Context, s span) (position, error) {
 		return err
 	}, func(begin position) bool {
 		if found, r.skip = begin, max(0, matches-want); matches >= want {
-			return matches >= want+r.Around || read > near // with the records before the first match
+			return matches >= want+r.Around || read > contextWindow // also cover the context before the first match
 		}
 		next := int64(0)
 		if begin.offset == 0 && begin.part > s.from.part {
 			if _, packed := s.all[begin.part-1].stat(); packed {
-				next = s.all[begin.part-1].text()
+				next = s.all[begin.part-1].textSize()
 			}
 		}
-		gaveUp = r.Light && read+next > maxBehind/2 && begin != s.from
+		gaveUp = r.Light && read+next > maxBacklog/2 && begin != s.from
 		return gaveUp
 	})
 	if err == nil && gaveUp {
@@ -145,8 +149,8 @@ func (r *reader) fromEnd(ctx context.Context, s span) (position, error) {
 	return found, err
 }
 
-// backwards reads pieces of the span, the newest first; the first ones are small. see is called for each record, in the
-// order of the file, and enough behind each piece, with its beginning. It ends when enough says so.
+// backwards reads the span in pieces, newest first, starting with small ones. It calls see for each record of a piece in
+// file order, and then enough with the start of the piece. It stops when enough returns true.
 func (s span) backwards(ctx context.Context, see func(line []byte, begin, end position), enough func(begin position) bool) error {
 	return s.piecesBack(func(i int, begin, end int64) error {
 		return s.all[i].each(ctx, begin, end, func(line []byte, from, to int64) { see(line, position{i, from}, position{i, to}) })
@@ -160,24 +164,25 @@ func (s span) piecesBack(read func(part int, begin, end int64) error, enough fun
 		for _, w := range slices.Backward(s.wanted(i)) {
 			stored, packed := s.all[i].stat()
 			if w.to == math.MaxInt64 && !packed {
-				w.to = max(w.from, stored) // it may grow faster than it is read
+				w.to = max(w.from, stored) // fix the end now: the file may grow faster than it is read
 			}
 			for more := true; more; more = w.to != w.from {
 				begin := s.all[i].piece(w.from, w.to, size)
 				if err := read(i, begin, w.to); err != nil || enough(position{i, begin}) {
 					return err
 				}
-				w.to, size = begin, min(2*size, maxBehind/8)
+				w.to, size = begin, min(2*size, maxBacklog/8)
 			}
 		}
 	}
 	return nil
 }
 
-// piece returns where a piece of whole lines begins that ends at end and has about the size. A compressed file is one piece.
+// piece returns the start of a piece of about size bytes of whole lines that ends at end and starts no earlier than first. A
+// compressed file is a single piece.
 func (p part) piece(first, end, size int64) int64 {
-	for ; end-size > first; size *= 2 { // more than once in the middle of a long line
-		if begin := p.lineBehind(end - size); begin < end {
+	for ; end-size > first; size *= 2 { // repeats only if end-size is inside a long last line
+		if begin := p.lineAfter(end - size); begin < end {
 			return max(first, begin)
 		}
 	}

@@ -11,8 +11,9 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Strays names the files that seem to belong to the log, but whose names give them no place in it: app.jsonl.gz, app.1.jsonl,
-// app.jsonl.1.zip. It is "" if there are none. Files that are among the given sources are being read, and are not named.
+// Strays returns a note on the files that seem to belong to the log but are not named like its rotated files, such as
+// app.jsonl.gz, app.1.jsonl and app.jsonl.1.zip. It ignores files that are among the sources in read. It returns "" if there
+// are none.
 func (s Source) Strays(read ...Source) string {
 	paths := slices.DeleteFunc(s.strays(), func(path string) bool {
 		return slices.ContainsFunc(read, func(other Source) bool { return other.Path == path })
@@ -32,10 +33,10 @@ func (s Source) strays() (paths []string) {
 	ext := filepath.Ext(base)
 	similar, err := regexp.Compile(`^` + regexp.QuoteMeta(strings.TrimSuffix(base, ext)) + stamp + regexp.QuoteMeta(ext) + stamp +
 		`(?:\.(?:gz|zst|bz2|xz|zip|7z|lz4|lzo|lz|br|Z|old))?$`)
-	if err != nil || s.named { // the name is not UTF-8, or this very file was asked for
+	if err != nil || s.named { // the name is not UTF-8, or the user named the file
 		return nil
 	}
-	entries, _ := os.ReadDir(filepath.Dir(s.Path)) // whoever reads the files meets the error
+	entries, _ := os.ReadDir(filepath.Dir(s.Path)) // reading the files reports the error
 	outputs, _ := layout.ReadOutputs(s.Dir)
 	for _, e := range entries {
 		if log := layout.LogOf(e.Name()); log != base && !e.IsDir() && similar.MatchString(e.Name()) {
@@ -53,7 +54,7 @@ func (s Source) strays() (paths []string) {
 	for _, p := range all {
 		heads[p.head()] = true
 	}
-	return slices.DeleteFunc(paths, func(path string) bool { // copies, and empty files
+	return slices.DeleteFunc(paths, func(path string) bool { // ignore copies and empty files
 		p := part{layout.File{Path: path}}
 		head := p.head()
 		return head != 0 && heads[head] || p.size() == 0

@@ -29,7 +29,7 @@ func (s Source) survey(ctx context.Context, req Request) (map[string]*seqQueue, 
 	return runs, err
 }
 
-// A seqQueue holds rising seqs. Consecutive ones take no memory.
+// A seqQueue holds increasing seqs. Consecutive ones take no memory.
 type seqQueue struct {
 	first, last uint64
 	holes       []byte // pairs of varints: the seq before a hole, and the distance to the next
@@ -42,7 +42,7 @@ func (q *seqQueue) push(seq uint64) {
 	q.last = max(q.last, seq)
 }
 
-// dropThrough removes the seqs up to one, and reports whether any are left.
+// dropThrough removes the seqs up to and including seq, and reports whether any are left.
 func (q *seqQueue) dropThrough(seq uint64) bool {
 	q.first = max(q.first, seq+1)
 	for len(q.holes) > 0 {

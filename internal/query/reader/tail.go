@@ -14,22 +14,22 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Tail reads the committed records of a log, and goes on at the same place after a restart. The collector tells it how far
-// the log is committed. What is committed never changes, so a Tail need not remember what it has read, as Follow must.
+// A Tail reads the committed records of a log, and can resume at the same place after a restart. The collector passes it the
+// committed position. Committed data never changes, so unlike Follow, a Tail needs no deduplication.
 type Tail struct {
-	Place   layout.Place // behind the last record that Next returned or left out
+	Place   layout.Place // after the last record that Next returned or filtered out
 	Missed  int          // files that were deleted or damaged before they were read
 	Skipped int          // lines that are not records
 
 	matcher *filter.Matcher
 	path    string
-	lines   *lines // nil: no file is open
-	head    uint32 // of the open file, while it is being written
-	end     int64  // how far the file may be read; math.MaxInt64 when nothing is added to it any more
-	counted uint64 // the generation up to which Missed counts, so that it counts no file twice when Place is set back
+	lines   *lines // nil if no file is open
+	head    uint32 // of the open file, if it was opened as the active file
+	end     int64  // read limit in the open file; math.MaxInt64 once the file is complete
+	counted uint64 // Missed covers the generations below this one, so that none counts twice if Place is rewound
 }
 
-// NewTail reads the log at path from a place on, or from its oldest file on if that is zero.
+// NewTail returns a Tail for the log at path. It starts at from, or at the oldest file if from is zero.
 func NewTail(path string, f record.Filter, from layout.Place) *Tail {
 	return &Tail{path: path, matcher: filter.NewMatcher(filter.Filter{Filter: f}), Place: from}
 }
@@ -42,8 +42,8 @@ func (t *Tail) Close() {
 	}
 }
 
-// Next returns the next record that passes the filter, without its newline and valid until the next call. io.EOF means that
-// all is read that is committed.
+// Next returns the next record that passes the filter, without its newline. The result is valid until the next call. Next
+// returns io.EOF when all committed records have been read.
 func (t *Tail) Next(ctx context.Context, committed layout.Place) ([]byte, error) {
 	for {
 		line, err := t.step(ctx, committed)
@@ -56,7 +56,7 @@ func (t *Tail) Next(ctx context.Context, committed layout.Place) ([]byte, error)
 	}
 }
 
-// step opens a file, reads a line, or deals with a file's end.
+// step opens a file, reads a line, or handles the end of a file. It returns nil, nil if it has no match yet.
 func (t *Tail) step(ctx context.Context, committed layout.Place) ([]byte, error) {
 	if t.lines == nil {
 		return nil, t.open(committed)
@@ -85,10 +85,11 @@ func (t *Tail) nextFile() {
 	t.Place = layout.Place{Generation: t.Place.Generation + 1}
 }
 
-// maxJump is more files than a log ever loses. A collector that took a Unix time in a name for a generation jumped further.
+// maxJump is more files than a log ever loses. A larger jump in generations means that a collector took a Unix time in a
+// file name for a generation.
 const maxJump = 10_000_000
 
-// miss counts the files from that of t.Place up to another generation.
+// miss adds the generations from t.Place's up to, but not including, upTo to t.Missed.
 func (t *Tail) miss(upTo uint64) {
 	if from := max(t.Place.Generation, t.counted); t.Place.Generation > 0 && from < upTo && upTo-from < maxJump {
 		t.Missed, t.counted = t.Missed+int(upTo-from), upTo
@@ -99,9 +100,9 @@ func (t *Tail) miss(upTo uint64) {
 func (t *Tail) open(committed layout.Place) error {
 	switch {
 	case committed.Generation == 0 || t.Place == layout.Place{Generation: committed.Generation + 1}:
-		return io.EOF // the file is about to be written
+		return io.EOF // the file is not written yet
 	case t.Place.Generation > committed.Generation:
-		t.Place, t.counted = layout.Place{}, 0 // the log is another one
+		t.Place, t.counted = layout.Place{}, 0 // the log was replaced; start over
 	}
 	files, err := layout.List(t.path)
 	if err != nil || len(files) == 0 {
@@ -120,14 +121,14 @@ func (t *Tail) open(committed layout.Place) error {
 	}
 	p := part{files[i]}
 	if p.Generation > t.Place.Generation {
-		if layout.AtEnd(t.path, t.Place) { // nothing of that file was missed
+		if layout.AtEnd(t.path, t.Place) { // the deleted file had been read to its end
 			t.Place = layout.Place{Generation: t.Place.Generation + 1}
 		}
 		t.miss(p.Generation)
 		t.Place = layout.Place{Generation: p.Generation}
 	}
 	if t.lines, err = p.lines(t.Place.Offset); errors.Is(err, fs.ErrNotExist) {
-		t.miss(p.Generation + 1) // it was deleted a moment ago
+		t.miss(p.Generation + 1) // deleted since the listing
 		t.nextFile()
 		return nil
 	} else if err != nil {
@@ -141,11 +142,11 @@ func (t *Tail) open(committed layout.Place) error {
 	return nil
 }
 
-// extend has the file read as far as it is committed now.
+// extend moves the read limit of the open file to the committed position.
 func (t *Tail) extend(committed layout.Place) {
 	head := part{layout.File{Active: t.lines.file}}.head()
 	if t.head != 0 && head != t.head || t.Place.Generation > committed.Generation {
-		t.Close() // somebody has emptied the file; the rest may be in a copy
+		t.Close() // the file was emptied; the rest may be in a copy
 		return
 	}
 	if t.head, t.end = head, committed.Offset; t.Place.Generation != committed.Generation {

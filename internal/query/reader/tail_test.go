@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// drain reads all that is committed.
+// drain reads all committed records.
 func drain(t *testing.T, tail *Tail, committed layout.Place) (got []int) {
 	t.Helper()
 	for {
@@ -27,10 +27,10 @@ func drain(t *testing.T, tail *Tail, committed layout.Place) (got []int) {
 	}
 }
 
-// A Tail goes on where another one has ended, be it in a compressed file, and says which files it never saw.
+// A Tail resumes where another one stopped, even in a compressed file, and counts the files that it missed.
 func TestTailGoesOn(t *testing.T) {
 	const count = 30
-	end := func(n int) layout.Place { // behind record n
+	end := func(n int) layout.Place { // after record n
 		p := layout.Place{Generation: uint64(1 + (n-1)/10)}
 		for i := n - (n-1)%10; i <= n; i++ {
 			level, msg := record.Info, "row loaded"
@@ -66,7 +66,7 @@ func TestTailGoesOn(t *testing.T) {
 	}
 }
 
-// What is not committed is not read, also when it is cut off and something else stands there then; and rotation loses nothing.
+// Uncommitted data is not read, even if it is later truncated and overwritten. Rotation loses nothing.
 func TestTailReadsWhatIsCommitted(t *testing.T) {
 	path := t.TempDir() + "/app.jsonl"
 	text := ""

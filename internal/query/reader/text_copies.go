@@ -9,8 +9,9 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// withoutTextCopies leaves out the files of text handlers that are named beside their directory's JSON log, as the shell's * does.
-// Text has no run and seq, so its records would count twice. The JSON source gets a note.
+// withoutTextCopies removes the files of text handlers that were named together with their directory's JSON log, as by a
+// shell's *. Text has no run and seq, so its records would count twice. If the JSON log lacks some records, the text file is
+// kept. Either way the JSON source gets a note.
 func withoutTextCopies(sources []Source) []Source {
 	var copies []Source
 	for _, text := range sources {

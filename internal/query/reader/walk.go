@@ -17,38 +17,38 @@ import (
 
 const tooFast = "records skipped: live tail cannot keep up"
 
-// A reader goes through the files of one source.
+// A reader walks the files of one source.
 type reader struct {
-	*shower
+	*emitter
 	source  Source
 	skipper skipper
-	read    int64 // bytes
-	limit   int64 // it ends when it has read so many; 0: no limit
+	read    int64 // bytes of text read so far
+	limit   int64 // the walk ends once read exceeds it; 0 for no limit
 
-	// Each is made when it is first needed.
+	// Created on first use.
 	searcher *searcher
-	found    Batch // of searcher
+	found    Batch // collects the matches of searcher
 	pool     *pool
 	probe    *reader // counts matches from the end of the log
 
-	// Of the file that is being read.
+	// The offset at which to stop in the current file, and the stretches of it that remain.
 	end   int64
-	ahead []stretch // to be read, the current one first
+	ahead []stretch // the current one first
 
-	done, total int64 // stored bytes of the files before it, and of all
+	done, total int64 // stored bytes of the finished files, and of all; for Progress
 
-	rotated uint64 // generation of the newest rotated file that it has passed
-	unnamed uint64 // files that it has read since, and whose generations it does not know
-	active  uint64 // generation of the file that was being written at the start, at least; 0: unknown or passed
-	renamed bool   // another program rotates the files too, so generations may be left out
+	rotatedGen       uint64 // generation of the newest rotated file that was read or skipped
+	unnumbered       uint64 // active files followed since then, whose generations are unknown
+	activeGen        uint64 // lower bound of the active file's generation at the start; 0 if unknown or already checked
+	externalRotation bool   // another program also rotates the files, so a gap in the generations proves nothing
 
-	// Of Follow.
-	passed []uint32 // heads of the newest files that it has passed
-	resume int64    // how far the last of them was read when somebody emptied it
-	turn   turn
-	watch  *jobWatch // of a Request with UntilEnd
+	// State of a follower.
+	doneHeads []uint32 // heads of the newest files that were read or skipped, oldest first
+	resumeAt  int64    // the offset reached in the last of them when it was emptied, as by copytruncate
+	turn      turn
+	watch     *jobWatch // nil unless the Request has UntilEnd
 
-	toldMisfits bool
+	misfitsReported bool
 }
 
 // walk reads one source.
@@ -56,15 +56,15 @@ func (s Source) walk(ctx context.Context, req Request, out output) error {
 	if s.foreign {
 		return s.walkForeign(ctx, req, out)
 	}
-	r := &reader{source: s, shower: newShower(req, out)}
+	r := &reader{source: s, emitter: newEmitter(req, out)}
 	if r.UntilEnd {
 		if err := r.watchJob(ctx); err != nil {
 			return err
 		}
 	}
-	err := r.first(ctx)
+	err := r.readExisting(ctx)
 	for err == nil && r.wait != nil {
-		err = r.newer(ctx)
+		err = r.readNewFiles(ctx)
 	}
 	if err != nil && err != errJobOver {
 		return err
@@ -85,9 +85,9 @@ func (s Source) walk(ctx context.Context, req Request, out output) error {
 	return showNotes(r.show, filter.Misfits(matchers...))
 }
 
-// first reads the files that are there now, from where the request begins.
-func (r *reader) first(ctx context.Context) error {
-	written, _ := layout.Committed(r.source.Dir, r.source.Name) // before the listing, so that it is not newer; zero without a journal
+// readExisting reads the files that exist now, from the start of the request's span.
+func (r *reader) readExisting(ctx context.Context) error {
+	written, _ := layout.Committed(r.source.Dir, r.source.Name) // before the listing, so that it is not newer than the files; zero without a journal
 	all, done, err := r.source.open()
 	if len(all) == 0 && errors.Is(err, ErrNoLog) && r.wait != nil {
 		if r.From.Head != 0 {
@@ -104,7 +104,7 @@ func (r *reader) first(ctx context.Context) error {
 	}
 	r.skipper = asked.skipper
 	if r.wait != nil {
-		r.skipper.index = nil // it knows files by their paths, which rotation gives to others
+		r.skipper.index = nil // the index is keyed by path, and rotation reuses paths
 	}
 	readsPeriod := !r.Filter.Until.IsZero() && r.Last == 0 && !r.Light
 	if readsPeriod && r.skipper.index != nil {
@@ -113,25 +113,25 @@ func (r *reader) first(ctx context.Context) error {
 		}
 	}
 	if asked.to.offset >= 0 {
-		r.wait = nil // that job is over
+		r.wait = nil // the job has ended, so there is nothing to follow
 	}
 	for _, p := range all {
-		r.renamed = r.renamed || p.Scheme > layout.Own
+		r.externalRotation = r.externalRotation || p.Scheme > layout.Own
 	}
 	before, ahead := all[:asked.from.part], all[asked.from.part:asked.to.part+1]
-	r.rotated = max(newestRotated(before)+1, ahead[0].Generation) - 1
-	for _, p := range before[max(0, len(before)-maxPassed):] {
-		r.pass(p)
+	r.rotatedGen = max(newestRotated(before)+1, ahead[0].Generation) - 1
+	for _, p := range before[max(0, len(before)-maxDoneHeads):] {
+		r.markDone(p)
 	}
 	for i := 0; r.Progress != nil && i < len(ahead); i++ {
 		r.total += ahead[i].size()
 	}
-	r.active = written.Generation
+	r.activeGen = written.Generation
 	r.beginTurn()
-	return r.parts(ctx, ahead, asked.from.offset, asked.to.offset)
+	return r.readParts(ctx, ahead, asked.from.offset, asked.to.offset)
 }
 
-// open returns the source's files; at least one, unless there is an error.
+// open returns the source's files. There is at least one, unless it returns an error.
 func (s Source) open() (all []part, done func(), err error) {
 	if all, done, err = openParts(s.Path); err != nil {
 		return nil, nil, err
@@ -147,8 +147,9 @@ func (s Source) open() (all []part, done func(), err error) {
 	return all, done, nil
 }
 
-// parts reads files one after another: the first from an offset, the last up to one unless that is -1.
-func (r *reader) parts(ctx context.Context, all []part, from, to int64) error {
+// readParts reads files in order, and reports missing and damaged ones. from is an offset in the first file. to is an offset
+// in the last, or -1 for its end.
+func (r *reader) readParts(ctx context.Context, all []part, from, to int64) error {
 	for i, p := range all {
 		if r.missingBefore(all, i) {
 			if err := r.fileDeleted(); err != nil {
@@ -156,18 +157,18 @@ func (r *reader) parts(ctx context.Context, all []part, from, to int64) error {
 			}
 		}
 		if p.Generation > 0 {
-			r.rotated, r.unnamed = p.Generation, 0
+			r.rotatedGen, r.unnumbered = p.Generation, 0
 		}
 		if p.Active == nil {
-			r.pass(p)
+			r.markDone(p)
 		}
 		if r.end = math.MaxInt64; i == len(all)-1 && to >= 0 {
 			r.end = to
 		}
 		var err error
-		if r.Light && p.Active == nil && tooMuch(all[i:], from) {
+		if r.Light && p.Active == nil && exceedsBacklog(all[i:], from) {
 			err = r.missed(tooFast)
-		} else if err = r.part(ctx, p, from); errors.Is(err, errDamaged) {
+		} else if err = r.readPart(ctx, p, from); errors.Is(err, errDamaged) {
 			err = r.missed("records are missing here: " + err.Error())
 		}
 		if err != nil {
@@ -180,27 +181,28 @@ func (r *reader) parts(ctx context.Context, all []part, from, to int64) error {
 	return nil
 }
 
-// missingBefore reports whether the numbers of the files show that one is missing before all[i].
+// missingBefore reports whether a gap in the generations or file names shows that a file is missing before all[i]. It also
+// updates r.activeGen and r.externalRotation.
 func (r *reader) missingBefore(all []part, i int) bool {
 	p := all[i]
 	generation := p.Generation
-	if p.Active != nil && i > 0 && r.active < maxJump {
-		generation = r.active
+	if p.Active != nil && i > 0 && r.activeGen < maxJump {
+		generation = r.activeGen
 	}
 	if i == len(all)-1 {
-		r.active = 0
+		r.activeGen = 0
 	}
-	r.renamed = r.renamed || p.Scheme > layout.Own
-	return !r.renamed && generation > r.rotated+r.unnamed+1 || i > 0 && layout.MissingBetween(all[i-1].File, p.File) > 0
+	r.externalRotation = r.externalRotation || p.Scheme > layout.Own
+	return !r.externalRotation && generation > r.rotatedGen+r.unnumbered+1 || i > 0 && layout.MissingBetween(all[i-1].File, p.File) > 0
 }
 
 func (r *reader) fileDeleted() error {
 	return r.missed("records may be missing here: a log file was deleted from " + r.source.Dir)
 }
 
-func (r *reader) part(ctx context.Context, p part, offset int64) error {
-	if r.instead != nil {
-		err := r.instead(p)
+func (r *reader) readPart(ctx context.Context, p part, offset int64) error {
+	if r.visitFile != nil {
+		err := r.visitFile(p)
 		if errors.Is(err, fs.ErrNotExist) {
 			return r.fileDeleted()
 		}
@@ -208,7 +210,7 @@ func (r *reader) part(ctx context.Context, p part, offset int64) error {
 	}
 	r.ahead = r.skipper.wanted(p, stretch{offset, r.end})
 	if len(r.ahead) == 0 {
-		if p.Active != nil { // only a file that does not grow is skipped to its end
+		if p.Active != nil { // an active file is skipped to its end only if it cannot grow
 			r.wait = nil
 		}
 		return nil
@@ -222,10 +224,10 @@ func (r *reader) part(ctx context.Context, p part, offset int64) error {
 	}
 	defer l.close()
 	if p.Active != nil && l.packed {
-		r.wait = nil // a compressed file that was named does not grow
+		r.wait = nil // the user named a compressed file, which cannot grow
 	}
 	if p.Active != nil && r.wait != nil {
-		return r.growing(ctx, p, l)
+		return r.followActive(ctx, p, l)
 	}
 	if r.Committed {
 		if r.at.Head = p.head(); p.Active != nil {
@@ -233,7 +235,7 @@ func (r *reader) part(ctx context.Context, p part, offset int64) error {
 		}
 	}
 	for l.final = true; ; {
-		if atEnd, err := r.some(ctx, l); err != nil || atEnd {
+		if atEnd, err := r.readTurn(ctx, l); err != nil || atEnd {
 			return err
 		}
 		if err := r.nextTurn(); err != nil {
@@ -242,12 +244,13 @@ func (r *reader) part(ctx context.Context, p part, offset int64) error {
 	}
 }
 
-// some shows the next lines of a file: up to its end, or the end of Follow's turn.
-func (r *reader) some(ctx context.Context, l *lines) (atEnd bool, err error) {
+// readTurn emits lines until it reaches r.end or the end of the file, which it reports as atEnd, or until a follower's turn
+// is over.
+func (r *reader) readTurn(ctx context.Context, l *lines) (atEnd bool, err error) {
 	defer r.skipped.take(&l.skipped)
 	defer func() { r.pool.stop() }() // also if show panics
 	for err == nil && l.in.Offset < r.end {
-		err = r.piece(ctx, l)
+		err = r.readPiece(ctx, l)
 		if err == nil && r.wait != nil && r.turn.over() {
 			return false, nil
 		}
@@ -259,10 +262,10 @@ func (r *reader) some(ctx context.Context, l *lines) (atEnd bool, err error) {
 	return err == nil, err
 }
 
-// pieceSize is how much of a file is read between two looks at the clock, the time index and the limits.
+// pieceSize is how many bytes are read between checks of the clock, the time index and the limits.
 const pieceSize = 64 << 10
 
-func (r *reader) piece(ctx context.Context, l *lines) error {
+func (r *reader) readPiece(ctx context.Context, l *lines) error {
 	if err := r.betweenPieces(l); err != nil {
 		return err
 	}
@@ -286,8 +289,8 @@ func (r *reader) betweenPieces(l *lines) error {
 		at, _ := l.stored.Seek(0, io.SeekCurrent)
 		r.Progress(min(r.done+at, r.total), r.total)
 	}
-	if r.ref.Seq > 0 && r.any && r.limit == 0 {
-		r.limit = r.read + near // the run may have ended
+	if r.ref.Seq > 0 && r.shownAny && r.limit == 0 {
+		r.limit = r.read + contextWindow // the run may have ended, so bound the search for context
 	}
 	if r.limit > 0 && r.read > r.limit {
 		return errEnough
