@@ -3,7 +3,6 @@ package reader
 import (
 	"bytes"
 	"context"
-	"math"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
@@ -63,7 +62,12 @@ type searcher struct {
 func (s *searcher) search(block []byte, into Batch, skipped *skipped) {
 	for begin, end := range s.scan.Candidates(block) {
 		line, damaged := s.record(layout.Trim(block[begin:end]))
-		if damaged || line != nil && s.matcher.Match(line) && !into.Add(line) {
+		if damaged {
+			skipped.invalid++
+			continue
+		}
+		matches := line != nil && s.matcher.Match(line)
+		if matches && !into.Add(line) {
 			skipped.invalid++
 		}
 	}
@@ -163,7 +167,7 @@ func (r *reader) countMatches(ctx context.Context, p part, begin, end int64) (ma
 	}
 	defer l.close()
 	r.probe.match = func([]byte) error { matches++; return nil }
-	l.final, r.probe.end = true, end&math.MaxInt64
+	l.final, r.probe.end = true, end
 	_, err = r.probe.readTurn(ctx, l)
 	return matches, l.in.Offset - begin, ignoreEnd(err)
 }

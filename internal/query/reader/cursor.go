@@ -79,7 +79,8 @@ func (c Cursor) find(all []part) (position, bool) {
 func (s Source) committed(p part) int64 {
 	size := p.size() // before the journal: a new generation is in the journal before its file gets any bytes
 	place, err := layout.Committed(s.Dir, s.Name)
-	if p.Active == nil || err != nil || place.Generation == 0 || !layout.SameFile(s.Path, p.Active) {
+	inJournal := err == nil && place.Generation != 0
+	if p.Active == nil || !inJournal || !layout.SameFile(s.Path, p.Active) {
 		return math.MaxInt64
 	}
 	if 0 < place.Offset && place.Offset < size && !bytes.HasSuffix(bytesBefore(p.Active, place.Offset), []byte("}\n")) {

@@ -39,10 +39,12 @@ func (r *reader) readNewFiles(ctx context.Context) error {
 		r.rotatedGen = 0 // the directory was emptied, and the generations restarted
 	}
 	unread, offset := r.unread(all)
-	if r.resumeAt = 0; !slices.ContainsFunc(unread, func(p part) bool { return p.Active != nil || p.head() != 0 }) {
+	r.resumeAt = 0
+	if !slices.ContainsFunc(unread, func(p part) bool { return p.Active != nil || p.head() != 0 }) {
 		return r.idle()
 	}
-	if len(unread) == len(all) && offset == 0 && len(r.doneHeads) > 0 && all[0].Scheme > layout.Own && all[0].head() != 0 {
+	lostTrack := len(r.doneHeads) > 0 && len(unread) == len(all) && offset == 0 // every finished file is gone
+	if lostTrack && all[0].Scheme > layout.Own && all[0].head() != 0 {
 		if err := r.fileDeleted(); err != nil { // logrotate's names do not show whether a file is missing in between
 			return err
 		}
@@ -58,7 +60,8 @@ func (r *reader) unread(all []part) ([]part, int64) {
 			continue
 		}
 		if at == len(r.doneHeads)-1 {
-			if r.rotatedGen, r.unnumbered = max(r.rotatedGen, p.Generation), 0; r.resumeAt > 0 {
+			r.rotatedGen, r.unnumbered = max(r.rotatedGen, p.Generation), 0
+			if r.resumeAt > 0 {
 				return all[i:], r.resumeAt // resume in the copy that logrotate's copytruncate made
 			}
 		}
@@ -87,18 +90,25 @@ func (r *reader) followActive(ctx context.Context, p part, l *lines) error {
 	for err == nil {
 		switched := r.writerSwitched(p.Active) // check before reading, so that the read below includes the last writes
 		at, size := l.in.Offset, p.size()
-		if cut := !bytes.Equal(end, bytesBefore(l.file, at)); cut && head != 0 && head != p.head() {
-			r.resumeAt = at
-			return nil
-		} else if cut {
+		if truncated := !bytes.Equal(end, bytesBefore(l.file, at)); truncated {
+			if head != 0 && head != p.head() { // the first line changed too, so the file was emptied
+				r.resumeAt = at
+				return nil
+			}
+			// Crash recovery rolled back a commit. Reread everything that it may have rewritten.
 			at = max(min(begin, size), p.lineAfter(min(at, size)-maxRollback))
 		}
 		if head == 0 {
 			head = p.head()
 		}
-		if r.at.Head, r.end = head, math.MaxInt64; r.Committed && (head == 0 && size < layout.MaxLine || size == at) {
-			r.end = at // an idle follower need not read the journal
-		} else if r.Committed {
+		r.at.Head = head
+		noWholeLine := head == 0 && size < layout.MaxLine
+		switch {
+		case !r.Committed:
+			r.end = math.MaxInt64
+		case noWholeLine || size == at:
+			r.end = at // nothing to read, so an idle follower need not read the journal
+		default:
 			r.end = r.source.committed(p)
 		}
 		if r.Light && size-at > maxBacklog {
@@ -112,7 +122,8 @@ func (r *reader) followActive(ctx context.Context, p part, l *lines) error {
 		}
 		l.seek(at, math.MaxInt64)
 		var atEnd bool
-		if atEnd, err = r.readTurn(ctx, l); l.in.Offset != at {
+		atEnd, err = r.readTurn(ctx, l)
+		if l.in.Offset != at {
 			end = append(end[:0], l.lastBytes()...)
 		}
 		switch {

@@ -29,7 +29,8 @@ func isForeign(path string) bool {
 			return false
 		}
 		ours, empty := startsWithOwnRecord(layout.NewLines(text))
-		if done(); !empty {
+		done()
+		if !empty {
 			return !ours
 		}
 	}
@@ -45,7 +46,11 @@ func startsWithOwnRecord(in *layout.Lines) (ours, empty bool) {
 			return false, in.Offset+in.Rest() == 0
 		}
 		hasLevel := jsonline.Lookup(bytes.TrimPrefix(line, []byte("\ufeff")), "level") != nil
-		if line, ok := jsonline.Canonical(nil, line); ok && hasLevel && jsonline.Lookup(line, "run") != nil && jsonline.Lookup(line, "seq") != nil {
+		line, ok := jsonline.Canonical(nil, line)
+		if !ok || !hasLevel {
+			continue
+		}
+		if jsonline.Lookup(line, "run") != nil && jsonline.Lookup(line, "seq") != nil {
 			return true, false
 		}
 	}

@@ -63,7 +63,8 @@ func (x *index) load(p part) (*indexedFile, error) {
 	saved, recalled := x.source.memory.recall(p)
 	if !recalled {
 		var err error
-		if saved, err = x.cache.Load(p.File); err != nil {
+		saved, err = x.cache.Load(p.File)
+		if err != nil {
 			return nil, err
 		}
 		x.source.memory.keep(p, saved)

@@ -26,8 +26,7 @@ func (j Job) Matches(f filter.Filter) bool {
 // no numbers or counts, and only the app of their start record. The result is empty if the request selects records by
 // anything else, or selects only fatal ones.
 func (l *Log) Endings(ctx context.Context, req Request) ([]Job, error) {
-	if f := req.Filter; f.Level > record.Error || len(f.Loggers)+len(f.Workers)+len(f.Where) > 0 || f.Run != "" ||
-		f.Grep != nil || f.Expr != nil || f.Extract != nil || f.Test != nil {
+	if excludesEndings(req.Filter) {
 		return nil, nil
 	}
 	sources, err := l.withJob(ctx, &req)
@@ -53,6 +52,17 @@ func (l *Log) Endings(ctx context.Context, req Request) ([]Job, error) {
 		jobs[i].Records, jobs[i].Warnings, jobs[i].Errors = 0, 0, 0
 	}
 	return jobs, err
+}
+
+// excludesEndings reports whether a filter selects only fatal records, or selects by something that a job as a whole lacks.
+func excludesEndings(f filter.Filter) bool {
+	if f.Level > record.Error {
+		return true
+	}
+	byOrigin := len(f.Loggers)+len(f.Workers) > 0 || f.Run != ""
+	byContent := len(f.Where) > 0 || f.Grep != nil || f.Expr != nil
+	custom := f.Extract != nil || f.Test != nil
+	return byOrigin || byContent || custom
 }
 
 // oneJob returns a single job with its status. It reads backwards from the end of the log only as far as the job's start.

@@ -100,8 +100,10 @@ func lifecycleRecord(line []byte) (r record.Record, ok bool) {
 		return r, collector
 	case wire.MsgJobStarted:
 		return r, standby
+	case wire.MsgJobEnded, wire.MsgJobDied:
+		return r, collector || standby
 	}
-	return r, (r.Msg == wire.MsgJobEnded || r.Msg == wire.MsgJobDied) && (collector || standby)
+	return r, false
 }
 
 // lifecycles maps job IDs to their lifecycles.

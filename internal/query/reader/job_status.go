@@ -85,7 +85,9 @@ func (e *evidence) readBuffer(f ring.Listed) {
 		return
 	}
 	lines, err := f.Peek() // fails if it has just been delivered
-	if err == nil && len(lines) == 0 && !f.Stats.Sealed && !e.standbys[job] {
+	// An empty, unsealed buffer without an owner means that the job died without writing its end record.
+	abandoned := err == nil && len(lines) == 0 && !f.Stats.Sealed
+	if abandoned && !e.standbys[job] {
 		e.standbys[job] = false
 	}
 	for _, line := range lines {
@@ -105,6 +107,7 @@ func (e evidence) addWaiting(all lifecycles) {
 func (e evidence) status(job, leader mark, l lifecycle) Status {
 	alive, hasBuffer := e.standbys[job.id]
 	leads := leader.id == job.id
+	endMayBeInStream := job.kind == joined && !leads && e.streams
 	switch {
 	case l.end.Status != "":
 		return l.end.Status
@@ -116,7 +119,7 @@ func (e evidence) status(job, leader mark, l lifecycle) Status {
 		return Died
 	case !l.expectsEnd(), !e.covers(job, leader):
 		return Unknown
-	case job.kind == joined && e.held && e.streams && !leads:
+	case endMayBeInStream && e.held:
 		return Running
 	}
 	return Died

@@ -174,13 +174,15 @@ func (t *jobTallies) list() (marks, jobs []mark) {
 		t.tally(owner.id).merge(t.orphans)
 		t.orphans.Job = owner.id
 	}
+	// A job is listed at its first real start or, if it has none, at its first mark.
+	isStart := func(m mark) bool { return m.kind != tookOver && !m.started.IsZero() }
 	begins := map[string]bool{}
 	for _, m := range marks {
-		begins[m.id] = begins[m.id] || m.kind != tookOver && !m.started.IsZero()
+		begins[m.id] = begins[m.id] || isStart(m)
 	}
 	listed := map[string]bool{}
 	for _, m := range marks {
-		if !listed[m.id] && (!begins[m.id] || m.kind != tookOver && !m.started.IsZero()) {
+		if !listed[m.id] && (!begins[m.id] || isStart(m)) {
 			jobs, listed[m.id] = append(jobs, m), true
 		}
 	}

@@ -127,7 +127,10 @@ func (w *jobWatch) check(e evidence) error {
 // ended, a surviving worker with an empty buffer does not count.
 func (w *jobWatch) hasUndelivered(ended bool) bool {
 	if slices.ContainsFunc(ring.Readable(layout.BufferDirs(w.source.Dir), ""), func(f ring.Listed) bool {
-		return wire.JobOf(f.Info.Identity.Run) == w.job.id && (!ended || f.Stats.Held > 0 || !f.Owned())
+		if wire.JobOf(f.Info.Identity.Run) != w.job.id {
+			return false
+		}
+		return !ended || f.Stats.Held > 0 || !f.Owned()
 	}) {
 		return true
 	}

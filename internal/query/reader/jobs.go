@@ -164,7 +164,10 @@ func (l *Log) withJob(ctx context.Context, req *Request) (sources []Source, err 
 		}
 		req.Job = id
 	}
-	if req.Job == "" || req.Job == "last" || len(l.sources) == 1 && (!l.Foreign() || req.Job == earlierJob) {
+	if req.Job == "" || req.Job == "last" {
+		return l.sources, nil
+	}
+	if len(l.sources) == 1 && (!l.Foreign() || req.Job == earlierJob) { // there is no choice of sources to make
 		return l.sources, nil
 	}
 	for _, s := range l.sources {

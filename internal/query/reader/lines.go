@@ -72,7 +72,8 @@ func (p part) lines(offset int64) (*lines, error) {
 		return nil, err
 	}
 	l := &lines{file: f, close: done, packed: layout.Packed(f)}
-	if l.in = layout.NewLines(l); !l.packed {
+	l.in = layout.NewLines(l)
+	if !l.packed {
 		l.seek(offset, math.MaxInt64)
 		return l, nil
 	}
@@ -106,7 +107,8 @@ func (l *lines) Read(p []byte) (int, error) {
 	if err != io.EOF || !l.final {
 		return n, err
 	}
-	if l.drained = n == 0; l.drained && l.in.Rest() > 0 {
+	l.drained = n == 0
+	if l.drained && l.in.Rest() > 0 {
 		n = copy(p, "\n")
 	}
 	return n, nil
@@ -115,7 +117,8 @@ func (l *lines) Read(p []byte) (int, error) {
 // next returns the next record without its newline, valid until the next call, or nil for a line that is not a record. It
 // returns io.EOF when no whole line is left.
 func (l *lines) next(ctx context.Context) ([]byte, error) {
-	if l.read++; l.read%1024 == 1 && ctx.Err() != nil {
+	l.read++
+	if l.read%1024 == 1 && ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
 	line, err := l.in.Next()

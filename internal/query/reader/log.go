@@ -77,7 +77,8 @@ func openLog(paths []string, pipes bool) (*Log, error) {
 func Locate(path string) (Source, error) {
 	path = filepath.Clean(path)
 	info, err := os.Stat(path)
-	if err == nil && info.IsDir() || err != nil && !namesFile(path) {
+	isDir := err == nil && info.IsDir()
+	if isDir || err != nil && !namesFile(path) {
 		log, err := layout.Find(path)
 		return Source{Log: log, Dir: path}, err
 	}
@@ -97,7 +98,8 @@ func Locate(path string) (Source, error) {
 func namesFile(path string) bool {
 	rotated, _ := layout.ListRotated(path)
 	ext := filepath.Ext(path)
-	return strings.Contains(ext, "json") || ext == ".log" || ext != "" && len(rotated) > 0
+	hasLogExt := strings.Contains(ext, "json") || ext == ".log"
+	return hasLogExt || ext != "" && len(rotated) > 0
 }
 
 // Alone returns a Log with only this source.
@@ -189,7 +191,8 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Found) error, i
 	if err == nil {
 		err = errors.Join(showNotes(show, skipped.notes()), explain())
 	}
-	if err == nil && idle == nil && !matched && req.Last >= 0 {
+	emptyResult := !matched && req.Last >= 0
+	if err == nil && idle == nil && emptyResult {
 		err = showRemark(show, l.ExplainPeriod(ctx, req.Filter))
 	}
 	if err == nil && idle != nil {
@@ -201,8 +204,10 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Found) error, i
 // searchesEveryLine reports whether a request without matches passes every line of the log through a Scan and a Matcher, as
 // [filter.Hints.Watch] requires.
 func (l *Log) searchesEveryLine(req Request) bool {
-	return req.Job == "" && req.Filter.Since.IsZero() && req.Filter.Until.IsZero() && req.SkipTo.IsZero() && req.Around == 0 &&
-		req.ref.Seq == 0 && !req.Committed && !slices.ContainsFunc(l.sources, func(s Source) bool { return s.foreign })
+	allTimes := req.Filter.Since.IsZero() && req.Filter.Until.IsZero() && req.SkipTo.IsZero()
+	wholeLog := req.Job == "" && allTimes
+	plainSearch := req.Around == 0 && req.ref.Seq == 0 && !req.Committed
+	return wholeLog && plainSearch && !slices.ContainsFunc(l.sources, func(s Source) bool { return s.foreign })
 }
 
 // Scan calls see for each selected record, in no particular order. It validates only the start and end of each line: see
@@ -306,7 +311,8 @@ func (l *Log) run(ctx context.Context, req Request, out output) (err error) {
 	if len(req.Filter.Related) > 0 {
 		return l.runRelated(ctx, req, out)
 	}
-	if req.Filter, err = l.DeriveJob(ctx, req.Filter); err != nil {
+	req.Filter, err = l.DeriveJob(ctx, req.Filter)
+	if err != nil {
 		return err
 	}
 	if req.Filter.ShowsJob() {

@@ -95,7 +95,8 @@ func (m *merger) drain(show func(Found) error, newest *newest) error {
 		} else if f == nil {
 			return nil
 		}
-		if m.take(f); len(newest.held)/len(m.feeds) > newest.last+maxHeld {
+		m.take(f)
+		if len(newest.held)/len(m.feeds) > newest.last+maxHeld {
 			if err := newest.flush(); err != nil { // the logs grow too fast ever to pause
 				return err
 			}
@@ -109,11 +110,12 @@ func (m *merger) drain(show func(Found) error, newest *newest) error {
 
 // fill reads a feed's next head, if one is available now.
 func (m *merger) fill(f *feed, note func(Found) error) error {
-	for f.head.Line == nil && !f.ended && (f.due.IsZero() || !time.Now().Before(f.due)) {
+	for f.head.Line == nil && !f.ended && f.isDue() {
 		fresh := !f.due.IsZero()
 		f.due = time.Time{}
 		found, more := f.next()
-		switch m.count++; {
+		m.count++
+		switch {
 		case !more:
 			f.ended = true
 			return f.err
@@ -122,7 +124,8 @@ func (m *merger) fill(f *feed, note func(Found) error) error {
 				return err
 			}
 		case found.Line != nil:
-			if f.head, f.readAt = found, m.count; !f.tail.Scan(found.Line) {
+			f.head, f.readAt = found, m.count
+			if !f.tail.Scan(found.Line) {
 				f.tail = jsonline.TailScanner{}
 			}
 		case fresh:
@@ -131,6 +134,9 @@ func (m *merger) fill(f *feed, note func(Found) error) error {
 	}
 	return nil
 }
+
+// isDue reports whether the feed may be polled now.
+func (f *feed) isDue() bool { return f.due.IsZero() || !time.Now().Before(f.due) }
 
 // choose returns the feed whose head is next, or nil if no feed has a head. again means that a feed must be polled before it
 // can choose.
@@ -170,7 +176,10 @@ func (m *merger) blocker(f *feed) *feed {
 		return nil
 	}
 	for _, other := range m.feeds {
-		if q := other.ahead[string(f.tail.Run)]; other != f && !other.ended && q != nil && q.first < f.tail.Seq {
+		if other == f || other.ended {
+			continue
+		}
+		if q := other.ahead[string(f.tail.Run)]; q != nil && q.first < f.tail.Seq {
 			return other
 		}
 	}
@@ -188,7 +197,9 @@ func (m *merger) blocker(f *feed) *feed {
 		if sameRun && other.tail.Seq < f.tail.Seq {
 			return other
 		}
-		if (from == nil || from == other) && !sameRun && !other.ended && other.emptyAt < f.readAt {
+		mayHaveRun := from == nil || from == other
+		notCaughtUp := !other.ended && other.emptyAt < f.readAt // it has not reached its end since f's head was read
+		if mayHaveRun && !sameRun && notCaughtUp {
 			return other
 		}
 	}
@@ -228,9 +239,14 @@ func (n *newest) add(f Found) error {
 	return nil
 }
 
+// flush shows the last matches with their context, and passes later records through.
 func (n *newest) flush() error {
 	from := len(n.held)
-	for ; from > 0 && (n.last > 0 || !n.held[from-1].Match && !n.held[from].Apart); from-- {
+	for ; from > 0; from-- {
+		// Once there are enough matches, go back only through the context of the oldest.
+		if n.last <= 0 && (n.held[from-1].Match || n.held[from].Apart) {
+			break
+		}
 		if n.held[from-1].Match {
 			n.last--
 		}

@@ -80,7 +80,8 @@ func sleep(ctx context.Context, d time.Duration) error {
 func exceedsBacklog(all []part, offset int64) bool {
 	text := -offset
 	for _, p := range all {
-		if text += p.textSize(); text > maxBacklog {
+		text += p.textSize()
+		if text > maxBacklog {
 			return true
 		}
 	}

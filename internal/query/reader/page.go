@@ -69,7 +69,8 @@ func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, erro
 	r.searcher = &searcher{scan: filter.NewScan(r.Filter)}
 	p := &pager{reader: r, span: s, limit: at.Limit, origin: position{part: -1}}
 	if at.From != "" {
-		if p.origin, err = findBookmark(all, at.From); err != nil {
+		p.origin, err = findBookmark(all, at.From)
+		if err != nil {
 			return Page{}, err
 		}
 	}
@@ -182,7 +183,7 @@ func (p *pager) search(ctx context.Context, part int, begin, end int64, see func
 	if !l.packed {
 		stored = begin
 	}
-	err = l.blocks(ctx, end&math.MaxInt64, func(block []byte) error {
+	err = l.blocks(ctx, end, func(block []byte) error {
 		if p.Progress != nil {
 			now := l.in.Offset
 			if l.packed {
@@ -276,7 +277,9 @@ func (l *Log) pageByNumber(ctx context.Context, req Request, at PageRequest) (Pa
 	if stopped {
 		err = nil
 	}
-	page := Page{More: last.added > last.limit || at.Forward && stopped && last.added > 0}
+	moreBefore := last.added > last.limit
+	moreAfter := at.Forward && stopped && last.added > 0
+	page := Page{More: moreBefore || moreAfter}
 	for _, f := range last.inOrder() {
 		page.Records = append(page.Records, Bookmarked{f.line, fmt.Sprint("n", f.at.offset)})
 	}

@@ -51,7 +51,9 @@ type task struct {
 // usePool reports whether to search the next piece in parallel, and creates the pool if needed. A small log is not worth it,
 // and a follower leaves the processors to the writer.
 func (r *reader) usePool() bool {
-	if r.read < taskSize || r.wait != nil || r.Light || r.oneProcessor || r.Around > 0 || r.ref.Seq > 0 {
+	serial := r.wait != nil || r.Light || r.oneProcessor
+	needsContext := r.Around > 0 || r.ref.Seq > 0
+	if r.read < taskSize || serial || needsContext {
 		return false
 	}
 	if r.pool == nil {

@@ -94,7 +94,8 @@ func (p part) each(ctx context.Context, begin, end int64, see func(line []byte, 
 		return ignoreEnd(ignoreGone(err))
 	}
 	defer l.close()
-	for l.final = true; end < 0 || l.in.Offset < end; {
+	l.final = true
+	for end < 0 || l.in.Offset < end {
 		at := l.in.Offset
 		line, err := l.next(ctx)
 		if err != nil {

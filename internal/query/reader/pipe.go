@@ -153,7 +153,8 @@ func (p *pipe) read() {
 	f, buf := os.Stdin, make([]byte, chunkSize)
 	var err error
 	if p.path != Stdin {
-		if f, err = os.Open(p.path); err != nil {
+		f, err = os.Open(p.path)
+		if err != nil {
 			p.chunks <- chunk{err: err}
 			return
 		}
@@ -174,8 +175,11 @@ func (p *pipe) read() {
 
 // failed marks the errors of a decompressor as damage.
 func (p *pipe) failed(err error) error {
+	if err == nil || err == io.EOF {
+		return err
+	}
 	var system *os.PathError
-	if err == nil || err == io.EOF || errors.As(err, &system) || errors.Is(err, errors.ErrUnsupported) {
+	if errors.As(err, &system) || errors.Is(err, errors.ErrUnsupported) {
 		return err
 	}
 	return fmt.Errorf("%s %w (%v)", p.name(), errDamaged, err)

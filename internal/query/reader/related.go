@@ -27,7 +27,8 @@ func (l *Log) Relate(ctx context.Context, req Request) (_ Request, notes []strin
 }
 
 func (l *Log) findMatches(ctx context.Context, req Request) (relation *filter.Relation, notes []string, err error) {
-	if req.Filter, err = l.DeriveJob(ctx, req.Filter); err != nil {
+	req.Filter, err = l.DeriveJob(ctx, req.Filter)
+	if err != nil {
 		return nil, nil, err
 	}
 	if req.Filter.JobOf == nil {

@@ -49,7 +49,8 @@ func (s *seen) block(key blockKey) *block {
 	if b != nil {
 		return b
 	}
-	if b = s.older[key]; b == nil {
+	b = s.older[key]
+	if b == nil {
 		b = new(block)
 	}
 	if s.limit > 0 && len(s.blocks) >= s.limit {

@@ -93,7 +93,8 @@ func (p part) count() (n int64) {
 		return math.MaxInt64 // reading the file reports the error
 	}
 	defer l.close()
-	for l.final = true; ; n++ {
+	l.final = true
+	for ; ; n++ {
 		if _, err := l.in.Next(); err != nil && err != layout.ErrTooLong {
 			return n
 		}

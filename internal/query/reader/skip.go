@@ -103,8 +103,8 @@ func (s span) wanted(i int) []stretch {
 	if i == s.from.part {
 		in.from = s.from.offset
 	}
-	if i == s.to.part {
-		in.to = s.to.offset & math.MaxInt64
+	if i == s.to.part && s.to.offset >= 0 {
+		in.to = s.to.offset
 	}
 	return s.skipper.wanted(s.all[i], in)
 }

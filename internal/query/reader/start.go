@@ -18,7 +18,13 @@ type position struct {
 }
 
 func (p position) before(q position) bool {
-	return p.part < q.part || p.part == q.part && uint64(p.offset) < uint64(q.offset)
+	switch {
+	case p.part != q.part:
+		return p.part < q.part
+	case p.offset < 0 || q.offset < 0: // the end of the part is after every offset
+		return p.offset >= 0
+	}
+	return p.offset < q.offset
 }
 
 // A span is a range of a log, possibly across several files.
@@ -88,7 +94,8 @@ func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
 	}
 	if r.From.Head != 0 {
 		at, found := r.From.find(all)
-		if s.advance(at); !found {
+		s.advance(at)
+		if !found {
 			return s, r.fileDeleted()
 		}
 	}
@@ -131,7 +138,8 @@ func (r *reader) fromEnd(ctx context.Context, s span) (position, error) {
 		matches, read = matches+n, read+size
 		return err
 	}, func(begin position) bool {
-		if found, r.skip = begin, max(0, matches-want); matches >= want {
+		found, r.skip = begin, max(0, matches-want)
+		if matches >= want {
 			return matches >= want+r.Around || read > contextWindow // also cover the context before the first match
 		}
 		next := int64(0)

@@ -64,7 +64,8 @@ func (t *Tail) step(ctx context.Context, committed layout.Place) ([]byte, error)
 	line, err := t.lines.next(ctx)
 	switch {
 	case err == nil:
-		if t.Place.Offset = t.lines.in.Offset; t.matcher.Match(line) {
+		t.Place.Offset = t.lines.in.Offset
+		if t.matcher.Match(line) {
 			return line, nil
 		}
 		t.Skipped, t.lines.skipped = t.Skipped+t.lines.skipped.invalid+t.lines.skipped.long, skipped{}
@@ -127,7 +128,8 @@ func (t *Tail) open(committed layout.Place) error {
 		t.miss(p.Generation)
 		t.Place = layout.Place{Generation: p.Generation}
 	}
-	if t.lines, err = p.lines(t.Place.Offset); errors.Is(err, fs.ErrNotExist) {
+	t.lines, err = p.lines(t.Place.Offset)
+	if errors.Is(err, fs.ErrNotExist) {
 		t.miss(p.Generation + 1) // deleted since the listing
 		t.nextFile()
 		return nil
@@ -149,7 +151,8 @@ func (t *Tail) extend(committed layout.Place) {
 		t.Close() // the file was emptied; the rest may be in a copy
 		return
 	}
-	if t.head, t.end = head, committed.Offset; t.Place.Generation != committed.Generation {
+	t.head, t.end = head, committed.Offset
+	if t.Place.Generation != committed.Generation {
 		t.end = math.MaxInt64 // it has been rotated
 	}
 	t.lines.seek(min(t.lines.in.Offset, t.end), t.end)

@@ -119,7 +119,10 @@ func (r *reader) readExisting(ctx context.Context) error {
 		r.externalRotation = r.externalRotation || p.Scheme > layout.Own
 	}
 	before, ahead := all[:asked.from.part], all[asked.from.part:asked.to.part+1]
-	r.rotatedGen = max(newestRotated(before)+1, ahead[0].Generation) - 1
+	r.rotatedGen = newestRotated(before)
+	if first := ahead[0].Generation; first > 0 {
+		r.rotatedGen = max(r.rotatedGen, first-1) // files deleted before the start of the span are not a gap
+	}
 	for _, p := range before[max(0, len(before)-maxDoneHeads):] {
 		r.markDone(p)
 	}
@@ -133,7 +136,8 @@ func (r *reader) readExisting(ctx context.Context) error {
 
 // open returns the source's files. There is at least one, unless it returns an error.
 func (s Source) open() (all []part, done func(), err error) {
-	if all, done, err = openParts(s.Path); err != nil {
+	all, done, err = openParts(s.Path)
+	if err != nil {
 		return nil, nil, err
 	} else if len(all) == 0 {
 		return nil, nil, fmt.Errorf("%w: %s", ErrNoLog, s.Path)
@@ -162,19 +166,24 @@ func (r *reader) readParts(ctx context.Context, all []part, from, to int64) erro
 		if p.Active == nil {
 			r.markDone(p)
 		}
-		if r.end = math.MaxInt64; i == len(all)-1 && to >= 0 {
+		r.end = math.MaxInt64
+		if i == len(all)-1 && to >= 0 {
 			r.end = to
 		}
 		var err error
 		if r.Light && p.Active == nil && exceedsBacklog(all[i:], from) {
 			err = r.missed(tooFast)
-		} else if err = r.readPart(ctx, p, from); errors.Is(err, errDamaged) {
-			err = r.missed("records are missing here: " + err.Error())
+		} else {
+			err = r.readPart(ctx, p, from)
+			if errors.Is(err, errDamaged) {
+				err = r.missed("records are missing here: " + err.Error())
+			}
 		}
 		if err != nil {
 			return err
 		}
-		if from = 0; r.Progress != nil {
+		from = 0
+		if r.Progress != nil {
 			r.done += p.size()
 		}
 	}
@@ -193,7 +202,8 @@ func (r *reader) missingBefore(all []part, i int) bool {
 		r.activeGen = 0
 	}
 	r.externalRotation = r.externalRotation || p.Scheme > layout.Own
-	return !r.externalRotation && generation > r.rotatedGen+r.unnumbered+1 || i > 0 && layout.MissingBetween(all[i-1].File, p.File) > 0
+	generationSkipped := !r.externalRotation && generation > r.rotatedGen+r.unnumbered+1
+	return generationSkipped || i > 0 && layout.MissingBetween(all[i-1].File, p.File) > 0
 }
 
 func (r *reader) fileDeleted() error {
@@ -230,11 +240,13 @@ func (r *reader) readPart(ctx context.Context, p part, offset int64) error {
 		return r.followActive(ctx, p, l)
 	}
 	if r.Committed {
-		if r.at.Head = p.head(); p.Active != nil {
+		r.at.Head = p.head()
+		if p.Active != nil {
 			r.end = min(r.end, r.source.committed(p))
 		}
 	}
-	for l.final = true; ; {
+	l.final = true
+	for {
 		if atEnd, err := r.readTurn(ctx, l); err != nil || atEnd {
 			return err
 		}
