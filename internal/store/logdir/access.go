@@ -8,9 +8,9 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// Whatever file takes over a log's records, by rotation, compression or keeping aside, gets its mode and owner.
+// A file that takes over a log's records, through rotation, compression or keeping aside, inherits the log's mode and owner.
 
-// createLike opens a new, empty file with the mode and owner of another; its owner may always write it.
+// createLike creates an empty file with the mode and owner of model. The owner always gets read and write permission.
 func createLike(root filesystem.Root, name string, model filesystem.Info) (filesystem.Handle, error) {
 	if err := root.SetAccess(name, model.Mode|0o600, model.Owner); err != nil {
 		return nil, err
@@ -18,7 +18,7 @@ func createLike(root filesystem.Root, name string, model filesystem.Info) (files
 	return root.Open(name, os.O_RDWR|os.O_TRUNC)
 }
 
-// inherit makes the active file, if it is missing and has had a predecessor.
+// inherit creates a missing active file with the mode and owner of its predecessor, if it had one.
 func (f *File) inherit() error {
 	d := f.dir
 	if _, err := d.root.Lstat(f.path); !errors.Is(err, fs.ErrNotExist) {

@@ -12,8 +12,8 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// keepAside copies a part of a file into NAME.damaged-N, on the disk when it returns, so that nothing that is cut off
-// is ever thrown away.
+// keepAside copies a byte range of a file to NAME.damaged-N and syncs the copy, so that truncating the range destroys no
+// data.
 func (d *Dir) keepAside(name string, h filesystem.Handle, from, to int64, why string) error {
 	kept, err := d.freeName(name)
 	if err != nil {
@@ -43,7 +43,7 @@ func (d *Dir) keepAside(name string, h filesystem.Handle, from, to int64, why st
 	return nil
 }
 
-// putAside renames a file, and returns its new name.
+// putAside renames a file to NAME.damaged-N, and returns the new name.
 func (d *Dir) putAside(name string) (kept string, err error) {
 	if kept, err = d.freeName(name); err == nil {
 		err = d.root.Rename(name, kept)
@@ -54,7 +54,7 @@ func (d *Dir) putAside(name string) (kept string, err error) {
 	return kept, nil
 }
 
-// freeName is a name for something of a file that is kept aside.
+// freeName returns the first NAME.damaged-N that does not exist.
 func (d *Dir) freeName(name string) (string, error) {
 	for n := 1; ; n++ {
 		kept := layout.DamagedName(name, n)
@@ -68,8 +68,8 @@ func (d *Dir) freeName(name string) (string, error) {
 	}
 }
 
-// lastLine is the offset behind the last newline before size, 0 if there is none.
-func lastLine(h filesystem.Handle, size int64) (int64, error) {
+// endOfLastLine returns the offset just after the last newline in the first size bytes, or 0 if there is none.
+func endOfLastLine(h filesystem.Handle, size int64) (int64, error) {
 	buf := make([]byte, min(size, 64<<10))
 	for end := size; end > 0; {
 		begin := max(0, end-int64(len(buf)))

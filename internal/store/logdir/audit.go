@@ -11,8 +11,9 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// audit holds the catalog against the directory. It notes which files logrotate has taken over or aged out, and
-// reports, once, those that are gone for no such reason. What cannot be read is passed over: verify reports that.
+// audit compares the catalog with the directory, and returns an entry with the differences. It records the files that
+// logrotate has taken over or aged out. Files that are gone for any other reason are reported, once. It skips a log that
+// cannot be read; verify reports those.
 func (d *Dir) audit() *journal.Entry {
 	e := &journal.Entry{}
 	redundant := sync.OnceValue(d.redundant)
@@ -43,7 +44,8 @@ func (d *Dir) audit() *journal.Entry {
 	return e
 }
 
-// compare adds to e what has changed about the closed files of a log, and returns how much is newly missing.
+// compare adds to e the closed generations of a log whose state has changed. It returns how many files and lines are newly
+// missing.
 func compare(e *journal.Entry, expected []layout.Match) (files, lines uint64) {
 	for _, m := range expected {
 		before, g := m.Generation, m.Generation
@@ -61,12 +63,12 @@ func compare(e *journal.Entry, expected []layout.Match) (files, lines uint64) {
 	return files, lines
 }
 
-// Intact reports whether no committed record was missing from the files at the last audit. What was missing before has
-// then been restored or accepted, or retention has passed it.
+// Intact reports whether the last audit found no committed record missing from the files. If so, any earlier loss has been
+// restored, accepted, or expired by retention.
 func (d *Dir) Intact() bool { return d.intact }
 
-// audited follows an audit whose entry has been applied.
-func (d *Dir) audited() {
+// finishAudit updates Intact and schedules the next audit. The audit's entry must already be applied.
+func (d *Dir) finishAudit() {
 	s, redundant := d.h.Base, sync.OnceValue(d.redundant)
 	damaged := func(g journal.Generation) bool {
 		return (g.Missed || g.Cut) && s.History.Excused(verdict.FilesMissing, g.Key()) == 0
@@ -81,22 +83,23 @@ func (d *Dir) audited() {
 	d.auditedAt, d.auditAfter = d.opts.Clock(), auditEvery+time.Duration(files)*auditPerFile
 }
 
-// The writer waits for an audit, so a large catalog is audited less often. Each sweep has one too.
+// An audit blocks the writer, so a large catalog is audited less often. Every sweep also runs an audit.
 const (
 	auditEvery   = 2 * time.Second
 	auditPerFile = 50 * time.Millisecond
 )
 
-// redundant returns a test of whether another log has all records of one.
+// redundant returns a function that reports whether all records of a log are also in another log.
 func (d *Dir) redundant() func(name string) bool {
 	outputs, _ := layout.ReadOutputs(d.path)
 	return layout.Redundant(d.path, outputs)
 }
 
-// measured is of how many of a log's newest files an audit checks the size: the writer waits meanwhile.
-const measured = 1000
+// maxMeasured is how many of a log's newest files have their size checked by an audit. It is bounded because an audit blocks
+// the writer.
+const maxMeasured = 1000
 
-// measure returns the files that a log's closed generations may be in.
+// measure returns the files that may hold a log's closed generations.
 func (d *Dir) measure(l listing, name string) (all []layout.Measured, err error) {
 	files, err := l.rotated(name)
 	if err != nil {
@@ -114,14 +117,14 @@ func (d *Dir) measure(l listing, name string) (all []layout.Measured, err error)
 				return nil, err
 			}
 		}
-		if len(files)-i <= measured || slices.ContainsFunc(missed, func(g journal.Generation) bool { return g.Gen == f.Number || g.Head == m.Head }) {
+		if len(files)-i <= maxMeasured || slices.ContainsFunc(missed, func(g journal.Generation) bool { return g.Gen == f.Number || g.Head == m.Head }) {
 			switch info, err := d.root.Lstat(f.Path); {
 			case err != nil:
 			case f.Compression != layout.NoCompression:
 				if info.Size == 0 {
-					continue // as good as gone; any other size proves nothing
+					continue // an empty archive counts as gone; any other compressed size proves nothing
 				}
-			case f.Scheme != layout.Counted || d.stillBegins(f.Path, m.Head):
+			case f.Scheme != layout.Counted || d.hasHead(f.Path, m.Head):
 				m.Bytes = info.Size
 			}
 		}
@@ -130,13 +133,13 @@ func (d *Dir) measure(l listing, name string) (all []layout.Measured, err error)
 	return all, nil
 }
 
-// stillBegins reports whether logrotate has not given a name to another file.
-func (d *Dir) stillBegins(name string, head uint32) bool {
+// hasHead reports whether a file still has the given head. If not, logrotate has reused the name for another file.
+func (d *Dir) hasHead(name string, head uint32) bool {
 	now, _ := d.head(name)
 	return now == head
 }
 
-// rotatedByOthers returns the name under which logrotate keeps a file that it has compressed or copied, or "".
+// rotatedByOthers returns the name of the file that logrotate has compressed or copied st to, or "".
 func (d *Dir) rotatedByOthers(st journal.File) string {
 	files, _ := d.listing().rotated(st.Path)
 	for _, f := range slices.Backward(files) {
@@ -150,7 +153,7 @@ func (d *Dir) rotatedByOthers(st journal.File) string {
 	return ""
 }
 
-// adoptFiles enters the active files of a journal without a catalog, without reading them through.
+// adoptFiles adds the active files to the catalog, for a journal that predates catalogs. It reads only their first lines.
 func (d *Dir) adoptFiles() (err error) {
 	for name, st := range d.h.Base.Files {
 		if st.To > 0 && st.Head == 0 {

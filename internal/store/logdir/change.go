@@ -11,12 +11,13 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// change rotates files and begins others: those that are new, or that somebody else has changed. Everything that is committed is synced
-// before, and the change itself after, so that recovery only has to do with appends.
+// rotateAndBegin rotates the files in rotate, and then begins both those and the files in begin, which are new or were
+// changed by another process. It syncs all commits before the change and the change itself afterwards, so that recovery only
+// has to handle appends.
 //
-// A crash between the rename and the journal's entry leaves one reading: the generation that the journal has under app.log is
-// found under app.log.000007, and the next one begins.
-func (d *Dir) change(rotate, begin []*File) error {
+// A crash between the rename and the journal entry is unambiguous. Recovery finds the generation that the journal lists as
+// app.log under app.log.000007, and the next generation begins.
+func (d *Dir) rotateAndBegin(rotate, begin []*File) error {
 	if len(rotate)+len(begin) == 0 {
 		return nil
 	}
@@ -46,29 +47,30 @@ func (d *Dir) change(rotate, begin []*File) error {
 			return fmt.Errorf("sync directory %s: %w", dir, err)
 		}
 	}
-	return d.begun(e, begin)
+	return d.recordBegun(e, begin)
 }
 
-// begun writes the entry with which some files begin, together with what retention deletes of their predecessors.
-func (d *Dir) begun(e *journal.Entry, files []*File) error {
+// recordBegun writes the entry that begins some files, including the predecessors that retention deletes. It then posts
+// their housekeeping jobs.
+func (d *Dir) recordBegun(e *journal.Entry, files []*File) error {
 	l := d.listing()
-	jobs := make([]*job, len(files))
+	jobs := make([]*housekeepingJob, len(files))
 	for i, f := range files {
 		jobs[i] = d.plan(e, f.st, f.opts, l)
 	}
-	if err := d.note(e); err != nil {
+	if err := d.recordChange(e); err != nil {
 		return err
 	}
 	for _, f := range files {
 		f.known = true
 	}
-	d.keeper.post(jobs...)
+	d.housekeeper.post(jobs...)
 	return nil
 }
 
-// note writes an entry about files that is no commit, unless it is empty. It is on the disk when note returns, and so
-// is everything before it.
-func (d *Dir) note(e *journal.Entry) error {
+// recordChange writes an entry that changes files but is not a commit. On success the entry and everything before it are on
+// disk. It does nothing for an empty entry.
+func (d *Dir) recordChange(e *journal.Entry) error {
 	if len(e.Files)+len(e.Closed)+len(e.Retired) == 0 {
 		return nil
 	}
@@ -87,9 +89,9 @@ func (d *Dir) note(e *journal.Entry) error {
 	return nil
 }
 
-// begin makes the file where it is missing, and takes it as it is: what is written next goes behind its last whole line.
+// begin creates the file if it is missing, and otherwise adopts its content. The next write follows its last whole line.
 func (f *File) begin(l listing) (err error) {
-	f.close() // its name may lead to another by now
+	f.close() // the path may refer to another file by now
 	if err := f.open(os.O_CREATE); err != nil {
 		return err
 	}
@@ -98,15 +100,15 @@ func (f *File) begin(l listing) (err error) {
 	}
 	f.st = journal.File{Path: f.path, Gen: f.st.Gen, Inode: f.model.ID.Inode, Born: f.dir.opts.Clock().Unix()}
 	if f.model.Size > 0 {
-		if err := f.takeAsItIs(f.model.Size); err != nil {
+		if err := f.adoptContent(f.model.Size); err != nil {
 			return err
 		}
 	}
-	return f.number(l)
+	return f.assignGeneration(l)
 }
 
-func (f *File) takeAsItIs(size int64) (err error) {
-	if f.st.To, err = lastLine(f.h, size); err != nil {
+func (f *File) adoptContent(size int64) (err error) {
+	if f.st.To, err = endOfLastLine(f.h, size); err != nil {
 		return err
 	}
 	if f.st.To < size {
@@ -127,9 +129,9 @@ func (f *File) takeAsItIs(size int64) (err error) {
 	return f.h.Sync()
 }
 
-// number gives a file that begins its generation: the newest of the catalog if it still has that one's first line,
-// else the next.
-func (f *File) number(l listing) error {
+// assignGeneration sets the generation of a file that begins. If the file has the same first line as the catalog's newest
+// generation, it continues that generation. Otherwise it gets the next free one.
+func (f *File) assignGeneration(l listing) error {
 	d := f.dir
 	var last journal.Generation
 	if all := d.h.Base.Generations(f.path); len(all) > 0 {
@@ -146,15 +148,15 @@ func (f *File) number(l listing) error {
 		}
 		return nil
 	}
-	d.suspect = d.suspect || f.st.Gen == last.Gen && last.Gen > 0
+	d.needsAudit = d.needsAudit || f.st.Gen == last.Gen && last.Gen > 0
 	gen := max(f.st.Gen, last.Gen+1, d.h.Base.NextGen(f.path))
 	files, err := l.rotated(f.path)
 	if err != nil {
 		return err
 	}
-	if gen == 1 { // cursors need numbers for what logrotate has left here before
+	if gen == 1 { // reserve numbers for the files that logrotate left here earlier; cursors need them
 		gen += uint64(len(slices.DeleteFunc(files, func(f layout.File) bool { return f.Scheme == layout.Own })))
 	}
-	f.st.Gen, err = l.free(f.path, gen, 1)
+	f.st.Gen, err = l.freeNumber(f.path, gen, 1)
 	return err
 }

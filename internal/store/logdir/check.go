@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// sweepEvery is how often retention by age is applied, and housekeeping that failed is tried again.
+// sweepEvery is how often retention by age is applied and failed housekeeping is retried.
 const sweepEvery = time.Minute
 
-// Check is to be called once a second. It notices what others did to the directory and its files, rotates by time, and forces to the disk
-// what waits for that. After an error Recover must follow.
+// Check must be called once a second. It detects external changes to the directory and its files, rotates by time, and
+// starts a sync if one is due. After an error the caller must call Recover.
 func (d *Dir) Check() error {
 	if d.failed != nil {
 		return d.failed
@@ -19,17 +19,18 @@ func (d *Dir) Check() error {
 	return d.fail(d.check())
 }
 
-// CheckAll is Check with what that does only once a minute. It comes before a final verdict.
+// CheckAll is Check including the audit and the retention sweep, which Check runs only periodically. Call it before a final
+// verdict.
 func (d *Dir) CheckAll() error {
 	d.swept = time.Time{}
 	return d.Check()
 }
 
 func (d *Dir) check() error {
-	if err := d.poll(); err != nil {
+	if err := d.pollSync(); err != nil {
 		return err
 	}
-	if err := d.held(); err != nil {
+	if err := d.checkHeld(); err != nil {
 		return err
 	}
 	if info, err := d.root.Lstat(journalName); err != nil || info.ID != d.journal.id {
@@ -38,9 +39,9 @@ func (d *Dir) check() error {
 	now := d.opts.Clock()
 	sweep := now.Sub(d.swept).Abs() >= d.sweepEvery
 	var rotate, changed []*File
-	for _, f := range d.inOrder() {
+	for _, f := range d.sortedFiles() {
 		if f.h == nil && !sweep && !f.overdue(now) {
-			continue // nobody would notice
+			continue // closed and not due for rotation: leave it to the next sweep
 		}
 		known := f.known
 		if err := f.checkPath(); err != nil {
@@ -49,20 +50,20 @@ func (d *Dir) check() error {
 		if f.known && f.overdue(now) && f.mayRotate() {
 			rotate = append(rotate, f)
 		} else if known && !f.known && f.h != nil {
-			changed = append(changed, f) // still there: the catalog learns what is left of it
+			changed = append(changed, f) // it still exists, so record in the catalog what is left of it
 		}
 	}
-	if err := d.change(rotate, changed); err != nil {
+	if err := d.rotateAndBegin(rotate, changed); err != nil {
 		return err
 	}
-	if !d.since.IsZero() && d.syncing == nil && (d.opts.inline || time.Since(d.since) >= d.opts.Sync.Interval()-checkEvery) {
+	if !d.unsyncedSince.IsZero() && d.syncing == nil && (d.opts.inline || time.Since(d.unsyncedSince) >= d.opts.Sync.Interval()-checkEvery) {
 		d.startSync()
 	}
 	if err := d.recordSynced(now); err != nil {
 		return err
 	}
-	if sweep || d.suspect || now.Sub(d.auditedAt).Abs() >= d.auditAfter {
-		if err := d.noteAudit(); err != nil {
+	if sweep || d.needsAudit || now.Sub(d.auditedAt).Abs() >= d.auditAfter {
+		if err := d.runAudit(); err != nil {
 			return err
 		}
 	}
@@ -73,20 +74,20 @@ func (d *Dir) check() error {
 	return d.sweep()
 }
 
-func (d *Dir) noteAudit() error {
-	d.suspect, d.intact = false, false
-	if err := d.note(d.audit()); err != nil {
+func (d *Dir) runAudit() error {
+	d.needsAudit, d.intact = false, false
+	if err := d.recordChange(d.audit()); err != nil {
 		return err
 	}
-	d.audited()
+	d.finishAudit()
 	return nil
 }
 
 // checkEvery is how often Check is called.
 const checkEvery = time.Second
 
-// recordSynced records in the journal what the last sync reached, if no commit has. The next start then need not check what was
-// committed before.
+// recordSynced writes to the journal how far the last sync got, unless a commit already has. The next start then need not
+// check the earlier commits.
 func (d *Dir) recordSynced(now time.Time) error {
 	if len(d.h.Later) > 0 || d.last <= d.journal.recorded {
 		return nil
@@ -94,8 +95,8 @@ func (d *Dir) recordSynced(now time.Time) error {
 	return d.appendTime(now)
 }
 
-// inOrder is the files by path: the same order each time.
-func (d *Dir) inOrder() []*File {
+// sortedFiles returns the files sorted by path, so that their order is deterministic.
+func (d *Dir) sortedFiles() []*File {
 	files := make([]*File, 0, len(d.files))
 	for _, f := range d.files {
 		files = append(files, f)

@@ -46,7 +46,7 @@ func (d *Dir) Commit(c Commit) error {
 var errMoved = errors.New("a log file was renamed while it was written")
 
 func (d *Dir) commit(c Commit) error {
-	if err := cmp.Or(d.poll(), d.owned()); err != nil {
+	if err := cmp.Or(d.pollSync(), d.checkOwned()); err != nil {
 		return err
 	}
 	if len(c.Runs)+len(d.touched) == 0 && c.Position == nil && c.History == nil {
@@ -125,10 +125,10 @@ func (d *Dir) appendTime(now time.Time) error {
 	return d.journal.append(&journal.Entry{Time: now.UTC().Truncate(time.Second)}, d.h.Synced)
 }
 
-// committed applies the sync policy once everything is written, and replaces the journal if it is full.
+// committed applies the sync policy once a commit is written, and replaces the journal if it is full.
 func (d *Dir) committed(size int64, staged bool) error {
-	if d.since.IsZero() {
-		d.since = time.Now()
+	if d.unsyncedSince.IsZero() {
+		d.unsyncedSince = time.Now()
 	}
 	d.unsynced += size
 	full := d.journal.size >= 2*d.journal.first+d.opts.journal && !d.pinned(journalName)
@@ -159,31 +159,31 @@ func (d *Dir) prepare(now time.Time) error {
 			rotate = append(rotate, f)
 		}
 	}
-	if err := d.change(rotate, begin); err != nil {
+	if err := d.rotateAndBegin(rotate, begin); err != nil {
 		return err
 	}
-	if d.suspect {
-		if err := d.noteAudit(); err != nil {
+	if d.needsAudit {
+		if err := d.runAudit(); err != nil {
 			return err
 		}
 	}
 	// An existing file that was just adopted may already be due for rotation.
-	return d.change(slices.DeleteFunc(begin, func(f *File) bool { return !f.due(now) || !f.mayRotate() }), nil)
+	return d.rotateAndBegin(slices.DeleteFunc(begin, func(f *File) bool { return !f.due(now) || !f.mayRotate() }), nil)
 }
 
 // Discard drops everything appended since the last Commit.
 func (d *Dir) Discard() {
 	for _, f := range d.touched {
 		f.lines = f.lines[:0]
-		d.kept += cap(f.lines)
+		d.bufferBytes += cap(f.lines)
 	}
 	clear(d.touched)
 	d.touched = d.touched[:0]
-	if d.kept > keptBuffers {
+	if d.bufferBytes > keptBuffers {
 		for _, f := range d.files {
 			f.lines = nil
 		}
-		d.kept = 0
+		d.bufferBytes = 0
 	}
 }
 

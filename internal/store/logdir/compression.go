@@ -13,17 +13,18 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// pack compresses, brings the result to the disk, and reads it back: either form has a checksum.
-func pack(ctx context.Context, out filesystem.Handle, in io.Reader, c layout.Compression) (err error) {
+// compressAndVerify compresses in to out, syncs out, and reads it back. Both formats have a checksum, so reading back
+// verifies the content.
+func compressAndVerify(ctx context.Context, out filesystem.Handle, in io.Reader, c layout.Compression) (err error) {
 	var z io.WriteCloser = gzip.NewWriter(out)
 	if c == layout.Zstd {
-		// Log lines repeat what stands close before them, so a higher level or a larger window gains next to nothing.
+		// Log lines mostly repeat nearby lines, so a higher level or a larger window gains almost nothing.
 		z, err = zstd.NewWriter(out, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(1<<20))
 		if err != nil {
 			return err
 		}
 	}
-	length, err := io.Copy(z, untilDone{ctx, in})
+	length, err := io.Copy(z, contextReader{ctx, in})
 	if err = errors.Join(err, z.Close()); err != nil {
 		return err
 	}
@@ -39,7 +40,7 @@ func pack(ctx context.Context, out filesystem.Handle, in io.Reader, c layout.Com
 		return fmt.Errorf("read back: %w", err)
 	}
 	defer r.Close()
-	back, err := io.Copy(io.Discard, untilDone{ctx, r})
+	back, err := io.Copy(io.Discard, contextReader{ctx, r})
 	if err == nil && back != length {
 		err = fmt.Errorf("%d bytes, should be %d", back, length)
 	}
@@ -49,13 +50,13 @@ func pack(ctx context.Context, out filesystem.Handle, in io.Reader, c layout.Com
 	return nil
 }
 
-// untilDone is a reader that fails when its context is done.
-type untilDone struct {
+// contextReader is a reader that fails once its context is done.
+type contextReader struct {
 	ctx context.Context
 	io.Reader
 }
 
-func (r untilDone) Read(p []byte) (int, error) {
+func (r contextReader) Read(p []byte) (int, error) {
 	if err := r.ctx.Err(); err != nil {
 		return 0, err
 	}

@@ -17,10 +17,11 @@ import (
 
 var rounds = flag.Int("rounds", long.Or(1, 40), "how often the random tests go through all their points")
 
-// step is from one call that is broken to the next.
+// step is the distance between two calls at which a fault is injected.
 var step = long.Or(7, 1)
 
-// Each run makes compressors anew, and keeps nothing: most of the time would be spent on collecting that.
+// Each run allocates new compressors and keeps nothing, so at the default GC setting most of the time would go to collecting
+// them.
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(1000)
 	hermetic.Run(m.Run)
@@ -28,7 +29,7 @@ func TestMain(m *testing.M) {
 
 var policies = []Policy{Never, Policy(0), Always}
 
-// TestScript is the run that the tests below break at every point: it must do everything that there is to be broken.
+// TestScript checks the script that the tests below inject faults into. It must exercise every operation that can fail.
 func TestScript(t *testing.T) {
 	for _, policy := range policies {
 		m := newDisk().mount()
@@ -55,7 +56,7 @@ func TestScript(t *testing.T) {
 	}
 }
 
-// TestEveryCallFails makes each call of the script fail once. The Dir must get over it, and in the end every record is in
+// TestEveryCallFails makes each call of the script fail once. The Dir must recover, and in the end every record must be in
 // its files once, in order.
 func TestEveryCallFails(t *testing.T) {
 	for _, policy := range policies {
@@ -75,7 +76,7 @@ func TestEveryCallFails(t *testing.T) {
 							t.Fatalf("call %d: second open: %v", n, err)
 						}
 					}
-					if err := errors.Join(d.script(), d.settleDown()); err != nil {
+					if err := errors.Join(d.script(), d.resendAll()); err != nil {
 						t.Fatalf("call %d: %v", n, err)
 					}
 					failed += d.failures
@@ -93,7 +94,7 @@ func TestEveryCallFails(t *testing.T) {
 	}
 }
 
-// at has a call end in an outcome.
+// at returns a fault plan that gives call n the outcome o.
 func at(n int, o outcome) func(int, string, string) outcome {
 	return func(call int, _, _ string) outcome {
 		if call == n {
@@ -120,8 +121,9 @@ func (d *driver) verifyEnd(n int, policy Policy) {
 	_ = d.dir.Close()
 }
 
-// TestEveryCallIsTheLast ends the process at each call of the script: before it, after it, and in the middle of a write. After recovery
-// the files are exactly what a commit says that is at least the acknowledged one, and the run goes on from there.
+// TestEveryCallIsTheLast kills the process at each call of the script: before it, after it, and in the middle of a write.
+// After recovery the files must match one commit exactly, the last acknowledged one or a later one, and the run continues
+// from there.
 func TestEveryCallIsTheLast(t *testing.T) {
 	for _, policy := range policies {
 		for name, end := range map[string]outcome{
@@ -131,14 +133,15 @@ func TestEveryCallIsTheLast(t *testing.T) {
 				for n, finished := 1, false; !finished; n += step {
 					d := newDriver(t)
 					finished = d.runUntil(n, end, policy)
-					d.goOn(n, policy, []EventKind{WentBack})
+					d.restartAndFinish(n, policy, []EventKind{WentBack})
 				}
 			})
 		}
 	}
 }
 
-// TestKilledWhileRecovering fails a write, as on a full disk, and ends the process some calls later, while the Dir is recovering from that.
+// TestKilledWhileRecovering fails a write, as on a full disk, and kills the process some calls later, while the Dir is
+// recovering.
 func TestKilledWhileRecovering(t *testing.T) {
 	for _, policy := range policies {
 		t.Run(policy.String(), func(t *testing.T) {
@@ -154,7 +157,7 @@ func TestKilledWhileRecovering(t *testing.T) {
 						}
 						return outcome{}
 					})
-					d.goOn(n, policy, []EventKind{WentBack})
+					d.restartAndFinish(n, policy, []EventKind{WentBack})
 				}
 			}
 		})
@@ -184,8 +187,9 @@ func (d *driver) runUntilPlan(n int, policy Policy, plan func(call int, op, name
 	return finished
 }
 
-// goOn starts the next process, which may report these kinds of events, and returns what it has reported.
-func (d *driver) goOn(n int, policy Policy, may []EventKind) []Event {
+// restartAndFinish starts the next process and runs the script again. Recovery may report only the kinds of events in may.
+// It returns the events that recovery reported.
+func (d *driver) restartAndFinish(n int, policy Policy, may []EventKind) []Event {
 	d.t.Helper()
 	disk := d.mount.disk
 	if err := d.open(disk.mount(), policy); err != nil {
@@ -200,16 +204,16 @@ func (d *driver) goOn(n int, policy Policy, may []EventKind) []Event {
 			d.t.Fatalf("call %d: %v", n, e)
 		}
 	}
-	if err := errors.Join(d.script(), d.settleDown(), d.dir.Close()); err != nil {
+	if err := errors.Join(d.script(), d.resendAll(), d.dir.Close()); err != nil {
 		d.t.Fatalf("call %d: going on: %v; %v", n, err, d.events)
 	}
 	d.verifyEnd(n, policy)
 	return found
 }
 
-// TestPowerCut cuts the power at each call of the script and lets what was not synced survive or not, at random. With FSYNC=always
-// nothing that was acknowledged may be missing. With FSYNC by interval the files go back to one commit together: what is missing is
-// missing everywhere, at the end of each run, and the table says so.
+// TestPowerCut cuts the power at each call of the script, and randomly keeps or loses unsynced data. With FSYNC=always no
+// acknowledged record may be missing. With an FSYNC interval all files roll back to the same commit: only the end of each
+// run is missing, from every file alike, and the run table agrees.
 func TestPowerCut(t *testing.T) {
 	for _, policy := range []Policy{Always, Policy(0)} {
 		t.Run(policy.String(), func(t *testing.T) {
@@ -220,11 +224,11 @@ func TestPowerCut(t *testing.T) {
 					finished = d.runUntil(n, outcome{dies: true}, policy)
 					d.mount.disk.losePower(rand.New(rand.NewPCG(uint64(n), uint64(round))))
 					if policy != Always {
-						// What was acknowledged may be gone. The workers no longer have it; what they go on with is not
-						// what this test looks at.
+						// Acknowledged records may be gone, and the workers no longer have them. How the workers continue is
+						// not tested here.
 						d.acked = map[string]Run{}
 					}
-					found := d.goOn(n, policy, []EventKind{KeptAside, WentBack})
+					found := d.restartAndFinish(n, policy, []EventKind{KeptAside, WentBack})
 					if slices.ContainsFunc(found, func(e Event) bool { return e.Kind == WentBack }) {
 						wentBack++
 					}
@@ -237,8 +241,8 @@ func TestPowerCut(t *testing.T) {
 	}
 }
 
-// I7: after a failed sync the kernel never writes those bytes, although they can still be read. Recovery must write them again,
-// or a later power cut takes records that were synced since.
+// After a failed sync the kernel never writes those bytes, although they can still be read. They were acknowledged, so no
+// worker resends them. Recovery must rewrite them, or a later power cut loses records that were synced since.
 func TestPowerCutAfterFailedSync(t *testing.T) {
 	d, disk := newDriver(t), newDisk()
 	if err := errors.Join(d.open(disk.mount(), Policy(0)), d.commit(), d.commit()); err != nil {

@@ -15,55 +15,55 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Dir owns a log directory and all log files below it. One goroutine, the writer, calls its methods; Synced may be called
-// by any.
+// Dir owns a log directory and all log files below it. Only one goroutine, the writer, may call its methods, except for
+// Synced.
 //
-// After an error of Commit, Check or Rotate nothing is committed any more until Recover has succeeded.
+// After an error from Commit, Check or Audit, nothing is committed until Recover succeeds.
 type Dir struct {
-	opts Options // complete
+	opts Options // with defaults filled in
 	path string  // absolute
 
 	root   filesystem.Root
 	id     filesystem.FileID
-	link   bool // path was a symbolic link at the start: that is how it was set up, and no attack
+	link   bool // path was already a symbolic link when it was opened, so the link is intended and not an attack
 	lock   filesystem.Lock
 	lockID filesystem.FileID
 
 	journal *journalFile
-	// h is what the journal says: everything up to the last sync, and the commits since.
+	// h is the journal's content: the state as of the last sync, and the commits since.
 	h        *journal.History
-	last     uint64   // the entry of the last commit that has succeeded; 0 before the first journal
+	last     uint64   // entry number of the last successful commit; 0 before the first journal is created
 	position Position // of the last commit
 
-	files      map[string]*File // by path
-	open       int              // files with a handle
-	touched    []*File          // appended to since the last Commit
-	kept       int              // bytes of the buffers of all files that are not touched
-	keeper     *keeper
-	families   []Family
-	outputs    []layout.Output
-	suspect    bool // somebody has taken a file away since the last audit
-	intact     bool // see Intact
-	auditedAt  time.Time
-	auditAfter time.Duration
-	swept      time.Time // when rotated files were last looked after
-	sweepEvery time.Duration
-	failed     error     // why nothing is committed until Recover; ErrClosed after Close
-	dirty      []*File   // written since the last sync began
-	unsynced   int64     // so many bytes
-	since      time.Time // when the first commit since then was made; zero: there is none
-	syncing    *syncing  // a sync under way; nil: none
-	synced     atomic.Pointer[Position]
-	fresh      bool // there was no log
+	files         map[string]*File // by path
+	open          int              // number of files with an open handle
+	touched       []*File          // appended to since the last Commit
+	bufferBytes   int              // total buffer capacity of the files that are not in touched
+	housekeeper   *housekeeper
+	families      []Family
+	outputs       []layout.Output
+	needsAudit    bool // another process has removed or replaced a file since the last audit
+	intact        bool // see Intact
+	auditedAt     time.Time
+	auditAfter    time.Duration
+	swept         time.Time // time of the last retention sweep
+	sweepEvery    time.Duration
+	failed        error     // the error that blocks commits until Recover; ErrClosed after Close
+	dirty         []*File   // written since the last sync began
+	unsynced      int64     // bytes committed since the last sync began
+	unsyncedSince time.Time // time of the first commit since the last sync began; zero if there is none
+	syncing       *syncing  // the sync in progress, or nil
+	synced        atomic.Pointer[Position]
+	fresh         bool // there was no log before Open
 }
 
-// Open locks the directory at path, which is made where it is missing, and recovers what is in it. Damage does not keep it from
-// starting: it is reported, and what is cut off is kept aside. ctx ends the reading of all log files after the journal was lost, which can
-// take minutes.
+// Open locks the directory at path, creating it if necessary, and recovers its content. Damage does not make Open fail: it
+// is reported, and truncated bytes are kept aside. If the journal is lost, Open reads all log files, which can take minutes;
+// ctx cancels that.
 //
-// Errors are filesystem.ErrLocked, the context's, or say what cannot be read or made.
+// The error is filesystem.ErrLocked, the context's error, or names what could not be read or created.
 func Open(ctx context.Context, path string, o Options) (*Dir, error) {
-	o = o.complete()
+	o = o.withDefaults()
 	absolute, err := filepath.Abs(path)
 	if err != nil {
 		return nil, fmt.Errorf("open log directory: %w", err)
@@ -73,7 +73,7 @@ func Open(ctx context.Context, path string, o Options) (*Dir, error) {
 		d.release()
 		return nil, fmt.Errorf("open log directory %s: %w", path, err)
 	}
-	d.keeper = newKeeper(d)
+	d.housekeeper = newHousekeeper(d)
 	return d, nil
 }
 
@@ -101,12 +101,12 @@ func (d *Dir) start(ctx context.Context) (err error) {
 		return err
 	}
 	if migrated {
-		_ = d.root.Remove(journalCopy) // nothing reads it beside a JSON journal
+		_ = d.root.Remove(journalCopy) // only a binary journal has a copy
 	}
 	return nil
 }
 
-// resume ends a recovery: it brings the catalog up to date and begins a new journal.
+// resume finishes a recovery: it updates the catalog and starts a new journal.
 func (d *Dir) resume() error {
 	if err := d.recoverStaged(); err != nil {
 		return err
@@ -115,21 +115,22 @@ func (d *Dir) resume() error {
 		return err
 	}
 	d.h.Base.Apply(d.audit())
-	d.audited()
+	d.finishAudit()
 	return d.renewJournal()
 }
 
-// NoteOutputs leaves a note of the file handlers for readers, and again whenever the directory has to be recreated.
+// NoteOutputs saves the list of file handlers for readers. The list is saved again whenever the directory has to be
+// recreated.
 func (d *Dir) NoteOutputs(outputs []layout.Output) error {
 	d.outputs = outputs
 	err := layout.WriteOutputs(d.path, outputs)
 	if all, ok := layout.ReadOutputs(d.path); ok && err == nil {
-		d.outputs = all // with the former handlers, whose files the catalog still lists
+		d.outputs = all // includes former handlers, whose files the catalog still lists
 	}
 	return err
 }
 
-// restore brings runs and files to the last commit, or makes the table of runs anew.
+// restore returns the runs and files to the last commit, or rebuilds the run table if the journal is unusable.
 func (d *Dir) restore(ctx context.Context) (err error) {
 	if d.h, err = readJournal(d.root); err != nil {
 		return err
@@ -140,8 +141,8 @@ func (d *Dir) restore(ctx context.Context) (err error) {
 			return err
 		}
 		if d.h.Damage = r.stale(); d.h.Damage == nil {
-			// With FSYNC=always the last commit may be one whose sync failed before the process died. Whoever sends it again is
-			// answered at once, so it has to get to the disk now.
+			// With FSYNC=always, the last commit's sync may have failed before the process died. A resend of its records is
+			// acknowledged at once, without a write, so they must be rewritten and synced now.
 			return r.apply(d.opts.Sync == Always)
 		}
 		for _, e := range d.h.Later[:r.n] {
@@ -157,7 +158,7 @@ func (d *Dir) acquire() (err error) {
 		return err
 	}
 	if d.opts.Sync == Never {
-		d.root = lazy{d.root}
+		d.root = noSyncRoot{d.root}
 	}
 	info, err := system.Stat(d.path)
 	if err != nil {
@@ -170,16 +171,16 @@ func (d *Dir) acquire() (err error) {
 	if d.lock, err = system.Lock(filepath.Join(d.path, filepath.FromSlash(lockName))); err != nil {
 		return err
 	}
-	// The lock was taken by path. Is it the one in the directory that is open?
+	// The lock was taken by path, so check that it is in the directory that we opened.
 	if info, err = d.root.Lstat(lockName); err != nil {
 		return err
 	}
 	d.lockID = info.ID
-	return d.held()
+	return d.checkHeld()
 }
 
-// owned fails, for good, once another machine has taken the lock: its journal has replaced what we know.
-func (d *Dir) owned() error {
+// checkOwned fails permanently once another machine has taken the lock, because that machine's journal supersedes our state.
+func (d *Dir) checkOwned() error {
 	if d.lock == nil {
 		return nil
 	}
@@ -189,9 +190,10 @@ func (d *Dir) owned() error {
 	return nil
 }
 
-// held is nil while path leads to the directory that is open, and the lock in it is the one that we hold.
-func (d *Dir) held() error {
-	if err := d.owned(); err != nil {
+// checkHeld fails unless we own the lock, path still refers to the open directory, and the lock file in it is the one that
+// we locked.
+func (d *Dir) checkHeld() error {
+	if err := d.checkOwned(); err != nil {
 		return err
 	}
 	if info, err := d.opts.FS.Stat(d.path); err != nil || info.ID != d.id {
@@ -203,7 +205,7 @@ func (d *Dir) held() error {
 	return nil
 }
 
-// release lets go of the directory and its lock.
+// release closes the journal, the lock and the directory.
 func (d *Dir) release() {
 	if d.journal != nil {
 		_ = d.journal.h.Close()
@@ -217,10 +219,10 @@ func (d *Dir) release() {
 	d.journal, d.lock, d.root = nil, nil, nil
 }
 
-// renewJournal begins a new journal with everything that is known, all of which is on the disk.
+// renewJournal replaces the journal with a snapshot of the current state, which must already be on disk.
 func (d *Dir) renewJournal() error {
 	if d.journal != nil {
-		_ = d.journal.h.Close() // first: on FAT and SMB, Windows replaces no open file. After an error, recovery makes another
+		_ = d.journal.h.Close() // first: Windows cannot replace an open file on FAT or SMB. After an error, recovery creates a new journal
 	}
 	s := d.h.Base
 	j, err := newJournal(d.root, d.opts.FS.Boot(d.path), s, d.opts.Clock())
@@ -229,14 +231,16 @@ func (d *Dir) renewJournal() error {
 	}
 	d.journal, d.last, d.position = j, j.n, s.Position
 	d.h = &journal.History{Base: s, Synced: j.n, Boot: d.opts.FS.Boot(d.path)}
-	position := s.Position // a copy: what s says changes with each sync
+	position := s.Position // a copy, because s changes with each sync
 	d.synced.Store(&position)
 	return nil
 }
 
-// Recover brings everything back to the last successful commit, through new descriptors, after an error. What is committed and
-// was not known to be on the disk is written again, and synced. The caller then replaces what it knows of the runs by Runs.
-// An error means that the directory is out of reach still: call Recover again later.
+// Recover returns the directory to the last successful commit after an error, using new file descriptors. Committed bytes
+// that were not known to be on disk are rewritten and synced. The caller must then replace its own state of the runs with
+// Runs.
+//
+// An error means that the directory is still unusable; retry later.
 func (d *Dir) Recover() error {
 	if d.failed == ErrClosed {
 		return ErrClosed
@@ -253,11 +257,11 @@ func (d *Dir) Recover() error {
 
 func (d *Dir) recover() error {
 	d.closeHandles()
-	if err := d.owned(); err != nil {
+	if err := d.checkOwned(); err != nil {
 		return err
 	}
-	if d.root == nil || d.held() != nil {
-		if err := d.takeOver(); err != nil {
+	if d.root == nil || d.checkHeld() != nil {
+		if err := d.reacquire(); err != nil {
 			return err
 		}
 	}
@@ -278,7 +282,7 @@ func (d *Dir) recover() error {
 	return nil
 }
 
-// closeHandles closes all files, without asking what became of what was written.
+// closeHandles waits for a running sync and closes all log files, ignoring the errors of both.
 func (d *Dir) closeHandles() {
 	if d.syncing != nil {
 		<-d.syncing.done
@@ -291,11 +295,12 @@ func (d *Dir) closeHandles() {
 		}
 	}
 	d.takeDirty()
-	d.open, d.unsynced, d.since = 0, 0, time.Time{}
+	d.open, d.unsynced, d.unsyncedSince = 0, 0, time.Time{}
 }
 
-// takeOver opens and locks the directory that path leads to now. What is known of the runs stays, whatever is in it.
-func (d *Dir) takeOver() error {
+// reacquire opens and locks the directory that is now at path. The run table in memory is kept, whatever that directory
+// contains.
+func (d *Dir) reacquire() error {
 	if info, err := d.opts.FS.Stat(d.path); err == nil && info.Mode&fs.ModeSymlink != 0 && !d.link {
 		return fmt.Errorf("%w: %s was replaced by a symbolic link, which is not followed before a restart", ErrLost, d.path)
 	}
@@ -308,7 +313,7 @@ func (d *Dir) takeOver() error {
 		return err
 	}
 	if d.outputs != nil {
-		_ = d.NoteOutputs(d.outputs) // without it readers go by the files' names
+		_ = d.NoteOutputs(d.outputs) // on failure, readers fall back to the file names
 	}
 	if _, err := d.root.Lstat(journalName); err != nil {
 		return nil
@@ -317,18 +322,18 @@ func (d *Dir) takeOver() error {
 	return err
 }
 
-// Origin says why there may be runs that have begun and are not in the table.
+// Origin is the reason why runs that have started may be missing from the run table.
 type Origin int
 
-// The origins. Where several apply, the last one counts.
+// The origins. If several apply, the last in this list wins.
 const (
-	OriginWhole   Origin = iota // there are none
+	OriginWhole   Origin = iota // no run is missing
 	OriginNew                   // there was no log before this start
 	OriginRebuilt               // the table was once rebuilt from the log files
-	OriginShared                // other logs get a part of the records
+	OriginShared                // other logs receive some of the records
 )
 
-// Origin is that of the table of runs.
+// Origin returns the origin of the run table.
 func (d *Dir) Origin() Origin {
 	switch {
 	case d.h.Base.Shared:
@@ -341,24 +346,25 @@ func (d *Dir) Origin() Origin {
 	return OriginWhole
 }
 
-// History is as of the same commit as Runs.
+// History returns the verdict's history, as of the same commit as Runs.
 func (d *Dir) History() verdict.History { return d.h.Base.History }
 
-// Runs is the table of the last sync, after Open and Recover that of the last commit, by run id. It is to be read only, and until the
-// next Commit.
+// Runs returns the run table, by run id, as of the last sync. Right after Open or Recover that is the last commit. The map
+// is read-only, and valid until the next Commit.
 func (d *Dir) Runs() map[string]Run { return d.h.Base.Runs }
 
-// Packed are the runs that are known besides, as of the same commit.
+// Packed returns the known runs that are not in Runs, as of the same commit.
 func (d *Dir) Packed() journal.Packed { return d.h.Base.Packed }
 
-// Position is the position of the last commit.
+// Position returns the stream position of the last commit.
 func (d *Dir) Position() Position { return d.position }
 
-// Synced is the position up to which everything is on the disk as far as the policy asks for it: no crash and no power cut takes
-// Position back behind it. So it is how far a stream may be purged, if it is still the same stream. Any goroutine may call it.
+// Synced returns the stream position up to which everything is on disk, as far as the policy requires. No crash or power cut
+// rolls Position back past it, so the stream may be purged up to it, provided that it is still the same stream. Any
+// goroutine may call Synced.
 func (d *Dir) Synced() Position { return *d.synced.Load() }
 
-// fail notes that nothing is committed until Recover.
+// fail returns err. If err is not nil, commits are blocked until Recover.
 func (d *Dir) fail(err error) error {
 	if err != nil && d.failed == nil {
 		d.failed = err
@@ -366,13 +372,13 @@ func (d *Dir) fail(err error) error {
 	return err
 }
 
-// Path is the directory's absolute path.
+// Path returns the directory's absolute path.
 func (d *Dir) Path() string { return d.path }
 
-// join is the full path of a name, for people.
+// join returns the absolute path of a name in the directory.
 func (d *Dir) join(name string) string { return filepath.Join(d.path, filepath.FromSlash(name)) }
 
-// Close discards what is not committed, forces to the disk what the policy has not yet, and releases the lock. A second call does
+// Close discards uncommitted lines, syncs any commits that still await their sync, and releases the lock. A second call does
 // nothing.
 func (d *Dir) Close() error {
 	if d.failed == ErrClosed {
@@ -384,7 +390,7 @@ func (d *Dir) Close() error {
 		err = errors.Join(d.syncAll(), d.recordSynced(d.opts.Clock()))
 	}
 	d.failed = ErrClosed
-	d.keeper.close()
+	d.housekeeper.close()
 	d.closeHandles()
 	d.release()
 	if err != nil {

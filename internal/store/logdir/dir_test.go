@@ -17,7 +17,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
-// stage is a directory of the real file system, and what was reported of it.
+// stage is a Dir under test, with the events that it reported. It uses the real file system unless Options.FS is set.
 type stage struct {
 	*Dir
 	t      *testing.T
@@ -65,7 +65,7 @@ func (s *stage) write(run string, seq uint64, names ...string) {
 	s.must(s.Commit(Commit{Runs: []RunState{{ID: run, Run: Run{Subject: "logs.x." + run, Last: seq}}}}))
 }
 
-// holds checks what a file has: records of a run.
+// holds checks that a file contains exactly the given records of a run.
 func (s *stage) holds(name, run string, seqs ...uint64) {
 	s.t.Helper()
 	var want strings.Builder
@@ -78,8 +78,8 @@ func (s *stage) holds(name, run string, seqs ...uint64) {
 	}
 }
 
-// told checks what was reported since the last call.
-func (s *stage) told(want ...EventKind) {
+// expectEvents checks the events reported since the last call.
+func (s *stage) expectEvents(want ...EventKind) {
 	s.t.Helper()
 	var kinds []EventKind
 	for _, e := range s.events {
@@ -91,13 +91,14 @@ func (s *stage) told(want ...EventKind) {
 	s.events = nil
 }
 
-// TestOthersTouchFiles: what somebody else does to a file is noticed before the next record is written, and nothing of ours gets lost by it.
+// TestOthersTouchFiles checks that an external change to a file is detected before the next record is written, and that the
+// record is not lost.
 func TestOthersTouchFiles(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		do   func(path string) error
 		want EventKind
-		old  string // where the first record is then
+		old  string // where the first record ends up
 	}{
 		{"renamed", func(p string) error { return os.Rename(p, p+".1") }, Renamed, "app.log.1"},
 		{"deleted", filesystem.Remove, Deleted, ""},
@@ -124,19 +125,19 @@ func TestOthersTouchFiles(t *testing.T) {
 					s.holds(c.old, "a", 1)
 				}
 				if want := c.want; down && want == Emptied {
-					s.told(Damaged, FilesMissing)
+					s.expectEvents(Damaged, FilesMissing)
 				} else if c.old == "" {
-					s.told(want, FilesMissing)
+					s.expectEvents(want, FilesMissing)
 				} else {
-					s.told(want)
+					s.expectEvents(want)
 				}
 			})
 		}
 	}
 }
 
-// TestFailedCommitDoesNotCount: its bytes were written, but the sync behind them failed. The caller commits them again, perhaps in
-// another order, so nothing of them may stay.
+// TestFailedCommitDoesNotCount writes a commit's bytes and fails the sync that follows. The caller commits the records
+// again, perhaps in another order, so none of the bytes may remain.
 func TestFailedCommitDoesNotCount(t *testing.T) {
 	m := newDisk().mount()
 	s := newStage(t, Options{FS: m, Sync: Always})
@@ -162,19 +163,19 @@ func TestFailedCommitDoesNotCount(t *testing.T) {
 	}
 }
 
-// TestTornLine: what somebody else has left at the end of a file, and is no whole line, is kept aside.
+// TestTornLine checks that a partial line that another process left at the end of a file is kept aside.
 func TestTornLine(t *testing.T) {
 	s := newStage(t, Options{})
 	s.must(os.WriteFile(filepath.Join(s.at, "app.log"), []byte(line("a", 1)+"torn"), 0o640))
 	s.write("a", 2, "app.log")
 	s.holds("app.log", "a", 1, 2)
-	s.told(KeptAside)
+	s.expectEvents(KeptAside)
 	if text, err := os.ReadFile(filepath.Join(s.at, "app.log.damaged-1")); string(text) != "torn" {
 		t.Error(string(text), err)
 	}
 }
 
-// TestDeletedFileStaysAway: a log file that a cron job deletes does not come back before there is something to write.
+// TestDeletedFileStaysAway checks that a log file deleted by a cron job is not recreated until there is something to write.
 func TestDeletedFileStaysAway(t *testing.T) {
 	needs.Unix(t, "remove a directory with an open file")
 	s := newStage(t, Options{})
@@ -186,12 +187,12 @@ func TestDeletedFileStaysAway(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(s.at, "w1")); !os.IsNotExist(err) {
 		t.Error("it is back: ", err)
 	}
-	s.told(Deleted, FilesMissing)
+	s.expectEvents(Deleted, FilesMissing)
 	s.write("a", 2, "w1/app.log")
 	s.holds("w1/app.log", "a", 2)
 }
 
-// TestManyFilesFewDescriptors: files that are not written to take no descriptors, and directories none at all.
+// TestManyFilesFewDescriptors checks that idle files and directories hold no descriptors.
 func TestManyFilesFewDescriptors(t *testing.T) {
 	s := newStage(t, Options{maxOpen: 3})
 	var names []string
@@ -210,10 +211,10 @@ func TestManyFilesFewDescriptors(t *testing.T) {
 	for _, name := range names {
 		s.holds(name, "a", 1, 2, 3, 4)
 	}
-	s.told()
+	s.expectEvents()
 }
 
-// TestRebuild: without its journal a directory knows all runs of all files below it, rotated and compressed ones too.
+// TestRebuild checks that a rebuild finds all runs in all files below the directory, including rotated and compressed ones.
 func TestRebuild(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -231,7 +232,7 @@ func TestRebuild(t *testing.T) {
 				s.write("a", seq+1, "w1/all.jsonl", fmt.Sprintf("%d.jsonl", seq%2))
 				s.write("b", seq+1, "b/b/b.jsonl")
 				if seq < 4 {
-					s.must(s.change([]*File{f}, nil))
+					s.must(s.rotateAndBegin([]*File{f}, nil))
 				}
 			}
 			s.must(s.Close())
@@ -246,11 +247,12 @@ func TestRebuild(t *testing.T) {
 			if a, b := s.Runs()["a"], s.Runs()["b"]; a.Last != 5 || b.Last != 5 || !a.Rebuilt {
 				t.Error(s.Runs())
 			}
-			s.told(c.want...)
+			s.expectEvents(c.want...)
 			s.write("a", 6, "0.jsonl")
 			s.holds("0.jsonl", "a", 1, 3, 5, 6)
 
-			// Run a has gone on, so a gap in it is a loss again. Nothing has come of b, or of runs whose files were deleted.
+			// Run a has continued, so a gap in it is a loss again. Nothing has arrived from b, or from runs whose files were
+			// deleted.
 			s.must(s.Close())
 			s.open()
 			if runs := s.Runs(); runs["a"].Rebuilt || !runs["b"].Rebuilt || s.Origin() != OriginRebuilt {
@@ -260,7 +262,8 @@ func TestRebuild(t *testing.T) {
 	}
 }
 
-// TestOldJournal: yesterday's journal, from a backup, beside today's log, perhaps on another machine. The files win.
+// TestOldJournal restores yesterday's journal from a backup next to today's log, perhaps on another machine. The files take
+// precedence.
 func TestOldJournal(t *testing.T) {
 	for _, cuts := range []int{0, 1} {
 		m := newDisk().mount()
@@ -280,12 +283,12 @@ func TestOldJournal(t *testing.T) {
 		if s.Runs()["a"].Last != 2 || s.Runs()["b"].Last != 1 || text != line("a", 1)+line("a", 2)+line("b", 1) {
 			t.Error(s.Runs(), text)
 		}
-		s.told(JournalDamaged, Rebuilt)
+		s.expectEvents(JournalDamaged, Rebuilt)
 	}
 }
 
-// TestJournalOfKilledCollector: the backup was made behind a kill in the middle of a commit. What was written since stands where
-// the rest of that commit would be, and is none of it.
+// TestJournalOfKilledCollector restores a journal that was backed up after a kill in the middle of a commit. Later records
+// occupy the range of that commit's remaining bytes, and must not be mistaken for them.
 func TestJournalOfKilledCollector(t *testing.T) {
 	m := newDisk().mount()
 	s := newStage(t, Options{FS: m})
@@ -310,7 +313,7 @@ func TestJournalOfKilledCollector(t *testing.T) {
 	}
 }
 
-// TestDirectoryReplaced: the directory is deleted under the collector. What is known of the runs stays.
+// TestDirectoryReplaced deletes the directory under the collector. The run table must survive.
 func TestDirectoryReplaced(t *testing.T) {
 	needs.Unix(t, "remove a directory that is open")
 	s := newStage(t, Options{})
@@ -325,10 +328,10 @@ func TestDirectoryReplaced(t *testing.T) {
 	}
 	s.write("a", 2, "app.jsonl")
 	s.holds("app.jsonl", "a", 2)
-	s.told(DirectoryLost, FilesMissing)
+	s.expectEvents(DirectoryLost, FilesMissing)
 }
 
-// TestNames: no file outside the directory, and none of those that the Dir gives out.
+// TestNames checks that File rejects paths outside the directory and reserved names.
 func TestNames(t *testing.T) {
 	s := newStage(t, Options{})
 	for name, want := range map[string]error{
@@ -341,8 +344,8 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// TestOnlyTheKeeperRemoves: a file begins while one beside it is being compressed, just before its plain form goes. Neither form may be
-// taken away then.
+// TestOnlyTheKeeperRemoves begins a file while another log's file is being compressed, just before its plain form is
+// removed. Neither form may be removed then.
 func TestOnlyTheKeeperRemoves(t *testing.T) {
 	s := newStage(t, Options{})
 	s.write("a", 1, "app.log")
@@ -357,13 +360,13 @@ func TestOnlyTheKeeperRemoves(t *testing.T) {
 	}
 	f, err := s.File("app.log", FileOptions{})
 	s.must(err)
-	s.must(s.change([]*File{f}, nil))
+	s.must(s.rotateAndBegin([]*File{f}, nil))
 	if names, err := filepath.Glob(filepath.Join(s.at, "app.log.*")); len(names) != 2 {
 		t.Error("after its own rotation: ", names, err)
 	}
 }
 
-// TestManyActiveFiles: with hundreds of files in use a commit forces none of them to the disk, unless the policy says so.
+// TestManyActiveFiles checks that with hundreds of files in use a commit syncs none of them, unless the policy requires it.
 func TestManyActiveFiles(t *testing.T) {
 	syncs := 0
 	m := newDisk().mount()
@@ -383,8 +386,8 @@ func TestManyActiveFiles(t *testing.T) {
 	}
 }
 
-// TestRenamedWhileWritten: another program renames the log file at the moment at which a commit writes to it, compresses what it finds, and
-// deletes it. The commit goes into the next file.
+// TestRenamedWhileWritten has another program rename the log file just as a commit writes to it, compress its content, and
+// delete it. The commit must go into the next file.
 func TestRenamedWhileWritten(t *testing.T) {
 	for _, to := range []string{"app.jsonl.1", ""} {
 		m := newDisk().mount()
@@ -412,8 +415,8 @@ func TestRenamedWhileWritten(t *testing.T) {
 	}
 }
 
-// TestLastCommitDamaged: the collector was killed, and then a bit of what it wrote last flips. That is no commit that the kill interrupted: the
-// other file keeps its records.
+// TestLastCommitDamaged kills the collector, and then flips a bit in its last write. That must not be mistaken for an
+// interrupted commit: the other file keeps its records.
 func TestLastCommitDamaged(t *testing.T) {
 	m := newDisk().mount()
 	s := newStage(t, Options{FS: m})
@@ -427,5 +430,5 @@ func TestLastCommitDamaged(t *testing.T) {
 	if text := string(disk.file(logDir + "/app.log").data); text != line("a", 1)+line("a", 2) || s.Runs()["a"].Last != 2 {
 		t.Error(text, s.Runs())
 	}
-	s.told(Damaged, JournalDamaged, Rebuilt)
+	s.expectEvents(Damaged, JournalDamaged, Rebuilt)
 }

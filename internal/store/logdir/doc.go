@@ -1,42 +1,61 @@
-// Package logdir is the end of the pipeline: one directory of log files that one writer owns.
+// Package logdir is the end of the pipeline: a directory of log files that is owned by a single writer.
 //
-// # A commit
+// A log is an active file, such as app.log, together with its rotated files. Each of those files is one generation of the
+// log.
 //
-// Records of many workers are appended to several files and committed together:
+//	dir.go      Dir: open, lock, recover, close
+//	options.go  Options, FileOptions and the fsync policy
+//	event.go    the events that a Dir reports
+//	errors.go   sentinel errors
+//	names.go    paths in the state directory
+//	settle.go   what the collector needs to date and expire findings
 //
-//	commit.go   the order of what follows
-//	journal.go  one line: which runs are how far, which bytes of which files are new, and their checksum
-//	file.go     the bytes themselves
-//	sync.go     FSYNC=always: files and journal are forced to the disk, at the same time
+// # Commits
 //
-// Then Commit returns, and the caller may answer the workers. With FSYNC=1s the same sync follows within a second,
-// in the background.
+// Records of many workers are appended to several files and committed together, in this order:
 //
-// # Rotation
+//	commit.go   Commit, which drives the steps below
+//	journal.go  append one entry: each run's progress, each file's new byte range, and that range's checksum
+//	file.go     append the bytes to the log files
+//	sync.go     with FSYNC=always, sync the files and the journal concurrently
+//
+// Commit then returns, and the caller may acknowledge the records. With FSYNC=1s the same sync follows in the background
+// within a second.
+//
+// # Rotation and retention
 //
 // A file's generation is the number that it gets when it is rotated.
 //
-//	rotate.go   when a file is rotated, and what it is called then
-//	check.go    once a second: rotation by time, and what others did to the files
-//	change.go   rotation and new files, between two commits
-//	stage.go    a commit that is larger than a file may be
-//	keeper.go   rotated files are compressed, and deleted when retention.go says so
-//	audit.go    the journal's catalog of rotated files against what is there
+//	rotate.go       when a file is rotated, and its new name
+//	check.go        once a second: rotation by time, and detection of external changes
+//	change.go       rotating and creating files, between two commits
+//	stage.go        commits that are larger than the rotation size
+//	access.go       mode and owner of new files
+//	listing.go      finding a log's rotated files
+//	retention.go    deciding which rotated files to delete
+//	housekeeper.go  compressing and deleting rotated files in the background
+//	compression.go  compressing one file and verifying the result
+//	audit.go        comparing the journal's catalog of rotated files with the directory
 //
 // # The journal
 //
-// .logbraid/journal is JSON lines (package journal); read it with cat. It begins with everything that was known when it was made, all of
-// that on the disk. Each line behind that adds a commit. A line says how far the disk was known to be ("synced").
+// .logbraid/journal is JSON lines (package journal), so it can be read with cat. Its first entry is a snapshot of the whole
+// state, all of which was on disk when the journal was created. Later entries add commits. An entry's "synced" field is the
+// last entry known to be on disk together with its bytes.
 //
 // # Recovery
 //
-// There is one way back, for a kill, a power cut, a full disk and a failed fsync (recover.go): begin with what is on the
-// disk for certain, apply the later commits as long as their bytes are in the files, and cut off the rest. Since
-// a commit's line is written before its bytes, recovery knows which bytes an interrupted commit may have left. What else
-// is cut off is kept aside.
+// One procedure handles a kill, a power cut, a full disk and a failed fsync. It starts from the state that is known to be on
+// disk, applies later commits as long as their bytes are in the files, and truncates the rest. A commit's entry is written
+// before its bytes, so recovery knows which bytes an interrupted commit may have left. If it has to truncate any other
+// bytes, it first saves a copy.
 //
-// This works because only appends happen between two syncs. Whatever else there is to do with files (a new one, a rotation, a new
-// journal) syncs everything first (change.go).
+// This works because only appends happen between two syncs. Creating a file, rotating one and replacing the journal all sync
+// everything first.
 //
-// A journal that is missing, damaged, older than the files or of another version is rebuilt from the log files (rebuild.go).
+//	recover.go  find the last valid commit, and truncate the files to it
+//	locate.go   find a file that was rotated or renamed
+//	aside.go    save truncated bytes as NAME.damaged-N
+//	rebuild.go  rebuild a journal that is missing, damaged, stale or of another version from the log files
+//	room.go     apply retention when the disk is too full for a new journal
 package logdir

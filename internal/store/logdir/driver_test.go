@@ -18,8 +18,8 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// driver is a collector in small, with workers that send again what is not acknowledged: it appends the records of a few runs to two
-// files, all of them to all.jsonl and those of run a to sub/a.log, commits, and after an error goes on from the table of the last commit.
+// driver is a miniature collector whose workers resend unacknowledged records. It appends the records of all runs to
+// all.jsonl and those of run a to sub/a.log, and commits. After an error it continues from the run table of the last commit.
 type driver struct {
 	t     *testing.T
 	mount *mount
@@ -28,11 +28,11 @@ type driver struct {
 	a     *File
 	rand  *rand.Rand
 	table map[string]Run
-	// acked is the table that was last acknowledged, sent that of what was ever tried.
+	// acked is the last acknowledged run table. sent covers everything that was ever attempted.
 	acked, sent map[string]Run
 	failures    int
 	burst       bool   // the next commit is a large one
-	purged      uint64 // how far Synced said that a stream may be purged
+	purged      uint64 // the highest position that Synced has allowed a stream to be purged to
 	events      []Event
 }
 
@@ -40,7 +40,7 @@ const logDir = "/srv/logs"
 
 var driverRuns = []string{"a", "b", "c"}
 
-// line is a record as it stands in the files.
+// line returns a record as it appears in the files.
 func line(run string, seq uint64) string {
 	return fmt.Sprintf(`{"msg":"%s","app":"x","worker":"w","run":"%s","seq":%d}`+"\n", strings.Repeat("m", int(seq*7%23)), run, seq)
 }
@@ -71,8 +71,8 @@ func (d *driver) open(m *mount, policy Policy) error {
 	return nil
 }
 
-// position is where a stream stands whose messages are the records of the table, one each: Position must say the same after every
-// recovery.
+// position returns the position of a stream that has one message for each record of the table. Position must agree with it
+// after every recovery.
 func position(table map[string]Run) *Position {
 	s := &Position{Stream: "LOGS", Created: time.Unix(1_700_000_000, 1).UTC()}
 	for _, r := range table {
@@ -147,7 +147,7 @@ func (d *driver) finish(c Commit) error {
 	return nil
 }
 
-// recover goes on after an error, trying a few times.
+// recover recovers after an error, with a few retries.
 func (d *driver) recover() (err error) {
 	for range 4 {
 		if err = d.dir.Recover(); err == nil {
@@ -158,7 +158,7 @@ func (d *driver) recover() (err error) {
 	return err
 }
 
-// script is everything that a Dir does, in a fixed order. An error is one that could not be overcome.
+// script exercises every operation of a Dir, in a fixed order. It returns an error only if recovery fails.
 func (d *driver) script() error {
 	for i := range 14 {
 		d.mount.advance(time.Second)
@@ -181,13 +181,13 @@ func (d *driver) script() error {
 	return nil
 }
 
-// rotateAll rotates every file that is not empty, whatever its options say. After an error Recover must follow.
+// rotateAll rotates every non-empty file, regardless of its options. After an error the caller must call Recover.
 func (d *Dir) rotateAll() error {
 	if d.failed != nil {
 		return d.failed
 	}
 	var rotate []*File
-	for _, f := range d.inOrder() {
+	for _, f := range d.sortedFiles() {
 		if err := f.checkPath(); err != nil {
 			return d.fail(err)
 		}
@@ -195,7 +195,7 @@ func (d *Dir) rotateAll() error {
 			rotate = append(rotate, f)
 		}
 	}
-	return d.fail(d.change(rotate, nil))
+	return d.fail(d.rotateAndBegin(rotate, nil))
 }
 
 func (m *mount) advance(d time.Duration) {
@@ -204,8 +204,8 @@ func (m *mount) advance(d time.Duration) {
 	m.disk.now = m.disk.now.Add(d)
 }
 
-// settleDown sends what was tried and not acknowledged, as workers do, until everything is.
-func (d *driver) settleDown() error {
+// resendAll resends the unacknowledged records, as workers do, until they are committed.
+func (d *driver) resendAll() error {
 	for range 5 {
 		var c Commit
 		for _, id := range driverRuns {
@@ -225,8 +225,8 @@ func (d *driver) settleDown() error {
 	return errors.New("could not commit")
 }
 
-// content is what a log file and its rotated generations hold, in order. A generation that exists twice, or is compressed badly, is
-// an error.
+// content returns the text of a log's rotated generations and active file, in order. A generation that exists twice or
+// cannot be decompressed is an error.
 func (d *disk) content(name string) (string, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -242,7 +242,7 @@ func (d *disk) content(name string) (string, error) {
 			continue
 		}
 		if r.Temporary {
-			continue // what a kill has left of a compression goes when the file is written to
+			continue // left by a killed compression; removed when the log is next written
 		}
 		if _, ok := pieces[r.Number]; ok {
 			return "", fmt.Errorf("%s.%06d is there twice", base, r.Number)
@@ -270,7 +270,8 @@ func (d *disk) content(name string) (string, error) {
 	return b.String(), nil
 }
 
-// sequences are the seqs of each run in a text, or an error if a line is torn, or a run is out of order, has a gap or a record twice.
+// sequences returns the last seq of each run in a text. It fails if a line is torn, or if a run is out of order or has a gap
+// or a duplicate.
 func sequences(text string) (map[string]uint64, error) {
 	last := map[string]uint64{}
 	for l := range strings.Lines(text) {
@@ -289,7 +290,7 @@ func sequences(text string) (map[string]uint64, error) {
 	return last, nil
 }
 
-// check holds the files against a table: exactly its records, each once, in order.
+// check verifies that the files contain exactly the records of a run table, each once, in order.
 func (d *disk) check(table map[string]Run) error {
 	for name, runs := range map[string][]string{"all.jsonl": driverRuns, "sub/a.log": {"a"}} {
 		text, err := d.content(logDir + "/" + name)
@@ -313,7 +314,7 @@ func (d *disk) check(table map[string]Run) error {
 	return nil
 }
 
-// within reports a run of which less is in the table than was acknowledged, or more than was sent.
+// within returns an error if the table has fewer records of a run than were acknowledged, or more than were sent.
 func within(table, acked, sent map[string]Run) error {
 	for _, id := range driverRuns {
 		if table[id].Last < acked[id].Last {

@@ -6,13 +6,13 @@ import (
 )
 
 var (
-	// ErrLost comes while the log directory is gone, or another is in its place.
+	// ErrLost is returned while the log directory is gone or replaced by another.
 	ErrLost = errors.New("log directory lost")
-	// ErrClosed comes after Close.
+	// ErrClosed is returned after Close.
 	ErrClosed = errors.New("log directory is closed")
-	// ErrReservedName comes from File for names that rotation gives out, such as app.log.000001.
+	// ErrReservedName is returned by File for a name that the Dir uses itself, such as app.log.000001.
 	ErrReservedName = errors.New("name is reserved for rotated files")
-	// ErrOutside comes from File for a path that is not below the directory.
+	// ErrOutside is returned by File for a path that is not below the directory.
 	ErrOutside = errors.New("not below the log directory")
 )
 

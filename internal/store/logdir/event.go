@@ -1,44 +1,44 @@
 package logdir
 
-// Event is one thing that a person should know. Which fields are set depends on the kind.
+// An Event is something that the operator should know about. Which fields are set depends on the kind.
 type Event struct {
 	Kind     EventKind
 	Path     string // the file or directory
-	Kept     string // where something was kept aside, or where a renamed file is now
+	Kept     string // where data was kept aside, or the new path of a renamed file
 	Expected int64  // bytes that were committed
-	Found    int64  // bytes that are there
-	Detail   string // what else is known, as a sentence
+	Found    int64  // bytes that are in the file
+	Detail   string // further information, as a sentence
 	Err      error
-	// Missing: committed records are or may be gone, and neither retention nor logrotate explains it.
+	// Missing is set if committed records are or may be gone, and neither retention nor logrotate explains it.
 	Missing bool
 }
 
-// EventKind says what happened.
+// EventKind identifies what happened.
 type EventKind string
 
 // The kinds of events.
 const (
-	// Damaged: a log file has not the bytes that were committed. It is taken as it is.
+	// Damaged: a log file does not contain the committed bytes. It is kept as it is.
 	Damaged EventKind = "log file damaged"
 	// JournalDamaged: the journal could not be read.
 	JournalDamaged EventKind = "journal damaged"
-	// Rebuilt: the table of runs was made anew from the log files.
+	// Rebuilt: the run table was rebuilt from the log files.
 	Rebuilt EventKind = "run table rebuilt"
-	// KeptAside: bytes were cut off a log file, and are in a file of their own.
+	// KeptAside: bytes were truncated from a log file, and saved in a separate file.
 	KeptAside EventKind = "end of a log file kept aside"
-	// WentBack: commits were taken back, because not all of their bytes had got to the disk.
+	// WentBack: commits were rolled back, because some of their bytes had not reached the disk.
 	WentBack EventKind = "went back to an older commit"
-	// Renamed: someone else renamed the file.
+	// Renamed: another process renamed the file.
 	Renamed EventKind = "log file renamed by someone else"
-	// Deleted: someone else deleted the file.
+	// Deleted: another process deleted the file.
 	Deleted EventKind = "log file deleted by someone else"
-	// FilesMissing: files of the catalog are gone, and not by retention.
+	// FilesMissing: files in the catalog are gone, and retention did not delete them.
 	FilesMissing EventKind = "log files missing"
-	// Emptied: someone else made the file shorter (copytruncate).
+	// Emptied: another process truncated the file, as logrotate's copytruncate does.
 	Emptied EventKind = "log file shortened by someone else"
-	// Appended: someone else wrote into the file.
+	// Appended: another process wrote to the file.
 	Appended EventKind = "log file written by someone else"
-	// DirectoryLost: the directory is gone, or another is in its place. It is made anew.
+	// DirectoryLost: the directory is gone or was replaced. It is set up again at the same path.
 	DirectoryLost EventKind = "log directory lost"
 	// RotationPostponed: another program has the file open, and on Windows that can prevent a rename.
 	RotationPostponed EventKind = "rotation postponed"
@@ -46,7 +46,7 @@ const (
 	HousekeepingFailed EventKind = "housekeeping failed"
 )
 
-// Fields are what the event says besides its kind, as keys and values in turn.
+// Fields returns the event's details, without its kind, as alternating keys and values.
 func (e Event) Fields() []any {
 	var fields []any
 	for _, f := range []struct{ key, value string }{{"path", e.Path}, {"kept", e.Kept}, {"detail", e.Detail}} {

@@ -16,33 +16,35 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// File is one log file: what is written now, under its name, and the generations that were rotated. It belongs to the writer.
+// File is one log: the active file and its rotated generations. Only the writer may use it.
 type File struct {
-	// Wrote, if it is set, is called after each commit with what that has added to a generation. It must not keep lines.
+	// Wrote, if set, is called after each commit, once for each generation that the commit appended to. It must not retain
+	// lines.
 	Wrote func(at layout.Place, lines []byte)
 
 	dir  *Dir
 	path string
 	opts FileOptions
 
-	// st is the generation that is being written, up to the last commit. known: the journal has it, and nothing that somebody else
-	// did to the file since the last look stands against it.
+	// st is the active generation as of the last commit. known is set if the journal has that generation and the last check
+	// found no external change to the file.
 	st    journal.File
 	known bool
 	first layout.Place    // see First
-	model filesystem.Info // as it was last seen: its successor gets this mode and owner
+	model filesystem.Info // the last stat result; the next generation gets this mode and owner
 
-	h     filesystem.Handle // nil: not open
-	dirty bool              // written since the last sync began: it is in dir.dirty
+	h     filesystem.Handle // nil if not open
+	dirty bool              // written since the last sync began, and therefore in dir.dirty
 	lines []byte            // appended since the last commit
 
-	pinned bool // its rotation is postponed, which has been reported
+	pinned bool // rotation is postponed, and that has been reported
 }
 
-// File gives the log file at path, relative to the directory, with slashes. It and the directories above it are made where they are missing. Asking
-// again for the same path gives the same File, with the options of the first time.
+// File returns the log file with the given name, which is slash-separated and relative to the directory. The file and its
+// parent directories are created if they are missing. Later calls with the same name return the same File, with the options
+// of the first call.
 //
-// What stands in a file that the journal does not know is kept: it is written behind its last whole line.
+// If the file exists but is not in the journal, its content is kept, and new lines follow its last whole line.
 func (d *Dir) File(name string, o FileOptions) (*File, error) {
 	if d.failed == ErrClosed {
 		return nil, ErrClosed
@@ -58,7 +60,7 @@ func (d *Dir) File(name string, o FileOptions) (*File, error) {
 	}
 	f := &File{dir: d, path: name, opts: o}
 	f.restore()
-	// Opened now, so that a file that cannot be had is the problem of the one who asks for it, and not of a commit.
+	// Open it now, so that a file that cannot be opened fails this call and not a later commit.
 	if err := f.open(os.O_CREATE); err != nil {
 		return nil, fmt.Errorf("open log file: %w", err)
 	}
@@ -70,25 +72,26 @@ func (d *Dir) File(name string, o FileOptions) (*File, error) {
 	return f, nil
 }
 
-// Committed is how far the file is as of the last Commit; zero before the first one to a file that the journal does not know.
+// Committed returns the end of the file as of the last Commit. It is zero until the first commit to a file that is not in
+// the journal.
 func (f *File) Committed() layout.Place { return layout.Place{Generation: f.st.Gen, Offset: f.st.To} }
 
-// First is where the first commit to the file since Open began; zero before it.
+// First returns where the first commit to the file since Open began, or zero if there was none.
 func (f *File) First() layout.Place { return f.first }
 
-// Append takes whole lines for the next Commit. It copies p and does no I/O.
+// Append buffers whole lines for the next Commit. It copies p and does no I/O.
 func (f *File) Append(p []byte) {
 	if len(p) == 0 {
 		return
 	}
 	if len(f.lines) == 0 {
 		f.dir.touched = append(f.dir.touched, f)
-		f.dir.kept -= cap(f.lines)
+		f.dir.bufferBytes -= cap(f.lines)
 	}
 	f.lines = append(f.lines, p...)
 }
 
-// restore takes over what the journal says, after a recovery.
+// restore loads the file's state from the journal, after a recovery.
 func (f *File) restore() {
 	f.st, f.known = f.dir.h.Base.Files[f.path]
 	f.st.Path = f.path
@@ -118,10 +121,9 @@ func (f *File) open(create int) error {
 	return nil
 }
 
-// closeFiles closes all files, once they are on the disk: what is written through one descriptor and synced through another
-// would lose its errors.
+// closeFiles syncs all files and then closes them. Syncing later through another descriptor could miss write errors.
 func (d *Dir) closeFiles() error {
-	if err := d.await(); err != nil {
+	if err := d.awaitSync(); err != nil {
 		return err
 	}
 	if err := d.syncFiles(d.takeDirty()); err != nil {
@@ -141,7 +143,7 @@ func (f *File) close() {
 	}
 }
 
-// appended is what the journal says of some lines that are added to a file.
+// appended returns the journal's description of lines appended to a file whose state is st.
 func appended(st journal.File, lines []byte) journal.File {
 	newline := []byte{'\n'}
 	next := journal.File{Path: st.Path, Gen: st.Gen, From: st.To, To: st.To + int64(len(lines)), Sum: crc32.Checksum(lines, castagnoli)}
@@ -153,7 +155,8 @@ func appended(st journal.File, lines []byte) journal.File {
 	return next
 }
 
-// committed takes notice of a commit, which has added these parts of files among others.
+// committed updates First and calls Wrote after a commit. parts are the ranges that the commit added; those of other files
+// are skipped.
 func (f *File) committed(parts []journal.File) {
 	lines := f.lines
 	for _, st := range parts {
@@ -168,7 +171,7 @@ func (f *File) committed(parts []journal.File) {
 	}
 }
 
-// write writes the lines that wait, after which the file is in the state next.
+// write appends the buffered lines that next describes, and advances the file's state to next.
 func (f *File) write(next journal.File) error {
 	if err := f.open(0); err != nil {
 		return fmt.Errorf("open log file: %w", err)
@@ -180,15 +183,15 @@ func (f *File) write(next journal.File) error {
 	if err := writeAll(f.h, f.lines[:next.To-next.From]); err != nil {
 		return fmt.Errorf("write log file: %w", err)
 	}
-	if err := f.keptName(next); err != nil {
+	if err := f.undoIfMoved(next); err != nil {
 		return err
 	}
 	f.st = f.st.Then(next)
 	return nil
 }
 
-// checkPath takes notice of what others did to the file. It comes before each commit, so that what we write stands where the
-// journal says it does, and never in a file that has lost its name.
+// checkPath detects external changes to the file. It runs before each commit, so that we write at the offset that the
+// journal records, and never to a file that was renamed or deleted.
 func (f *File) checkPath() error {
 	if !f.known {
 		return nil
@@ -198,7 +201,7 @@ func (f *File) checkPath() error {
 		return err
 	}
 	if !ours {
-		return f.gone()
+		return f.handleGone()
 	}
 	if f.model = info; info.Size == f.st.To {
 		return nil
@@ -212,12 +215,13 @@ func (f *File) checkPath() error {
 	return nil
 }
 
-// keptName takes back what was just written if somebody has renamed or deleted the file meanwhile: a program that compresses it then, and
-// deletes it, may not have seen that. The next file gets it.
-func (f *File) keptName(next journal.File) error {
+// undoIfMoved truncates the bytes just written, and returns errMoved, if another process has renamed or deleted the file
+// meanwhile. A program that goes on to compress and delete the file might miss those bytes, so they go to the next file
+// instead.
+func (f *File) undoIfMoved(next journal.File) error {
 	info, ours, err := f.stat()
 	if ours && next.From > 0 && info.Size == next.To-next.From {
-		return errors.Join(errMoved, f.h.Truncate(0)) // it was emptied just before: the bytes are not where the journal says
+		return errors.Join(errMoved, f.h.Truncate(0)) // emptied just before the write, so the bytes are at the wrong offset
 	}
 	if err != nil || ours {
 		return err
@@ -225,7 +229,7 @@ func (f *File) keptName(next journal.File) error {
 	return errors.Join(errMoved, f.h.Truncate(next.From))
 }
 
-// stat describes what the file's name leads to, and says whether that is ours.
+// stat describes the file that is now at f.path, and reports whether it has our inode.
 func (f *File) stat() (info filesystem.Info, ours bool, err error) {
 	info, err = f.dir.root.Lstat(f.path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -237,11 +241,12 @@ func (f *File) stat() (info filesystem.Info, ours bool, err error) {
 	return info, info.ID.Inode == f.st.Inode, nil
 }
 
-// gone lets go of a file that somebody renamed or deleted. The next one is made when there is something to write.
-func (f *File) gone() error {
+// handleGone closes the generation of a file that another process renamed or deleted. The next file is created when there is
+// something to write.
+func (f *File) handleGone() error {
 	d := f.dir
 	e := Event{Kind: Deleted, Path: d.join(f.path), Expected: f.st.To}
-	name, _ := d.nameOf(f.st)
+	name, _ := d.renamedTo(f.st)
 	if name == "" {
 		name = d.rotatedByOthers(f.st)
 	}
@@ -249,8 +254,8 @@ func (f *File) gone() error {
 		e.Kind, e.Kept, e.Found = Renamed, d.join(name), f.st.To
 	}
 	d.opts.Report(e)
-	f.known, d.suspect = false, true
-	if err := d.note(&journal.Entry{Closed: []journal.Generation{f.st.Generation()}}); err != nil {
+	f.known, d.needsAudit = false, true
+	if err := d.recordChange(&journal.Entry{Closed: []journal.Generation{f.st.Generation()}}); err != nil {
 		return err
 	}
 	f.close()

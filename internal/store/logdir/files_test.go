@@ -26,7 +26,7 @@ func (s *stage) add(name string, o FileOptions, text string) *File {
 	return f
 }
 
-// names lists what is in the directory, but for its state.
+// names lists the directory's content, except for the state directory.
 func (s *stage) names() (names []string) {
 	s.must(fs.WalkDir(os.DirFS(s.at), ".", func(name string, _ fs.DirEntry, err error) error {
 		if name != "." && !strings.HasPrefix(name, stateDir) {
@@ -62,7 +62,7 @@ func TestRotationSizeIsALimit(t *testing.T) {
 	if at, err := layout.Committed(s.at, "app.log"); got != want || at != f.Committed() || at.Generation != uint64(len(names)) {
 		t.Errorf("%d of %d bytes in %d files; committed %v, for readers %v %v", len(got), len(want), len(names), f.Committed(), at, err)
 	}
-	s.told()
+	s.expectEvents()
 }
 
 func TestModeAndOwnerAreKept(t *testing.T) {
@@ -92,7 +92,7 @@ func TestModeAndOwnerAreKept(t *testing.T) {
 	}
 }
 
-// Retention reaches the files of workers that never come back, and nothing else whose name fits.
+// Retention covers the files of workers that never return, but no other file whose name matches.
 func TestRetentionOfNamesThatDoNotReturn(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		s := newStage(t, Options{Sync: Never})
@@ -130,7 +130,7 @@ func TestRetentionOfNamesThatDoNotReturn(t *testing.T) {
 		s.add("gone/app.jsonl", o, line("d", 1))
 		s.must(s.CheckAll())
 		s.holds("gone/app.jsonl", "d", 1)
-		s.told()
+		s.expectEvents()
 	}
 }
 
@@ -140,14 +140,14 @@ func TestAuditTellsLossFromRetention(t *testing.T) {
 		s.add("app.jsonl", FileOptions{Rotate: 100, Keep: 3}, line("a", seq+1))
 	}
 	s.must(s.CheckAll())
-	s.told()
+	s.expectEvents()
 	for i, damage := range []func(string) error{os.Remove, func(path string) error { return os.Truncate(path, 10) }} {
 		s.must(errors.Join(damage(s.join(layout.RotatedName("app.jsonl", uint64(5+i)))), s.CheckAll(), s.Close()))
 		s.open()
 		if len(s.events) != 1 || !s.events[0].Missing {
 			t.Error(s.events)
 		}
-		s.told(FilesMissing)
+		s.expectEvents(FilesMissing)
 	}
 }
 
@@ -164,7 +164,7 @@ func TestDamageToCompressedFiles(t *testing.T) {
 		if s.must(errors.Join(change, s.Check())); s.Intact() != intact {
 			t.Errorf("intact: %v", !intact)
 		}
-		s.told(events...)
+		s.expectEvents(events...)
 	}
 	first, second := s.join(layout.RotatedName("app.jsonl", 1)), s.join(layout.RotatedName("app.jsonl", 2))
 	fill(FileOptions{Rotate: 100})
@@ -182,10 +182,10 @@ func TestDamageToCompressedFiles(t *testing.T) {
 	s.must(s.Close())
 	s.open()
 	s.add("app.jsonl", FileOptions{Rotate: 100, Keep: 1}, line("b", 2))
-	expect(nil, true) // retention has passed it
+	expect(nil, true) // retention has expired the damaged file
 }
 
-// Cursors count on generations 1, 2, 3, ... whatever logrotate calls the files.
+// Cursors rely on generations 1, 2, 3, ... however logrotate names the files.
 func TestGenerationsUnderLogrotate(t *testing.T) {
 	for _, suffixes := range [][]string{{".3", ".2", ".1"}, {".1798191350", ".1798277750", ".1798364150"}} {
 		s := newStage(t, Options{Sync: Never})
@@ -200,7 +200,7 @@ func TestGenerationsUnderLogrotate(t *testing.T) {
 			}
 		}
 		s.must(errors.Join(os.Remove(log+suffixes[0]), s.CheckAll()))
-		s.told(Renamed, Renamed, Renamed)
+		s.expectEvents(Renamed, Renamed, Renamed)
 		files, err := layout.ListRotated(log)
 		if layout.Number(log, files); len(files) != 2 || files[0].Generation != 2 || files[1].Generation != 3 {
 			t.Error(files, err)
@@ -230,12 +230,12 @@ func TestLostAndFound(t *testing.T) {
 		return outcome{}
 	})
 	s := newStage(t, Options{FS: m})
-	if s.told(); !refused || s.Origin() != OriginNew {
+	if s.expectEvents(); !refused || s.Origin() != OriginNew {
 		t.Error(refused, s.Origin())
 	}
 }
 
-// The last synced entry knows the file as empty, like the one that logrotate has put in its place.
+// The last synced entry lists the file as empty, like the one that logrotate has put in its place.
 func TestRecoveryAfterLogrotateOfAnUnsyncedFile(t *testing.T) {
 	for name, rotate := range map[string]func(active string, text []byte) error{
 		"create": func(active string, _ []byte) error {
@@ -255,7 +255,7 @@ func TestRecoveryAfterLogrotateOfAnUnsyncedFile(t *testing.T) {
 			s.must(rotate(s.at+"/app.jsonl", []byte(line("a", 1)+line("a", 2))))
 			_ = s.fail(errMoved)
 			s.must(s.Recover())
-			s.told(Renamed)
+			s.expectEvents(Renamed)
 			if last := s.Runs()["a"].Last; last != 2 {
 				t.Errorf("the run is at %d, want 2", last)
 			}
@@ -266,8 +266,8 @@ func TestRecoveryAfterLogrotateOfAnUnsyncedFile(t *testing.T) {
 	}
 }
 
-// The collector is killed at each call of a commit that spans several files of one log, and the journal is deleted. The commit is resent from
-// where the rebuilt table says.
+// The collector is killed at each call of a commit that spans several files of one log, and the journal is deleted. The
+// commit is resent from the last seq in the rebuilt table.
 func TestRebuildWithinALargeCommit(t *testing.T) {
 	const records = 7
 	commit := func(s *stage, from uint64) error {

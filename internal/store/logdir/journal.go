@@ -12,27 +12,27 @@ import (
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
-// journalLimit is how long the journal may get beyond what it began with before it is made anew. Reading
-// so much takes some 20 ms.
+// journalLimit is how much the journal may grow, beyond twice its initial size, before it is replaced. Reading that much
+// takes about 20 ms.
 const journalLimit = 2 << 20
 
-// journalFile is the open journal. Entries are only ever added to it; after a failure there is a new one.
+// journalFile is the open journal. It is append-only; after a failure it is replaced.
 type journalFile struct {
 	h        filesystem.Handle
 	id       filesystem.FileID
-	n        uint64    // the last entry
-	recorded uint64    // as far as it says that the disk is
-	at       time.Time // of the last entry
-	safe     time.Time // of the last entry that is known to be on the disk
+	n        uint64    // number of the last entry
+	recorded uint64    // highest entry number that the file records as synced
+	at       time.Time // time of the last entry
+	safe     time.Time // time of the last entry that is known to be on disk
 	size     int64
-	first    int64 // its size when it was new
+	first    int64 // initial size
 	line     []byte
 }
 
 var errNewJournal = errors.New("make journal")
 
-// newJournal replaces the journal by one that begins with s, all of which must be on the disk. The new one is, too, before it takes the old
-// one's place.
+// newJournal atomically replaces the journal with one whose first entry is s. Everything that s describes must already be on
+// disk. The new journal is synced before it is renamed into place.
 func newJournal(root filesystem.Root, boot string, s *journal.State, now time.Time) (_ *journalFile, err error) {
 	const temporary = journalName + ".tmp"
 	h, err := root.Open(temporary, os.O_RDWR|os.O_CREATE|os.O_TRUNC|os.O_APPEND)
@@ -75,8 +75,8 @@ func newJournal(root filesystem.Root, boot string, s *journal.State, now time.Ti
 	return j, nil
 }
 
-// append writes an entry. It survives the process when append returns; what it says of the disk is up to synced, 0
-// standing for the entry itself.
+// append writes an entry without syncing it, so the entry survives a process crash but not yet a power cut. synced is the
+// last entry that it declares to be on disk; 0 means this entry itself.
 func (j *journalFile) append(e *journal.Entry, synced uint64) (err error) {
 	if e.N = j.n + 1; synced == 0 {
 		synced = e.N
@@ -113,7 +113,7 @@ func writeAll(w io.Writer, p []byte) error {
 	return err
 }
 
-// readJournal reads the journal. The error is one of the file system.
+// readJournal reads the journal. It returns only file system errors; a missing or corrupt journal sets History.Damage.
 func readJournal(root filesystem.Root) (*journal.History, error) {
 	h := &journal.History{Base: journal.NewState()}
 	text, err := readFile(root, journalName)
@@ -131,7 +131,7 @@ func readJournal(root filesystem.Root) (*journal.History, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read journal: %w", err)
 	}
-	second, _ := readFile(root, journalCopy) // needed only where the first is damaged
+	second, _ := readFile(root, journalCopy) // needed only if the first copy is damaged
 	return journal.ParseBinary(info.ModTime, text, second), nil
 }
 

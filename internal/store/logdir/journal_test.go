@@ -13,8 +13,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// TestDamagedJournal cuts the journal at every byte, and changes every byte; in the short run, every seventh. What cannot be read is made anew
-// from the log files, so nothing is written twice and nothing is missing.
+// TestDamagedJournal truncates the journal at every byte, and corrupts every byte; the short run tries every seventh. What
+// cannot be read is rebuilt from the log files, so nothing is written twice and nothing is missing.
 func TestDamagedJournal(t *testing.T) {
 	d := newDriver(t)
 	if err := errors.Join(d.open(newDisk().mount(), Policy(0)), d.script()); err != nil {
@@ -43,7 +43,7 @@ func TestDamagedJournal(t *testing.T) {
 	}
 }
 
-// TestReadJournal has a person's view of the journal, and that of a program that is one version behind.
+// TestReadJournal checks the journal's text, and how journals of later versions are read.
 func TestReadJournal(t *testing.T) {
 	disk := newDisk()
 	m := disk.mount()
@@ -74,7 +74,7 @@ func TestReadJournal(t *testing.T) {
 		t.Errorf("got\n%swant\n%s", got.String(), want)
 	}
 
-	// A later minor version has more keys, which are passed over.
+	// A later minor version has more keys, which are ignored.
 	line, err := journal.AppendLine(nil, map[string]any{"n": 4, "time": disk.now, "host": "db1", "runs": []any{map[string]any{"id": "r1", "last": 2, "pid": 7}}})
 	if err != nil {
 		t.Fatal(err)
@@ -87,7 +87,7 @@ func TestReadJournal(t *testing.T) {
 	if err := d.Close(); err != nil {
 		t.Fatal(err)
 	}
-	// A later major version is as good as none.
+	// A journal of a later major version is rebuilt.
 	line, _ = journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version + 1})
 	disk.file(logDir + "/" + journalName).data = line
 	d, err = Open(t.Context(), logDir, Options{FS: disk.mount(), inline: true})

@@ -14,15 +14,16 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A listing finds rotated files. It lists each directory once.
+// A listing finds rotated files. It reads each directory once, and caches the result.
 type listing struct {
 	root filesystem.Root
-	dirs map[string]map[string][]string // by directory and log, the names
+	dirs map[string]map[string][]string // file names, by directory and log
 }
 
 func (d *Dir) listing() listing { return listing{d.root, map[string]map[string][]string{}} }
 
-// rotated returns the rotated files of a log, those of one scheme oldest first. One that is being compressed comes twice.
+// rotated returns the rotated files of a log, oldest first within each naming scheme. A file that is being compressed may
+// appear twice.
 func (l listing) rotated(name string) ([]layout.File, error) {
 	dir := path.Dir(name)
 	logs := l.dirs[dir]
@@ -43,7 +44,8 @@ func (l listing) rotated(name string) ([]layout.File, error) {
 	return slices.Concat(lists[:]...), nil
 }
 
-// highest is the highest generation in the names of a log's rotated files. A time in a name is no generation.
+// highest returns the highest generation in the names of a log's rotated files. A timestamp suffix does not count as a
+// generation.
 func (l listing) highest(name string) (highest uint64, err error) {
 	files, err := l.rotated(name)
 	for _, f := range files {
@@ -52,8 +54,9 @@ func (l listing) highest(name string) (highest uint64, err error) {
 	return highest, err
 }
 
-// free returns the first of n numbers from gen on that no rotated file has: somebody else may have taken our next name.
-func (l listing) free(name string, gen uint64, n int) (uint64, error) {
+// freeNumber returns the first of n consecutive numbers, gen or higher, that no rotated file uses. Another process may have
+// taken our next name.
+func (l listing) freeNumber(name string, gen uint64, n int) (uint64, error) {
 	files, err := l.rotated(name)
 	for _, f := range files {
 		if f.Scheme == layout.Own || f.Numbered() && f.Number < gen+uint64(n) {
@@ -63,7 +66,7 @@ func (l listing) free(name string, gen uint64, n int) (uint64, error) {
 	return gen, err
 }
 
-// head is layout.HeadOf a file's first line; 0 if the file is gone.
+// head returns layout.HeadOf a file's first line, or 0 if the file is gone.
 func (d *Dir) head(name string) (uint32, error) {
 	line, err := d.lineAt(name, 0)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -72,7 +75,7 @@ func (d *Dir) head(name string) (uint32, error) {
 	return layout.HeadOf(line), err
 }
 
-// lineAt returns the whole line that begins at an offset, or nil. The error is one of the file system.
+// lineAt returns the whole line that begins at an offset, or nil. It returns only file system errors.
 func (d *Dir) lineAt(name string, offset int64) ([]byte, error) {
 	h, err := d.root.Open(name, os.O_RDONLY)
 	if err != nil {

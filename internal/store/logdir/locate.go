@@ -9,14 +9,15 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// locate finds the file of a state: under its name, under its rotated name if a crash came in the middle of a rotation, or under
-// another one that somebody gave it. An empty file is known by its inode, or, in a restored backup, by what was written to it next.
+// locate finds the file that st describes. It may be at its own path, at its rotated name after a crash during rotation, or
+// at a name that another process gave it. A file that is empty in st is identified by its inode. If the inode differs, as in
+// a restored backup, it is identified by next, the first write to it.
 func (d *Dir) locate(st, next journal.File) (*found, error) {
 	if f := d.locateRotated(st, next); f != nil {
 		return f, nil
 	}
 	names := []string{layout.RotatedName(st.Path, st.Gen), st.Path}
-	if name, err := d.nameOf(st); err != nil {
+	if name, err := d.renamedTo(st); err != nil {
 		return nil, err
 	} else if name != "" {
 		names = append(names, name)
@@ -59,8 +60,9 @@ func (d *Dir) locate(st, next journal.File) (*found, error) {
 	return &other, nil
 }
 
-// locateRotated finds a file that was empty at the last sync, and that logrotate has taken since; nil for any other. The empty file
-// that logrotate leaves would pass for it, and its commits would be taken back.
+// locateRotated finds a file that was empty at the last sync and that logrotate has since rotated. It returns nil for any
+// other file. Without it, the empty file that logrotate leaves would be mistaken for ours, and the commits would be rolled
+// back.
 func (d *Dir) locateRotated(st, next journal.File) *found {
 	if st.To > 0 || next.Head == 0 || next.Gen != st.Gen {
 		return nil
@@ -75,13 +77,14 @@ func (d *Dir) locateRotated(st, next journal.File) *found {
 	d.opts.Report(Event{Kind: Renamed, Path: d.join(st.Path), Kept: d.join(name)})
 	info, err := d.root.Lstat(name)
 	if err != nil || info.ID.Inode != st.Inode {
-		return &found{st: st} // copied or compressed: taken as it is
+		return &found{st: st} // copied or compressed: keep it as it is
 	}
 	return &found{st: st, name: name, info: info}
 }
 
-// nameOf is what somebody else has called a file of ours, if its own name leads to no file or another.
-func (d *Dir) nameOf(st journal.File) (string, error) {
+// renamedTo searches the directory of st.Path for the file's inode, and returns the name that another process gave it. It
+// returns "" if the file is still at its path or is not found.
+func (d *Dir) renamedTo(st journal.File) (string, error) {
 	if info, err := d.root.Lstat(st.Path); st.Inode == 0 || err == nil && info.ID.Inode == st.Inode {
 		return "", nil
 	}

@@ -22,7 +22,7 @@ type memRoot struct {
 	path  string
 }
 
-// do does a call that concerns an entry of a directory.
+// do performs a call on a directory entry.
 func (r *memRoot) do(what, name string, f func(dir *node, base string) error) error {
 	return r.mount.call(what, path.Join(r.path, name), func(outcome) error {
 		dir := r.node
@@ -164,7 +164,7 @@ func (h *memHandle) Write(p []byte) (int, error) {
 
 func (h *memHandle) WriteAt(p []byte, off int64) (int, error) { return h.put(p, &off) }
 
-// put writes at *at and moves it; nil: at the end.
+// put writes at *at and advances it. If at is nil, it appends.
 func (h *memHandle) put(p []byte, at *int64) (n int, err error) {
 	err = h.mount.call("write", h.path, func(o outcome) error {
 		full := false
@@ -234,8 +234,8 @@ func (h *memHandle) Sync() error {
 		return nil
 	})
 	if err != nil && !errors.Is(err, errDead) {
-		// The kernel holds what it could not write for written: it can be read, and no
-		// later sync brings it to the disk. A length is the file system's own.
+		// The kernel marks the pages that it failed to write as clean. They can still be read, but no later sync writes
+		// them. Truncations are file system metadata, and stay pending.
 		h.mount.disk.mu.Lock()
 		h.node.changes = slices.DeleteFunc(h.node.changes, func(c change) bool { return !c.truncate })
 		h.mount.disk.mu.Unlock()
@@ -250,7 +250,7 @@ func (h *memHandle) Stat() (info filesystem.Info, err error) {
 
 func (h *memHandle) Close() error { return nil }
 
-// SetAccess only makes the file: the disk has no modes.
+// SetAccess only creates the file, because the disk has no modes.
 func (r *memRoot) SetAccess(name string, _ fs.FileMode, _ filesystem.Owner) error {
 	_, err := r.Open(name, os.O_CREATE)
 	return err

@@ -16,12 +16,10 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// disk is a file system in memory that remembers what has been synced. It can
-// lose power: then every write and every change of a directory since the last
-// sync of the file or directory may have happened or not, each on its own.
+// disk is an in-memory file system that tracks what has been synced. It can lose power. Each write and each directory change
+// since the last sync of that file or directory is then kept or lost independently.
 //
-// Processes look at it through mounts. A mount counts the calls made through it
-// and can make any of them fail, or be the last.
+// Processes access it through mounts. A mount counts its calls, and can fail any of them or kill the process there.
 type disk struct {
 	mu     sync.Mutex
 	root   *node
@@ -30,8 +28,8 @@ type disk struct {
 	locks  map[string]*mount
 	pinned map[string]bool // names below the log directory that cannot be renamed
 	now    time.Time
-	cuts   int    // of power
-	device uint64 // the number of the disk, for as long as there is power
+	cuts   int    // number of power cuts
+	device uint64 // device number; a power cut may change it
 }
 
 // node is a file or directory.
@@ -44,7 +42,7 @@ type node struct {
 	time    time.Time
 	entries map[string]*node
 
-	// What is on the disk for certain, and what came since.
+	// The synced state, and the changes since.
 	stable        []byte
 	changes       []change
 	stableEntries map[string]*node
@@ -119,8 +117,7 @@ func (n *node) set(c entryChange) {
 	n.renames = append(n.renames, c)
 }
 
-// losePower throws away an arbitrary part of what is not synced, and every
-// process with it. When the power is back the disk may have another number.
+// losePower discards an arbitrary part of the unsynced changes, and releases all locks. The device number may change.
 func (d *disk) losePower(r *rand.Rand) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -161,8 +158,7 @@ func (n *node) losePower(r *rand.Rand, seen map[*node]bool) {
 		return
 	}
 	entries := maps.Clone(n.stableEntries)
-	// Most file systems keep the order of changes to a directory; some do not.
-	// None does one before another of the same name.
+	// Most file systems keep the order of changes to a directory; some do not. None reorders changes to the same name.
 	prefix, upTo := r.IntN(2) == 0, r.IntN(len(n.renames)+1)
 	lost := map[string]bool{}
 	for i, c := range n.renames {
@@ -208,7 +204,7 @@ func (c change) applied(data []byte) []byte {
 type mount struct {
 	disk  *disk
 	calls int
-	// plan decides about each call, by its number from 1; nil: all succeed.
+	// plan decides the outcome of each call, numbered from 1. If it is nil, all succeed.
 	plan func(n int, call, name string) outcome
 	log  []string // of calls, while trace is set
 	// trace keeps a log.
@@ -218,14 +214,14 @@ type mount struct {
 	syncing func(name string)
 }
 
-// set gives a plan to a mount in use.
+// set changes the plan of a mount that is in use.
 func (m *mount) set(plan func(n int, call, name string) outcome) {
 	m.disk.mu.Lock()
 	defer m.disk.mu.Unlock()
 	m.plan = plan
 }
 
-// outcome is what becomes of a call.
+// outcome is the fault injected into a call.
 type outcome struct {
 	err   error // the call fails with it, having done nothing
 	part  bool  // a write is cut short: with err after half of it, without err as a short write
@@ -235,7 +231,7 @@ type outcome struct {
 
 var errDead = errors.New("the process is dead")
 
-// kill ends the process: nothing that it does from now on has any effect.
+// kill simulates the death of the process: its later calls have no effect.
 func (m *mount) kill() {
 	m.disk.mu.Lock()
 	defer m.disk.mu.Unlock()
@@ -251,7 +247,7 @@ func (m *mount) die() {
 	}
 }
 
-// call does one call under the disk's lock.
+// call performs one call under the disk's lock.
 func (m *mount) call(what, name string, do func(o outcome) error) error {
 	m.disk.mu.Lock()
 	defer m.disk.mu.Unlock()
@@ -287,14 +283,14 @@ func (m *mount) call(what, name string, do func(o outcome) error) error {
 	return nil
 }
 
-// onDisk is an absolute path without what Windows adds to it.
+// onDisk converts an absolute path to slashes and removes the Windows volume name.
 func onDisk(name string) string { return filepath.ToSlash(name[len(filepath.VolumeName(name)):]) }
 
 func (m *mount) Open(name string) (filesystem.Root, error) {
 	name = onDisk(name)
 	err := m.call("opendir", name, func(outcome) error {
 		n := m.disk.makeDir(m.disk.root, name)
-		for d := m.disk.root; d != nil && d != n; { // its way is on the disk
+		for d := m.disk.root; d != nil && d != n; { // sync the directories that lead to it
 			d.stableEntries, d.renames = maps.Clone(d.entries), nil
 			d = d.towards(n)
 		}
@@ -422,7 +418,7 @@ func (n *node) clone(done map[*node]*node) *node {
 	return c
 }
 
-// file is a file's node, for tests that play someone else.
+// file returns a file's node, for tests that act as another process.
 func (d *disk) file(name string) *node {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -39,7 +39,7 @@ func TestBinaryJournalIsMigrated(t *testing.T) {
 				os.WriteFile(s.join(journalName), c.first, 0o640), os.WriteFile(s.join(journalCopy), c.second, 0o640)))
 			for range 2 {
 				s.open()
-				s.told()
+				s.expectEvents()
 				runs := slices.Collect(maps.Values(s.Runs()))
 				if !slices.ContainsFunc(runs, func(r Run) bool { return r.Last >= 3 && r.Ended && !r.Rebuilt }) || s.Origin() != OriginWhole {
 					t.Error(runs, s.Origin())
@@ -54,7 +54,7 @@ func TestBinaryJournalIsMigrated(t *testing.T) {
 			}
 		})
 	}
-	// Cut anywhere, it is the journal of an earlier moment.
+	// Truncated at any offset, it must read as the journal of an earlier moment.
 	var size int64
 	for n := range len(whole) + 1 {
 		now := journal.ParseBinary(time.Time{}, whole[:n]).Latest().Files["app.txt"].To

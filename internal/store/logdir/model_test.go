@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestModel runs any sequence of commits, rotations, faults, crashes and power cuts against what must hold after each restart: the files
-// are exactly what the table says, and the table is at least what was acknowledged.
+// TestModel runs random sequences of commits, rotations, faults, crashes and power cuts. After each restart the files must
+// match the run table exactly, and the table must include everything that was acknowledged.
 func TestModel(t *testing.T) {
 	for _, policy := range policies {
 		t.Run(policy.String(), func(t *testing.T) {
@@ -95,7 +95,7 @@ func runModel(t *testing.T, r *rapid.T, policy Policy) {
 				}
 			}
 			d.mount.set(nil)
-			if d.dir.Check() != nil { // tells of a sync that has failed in the background
+			if d.dir.Check() != nil { // returns the error of a failed background sync
 				settle()
 			}
 		},
@@ -115,7 +115,7 @@ func runModel(t *testing.T, r *rapid.T, policy Policy) {
 	if d.mount.dead {
 		restart(false)
 	}
-	must("at the end", errors.Join(d.settleDown(), d.dir.Close()))
+	must("at the end", errors.Join(d.resendAll(), d.dir.Close()))
 	restart(false)
 	must("at the end", errors.Join(within(d.table, d.acked, d.acked), d.dir.Close()))
 }

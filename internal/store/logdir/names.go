@@ -6,7 +6,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Where a Dir keeps its own files.
+// Paths of a Dir's state files, relative to the directory.
 const (
 	stateDir    = layout.StateDir
 	lockName    = stateDir + "/" + layout.Lock
@@ -14,7 +14,7 @@ const (
 	journalCopy = stateDir + "/" + layout.JournalCopy
 )
 
-// dirsAbove are the directories that a file is in, the innermost first, up to the root.
+// dirsAbove returns a file's parent directories, from the innermost up to ".".
 func dirsAbove(name string) []string {
 	var dirs []string
 	for name != "." {

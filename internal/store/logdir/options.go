@@ -11,33 +11,34 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Options say how a Dir works. The zero value is usable.
+// Options configure a Dir. The zero value is usable.
 type Options struct {
-	// Sync says when written bytes are forced to the disk. Zero: once a second.
+	// Sync is the fsync policy. Zero means once a second.
 	Sync Policy
-	// FS is the file system. Nil: the operating system's.
+	// FS is the file system. Nil means the operating system's.
 	FS filesystem.FS
-	// Clock gives the time for rotation and retention. Nil: time.Now.
+	// Clock returns the time for rotation and retention. Nil means time.Now.
 	Clock func() time.Time
-	// Report is told what was found or done that a person should know. It is called by the writer and by goroutines
-	// of the Dir; it must not block and must not call the Dir. Nil: not told.
+	// Report receives the events that the operator should know about. It is called by the writer and by the Dir's own
+	// goroutines. It must not block or call the Dir. Nil discards the events.
 	Report func(Event)
-	// Shared: other logs get a part of the records.
+	// Shared is set if other logs receive some of the records.
 	Shared bool
-	// Retention has the options of the files that will be written, by their handlers' paths. Open applies it if it cannot
-	// write the journal otherwise.
+	// Retention holds the options of the files that will be written, by handler path. Open applies them if it cannot write
+	// the journal without first freeing space.
 	Retention map[string]FileOptions
-	// InUse names the runs that Open must not pack: see [journal.Packed]. Nil: nothing is packed.
+	// InUse reports whether a run is in use, so that Open must not pack it; see [journal.Packed]. If it is nil, nothing is
+	// packed.
 	InUse func(run string) bool
 	// For tests:
-	inline  bool  // everything happens in the caller's goroutine, in a fixed order
+	inline  bool  // do all work synchronously, in a deterministic order
 	journal int64 // see journalLimit
-	maxOpen int   // how many log files are open at a time; zero: what the system allows, up to 4,096
+	maxOpen int   // limit on open log files; zero means filesystem.MaxOpen
 
-	pinned func(path string) bool // nil: filesystem.Pinned
+	pinned func(path string) bool // nil means filesystem.Pinned
 }
 
-func (o Options) complete() Options {
+func (o Options) withDefaults() Options {
 	if o.FS == nil {
 		o.FS = filesystem.OS{}
 	}
@@ -55,39 +56,41 @@ func (o Options) complete() Options {
 	return o
 }
 
-// FileOptions say how one file is rotated and kept. The zero value never rotates and keeps everything.
+// FileOptions configure the rotation and retention of one log. The zero value never rotates and keeps everything.
 type FileOptions struct {
 	// Rotate is the size in bytes that a file may not exceed, unless one record alone is larger. Zero: no rotation by size.
 	Rotate int64
 	// Every rotates at multiples of this duration in UTC (24h: at midnight UTC) unless the file is empty. Zero: no
 	// rotation by time.
 	Every time.Duration
-	// Keep is how many rotated files stay. Zero: all.
+	// Keep is how many rotated files are kept. Zero: all.
 	Keep int
 	// MaxAge removes rotated files last written longer ago than this. Zero: none.
 	MaxAge time.Duration
-	// MaxTotal bounds the bytes of the file and its rotated ones together; the oldest rotated ones go first. Zero: no bound.
+	// MaxTotal limits the combined size of the active and rotated files. The oldest rotated files are deleted first. Zero:
+	// no limit.
 	MaxTotal int64
-	// Compress is what happens to a rotated file, in the background.
+	// Compress is the format to which rotated files are compressed, in the background.
 	Compress layout.Compression
 }
 
 // Retains reports whether old files are deleted.
 func (o FileOptions) Retains() bool { return o.Keep > 0 || o.MaxAge > 0 || o.MaxTotal > 0 }
 
-// Policy says when written bytes are forced to the disk: Always, Never, or so long after a commit at most. Zero: a second.
+// Policy determines when written bytes are synced to disk: Always, Never, or at most the given duration after a commit. Zero
+// means one second.
 //
-// A commit survives the death of the process in any case. The policy is about power cuts and crashes of the operating system.
+// A commit survives a process crash under any policy. The policy matters only for power cuts and operating system crashes.
 type Policy time.Duration
 
 const (
-	// Always forces every commit to the disk before it is acknowledged.
+	// Always syncs every commit before it is acknowledged.
 	Always Policy = -1
-	// Never leaves it to the operating system.
+	// Never leaves writeback to the operating system.
 	Never Policy = -2
 )
 
-// ParsePolicy reads never, always, or a duration such as 1s.
+// ParsePolicy parses never, always, or a duration such as 1s.
 func ParsePolicy(s string) (Policy, error) {
 	switch strings.ToLower(s) {
 	case "never":
@@ -114,7 +117,7 @@ func (p Policy) String() string {
 	return p.Interval().String()
 }
 
-// Interval is how long committed bytes may wait for a sync.
+// Interval returns how long committed bytes may wait for a sync.
 func (p Policy) Interval() time.Duration {
 	if p <= 0 {
 		return time.Second

@@ -173,16 +173,17 @@ func (r *recovery) torn(e *journal.Entry) bool {
 	return short
 }
 
-// apply truncates the files to the last valid commit, and syncs them. With again, it first rewrites the unsynced bytes: after a
-// failed sync the kernel may have given up writing them, and another sync would not report that.
-func (r *recovery) apply(again bool) error {
+// apply truncates the files to the last valid commit, and syncs them. With rewriteUnsynced it also rewrites the unsynced
+// bytes before the sync. After a failed sync the kernel may have given up writing them, and another sync would not report
+// that.
+func (r *recovery) apply(rewriteUnsynced bool) error {
 	for _, path := range slices.Sorted(maps.Keys(r.files)) {
 		f := r.files[path]
 		if f.name == "" {
 			continue
 		}
 		if f.info.Size > f.st.To || f.safe < f.st.To {
-			if err := r.settle(f, again); err != nil {
+			if err := r.settle(f, rewriteUnsynced); err != nil {
 				return fmt.Errorf("recover %s: %w", f.name, err)
 			}
 		}
@@ -204,7 +205,7 @@ func (r *recovery) apply(again bool) error {
 }
 
 // settle truncates one file, and syncs its committed bytes.
-func (r *recovery) settle(f *found, again bool) error {
+func (r *recovery) settle(f *found, rewriteUnsynced bool) error {
 	h, err := r.dir.root.Open(f.name, os.O_RDWR)
 	if err != nil {
 		return err
@@ -220,7 +221,7 @@ func (r *recovery) settle(f *found, again bool) error {
 			return err
 		}
 	}
-	if again && f.safe < f.st.To {
+	if rewriteUnsynced && f.safe < f.st.To {
 		if err := rewrite(h, f.safe, f.st.To); err != nil {
 			return err
 		}
@@ -263,8 +264,8 @@ func (r *recovery) reportRollback(back []*journal.Entry) {
 	}
 	if records > 0 {
 		// Unacknowledged records are resent, and a stream retains the messages that are not synced.
-		comeAgain := r.dir.opts.Sync == Always || r.dir.opts.Sync != Never && newest.Position.Seq > 0
-		r.dir.opts.Report(Event{Kind: WentBack, Missing: !comeAgain, Path: r.dir.path, Detail: fmt.Sprintf(
+		willBeResent := r.dir.opts.Sync == Always || r.dir.opts.Sync != Never && newest.Position.Seq > 0
+		r.dir.opts.Report(Event{Kind: WentBack, Missing: !willBeResent, Path: r.dir.path, Detail: fmt.Sprintf(
 			"%d records of %d runs are rolled back, and lost if they were acknowledged", records, len(newest.Runs))})
 	}
 }

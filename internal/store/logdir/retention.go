@@ -15,25 +15,25 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Retention is decided by the writer, so that it is in the journal before the keeper deletes anything. That is how
-// verify tells retention from loss.
+// The writer decides what retention deletes, and journals the decision before the housekeeper deletes anything. That is how
+// verify distinguishes retention from loss.
 
-// A Family is the files of a handler whose path has placeholders.
+// A Family is the set of logs of a handler whose path has placeholders.
 type Family struct {
 	Path    string
 	Options FileOptions
 	// MayOwn reports whether no other handler has opened a file that matches Path.
 	MayOwn func(name string) bool
-	// Expired is called, from within Check, when a File is closed for good because nothing came for MaxAge.
+	// Expired is called from within Check when a File is closed permanently because nothing was written to it for MaxAge.
 	Expired func(name string)
-	// NameOf returns the file that a line belongs in; "" if it does not say.
+	// NameOf returns the file that a line belongs in, or "" if the line does not determine one.
 	NameOf func(line []byte) string
 
-	unlisted []string // its logs that the journal does not know, as after a rebuild
+	unlisted []string // the family's logs that are not in the journal, as after a rebuild
 }
 
-// Retain has retention cover all files of a family, also those that nobody asks for any more. With MaxAge the last file
-// of a name is deleted too.
+// Retain extends retention to all logs of a family, including those that are no longer opened. With MaxAge, a log's last
+// file is deleted too.
 func (d *Dir) Retain(f Family) {
 	if f.Options.Retains() {
 		l := d.listing()
@@ -50,16 +50,17 @@ func (d *Dir) Retain(f Family) {
 	d.sweepWithin(f.Options.MaxAge)
 }
 
-// sweepWithin shortens the time between two sweeps to a file's MaxAge.
+// sweepWithin shortens the sweep interval to at most age, a file's MaxAge.
 func (d *Dir) sweepWithin(age time.Duration) {
 	if age > 0 {
 		d.sweepEvery = min(d.sweepEvery, age)
 	}
 }
 
-// plan makes the keeper's job for a log whose active file is st, and adds to e what that deletes.
-func (d *Dir) plan(e *journal.Entry, st journal.File, o FileOptions, l listing) *job {
-	j := &job{root: d.root, path: st.Path, compress: o.Compress, below: cmp.Or(st.Gen, math.MaxUint64)}
+// plan returns the housekeeping job for a log whose active file is st, and records in e the generations that the job
+// deletes.
+func (d *Dir) plan(e *journal.Entry, st journal.File, o FileOptions, l listing) *housekeepingJob {
+	j := &housekeepingJob{root: d.root, path: st.Path, compress: o.Compress, below: cmp.Or(st.Gen, math.MaxUint64)}
 	if o.Retains() {
 		j.expire, j.err = d.expired(st, o, l)
 	}
@@ -84,7 +85,7 @@ func (d *Dir) expired(st journal.File, o FileOptions, l listing) (upTo uint64, e
 	for _, f := range slices.Backward(files) {
 		info, err := d.root.Lstat(f.Path)
 		if errors.Is(err, fs.ErrNotExist) {
-			info, err = d.root.Lstat(f.Path + string(o.Compress)) // the keeper has just finished it
+			info, err = d.root.Lstat(f.Path + string(o.Compress)) // the housekeeper has just compressed it
 		}
 		if errors.Is(err, fs.ErrNotExist) || err == nil && !info.Mode.IsRegular() {
 			continue
@@ -98,33 +99,33 @@ func (d *Dir) expired(st journal.File, o FileOptions, l listing) (upTo uint64, e
 		case o.MaxAge > 0 && now.Sub(info.ModTime) > o.MaxAge:
 			upTo = max(upTo, f.Number)
 		default:
-			upTo = 0 // a file that stays keeps those behind it, whatever the clock did
+			upTo = 0 // an unexpired file protects all later generations, even if a clock change makes them look older
 		}
 	}
 	return upTo, nil
 }
 
-// retain applies retention to some logs, and has the rest of their rotated files compressed.
+// retain applies retention to some logs, and schedules the compression of their remaining rotated files.
 func (d *Dir) retain(logs map[string]FileOptions) error {
 	e, l := &journal.Entry{}, d.listing()
-	var jobs []*job
+	var jobs []*housekeepingJob
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
 		st := d.h.Base.Files[name]
 		st.Path = name
-		// Each job lists the directory, and there may be thousands of names that nobody writes any more.
+		// Skip unused logs that need no work. There may be thousands, and each job lists the directory.
 		if j := d.plan(e, st, logs[name], l); d.files[name] != nil || j.hasWork(l) {
 			jobs = append(jobs, j)
 		}
 	}
-	err := d.note(e)
+	err := d.recordChange(e)
 	if err != nil {
-		d.h.Base.Apply(e) // the disk may be full until the files are deleted; recovery writes it
+		d.h.Base.Apply(e) // delete anyway, since the disk may be full until then; recovery journals it
 	}
-	d.keeper.post(jobs...)
+	d.housekeeper.post(jobs...)
 	return err
 }
 
-func (j *job) hasWork(l listing) bool {
+func (j *housekeepingJob) hasWork(l listing) bool {
 	files, _ := l.rotated(j.path)
 	plain := func(f layout.File) bool { return f.Numbered() && f.Compression == layout.NoCompression }
 	return j.err != nil || j.expire > 0 || j.compress != layout.NoCompression && slices.ContainsFunc(files, plain)
@@ -147,15 +148,15 @@ func (d *Dir) sweep() error {
 			logs[name] = members[name].Options
 		}
 	}
-	if err := d.note(e); err != nil {
+	if err := d.recordChange(e); err != nil {
 		return err
 	}
 	maps.DeleteFunc(logs, func(_ string, o FileOptions) bool { return !o.Retains() && o.Compress == layout.NoCompression })
 	return d.retain(logs)
 }
 
-// members finds the family of each log that has one. Deleting needs more than a name that fits: the log must be
-// known to be ours, and it must not be another handler's, now or at an earlier start.
+// members maps each log that belongs to a family to that family. A matching name is not enough to justify deletion. The log
+// must be known to be ours, and must not belong to another handler, now or at an earlier start.
 func (d *Dir) members() map[string]Family {
 	if len(d.families) == 0 {
 		return nil
@@ -173,7 +174,7 @@ func (d *Dir) members() map[string]Family {
 		fit := slices.DeleteFunc(slices.Clone(d.families), func(f Family) bool {
 			return !layout.Output{Path: f.Path}.Matches(name) || !f.MayOwn(name)
 		})
-		// Of {worker}.jsonl and {worker}.errors.jsonl the longer one has written w1.errors.jsonl.
+		// The most specific pattern wins: w1.errors.jsonl belongs to {worker}.errors.jsonl, not to {worker}.jsonl.
 		slices.SortFunc(fit, func(a, b Family) int { return layout.Literals(b.Path) - layout.Literals(a.Path) })
 		if len(fit) == 1 || len(fit) > 1 && (layout.Literals(fit[0].Path) > layout.Literals(fit[1].Path) || fit[0].Options == fit[1].Options) {
 			members[name] = fit[0]
@@ -182,8 +183,8 @@ func (d *Dir) members() map[string]Family {
 	return members
 }
 
-// closeIdle rotates a file that was not written for MaxAge and begins no other, so that retention deletes it as any
-// rotated file. Once nothing is left, the name is forgotten.
+// closeIdle rotates a file that has not been written for MaxAge, without creating a successor, so that retention deletes it
+// like any rotated file. Once all files of the log are gone, it is removed from the catalog.
 func (d *Dir) closeIdle(e *journal.Entry, name string, family Family, l listing) (closed bool, err error) {
 	info, err := d.root.Lstat(name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -197,16 +198,16 @@ func (d *Dir) closeIdle(e *journal.Entry, name string, family Family, l listing)
 	}
 	if f := d.files[name]; f != nil {
 		f.close()
-		d.kept -= cap(f.lines)
+		d.bufferBytes -= cap(f.lines)
 		delete(d.files, name)
 		family.Expired(name)
 	}
-	number, err := l.free(name, d.h.Base.NextGen(name), 1)
+	number, err := l.freeNumber(name, d.h.Base.NextGen(name), 1)
 	if err == nil {
 		err = d.root.Rename(name, layout.RotatedName(name, number))
 	}
 	if err != nil {
-		d.keeper.post(&job{path: name, err: err})
+		d.housekeeper.post(&housekeepingJob{path: name, err: err})
 		return false, nil
 	}
 	if st, known := d.h.Base.Files[name]; known {
@@ -215,10 +216,11 @@ func (d *Dir) closeIdle(e *journal.Entry, name string, family Family, l listing)
 	return true, d.root.Sync(path.Dir(name))
 }
 
-// forget takes a log that retention has deleted entirely out of the catalog, and removes the directories that it leaves empty.
+// forget removes a log from the catalog once retention has deleted all its files. It also removes parent directories that
+// are left empty.
 func (d *Dir) forget(e *journal.Entry, name string, l listing) {
-	if len(d.keeper.jobs) > 0 {
-		return // the name's generations will count from 1 again, and no old job may meet them
+	if len(d.housekeeper.jobs) > 0 {
+		return // the log's generations would restart at 1, and a queued job could delete the new ones
 	}
 	s := d.h.Base
 	if files, err := l.rotated(name); err != nil || len(files) > 0 || s.Retired[name] == 0 || len(s.Generations(name)) > 0 || d.files[name] != nil {

@@ -8,8 +8,9 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// makeRoom applies retention before a start has its journal, which a disk with no byte free does not take. It reports whether
-// it has deleted anything. The new journal notes that; a kill in between leaves the files reported as missing.
+// makeRoom applies retention during Open, when a full disk prevents writing the new journal. It reports whether it deleted
+// anything. The deletions are recorded only in the new journal, so after a kill in between the files are reported as
+// missing.
 func (d *Dir) makeRoom() (deleted bool) {
 	logs := map[string]FileOptions{}
 	for path, o := range d.opts.Retention {
@@ -20,7 +21,7 @@ func (d *Dir) makeRoom() (deleted bool) {
 	for name, family := range d.members() {
 		logs[name] = family.Options
 	}
-	d.families = nil // the handlers name them again
+	d.families = nil // the handlers register them again with Retain
 	for path, o := range d.opts.Retention {
 		if !layout.Placeholder.MatchString(path) {
 			logs[path] = o
@@ -36,7 +37,7 @@ func (d *Dir) makeRoom() (deleted bool) {
 			continue
 		}
 		d.h.Base.Apply(e)
-		left, _ := j.prune(old) // what stays is deleted by the first sweep
+		left, _ := j.prune(old) // the first sweep deletes whatever is left
 		deleted = deleted || len(left) < len(old)
 	}
 	return deleted

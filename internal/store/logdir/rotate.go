@@ -8,10 +8,11 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// This file says when a file is rotated (due and overdue) and how: app.log becomes app.log.000007, and a new app.log begins. change.go
-// does it for several files at once. keeper.go compresses app.log.000007, and deletes it when it is time.
+// This file decides when a file is rotated (due and overdue), and renames it: app.log becomes app.log.000007. change.go
+// rotates several files at once and begins their successors. housekeeper.go later compresses and deletes app.log.000007.
 
-// due reports whether the file must be rotated before the lines that wait are written. An empty file never is, and its age counts from now.
+// due reports whether the file must be rotated before its buffered lines are written. An empty file is never due, and due
+// resets its age to zero.
 func (f *File) due(now time.Time) bool {
 	if f.st.To == 0 {
 		f.st.Born = now.Unix()
@@ -19,13 +20,13 @@ func (f *File) due(now time.Time) bool {
 	}
 	more := len(f.lines)
 	if f.opts.Rotate > 0 && int64(more) > f.opts.Rotate {
-		more = fitting(f.lines, 0) // they are split anyway, so they fill this file up
+		more = fitting(f.lines, 0) // the lines will be split anyway, so rotate only if not even the first record fits
 	}
 	return f.opts.Rotate > 0 && f.st.To+int64(more) > f.opts.Rotate || f.overdue(now)
 }
 
-// overdue reports whether the file must be rotated because of its age: a multiple of Every lies between its beginning and now. When
-// the clock was set back, the file counts as begun now: otherwise it would not be rotated before the clock is there again.
+// overdue reports whether the file must be rotated because of its age: a multiple of Every lies between its start and now.
+// If the clock was set back, the file counts as started now. Otherwise it would not be rotated until the clock caught up.
 func (f *File) overdue(now time.Time) bool {
 	every := int64(f.opts.Every / time.Second)
 	if every <= 0 || f.st.To == 0 {
@@ -35,11 +36,11 @@ func (f *File) overdue(now time.Time) bool {
 	return now.Unix()/every > f.st.Born/every
 }
 
-// pinned reports whether another program keeps a file from being renamed or replaced.
+// pinned reports whether another program prevents a file from being renamed or replaced.
 func (d *Dir) pinned(name string) bool { return d.opts.pinned(d.join(name)) }
 
-// mayRotate reports whether the file can be renamed now. While another program prevents that, the file grows beyond its
-// limit and its age: better than a log that stands still.
+// mayRotate reports whether the file can be renamed now. While another program prevents that, the file exceeds its size and
+// age limits, which is better than blocking the log.
 func (f *File) mayRotate() bool {
 	pinned := f.dir.pinned(f.path)
 	if pinned && !f.pinned {
@@ -49,10 +50,10 @@ func (f *File) mayRotate() bool {
 	return !pinned
 }
 
-// rotate gives the file that is being written its number.
+// rotate closes the active file and renames it to its numbered name.
 func (f *File) rotate(l listing) error {
 	f.close()
-	number, err := l.free(f.path, f.st.Gen, 1)
+	number, err := l.freeNumber(f.path, f.st.Gen, 1)
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestRotateByTime: a new file begins with each hour, whether something is written then or not.
+// TestRotateByTime checks that a new file begins every hour, whether or not anything is written then.
 func TestRotateByTime(t *testing.T) {
 	s := newStage(t, Options{})
 	_, err := s.File("a.log", FileOptions{Every: time.Hour})
@@ -23,8 +23,8 @@ func TestRotateByTime(t *testing.T) {
 	s.holds("a.log", "r")
 }
 
-// TestRotationPostponed: while another program pins a file, each reason for a rename gives way. One warning says so, writing
-// goes on, also over a restart, and the rotation follows when the file is free.
+// TestRotationPostponed checks that every kind of rotation is postponed while another program pins the file. One warning is
+// reported, writing continues, also across a restart, and the file is rotated once it is free.
 func TestRotationPostponed(t *testing.T) {
 	size := int64(len(line("r", 1)))
 	for name, c := range map[string]struct {
@@ -58,18 +58,18 @@ func TestRotationPostponed(t *testing.T) {
 				s.now = s.now.Add(time.Hour)
 				s.must(s.Check())
 			}
-			s.told(RotationPostponed)
+			s.expectEvents(RotationPostponed)
 
 			s.must(s.Close())
 			delete(disk.pinned, journalName)
 			s.open()
 			commit()
-			s.told(RotationPostponed)
+			s.expectEvents(RotationPostponed)
 
 			clear(disk.pinned)
 			grown := written
 			commit()
-			s.told()
+			s.expectEvents()
 			if got, err := disk.content(logDir + "/a.log.000001"); err != nil || !strings.HasPrefix(got, grown) {
 				t.Errorf("the rotated file: %v\n%swant\n%s", err, got, grown)
 			}

@@ -14,13 +14,14 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A commit can be larger than FileOptions.Rotate. It is still one commit, and no file exceeds the limit:
+// A commit can be larger than FileOptions.Rotate. It stays atomic, and no file exceeds the limit:
 //
-//  1. what does not fit into the active file goes into hidden files, one for each further generation, and is synced
-//  2. the commit appends to the active file as any other does, names the hidden files, and is synced
-//  3. the files get their names, and an entry says so
+//  1. Lines that do not fit into the active file are written to hidden files, one per further generation, and synced.
+//  2. The commit appends to the active file as usual, lists the hidden files in its entry, and is synced.
+//  3. The files are renamed into place, and another entry records that.
 //
-// Before 2 is complete the hidden files count for nothing. After it, recovery repeats 3; without a journal, adoptStaged does.
+// Until step 2 is complete the hidden files do not count. After it, recovery repeats step 3; without a journal, adoptStaged
+// does.
 
 const stagedMark = ".staged"
 
@@ -29,7 +30,7 @@ func stagedName(st journal.File) string {
 	return dir + "." + layout.RotatedName(base, st.Gen) + stagedMark
 }
 
-// parseStaged is the reverse of stagedName.
+// parseStaged is the inverse of stagedName.
 func parseStaged(name string) (st journal.File, ok bool) {
 	dir, base := path.Split(name)
 	r, _ := layout.ParseRotated(strings.TrimSuffix(strings.TrimPrefix(base, "."), stagedMark))
@@ -37,8 +38,8 @@ func parseStaged(name string) (st journal.File, ok bool) {
 	return st, r.Numbered() && stagedName(st) == name
 }
 
-// fitting returns how many bytes of whole records fit into a size; one record at least. Indented lines, the stack of a
-// text record, stay with the line above.
+// fitting returns the length of the longest prefix of whole records that fits into size, but at least one record. Indented
+// lines, such as the stack trace of a text record, belong to the line above.
 func fitting(lines []byte, size int64) int {
 	if int64(len(lines)) <= size {
 		return len(lines)
@@ -56,14 +57,14 @@ func fitting(lines []byte, size int64) int {
 	return at
 }
 
-// stage is step 1, for the lines that the active file has no space for.
+// stage performs step 1 for the lines that do not fit into the active file.
 func (f *File) stage(lines []byte, now time.Time) (staged []journal.File, err error) {
 	var parts [][]byte
 	for len(lines) > 0 {
 		n := fitting(lines, f.opts.Rotate)
 		parts, lines = append(parts, lines[:n]), lines[n:]
 	}
-	gen, err := f.dir.listing().free(f.path, f.st.Gen, len(parts))
+	gen, err := f.dir.listing().freeNumber(f.path, f.st.Gen, len(parts))
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +97,7 @@ func (f *File) writeStaged(staged []journal.File, parts [][]byte) error {
 	return f.dir.syncFiles(handles)
 }
 
-// install does the renames of step 3, as far as they are not done, and returns the entry.
+// install performs the remaining renames of step 3, and returns the entry that records them.
 func (d *Dir) install() (*journal.Entry, error) {
 	e := &journal.Entry{}
 	for _, name := range slices.Sorted(maps.Keys(d.h.Base.Staged)) {
@@ -121,13 +122,13 @@ func (d *Dir) install() (*journal.Entry, error) {
 func (d *Dir) renameStaged(name string, staged []journal.File) error {
 	active := stagedName(staged[len(staged)-1])
 	if _, err := d.root.Lstat(active); err != nil {
-		return ignoreGone(cmp.Or(ignoreGone(err), d.root.Sync(path.Dir(name)))) // all is renamed
+		return ignoreGone(cmp.Or(ignoreGone(err), d.root.Sync(path.Dir(name)))) // everything is already renamed
 	}
 	info, err := d.root.Lstat(name)
 	if err == nil && info.Size > 0 {
 		full := layout.RotatedName(name, staged[0].Gen-1)
 		if _, err = d.root.Lstat(full); err == nil {
-			_, err = d.putAside(name) // somebody else wrote it after a crash
+			_, err = d.putAside(name) // another process wrote it after a crash
 		} else if ignoreGone(err) == nil {
 			err = d.root.Rename(name, full)
 		}
@@ -146,7 +147,7 @@ func (d *Dir) renameStaged(name string, staged []journal.File) error {
 	return d.root.Sync(path.Dir(name))
 }
 
-// finishStaged is step 3 within a commit.
+// finishStaged performs step 3 during a commit.
 func (d *Dir) finishStaged() error {
 	var files []*File
 	for _, f := range d.touched {
@@ -166,10 +167,10 @@ func (d *Dir) finishStaged() error {
 			return err
 		}
 	}
-	return d.begun(e, files)
+	return d.recordBegun(e, files)
 }
 
-// recoverStaged is step 3 after recovery. It also removes the hidden files of a commit that does not count.
+// recoverStaged performs step 3 after recovery. It also removes the hidden files of a commit that was rolled back.
 func (d *Dir) recoverStaged() error {
 	e, err := d.install()
 	if err != nil {
@@ -181,7 +182,7 @@ func (d *Dir) recoverStaged() error {
 		dirs[path.Dir(name)] = true
 	}
 	for _, dir := range slices.Sorted(maps.Keys(dirs)) {
-		names, _ := d.root.List(dir) // what stays is removed at the next start
+		names, _ := d.root.List(dir) // on failure, the next start removes the leftovers
 		for _, name := range names {
 			if rotated, ok := strings.CutSuffix(name, stagedMark); ok && name[0] == '.' && layout.Reserved(rotated) {
 				_ = d.root.Remove(path.Join(dir, name))

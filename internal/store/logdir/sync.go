@@ -8,26 +8,26 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// syncBytes begin a sync before its time. So much takes a disk some ten milliseconds. It also bounds what recovery reads
-// again, and how long a stream holds what is in the files already.
+// syncBytes is the amount of unsynced data that starts a sync early. A disk writes that much in some tens of milliseconds.
+// It also bounds how much recovery rereads, and how long a stream retains records that are already in the files.
 const syncBytes = 32 << 20
 
-// syncAtOnce is how many files are forced to the disk at the same time.
+// syncAtOnce is how many files are synced concurrently.
 const syncAtOnce = 8
 
-// syncing is a sync of everything that was committed when it began. The writer goes on writing meanwhile.
+// syncing is a background sync of everything that was committed when it began. The writer keeps writing meanwhile.
 type syncing struct {
-	upTo uint64 // the last entry then
+	upTo uint64 // the last entry when the sync began
 	at   time.Time
 	done chan struct{} // closed when err is set
 	err  error
 }
 
-// startSync begins a sync; none may be under way.
+// startSync starts a sync. No other may be in progress.
 func (d *Dir) startSync() {
 	s := &syncing{upTo: d.journal.n, at: d.journal.at, done: make(chan struct{})}
 	files, position := append(d.takeDirty(), d.journal.h), d.position
-	d.unsynced, d.since = 0, time.Time{}
+	d.unsynced, d.unsyncedSince = 0, time.Time{}
 	d.syncing = s
 	work := func() {
 		defer close(s.done)
@@ -42,7 +42,7 @@ func (d *Dir) startSync() {
 	}
 }
 
-// takeDirty returns the files that were written to since the last sync began, for the next one.
+// takeDirty returns the handles of the files written since the last sync began, and marks the files clean.
 func (d *Dir) takeDirty() []filesystem.Handle {
 	files := make([]filesystem.Handle, 0, len(d.dirty)+1)
 	for _, f := range d.dirty {
@@ -53,7 +53,7 @@ func (d *Dir) takeDirty() []filesystem.Handle {
 	return files
 }
 
-// syncFiles forces files to the disk.
+// syncFiles syncs files concurrently, and returns the first error.
 func (d *Dir) syncFiles(files []filesystem.Handle) error {
 	slots := make(chan struct{}, syncAtOnce)
 	if d.opts.inline {
@@ -72,8 +72,8 @@ func (d *Dir) syncFiles(files []filesystem.Handle) error {
 	return cmp.Or(errs...)
 }
 
-// await returns when no sync is under way, and how the last one went.
-func (d *Dir) await() error {
+// awaitSync waits for the sync in progress, if any, and returns its error. On success it marks the sync's entries as synced.
+func (d *Dir) awaitSync() error {
 	s := d.syncing
 	if s == nil {
 		return nil
@@ -88,40 +88,40 @@ func (d *Dir) await() error {
 	return nil
 }
 
-// poll is await, but for a sync that is not done yet.
-func (d *Dir) poll() error {
+// pollSync is like awaitSync, but returns nil at once if the sync is still running.
+func (d *Dir) pollSync() error {
 	if d.syncing != nil {
 		select {
 		case <-d.syncing.done:
-			return d.await()
+			return d.awaitSync()
 		default:
 		}
 	}
 	return nil
 }
 
-// syncAll returns when everything that is committed is on the disk.
+// syncAll syncs everything that is committed, and waits for that.
 func (d *Dir) syncAll() error {
-	if err := d.await(); err != nil || len(d.h.Later) == 0 && len(d.dirty) == 0 {
+	if err := d.awaitSync(); err != nil || len(d.h.Later) == 0 && len(d.dirty) == 0 {
 		return err
 	}
 	d.startSync()
-	return d.await()
+	return d.awaitSync()
 }
 
-// lazy leaves it to the operating system when to write to the disk: FSYNC=never.
-type lazy struct{ filesystem.Root }
+// noSyncRoot implements FSYNC=never by making every sync a no-op.
+type noSyncRoot struct{ filesystem.Root }
 
-func (lazy) Sync(string) error { return nil }
+func (noSyncRoot) Sync(string) error { return nil }
 
-func (l lazy) Open(name string, flag int) (filesystem.Handle, error) {
+func (l noSyncRoot) Open(name string, flag int) (filesystem.Handle, error) {
 	h, err := l.Root.Open(name, flag)
 	if err != nil {
 		return nil, err
 	}
-	return lazyHandle{h}, nil
+	return noSyncHandle{h}, nil
 }
 
-type lazyHandle struct{ filesystem.Handle }
+type noSyncHandle struct{ filesystem.Handle }
 
-func (lazyHandle) Sync() error { return nil }
+func (noSyncHandle) Sync() error { return nil }

@@ -15,36 +15,36 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// keeper compresses rotated files and removes what retention says, in a goroutine of its own. Rotated files are its own: nobody else
-// removes one. It looks at the directory afresh each time, and can be interrupted anywhere:
+// housekeeper compresses rotated files and deletes expired ones, in its own goroutine. While it runs, no other code removes
+// a rotated file. It lists the directory for each job, and may be interrupted at any step of a compression:
 //
 //  1. compress app.log.000007 into app.log.000007.gz.tmp
 //  2. fsync it and read it back
-//  3. rename it to app.log.000007.gz, fsync of the directory
+//  3. rename it to app.log.000007.gz, and fsync the directory
 //  4. remove app.log.000007
 //
-// While the plain file is there, it is the truth, and what is beside it is removed at the next look.
-type keeper struct {
-	dir     *Dir // only what never changes
+// As long as the plain file exists it is authoritative, and the next job removes any compressed or temporary copy of it.
+type housekeeper struct {
+	dir     *Dir // only its immutable fields may be used
 	ctx     context.Context
 	stop    context.CancelFunc
-	jobs    chan *job
+	jobs    chan *housekeepingJob
 	ended   chan struct{}
-	failing map[string]bool // path: has been reported
+	failing map[string]bool // paths whose failure has been reported
 }
 
-// job is a file whose rotated generations are to be looked after.
-type job struct {
+// housekeepingJob describes what to compress and delete among the rotated files of one log.
+type housekeepingJob struct {
 	root     filesystem.Root
 	path     string
 	compress layout.Compression
-	expire   uint64 // generations up to here are deleted
-	below    uint64 // generations from here on are not touched: recovery may have to find them as they are
-	err      error  // why there is no plan; it is only reported
+	expire   uint64 // generations up to and including this one are deleted
+	below    uint64 // this and later generations are not touched, because recovery may need them unchanged
+	err      error  // why planning failed; the job then only reports it
 }
 
-func newKeeper(d *Dir) *keeper {
-	k := &keeper{dir: d, jobs: make(chan *job, 4096), ended: make(chan struct{}), failing: map[string]bool{}}
+func newHousekeeper(d *Dir) *housekeeper {
+	k := &housekeeper{dir: d, jobs: make(chan *housekeepingJob, 4096), ended: make(chan struct{}), failing: map[string]bool{}}
 	k.ctx, k.stop = context.WithCancel(context.Background())
 	if d.opts.inline {
 		close(k.ended)
@@ -54,11 +54,11 @@ func newKeeper(d *Dir) *keeper {
 	return k
 }
 
-// post hands jobs over.
-func (k *keeper) post(jobs ...*job) {
+// post queues jobs without blocking.
+func (k *housekeeper) post(jobs ...*housekeepingJob) {
 	for _, j := range jobs {
-		if l, ok := j.root.(lazy); ok {
-			j.root = l.Root // the only copy of a whole file is forced to the disk under any policy
+		if l, ok := j.root.(noSyncRoot); ok {
+			j.root = l.Root // sync under any policy: the compressed file becomes the only copy of a generation
 		}
 		if k.dir.opts.inline {
 			k.do(j)
@@ -66,12 +66,12 @@ func (k *keeper) post(jobs ...*job) {
 		}
 		select {
 		case k.jobs <- j:
-		default: // far behind; every file comes again within sweepEvery
+		default: // the queue is full; the next sweep posts the job again
 		}
 	}
 }
 
-func (k *keeper) run() {
+func (k *housekeeper) run() {
 	defer close(k.ended)
 	for j := range k.jobs {
 		if k.ctx.Err() == nil || j.expire > 0 {
@@ -80,14 +80,14 @@ func (k *keeper) run() {
 	}
 }
 
-// close ends compression at the next step. Deletions are finished: a short job must not outrun retention.
-func (k *keeper) close() {
+// close aborts compression and waits for the queued deletions, so that retention also applies to short-lived processes.
+func (k *housekeeper) close() {
 	k.stop()
 	close(k.jobs)
 	<-k.ended
 }
 
-func (k *keeper) do(j *job) {
+func (k *housekeeper) do(j *housekeepingJob) {
 	err := k.process(j)
 	if k.ctx.Err() != nil {
 		return
@@ -100,8 +100,8 @@ func (k *keeper) do(j *job) {
 	}
 }
 
-// process removes what retention says, and compresses what is left.
-func (k *keeper) process(j *job) error {
+// process deletes the expired generations, and compresses the rest.
+func (k *housekeeper) process(j *housekeepingJob) error {
 	if j.err != nil {
 		return j.err
 	}
@@ -129,8 +129,9 @@ type generation struct {
 	name string // with its directory
 }
 
-// list is the rotated generations to delete or compress, the oldest first. What an interrupted compression has left is removed.
-func (j *job) list() ([]generation, error) {
+// list returns the rotated generations to delete or compress, oldest first. It also removes the leftovers of an interrupted
+// compression.
+func (j *housekeepingJob) list() ([]generation, error) {
 	dir, base := path.Split(j.path)
 	names, err := j.root.List(path.Dir(j.path))
 	if err != nil {
@@ -170,8 +171,8 @@ func (j *job) list() ([]generation, error) {
 	return out, nil
 }
 
-// prune removes what retention says, the oldest first, and returns what is left.
-func (j *job) prune(old []generation) ([]generation, error) {
+// prune deletes the expired generations, oldest first, and returns the rest.
+func (j *housekeepingJob) prune(old []generation) ([]generation, error) {
 	before := len(old)
 	for ; len(old) > 0 && old[0].Number <= j.expire; old = old[1:] {
 		if err := j.root.Remove(old[0].name); ignoreGone(err) != nil {
@@ -184,8 +185,8 @@ func (j *job) prune(old []generation) ([]generation, error) {
 	return old, j.root.Sync(path.Dir(j.path))
 }
 
-// compress puts a compressed file into the place of a plain one.
-func (k *keeper) compress(j *job, g generation) (err error) {
+// compress replaces a plain file with a compressed one.
+func (k *housekeeper) compress(j *housekeepingJob, g generation) (err error) {
 	in, err := j.root.Open(g.name, os.O_RDONLY)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -206,14 +207,14 @@ func (k *keeper) compress(j *job, g generation) (err error) {
 		}
 		_ = j.root.Remove(tmp)
 		if _, gone := j.root.Lstat(g.name); gone == nil {
-			_ = j.root.Remove(final) // a generation is not left in two files
+			_ = j.root.Remove(final) // do not leave a generation in two files
 		}
 	}()
 	out, err := createLike(j.root, tmp, info)
 	if err != nil {
 		return err
 	}
-	err = pack(k.ctx, out, io.NewSectionReader(in, 0, info.Size), j.compress)
+	err = compressAndVerify(k.ctx, out, io.NewSectionReader(in, 0, info.Size), j.compress)
 	if err = errors.Join(err, out.Close()); err != nil {
 		return err
 	}
