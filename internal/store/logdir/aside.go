@@ -45,7 +45,8 @@ func (d *Dir) keepAside(name string, h filesystem.Handle, from, to int64, why st
 
 // putAside renames a file to NAME.damaged-N, and returns the new name.
 func (d *Dir) putAside(name string) (kept string, err error) {
-	if kept, err = d.freeName(name); err == nil {
+	kept, err = d.freeName(name)
+	if err == nil {
 		err = d.root.Rename(name, kept)
 	}
 	if err != nil {

@@ -25,7 +25,8 @@ func (d *Dir) audit() *journal.Entry {
 		}
 		files, err := d.measure(first, name)
 		expected, retired := layout.MatchFiles(closed, journal.File{}, files)
-		if err == nil && (retired > 0 || slices.ContainsFunc(expected, func(m layout.Match) bool { return !m.Missed && m.File == nil })) {
+		newlyGone := func(m layout.Match) bool { return !m.Missed && m.File == nil }
+		if err == nil && (retired > 0 || slices.ContainsFunc(expected, newlyGone)) {
 			var again []layout.Measured
 			again, err = d.measure(second, name) // it may just have been renamed or compressed
 			expected, retired = layout.MatchFiles(closed, journal.File{}, append(files, again...))
@@ -113,7 +114,8 @@ func (d *Dir) measure(l listing, name string) (all []layout.Measured, err error)
 	for i, f := range files {
 		m := layout.Measured{File: f, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
 		if !f.Identifies(closed) {
-			if m.Head, err = d.head(f.Path); err != nil {
+			m.Head, err = d.head(f.Path)
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -158,7 +160,8 @@ func (d *Dir) adoptFiles() (err error) {
 	for name, st := range d.h.Base.Files {
 		if st.To > 0 && st.Head == 0 {
 			st.Content = journal.Content{Base: st.To}
-			if st.Head, err = d.head(name); err != nil {
+			st.Head, err = d.head(name)
+			if err != nil {
 				return err
 			}
 			d.h.Base.Files[name] = st

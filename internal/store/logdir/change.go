@@ -95,7 +95,8 @@ func (f *File) begin(l listing) (err error) {
 	if err := f.open(os.O_CREATE); err != nil {
 		return err
 	}
-	if f.model, err = f.h.Stat(); err != nil {
+	f.model, err = f.h.Stat()
+	if err != nil {
 		return err
 	}
 	f.st = journal.File{Path: f.path, Gen: f.st.Gen, Inode: f.model.ID.Inode, Born: f.dir.opts.Clock().Unix()}
@@ -108,7 +109,8 @@ func (f *File) begin(l listing) (err error) {
 }
 
 func (f *File) adoptContent(size int64) (err error) {
-	if f.st.To, err = endOfLastLine(f.h, size); err != nil {
+	f.st.To, err = endOfLastLine(f.h, size)
+	if err != nil {
 		return err
 	}
 	if f.st.To < size {
@@ -120,10 +122,12 @@ func (f *File) adoptContent(size int64) (err error) {
 		}
 	}
 	f.st.From, f.st.Base = max(0, f.st.To-4096), f.st.To
-	if f.st.Sum, err = sumOf(f.h, f.st.From, f.st.To); err != nil {
+	f.st.Sum, err = sumOf(f.h, f.st.From, f.st.To)
+	if err != nil {
 		return err
 	}
-	if f.st.Head, err = f.dir.head(f.path); err != nil {
+	f.st.Head, err = f.dir.head(f.path)
+	if err != nil {
 		return err
 	}
 	return f.h.Sync()
@@ -143,7 +147,8 @@ func (f *File) assignGeneration(l listing) error {
 			d.intact = false
 			d.opts.Report(Event{Kind: FilesMissing, Path: d.join(f.path), Expected: last.Size, Found: f.st.To, Missing: !d.redundant()(f.path), Detail: "it was truncated"})
 		}
-		if f.st.Gen = last.Gen; last.Cut || f.st.To == last.Size {
+		f.st.Gen = last.Gen
+		if last.Cut || f.st.To == last.Size {
 			f.st.Content = last.Content
 		}
 		return nil

@@ -56,7 +56,7 @@ func (d *Dir) check() error {
 	if err := d.rotateAndBegin(rotate, changed); err != nil {
 		return err
 	}
-	if !d.unsyncedSince.IsZero() && d.syncing == nil && (d.opts.inline || time.Since(d.unsyncedSince) >= d.opts.Sync.Interval()-checkEvery) {
+	if d.syncDue() {
 		d.startSync()
 	}
 	if err := d.recordSynced(now); err != nil {
@@ -72,6 +72,14 @@ func (d *Dir) check() error {
 	}
 	d.swept = now
 	return d.sweep()
+}
+
+// syncDue reports whether a sync can start, and the oldest unsynced commit cannot wait for the next Check.
+func (d *Dir) syncDue() bool {
+	if d.unsyncedSince.IsZero() || d.syncing != nil {
+		return false
+	}
+	return d.opts.inline || time.Since(d.unsyncedSince) >= d.opts.Sync.Interval()-checkEvery
 }
 
 func (d *Dir) runAudit() error {

@@ -25,7 +25,8 @@ func compressAndVerify(ctx context.Context, out filesystem.Handle, in io.Reader,
 		}
 	}
 	length, err := io.Copy(z, contextReader{ctx, in})
-	if err = errors.Join(err, z.Close()); err != nil {
+	err = errors.Join(err, z.Close())
+	if err != nil {
 		return err
 	}
 	if err := out.Sync(); err != nil {

@@ -85,7 +85,8 @@ func (d *Dir) start(ctx context.Context) (err error) {
 		return err
 	}
 	s := d.h.Base
-	if s.Shared = s.Shared || d.opts.Shared; s.Shared {
+	s.Shared = s.Shared || d.opts.Shared
+	if s.Shared {
 		s.DoubtRuns()
 	}
 	s.MarkQuiet(d.opts.Clock())
@@ -132,7 +133,8 @@ func (d *Dir) NoteOutputs(outputs []layout.Output) error {
 
 // restore returns the runs and files to the last commit, or rebuilds the run table if the journal is unusable.
 func (d *Dir) restore(ctx context.Context) (err error) {
-	if d.h, err = readJournal(d.root); err != nil {
+	d.h, err = readJournal(d.root)
+	if err != nil {
 		return err
 	}
 	if d.h.Damage == nil {
@@ -140,7 +142,8 @@ func (d *Dir) restore(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		if d.h.Damage = r.stale(); d.h.Damage == nil {
+		d.h.Damage = r.stale()
+		if d.h.Damage == nil {
 			// With FSYNC=always, the last commit's sync may have failed before the process died. A resend of its records is
 			// acknowledged at once, without a write, so they must be rewritten and synced now.
 			return r.apply(d.opts.Sync == Always)
@@ -154,7 +157,8 @@ func (d *Dir) restore(ctx context.Context) (err error) {
 
 func (d *Dir) acquire() (err error) {
 	system := d.opts.FS
-	if d.root, err = system.Open(d.path); err != nil {
+	d.root, err = system.Open(d.path)
+	if err != nil {
 		return err
 	}
 	if d.opts.Sync == Never {
@@ -168,11 +172,13 @@ func (d *Dir) acquire() (err error) {
 	if err := d.root.Mkdir(stateDir); err != nil {
 		return err
 	}
-	if d.lock, err = system.Lock(filepath.Join(d.path, filepath.FromSlash(lockName))); err != nil {
+	d.lock, err = system.Lock(filepath.Join(d.path, filepath.FromSlash(lockName)))
+	if err != nil {
 		return err
 	}
 	// The lock was taken by path, so check that it is in the directory that we opened.
-	if info, err = d.root.Lstat(lockName); err != nil {
+	info, err = d.root.Lstat(lockName)
+	if err != nil {
 		return err
 	}
 	d.lockID = info.ID

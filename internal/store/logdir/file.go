@@ -164,7 +164,8 @@ func (f *File) committed(parts []journal.File) {
 			continue
 		}
 		at := layout.Place{Generation: st.Gen, Offset: st.From}
-		if f.first = cmp.Or(f.first, at); f.Wrote != nil {
+		f.first = cmp.Or(f.first, at)
+		if f.Wrote != nil {
 			f.Wrote(at, lines[:st.To-st.From])
 		}
 		lines = lines[st.To-st.From:]
@@ -203,7 +204,8 @@ func (f *File) checkPath() error {
 	if !ours {
 		return f.handleGone()
 	}
-	if f.model = info; info.Size == f.st.To {
+	f.model = info
+	if info.Size == f.st.To {
 		return nil
 	}
 	e := Event{Kind: Appended, Path: f.dir.join(f.path), Expected: f.st.To, Found: info.Size}

@@ -95,7 +95,9 @@ func (k *housekeeper) do(j *housekeepingJob) {
 	if err != nil && !k.failing[j.path] {
 		k.dir.opts.Report(Event{Kind: HousekeepingFailed, Path: k.dir.join(j.path), Err: err})
 	}
-	if k.failing[j.path] = true; err == nil {
+	if err != nil {
+		k.failing[j.path] = true
+	} else {
 		delete(k.failing, j.path)
 	}
 }
@@ -109,7 +111,8 @@ func (k *housekeeper) process(j *housekeepingJob) error {
 	if ignoreGone(err) != nil {
 		return err
 	}
-	if old, err = j.prune(old); err != nil || k.ctx.Err() != nil || j.compress == layout.NoCompression {
+	old, err = j.prune(old)
+	if err != nil || k.ctx.Err() != nil || j.compress == layout.NoCompression {
 		return err
 	}
 	for _, g := range old {
@@ -141,7 +144,8 @@ func (j *housekeepingJob) list() ([]generation, error) {
 	var out []generation
 	for _, name := range names {
 		r, ok := layout.ParseRotated(name)
-		if !ok || !r.Numbered() || r.Base != base || r.Number >= j.below {
+		ofThisLog := ok && r.Numbered() && r.Base == base
+		if !ofThisLog || r.Number >= j.below {
 			continue
 		}
 		_, plain := slices.BinarySearch(names, layout.RotatedName(base, r.Number))
@@ -215,7 +219,8 @@ func (k *housekeeper) compress(j *housekeepingJob, g generation) (err error) {
 		return err
 	}
 	err = compressAndVerify(k.ctx, out, io.NewSectionReader(in, 0, info.Size), j.compress)
-	if err = errors.Join(err, out.Close()); err != nil {
+	err = errors.Join(err, out.Close())
+	if err != nil {
 		return err
 	}
 	if err := j.root.SetAccess(tmp, info.Mode, info.Owner); err != nil {

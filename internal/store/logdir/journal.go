@@ -46,12 +46,14 @@ func newJournal(root filesystem.Root, boot string, s *journal.State, now time.Ti
 			err = fmt.Errorf("%w: %w", errNewJournal, err)
 		}
 	}()
-	if j.line, err = journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version, Boot: boot}); err != nil {
+	j.line, err = journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version, Boot: boot})
+	if err != nil {
 		return nil, err
 	}
 	e := s.Entry()
 	e.N, e.Time, e.Synced, j.n = 1, now, 1, 1
-	if j.line, err = journal.AppendLine(j.line, e); err != nil {
+	j.line, err = journal.AppendLine(j.line, e)
+	if err != nil {
 		return nil, err
 	}
 	if err := writeAll(h, j.line); err != nil {
@@ -78,13 +80,15 @@ func newJournal(root filesystem.Root, boot string, s *journal.State, now time.Ti
 // append writes an entry without syncing it, so the entry survives a process crash but not yet a power cut. synced is the
 // last entry that it declares to be on disk; 0 means this entry itself.
 func (j *journalFile) append(e *journal.Entry, synced uint64) (err error) {
-	if e.N = j.n + 1; synced == 0 {
+	e.N = j.n + 1
+	if synced == 0 {
 		synced = e.N
 	}
 	if synced > j.recorded {
 		e.Synced = synced
 	}
-	if j.line, err = journal.AppendLine(j.line[:0], e); err == nil {
+	j.line, err = journal.AppendLine(j.line[:0], e)
+	if err == nil {
 		err = writeAll(j.h, j.line)
 	}
 	if err != nil {

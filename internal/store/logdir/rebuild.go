@@ -230,8 +230,10 @@ func (r *reader) readRuns(ctx context.Context, name string, size int64) (found b
 		}
 		switch {
 		case err == layout.ErrTooLong && found:
-		case err == io.EOF || err == layout.ErrTooLong || n%1000 == 0 && ctx.Err() != nil:
+		case err == io.EOF || err == layout.ErrTooLong:
 			return found, nil
+		case n%1000 == 0 && ctx.Err() != nil:
+			return found, nil // the callers check ctx
 		case err != nil:
 			return found, err
 		case tail.Scan(line):

@@ -117,7 +117,8 @@ func (r *recovery) stale() error {
 		if f.name == "" && f.info.Size > 0 {
 			return fmt.Errorf("%s does not match the journal", f.st.Path)
 		}
-		if f.info.Size > f.ours && !r.h.Binary && (noPowerCut || f.info.ModTime.Sub(r.h.Last) > 2*maxJournalLag) {
+		extraBytes := f.info.Size > f.ours && !r.h.Binary
+		if extraBytes && (noPowerCut || f.info.ModTime.Sub(r.h.Last) > 2*maxJournalLag) {
 			// Only a JSON file can show that the journal is stale. The extra bytes of a text file are kept aside.
 			if json, err := r.dir.hasRecordAt(f.name, f.st.From); err != nil {
 				return err
@@ -165,7 +166,9 @@ func (r *recovery) torn(e *journal.Entry) bool {
 		if f == nil || f.name == "" {
 			continue
 		}
-		if f.info.Size < st.From || f.info.Size > st.To || f.info.Size > st.From && f.info.ModTime.Sub(e.Time) > 2*maxJournalLag {
+		outOfRange := f.info.Size < st.From || f.info.Size > st.To
+		writtenMuchLater := f.info.Size > st.From && f.info.ModTime.Sub(e.Time) > 2*maxJournalLag
+		if outOfRange || writtenMuchLater {
 			return false
 		}
 		short = short || f.info.Size < st.To

@@ -78,7 +78,8 @@ func (d *Dir) expired(st journal.File, o FileOptions, l listing) (upTo uint64, e
 	}
 	next := max(st.Gen, d.h.Base.NextGen(st.Path))
 	files = slices.DeleteFunc(files, func(f layout.File) bool {
-		return !f.Numbered() || f.Number >= next && (st.Gen > 0 || f.Scheme != layout.Own)
+		tooNew := f.Number >= next && (st.Gen > 0 || f.Scheme != layout.Own)
+		return !f.Numbered() || tooNew
 	})
 	files = slices.CompactFunc(files, func(a, b layout.File) bool { return a.Number == b.Number })
 	kept, total, now := 0, st.To, d.opts.Clock()
@@ -93,8 +94,11 @@ func (d *Dir) expired(st journal.File, o FileOptions, l listing) (upTo uint64, e
 		if err != nil {
 			return 0, fmt.Errorf("stat rotated file: %w", err)
 		}
-		switch kept, total = kept+1, total+info.Size; {
-		case o.Keep > 0 && kept > o.Keep || o.MaxTotal > 0 && total > o.MaxTotal:
+		kept, total = kept+1, total+info.Size
+		tooMany := o.Keep > 0 && kept > o.Keep
+		tooLarge := o.MaxTotal > 0 && total > o.MaxTotal
+		switch {
+		case tooMany || tooLarge:
 			return max(upTo, f.Number), nil
 		case o.MaxAge > 0 && now.Sub(info.ModTime) > o.MaxAge:
 			upTo = max(upTo, f.Number)
@@ -128,7 +132,10 @@ func (d *Dir) retain(logs map[string]FileOptions) error {
 func (j *housekeepingJob) hasWork(l listing) bool {
 	files, _ := l.rotated(j.path)
 	plain := func(f layout.File) bool { return f.Numbered() && f.Compression == layout.NoCompression }
-	return j.err != nil || j.expire > 0 || j.compress != layout.NoCompression && slices.ContainsFunc(files, plain)
+	if j.err != nil || j.expire > 0 {
+		return true
+	}
+	return j.compress != layout.NoCompression && slices.ContainsFunc(files, plain)
 }
 
 // sweep applies retention to all logs.
@@ -174,9 +181,13 @@ func (d *Dir) members() map[string]Family {
 		fit := slices.DeleteFunc(slices.Clone(d.families), func(f Family) bool {
 			return !layout.Output{Path: f.Path}.Matches(name) || !f.MayOwn(name)
 		})
+		if len(fit) == 0 {
+			continue
+		}
 		// The most specific pattern wins: w1.errors.jsonl belongs to {worker}.errors.jsonl, not to {worker}.jsonl.
 		slices.SortFunc(fit, func(a, b Family) int { return layout.Literals(b.Path) - layout.Literals(a.Path) })
-		if len(fit) == 1 || len(fit) > 1 && (layout.Literals(fit[0].Path) > layout.Literals(fit[1].Path) || fit[0].Options == fit[1].Options) {
+		ambiguous := len(fit) > 1 && layout.Literals(fit[0].Path) <= layout.Literals(fit[1].Path) && fit[0].Options != fit[1].Options
+		if !ambiguous {
 			members[name] = fit[0]
 		}
 	}
@@ -190,7 +201,12 @@ func (d *Dir) closeIdle(e *journal.Entry, name string, family Family, l listing)
 	if errors.Is(err, fs.ErrNotExist) {
 		d.forget(e, name, l)
 	}
-	if age := family.Options.MaxAge; err != nil || !info.Mode.IsRegular() || age == 0 || d.opts.Clock().Sub(info.ModTime) <= age || d.pinned(name) {
+	if err != nil || !info.Mode.IsRegular() {
+		return false, nil
+	}
+	age := family.Options.MaxAge
+	idle := age != 0 && d.opts.Clock().Sub(info.ModTime) > age
+	if !idle || d.pinned(name) {
 		return false, nil
 	}
 	if err := d.syncAll(); err != nil {
@@ -223,7 +239,11 @@ func (d *Dir) forget(e *journal.Entry, name string, l listing) {
 		return // the log's generations would restart at 1, and a queued job could delete the new ones
 	}
 	s := d.h.Base
-	if files, err := l.rotated(name); err != nil || len(files) > 0 || s.Retired[name] == 0 || len(s.Generations(name)) > 0 || d.files[name] != nil {
+	if files, err := l.rotated(name); err != nil || len(files) > 0 {
+		return
+	}
+	allRetired := s.Retired[name] > 0 && len(s.Generations(name)) == 0
+	if !allRetired || d.files[name] != nil {
 		return
 	}
 	e.Retired = append(e.Retired, journal.Retired{Path: name})

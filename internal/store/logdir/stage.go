@@ -127,7 +127,8 @@ func (d *Dir) renameStaged(name string, staged []journal.File) error {
 	info, err := d.root.Lstat(name)
 	if err == nil && info.Size > 0 {
 		full := layout.RotatedName(name, staged[0].Gen-1)
-		if _, err = d.root.Lstat(full); err == nil {
+		_, err = d.root.Lstat(full)
+		if err == nil {
 			_, err = d.putAside(name) // another process wrote it after a crash
 		} else if ignoreGone(err) == nil {
 			err = d.root.Rename(name, full)

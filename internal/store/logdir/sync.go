@@ -31,7 +31,8 @@ func (d *Dir) startSync() {
 	d.syncing = s
 	work := func() {
 		defer close(s.done)
-		if s.err = d.syncFiles(files); s.err == nil {
+		s.err = d.syncFiles(files)
+		if s.err == nil {
 			d.synced.Store(&position)
 		}
 	}
