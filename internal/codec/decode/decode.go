@@ -1,5 +1,5 @@
-// Package decode turns a NATS message into records, in the same way for the collector and for consumers. Which of a
-// batch's records are new is for the caller to decide.
+// Package decode turns a NATS message into records, in the same way for the collector and for consumers. Deduplication is
+// left to the caller.
 package decode
 
 import (
@@ -16,10 +16,10 @@ import (
 // Header returns the Logbraid header, and whether there is one. A message without it is foreign.
 func Header(headers map[string][]string) (header string, batch bool) {
 	values := headers[wire.HeaderName]
-	return strings.Join(values, "\n"), len(values) > 0 // two headers read like none that is valid
+	return strings.Join(values, "\n"), len(values) > 0 // joining makes a repeated header invalid
 }
 
-// Identity returns whose batch b is, by a subject that wire.Rebase has brought under the prefix.
+// Identity returns the identity of b's publisher. The subject must already be under prefix; see wire.Rebase.
 func Identity(prefix, subject string, b wire.Batch) (record.Identity, error) {
 	app, worker, err := wire.ParseSubject(prefix, subject)
 	return record.Identity{App: app, Worker: worker, Run: b.Run}, err
@@ -36,11 +36,12 @@ func Lines(scratch []byte, b wire.Batch, payload, tail []byte) (lines []byte, er
 	return lines, b.Check(lines, tail)
 }
 
-// ErrServerAnswer is why a message is rejected for which IsServerAnswer holds.
+// ErrServerAnswer is the reason for rejecting a message for which IsServerAnswer is true.
 var ErrServerAnswer = errors.New("a reply from the NATS server to a request that had this reply subject")
 
-// IsServerAnswer recognizes what JetStream answers. The server sends it to whatever subject a request names, also to one that the user who asks may
-// not publish to: it would be written as a record of the worker whose subject that is.
+// IsServerAnswer reports whether a message is a JetStream reply. The server sends a reply to any subject that a request
+// names, even one that the requester may not publish to. Without this check, the reply would be stored as a record of the
+// worker that owns the subject.
 func IsServerAnswer(headers map[string][]string, data []byte) bool {
 	if headers["Status"] != nil || headers["Nats-Stream"] != nil || bytes.HasPrefix(data, []byte(`{"type":"io.nats.jetstream.api.`)) {
 		return true
@@ -56,8 +57,8 @@ func IsServerAnswer(headers map[string][]string, data []byte) bool {
 		Duplicate bool
 	}
 	d := json.NewDecoder(bytes.NewReader(data))
-	d.DisallowUnknownFields()              // a record has more
-	if d.Decode(&ack) != nil || d.More() { // and so has a batch
+	d.DisallowUnknownFields()              // a record has other fields
+	if d.Decode(&ack) != nil || d.More() { // a batch has more values
 		return false
 	}
 	return ack.Stream != nil && (ack.Seq != nil || ack.Error != nil)

@@ -13,11 +13,11 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// maxRecord is the length at which a foreign record is cut and marked.
+// maxRecord is the length at which a foreign record is truncated and marked.
 const maxRecord = 256 << 10
 
-// Foreign yields the records of a message without the Logbraid header, each up to its identity and valid until the next.
-// at is the time of those that state none.
+// Foreign yields the records of a message without the Logbraid header. Each ends where its identity would begin, and is
+// valid until the next is yielded. at is the time for records without a timestamp.
 //
 //	JSON array of objects or strings    a record for each element
 //	JSON objects, one after the other   a record for each; a damaged line among them is a record of text
@@ -68,8 +68,8 @@ func objectLines(text []byte) (parts [][]byte, ok bool) {
 	return parts, len(parts) > 1
 }
 
-// finite returns text with numbers of the same length in place of NaN and Infinity, which Python's json module writes and
-// JSON lacks. It serves to find where values begin and end, so it need not spare strings.
+// finite replaces NaN and Infinity, which Python's json module writes but JSON lacks, with numbers of the same length. The
+// result is only used to find value boundaries, so replacements inside strings are harmless.
 func finite(text []byte) []byte {
 	for _, word := range []string{"NaN", "Infinity"} {
 		if bytes.Contains(text, []byte(word)) {
@@ -79,7 +79,7 @@ func finite(text []byte) []byte {
 	return text
 }
 
-// next returns the next value of a decoder that reads finite(text), as text has it.
+// next reads the next value from d, which decodes finite(text), and returns its original bytes in text.
 func next(d *json.Decoder, text []byte) ([]byte, error) {
 	var value json.RawMessage
 	if err := d.Decode(&value); err != nil {
@@ -89,7 +89,8 @@ func next(d *json.Decoder, text []byte) ([]byte, error) {
 	return text[end-len(value) : end], nil
 }
 
-// elements splits an array. One with neither an object nor a string, such as [1,2,3], is a value that somebody logged.
+// elements splits an array. An array with neither an object nor a string, such as [1,2,3], is a logged value and is not
+// split.
 func elements(text []byte) (parts [][]byte, ok bool) {
 	if !bytes.HasPrefix(text, []byte("[")) {
 		return nil, false
@@ -124,7 +125,7 @@ func objects(text []byte) (parts [][]byte, ok bool) {
 	}
 }
 
-// damagedLines splits JSON lines of which some are not JSON: the first line is an object, or most are.
+// damagedLines splits JSON lines of which some are invalid. It reports whether the first line, or a majority, are objects.
 func damagedLines(text []byte) (parts [][]byte, ok bool) {
 	valid := 0
 	for line := range bytes.Lines(text) {
