@@ -24,8 +24,8 @@ func ParseSlogLevel(text string) (slog.Level, error) {
 	return slog.Level(level-record.Info) * (slog.LevelWarn - slog.LevelInfo), nil
 }
 
-// ParseLevels reads a list of levels, separated by commas: LEVEL for the root, NAME=LEVEL for a
-// logger and those below it. The empty list sets nothing. The error tells every problem.
+// ParseLevels parses a comma-separated list of levels: LEVEL for the root, NAME=LEVEL for a logger and its children. An
+// empty list sets nothing. The error reports every problem.
 func ParseLevels(list string) (map[string]record.Level, error) {
 	levels := make(map[string]record.Level)
 	var problems []error
