@@ -11,17 +11,16 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// Attrs adds attributes to the record by slog's rules: a LogValuer is asked for its value, an empty
-// Attr is ignored, the fields of a group without a key stand where the group would. An "error" of
-// nil is left out, so that a call need not ask whether there was one.
+// Attrs adds attributes to the record by slog's rules: a LogValuer is resolved, an empty Attr is ignored, and a group
+// without a key is inlined. A nil "error" is omitted, so that callers need not check for one.
 func (l *Line) Attrs(attrs []slog.Attr) {
 	for i := range attrs {
 		l.Attr(attrs[i].Key, &attrs[i].Value)
 	}
 }
 
-// Defaults adds attributes to a record that has its own fields already. Where the record has the key, its value
-// keeps it; the attribute is left out if it says the same, and is added as KEY#2 otherwise.
+// Defaults adds attributes to a record that already has its own fields. If the record has the key, it keeps its value. The
+// attribute is then omitted if its value is equal, and is added as KEY#2 otherwise.
 func (l *Line) Defaults(attrs []slog.Attr) {
 	for i := range attrs {
 		if a := &attrs[i]; !l.taken(a.Key) || !l.has(a) {
@@ -39,7 +38,7 @@ func (l *Line) has(a *slog.Attr) bool {
 	return false
 }
 
-// Attr adds one attribute. v is a pointer so that it is not copied for each.
+// Attr adds one attribute. v is a pointer to avoid a copy per attribute.
 func (l *Line) Attr(key string, v *slog.Value) {
 	switch v.Kind() {
 	case slog.KindString:
@@ -97,7 +96,8 @@ func ParseFields(text string) ([]slog.Attr, error) {
 	return attrs, nil
 }
 
-// plainField is a field whose value stands without quotes.
+// plainField returns the field for an unquoted value: a number or bool if the value is the canonical form of one, otherwise
+// a string.
 func plainField(key, value string) slog.Attr {
 	if n, err := strconv.ParseInt(value, 10, 64); err == nil && strconv.FormatInt(n, 10) == value {
 		return slog.Int64(key, n)

@@ -10,8 +10,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// benchLine is the record of the project's own measurements: about 250 bytes, 80 of them the
-// message, three fields.
+// benchLine builds the record used in the project's measurements: about 250 bytes, with an 80-byte message and three fields.
 func benchLine(l *Line, now time.Time) {
 	l.Start(now, record.Info, "etl.load", "loaded a block of rows from the staging table into the warehouse, without retries")
 	l.Int("rows", 120)

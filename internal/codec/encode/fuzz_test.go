@@ -14,7 +14,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// badText is bad input of every kind that a log has met.
+// badText is malformed input of many kinds that occur in logs.
 var badText = []string{
 	"", "plain", "a\nb", "a\r\nb\rc", "\"}\n{\"level\":\"fatal\"}", testHead + "}", string(line(7, nil)), string(testTail) + "1}",
 	"\x1b[2J", "\x1b]8;;http://x\x07y\x1b]8;;\x07", "\x1b]52;c;eA==\x07", "\x1bPq\x1b\\", "\x9b2J", "\u009b2J", "\x00", "\x7f", "\ufeff",
@@ -23,8 +23,8 @@ var badText = []string{
 	"log.*", "log.>", "A", "a", `\`, `"`, `\\"`, "fields.msg", "error", "time", "k#2", "😀", "{", "[", strings.Repeat("[", 10000), `{"a":` + strings.Repeat(`{"a":`, 300),
 }
 
-// FuzzScanner holds the scanner to encoding/json: it accepts what that accepts, but for invalid
-// UTF-8, deep nesting and double keys, and reads the same from it.
+// FuzzScanner compares the scanner with encoding/json. They must accept the same input, except for invalid UTF-8, deep
+// nesting and duplicate keys, and read the same values from it.
 func FuzzScanner(f *testing.F) {
 	for _, s := range badText {
 		f.Add([]byte(s))
@@ -85,8 +85,8 @@ func FuzzScanner(f *testing.F) {
 	})
 }
 
-// FuzzLine: whatever goes into a record, it is one valid line that reads back as it was, and its
-// text is one line that forges nothing.
+// FuzzLine checks that any input produces one valid line that parses back to the same values, and that stays valid when
+// truncated.
 func FuzzLine(f *testing.F) {
 	for _, s := range badText {
 		f.Add("etl.load", s, "k", s, 4096)
@@ -133,7 +133,7 @@ func FuzzLine(f *testing.F) {
 	})
 }
 
-// FuzzTruncate cuts lines that need not be records.
+// FuzzTruncate truncates lines that need not be records.
 func FuzzTruncate(f *testing.F) {
 	for _, s := range badText {
 		f.Add([]byte(s), 10)
@@ -165,7 +165,7 @@ func FuzzTruncate(f *testing.F) {
 	})
 }
 
-// FuzzAppendValue writes what encoding/json has read, and compares.
+// FuzzAppendValue encodes a value that encoding/json has decoded, and compares the results.
 func FuzzAppendValue(f *testing.F) {
 	for _, s := range badText {
 		f.Add([]byte(s))

@@ -1,28 +1,29 @@
 package encode
 
-// A keyCache has the keys of the record before, in their order. The same call logs the same keys each time,
-// and what there is to find out about a key (that it needs no escapes, is none of ours, and did not come
-// yet) holds again as long as all keys before it are the same. It saves a sixth of a call with three fields.
+// A keyCache holds the keys of the previous record, in order. A call site logs the same keys each time, and the checks on a
+// key (it needs no escapes, is not reserved and is not a duplicate) stay valid as long as all the keys before it are the
+// same. This saves a sixth of the time of a call with three fields.
 type keyCache struct {
-	texts [16][]byte // as they stand in a line: ,"rows":
-	known int        // of texts
-	same  int        // keys of this record that were known
+	texts [16][]byte // encoded as in a line: ,"rows":
+	known int        // how many of texts are valid
+	same  int        // how many leading keys of this record match texts
 
-	prefix *Prefix // that stood before the keys
+	prefix *Prefix // the Prefix that preceded the keys
 }
 
-// behind takes note of the record's Prefix, and returns how many of the record's names are not its own.
-func (c *keyCache) behind(p *Prefix) int {
+// setPrefix records the record's Prefix, and empties the cache if it has changed. It returns how many of the record's names
+// precede its own keys.
+func (c *keyCache) setPrefix(p *Prefix) int {
 	if c.prefix != p {
 		c.prefix, c.known = p, 0
 	}
 	if p == nil {
-		return 1 // the error
+		return 1 // the reserved name "error"
 	}
 	return len(p.names)
 }
 
-// next returns the text of key, the record's nth, if that is the one that came there before.
+// next returns the encoded form of key, the record's nth, or nil on a cache miss.
 func (c *keyCache) next(n int, key string) []byte {
 	if n != c.same || n >= c.known {
 		return nil
@@ -35,8 +36,8 @@ func (c *keyCache) next(n int, key string) []byte {
 	return text
 }
 
-// learn takes note of the record's nth key, which is plain, new and none of ours.
-func (c *keyCache) learn(n int, key string) {
+// store caches the record's nth key, which must need no escapes, and be neither a duplicate nor reserved.
+func (c *keyCache) store(n int, key string) {
 	if n != c.same || n == len(c.texts) || len(key) > 64 {
 		return
 	}

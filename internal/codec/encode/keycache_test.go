@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Line that has made other records makes the same of a record as one that has made none, whatever keys came before.
+// A reused Line encodes a record exactly as a new one does, whatever keys came before.
 func TestKeyCacheChangesNothing(t *testing.T) {
 	keys := []string{"rows", "table", "took", "rows", "error", "msg", "fields.msg", "a\"b", "", "rows#2", "χ", "group"}
 	random := rand.New(rand.NewPCG(12, 5))
@@ -20,10 +20,10 @@ func TestKeyCacheChangesNothing(t *testing.T) {
 		NewPrefix(nil, func(l *Line) { l.Int("table", 1); l.OpenGroup("in") }),
 		NewPrefix(nil, func(l *Line) { l.Str("error", "first") }),
 	}
-	// A program has few call sites, each with its keys; some are met again and again.
+	// A program has few call sites, each with fixed keys, and some run repeatedly.
 	type step struct {
 		key  string
-		open int // of groups, before the field; -1 closes one
+		open int // groups to open before the field; -1 closes one
 	}
 	sites := make([][]step, 40)
 	for i := range sites {
@@ -48,11 +48,11 @@ func TestKeyCacheChangesNothing(t *testing.T) {
 			switch {
 			case s.open > 0:
 				l.OpenGroup(s.key)
-				for n := range i % 3 * indexFrom { // so many that there is an index
+				for n := range i % 3 * indexFrom { // enough keys to build the index
 					l.Int(fmt.Sprint("n", n), 1)
 				}
 				if i%2 == 0 {
-					l.CloseGroup() // if empty, it leaves nothing
+					l.CloseGroup() // an empty group is omitted
 				}
 			case s.open < 0:
 				l.CloseGroup()
@@ -65,7 +65,7 @@ func TestKeyCacheChangesNothing(t *testing.T) {
 	for i := range 20_000 {
 		site, p := sites[random.IntN(len(sites))], prefixes[random.IntN(len(prefixes))]
 		if random.IntN(2) == 0 {
-			site, p = sites[i/50%len(sites)], prefixes[i/200%len(prefixes)] // in rows, too
+			site, p = sites[i/50%len(sites)], prefixes[i/200%len(prefixes)] // also repeat a site many times in a row
 		}
 		if got, want := encode(used, site, p), encode(&Line{}, site, p); got != want {
 			t.Fatalf("record %d:\n got %s\nwant %s", i, got, want)
@@ -73,7 +73,7 @@ func TestKeyCacheChangesNothing(t *testing.T) {
 	}
 }
 
-// A key that was new behind one prefix may be taken behind another.
+// A key that was free after one prefix may be taken after another.
 func TestKeyCacheBehindPrefixes(t *testing.T) {
 	with := func(key string) *Prefix { return NewPrefix(nil, func(l *Line) { l.Int(key, 0) }) }
 	a, b := with("a"), with("b")

@@ -9,22 +9,21 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// keys are what is taken in a record and in its open groups, so that no key comes twice in one object.
-// A handful is compared one by one. A record with more than indexFrom gets an index, so that one of
-// 30,000 fields costs what 30,000 fields cost.
+// keys tracks the keys used in a record and in its open groups, so that no object has a duplicate. A few keys are searched
+// linearly. A record with more than indexFrom gets an index, so that one with 30,000 fields does not take quadratic time.
 type keys struct {
-	names  []string // of the open groups, outermost first; the innermost's stand last
+	names  []string // keys of the record and its open groups, outermost first
 	groups []group
-	index  map[place]int // how often a key was given; empty while there are few
+	index  map[scopedKey]int // how often each key was given; empty while there are few
 }
 
 // A group is an open object.
 type group struct {
-	start int // of its key, in the line
-	base  int // of its own keys, in names
+	start int // offset of its key in the line
+	base  int // index in names of its first member's key
 }
 
-type place struct {
+type scopedKey struct {
 	depth int
 	key   string
 }
@@ -32,25 +31,25 @@ type place struct {
 const indexFrom = 24
 
 func (k *keys) reset() {
-	k.names, k.groups = append(k.names[:0], "error"), k.groups[:0] // the error has a place of its own
+	k.names, k.groups = append(k.names[:0], "error"), k.groups[:0] // the error has a separate buffer
 	if len(k.index) > 0 {
 		clear(k.index)
 	}
 }
 
-// unique takes a key for the innermost group, and returns it, or key#2, key#3... where it is taken.
+// unique claims a key in the innermost group, and returns it, or key#2, key#3... if it is taken.
 func (k *keys) unique(key string) string {
 	if !utf8.ValidString(key) {
-		key = string([]rune(key)) // as it will stand there
+		key = string([]rune(key)) // as it will be encoded
 	}
 	name := key
-	for again := 2; k.taken(name); again++ {
+	for suffix := 2; k.taken(name); suffix++ {
 		if len(k.index) > 0 {
-			at := place{len(k.groups), key}
+			at := scopedKey{len(k.groups), key}
 			k.index[at]++
-			again = k.index[at]
+			suffix = k.index[at]
 		}
-		name = key + "#" + strconv.Itoa(again)
+		name = key + "#" + strconv.Itoa(suffix)
 	}
 	k.take(name, len(k.groups))
 	return name
@@ -58,7 +57,7 @@ func (k *keys) unique(key string) string {
 
 func (k *keys) taken(name string) bool {
 	if len(k.index) > 0 {
-		return k.index[place{len(k.groups), name}] > 0
+		return k.index[scopedKey{len(k.groups), name}] > 0
 	}
 	base := 0
 	if n := len(k.groups); n > 0 {
@@ -70,7 +69,7 @@ func (k *keys) taken(name string) bool {
 func (k *keys) take(name string, depth int) {
 	k.names = append(k.names, name)
 	if len(k.index) > 0 {
-		k.index[place{depth, name}] = 1
+		k.index[scopedKey{depth, name}] = 1
 	} else if len(k.names) > indexFrom {
 		k.buildIndex()
 	}
@@ -78,23 +77,24 @@ func (k *keys) take(name string, depth int) {
 
 func (k *keys) buildIndex() {
 	if k.index == nil {
-		k.index = make(map[place]int, 4*indexFrom)
+		k.index = make(map[scopedKey]int, 4*indexFrom)
 	}
 	depth := 0
 	for i, name := range k.names {
 		for depth < len(k.groups) && i >= k.groups[depth].base {
 			depth++
 		}
-		k.index[place{depth, name}] = 1
+		k.index[scopedKey{depth, name}] = 1
 	}
 }
 
-// open begins a group, whose key was taken last and begins at start.
+// open begins a group. Its key is the last one taken, and begins at offset start.
 func (k *keys) open(start int) {
 	k.groups = append(k.groups, group{start: start, base: len(k.names)})
 }
 
-// close ends the innermost group, forgets its keys, and its own if it was empty. It returns where that began.
+// close ends the innermost group and releases its members' keys, and also its own key if it was empty. It returns the offset
+// at which the group began.
 func (k *keys) close(empty bool) (start int) {
 	n := len(k.groups)
 	g := k.groups[n-1]
@@ -109,7 +109,7 @@ func (k *keys) close(empty bool) (start int) {
 func (k *keys) forget(base, depth int) {
 	if len(k.index) > 0 {
 		for _, name := range k.names[base:] {
-			delete(k.index, place{depth, name})
+			delete(k.index, scopedKey{depth, name})
 		}
 	}
 	k.names = k.names[:base]

@@ -145,13 +145,12 @@ func (h *head) append(dst []byte, t time.Time, level record.Level, logger string
 	return dst, ok
 }
 
-// value writes a key, and returns the buffer to which the caller appends its value. The first error has a buffer of its
-// own.
+// value writes a key, and returns the buffer to which the caller appends its value. The first error has a separate buffer.
 func (l *Line) value(key string) *[]byte {
 	if key == "error" && len(l.groups) == 0 && len(l.err) == 0 {
 		return &l.err
 	}
-	n := len(l.names) - l.cache.behind(l.prefix)
+	n := len(l.names) - l.cache.setPrefix(l.prefix)
 	if len(l.groups) == 0 {
 		if text := l.cache.next(n, key); text != nil {
 			l.take(key, 0)
@@ -164,7 +163,7 @@ func (l *Line) value(key string) *[]byte {
 	}
 	name := l.unique(key)
 	if len(l.groups) == 0 && name == key && jsonline.PlainEnd(jsonline.Bytes(key), 0) == len(key) {
-		l.cache.learn(n, key)
+		l.cache.store(n, key)
 	}
 	if l.buf[len(l.buf)-1] != '{' {
 		l.buf = append(l.buf, ',')

@@ -22,7 +22,7 @@ var (
 
 const testHead = `{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl.load","msg":"row loaded"`
 
-// body returns the body of a record with what build adds to it, without the head, if it is testHead.
+// body returns the body of a record with the fields that build adds. The head is removed if it equals testHead.
 func body(t *testing.T, build func(l *Line)) string {
 	t.Helper()
 	l := GetLine()
@@ -185,7 +185,7 @@ func TestLineHead(t *testing.T) {
 	}
 }
 
-// TestLineReuse: nothing of one record shows in the next, whatever was left open.
+// TestLineReuse checks that nothing leaks from one record into the next, even if groups were left open.
 func TestLineReuse(t *testing.T) {
 	l := GetLine()
 	for range 2 {
@@ -209,7 +209,7 @@ func TestLineReuse(t *testing.T) {
 	}
 }
 
-// TestLineManyKeys compares the index with the plain search, over the point where one takes over.
+// TestLineManyKeys compares the index with the linear search, across the threshold between them.
 func TestLineManyKeys(t *testing.T) {
 	for _, n := range []int{indexFrom - 1, indexFrom, indexFrom + 1, 200} {
 		got := body(t, func(l *Line) {
@@ -241,8 +241,8 @@ func TestLineManyKeys(t *testing.T) {
 	}
 }
 
-// TestLineManyFields: a record of 30,000 fields, all with one key, takes no quadratic time (by
-// comparison of each with each it would take minutes).
+// TestLineManyFields checks that a record of 30,000 fields with the same key does not take quadratic time, which would be
+// minutes.
 func TestLineManyFields(t *testing.T) {
 	l := GetLine()
 	defer l.Free()
@@ -299,10 +299,10 @@ func TestPrefix(t *testing.T) {
 	}
 }
 
-// raceDetector is set where sync.Pool forgets things on purpose.
+// raceDetector is set under the race detector, where sync.Pool drops items on purpose.
 var raceDetector bool
 
-// TestStartToFinishAllocatesNothing pins the hot path, on lines of two seconds in turn.
+// TestStartToFinishAllocatesNothing pins the hot path, with timestamps that alternate between two seconds.
 func TestStartToFinishAllocatesNothing(t *testing.T) {
 	if raceDetector {
 		t.Skip("sync.Pool drops items at random under the race detector")

@@ -12,11 +12,11 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// byMethod writes a value that knows how to write itself, by the methods that slog and encoding/json know,
-// and an error's.
+// byMethod writes a value by its own method: one that slog or encoding/json would call, or Error. It reports false if the
+// value has none.
 func (w *valueWriter) byMethod(dst []byte, v reflect.Value, depth int) (out []byte, ok bool) {
 	if v.CanAddr() && v.Kind() != reflect.Pointer {
-		v = v.Addr() // it has the value's methods, and its own
+		v = v.Addr() // the pointer's method set includes the value's
 	}
 	if !v.CanInterface() {
 		return dst, false
@@ -51,13 +51,13 @@ func (w *valueWriter) byMethod(dst []byte, v reflect.Value, depth int) (out []by
 	return jsonline.AppendString(dst, "!ERROR: "+err.Error()), ok
 }
 
-// hides reports whether a type has a method that says what is logged in its place.
-func (w *valueWriter) hides(t reflect.Type) bool {
+// replacesValue reports whether a type has a method whose result is logged instead of the value.
+func (w *valueWriter) replacesValue(t reflect.Type) bool {
 	return t.Implements(reflect.TypeFor[slog.LogValuer]()) || w.printed &&
 		(t.Implements(reflect.TypeFor[error]()) || t.Implements(reflect.TypeFor[fmt.Formatter]()) || t.Implements(reflect.TypeFor[fmt.Stringer]()))
 }
 
-// printedText returns what fmt prints of a value that has a method for that.
+// printedText returns what fmt prints for a value with an Error, Format or String method.
 func printedText(v any) (text string, has bool) {
 	switch v := v.(type) {
 	case *time.Time, *time.Duration, *json.Number, slog.Value, *slog.Value:
@@ -82,7 +82,7 @@ func slogValue(v any) (slog.Value, bool) {
 	return slog.Value{}, false
 }
 
-// logValue writes a value of slog. Each counts as a level of nesting: a LogValuer may return itself in a group.
+// logValue writes a slog.Value. Each counts as a level of nesting, because a LogValuer may return itself in a group.
 func (w *valueWriter) logValue(dst []byte, v slog.Value, depth int) []byte {
 	if depth++; depth > maxValueDepth {
 		return append(dst, `"!DEPTH: nested deeper than 100"`...)

@@ -7,11 +7,11 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// redacted is what url.URL.Redacted puts in the place of a password.
+// redacted is the replacement for a password, as in url.URL.Redacted.
 const redacted = "xxxxx"
 
-// RedactURLs returns text without the passwords of the URLs in it. It is for text that was made from values of any
-// type: a *url.URL may be among them, or inside one. text may be JSON, which stays valid.
+// RedactURLs returns text with the passwords of its URLs redacted. It is for text formatted from arbitrary values, which may
+// be or contain a *url.URL. If text is JSON, it stays valid.
 func RedactURLs(text string) string {
 	var out []byte
 	copied := 0
@@ -35,8 +35,8 @@ func RedactURLs(text string) string {
 	return string(out) + text[copied:]
 }
 
-// userinfoStart returns where the run of characters begins that ends text and that a URL's userinfo may have; see
-// RFC 3986, section 3.2.1.
+// userinfoStart returns the start of the longest suffix of text that has only characters valid in a URL's userinfo; see RFC
+// 3986, section 3.2.1.
 func userinfoStart(text string) int {
 	for i := len(text) - 1; i >= 0; i-- {
 		c := text[i]
@@ -49,7 +49,7 @@ func userinfoStart(text string) int {
 	return 0
 }
 
-// appendText appends the text that a method of v has returned.
+// appendText appends the text that a method of v returned, with passwords redacted.
 func appendText(dst []byte, v any, text string) []byte {
 	if user, ok := v.(interface {
 		Username() string

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// A Prefix is a beginning of fields encoded once and shared by many records, as slog's WithAttrs
-// and WithGroup ask for. It does not change after it was made and is safe for concurrent use.
+// A Prefix holds leading fields that are encoded once and shared by many records, as slog's WithAttrs and WithGroup require.
+// It is immutable and safe for concurrent use.
 type Prefix struct {
 	text               []byte
 	names              []string
@@ -23,7 +23,7 @@ func NewPrefix(parent *Prefix, build func(*Line)) *Prefix {
 	l := GetLine()
 	defer l.Free()
 	l.reset()
-	l.buf = append(l.buf, '"') // what a head ends with: the first key sees that it needs a comma
+	l.buf = append(l.buf, '"') // the last byte of a head, so that the first key gets a comma
 	l.Prefix(parent)
 	build(l)
 	p := &Prefix{
@@ -45,7 +45,7 @@ func (l *Line) Prefix(p *Prefix) {
 		return
 	}
 	if l.prefix = p; len(p.groups) > 0 {
-		l.cache.same = math.MinInt // the cache knows keys outside groups only
+		l.cache.same = math.MinInt // disables the cache, which only holds keys outside groups
 	}
 	at := len(l.buf)
 	l.buf = append(l.buf, p.text...)

@@ -70,7 +70,7 @@ func TestScanTail(t *testing.T) {
 	}
 }
 
-// TestScanTailInText: a message cannot put a tail of its own in front of the real one.
+// TestScanTailInText checks that a message cannot forge a tail in front of the real one.
 func TestScanTailInText(t *testing.T) {
 	forged := string(wire.AppendEnd(wire.AppendTail(nil, record.Identity{App: "x", Worker: "y", Run: "z"}), 1))
 	b := line(7, func(l *Line) { l.Str("k", forged); l.Str("m", forged+strings.TrimSuffix(string(testTail), "{")) })
@@ -79,7 +79,7 @@ func TestScanTailInText(t *testing.T) {
 	}
 }
 
-// A TailScanner reads each line as ScanTail does, whichever it has read before.
+// A TailScanner reads each line as ScanTail does, regardless of the lines before it.
 func TestTailScanner(t *testing.T) {
 	var s jsonline.TailScanner
 	for _, id := range []record.Identity{
@@ -204,8 +204,8 @@ func TestTruncateNoRecord(t *testing.T) {
 	}
 }
 
-// hardToCut are objects whose length is not where a record of ours has it: in the time, in keys of
-// ours that come again or are spelled in escapes, behind the brace.
+// hardToCut are objects whose bulk is in unusual places: in the time, in reserved keys that are repeated or spelled with
+// escapes, or after the closing brace.
 var hardToCut = func() []string {
 	long := strings.Repeat("x", 3000)
 	escaped := ""
@@ -232,7 +232,7 @@ var hardToCut = func() []string {
 	}
 }()
 
-// TestTruncateFloor: whatever the line, it becomes as short as max or as the floor.
+// TestTruncateFloor checks that any line is truncated to max or to the floor.
 func TestTruncateFloor(t *testing.T) {
 	for _, l := range hardToCut {
 		tail := len(l) - len(strings.TrimSuffix(l, "\n")) + 1
@@ -249,15 +249,15 @@ func TestTruncateFloor(t *testing.T) {
 			}
 		}
 	}
-	// What is within the floor stays as it is, and is not said to be cut.
+	// A line within the floor is unchanged, and is not marked as truncated.
 	l := line(42, nil)
 	if got := Truncate(nil, l, 10); !bytes.Equal(got, l) {
 		t.Errorf("%s became %s", l, got)
 	}
 }
 
-// TestFinishCuts: what Finish cuts and what Truncate cuts is cut alike, and fits with any tail of up
-// to TailRoom.
+// TestFinishCuts checks that Finish and Truncate truncate alike, and that the result fits with any tail of up to TailRoom
+// bytes.
 func TestFinishCuts(t *testing.T) {
 	l := GetLine()
 	defer l.Free()

@@ -12,8 +12,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// noteStack keeps the stack trace that a field's value holds, for a record that is given none. The field itself is
-// stored as any other. The first counts, but bytes under the key stack come before all others.
+// noteStack saves the stack trace in a field's value, as the fallback for a record without an explicit one. The field itself
+// is stored as usual. The first trace wins, except that bytes under the key "stack" override any other.
 func (l *Line) noteStack(key string, v any) {
 	switch v := v.(type) {
 	case error:
@@ -44,11 +44,11 @@ func StackOf(err error) string {
 	return innermostStack(err, &budget, ownStack)
 }
 
-// maxWrapped is how many errors are searched for a stack: an error may wrap itself.
+// maxWrapped limits how many errors are searched for a stack, because an error may wrap itself.
 const maxWrapped = 100
 
 func innermostStack(err error, budget *int, own func(error) string) string {
-	defer func() { _ = recover() }() // the methods are the program's, and err may be a nil pointer
+	defer func() { _ = recover() }() // the methods are user code, and err may be a nil pointer
 	if *budget--; err == nil || *budget < 0 {
 		return ""
 	}
@@ -77,8 +77,9 @@ func ownStack(err error) string {
 	return ""
 }
 
-// printedFrames returns the frames of an error that prints them for %+v, as slog's text handler has it do. Every log call
-// with an error comes here, so others cost no reflection. The message is left out: ReplaceAttr may hide it by its key.
+// printedFrames returns the frames of an error that prints them for %+v, the verb that slog's text handler uses. It runs for
+// every logged error, so it avoids reflection for errors that are not Formatters. The message is omitted, because
+// ReplaceAttr may redact it by its key.
 func printedFrames(err error) string {
 	if _, ok := err.(fmt.Formatter); !ok {
 		return ""
@@ -89,14 +90,14 @@ func printedFrames(err error) string {
 	return framesIn(fmt.Sprintf("%+v", err))
 }
 
-// framesIn returns the lines of text that name a place in a source file, each with the function's line before it.
+// framesIn returns the lines of text that are source locations, each preceded by its function's line.
 func framesIn(text string) string {
 	var b strings.Builder
 	var function string
 	for line := range strings.Lines(text) {
 		trimmed := strings.TrimSpace(line)
 		switch {
-		case line[0] != '\t' && line[0] != ' ' || !isPlace(trimmed):
+		case line[0] != '\t' && line[0] != ' ' || !isSourceLocation(trimmed):
 			function = trimmed
 			continue
 		case strings.Contains(function, ".") && (!strings.Contains(function, " ") || strings.HasSuffix(function, ")")):
@@ -108,7 +109,7 @@ func framesIn(text string) string {
 	return b.String()
 }
 
-func isPlace(line string) bool {
+func isSourceLocation(line string) bool {
 	_, rest, ok := strings.Cut(line, ".go:")
 	if !ok {
 		_, rest, _ = strings.Cut(line, ".s:")
@@ -117,8 +118,8 @@ func isPlace(line string) bool {
 }
 
 func stackByMethod(err error) (string, bool) {
-	// By reflection, because each library has a type of its own for the result. The names are constants so
-	// that the linker can still drop unused methods.
+	// Reflection is needed because each library has its own result type. The names are constants so that the linker can
+	// still drop unused methods.
 	v := reflect.ValueOf(err)
 	for _, m := range []reflect.Value{v.MethodByName("StackTrace"), v.MethodByName("Callers"), v.MethodByName("Stack")} {
 		if !m.IsValid() || m.Type().NumIn() != 0 || m.Type().NumOut() != 1 {
@@ -141,7 +142,7 @@ func stackByMethod(err error) (string, bool) {
 	return "", false
 }
 
-// FormatFrames writes a stack in the runtime's layout, which error grouping reads.
+// FormatFrames formats a stack in the runtime's layout, which error grouping parses.
 func FormatFrames(pcs []uintptr) string {
 	var b strings.Builder
 	frames := runtime.CallersFrames(pcs)

@@ -9,16 +9,15 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// Truncate appends line, with or without its newline, cut so that it takes at most max bytes.
+// Truncate appends line, which may end in a newline, truncated to at most max bytes.
 //
-// The longest values are cut first, down to a common length, and end in U+2026; one that is not a
-// string becomes the beginning of its JSON, as a string. Fields for which there is still no room are
-// left out, but none of ours is. "truncated":true and "original_length" are added: the bytes that the
-// line had without its tail. What is no line of ours becomes the msg of one. The same line and max
-// always give the same result.
+// The longest values are cut first, down to a common length, and end in U+2026. A value that is not a string becomes a
+// string with the beginning of its JSON. Fields that still do not fit are omitted, except reserved ones. "truncated":true is
+// added, and "original_length", the line's length without its tail. A line that is not a logbraid record becomes the msg of
+// one. The result is deterministic.
 //
-// There is a floor: a max that leaves fewer than 512 bytes beside the tail is taken as 512 bytes and the
-// tail. Into that every line can be cut.
+// There is a floor: if max leaves fewer than 512 bytes for the body, the limit is 512 bytes plus the tail. Every line can be
+// truncated to that.
 func Truncate(dst, line []byte, max int) []byte {
 	if len(line) <= max || len(line) <= minBody {
 		return append(dst, line...)
@@ -36,13 +35,13 @@ func Truncate(dst, line []byte, max int) []byte {
 }
 
 const (
-	// minBody is the shortest body that a record is cut to. All keys of ours fit into it, with minValue each.
+	// minBody is the shortest length to which a body is truncated. All reserved keys fit, with minValue bytes each.
 	minBody = 512
-	// minValue is the length below which a value is not cut. A time fits into it.
+	// minValue is the length below which a value is not cut. A timestamp fits.
 	minValue = len(`"2006-01-02T15:04:05.999999999Z"`)
 )
 
-// cutBody appends body, cut to limit bytes, at least minBody.
+// cutBody appends body, truncated to limit bytes or minBody, whichever is greater.
 func cutBody(dst, body []byte, limit int) []byte {
 	if limit = max(limit, minBody); len(body) <= limit {
 		return append(dst, body...)
@@ -51,24 +50,24 @@ func cutBody(dst, body []byte, limit int) []byte {
 	var fields []field
 	size := func(f field, most int) int { return len(f.key) + len(`"":,`) + min(len(f.value), most) }
 
-	// Ours first: they are kept, the user's take what is left.
+	// Reserved fields are always kept, so count them first. User fields get the remaining room.
 	original := strconv.Itoa(len(body))
 	room := limit - len(`{"truncated":true,"original_length":`) - len("18446744073709551615")
-	var ours []string
-	for k, v := range jsonline.Fields(body) { // up to where the closing brace is missing
+	var reserved []string
+	for k, v := range jsonline.Fields(body) { // stops at the missing closing brace
 		switch key := string(jsonline.Unescape(k)); {
-		case key == "original_length" && len(v) < 20 && v[0] != '"': // cut before
+		case key == "original_length" && len(v) < 20 && v[0] != '"': // already truncated
 			original = string(v)
-		case jsonline.Reserved(key) && !slices.Contains(ours, key):
-			ours = append(ours, key)
+		case jsonline.Reserved(key) && !slices.Contains(reserved, key):
+			reserved = append(reserved, key)
 			room -= size(field{[]byte(key), v}, minValue)
 		}
 	}
 	for k, v := range jsonline.Fields(body) {
 		f := field{k, v}
 		key := string(jsonline.Unescape(k))
-		if i := slices.Index(ours, key); i >= 0 {
-			ours = slices.Delete(ours, i, i+1)
+		if i := slices.Index(reserved, key); i >= 0 {
+			reserved = slices.Delete(reserved, i, i+1)
 			f.key = []byte(key) // without escapes
 		} else if n := size(f, minValue); jsonline.Reserved(key) || n > room {
 			continue
@@ -79,7 +78,7 @@ func cutBody(dst, body []byte, limit int) []byte {
 			fields = append(fields, f)
 		}
 	}
-	// The greatest common length with which they fit.
+	// Find the greatest common value length with which the fields fit.
 	length := minValue - 1 + sort.Search(limit, func(more int) bool {
 		n := 0
 		for _, f := range fields {
@@ -95,7 +94,7 @@ func cutBody(dst, body []byte, limit int) []byte {
 	return append(append(dst, `"truncated":true,"original_length":`...), original...)
 }
 
-// appendCut appends a value; one that is longer than length as a string of at most length bytes.
+// appendCut appends a value. One that is longer than length becomes a string of at most length bytes.
 func appendCut(dst, value []byte, length int) []byte {
 	if len(value) <= length {
 		return append(dst, value...)
@@ -104,7 +103,7 @@ func appendCut(dst, value []byte, length int) []byte {
 		value = jsonline.AppendQuoted(nil, value[:length])
 	}
 	end := 1
-	for next := end; next <= length-len(`…"`); { // an escape, or a character, is not cut in two
+	for next := end; next <= length-len(`…"`); { // never split an escape or a character
 		end = next
 		if value[next] == '\\' {
 			next += jsonline.EscapeLen(value, next)

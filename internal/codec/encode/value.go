@@ -18,15 +18,15 @@ import (
 
 // AppendValue appends any value as JSON. It writes what encoding/json writes, except that
 //
-//   - an error is its text, a time.Time is always RFC 3339, a time.Duration is seconds, and a value that has no exported fields is
-//     what its String method says;
+//   - an error is its text, a time.Time is always RFC 3339, a time.Duration is seconds, and a value without exported
+//     fields is the result of its String method;
 //   - a [slog.LogValuer] is resolved, at any depth;
-//   - text that a value's method returns has no passwords of URLs, see [RedactURLs];
+//   - URL passwords are redacted in text that a value's method returns, see [RedactURLs];
 //   - keys of maps may be of any type; text is escaped as by [jsonline.AppendString], not for HTML;
-//   - what JSON cannot say does not spoil the rest: NaN and the infinities become "NaN", "+Inf"
-//     and "-Inf", a function or a channel "!TYPE: func()", a value inside itself "!CYCLE: *T",
-//     one nested deeper than 100 "!DEPTH: ...", one that comes after 4 MiB "!SIZE: ...", and a
-//     method that panics or fails "!PANIC: ..." or "!ERROR: ...".
+//   - a part that JSON cannot represent becomes a string, and the rest is unaffected: NaN and the infinities become
+//     "NaN", "+Inf" and "-Inf", a function or a channel "!TYPE: func()", a cycle "!CYCLE: *T", a value nested deeper
+//     than 100 "!DEPTH: ...", one after the first 4 MiB "!SIZE: ...", and a method that panics or fails "!PANIC: ..."
+//     or "!ERROR: ...".
 //
 // It never panics.
 func AppendValue(dst []byte, v any) []byte {
@@ -47,7 +47,7 @@ func AppendValue(dst []byte, v any) []byte {
 		return appendTime(dst, v)
 	case time.Duration:
 		return appendSeconds(dst, v)
-	case slog.LogValuer, json.Marshaler: // rather than an error
+	case slog.LogValuer, json.Marshaler: // these take precedence over error
 	case error:
 		return appendError(dst, v)
 	}
@@ -67,22 +67,22 @@ func appendAny(dst []byte, v any, printed bool) (out []byte) {
 
 const (
 	maxValueDepth = jsonline.MaxValueDepth
-	// maxValue bounds what one value may grow to: with shared pointers a small value can print as an
-	// endless one, without any cycle.
+	// maxValue limits the encoded size of one value. With shared pointers, a small value without any cycle can expand
+	// exponentially.
 	maxValue = 4 << 20
 )
 
-// guard, deferred, has a panic's text stand behind dst: methods of values are not ours, and a value that is
-// changed meanwhile can be anything.
+// guard, when deferred, recovers from a panic and sets *out to dst plus the panic's text. A value's methods are user code,
+// and a value that is modified concurrently can be in any state.
 func guard(out *[]byte, dst []byte) {
 	if r := recover(); r != nil {
-		*out = jsonline.AppendString(dst, "!PANIC: "+panicSays(r))
+		*out = jsonline.AppendString(dst, "!PANIC: "+panicMessage(r))
 	}
 }
 
-// panicSays returns what a panic said. Its value may have a method that panics in its turn, and fmt
-// gives up at the second panic.
-func panicSays(r any) (text string) {
+// panicMessage returns the text of a panic's value. The value may have a method that panics again, and fmt does not recover
+// from a second panic.
+func panicMessage(r any) (text string) {
 	defer func() {
 		if recover() != nil {
 			text = fmt.Sprintf("a value of type %T, which panics as well", r)
@@ -103,7 +103,7 @@ func panicSays(r any) (text string) {
 func appendError(dst []byte, err error) (out []byte) {
 	defer guard(&out, dst)
 	if v := reflect.ValueOf(err); v.Kind() == reflect.Pointer && v.IsNil() {
-		return append(dst, `"<nil>"`...) // a nil *T in an error: what fmt prints
+		return append(dst, `"<nil>"`...) // a nil *T in an error, as fmt prints it
 	}
 	return appendText(dst, err, err.Error())
 }
@@ -113,7 +113,7 @@ func appendTime(dst []byte, t time.Time) []byte {
 	return append(dst, '"')
 }
 
-// appendFloat writes what encoding/json writes, and strings for what it refuses.
+// appendFloat writes what encoding/json writes, and strings for the values that it rejects.
 func appendFloat(dst []byte, f float64, bits int) []byte {
 	abs := math.Abs(f)
 	if math.IsNaN(f) || abs > math.MaxFloat64 {
@@ -134,7 +134,7 @@ func appendFloat(dst []byte, f float64, bits int) []byte {
 // A valueWriter walks one value.
 type valueWriter struct {
 	start int     // where the value begins in dst
-	open  []visit // the pointers, maps and slices that it is in, outermost first
+	open  []visit // the enclosing values, outermost first
 
 	printed bool // see Line.Printed
 }
@@ -142,7 +142,7 @@ type valueWriter struct {
 type visit struct {
 	typ reflect.Type
 	ptr uintptr
-	len int // of a slice: a part of it is another value
+	len int // of a slice, since a subslice is a different value
 }
 
 var (
@@ -201,8 +201,8 @@ func (w *valueWriter) value(dst []byte, v reflect.Value, depth int) []byte {
 	return jsonline.AppendString(dst, "!TYPE: "+v.Type().String())
 }
 
-// nested writes a value that holds others, unless it is inside itself, or too deep. A pointer adds no depth
-// to the JSON, but a long chain of pointers is a nesting, too.
+// nested writes a value that contains others, unless it is part of a cycle or too deep. A pointer adds no depth to the JSON,
+// but the length of a pointer chain is limited too.
 func (w *valueWriter) nested(dst []byte, v reflect.Value, depth int) []byte {
 	in := visit{typ: v.Type()}
 	switch v.Kind() {
@@ -242,7 +242,7 @@ func (w *valueWriter) nested(dst []byte, v reflect.Value, depth int) []byte {
 		}
 		dst = w.value(dst, v.Index(i), depth)
 		if w.full(dst) {
-			break // the last one, or what came before it, says so
+			break // omit the remaining elements
 		}
 	}
 	return append(dst, ']')
@@ -274,7 +274,7 @@ func (w *valueWriter) entries(dst []byte, v reflect.Value, depth int) []byte {
 
 // key returns the text of a map's key, which can be of any type.
 func (w *valueWriter) key(k reflect.Value, depth int) string {
-	if k.Kind() == reflect.String && !w.hides(k.Type()) {
+	if k.Kind() == reflect.String && !w.replacesValue(k.Type()) {
 		return k.String()
 	}
 	inner := valueWriter{open: w.open, printed: w.printed}
@@ -287,7 +287,7 @@ func (w *valueWriter) fields(dst []byte, v reflect.Value, depth int) []byte {
 	for _, f := range w.fieldsOf(v.Type()) {
 		fv, err := v.FieldByIndexErr(f.index)
 		if err != nil || f.omitEmpty && empty(fv) || f.omitZero && zero(fv) {
-			continue // an error: it is in an embedded struct that is not there
+			continue // err means that the field is in a nil embedded struct
 		}
 		if len(dst) > n {
 			dst = append(dst, ',')
@@ -302,7 +302,7 @@ func (w *valueWriter) fields(dst []byte, v reflect.Value, depth int) []byte {
 	return append(dst, '}')
 }
 
-// empty is what omitempty leaves out.
+// empty reports whether omitempty omits v.
 func empty(v reflect.Value) bool {
 	switch v.Kind() {
 	case reflect.Array, reflect.Map, reflect.Slice, reflect.String:
@@ -313,7 +313,7 @@ func empty(v reflect.Value) bool {
 	return v.IsZero()
 }
 
-// zero is what omitzero leaves out: by the value's own IsZero, if it has one.
+// zero reports whether omitzero omits v. It uses the value's IsZero method, if there is one.
 func zero(v reflect.Value) bool {
 	if z, ok := v.Interface().(interface{ IsZero() bool }); ok && (v.Kind() != reflect.Pointer || !v.IsNil()) {
 		return z.IsZero()
@@ -321,7 +321,7 @@ func zero(v reflect.Value) bool {
 	return v.IsZero()
 }
 
-// A structField is a field as its json tag has it.
+// A structField is a struct field with the name and options of its json tag.
 type structField struct {
 	name                        string
 	index                       []int
@@ -339,7 +339,7 @@ func (w *valueWriter) fieldsOf(t reflect.Type) []structField {
 		return f.([]structField)
 	}
 	var fields []structField
-	var whole []int // an embedded struct that is one field, or none: its own fields are not ours
+	var whole []int // an embedded struct that is written as one field, or omitted; its fields are not promoted
 	for _, sf := range reflect.VisibleFields(t) {
 		if n := len(whole); n > 0 && len(sf.Index) > n && slices.Equal(sf.Index[:n], whole) {
 			continue
@@ -351,8 +351,8 @@ func (w *valueWriter) fieldsOf(t reflect.Type) []structField {
 			inner = inner.Elem()
 		}
 		if sf.Anonymous && inner.Kind() == reflect.Struct {
-			// Of two embedded structs with the same method, t has neither. Each still hides its own fields.
-			if name == "" && !(sf.IsExported() && w.hides(sf.Type)) {
+			// If two embedded structs have the same method, t has neither. Each method still replaces its struct's fields.
+			if name == "" && !(sf.IsExported() && w.replacesValue(sf.Type)) {
 				continue // its fields follow
 			}
 			whole = sf.Index

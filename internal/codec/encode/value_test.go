@@ -74,7 +74,7 @@ func plainJSON(t *testing.T, v any) string {
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-// TestValueAsEncodingJSON holds AppendValue to encoding/json wherever they promise the same.
+// TestValueAsEncodingJSON compares AppendValue with encoding/json wherever they should agree.
 func TestValueAsEncodingJSON(t *testing.T) {
 	one := 1
 	u, _ := url.Parse("https://user@example.com/a?b=c")
@@ -136,7 +136,7 @@ func (s selfMarshal) MarshalJSON() ([]byte, error) {
 	return []byte(strings.Repeat("[", s.depth) + strings.Repeat("]", s.depth)), nil
 }
 
-// TestValueThatJSONRefuses: what has no JSON says so, in its place, and spoils nothing else.
+// TestValueThatJSONRefuses checks that a part without a JSON form is replaced by a marker, and that the rest is unaffected.
 func TestValueThatJSONRefuses(t *testing.T) {
 	ring := &loop{}
 	ring.Next = ring
@@ -158,7 +158,7 @@ func TestValueThatJSONRefuses(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		v    any
-		want string // a trailing ... stands for anything
+		want string // a trailing ... matches anything
 	}{
 		{"NaN", math.NaN(), `"NaN"`},
 		{"NaN inside", map[string]float64{"a": math.Inf(1), "b": 1}, `{"a":"+Inf","b":1}`},
@@ -204,7 +204,7 @@ func TestValueThatJSONRefuses(t *testing.T) {
 	}
 }
 
-// TestValueBounded: 2^60 leaves without any cycle.
+// TestValueBounded encodes a value with 2^60 leaves and no cycle.
 func TestValueBounded(t *testing.T) {
 	type node struct{ L, R *node }
 	n := &node{}
