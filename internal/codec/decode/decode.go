@@ -28,8 +28,10 @@ func Identity(prefix, subject string, b wire.Batch) (record.Identity, error) {
 // Lines returns the lines of a batch, checked against its header and the tail of its run (wire.AppendTail). A compressed
 // payload is decoded into scratch if that has the capacity. Lines that fail the check are returned with the error.
 func Lines(scratch []byte, b wire.Batch, payload, tail []byte) (lines []byte, err error) {
-	if lines = payload; b.Enc != "" {
-		if lines, err = compress.Decode(scratch, payload); err != nil {
+	lines = payload
+	if b.Enc != "" {
+		lines, err = compress.Decode(scratch, payload)
+		if err != nil {
 			return nil, err
 		}
 	}

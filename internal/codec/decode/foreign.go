@@ -41,7 +41,8 @@ func split(payload []byte, yield func([]byte) bool) {
 		parts, ok = elements(text)
 	}
 	if !ok && bytes.IndexByte(text, '\n') >= 0 {
-		if parts, ok = objects(text); !ok {
+		parts, ok = objects(text)
+		if !ok {
 			parts, ok = damagedLines(text)
 		}
 	}
@@ -60,7 +61,8 @@ func split(payload []byte, yield func([]byte) bool) {
 func objectLines(text []byte) (parts [][]byte, ok bool) {
 	for at := 0; at < len(text); {
 		end, problem := jsonline.ScanValue(text, at, jsonline.MaxDepth)
-		if text[at] != '{' || problem != "" || end < len(text) && text[end] != '\n' {
+		isObject := text[at] == '{' && problem == ""
+		if !isObject || end < len(text) && text[end] != '\n' {
 			return nil, false
 		}
 		parts, at = append(parts, text[at:end]), end+1
@@ -110,7 +112,8 @@ func elements(text []byte) (parts [][]byte, ok bool) {
 		parts = append(parts, value)
 	}
 	_, err := d.Token()
-	return parts, (ok || len(parts) == 0) && err == nil && int(d.InputOffset()) == len(text)
+	wholeText := err == nil && int(d.InputOffset()) == len(text)
+	return parts, wholeText && (ok || len(parts) == 0)
 }
 
 // objects splits a sequence of objects, each on one line or on several.
