@@ -133,7 +133,8 @@ func uniqueKeys(b []byte, at int) []byte {
 		case '}':
 			scratch.close(false)
 		case '"':
-			if n, _ = jsonline.ScanValue(text, 0, 1); text[n] == ':' {
+			n, _ = jsonline.ScanValue(text, 0, 1)
+			if text[n] == ':' {
 				key := text[1 : n-1] // compact text has one spelling for each key
 				b = append(append(b, '"'), scratch.unique(unsafe.String(unsafe.SliceData(key), len(key)))...)
 				text, n = text[n-1:], 1

@@ -36,13 +36,15 @@ func (w *valueWriter) byMethod(dst []byte, v reflect.Value, depth int) (out []by
 	var err error
 	switch x := value.(type) {
 	case json.Marshaler:
-		if text, err = x.MarshalJSON(); err == nil {
+		text, err = x.MarshalJSON()
+		if err == nil {
 			return jsonline.AppendRawDepth(dst, jsonline.Bytes(RedactURLs(string(text))), maxValueDepth-depth), ok
 		}
 	case error:
 		return appendText(dst, x, x.Error()), ok
 	case encoding.TextMarshaler:
-		if text, err = x.MarshalText(); err == nil {
+		text, err = x.MarshalText()
+		if err == nil {
 			return appendText(dst, x, string(text)), ok
 		}
 	default:
@@ -84,10 +86,12 @@ func slogValue(v any) (slog.Value, bool) {
 
 // logValue writes a slog.Value. Each counts as a level of nesting, because a LogValuer may return itself in a group.
 func (w *valueWriter) logValue(dst []byte, v slog.Value, depth int) []byte {
-	if depth++; depth > maxValueDepth {
+	depth++
+	if depth > maxValueDepth {
 		return append(dst, `"!DEPTH: nested deeper than 100"`...)
 	}
-	if v = v.Resolve(); v.Kind() != slog.KindGroup {
+	v = v.Resolve()
+	if v.Kind() != slog.KindGroup {
 		return w.value(dst, reflect.ValueOf(v.Any()), depth)
 	}
 	at := len(dst)

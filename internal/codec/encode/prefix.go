@@ -44,7 +44,8 @@ func (l *Line) Prefix(p *Prefix) {
 	if p == nil {
 		return
 	}
-	if l.prefix = p; len(p.groups) > 0 {
+	l.prefix = p
+	if len(p.groups) > 0 {
 		l.cache.same = math.MinInt // disables the cache, which only holds keys outside groups
 	}
 	at := len(l.buf)

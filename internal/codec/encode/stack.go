@@ -24,7 +24,8 @@ func (l *Line) noteStack(key string, v any) {
 			}
 		}
 	case []byte:
-		if key == "stack" && bytes.Contains(v, []byte("\n\t")) && utf8.Valid(v) || len(l.found) == 0 && isGoroutineDump(v) {
+		namedStack := key == "stack" && bytes.Contains(v, []byte("\n\t")) && utf8.Valid(v)
+		if namedStack || len(l.found) == 0 && isGoroutineDump(v) {
 			l.found = jsonline.AppendString(l.found[:0], string(v))
 		}
 	}
@@ -49,7 +50,8 @@ const maxWrapped = 100
 
 func innermostStack(err error, budget *int, own func(error) string) string {
 	defer func() { _ = recover() }() // the methods are user code, and err may be a nil pointer
-	if *budget--; err == nil || *budget < 0 {
+	*budget--
+	if err == nil || *budget < 0 {
 		return ""
 	}
 	var wrapped []error
@@ -114,7 +116,7 @@ func isSourceLocation(line string) bool {
 	if !ok {
 		_, rest, _ = strings.Cut(line, ".s:")
 	}
-	return rest != "" && '0' <= rest[0] && rest[0] <= '9' && !strings.Contains(rest, ": ")
+	return rest != "" && isDigit(rest[0]) && !strings.Contains(rest, ": ")
 }
 
 func stackByMethod(err error) (string, bool) {

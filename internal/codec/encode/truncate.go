@@ -43,7 +43,8 @@ const (
 
 // cutBody appends body, truncated to limit bytes or minBody, whichever is greater.
 func cutBody(dst, body []byte, limit int) []byte {
-	if limit = max(limit, minBody); len(body) <= limit {
+	limit = max(limit, minBody)
+	if len(body) <= limit {
 		return append(dst, body...)
 	}
 	type field struct{ key, value []byte }

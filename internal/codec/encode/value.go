@@ -286,7 +286,7 @@ func (w *valueWriter) fields(dst []byte, v reflect.Value, depth int) []byte {
 	n := len(dst)
 	for _, f := range w.fieldsOf(v.Type()) {
 		fv, err := v.FieldByIndexErr(f.index)
-		if err != nil || f.omitEmpty && empty(fv) || f.omitZero && zero(fv) {
+		if err != nil || f.omits(fv) {
 			continue // err means that the field is in a nil embedded struct
 		}
 		if len(dst) > n {
@@ -328,6 +328,14 @@ type structField struct {
 	omitEmpty, omitZero, quoted bool
 }
 
+// omits reports whether the field's options omit the value v.
+func (f *structField) omits(v reflect.Value) bool {
+	if f.omitEmpty && empty(v) {
+		return true
+	}
+	return f.omitZero && zero(v)
+}
+
 var fieldCache, printedFieldCache sync.Map // reflect.Type -> []structField
 
 func (w *valueWriter) fieldsOf(t reflect.Type) []structField {
@@ -364,10 +372,11 @@ func (w *valueWriter) fieldsOf(t reflect.Type) []structField {
 		if name == "" {
 			f.name = sf.Name
 		}
+		quotable := inner.Kind() <= reflect.Float64 || inner.Kind() == reflect.String // a bool, real number or string
 		for option := range strings.SplitSeq(options, ",") {
 			f.omitEmpty = f.omitEmpty || option == "omitempty"
 			f.omitZero = f.omitZero || option == "omitzero"
-			f.quoted = f.quoted || option == "string" && (inner.Kind() <= reflect.Float64 || inner.Kind() == reflect.String)
+			f.quoted = f.quoted || option == "string" && quotable
 		}
 		fields = append(fields, f)
 	}
