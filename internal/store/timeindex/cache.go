@@ -17,13 +17,14 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A Cache keeps the summaries of one log in layout.Index, in a file for each of the log's. Any number of readers may use it at
-// once: each replaces whole files.
+// A Cache stores the summaries of one log in the directory layout.Index, in one cache file per log file. Any number of
+// readers may use it concurrently, since each replaces whole files.
 type Cache struct {
-	Dir, Log string // the log directory, and the log's name below it
+	Dir, Log string // the log directory, and the log's name relative to it
 }
 
-// A File is the summaries of one log file, in order. Those of a compressed file cover all of it or nothing; others may have gaps.
+// A File holds the summaries of one log file, in order. Those of a compressed file cover all of it or nothing; others may
+// have gaps.
 type File struct {
 	stored
 	Packed bool
@@ -32,12 +33,13 @@ type File struct {
 	info fs.FileInfo // of the log file
 }
 
-// Describes reports whether a log file is as it was when f was loaded. info may be nil.
+// Describes reports whether the log file with the given info is unchanged since f was loaded. info may be nil.
 func (f File) Describes(info fs.FileInfo) bool {
 	return os.SameFile(f.info, info) && info.Size() == f.Size && info.ModTime().UnixNano() == f.modified
 }
 
-// Load returns the summaries that still hold for a file. The error is one of the log file.
+// Load returns the saved summaries that are still valid for a log file. It returns an error only if the log file cannot be
+// opened or examined. A missing or damaged cache file yields no summaries.
 func (c Cache) Load(of layout.File) (File, error) {
 	h, done, err := of.Open()
 	if err != nil {
@@ -48,13 +50,13 @@ func (c Cache) Load(of layout.File) (File, error) {
 	if err != nil {
 		return f, err
 	}
-	data, _ := filesystem.ReadFile(f.path) // without it the log file is read
+	data, _ := filesystem.ReadFile(f.path) // on an error, the caller counts the log file again
 	saved := decode(data)
 	if saved.Size == f.Size && saved.modified != f.modified { // edited in place
 		return f, nil
 	}
-	for i, z := range slices.Backward(saved.Zones) { // recovery or a restored backup may have cut the file
-		if f.Packed || z.standsIn(h) {
+	for i, z := range slices.Backward(saved.Zones) { // crash recovery or a restored backup may have truncated the file
+		if f.Packed || z.matchesFile(h) {
 			f.Zones = saved.Zones[:i+1]
 			break
 		}
@@ -62,8 +64,8 @@ func (c Cache) Load(of layout.File) (File, error) {
 	return f, nil
 }
 
-// identify names a file by its first line, which survives renaming. A compressed one is named by its size and the stored bytes at
-// both ends, which needs no decompression.
+// identify returns a File without summaries, with the path of the cache file for h. The cache key is the first line, which
+// survives renaming. For a compressed file it is the size and the stored bytes at both ends, which needs no decompression.
 func (c Cache) identify(h *os.File) (File, error) {
 	info, err := h.Stat()
 	if err != nil {
@@ -89,7 +91,8 @@ func (c Cache) identify(h *os.File) (File, error) {
 
 func (c Cache) prefix() string { return fmt.Sprintf("%08x-", crc32.ChecksumIEEE([]byte(c.Log))) }
 
-// Writable creates the cache's directory, and reports whether summaries can be saved there. A directory without state gets none.
+// Writable creates the cache's directory, and reports whether summaries can be saved there. It returns false for a log
+// directory that has no state directory.
 func (c Cache) Writable() bool {
 	dir := layout.State(c.Dir, layout.Index)
 	state, err := os.Stat(layout.State(c.Dir))
@@ -101,7 +104,7 @@ func (c Cache) Writable() bool {
 		return false
 	}
 	probe.Close()
-	_ = os.Remove(probe.Name()) // or Prune does
+	_ = os.Remove(probe.Name()) // on an error, Prune removes it later
 	return true
 }
 
@@ -110,13 +113,13 @@ func (f File) Save(upTo int64) {
 	if i := slices.IndexFunc(f.Zones, func(z Summary) bool { return z.To > upTo }); i >= 0 {
 		f.Zones = f.Zones[:i]
 	}
-	_ = statefile.Save(f.path, f.encode(), f.info.Mode()&statefile.Shared|statefile.Private) // the next reader counts again
+	_ = statefile.Save(f.path, f.encode(), f.info.Mode()&statefile.Shared|statefile.Private) // on an error, the next reader counts again
 }
 
 // Prune removes the summaries of files that were deleted or compressed.
 func (c Cache) Prune() {
 	dir := layout.State(c.Dir, layout.Index)
-	entries, _ := os.ReadDir(dir) // first, so that it is not newer than the listing
+	entries, _ := os.ReadDir(dir) // before the log's listing, so that a newer file's summaries are not removed
 	files, err := layout.List(filepath.Join(c.Dir, c.Log))
 	if err != nil {
 		return
@@ -132,7 +135,7 @@ func (c Cache) Prune() {
 	}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), c.prefix()) && !live[e.Name()] {
-			_ = os.Remove(filepath.Join(dir, e.Name())) // or the next time
+			_ = os.Remove(filepath.Join(dir, e.Name())) // on an error, the next Prune retries
 		}
 	}
 	statefile.Sweep(dir)

@@ -10,13 +10,13 @@ import (
 )
 
 const (
-	// compactAbove is the size of an index that takes about a millisecond to read.
+	// compactAbove is the index size from which compaction is tried. Such an index takes about a millisecond to read.
 	compactAbove = 32 << 10
-	// worthSaving is how many zones a compaction must remove.
-	worthSaving = 100
+	// minCompaction is how many zones a compaction must remove to be saved.
+	minCompaction = 100
 )
 
-// compact joins small neighbouring zones. Each start of a collector adds some, and the report at the end of each job reads all.
+// compact merges small adjacent zones. Each collector start adds some, and each job's final report reads them all.
 func compact(dir string) {
 	path := layout.State(dir, layout.Times)
 	if info, err := os.Stat(path); err != nil || info.Size() < compactAbove {
@@ -24,24 +24,24 @@ func compact(dir string) {
 	}
 	zones := layout.ReadNotes[Zone](dir, layout.Times)
 	joined := join(slices.DeleteFunc(zones, func(z Zone) bool { return !z.valid() }))
-	if len(zones)-len(joined) < worthSaving {
+	if len(zones)-len(joined) < minCompaction {
 		return
 	}
 	var text []byte
 	for _, z := range joined {
-		line, _ := json.Marshal(z.sealed()) // numbers and strings
+		line, _ := json.Marshal(z.withChecksum()) // cannot fail: only numbers, strings and a bool
 		text = append(append(text, '\n'), line...)
 	}
-	_ = statefile.Save(path, text, statefile.Shared) // the long index is as true
+	_ = statefile.Save(path, text, statefile.Shared) // on an error, the uncompacted index remains valid
 }
 
-// join returns the zones as one writer would have made them.
+// join merges adjacent zones, as if a single writer had produced them.
 func join(zones []Zone) (joined []Zone) {
 	type file struct {
 		log  string
 		head uint32
 	}
-	last := map[file]int{} // in joined
+	last := map[file]int{} // index in joined of each file's last zone
 	for _, z := range zones {
 		f := file{z.Log, z.Head}
 		if i, ok := last[f]; !ok || !joined[i].extend(z) {
@@ -51,7 +51,8 @@ func join(zones []Zone) (joined []Zone) {
 	return joined
 }
 
-// extend adds a later zone of the same file, if it follows directly and both are small enough.
+// extend merges next, a later zone of the same file, into z and reports whether it did. It does so only if next directly
+// follows z and the result is at most zoneSize.
 func (z *Zone) extend(next Zone) bool {
 	if z.Last || z.To != next.From || next.To-z.From > zoneSize {
 		return false

@@ -56,8 +56,8 @@ func TestJoin(t *testing.T) {
 	}
 	got := join([]Zone{
 		zone(1, 0, 10, "b", 5), zone(2, 0, 10, "a", 0), zone(1, 10, 20, "a", 3), zone(2, 10, 20, "c", 3),
-		zone(1, 15, 30, "d", 3), // recovery has cut the file
-		zone(1, 40, 50, "e", 3), // a killed writer has left a gap
+		zone(1, 15, 30, "d", 3), // crash recovery truncated the file
+		zone(1, 40, 50, "e", 3), // a killed writer left a gap
 		zone(1, 50, 50+zoneSize, "f", 3),
 	})
 	want := []Zone{zone(1, 0, 20, "b", 5), zone(2, 0, 20, "c", 0), zone(1, 15, 30, "d", 3), zone(1, 40, 50, "e", 3), zone(1, 50, 50+zoneSize, "f", 3)}

@@ -6,16 +6,17 @@ import (
 	"hash/crc32"
 )
 
-// A file of summaries is the magic line, the fields in the order of [stored.code], and a CRC-32 of both. Numbers are uvarints;
-// a string or a list follows its length. Decoding JSON would cost more than reading a job.
+// A cache file consists of the magic line, the fields in the order of [stored.code], and a CRC-32 of both. Numbers are
+// uvarints; a string or list is preceded by its length. The format is binary because decoding JSON would cost more than
+// reading a job.
 //
-// Raise the version also when a line is counted differently.
+// Also increase the version in the magic line when the way that lines are counted changes.
 const magic = "logbraid index 1\n"
 
-// stored is the content of a file of summaries.
+// stored is the content of a cache file.
 type stored struct {
 	Size     int64 // of the log file, in stored bytes
-	modified int64 // its time, in Unix nanoseconds
+	modified int64 // the log file's modification time, in Unix nanoseconds
 	Zones    []Summary
 }
 

@@ -1,11 +1,13 @@
 // Package timeindex lets a reader skip the parts of a JSON log that hold no record of a period, a level or a job.
 //
-// Records are in the order of their commits and carry any time that a program gave them, so no sample of a file says what
-// its other lines hold. The index therefore describes each zone of a file. It is only a cache: what it does not cover is read.
+// Records are in commit order and carry whatever time the program gave them, so sampling a file reveals nothing about its
+// other lines. The index therefore describes each zone, a range of whole lines in one file. It is only a cache: readers read
+// whatever it does not cover.
 //
-//	writer.go   the writer notes the times of large zones; compact.go joins small ones
-//	summary.go  a reader counts the zones that it needs, by job
-//	cache.go    and saves them for the next; format.go encodes them
+//	index.go    zones, and the lookup of those that a reader can skip
+//	writer.go   the log's writer records the times of large zones; compact.go merges small ones
+//	summary.go  a reader summarizes the zones that it needs, with counts by job
+//	cache.go    it saves the summaries for later readers; format.go encodes them
 package timeindex
 
 import (
@@ -22,31 +24,31 @@ import (
 
 const (
 	version = 1
-	endSize = 64 // of a line's end: enough for its run and seq
+	endSize = 64 // bytes at a zone's end that are checksummed; enough for the last line's run and seq
 )
 
-// Bounds are the offsets and times of a zone: some whole lines of one file.
+// Bounds are the offsets and the time range of a zone, which is a range of whole lines in one file.
 type Bounds struct {
 	From   int64  `json:"from"`
 	To     int64  `json:"to"`
-	End    uint32 `json:"end"`              // checksum of the bytes before To
-	Oldest string `json:"oldest,omitempty"` // "": not known
+	End    uint32 `json:"end"`              // checksum of the endSize bytes before To
+	Oldest string `json:"oldest,omitempty"` // "" if unknown
 	Newest string `json:"newest"`
 }
 
 // A Zone is one line of layout.Times.
 type Zone struct {
 	Version int    `json:"version"`
-	Log     string `json:"log"`  // its name below the directory
-	Head    uint32 `json:"head"` // which of its files: see layout.HeadOf
+	Log     string `json:"log"`  // the log's name, relative to the directory
+	Head    uint32 `json:"head"` // identifies the file; see layout.HeadOf
 	Bounds
-	Worst int8   `json:"worst,omitempty"` // the most severe level; 0: not known
+	Worst int8   `json:"worst,omitempty"` // the most severe level; 0 if unknown
 	Last  bool   `json:"last,omitempty"`  // the file ends here
 	Sum   uint32 `json:"sum,omitempty"`   // checksum of the other fields; older releases write neither it nor Oldest
 }
 
-// sealed returns the zone with its checksum.
-func (z Zone) sealed() Zone {
+// withChecksum returns the zone with Sum set.
+func (z Zone) withChecksum() Zone {
 	z.Sum = crc32.ChecksumIEEE(fmt.Appendln(make([]byte, 0, 160), z.Log, z.Head, z.From, z.To, z.End, z.Oldest, z.Newest, z.Worst, z.Last))
 	return z
 }
@@ -59,13 +61,13 @@ func (z Zone) valid() bool {
 		_, err := time.Parse(time.RFC3339, z.Newest)
 		return err == nil
 	}
-	return z == z.sealed()
+	return z == z.withChecksum()
 }
 
-// A Period is the times that are asked for, as they are in a line. The zero value has all.
+// A Period is a requested time range, formatted as in a line. The zero value covers all times.
 type Period struct{ Since, Until string }
 
-// PeriodOf excludes until. A zero time is no limit.
+// PeriodOf returns the period from since up to, but not including, until. A zero time means no limit.
 func PeriodOf(since, until time.Time) (p Period) {
 	if !since.IsZero() {
 		p.Since = since.UTC().Format(jsonline.TimeLayout)
@@ -82,10 +84,11 @@ func (p Period) Misses(z Bounds) bool {
 	return later || z.Newest < p.Since
 }
 
-// An Index has zones by the head of their file, in order.
+// An Index maps the head of a file to its zones, in order.
 type Index map[uint32][]Zone
 
-// Outside returns the zones of a log whose records are all outside a period, or all less severe than level, unless that is 0.
+// Outside returns the zones of a log whose records are all outside a period or, unless level is 0, all less severe than
+// level.
 func Outside(dir, name string, period Period, level record.Level) Index {
 	index := Index{}
 	for _, z := range layout.ReadNotes[Zone](dir, layout.Times) {
@@ -93,7 +96,7 @@ func Outside(dir, name string, period Period, level record.Level) Index {
 			continue
 		}
 		zones := index[z.Head]
-		for len(zones) > 0 && zones[len(zones)-1].To > z.From { // recovery has cut the file
+		for len(zones) > 0 && zones[len(zones)-1].To > z.From { // crash recovery truncated the file
 			zones = zones[:len(zones)-1]
 		}
 		if period.Misses(z.Bounds) || z.Worst != 0 && record.Level(z.Worst) < level {
@@ -104,19 +107,20 @@ func Outside(dir, name string, period Period, level record.Level) Index {
 	return index
 }
 
-// Skip returns the zones of a file that need not be read. A compressed file is skipped as a whole or not at all.
+// Skip returns the zones of a file that need not be read. A compressed file is skipped entirely or not at all: for it, Skip
+// returns no zones, and whole reports which.
 func (x Index) Skip(f layout.File) (zones []Zone, whole bool) {
 	if len(x) == 0 {
 		return nil, false
 	}
 	h, done, err := f.Open()
 	if err != nil {
-		return nil, false // reading the file reports it
+		return nil, false // reading the file reports the error
 	}
 	defer done()
 	head, _ := f.Head()
 	if zones = x[head]; !layout.Packed(h) {
-		return slices.DeleteFunc(slices.Clone(zones), func(z Zone) bool { return !z.standsIn(h) }), false
+		return slices.DeleteFunc(slices.Clone(zones), func(z Zone) bool { return !z.matchesFile(h) }), false
 	}
 	var covered int64
 	for _, z := range zones {
@@ -128,8 +132,8 @@ func (x Index) Skip(f layout.File) (zones []Zone, whole bool) {
 	return nil, whole
 }
 
-// standsIn reports whether a file still has the zone's last record at the zone's end. It may have been edited.
-func (z Bounds) standsIn(file io.ReaderAt) bool {
+// matchesFile reports whether the file still has the zone's last record at the zone's end. It may have been edited.
+func (z Bounds) matchesFile(file io.ReaderAt) bool {
 	var end [endSize]byte
 	_, err := file.ReadAt(end[:], z.To-endSize)
 	return err == nil && crc32.ChecksumIEEE(end[:]) == z.End

@@ -11,23 +11,24 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// zoneSize is read in some ten milliseconds.
+// zoneSize is the size at which the writer ends a zone. Reading that much takes on the order of 10 ms.
 const zoneSize = 16 << 20
 
-// A Writer indexes one log, for the goroutine that writes it.
+// A Writer indexes one log. Only the goroutine that writes the log may use it.
 type Writer struct {
 	dir        string
 	generation uint64
 	zone       Zone // not yet in the index
 }
 
-// NewWriter indexes the log of a name below a directory, whose lock the caller holds.
+// NewWriter returns a Writer for the log with the given name in dir. The caller must hold the directory's lock.
 func NewWriter(dir, name string) *Writer {
 	compact(dir)
 	return &Writer{dir: dir, zone: Zone{Version: version, Log: name}}
 }
 
-// Wrote is called after every write of whole lines, with the place at which they begin. The write may still be rolled back.
+// Wrote must be called after every write of whole lines, with the place at which they start. The write may still be rolled
+// back.
 func (w *Writer) Wrote(at layout.Place, lines []byte) {
 	z := &w.zone
 	jumped := at != layout.Place{Generation: w.generation, Offset: z.To}
@@ -48,12 +49,12 @@ func (w *Writer) Wrote(at layout.Place, lines []byte) {
 			oldest = older(oldest, line[from:to])
 		}
 		level, _ := jsonline.ScanLevel(line)
-		z.Worst = max(z.Worst, cmp.Or(level, math.MaxInt8)) // a line of another form may have any
+		z.Worst = max(z.Worst, cmp.Or(level, math.MaxInt8)) // a line in another layout may have any level
 	}
 	z.Oldest, z.Newest = string(oldest), string(newest)
 	z.To, z.End = at.Offset+int64(len(lines)), crc32.ChecksumIEEE(lines[max(0, len(lines)-endSize):])
 	if jumped && at.Offset > 0 {
-		w.Flush() // at once, since it voids the zones that recovery has cut off
+		w.Flush() // immediately, since this zone invalidates those that crash recovery truncated
 	}
 }
 
@@ -68,7 +69,7 @@ func older(a, b []byte) []byte {
 func (w *Writer) head(at layout.Place, lines []byte) uint32 {
 	first, _, _ := bytes.Cut(lines, []byte{'\n'})
 	if at.Offset > 0 {
-		first, _ = layout.File{Path: filepath.Join(w.dir, w.zone.Log)}.FirstLine() // without it the file is not indexed
+		first, _ = layout.File{Path: filepath.Join(w.dir, w.zone.Log)}.FirstLine() // on an error, the file is not indexed
 	}
 	return layout.HeadOf(first)
 }
@@ -77,7 +78,7 @@ func (w *Writer) head(at layout.Place, lines []byte) uint32 {
 func (w *Writer) Flush() {
 	z := &w.zone
 	if z.To > z.From && z.Head != 0 {
-		_ = layout.AppendNote(w.dir, layout.Times, z.sealed()) // readers then read the zone
+		_ = layout.AppendNote(w.dir, layout.Times, z.withChecksum()) // on an error, readers cannot skip the zone
 	}
 	z.From, z.Oldest, z.Newest, z.Worst = z.To, "", "", 0
 }
