@@ -119,7 +119,8 @@ func (x Index) Skip(f layout.File) (zones []Zone, whole bool) {
 	}
 	defer done()
 	head, _ := f.Head()
-	if zones = x[head]; !layout.Packed(h) {
+	zones = x[head]
+	if !layout.Packed(h) {
 		return slices.DeleteFunc(slices.Clone(zones), func(z Zone) bool { return !z.matchesFile(h) }), false
 	}
 	var covered int64
