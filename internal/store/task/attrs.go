@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// ownKeys are those of the records of endings, which a task's fields do not displace.
+// ownKeys are the keys that logbraid uses in the records of endings. A task's fields must not replace them.
 var ownKeys = []string{"pid", "signal", "oom_kills", "exit_status", "exit_code", "state", "command", "contexts", "dead_run",
 	"last_seq", "recovered", "duration_ms", "error", "stack"}
 
@@ -22,7 +22,7 @@ func RecordKey(field string) string {
 	return field
 }
 
-// Attrs returns the task's fields and its age, for a record about it.
+// Attrs returns the task's fields and its age, as attributes for a record about the task.
 func (t Task) Attrs(now time.Time) (attrs []slog.Attr) {
 	for key, value := range jsonline.Fields(t.Fields) {
 		attrs = append(attrs, slog.Any(RecordKey(string(jsonline.Unescape(key))), json.RawMessage(value)))

@@ -9,14 +9,14 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// PrefixVariable is set by a master for a worker that has no relay of its own. The worker's file is at its value,
-// followed by the pid and Suffix.
+// PrefixVariable is the environment variable that a master sets for a worker without a relay. The path of the worker's file
+// is its value, followed by the pid and Suffix.
 const PrefixVariable = "_LOGBRAID_TASKS"
 
 // Path returns the path of a process's file.
 func Path(prefix string, pid int) string { return prefix + strconv.Itoa(pid) + Suffix }
 
-// RelayPrefix returns the prefix of the files that a relay reads, or "" if there is no such relay of this account.
+// RelayPrefix returns the path prefix of the files that a relay reads, or "" if relayDir is empty or not owned by this user.
 func RelayPrefix(relayDir string) string {
 	if relayDir == "" || !trusted(relayDir) {
 		return ""
@@ -26,14 +26,14 @@ func RelayPrefix(relayDir string) string {
 
 // Create returns a Writer with a new file, which stays mapped until the process ends.
 func Create(path string) (*Writer, error) {
-	_ = os.Remove(path) // of an earlier process with this pid
+	_ = os.Remove(path) // left by an earlier process with the same pid
 	f, err := filesystem.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
 	var file []byte
-	_, err = f.Write(make([]byte, fileSize)) // not sparse, so that a full disk shows now
+	_, err = f.Write(make([]byte, fileSize)) // not sparse, so that a full disk fails now and not as a fault later
 	if err == nil {
 		file, err = mapFile(f)
 	}

@@ -1,9 +1,9 @@
 // Package task reads and writes the file in which a process keeps its open tasks: the blocks of logbraid.context
-// (python/logbraid/_state.py) and the calls of publisher.Do. The process maps the file, so it outlives a kill, and
+// (python/logbraid/_state.py) and the calls of publisher.Do. The file is memory-mapped, so its content survives a kill, and
 // reading it does not disturb the process.
 //
-// The file has 64 slots of 1,024 bytes. The first byte of a slot is its state. It is written last and cleared first, so
-// a kill leaves no half of a slot.
+// The file has 64 slots of 1,024 bytes. The first byte of a slot is its state. It is written last and cleared first, so a
+// kill never leaves a half-written slot that looks valid.
 //
 //	+ID OUTER FIELDS\nSTART\n   an open task
 //	!ID OUTER FIELDS\nSTART\n   a Go task that a panic has unwound; the panic may have been recovered
@@ -43,7 +43,7 @@ const (
 	stateFree, stateOpen, stateUnwound, stateFatal = 0, '+', '!', 'X'
 )
 
-// DirIn returns the directory of the files in a relay's directory.
+// DirIn returns the directory for task files inside a relay's directory.
 func DirIn(relayDir string) string { return filepath.Join(relayDir, "processes") }
 
 // A Task is a stretch of code with fields. Its JSON is stored in death notes.
@@ -77,8 +77,8 @@ func (t Table) Innermost() []Task {
 	})
 }
 
-// Read returns the tasks in a file, or none if it cannot be read. The process may be running: the file is read twice,
-// and a slot that changed meanwhile is left out, since it may be torn.
+// Read returns the tasks in a file, or none if it cannot be read. The process may be running, so Read reads the file twice
+// and omits any slot that changed in between, since it may be torn.
 func Read(path string) Table {
 	f, err := filesystem.Open(path)
 	if err != nil {
@@ -86,7 +86,7 @@ func Read(path string) Table {
 	}
 	defer f.Close()
 	first, second := make([]byte, fileSize), make([]byte, fileSize)
-	_, _ = f.ReadAt(first, 0) // what is missing counts as free slots
+	_, _ = f.ReadAt(first, 0) // missing bytes count as free slots
 	_, _ = f.ReadAt(second, 0)
 	for at := 0; at < fileSize; at += slotSize {
 		end := min(at+slotSize, overflowAt)
@@ -130,7 +130,8 @@ func parseSlot(slot []byte) (t Task, ok bool) {
 		return t, false
 	}
 	t.Fields = bytes.Clone(fields)
-	// With version 0.5.0 the end of an earlier, longer line may follow. That ends in a brace, so it is no number.
+	// Version 0.5.0 writes no start, so the remainder of an earlier, longer line may follow. That ends in a brace, so it
+	// does not parse as a number.
 	start, _ := cutNumber(rest, '\n')
 	if start != 0 {
 		t.Start = time.Unix(0, int64(start))
@@ -138,7 +139,7 @@ func parseSlot(slot []byte) (t Task, ok bool) {
 	return t, true
 }
 
-// cutNumber returns the number before the separator, or 0 if there is something else.
+// cutNumber returns the number before the separator, or 0 if that text is not a number, and the text after the separator.
 func cutNumber(text []byte, separator byte) (n uint64, rest []byte) {
 	digits, rest, _ := bytes.Cut(text, []byte{separator})
 	n, err := strconv.ParseUint(string(digits), 10, 63)

@@ -11,7 +11,8 @@ func mapFile(f *os.File) ([]byte, error) {
 	return syscall.Mmap(int(f.Fd()), 0, fileSize, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
 }
 
-// trusted reports whether a directory belongs to this account. After the job, another may have made one of that name.
+// trusted reports whether the current user owns a directory. After the job has ended, another user may have created one with
+// the same name.
 func trusted(dir string) bool {
 	var st syscall.Stat_t
 	return syscall.Stat(dir, &st) == nil && int(st.Uid) == os.Geteuid()

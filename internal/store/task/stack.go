@@ -12,8 +12,9 @@ import (
 
 // A Ref identifies a task in a stack trace: the pid, then the ID.
 //
-// A deferred function cannot tell whether a panic will be recovered. Only the trace that the runtime prints for a fatal
-// one can, and it shows the arguments of each call. An array is passed on the stack, so it is printed exactly.
+// A deferred function cannot know whether a panic will be recovered. Only the stack trace that the runtime prints for a
+// fatal panic shows that, and it includes the arguments of each call. An array is passed on the stack, so it is printed
+// exactly.
 type Ref [2]uint64
 
 // PID returns the process of the task.
@@ -22,7 +23,7 @@ func (r Ref) PID() int { return int(r[0]) }
 // ID returns the ID of the task.
 func (r Ref) ID() uint64 { return r[1] }
 
-// Call calls f, with ref in the stack trace.
+// Call calls f so that ref appears in the stack trace.
 //
 //go:noinline
 func Call(ref Ref, ctx context.Context, f func(context.Context) error) error { return f(ctx) }
@@ -38,7 +39,7 @@ func InStack(trace string) (ref Ref) {
 	return ref
 }
 
-// MarkFatal records in a process's file that the panic which unwound a task ends the process.
+// MarkFatal records in a process's file that the panic that unwound task id is fatal.
 func MarkFatal(path string, id uint64) {
 	f, err := filesystem.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -51,7 +52,7 @@ func MarkFatal(path string, id uint64) {
 			return
 		}
 		if t, _ := parseSlot(slot); t.ID == id && slot[0] == stateUnwound {
-			_, _ = f.WriteAt([]byte{stateFatal}, at) // or the death is logged without the task
+			_, _ = f.WriteAt([]byte{stateFatal}, at) // on an error, the death is logged without the task
 			return
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// create returns a Writer with a file. Windows cannot remove that while it is mapped.
+// create returns a Writer with a file. It avoids t.TempDir, because Windows cannot remove a mapped file.
 func create(t *testing.T) (*Writer, string) {
 	dir, err := os.MkdirTemp("", "tasks")
 	if err != nil {

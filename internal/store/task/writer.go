@@ -10,20 +10,20 @@ import (
 	"unsafe"
 )
 
-// MaxFields is the size in bytes of the longest JSON object that fits in a slot, beside its numbers.
+// MaxFields is the size in bytes of the longest JSON object that fits in a slot along with the slot's numbers.
 const MaxFields = slotSize - 72
 
-// A Writer keeps the tasks of this process. It is safe for concurrent use.
+// A Writer tracks the tasks of this process. It is safe for concurrent use.
 type Writer struct {
 	mu      sync.Mutex
 	file    []byte // mapped, or on the heap
-	free    []int  // offsets of slots
-	unwound []int  // likewise, oldest first; they are reused when none is free
+	free    []int  // offsets of free slots
+	unwound []int  // offsets of unwound tasks' slots, oldest first; reused when none is free
 	lastID  uint64
 	more    uint32
 }
 
-// A Slot is the place of an open task. Its ID is 0 if the table was full.
+// A Slot is the location of an open task. Its ID is 0 if the table was full.
 type Slot struct {
 	ID uint64
 	at int
@@ -40,7 +40,7 @@ func newWriter(file []byte) *Writer {
 	return w
 }
 
-// Begin opens a task inside the one with the ID outer, or 0. fields is a JSON object of at most MaxFields bytes.
+// Begin opens a task. outer is the ID of the enclosing task, or 0. fields is a JSON object of at most MaxFields bytes.
 func (w *Writer) Begin(outer uint64, fields []byte) (s Slot) {
 	defer w.unlock(w.lock())
 	switch {
@@ -64,7 +64,7 @@ func (w *Writer) Begin(outer uint64, fields []byte) (s Slot) {
 	return s
 }
 
-// End closes a task. One that did not return is kept as unwound, since its panic may yet end the process.
+// End closes a task. One that did not return is kept as unwound, since its panic may still end the process.
 func (w *Writer) End(s Slot, returned bool) {
 	defer w.unlock(w.lock())
 	switch {
@@ -79,7 +79,7 @@ func (w *Writer) End(s Slot, returned bool) {
 	}
 }
 
-// Table returns the tasks.
+// Table returns a snapshot of the tasks.
 func (w *Writer) Table() Table {
 	defer w.unlock(w.lock())
 	return parse(w.file)
@@ -102,8 +102,8 @@ func (w *Writer) lock() (panicOnFault bool) {
 	return debug.SetPanicOnFault(true)
 }
 
-// unlock must be deferred. A mapping faults if its file was truncated or a copy-on-write disk is full. That must not end
-// the program, so later tasks are then kept in memory.
+// unlock must be deferred. Access to a mapping faults if its file was truncated or a copy-on-write disk is full. That must
+// not crash the program, so unlock recovers and keeps later tasks in memory.
 func (w *Writer) unlock(panicOnFault bool) {
 	if recover() != nil {
 		w.file = make([]byte, fileSize)
