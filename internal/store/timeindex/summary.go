@@ -9,8 +9,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Summary is a zone that a reader has counted. It depends on the zone's text alone, so it stays true whatever happens to the
-// rest of the log.
+// A Summary describes a zone that a reader has counted. It depends only on the zone's text, so it stays valid whatever
+// happens to the rest of the log.
 type Summary struct {
 	Bounds
 	Shares        []Share // in the order of their first records
@@ -18,15 +18,15 @@ type Summary struct {
 
 	LastRun string // of the last record
 	LastSeq uint64
-	Line    string // of a zone that is one record on the start or end of a job
+	Line    string // the record itself, if the zone is a single record of a job's start or end
 }
 
 // A Share counts the records of a zone whose run IDs name the same job.
 type Share struct {
-	Job                       string // "": they name none
+	Job                       string // "" if the run IDs name no job
 	Records, Warnings, Errors uint64
-	First, Newest             string // times
-	LastOutput                string // the newest time without logbraid's own records
+	First, Newest             string // the time of the first record, and the newest time
+	LastOutput                string // the newest time, excluding logbraid's own records
 	Runs                      []Run
 }
 
@@ -36,7 +36,7 @@ type Run struct {
 	MinSeq, MaxSeq  uint64
 }
 
-// A Counter makes a Summary. The zero value is ready.
+// A Counter builds a Summary. The zero value is ready to use.
 type Counter struct {
 	tail       jsonline.TailScanner
 	byIdentity map[string]*runCount
@@ -46,7 +46,7 @@ type Counter struct {
 
 type runCount struct {
 	Run
-	identity                   string // as it is in a line
+	identity                   string // as encoded in a line
 	records, warnings, errors  uint64
 	first                      string
 	oldest, newest, lastOutput []byte
@@ -101,7 +101,8 @@ func (c *Counter) runOf(line []byte) *runCount {
 	return c.last
 }
 
-// Take returns what was counted as the summary of a range, and resets the Counter. end is the text before to, at least 64 bytes.
+// Take returns the counts as the summary of the range [from, to), and resets the Counter. end is the text before to; its
+// last 64 bytes are checksummed.
 func (c *Counter) Take(from, to int64, end []byte) Summary {
 	z := Summary{Bounds: Bounds{From: from, To: to, End: crc32.ChecksumIEEE(end[max(0, len(end)-endSize):])}}
 	if c.last != nil {
