@@ -12,11 +12,11 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A clue is something that a line must have to pass a filter, or to be counted by Misfits. It is true of lines that begin
-// as the collector writes them and have no \u escape. The zero value says nothing.
+// A clue is a necessary condition for a line to pass a filter, or to be counted by Misfits. It is valid only for lines that
+// begin in the collector's layout and have no \u escape. The zero value requires nothing.
 type clue struct {
 	needle *needle.Needle
-	levels levelSet // not 0: the line is at one of them
+	levels levelSet // if not 0, the line is at one of these levels
 	all    []clue
 	oneOf  []clue
 }
@@ -25,8 +25,8 @@ type clue struct {
 type levelSet uint8
 
 func cluesOf(f Filter) clue {
-	if f.mentions != nil {
-		return oneOf(f.mentions, keyClue)
+	if f.narrowKeys != nil {
+		return oneOf(f.narrowKeys, keyClue)
 	}
 	all := []clue{textClue(f.Run), namesClue(f.Loggers), namesClue(f.Apps), namesClue(f.Workers), grepClue(f.Grep), exprClue(f.Expr)}
 	if f.Level > record.Trace {
@@ -61,7 +61,7 @@ func exprClue(e *Expr) (c clue) {
 }
 
 func comparisonClue(c *comparison) clue {
-	if c.key == wire.JobField { // it is not in the line
+	if c.key == wire.JobField { // derived, so not in the line
 		return clue{}
 	}
 	if c.key == "level" {
@@ -79,7 +79,7 @@ func comparisonClue(c *comparison) clue {
 }
 
 func levelClue(passes func(record.Level) bool) clue {
-	c := clue{levels: 1} // the bit of no level keeps an empty set from saying nothing
+	c := clue{levels: 1} // bit 0 is no level; it keeps an empty set distinct from the zero clue
 	for l := record.Trace; l <= record.Panic; l++ {
 		if passes(l) {
 			c.levels |= 1 << l
@@ -89,12 +89,12 @@ func levelClue(passes func(record.Level) bool) clue {
 }
 
 func keyClue(key string) clue {
-	if strings.HasPrefix(key, "fields.") { // every record has what follows
+	if strings.HasPrefix(key, "fields.") { // the rest is a key that every record has
 		return textClue("fields")
 	}
 	key = key[strings.LastIndexByte(key, '.')+1:]
 	switch {
-	case key == "msg": // a line without one is given one
+	case key == "msg": // a line without msg is given one
 		return clue{}
 	case strings.ContainsFunc(key, mayDiffer):
 		return textClue(key)
@@ -103,7 +103,7 @@ func keyClue(key string) clue {
 }
 
 func valueClue(c Condition) clue {
-	if c.op != "=" || c.guessed { // Misfits tells of a guess also if no value is equal
+	if c.op != "=" || c.guessed { // Misfits reports a guessed unit even if no value is equal
 		return clue{}
 	}
 	texts := slices.Compact([]string{c.text, c.typed})
@@ -119,7 +119,8 @@ func valueClue(c Condition) clue {
 	return spellings
 }
 
-// numberClues covers all JSON for a number: it begins with the digits of the shortest spelling, or it has an exponent.
+// numberClues covers every JSON spelling of a number: it either begins with the digits of the shortest spelling, or has an
+// exponent.
 func numberClues(plain []byte) []clue {
 	const digits = "0123456789"
 	digit := needle.AnyOf([]byte(digits)...)
@@ -139,13 +140,13 @@ func namesClue(patterns []string) clue {
 }
 
 func grepClue(re *regexp.Regexp) (c clue) {
-	for _, list := range newSieve(Filter{Grep: re}).words {
+	for _, list := range newPrefilter(Filter{Grep: re}).words {
 		c.all = append(c.all, oneOf(list, wordClue))
 	}
 	return c
 }
 
-// textClue is the clue of a string's text, or of any other value's JSON.
+// textClue returns the clue for a string's text, or for the JSON of any other value.
 func textClue(text string) (c clue) {
 	for piece := range strings.FieldsFuncSeq(text, mayDiffer) {
 		c.all = append(c.all, wordClue([]byte(piece)))
@@ -153,10 +154,11 @@ func textClue(text string) (c clue) {
 	return c
 }
 
-// mayDiffer reports whether JSON has a short escape for a character, or permits spaces around it.
+// mayDiffer reports whether a character may be stored differently: JSON has a short escape for it, or permits spaces around
+// it.
 func mayDiffer(r rune) bool { return r <= ' ' || r == '\ufffd' || strings.ContainsRune(`"\/{}[]:,`, r) }
 
-// wordClue is the clue of some bytes in any case, as foldCase sees it.
+// wordClue returns the clue for w, ignoring case in the same way as foldCase.
 func wordClue(w word) clue {
 	const enough = 32
 	var sets []needle.Set

@@ -14,14 +14,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A comparison is a leaf of an expression: a field, an operator, and what follows that. It holds if one of values, patterns
-// and regexp matches the field or, of a list, one of its elements. It never holds for a record without the field.
+// A comparison is a leaf of an expression: a field, an operator and its right side. It holds if one of values, patterns and
+// regexp matches the field or, if that is a list, one of its elements. It never holds for a record without the field.
 type comparison struct {
 	key      string
 	asNumber bool        // number(key)
-	negated  bool        // != and !~: the field is there, and nothing matches
-	values   []Condition // any number with "=", or one that orders
-	patterns [][]string  // each cut at its stars
+	negated  bool        // != and !~: the field is present, and nothing matches
+	values   []Condition // several for "=", but only one for < <= > >=
+	patterns [][]string  // each split at *
 	regexp   *regexp.Regexp
 }
 
@@ -49,7 +49,8 @@ func (c *comparison) add(op, value string, quoted bool, now time.Time) error {
 	return nil
 }
 
-// A truth is the value of an expression. It is unknown if it depends on a field that cannot be ordered against its value.
+// A truth is the three-valued result of an expression. It is unknown if it depends on a field that cannot be ordered against
+// the given value.
 type truth int8
 
 const (
@@ -58,7 +59,7 @@ const (
 	yes
 )
 
-// A fieldTest applies a comparison, for one matcher.
+// A fieldTest is a comparison with the state of one matcher.
 type fieldTest struct {
 	*comparison
 	tally
@@ -66,7 +67,7 @@ type fieldTest struct {
 	unit   time.Duration
 	number []byte
 
-	evaluated, present uint64 // records; those in which the field is not missing or null
+	evaluated, present uint64 // record counts; present excludes a missing or null field
 	_                  cacheLine
 }
 
@@ -79,7 +80,7 @@ func newFieldTest(c *comparison) *fieldTest {
 	return t
 }
 
-// test takes the field's JSON; nil if it is missing.
+// test applies the comparison to the field's JSON, which is nil if the field is missing.
 func (t *fieldTest) test(value []byte) truth {
 	switch {
 	case value == nil || t.negated && string(value) == "null":
@@ -144,7 +145,7 @@ func (t *fieldTest) one(value []byte) truth {
 	return result
 }
 
-// matchPattern reports whether text consists of the parts, with anything between them.
+// matchPattern reports whether text consists of the parts in order, with anything between them.
 func matchPattern(parts []string, text []byte) bool {
 	text, ok := bytes.CutPrefix(text, jsonline.Bytes(parts[0]))
 	for _, part := range parts[1 : len(parts)-1] {

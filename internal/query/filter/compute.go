@@ -14,30 +14,30 @@ import (
 	"github.com/logbraid/logbraid/internal/query/arith"
 )
 
-// A computation makes a field by arithmetic on other fields. Goroutines share it. A record may pass through it several times, so
-// it notes what happened, and not how often.
+// A computation derives a field from other fields by arithmetic. Goroutines share it. A record may pass through it several
+// times, so it keeps flags rather than counts.
 type computation struct {
 	name    string
 	formula *arith.Expr
 	inputs  []input // by operand
 
-	undefined atomic.Bool // all inputs were numbers, and the result was none
-	shadowed  atomic.Bool // a record had a field of this name
+	undefined atomic.Bool // all inputs were numbers, but the result was undefined
+	shadowed  atomic.Bool // a record already had a field of this name
 }
 
 // An input is an operand of a computation: FIELD or number(FIELD).
 type input struct {
 	key       string
-	unit      time.Duration // not 0: text is read too, durations in this unit
+	unit      time.Duration // if not 0, strings are parsed too, and durations converted to this unit
 	notNumber atomic.Bool   // a record had a value of another type
 }
 
-// parseComputation reads NAME=FORMULA.
+// parseComputation parses NAME=FORMULA.
 func parseComputation(text string) (*computation, error) {
 	s := scanner{text: text}
 	name := formulaName.FindString(s.rest())
 	s.at += len(name)
-	if name == "" && (s.sees(`"`) || s.sees("'")) {
+	if name == "" && (s.lookingAt(`"`) || s.lookingAt("'")) {
 		name = s.quoted(true).text
 	}
 	if name == "" || !s.accept("=") {
@@ -72,10 +72,10 @@ func (in *input) parse(o Operand) error {
 	return nil
 }
 
-// eval returns the field's value for a record; none if the record is not to get the field.
+// eval returns the field's value for a record, or an invalid Number if the field must not be added.
 func (c *computation) eval(object []byte) arith.Number {
 	if jsonline.Lookup(object, c.name) != nil {
-		raise(&c.shadowed)
+		setFlag(&c.shadowed)
 		return arith.Number{}
 	}
 	operands, complete := make([]arith.Number, 0, 8), true
@@ -85,7 +85,7 @@ func (c *computation) eval(object []byte) arith.Number {
 	}
 	result := c.formula.Eval(operands)
 	if complete && !result.Valid() {
-		raise(&c.undefined)
+		setFlag(&c.undefined)
 	}
 	return result
 }
@@ -100,19 +100,19 @@ func (in *input) read(object []byte) arith.Number {
 	}
 	n := arith.Parse(value)
 	if !n.Valid() {
-		raise(&in.notNumber)
+		setFlag(&in.notNumber)
 	}
 	return n
 }
 
-// raise sets a flag. It writes only once, so that the processors do not contend for it.
-func raise(flag *atomic.Bool) {
+// setFlag sets a flag. It writes only if the flag is clear, to avoid cache-line contention.
+func setFlag(flag *atomic.Bool) {
 	if !flag.Load() {
 		flag.Store(true)
 	}
 }
 
-// notes says why records that have the inputs did not get the field.
+// notes explains why records that have the inputs did not get the field.
 func (c *computation) notes() (notes []string) {
 	for i := range c.inputs {
 		in := &c.inputs[i]
@@ -136,7 +136,8 @@ func (c *computation) notes() (notes []string) {
 	return notes
 }
 
-// appendComputed appends the computed fields to a record that begins at dst[start] and is not closed yet. rest is its end.
+// appendComputed appends the computed fields to an unterminated record that begins at dst[start]. rest is the remainder of
+// the record, which the caller appends afterwards.
 func (x *Extraction) appendComputed(dst []byte, start int, rest []byte) []byte {
 	for _, c := range x.computations {
 		whole := append(dst, rest...)
@@ -158,7 +159,7 @@ func (x *Extraction) inputs() (keys []string) {
 	return keys
 }
 
-// neverComputedNote explains a computed field that no record has; "" if no computation makes the field, or x is nil.
+// neverComputedNote explains why no record has a computed field. It returns "" if no computation has that name, or x is nil.
 func (x *Extraction) neverComputedNote(name string) string {
 	if x == nil {
 		return ""
@@ -187,7 +188,7 @@ func (x *Extraction) neverComputedNote(name string) string {
 	return note
 }
 
-// notes returns those of the computations so far. A nil Extraction has none.
+// notes returns the notes of all computations so far. A nil Extraction has none.
 func (x *Extraction) notes() (notes []string) {
 	if x == nil {
 		return nil

@@ -8,31 +8,31 @@ import (
 	"unicode/utf8"
 )
 
-// A dfa matches a regular expression as grep does, with one table lookup for each character. It fills its tables while it
-// reads (a lazy DFA). Package regexp has none, and takes ten times as long for an expression such as [0-9]{22}.
+// A dfa matches a regular expression as grep does, with one table lookup per character. It builds its tables on demand (a
+// lazy DFA). Package regexp has no DFA, and takes ten times as long for an expression such as [0-9]{22}.
 type dfa struct {
-	re      *regexp.Regexp // takes over when the tables are full
+	re      *regexp.Regexp // the fallback when the tables are full
 	prog    *syntax.Prog
-	anchors bool // prog has ^, $ or \b, so the character before matters
+	anchors bool // prog has ^, $ or \b, so the previous character matters
 	edges   bool // prog has ^ or $
 	start   *state
 	states  map[string]*state
-	room    int // bytes that the tables may still take, about
+	room    int // approximate bytes left for the tables
 }
 
-// A state is where the search stands between two characters.
+// A state is the state of the search between two characters.
 type state struct {
-	waiting []uint32 // instructions of prog at which a match could go on
-	before  rune     // a character of the same kind as the last one, for ^ and \b
+	waiting []uint32 // instructions of prog at which a match could continue
+	before  rune     // a character of the same class as the previous one, for ^ and \b
 
-	// Where each character leads; nil: not known yet.
+	// The transition for each character; nil if not computed yet.
 	ascii [utf8.RuneSelf]*state
 	other map[rune]*state
 
 	matched bool
 }
 
-// edge stands before and behind the text.
+// edge is the pseudo-character before and after the text.
 const edge rune = -1
 
 func newDFA(re *regexp.Regexp) *dfa {
@@ -52,17 +52,17 @@ func newDFA(re *regexp.Regexp) *dfa {
 	return d
 }
 
-// match gives the same answer as the expression's Match.
+// match is equivalent to d.re.Match.
 func (d *dfa) match(text []byte) bool {
 	s := d.start
 	for i := 0; d.room > 0; {
 		for i < len(text) && text[i] < utf8.RuneSelf && s.ascii[text[i]] != nil {
 			s, i = s.ascii[text[i]], i+1
 			for i < len(text) && text[i] < utf8.RuneSelf && s.ascii[text[i]] == s {
-				i++ // most characters change nothing, and then no lookup waits for the one before
+				i++ // most characters keep the state, so these lookups do not depend on each other
 			}
 		}
-		if s.matched { // it leads nowhere, so the loop has stopped there
+		if s.matched { // a matched state has no transitions, so the loop stopped at it
 			return true
 		}
 		if i == len(text) {
@@ -74,7 +74,7 @@ func (d *dfa) match(text []byte) bool {
 	return d.re.Match(text)
 }
 
-// next returns where a character leads, and notes it in the tables.
+// next returns the state that follows s on r, and caches the transition.
 func (d *dfa) next(s *state, r rune) *state {
 	if 0 <= r && r < utf8.RuneSelf {
 		s.ascii[r] = d.step(s, r)
@@ -125,7 +125,7 @@ func (d *dfa) step(s *state, r rune) *state {
 	return d.state(slices.Compact(waiting), r, false)
 }
 
-// state finds or makes one.
+// state returns the state with these properties, creating it if needed.
 func (d *dfa) state(waiting []uint32, before rune, matched bool) *state {
 	key := fmt.Sprint(waiting, before, matched)
 	if d.states[key] == nil {

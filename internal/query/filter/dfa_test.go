@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Package regexp is the judge. Each end of the text is tried too, so that the tables are used again.
+// Package regexp is the oracle. Every prefix and suffix of the text is tried too, so that the tables are reused.
 func FuzzDFA(f *testing.F) {
 	for _, expression := range []string{``, `^$`, `[0-9]{5}`, `\b\d{3}\b`, `\B1`, `^\w+ `, `s$`, `(?m)^b$`, `a.b`, `(?s)a.b`,
 		`(?i)ÄRGER|\p{Han}{2}`, `(\d+\.){3}\d+`, `(a*)*b`, `[^\x00-\x{10FFFF}]`, `\x{FFFD}`} {
@@ -30,7 +30,7 @@ func FuzzDFA(f *testing.F) {
 	})
 }
 
-// This expression has two million states. The tables stay small, and the answers right.
+// This expression has two million states. The tables must stay small and the results correct.
 func TestDFAIsBounded(t *testing.T) {
 	re := regexp.MustCompile(`1[01]{20}$`)
 	d := newDFA(re)

@@ -8,13 +8,13 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// An Expr is a parsed filter expression. It does not change, so matchers share it. A nil Expr passes everything.
+// An Expr is a parsed filter expression. It is immutable, so matchers share it. A nil Expr passes everything.
 type Expr struct {
 	op    exprOp
-	subs  []*Expr        // two or more of exprAnd and exprOr, one of exprNot
-	field *comparison    // of exprField
-	text  *regexp.Regexp // of exprText: matches the record as it is shown, as Filter.Grep does
-	word  string         // of exprText, if it was typed without quotes
+	subs  []*Expr        // two or more for exprAnd and exprOr, one for exprNot
+	field *comparison    // for exprField
+	text  *regexp.Regexp // for exprText; matched against the record as displayed, like Filter.Grep
+	word  string         // for exprText, if it was typed without quotes
 }
 
 type exprOp uint8
@@ -48,7 +48,7 @@ func join(op exprOp, all []*Expr) *Expr {
 	return e
 }
 
-// walk calls visit for e and for everything below it.
+// walk calls visit for e and all its descendants.
 func (e *Expr) walk(visit func(*Expr)) {
 	if e == nil {
 		return
@@ -71,7 +71,7 @@ func (e *Expr) Fields() (names []string) {
 
 var plainText = lazyregexp.New(`^[\pL_/][\pL\pN_./:@-]*$`)
 
-// Quote spells a field's name, a string value or a text to search for so that an expression takes it literally.
+// Quote quotes a field's name, a string value or a search text, if needed, so that an expression takes it literally.
 func Quote(text string) string {
 	if plainText.MatchString(text) && !isKeyword(text) && !strings.EqualFold(text, "in") {
 		return text

@@ -1,22 +1,22 @@
 package filter
 
-// A node is an Expr with what one matcher needs to evaluate it.
+// A node is an Expr with the state that one matcher needs to evaluate it.
 type node struct {
-	op    exprOp
-	subs  []*node
-	sieve sieve // of a leaf
-	field *fieldTest
-	text  *dfa
+	op        exprOp
+	subs      []*node
+	prefilter prefilter // for a leaf
+	field     *fieldTest
+	text      *dfa
 }
 
 func (m *Matcher) compile(e *Expr) *node {
 	n := &node{op: e.op}
 	switch e.op {
 	case exprField:
-		n.field, n.sieve = newFieldTest(e.field), newSieve(Filter{Where: []Condition{{key: e.field.key, op: "!="}}})
+		n.field, n.prefilter = newFieldTest(e.field), newPrefilter(Filter{Where: []Condition{{key: e.field.key, op: "!="}}})
 		m.fields = append(m.fields, n.field)
 	case exprText:
-		n.text, n.sieve = newDFA(e.text), newSieve(Filter{Grep: e.text})
+		n.text, n.prefilter = newDFA(e.text), newPrefilter(Filter{Grep: e.text})
 	}
 	for _, sub := range e.subs {
 		n.subs = append(n.subs, m.compile(sub))
@@ -35,13 +35,13 @@ func (m *Matcher) matchExpr(line []byte) bool {
 	return result == yes
 }
 
-// evaluate uses three-valued logic, as SQL does. With unknown it returns a comparison that caused it.
+// evaluate uses three-valued logic, as SQL does. If the result is unknown, cause is a comparison that made it so.
 func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *fieldTest) {
 	switch n.op {
 	case exprField:
 		t := n.field
 		t.evaluated++
-		if !n.sieve.passes(line) {
+		if !n.prefilter.passes(line) {
 			return no, nil
 		}
 		value := m.lookup(line, t.key)
@@ -53,7 +53,7 @@ func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *fieldTest
 		}
 		return t.test(value), t
 	case exprText:
-		if n.sieve.passes(line) && m.matchText(n.text, line) {
+		if n.prefilter.passes(line) && m.matchText(n.text, line) {
 			return yes, nil
 		}
 		return no, nil
@@ -77,8 +77,8 @@ func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *fieldTest
 	return result, cause
 }
 
-// MatchRow reports whether a JSON object passes the filter's Expr, which is one of [ParseRowExpr].
+// MatchRow reports whether a JSON object passes the filter's Expr, which must come from [ParseRowExpr].
 func (m *Matcher) MatchRow(object []byte) bool {
-	m.seesAll = true
+	m.unfiltered = true
 	return m.matchExpr(object)
 }

@@ -9,14 +9,14 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// A SyntaxError says what is wrong with an expression, and where.
+// A SyntaxError describes what is wrong with an expression, and where.
 type SyntaxError struct {
 	Text   string
 	Offset int // in bytes
 	Reason string
 }
 
-// Error is the reason, then the text around the place, then a line that marks the place.
+// Error returns three lines: the reason, the text around the offset, and a caret under the offset.
 func (e *SyntaxError) Error() string {
 	const around = 60
 	visible := func(r rune) rune {
@@ -36,7 +36,8 @@ func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("%s\n    %s%s\n    %*s^", e.Reason, string(before), string(after), len(before), "")
 }
 
-// A scanner cuts an expression into tokens. What ends a token depends on its place, so the parser asks for each kind by name.
+// A scanner splits an expression into tokens. Where a token ends depends on its context, so the parser calls a separate
+// method for each kind.
 type scanner struct {
 	text string
 	at   int
@@ -64,18 +65,18 @@ func (s *scanner) rest() string {
 	return rest
 }
 
-func (s *scanner) atEnd() bool             { return s.rest() == "" }
-func (s *scanner) sees(symbol string) bool { return strings.HasPrefix(s.rest(), symbol) }
+func (s *scanner) atEnd() bool                  { return s.rest() == "" }
+func (s *scanner) lookingAt(symbol string) bool { return strings.HasPrefix(s.rest(), symbol) }
 
 func (s *scanner) accept(symbol string) bool {
-	found := s.sees(symbol)
+	found := s.lookingAt(symbol)
 	if found {
 		s.at += len(symbol)
 	}
 	return found
 }
 
-func (s *scanner) seesKeyword(word string) bool {
+func (s *scanner) lookingAtKeyword(word string) bool {
 	rest := s.rest()
 	if len(rest) < len(word) || !strings.EqualFold(rest[:len(word)], word) {
 		return false
@@ -85,18 +86,18 @@ func (s *scanner) seesKeyword(word string) bool {
 }
 
 func (s *scanner) acceptKeyword(word string) bool {
-	found := s.seesKeyword(word)
+	found := s.lookingAtKeyword(word)
 	if found {
 		s.at += len(word)
 	}
 	return found
 }
 
-// operators are the spellings, the longer ones first, each with the one that it stands for.
+// operators pairs each spelling with its canonical form. Longer spellings come first.
 var operators = [][2]string{{"==", "="}, {"=~", "~"}, {"!=", "!="}, {"<>", "!="}, {"!~", "!~"}, {"<=", "<="}, {">=", ">="},
 	{"=", "="}, {"<", "<"}, {">", ">"}, {"~", "~"}}
 
-// operator returns "" if none follows.
+// operator consumes an operator and returns its canonical form, or "" if none follows.
 func (s *scanner) operator() string {
 	for _, op := range operators {
 		if s.accept(op[0]) {
@@ -106,9 +107,9 @@ func (s *scanner) operator() string {
 	return ""
 }
 
-// name reads a field's name or a word. Brackets in it are part of it, with all that they hold: count_if(a=1 or b=2).
+// name reads a field's name or a word, including any brackets and their contents: count_if(a=1 or b=2).
 func (s *scanner) name() token {
-	if s.sees(`"`) || s.sees("'") {
+	if s.lookingAt(`"`) || s.lookingAt("'") {
 		return s.quoted(true)
 	}
 	start, rest := s.at, s.rest()
@@ -130,8 +131,8 @@ func (s *scanner) name() token {
 	return token{text: s.text[start:s.at], at: start}
 }
 
-// BracketEnd returns the offset behind the bracket that closes the one with which text begins; -1 if there is none. Brackets in
-// quotes or behind a backslash do not count.
+// BracketEnd returns the offset after the bracket that closes the one at the start of text, or -1 if there is none. Brackets
+// in quotes or after a backslash do not count.
 func BracketEnd(text string) int {
 	depth := 0
 	for i := 0; i < len(text); i++ {
@@ -151,7 +152,7 @@ func BracketEnd(text string) int {
 	return -1
 }
 
-// quoteEnd returns the offset behind the quote that closes the one with which text begins; -1 if there is none.
+// quoteEnd returns the offset after the quote that closes the one at the start of text, or -1 if there is none.
 func quoteEnd(text string) int {
 	for i := 1; i < len(text); i++ {
 		if text[i] == text[0] {
@@ -163,7 +164,8 @@ func quoteEnd(text string) int {
 	return -1
 }
 
-// quoted reads text in single quotes as it stands, and text in double quotes as a JSON string if escapes is set.
+// quoted reads a quoted token. Text in single quotes is literal. Text in double quotes is decoded as a JSON string if
+// escapes is set.
 func (s *scanner) quoted(escapes bool) token {
 	start, end := s.at, quoteEnd(s.text[s.at:])
 	if end < 0 {
@@ -191,11 +193,11 @@ func (s *scanner) quoted(escapes bool) token {
 	return t
 }
 
-// value reads what follows an operator. Without quotes it ends at a space, at a bracket that it did not open, or at a comma.
-// A regular expression keeps its commas and backslashes.
+// value reads the value after an operator. An unquoted value ends at a space, an unmatched closing bracket or a comma. A
+// regular expression keeps its commas and backslashes.
 func (s *scanner) value(regexp bool) token {
 	end := s.at
-	if s.sees(`"`) || s.sees("'") {
+	if s.lookingAt(`"`) || s.lookingAt("'") {
 		t := s.quoted(!regexp)
 		if next, size := utf8.DecodeRuneInString(s.text[s.at:]); size > 0 && !unicode.IsSpace(next) && next != ')' && next != ',' {
 			s.fail(s.at, "expected a space after the quote")

@@ -38,7 +38,7 @@ func TestExpr(t *testing.T) {
 	}
 }
 
-// A ^ stands before the place that the error must mark.
+// A ^ precedes the offset that the error must report.
 func TestExprIsRefusedWithThePlace(t *testing.T) {
 	for marked, reason := range map[string]string{
 		"a=1 and ^(b=2": `"(" without`, "a=1^)": `")" without`, "(^)": "expected a comp", "a=1 or^": "expected a comp", "^and a": "expected a comp",
@@ -97,7 +97,8 @@ func TestDoubtfulAnswersGetANote(t *testing.T) {
 	}
 }
 
-// Any text is refused with a place in it, or can be matched, also in brackets. Quoted, it stands for itself.
+// Any text is either rejected with a valid offset, or can be matched, also in brackets. Once quoted, it matches itself
+// literally.
 func FuzzParseExpr(f *testing.F) {
 	for _, seed := range []string{`level>=error or (status=500,502 and route=/api/* and not "health check")`, `number("a b")>1.5s`,
 		`tags~(a|b)\) 'x' f(")")`, `a="\u00e4",*`, "not", "in", "null", "!", "a!", "\xff", `"\`, `""=""`} {

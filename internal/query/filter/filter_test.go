@@ -104,7 +104,7 @@ func TestEmptyAnswersAreExplained(t *testing.T) {
 	}
 }
 
-// The sieve must let pass each record that an expression matches, or that has a field.
+// The prefilter must pass every record that matches the expression, or that has the fields.
 func FuzzSieve(f *testing.F) {
 	f.Add(`timeout|refused`, "connect: timeout after 5 s")
 	f.Add(`(bell|x1bell)+ x`, "\x1bell x")
@@ -117,16 +117,16 @@ func FuzzSieve(f *testing.F) {
 	f.Fuzz(func(t *testing.T, expression, msg string) {
 		l := line(msg, `"n":1`)
 		r, _ := record.Parse(l)
-		if s := newSieve(Filter{Where: []Condition{Equal("msg", r.Msg), Equal("n", "1.0")}}); !s.passes(l) {
+		if s := newPrefilter(Filter{Where: []Condition{Equal("msg", r.Msg), Equal("n", "1.0")}}); !s.passes(l) {
 			t.Errorf("the fields of %s are not found", l)
 		}
 		re, err := regexp.Compile(expression)
-		if err != nil || strings.ContainsAny(msg, "\u017f\u212a") { // these count as s and k in another case
+		if err != nil || strings.ContainsAny(msg, "\u017f\u212a") { // these fold to s and k
 			return
 		}
 		// An escape in the text, such as \u202e, is found only together with its backslash.
 		if text := r.String(); re.MatchString(text) && (!strings.Contains(text, `\`) || strings.Contains(expression, `\\`)) {
-			if s := newSieve(Filter{Grep: re}); !s.passes(l) {
+			if s := newPrefilter(Filter{Grep: re}); !s.passes(l) {
 				t.Errorf("%q matches %s, which lacks %q", expression, text, s.words)
 			}
 		}

@@ -11,19 +11,19 @@ import (
 	"github.com/logbraid/logbraid/internal/query/arith"
 )
 
-// A Formula is parsed arithmetic. Its user knows what the operands mean: fields of a record, or functions of a group.
+// A Formula is parsed arithmetic. The caller gives the operands their meaning: fields of a record, or functions of a group.
 type Formula struct {
 	*arith.Expr
-	Operands []Operand // each once, in the order in which Eval takes their values
+	Operands []Operand // without duplicates, in the order in which Eval takes their values
 }
 
-// An Operand is a name, or a call with all that is in its brackets: price, "bytes-in", sum(a-b).
+// An Operand is a name, or a call with its arguments: price, "bytes-in", sum(a-b).
 type Operand struct {
 	Text   string // without its quotes
 	Quoted bool
 }
 
-// ParseFormula reads arithmetic, within the limits of an expression. The error is a [*SyntaxError].
+// ParseFormula parses arithmetic, with the same limits as an expression. The error is a [*SyntaxError].
 //
 //	sum     = product { ("+" | "-") product }
 //	product = factor { ("*" | "/") factor }
@@ -38,7 +38,7 @@ func ParseFormula(text string) (*Formula, error) {
 		p.fail(0, "not UTF-8")
 	}
 	e := p.sum()
-	if p.sees(")") {
+	if p.lookingAt(")") {
 		p.fail(p.at, `")" without "("`)
 	} else if !p.atEnd() {
 		p.fail(p.at, expectedOperator)
@@ -51,7 +51,7 @@ func ParseFormula(text string) (*Formula, error) {
 
 const expectedOperator = "expected one of + - * /; a name with characters other than letters, digits, _ and . must be in quotes"
 
-// A formulaParser keeps its first error, and skips to the end of the text with it.
+// A formulaParser keeps its first error, and then skips to the end of the text.
 type formulaParser struct {
 	scanner
 	depth    int
@@ -66,7 +66,7 @@ func (p *formulaParser) product() *arith.Expr {
 	return p.chain(p.factor, "*/", arith.Multiply, arith.Divide)
 }
 
-// chain reads parts with operators between them, which apply from left to right.
+// chain parses parts separated by left-associative operators.
 func (p *formulaParser) chain(part func() *arith.Expr, symbols string, ops ...arith.Op) *arith.Expr {
 	e := part()
 	for !p.atEnd() {
@@ -103,7 +103,7 @@ func (p *formulaParser) factor() *arith.Expr {
 	case p.accept("("):
 		defer p.closeBracket(start)
 		return p.sum()
-	case p.sees(`"`) || p.sees("'"):
+	case p.lookingAt(`"`) || p.lookingAt("'"):
 		return p.operand(Operand{p.quoted(true).text, true})
 	}
 	if number := formulaNumber.FindString(rest); number != "" {
@@ -115,7 +115,7 @@ func (p *formulaParser) factor() *arith.Expr {
 		return nil
 	}
 	p.at += len(name)
-	if !p.sees("(") {
+	if !p.lookingAt("(") {
 		return p.operand(Operand{Text: name})
 	}
 	if op, ok := formulaFunctions[strings.ToLower(name)]; ok {
@@ -131,7 +131,7 @@ func (p *formulaParser) factor() *arith.Expr {
 }
 
 func (p *formulaParser) constant(number string) *arith.Expr {
-	value := arith.Parse([]byte("0" + number)) // also .5
+	value := arith.Parse([]byte("0" + number)) // the leading 0 makes .5 valid
 	if !value.Valid() {
 		p.fail(p.at, "the number is too large")
 		return nil
@@ -140,7 +140,7 @@ func (p *formulaParser) constant(number string) *arith.Expr {
 	return &arith.Expr{Op: arith.Constant, Value: value}
 }
 
-// function reads the brackets behind a function's name.
+// function parses the bracketed arguments after a function's name.
 func (p *formulaParser) function(op arith.Op) *arith.Expr {
 	defer p.closeBracket(p.at)
 	p.accept("(")

@@ -7,10 +7,10 @@ import (
 	"github.com/logbraid/logbraid/internal/query/arith"
 )
 
-// formulaComparison reads a comparison of a row that has arithmetic on either side. If none follows, it reads nothing and
-// returns nil.
+// formulaComparison parses a comparison in a row expression that has arithmetic on either side. If none follows, it consumes
+// nothing and returns nil.
 func (p *parser) formulaComparison() *Expr {
-	if p.column == nil || p.seesKeyword("not") {
+	if p.column == nil || p.lookingAtKeyword("not") {
 		return nil
 	}
 	ahead := formulaParser{scanner: p.scanner, depth: p.depth}
@@ -38,14 +38,15 @@ func (p *parser) formulaComparison() *Expr {
 	return &Expr{op: exprField, field: p.comparison(name, op)}
 }
 
-// rightSide returns the arithmetic that follows a comparison's operator, and its end; "" if a value follows. Values such as
-// 2026-03-01 and eu-west look like arithmetic, so opposite a single column it takes an operator and a function.
+// rightSide returns the arithmetic after a comparison's operator and its end offset, or "" if a plain value follows. Values
+// such as 2026-03-01 and eu-west look like arithmetic. So if the left side is a single column, the right side must contain
+// both an operator and a function.
 func (p formulaParser) rightSide(leftIsFormula bool) (text string, end int) {
 	start := p.at
 	p.operands = nil
 	e := p.sum()
 	text = strings.TrimSpace(p.text[start:p.at])
-	ended := p.atEnd() || p.sees(")") || !strings.HasSuffix(p.text[:p.at], text) // a space follows
+	ended := p.atEnd() || p.lookingAt(")") || !strings.HasSuffix(p.text[:p.at], text) // a space follows
 	if p.err != nil || !ended || e.Op == arith.Constant {
 		return "", 0
 	}

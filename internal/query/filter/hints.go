@@ -15,48 +15,51 @@ import (
 	"github.com/logbraid/logbraid/internal/query/arith"
 )
 
-// Hints explains an empty answer. It is shown records, and finds the fields and names that none of them has.
+// Hints explains an empty result. It inspects records to find which of the query's fields and names occur in none of them.
 type Hints struct {
-	open  []doubt
-	names map[string]string // of the fields that there are, by their lower case
-	lines int
-	name  []byte
-	watch *watch // nil: no search has looked for the fields
+	pending []fieldCheck
+	names   map[string]string // the field names seen, keyed by their lower case
+	lines   int
+	name    []byte
+	watch   *watch // nil unless Watch has set one up
 
 	extract  *Extraction
 	extended []byte
 
-	patterns []nameDoubt
+	patterns []nameCheck
 	tail     jsonline.TailScanner
-	reserved []Condition // on a key that every record has
-	renamed  []string    // those of their keys that a program has logged too
-	lists    []Condition // of --where, on a field that is a list
+	reserved []Condition // conditions on a key that every record has
+	renamed  []string    // those of their keys that a program has also logged as a field
+	lists    []Condition // --where conditions on a field that is a list
 	words    []string    // notes on words that were probably not meant as text
 }
 
-// A doubt is a condition that no record so far could have met.
-type doubt struct {
+// A fieldCheck tracks a condition that no record so far could have met.
+type fieldCheck struct {
 	Condition
 	others   []Condition // the rest of a list of values
-	anyValue bool        // it asks only that the field exists
+	anyValue bool        // only the field's existence is checked
 
-	present bool    // records have the field
-	types   typeSet // of those
-	named   bool    // the value is the name of another of their fields
+	present bool    // some record has the field
+	types   typeSet // the field's types in those records
+	named   bool    // the value is the name of another field of such a record
 }
 
-func existence(key string) doubt { return doubt{Condition: Condition{key: key}, anyValue: true} }
+func existenceCheck(key string) fieldCheck {
+	return fieldCheck{Condition: Condition{key: key}, anyValue: true}
+}
 
-// doubtOf leaves the values of a comparison to [Misfits], unless a search may hide the field's types from that.
-func doubtOf(c *comparison) doubt {
+// fieldCheckOf returns the check for a comparison. It leaves the values to [Misfits], except for a plain "=", where the
+// search may skip the records that would reveal the field's types.
+func fieldCheckOf(c *comparison) fieldCheck {
 	if len(c.values) == 0 || c.patterns != nil || c.asNumber || c.negated || c.values[0].op != "=" {
-		return existence(c.key)
+		return existenceCheck(c.key)
 	}
-	return doubt{Condition: c.values[0], others: c.values[1:]}
+	return fieldCheck{Condition: c.values[0], others: c.values[1:]}
 }
 
-// resolvedBy takes a record that has the field, and the field's JSON.
-func (d *doubt) resolvedBy(line, value []byte) bool {
+// resolvedBy reports whether a record that has the field resolves the check. value is the field's JSON.
+func (d *fieldCheck) resolvedBy(line, value []byte) bool {
 	d.present, d.types = true, d.types|typeOf(value)
 	if d.anyValue || value[0] == '[' {
 		return true
@@ -75,17 +78,17 @@ const (
 	sampleStep = 101
 	maxNames   = 10_000
 
-	narrowAfter = 2000 // records; to parse them costs as much as to scan 15 MB
+	narrowAfter = 2000 // records; parsing them costs as much as scanning 15 MB
 )
 
 var colonComparison = lazyregexp.New(`^[\pL_][\pL\d_.]*:[^:/][^:]*$`)
 
-// NewHints looks for the fields and names of a filter, and for other fields.
+// NewHints returns hints that check the fields and names of a filter, and the given extra fields.
 func NewHints(f Filter, fields ...string) *Hints {
 	h := &Hints{names: map[string]string{}, name: make([]byte, 0, 256), extract: f.Extract}
-	h.doubtNames("logger", f.Loggers)
-	h.doubtNames("app", f.Apps)
-	h.doubtNames("worker", f.Workers)
+	h.addNameChecks("logger", f.Loggers)
+	h.addNameChecks("app", f.Apps)
+	h.addNameChecks("worker", f.Workers)
 	fields = slices.Concat(fields, f.Related)
 	if f.Extract != nil {
 		fields = slices.Concat(f.Extract.inputs(), fields)
@@ -93,9 +96,9 @@ func NewHints(f Filter, fields ...string) *Hints {
 	}
 	for _, c := range f.Where {
 		if c.op == "=" {
-			h.open = append(h.open, doubt{Condition: c})
+			h.pending = append(h.pending, fieldCheck{Condition: c})
 		} else {
-			h.open = append(h.open, existence(c.key))
+			h.pending = append(h.pending, existenceCheck(c.key))
 		}
 	}
 	f.Expr.walk(func(e *Expr) {
@@ -105,22 +108,22 @@ func NewHints(f Filter, fields ...string) *Hints {
 		case e.word != "" && nonFiniteWordNote(e.word) != "":
 			h.words = append(h.words, nonFiniteWordNote(e.word))
 		case c != nil:
-			h.open = append(h.open, doubtOf(c))
+			h.pending = append(h.pending, fieldCheckOf(c))
 		}
 	})
-	for _, d := range h.open {
+	for _, d := range h.pending {
 		if slices.Contains(commonKeys, d.key) {
 			h.reserved = append(h.reserved, d.Condition)
 		}
 	}
 	for _, name := range fields {
-		h.open = append(h.open, existence(name))
+		h.pending = append(h.pending, existenceCheck(name))
 	}
 	return h
 }
 
-// NewHintsForAnswer is NewHints for a filter that some records have passed. A misspelt field, or a value of the wrong type, can
-// still hide beside an "or" or behind a "not".
+// NewHintsForAnswer is NewHints for a filter that some records have passed. A misspelt field, or a value of the wrong type,
+// can still go unnoticed inside an "or" or a "not".
 func NewHintsForAnswer(f Filter, fields ...string) *Hints {
 	var unproven []*comparison
 	conditions, extract := f, f.Extract
@@ -138,70 +141,70 @@ func NewHintsForAnswer(f Filter, fields ...string) *Hints {
 	})
 	h := NewHints(Filter{})
 	for _, c := range unproven {
-		h.open = append(h.open, doubtOf(c))
+		h.pending = append(h.pending, fieldCheckOf(c))
 	}
 	for _, name := range fields {
-		h.open = append(h.open, existence(name))
+		h.pending = append(h.pending, existenceCheck(name))
 	}
 	h.extract = extract
 	return h
 }
 
-// Done reports whether everything was found, so that more records change nothing.
-func (h *Hints) Done() bool { return len(h.open)+len(h.patterns)+len(h.reserved) == 0 }
+// Done reports whether every check is resolved, so that more records would change nothing.
+func (h *Hints) Done() bool { return len(h.pending)+len(h.patterns)+len(h.reserved) == 0 }
 
-// CanNarrow reports whether enough records were seen, and only fields are still in doubt.
+// CanNarrow reports whether enough records were seen, and only checks of fields remain.
 func (h *Hints) CanNarrow() bool {
 	enough := h.lines > allNamesOf || h.lines > narrowAfter && len(h.reserved) == 0
 	return enough && !h.Done() && len(h.patterns) == 0 && h.extract == nil
 }
 
-// Settled reports whether all that is still in doubt are fields that a watched search has found in no record.
+// Settled reports whether all remaining checks are for fields that a watched search has found in no record.
 func (h *Hints) Settled() bool {
 	absent := h.watch.keys()
 	return len(h.patterns)+len(h.reserved) == 0 &&
-		!slices.ContainsFunc(h.open, func(d doubt) bool { return !slices.Contains(absent, d.key) })
+		!slices.ContainsFunc(h.pending, func(d fieldCheck) bool { return !slices.Contains(absent, d.key) })
 }
 
-// Narrow returns a filter for the records that still matter: those that may have a field in doubt, and a sample of the others
-// for their names. Add is to be shown those of the whole log.
+// Narrow returns a filter for the records that still matter: those that may have a field with a pending check, and a sample
+// of the others for their field names. The caller must apply it to the whole log and pass the matches to Add.
 func (h *Hints) Narrow() (f Filter) {
-	for _, d := range h.open {
-		f.mentions = append(f.mentions, d.key)
+	for _, d := range h.pending {
+		f.narrowKeys = append(f.narrowKeys, d.key)
 	}
 	for _, c := range h.reserved {
-		f.mentions = append(f.mentions, "fields."+c.key)
+		f.narrowKeys = append(f.narrowKeys, "fields."+c.key)
 	}
 	h.lines = 1
 	return f
 }
 
-// Add looks at one record.
+// Add inspects one record.
 func (h *Hints) Add(line []byte) {
-	if h.extract != nil && len(h.open) > 0 {
+	if h.extract != nil && len(h.pending) > 0 {
 		h.extended = h.extract.Append(h.extended[:0], line)
 		line = h.extended
 	}
-	h.patterns = slices.DeleteFunc(h.patterns, func(d nameDoubt) bool { return d.matches(h.nameIn(line, d.key)) })
+	h.patterns = slices.DeleteFunc(h.patterns, func(d nameCheck) bool { return d.matches(h.nameIn(line, d.key)) })
 	h.reserved = slices.DeleteFunc(h.reserved, func(c Condition) bool {
 		if bytes.Contains(line, []byte("fields.")) && jsonline.Lookup(line, "fields."+c.key) != nil {
 			h.renamed = append(h.renamed, c.key)
 			return true
 		}
-		return h.lines >= allNamesOf && c.key != "run" // for the others an empty answer is too common to read the log twice
+		return h.lines >= allNamesOf && c.key != "run" // for the other keys an empty result is too common to justify reading the log twice
 	})
-	for i := len(h.open) - 1; i >= 0; i-- {
-		d := &h.open[i]
+	for i := len(h.pending) - 1; i >= 0; i-- {
+		d := &h.pending[i]
 		if value := jsonline.Lookup(line, d.key); value != nil {
 			if value[0] == '[' && d.bare && d.op == "=" && !strings.HasPrefix(d.text, "[") {
 				h.lists = append(h.lists, d.Condition)
 			}
 			if d.resolvedBy(line, value) {
-				h.open = slices.Delete(h.open, i, i+1)
+				h.pending = slices.Delete(h.pending, i, i+1)
 			}
 		}
 	}
-	if h.lines++; len(h.open) > 0 && (h.lines < allNamesOf || h.lines%sampleStep == 0) {
+	if h.lines++; len(h.pending) > 0 && (h.lines < allNamesOf || h.lines%sampleStep == 0) {
 		h.addNames(line)
 	}
 }
@@ -214,7 +217,7 @@ func (h *Hints) addNames(line []byte) {
 	})
 }
 
-// Notes returns a sentence for each field or name in doubt.
+// Notes returns a sentence for each field or name whose check is unresolved.
 func (h *Hints) Notes() (notes []string) {
 	notes = slices.Clone(h.words)
 	for _, c := range h.lists {
@@ -228,7 +231,7 @@ func (h *Hints) Notes() (notes []string) {
 	for _, key := range slices.Compact(slices.Sorted(slices.Values(h.renamed))) {
 		notes = append(notes, renamedNote(key))
 	}
-	for _, d := range h.open {
+	for _, d := range h.pending {
 		note := fmt.Sprintf(program.Hint(`no record has the field %q; "logbraid fields" lists those that exist`), d.key)
 		if d.present && d.types == 0 {
 			note = fmt.Sprintf("%q is null in every record that has it", d.key)

@@ -12,16 +12,16 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A nameDoubt is a pattern of --logger, --app or --worker that no record so far has matched.
-type nameDoubt struct {
+// A nameCheck tracks a pattern of --logger, --app or --worker that no record so far has matched.
+type nameCheck struct {
 	key, pattern string
 	seen         map[string]bool
 }
 
-func (h *Hints) doubtNames(key string, patterns []string) {
+func (h *Hints) addNameChecks(key string, patterns []string) {
 	for _, p := range patterns {
 		if !strings.HasPrefix(p, "!") {
-			h.patterns = append(h.patterns, nameDoubt{key, p, map[string]bool{}})
+			h.patterns = append(h.patterns, nameCheck{key, p, map[string]bool{}})
 		}
 	}
 }
@@ -42,7 +42,7 @@ func (h *Hints) nameIn(line []byte, key string) []byte {
 	return h.tail.Worker
 }
 
-func (d nameDoubt) matches(name []byte) bool {
+func (d nameCheck) matches(name []byte) bool {
 	if d.seen[string(name)] {
 		return false
 	}
@@ -52,11 +52,11 @@ func (d nameDoubt) matches(name []byte) bool {
 	if d.key == "logger" {
 		return record.Filter{Loggers: []string{d.pattern}}.MatchLogger(string(name))
 	}
-	return record.Filter{Apps: []string{d.pattern}}.MatchIdentity(string(name), "") // workers are matched alike
+	return record.Filter{Apps: []string{d.pattern}}.MatchIdentity(string(name), "") // worker patterns match in the same way
 }
 
-func (d nameDoubt) note() string {
-	names := map[string]string{} // by their lower case
+func (d nameCheck) note() string {
+	names := map[string]string{} // keyed by their lower case
 	for _, name := range slices.Sorted(maps.Keys(d.seen)) {
 		for i, c := range name + "." {
 			if c == '.' && i > 0 && (i == len(name) || d.key == "logger") { // a logger's parents select it too

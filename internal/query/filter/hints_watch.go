@@ -8,23 +8,24 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// A watch has a search look for the fields in doubt on its way, so that "no record has the field" needs no scan of its own.
-// The Scans and Matchers of one search share it.
+// A watch makes the main search also look for the fields with pending checks, so that "no record has the field" needs no
+// second scan. The Scans and Matchers of one search share it.
 type watch struct {
-	unseen atomic.Pointer[[]string] // keys that no record so far has; replaced, never changed
+	unseen atomic.Pointer[[]string] // keys that no record so far has; copy-on-write
 
 	mu    sync.Mutex
-	hints *Hints // for their names
+	hints *Hints // receives the sampled field names
 }
 
-// Watch returns f for a search that reads every line of the log through a Scan and a Matcher. Once that search has ended
-// without an error, the hints know which fields no record has. They must not be used before, except for [Hints.StopWatching].
+// Watch returns f with a watch attached, for a search that reads every line of the log through a Scan and a Matcher. Once
+// that search has ended without an error, h holds the fields that no record has. Until then h must not be used, except for
+// [Hints.StopWatching].
 func (h *Hints) Watch(f Filter) Filter {
-	if h.extract != nil || len(h.open) == 0 {
+	if h.extract != nil || len(h.pending) == 0 {
 		return f
 	}
 	var keys []string
-	for _, d := range h.open {
+	for _, d := range h.pending {
 		keys = append(keys, d.key)
 	}
 	h.watch = &watch{hints: h}
@@ -33,7 +34,7 @@ func (h *Hints) Watch(f Filter) Filter {
 	return f
 }
 
-// StopWatching spares the rest of the search that work. The hints learn of no absent field.
+// StopWatching ends the watch for the rest of the search. The watch then reports no field as absent.
 func (h *Hints) StopWatching() {
 	if w := h.watch; w != nil {
 		w.mu.Lock()
@@ -42,7 +43,7 @@ func (h *Hints) StopWatching() {
 	}
 }
 
-// keys returns those that are still looked for. A nil watch has none.
+// keys returns the keys that have not been found yet. A nil watch has none.
 func (w *watch) keys() []string {
 	if w == nil {
 		return nil
@@ -50,8 +51,8 @@ func (w *watch) keys() []string {
 	return *w.unseen.Load()
 }
 
-// see takes a record that may have one of the keys.
-func (w *watch) see(line []byte) {
+// observe removes the keys that a record has from unseen.
+func (w *watch) observe(line []byte) {
 	for _, key := range w.keys() {
 		if jsonline.Lookup(line, key) != nil {
 			w.mu.Lock()
@@ -62,15 +63,15 @@ func (w *watch) see(line []byte) {
 	}
 }
 
-// addNames takes a record of the sample.
+// addNames collects the field names of a sampled record.
 func (w *watch) addNames(line []byte) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.hints.addNames(line)
 }
 
-// A lineSample picks the records whose names "did you mean" chooses from. It counts by level and length: a record with an
-// unusual field tends to differ in one of them, and the first of each kind is picked.
+// A lineSample picks the records whose field names feed "did you mean". It counts records by level and length, and always
+// picks the first of each kind: a record with an unusual field tends to differ in one of the two.
 type lineSample [len(jsonline.LevelNames)][256]uint16
 
 func (s *lineSample) picks(line []byte) bool {

@@ -9,10 +9,10 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// A JobOf returns the ID of a record's job, or "": the value of [wire.JobField]. Several goroutines may call it at once.
+// A JobOf returns the ID of a record's job, or "". That is the value of [wire.JobField]. It must be safe for concurrent use.
 type JobOf func(line []byte) string
 
-// Append appends a line with the field, if the record has a job.
+// Append appends line to dst, adding the job field if the record has a job.
 func (jobOf JobOf) Append(dst, line []byte) []byte {
 	job := jobOf(line)
 	tail, ok := jsonline.ScanTail(line)
@@ -23,7 +23,7 @@ func (jobOf JobOf) Append(dst, line []byte) []byte {
 	return append(jsonline.AppendString(dst, job), line[tail.Start:]...)
 }
 
-// ShowsJob reports whether the field is part of the answer; see [Filter.Showing].
+// ShowsJob reports whether the job field is part of the result; see [Filter.Showing].
 func (f Filter) ShowsJob() bool { return slices.Contains(f.shown, wire.JobField) }
 
 // UsesJob reports whether f needs its JobOf.
@@ -45,7 +45,7 @@ func (m *Matcher) lookup(line []byte, key string) []byte {
 	return jsonline.Lookup(line, key)
 }
 
-// jobNameNotes reports a comparison of the field with a name that only --job takes.
+// jobNameNotes reports a comparison of the job field with a name that only --job accepts.
 func (f Filter) jobNameNotes() []string {
 	conditions := slices.Clone(f.Where)
 	f.Expr.walk(func(e *Expr) {
@@ -63,7 +63,7 @@ func (f Filter) jobNameNotes() []string {
 	return nil
 }
 
-// HasJobs tells h that the log's records have the field, though no line shows it.
+// HasJobs marks the job field as present in the log. It is derived, so Add never finds it in a line.
 func (h *Hints) HasJobs() {
-	h.open = slices.DeleteFunc(h.open, func(d doubt) bool { return d.key == wire.JobField })
+	h.pending = slices.DeleteFunc(h.pending, func(d fieldCheck) bool { return d.key == wire.JobField })
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// JobLength is the key under which a job's end record has the job's length. Programs use it for figures of their own, too.
+// JobLength is the key of the job's duration in its end record. Programs also use this key for their own durations.
 const JobLength = "duration_ms"
 
 const jobEndNote = `a job's end record matches: its "` + JobLength + `" is the job's length; --filter 'logger!=logbraid' leaves it out`

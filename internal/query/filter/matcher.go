@@ -7,24 +7,24 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Matcher applies a filter to lines in the collector's layout, for one goroutine. Most lines are sorted out by their first
-// bytes, or by what stands at their end; few are parsed.
+// A Matcher applies a filter to lines in the collector's layout. It is not safe for concurrent use. It rejects most lines by
+// their first or last bytes, and parses only a few.
 type Matcher struct {
 	f            Filter
-	since, until []byte // as they would stand in a line
-	sieve        sieve
+	since, until []byte // formatted as in a line
+	prefilter    prefilter
 	grep         *dfa
 	byWorker     bool
-	tallies      []tally // for each condition
+	tallies      []tally // one per condition
 	expr         *node
-	fields       []*fieldTest // of expr
-	then         *Matcher     // for lines with the fields of f.Extract; nil if there is no condition
+	fields       []*fieldTest // the comparisons in expr
+	then         *Matcher     // matches lines after f.Extract has added its fields; nil if there is no condition
 	renamed      renameCheck
-	seesAll      bool // no search sorts out lines before it
+	unfiltered   bool // no search drops lines before they reach this matcher
 
 	comparesLength, matchedJobEnd bool // a condition reads JobLength; an end record has passed
 
-	// The last answers: records of one logger, and of one worker, often follow each other.
+	// The last results are cached, because consecutive records often have the same logger and worker.
 	logger, app, worker        string
 	loggerPasses, workerPasses bool
 
@@ -32,9 +32,9 @@ type Matcher struct {
 	text, extended, job []byte
 }
 
-// NewMatcher prepares a filter.
+// NewMatcher returns a matcher for f.
 func NewMatcher(f Filter) *Matcher {
-	m := &Matcher{f: f, sieve: newSieve(f), byWorker: f.Run != "" || len(f.Apps)+len(f.Workers) > 0, tallies: make([]tally, len(f.Where))}
+	m := &Matcher{f: f, prefilter: newPrefilter(f), byWorker: f.Run != "" || len(f.Apps)+len(f.Workers) > 0, tallies: make([]tally, len(f.Where))}
 	m.renamed.keys, m.comparesLength = f.ambiguousKeys(), f.comparesJobLength()
 	if f.Grep != nil {
 		m.grep = newDFA(f.Grep)
@@ -59,13 +59,13 @@ func NewMatcher(f Filter) *Matcher {
 // Match reports whether a line, without its newline, passes the filter.
 func (m *Matcher) Match(line []byte) bool {
 	if m.f.watch != nil {
-		m.f.watch.see(line)
+		m.f.watch.observe(line)
 	}
-	passes := !m.harmless(line) && m.InScope(line) && m.matchHead(line) && m.sieve.passes(line) && (m.f.InJob == nil || m.f.InJob(line)) &&
+	passes := !m.rejectsByLevel(line) && m.InScope(line) && m.matchHead(line) && m.prefilter.passes(line) && (m.f.InJob == nil || m.f.InJob(line)) &&
 		(m.grep == nil || m.matchText(m.grep, line)) && m.matchFields(line) && m.matchExpr(line) && m.matchExtracted(line) &&
 		(m.f.Test == nil || m.f.Test(line))
 	if passes && len(m.renamed.keys) > 0 && m.renamed.picks() {
-		m.renamed.see(line)
+		m.renamed.observe(line)
 	}
 	if passes && m.comparesLength && IsJobEnd(line) {
 		m.matchedJobEnd = true
@@ -73,13 +73,14 @@ func (m *Matcher) Match(line []byte) bool {
 	return passes
 }
 
-// harmless reports, by a single letter, that a line is at trace, debug or info where worse is asked for. That are most lines.
-func (m *Matcher) harmless(line []byte) bool {
+// rejectsByLevel reports whether a line is at trace, debug or info while the filter requires a higher level. That covers
+// most lines, and needs only the level's first letter.
+func (m *Matcher) rejectsByLevel(line []byte) bool {
 	const at = len(jsonline.HeadOpen) + jsonline.TimeLen + len(jsonline.HeadLevel)
 	return m.f.Level > record.Info && len(line) > at && (line[at] == 't' || line[at] == 'd' || line[at] == 'i')
 }
 
-// InScope reports whether a line is of the time, the run, the apps and the workers that are asked for, whatever it says. Such
+// InScope reports whether a line matches the filter's time range, run, apps and workers, regardless of its content. Such
 // lines are the context of a match.
 func (m *Matcher) InScope(line []byte) bool {
 	if !bytes.HasPrefix(line, []byte(jsonline.HeadOpen)) || len(line) < len(jsonline.HeadOpen)+jsonline.TimeLen {
@@ -158,8 +159,12 @@ func (m *Matcher) matchExtracted(line []byte) bool {
 	return m.then.Match(m.extended)
 }
 
-// matchText tries each form in which people see a record: the lines that "logs" shows, those as one line, that with quotes as
-// they were logged, the values that are shown with escapes, and the stored message, of which the text may leave out a part.
+// matchText searches each form in which a user may see a record:
+//   - the lines that "logs" displays
+//   - the same joined into one line
+//   - that line with its quotes unescaped
+//   - the original text of values that are displayed with escapes
+//   - the stored message, part of which the display may omit
 func (m *Matcher) matchText(search *dfa, line []byte) bool {
 	m.text = record.AppendText(m.text[:0], line, record.TextOptions{Stack: true})
 	lines := 0
@@ -188,7 +193,7 @@ func (m *Matcher) matchText(search *dfa, line []byte) bool {
 	return (search.anchors || !bytes.Contains(flat, msg)) && search.match(msg)
 }
 
-// matchEscaped tries the strings of some JSON that may be shown with escapes, as they were logged.
+// matchEscaped searches the unescaped text of those JSON strings that may be displayed with escapes.
 func matchEscaped(search *dfa, json []byte) bool {
 	for at := 0; at < len(json); at++ {
 		if json[at] != '"' {

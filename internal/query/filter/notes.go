@@ -9,18 +9,18 @@ import (
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 )
 
-// A tally is what a matcher has noticed about one condition or comparison.
+// A tally holds a matcher's observations about one condition or comparison.
 type tally struct {
-	misfits int  // records that only the type of the field kept out
+	misfits int  // records excluded only by the field's type
 	guessed bool // a number of unknown unit was compared with a duration
-	equaled bool // a field had the very value
-	literal bool // a field had the very value, and that is another spelling of infinity or NaN
+	equaled bool // a field equaled the value
+	literal bool // a field equaled the value, although that looks like a misspelt infinity or NaN
 	list    bool // a field was a list
 
-	types   typeSet // of the fields, and of the elements of lists
+	types   typeSet // seen in the fields and in the elements of lists
 	named   string  // a value that is also the name of a field of the same record
 	padded  string  // a value with leading zeros that a number has equaled
-	sampler         // of the records in which names are looked up
+	sampler         // picks the records for lookForFields
 }
 
 // A sampler picks the first records and a few of the rest, for checks that would slow the search.
@@ -32,7 +32,7 @@ func (s *sampler) picks() bool {
 	return s.seen <= first || s.seen%step == 0
 }
 
-// sawEqual takes a field's JSON that has the value of c. It ignores a condition that orders.
+// sawEqual records that a field's JSON equals the value of c. It ignores conditions with < <= > or >=.
 func (t *tally) sawEqual(c *Condition, value []byte) {
 	if c.orders() {
 		return
@@ -58,9 +58,13 @@ func (t *tally) add(other tally) {
 	t.types, t.named, t.padded = t.types|other.types, cmp.Or(t.named, other.named), cmp.Or(t.padded, other.padded)
 }
 
-// Misfits says where the answer of the matchers of one filter may not be what was meant: records left out because a field
-// could not be ordered against a value, a unit that was guessed, a value of --where that was taken literally, a value
-// that no field could equal, a reserved key that hides a logged field, a job's length that was compared.
+// Misfits returns notes on why the result of one filter's matchers may not be what the user meant:
+//   - records were left out because a field could not be ordered against a value
+//   - a unit was guessed
+//   - a value of --where was taken literally
+//   - no field could equal a value
+//   - a reserved key hides a logged field
+//   - a job's length was compared
 func Misfits(matchers ...*Matcher) (notes []string) {
 	notes = append(matchers[0].f.Extract.notes(), matchers[0].f.jobNameNotes()...)
 	add := func(more ...string) {
@@ -109,7 +113,7 @@ func Misfits(matchers ...*Matcher) (notes []string) {
 				c.op = "!=" // as it was typed
 			}
 			add(c.notes(sum, t.asNumber)...)
-			add(c.valueNotes(sum, t.negated || c.orders() || sum.equaled || matchers[0].seesAll)...)
+			add(c.valueNotes(sum, t.negated || c.orders() || sum.equaled || matchers[0].unfiltered)...)
 		}
 	}
 	return notes
@@ -135,8 +139,8 @@ func (c *Condition) notes(t tally, asNumber bool) (notes []string) {
 	return notes
 }
 
-// valueNotes says why the value may not mean what it seems to. A search skips the records that cannot meet "=", so a tally may
-// not be representative; [Hints] then looks at the types and names.
+// valueNotes explains why the value may not mean what it seems to. A search skips the records that cannot meet "=", so a
+// tally may not be representative. In that case [Hints] checks the types and names instead.
 func (c *Condition) valueNotes(t tally, representative bool) (notes []string) {
 	if t.padded != "" && t.padded == c.text {
 		notes = append(notes, fmt.Sprintf(`%s also equals the number %s in %q; for the text alone write "%[1]s" in quotes`, c.text, c.number.Append(nil), c.key))
@@ -166,7 +170,7 @@ func (c *Condition) listNote() string {
 
 var moreConditions = lazyregexp.New(`(?i)(?: |&&|\|\||,)\s*[\pL_][\pL\d_.]*\s*(?:!=|[=<>])| (?:and|or) `)
 
-// looksLike names what the value of a condition would be in an expression; "" if it would be the same.
+// looksLike describes what a --where value would mean in an expression, or returns "" if the meaning would be the same.
 func (c *Condition) looksLike() string {
 	switch {
 	case !c.bare:

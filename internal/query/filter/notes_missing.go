@@ -8,8 +8,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/text"
 )
 
-// A Test applies an expression to every record of an answer, for one goroutine. No search has sorted out records before it, so
-// its notes cover "=" too.
+// A Test applies an expression to every record of a result. It is not safe for concurrent use. No search skips records on
+// its behalf, so its notes cover "=" too.
 type Test struct {
 	matcher *Matcher
 	share   bool
@@ -17,13 +17,13 @@ type Test struct {
 	_       cacheLine
 }
 
-// cacheLine pads a struct with counters, so that those of two goroutines do not share a cache line.
+// cacheLine pads a struct with counters, to prevent false sharing between goroutines.
 type cacheLine [64]byte
 
-// NewTest prepares an expression. For a share, the notes also count the records that lack one of its fields.
+// NewTest returns a Test for e. If share is set, the notes also count the records that lack one of its fields.
 func NewTest(e *Expr, share bool) *Test {
 	m := NewMatcher(Filter{Expr: e})
-	m.seesAll = true
+	m.unfiltered = true
 	return &Test{matcher: m, share: share}
 }
 
@@ -35,7 +35,7 @@ func (t *Test) Holds(line []byte) bool {
 		return holds
 	}
 	for _, f := range t.matcher.fields {
-		if f.evaluated < t.records { // "and" or "or" was decided without it
+		if f.evaluated < t.records { // skipped by a short-circuiting "and" or "or"
 			f.evaluated = t.records
 			if value := jsonline.Lookup(line, f.key); value != nil && value[0] != 'n' {
 				f.present++

@@ -9,7 +9,7 @@ import (
 
 var nonFiniteSpelling = lazyregexp.New(`^([+-]?)(?:(?:math|np|numpy|torch)?\.|float\(['"]([+-]?))?(inf|infinity|∞|nan)(?:['"]\))?$`)
 
-// storedNonFinite returns the string that the log has for a spelling of infinity or NaN; "" for other text.
+// storedNonFinite returns the stored string for a spelling of infinity or NaN, or "" for other text.
 func storedNonFinite(text string) string {
 	parts := nonFiniteSpelling.FindStringSubmatch(strings.ToLower(text))
 	switch {
@@ -23,7 +23,8 @@ func storedNonFinite(text string) string {
 	return "+Inf"
 }
 
-// misspellsNonFinite reports whether the value means infinity or NaN, but does not find it: such strings have no order either.
+// misspellsNonFinite reports whether the value means infinity or NaN, but will not match it as intended: either it is not
+// the stored spelling, or the operator orders, and those strings have no numeric order.
 func (c *Condition) misspellsNonFinite() bool {
 	return c.nonFinite != "" && (c.nonFinite != c.text || c.orders())
 }
@@ -36,7 +37,8 @@ func (c *Condition) nonFiniteAdvice() string {
 	return fmt.Sprintf("that number is stored as the text %q, so write %s%s%[1]s", c.nonFinite, Quote(c.key), op)
 }
 
-// nonFiniteWordNote is for a word to search for, which ignores case; "" unless it misses the number that it names.
+// nonFiniteWordNote returns a note if a search word names infinity or NaN but would not find its stored form, ignoring case.
+// Otherwise it returns "".
 func nonFiniteWordNote(word string) string {
 	stored := storedNonFinite(word)
 	if stored == "" || strings.Contains(strings.ToLower(stored), strings.ToLower(word)) {

@@ -8,14 +8,15 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// commonKeys are those that every record has. A logged field of such a name is stored with "fields." before it.
+// commonKeys are the keys that every record has. A logged field with such a name is stored with the prefix "fields.".
 var commonKeys = []string{"time", "level", "logger", "msg", "app", "worker", "run", "seq"}
 
 func renamedNote(key string) string {
 	return fmt.Sprintf("%q is a reserved key, so the logged field was renamed; did you mean %q?", key, "fields."+key)
 }
 
-// Showing returns f for an answer that is made of these fields. [Misfits] then tells if one of them hides a logged field.
+// Showing returns f marked with the fields that the result consists of. [Misfits] then reports if one of them hides a logged
+// field.
 func (f Filter) Showing(fields ...string) Filter {
 	f.shown = slices.Concat(f.shown, fields)
 	return f
@@ -29,7 +30,8 @@ func (f Filter) comparedKeys() []string {
 	return keys
 }
 
-// ambiguousKeys returns the common keys that a question uses. The value that time or level is compared with leaves no doubt.
+// ambiguousKeys returns the common keys that a query uses. A comparison of time or level does not count, because its value
+// shows which key is meant.
 func (f Filter) ambiguousKeys() []string {
 	used := append(slices.DeleteFunc(f.comparedKeys(), func(key string) bool { return key == "time" || key == "level" }), f.shown...)
 	return slices.DeleteFunc(slices.Clone(commonKeys), func(key string) bool {
@@ -43,7 +45,7 @@ type renameCheck struct {
 	sampler
 }
 
-func (r *renameCheck) see(line []byte) {
+func (r *renameCheck) observe(line []byte) {
 	if !bytes.Contains(line, []byte("fields.")) {
 		return
 	}

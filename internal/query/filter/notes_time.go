@@ -9,21 +9,21 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// A Period is the time range that a person asked for, by flags or by comparing the field time.
+// A Period is the time range that the user asked for, by flags or by comparing the field time.
 type Period struct {
 	since, until bound
 	now          time.Time
 }
 
 type bound struct {
-	at    time.Time // zero: there is none
+	at    time.Time // zero if unbounded
 	typed string
 }
 
-// Period returns the time range of a filter that [Spec.Parse] made; nil if it has none.
+// Period returns the time range of a filter made by [Spec.Parse], or nil if it has none.
 func (f Filter) Period() *Period { return f.period }
 
-// periodOf takes a filter that still has its conditions.
+// periodOf returns the time range of f, or nil. f must still have its Where and Expr.
 func periodOf(s Spec, f Filter, now time.Time) *Period {
 	p := Period{bound{f.Since, s.Since}, bound{f.Until, s.Until}, now}
 	for _, c := range f.Where {
@@ -52,7 +52,7 @@ func (p *Period) narrow(c Condition) {
 	if c.key != "time" || !c.orders() {
 		return
 	}
-	at, _ := time.Parse(jsonline.TimeLayout, c.text) // interpret has written it
+	at, _ := time.Parse(jsonline.TimeLayout, c.text) // interpret formatted it, so it parses
 	if c.op[0] == '>' && at.After(p.since.at) {
 		p.since = bound{at, c.typed}
 	} else if c.op[0] == '<' && (p.until.at.IsZero() || at.Before(p.until.at)) {
@@ -65,8 +65,8 @@ var (
 	hasDay    = lazyregexp.New(`(?i)^[\s"']*(\d{4}[-/]|today|yesterday|@|\d\d?:\d\d)`)
 )
 
-// EndNote shows the range if its end has no date and falls on an unexpected day: over a day behind a start that names its day,
-// or else yesterday. It is "" otherwise, and for a nil Period.
+// EndNote returns a note with the range if its end has no date and falls on an unexpected day. If the start names its day,
+// that means over a day after the start; otherwise it means yesterday. It returns "" in other cases, and for a nil Period.
 func (p *Period) EndNote() string {
 	if p == nil || !timeOfDay.MatchString(p.until.typed) {
 		return ""
@@ -81,7 +81,8 @@ func (p *Period) EndNote() string {
 	return fmt.Sprintf("the time range was read as %s; a time without a date is the latest such time, so give the end a date for another day", p)
 }
 
-// MissNote shows the range if it lies outside that of a log, whose first and last record have these times. It is "" otherwise.
+// MissNote returns a note with the range if that is empty or lies outside the log, and "" otherwise. first and last are the
+// times of the log's first and last record.
 func (p *Period) MissNote(first, last time.Time) string {
 	empty := !p.until.at.IsZero() && !p.until.at.After(p.since.at)
 	if !empty && !p.since.at.After(last) && (p.until.at.IsZero() || p.until.at.After(first)) {
@@ -100,5 +101,5 @@ func (p *Period) String() string {
 	return p.format(p.since.at) + " to " + p.format(p.until.at)
 }
 
-// format writes a time as it can be typed, in the zone in which it was read.
+// format returns a time in a form that the flags accept, in the zone in which it was parsed.
 func (p *Period) format(t time.Time) string { return t.In(p.now.Location()).Format(time.RFC3339) }

@@ -58,7 +58,7 @@ func (c *Condition) canEqual(types typeSet) bool {
 
 var statusClass = lazyregexp.New(`^\d+[xX]+$`)
 
-// typeNote is for a value that cannot equal a field of any of these types.
+// typeNote returns the note for a value that cannot equal a field of any of these types.
 func (c *Condition) typeNote(types typeSet) string {
 	note := c.mismatch()
 	_, digits := jsonline.ParseDecimal([]byte(c.text))
@@ -105,7 +105,7 @@ func (c *Condition) functionNote() string {
 	return fmt.Sprintf("%q is compared with the text %q; to compare two functions in --having write '%[1]s-%[2]s%[3]s0'", c.key, c.text, c.op)
 }
 
-// isArithmetic reports whether the value reads as a formula with a field, such as b/2.
+// isArithmetic reports whether the value parses as a formula with a field, such as b/2.
 func (c *Condition) isArithmetic() bool {
 	if !c.unquoted || c.nonFinite != "" {
 		return false
@@ -122,12 +122,12 @@ func (c *Condition) differenceAdvice(operand string) string {
 	return fmt.Sprintf("to compare two numbers use --compute 'diff=%s-%s' --filter 'diff%s0'", c.key, operand, c.op)
 }
 
-// hasLeadingZeros reports whether the value is a number that is spelt as a code is.
+// hasLeadingZeros reports whether the value is a number with leading zeros, like the code 007.
 func (c *Condition) hasLeadingZeros() bool {
 	return c.number != nil && len(c.text) > 1 && c.text[0] == '0' && '0' <= c.text[1] && c.text[1] <= '9'
 }
 
-// spellingNote is for a value that no field has equaled. It is "" unless the value looks like more than text.
+// spellingNote returns the note for a value that no field has equaled. It is "" unless the value is an unquoted CIDR range.
 func (c *Condition) spellingNote() string {
 	if !c.unquoted {
 		return ""

@@ -20,24 +20,26 @@ const (
 	maxRelatedBytes = 64 << 20
 )
 
-// ErrTooManyRelated comes when the matches have more values than a Relation holds.
+// ErrTooManyRelated is returned when the matches have more values than a Relation holds.
 var ErrTooManyRelated = errors.New("too many matches for --related")
 
-// A Relation collects the values that the matches of a filter have in the fields [Filter.Related], for one goroutine.
+// A Relation collects the values that a filter's matches have in the fields [Filter.Related]. It is not safe for concurrent
+// use.
 type Relation struct {
 	fields  []string
 	jobOf   func(line []byte) string
-	shown   []string // of the related records
+	shown   []string // Filter.shown for the related records
 	extract *Extraction
-	values  map[string]string // to the job of their first match
+	values  map[string]string // maps each value to the job of its first match
 	size    int
 	lacking uint64 // matches without a value
-	jobless bool   // a match is of no known job
+	jobless bool   // a match has no known job
 
-	spansJobs atomic.Bool // a value has turned up in a second job
+	spansJobs atomic.Bool // a value occurred in a second job
 }
 
-// NewRelation prepares for the matches of f. jobOf returns a record's job or "", and must be safe for concurrent use.
+// NewRelation returns an empty Relation for the matches of f. jobOf returns a record's job or "", and must be safe for
+// concurrent use.
 func NewRelation(f Filter, jobOf func(line []byte) string) *Relation {
 	r := &Relation{fields: f.Related, jobOf: jobOf, values: map[string]string{}}
 	if f.ShowsJob() {
@@ -49,7 +51,7 @@ func NewRelation(f Filter, jobOf func(line []byte) string) *Relation {
 	return r
 }
 
-// Add takes a match. It does not keep line.
+// Add collects the values of a match. It does not keep line.
 func (r *Relation) Add(line []byte) error {
 	key, ok := r.appendKey(nil, line)
 	if !ok {
@@ -78,7 +80,7 @@ func (r *Relation) appendKey(key, line []byte) (_ []byte, ok bool) {
 	var scratch [32]byte
 	for _, field := range r.fields {
 		value, ok := r.valueOf(scratch[:0], line, field)
-		if !ok && field != wire.JobField { // another program's log has no jobs to keep apart
+		if !ok && field != wire.JobField { // another program's log has no jobs to distinguish
 			return nil, false
 		}
 		key = append(binary.AppendUvarint(key, uint64(len(value))), value...)
@@ -86,7 +88,8 @@ func (r *Relation) appendKey(key, line []byte) (_ []byte, ok bool) {
 	return key, true
 }
 
-// valueOf returns a record's value in one spelling: 17, 17.0 and "17" are the same, as they are for trial=17. It may use scratch.
+// valueOf returns a record's value in canonical form: 17, 17.0 and "17" are the same, as they are for trial=17. It may use
+// scratch.
 func (r *Relation) valueOf(scratch, line []byte, field string) (value []byte, ok bool) {
 	if field == wire.JobField {
 		job := r.jobOf(line)
@@ -103,14 +106,14 @@ func (r *Relation) valueOf(scratch, line []byte, field string) (value []byte, ok
 	} else if number, ok := jsonline.ParseDecimal(value); ok {
 		return number.Append(scratch), true
 	}
-	if _, bad := jsonline.ScanValue(value, 0, jsonline.MaxDepth); bad != "" { // a filter also sees torn lines
+	if _, bad := jsonline.ScanValue(value, 0, jsonline.MaxDepth); bad != "" { // a filter also receives torn lines
 		return nil, false
 	}
 	return jsonline.AppendCompact(scratch, value), true
 }
 
-// Filter returns the filter for the records that have one of the values. It makes the same fields as the first one. Add must not
-// be called afterwards.
+// Filter returns the filter for the records that have one of the values. It derives the same fields as the original filter.
+// Add must not be called afterwards.
 func (r *Relation) Filter() Filter {
 	return Filter{Extract: r.extract, JobOf: r.jobOf, shown: r.shown, Test: func(line []byte) bool {
 		var scratch [64]byte
@@ -124,7 +127,8 @@ func (r *Relation) Filter() Filter {
 	}}
 }
 
-// Names lists the fields for a message. It omits the job beside others, since no match is left out for lack of it.
+// Names lists the fields for a message. It omits the job field unless that is the only one, because a missing job then
+// excludes no match.
 func (r *Relation) Names() string {
 	var names []string
 	for _, field := range r.fields {
@@ -135,7 +139,7 @@ func (r *Relation) Names() string {
 	return strings.Join(names, " or ")
 }
 
-// Notes reports the matches that are related to nothing.
+// Notes reports the matches that were left out because they lack a field.
 func (r *Relation) Notes() []string {
 	if r.lacking == 0 {
 		return nil

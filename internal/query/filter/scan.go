@@ -11,33 +11,33 @@ import (
 	"github.com/logbraid/logbraid/internal/query/needle"
 )
 
-// A Scan searches blocks of stored lines for those that a Matcher has to see, for one goroutine. Of all that the filter
-// demands it looks for what is cheapest in a sample of the log. See docs/adr/0018.
+// A Scan searches blocks of stored lines for the candidates to pass to a Matcher. It is not safe for concurrent use. Of all
+// the filter's clues, it searches for the one that is cheapest in a sample of the log. See docs/adr/0018.
 type Scan struct {
 	clue     clue
-	escape   *needle.Needle // \u can stand for any character
-	watch    *watch         // nil, or lines that may have one of its keys are candidates too
-	narrowed bool           // the lines that names picks are candidates, whatever they have
+	escape   *needle.Needle // finds \u, which can encode any character
+	watch    *watch         // if not nil, lines that may have one of its keys are candidates too
+	narrowed bool           // the lines sampled by names are candidates regardless of their content
 	names    lineSample
 
 	plan    plan
 	planFor int      // bytes until the next sample
-	watched []string // the keys that the plan looks for
+	watched []string // the watched keys that the plan includes
 
-	// Of the current block.
+	// State of the current block.
 	newlines []int32
 	needles  []*needle.Needle
-	hits     []int // of each needle, the next
+	hits     []int // offset of each needle's next occurrence
 }
 
-// NewScan prepares a filter.
+// NewScan returns a Scan for f.
 func NewScan(f Filter) *Scan {
 	return &Scan{clue: cluesOf(f), escape: needle.New(needle.AnyOf('\\'), needle.AnyOf('u')),
-		watch: f.watch, narrowed: f.mentions != nil}
+		watch: f.watch, narrowed: f.narrowKeys != nil}
 }
 
-// Candidates yields the offsets at which some lines of a block begin, and of their newlines: the lines that may pass the filter,
-// and those that do not begin and end as the collector writes them. The block consists of whole lines.
+// Candidates yields the start offset and the newline offset of each candidate line in a block. A line is a candidate if it
+// may pass the filter, or if it does not begin and end in the collector's layout. The block must consist of whole lines.
 func (s *Scan) Candidates(block []byte) iter.Seq2[int, int] {
 	return func(yield func(begin, end int) bool) {
 		if s.planFor <= 0 || len(s.watched) != len(s.watch.keys()) {
@@ -82,7 +82,7 @@ func (s *Scan) sampleNames(block []byte) {
 	}
 }
 
-// nextHit returns the first occurrence of any needle from an offset on; len(block) if there is none.
+// nextHit returns the offset of the first occurrence of any needle at or after from, or len(block) if there is none.
 func (s *Scan) nextHit(block []byte, from int) int {
 	first := len(block)
 	for i, n := range s.needles {
@@ -94,11 +94,11 @@ func (s *Scan) nextHit(block []byte, from int) int {
 	return first
 }
 
-// A plan makes a line a candidate if it has one of the needles, or is at one of the levels.
+// A plan makes a line a candidate if it contains one of the needles, or is at one of the levels.
 type plan struct {
 	needles []*needle.Needle
 	levels  levelSet
-	cost    float64 // for the sample, in candidates
+	cost    float64 // for the sample; checking one candidate costs 1
 }
 
 const (
@@ -108,7 +108,7 @@ const (
 	bytesPerCandidate = 3000
 )
 
-// A sample is some lines of the log.
+// A sample is an excerpt of the log, used to estimate the cost of a plan.
 type sample struct {
 	text    []byte
 	counts  *needle.Counts
@@ -132,7 +132,7 @@ func (s *sample) cheapest(c clue) (p plan) {
 	case c.needle != nil:
 		c.needle.Tune(s.counts)
 		p.needles = []*needle.Needle{c.needle}
-		p.cost = float64(len(s.text))/bytesPerCandidate + 1/float64(c.needle.Len()) // a long one is rarer in the rest of the log
+		p.cost = float64(len(s.text))/bytesPerCandidate + 1/float64(c.needle.Len()) // a longer needle is rarer in the rest of the log
 		for rest, n := s.text, 0; n < sampleSize/100; n++ {
 			at := c.needle.Index(rest)
 			if at == len(rest) {
@@ -164,8 +164,8 @@ func (s *sample) cheapest(c clue) (p plan) {
 
 const levelAt = len(jsonline.HeadOpen) + jsonline.TimeLen + len(jsonline.HeadLevel)
 
-// storedLevel returns the level of a line that begins and ends as the collector writes it, and 0 for any other. It runs for each
-// line of the log, so it compares only what tells a record from one that was rewritten or torn.
+// storedLevel returns the level of a line that begins and ends in the collector's layout, and 0 for any other line. It runs
+// for every line of the log, so it compares only the bytes that distinguish a record from a rewritten or torn one.
 func storedLevel(line []byte) uint8 {
 	const zoneAt = len(jsonline.HeadOpen) + jsonline.TimeLen - 1
 	if len(line) < levelAt+16 {
@@ -180,7 +180,8 @@ func storedLevel(line []byte) uint8 {
 	return l.level
 }
 
-// levelsByLetter has, by a level's first letter, the 16 bytes from the last letter of the key on.
+// levelsByLetter maps a level's first letter to the level and to the 16 bytes that a line has from the last letter of the
+// key "level" onwards.
 var levelsByLetter = func() (table [256]struct {
 	text  [2]uint64
 	level uint8

@@ -12,19 +12,19 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Spec is a filter as it was typed. Empty parts pass everything.
+// A Spec is a filter as the user typed it. Empty parts pass everything.
 type Spec struct {
 	Level, Since, Until, Run      string
 	Grep                          string // a regular expression
-	Text                          string // literal text in any case, instead of Grep
+	Text                          string // case-insensitive literal text; an alternative to Grep
 	Loggers, Apps, Workers, Where []string
-	Filters                       []string // expressions, which all apply
+	Filters                       []string // expressions, all of which must hold
 	Extract                       []string // regular expressions whose named groups become fields
-	Compute                       []string // NAME=FORMULA: fields made by arithmetic, after those of Extract and in this order
+	Compute                       []string // NAME=FORMULA; evaluated in this order, after Extract
 	Related                       []string // fields; see [Filter.Related]
 }
 
-// SpecFromURL reads query parameters, which are named as the flags are.
+// SpecFromURL reads query parameters, which have the same names as the flags.
 func SpecFromURL(v url.Values) Spec {
 	all := func(name string) []string {
 		return slices.DeleteFunc(slices.Clone(v[name]), func(s string) bool { return s == "" })
@@ -36,8 +36,8 @@ func SpecFromURL(v url.Values) Spec {
 	}
 }
 
-// Parse returns the filter, with times relative to now and in its zone. The error is a [problem.List] of everything that is
-// wrong, by the names of the flags.
+// Parse returns the filter, with times relative to now and in its zone. The error is a [problem.List] of all invalid parts,
+// labelled by flag name.
 func (s Spec) Parse(now time.Time) (Filter, error) {
 	var wrong problem.List
 	parseTime := func(text string) (time.Time, error) { return units.ParseTime(text, now) }

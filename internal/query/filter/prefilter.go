@@ -12,23 +12,23 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// A sieve sorts out lines that cannot match a search, without parsing them. What it lets pass is checked properly.
-type sieve struct {
-	words  [][]word // a line must have one word of each list
+// A prefilter rejects lines that cannot match a search, without parsing them. Lines that pass still need the full check.
+type prefilter struct {
+	words  [][]word // a line must contain one word from each list
 	fields []field
 	folded []byte
 }
 
-func newSieve(q Filter) sieve {
-	var s sieve
-	// Who searches for a backslash means an escape, and those differ between the text and the JSON.
+func newPrefilter(q Filter) prefilter {
+	var s prefilter
+	// A backslash in the search refers to an escape, and escapes differ between the displayed text and the JSON.
 	if q.Grep != nil && !strings.Contains(q.Grep.String(), `\\`) {
 		if tree, err := syntax.Parse(q.Grep.String(), syntax.Perl); err == nil {
 			s.words = words(tree.Simplify())
 		}
 	}
 	for _, c := range q.Where {
-		if c.key == wire.JobField { // it is not in the line
+		if c.key == wire.JobField { // derived, so not in the line
 			continue
 		}
 		f := field{key: []byte(c.key[strings.LastIndexByte(c.key, '.')+1:] + `"`)}
@@ -40,7 +40,7 @@ func newSieve(q Filter) sieve {
 	return s
 }
 
-func (s *sieve) passes(line []byte) bool {
+func (s *prefilter) passes(line []byte) bool {
 	for _, f := range s.fields {
 		if !f.in(line) && bytes.IndexByte(line, '\\') < 0 {
 			return false
@@ -52,16 +52,16 @@ func (s *sieve) passes(line []byte) bool {
 	s.folded = foldCase(s.folded, line)
 	for i, list := range s.words {
 		if !slices.ContainsFunc(list, func(w word) bool { return bytes.Contains(s.folded, w) }) {
-			s.words[0], s.words[i] = list, s.words[0] // the next line will probably lack the same
-			return bytes.Contains(line, []byte(`\u`)) // which can stand for any letter
+			s.words[0], s.words[i] = list, s.words[0] // the next line will probably fail on the same list
+			return bytes.Contains(line, []byte(`\u`)) // \u can encode any letter
 		}
 	}
 	return true
 }
 
-// A field is a key with a value, as they may stand in a line.
+// A field is a key and a value to search for in a raw line.
 type field struct {
-	key, value []byte // an empty value stands for any
+	key, value []byte // an empty value matches any
 	number     *jsonline.Decimal
 }
 
@@ -77,7 +77,7 @@ func (f field) in(line []byte) bool {
 		if bytes.HasPrefix(value, f.value) {
 			return true
 		}
-		if end := bytes.IndexAny(value, ",} \t\r"); f.number != nil && end > 0 { // 17 is also 17.0
+		if end := bytes.IndexAny(value, ",} \t\r"); f.number != nil && end > 0 { // 17 also matches 17.0
 			if number, ok := jsonline.ParseDecimal(value[:end]); ok && number.Compare(f.number) == 0 {
 				return true
 			}
@@ -86,10 +86,10 @@ func (f field) in(line []byte) bool {
 	}
 }
 
-// A word is letters and digits, with the case folded.
+// A word is a run of letters and digits, case-folded.
 type word = []byte
 
-// foldCase copies text into dst so that capitals of ASCII become small letters. Some other bytes change too, always in the same way.
+// foldCase copies text into dst with ASCII letters in lower case. It changes some other bytes too, but consistently.
 func foldCase(dst, text []byte) []byte {
 	dst = append(dst[:0], text...)
 	rest := dst
@@ -102,7 +102,8 @@ func foldCase(dst, text []byte) []byte {
 	return dst
 }
 
-// words returns lists of words. A record whose text matches the expression has one word of each list in its JSON.
+// words returns lists of required words: if a record's text matches the expression, its JSON contains one word from each
+// list.
 func words(re *syntax.Regexp) (lists [][]word) {
 	switch re.Op {
 	case syntax.OpLiteral:
@@ -111,7 +112,7 @@ func words(re *syntax.Regexp) (lists [][]word) {
 			if r >= utf8.RuneSelf {
 				return anyCase || r == utf8.RuneError
 			}
-			// Z ends the time, which has fewer digits in the text.
+			// Split at Z too: it ends the timestamp, which has fewer digits in the displayed text than in the JSON.
 			return !('a' <= r && r <= 'z' || 'A' <= r && r < 'Z' || '0' <= r && r <= '9')
 		}) {
 			lists = append(lists, []word{foldCase(nil, []byte(w))})
