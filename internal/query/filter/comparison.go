@@ -124,7 +124,9 @@ func (t *fieldTest) one(value []byte) truth {
 	t.types |= typeOf(value)
 	for i := range t.values {
 		c := &t.values[i]
-		t.guessed = t.guessed || c.guessed && !duration && isNumber(value)
+		if c.guessed && !duration && isNumber(value) {
+			t.guessed = true
+		}
 		if holds, fits := c.test(value); holds {
 			t.sawEqual(c, value)
 			return yes
@@ -136,14 +138,19 @@ func (t *fieldTest) one(value []byte) truth {
 		return result
 	}
 	// The brackets and quotes of a list's JSON are not its text; only a lone * matches it as a whole.
-	matches := func(parts []string) bool {
-		return (value[0] != '[' || len(parts) == 2 && parts[0]+parts[1] == "") && matchPattern(parts, text)
+	isList := value[0] == '['
+	matches := func(parts []string) bool { return (!isList || isLoneStar(parts)) && matchPattern(parts, text) }
+	if slices.ContainsFunc(t.patterns, matches) {
+		return yes
 	}
-	if slices.ContainsFunc(t.patterns, matches) || t.dfa != nil && value[0] != '[' && t.dfa.match(text) {
+	if t.dfa != nil && !isList && t.dfa.match(text) {
 		return yes
 	}
 	return result
 }
+
+// isLoneStar reports whether a pattern, split at *, is a single *.
+func isLoneStar(parts []string) bool { return len(parts) == 2 && parts[0] == "" && parts[1] == "" }
 
 // matchPattern reports whether text consists of the parts in order, with anything between them.
 func matchPattern(parts []string, text []byte) bool {

@@ -115,7 +115,8 @@ func (s *scanner) name() token {
 	start, rest := s.at, s.rest()
 	for rest != "" {
 		r, size := utf8.DecodeRuneInString(rest)
-		if unicode.IsSpace(r) || strings.ContainsRune("=<>~)", r) || strings.HasPrefix(rest, "!=") || strings.HasPrefix(rest, "!~") {
+		atOperator := strings.ContainsRune("=<>~", r) || strings.HasPrefix(rest, "!=") || strings.HasPrefix(rest, "!~")
+		if atOperator || unicode.IsSpace(r) || r == ')' {
 			break
 		}
 		if r == '(' {
@@ -199,14 +200,18 @@ func (s *scanner) value(regexp bool) token {
 	end := s.at
 	if s.lookingAt(`"`) || s.lookingAt("'") {
 		t := s.quoted(!regexp)
-		if next, size := utf8.DecodeRuneInString(s.text[s.at:]); size > 0 && !unicode.IsSpace(next) && next != ')' && next != ',' {
+		next, size := utf8.DecodeRuneInString(s.text[s.at:])
+		isDelimiter := unicode.IsSpace(next) || next == ')' || next == ','
+		if size > 0 && !isDelimiter {
 			s.fail(s.at, "expected a space after the quote")
 		}
 		return t
 	}
 	start, depth, escaped := s.at, 0, false
 	for _, r := range s.rest() {
-		if unicode.IsSpace(r) || r == ')' && depth == 0 && !escaped || r == ',' && !regexp {
+		unmatchedBracket := r == ')' && depth == 0 && !escaped
+		listComma := r == ',' && !regexp
+		if unicode.IsSpace(r) || unmatchedBracket || listComma {
 			break
 		}
 		if r == '(' && !escaped {

@@ -52,10 +52,16 @@ func existenceCheck(key string) fieldCheck {
 // fieldCheckOf returns the check for a comparison. It leaves the values to [Misfits], except for a plain "=", where the
 // search may skip the records that would reveal the field's types.
 func fieldCheckOf(c *comparison) fieldCheck {
-	if len(c.values) == 0 || c.patterns != nil || c.asNumber || c.negated || c.values[0].op != "=" {
+	isEquality := len(c.values) > 0 && c.values[0].op == "=" && !c.negated
+	if !isEquality || c.patterns != nil || c.asNumber {
 		return existenceCheck(c.key)
 	}
 	return fieldCheck{Condition: c.values[0], others: c.values[1:]}
+}
+
+// wantsScalar reports whether the check is for an unquoted --where equality whose value is not a list.
+func (d *fieldCheck) wantsScalar() bool {
+	return d.bare && d.op == "=" && !strings.HasPrefix(d.text, "[")
 }
 
 // resolvedBy reports whether a record that has the field resolves the check. value is the field's JSON.
@@ -156,7 +162,8 @@ func (h *Hints) Done() bool { return len(h.pending)+len(h.patterns)+len(h.reserv
 // CanNarrow reports whether enough records were seen, and only checks of fields remain.
 func (h *Hints) CanNarrow() bool {
 	enough := h.lines > allNamesOf || h.lines > narrowAfter && len(h.reserved) == 0
-	return enough && !h.Done() && len(h.patterns) == 0 && h.extract == nil
+	onlyFieldsRemain := !h.Done() && len(h.patterns) == 0
+	return enough && onlyFieldsRemain && h.extract == nil
 }
 
 // Settled reports whether all remaining checks are for fields that a watched search has found in no record.
@@ -196,7 +203,7 @@ func (h *Hints) Add(line []byte) {
 	for i := len(h.pending) - 1; i >= 0; i-- {
 		d := &h.pending[i]
 		if value := jsonline.Lookup(line, d.key); value != nil {
-			if value[0] == '[' && d.bare && d.op == "=" && !strings.HasPrefix(d.text, "[") {
+			if value[0] == '[' && d.wantsScalar() {
 				h.lists = append(h.lists, d.Condition)
 			}
 			if d.resolvedBy(line, value) {
@@ -204,7 +211,8 @@ func (h *Hints) Add(line []byte) {
 			}
 		}
 	}
-	if h.lines++; len(h.pending) > 0 && (h.lines < allNamesOf || h.lines%sampleStep == 0) {
+	h.lines++
+	if len(h.pending) > 0 && (h.lines < allNamesOf || h.lines%sampleStep == 0) {
 		h.addNames(line)
 	}
 }
@@ -273,8 +281,10 @@ func (h *Hints) jobNote(key string) string {
 // isFormula reports whether a name is arithmetic on fields that exist.
 func (h *Hints) isFormula(name string) bool {
 	f, err := ParseFormula(name)
-	return err == nil && f.Op != arith.Operand && len(f.Operands) > 0 &&
-		!slices.ContainsFunc(f.Operands, func(o Operand) bool { return h.names[strings.ToLower(o.Text)] != o.Text })
+	if err != nil || f.Op == arith.Operand || len(f.Operands) == 0 {
+		return false
+	}
+	return !slices.ContainsFunc(f.Operands, func(o Operand) bool { return h.names[strings.ToLower(o.Text)] != o.Text })
 }
 
 func (h *Hints) nearest(key string) string {

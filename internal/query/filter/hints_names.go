@@ -59,7 +59,8 @@ func (d nameCheck) note() string {
 	names := map[string]string{} // keyed by their lower case
 	for _, name := range slices.Sorted(maps.Keys(d.seen)) {
 		for i, c := range name + "." {
-			if c == '.' && i > 0 && (i == len(name) || d.key == "logger") { // a logger's parents select it too
+			selectsName := i == len(name) || d.key == "logger" // a logger's parents select it too
+			if c == '.' && i > 0 && selectsName {
 				names[strings.ToLower(name[:i])] = name[:i]
 			}
 		}

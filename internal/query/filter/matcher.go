@@ -61,23 +61,35 @@ func (m *Matcher) Match(line []byte) bool {
 	if m.f.watch != nil {
 		m.f.watch.observe(line)
 	}
-	passes := !m.rejectsByLevel(line) && m.InScope(line) && m.matchHead(line) && m.prefilter.passes(line) && (m.f.InJob == nil || m.f.InJob(line)) &&
-		(m.grep == nil || m.matchText(m.grep, line)) && m.matchFields(line) && m.matchExpr(line) && m.matchExtracted(line) &&
-		(m.f.Test == nil || m.f.Test(line))
-	if passes && len(m.renamed.keys) > 0 && m.renamed.picks() {
+	switch {
+	case m.rejectsByLevel(line), !m.InScope(line), !m.matchHead(line), !m.prefilter.passes(line):
+		return false
+	case m.f.InJob != nil && !m.f.InJob(line):
+		return false
+	case m.grep != nil && !m.matchText(m.grep, line):
+		return false
+	case !m.matchFields(line), !m.matchExpr(line), !m.matchExtracted(line):
+		return false
+	case m.f.Test != nil && !m.f.Test(line):
+		return false
+	}
+	if len(m.renamed.keys) > 0 && m.renamed.picks() {
 		m.renamed.observe(line)
 	}
-	if passes && m.comparesLength && IsJobEnd(line) {
+	if m.comparesLength && IsJobEnd(line) {
 		m.matchedJobEnd = true
 	}
-	return passes
+	return true
 }
 
 // rejectsByLevel reports whether a line is at trace, debug or info while the filter requires a higher level. That covers
 // most lines, and needs only the level's first letter.
 func (m *Matcher) rejectsByLevel(line []byte) bool {
 	const at = len(jsonline.HeadOpen) + jsonline.TimeLen + len(jsonline.HeadLevel)
-	return m.f.Level > record.Info && len(line) > at && (line[at] == 't' || line[at] == 'd' || line[at] == 'i')
+	if m.f.Level <= record.Info || len(line) <= at {
+		return false
+	}
+	return line[at] == 't' || line[at] == 'd' || line[at] == 'i'
 }
 
 // InScope reports whether a line matches the filter's time range, run, apps and workers, regardless of its content. Such
@@ -87,8 +99,13 @@ func (m *Matcher) InScope(line []byte) bool {
 		return false
 	}
 	t := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
-	return (m.since == nil || bytes.Compare(t, m.since) >= 0) && (m.until == nil || bytes.Compare(t, m.until) < 0) &&
-		(!m.byWorker || m.matchWorker(line))
+	if m.since != nil && bytes.Compare(t, m.since) < 0 {
+		return false
+	}
+	if m.until != nil && bytes.Compare(t, m.until) >= 0 {
+		return false
+	}
+	return !m.byWorker || m.matchWorker(line)
 }
 
 func (m *Matcher) matchWorker(line []byte) bool {
@@ -131,7 +148,8 @@ func (m *Matcher) matchFields(line []byte) bool {
 		}
 		holds, fits := c.test(value)
 		t := &m.tallies[i]
-		t.guessed, t.list = t.guessed || c.guessed && isNumber(value), t.list || value[0] == '['
+		t.guessed = t.guessed || c.guessed && isNumber(value)
+		t.list = t.list || value[0] == '['
 		t.types |= typeOf(value)
 		if holds == (c.op == "=") && value[0] != 'n' {
 			t.sawEqual(c, value)
@@ -169,7 +187,8 @@ func (m *Matcher) matchText(search *dfa, line []byte) bool {
 	m.text = record.AppendText(m.text[:0], line, record.TextOptions{Stack: true})
 	lines := 0
 	for shown := range bytes.Lines(m.text) {
-		if lines++; search.match(shown[:len(shown)-1]) {
+		lines++
+		if search.match(shown[:len(shown)-1]) {
 			return true
 		}
 	}
@@ -177,7 +196,10 @@ func (m *Matcher) matchText(search *dfa, line []byte) bool {
 		m.text = record.AppendText(m.text[:0], line, record.TextOptions{})
 	}
 	flat, quote := m.text[:len(m.text)-1], []byte(`\"`)
-	if lines > 1 && search.match(flat) || bytes.Contains(flat, quote) && search.match(bytes.ReplaceAll(flat, quote, quote[1:])) {
+	if lines > 1 && search.match(flat) {
+		return true
+	}
+	if bytes.Contains(flat, quote) && search.match(bytes.ReplaceAll(flat, quote, quote[1:])) {
 		return true
 	}
 	head, _ := jsonline.ScanHead(line)

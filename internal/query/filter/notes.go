@@ -54,7 +54,9 @@ func (t *tally) lookForFields(line []byte, values ...Condition) {
 func (t *tally) add(other tally) {
 	t.misfits += other.misfits
 	t.literal = t.literal || other.literal
-	t.guessed, t.equaled, t.list = t.guessed || other.guessed, t.equaled || other.equaled, t.list || other.list
+	t.guessed = t.guessed || other.guessed
+	t.equaled = t.equaled || other.equaled
+	t.list = t.list || other.list
 	t.types, t.named, t.padded = t.types|other.types, cmp.Or(t.named, other.named), cmp.Or(t.padded, other.padded)
 }
 
@@ -113,7 +115,9 @@ func Misfits(matchers ...*Matcher) (notes []string) {
 				c.op = "!=" // as it was typed
 			}
 			add(c.notes(sum, t.asNumber)...)
-			add(c.valueNotes(sum, t.negated || c.orders() || sum.equaled || matchers[0].unfiltered)...)
+			isEquality := !t.negated && !c.orders()
+			representative := !isEquality || sum.equaled || matchers[0].unfiltered
+			add(c.valueNotes(sum, representative)...)
 		}
 	}
 	return notes

@@ -85,7 +85,8 @@ func (p *Period) EndNote() string {
 // times of the log's first and last record.
 func (p *Period) MissNote(first, last time.Time) string {
 	empty := !p.until.at.IsZero() && !p.until.at.After(p.since.at)
-	if !empty && !p.since.at.After(last) && (p.until.at.IsZero() || p.until.at.After(first)) {
+	overlaps := !p.since.at.After(last) && (p.until.at.IsZero() || p.until.at.After(first))
+	if !empty && overlaps {
 		return ""
 	}
 	return fmt.Sprintf("no record is in the time range, read as %s; the log runs from %s to %s", p, p.format(first), p.format(last))

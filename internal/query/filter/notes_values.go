@@ -82,8 +82,11 @@ var fieldName = lazyregexp.New(`^[\pL_][\pL\d_.]*$`)
 // mayNameField reports whether the value could be meant as another field. Reserved keys do not count: every record has them,
 // and words such as worker and error are common values.
 func (c *Condition) mayNameField() bool {
-	return c.number == nil && c.level == 0 && c.text != c.key && !jsonline.Reserved(c.text) && fieldName.MatchString(c.text) &&
-		!slices.Contains([]string{"true", "false", "null"}, strings.ToLower(c.text))
+	isText := c.number == nil && c.level == 0
+	if !isText || c.text == c.key || jsonline.Reserved(c.text) {
+		return false
+	}
+	return fieldName.MatchString(c.text) && !slices.Contains([]string{"true", "false", "null"}, strings.ToLower(c.text))
 }
 
 // namesField reports whether the value is also the name of one of the record's fields.
@@ -124,7 +127,10 @@ func (c *Condition) differenceAdvice(operand string) string {
 
 // hasLeadingZeros reports whether the value is a number with leading zeros, like the code 007.
 func (c *Condition) hasLeadingZeros() bool {
-	return c.number != nil && len(c.text) > 1 && c.text[0] == '0' && '0' <= c.text[1] && c.text[1] <= '9'
+	if c.number == nil || len(c.text) < 2 {
+		return false
+	}
+	return c.text[0] == '0' && '0' <= c.text[1] && c.text[1] <= '9'
 }
 
 // spellingNote returns the note for a value that no field has equaled. It is "" unless the value is an unquoted CIDR range.
@@ -137,7 +143,9 @@ func (c *Condition) spellingNote() string {
 		return ""
 	}
 	note := fmt.Sprintf("%q was compared as text, not as a range of addresses; ", c.text)
-	if bits := network.Bits(); network.Addr().Is4() && bits%8 == 0 && bits > 0 && bits < 32 {
+	bits := network.Bits()
+	endsBetweenOctets := bits%8 == 0 && bits > 0 && bits < 32
+	if network.Addr().Is4() && endsBetweenOctets {
 		return note + fmt.Sprintf("write %s=%s.* in --filter", Quote(c.key), strings.Join(strings.Split(c.text, ".")[:bits/8], "."))
 	}
 	return note + "in --filter use patterns with *, or ~ and a regular expression"

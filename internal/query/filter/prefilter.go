@@ -32,7 +32,8 @@ func newPrefilter(q Filter) prefilter {
 			continue
 		}
 		f := field{key: []byte(c.key[strings.LastIndexByte(c.key, '.')+1:] + `"`)}
-		if boolean := strings.EqualFold(c.text, "true") || strings.EqualFold(c.text, "false"); c.op == "=" && c.typed == c.text && !boolean {
+		boolean := strings.EqualFold(c.text, "true") || strings.EqualFold(c.text, "false")
+		if c.op == "=" && c.typed == c.text && !boolean {
 			f.value, f.number = []byte(strings.TrimLeft(c.text, beforeValue)), c.number
 		}
 		s.fields = append(s.fields, f)
@@ -112,8 +113,10 @@ func words(re *syntax.Regexp) (lists [][]word) {
 			if r >= utf8.RuneSelf {
 				return anyCase || r == utf8.RuneError
 			}
+			lower, digit := 'a' <= r && r <= 'z', '0' <= r && r <= '9'
 			// Split at Z too: it ends the timestamp, which has fewer digits in the displayed text than in the JSON.
-			return !('a' <= r && r <= 'z' || 'A' <= r && r < 'Z' || '0' <= r && r <= '9')
+			upperExceptZ := 'A' <= r && r < 'Z'
+			return !lower && !upperExceptZ && !digit
 		}) {
 			lists = append(lists, []word{foldCase(nil, []byte(w))})
 		}

@@ -59,7 +59,8 @@ func (s *Scan) Candidates(block []byte) iter.Seq2[int, int] {
 		begin, hit, levels := 0, s.nextHit(block, 0), s.plan.levels|1
 		for _, newline := range s.newlines {
 			end := int(newline)
-			if levels == allLevels || hit <= end || levels>>storedLevel(block[begin:end])&1 != 0 || s.narrowed && s.names.picks(block[begin:end]) {
+			inPlan := levels == allLevels || hit <= end || levels>>storedLevel(block[begin:end])&1 != 0
+			if inPlan || s.narrowed && s.names.picks(block[begin:end]) {
 				if !yield(begin, end) {
 					return
 				}
@@ -172,10 +173,14 @@ func storedLevel(line []byte) uint8 {
 		return 0
 	}
 	l, end := &levelsByLetter[line[levelAt]], line[len(line)-2:]
-	if string(line[:8]) != `{"time":` || line[len(`{"time":"2006-01-02`)] != 'T' || string(line[zoneAt:zoneAt+8]) != `Z","leve` ||
-		binary.LittleEndian.Uint64(line[zoneAt+8:]) != l.text[0] || binary.LittleEndian.Uint64(line[zoneAt+16:]) != l.text[1] ||
-		end[0]-'0' > 9 || end[1] != '}' {
-		return 0
+	if string(line[:8]) != `{"time":` || line[len(`{"time":"2006-01-02`)] != 'T' || string(line[zoneAt:zoneAt+8]) != `Z","leve` {
+		return 0 // not the collector's time field
+	}
+	if binary.LittleEndian.Uint64(line[zoneAt+8:]) != l.text[0] || binary.LittleEndian.Uint64(line[zoneAt+16:]) != l.text[1] {
+		return 0 // not the collector's level field
+	}
+	if end[0]-'0' > 9 || end[1] != '}' {
+		return 0 // does not end with a seq
 	}
 	return l.level
 }
