@@ -18,7 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// logOf makes a directory for each list of lines.
+// logOf opens a log with one directory for each list of lines.
 func logOf(t *testing.T, lists ...[]string) *reader.Log {
 	t.Helper()
 	var dirs []string
@@ -219,7 +219,7 @@ func TestFields(t *testing.T) {
 	}
 }
 
-// The example of a value that is no number is the first in the log, which shows that batches are added in order.
+// The note's example must be the first non-numeric value in the log, which shows that batches are added in order.
 func TestLogOfManyBatches(t *testing.T) {
 	const records = 600
 	padding := strings.Repeat("m", (6<<20)/records)

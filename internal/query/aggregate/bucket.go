@@ -9,14 +9,14 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/units"
 )
 
-// A bucket groups numbers into intervals of one width, which count from 0. The width is digits/scale, so that with 0.1 an edge
-// is the float of 0.3, and not three times that of 0.1.
+// A bucket groups numbers into intervals of equal width, aligned to 0. The width is stored as digits/scale, so that with a
+// width of 0.1 the third edge is the float 0.3 and not 3*0.1.
 type bucket struct {
 	digits, scale float64
 	guessed       bool // the width is a duration, and the field's name states no unit
 }
 
-// parseKey reads a term, or bucket(TERM, WIDTH).
+// parseKey parses a term, or bucket(TERM, WIDTH).
 func parseKey(text string) (term, error) {
 	arguments, ok := cutCall(text, "bucket")
 	if !ok {

@@ -8,9 +8,9 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// A batch is what an extractor found in some lines of the log.
+// A batch holds the keys and values that an extractor read from some lines of the log.
 type batch struct {
-	keys    []byte  // for each record: its keys as JSON with a tab behind each, then a newline
+	keys    []byte  // for each record: its keys as JSON, each followed by a tab, then a newline
 	values  []value // for each record: the query's arguments
 	scratch []byte  // the text of the values
 	ends    []int   // the offsets in keys of job end records, if the query reads a job's length
@@ -26,7 +26,7 @@ type extractor struct {
 	extended   []byte         // the line with the fields of extraction
 	conditions []*filter.Test // by argument; nil for a field
 
-	from, to, bucket []byte // the last interval of time: its ends as they would stand in a line, and its key
+	from, to, bucket []byte // the cached last time interval: its bounds formatted as in a line, and its key
 }
 
 func newExtractor(g *groups, extraction *filter.Extraction) *extractor {
@@ -48,7 +48,7 @@ func (e *extractor) Flush() error {
 	return err
 }
 
-// Add takes a line that has passed the filter.
+// Add adds a line that has passed the filter to the batch. It returns false if the line is invalid.
 func (e *extractor) Add(line []byte) (valid bool) {
 	b := &e.batch
 	if e.extraction != nil {
@@ -87,16 +87,16 @@ func (e *extractor) Add(line []byte) (valid bool) {
 				v.stamp, v.raw = (*[jsonline.TimeLen]byte)(b.scratch[start:]), b.scratch[start+jsonline.TimeLen:]
 			}
 		} else if condition.Holds(line) {
-			v.raw = held
+			v.raw = trueValue
 		}
 	}
 	return true
 }
 
-// held is the value of a condition that holds.
-var held = []byte("true")
+// trueValue is the value of a condition that holds.
+var trueValue = []byte("true")
 
-// misfits says what the conditions of some extractors could not compare.
+// misfits returns the notes of the extractors' conditions, such as on values that could not be compared.
 func misfits(all []*extractor) (notes []string) {
 	for i, condition := range all[0].conditions {
 		if condition == nil {
@@ -111,7 +111,7 @@ func misfits(all []*extractor) (notes []string) {
 	return notes
 }
 
-// bucketOf returns the start of the interval that a time is in.
+// bucketOf returns the key of the interval that contains a time, which is the interval's start.
 func (e *extractor) bucketOf(stamp []byte) []byte {
 	if bytes.Compare(stamp, e.from) >= 0 && bytes.Compare(stamp, e.to) < 0 {
 		return e.bucket

@@ -13,12 +13,12 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// A Field is a key that records have.
+// A Field describes a key that occurs in the records.
 type Field struct {
-	Name     string            `json:"name"`     // with dots where it is nested
-	Types    []string          `json:"types"`    // JSON's names, in the order in which they first occur
+	Name     string            `json:"name"`     // dotted if nested
+	Types    []string          `json:"types"`    // JSON type names, in order of first occurrence
 	Count    uint64            `json:"count"`    // records that have it
-	Examples []json.RawMessage `json:"examples"` // its first different values; a long one is cut, as a string
+	Examples []json.RawMessage `json:"examples"` // its first distinct values; a long one is truncated and given as a string
 }
 
 const (
@@ -28,7 +28,7 @@ const (
 	exampleLength = 60
 )
 
-// Fields lists the fields of the records that req selects, the most frequent first. The notes say what was left out.
+// Fields lists the fields of the records that req selects, the most frequent first. The notes report what was left out.
 func Fields(ctx context.Context, log *reader.Log, req reader.Request) (fields []Field, notes []string, err error) {
 	fields = []Field{}
 	index, prefix, unlisted := map[string]int{}, make([]byte, 0, maxNameLength), uint64(0)

@@ -13,10 +13,10 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// maxShownEmpty is how many rows Spec.ShowEmpty adds at most.
+// maxShownEmpty is the maximum number of rows that Spec.ShowEmpty adds.
 const maxShownEmpty = 1000
 
-// intervalKey returns the first key whose values are intervals; -1 if there is none.
+// intervalKey returns the index of the first key whose values are intervals, or -1 if there is none.
 func (q *Query) intervalKey() int {
 	if q.every > 0 {
 		return 0
@@ -31,7 +31,7 @@ func (g *groups) fillIn(f filter.Filter) (notes []string, err error) {
 		return nil, nil
 	}
 	var present []string
-	others := map[[2]string]bool{} // what stands before and behind the interval in a key
+	others := map[[2]string]bool{} // the parts of a key before and after the interval
 	for key := range g.byKey {
 		cells := strings.SplitAfter(key, "\t")
 		if interval := strings.TrimSuffix(cells[column], "\t"); interval != null {
@@ -43,7 +43,7 @@ func (g *groups) fillIn(f filter.Filter) (notes []string, err error) {
 	if !g.fill {
 		room, f = min(room, maxShownEmpty), filter.Filter{}
 	} else if g.keys == 1 {
-		others[[2]string{"", "\t\n"}] = true // also without any record
+		others[[2]string{"", "\t\n"}] = true // fill even if there are no records
 	}
 	if len(others) == 0 {
 		return nil, nil
@@ -72,13 +72,14 @@ func (g *groups) fillIn(f filter.Filter) (notes []string, err error) {
 	return nil, nil
 }
 
-// times yields the keys of all intervals from the earliest to the latest, and out to since and until unless they are zero.
+// times yields the keys of all intervals from the earliest present to the latest, extended to since and until unless they
+// are zero.
 func (q *Query) times(present []string, since, until time.Time) iter.Seq[[]byte] {
 	var ends []time.Time
 	if len(present) > 0 {
 		from, _ := time.Parse(`"`+time.RFC3339+`"`, slices.Min(present)) // appendTimeKey wrote them
 		to, _ := time.Parse(`"`+time.RFC3339+`"`, slices.Max(present))
-		const cut = time.Millisecond - 1 // a key has no more digits
+		const cut = time.Millisecond - 1 // keys are truncated to milliseconds
 		ends = append(ends, from.Add(cut), to.Add(cut))
 	}
 	if !since.IsZero() {
@@ -106,7 +107,7 @@ func (b *bucket) between(present []string) iter.Seq[[]byte] {
 		first, last = min(first, b.index(edge)), max(last, b.index(edge))
 	}
 	return func(yield func([]byte) bool) {
-		for n := first; n <= last && n+1 > n && yield(b.appendKey(nil, n)); { // beyond 2^53 a float cannot count
+		for n := first; n <= last && n+1 > n && yield(b.appendKey(nil, n)); { // beyond 2^53, n++ no longer changes a float
 			n++
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // A formula is a column that is computed from other columns of its row, such as sum(gain)/count().
 type formula struct {
 	*filter.Formula
-	columns []int // by operand; set by bindFormulas
+	columns []int // the column of each operand; set by bindFormulas
 }
 
 // noValues is the accumulator of a formula.
@@ -24,7 +24,7 @@ type noValues struct{}
 func (noValues) add(*value)              {}
 func (noValues) result() json.RawMessage { return nil }
 
-// parseColumn reads a function, or arithmetic between functions and keys.
+// parseColumn parses a function, or arithmetic between functions and keys.
 func (q *Query) parseColumn(column string) (function, error) {
 	f, notFunction := q.parseFunction(column)
 	several := hasSeveralCalls(column)
@@ -50,7 +50,7 @@ func (q *Query) parseColumn(column string) (function, error) {
 	return function{formula: &formula{Formula: parsed}, start: func(*groups) accumulator { return noValues{} }}, nil
 }
 
-// hasSeveralCalls tells sum(a)/sum(b) from one call whose field has brackets in its name.
+// hasSeveralCalls distinguishes sum(a)/sum(b) from one call whose field has brackets in its name.
 func hasSeveralCalls(column string) bool {
 	open := strings.IndexByte(column, '(')
 	if open < 0 {
@@ -60,7 +60,7 @@ func hasSeveralCalls(column string) bool {
 	return size > 0 && strings.Contains(column[open+size:], "(")
 }
 
-// parseOperand returns the column of a key, or else -1 and a function.
+// parseOperand returns the column if the operand is a key. Otherwise it returns -1 and the parsed function.
 func (q *Query) parseOperand(o filter.Operand) (key int, f function, err error) {
 	if key = slices.Index(q.columns[:q.keys], o.Text); key >= 0 {
 		return key, f, nil
@@ -75,7 +75,7 @@ func (q *Query) parseOperand(o filter.Operand) (key int, f function, err error) 
 	return -1, f, err
 }
 
-// bindFormulas finds the column of each operand. A function that is not among them becomes one that is not shown.
+// bindFormulas finds the column of each operand. A function that is not yet a column is added as a hidden one.
 func (q *Query) bindFormulas() {
 	for _, f := range q.funcs {
 		if f.formula == nil {
@@ -113,7 +113,7 @@ func (g *groups) applyFormulas(row []json.RawMessage) {
 	}
 }
 
-// formulaNotes names the operands that had a value, but no number.
+// formulaNotes reports the operands that had a non-numeric value.
 func (g *groups) formulaNotes() (notes []string) {
 	for i, column := range g.columns {
 		if !g.textOperands[i] {

@@ -17,8 +17,8 @@ type distinct struct {
 	seen *valueSet
 }
 
-// A valueSet serves all groups of a query, so that one limit covers them. It keeps 64-bit hashes: among five million values,
-// two collide in less than one query in a million.
+// A valueSet is shared by all groups of a query, so that one limit covers them. It keeps 64-bit hashes: with five million
+// values, less than one query in a million has a collision.
 type valueSet struct {
 	seed   maphash.Seed
 	hashes map[uint64]struct{}

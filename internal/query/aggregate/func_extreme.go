@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 )
 
-// extreme is min or max. The result has all the digits that were logged.
+// extreme implements min and max. The result keeps all the digits that were logged.
 type extreme struct {
 	sign   int // -1 for min
 	number float64
@@ -15,7 +15,7 @@ type extreme struct {
 
 func (e *extreme) add(v *value) {
 	order := cmp.Compare(v.number, e.number)
-	if order == 0 && !bytes.Equal(v.raw, e.raw) { // times, and integers that a float cannot tell apart
+	if order == 0 && !bytes.Equal(v.raw, e.raw) { // times, and integers that round to the same float
 		order = compareValues(v.raw, e.raw)
 	}
 	if e.raw == nil || order == e.sign {

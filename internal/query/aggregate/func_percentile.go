@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// exactUpTo values of a group are kept as they are: they take no more memory than a sketch.
+	// Up to exactUpTo values of a group are kept exactly, since they take no more memory than a sketch.
 	exactUpTo = 1024
 	// accuracy is the sketch's relative error. With the rounding of the result it stays below 1 %.
 	accuracy = 0.004
@@ -51,7 +51,7 @@ func (p *percentile) addToSketch(f float64) {
 }
 
 func (p *percentile) result() json.RawMessage {
-	const million = 1_000_000 // in integers, since 0.07 * 100 is more than 7
+	const million = 1_000_000 // integer arithmetic, because in floats 0.07 * 100 is more than 7
 	rank := (uint64(math.Round(p.percent*million/100))*p.n + million - 1) / million
 	switch {
 	case p.n == 0:
@@ -72,8 +72,8 @@ func (p *percentile) result() json.RawMessage {
 	return floatJSON(max(p.least, min(f, p.most)))
 }
 
-// estimate returns the value that has so many below it. The sketch's own method takes a fraction, whose rounding can pick the
-// neighbour.
+// estimate returns the value that has the given number of values below it. The sketch's own method takes a quantile, whose
+// rounding can select the neighbouring rank.
 func (p *percentile) estimate(below float64) float64 {
 	s := p.sketch
 	below -= s.GetNegativeValueStore().TotalCount()

@@ -22,7 +22,8 @@ func (s *share) result() json.RawMessage {
 	return floatJSON(float64(s.held) / float64(s.all))
 }
 
-// isShare reports whether a share is taken of an argument. Records without its fields lower that, which a note has to say.
+// isShare reports whether an argument is used by share. Records that lack its fields lower the share, which a note must
+// report.
 func (q *Query) isShare(argument int) bool {
 	return slices.ContainsFunc(q.funcs, func(f function) bool { return f.name == "share" && f.argument == argument })
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// span is max minus min; of time in seconds.
+// span is max minus min. For the field time it is in seconds.
 type span struct{ least, most extreme }
 
 func newSpan() *span { return &span{least: extreme{sign: -1}, most: extreme{sign: 1}} }

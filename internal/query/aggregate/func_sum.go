@@ -10,7 +10,7 @@ import (
 // sum adds integers exactly, and other numbers with Neumaier's compensation for rounding.
 type sum struct {
 	n, floats   uint64
-	high        int64 // with low, the integers in 128 bits
+	high        int64 // high and low are the 128-bit sum of the integers
 	low         uint64
 	total, lost float64
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// Any text is refused as a function, a sort order, a --having and a --compute, or gives rows of valid JSON.
+// Any text used as a function, a sort order, a --having or a --compute is either rejected or gives rows of valid JSON.
 func FuzzQuery(f *testing.F) {
 	for _, seed := range []string{"sum(x)/count()", "-(max(x) - min(x)) * 2 > 1e3 or not count=1", `round(log10(abs("x")), 2)`, "x*x*x/0",
 		"number(x)+.5", "count_if(x>1 or f(\")\"))*p99.9(x)", "first(x)-x", "count>2*sum(x)", "((count", "sum(x))"} {

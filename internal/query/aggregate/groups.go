@@ -9,18 +9,18 @@ import (
 	"github.com/logbraid/logbraid/internal/format/text"
 )
 
-// DefaultMaxGroups is how many groups a query may have. The other limits grow with a higher one.
+// DefaultMaxGroups is the default limit on a query's groups. A higher limit raises the other limits in proportion.
 const DefaultMaxGroups = 100_000
 
 const (
 	distinctPerGroup = 50  // on average
-	keyBytesPerGroup = 640 // likewise
+	keyBytesPerGroup = 640 // on average
 )
 
-// ErrTooLarge comes when a query would need more memory than its limit of groups allows.
+// ErrTooLarge is returned when a query would need more memory than its limit of groups allows.
 var ErrTooLarge = errors.New("query too large")
 
-// groups is the state of one query. Batches are added in the order of the log, so results do not depend on the scheduler.
+// groups is the state of one query. Batches are added in log order, so results do not depend on the scheduler.
 type groups struct {
 	*Query
 	byKey    map[string][]accumulator
@@ -31,13 +31,13 @@ type groups struct {
 	records int
 	tallies []tally // by argument
 
-	textOperands []bool // by column: a formula met a value that is no number
+	textOperands []bool // by column: a formula read a non-numeric value from it
 }
 
 // A tally counts the values of one field.
 type tally struct {
 	numbers, others uint64
-	example         []byte // of the others
+	example         []byte // the first of the others
 }
 
 func newGroups(q *Query) *groups {
@@ -83,7 +83,7 @@ func (g *groups) addBatch(b *batch) error {
 	return g.checkLimits()
 }
 
-// addRecord takes the query's arguments from the front of values.
+// addRecord adds one record to a group. Its arguments are at the front of values.
 func (g *groups) addRecord(group []accumulator, values []value) {
 	g.records++
 	for i, a := range group {
@@ -123,7 +123,7 @@ func (g *groups) checkLimits() error {
 	return fmt.Errorf("%w: more than %s; filter the records, choose fields with fewer values, or raise --max-groups", ErrTooLarge, what)
 }
 
-// notNumbers says which values the numeric functions and keys left out.
+// notNumbers returns notes on the values that numeric functions and keys left out, and on guessed units.
 func (g *groups) notNumbers() (notes []string) {
 	for i, t := range g.tallies {
 		if a := &g.arguments()[i]; a.numeric {

@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// havingColumn finds a column for --having. A function or formula that is not among them becomes one that is not shown.
+// havingColumn finds a column for --having. A function or formula that is not yet a column is added as a hidden one.
 func (q *Query) havingColumn(name string) (string, error) {
 	if i := q.column(name); i >= 0 {
 		return q.columns[i], nil
@@ -36,7 +36,7 @@ func (q *Query) applyHaving(rows [][]json.RawMessage) (kept [][]json.RawMessage,
 	return kept, filter.Misfits(m)
 }
 
-// object is a row as a record would have it.
+// object returns a row as a JSON object, with the time in the format of a record.
 func (q *Query) object(row []json.RawMessage) (object []byte) {
 	for i, cell := range row {
 		if i == 0 && q.every > 0 {

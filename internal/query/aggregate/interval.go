@@ -9,8 +9,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/timezone"
 )
 
-// Intervals of time follow the wall clock of the query's zone, so a day may have 23 or 25 hours. Their keys are in UTC, in which
-// they sort as text, until the rows are final.
+// Time intervals follow the wall clock of the query's zone, so a day may have 23 or 25 hours. Until the rows are final their
+// keys are in UTC, so that they sort as text.
 
 // intervalStart returns the start of the interval that t is in, in UTC.
 func (q *Query) intervalStart(t time.Time) time.Time {
@@ -56,7 +56,8 @@ func (q *Query) startsInterval(change time.Time) bool {
 	return !q.wallStart(before).Equal(q.wallStart(change)) || offset(before)-offset(change) >= q.every
 }
 
-// wallStart rounds down what the clock shows at t, and returns it as if it were UTC. It counts from 1970; weeks begin on Monday.
+// wallStart rounds the wall-clock time of t down to an interval, and returns it as if it were UTC. Intervals count from
+// 1970, except that weeks begin on Monday.
 func (q *Query) wallStart(t time.Time) time.Time {
 	var shift time.Duration // Truncate counts from a Monday in the year 1
 	if epoch := time.Unix(0, 0); q.every%(7*units.Day) != 0 {
@@ -77,7 +78,7 @@ func (q *Query) appendTimeKey(dst []byte, start time.Time) []byte {
 	return start.AppendFormat(dst, `"2006-01-02T15:04:05Z"`)
 }
 
-// convertTimes puts the cells that are made of the field time into the query's zone.
+// convertTimes converts the cells that are derived from the field time to the query's zone.
 func (q *Query) convertTimes(row []json.RawMessage) {
 	for i := range row {
 		var field string

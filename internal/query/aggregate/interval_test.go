@@ -8,8 +8,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/timezone"
 )
 
-// Intervals have no gaps and no overlap, and days are those of the calendar. The zones change at midnight, by half an hour, or
-// skip a day; 2040 is a leap year beyond their tables.
+// Intervals have no gaps and no overlap, and days are calendar days. These zones change their offset at midnight, by half an
+// hour, or by a whole day. 2040 is a leap year beyond their transition tables.
 func TestIntervalsFollowTheClock(t *testing.T) {
 	for _, name := range []string{"UTC", "Europe/Berlin", "America/Havana", "America/Santiago", "Australia/Lord_Howe", "Asia/Kathmandu", "Pacific/Apia"} {
 		zone, err := timezone.Load(name)

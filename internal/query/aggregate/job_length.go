@@ -10,11 +10,11 @@ import (
 
 const jobLengthNote = `left out the "` + filter.JobLength + `" of job end records, which is the job's length; --logger logbraid selects them`
 
-// jobEnds keeps a job's length apart from the program's figures under the same key. Whether a group has both is known only after
-// the last record, so the end records wait until then. There is one for each job.
+// jobEnds keeps a job's length separate from the program's own values under the same key. Whether a group has both is known
+// only after the last record, so the end records are held back until then. Each job has only one end record.
 type jobEnds struct {
-	terms   []int // those of the query that read the length
-	counter int   // the function that counts the values of the key; it is not shown
+	terms   []int // indexes of the query's terms that read the length
+	counter int   // index of the hidden function that counts the key's values
 	held    []heldRecord
 }
 
@@ -43,7 +43,7 @@ func (q *Query) watchJobLength(fields []string) *jobEnds {
 	return ends
 }
 
-// hold copies an end record of a batch.
+// hold keeps a copy of a batch's end record.
 func (e *jobEnds) hold(key []byte, values []value) {
 	values = slices.Clone(values)
 	for i, v := range values {
@@ -54,7 +54,8 @@ func (e *jobEnds) hold(key []byte, values []value) {
 	e.held = append(e.held, heldRecord{string(key), values})
 }
 
-// addJobEnds adds the end records to their groups. Where the program has the key too, they count as records without it.
+// addJobEnds adds the end records to their groups. In a group where the program also logs the key, they count as records
+// without it.
 func (g *groups) addJobEnds() (notes []string, err error) {
 	if g.ends == nil || len(g.ends.held) == 0 {
 		return nil, nil
@@ -79,7 +80,8 @@ func (g *groups) addJobEnds() (notes []string, err error) {
 	return notes, g.checkLimits()
 }
 
-// keyWithoutJobLength returns the key that a record would have without the field. So the rows of a histogram are judged together.
+// keyWithoutJobLength returns the key that a record would have without the field. That way all rows of a histogram count as
+// one group.
 func (g *groups) keyWithoutJobLength(key string) string {
 	cells := strings.Split(key, "\t")
 	for _, term := range g.ends.terms {

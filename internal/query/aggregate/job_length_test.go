@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// requestsAndEnds has requests of 10, 20 and 30 ms between the ends of two jobs.
+// requestsAndEnds returns requests of 10, 20 and 30 ms between the end records of two jobs.
 func requestsAndEnds() (lines []string) {
 	for i, r := range []struct {
 		level, logger, msg string

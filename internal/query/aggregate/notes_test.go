@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// lookups has a record a second from 2026-03-11T10:00:00Z on.
+// lookups returns a log with one record per second, starting at 2026-03-11T10:00:00Z.
 func lookups(t *testing.T) *reader.Log {
 	return logOf(t, withX(`
 		1,"expected":5,"actual":5,"old":"a","new":"a","code":200,"hit":true,"grad":"+Inf","shop":"007","ip":"10.1.2.3","mixed":1,"tags":[1]
@@ -24,7 +24,7 @@ func oneNote(notes []string, want string) bool {
 	return want == "" && len(notes) == 0 || want != "" && len(notes) == 1 && strings.Contains(notes[0], want)
 }
 
-// Both ways to read a log give the same note, once, whether the answer is empty or not.
+// Run and Log.Read give the same note, once, whether the result is empty or not.
 func TestNotesComeFromTheComparison(t *testing.T) {
 	log := lookups(t)
 	now := time.Date(2026, 3, 20, 12, 0, 0, 0, time.FixedZone("", 3600))
@@ -145,7 +145,7 @@ func TestSearchFindsWhatAFieldHolds(t *testing.T) {
 	}{
 		{filter.Spec{Filters: []string{`'c:\data'`}}, "1"},
 		{filter.Spec{Filters: []string{`not 'C:\data'`}}, "5"},
-		{filter.Spec{Filters: []string{`'C:\\data'`}}, "1"}, // as it is shown
+		{filter.Spec{Filters: []string{`'C:\\data'`}}, "1"}, // as displayed
 		{filter.Spec{Grep: `\bC:\\data\\in`}, "1"},
 		{filter.Spec{Text: `CORP\bob`}, "1"},
 		{filter.Spec{Filters: []string{`"left\tright" or "up\ndown" or "zero\u200bwidth"`}}, "3"},

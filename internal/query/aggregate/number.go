@@ -6,8 +6,8 @@ import (
 	"math/bits"
 )
 
-// readShortNumber reads a JSON number without an exponent and with up to 19 significant digits, which is nearly every one, in a
-// third of the time of strconv.ParseFloat and with the same result. It reports false for any other.
+// readShortNumber parses a JSON number with no exponent and up to 19 significant digits, which covers nearly all. It gives
+// the same result as strconv.ParseFloat in a third of the time. It returns false for any other number.
 func (v *value) readShortNumber(raw []byte) bool {
 	var digits uint64
 	var sign uint64
@@ -44,7 +44,8 @@ func (v *value) readShortNumber(raw []byte) bool {
 	return true
 }
 
-// eightDigits joins neighbouring digits, then pairs, then fours. The first digit is the lowest byte.
+// eightDigits parses eight ASCII digits at once (SWAR): it combines adjacent digits, then pairs, then fours. The first digit
+// is the lowest byte.
 func eightDigits(x uint64) (n uint64, ok bool) {
 	const each = 0x0101010101010101
 	ok = ((x-each*'0')|(x+each*(0x7f-'9')))&(each*0x80) == 0
@@ -54,7 +55,8 @@ func eightDigits(x uint64) (n uint64, ok bool) {
 	return (x*10000 + x>>32) & 0xffffffff, ok
 }
 
-// divideByPowerOf10 rounds correctly: the quotient has at least 62 bits, of which the lowest says whether anything follows.
+// divideByPowerOf10 returns n/10^power, correctly rounded: the quotient has at least 62 bits, and the lowest is a sticky bit
+// for the remainder.
 func divideByPowerOf10(n uint64, power int) float64 {
 	divisor := powersOf5[power]
 	a, b := bits.LeadingZeros64(n|1), bits.LeadingZeros64(divisor)
@@ -62,7 +64,7 @@ func divideByPowerOf10(n uint64, power int) float64 {
 	return float64(int64(quotient|min(rest, 1))) * math.Float64frombits(uint64(1023-62-a+b-power)<<52)
 }
 
-// powersOf5 are those that fit into 64 bits.
+// powersOf5 holds the powers of 5 that fit in 64 bits.
 var powersOf5 = func() (powers [28]uint64) {
 	powers[0] = 1
 	for i := 1; i < len(powers); i++ {

@@ -1,20 +1,24 @@
-// Package aggregate answers questions about many records at once: counts, sums and percentiles by group, and which fields exist.
-// It streams; its memory grows with the groups, not with the log.
+// Package aggregate computes results over many records: counts, sums and percentiles by group, and the list of fields. It
+// streams, so its memory grows with the number of groups and not with the log.
 //
-//	query.go     what is asked
-//	run.go       the pipeline from the files to the groups
-//	extract.go   from lines to group keys and values, on all processors
-//	interval.go  intervals of time, in a time zone
-//	groups.go    the groups and their limits
-//	job_length.go keeps a job's length out of the program's figures
-//	term.go      what is read of a record; bucket.go makes intervals of numbers
-//	function.go  the table of functions; func_*.go has each
-//	formula.go   arithmetic between functions
-//	result.go    rows, sorted
-//	fill.go      rows for empty intervals
-//	having.go    rows, filtered
-//	top.go       the records with the largest values
-//	fields.go    the names and types of all fields
+//	query.go       parses a query
+//	run.go         the pipeline from the files to the groups
+//	extract.go     turns lines into group keys and values, in parallel
+//	term.go        what a query reads from each record
+//	value.go       a field's value: parsing, canonical form and ordering
+//	number.go      the fast path for parsing numbers
+//	interval.go    time intervals in a time zone
+//	bucket.go      numeric intervals
+//	groups.go      the groups and their limits
+//	job_length.go  keeps a job's duration separate from the program's own duration_ms
+//	function.go    parses functions
+//	func_*.go      the accumulators of the functions
+//	formula.go     arithmetic between functions
+//	result.go      builds and sorts the rows
+//	fill.go        adds rows for empty intervals
+//	having.go      filters the rows
+//	top.go         the records with the largest values
+//	fields.go      the names and types of all fields
 package aggregate
 
 import (
@@ -32,20 +36,20 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// A Spec is a query as it was typed.
+// A Spec is a query as the user typed it.
 type Spec struct {
 	Funcs     []string // such as sum(gain) or sum(gain)/count(); none means count
-	By        []string // fields, number(x) or bucket(x,100), each also several with commas
-	Every     string   // a duration: group by time as well
-	Sort      string   // a column, or a formula: a function sorts largest first, a key smallest first; "" means by all keys
+	By        []string // fields, number(x) or bucket(x,100); each may be a comma-separated list
+	Every     string   // a duration; also groups by time
+	Sort      string   // a column or a formula; functions sort descending, keys ascending; "" sorts by all keys
 	Reverse   bool
 	Having    []string // expressions that a row must pass
-	Fill      bool     // a row for each empty interval too
-	ShowEmpty bool     // likewise, but only if they are few and change no ranking
+	Fill      bool     // add a row for each empty interval
+	ShowEmpty bool     // like Fill, but only if the rows are few and change no ranking
 	Limit     int      // rows; 0 means all
 	MaxGroups int      // 0 means DefaultMaxGroups
 
-	Zone *time.Location // aligns Every, and is that of typed and shown times; for nil see package timezone
+	Zone *time.Location // aligns Every, and applies to typed and displayed times; for nil see package timezone
 }
 
 // A Query is a parsed Spec.
@@ -53,22 +57,22 @@ type Query struct {
 	funcs   []function
 	columns []string // the keys, then the functions
 	keys    int
-	shown   int      // columns; the others are for having, sort and formulas
+	shown   int      // number of visible columns; the rest are for having, sort and formulas
 	terms   []term   // the keys, then the functions' arguments
-	fields  []string // that the terms read
+	fields  []string // the fields that the terms read
 	every   time.Duration
 	zone    *time.Location
 
 	having          *filter.Expr
 	fill, showEmpty bool
 
-	sort             int // a column
+	sort             int // a column index
 	descending       bool
 	sortNote         string // "" unless the sort may be misread
 	limit, maxGroups int
 }
 
-// Parse checks a query. The error is a [problem.List] of everything that is wrong, by the names of the flags.
+// Parse validates a query. The error is a [problem.List] of all invalid parts, labelled by flag name.
 func (s Spec) Parse() (Query, error) {
 	var wrong problem.List
 	q := Query{zone: s.Zone, limit: s.Limit, maxGroups: cmp.Or(s.MaxGroups, DefaultMaxGroups)}
@@ -87,7 +91,7 @@ func (s Spec) Parse() (Query, error) {
 		}
 	}
 	for _, t := range q.terms {
-		if t.numeric { // to count what is no number
+		if t.numeric { // add it as an argument too, so that non-numeric values are counted
 			t.bucket = nil
 			q.argument(t, true)
 		}
@@ -130,7 +134,7 @@ func (s Spec) Parse() (Query, error) {
 	return q, wrong.Err()
 }
 
-// sortBy finds the column to sort by. A formula that is not among them becomes one that is not shown.
+// sortBy finds the column to sort by. A formula that is not yet a column is added as a hidden one.
 func (q *Query) sortBy(name string) error {
 	q.sort = q.column(name)
 	if q.sort >= 0 {
@@ -147,7 +151,7 @@ func (q *Query) sortBy(name string) error {
 	return errors.New("is not among the columns: " + strings.Join(q.columns, ", "))
 }
 
-// minusNote is for a sort such as -count, which in other tools puts the largest first.
+// minusNote returns a warning for a sort such as -count, which means descending in other tools.
 func (q *Query) minusNote(f *formula) string {
 	if f.Op != arith.Negate || len(f.Operands) != 1 {
 		return ""
@@ -186,7 +190,7 @@ func (q *Query) add(column string, f function) {
 	q.funcs, q.columns = append(q.funcs, f), append(q.columns, column)
 }
 
-// argument returns the index of a term among the arguments, to which it adds one that is new.
+// argument returns the index of a term among the arguments, adding the term if it is new.
 func (q *Query) argument(t term, numeric bool) int {
 	i := slices.IndexFunc(q.arguments(), func(a term) bool { return a.text == t.text && a.field == t.field })
 	if i < 0 {
@@ -200,7 +204,8 @@ func (q *Query) argument(t term, numeric bool) int {
 
 func (q *Query) arguments() []term { return q.terms[q.keys:] }
 
-// Charted returns the column to draw: the function that sorts the rows, or else the first. It is 0 if there is only one row.
+// Charted returns the column to draw: the function that sorts the rows, or else the first function. It returns 0 if the
+// query has no keys, and so only one row.
 func (q *Query) Charted() int {
 	if q.keys == 0 {
 		return 0
@@ -211,7 +216,7 @@ func (q *Query) Charted() int {
 	return max(q.sort, q.keys)
 }
 
-// column finds a column by its name, a function also in another spelling; -1 if there is none.
+// column returns the index of the named column, or -1 if there is none. A function also matches in another spelling.
 func (q *Query) column(name string) int {
 	if i := slices.Index(q.columns, name); i >= 0 {
 		return i
@@ -223,7 +228,7 @@ func (q *Query) column(name string) int {
 	return q.functionColumn(want)
 }
 
-// functionColumn returns the column of a function in any spelling; -1 if there is none.
+// functionColumn returns the column of a function in any spelling, or -1 if there is none.
 func (q *Query) functionColumn(want function) int {
 	for i, f := range q.funcs {
 		if f.name == want.name && f.term.text == want.term.text {

@@ -10,10 +10,10 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// A Result is the answer to a query.
+// A Result is the output of a query.
 type Result struct {
 	Columns []string            `json:"columns"`
-	Keys    int                 `json:"keys"`  // so many columns name the group; the functions follow
+	Keys    int                 `json:"keys"`  // number of leading columns that identify the group; the functions follow
 	Rows    [][]json.RawMessage `json:"rows"`  // null where a group has no value
 	Notes   []string            `json:"notes"` // what was left out, and fields that do not exist
 }
@@ -62,7 +62,7 @@ func compareCells(a, b []byte, descending bool) int {
 	return compareValues(a, b)
 }
 
-// absent returns the query's fields that the matching records may all have lacked.
+// absent returns the query's fields that may be missing from all matching records.
 func (g *groups) absent(rows [][]json.RawMessage) (names []string) {
 	for i, t := range g.terms[:g.keys] {
 		if !slices.ContainsFunc(rows, func(row []json.RawMessage) bool { return string(row[i]) != null }) {
@@ -79,7 +79,7 @@ func (g *groups) absent(rows [][]json.RawMessage) (names []string) {
 	return names
 }
 
-// result makes the answer, once the extractors have added all records. notes are the reader's.
+// result builds the Result, once the extractors have added all records. notes are those collected while reading.
 func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, notes []string) (*Result, error) {
 	unfilled, err := g.fillIn(f)
 	if err != nil {
@@ -87,12 +87,12 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 	}
 	rows := g.rows()
 	period := []string{f.Period().EndNote()}
-	doubts := filter.NewHintsForAnswer(f, g.absent(rows)...)
+	checks := filter.NewHintsForAnswer(f, g.absent(rows)...)
 	if g.records == 0 {
-		doubts = filter.NewHints(f, g.absent(rows)...)
+		checks = filter.NewHints(f, g.absent(rows)...)
 		period = append(period, log.ExplainPeriod(ctx, f))
 	}
-	hints, err := log.Explain(ctx, doubts)
+	hints, err := log.Explain(ctx, checks)
 	rows, uncompared := g.applyHaving(rows)
 	if g.limit > 0 {
 		rows = rows[:min(g.limit, len(rows))]

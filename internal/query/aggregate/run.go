@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// Run answers a query over the records that req selects.
+// Run executes a query over the records that req selects.
 func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Result, error) {
 	ends := q.watchJobLength(req.Filter.Extract.JobLengthFields())
 	g := newGroups(&q)

@@ -10,8 +10,8 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// randomFormula returns arithmetic on some operands, each given with its SQL. The SQL has all brackets, and the formula only those
-// that it needs; binds is 0 for a sum, 1 for a product, and 2 for the rest.
+// randomFormula returns arithmetic on some operands, each given with its SQL. The SQL is fully bracketed, and the formula
+// has only the brackets that it needs. binds is the precedence: 0 for a sum, 1 for a product, and 2 for the rest.
 func randomFormula(r *rand.Rand, depth int, operands ...[2]string) (formula, sql string, binds int) {
 	if depth == 0 {
 		o := oneOf(r, operands...)
@@ -47,7 +47,7 @@ func randomFormula(r *rand.Rand, depth int, operands ...[2]string) (formula, sql
 	}
 	symbol, space := "+-*/"[op:op+1], oneOf(r, "", " ")
 	sql = leftSQL + " " + symbol + " " + rightSQL
-	if symbol == "/" { // SQLite cuts off the quotient of integers
+	if symbol == "/" { // SQLite truncates integer division
 		sql = fmt.Sprintf("iif(%s %% %s = 0, %[1]s, 1.0 * %[1]s) / %[2]s", leftSQL, rightSQL)
 	}
 	return left + space + symbol + space + right, sql, op / 2

@@ -17,7 +17,7 @@ import (
 
 func oneOf[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }
 
-// randomRecords have fields that are missing, null or of the wrong type, and times in no order.
+// randomRecords returns records with unordered times, and fields that may be missing, null or of the wrong type.
 func randomRecords(r *rand.Rand, n int) (lines []string) {
 	for seq := 1; seq <= n; seq++ {
 		fields := ""
@@ -53,7 +53,7 @@ func sqlNumber(field string) string {
 	return fmt.Sprintf(`iif(typeof(%q) = 'text', NULL, %[1]q)`, field)
 }
 
-// randomLeaf returns a comparison or a search, and the same in SQL. That is false for a missing field, and NULL for one
+// randomLeaf returns a comparison or a search, and the same in SQL. The SQL is false for a missing field, and NULL for one
 // that cannot be ordered against the value.
 func randomLeaf(r *rand.Rand) (expr, sql string) {
 	present := func(field, test string) string { return fmt.Sprintf("iif(%q IS NULL, false, %s)", field, test) }
@@ -86,7 +86,7 @@ func randomLeaf(r *rand.Rand) (expr, sql string) {
 	return word, "msg LIKE '%" + strings.Trim(word, `"`) + "%'"
 }
 
-// randomExpr leaves out brackets at random: SQL binds not, and and or in the same order.
+// randomExpr omits brackets at random, since "not", "and" and "or" have the same precedence in SQL.
 func randomExpr(r *rand.Rand, depth int) (expr, sql string) {
 	if depth == 0 || r.IntN(5) == 0 {
 		expr, sql = randomLeaf(r)
@@ -180,7 +180,8 @@ func TestSameAnswersAsSQLite(t *testing.T) {
 	})
 }
 
-// SQLite parses the same lines with its own JSON functions. We read them from two directories that overlap.
+// compareWithSQLite runs random queries here and in SQLite, which parses the same lines with its own JSON functions. This
+// package reads them from two directories that overlap.
 func compareWithSQLite(t *testing.T, records int, seedsInCI uint64, question func(*rand.Rand) (f filter.Spec, s Spec, sql string)) {
 	if exec.Command("sqlite3", ":memory:", `SELECT '{}'->>'a'`).Run() != nil {
 		t.Skip("needs sqlite3 3.38 or newer")

@@ -9,19 +9,19 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// A Top keeps the records with the largest or smallest values of a number, or of time. It holds at most twice as many as are
-// asked for. Of equal values the one that was added first wins.
+// A Top keeps the records with the largest or smallest values of a number, or of time. It holds at most twice the limit.
+// Among equal values the one added first wins.
 type Top struct {
 	term
-	sign  int // -1: largest first
+	sign  int // -1 for largest first
 	limit int
 
 	kept    []ranked
-	full    bool // kept[:limit] is sorted, and what does not beat its last is of no interest
+	full    bool // kept[:limit] is sorted, so a value that does not beat its last can be skipped
 	tally   tally
 	scratch []byte
 
-	ends *Top // ranks the job end records apart; nil unless the field is their length
+	ends *Top // ranks job end records separately; nil unless the field is the job's length
 }
 
 type ranked struct {
@@ -29,7 +29,7 @@ type ranked struct {
 	line []byte
 }
 
-// NewTop ranks by FIELD or number(FIELD).
+// NewTop returns a Top that ranks by FIELD or number(FIELD).
 func NewTop(field string, limit int, smallest bool) (*Top, error) {
 	by, err := parseTerm(field)
 	t := &Top{term: by, sign: -1, limit: limit}
@@ -39,14 +39,14 @@ func NewTop(field string, limit int, smallest bool) (*Top, error) {
 	return t, err
 }
 
-// UseExtraction says which fields are computed. Call it before Add, with nil if there are none.
+// UseExtraction declares the computed fields. Call it before Add, with nil if there are none.
 func (t *Top) UseExtraction(x *filter.Extraction) {
 	if slices.Contains(x.JobLengthFields(), t.field) {
 		t.ends = &Top{term: t.term, sign: t.sign, limit: t.limit}
 	}
 }
 
-// Add takes a record. It does not keep line.
+// Add ranks a record. It does not keep line.
 func (t *Top) Add(line []byte) {
 	if t.ends != nil && filter.IsJobEnd(line) {
 		t.ends.Add(line)
@@ -81,7 +81,7 @@ func (t *Top) trim() {
 // sawField reports whether a record had the field. t may be nil.
 func (t *Top) sawField() bool { return t != nil && t.tally.numbers+t.tally.others > 0 }
 
-// Result returns the records in order, how many were ranked, and what was left out. The lengths of jobs are ranked only if no
+// Result returns the records in order, the number ranked, and notes on what was left out. Job lengths are ranked only if no
 // other record has the field.
 func (t *Top) Result() (lines [][]byte, ranked uint64, notes []string) {
 	if t.ends.sawField() {

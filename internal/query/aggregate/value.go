@@ -13,10 +13,10 @@ const null = "null"
 
 // A value is one field of one record.
 type value struct {
-	raw       []byte                  // JSON; nil: the field is missing or null
+	raw       []byte                  // JSON; nil if the field is missing or null
 	stamp     *[jsonline.TimeLen]byte // the record's time
 	number    float64
-	magnitude uint64 // of an integer, exactly
+	magnitude uint64 // the exact absolute value, if isInteger
 	isNumber  bool
 	isInteger bool
 }
@@ -26,7 +26,7 @@ func parseValue(raw []byte) (v value) {
 	return v
 }
 
-// parse sets a zero value.
+// parse fills in v, which must be the zero value.
 func (v *value) parse(raw []byte) {
 	if len(raw) == 0 || raw[0] == 'n' {
 		return
@@ -54,7 +54,7 @@ func isInteger(number []byte) bool {
 	return true
 }
 
-// appendNormal appends a value's JSON in one spelling for all that are equal: 17 and 17.0 are one group.
+// appendNormal appends a value's JSON in canonical form, so that 17 and 17.0 are one group.
 func appendNormal(dst, raw []byte) []byte {
 	switch {
 	case raw == nil:
@@ -70,7 +70,7 @@ func appendNormal(dst, raw []byte) []byte {
 	return append(dst, raw...)
 }
 
-// compareValues orders JSON values: numbers exactly, and before everything else, which is ordered as text.
+// compareValues orders JSON values. Numbers come first and are compared exactly; everything else is ordered as text.
 func compareValues(a, b []byte) int {
 	x, aIsNumber := jsonline.ParseDecimal(a)
 	y, bIsNumber := jsonline.ParseDecimal(b)
