@@ -5,7 +5,7 @@
 //	ops.go     the operators and functions
 package arith
 
-// An Op is what an [Expr] does.
+// An Op is the operation of an [Expr].
 type Op uint8
 
 // The operations. Those up to Divide have two arguments, those from Negate on have one.
@@ -22,20 +22,20 @@ const (
 	Log10
 )
 
-// MaxDigits is the most decimal places that Round keeps.
+// MaxDigits is the maximum number of decimal places that Round keeps.
 const MaxDigits = 15
 
-// An Expr is a node of an expression. It does not change once it is built, so goroutines share it.
+// An Expr is a node of an expression. It is immutable once built, so goroutines share it.
 type Expr struct {
 	Op          Op
 	Left, Right *Expr  // the arguments; a single one is Left
-	Value       Number // of Constant
-	Index       int    // of Operand: its place among the operands
-	Digits      int    // of Round: decimal places, from 0 to MaxDigits
+	Value       Number // for Constant
+	Index       int    // for Operand: its index among the operands
+	Digits      int    // for Round: decimal places, from 0 to MaxDigits
 }
 
-// Eval returns the value of the expression. As NULL in SQL, there is none if an operand has none, after a division by zero, and
-// for the logarithm of a number that is not positive. Nor is there one beyond the range of a float.
+// Eval returns the value of the expression. Like NULL in SQL, the result is invalid if an operand is invalid, after a
+// division by zero, for the logarithm of a number that is not positive, and beyond the range of a float.
 func (e *Expr) Eval(operands []Number) Number {
 	switch e.Op {
 	case Constant:

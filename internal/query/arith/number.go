@@ -9,12 +9,12 @@ import (
 // maxBits bounds exact integers; a larger one becomes a float. It covers any sum of 64-bit integers.
 const maxBits = 128
 
-// A Number is an exact integer or a finite float. The zero value is no number.
+// A Number is an exact integer or a finite float. The zero value is invalid: it represents no number.
 type Number struct {
 	kind  kind
 	small int64
-	large *big.Int // never changed
-	float float64  // of every kind
+	large *big.Int // immutable
+	float float64  // set for every kind
 }
 
 type kind uint8
@@ -26,7 +26,7 @@ const (
 	float
 )
 
-// Parse reads a JSON value. Anything but a number gives none.
+// Parse parses a JSON value. Anything but a number gives an invalid Number.
 func Parse(raw []byte) Number {
 	if len(raw) == 0 || raw[0] != '-' && (raw[0] < '0' || raw[0] > '9') {
 		return Number{}
@@ -89,7 +89,7 @@ func (n Number) big() *big.Int {
 	return big.NewInt(n.small)
 }
 
-// Append appends n as JSON, null if it is no number.
+// Append appends n as JSON, or null if it is invalid.
 func (n Number) Append(dst []byte) []byte {
 	switch size := math.Abs(n.float); {
 	case n.kind == none:
@@ -98,7 +98,7 @@ func (n Number) Append(dst []byte) []byte {
 		return strconv.AppendInt(dst, n.small, 10)
 	case n.kind == large:
 		return n.large.Append(dst, 10)
-	case size < 1e-6 || size >= 1<<53: // all digits would pass for an exact integer
+	case size < 1e-6 || size >= 1<<53: // without an exponent, a large float would look like an exact integer
 		return strconv.AppendFloat(dst, n.float, 'e', -1, 64)
 	}
 	return strconv.AppendFloat(dst, n.float, 'f', -1, 64)

@@ -5,7 +5,7 @@ import (
 	"math/big"
 )
 
-// binary is exact if both numbers and the result are integers.
+// binary applies op. It is exact if both numbers and the result are integers.
 func binary(op Op, x, y Number) Number {
 	if !y.Valid() || op == Divide && y.float == 0 {
 		return Number{}
@@ -40,7 +40,7 @@ func binaryFloat(op Op, x, y float64) float64 {
 	return x / y
 }
 
-// binaryBig returns rounded for a quotient that is no integer.
+// binaryBig applies op to big integers. It returns the argument rounded if a quotient is not an integer.
 func binaryBig(op Op, x, y *big.Int, rounded float64) Number {
 	z := new(big.Int)
 	switch op {
@@ -64,7 +64,8 @@ func abs(x Number) Number {
 	return x
 }
 
-// round takes halves away from zero. It goes by the number as it is written: 2.675 gives 2.68, although its float is a bit less.
+// round rounds halves away from zero. It uses the decimal value as written: 2.675 gives 2.68, although the nearest float is
+// slightly less.
 func round(x Number, digits int) Number {
 	size, scale := math.Abs(x.float), math.Pow10(digits)
 	whole := math.Floor(size * scale)
