@@ -1,4 +1,4 @@
-// Package needle searches blocks of text with vector instructions: AVX2 on amd64, those of package bytes elsewhere.
+// Package needle searches blocks of text with vector instructions: its own AVX2 code on amd64, and package bytes elsewhere.
 package needle
 
 import (
@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// A Set is the bytes that may stand at one position of a needle.
+// A Set holds the bytes that match at one position of a needle.
 type Set [256]bool
 
 // AnyOf returns the set of some bytes.
@@ -26,22 +26,23 @@ func (s Set) Not() Set {
 	return s
 }
 
-// A Needle is a sequence of sets. The search looks for its rarest positions, and compares the others only where those fit.
-// It is for one goroutine.
+// A Needle is a search pattern: a sequence of sets. The search scans for its rarest positions, and compares the others only
+// where those match. It is not safe for concurrent use.
 type Needle struct {
 	positions []position
-	probes    [3]probe  // what AVX2 looks for
-	anchor    *position // what package bytes looks for
+	probes    [3]probe  // the positions that the AVX2 path scans for
+	anchor    *position // the position that the portable path scans for
 }
 
 type position struct {
 	probe
 	set     Set
 	members []byte
-	count   int // in the sample
+	count   int // occurrences in the sample
 }
 
-// A probe holds for a byte c if c&mask == value: for all members of a set, and perhaps for others. The assembly reads it.
+// A probe matches a byte c if c&mask == value. It matches all members of a set, and possibly other bytes. The assembly
+// depends on its layout.
 type probe struct {
 	offset      int32
 	mask, value byte
@@ -65,10 +66,10 @@ func New(sets ...Set) *Needle {
 	return n
 }
 
-// Len is the number of positions.
+// Len returns the number of positions.
 func (n *Needle) Len() int { return len(n.positions) }
 
-// Counts says how often each byte occurs in a sample of the text.
+// Counts holds how often each byte occurs in a sample of the text.
 type Counts [256]int
 
 // Count counts the bytes of a sample.
@@ -80,7 +81,7 @@ func Count(sample []byte) *Counts {
 	return &counts
 }
 
-// Tune chooses the positions to look for. It changes the speed of Index, never its result.
+// Tune chooses the positions to scan for. It changes the speed of Index, never its result.
 func (n *Needle) Tune(counts *Counts) {
 	for i := range n.positions {
 		p := &n.positions[i]
@@ -96,7 +97,7 @@ func (n *Needle) Tune(counts *Counts) {
 	n.anchor = &n.positions[0]
 }
 
-// Index returns where the needle first occurs in text; len(text) if it does not.
+// Index returns the offset of the needle's first occurrence in text, or len(text) if there is none.
 func (n *Needle) Index(text []byte) int {
 	at := 0
 	for starts := len(text) - n.Len() + 1; useAVX2 && starts-at >= stride; at++ {
@@ -105,14 +106,15 @@ func (n *Needle) Index(text []byte) int {
 		if !hit {
 			break
 		}
-		if n.standsAt(text, at) {
+		if n.matchesAt(text, at) {
 			return at
 		}
 	}
 	return at + n.indexPortable(text[at:])
 }
 
-// indexPortable goes window by window, so that a member of the anchor that is absent is not sought to the end for each hit of another.
+// indexPortable searches one window at a time. Otherwise, every hit of one member of the anchor would cost a scan to the end
+// of the text for a member that is absent.
 func (n *Needle) indexPortable(text []byte) int {
 	const window = 4 << 10
 	anchors, starts := text[min(len(text), int(n.anchor.offset)):], len(text)-n.Len()+1
@@ -125,7 +127,7 @@ func (n *Needle) indexPortable(text []byte) int {
 					break
 				}
 				at += i
-				if n.standsAt(text, at) {
+				if n.matchesAt(text, at) {
 					first, end = at, at
 				}
 			}
@@ -137,7 +139,7 @@ func (n *Needle) indexPortable(text []byte) int {
 	return len(text)
 }
 
-func (n *Needle) standsAt(text []byte, at int) bool {
+func (n *Needle) matchesAt(text []byte, at int) bool {
 	for i := range n.positions {
 		if p := &n.positions[i]; !p.set[text[at+int(p.offset)]] {
 			return false

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// check compares each path that this processor has with a search byte by byte.
+// check compares each code path that this processor supports with a byte-by-byte search.
 func check(t *testing.T, text []byte, sets []Set) {
 	t.Helper()
 	want, newlines := len(text), []int32{-1}
@@ -55,7 +55,7 @@ func TestAllPathsFindTheFirst(t *testing.T) {
 	}
 }
 
-// The bytes behind a text may well complete the needle.
+// Bytes past the end of the text may complete the needle, and must not match.
 func TestEveryOffsetAndLength(t *testing.T) {
 	for at := range 3 * stride {
 		text := slices.Concat(make([]byte, at), []byte("a\nc\\"), make([]byte, stride+1))

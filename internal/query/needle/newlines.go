@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Newlines appends the offsets of the newlines in text, which is shorter than 2 GiB. It also reports whether text has a
-// backslash, which in the same pass costs nothing.
+// Newlines appends the offsets of the newlines in text, which must be shorter than 2 GiB. It also reports whether text has a
+// backslash, which costs nothing in the same pass.
 func Newlines(dst []int32, text []byte) (offsets []int32, escapes bool) {
 	at := 0
 	for useAVX2 && len(text)-at >= stride {

@@ -1,14 +1,14 @@
 #include "go_asm.h"
 #include "textflag.h"
 
-// LOAD sets a register to where probe n reads, and two vectors to its mask and value.
+// LOAD sets a register to the address that probe n reads, and two vectors to its mask and value.
 #define LOAD(n, base, masks, values) \
 	MOVL (n*probe__size+probe_offset)(BX), base; \
 	ADDQ SI, base; \
 	VPBROADCASTB (n*probe__size+probe_mask)(BX), masks; \
 	VPBROADCASTB (n*probe__size+probe_value)(BX), values
 
-// TEST32 marks in out those of the 32 starts from AX+at on at which all probes hold.
+// TEST32 tests the 32 start offsets from AX+at, and marks in out those at which all probes match.
 #define TEST32(at, out) \
 	VPAND at(R8)(AX*1), Y0, out; \
 	VPAND at(R9)(AX*1), Y2, Y8; \
@@ -19,7 +19,7 @@
 	VPAND Y8, out, out; \
 	VPAND Y9, out, out
 
-// MARKS sets DX to a bit for each byte of two vectors, and the flags by it.
+// MARKS sets DX to a bit for each byte of two vectors, and sets the flags from DX.
 #define MARKS(low, high) \
 	VPMOVMSKB low, DX; \
 	VPMOVMSKB high, R11; \
@@ -87,7 +87,7 @@ next:
 	VPOR Y5, Y4, Y4
 	MARKS(Y1, Y2)
 
-	// The first offset is stored whether there is one or not, and counts only if there is: a branch would be mispredicted
+	// Store the first offset unconditionally, and count it only if there is a newline. A branch would be mispredicted
 	// once for each line.
 more:
 	TZCNTQ DX, R8
