@@ -35,7 +35,8 @@ func Fields(ctx context.Context, log *reader.Log, req reader.Request) (fields []
 	visit := func(name, value []byte) {
 		i, known := index[string(name)]
 		if !known {
-			if i = len(fields); i == maxFields || len(name) > maxNameLength {
+			i = len(fields)
+			if i == maxFields || len(name) > maxNameLength {
 				unlisted++
 				return
 			}

@@ -62,7 +62,8 @@ func hasSeveralCalls(column string) bool {
 
 // parseOperand returns the column if the operand is a key. Otherwise it returns -1 and the parsed function.
 func (q *Query) parseOperand(o filter.Operand) (key int, f function, err error) {
-	if key = slices.Index(q.columns[:q.keys], o.Text); key >= 0 {
+	key = slices.Index(q.columns[:q.keys], o.Text)
+	if key >= 0 {
 		return key, f, nil
 	}
 	f, err = q.parseFunction(o.Text)

@@ -27,7 +27,8 @@ type percentile struct {
 }
 
 func (p *percentile) add(v *value) {
-	if p.n++; p.n == 1 {
+	p.n++
+	if p.n == 1 {
 		p.least, p.most = v.number, v.number
 	}
 	p.least, p.most, p.fractions = min(p.least, v.number), max(p.most, v.number), p.fractions || !v.isInteger

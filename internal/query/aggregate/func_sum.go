@@ -17,7 +17,8 @@ type sum struct {
 
 func (s *sum) add(v *value) {
 	var carry uint64
-	switch s.n++; {
+	s.n++
+	switch {
 	case !v.isInteger:
 		s.floats++
 		s.addFloat(v.number)

@@ -89,7 +89,7 @@ func (g *groups) addRecord(group []accumulator, values []value) {
 	for i, a := range group {
 		if f := &g.funcs[i]; f.argument < 0 {
 			a.add(nil)
-		} else if v := &values[f.argument]; v.isNumber || v.raw != nil && !f.numeric || f.always {
+		} else if v := &values[f.argument]; f.accepts(v) {
 			a.add(v)
 		}
 	}
@@ -102,7 +102,8 @@ func (t *tally) add(v *value) {
 	if v.isNumber {
 		t.numbers++
 	} else if v.raw != nil {
-		if t.others++; t.example == nil {
+		t.others++
+		if t.example == nil {
 			t.example = bytes.Clone(v.raw)
 		}
 	}

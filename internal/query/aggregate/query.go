@@ -78,7 +78,8 @@ func (s Spec) Parse() (Query, error) {
 	q := Query{zone: s.Zone, limit: s.Limit, maxGroups: cmp.Or(s.MaxGroups, DefaultMaxGroups)}
 	if s.Every != "" {
 		var err error
-		if q.every, err = units.ParseDuration(s.Every); err != nil || q.every < time.Millisecond {
+		q.every, err = units.ParseDuration(s.Every)
+		if err != nil || q.every < time.Millisecond {
 			wrong.Add("--every", s.Every, "is not a duration of at least 1ms", "1m")
 		}
 		q.addKey("time", term{text: "time", field: "time"})
@@ -120,7 +121,8 @@ func (s Spec) Parse() (Query, error) {
 		q.having = filter.And(q.having, having)
 	}
 	q.bindFormulas()
-	q.fill, q.showEmpty = s.Fill, s.ShowEmpty && q.sort < q.keys && q.limit == 0 && q.having == nil
+	allRowsByKey := q.sort < q.keys && q.limit == 0 && q.having == nil
+	q.fill, q.showEmpty = s.Fill, s.ShowEmpty && allRowsByKey
 	if s.Fill && q.intervalKey() < 0 && len(wrong) == 0 {
 		wrong.Add("--fill", "", "needs intervals: --every, or --by with bucket()", "--every 1m")
 	}

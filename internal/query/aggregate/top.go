@@ -55,7 +55,10 @@ func (t *Top) Add(line []byte) {
 	t.scratch = t.scratch[:0]
 	v := parseValue(t.read(jsonline.Lookup(line, t.field), &t.scratch))
 	t.tally.add(&v)
-	if !v.isNumber && t.field != "time" || t.full && t.compare(ranked{value: v}, t.kept[t.limit-1]) >= 0 {
+	if !v.isNumber && t.field != "time" {
+		return
+	}
+	if t.full && t.compare(ranked{value: v}, t.kept[t.limit-1]) >= 0 {
 		return
 	}
 	v.raw = bytes.Clone(v.raw)

@@ -37,7 +37,8 @@ func (v *value) parse(raw []byte) {
 	}
 	var err error
 	v.number, err = strconv.ParseFloat(string(raw), 64)
-	if v.isNumber = err == nil; isInteger(raw) {
+	v.isNumber = err == nil
+	if isInteger(raw) {
 		v.magnitude, err = strconv.ParseUint(string(bytes.TrimPrefix(raw, []byte("-"))), 10, 64)
 		v.isInteger = err == nil
 	}
