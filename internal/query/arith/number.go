@@ -28,7 +28,7 @@ const (
 
 // Parse parses a JSON value. Anything but a number gives an invalid Number.
 func Parse(raw []byte) Number {
-	if len(raw) == 0 || raw[0] != '-' && (raw[0] < '0' || raw[0] > '9') {
+	if len(raw) == 0 || !startsNumber(raw[0]) {
 		return Number{}
 	}
 	if isInteger(raw) && len(raw) < maxBits/3 {
@@ -45,6 +45,8 @@ func Parse(raw []byte) Number {
 	}
 	return fromFloat(f)
 }
+
+func startsNumber(c byte) bool { return c == '-' || '0' <= c && c <= '9' }
 
 func isInteger(number []byte) bool {
 	for _, c := range number {
