@@ -1,5 +1,5 @@
-// Package compress encodes batches for their way: what a message carries is then not the lines themselves but an S2
-// block of them (github.com/klauspost/compress/s2), and its header says so.
+// Package compress compresses batches for transport. The message then carries an S2 block (github.com/klauspost/compress/s2)
+// instead of the lines, and its header names the encoding.
 package compress
 
 import (
@@ -9,29 +9,29 @@ import (
 )
 
 const (
-	// MaxSize is the most bytes that a block may stand for.
+	// MaxSize is the maximum decoded size of a block, in bytes.
 	MaxSize = 8 << 20
 
-	// maxRatio bounds how much work and memory a short message can make. Lines of a log, each with a time and a seq of its
-	// own, come to ten, and to some hundreds where long messages are repeated.
+	// maxRatio limits the compression ratio, and so the work and memory that a short message can cause. Log lines each have
+	// a different time and seq, so they reach about ten, or a few hundred if long messages repeat.
 	maxRatio = 1024
 
-	// worthIt is the size in bytes below which a batch goes as it is: its message costs more than its bytes.
-	worthIt = 1 << 10
+	// minSize is the size in bytes below which a batch is sent uncompressed, because the per-message cost dominates.
+	minSize = 1 << 10
 )
 
-// Encode returns p as a block, in the memory of dst if it is large enough, which must not overlap p. It reports false when
-// p should go as it is: it is short, hardly gets shorter, or is not what Size lets pass.
+// Encode returns p as a block. It reuses dst if that is large enough; dst must not overlap p. It returns false if p should
+// be sent uncompressed: p is short, barely shrinks, or would be rejected by Size.
 func Encode(dst, p []byte) ([]byte, bool) {
-	if len(p) < worthIt || len(p) > MaxSize {
+	if len(p) < minSize || len(p) > MaxSize {
 		return dst, false
 	}
 	dst = s2.Encode(dst[:cap(dst)], p)
 	return dst, len(dst) <= len(p)-len(p)/8 && len(p)/maxRatio <= len(dst)
 }
 
-// Size returns the size in bytes of what a block stands for, without decoding it. An error means that it is no block, or
-// one that nobody decodes.
+// Size returns a block's decoded size in bytes, without decoding it. It fails if the input is not a block, or exceeds the
+// limit on size or compression ratio.
 func Size(block []byte) (int, error) {
 	n, err := s2.DecodedLen(block)
 	switch {
@@ -43,7 +43,7 @@ func Size(block []byte) (int, error) {
 	return n, nil
 }
 
-// Decode returns what a block stands for, in the memory of dst if it is large enough, which must not overlap the block.
+// Decode decompresses a block. It reuses dst if that is large enough; dst must not overlap the block.
 func Decode(dst, block []byte) ([]byte, error) {
 	if _, err := Size(block); err != nil {
 		return nil, err

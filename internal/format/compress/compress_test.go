@@ -25,8 +25,8 @@ func TestEncode(t *testing.T) {
 		worth bool
 	}{
 		{"empty", nil, false},
-		{"short", text[:worthIt-1], false},
-		{"long enough", text[:worthIt], true},
+		{"short", text[:minSize-1], false},
+		{"long enough", text[:minSize], true},
 		{"text", text, true},
 		{"random", random, false},
 		{"more than anybody decodes", bytes.Repeat([]byte("a"), 1<<20), false},
@@ -55,7 +55,7 @@ func TestEncode(t *testing.T) {
 	}
 }
 
-// A few bytes may not make the one who decodes them work as if they were many, or take as much memory.
+// A short block must not cost the decoder the work or memory of a huge one (a decompression bomb).
 func TestSizeIsBounded(t *testing.T) {
 	for _, claimed := range []uint64{1 << 62, 1 << 32, 1<<32 - 1, MaxSize + 1, 55 * maxRatio} {
 		block := append(binary.AppendUvarint(nil, claimed), make([]byte, 50)...)
