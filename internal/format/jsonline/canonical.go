@@ -7,24 +7,25 @@ import (
 	"time"
 )
 
-// TimeLayout is how a line spells its time, in UTC. Such times compare as their bytes do.
+// TimeLayout is the format of a line's time, in UTC. Times in this format can be compared as bytes.
 const TimeLayout = "2006-01-02T15:04:05.000000000Z"
 
-// IsCanonical reports whether a line begins and ends as the collector writes it. It does not look at the middle.
+// IsCanonical reports whether a line begins and ends in the collector's layout. It does not check the middle.
 func IsCanonical(line []byte) bool {
 	var tail TailScanner
 	return tail.IsCanonical(line)
 }
 
-// IsCanonical does what the function of that name does, faster for one line after another.
+// IsCanonical is like the function [IsCanonical], but faster over consecutive lines.
 func (s *TailScanner) IsCanonical(line []byte) bool {
 	level, _ := ScanLevel(line)
 	return level != 0 && s.Scan(line)
 }
 
-// Canonical appends a record that another tool has rewritten, in the layout that [ScanHead] and [ScanTail] read. The line may
-// have a byte order mark, spaces, a carriage return, its keys in any order and its time in another precision or zone.
-// Canonical reports false for what is not a JSON object with a time.
+// Canonical restores the layout that [ScanHead] and [ScanTail] read to a record that another tool has rewritten, and appends
+// it. The line may have a byte order mark, spaces, a carriage return, its keys in any order and its time in another
+// precision or zone. Canonical returns false unless the line is a JSON object with a time and, if it has a level, a known
+// one.
 func Canonical(dst, line []byte) ([]byte, bool) {
 	const timeAt, levelAt, tailAt = 0, 1, 4
 	keys := [...]string{"time", "level", "logger", "msg", "app", "worker", "run", "seq"}
@@ -41,7 +42,7 @@ func Canonical(dst, line []byte) ([]byte, bool) {
 	stamp := strings.Replace(Text(values[timeAt]), " ", "T", 1)
 	t, err := time.Parse(time.RFC3339, stamp)
 	if err != nil {
-		t, err = time.Parse("2006-01-02T15:04:05-0700", stamp) // as strftime writes the offset
+		t, err = time.Parse("2006-01-02T15:04:05-0700", stamp) // the offset format of strftime
 	}
 	level := LevelOf(bytes.Trim(values[levelAt], `" `))
 	if !whole || err != nil || level == 0 {

@@ -6,14 +6,14 @@ import (
 	"strconv"
 )
 
-// A Decimal is a number as its digits, so that integers of any length compare exactly.
+// A Decimal is a number stored as its digits, so that integers of any length compare exactly.
 type Decimal struct {
 	sign            int    // -1, 0 or 1
-	whole, fraction []byte // together the digits from the first that is not 0; they alias the text
-	exponent        int    // the number is 0.digits times ten to this
+	whole, fraction []byte // together, the digits without leading zeros; they alias the text
+	exponent        int    // the absolute value is 0.digits * 10^exponent
 }
 
-// ParseDecimal reads a JSON number, or one as people type it: +5, 007, .5.
+// ParseDecimal parses a JSON number. It also accepts forms that users type: +5, 007, .5.
 func ParseDecimal(text []byte) (Decimal, bool) {
 	d, i := Decimal{sign: 1}, 0
 	if len(text) > 0 && (text[0] == '-' || text[0] == '+') {
@@ -61,7 +61,7 @@ func (d *Decimal) Compare(e *Decimal) int {
 	return order * d.sign
 }
 
-// Append appends d as JSON, in one spelling for all numbers that are equal.
+// Append appends d as JSON in canonical form: equal numbers give the same text.
 func (d *Decimal) Append(dst []byte) []byte {
 	if d.sign < 0 {
 		dst = append(dst, '-')
@@ -98,7 +98,8 @@ func (d *Decimal) digit(i int) byte {
 	return d.fraction[i-len(d.whole)]
 }
 
-// Equal reports whether a JSON value is what text says: a string's text, a number in any spelling, or any other value's JSON.
+// Equal reports whether a JSON value equals text. It compares a string by its contents, a number by value, and anything else
+// by its JSON.
 func Equal(value []byte, text string) bool {
 	if len(value) >= 2 && value[0] == '"' {
 		return string(Unescape(value[1:len(value)-1])) == text

@@ -1,4 +1,4 @@
-// Package jsonline writes and reads JSON as it stands in a line of the log: strings with everything
-// escaped that acts on a terminal, a strict scanner that works in place, and the fixed beginning
-// and end of our own lines. It knows nothing of records, and imports nothing of ours.
+// Package jsonline writes and reads the JSON of a log line. It has a string encoder that escapes everything that could
+// control a terminal, a strict scanner that works in place, and readers for the fixed head and tail of logbraid's own lines.
+// It does not depend on the record type, and imports no other logbraid package.
 package jsonline

@@ -8,16 +8,16 @@ import (
 	"slices"
 )
 
-// A Scanner goes through the top level of one object.
+// A Scanner iterates over the top-level fields of one object.
 type Scanner struct {
 	B   []byte
-	At  int    // behind the last field
-	Bad string // what is wrong at i, "" if nothing is
+	At  int    // offset after the last field read
+	Bad string // the syntax error at At; "" if there is none
 	N   int    // fields read
 }
 
-// Next returns the next field, its key raw and without quotes, its value raw. It returns false
-// at the end of the object, with i behind the brace, or where something is wrong.
+// Next returns the next field's raw key, without quotes, and its raw value. It returns false at the end of the object, with
+// At after the closing brace, or at a syntax error, with Bad set.
 func (s *Scanner) Next() (key, value []byte, ok bool) {
 	b, i := s.B, s.At
 	if s.N == 0 {
@@ -58,8 +58,8 @@ func (s *Scanner) stop(i int, bad string) (key, value []byte, ok bool) {
 	return nil, nil, false
 }
 
-// Fields yields the top-level keys of a line, raw and without quotes, with their raw values. It
-// stops where the line is not valid JSON. Both alias line.
+// Fields yields the raw top-level keys of a line, without quotes, and their raw values. Both alias line. It stops at the
+// first syntax error.
 func Fields(line []byte) iter.Seq2[[]byte, []byte] {
 	return func(yield func([]byte, []byte) bool) {
 		s := Scanner{B: line}
@@ -72,8 +72,8 @@ func Fields(line []byte) iter.Seq2[[]byte, []byte] {
 	}
 }
 
-// Valid reports what is wrong with a line, given without its newline: it must be one JSON object
-// in UTF-8, with no newline in it, no key twice at its top level, nested at most 200 deep.
+// Valid returns an error if a line, given without its newline, is invalid. It must be one JSON object in UTF-8, with no
+// newline in it and no duplicate top-level key, nested at most 200 deep.
 func Valid(line []byte) error {
 	if i := bytes.IndexByte(line, '\n'); i >= 0 {
 		return fmt.Errorf("check line: newline at byte %d", i)
@@ -82,7 +82,7 @@ func Valid(line []byte) error {
 		return errors.New("check line: not a JSON object")
 	}
 	s := Scanner{B: line}
-	var few [16][]byte // most lines need no memory for their keys
+	var few [16][]byte // avoids an allocation for most lines
 	keys := few[:0]
 	for {
 		k, _, ok := s.Next()

@@ -1,6 +1,6 @@
 package jsonline
 
-// The offsets that a head's fixed width gives; see [ScanHead].
+// The fixed parts of a line's head, and the offsets that follow from them; see [ScanHead].
 const (
 	HeadOpen   = `{"time":"`
 	HeadLevel  = `","level":"`
@@ -10,11 +10,11 @@ const (
 	levelAt    = len(HeadOpen) + TimeLen + len(HeadLevel)
 )
 
-// LevelNames are the levels by their number: those of record.Level, least severe first.
+// LevelNames holds the level names, indexed as record.Level, least severe first.
 var LevelNames = [...]string{"", "trace", "debug", "info", "warn", "error", "fatal", "panic"}
 
-// LevelOf returns the number of the level that a logger means by a word or a letter, in any case, also
-// where it cuts the word short; 0 if it is none.
+// LevelOf returns the level number for a level name of any common logger, or 0 if word is none. It ignores case, and accepts
+// abbreviations and single letters.
 func LevelOf(word []byte) int8 {
 	var low [13]byte
 	if len(word) > len(low) {
@@ -42,7 +42,7 @@ func LevelOf(word []byte) int8 {
 	return 0
 }
 
-// Reserved reports whether k is a top-level key of ours.
+// Reserved reports whether k is a top-level key that logbraid itself uses.
 func Reserved(k string) bool {
 	switch k {
 	case "time", "level", "logger", "msg", "error", "stack", "caller", "foreign", "truncated", "original_length",
@@ -52,7 +52,7 @@ func Reserved(k string) bool {
 	return false
 }
 
-// Clip returns at most n bytes of s, for error texts.
+// Clip truncates s to n bytes for an error message, and adds "..." if it was longer.
 func Clip(s string, n int) string {
 	if len(s) <= n {
 		return s

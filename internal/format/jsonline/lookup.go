@@ -1,7 +1,7 @@
 package jsonline
 
-// Lookup returns the value of a key, nil if there is none. Where no key has the whole name, dots lead into objects:
-// request.status is the status in request.
+// Lookup returns the raw value of a key, or nil if there is none. If no key has the whole name, dots select nested fields:
+// request.status is the field status of the object request.
 func Lookup(object []byte, name string) (value []byte) {
 	for s := (Scanner{B: object}); ; {
 		k, v, ok := s.Next()
@@ -21,8 +21,8 @@ func leadsInto(name string, key, value []byte) bool {
 	return value[0] == '{' && len(name) > len(key) && name[len(key)] == '.' && name[:len(key)] == string(key)
 }
 
-// Walk calls visit for every field of an object and of the objects within it, with the name that [Lookup] takes. The name
-// is built in prefix, and is valid during the call only.
+// Walk calls visit for every field of an object and of its nested objects, with the name that [Lookup] takes. The name is
+// built in prefix, and is valid only during the call.
 func Walk(object, prefix []byte, visit func(name, value []byte)) {
 	for k, v := range Fields(object) {
 		name := append(prefix, Unescape(k)...)

@@ -1,8 +1,8 @@
 package jsonline
 
-// ScanObject calls visit for each top-level field of raw, its key raw and without quotes, its
-// value raw. It reports whether raw is one JSON object with nothing but spaces around it; visit may
-// have been called when it is not. Unlike [Valid] it takes a key twice, as other programs write.
+// ScanObject calls visit with the raw key, without quotes, and the raw value of each top-level field of raw. It reports
+// whether raw is one JSON object with only whitespace around it; visit may have been called even if not. Unlike [Valid] it
+// accepts duplicate keys, which other programs write.
 func ScanObject(raw []byte, visit func(key, value []byte)) bool {
 	s := Scanner{B: raw}
 	for {

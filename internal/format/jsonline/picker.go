@@ -2,21 +2,21 @@ package jsonline
 
 import "encoding/binary"
 
-// A Picker reads the same fields of one line after another, in one pass. The zero value only validates.
+// A Picker extracts the same fields from consecutive lines, in one pass per line. The zero value only validates.
 type Picker struct {
 	// Values has, for each name, what [Lookup] would return for the last line.
 	Values [][]byte
 
 	names          []string
-	inHead, inTail bool // a name stands there, so that part cannot be skipped
+	inHead, inTail bool // a wanted name is in that part, so it cannot be skipped
 	tail           TailScanner
-	keys           [32]knownKey // by their place in the line
+	keys           [32]knownKey // indexed by position in the line
 }
 
-// NewPicker returns a Picker of some fields.
+// NewPicker returns a Picker for the named fields.
 func NewPicker(names ...string) *Picker {
-	const apart = 3 // slices, a cache line: Values change with each line, and the next Picker may be another processor's
-	p := &Picker{names: names, Values: make([][]byte, len(names)+2*apart)[apart:][:len(names)]}
+	const padding = 3 // slice headers, at least a cache line: Values changes with each line, so this prevents false sharing
+	p := &Picker{names: names, Values: make([][]byte, len(names)+2*padding)[padding:][:len(names)]}
 	for _, name := range names {
 		p.inHead = p.inHead || name == "time" || name == "level" || name == "logger"
 		p.inTail = p.inTail || name == "app" || name == "worker" || name == "run" || name == "seq"
@@ -24,7 +24,7 @@ func NewPicker(names ...string) *Picker {
 	return p
 }
 
-// Pick sets Values, and reports whether line is one JSON object. Of a tail that it skips it checks only the shape.
+// Pick sets Values, and reports whether line is one JSON object. If it skips the tail, it checks only the tail's shape.
 func (p *Picker) Pick(line []byte) bool {
 	names, values := p.names, p.Values
 	clear(values)
@@ -37,10 +37,10 @@ func (p *Picker) Pick(line []byte) bool {
 	if !p.inTail && p.tail.Scan(line) {
 		stop = p.tail.Start
 	}
-	// Keys without escapes and no spaces, as the collector writes, are read faster than by the Scanner.
+	// Fast path for the collector's layout: keys without escapes, and no spaces. Anything else falls back to the Scanner.
 	for ; at != stop; n++ {
 		k := &p.keys[n%len(p.keys)]
-		if !k.standsAt(line, at) && !k.learn(line, at, names) || (line[at] == ',') != (n > 0) {
+		if !k.matchesAt(line, at) && !k.learn(line, at, names) || (line[at] == ',') != (n > 0) {
 			return lookupRest(Scanner{B: line, At: at, N: n}, names, values)
 		}
 		begin := at + k.size
@@ -67,20 +67,20 @@ func (p *Picker) Pick(line []byte) bool {
 	return true
 }
 
-// A knownKey is the key that stood at one place in the last line. Most lines have the same ones.
+// A knownKey caches the key at one position of the previous line. Most lines have the same keys.
 type knownKey struct {
-	text, mask [2]uint64 // of ,"key": if that has up to 16 bytes
+	text, mask [2]uint64 // the bytes ,"key": if there are at most 16
 	size       int
-	value      int // its index in Values, none or several
+	value      int // its index in Values, or none, or several
 }
 
 const (
 	none    = -1
-	several = -2 // or a name leads into its value
+	several = -2 // more than one name may need it, or a name selects a field inside its value
 )
 
-// standsAt reports whether the key stands at line[at], and something behind it.
-func (k *knownKey) standsAt(line []byte, at int) bool {
+// matchesAt reports whether the key is at line[at], with at least one byte after it.
+func (k *knownKey) matchesAt(line []byte, at int) bool {
 	if len(line)-at <= 16 || uint(k.size-1) >= 16 {
 		return false
 	}
@@ -88,7 +88,7 @@ func (k *knownKey) standsAt(line []byte, at int) bool {
 	return binary.LittleEndian.Uint64(b)&k.mask[0] == k.text[0] && binary.LittleEndian.Uint64(b[8:])&k.mask[1] == k.text[1]
 }
 
-// learn makes k the key at line[at]. It reports false if that is not plain, or has nothing behind it.
+// learn sets k to the key at line[at]. It returns false if that key is not plain, or nothing follows it.
 func (k *knownKey) learn(line []byte, at int, names []string) bool {
 	if at+2 >= len(line) || line[at+1] != '"' {
 		return false

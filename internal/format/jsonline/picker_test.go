@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// The fast path of a Picker agrees with the Scanner, and Canonical makes a valid record or none, of every beginning of some fields.
+// For every prefix of the fields, a Picker's fast path agrees with the Scanner, and Canonical returns a valid record or
+// none.
 func FuzzPicker(f *testing.F) {
 	f.Add(`"a":{"b":[1]},"x\n":"ä\"", "c" : null,"":1 `)
 	f.Add(`"a":{"b":1},"a.b":"2","c":-1e5}}`)
@@ -37,7 +38,7 @@ func FuzzPicker(f *testing.F) {
 	})
 }
 
-// The keys that a Picker remembers never change an answer, in whatever order lines of different shapes come.
+// A Picker's key cache never changes a result, whatever the order of differently shaped lines.
 func TestPickerOverChangingShapes(t *testing.T) {
 	keys := []string{"a", "ab", "a.b", "b", "", "twelve_bytes", "thirteen_byte", "thirteen_bytE", "a_key_of_more_than_sixteen_bytes", `\u0061c`}
 	values := []string{"0", "-12345678", "1234567890123456789.25e-3", `"x"`, `"\""`, "null", `{"b":7}`, "[1]", "12345678x", "0123", " 1"}

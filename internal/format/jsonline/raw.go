@@ -1,11 +1,11 @@
 package jsonline
 
-// MaxValueDepth is how deep a value may be nested. With maxGroups and the record's own braces it
-// stays below MaxDepth, so that whatever a Line makes is Valid.
+// MaxValueDepth is the maximum nesting depth of a value. Together with the encoder's maxGroups and the record's own braces
+// it stays below MaxDepth, so that every encoded line is Valid.
 const MaxValueDepth = 100
 
-// AppendRaw appends JSON that came from elsewhere: without the spaces between its tokens, with
-// what acts on a screen escaped. What is not valid JSON, or too deep, becomes a string.
+// AppendRaw appends JSON from an external source, without the whitespace between tokens and with display control characters
+// escaped. Invalid or too deeply nested JSON is appended as a string.
 func AppendRaw(dst, raw []byte) []byte { return AppendRawDepth(dst, raw, MaxValueDepth) }
 
 func AppendRawDepth(dst, raw []byte, depth int) []byte {
@@ -17,8 +17,7 @@ func AppendRawDepth(dst, raw []byte, depth int) []byte {
 	return AppendCompact(dst, raw[i:end])
 }
 
-// AppendCompact appends raw, which must be valid JSON, without spaces, its strings as AppendString
-// writes them.
+// AppendCompact appends raw, which must be valid JSON, without whitespace. Its strings are re-encoded as by AppendString.
 func AppendCompact(dst, raw []byte) []byte {
 	for i := 0; i < len(raw); {
 		switch c := raw[i]; c {

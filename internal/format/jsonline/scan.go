@@ -4,16 +4,16 @@ import (
 	"bytes"
 )
 
-// A Head is the beginning of one of our lines.
+// A Head is the beginning of a line in logbraid's layout.
 type Head struct {
-	Time   []byte // as it stands in the line, 30 bytes; aliases it
-	Level  int8   // as record.Level counts
-	Logger []byte // unescaped; aliases the line where nothing was escaped
-	Rest   int    // offset behind the logger's value: of ,"msg":
+	Time   []byte // the raw 30 bytes; aliases the line
+	Level  int8   // numbered as record.Level
+	Logger []byte // unescaped; aliases the line if it has no escapes
+	Rest   int    // offset after the logger's value, where ,"msg": begins
 }
 
-// ScanHead reads the beginning of one of our own lines, by its fixed offsets. It reports false
-// for a line that begins in any other way.
+// ScanHead reads the beginning of a line in logbraid's layout, using fixed offsets. It returns false for a line that begins
+// in any other way.
 func ScanHead(line []byte) (Head, bool) {
 	level, i := ScanLevel(line)
 	if level == 0 {
@@ -43,8 +43,8 @@ func ScanHead(line []byte) (Head, bool) {
 	}, true
 }
 
-// ScanLevel checks a line's beginning up to the logger's opening quote, and returns the level and
-// the offset of that quote; level 0 if it is not well-formed.
+// ScanLevel checks a line's beginning up to the logger's opening quote, and returns the level and the offset of that quote.
+// The level is 0 if the beginning is malformed.
 func ScanLevel(line []byte) (level int8, at int) {
 	if len(line) <= levelAt || string(line[:len(HeadOpen)]) != HeadOpen ||
 		string(line[levelAt-len(HeadLevel):levelAt]) != HeadLevel || !timeShape(line[len(HeadOpen):len(HeadOpen)+TimeLen]) {
@@ -52,7 +52,7 @@ func ScanLevel(line []byte) (level int8, at int) {
 	}
 	rest := line[levelAt:]
 	var l int8
-	switch rest[0] { // no two levels begin alike
+	switch rest[0] { // each level has a different first letter
 	case 't':
 		l = 1
 	case 'd':
@@ -76,23 +76,23 @@ func ScanLevel(line []byte) (level int8, at int) {
 	return l, levelAt + n + len(HeadLogger)
 }
 
-// timeShape reports whether b, of TimeLen bytes, can be a time: nothing in it needs an escape, and it has a T
-// and a Z in the right places.
+// timeShape reports whether b, of TimeLen bytes, has the shape of a time: it begins with a digit, has a T and a Z in the
+// right places, and has nothing that needs an escape.
 func timeShape(b []byte) bool {
 	return b[len("2006-01-02")] == 'T' && b[TimeLen-1] == 'Z' && isDigit(b[0]) && PlainEnd(b, 0) == TimeLen
 }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// A Tail is the end of one of our lines: who wrote it, and which it was.
+// A Tail is the end of a line in logbraid's layout: the writer's identity and the seq.
 type Tail struct {
-	App, Worker, Run []byte // unescaped; alias the line where nothing was escaped
+	App, Worker, Run []byte // unescaped; they alias the line if they have no escapes
 	Seq              uint64
 	Start            int // offset of ,"app":
 }
 
-// ScanTail reads the end of one of our own lines, with or without its newline. It reports false
-// for a line that ends in any other way.
+// ScanTail reads the end of a line in logbraid's layout, with or without its newline. It returns false for a line that ends
+// in any other way.
 func ScanTail(line []byte) (Tail, bool) {
 	var t Tail
 	seq, at, ok := ScanSeq(bytes.TrimSuffix(line, []byte("\n")))
@@ -112,14 +112,14 @@ func ScanTail(line []byte) (Tail, bool) {
 	return t, true
 }
 
-// A TailScanner reads the ends of one line after another. Most lines are of the same run as the one before, and only their seq
-// differs.
+// A TailScanner reads the tails of consecutive lines. It caches the last one, because most lines belong to the same run as
+// the previous line and differ only in their seq.
 type TailScanner struct {
 	Tail        // of the last line; valid until the next call
-	same []byte // what that line has from ,"app": to ,"seq":
+	same []byte // that line's bytes from ,"app": through ,"seq":
 }
 
-// Scan does what ScanTail does, for a line without its newline.
+// Scan is like ScanTail, for a line without its newline.
 func (s *TailScanner) Scan(line []byte) bool {
 	seq, at, ok := ScanSeq(line)
 	if !ok {
@@ -138,7 +138,7 @@ func (s *TailScanner) Scan(line []byte) bool {
 	return true
 }
 
-// ScanSeq reads the number before the closing brace that line ends with, and returns it and where it begins.
+// ScanSeq reads the number before the closing brace at the end of line, and returns it and its offset.
 func ScanSeq(line []byte) (seq uint64, at int, ok bool) {
 	end := len(line) - 1
 	if end < 0 || line[end] != '}' {
@@ -152,8 +152,8 @@ func ScanSeq(line []byte) (seq uint64, at int, ok bool) {
 	return seq, at, at < end && line[at] != '0'
 }
 
-// scanBack reads a key and a string at the end of line. A quote that is not escaped is where
-// the string begins: inside a string it would be.
+// scanBack reads a key and its string value backwards from the end of line. The string begins at the nearest unescaped
+// quote, since any quote inside it is escaped.
 func scanBack(line []byte, key string) (value []byte, at int, ok bool) {
 	end := len(line) - 1
 	if end < 0 || line[end] != '"' {

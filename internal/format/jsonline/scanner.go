@@ -6,9 +6,9 @@ import (
 	"unicode/utf8"
 )
 
-// The scanner reads JSON (RFC 8259) in place. Its functions take the position of a value's first
-// byte and return the position behind it, and what is wrong, "" if nothing is. It is strict:
-// valid UTF-8, no control characters in strings, no leading zeros.
+// The scanner reads JSON (RFC 8259) in place. Its functions take the offset of a value's first byte. They return the offset
+// after the value and an error text, which is "" on success. It is strict: valid UTF-8, no control characters in strings, no
+// leading zeros.
 
 const MaxDepth = 200
 
@@ -19,7 +19,7 @@ func SkipSpace(b []byte, i int) int {
 	return i
 }
 
-// scanString wants b[i] to be the opening quote.
+// scanString reads a string. b[i] must be the opening quote.
 func scanString(b []byte, i int) (int, string) {
 	i++
 	for {
@@ -50,7 +50,7 @@ func scanString(b []byte, i int) (int, string) {
 	}
 }
 
-// EscapeLen returns the length of the escape at b[i], a backslash; 0 if it is none.
+// EscapeLen returns the length of the escape sequence at b[i], which must be a backslash, or 0 if it is invalid.
 func EscapeLen(b []byte, i int) int {
 	if i+1 >= len(b) {
 		return 0
@@ -90,7 +90,7 @@ func hex4(b []byte, i int) (rune, bool) {
 
 func digits(b []byte, i int) int {
 	for ; i+8 <= len(b); i += 8 {
-		// As in special, the lowest mark is true.
+		// As in special, only the lowest mark is reliable.
 		x := binary.LittleEndian.Uint64(b[i:])
 		if marks := (x | (x - eachOne*'0') | (x + eachOne*(0x7f-'9'))) & eachHigh; marks != 0 {
 			return i + bits.TrailingZeros64(marks)/8
@@ -199,7 +199,7 @@ func scanNested(b []byte, i, depth int) (int, string) {
 	}
 }
 
-// scanKey reads a key and its colon. It returns the key without its quotes, and where the value begins.
+// scanKey reads a key and its colon. It returns the key without its quotes, and the offset of the value.
 func scanKey(b []byte, i int) (key []byte, at int, bad string) {
 	if i >= len(b) || b[i] != '"' {
 		return nil, i, "key missing"
@@ -215,8 +215,8 @@ func scanKey(b []byte, i int) (key []byte, at int, bad string) {
 	return key, SkipSpace(b, i+1), ""
 }
 
-// AppendUnescaped appends the text that s, a JSON string without its quotes, stands for. A lone
-// surrogate becomes U+FFFD, as in encoding/json.
+// AppendUnescaped appends the decoded text of s, a JSON string without its quotes. A lone surrogate becomes U+FFFD, as in
+// encoding/json.
 func AppendUnescaped(dst, s []byte) []byte {
 	for i := 0; i < len(s); {
 		c := s[i]

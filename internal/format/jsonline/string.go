@@ -8,12 +8,12 @@ import (
 	"unsafe"
 )
 
-// AppendString appends s as a JSON string. Invalid UTF-8 becomes U+FFFD. Besides what JSON asks
-// for, it escapes what a terminal or an editor would act on: DEL, the C1 controls, the line
-// separators U+2028 and U+2029, the bidi marks and U+FEFF.
+// AppendString appends s as a JSON string. Invalid UTF-8 becomes U+FFFD. Besides the escapes that JSON requires, it escapes
+// characters that a terminal or an editor would interpret: DEL, the C1 controls, the line separators U+2028 and U+2029, the
+// bidi marks and U+FEFF.
 func AppendString(dst []byte, s string) []byte { return AppendQuoted(dst, Bytes(s)) }
 
-// Bytes returns the bytes of s, which must not be written to, without a copy.
+// Bytes returns the bytes of s without copying them. They must not be modified.
 func Bytes(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
 
 func AppendQuoted(dst, s []byte) []byte {
@@ -33,21 +33,24 @@ const (
 	eachHigh = 0x8080808080808080
 )
 
-// special marks the top bits of those of the eight bytes of x that are not plain: printable ASCII
-// other than '"' and '\\'. The bit is set in the byte, or in DEL plus one; a subtraction from a
-// byte below space borrows, so does one from a byte made zero by an exclusive or. A carry goes
-// into the next higher byte and comes from a marked one only, so the lowest mark is always true.
+// special tests the eight bytes of x at once (SWAR), and sets the top bit of each byte that is not plain. A plain byte is
+// printable ASCII other than '"' and '\\'.
+//
+// A non-ASCII byte has the bit already, and DEL gets it by adding one. A byte below space gets it by the borrow of a
+// subtraction, as does a quote or backslash once XOR has made it zero. A carry or borrow may wrongly mark the next higher
+// byte, but it comes only from a marked byte, so the lowest mark is always correct.
 func special(x uint64) uint64 {
 	quote := x ^ eachOne*'"'
 	slash := x ^ eachOne*'\\'
 	return (x | (x + eachOne) | (x - eachOne*' ') | (quote - eachOne) | (slash - eachOne)) & eachHigh
 }
 
-// PlainEnd returns the first position from i on that holds no plain byte.
+// PlainEnd returns the offset of the first byte at or after i that is not plain, or len(s). A plain byte is printable ASCII
+// other than '"' and '\\'.
 func PlainEnd(s []byte, i int) int {
 	switch n := len(s) - i; {
 	case n >= 8:
-		// A name in a line ends soon; a message is long, and mostly all of it is plain.
+		// Names are short, so test one word first. Messages are long and mostly plain, so then test 32 bytes at a time.
 		if marks := special(binary.LittleEndian.Uint64(s[i:])); marks != 0 {
 			return i + bits.TrailingZeros64(marks)/8
 		}
@@ -63,7 +66,7 @@ func PlainEnd(s []byte, i int) int {
 				return i + bits.TrailingZeros64(marks)/8
 			}
 		}
-		// The rest, less than eight bytes, together with plain ones before it.
+		// Test the remainder, under eight bytes, with a load that overlaps bytes already known to be plain.
 		if i == len(s) || special(binary.LittleEndian.Uint64(s[len(s)-8:])) == 0 {
 			return len(s)
 		}
@@ -83,7 +86,7 @@ func PlainEnd(s []byte, i int) int {
 
 const lowerHex = "0123456789abcdef"
 
-// appendEscapes appends s, which is plain up to i, as it stands between the quotes of a JSON string.
+// appendEscapes appends s, which is plain up to i, as the contents of a JSON string.
 func appendEscapes(dst, s []byte, i int) []byte {
 	start := 0
 	for ; i < len(s); i = PlainEnd(s, i) {
@@ -93,7 +96,7 @@ func appendEscapes(dst, s []byte, i int) []byte {
 				dst = append(dst, s[start:i]...)
 				dst = append(dst, "\ufffd"...)
 				start = i + n
-			} else if actsOnScreen(r) {
+			} else if isDisplayControl(r) {
 				dst = append(dst, s[start:i]...)
 				dst = appendUnicodeEscape(dst, r)
 				start = i + n
@@ -136,9 +139,9 @@ func appendUnicodeEscape(dst []byte, r rune) []byte {
 	return append(dst, '\\', 'u', lowerHex[r>>12&15], lowerHex[r>>8&15], lowerHex[r>>4&15], lowerHex[r&15])
 }
 
-// actsOnScreen reports whether r, not ASCII, does something to the text around it when shown:
-// C1 controls (U+009B begins an escape sequence), line separators, bidi marks, the BOM.
-func actsOnScreen(r rune) bool {
+// isDisplayControl reports whether r, which must not be ASCII, affects how the text around it is displayed: the C1 controls
+// (U+009B begins an escape sequence), line separators, bidi marks and the BOM.
+func isDisplayControl(r rune) bool {
 	switch {
 	case r <= 0x9f:
 		return true

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestPlainEnd tries every byte in every place of the words that PlainEnd reads at once, among
-// neighbours from both ends of what is plain.
+// TestPlainEnd tries every byte at every position of the words that PlainEnd loads, surrounded by plain bytes from the edges
+// of the plain range.
 func TestPlainEnd(t *testing.T) {
 	for c := range 256 {
 		plain := c >= ' ' && c < 0x7f && c != '"' && c != '\\'
@@ -28,7 +28,7 @@ func TestPlainEnd(t *testing.T) {
 			}
 		}
 	}
-	for a := range 256 { // what follows a marked byte does not matter, whatever it carries over
+	for a := range 256 { // a carry into the byte after a marked one must not matter
 		for c := range 256 {
 			b := []byte("  xxxxxx")
 			b[2], b[3] = byte(a), byte(c)
@@ -70,7 +70,7 @@ func TestAppendString(t *testing.T) {
 	}
 }
 
-// PlainEnd looks at eight, four or one byte at a time, and at some twice.
+// PlainEnd tests eight, four or one byte at a time, and some bytes twice.
 func TestPlainEndFindsEveryByteAtEveryPlace(t *testing.T) {
 	for size := range 34 {
 		for from := range size + 1 {
@@ -85,7 +85,7 @@ func TestPlainEndFindsEveryByteAtEveryPlace(t *testing.T) {
 					if got := PlainEnd(s, from); got != want {
 						t.Fatalf("%q from %d: %d, want %d", s, from, got, want)
 					}
-					if from > 0 { // what stands before may be anything
+					if from > 0 { // bytes before the start offset may be anything
 						s[from-1] = '"'
 						if at == from-1 {
 							want = size
