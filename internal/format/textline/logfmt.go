@@ -8,10 +8,10 @@ import (
 // A Pair is one key=value of a logfmt line. Its slices alias the line.
 type Pair struct {
 	Key []byte
-	Raw []byte // the value as it stands there, with its quotes
+	Raw []byte // the value as written, with its quotes
 }
 
-// Quoted reports whether the value stands in quotes.
+// Quoted reports whether the value is in quotes.
 func (p Pair) Quoted() bool { return len(p.Raw) > 0 && p.Raw[0] == '"' }
 
 // Value returns the value without quotes and escapes.
@@ -27,7 +27,8 @@ func (p Pair) Value() []byte {
 	return p.Raw[1 : len(p.Raw)-1]
 }
 
-// Slot returns the key of a record that the pair usually stands for: time, level, logger or msg; "" for a field.
+// Slot returns the record key that the pair usually maps to: time, level, logger or msg. It returns "" for an ordinary
+// field.
 func (p Pair) Slot() string {
 	switch string(p.Key) {
 	case "level", "lvl", "severity", "loglevel", "log.level":
@@ -42,7 +43,8 @@ func (p Pair) Slot() string {
 	return ""
 }
 
-// CutPair returns the pair that b begins with and what follows its spaces; b and false if there is none.
+// CutPair returns the pair at the start of b, and the rest of b without leading spaces. If there is no pair, it returns b
+// and false.
 func CutPair(b []byte) (p Pair, rest []byte, ok bool) {
 	n := 0
 	for n < len(b) && b[n] > '"' && b[n] != '=' && b[n] != ':' && b[n] != '(' {

@@ -1,5 +1,4 @@
-// Package textline scans the parts of text log lines that both the parser and the text format have to know: times and
-// logfmt pairs.
+// Package textline scans the parts of text log lines that both the parser and the text format need: times and logfmt pairs.
 package textline
 
 import (
@@ -10,8 +9,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// ScanTime returns how long the time is that b begins with, in any form that shows hours and minutes,
-// or seconds since 1970; 0 if there is none.
+// ScanTime returns the length of the timestamp at the start of b, or 0 if there is none. It accepts any format that has
+// hours and minutes, and seconds since 1970.
 func ScanTime(b []byte) (end int) {
 	clock, zoned := false, false
 	for i := 0; i < len(b); {
@@ -38,8 +37,8 @@ func ScanTime(b []byte) (end int) {
 	return end
 }
 
-// timeWord returns the letters, or the digits with what stands between them, that b begins with. A T
-// or Z at their end is part of them.
+// timeWord returns the token at the start of b: either letters, or digits with the separators between them. A T between
+// digits and a Z after them are part of the token.
 func timeWord(b []byte) []byte {
 	i := 0
 	if len(b) > 0 && isLetter(b[0]) {
@@ -61,7 +60,7 @@ func isDateName(w []byte) bool {
 	return len(w) == 3 && w[0] <= 'Z' && strings.Contains("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed Thu Fri Sat Sun", string(w))
 }
 
-// isZone reports whether w can stand behind the time of day: "UTC", "CEST", "PM", "+0100".
+// isZone reports whether w can follow the time of day: "UTC", "CEST", "PM", "+0100".
 func isZone(w []byte) bool {
 	switch string(w) {
 	case "AM", "PM", "UTC", "GMT", "CET", "CEST", "EET", "EEST", "WET", "BST", "IST", "JST", "KST", "MSK",
@@ -71,15 +70,15 @@ func isZone(w []byte) bool {
 	return (w[0] == '+' || w[0] == '-') && len(w) == 5
 }
 
-// isOffset reports whether w is a zone such as "-03" or "+05:30". A message may begin with a signed number too, so more of a head
-// must follow: a bracket, a separator, or a level such as "LOG:".
-func isOffset(w, behind []byte) bool {
+// isOffset reports whether w is a zone offset such as "-03" or "+05:30". A message may also begin with a signed number, so
+// more of the line's header must follow: a bracket, a separator, or a level such as "LOG:".
+func isOffset(w, after []byte) bool {
 	signed := w[0] == '+' || w[0] == '-'
 	sized := len(w) == len("-03") || len(w) == len("+05:30") && w[3] == ':'
 	if !signed || !sized {
 		return false
 	}
-	next := bytes.TrimLeft(behind, " ")
+	next := bytes.TrimLeft(after, " ")
 	if string(w[1:3]) > "14" || len(next) == 0 {
 		return false
 	}
@@ -90,8 +89,8 @@ func isOffset(w, behind []byte) bool {
 	return strings.IndexByte("[]:", next[0]) >= 0 || bytes.HasPrefix(next, []byte(`,"`)) || bytes.HasPrefix(next, []byte(",,"))
 }
 
-// ParseTime reads a time that is whole: date, time of day and zone, as RFC 3339 has them, and with
-// the usual liberties: a space for the T, slashes, a comma before the fraction, " UTC", "+0100", "-03".
+// ParseTime parses a complete timestamp: date, time of day and zone. It accepts RFC 3339 and its common variants: a space
+// for the T, slashes, a comma before the fraction, " UTC", "+0100", "-03".
 func ParseTime(b []byte) (time.Time, bool) {
 	const dateAndTime = len("2006-01-02T15:04:05")
 	if len(b) <= dateAndTime || len(b) > 40 || b[4] != '-' && b[4] != '/' {
