@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/text"
 )
 
-// RecordColumns are the fields that records are written with, unless others are asked for.
+// RecordColumns are the default columns for records.
 const RecordColumns = "time,level,logger,worker,msg,error"
 
 // AppendHeader appends a line of names.
@@ -22,11 +22,11 @@ func AppendHeader(dst []byte, names []string) []byte {
 	return Append(dst, row, false)
 }
 
-// Append appends JSON values as one record of RFC 4180, ending in LF. Text that a spreadsheet would run as a formula gets an
-// apostrophe in front; for a terminal, control characters are escaped.
+// Append appends JSON values as one RFC 4180 record, ending in LF. Text that a spreadsheet would run as a formula is
+// prefixed with an apostrophe. If terminal is set, control characters are escaped.
 //
-// Unlike encoding/csv it also quotes semicolons and tabs, at which some spreadsheets split, and an empty record, which readers
-// would skip.
+// Unlike encoding/csv it also quotes semicolons and tabs, at which some spreadsheets split, and an empty record, which
+// readers would skip.
 func Append[Cell ~[]byte](dst []byte, row []Cell, terminal bool) []byte {
 	for i, cell := range row {
 		if i > 0 {
