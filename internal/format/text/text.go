@@ -1,4 +1,4 @@
-// Package text formats names, messages and numbers for people: in tables, alerts and the status page.
+// Package text formats names, messages and numbers for display in tables, alerts and the status page.
 package text
 
 import (
@@ -7,7 +7,7 @@ import (
 	"unicode"
 )
 
-// Printable quotes a string that holds anything unprintable, so that names chosen by others cannot control a terminal.
+// Printable quotes a string that contains anything unprintable, so that untrusted names cannot control a terminal.
 func Printable(s string) string {
 	if strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return strconv.QuoteToASCII(s)
