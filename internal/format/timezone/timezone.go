@@ -1,5 +1,5 @@
-// Package timezone converts times to the zone that a reader asks for. A nil zone is the default: typed times are local, and
-// shown times are UTC.
+// Package timezone converts times to the zone that the user asks for. A nil zone is the default: typed times are local, and
+// displayed times are UTC.
 package timezone
 
 import (
@@ -7,7 +7,7 @@ import (
 	"errors"
 	"strings"
 	"time"
-	_ "time/tzdata" // Windows and small images have no zone database, and browsers use names that Debian's lacks
+	_ "time/tzdata" // Windows and small container images have no zone database, and browsers use names that Debian's lacks
 )
 
 // Load finds a zone by its IANA name, "local" or "UTC".
@@ -25,10 +25,10 @@ func Load(name string) (*time.Location, error) {
 	return zone, nil
 }
 
-// Now returns the current time in the zone in which typed times are read.
+// Now returns the current time in the zone in which typed times are parsed.
 func Now(zone *time.Location) time.Time { return time.Now().In(cmp.Or(zone, time.Local)) }
 
-// Shown returns t in the zone in which times are shown. The zero time stays as it is.
+// Shown returns t in the zone for display. The zero time is not converted.
 func Shown(t time.Time, zone *time.Location) time.Time {
 	if zone == nil || t.IsZero() {
 		return t.UTC()
@@ -36,7 +36,8 @@ func Shown(t time.Time, zone *time.Location) time.Time {
 	return t.In(zone)
 }
 
-// ShownJSON converts a JSON string with an RFC 3339 time in UTC, and keeps its fractional digits. It returns any other value as it is.
+// ShownJSON converts a JSON string with an RFC 3339 time from UTC to zone, and keeps its fractional digits. It returns any
+// other value unchanged.
 func ShownJSON(value []byte, zone *time.Location) []byte {
 	if zone == nil {
 		return value
@@ -52,7 +53,7 @@ func ShownJSON(value []byte, zone *time.Location) []byte {
 	return t.AppendFormat(shown, `Z07:00"`)
 }
 
-// ConvertRow converts the record's time among the values of some of its fields.
+// ConvertRow converts the value of the field time to zone, in place. fields names the values.
 func ConvertRow(fields []string, values [][]byte, zone *time.Location) {
 	for i, name := range fields {
 		if name == "time" {
