@@ -8,39 +8,39 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// An AckKind says what the collector answers to a batch.
+// An AckKind is the kind of the collector's reply to a batch.
 type AckKind uint8
 
-// The answers.
+// The kinds of reply.
 const (
 	AckCommitted AckKind = iota + 1 // everything up to Seq is committed
-	AckWant                         // send again from Seq
+	AckWant                         // resend from Seq
 	AckReject                       // the batch is not accepted, for Reason
 )
 
-// An Ack is the collector's answer to a batch, on the message's reply subject:
+// An Ack is the collector's reply to a batch, sent on the message's reply subject:
 //
 //	1 ack run=4fK9xQ2LmP last=4330
 //	1 want run=4fK9xQ2LmP seq=4211
 //	1 reject run=4fK9xQ2LmP reason=crc is 1a2b3c4d, header says 00000000
 //
 //	word    meaning
-//	ack     everything of the run up to last is committed (cumulative)
-//	want    nothing of the batch was taken; send again from seq
-//	reject  nothing of the batch was taken, and sending it again will not help; the reason is the
+//	ack     all of the run's records up to last are committed (cumulative)
+//	want    none of the batch was accepted; resend from seq
+//	reject  none of the batch was accepted, and resending will not help; the reason is the
 //	        rest of the line, at most 256 bytes
 type Ack struct {
 	Kind   AckKind
 	Run    string
 	Seq    uint64 // last of an ack, seq of a want
-	Reason string // of a reject
+	Reason string // set for a reject
 }
 
-// ErrOtherSubject is why a batch is rejected whose run is known under another subject.
+// ErrOtherSubject is the reason for rejecting a batch whose run is already known under another subject.
 var ErrOtherSubject = errors.New("the run belongs to another subject")
 
-// RejectsRun reports whether a is a rejection that every batch of the run would get, because subject or header do not
-// arrive as they were sent. No record is to blame, so the publisher keeps them all. The phrases are part of the wire format.
+// RejectsRun reports whether a is a rejection that every batch of the run would get, because the subject or header is
+// altered in transit. No record is at fault, so the publisher keeps them all. The phrases are part of the wire format.
 func (a Ack) RejectsRun() bool {
 	return a.Kind == AckReject && (strings.HasPrefix(a.Reason, "parse subject:") || strings.HasPrefix(a.Reason, "parse header:") ||
 		a.Reason == ErrOtherSubject.Error() || strings.HasSuffix(a.Reason, "line 1 does not end with the identity of its run"))
@@ -48,8 +48,8 @@ func (a Ack) RejectsRun() bool {
 
 const maxReason = 256
 
-// AppendAck appends a's text; a Kind that is none of ours makes a reject. The reason is cut to 256
-// bytes and loses its control characters.
+// AppendAck appends a's text. An unknown Kind is encoded as a reject. The reason is truncated to 256 bytes, and its control
+// characters become spaces.
 func AppendAck(dst []byte, a Ack) []byte {
 	switch a.Kind {
 	case AckCommitted:
@@ -73,7 +73,7 @@ func cleanReason(s string) string {
 	}, s)
 }
 
-// ParseAck reads an answer.
+// ParseAck parses the collector's reply to a batch.
 func ParseAck(p []byte) (Ack, error) {
 	a, err := parseAck(string(p))
 	if err != nil {

@@ -12,26 +12,27 @@ import (
 // HeaderName is the NATS header that carries a [Batch].
 const HeaderName = "Logbraid"
 
-// A Batch says what a message carries: consecutive records of one run. On the wire it is the
-// header "Logbraid", its version first:
+// A Batch describes a message's payload: consecutive records of one run. On the wire it is the header "Logbraid", which
+// begins with the version:
 //
 //	1 run=4fK9xQ2LmP first=4211 last=4330 count=118 dropped=2 oldest=4211 crc=1a2b3c4d
 //
 //	field       meaning
 //	first last  seq of the first and the last line of the payload
-//	count       lines in the payload; fewer than last-first+1 where the publisher dropped records
+//	count       lines in the payload; fewer than last-first+1 if the publisher dropped records
 //	            in between. The seqs of the lines strictly increase
-//	dropped     how many seqs up to last the publisher has dropped in this run, in all
-//	oldest      the oldest seq that the publisher still holds, and so can send again
+//	dropped     total number of seqs up to last that the publisher has dropped in this run
+//	oldest      the oldest seq that the publisher still holds, and so can resend
 //	crc         CRC-32C (Castagnoli) of the lines, 8 lower-case hex digits
-//	full=37     percent of the publisher's buffer that are in use. Absent: less than one
-//	enc=s2      the payload is an S2 block of the lines. Absent: it is the lines themselves
-//	end=1       the run is over: no payload, count=0, first=last+1, last is the last seq that was
-//	            ever given in this run. Absent otherwise
-//	alive=1     the publisher sends heartbeats until the run is over. With end=1: this is one, see [Heartbeat]
+//	full=37     percentage of the publisher's buffer in use; absent if less than 1
+//	enc=s2      the payload is an S2 block of the lines; absent if it is the lines themselves
+//	end=1       the run has ended: no payload, count=0, first=last+1, and last is the final seq
+//	            assigned in this run; absent otherwise
+//	alive=1     the publisher sends heartbeats until the run ends. Together with end=1, it marks
+//	            this message as a [Heartbeat]
 //
-// Every field but full, enc, end and alive is required, and none may come twice. Unknown fields are let pass, so
-// that publishers of later versions can add some; a change of meaning gets a new version.
+// Every field except full, enc, end and alive is required, and none may be repeated. Unknown fields are ignored, so that
+// later publishers can add some. A change of meaning requires a new version.
 type Batch struct {
 	Run     string
 	First   uint64
@@ -51,7 +52,7 @@ const S2 = "s2"
 
 const (
 	wireVersion = "1"
-	maxSeq      = 1<<63 - 1 // leaves room for sums
+	maxSeq      = 1<<63 - 1 // leaves headroom for additions
 	maxHeader   = 512
 )
 
@@ -74,8 +75,8 @@ func (b Batch) AppendHeader(dst []byte) []byte {
 	return dst
 }
 
-// ParseBatch reads a header's value. It refuses numbers that contradict each other, so that
-// arithmetic on what it returns cannot overflow or go below zero.
+// ParseBatch parses a header's value. It rejects inconsistent numbers, so that arithmetic on the result cannot overflow or
+// go below zero.
 func ParseBatch(header string) (Batch, error) {
 	b, err := parseBatch(header)
 	if err != nil {
@@ -115,7 +116,7 @@ func parseBatch(header string) (b Batch, err error) {
 	_, encoded := values["enc"]
 	_, alive := values["alive"]
 	_, ended := values["end"]
-	full, _ := strconv.ParseUint(values["full"], 10, 7) // nothing hangs on it
+	full, _ := strconv.ParseUint(values["full"], 10, 7) // informational, so an error is ignored
 	b.Full = int(min(full, 100))
 	crc, bad := strconv.ParseUint(values["crc"], 16, 32)
 	b.CRC = uint32(crc)
@@ -165,7 +166,7 @@ func (b Batch) consistent() error {
 	return nil
 }
 
-// parseSeq wants a number as AppendHeader writes it, so that one meaning has one form.
+// parseSeq accepts a number only in the form that AppendHeader writes, so that each value has one encoding.
 func parseSeq(s string) (uint64, error) {
 	n, err := strconv.ParseUint(s, 10, 63)
 	if err != nil || len(s) > 1 && s[0] == '0' || n == maxSeq {

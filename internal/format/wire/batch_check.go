@@ -14,10 +14,9 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Checksum returns the CRC-32C (Castagnoli, as in RFC 3720) of p.
 func Checksum(p []byte) uint32 { return crc32.Checksum(p, castagnoli) }
 
-// Check reports how the lines of a batch, decoded, differ from what b says of them. tail is what [AppendTail] makes of
-// the identity that the subject and b name: each line must end with it, its seq and a brace. The
-// seqs must strictly increase from First to Last, and each line must begin as ours do. It looks at
-// both ends of a line only; what is between them the CRC vouches for.
+// Check returns an error if a batch's decoded lines do not match the header b. tail is the result of [AppendTail] for the
+// identity that the subject and b name. Each line must begin in logbraid's layout, and end with tail, its seq and a brace.
+// The seqs must strictly increase from First to Last. Check parses only the two ends of a line; the CRC covers the middle.
 func (b Batch) Check(payload, tail []byte) error {
 	if err := b.check(payload, tail); err != nil {
 		return fmt.Errorf("check batch: %w", err)
@@ -62,8 +61,7 @@ func (b Batch) check(payload, tail []byte) error {
 	return nil
 }
 
-// LinesAfter returns the lines of a checked payload whose seq is above the given one (they are its last), and how
-// many they are.
+// LinesAfter returns the trailing lines of a checked payload whose seq is above the given one, and their number.
 func LinesAfter(payload []byte, seq uint64) (rest []byte, n int) {
 	for len(payload) > 0 {
 		end := bytes.IndexByte(payload, '\n')

@@ -37,7 +37,7 @@ func TestBatchHeader(t *testing.T) {
 	}
 }
 
-// A publisher of a later version may say more.
+// A later publisher may add fields.
 func TestUnknownFieldsInBatchHeaderPass(t *testing.T) {
 	want := Batch{Run: "r", First: 5, Last: 9, Count: 4, Dropped: 2, Oldest: 5}
 	for _, more := range []string{" new=1", " new=1 newer=2", " new="} {

@@ -1,3 +1,4 @@
-// Package wire is what publishers and collectors agree on, byte by byte: how a line ends, the header of a message
-// that carries lines, its subject, and the collector's answer. It does no I/O. docs/reference/formats.md is the same for people.
+// Package wire defines the byte-level protocol between publishers and collectors: the end of a line, the header and subject
+// of a message that carries lines, and the collector's reply. It does no I/O. docs/reference/formats.md documents the same
+// formats.
 package wire

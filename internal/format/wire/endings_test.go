@@ -23,7 +23,7 @@ func TestOutcomesAreTheDocumentedEndings(t *testing.T) {
 			}
 		}
 	}
-	documented = slices.DeleteFunc(documented, func(msg string) bool { return msg == MsgVanished }) // it may still run
+	documented = slices.DeleteFunc(documented, func(msg string) bool { return msg == MsgVanished }) // not an ending: the worker may still be running
 	slices.Sort(documented)
 	if known := slices.Sorted(maps.Keys(Outcomes)); !slices.Equal(known, documented) {
 		t.Errorf("Outcomes has %q\nrecords.md has %q", known, documented)

@@ -38,8 +38,7 @@ func FuzzBatchHeader(f *testing.F) {
 	})
 }
 
-// FuzzBatchCheck: what Check accepts, whatever the header says of it, is whole lines of that run
-// with rising seqs.
+// Whatever the header claims, a payload that Check accepts consists of whole lines of that run with increasing seqs.
 func FuzzBatchCheck(f *testing.F) {
 	b, p := batch(2, 5, 6, 9)
 	f.Add(p, b.First, b.Last, b.Count)

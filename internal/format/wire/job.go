@@ -6,34 +6,35 @@ import (
 	"strings"
 )
 
-// Jobs that share a log directory are told apart by their run IDs, which are JOB-RANDOM. So a record, a buffer file and
-// a row of the collector's table each name their job, and no format has a field for it.
+// Jobs that share a log directory are distinguished by their run IDs, which have the form JOB-RANDOM. So a record, a buffer
+// file and a row of the collector's table each identify their job, and no format needs a field for it.
 
-// JobVariable gives a worker the ID of its job. Older versions ignore it.
+// JobVariable is the environment variable that gives a worker the ID of its job. Older versions ignore it.
 const JobVariable = "_LOGBRAID_JOB"
 
-// The records of a job's life. They have the app and logger "logbraid"; docs/reference/records.md lists their fields.
+// The messages of a job's lifecycle records. They have the app and logger "logbraid"; docs/reference/records.md lists their
+// fields.
 const (
 	// MsgCollectorStarted begins a job that found the directory free. It also marks a takeover by a job that had joined.
 	MsgCollectorStarted = "logbraid collector started"
 	// MsgJobStarted begins a job that has joined a running master.
 	MsgJobStarted = "logbraid job started"
-	// MsgJobEnded says how a job ended, as far as that is known.
+	// MsgJobEnded reports how a job ended, as far as that is known.
 	MsgJobEnded = "logbraid job ended"
-	// MsgJobDied is written for a job that went away without an end, by a master that saw it go.
+	// MsgJobDied is written by a master that saw a job disappear without reporting its end.
 	MsgJobDied = "logbraid job died"
 )
 
-// LabelKey is the field of a start record that names the job without its arguments, where that differs from "command".
+// LabelKey is the field of a start record that names the job without its arguments, if that differs from "command".
 const LabelKey = "logbraid_label"
 
 // JobField is the field that readers derive for a record: the ID of its job. It is never stored.
 const JobField = "logbraid_job"
 
-// JobWorker is the worker name of the records that a job which has joined a master writes about itself.
+// JobWorker is the worker name that a job uses for its records about itself, if it has joined a master.
 const JobWorker = "master"
 
-// InJob makes a run ID of [NewRun] one of a job, whose ID is also of NewRun. With any other job it stays as it is.
+// InJob prefixes a run ID from [NewRun] with a job's ID. If job is not also an ID from NewRun, it returns run unchanged.
 func InJob(job, run string) string {
 	if len(job) != RunLen || !isBase32(job) {
 		return run
@@ -41,7 +42,7 @@ func InJob(job, run string) string {
 	return job + "-" + run
 }
 
-// JobOf returns the job of a run ID; it is empty for a run that names none.
+// JobOf returns the job part of a run ID, which is empty if the ID has none.
 func JobOf[T string | []byte](run T) T {
 	if len(run) != 2*RunLen+1 || run[RunLen] != '-' || !isBase32(run[:RunLen]) {
 		return run[:0]
@@ -49,8 +50,8 @@ func JobOf[T string | []byte](run T) T {
 	return run[:RunLen]
 }
 
-// JobOfOwn returns the job that a record of its start or end is about, by the record's run. A collector that finds the
-// directory free has its job's ID as its run.
+// JobOfOwn returns the job that a start or end record belongs to, given the record's run. A collector that finds the
+// directory free uses its job's ID as its run.
 func JobOfOwn(run string) string { return cmp.Or(JobOf(run), run) }
 
 func isBase32[T string | []byte](text T) bool {
@@ -62,7 +63,7 @@ func isBase32[T string | []byte](text T) bool {
 	return true
 }
 
-// JobFromEnv returns the value of JobVariable in environ, or with nil in that of this process.
+// JobFromEnv returns the value of JobVariable in environ, or in the process's environment if environ is nil.
 func JobFromEnv(environ []string) (job string) {
 	if environ == nil {
 		environ = os.Environ()

@@ -11,16 +11,16 @@ import (
 
 // A partitioning NATS server maps PREFIX.app.worker to PREFIX.N.app.worker; see deploy/nats/partitions.conf.
 
-// MaxPartitions is the most partitions that a prefix can have.
+// MaxPartitions is the maximum number of partitions of a prefix.
 const MaxPartitions = 256
 
 // Partitions is a subset of a fixed number of partitions. The zero value means that there is no partitioning.
 type Partitions struct {
 	Of   int
-	List []int // sorted, each once
+	List []int // sorted, without duplicates
 }
 
-// ParsePartitions reads "0-3/12", "0,5,8-9/12" or "none/12". The empty text gives the zero value.
+// ParsePartitions parses "0-3/12", "0,5,8-9/12" or "none/12". Empty text gives the zero value.
 func ParsePartitions(text string) (Partitions, error) {
 	if text = strings.TrimSpace(text); text == "" {
 		return Partitions{}, nil
@@ -56,13 +56,13 @@ func ParsePartitions(text string) (Partitions, error) {
 	return p, nil
 }
 
-// String is the form that ParsePartitions reads.
+// String returns the form that ParsePartitions accepts.
 func (p Partitions) String() string { return Ranges(p.List) + "/" + strconv.Itoa(p.Of) }
 
 // Has reports whether partition n is in the subset.
 func (p Partitions) Has(n int) bool { return slices.Contains(p.List, n) }
 
-// Ranges writes sorted numbers as "0-3,7", or "none".
+// Ranges formats sorted numbers as "0-3,7", or "none".
 func Ranges(list []int) string {
 	if len(list) == 0 {
 		return "none"
@@ -82,7 +82,7 @@ func Ranges(list []int) string {
 	return strings.Join(items, ",")
 }
 
-// PartitionOf is what the mapping function partition(of,1,2) gives for a worker: FNV-1a of the two tokens
+// PartitionOf returns a worker's partition as the mapping function partition(of,1,2) computes it: FNV-1a of the two tokens
 // (nats-server, subject_transform.go).
 func PartitionOf(app, worker string, of int) int {
 	h := fnv.New32a()
@@ -90,7 +90,7 @@ func PartitionOf(app, worker string, of int) int {
 	return int(h.Sum32() % uint32(of))
 }
 
-// CutPartition undoes the mapping. A subject that was not mapped comes back as it is, with partition -1.
+// CutPartition undoes the mapping. It returns an unmapped subject unchanged, with partition -1.
 func CutPartition(prefix, subject string) (published string, partition int) {
 	rest, under := strings.CutPrefix(subject, prefix+".")
 	token, rest, _ := strings.Cut(rest, ".")

@@ -7,14 +7,13 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// RunLen is the length of what [NewRun] returns.
+// RunLen is the length of an ID from [NewRun].
 const RunLen = 10
 
-// NewRun returns a new run id, 10 letters and digits (50 bits) from crypto/rand: no two are
-// the same, though nobody keeps a list.
+// NewRun returns a new run ID: 10 letters and digits (50 bits) from crypto/rand, so IDs are unique without coordination.
 func NewRun() string { return rand.Text()[:RunLen] }
 
-// validRun reports whether s can stand in a header: 1 to 64 letters, digits, '-' or '_'.
+// validRun reports whether s is valid as a run ID in a header: 1 to 64 letters, digits, '-' or '_'.
 func validRun(s string) bool {
 	if len(s) == 0 || len(s) > 64 {
 		return false
@@ -27,7 +26,7 @@ func validRun(s string) bool {
 	return true
 }
 
-// identity takes a record.Identity. Package record imports this one.
+// identity accepts a record.Identity without importing package record, which imports this one.
 type identity = struct {
 	App    string `json:"app"`
 	Worker string `json:"worker"`
@@ -46,12 +45,12 @@ func AppendTail(dst []byte, id identity) []byte {
 	return append(dst, `,"seq":`...)
 }
 
-// AppendEnd appends seq and closes the line, with its newline. At most [EndLen] bytes.
+// AppendEnd appends seq, the closing brace and the newline: at most [EndLen] bytes.
 func AppendEnd(dst []byte, seq uint64) []byte {
 	return append(strconv.AppendUint(dst, seq, 10), "}\n"...)
 }
 
-// LenEnd is how many bytes [AppendEnd] appends for this seq.
+// LenEnd returns the number of bytes that [AppendEnd] appends for seq.
 func LenEnd(seq uint64) int {
 	n := len("0}\n")
 	for ; seq >= 10; seq /= 10 {
@@ -60,5 +59,5 @@ func LenEnd(seq uint64) int {
 	return n
 }
 
-// EndLen is the most that [AppendEnd] appends: 20 digits, a brace, a newline.
+// EndLen is the maximum number of bytes that [AppendEnd] appends: 20 digits, a brace and a newline.
 const EndLen = 22

@@ -12,9 +12,8 @@ func tokenByte(c byte) bool {
 	return '0' <= c && c <= '9' || 'A' <= c && c <= 'Z' || 'a' <= c && c <= 'z' || c == '-' || c == '_'
 }
 
-// Token makes s safe as one token of a NATS subject. Letters, digits, '-' and '_' stand for
-// themselves, every other byte becomes %XX, and the empty string is a lone '%'.
-// [Untoken] reverses it.
+// Token escapes s for use as one token of a NATS subject. Letters, digits, '-' and '_' are kept, every other byte becomes
+// %XX, and the empty string becomes a lone '%'. [Untoken] reverses it.
 func Token(s string) string {
 	if s == "" {
 		return "%"
@@ -30,8 +29,8 @@ func Token(s string) string {
 	return b.String()
 }
 
-// Untoken reverses [Token]. It accepts only what Token makes: if two tokens meant one name, a
-// worker could speak for another under a subject that the server lets it use.
+// Untoken reverses [Token]. It accepts only Token's exact output: if two tokens decoded to one name, a worker could
+// impersonate another through a subject that the server lets it use.
 func Untoken(s string) (string, error) {
 	name, err := url.PathUnescape(s)
 	if s == "%" {
@@ -43,12 +42,12 @@ func Untoken(s string) (string, error) {
 	return name, nil
 }
 
-// Subject returns the subject that a worker publishes to: prefix.app.worker, the names as tokens.
+// Subject returns the subject that a worker publishes to: prefix.app.worker, with the names escaped by [Token].
 func Subject(prefix, app, worker string) string {
 	return prefix + "." + Token(app) + "." + Token(worker)
 }
 
-// ParseSubject takes a subject made by [Subject] apart.
+// ParseSubject reverses [Subject].
 func ParseSubject(prefix, subject string) (app, worker string, err error) {
 	rest, ok := strings.CutPrefix(subject, prefix+".")
 	if !ok {
@@ -67,8 +66,8 @@ func ParseSubject(prefix, subject string) (app, worker string, err error) {
 	return app, worker, nil
 }
 
-// Rebase returns a batch's subject as it is under a prefix. Its last two tokens are the app and the worker. What stands before them was the
-// prefix when the batch was stored, or when a worker that still lives was started.
+// Rebase returns a batch's subject under the given prefix. It keeps the last two tokens, the app and the worker. The tokens
+// before them are the prefix that applied when the batch was stored, or when a worker that is still running was started.
 func Rebase(prefix, subject string) string {
 	at := strings.LastIndexByte(subject, '.')
 	if at = strings.LastIndexByte(subject[:max(at, 0)], '.'); at < 0 || subject[:at] == prefix {
@@ -77,7 +76,8 @@ func Rebase(prefix, subject string) string {
 	return prefix + subject[at:]
 }
 
-// ForeignIdentity makes the best of the subject of a foreign message: nats pub logs.etl.my:host is a fair use.
+// ForeignIdentity derives a best-effort app and worker from the subject of a foreign message. It is lenient, because a
+// command such as "nats pub logs.etl.my:host" is legitimate.
 func ForeignIdentity(prefix, subject string) (app, worker string) {
 	subject, _ = CutPartition(prefix, subject)
 	if !strings.HasPrefix(subject, prefix+".") {

@@ -11,46 +11,46 @@ import (
 const TasksHeader = "Logbraid-Tasks"
 
 const (
-	// MaxTasks is how many tasks one run lists at most.
+	// MaxTasks is the maximum number of tasks that one run lists.
 	MaxTasks = 10_000
 	// MaxTasksHeader is the size limit of [TasksHeader] in bytes. JetStream refuses headers of 64 KiB.
 	MaxTasksHeader = 60 << 10
 )
 
-// TasksRequest, followed by a limit, asks the collectors for a [TaskList] on [ChangeLevelsSubject], which operators may
-// use already. It is not JSON, so an older collector refuses it.
+// TasksRequest, followed by a limit, requests a [TaskList] from the collectors. It is sent on [ChangeLevelsSubject], which
+// operators are already permitted to use. It is not JSON, so an older collector rejects it.
 const TasksRequest = "tasks "
 
 // A TaskQuestion is the part of a [RollCall] that asks for the open tasks.
 type TaskQuestion struct {
-	ID    string `json:"id"`    // has the form of a run
-	Limit int    `json:"limit"` // each run lists this many at most, the oldest
+	ID    string `json:"id"`    // has the form of a run ID
+	Limit int    `json:"limit"` // each run lists at most this many, the oldest
 }
 
-// Valid reports whether q is to be answered.
+// Valid reports whether q is well-formed and should be answered.
 func (q TaskQuestion) Valid() bool { return validRun(q.ID) && q.Limit > 0 }
 
 // A TaskAnswer is a run's answer to a [TaskQuestion], or one part of a long answer.
 type TaskAnswer struct {
 	ID     string `json:"id"`
-	Relay  bool   `json:"relay,omitempty"`  // the tasks are other processes', which may answer too
-	More   int    `json:"more,omitempty"`   // open tasks that are in no part
+	Relay  bool   `json:"relay,omitempty"`  // the tasks belong to other processes, which may answer too
+	More   int    `json:"more,omitempty"`   // open tasks that no part lists
 	Total  int    `json:"total"`            // tasks in all parts
 	Offset int    `json:"offset,omitempty"` // tasks in the parts before this one
-	Tasks  []Task `json:"tasks,omitempty"`  // without app, worker and run, which the message gives
+	Tasks  []Task `json:"tasks,omitempty"`  // without app, worker and run, which the message identifies
 }
 
-// TaskCarrier returns the Logbraid header of a message with [TasksHeader]. A run without an acknowledged batch promises no
-// heartbeats: an older collector would report it as vanished.
+// TaskCarrier returns the Logbraid header of a message with [TasksHeader]. A run without an acknowledged batch does not
+// announce heartbeats, because an older collector would report it as vanished.
 func TaskCarrier(run string, acked Batch) Batch {
 	b := Heartbeat(acked)
 	b.Run, b.Alive = run, acked.Last > 0
 	return b
 }
 
-// Encode splits a whole answer into header values of at most size bytes. A task that fits into none counts in More.
+// Encode splits a whole answer into header values of at most size bytes. A task too large for one value is counted in More.
 func (a TaskAnswer) Encode(size int) (headers []string) {
-	const envelope = 192 // bounds the JSON around the tasks
+	const envelope = 192 // upper bound on the JSON around the tasks
 	room := base64.StdEncoding.DecodedLen(size) - envelope
 	parts, used := [][]Task{nil}, 0
 	for _, t := range a.Tasks {
@@ -77,7 +77,7 @@ func (a TaskAnswer) Encode(size int) (headers []string) {
 	return headers
 }
 
-// ParseTaskAnswer reads the value of [TasksHeader], and reports whether it is valid.
+// ParseTaskAnswer parses the value of [TasksHeader], and reports whether it is valid.
 func ParseTaskAnswer(header string) (a TaskAnswer, ok bool) {
 	decoded, err := base64.StdEncoding.DecodeString(header)
 	if err != nil || json.Unmarshal(decoded, &a) != nil {

@@ -13,7 +13,7 @@ type Task struct {
 	Worker string `json:"worker,omitempty"`
 	Run    string `json:"run,omitempty"`
 	PID    int    `json:"pid"`
-	// Started and Age, in seconds, are by the clock of the worker's machine. A Python module before 0.6.0 leaves them zero.
+	// Started and Age (in seconds) use the clock of the worker's machine. A Python module before 0.6.0 leaves them zero.
 	Started time.Time       `json:"started,omitzero"`
 	Age     float64         `json:"age,omitempty"`
 	Fields  json.RawMessage `json:"fields"` // an object
@@ -26,7 +26,7 @@ func SortTasks(tasks []Task) {
 	})
 }
 
-// A TaskList is what workers have answered to one question. Workers are named as APP/WORKER.
+// A TaskList holds the workers' answers to one TaskQuestion. Workers are named as APP/WORKER.
 type TaskList struct {
 	Tasks      []Task         `json:"tasks"`                // the oldest first
 	More       map[string]int `json:"more,omitempty"`       // by worker, the open tasks that it did not list
@@ -75,7 +75,7 @@ func (l *TaskList) Truncate(n int) {
 	l.Tasks = l.Tasks[:n]
 }
 
-// Unlisted is the sum of More.
+// Unlisted returns the sum of More.
 func (l TaskList) Unlisted() (sum int) {
 	for _, n := range l.More {
 		sum += n
