@@ -54,5 +54,6 @@ func isFormula(s string) bool {
 	first, _ := utf8.DecodeRuneInString(strings.TrimLeftFunc(s, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }))
 	_, number := jsonline.ParseDecimal(jsonline.Bytes(s))
 	negative := number && strings.HasPrefix(s, "-")
-	return strings.ContainsRune("=+-@＝＋－＠", first) && !negative || strings.HasPrefix(s, "\t") || strings.HasPrefix(s, "\r")
+	startsWithOperator := strings.ContainsRune("=+-@＝＋－＠", first) && !negative
+	return startsWithOperator || strings.HasPrefix(s, "\t") || strings.HasPrefix(s, "\r")
 }
