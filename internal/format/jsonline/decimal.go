@@ -17,7 +17,8 @@ type Decimal struct {
 func ParseDecimal(text []byte) (Decimal, bool) {
 	d, i := Decimal{sign: 1}, 0
 	if len(text) > 0 && (text[0] == '-' || text[0] == '+') {
-		if i++; text[0] == '-' {
+		i++
+		if text[0] == '-' {
 			d.sign = -1
 		}
 	}

@@ -21,14 +21,17 @@ type Scanner struct {
 func (s *Scanner) Next() (key, value []byte, ok bool) {
 	b, i := s.B, s.At
 	if s.N == 0 {
-		if i = SkipSpace(b, i); i >= len(b) || b[i] != '{' {
+		i = SkipSpace(b, i)
+		if i >= len(b) || b[i] != '{' {
 			return s.stop(i, "not a JSON object")
 		}
-		if i = SkipSpace(b, i+1); i < len(b) && b[i] == '}' {
+		i = SkipSpace(b, i+1)
+		if i < len(b) && b[i] == '}' {
 			return s.stop(i+1, "")
 		}
 	} else {
-		if i = SkipSpace(b, i); i >= len(b) {
+		i = SkipSpace(b, i)
+		if i >= len(b) {
 			return s.stop(i, "object without end")
 		}
 		switch b[i] {

@@ -8,7 +8,8 @@ func Lookup(object []byte, name string) (value []byte) {
 		if !ok {
 			return value
 		}
-		if k = Unescape(k); string(k) == name {
+		k = Unescape(k)
+		if string(k) == name {
 			return v
 		}
 		if value == nil && leadsInto(name, k, v) {
@@ -17,8 +18,12 @@ func Lookup(object []byte, name string) (value []byte) {
 	}
 }
 
+// leadsInto reports whether value is an object, and name begins with its key and a dot.
 func leadsInto(name string, key, value []byte) bool {
-	return value[0] == '{' && len(name) > len(key) && name[len(key)] == '.' && name[:len(key)] == string(key)
+	if value[0] != '{' {
+		return false
+	}
+	return len(name) > len(key) && name[len(key)] == '.' && name[:len(key)] == string(key)
 }
 
 // Walk calls visit for every field of an object and of its nested objects, with the name that [Lookup] takes. The name is

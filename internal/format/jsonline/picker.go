@@ -18,8 +18,12 @@ func NewPicker(names ...string) *Picker {
 	const padding = 3 // slice headers, at least a cache line: Values changes with each line, so this prevents false sharing
 	p := &Picker{names: names, Values: make([][]byte, len(names)+2*padding)[padding:][:len(names)]}
 	for _, name := range names {
-		p.inHead = p.inHead || name == "time" || name == "level" || name == "logger"
-		p.inTail = p.inTail || name == "app" || name == "worker" || name == "run" || name == "seq"
+		switch name {
+		case "time", "level", "logger":
+			p.inHead = true
+		case "app", "worker", "run", "seq":
+			p.inTail = true
+		}
 	}
 	return p
 }
@@ -46,7 +50,8 @@ func (p *Picker) Pick(line []byte) bool {
 		begin := at + k.size
 		end, bad := begin, ""
 		if c := line[begin]; c == '"' {
-			if end = PlainEnd(line, begin+1) + 1; end > len(line) || line[end-1] != '"' {
+			end = PlainEnd(line, begin+1) + 1
+			if end > len(line) || line[end-1] != '"' {
 				end, bad = scanString(line, begin)
 			}
 		} else if c <= '9' {

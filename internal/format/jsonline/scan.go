@@ -26,7 +26,8 @@ func ScanHead(line []byte) (Head, bool) {
 	}
 	if line[end] != '"' {
 		var bad string
-		if end, bad = scanString(line, i); bad != "" {
+		end, bad = scanString(line, i)
+		if bad != "" {
 			return Head{}, false
 		}
 		end--
@@ -46,8 +47,10 @@ func ScanHead(line []byte) (Head, bool) {
 // ScanLevel checks a line's beginning up to the logger's opening quote, and returns the level and the offset of that quote.
 // The level is 0 if the beginning is malformed.
 func ScanLevel(line []byte) (level int8, at int) {
-	if len(line) <= levelAt || string(line[:len(HeadOpen)]) != HeadOpen ||
-		string(line[levelAt-len(HeadLevel):levelAt]) != HeadLevel || !timeShape(line[len(HeadOpen):len(HeadOpen)+TimeLen]) {
+	if len(line) <= levelAt || string(line[:len(HeadOpen)]) != HeadOpen {
+		return 0, 0
+	}
+	if string(line[levelAt-len(HeadLevel):levelAt]) != HeadLevel || !timeShape(line[len(HeadOpen):len(HeadOpen)+TimeLen]) {
 		return 0, 0
 	}
 	rest := line[levelAt:]
@@ -69,8 +72,10 @@ func ScanLevel(line []byte) (level int8, at int) {
 		l = 7
 	}
 	n := len(LevelNames[l])
-	if l == 0 || len(rest) <= n+len(HeadLogger) || string(rest[:n]) != LevelNames[l] ||
-		string(rest[n:n+len(HeadLogger)]) != HeadLogger || rest[n+len(HeadLogger)] != '"' {
+	if l == 0 || len(rest) <= n+len(HeadLogger) || string(rest[:n]) != LevelNames[l] {
+		return 0, 0
+	}
+	if string(rest[n:n+len(HeadLogger)]) != HeadLogger || rest[n+len(HeadLogger)] != '"' {
 		return 0, 0
 	}
 	return l, levelAt + n + len(HeadLogger)
@@ -79,7 +84,10 @@ func ScanLevel(line []byte) (level int8, at int) {
 // timeShape reports whether b, of TimeLen bytes, has the shape of a time: it begins with a digit, has a T and a Z in the
 // right places, and has nothing that needs an escape.
 func timeShape(b []byte) bool {
-	return b[len("2006-01-02")] == 'T' && b[TimeLen-1] == 'Z' && isDigit(b[0]) && PlainEnd(b, 0) == TimeLen
+	if b[len("2006-01-02")] != 'T' || b[TimeLen-1] != 'Z' {
+		return false
+	}
+	return isDigit(b[0]) && PlainEnd(b, 0) == TimeLen
 }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
@@ -105,7 +113,8 @@ func ScanTail(line []byte) (Tail, bool) {
 		key   string
 		value *[]byte
 	}{{`,"run":`, &t.Run}, {`,"worker":`, &t.Worker}, {`,"app":`, &t.App}} {
-		if *name.value, t.Start, ok = scanBack(line[:t.Start], name.key); !ok {
+		*name.value, t.Start, ok = scanBack(line[:t.Start], name.key)
+		if !ok {
 			return t, false
 		}
 	}
@@ -145,7 +154,7 @@ func ScanSeq(line []byte) (seq uint64, at int, ok bool) {
 		return 0, 0, false
 	}
 	at = end
-	for pow := uint64(1); at > 0 && end-at < 19 && '0' <= line[at-1] && line[at-1] <= '9'; pow *= 10 {
+	for pow := uint64(1); at > 0 && end-at < 19 && isDigit(line[at-1]); pow *= 10 {
 		at--
 		seq += uint64(line[at]-'0') * pow
 	}
@@ -161,7 +170,8 @@ func scanBack(line []byte, key string) (value []byte, at int, ok bool) {
 	}
 	i := end
 	for {
-		if i = bytes.LastIndexByte(line[:i], '"'); i < 0 {
+		i = bytes.LastIndexByte(line[:i], '"')
+		if i < 0 {
 			return nil, 0, false
 		}
 		n := 0

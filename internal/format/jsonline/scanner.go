@@ -12,9 +12,15 @@ import (
 
 const MaxDepth = 200
 
+// SkipSpace returns the offset after any JSON whitespace at b[i].
 func SkipSpace(b []byte, i int) int {
-	for i < len(b) && (b[i] == ' ' || b[i] == '\t' || b[i] == '\r' || b[i] == '\n') {
-		i++
+	for i < len(b) {
+		switch b[i] {
+		case ' ', '\t', '\r', '\n':
+			i++
+		default:
+			return i
+		}
 	}
 	return i
 }
@@ -178,14 +184,17 @@ func scanNested(b []byte, i, depth int) (int, string) {
 	for {
 		var bad string
 		if object {
-			if _, i, bad = scanKey(b, i); bad != "" {
+			_, i, bad = scanKey(b, i)
+			if bad != "" {
 				return i, bad
 			}
 		}
-		if i, bad = ScanValue(b, i, depth-1); bad != "" {
+		i, bad = ScanValue(b, i, depth-1)
+		if bad != "" {
 			return i, bad
 		}
-		if i = SkipSpace(b, i); i >= len(b) {
+		i = SkipSpace(b, i)
+		if i >= len(b) {
 			return i, "object or array without end"
 		}
 		switch b[i] {
@@ -209,7 +218,8 @@ func scanKey(b []byte, i int) (key []byte, at int, bad string) {
 		return nil, end, bad
 	}
 	key = b[i+1 : end-1]
-	if i = SkipSpace(b, end); i >= len(b) || b[i] != ':' {
+	i = SkipSpace(b, end)
+	if i >= len(b) || b[i] != ':' {
 		return nil, i, "colon missing"
 	}
 	return key, SkipSpace(b, i+1), ""
@@ -241,7 +251,8 @@ func AppendUnescaped(dst, s []byte) []byte {
 		case 'u':
 			r, _ := hex4(s, i)
 			i += 4
-			if 0xd800 <= r && r < 0xdc00 && i+6 <= len(s) && s[i] == '\\' && s[i+1] == 'u' {
+			isHighSurrogate := 0xd800 <= r && r < 0xdc00
+			if isHighSurrogate && i+6 <= len(s) && string(s[i:i+2]) == `\u` {
 				if r2, ok := hex4(s, i+2); ok && 0xdc00 <= r2 && r2 < 0xe000 {
 					r = (r-0xd800)<<10 | (r2 - 0xdc00) + 0x10000
 					i += 6

@@ -76,12 +76,17 @@ func PlainEnd(s []byte, i int) int {
 			return len(s)
 		}
 	}
-	for ; i < len(s); i++ {
-		if c := s[i]; c < ' ' || c >= 0x7f || c == '"' || c == '\\' {
-			break
-		}
+	for i < len(s) && isPlain(s[i]) {
+		i++
 	}
 	return i
+}
+
+func isPlain(c byte) bool {
+	if c < ' ' || c >= 0x7f {
+		return false
+	}
+	return c != '"' && c != '\\'
 }
 
 const lowerHex = "0123456789abcdef"
@@ -106,7 +111,7 @@ func appendEscapes(dst, s []byte, i int) []byte {
 		if i == len(s) {
 			break
 		}
-		if c := s[i]; c < ' ' || c == '"' || c == '\\' || c == 0x7f {
+		if c := s[i]; !isPlain(c) { // c is ASCII here
 			dst = append(dst, s[start:i]...)
 			dst = appendASCIIEscape(dst, c)
 			i++
@@ -147,6 +152,8 @@ func isDisplayControl(r rune) bool {
 		return true
 	case r < 0x200e:
 		return r == 0x061c
+	case r <= 0x200f, 0x2028 <= r && r <= 0x202e, 0x2066 <= r && r <= 0x2069:
+		return true
 	}
-	return r <= 0x200f || 0x2028 <= r && r <= 0x202e || 0x2066 <= r && r <= 0x2069 || r == 0xfeff
+	return r == 0xfeff
 }
