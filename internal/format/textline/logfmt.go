@@ -47,7 +47,7 @@ func (p Pair) Slot() string {
 // and false.
 func CutPair(b []byte) (p Pair, rest []byte, ok bool) {
 	n := 0
-	for n < len(b) && b[n] > '"' && b[n] != '=' && b[n] != ':' && b[n] != '(' {
+	for n < len(b) && isKeyByte(b[n]) {
 		n++
 	}
 	if n == 0 || n == len(b) || b[n] != '=' {
@@ -60,7 +60,8 @@ func CutPair(b []byte) (p Pair, rest []byte, ok bool) {
 				end++
 			}
 		}
-		if end++; end > len(b) {
+		end++
+		if end > len(b) {
 			return Pair{}, b, false
 		}
 	} else {
@@ -69,4 +70,13 @@ func CutPair(b []byte) (p Pair, rest []byte, ok bool) {
 		}
 	}
 	return Pair{Key: b[:n], Raw: b[n+1 : end]}, bytes.TrimLeft(b[end:], " \t"), true
+}
+
+// isKeyByte reports whether c can be part of a key.
+func isKeyByte(c byte) bool {
+	switch c {
+	case '=', ':', '(':
+		return false
+	}
+	return c > '"'
 }

@@ -21,20 +21,37 @@ func ScanTime(b []byte) (end int) {
 		case !clock && isDateName(w):
 		case !clock && isDigit(w[0]):
 			colon := bytes.IndexByte(w, ':')
-			clock = colon > 0 && len(w) > colon+2 && isDigit(w[colon+2]) || i == 0 && len(w)-len(bytes.TrimLeft(w, "0123456789")) >= 10
-		case clock && isZone(w), clock && !zoned && isOffset(w, b[i+len(w):]):
+			hasMinutes := colon > 0 && len(w) > colon+2 && isDigit(w[colon+2])
+			clock = hasMinutes || i == 0 && isUnixTime(w)
+		case !clock:
+			return end
+		case isZone(w), !zoned && isOffset(w, b[i+len(w):]):
 			zoned = true
 		default:
 			return end
 		}
-		if i += len(w); clock {
+		i += len(w)
+		if clock {
 			end = i
 		}
-		for i < len(b) && (b[i] == ' ' || !clock && strings.IndexByte(",-/", b[i]) >= 0) { // "23-Dec-2026 10:00"
+		for i < len(b) && separatesWords(b[i], clock) {
 			i++
 		}
 	}
 	return end
+}
+
+// isUnixTime reports whether w begins with enough digits to be a count of seconds since 1970.
+func isUnixTime(w []byte) bool { return len(w)-len(bytes.TrimLeft(w, "0123456789")) >= 10 }
+
+// separatesWords reports whether c separates the words of a timestamp. Punctuation does so only before the time of day,
+// as in "23-Dec-2026 10:00".
+func separatesWords(c byte, afterClock bool) bool {
+	switch c {
+	case ',', '-', '/':
+		return !afterClock
+	}
+	return c == ' '
 }
 
 // timeWord returns the token at the start of b: either letters, or digits with the separators between them. A T between
@@ -47,8 +64,14 @@ func timeWord(b []byte) []byte {
 		}
 		return b[:i]
 	}
-	for i < len(b) && (isDigit(b[i]) || i+1 < len(b) && isDigit(b[i+1]) && strings.IndexByte(":-/.,T+|", b[i]) >= 0) {
-		i++
+	for ; i < len(b); i++ {
+		if isDigit(b[i]) {
+			continue
+		}
+		digitFollows := i+1 < len(b) && isDigit(b[i+1])
+		if !digitFollows || strings.IndexByte(":-/.,T+|", b[i]) < 0 {
+			break
+		}
 	}
 	if i > 0 && i < len(b) && b[i] == 'Z' {
 		i++
@@ -93,7 +116,10 @@ func isOffset(w, after []byte) bool {
 // for the T, slashes, a comma before the fraction, " UTC", "+0100", "-03".
 func ParseTime(b []byte) (time.Time, bool) {
 	const dateAndTime = len("2006-01-02T15:04:05")
-	if len(b) <= dateAndTime || len(b) > 40 || b[4] != '-' && b[4] != '/' {
+	if len(b) <= dateAndTime || len(b) > 40 {
+		return time.Time{}, false
+	}
+	if b[4] != '-' && b[4] != '/' {
 		return time.Time{}, false
 	}
 	var buf [48]byte
