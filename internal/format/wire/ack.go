@@ -42,8 +42,12 @@ var ErrOtherSubject = errors.New("the run belongs to another subject")
 // RejectsRun reports whether a is a rejection that every batch of the run would get, because the subject or header is
 // altered in transit. No record is at fault, so the publisher keeps them all. The phrases are part of the wire format.
 func (a Ack) RejectsRun() bool {
-	return a.Kind == AckReject && (strings.HasPrefix(a.Reason, "parse subject:") || strings.HasPrefix(a.Reason, "parse header:") ||
-		a.Reason == ErrOtherSubject.Error() || strings.HasSuffix(a.Reason, "line 1 does not end with the identity of its run"))
+	if a.Kind != AckReject {
+		return false
+	}
+	unparsable := strings.HasPrefix(a.Reason, "parse subject:") || strings.HasPrefix(a.Reason, "parse header:")
+	wrongIdentity := a.Reason == ErrOtherSubject.Error() || strings.HasSuffix(a.Reason, "line 1 does not end with the identity of its run")
+	return unparsable || wrongIdentity
 }
 
 const maxReason = 256
@@ -91,7 +95,8 @@ func parseAck(s string) (Ack, error) {
 	kind, rest, _ := strings.Cut(rest, " ")
 	run, rest, _ := strings.Cut(rest, " ")
 	var ok bool
-	if a.Run, ok = strings.CutPrefix(run, "run="); !ok || !validRun(a.Run) {
+	a.Run, ok = strings.CutPrefix(run, "run=")
+	if !ok || !validRun(a.Run) {
 		return a, errors.New("no run")
 	}
 	key, value, _ := strings.Cut(rest, "=")
@@ -105,7 +110,8 @@ func parseAck(s string) (Ack, error) {
 		a.Seq, err = parseSeq(value)
 	case "reject reason":
 		a.Kind = AckReject
-		if a.Reason = value; len(value) > maxReason {
+		a.Reason = value
+		if len(value) > maxReason {
 			err = errors.New("reason too long")
 		}
 	default:

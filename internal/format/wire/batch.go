@@ -169,7 +169,8 @@ func (b Batch) consistent() error {
 // parseSeq accepts a number only in the form that AppendHeader writes, so that each value has one encoding.
 func parseSeq(s string) (uint64, error) {
 	n, err := strconv.ParseUint(s, 10, 63)
-	if err != nil || len(s) > 1 && s[0] == '0' || n == maxSeq {
+	leadingZero := len(s) > 1 && s[0] == '0'
+	if err != nil || leadingZero || n == maxSeq {
 		return 0, errors.New("not a number")
 	}
 	return n, nil

@@ -50,7 +50,8 @@ func (b Batch) check(payload, tail []byte) error {
 		if !ok || !bytes.HasSuffix(line[:at], tail) {
 			return fmt.Errorf("line %d does not end with the identity of its run", n)
 		}
-		if n == 1 && seq != b.First || seq <= last || seq > b.Last {
+		wrongFirst := n == 1 && seq != b.First
+		if wrongFirst || seq <= last || seq > b.Last {
 			return fmt.Errorf("line %d has seq %d, header says %d to %d", n, seq, b.First, b.Last)
 		}
 		last = seq

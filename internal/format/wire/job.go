@@ -56,7 +56,9 @@ func JobOfOwn(run string) string { return cmp.Or(JobOf(run), run) }
 
 func isBase32[T string | []byte](text T) bool {
 	for i := range len(text) {
-		if c := text[i]; (c < 'A' || c > 'Z') && (c < '2' || c > '7') {
+		switch c := text[i]; {
+		case 'A' <= c && c <= 'Z', '2' <= c && c <= '7':
+		default:
 			return false
 		}
 	}

@@ -22,7 +22,8 @@ type Partitions struct {
 
 // ParsePartitions parses "0-3/12", "0,5,8-9/12" or "none/12". Empty text gives the zero value.
 func ParsePartitions(text string) (Partitions, error) {
-	if text = strings.TrimSpace(text); text == "" {
+	text = strings.TrimSpace(text)
+	if text == "" {
 		return Partitions{}, nil
 	}
 	list, total, _ := strings.Cut(text, "/")
@@ -95,7 +96,9 @@ func CutPartition(prefix, subject string) (published string, partition int) {
 	rest, under := strings.CutPrefix(subject, prefix+".")
 	token, rest, _ := strings.Cut(rest, ".")
 	if under && strings.Contains(rest, ".") {
-		if n, err := strconv.Atoi(token); err == nil && n >= 0 && n < MaxPartitions && strconv.Itoa(n) == token {
+		n, err := strconv.Atoi(token)
+		inRange := err == nil && n >= 0 && n < MaxPartitions
+		if inRange && strconv.Itoa(n) == token {
 			return prefix + "." + rest, n
 		}
 	}

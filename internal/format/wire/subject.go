@@ -9,7 +9,13 @@ import (
 )
 
 func tokenByte(c byte) bool {
-	return '0' <= c && c <= '9' || 'A' <= c && c <= 'Z' || 'a' <= c && c <= 'z' || c == '-' || c == '_'
+	switch {
+	case '0' <= c && c <= '9':
+		return true
+	case 'A' <= c && c <= 'Z', 'a' <= c && c <= 'z':
+		return true
+	}
+	return c == '-' || c == '_'
 }
 
 // Token escapes s for use as one token of a NATS subject. Letters, digits, '-' and '_' are kept, every other byte becomes
@@ -57,10 +63,12 @@ func ParseSubject(prefix, subject string) (app, worker string, err error) {
 	if !ok || strings.Contains(w, ".") {
 		return "", "", fmt.Errorf("parse subject: %q is not %s.APP.WORKER", jsonline.Clip(subject, 128), prefix)
 	}
-	if app, err = Untoken(a); err != nil {
+	app, err = Untoken(a)
+	if err != nil {
 		return "", "", fmt.Errorf("parse subject: app: %w", err)
 	}
-	if worker, err = Untoken(w); err != nil {
+	worker, err = Untoken(w)
+	if err != nil {
 		return "", "", fmt.Errorf("parse subject: worker: %w", err)
 	}
 	return app, worker, nil
@@ -70,7 +78,8 @@ func ParseSubject(prefix, subject string) (app, worker string, err error) {
 // before them are the prefix that applied when the batch was stored, or when a worker that is still running was started.
 func Rebase(prefix, subject string) string {
 	at := strings.LastIndexByte(subject, '.')
-	if at = strings.LastIndexByte(subject[:max(at, 0)], '.'); at < 0 || subject[:at] == prefix {
+	at = strings.LastIndexByte(subject[:max(at, 0)], '.')
+	if at < 0 || subject[:at] == prefix {
 		return subject
 	}
 	return prefix + subject[at:]
