@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// The binary journal, which preceded the JSON one. It is only read. It was kept twice, and had this header and then
-// entries, with integers in little endian:
+// The binary journal preceded the JSON one, and is only read. It was stored in two copies. Each has this header followed by
+// entries, with little-endian integers:
 //
 //	marker 4 | payload length 4 | number 8 | number of the entry before 8 | CRC32C of these 4 | CRC32C of the payload 4 | payload
 const (
@@ -27,18 +27,19 @@ type binaryEntry struct {
 	Entry
 	previous uint64
 	snapshot bool
-	absent   []string // paths that have no active file any more
+	absent   []string // paths that no longer have an active file
 }
 
-// ParseBinary reads a binary journal from its copies: what is damaged in one is taken from another. The entries have
-// no time, so they get that of the last write.
+// ParseBinary parses a binary journal from its copies. An entry that is damaged in one copy is taken from another. Binary
+// entries have no time, so all get written, the time of the last write.
 func ParseBinary(written time.Time, copies ...[]byte) *History {
 	h := &History{Base: NewState(), Last: written, Binary: true}
 	chain, whole := chainOf(copies)
 	if !whole {
 		h.Damage = errors.New("some of its entries cannot be read")
 	}
-	// Rotation did not sync first, as it does now. Recovery handles appends only, so it begins behind the last rotation.
+	// With the binary journal, rotation did not sync first. Recovery handles only appends, so it must start after the last
+	// rotation.
 	var synced uint64
 	generations := map[string]uint64{}
 	for _, e := range chain {
@@ -64,8 +65,8 @@ func ParseBinary(written time.Time, copies ...[]byte) *History {
 	return h
 }
 
-// chainOf returns the newest snapshot and the entries from there to the newest one. An entry that was withdrawn after a
-// failed commit is nobody's predecessor.
+// chainOf returns the newest snapshot followed by the entries that lead from it to the newest entry. An entry that was
+// withdrawn after a failed commit is skipped, because no entry names it as its predecessor.
 func chainOf(copies [][]byte) (chain []*binaryEntry, whole bool) {
 	var snapshot *binaryEntry
 	var newest uint64
@@ -97,7 +98,8 @@ func chainOf(copies [][]byte) (chain []*binaryEntry, whole bool) {
 	return chain, whole
 }
 
-// decodeBinary reads the entry that text begins with, nil if it is damaged, and says how many bytes to pass over.
+// decodeBinary decodes the entry at the start of text, and returns how many bytes to skip. The entry is nil if it is
+// damaged.
 func decodeBinary(text []byte) (*binaryEntry, int) {
 	le := binary.LittleEndian
 	if len(text) < binaryFrame || crc32.Checksum(text[:24], castagnoli) != le.Uint32(text[24:]) {
@@ -116,7 +118,7 @@ func decodeBinary(text []byte) (*binaryEntry, int) {
 	return e, binaryFrame + len(payload)
 }
 
-// decoder reads varints and strings. After the first that does not fit it gives zeros.
+// decoder reads varints and strings. After the first failure it returns zero values.
 type decoder struct {
 	rest   []byte
 	failed bool
@@ -140,7 +142,7 @@ func (d *decoder) payload(e *binaryEntry) {
 	for n := d.uint(); n > 0 && !d.failed; n-- {
 		d.file(e)
 	}
-	d.text() // boot and mount, in another form than Header.Boot
+	d.text() // boot and mount, in a different format than Header.Boot
 	if flags := d.uint(); flags != 0 {
 		e.Position = &Position{Stream: d.text(), Created: d.time(), Seq: d.uint()}
 		if flags&sourceHasTime != 0 {
@@ -163,7 +165,7 @@ func (d *decoder) file(e *binaryEntry) {
 	switch {
 	case f.From < 0 || f.From > f.To:
 		d.failed = true
-	case flags&rotated != 0 || !filepath.IsLocal(f.Path): // files could be outside the directory
+	case flags&rotated != 0 || !filepath.IsLocal(f.Path): // the old format allowed files outside the directory
 	case flags&absent != 0:
 		e.absent = append(e.absent, f.Path)
 	default:

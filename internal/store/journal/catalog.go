@@ -7,56 +7,57 @@ import (
 	"slices"
 )
 
-// A Generation is the catalog's entry for one file of a log: what a reader must find for the log to be complete. The
-// entry outlives the file, until retention reaches it. Files that were rotated before there was a catalog have none.
+// A Generation is the catalog's entry for one file of a log. The catalog lists the files that must exist for the log to be
+// complete. An entry outlives its file, until retention expires it. Files that were rotated before there was a catalog have
+// no entry.
 type Generation struct {
 	Path string `json:"path"`
 	Gen  uint64 `json:"gen"`
 	Size int64  `json:"size"` // uncompressed
 	Content
-	// Moved: the file was seen under a name that logrotate gives, so logrotate's retention applies to it.
+	// Moved is set once the file was seen under a logrotate name, so that logrotate's retention applies to it.
 	Moved bool `json:"moved,omitempty"`
-	// Missed: the writer has reported that it is gone.
+	// Missed is set once the writer has reported the file as missing or truncated.
 	Missed bool `json:"missed,omitempty"`
-	// Short: it was found truncated. Its size no longer shows that once it is compressed.
+	// Short is set if the file was found truncated. Its size no longer shows that once it is compressed.
 	Short bool `json:"short,omitempty"`
-	// Until is when it was closed, see [State.Stamp]; 0: under a release that did not note it.
+	// Until is when the generation was closed; see [State.Stamp]. It is 0 if an older release closed it.
 	Until int64 `json:"until,omitempty"`
 }
 
-// Key names the generation in a verdict.Excuse.
+// Key identifies the generation in a verdict.Excuse.
 func (g Generation) Key() string { return fmt.Sprintf("%s#%d#%08x", g.Path, g.Gen, g.Head) }
 
 // Content identifies and measures what was committed to a generation.
 type Content struct {
-	Head  uint32 `json:"head,omitempty"`  // layout.HeadOf its first line; 0: it is empty, or older than the catalog
-	Lines uint64 `json:"lines,omitempty"` // behind Base
-	// Base is how many bytes the file had when the catalog took it over. Their lines were never counted.
+	Head  uint32 `json:"head,omitempty"`  // layout.HeadOf its first line; 0 if it is empty or predates the catalog
+	Lines uint64 `json:"lines,omitempty"` // number of lines after Base
+	// Base is the size of the file when the catalog adopted it. The lines in those bytes were never counted.
 	Base int64 `json:"base,omitempty"`
-	// Cut: somebody shortened it, and the writer went on behind the rest.
+	// Cut is set if another process truncated the file and the writer continued after the remainder.
 	Cut bool `json:"cut,omitempty"`
 }
 
-// Retired says that retention deletes the generations of a file up to Gen. It is on the disk before they are deleted.
-// With Gen 0 nothing is left of the file, and the catalog forgets its path.
+// Retired records that retention deletes the generations of a log up to Gen. It is synced before they are deleted. Gen 0
+// means that no file of the log is left, and removes its path from the catalog.
 type Retired struct {
 	Path string `json:"path"`
 	Gen  uint64 `json:"gen"`
 }
 
-// Generation is the catalog's entry for what is committed to the file.
+// Generation returns the catalog entry for what is committed to the file.
 func (st File) Generation() Generation {
 	return Generation{Path: st.Path, Gen: st.Gen, Size: st.To, Content: st.Content}
 }
 
-// Paths lists the logs that the state knows, in order.
+// Paths returns the sorted paths of all logs in the state.
 func (s *State) Paths() []string {
 	paths := slices.AppendSeq(slices.AppendSeq(slices.Collect(maps.Keys(s.Files)), maps.Keys(s.Closed)), maps.Keys(s.Retired))
 	slices.Sort(paths)
 	return slices.Compact(paths)
 }
 
-// Generations returns what a log must have, oldest first: its closed files, and the active one unless that is empty.
+// Generations returns the files that a log must have, oldest first: the closed ones, then the active one unless it is empty.
 func (s *State) Generations(path string) []Generation {
 	all := slices.Clone(s.Closed[path])
 	if f := s.Files[path]; f.To > 0 {
@@ -65,7 +66,8 @@ func (s *State) Generations(path string) []Generation {
 	return all
 }
 
-// NextGen is the number behind those of a log's closed files.
+// NextGen returns the generation that follows a log's closed and retired ones. That is the active generation, if there is
+// one.
 func (s *State) NextGen(path string) uint64 {
 	last := s.Retired[path]
 	if closed := s.Closed[path]; len(closed) > 0 {
@@ -74,7 +76,7 @@ func (s *State) NextGen(path string) uint64 {
 	return max(last+1, s.Files[path].Gen)
 }
 
-// Close notes that nothing more is written to the active generation of a file.
+// Close marks the active generation of a log as closed.
 func (s *State) Close(path string) {
 	if f, ok := s.Files[path]; ok {
 		s.close(f.Generation())
@@ -97,14 +99,14 @@ func (s *State) close(g Generation) {
 	}
 }
 
-// ByGen is for a binary search among generations.
+// ByGen is a comparison function for a binary search among generations.
 func ByGen(g Generation, gen uint64) int { return cmp.Compare(g.Gen, gen) }
 
 // applyFiles is the part of Apply that concerns files.
 func (s *State) applyFiles(e *Entry) {
 	for _, g := range e.Closed {
 		if s.Files[g.Path].Gen < g.Gen {
-			s.Close(g.Path) // files get their times in order
+			s.Close(g.Path) // close the older one first, so that closing times ascend
 		}
 		s.close(g)
 	}
@@ -113,7 +115,7 @@ func (s *State) applyFiles(e *Entry) {
 			s.Close(f.Path)
 			delete(s.Staged, f.Path)
 			if closed := s.Closed[f.Path]; len(closed) > 0 && closed[len(closed)-1].Gen == f.Gen {
-				s.Closed[f.Path] = closed[:len(closed)-1] // it is written to again
+				s.Closed[f.Path] = closed[:len(closed)-1] // reopened: it is the active generation again
 			}
 		}
 		s.Files[f.Path] = s.Files[f.Path].Then(f)
@@ -157,19 +159,21 @@ func (s *State) stateFiles(e *Entry) {
 	e.Forgotten = s.Forgotten
 }
 
-// Whereabouts says whether the file of a generation was found.
+// Whereabouts is whether and where the file of a generation was found.
 type Whereabouts int
 
 // The whereabouts.
 const (
 	Gone    Whereabouts = iota
-	InPlace             // under a name that the writer gave it
+	InPlace             // under a name given by the writer
 	WithLogrotate
 )
 
-// Expected returns the generations of a log that must be there: all but those that logrotate's retention explains. It
-// explains a file that logrotate had moved and that is older than all it has left, and nothing if it has left none.
-// No file is left up to the generation retired.
+// Expected returns the generations of a log that must exist: all except those that logrotate's retention has deleted. A
+// missing file counts as deleted by logrotate if logrotate had moved it and it is older than every file that logrotate still
+// has. If logrotate has no file left, none counts.
+//
+// If retired is not 0, no file is left up to that generation.
 func Expected(all []Generation, find func(Generation) Whereabouts) (expected []Generation, retired uint64) {
 	oldest := slices.IndexFunc(all, func(g Generation) bool { return find(g) == WithLogrotate })
 	allGone := true

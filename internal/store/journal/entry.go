@@ -1,5 +1,5 @@
-// Package journal is the format of a log directory's journal. The writer, package logdir, recovers from it; readers
-// learn from it what is committed. It does no I/O.
+// Package journal defines the format of a log directory's journal. The writer, package logdir, recovers from it, and readers
+// use it to find out what is committed. The package does no I/O.
 package journal
 
 import (
@@ -16,16 +16,16 @@ import (
 	"github.com/logbraid/logbraid/internal/base/verdict"
 )
 
-// The journal's lines. The first one says what it is, and the version of the format:
+// The journal is JSON lines. The first line identifies the format and its version:
 //
 //	{"format":"logbraid journal","version":1,"boot":"...","crc":"8f4a2c01"}
 //	{"n":1,"time":"2026-11-21T10:00:00Z","synced":1,"runs":[...],"files":[...],"source":{...},"crc":"..."}
 //	{"n":2,"time":"2026-11-21T10:00:01Z","runs":[{"id":"4fK9xQ2LmP","subject":"logs.etl.w3","last":4211}],
 //	 "files":[{"path":"app.jsonl","gen":3,"from":81920,"to":98304,"sum":3405691582}],"crc":"..."}
 //
-// crc is the CRC32C, in hexadecimal, of everything before it on the line. All values are absolute: the newest line
-// about a run or file is how it is. Keys that this version does not know are passed over; a change that must not be
-// passed over gets a new version, and a journal of another version is made anew from the log files.
+// crc is the CRC32C, in hexadecimal, of everything before it on the line. All values are absolute, so the newest line about
+// a run or file gives its current state. Unknown keys are ignored. A change that must not be ignored needs a new version,
+// and a journal of another version is rebuilt from the log files.
 const (
 	Format  = "logbraid journal"
 	Version = 1
@@ -35,7 +35,8 @@ const (
 type Header struct {
 	Format  string `json:"format"`
 	Version int    `json:"version"`
-	// Boot is that of FS. What a killed process has written is whole as long as the system runs.
+	// Boot is filesystem.FS.Boot when the journal was created. While it is unchanged there has been no power cut, so
+	// everything that a killed process wrote is intact.
 	Boot string `json:"boot,omitempty"`
 }
 
@@ -43,45 +44,48 @@ type Header struct {
 type Entry struct {
 	N    uint64    `json:"n"` // 1, 2, 3, ... within a journal
 	Time time.Time `json:"time"`
-	// Synced: everything up to entry N=Synced is on the disk, with the bytes that it states.
+	// Synced declares that all entries up to this number are on disk, together with the bytes that they describe.
 	Synced   uint64     `json:"synced,omitempty"`
 	Runs     []RunState `json:"runs,omitempty"`
 	Files    []File     `json:"files,omitempty"`
 	Position *Position  `json:"source,omitempty"`
-	// Packed are the old runs that closed with nothing missing; in the first entry.
+	// Packed holds old runs that closed with nothing missing. Only the first entry has it.
 	Packed Packed `json:"packed,omitempty"`
-	// Staged are whole generations that the commit has written ahead, and that do not have their names yet.
+	// Staged lists whole generations that the commit wrote to hidden files, which are not yet renamed into place.
 	Staged []File `json:"staged,omitempty"`
-	// The catalog. A generation is also closed by an entry in Files that begins the next one.
+	// Changes to the catalog. An element of Files that begins a new generation also closes the previous one.
 	Closed    []Generation `json:"closed,omitempty"`
 	Retired   []Retired    `json:"retired,omitempty"`
 	Forgotten bool         `json:"forgotten,omitempty"` // retention has deleted all files of some path
-	Times     *Times       `json:"times,omitempty"`     // in the first entry; later ones change it by their own time
-	// RolledBack is, by run, how far commits went that recovery took back. A run leaves it when it is there again,
-	// or with a 0 when it is settled.
+	Times     *Times       `json:"times,omitempty"`     // only in the first entry; later entries advance it by their Time
+	// RolledBack holds, for each run, the highest seq of the commits that recovery rolled back. A run is removed once it
+	// reaches that seq again, or by a value of 0 when the loss is settled.
 	RolledBack map[string]uint64 `json:"rolled_back,omitempty"`
-	// History is what the verdict needs beside the runs.
+	// History is what the verdict needs in addition to the runs.
 	History *verdict.History `json:"history,omitempty"`
-	// Shared: other logs have got a part of the records. So at each start any run may have gone on in one of them.
+	// Shared is set if other logs have received some of the records. At each start, any run may then have continued in one
+	// of them.
 	Shared bool `json:"partial,omitempty"`
-	// Rebuilt: the table of runs was once made from the log files. It lacks the runs whose files were deleted before that.
+	// Rebuilt is set if the run table was ever rebuilt from the log files. It then lacks the runs whose files had been
+	// deleted.
 	Rebuilt bool `json:"rebuilt,omitempty"`
 }
 
-// File says that a file has, in its generation Gen, the bytes From to To, and what their checksum is. What stands before
-// them, earlier entries say.
+// File describes the byte range [From, To) of generation Gen of a file, with its checksum. Earlier entries describe the
+// bytes before From.
 type File struct {
 	Path    string `json:"path"`
 	Gen     uint64 `json:"gen"` // the number that the file gets when it is rotated
 	From    int64  `json:"from"`
 	To      int64  `json:"to"`
 	Sum     uint32 `json:"sum"`             // CRC32C
-	Inode   uint64 `json:"inode,omitempty"` // when the generation begins; 0: not known
-	Born    int64  `json:"born,omitempty"`  // likewise: where rotation by time counts from, in Unix seconds
-	Content        // likewise, but for Lines
+	Inode   uint64 `json:"inode,omitempty"` // set when the generation begins; 0 if unknown
+	Born    int64  `json:"born,omitempty"`  // likewise: the start for rotation by time, in Unix seconds
+	Content        // likewise, except that each commit updates Lines
 }
 
-// Then is the state after a commit that says next. What is constant in a generation only its first entry says.
+// Then returns the file's state after a commit that records next. It carries over the fields that are constant within a
+// generation, because later entries omit them.
 func (st File) Then(next File) File {
 	if next.Inode == 0 && next.Born == 0 && st.Gen == next.Gen {
 		next.Inode, next.Born = st.Inode, st.Born
@@ -90,14 +94,14 @@ func (st File) Then(next File) File {
 	return next
 }
 
-// Position is the position in a stream: everything of it up to Seq is committed. A stream that was made anew has
-// another Created, and its seqs say nothing about those of the old one. The zero value means from the start.
+// Position is a position in a stream: all messages up to Seq are committed. A recreated stream has a different Created, and
+// its seqs are unrelated to those of the old one. The zero value means the start of the stream.
 type Position struct {
 	Stream  string    `json:"stream"`
 	Created time.Time `json:"created"`
 	Seq     uint64    `json:"seq"`
-	// Time is when the message Seq was stored. A server that lost the end of a stream to damage gives the same seqs again, in a
-	// stream of the same Created: the time tells them apart.
+	// Time is when message Seq was stored. A server that lost the end of a stream to corruption reuses those seqs without
+	// changing Created. Time distinguishes the old message from the new one.
 	Time time.Time `json:"time"`
 }
 
@@ -118,7 +122,7 @@ func AppendLine(dst []byte, v any) ([]byte, error) {
 
 var errBadLine = errors.New("the line's checksum is wrong")
 
-// parseLine reads a line without its newline.
+// parseLine verifies the checksum of a line, given without its newline, and decodes it into v.
 func parseLine(line []byte, v any) error {
 	at := len(line) - len(crcKey) - len(`00000000"}`)
 	if at < 0 || !bytes.HasPrefix(line[at:], []byte(crcKey)) || !bytes.HasSuffix(line, []byte(`"}`)) {
@@ -131,7 +135,7 @@ func parseLine(line []byte, v any) error {
 	return json.Unmarshal(line, v)
 }
 
-// ParseEntry reads one line of a journal, without its newline.
+// ParseEntry parses one line of a journal, given without its newline, and reports whether it is a valid entry.
 func ParseEntry(line []byte) (*Entry, bool) {
 	e := &Entry{}
 	return e, parseLine(line, e) == nil && e.N > 0

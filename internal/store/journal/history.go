@@ -9,23 +9,23 @@ import (
 	"time"
 )
 
-// History is what a journal says: a state that is on the disk for certain, and the commits that follow.
+// History is the content of a journal: Base, a state that is known to be on disk, and Later, the commits that follow it.
 type History struct {
 	Base  *State
 	Later []*Entry
-	// Synced is the last entry that is known to be on the disk, with what it states.
+	// Synced is the last entry that is known to be on disk, together with the bytes that it describes.
 	Synced     uint64
-	Boot       string    // see header
-	Unreadable bool      // it has more lines, and does not just end in one that a kill has torn
+	Boot       string    // see Header.Boot
+	Unreadable bool      // parsing stopped at a bad line, other than a last line torn by a kill
 	Last       time.Time // when the last entry was written
-	// Damage is why the journal is not to be trusted; nil: it is whole, but perhaps for an end that a crash has torn. base is then
-	// what can be read of the runs all the same.
+	// Damage is why the journal cannot be trusted. Base then still holds whatever could be read of the runs. Damage is nil
+	// if the journal is intact, except perhaps for an end torn by a crash.
 	Damage error
-	// Binary: it has the previous format, in which an entry was written after its bytes.
+	// Binary is set for the previous format, in which an entry was written after its bytes.
 	Binary bool
 }
 
-// MarkSynced takes notice that everything up to an entry is on the disk.
+// MarkSynced records that all entries up to upTo are on disk, and moves them from Later into Base.
 func (h *History) MarkSynced(upTo uint64) {
 	n := 0
 	for n < len(h.Later) && h.Later[n].N <= upTo {
@@ -35,13 +35,13 @@ func (h *History) MarkSynced(upTo uint64) {
 	h.Later, h.Synced = slices.Delete(h.Later, 0, n), upTo
 }
 
-// Latest is the state after the last entry, whose bytes may still be on their way into the files. It uses h up.
+// Latest returns the state after the last entry, whose bytes may not have reached the files yet. It consumes h.
 func (h *History) Latest() *State {
 	h.MarkSynced(math.MaxUint64)
 	return h.Base
 }
 
-// Parse reads the text of a journal.
+// Parse parses the text of a journal.
 func Parse(text []byte) *History {
 	if IsBinary(text) {
 		return ParseBinary(time.Time{}, text)
@@ -69,8 +69,8 @@ func (h *History) parse(text []byte) {
 		line, rest, whole := bytes.Cut(text, newline)
 		e := &Entry{}
 		if parseLine(line, e) != nil || e.N != uint64(len(list)+1) {
-			// What a kill leaves is the beginning of a line. After a power cut there may be anything, and what follows was not on the
-			// disk for certain.
+			// A kill leaves only a prefix of a line. A power cut may leave anything, and what follows was never known to be
+			// on disk.
 			begin := []byte(`{"n":`)
 			h.Unreadable = whole || !bytes.HasPrefix(line, begin[:min(len(begin), len(line))])
 			break

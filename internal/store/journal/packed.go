@@ -10,22 +10,22 @@ import (
 	"time"
 )
 
-// Each start reads and rewrites the table of runs, and a directory of cron jobs collects thousands. They cannot be
-// forgotten early: the buffer file of a closed run comes back with all its records after a power cut, or when a drain is
-// killed before it removes the file. So the old runs that closed with nothing missing become one string, which a start
-// only copies.
+// Each start reads and rewrites the run table, and a directory used by cron jobs accumulates thousands of runs. They cannot
+// be forgotten early: the buffer file of a closed run can reappear with all its records, after a power cut or when a drain
+// is killed before it removes the file. So old runs that closed with nothing missing are packed into one string, which a
+// start only has to copy.
 
 const (
-	// packAbove is how many such runs the table may have. Packing leaves the newer half.
+	// packAbove is how many packable runs the table may hold. Packing leaves the newest packAbove/2 of them.
 	packAbove = 400
-	// maxPacked is how many packed runs are remembered, apart from those of the last resendWithin.
+	// maxPacked is how many packed runs are kept. Runs seen within resendWithin are kept even beyond that.
 	maxPacked    = 25_000
 	resendWithin = 10 * time.Minute
 )
 
 // Packed holds runs as "id,last,seen,subject", sorted by id and separated by spaces. Their counts are in
-// History.Evicted, so a version that does not know them still has the right totals. A run is either here or in the
-// table: an entry that names it takes it out, and its History must do the same.
+// verdict.History.Evicted, so a version that ignores Packed still has the right totals. A run is either here or in the
+// table. An entry that names a packed run unpacks it, and the entry's History must subtract it from Evicted.
 type Packed string
 
 // Run returns a run, if it is packed.
@@ -37,7 +37,7 @@ func (p Packed) Run(id string) (Run, bool) {
 	return parsePacked(string(p[from:to])).Run, true
 }
 
-// Without returns the other runs.
+// Without returns p without the given run.
 func (p Packed) Without(id string) Packed {
 	switch from, to := p.find(id); {
 	case from == to:
@@ -49,7 +49,7 @@ func (p Packed) Without(id string) Packed {
 	}
 }
 
-// find returns where a run is, by binary search; an empty range if it is not there.
+// find returns the byte range of a run, by binary search. The range is empty if the run is not packed.
 func (p Packed) find(id string) (from, to int) {
 	text := string(p)
 	for low, high := 0, len(text); low < high; {
@@ -82,17 +82,17 @@ func parsePacked(item string) RunState {
 	last, item, _ := strings.Cut(item, ",")
 	seen, subject, _ := strings.Cut(item, ",")
 	r := RunState{ID: id, Run: Run{Subject: subject, Ended: true}}
-	r.Last, _ = strconv.ParseUint(last, 10, 64) // the line's checksum vouches for both
+	r.Last, _ = strconv.ParseUint(last, 10, 64) // both numbers are protected by the line's checksum
 	r.Seen, _ = strconv.ParseInt(seen, 10, 64)
 	return r
 }
 
-// packable reports whether Packed holds all that is known of a run.
+// packable reports whether a run can be packed without losing information.
 func (r Run) packable() bool {
 	return r == Run{Subject: r.Subject, Last: r.Last, Seen: r.Seen, Ended: true} && r.Subject != "" && !strings.Contains(r.Subject, " ")
 }
 
-// Run returns a run of the table or a packed one; the zero Run if it is not known.
+// Run returns a run from the table or from Packed, or the zero Run if it is unknown.
 func (s *State) Run(id string) Run {
 	r, ok := s.Runs[id]
 	if !ok {
@@ -101,7 +101,7 @@ func (s *State) Run(id string) Run {
 	return r
 }
 
-// Pack moves old runs out of a large table, except those that keep names.
+// Pack moves old runs from a large table into Packed, except those for which keep returns true.
 func (s *State) Pack(now time.Time, keep func(run string) bool) {
 	if len(s.Runs) <= packAbove {
 		return

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// catalogKeys occur in each entry that does more to a file than append to it.
+// At least one of catalogKeys occurs in every entry that does more than append to a file.
 var catalogKeys = [][]byte{[]byte(`from":0,`), []byte(`head":`), []byte(`born":`), []byte(`closed":`), []byte(`retired":`), []byte(`staged":`)}
 
 // Skim returns a state that is valid only for the generations of one log, and holds only bytes that have reached their file.
@@ -38,7 +38,7 @@ func Skim(text []byte, path string) *State {
 	for _, line := range needed {
 		var e struct {
 			Entry
-			Runs   ignored `json:"runs"` // thousands, and most of the work
+			Runs   ignored `json:"runs"` // there may be thousands, and decoding them would be most of the work
 			Packed ignored `json:"packed"`
 		}
 		if parseLine(line, &e) != nil || e.N == 0 {

@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/verdict"
 )
 
-// State is what the entries up to one of them say together.
+// State is the result of applying a journal's entries in order.
 type State struct {
 	Runs       map[string]Run
 	Packed     Packed
@@ -28,10 +28,10 @@ type State struct {
 	Forgotten bool
 	Times     Times
 
-	now time.Time // of the last entry
+	now time.Time // time of the last entry
 }
 
-// NewState is that of a new log.
+// NewState returns the state of a new log.
 func NewState() *State {
 	return &State{
 		Runs: map[string]Run{}, Files: map[string]File{}, Staged: map[string][]File{},
@@ -40,7 +40,7 @@ func NewState() *State {
 	}
 }
 
-// Apply adds what an entry says.
+// Apply updates the state with an entry.
 func (s *State) Apply(e *Entry) {
 	for _, r := range e.Runs {
 		if r.Gone {
@@ -82,7 +82,7 @@ func (s *State) Apply(e *Entry) {
 	s.Shared, s.Rebuilt = s.Shared || e.Shared, s.Rebuilt || e.Rebuilt
 }
 
-// DoubtRuns notes that each run may have come further than the table says.
+// DoubtRuns marks every run as possibly further along than the table shows.
 func (s *State) DoubtRuns() {
 	s.Unpack()
 	for id, r := range s.Runs {
@@ -91,7 +91,7 @@ func (s *State) DoubtRuns() {
 	}
 }
 
-// Entry is the whole state as one.
+// Entry returns the whole state as a single entry.
 func (s *State) Entry() *Entry {
 	e := &Entry{Packed: s.Packed, Shared: s.Shared, Rebuilt: s.Rebuilt, RolledBack: s.RolledBack}
 	if !reflect.ValueOf(s.History).IsZero() {
