@@ -8,14 +8,14 @@ import (
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
-// excuses holds what shows in the files alone against what a person has accepted of it.
+// excuses compares the findings that show only in the files with what the operator has accepted.
 type excuses struct {
 	dirs  []*directory
 	found []verdict.Excuse // accepted or not
 }
 
-// beyond notes a finding, and returns how much of its count is not accepted.
-func (x *excuses) beyond(cause verdict.Cause, key string, count uint64) uint64 {
+// observe records a finding, and returns how much of its count is not accepted.
+func (x *excuses) observe(cause verdict.Cause, key string, count uint64) uint64 {
 	if count == 0 {
 		return 0
 	}
@@ -23,9 +23,9 @@ func (x *excuses) beyond(cause verdict.Cause, key string, count uint64) uint64 {
 	return less(count, x.accepted(cause, key))
 }
 
-// keep notes a sum that cannot be measured now: what is accepted of it, or at least so much.
-func (x *excuses) keep(cause verdict.Cause, least uint64) {
-	x.beyond(cause, "", max(least, x.accepted(cause, "")))
+// carryOver records a total that cannot be measured now. It uses the accepted count, or least if that is higher.
+func (x *excuses) carryOver(cause verdict.Cause, least uint64) {
+	x.observe(cause, "", max(least, x.accepted(cause, "")))
 }
 
 func (x *excuses) accepted(cause verdict.Cause, key string) (n uint64) {
@@ -35,7 +35,7 @@ func (x *excuses) accepted(cause verdict.Cause, key string) (n uint64) {
 	return n
 }
 
-// A Result is a report with what other parts of logbraid need to go on from it.
+// A Result is a report, plus the state that other parts of logbraid need to act on it.
 type Result struct {
 	*Report
 	dirs    []*directory
@@ -45,8 +45,8 @@ type Result struct {
 // Log returns the verdict with its runs, for [verdict.Merge].
 func (r Result) Log() verdict.Log { return verdict.Log{Verdict: r.Verdict, Runs: sharesOf(r.dirs)} }
 
-// Settlements returns, by directory, what accepts all that was found. It is empty if nothing counts against the verdict, be it
-// verify's or a collector's.
+// Settlements returns, for each directory, the settlement that accepts all findings. The result is empty if nothing counts
+// against either verify's verdict or a collector's.
 func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[string]journal.Settlement, error) {
 	a.Findings = r.Verdict.Findings
 	all, needed := map[string]journal.Settlement{}, !r.Verdict.Complete()
@@ -78,8 +78,8 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 	return all, nil
 }
 
-// excusesWithCopies adds the damage of logs that only repeat another one. It is no finding today, but would become one
-// when retention or logrotate begins to delete the other log's files.
+// excusesWithCopies returns the excuses, plus those for damage to logs that only duplicate another log. Such damage is not a
+// finding now, but would become one once retention or logrotate deletes files of the other log.
 func (r Result) excusesWithCopies(ctx context.Context) ([]verdict.Excuse, error) {
 	all := slices.Clone(r.excuses)
 	for _, d := range r.dirs {
@@ -90,7 +90,7 @@ func (r Result) excusesWithCopies(ctx context.Context) ([]verdict.Excuse, error)
 		}
 		v.conclude(ctx, []*directory{&copies})
 		for _, e := range v.excuses.found {
-			// One without a key is a sum, and would also excuse a later loss in the other log.
+			// An excuse without a key is a total, and would also excuse a later loss in the other log.
 			if e.Key != "" && !slices.ContainsFunc(r.excuses, func(old verdict.Excuse) bool { return old.Cause == e.Cause && old.Key == e.Key }) {
 				all = append(all, e)
 			}

@@ -8,11 +8,11 @@ import (
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
-// share is the directory's account of a run.
+// share returns the directory's account of a run.
 func (d *directory) share(id string, r journal.Run) verdict.Share {
 	s := verdict.Share{
 		Run: id, Last: r.Last, Dropped: r.Dropped, Lost: r.Lost, Unseen: r.Unseen, Excess: r.Excess, Early: r.Early, Skipped: r.Skipped,
-		Ended: r.Ended, Vanished: r.Vanished, Active: d.hears(r), Shared: d.state.Shared, Settled: r.Settled,
+		Ended: r.Ended, Vanished: r.Vanished, Active: d.isReceiving(r), Shared: d.state.Shared, Settled: r.Settled,
 	}
 	if r.Subject != "" {
 		tokens := strings.Split("."+r.Subject, ".")
@@ -21,8 +21,8 @@ func (d *directory) share(id string, r journal.Run) verdict.Share {
 	return s
 }
 
-// hears reports whether a running collector is receiving a run.
-func (d *directory) hears(r journal.Run) bool {
+// isReceiving reports whether a running collector is receiving a run.
+func (d *directory) isReceiving(r journal.Run) bool {
 	return d.started && !r.Ended && !r.Vanished && !r.Silent && r.Quiet == 0 && (r.Alive || r.Seen >= d.since)
 }
 
@@ -35,10 +35,10 @@ func sharesOf(dirs []*directory) (shares []verdict.Share) {
 	return shares
 }
 
-// explain divides what the files lack of a run into its causes, and completes the run's row. The account that it returns
-// is less what the files have after all.
+// explain attributes a run's missing records to their causes, and completes the run's row. The account that it returns
+// excludes records that turned out to be in the files. removed counts the missing records that no cause explains.
 func explain(a verdict.Account, r *Run, reach reach, partial bool) (_ verdict.Account, removed uint64) {
-	if reach == everything { // the files show all that is missing, and may have what one journal lacks
+	if reach == everything { // the files show everything that is missing, and may have records that one journal lacks
 		a.Dropped = min(a.Dropped, r.Missing)
 		a.Lost = min(a.Lost, r.Missing-max(r.Dropped, a.Dropped))
 		a.Unseen = min(a.Unseen, r.Missing-max(r.Dropped, a.Dropped)-a.Lost)
@@ -53,12 +53,12 @@ func explain(a verdict.Account, r *Run, reach reach, partial bool) (_ verdict.Ac
 	return a, removed
 }
 
-// history is what the directory's journal knows beyond its table of runs and its catalog.
+// history returns the findings in the directory's journal, apart from those of its run table and its catalog.
 func (d *directory) history(accounts map[string]verdict.Account) []verdict.Finding {
 	h := d.state.History
-	h.Evicted = verdict.Evicted{Unfinished: h.Evicted.Unfinished} // their counts are balanced against the files
+	h.Evicted = verdict.Evicted{Unfinished: h.Evicted.Unfinished} // addEvicted reconciles the other counts with the files
 	h.Rejections = slices.DeleteFunc(slices.Clone(h.Rejections), func(r verdict.Rejection) bool {
-		return accounts[r.Run].Last >= r.Last && d.state.Runs[r.Run].Last < r.Last // another directory took them
+		return accounts[r.Run].Last >= r.Last && d.state.Runs[r.Run].Last < r.Last // another directory accepted these records
 	})
 	var owed uint64
 	for id, last := range d.state.RolledBack {
@@ -67,5 +67,5 @@ func (d *directory) history(accounts map[string]verdict.Account) []verdict.Findi
 	return append(h.Findings(), verdict.Finding{Cause: verdict.Removed, Count: owed, Detail: "rolled back after a power failure, and not resent"})
 }
 
-// less is a - b, and at least 0.
+// less returns a - b, or 0 if b is larger.
 func less(a, b uint64) uint64 { return a - min(a, b) }

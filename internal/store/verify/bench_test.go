@@ -41,8 +41,8 @@ func benchFile(b *testing.B, size int) (path string, written int64) {
 	return path, written
 }
 
-// BenchmarkFiles: compare with wc -l on such a file, which is what the disk's cache and a search for
-// newlines allow.
+// BenchmarkFiles can be compared with wc -l on the same file, which shows the limit set by the page cache and the search for
+// newlines.
 func BenchmarkFiles(b *testing.B) {
 	path, size := benchFile(b, 100<<20)
 	for name, o := range map[string]Options{"ends": {}, "full": {Full: true}} {

@@ -29,7 +29,7 @@ func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 		return furthest
 	}, patience)
 	for _, b := range stuck {
-		d.find(b.Key(), verdict.Finding{Cause: verdict.Undelivered, Count: b.Records, Detail: "in " + b.Path})
+		d.addFinding(b.Key(), verdict.Finding{Cause: verdict.Undelivered, Count: b.Records, Detail: "in " + b.Path})
 	}
 	for _, f := range unreadable {
 		aside := errors.Is(f.Err, ring.ErrSetAside)

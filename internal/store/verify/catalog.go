@@ -10,27 +10,27 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// checkFiles holds the files that were read against the journal's catalog, and returns how many records they lack, and how many
-// of those are not accepted.
-// This needs no sequence numbers, so it also covers filtered files, and runs that lay wholly in a deleted file.
-func (d *directory) checkFiles(v *verifier) (removed lack) {
+// checkFiles compares the files that were read with the journal's catalog. It returns how many records they lack, and how
+// many of those are not accepted. It needs no sequence numbers, so it also covers filtered files, and runs that were
+// entirely in a deleted file.
+func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 	now := d.state
 	if h, err := layout.ReadJournal(d.path); d.running && err == nil {
-		now = h.Latest() // retention has gone on meanwhile
+		now = h.Latest() // retention may have deleted more files meanwhile
 	}
-	var loose []layout.Measured // files that were moved to an archive, and named beside the directory
+	var loose []layout.Measured // files that were moved to an archive, and named in addition to the directory
 	for i, f := range v.report.Files {
 		if v.sources[i].loose {
 			loose = append(loose, f.measured(layout.File{Path: f.Name}))
 		}
 	}
-	byHandler := map[string]lack{} // two handlers may have the same records
+	byHandler := map[string]shortfall{} // two handlers may have the same records
 	for _, l := range d.logs {
 		c := check{directory: d, log: l, retired: now.Retired[l.Name], partial: v.Partial}
-		c.older()
-		if lines := c.catalogued(loose); l.Output.JSON {
+		c.checkUncatalogued()
+		if lines := c.checkCatalogued(loose); l.Output.JSON {
 			sum := byHandler[l.Output.Path].plus(lines)
-			byHandler[l.Output.Path], removed = sum, lack{max(removed.all, sum.all), max(removed.unaccepted, sum.unaccepted)}
+			byHandler[l.Output.Path], removed = sum, shortfall{max(removed.all, sum.all), max(removed.unaccepted, sum.unaccepted)}
 		}
 		several := layout.Placeholder.MatchString(l.Output.Path)
 		if c.expired = c.expired || c.retired > 0 || several && now.Forgotten; c.expired && !several {
@@ -47,33 +47,35 @@ func (d *directory) checkFiles(v *verifier) (removed lack) {
 	return removed
 }
 
-// A lack is a number of records.
-type lack struct{ all, unaccepted uint64 }
+// A shortfall is a number of missing records, and the part of it that is not accepted.
+type shortfall struct{ all, unaccepted uint64 }
 
-func (l lack) plus(more lack) lack { return lack{l.all + more.all, l.unaccepted + more.unaccepted} }
+func (l shortfall) plus(more shortfall) shortfall {
+	return shortfall{l.all + more.all, l.unaccepted + more.unaccepted}
+}
 
 func (f File) measured(as layout.File) layout.Measured {
 	return layout.Measured{File: as, Head: f.head, Bytes: f.Bytes, Lines: int64(f.counted)}
 }
 
-// A check is that of one log.
+// A check compares one log with the catalog.
 type check struct {
 	*directory
 	*log
 	retired uint64
 	partial bool // the oldest files may be gone
 
-	expired   bool // retention has deleted some
-	uncounted bool // the catalog does not know the lines of some
+	expired   bool // retention has deleted some files
+	uncounted bool // the catalog has no line count for some files
 }
 
 func (c *check) missing(files uint64, example string) {
 	c.damaged = c.damaged || files > 0
-	c.find(filepath.Base(example), verdict.Finding{Cause: verdict.FilesMissing, Count: files, Detail: example})
+	c.addFinding(filepath.Base(example), verdict.Finding{Cause: verdict.FilesMissing, Count: files, Detail: example})
 }
 
-// catalogued checks the generations that the catalog has, and returns how many lines they lack.
-func (c *check) catalogued(loose []layout.Measured) (lines lack) {
+// checkCatalogued checks the generations in the catalog, and returns how many lines they lack.
+func (c *check) checkCatalogued(loose []layout.Measured) (lines shortfall) {
 	all := slices.DeleteFunc(c.state.Generations(c.Name), func(g journal.Generation) bool { return g.Gen <= c.retired })
 	files := slices.Clone(loose)
 	for i, f := range c.files {
@@ -90,7 +92,7 @@ func (c *check) catalogued(loose []layout.Measured) (lines lack) {
 	}
 	for _, m := range expected {
 		if m.Head == 0 {
-			m.Base = m.Size // of a journal without a catalog
+			m.Base = m.Size // the journal predates the catalog, so no line was counted
 		}
 		c.uncounted = c.uncounted || m.Base > 0
 		name, gone := fmt.Sprintf("generation %d of %s", m.Gen, c.Path), m.Lines
@@ -100,27 +102,27 @@ func (c *check) catalogued(loose []layout.Measured) (lines lack) {
 		if !m.Lacking() && !m.Missed {
 			continue
 		}
-		// The file counts as one more than its lines, since those may be uncounted.
-		beyond := c.excuses.beyond(verdict.FilesMissing, m.Key(), 1+gone)
+		// Count the file itself as well as its lines, because the lines may be uncounted.
+		unaccepted := c.excuses.observe(verdict.FilesMissing, m.Key(), 1+gone)
 		c.damaged = c.damaged || m.Lacking()
-		if m.Lacking() && beyond > 0 {
+		if m.Lacking() && unaccepted > 0 {
 			c.findings = append(c.findings, verdict.Finding{Cause: verdict.FilesMissing, Count: 1, Detail: name})
 		}
-		lines = lines.plus(lack{gone, min(gone, beyond)})
+		lines = lines.plus(shortfall{gone, min(gone, unaccepted)})
 	}
 	return lines
 }
 
-// mixed reports whether the log has files of logrotate's beside ours, or older than what retention has deleted.
+// mixed reports whether the log has logrotate's files next to ours, or ones older than what retention has deleted.
 func (c *check) mixed(all []journal.Generation) bool {
 	i := slices.IndexFunc(c.files, func(f layout.File) bool { return f.Scheme > layout.Own })
 	return i >= 0 && (slices.ContainsFunc(c.files, func(f layout.File) bool { return f.Scheme == layout.Own }) ||
 		!slices.ContainsFunc(all, func(g journal.Generation) bool { return g.Head == c.log.read[i].head }))
 }
 
-// older checks, by their numbers, the files that were rotated before the catalog began.
-func (c *check) older() {
-	next := c.state.NextGen(c.Name) // the first generation that the journal knows
+// checkUncatalogued checks, by their numbers, the files that were rotated before the catalog began.
+func (c *check) checkUncatalogued() {
+	next := c.state.NextGen(c.Name) // the first generation in the journal
 	all := c.state.Generations(c.Name)
 	if len(all) > 0 {
 		next = all[0].Gen
@@ -143,7 +145,7 @@ func (c *check) older() {
 		}
 	}
 	if slices.ContainsFunc(files, func(f layout.File) bool { return f.Scheme > layout.Own }) {
-		c.expired = c.journaled // logrotate's names do not say how many files there were
+		c.expired = c.journaled // logrotate's names do not show how many files there were
 		return
 	}
 	if r, _ := layout.ParseRotated(layout.RotatedName(c.Name, next)); known && r.Scheme == layout.Own {
@@ -158,7 +160,7 @@ func (c *check) older() {
 	switch gone := files[0].Number - 1 - c.retired; {
 	case c.Output.Retention && (c.retired == 0 || c.state.Rebuilt):
 		c.expired = true
-	case !c.noted:
+	case !c.handlersKnown:
 		c.reach = max(c.reach, noBeginnings)
 		c.unproven(c.Name, "the oldest %d files of %s are gone, and nothing records why; if retention deleted them, use --partial", gone, c.Path)
 	default:

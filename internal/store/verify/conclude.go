@@ -11,12 +11,12 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// conclude turns what was read, and what the directories know, into the report and its verdict.
+// conclude builds the report and its verdict from the lines that were read and the state of the directories.
 func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 	accounts := verdict.Accounts(sharesOf(dirs))
 	x := &v.excuses
 	x.dirs = dirs
-	var removed lack
+	var removed shortfall
 	for _, d := range dirs {
 		d.excuses = x
 		removed = removed.plus(d.checkFiles(v))
@@ -26,10 +26,10 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 	t := v.tally(accounts, reach, dirs)
 	r := v.report
 	for _, f := range r.Files {
-		t.corrupt += x.beyond(verdict.Corrupt, fmt.Sprintf("%08x", f.head), f.Torn)
+		t.corrupt += x.observe(verdict.Corrupt, fmt.Sprintf("%08x", f.head), f.Torn)
 	}
 	r.sum()
-	r.Part = v.Filtered || t.gaps >= 10 && t.gaps >= r.Records/100 && !slices.ContainsFunc(dirs, func(d *directory) bool { return d.noted })
+	r.Part = v.Filtered || t.gaps >= 10 && t.gaps >= r.Records/100 && !slices.ContainsFunc(dirs, func(d *directory) bool { return d.handlersKnown })
 	var accepted *verdict.Acceptance
 	for _, d := range dirs {
 		t.addEvicted(d.state.History, reach, len(dirs) > 1)
@@ -43,12 +43,12 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 	t.unexplained = less(t.unexplained, less(removed.all, t.removed))
 	r.Lost = max(r.Lost, add(t.lost+t.unseen+max(t.removed, removed.all), t.unexplained))
 	r.Missing = add(r.Lost, r.Dropped)
-	t.removed = max(x.beyond(verdict.Removed, "", t.removed), removed.unaccepted)
-	unexplained := verdict.Finding{Cause: verdict.Lost, Count: x.beyond(verdict.Lost, "", t.unexplained)}
-	if reach == orderOnly { // gaps do not show now, but may once the collector has stopped
-		x.keep(verdict.Removed, removed.all)
-		x.keep(verdict.Lost, 0)
-		x.keep(verdict.Dropped, 0)
+	t.removed = max(x.observe(verdict.Removed, "", t.removed), removed.unaccepted)
+	unexplained := verdict.Finding{Cause: verdict.Lost, Count: x.observe(verdict.Lost, "", t.unexplained)}
+	if reach == orderOnly { // gaps cannot be detected now, but may be once the collector has stopped
+		x.carryOver(verdict.Removed, removed.all)
+		x.carryOver(verdict.Lost, 0)
+		x.carryOver(verdict.Dropped, 0)
 	}
 	if v.excerpt && !v.Partial {
 		unexplained.Cause = verdict.Unseen
@@ -58,8 +58,8 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 			"%d records are not in the files, and the handlers are not recorded; if a filter left them out, use --filtered", t.removed)})
 		r.Part, t.removed = true, 0
 	}
-	if t.unvouched > 0 {
-		text := fmt.Sprintf("the journal was rebuilt, so records missing at the end of %s from before cannot be detected", counted(t.unvouched, "run"))
+	if t.unprovenRuns > 0 {
+		text := fmt.Sprintf("the journal was rebuilt, so records missing at the end of %s from before cannot be detected", counted(t.unprovenRuns, "run"))
 		if slices.ContainsFunc(dirs, func(d *directory) bool { return d.all }) {
 			t.findings = append(t.findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: text + "; name the log's files to check only those"})
 		} else {
@@ -73,7 +73,7 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 	r.Notes = slices.Compact(r.Notes)
 	r.Verdict = verdict.Of(append(t.findings, unexplained,
 		verdict.Finding{Cause: verdict.Removed, Count: t.removed},
-		verdict.Finding{Cause: verdict.Dropped, Count: x.beyond(verdict.Dropped, "", add(t.droppedTold, less(t.droppedUnlisted, t.droppedEvicted)))},
+		verdict.Finding{Cause: verdict.Dropped, Count: x.observe(verdict.Dropped, "", add(t.droppedReported, less(t.droppedUnlisted, t.droppedEvicted)))},
 		verdict.Finding{Cause: verdict.Corrupt, Count: t.corrupt},
 	)...)
 	r.Verdict.Accepted = accepted
@@ -82,11 +82,11 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 	if partial && alone {
 		r.Notes = append(r.Notes, "after a failover or handover, another collector has the rest of a run; verify their directories together")
 	}
-	// An empty file proves something only where a journal says that all records were filtered out or have expired.
+	// An empty file proves something only if a journal shows that all records were filtered out or have expired.
 	if r.Records == 0 && r.Verdict.Complete() && accepted == nil && (len(accounts) == 0 || r.Text > 0) {
 		r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "the files hold no record"})
 	}
-	for i, row := range r.Runs { // they are accepted by their sum, so each counts while that does
+	for i, row := range r.Runs { // holes are accepted as a total, so list each run's as long as the total counts
 		for _, f := range t.holes[row.Run] {
 			if f.Count > 0 && (accepted == nil && !r.Verdict.Complete() || r.Verdict.Count(f.Cause) > 0) {
 				r.Runs[i].Findings = append(r.Runs[i].Findings, f)
@@ -96,7 +96,7 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 	r.OK = r.Verdict.Without(verdict.Dropped).Complete()
 }
 
-// reach is what the sequence numbers of all files together can show.
+// reach returns what the sequence numbers of all files together can prove.
 func (v *verifier) reach(dirs []*directory) reach {
 	if v.Filtered {
 		return orderOnly
@@ -110,7 +110,7 @@ func (v *verifier) reach(dirs []*directory) reach {
 			}
 		}
 	}
-	// Several logs expire, and are read, at different times; and spans that were joined no longer fit into each other.
+	// Several logs expire and are read at different times, and merged spans no longer interleave correctly.
 	if logs > 1 && (reach > everything || running || v.shrunk) {
 		return orderOnly
 	}
@@ -122,21 +122,21 @@ func (v *verifier) reach(dirs []*directory) reach {
 
 // A tally is what is missing of all runs, by cause.
 type tally struct {
-	findings []verdict.Finding // what the journals count, and is not settled
-	corrupt  uint64            // torn lines, likewise
+	findings []verdict.Finding // counted by the journals, and not settled
+	corrupt  uint64            // torn lines that are not accepted
 
 	lost, unseen, removed        uint64 // settled or not
-	droppedTold                  uint64 // by records in the files, beyond what the journals count
+	droppedReported              uint64 // reported by records in the files, beyond what the journals count
 	unexplained, droppedUnlisted uint64 // of runs that no journal lists
 	droppedEvicted               uint64
-	gaps                         uint64 // places in runs that have lost records
-	unvouched                    uint64 // runs that a rebuilt journal knows from their lines alone
+	gaps                         uint64 // number of gaps in the runs that have lost records
+	unprovenRuns                 uint64 // runs that a rebuilt journal took from their lines alone
 	active                       int
 
 	holes map[string][]verdict.Finding // by run: what the files lack beyond what the journals explain
 }
 
-// tally makes the report's rows.
+// tally adds a row for each run to the report, and returns the totals.
 func (v *verifier) tally(accounts map[string]verdict.Account, reach reach, dirs []*directory) (t tally) {
 	for id, a := range accounts {
 		if v.runs[id] == nil {
@@ -156,15 +156,15 @@ func (v *verifier) tally(accounts map[string]verdict.Account, reach reach, dirs 
 			var removed uint64
 			a, removed = explain(a, &row, reach, v.Partial)
 			t.lost, t.unseen, t.removed = add(t.lost, a.Lost), add(t.unseen, a.Unseen), add(t.removed, removed)
-			t.droppedTold, holes = add(t.droppedTold, row.Dropped-a.Dropped), verdict.Finding{Cause: verdict.Removed, Count: removed}
+			t.droppedReported, holes = add(t.droppedReported, row.Dropped-a.Dropped), verdict.Finding{Cause: verdict.Removed, Count: removed}
 			if a.Open != "" {
-				a.Name = row.App + "/" + row.Worker // the subject may have them in another spelling
+				a.Name = row.App + "/" + row.Worker // the subject may spell them differently
 			}
 			row.Findings = a.Findings()
 		} else {
 			t.unexplained, t.droppedUnlisted = add(t.unexplained, row.Lost), add(t.droppedUnlisted, row.Dropped)
 		}
-		if n := v.excuses.beyond(verdict.Corrupt, id, row.Duplicates+row.Disorder); n > 0 {
+		if n := v.excuses.observe(verdict.Corrupt, id, row.Duplicates+row.Disorder); n > 0 {
 			row.Findings = append(row.Findings, verdict.Finding{Cause: verdict.Corrupt, Count: n})
 		}
 		t.findings = append(t.findings, row.Findings...)
@@ -176,7 +176,7 @@ func (v *verifier) tally(accounts map[string]verdict.Account, reach reach, dirs 
 		}
 		settled := func(d *directory) bool { return d.state.Runs[id].Settled.End }
 		if listed && a.Name == "" && row.Count > 0 && (row.App != layout.OwnApp || row.Worker != layout.OwnWorker) && !slices.ContainsFunc(dirs, settled) {
-			t.unvouched++
+			t.unprovenRuns++
 		}
 		if a.Active {
 			t.active++

@@ -19,63 +19,65 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A directory is a log directory, and what it knows about its log.
+// A directory is a log directory and its recorded state.
 type directory struct {
 	path  string
-	all   bool     // it was asked for
-	named []string // or these of its logs
+	all   bool     // the whole directory was named
+	named []string // otherwise, the logs that were named
 
-	// state is read before the files, so that all of it must be in them, also while a collector writes.
-	state       *journal.State
-	journaled   bool // state is from a journal
-	noted       bool // the handlers are known
-	running     bool
-	started     bool  // the running collector has begun its journal
-	since       int64 // when the running collector started, in Unix seconds
-	interrupted bool  // the last commit is unfinished
+	// state is read before the files, so everything in it must be in them, even while a collector is writing.
+	state         *journal.State
+	journaled     bool // state was read from a journal
+	handlersKnown bool // the list of handlers could be read
+	running       bool
+	started       bool  // the running collector has begun its journal
+	since         int64 // when the running collector started, in Unix seconds
+	interrupted   bool  // the last commit is unfinished
 
 	outputs   []layout.Output
 	excuses   *excuses
 	logs      []*log
-	copies    []*log // not among logs, since another log has all their records
+	copies    []*log // not in logs, because another log has all their records
 	reach     reach
-	uncounted bool // the catalog does not know the lines of some files
+	uncounted bool // the catalog has no line count for some files
 	damaged   bool // files are missing, accepted or not
 	findings  []verdict.Finding
 	notes     []string
 }
 
-// reach is what the sequence numbers in some files can show. The catalog and the journal's counts cover the rest.
+// reach is what the sequence numbers in some files can prove. The catalog and the journal's counts cover the rest.
 type reach int
 
 const (
-	everything   reach = iota // every seq of every run must be there
+	everything   reach = iota // every seq of every run must be present
 	noBeginnings              // retention has deleted the oldest records
-	orderOnly                 // the files hold a selection: a gap says nothing
+	orderOnly                 // the files hold a subset, so a gap proves nothing
 )
 
 // A log is the files that one handler writes under one name.
 type log struct {
 	layout.Log
 	files []layout.File
-	read  []File // of each of files
+	read  []File // parallel to files
 }
 
-// find adds a finding, less what is accepted under its key. One without a key ends with the next start, and cannot be accepted.
-func (d *directory) find(key string, f verdict.Finding) {
+// addFinding adds a finding, less the count that is accepted under its key. A finding without a key ends with the
+// collector's next start, and cannot be accepted.
+func (d *directory) addFinding(key string, f verdict.Finding) {
 	if key != "" {
-		f.Count = d.excuses.beyond(f.Cause, key, f.Count)
+		f.Count = d.excuses.observe(f.Cause, key, f.Count)
 	}
 	d.findings = append(d.findings, f)
 }
 
 func (d *directory) unproven(key, format string, args ...any) {
-	d.find(key, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: fmt.Sprintf(format, args...)})
+	d.addFinding(key, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: fmt.Sprintf(format, args...)})
 }
 
-// explainsGaps reports whether a gap cannot be a filter's doing: the handlers are known, or files are damaged.
+// explainsGaps reports whether a filter can be ruled out as the cause of a gap: the handlers are known, or files are
+// damaged.
 func (d *directory) explainsGaps() bool {
-	return d.noted || d.damaged
+	return d.handlersKnown || d.damaged
 }
 
 func (d *directory) open(ctx context.Context) error {
@@ -92,7 +94,7 @@ func (d *directory) open(ctx context.Context) error {
 		err = d.readJournal()
 	}
 	for tries := 0; d.running && len(d.state.Staged) > 0 && tries < 200; tries++ {
-		time.Sleep(5 * time.Millisecond) // the files are getting their names
+		time.Sleep(5 * time.Millisecond) // the staged files are being renamed
 		err = d.readJournal()
 	}
 	_, noState := os.Stat(layout.State(d.path))
@@ -117,16 +119,16 @@ func (d *directory) open(ctx context.Context) error {
 	return d.chooseLogs()
 }
 
-// rollCall is how long after a collector's start a living worker has answered, unless it must reconnect first.
+// rollCall is the time after a collector's start within which every live worker responds, unless it must reconnect first.
 const rollCall = wire.HeartbeatEvery + 2*time.Second
 
-// awaitsRollCall reports whether the collector has just started, and some open run may be about to answer it.
+// awaitsRollCall reports whether the collector has just started, and an open run may still respond to it.
 func (d *directory) awaitsRollCall() bool {
 	if !d.running || time.Since(time.Unix(d.since, 0)).Abs() >= rollCall {
 		return false
 	}
 	for _, r := range d.state.Runs {
-		if r.Alive && !r.Vanished && !r.Silent && !r.Settled.End && !d.hears(r) {
+		if r.Alive && !r.Vanished && !r.Silent && !r.Settled.End && !d.isReceiving(r) {
 			return true
 		}
 	}
@@ -148,28 +150,28 @@ func (d *directory) readJournal() error {
 		h.Later = h.Later[:last]
 	}
 	d.state, d.journaled = h.Latest(), true
-	d.state.Unpack() // each run is held against the files
+	d.state.Unpack() // every run is compared with the files
 	if h.Unreadable {
 		return errors.New("some of its lines are damaged")
 	}
 	return nil
 }
 
-// chooseLogs picks the logs to read: those asked for, or all that may hold a record which no other one has.
+// chooseLogs picks the logs to read: those that were named, or else all that may hold a record that no other log has.
 func (d *directory) chooseLogs() error {
-	there, err := layout.Logs(d.path)
+	present, err := layout.Logs(d.path)
 	if err != nil {
 		return err
 	}
-	names := slices.Concat(d.state.Paths(), d.named) // also logs of which no file is left
-	for _, l := range there {
+	names := slices.Concat(d.state.Paths(), d.named) // includes logs that have no file left
+	for _, l := range present {
 		names = append(names, l.Name)
 	}
 	var outputs []layout.Output
-	if outputs, d.noted = layout.ReadOutputs(d.path); !d.noted {
+	if outputs, d.handlersKnown = layout.ReadOutputs(d.path); !d.handlersKnown {
 		outputs = d.assumeOutputs(names)
 	} else {
-		outputs = withUnnoted(outputs, d.state.Paths())
+		outputs = withUnlisted(outputs, d.state.Paths())
 	}
 	d.outputs = outputs
 	whole, hasWhole := layout.Whole(outputs)
@@ -185,7 +187,7 @@ func (d *directory) chooseLogs() error {
 		l := &log{Log: layout.Log{Path: filepath.Join(d.path, name), Name: name, Output: o}}
 		switch {
 		case !ok:
-		case slices.Contains(d.named, name) || d.all && (!d.noted || !redundant(name)):
+		case slices.Contains(d.named, name) || d.all && (!d.handlersKnown || !redundant(name)):
 			d.logs = append(d.logs, l)
 			if lacks := o.Lacks(); lacks != "" && (!hasWhole || !d.all) {
 				d.notes = append(d.notes, lacks)
@@ -205,9 +207,9 @@ func (d *directory) chooseLogs() error {
 	return nil
 }
 
-// withUnnoted adds a former handler for each log of the catalog that no handler explains. A note of the handlers that was
-// deleted and written anew lacks the former ones.
-func withUnnoted(outputs []layout.Output, catalog []string) []layout.Output {
+// withUnlisted adds a former handler for each log in the catalog that matches no handler. If the list of handlers was
+// deleted and rewritten, it lacks the former ones.
+func withUnlisted(outputs []layout.Output, catalog []string) []layout.Output {
 	for _, name := range catalog {
 		if _, ok := layout.OutputOf(outputs, name); !ok && name != layout.Rejected {
 			outputs = append(outputs, layout.Output{Path: name, JSON: filepath.Ext(name) == ".jsonl", Former: true})
@@ -216,7 +218,8 @@ func withUnnoted(outputs []layout.Output, catalog []string) []layout.Output {
 	return outputs
 }
 
-// assumeOutputs stands in for the note of the handlers: the main log, or all JSON logs together, have every record.
+// assumeOutputs is the fallback for a missing list of handlers. It assumes that the main log, or else all JSON logs
+// together, have every record.
 func (d *directory) assumeOutputs(names []string) (outputs []layout.Output) {
 	main, err := layout.Find(d.path)
 	if err == nil {
@@ -242,7 +245,7 @@ func (d *directory) read(ctx context.Context, v *verifier) error {
 		if err != nil {
 			return err
 		}
-		// A file of the user's, such as an export, can fit a path with a placeholder.
+		// A user's file, such as an export, can match a path with a placeholder.
 		_, ours := slices.BinarySearch(listed, l.Name)
 		if ours || !d.journaled || d.state.Rebuilt || l.Name == l.Output.Path || slices.Contains(d.named, l.Name) || len(files) > 0 && files[0].Active == nil {
 			err = d.readLog(ctx, v, l, files)
@@ -262,7 +265,7 @@ func (d *directory) readLog(ctx context.Context, v *verifier, l *log, files []la
 	for _, f := range files {
 		h, done, err := f.Open()
 		if errors.Is(err, fs.ErrNotExist) {
-			d.reach = orderOnly // retention is faster than we are
+			d.reach = orderOnly // retention deleted it since the listing
 			continue
 		}
 		if err != nil {

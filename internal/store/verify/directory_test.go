@@ -58,7 +58,7 @@ func (s *site) shortRuns() {
 	s.must(s.dir.Close())
 }
 
-// generation is the path of a file; 0 is the active one.
+// generation returns the path of a generation; 0 is the active file.
 func (s *site) generation(n uint64) string {
 	log := filepath.Join(s.path, layout.DefaultLog)
 	if n == 0 {
@@ -67,7 +67,7 @@ func (s *site) generation(n uint64) string {
 	return layout.RotatedName(log, n)
 }
 
-func says(t *testing.T, want string, o Options, paths ...string) *Report {
+func expectVerdict(t *testing.T, want string, o Options, paths ...string) *Report {
 	t.Helper()
 	r, err := Paths(t.Context(), paths, o)
 	if err != nil {
@@ -132,9 +132,9 @@ func TestDirectory(t *testing.T) {
 					s := newSite(t, filter, keep, false)
 					s.shortRuns()
 					c.damage(s)
-					says(t, c.want, Options{}, s.path)
-					says(t, c.want, Options{}, s.generation(0))
-					says(t, c.want, Options{}, s.path, s.path+"/.", s.generation(0))
+					expectVerdict(t, c.want, Options{}, s.path)
+					expectVerdict(t, c.want, Options{}, s.generation(0))
+					expectVerdict(t, c.want, Options{}, s.path, s.path+"/.", s.generation(0))
 				})
 			}
 		}
@@ -146,18 +146,18 @@ func TestArchivedFiles(t *testing.T) {
 	s.shortRuns()
 	archived := filepath.Join(t.TempDir(), "january")
 	s.must(os.Rename(s.generation(1), archived))
-	says(t, "incomplete: 10 records missing", Options{}, s.path)
-	says(t, "complete", Options{Partial: true}, s.path)
-	says(t, "complete", Options{}, s.path, archived)
+	expectVerdict(t, "incomplete: 10 records missing", Options{}, s.path)
+	expectVerdict(t, "complete", Options{Partial: true}, s.path)
+	expectVerdict(t, "complete", Options{}, s.path, archived)
 }
 
 func TestLogThatTheNoteOfHandlersLacks(t *testing.T) {
 	s := newSite(t, "", 0, false)
 	s.shortRuns()
 	s.must(os.WriteFile(layout.State(s.path, "outputs.json"), []byte(`{"version":1,"outputs":[{"path":"new.jsonl","json":true,"retention":true}]}`), 0o600))
-	says(t, "complete", Options{}, s.path)
+	expectVerdict(t, "complete", Options{}, s.path)
 	s.must(os.Remove(s.generation(3)))
-	says(t, "incomplete: 10 records missing from the log files; 1 log file", Options{}, s.path)
+	expectVerdict(t, "incomplete: 10 records missing from the log files; 1 log file", Options{}, s.path)
 }
 
 func TestTruncatedTextLog(t *testing.T) {
@@ -170,26 +170,26 @@ func TestTruncatedTextLog(t *testing.T) {
 	s.commit(w1, text+text, logdir.Run{Last: 2, Ended: true})
 	log := filepath.Join(s.path, "app.log")
 	s.must(errors.Join(s.dir.Close(), os.Truncate(log, int64(len(text)))))
-	if says(t, "incomplete: 1 log file", Options{}, log).OnlyText() {
+	if expectVerdict(t, "incomplete: 1 log file", Options{}, log).OnlyText() {
 		t.Error("the exit code would be 1, not 3")
 	}
 }
 
-// Without a catalog the files' numbers still show what is gone.
+// Without a catalog, the files' numbers still show which are missing.
 func TestDirectoryWithoutState(t *testing.T) {
 	s := newSite(t, "", 0, false)
 	s.shortRuns()
 	s.must(os.RemoveAll(layout.State(s.path)))
-	says(t, "unknown: "+s.path+" has no journal", Options{}, s.path)
-	says(t, "complete", Options{}, s.generation(0))
+	expectVerdict(t, "unknown: "+s.path+" has no journal", Options{}, s.path)
+	expectVerdict(t, "complete", Options{}, s.generation(0))
 	s.must(os.Remove(s.generation(1)))
-	says(t, "unknown: the oldest 1 files", Options{}, s.generation(0))
-	says(t, "complete", Options{Partial: true}, s.generation(0))
+	expectVerdict(t, "unknown: the oldest 1 files", Options{}, s.generation(0))
+	expectVerdict(t, "complete", Options{Partial: true}, s.generation(0))
 	s.must(os.Remove(s.generation(4)))
-	says(t, "incomplete: 1 log file", Options{Partial: true}, s.generation(0))
+	expectVerdict(t, "incomplete: 1 log file", Options{Partial: true}, s.generation(0))
 }
 
-// A start must not turn what cannot be proven into "complete".
+// Starting a collector must not turn an unproven log into a "complete" one.
 func TestRebuiltJournal(t *testing.T) {
 	s := newSite(t, "", 0, false)
 	s.commit(w1, lines(w1, 1, 25), logdir.Run{Last: 25, Ended: true})
@@ -200,15 +200,15 @@ func TestRebuiltJournal(t *testing.T) {
 	s.must(s.dir.NoteOutputs([]layout.Output{{Path: layout.DefaultLog, JSON: true, Main: true}}))
 	s.file, err = s.dir.File(layout.DefaultLog, logdir.FileOptions{})
 	s.must(err)
-	last := says(t, "unknown: the journal was rebuilt", Options{}, s.path).Runs[0].Last
-	if r := says(t, "complete", Options{}, s.generation(0)); len(r.Notes) != 1 {
+	last := expectVerdict(t, "unknown: the journal was rebuilt", Options{}, s.path).Runs[0].Last
+	if r := expectVerdict(t, "complete", Options{}, s.generation(0)); len(r.Notes) != 1 {
 		t.Error(r.Notes)
 	}
-	s.commit(w1, lines(w1, last+1, 26), logdir.Run{Last: 26, Ended: true}) // the run itself says where it ends
-	says(t, "complete", Options{}, s.path)
+	s.commit(w1, lines(w1, last+1, 26), logdir.Run{Last: 26, Ended: true}) // the run itself reports where it ends
+	expectVerdict(t, "complete", Options{}, s.path)
 }
 
-// What the journal counts holds with and without a filter, and is counted once.
+// The journal's counts apply with and without a filter, and are counted once.
 func TestAccounts(t *testing.T) {
 	for want, r := range map[string]logdir.Run{
 		"complete":                      {Last: 5, Ended: true},
@@ -222,15 +222,15 @@ func TestAccounts(t *testing.T) {
 			s := newSite(t, filter, 0, false)
 			s.commit(w1, text, r)
 			if !r.Ended && !r.Vanished {
-				says(t, "complete", Options{}, s.path) // so far: its collector runs
+				expectVerdict(t, "complete", Options{}, s.path) // complete so far, while its collector is running
 			}
 			s.must(s.dir.Close())
-			if got := says(t, want, Options{}, s.path); len(got.Verdict.Findings) > 1 {
+			if got := expectVerdict(t, want, Options{}, s.path); len(got.Verdict.Findings) > 1 {
 				t.Error(got.Verdict)
 			}
 		}
 	}
-	says(t, "unknown: the files hold no record", Options{}, newSite(t, "", 0, false).path)
+	expectVerdict(t, "unknown: the files hold no record", Options{}, newSite(t, "", 0, false).path)
 }
 
 func TestRunMovesBetweenDirectories(t *testing.T) {
@@ -241,9 +241,9 @@ func TestRunMovesBetweenDirectories(t *testing.T) {
 		c.commit(w1, lines(w1, 51, 55), logdir.Run{Last: 55, Unseen: 50})
 		a.commit(w1, lines(w1, 56, 60), logdir.Run{Last: 60, Unseen: 15, Ended: true})
 		a.must(errors.Join(a.dir.Close(), b.dir.Close(), c.dir.Close()))
-		says(t, "complete", Options{}, c.path, a.path, b.path)
-		says(t, "unknown: 5 records not seen", Options{}, a.path, b.path)
-		says(t, "unknown: 15 records not seen", Options{}, a.path)
+		expectVerdict(t, "complete", Options{}, c.path, a.path, b.path)
+		expectVerdict(t, "unknown: 5 records not seen", Options{}, a.path, b.path)
+		expectVerdict(t, "unknown: 15 records not seen", Options{}, a.path)
 	}
 }
 
@@ -254,22 +254,22 @@ func TestCopiesOfALog(t *testing.T) {
 		late.commit(w1, lines(w1, 6, 30), logdir.Run{Last: 30, Unseen: 5, Ended: true})
 		later.commit(w1, lines(w1, 11, 30), logdir.Run{Last: 30, Unseen: 10, Ended: true})
 		first.must(errors.Join(first.dir.Close(), late.dir.Close(), later.dir.Close()))
-		if r := says(t, "complete", Options{}, first.path, late.path); r.Records != 30 || r.Copies != 15 {
+		if r := expectVerdict(t, "complete", Options{}, first.path, late.path); r.Records != 30 || r.Copies != 15 {
 			t.Error(r.Records, r.Copies)
 		}
-		says(t, "unknown: 5 records not seen", Options{}, late.path, later.path)
+		expectVerdict(t, "unknown: 5 records not seen", Options{}, late.path, later.path)
 	}
 }
 
-// What may be in other files, or may never have been meant for these, is not called lost.
+// Records that may be in other files, or may never have been meant for these, are not reported as lost.
 func TestGapsWithoutProofOfLoss(t *testing.T) {
 	s := newSite(t, "level=warn", 0, false)
 	s.commit(w1, lines(w1, 1, 30), logdir.Run{Last: 35, Ended: true})
 	s.must(s.dir.Close())
-	says(t, "unknown: 10 records not seen here", Options{}, s.generation(2))
-	says(t, "complete", Options{Partial: true}, s.generation(2))
+	expectVerdict(t, "unknown: 10 records not seen here", Options{}, s.generation(2))
+	expectVerdict(t, "complete", Options{Partial: true}, s.generation(2))
 
 	s.must(os.Remove(layout.State(s.path, "outputs.json"))) // an older collector wrote none
-	says(t, "unknown: 5 records are not in the files", Options{}, s.path)
-	says(t, "complete", Options{Filtered: true}, s.path)
+	expectVerdict(t, "unknown: 5 records are not in the files", Options{}, s.path)
+	expectVerdict(t, "complete", Options{Filtered: true}, s.path)
 }

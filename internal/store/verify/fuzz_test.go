@@ -9,14 +9,14 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// FuzzFiles holds the report on any bytes to a count by the plain parser, line by line.
+// FuzzFiles compares the report on arbitrary bytes with a line-by-line count by the plain parser.
 func FuzzFiles(f *testing.F) {
 	whole := lines(w1, 1, 3) + lines(w2, 1, 2)
 	for _, s := range []string{
-		whole, whole[:len(whole)-1], whole[:150] + whole, toldText(w1, 4, 2, 2, 3), "", "\n\n", "{}\n", "\x00\x00\n", "\xff\n", whole + "\r\n",
+		whole, whole[:len(whole)-1], whole[:150] + whole, droppedText(w1, 4, 2, 2, 3), "", "\n\n", "{}\n", "\x00\x00\n", "\xff\n", whole + "\r\n",
 		strings.Replace(whole, `"seq":2`, `"seq":18446744073709551615`, 1), strings.Replace(whole, `"seq":2`, `"seq":9999999999999999999`, 1),
 		strings.Replace(whole, `"run":"A`, `"run":"\u0041`, 1), strings.Replace(whole, "row", `{\"time\":\"`, 1), gz(whole), zst(whole), gz(whole)[:40], whole + lostText(1, w1, 2, 4, 5), lostText(1, w2, 1<<62, 1, maxSeq),
-		strings.Replace(toldText(w1, 4, 2, 2, 3), `"last":3`, `"last":18446744073709551615`, 1),
+		strings.Replace(droppedText(w1, 4, 2, 2, 3), `"last":3`, `"last":18446744073709551615`, 1),
 	} {
 		f.Add([]byte(s))
 	}
@@ -68,7 +68,7 @@ func FuzzFiles(f *testing.F) {
 	})
 }
 
-// ifTail returns 1 if something stands behind the last newline.
+// ifTail returns 1 if there are bytes after the last newline.
 func ifTail(b []byte) uint64 {
 	if len(b) > 0 && b[len(b)-1] != '\n' {
 		return 1

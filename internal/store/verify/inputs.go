@@ -9,14 +9,14 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Paths verifies log directories and files as one log. A file that a handler writes stands for its rotated files as
-// well, and is held against what its directory knows. Errors are as those of Files.
+// Paths verifies log directories and files as one log. Naming a file that a handler writes includes its rotated files, and
+// checks them against the directory's journal. Errors are the same as for Files.
 func Paths(ctx context.Context, paths []string, o Options) (*Report, error) {
 	r, err := Examine(ctx, paths, o)
 	return r.Report, err
 }
 
-// Examine is Paths for a caller that goes on from the report.
+// Examine is like Paths, for a caller that acts on the report.
 func Examine(ctx context.Context, paths []string, o Options) (Result, error) {
 	dirs, loose, err := resolve(ctx, paths)
 	if err != nil {
@@ -39,7 +39,7 @@ func Examine(ctx context.Context, paths []string, o Options) (Result, error) {
 		v.report.Notes = append(v.report.Notes, "only sequence numbers were checked, so records missing at the end of a run cannot be detected")
 	}
 	for _, d := range dirs {
-		measured := len(paths) == 1 && d.takeMeasured(ctx, o) // several logs complete each other by their seqs
+		measured := len(paths) == 1 && d.takeMeasured(ctx, o) // several logs must be read, since their seqs fill each other's gaps
 		if measured {
 			continue
 		}
@@ -51,7 +51,7 @@ func Examine(ctx context.Context, paths []string, o Options) (Result, error) {
 	return Result{v.report, dirs, v.excuses.found}, nil
 }
 
-// resolve sorts the arguments into directories, each once, and files that belong to none of their logs.
+// resolve sorts the arguments into distinct directories, and loose files that belong to none of their logs.
 func resolve(ctx context.Context, paths []string) (dirs []*directory, loose []string, err error) {
 	open := func(path string) *directory {
 		i := slices.IndexFunc(dirs, func(d *directory) bool { return canonical(d.path) == canonical(path) })
@@ -64,7 +64,7 @@ func resolve(ctx context.Context, paths []string) (dirs []*directory, loose []st
 	for _, path := range paths {
 		named[filepath.Clean(path)] = true
 	}
-	logs := map[string]bool{} // by the path of the active file: the whole log is asked for
+	logs := map[string]bool{} // by path of the active file: whether the whole log was named
 	for _, path := range paths {
 		if info, err := os.Stat(path); path == "-" || err == nil && !info.Mode().IsRegular() {
 			if path != "-" && info.IsDir() {
@@ -78,7 +78,7 @@ func resolve(ctx context.Context, paths []string) (dirs []*directory, loose []st
 		whole, known := logs[log]
 		if !known {
 			var dir, name string
-			if dir, name, whole = asksForLog(log, named); whole {
+			if dir, name, whole = namesWholeLog(log, named); whole {
 				d := open(dir)
 				d.named = append(d.named, name)
 			}
@@ -96,17 +96,18 @@ func resolve(ctx context.Context, paths []string) (dirs []*directory, loose []st
 	return dirs, loose, nil
 }
 
-// asksForLog reports whether the arguments name a log, by its active file or by all of its files, and where it is.
-func asksForLog(log string, named map[string]bool) (dir, name string, ok bool) {
-	rotated, _ := layout.ListRotated(log) // reading the file reports what is wrong
+// namesWholeLog reports whether the arguments name a whole log, by its active file or by all of its files. It also returns
+// the log's directory and name.
+func namesWholeLog(log string, named map[string]bool) (dir, name string, ok bool) {
+	rotated, _ := layout.ListRotated(log) // reading the file reports any error
 	if _, err := os.Stat(log); !named[log] &&
 		(err == nil || len(rotated) == 0 || slices.ContainsFunc(rotated, func(f layout.File) bool { return !named[f.Path] })) {
 		return "", "", false
 	}
 	if dir, name, ok = layout.DirOf(log); ok {
-		outputs, noted := layout.ReadOutputs(dir)
+		outputs, handlersKnown := layout.ReadOutputs(dir)
 		_, written := layout.OutputOf(outputs, name)
-		if !noted {
+		if !handlersKnown {
 			main, _ := layout.Find(dir)
 			written = main.Name == name
 		}

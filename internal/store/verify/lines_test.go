@@ -26,8 +26,8 @@ func line(id record.Identity, seq uint64, build func(l *encode.Line)) string {
 	return string(wire.AppendEnd(wire.AppendTail(b, id), seq))
 }
 
-// told is the line that tells count dropped seqs between first and last.
-func toldText(id record.Identity, seq, count, first, last uint64) string {
+// droppedText returns the line that reports count dropped seqs between first and last.
+func droppedText(id record.Identity, seq, count, first, last uint64) string {
 	return line(id, seq, func(l *encode.Line) {
 		l.Start(time.Now(), record.Warn, wire.OwnLogger, wire.MsgDropped)
 		l.Uint("count", count)
@@ -39,7 +39,7 @@ func toldText(id record.Identity, seq, count, first, last uint64) string {
 	})
 }
 
-// lostText is the line by which the collector tells that count records of a run between first and last are lost.
+// lostText returns the line with which the collector reports count lost records of a run between first and last.
 func lostText(seq uint64, of record.Identity, count, first, last uint64) string {
 	return line(record.Identity{App: "logbraid", Worker: "collector", Run: "CCCCCCCCCC"}, seq, func(l *encode.Line) {
 		l.Start(time.Now(), record.Error, wire.OwnLogger, wire.MsgLost)

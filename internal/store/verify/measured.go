@@ -8,8 +8,8 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// takeMeasured stands in for read if each file has exactly the bytes and records that were committed to it. The verdict then
-// rests on the journal and the catalog, as a running collector's does. It changes nothing if it returns false.
+// takeMeasured replaces read if each file has exactly the bytes and records that were committed to it. The verdict then
+// rests on the journal and the catalog, as a running collector's does. If it returns false, it has changed nothing.
 func (d *directory) takeMeasured(ctx context.Context, o Options) bool {
 	accountsForAll := d.journaled && !d.state.Rebuilt && len(d.state.Runs) > 0
 	if o.Measure == nil || !accountsForAll || len(d.logs) != 1 {

@@ -13,18 +13,18 @@ import (
 	"github.com/logbraid/logbraid/internal/base/verdict"
 )
 
-// A Report says what of a log is there. Its JSON is what "collector verify --json" writes.
+// A Report is the result of verifying a log. Its JSON encoding is the output of "verify --json".
 type Report struct {
 	Verdict verdict.Verdict `json:"verdict"`
 	Notes   []string        `json:"notes,omitempty"` // what the verdict does not cover
 
-	OK         bool   `json:"ok"`      // complete, but perhaps for drops that publishers have reported
-	Partial    bool   `json:"partial"` // seqs before a run's first were not missed
+	OK         bool   `json:"ok"`      // complete, except perhaps for drops that publishers have reported
+	Partial    bool   `json:"partial"` // seqs before a run's first line were not counted as missing
 	Lines      uint64 `json:"lines"`
-	Bytes      int64  `json:"bytes"` // unpacked
+	Bytes      int64  `json:"bytes"` // uncompressed
 	Records    uint64 `json:"records"`
-	Other      uint64 `json:"other"`          // valid lines that name no run
-	Text       uint64 `json:"text,omitempty"` // lines of text, which name no run either
+	Other      uint64 `json:"other"`          // valid lines without a run
+	Text       uint64 `json:"text,omitempty"` // text lines, which have no run either
 	Missing    uint64 `json:"missing"`
 	Dropped    uint64 `json:"dropped"`
 	Lost       uint64 `json:"lost"`
@@ -34,38 +34,37 @@ type Report struct {
 	Torn       uint64 `json:"torn"`
 	Files      []File `json:"files"`
 	Runs       []Run  `json:"runs"`
-	Part       bool   `json:"part,omitempty"`       // a filter has left out records, it seems: they are missing in many places
+	Part       bool   `json:"part,omitempty"`       // records are missing in many places, which suggests a filter
 	TornLines  []Torn `json:"torn_lines,omitempty"` // the first 20
 }
 
-// A File is one of the files, in the order in which they were given.
+// A File describes one file. Files are listed in the order in which they were given.
 type File struct {
 	Name  string `json:"name"`
 	Lines uint64 `json:"lines"`
-	Bytes int64  `json:"bytes"` // unpacked
+	Bytes int64  `json:"bytes"` // uncompressed
 	Torn  uint64 `json:"torn"`
 
 	head    uint32 // see layout.HeadOf
-	counted uint64 // lines to hold against the catalog
+	counted uint64 // lines to compare with the catalog
 }
 
-// A Run is one life of a publisher. Count = Last-First+1 - what is missing between them +
-// Duplicates; a run that does not begin with 1 misses those before First as well, unless the log is
-// Partial.
+// A Run is one life of a publisher. Count equals Last-First+1, minus the seqs missing in between, plus Duplicates. Unless
+// the log is Partial, the seqs before First also count as missing.
 type Run struct {
 	App        string  `json:"app"`
 	Worker     string  `json:"worker"`
 	Run        string  `json:"run"`
-	First      uint64  `json:"first"` // 0 when there is no line of it: the collector tells that all are lost
+	First      uint64  `json:"first"` // 0 if the run has no line, as when the collector reports all of it lost
 	Last       uint64  `json:"last"`
 	Count      uint64  `json:"count"`            // lines
 	Missing    uint64  `json:"missing"`          // Dropped + Lost
-	Dropped    uint64  `json:"dropped"`          // missing, and told by a "records dropped" record
-	Lost       uint64  `json:"lost"`             // missing, and not told as dropped
-	LostAtEnd  uint64  `json:"lost_at_end"`      // of these, those behind Last, of which only the collector's record tells
-	Duplicates uint64  `json:"duplicates"`       // lines whose seq was there before
-	Disorder   uint64  `json:"disorder"`         // lines behind a later one, and files that overlap
-	Copies     uint64  `json:"copies,omitempty"` // lines that another log has too; no fault, and not in Count
+	Dropped    uint64  `json:"dropped"`          // missing, and reported by a "records dropped" record
+	Lost       uint64  `json:"lost"`             // missing, and not reported as dropped
+	LostAtEnd  uint64  `json:"lost_at_end"`      // the lost seqs after Last, which only the collector's record or the journal shows
+	Duplicates uint64  `json:"duplicates"`       // lines whose seq occurred before
+	Disorder   uint64  `json:"disorder"`         // lines that follow a higher seq, and files that overlap
+	Copies     uint64  `json:"copies,omitempty"` // lines that another log also has; not an error, and not in Count
 	Gaps       []Range `json:"gaps,omitempty"`   // the first 8
 
 	// Findings are what counts against the verdict for this run. The counts above include what is accepted or has expired.
@@ -73,14 +72,14 @@ type Run struct {
 }
 
 const (
-	maxTorn = 20 // torn lines that a report names
-	maxGaps = 8  // gaps of a run that it names
+	maxTorn = 20 // torn lines listed in a report
+	maxGaps = 8  // gaps listed for each run
 )
 
 // OK reports whether nothing is wrong with the run.
 func (r Run) OK() bool { return r.Lost == 0 && r.Duplicates == 0 && r.Disorder == 0 }
 
-// A Range is the seqs First to Last, both included.
+// A Range is the seqs from First to Last, inclusive.
 type Range struct {
 	First uint64 `json:"first"`
 	Last  uint64 `json:"last"`
@@ -104,7 +103,7 @@ func (r *Report) sum() {
 		r.Lines += f.Lines
 		r.Bytes += f.Bytes
 		r.Torn += f.Torn
-		r.Files[i].head, r.Files[i].counted = 0, 0 // a report is what its JSON says
+		r.Files[i].head, r.Files[i].counted = 0, 0 // clear the fields that the JSON encoding lacks
 	}
 	for _, s := range r.Runs {
 		r.Records += s.Count
@@ -120,10 +119,10 @@ func (r *Report) sum() {
 	})
 }
 
-// add stops at the highest number.
+// add returns a + b, saturating at math.MaxUint64.
 func add(a, b uint64) uint64 { return a + min(b, math.MaxUint64-a) }
 
-// WriteTable writes the report for people: a line for each run with a finding, what is torn, and the verdict.
+// WriteTable writes the report as text: a row for each run with a finding, the torn lines, and the verdict.
 func (r *Report) WriteTable(w io.Writer) error {
 	return r.writeTable(w, slices.DeleteFunc(slices.Clone(r.Runs), func(s Run) bool { return len(s.Findings) == 0 }))
 }
@@ -156,7 +155,7 @@ func (r *Report) writeTable(w io.Writer, runs []Run) error {
 	return err
 }
 
-// name shows a name that came from a file: no file may draw on the terminal.
+// name quotes a name from a file if necessary, so that the file cannot send control sequences to the terminal.
 func name(s string) string {
 	if q := strconv.Quote(s); len(q) != len(s)+2 || s == "" || strings.Contains(s, " ") {
 		return q

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// A span says of the seqs first to last, both included, how many there are of some kind: lines that are
-// there, seqs that are missing, or told as dropped or lost.
+// A span counts the seqs of one kind from first to last, inclusive: those that are present, missing, or reported as dropped
+// or lost.
 type span struct{ first, last, count uint64 }
 
 func size(first, last uint64) uint64 {
@@ -18,26 +18,26 @@ func size(first, last uint64) uint64 {
 
 func byFirst(a, b span) int { return cmp.Compare(a.first, b.first) }
 
-// A piece is lines of a run that follow each other in one file.
+// A piece is a sequence of consecutive lines of a run in one file.
 type piece struct {
 	span
 	file int
-	late bool // behind a line with a higher seq
+	late bool // it follows a line with the same or a higher seq
 }
 
-// A run is what the files have of one life of a publisher.
+// A run collects the lines of one life of a publisher.
 type run struct {
-	Run       // what is reported; report fills in the sums
+	Run       // the row of the report; the method report fills in the totals
 	pieces    []piece
-	highest   uint64 // seq in the file that is being read
-	late      uint64 // late lines that are in no piece any more
-	dropped   []span // told by the publisher
-	lost      []span // told by the collector
-	committed uint64 // the last seq, by the journal
-	gaps      uint64 // how many places have seqs missing
+	highest   uint64 // highest seq in the current file
+	late      uint64 // late lines whose pieces shrink has discarded
+	dropped   []span // reported by the publisher
+	lost      []span // reported by the collector
+	committed uint64 // the last seq according to the journal
+	gaps      uint64 // number of gaps
 }
 
-// add takes the run's next line, and returns by how many pieces the run has grown.
+// add adds the run's next line, and returns the number of new pieces, 0 or 1.
 func (r *run) add(file int, seq uint64) int {
 	r.Count++
 	var last *piece
@@ -57,11 +57,11 @@ func (r *run) add(file int, seq uint64) int {
 	return 1
 }
 
-// shrink joins each two pieces of a file, and returns how many spans are left. How many seqs are missing
-// between them is still known, but no longer where; late lines are only counted.
+// shrink merges the pieces of each file in pairs, and returns how many spans are left. The number of seqs missing between
+// merged pieces is still known, but not their position. Late lines are only counted.
 func (r *run) shrink() int {
 	kept := r.pieces[:0]
-	joined := false // the last one that was kept, with the one behind it
+	joined := false // whether the last kept piece is already a merged pair
 	for _, p := range r.pieces {
 		n := len(kept) - 1
 		switch {
@@ -80,7 +80,7 @@ func (r *run) shrink() int {
 	return len(r.pieces) + len(r.dropped) + len(r.lost)
 }
 
-// halve joins each two spans.
+// halve merges spans in pairs.
 func halve(list []span) []span {
 	slices.SortFunc(list, byFirst)
 	kept := list[:0]
@@ -94,10 +94,10 @@ func halve(list []span) []span {
 	return kept
 }
 
-// report draws the sums.
+// report computes the run's totals.
 func (r *run) report(o Options, sources []source) Run {
-	sets, inTime := map[string][]span{}, map[string][]span{}
-	logs := map[string][]span{} // of the files of each: logs of several collectors may take turns
+	sets, inOrder := map[string][]span{}, map[string][]span{}
+	logs := map[string][]span{} // a span for each file, by log, since a run may alternate between collectors
 	for i, p := range r.pieces {
 		s := &sources[p.file]
 		set := s.log
@@ -106,7 +106,7 @@ func (r *run) report(o Options, sources []source) Run {
 		}
 		sets[set] = append(sets[set], p.span)
 		if !p.late {
-			inTime[set] = append(inTime[set], p.span)
+			inOrder[set] = append(inOrder[set], p.span)
 		}
 		if i == 0 || p.file != r.pieces[i-1].file {
 			logs[s.log] = append(logs[s.log], p.span)
@@ -117,19 +117,19 @@ func (r *run) report(o Options, sources []source) Run {
 	var all []span
 	r.Duplicates, r.Disorder = r.Count-r.late, r.late
 	for set, spans := range sets {
-		spans, there := union(spans)
-		_, ordered := union(inTime[set])
+		spans, present := union(spans)
+		_, ordered := union(inOrder[set])
 		all = append(all, spans...)
-		r.Duplicates -= there
-		r.Disorder += there - ordered
+		r.Duplicates -= present
+		r.Disorder += present - ordered
 	}
-	if r.Duplicates == 0 { // lines that are there twice say nothing about the order of the files
+	if r.Duplicates == 0 { // with duplicates, an overlap proves nothing about the order of the files
 		for _, files := range logs {
 			r.Disorder += overlaps(files)
 		}
 	}
-	all, there := union(all)
-	r.Copies = r.Count - r.late - r.Duplicates - there
+	all, present := union(all)
+	r.Copies = r.Count - r.late - r.Duplicates - present
 	r.Count -= r.Copies
 	if len(all) > 0 {
 		r.First, r.Last = all[0].first, all[len(all)-1].last
@@ -140,9 +140,8 @@ func (r *run) report(o Options, sources []source) Run {
 	return r.Run
 }
 
-// findMissing counts what is not there of the run, whose lines are the given spans. A partial log need not begin
-// with seq 1.
-func (r *run) findMissing(there []span, partial bool) {
+// findMissing counts the run's missing seqs, given the spans that are present. A partial log need not begin with seq 1.
+func (r *run) findMissing(present []span, partial bool) {
 	var gaps []span
 	gap := func(first, last, count uint64) {
 		if count > 0 {
@@ -153,14 +152,14 @@ func (r *run) findMissing(there []span, partial bool) {
 	if r.First > 1 && !partial {
 		gap(1, r.First-1, r.First-1)
 	}
-	for i, s := range there {
+	for i, s := range present {
 		if i > 0 {
-			before := there[i-1].last
+			before := present[i-1].last
 			gap(before+1, s.first-1, s.first-before-1)
 		}
 		gap(s.first, s.last, size(s.first, s.last)-s.count)
 	}
-	r.Dropped = explained(gaps, r.dropped)
+	r.Dropped = countDropped(gaps, r.dropped)
 	end := r.Last
 	if r.committed > end && (end > 0 || !partial) {
 		r.LostAtEnd = r.committed - end
@@ -168,7 +167,7 @@ func (r *run) findMissing(there []span, partial bool) {
 		end = r.committed
 	}
 
-	// What is lost before the last line is a gap, told or not.
+	// A loss before the last line is already a gap, whether it was reported or not.
 	slices.SortFunc(r.lost, byFirst)
 	for _, t := range r.lost {
 		if t.last > end {
@@ -186,9 +185,9 @@ func (r *run) findMissing(there []span, partial bool) {
 	}
 }
 
-// union returns the same seqs as spans that do not touch, in order, and how many seqs they are. Where a span
-// has seqs missing in unknown places, another that lies within it is taken for the same seqs again.
-func union(list []span) (joined []span, there uint64) {
+// union merges spans into sorted, disjoint ones, and returns how many seqs they hold. If a span has seqs missing at unknown
+// positions, another span that lies within it is assumed to repeat the same seqs.
+func union(list []span) (joined []span, present uint64) {
 	slices.SortFunc(list, byFirst)
 	for _, s := range list {
 		n := len(joined)
@@ -203,9 +202,9 @@ func union(list []span) (joined []span, there uint64) {
 		}
 	}
 	for _, s := range joined {
-		there += s.count
+		present += s.count
 	}
-	return joined, there
+	return joined, present
 }
 
 // holes returns how many seqs of a span are missing.
@@ -225,8 +224,8 @@ func overlaps(files []span) (n uint64) {
 	return n
 }
 
-// explained returns how many of the seqs in the gaps are told as dropped.
-func explained(gaps, dropped []span) (n uint64) {
+// countDropped returns how many of the seqs in the gaps are reported as dropped.
+func countDropped(gaps, dropped []span) (n uint64) {
 	slices.SortFunc(dropped, byFirst)
 	for _, gap := range gaps {
 		for len(dropped) > 0 && (dropped[0].last < gap.first || dropped[0].count == 0) {

@@ -1,19 +1,19 @@
-// Package verify checks that a log is complete. It is the engine of "collector verify".
+// Package verify checks that a log is complete. It implements the verify command.
 //
-//	inputs.go     arguments to directories, logs and loose files
-//	directory.go  what a directory knows: journal, handlers, whether a collector runs
-//	verify.go     the lines of each file: none is torn
-//	run.go        of each run every seq is there once and in order, or reported as dropped
-//	catalog.go    every file that the journal lists is there, with all its lines
-//	measured.go   the same from counts that a reader already has
+//	inputs.go     resolves arguments to directories, logs and loose files
+//	directory.go  a directory's journal and handlers, and whether a collector is running
+//	verify.go     checks that no line is torn
+//	run.go        checks that each seq of a run occurs once and in order, or is reported as dropped
+//	catalog.go    checks that each file in the journal's catalog exists, with all its lines
+//	measured.go   the same check, from counts that a reader already has
 //	accounts.go   what the journals count as dropped, lost, unseen or unfinished
-//	buffers.go    records that wait in buffer files
-//	accept.go     what a person has accepted of that
-//	conclude.go   all of that as findings for the verdict
+//	buffers.go    records that are still in buffer files
+//	accept.go     findings that the operator has accepted
+//	conclude.go   combines all of these into findings and a verdict
+//	report.go     the report, as JSON and as a table
 //
-// The lines are read once, one after another. Memory grows with the runs, and with the places where one
-// does not go on with the next seq, up to 40 MiB. With more such places the smallest gaps are still
-// counted, but no longer told where.
+// Lines are read once, sequentially. Memory grows with the number of runs, and with the number of discontinuities in their
+// seqs, up to 40 MiB. Beyond that, the smallest gaps are still counted, but their positions are no longer reported.
 package verify
 
 import (
@@ -37,29 +37,28 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Options say how to read. The zero value is right for a complete log.
+// Options control how files are read. The zero value is right for a complete log.
 type Options struct {
-	Partial bool // the beginnings of runs may lie in files that are gone: do not miss seqs before the first
-	// Filtered: the files hold a part of the records. None is missed; those that are there must be whole,
-	// in order, each once.
+	Partial bool // runs may begin in files that are gone, so seqs before a run's first line do not count as missing
+	// Filtered means that the files hold only some of the records. None counts as missing, but those present must be whole,
+	// in order and unique.
 	Filtered bool
-	Full     bool      // parse every line, also those that look like ours at both ends; a good deal slower
-	Stdin    io.Reader // what "-" stands for
-	// Progress is how many lines have been read, about. Nil: nobody looks.
+	Full     bool      // parse every line, even if both its ends look like ours; considerably slower
+	Stdin    io.Reader // read for the path "-"
+	// Progress, if not nil, is updated with the approximate number of lines read.
 	Progress *atomic.Uint64
-	// Measure, unless nil, returns the files of a log with their sizes and records, or nil. A directory whose files all match
-	// its catalog is then not read, and only the report's verdict is valid.
+	// Measure, if not nil, returns the files of a log with their sizes and record counts, or nil. A directory whose files
+	// all match its catalog is then not read, and only the report's verdict is valid.
 	Measure func(ctx context.Context, log string) []layout.Measured
 }
 
 const (
 	maxSeq   = 1<<63 - 1 // the highest seq that a header can carry
-	maxSpans = 1 << 20   // that are remembered of all runs
+	maxSpans = 1 << 20   // limit on the spans kept for all runs together
 )
 
-// Files reads exactly these files and reports on them as one log, by their sequence numbers alone.
-// The error is about a file that cannot be
-// opened or read, or ctx; what is wrong with the log is in the report.
+// Files reads exactly these files and checks them as one log, by their sequence numbers alone. It returns an error only if a
+// file cannot be opened or read, or if ctx is done. Problems in the log are in the report.
 func Files(ctx context.Context, paths []string, o Options) (*Report, error) {
 	v := newVerifier(o)
 	for _, path := range paths {
@@ -74,30 +73,30 @@ func Files(ctx context.Context, paths []string, o Options) (*Report, error) {
 type verifier struct {
 	Options
 	report    *Report
-	sources   []source // of each of report.Files
+	sources   []source // parallel to report.Files
 	runs      map[string]*run
 	lines     *layout.Lines
-	rewritten []byte // a line in our layout
-	spans     int    // of all runs
-	most      int    // beyond which they are shrunk
-	excerpt   bool   // the files are some of a log that has more
+	rewritten []byte // scratch buffer for a line converted to our layout
+	spans     int    // total of all runs
+	spanLimit int    // when spans exceeds this, the runs are shrunk
+	excerpt   bool   // only some files of a log were named
 	shrunk    bool
 	excuses   excuses
-	text      bool // the last line was one of text
+	text      bool // the previous line was a text line
 }
 
 func newVerifier(o Options) *verifier {
 	report := &Report{Partial: o.Partial, Files: []File{}, Runs: []Run{}}
-	return &verifier{Options: o, report: report, runs: map[string]*run{}, lines: layout.NewLines(nil), most: maxSpans}
+	return &verifier{Options: o, report: report, runs: map[string]*run{}, lines: layout.NewLines(nil), spanLimit: maxSpans}
 }
 
-// A source says where a file belongs.
+// A source describes where a file belongs and how to read it.
 type source struct {
-	log       string           // the files of one log must follow each other, and have no record twice
-	loose     bool             // it belongs to no directory; all such files together have no record twice
+	log       string           // the files of one log must not overlap or repeat a record
+	loose     bool             // it belongs to no directory; no record may repeat across all such files
 	bases     map[uint32]int64 // journal.Content.Base, by head
 	growing   bool             // its last line may be unfinished
-	countOnly bool             // it is not JSON: its lines are only counted
+	countOnly bool             // it is not JSON, so its lines are only counted
 }
 
 // readPath reads a loose file.
@@ -115,7 +114,7 @@ func (v *verifier) readPath(ctx context.Context, path string) error {
 	return err
 }
 
-// read looks at the lines of a file, and adds it to the report.
+// read checks the lines of a file, and adds the file to the report unless its lines are only counted.
 func (v *verifier) read(ctx context.Context, name string, in io.Reader, s source) (File, error) {
 	f := File{Name: name}
 	text, err := layout.Unpack(in)
@@ -136,14 +135,14 @@ func (v *verifier) read(ctx context.Context, name string, in io.Reader, s source
 	if s.countOnly {
 		return f, nil
 	}
-	if err != io.EOF { // what could be unpacked ends here
+	if err != io.EOF { // the readable text ends here
 		v.torn(&f, err.Error())
 	}
 	v.report.Files, v.sources = append(v.report.Files, f), append(v.sources, s)
 	return f, nil
 }
 
-// readLines returns why there is no more line.
+// readLines reads all lines, and returns the error that ended them: io.EOF at the end of the file.
 func (v *verifier) readLines(ctx context.Context, f *File, s source) error {
 	var base int64
 	for v.text = false; ; {
@@ -171,9 +170,10 @@ func (v *verifier) readLines(ctx context.Context, f *File, s source) error {
 	}
 }
 
-// line takes most lines for whole by their two ends: they begin and end as ours do, and no second
-// beginning is inside, as where a writer was interrupted and another went on. Others are parsed. It reports whether
-// the line is one that a handler writes.
+// line checks one line, and reports whether it is one that a handler writes.
+//
+// Most lines are accepted without parsing. They begin and end like ours and contain no second beginning, which would show
+// that one writer was interrupted and another continued. All other lines are parsed.
 func (v *verifier) line(f *File, line []byte) bool {
 	head, begins := jsonline.ScanHead(line)
 	tail, ends := jsonline.ScanTail(line)
@@ -205,20 +205,20 @@ func (v *verifier) line(f *File, line []byte) bool {
 	r := v.run(string(tail.App), string(tail.Worker), string(tail.Run))
 	v.spans += r.add(len(v.sources), tail.Seq)
 	if begins && string(head.Logger) == wire.OwnLogger {
-		v.told(r, line, tail.Seq)
+		v.readLossRecord(r, line, tail.Seq)
 	}
-	if v.spans > v.most {
+	if v.spans > v.spanLimit {
 		v.spans, v.shrunk = 0, true
 		for _, r := range v.runs {
 			v.spans += r.shrink()
 		}
-		v.most = max(maxSpans, 2*v.spans)
+		v.spanLimit = max(maxSpans, 2*v.spans)
 	}
 	return true
 }
 
-// isText reports whether a line is one of a text file: a record, or a line of a stack trace below one.
-// Both hold nothing that is not printable.
+// isText reports whether a line belongs to a text log. It must be a record or, if below is set, a stack trace line under
+// one. Neither contains control characters.
 func isText(line []byte, below bool) bool {
 	const labelAt = len("2026-11-21T10:00:00.123456Z ")
 	if bytes.ContainsFunc(line, unicode.IsControl) {
@@ -241,7 +241,7 @@ func (v *verifier) torn(f *File, what string) {
 	}
 }
 
-// run finds a run by its id.
+// run returns the run with the given id, creating it if necessary.
 func (v *verifier) run(app, worker, id string) *run {
 	r := v.runs[id]
 	if r == nil {
@@ -253,10 +253,10 @@ func (v *verifier) run(app, worker, id string) *run {
 	return r
 }
 
-// told reads what logbraid's own records tell of missing ones: a publisher which of its run were
-// dropped, the collector which of any run will never come. The latter may be the last of the run,
-// or all of it: then nothing else in the files tells.
-func (v *verifier) told(r *run, line []byte, seq uint64) {
+// readLossRecord collects logbraid's own reports of missing records. A publisher reports drops in its own run, and the
+// collector reports records of any run that will never arrive. The latter may be the end of a run or all of it, and then
+// nothing else in the files shows the loss.
+func (v *verifier) readLossRecord(r *run, line []byte, seq uint64) {
 	var t struct {
 		Msg                string
 		Count, First, Last uint64
@@ -268,7 +268,7 @@ func (v *verifier) told(r *run, line []byte, seq uint64) {
 	t.Last = min(t.Last, maxSeq)
 	switch {
 	case t.Msg == wire.MsgDropped:
-		// What does not say where they were means any place before it.
+		// A report without a range covers every seq up to its own.
 		r.dropped = append(r.dropped, span{cmp.Or(t.First, 1), cmp.Or(t.Last, seq), t.Count})
 	case r.App != layout.OwnApp || r.Worker != layout.OwnWorker: // a wrapped command may print another log
 		return

@@ -44,7 +44,7 @@ func verify(t *testing.T, o Options, contents ...string) *Report {
 	return r
 }
 
-// sum is a report in short: lost, dropped, duplicates, disorder, torn, other.
+// sum summarizes a report: lost, dropped, duplicates, disorder, torn, other.
 func sum(r *Report) string {
 	return fmt.Sprintf("lost %d dropped %d twice %d disorder %d torn %d other %d", r.Lost, r.Dropped, r.Duplicates, r.Disorder, r.Torn, r.Other)
 }
@@ -66,7 +66,7 @@ func TestFaults(t *testing.T) {
 		{"the beginning missing", Options{}, []string{lines(w1, 3, 5)}, "lost 2 dropped 0 twice 0 disorder 0 torn 0 other 0"},
 		{"the beginning missing, partial", Options{Partial: true}, []string{lines(w1, 3, 5) + lines(w1, 7, 7)}, "lost 1 dropped 0 twice 0 disorder 0 torn 0 other 0"},
 		{"told as lost in the middle", Options{}, []string{lines(w1, 1, 3) + lostText(1, w1, 1, 4, 4) + lines(w1, 5, 6)}, "lost 1 dropped 0 twice 0 disorder 0 torn 0 other 0"},
-		{"told as lost in the middle, among drops", Options{}, []string{lines(w1, 1, 3) + lostText(1, w1, 1, 4, 6) + toldText(w1, 7, 2, 4, 5)}, "lost 1 dropped 2 twice 0 disorder 0 torn 0 other 0"},
+		{"told as lost in the middle, among drops", Options{}, []string{lines(w1, 1, 3) + lostText(1, w1, 1, 4, 6) + droppedText(w1, 7, 2, 4, 5)}, "lost 1 dropped 2 twice 0 disorder 0 torn 0 other 0"},
 		{"told as lost at the end", Options{}, []string{whole + lostText(1, w1, 3, 6, 8)}, "lost 3 dropped 0 twice 0 disorder 0 torn 0 other 0"},
 		{"told as lost at the end, among drops", Options{}, []string{whole + lostText(1, w1, 2, 6, 8)}, "lost 2 dropped 0 twice 0 disorder 0 torn 0 other 0"},
 		{"told as lost at the end, in parts", Options{}, []string{lostText(1, w1, 2, 8, 9) + whole + lostText(2, w1, 2, 6, 7)}, "lost 4 dropped 0 twice 0 disorder 0 torn 0 other 0"},
@@ -84,14 +84,14 @@ func TestFaults(t *testing.T) {
 		{"too late, some twice", Options{}, []string{lines(w1, 1, 3) + lines(w1, 7, 9) + lines(w1, 3, 10)}, "lost 0 dropped 0 twice 4 disorder 3 torn 0 other 0"},
 		{"backwards", Options{}, []string{line(w1, 3, nil) + line(w1, 2, nil) + line(w1, 1, nil)}, "lost 0 dropped 0 twice 0 disorder 2 torn 0 other 0"},
 
-		{"dropped and told", Options{}, []string{lines(w1, 1, 3) + toldText(w1, 10, 6, 4, 9)}, "lost 0 dropped 6 twice 0 disorder 0 torn 0 other 0"},
-		{"dropped and told without a range", Options{}, []string{lines(w1, 1, 3) + toldText(w1, 10, 6, 0, 0)}, "lost 0 dropped 6 twice 0 disorder 0 torn 0 other 0"},
-		{"dropped here and there", Options{}, []string{lines(w1, 1, 3) + line(w1, 5, nil) + line(w1, 7, nil) + toldText(w1, 10, 4, 4, 9)}, "lost 0 dropped 4 twice 0 disorder 0 torn 0 other 0"},
-		{"fewer told than missing", Options{}, []string{lines(w1, 1, 3) + toldText(w1, 10, 5, 4, 9)}, "lost 1 dropped 5 twice 0 disorder 0 torn 0 other 0"},
-		{"told of another place", Options{}, []string{lines(w1, 1, 3) + lines(w1, 6, 10) + toldText(w1, 11, 2, 7, 8)}, "lost 2 dropped 0 twice 0 disorder 0 torn 0 other 0"},
-		{"told by another run", Options{}, []string{lines(w1, 1, 3) + lines(w1, 6, 7) + toldText(w2, 1, 2, 4, 5)}, "lost 2 dropped 0 twice 0 disorder 0 torn 0 other 0"},
-		{"told twice in turn", Options{}, []string{line(w1, 1, nil) + toldText(w1, 4, 2, 2, 3) + toldText(w1, 8, 3, 5, 7)}, "lost 0 dropped 5 twice 0 disorder 0 torn 0 other 0"},
-		{"told before the drops", Options{}, []string{toldText(w1, 1, 2, 3, 4) + line(w1, 2, nil) + line(w1, 5, nil)}, "lost 0 dropped 2 twice 0 disorder 0 torn 0 other 0"},
+		{"dropped and told", Options{}, []string{lines(w1, 1, 3) + droppedText(w1, 10, 6, 4, 9)}, "lost 0 dropped 6 twice 0 disorder 0 torn 0 other 0"},
+		{"dropped and told without a range", Options{}, []string{lines(w1, 1, 3) + droppedText(w1, 10, 6, 0, 0)}, "lost 0 dropped 6 twice 0 disorder 0 torn 0 other 0"},
+		{"dropped here and there", Options{}, []string{lines(w1, 1, 3) + line(w1, 5, nil) + line(w1, 7, nil) + droppedText(w1, 10, 4, 4, 9)}, "lost 0 dropped 4 twice 0 disorder 0 torn 0 other 0"},
+		{"fewer told than missing", Options{}, []string{lines(w1, 1, 3) + droppedText(w1, 10, 5, 4, 9)}, "lost 1 dropped 5 twice 0 disorder 0 torn 0 other 0"},
+		{"told of another place", Options{}, []string{lines(w1, 1, 3) + lines(w1, 6, 10) + droppedText(w1, 11, 2, 7, 8)}, "lost 2 dropped 0 twice 0 disorder 0 torn 0 other 0"},
+		{"told by another run", Options{}, []string{lines(w1, 1, 3) + lines(w1, 6, 7) + droppedText(w2, 1, 2, 4, 5)}, "lost 2 dropped 0 twice 0 disorder 0 torn 0 other 0"},
+		{"told twice in turn", Options{}, []string{line(w1, 1, nil) + droppedText(w1, 4, 2, 2, 3) + droppedText(w1, 8, 3, 5, 7)}, "lost 0 dropped 5 twice 0 disorder 0 torn 0 other 0"},
+		{"told before the drops", Options{}, []string{droppedText(w1, 1, 2, 3, 4) + line(w1, 2, nil) + line(w1, 5, nil)}, "lost 0 dropped 2 twice 0 disorder 0 torn 0 other 0"},
 		{"told in a message only", Options{}, []string{lines(w1, 1, 3) + line(w1, 6, func(l *encode.Line) { l.Str("m", wire.MsgDropped); l.Int("count", 2) })},
 			"lost 2 dropped 0 twice 0 disorder 0 torn 0 other 0"},
 		{"lost and told as lost", Options{}, []string{lines(w1, 1, 3) + line(w2, 1, func(l *encode.Line) {
@@ -143,7 +143,7 @@ func TestFaults(t *testing.T) {
 func TestReport(t *testing.T) {
 	odd := record.Identity{App: "etl", Worker: "w\x1b[2J 3", Run: "CCCCCCCCCC"}
 	r := verify(t, Options{},
-		lines(w1, 1, 3)+toldText(w1, 10, 6, 4, 9)+lines(w1, 12, 12)+"torn\n",
+		lines(w1, 1, 3)+droppedText(w1, 10, 6, 4, 9)+lines(w1, 12, 12)+"torn\n",
 		lines(odd, 1, 1)+lines(odd, 3, 3)+lines(odd, 6, 7)+lines(odd, 9, 9)+lines(odd, 11, 11)+lines(odd, 11, 11)+"x")
 	var table bytes.Buffer
 	if err := r.WriteTable(&table); err != nil {
@@ -206,8 +206,7 @@ func TestStdinAndErrors(t *testing.T) {
 	}
 }
 
-// TestLongLines moves the end of the reading buffer over every place of a line, and lines over every size
-// of it.
+// TestLongLines checks lines around and far above the size of the read buffer, and a line break at random offsets.
 func TestLongLines(t *testing.T) {
 	for _, n := range []int{bufferSize - 300, bufferSize - 1, bufferSize, bufferSize + 1, 3*bufferSize + 5, 17 << 20} {
 		for shift := range 3 {
@@ -228,7 +227,7 @@ func TestLongLines(t *testing.T) {
 	}
 	all := lines(w1, 1, 20000)
 	for range 20 {
-		at := rand.IntN(len(all) - len(line(w1, 20000, nil))) // without the last, nothing would show that it is missing
+		at := rand.IntN(len(all) - len(line(w1, 20000, nil))) // not in the last line, since nothing would show that it is missing
 		r := verify(t, Options{}, all[:at]+"\n"+all[at:])
 		if r.Torn < 1 || r.Torn > 2 || r.Lost != r.Torn-1 || r.Duplicates+r.Disorder > 0 || r.Lines != 20001 {
 			t.Errorf("at %d: %s", at, sum(r))
@@ -236,7 +235,7 @@ func TestLongLines(t *testing.T) {
 	}
 }
 
-// TestAgainstModel makes logs with faults at random and compares with a count that keeps every seq.
+// TestAgainstModel generates logs with random faults, and compares the report with a model that stores every seq.
 func TestAgainstModel(t *testing.T) {
 	for seed := range uint64(200) {
 		rnd := rand.New(rand.NewPCG(seed, 1))
@@ -261,22 +260,22 @@ func TestAgainstModel(t *testing.T) {
 			files = append(files, b.String())
 			seqs = append(seqs, in)
 		}
-		seen := map[uint64]bool{} // true: in some file not behind a later one
+		seen := map[uint64]bool{} // true if some file has it in order
 		var twice, disorder, top uint64
 		for _, in := range seqs {
 			var last uint64
 			for _, seq := range in {
-				inTime, again := seen[seq]
+				inOrder, again := seen[seq]
 				if again {
 					twice++
 				}
-				seen[seq] = inTime || seq > last
+				seen[seq] = inOrder || seq > last
 				last = max(last, seq)
 			}
 			top = max(top, last)
 		}
-		for _, inTime := range seen {
-			if !inTime {
+		for _, inOrder := range seen {
+			if !inOrder {
 				disorder++
 			}
 		}
@@ -304,7 +303,7 @@ func filesOverlap(seqs [][]uint64) (n uint64) {
 	return n
 }
 
-// Forged runs, four of which have lost as much as a number can count, do not add up to nothing.
+// The losses of four forged runs add up to 2^64. The total must not wrap around to zero.
 func TestSumsDoNotOverflow(t *testing.T) {
 	var b strings.Builder
 	for i := range 5 {
@@ -317,13 +316,13 @@ func TestSumsDoNotOverflow(t *testing.T) {
 			t.Errorf("%d runs: %s", n, r.verdict())
 		}
 	}
-	// A drop that is told twice explains each gap once.
-	if r := verify(t, Options{}, line(w1, 1, nil)+toldText(w1, 4, 2, 2, 3)+toldText(w1, 5, 2, 2, 3)+line(w1, 7, nil)); r.Dropped != 2 || r.Lost != 1 {
+	// A drop that is reported twice explains each gap only once.
+	if r := verify(t, Options{}, line(w1, 1, nil)+droppedText(w1, 4, 2, 2, 3)+droppedText(w1, 5, 2, 2, 3)+line(w1, 7, nil)); r.Dropped != 2 || r.Lost != 1 {
 		t.Error(sum(r))
 	}
 }
 
-// What is told as lost behind a run's end is named, and a run of which nothing else is there is listed.
+// A reported loss after a run's last line is listed, and so is a run that has no lines at all.
 func TestLostAtEnd(t *testing.T) {
 	r := verify(t, Options{}, lines(w1, 1, 5)+lostText(1, w1, 2, 6, 8)+lostText(2, w2, 4, 1, 4))
 	if r.OK || r.Lost != 6 || r.Missing != 6 || len(r.Runs) != 3 {
@@ -338,7 +337,7 @@ func TestLostAtEnd(t *testing.T) {
 	}
 }
 
-// A text file names no run and no seq: its form is checked, and the verdict says what to verify instead.
+// A text file has no runs or seqs. Its format is checked, and the verdict names what to verify instead.
 func TestTextFiles(t *testing.T) {
 	var text []byte
 	for _, l := range []string{line(w1, 1, nil), line(w1, 2, func(l *encode.Line) { l.Stack("Traceback:\n\tat f\n\n") }), `{"msg":"no time"}`, "garbage"} {
@@ -358,7 +357,7 @@ func TestTextFiles(t *testing.T) {
 	}
 }
 
-// What a filter leaves out is not called lost.
+// Records that a filter leaves out are not reported as lost.
 func TestFilesWithAPart(t *testing.T) {
 	var some string
 	for seq := uint64(7); seq < 3000; seq += 7 {
@@ -384,7 +383,7 @@ func TestFilesWithAPart(t *testing.T) {
 	}
 }
 
-// Memory does not grow with the gaps: beyond a limit, where they are is forgotten, but not how many.
+// Memory does not grow with the number of gaps. Beyond a limit their positions are forgotten, but not their count.
 func TestManyGaps(t *testing.T) {
 	var with, without [2]run
 	for i := range with {
@@ -395,7 +394,7 @@ func TestManyGaps(t *testing.T) {
 			file := int(seq / 7000)
 			with[i].add(file, seq)
 			without[i].add(file, seq)
-			if i == 1 && seq%100 == 0 && seq != 5500 { // every hundredth is there again
+			if i == 1 && seq%100 == 0 && seq != 5500 { // add a duplicate for every hundredth seq
 				with[i].add(file, seq-50)
 				without[i].add(file, seq-50)
 			}
