@@ -11,8 +11,9 @@ import (
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
-// Committed returns how far a log, named below its directory, is committed. It reads only the journal's end, so it can be
-// polled. The Place is zero if the journal does not know the log; the error is fs.ErrNotExist if there is no journal.
+// Committed returns the position up to which a log is committed. name is relative to dir. It reads the journal from the end
+// and only as far as needed, so it is cheap enough to poll. The Place is zero if the log is not in the journal. The error is
+// fs.ErrNotExist if there is no journal.
 func Committed(dir, name string) (Place, error) {
 	f, err := filesystem.Open(State(dir, Journal))
 	if err != nil {

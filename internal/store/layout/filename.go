@@ -10,17 +10,15 @@ import (
 // rotation and compression append, within the 255 bytes of a directory entry.
 const maxFileName = 160
 
-// FileName turns a logger's name into one path component: an allow-list, so
-// that no name can leave its directory, hide, or hit a file of the store.
+// FileName turns a logger's name into one path component. It uses an allow-list, so that no name can escape its directory,
+// be a hidden file, or collide with a file of the store.
 //
-// Lower-case letters, digits, dash, underscore and inner dots stay. Every other
-// byte becomes %xx, capitals included: on a file system that ignores case,
-// Orders and orders are still two files. Two different loggers never get the
-// same name, except that names whose encoding exceeds 160 bytes are told apart
-// by 128 bits of SHA-256.
+// Lower-case letters, digits, dash, underscore and inner dots are kept. Every other byte becomes %xx. That includes
+// capitals, so that Orders and orders are two files even on a case-insensitive file system. Different loggers get different
+// names. An encoding that exceeds 160 bytes is truncated, and made unique by 128 bits of SHA-256.
 func FileName(logger string) string {
 	if logger == "" {
-		return "%root" // no escape: r is no hexadecimal digit
+		return "%root" // cannot collide with an escape, since r is not a hexadecimal digit
 	}
 	escape := make([]bool, len(logger))
 	for i := 0; i < len(logger); i++ {
@@ -34,7 +32,7 @@ func FileName(logger string) string {
 
 	const digits = "0123456789abcdef"
 	name := make([]byte, 0, maxFileName)
-	cut := 0 // where a name that turns out too long is cut: never inside an escape
+	cut := 0 // where to truncate a name that turns out too long; never inside an escape
 	for i := 0; i < len(logger); i++ {
 		if escape[i] {
 			name = append(name, '%', digits[logger[i]>>4], digits[logger[i]&15])

@@ -43,7 +43,7 @@ func TestFileName(t *testing.T) {
 	}
 }
 
-// loggerOf is the way back, for names that are not cut.
+// loggerOf is the inverse of FileName, for names that are not truncated.
 func loggerOf(t *testing.T, name string) string {
 	if name == "%root" {
 		return ""
@@ -64,15 +64,14 @@ func loggerOf(t *testing.T, name string) string {
 	return b.String()
 }
 
-// FuzzFileName: one harmless component, no other logger has it, and rotation
-// never gives it out.
+// FuzzFileName checks that the name is one harmless path component, unique to its logger, and not reserved for rotation.
 func FuzzFileName(f *testing.F) {
 	for i, logger := range nastyLoggers {
 		f.Add(logger, nastyLoggers[(i+1)%len(nastyLoggers)])
 	}
 	f.Fuzz(func(t *testing.T, a, b string) {
 		name := FileName(a)
-		local := filepath.IsLocal(name) || runtime.GOOS == "windows" // there con and aux are devices: their records go to %other
+		local := filepath.IsLocal(name) || runtime.GOOS == "windows" // there con and aux are devices, and their records go to %other
 		if name == "" || len(name) > maxFileName || name[0] == '.' || strings.HasSuffix(name, ".") || !local ||
 			filepath.Base(name) != name || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.%") != "" {
 			t.Fatalf("FileName(%q) = %q", a, name)

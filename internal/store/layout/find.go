@@ -13,34 +13,34 @@ import (
 )
 
 var (
-	// ErrNoLog comes from Find when a directory has no JSON log.
+	// ErrNoLog is returned by Find if a directory has no JSON log.
 	ErrNoLog = errors.New("no JSON log")
-	// ErrSeveral comes from Find when the records are spread over several logs. Logs lists them.
+	// ErrSeveral is returned by Find if the records are spread over several logs. Logs lists them.
 	ErrSeveral = errors.New("several JSON logs, and none with all records")
 )
 
 // A Log is one file that a handler writes, together with its rotated files.
 type Log struct {
-	Path   string // for List
-	Name   string // below the directory, with slashes
-	Output Output // Output.Lacks says what a reader of it does not see
+	Path   string // the path to pass to List
+	Name   string // relative to the directory, slash-separated
+	Output Output // Output.Lacks describes the records that are not in this log
 }
 
 func newLog(dir, name string, o Output) Log {
 	return Log{filepath.Join(dir, filepath.FromSlash(name)), name, o}
 }
 
-// Logs returns the logs that have a file in a directory, JSON and text, those of former handlers too. Where the handlers
-// are not noted it goes by the extensions of the files in the directory itself.
+// Logs returns the JSON and text logs that have a file in a directory, including those of former handlers. Without a list of
+// handlers it falls back to the extensions of the files at the top of the directory.
 func Logs(dir string) ([]Log, error) {
 	entries, err := os.ReadDir(dir)
 	if ignoreGone(err) != nil {
 		return nil, fmt.Errorf("find the log: %w", err)
 	}
 	var logs []Log
-	outputs, noted := ReadOutputs(dir)
-	if !noted {
-		outputs = []Output{{Path: notedLog(dir), JSON: true, Main: true}}
+	outputs, hasList := ReadOutputs(dir)
+	if !hasList {
+		outputs = []Output{{Path: fallbackLog(dir), JSON: true, Main: true}}
 	}
 	for _, o := range outputs {
 		for _, name := range o.Logs(dir) {
@@ -49,7 +49,7 @@ func Logs(dir string) ([]Log, error) {
 			}
 		}
 	}
-	if noted {
+	if hasList {
 		return logs, nil
 	}
 	seen := map[string]bool{outputs[0].Path: true, Rejected: true}
@@ -66,19 +66,19 @@ func Logs(dir string) ([]Log, error) {
 	return logs, nil
 }
 
-// notedLog is the main log of a directory whose outputs are not noted.
-func notedLog(dir string) string {
+// fallbackLog returns the main log of a directory that has no list of handlers.
+func fallbackLog(dir string) string {
 	if name, _ := filesystem.ReadFile(State(dir, logName)); filepath.IsLocal(string(name)) {
 		return string(name)
 	}
 	return DefaultLog
 }
 
-// Find returns the log to read in a directory: the JSON file that gets the records of all workers and loggers, or else
-// app.jsonl if it is still written, or the only JSON file.
+// Find returns the log to read in a directory. That is the JSON file that receives the records of all workers and loggers,
+// or else app.jsonl if it is still written, or else the only JSON file.
 func Find(dir string) (Log, error) {
-	outputs, noted := ReadOutputs(dir)
-	if name := notedLog(dir); !noted && name != DefaultLog {
+	outputs, hasList := ReadOutputs(dir)
+	if name := fallbackLog(dir); !hasList && name != DefaultLog {
 		outputs = []Output{{Path: name, JSON: true, Main: true}}
 	}
 	if i := slices.IndexFunc(outputs, func(o Output) bool { return o.Main }); i >= 0 {

@@ -7,8 +7,8 @@ import (
 	"github.com/logbraid/logbraid/internal/base/statefile"
 )
 
-// IgnoreInGit keeps "git add -A" from staging the state directory, which holds tokens. It leaves an existing file as it is.
-// A failure does not concern the log, and the next start tries again.
+// IgnoreInGit keeps "git add -A" from staging the state directory, which holds tokens. It does not change an existing file.
+// Errors are ignored: they do not affect the log, and the next start retries.
 func IgnoreInGit(dir string) {
 	f, err := filesystem.OpenFile(State(dir, gitIgnore), os.O_WRONLY|os.O_CREATE|os.O_EXCL, statefile.Shared)
 	if err != nil {

@@ -22,7 +22,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// write makes a file whose only record is of a day, compressed if its name says so.
+// write creates a file with one record of the given day, compressed if the name ends in .gz.
 func write(t *testing.T, dir, name string, day int) {
 	t.Helper()
 	text := []byte(recordOf(day))
@@ -143,7 +143,7 @@ func TestFindAfterHandlersChanged(t *testing.T) {
 		}
 	}
 	main := Output{Path: DefaultLog, JSON: true, Main: true}
-	write(t, dir, DefaultLog, 1) // by a collector that left no note
+	write(t, dir, DefaultLog, 1) // as written by a collector that saved no list of handlers
 	find(DefaultLog, "")
 
 	must(t, WriteOutputs(dir, []Output{{Path: "{worker}.jsonl", JSON: true}}))
@@ -160,7 +160,7 @@ func TestFindAfterHandlersChanged(t *testing.T) {
 	find(main.Path, "level=warn")
 }
 
-// TestOneDefinition keeps a second definition of the log's files from growing elsewhere in the product.
+// TestOneDefinition checks that no other package defines the names or formats of the log's files.
 func TestOneDefinition(t *testing.T) {
 	spelled := regexp.MustCompile(`"\.logbraid["/]|"\.(gz|zst)"|\.%06d|(gzip|zstd)\.NewReader|"rejected\.jsonl"`)
 	module := os.DirFS("../../..")

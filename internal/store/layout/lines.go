@@ -6,7 +6,7 @@ import (
 	"io"
 )
 
-// ErrTooLong comes from Lines.Next in place of a line longer than MaxLine. The line is skipped and reading can go on.
+// ErrTooLong is returned by Lines.Next for a line longer than MaxLine. The line is skipped, and reading can continue.
 var ErrTooLong = errors.New("line longer than 65 MiB")
 
 // Lines reads whole lines. Its memory grows with the longest line, up to MaxLine.
@@ -15,17 +15,17 @@ type Lines struct {
 	Offset int64
 
 	in      io.Reader
-	err     error // of in; returned when buf has no whole line left
+	err     error // from in; returned once buf has no whole line left
 	buf     []byte
 	r, w    int   // buf[r:w] is unread
 	skipped int64 // bytes of an overlong line that are no longer in buf
 	raw     []byte
 }
 
-// NewLines reads from in, which is not compressed: see Unpack.
+// NewLines returns a reader of the lines of in, which must not be compressed; see Unpack.
 func NewLines(in io.Reader) *Lines { return &Lines{in: in, buf: make([]byte, 256<<10)} }
 
-// Reset goes on with in, which begins at an offset of the text, and keeps the buffer.
+// Reset switches to in, which begins at the given offset of the text. The buffer is reused.
 func (l *Lines) Reset(in io.Reader, offset int64) { *l = Lines{Offset: offset, in: in, buf: l.buf} }
 
 // Next returns the next line without its LF or CRLF and without a byte order mark, valid until the next call. io.EOF
@@ -53,8 +53,8 @@ func (l *Lines) Next() ([]byte, error) {
 	}
 }
 
-// Buffered returns the next whole lines that begin before an offset, as they stand in the text and valid until the next call.
-// It reads nothing: where it returns none, call Next.
+// Buffered consumes and returns the buffered whole lines that begin before an offset. They are unmodified, and valid until
+// the next call. Buffered does no I/O; if it returns nothing, call Next.
 func (l *Lines) Buffered(before int64) []byte {
 	text := l.buf[l.r:l.w]
 	if l.skipped > 0 || before <= l.Offset {
@@ -73,10 +73,11 @@ func (l *Lines) Buffered(before int64) []byte {
 	return text[:n]
 }
 
-// Unread takes back the line that Next has just returned.
+// Unread pushes back the line that Next has just returned.
 func (l *Lines) Unread() { l.r, l.Offset, l.raw = l.r-len(l.raw), l.Offset-int64(len(l.raw)), nil }
 
-// makeSpace moves the unfinished line to the front of the buffer, and grows that or gives the line up.
+// makeSpace moves the unfinished line to the front of the buffer. If the buffer is full it grows it, or at MaxLine discards
+// the line.
 func (l *Lines) makeSpace() {
 	if l.r > 0 {
 		l.r, l.w = 0, copy(l.buf, l.buf[l.r:l.w])
@@ -94,13 +95,15 @@ func (l *Lines) makeSpace() {
 	}
 }
 
-// Raw is the line that Next has just returned as it stands in the text, with its newline; after ErrTooLong, its end.
+// Raw returns the unmodified bytes of the line that Next has just returned, with its newline. After ErrTooLong it returns
+// only the end of that line.
 func (l *Lines) Raw() []byte { return l.raw }
 
-// Rest is how many bytes follow the last newline, once Next has reached the end: a line that is torn, or being written.
+// Rest returns how many bytes follow the last newline, once Next has reached the end. They are a line that is torn or still
+// being written.
 func (l *Lines) Rest() int64 { return l.skipped + int64(l.w-l.r) }
 
-// Trim removes what editors add to a line: a byte order mark before it, a CR behind it.
+// Trim removes what editors add to a line: a leading byte order mark and a trailing CR.
 func Trim(line []byte) []byte {
 	if n := len(line); n > 0 && line[n-1] == '\r' {
 		line = line[:n-1]
@@ -111,7 +114,7 @@ func Trim(line []byte) []byte {
 	return line
 }
 
-// FirstLine returns the first line of a file that may be compressed; nil if it has no whole line.
+// FirstLine returns the first line of a file that may be compressed, or nil if it has no whole line.
 func FirstLine(file io.Reader) ([]byte, error) {
 	text, err := Unpack(file)
 	var line []byte

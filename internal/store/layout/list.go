@@ -19,18 +19,18 @@ import (
 
 // A File is one file of a log.
 type File struct {
-	Path string // when it was listed
+	Path string // at the time of the listing
 	Rotated
-	// Generation is the file's number in a Place. A listing knows it for the scheme Own; Number finds the others.
+	// Generation is the file's number in a Place. Listing sets it for the scheme Own, and Number sets it for the others.
 	Generation uint64
-	// Active is the open file if it is the one being written, which so keeps its place in the list when it is rotated.
+	// Active is set for the file that is being written. It is held open, so it keeps its place in the list if it is rotated.
 	Active *os.File
 
-	head uint32 // of a Counted file, whose name does not identify it
+	head uint32 // set for a Counted file, whose name does not identify it
 }
 
-// List returns the files of the log at path, oldest first: the rotated ones, then the one that is being written, if there
-// is one. A log that does not exist has no files. The caller calls Close.
+// List returns the files of the log at path, oldest first: the rotated ones, then the active one, if any. A log that does
+// not exist has no files. The caller must call Close.
 func List(path string) ([]File, error) {
 	for {
 		active, err := filesystem.Open(path)
@@ -60,14 +60,15 @@ func Close(files []File) {
 
 // ListRotated returns the rotated files of the log at path, oldest first, each once.
 func ListRotated(path string) ([]File, error) {
-	names, err := namesBeside(path)
+	names, err := siblingNames(path)
 	for tries := 0; err == nil; tries++ {
 		all := rotatedAmong(path, names)
 		var again []string
-		if again, err = namesBeside(path); err == nil && (slices.Equal(names, again) || tries == 10) {
+		if again, err = siblingNames(path); err == nil && (slices.Equal(names, again) || tries == 10) {
 			return all, nil
 		}
-		// One listing can miss both names of a file that is being compressed. Only Counted names change their meaning.
+		// One listing can miss both names of a file that is being compressed, so merge the two. That is not possible with
+		// Counted names, which refer to other files after each rotation.
 		if err == nil && !slices.ContainsFunc(all, func(f File) bool { return f.Scheme == Counted }) {
 			return rotatedAmong(path, append(names, again...)), nil
 		}
@@ -76,8 +77,8 @@ func ListRotated(path string) ([]File, error) {
 	return nil, fmt.Errorf("list the log files: %w", err)
 }
 
-// namesBeside lists the files whose names begin with the log's.
-func namesBeside(path string) (names []string, err error) {
+// siblingNames lists the files in the log's directory whose names begin with the log's name.
+func siblingNames(path string) (names []string, err error) {
 	entries, err := os.ReadDir(filepath.Dir(path))
 	base := filepath.Base(path)
 	for _, e := range entries {
@@ -96,7 +97,7 @@ func rotatedAmong(path string, names []string) []File {
 				files[i].head, _ = f.Head() // reading the file reports the error
 			}
 		}
-		// While a file is being compressed the plain one, which sorts first, is the whole one.
+		// While a file is being compressed, only the plain one is complete. It sorts first.
 		var once []File
 		for _, f := range files {
 			if n := len(once) - 1; n < 0 || once[n].suffix != f.suffix || f.head != 0 && f.head != once[n].head {
@@ -108,8 +109,8 @@ func rotatedAmong(path string, names []string) []File {
 	return all
 }
 
-// Select picks the rotated files of the log at path from the names in its directory: a list for each form of name,
-// oldest first, a plain file before its compressed twin. It does no I/O.
+// Select picks the rotated files of the log at path from the names in its directory. It returns one list for each naming
+// format, oldest first, with a plain file before its compressed copy. It does no I/O.
 func Select(path string, names []string) [4][]File {
 	dir, base := filepath.Split(path)
 	var lists [4][]File
@@ -144,7 +145,7 @@ func Select(path string, names []string) [4][]File {
 	return lists
 }
 
-// digits leaves out a date's separators, so that dates sort alike in any dateformat.
+// digits strips a date's separators, so that dates sort the same in any dateformat.
 func digits(suffix string) string {
 	return strings.Map(func(r rune) rune {
 		if r < '0' || r > '9' {
@@ -154,11 +155,11 @@ func digits(suffix string) string {
 	}, suffix)
 }
 
-// mergeByTime joins files of two schemes, whose names say nothing about each other. Each list keeps its order.
+// mergeByTime merges the files of two schemes by time, since their names cannot be compared. Each list keeps its order.
 func mergeByTime(a, b []File) []File {
 	var all []File
 	for len(a) > 0 && len(b) > 0 {
-		if b[0].began().Before(a[0].began()) {
+		if b[0].startTime().Before(a[0].startTime()) {
 			a, b = b, a
 		}
 		all, a = append(all, a[0]), a[1:]
@@ -166,8 +167,8 @@ func mergeByTime(a, b []File) []File {
 	return slices.Concat(all, a, b)
 }
 
-// began is the time of the file's first record, or else of its last change.
-func (f File) began() time.Time {
+// startTime returns the time of the file's first record, or else its modification time.
+func (f File) startTime() time.Time {
 	var first struct{ Time time.Time }
 	if line, _ := f.FirstLine(); json.Unmarshal(line, &first) != nil {
 		if info, err := os.Stat(f.Path); err == nil {
@@ -177,8 +178,9 @@ func (f File) began() time.Time {
 	return first.Time
 }
 
-// Open returns the file, open, and what releases it. Read it with ReadAt, or through Text. It is found also if it was
-// compressed, or renumbered by logrotate, since it was listed. The error is fs.ErrNotExist if it was deleted.
+// Open opens the file, and returns a function that releases it. Read it with ReadAt, or use Text instead. Open finds the
+// file even if it was compressed, or renumbered by logrotate, since it was listed. The error is fs.ErrNotExist if it was
+// deleted.
 func (f File) Open() (h *os.File, done func(), err error) {
 	if f.Active != nil {
 		return f.Active, func() {}, nil
@@ -234,7 +236,7 @@ func (f File) Text() (text io.Reader, done func(), err error) {
 	return in, func() { in.Close(); release() }, nil
 }
 
-// FirstLine returns the file's first line; nil if it has none.
+// FirstLine returns the file's first line, or nil if it has none.
 func (f File) FirstLine() ([]byte, error) {
 	h, done, err := f.Open()
 	if err != nil {
@@ -244,7 +246,7 @@ func (f File) FirstLine() ([]byte, error) {
 	return FirstLine(io.NewSectionReader(h, 0, math.MaxInt64))
 }
 
-// MissingBetween is how many files are missing between two neighbours in a list, as far as their names show it.
+// MissingBetween returns how many files are missing between two neighbours in a list, as far as their names show.
 func MissingBetween(older, newer File) uint64 {
 	switch {
 	case older.Scheme == Own && newer.Scheme == Own && newer.Number > older.Number:
@@ -255,7 +257,7 @@ func MissingBetween(older, newer File) uint64 {
 	return 0
 }
 
-// SameFile reports whether path still leads to an open file.
+// SameFile reports whether path still refers to an open file.
 func SameFile(path string, open *os.File) bool {
 	a, err := os.Stat(path)
 	if err != nil || open == nil {

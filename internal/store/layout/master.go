@@ -8,9 +8,9 @@ import (
 
 // Names in StateDir that only an embedded master writes.
 const (
-	Deaths       = "deaths"      // how workers and the master ended, until that is in the log
-	Terms        = "terms.json"  // the settings that jobs which share the directory take from its master
-	OtherBuffers = "buffer-dirs" // buffer directories outside the log directory, one a line
+	Deaths       = "deaths"      // how workers and the master ended, kept until that is in the log
+	Terms        = "terms.json"  // the master's settings, which jobs that share the directory adopt
+	OtherBuffers = "buffer-dirs" // buffer directories outside the log directory, one per line
 )
 
 // BufferDirs lists the directories in which workers of this log's masters have kept buffers. Some may not exist, or be on

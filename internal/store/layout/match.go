@@ -6,22 +6,23 @@ import (
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
-// This file answers, for the writer, the readers and verify alike: do a log's files match the catalog? Each of them
-// measures as much as it can afford.
+// This file matches a log's files to the catalog, for the writer, the readers and verify alike. Each caller measures as much
+// of the files as it can afford.
 
-// Unmeasured stands for a size or count that is not known.
+// Unmeasured marks a size or count as unknown.
 const Unmeasured = -1
 
-// A Measured is a file with what is known of its content. One that is neither active nor rotated is matched by its head alone.
+// A Measured is a file with what is known of its content. A file that is neither active nor rotated is matched by its head
+// alone.
 type Measured struct {
 	File
-	Head  uint32 // 0: it has no line, or was not read because its name is enough
+	Head  uint32 // 0 if it has no line, or was not read because its name identifies it
 	Bytes int64  // uncompressed
-	Lines int64  // behind the generation's Base
+	Lines int64  // number of lines after the generation's Base
 }
 
-// Short reports whether the file is known to hold less than a generation. Lines count for more than bytes: another tool may have
-// written the same records in fewer bytes.
+// Short reports whether the file is known to hold less than a generation. The line count takes precedence over the size,
+// because another tool may have rewritten the same records in fewer bytes.
 func (m *Measured) Short(g journal.Generation) bool {
 	if m.Lines != Unmeasured {
 		return uint64(m.Lines) < g.Lines || m.Bytes < g.Base
@@ -32,21 +33,21 @@ func (m *Measured) Short(g journal.Generation) bool {
 // A Match is a generation of the catalog and its file.
 type Match struct {
 	journal.Generation
-	File  *Measured // nil: it is gone
+	File  *Measured // nil if it is gone
 	Where journal.Whereabouts
 }
 
 // Lacking reports whether committed records are missing from the generation.
 func (m Match) Lacking() bool { return m.File == nil || m.Cut || m.File.Short(m.Generation) }
 
-// Identifies reports whether a file's name says which of the generations it is, or that it is older than all of them.
+// Identifies reports whether a file's name alone shows which generation it is, or that it is older than all of them.
 func (f File) Identifies(all []journal.Generation) bool {
 	_, listed := slices.BinarySearchFunc(all, f.Number, journal.ByGen)
 	return f.Numbered() && listed || f.Scheme == Own && len(all) > 0 && f.Number < all[0].Gen
 }
 
-// MatchFiles finds the file of each generation: by its first line, or else by its name. active is the journal's state of
-// the file that is being written. The result leaves out what logrotate's retention explains; see [journal.Expected] for retired.
+// MatchFiles finds the file of each generation, by its first line or else by its name. active is the journal's state of the
+// active file. The result omits the generations that logrotate's retention has deleted; see [journal.Expected] for retired.
 func MatchFiles(all []journal.Generation, active journal.File, files []Measured) (expected []Match, retired uint64) {
 	found, byHead := make(map[uint64]*Match, len(all)), make(map[uint32]*Match, len(all))
 	for _, g := range all {
@@ -65,7 +66,7 @@ func MatchFiles(all []journal.Generation, active journal.File, files []Measured)
 		case f.Scheme > Own:
 			where = journal.WithLogrotate
 			if active.Head == 0 && f.Bytes == active.To {
-				m = found[active.Gen] // of a journal without a catalog
+				m = found[active.Gen] // the journal predates the catalog, and has no head
 			}
 		}
 		if other := byHead[f.Head]; other != nil && (m == nil || m.Head != f.Head) {
@@ -82,7 +83,8 @@ func MatchFiles(all []journal.Generation, active journal.File, files []Measured)
 	return expected, retired
 }
 
-// offer takes a file unless the match has a better one. There are two while a file is copied or compressed.
+// offer makes f the match's file, unless the match has a better one. A generation has two files while it is being copied or
+// compressed.
 func (m *Match) offer(f *Measured, where journal.Whereabouts) {
 	m.Where = max(m.Where, where)
 	old := m.File
@@ -94,8 +96,8 @@ func (m *Match) offer(f *Measured, where journal.Whereabouts) {
 	m.File = f
 }
 
-// Horizon returns the time up to which retention has deleted the records of all present handlers, see [journal.State.Stamp].
-// Where the handlers are not known, every log counts.
+// Horizon returns the time up to which retention has deleted the records of all current handlers; see [journal.State.Stamp].
+// If the handlers are unknown, every log except Rejected counts.
 func Horizon(s *journal.State, outputs []Output) int64 {
 	return s.Horizon(func(name string) bool {
 		o, ok := OutputOf(outputs, name)

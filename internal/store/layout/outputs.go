@@ -17,21 +17,21 @@ import (
 
 // An Output is a handler that writes files in a log directory, or did at an earlier start.
 type Output struct {
-	Path      string `json:"path"` // below the directory, with slashes; it may have placeholders
+	Path      string `json:"path"` // relative to the directory, slash-separated; may have placeholders
 	JSON      bool   `json:"json,omitempty"`
-	Filter    string `json:"filter,omitempty"`    // as in a handler URL, such as level=warn; empty: it gets every record
-	Main      bool   `json:"main,omitempty"`      // the JSON file that gets the most, of all workers and loggers
+	Filter    string `json:"filter,omitempty"`    // as in a handler URL, such as level=warn; empty if it receives every record
+	Main      bool   `json:"main,omitempty"`      // the JSON file that receives the most records, from all workers and loggers
 	Retention bool   `json:"retention,omitempty"` // it deletes old files, or once did
 
 	// WriteOutputs sets these.
-	Former  bool `json:"former,omitempty"`  // the last start did not have it
-	Changed bool `json:"changed,omitempty"` // an earlier start did not have it, or had another filter or format
+	Former  bool `json:"former,omitempty"`  // it was not configured at the last start
+	Changed bool `json:"changed,omitempty"` // an earlier start lacked it, or had a different filter or format
 }
 
 // Placeholder matches a part of a handler's path that each record fills in.
 var Placeholder = lazyregexp.New(`\{(logger|app|worker)\}`)
 
-// Lacks says which records are not in the output's files; "" if it got them all.
+// Lacks describes the records that are not in the output's files. It returns "" if the output received all records.
 func (o Output) Lacks() string {
 	switch {
 	case o.Former:
@@ -44,7 +44,7 @@ func (o Output) Lacks() string {
 	return ""
 }
 
-// Matches reports whether a file's name below the directory is one that the output's path can stand for.
+// Matches reports whether a file name, relative to the directory, matches the output's path.
 func (o Output) Matches(name string) bool {
 	return slices.EqualFunc(strings.Split(o.Path, "/"), strings.Split(name, "/"), matchName)
 }
@@ -60,14 +60,14 @@ func matchName(pattern, name string) bool {
 		!slices.ContainsFunc([]byte(name), func(c byte) bool { return c != '%' && !allowed(c) })
 }
 
-// Logs lists the output's logs that have a file, by their names below dir.
+// Logs returns the names, relative to dir, of the output's logs that have a file.
 func (o Output) Logs(dir string) []string {
 	found := []string{"."}
 	parts := strings.Split(o.Path, "/")
 	for i, pattern := range parts {
 		var next []string
 		for _, above := range found {
-			entries, _ := os.ReadDir(filepath.Join(dir, above)) // what cannot be listed is not ours
+			entries, _ := os.ReadDir(filepath.Join(dir, above)) // a directory that cannot be listed is not ours
 			for _, e := range entries {
 				name, last := e.Name(), i == len(parts)-1
 				if r, ok := ParseRotated(name); ok && last && name != pattern {
@@ -91,8 +91,8 @@ type outputsFile struct {
 	Outputs []Output `json:"outputs"`
 }
 
-// ReadOutputs returns what WriteOutputs has noted, the current outputs first. ok is false where nothing readable is noted,
-// as in a directory of an older collector, or for a user who may read the log files only.
+// ReadOutputs returns the list that WriteOutputs saved, current outputs first. ok is false if there is no readable list, as
+// in the directory of an older collector, or for a user who may read only the log files.
 func ReadOutputs(dir string) (outputs []Output, ok bool) {
 	var f outputsFile
 	if _, err := statefile.Load(State(dir, outputsName), outputsVersion, &f); err != nil || f.Version != outputsVersion {
@@ -101,18 +101,19 @@ func ReadOutputs(dir string) (outputs []Output, ok bool) {
 	return slices.DeleteFunc(f.Outputs, func(o Output) bool { return !filepath.IsLocal(o.Path) }), true
 }
 
-// WriteOutputs notes the file handlers of a start, before it writes anything. Only the holder of the directory's lock calls it.
+// WriteOutputs saves the list of file handlers at a start, before they write anything. Only the holder of the directory's
+// lock may call it.
 func WriteOutputs(dir string, outputs []Output) error {
 	statefile.Sweep(State(dir))
 	outputs = slices.Clone(outputs)
-	before, noted := ReadOutputs(dir)
-	if !noted {
+	before, hasList := ReadOutputs(dir)
+	if !hasList {
 		before = guessOutputs(dir, outputs)
 	}
 	main := ""
 	for i := range outputs {
 		o := &outputs[i]
-		o.Changed = o.Changed || (noted || len(before) > 0) && !slices.ContainsFunc(before, func(b Output) bool {
+		o.Changed = o.Changed || (hasList || len(before) > 0) && !slices.ContainsFunc(before, func(b Output) bool {
 			return b.Path == o.Path && b.Filter == o.Filter && b.JSON == o.JSON && !b.Former && !b.Changed
 		})
 		o.Retention = o.Retention || slices.ContainsFunc(before, func(b Output) bool { return b.Path == o.Path && b.Retention })
@@ -136,10 +137,11 @@ func WriteOutputs(dir string, outputs []Output) error {
 	return nil
 }
 
-// guessOutputs stands in for a note that was never written: the outputs that have written something were as they are now.
+// guessOutputs is the fallback for a list that was never written. It assumes that the outputs that have written something
+// were configured as they are now.
 func guessOutputs(dir string, now []Output) []Output {
 	all := slices.Clone(now)
-	if name := notedLog(dir); !slices.ContainsFunc(now, func(o Output) bool { return o.Path == name }) {
+	if name := fallbackLog(dir); !slices.ContainsFunc(now, func(o Output) bool { return o.Path == name }) {
 		all = append(all, Output{Path: name, JSON: true})
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(o Output) bool {
@@ -154,10 +156,11 @@ func guessOutputs(dir string, now []Output) []Output {
 	})
 }
 
-// Literals is how much of a handler's path is not placeholders. Where two paths match a name, more is the closer match.
+// Literals returns the length of a handler's path without its placeholders. If two paths match a name, the one with more
+// literals is the closer match.
 func Literals(path string) int { return len(Placeholder.ReplaceAllString(path, "")) }
 
-// OutputOf finds the output that writes a file, by the file's name below the directory.
+// OutputOf returns the output that writes a file. name is relative to the directory.
 func OutputOf(outputs []Output, name string) (best Output, ok bool) {
 	for _, o := range outputs {
 		if name != Rejected && o.Matches(name) && (!ok || Literals(o.Path) > Literals(best.Path)) {
@@ -167,7 +170,7 @@ func OutputOf(outputs []Output, name string) (best Output, ok bool) {
 	return best, ok
 }
 
-// saveChanged spares a start the fsync of a file that is as it was.
+// saveChanged saves a file only if its content differs, which spares most starts an fsync.
 func saveChanged(path string, text []byte) error {
 	if old, _ := os.ReadFile(path); bytes.Equal(old, text) {
 		return nil
@@ -185,8 +188,8 @@ func Whole(outputs []Output) (whole Output, ok bool) {
 	return whole, ok
 }
 
-// Redundant returns a test of whether a log can be deleted without losing a record: another one has them all, and
-// neither retention nor logrotate deletes its files.
+// Redundant returns a function that reports whether a log can be deleted without losing a record. That requires another log
+// that has all records, and whose files neither retention nor logrotate deletes.
 func Redundant(dir string, outputs []Output) func(name string) bool {
 	whole, ok := Whole(outputs)
 	keeps := ok && !whole.Retention && !Placeholder.MatchString(whole.Path)

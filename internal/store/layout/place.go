@@ -10,11 +10,11 @@ import (
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
-// A Place is a cursor in a log: behind so many bytes of one generation. The writer counts generations 1, 2, 3, ...
-// whoever rotates the files.
+// A Place is a cursor in a log: a byte offset in one generation. The writer numbers generations 1, 2, 3, ..., no matter
+// which program rotates the files.
 type Place struct {
-	Generation uint64 `json:"generation"` // from 1 on
-	Offset     int64  `json:"offset"`     // in its text
+	Generation uint64 `json:"generation"` // starting at 1
+	Offset     int64  `json:"offset"`     // in the uncompressed text
 }
 
 // HeadOf identifies a file by its first line, which neither renaming nor compression changes. It is 0 for a nil line.
@@ -25,7 +25,7 @@ func HeadOf(firstLine []byte) uint32 {
 	return max(1, crc32.ChecksumIEEE(Trim(firstLine)))
 }
 
-// Head is HeadOf the file's first line.
+// Head returns HeadOf the file's first line.
 func (f File) Head() (uint32, error) {
 	if f.head != 0 {
 		return f.head, nil
@@ -34,7 +34,7 @@ func (f File) Head() (uint32, error) {
 	return HeadOf(line), err
 }
 
-// DirOf finds the log directory that a file is in, and the file's name there, with slashes.
+// DirOf returns the log directory that contains a file, and the file's slash-separated name relative to it.
 func DirOf(path string) (dir, name string, ok bool) {
 	dir, name = filepath.Dir(path), filepath.Base(path)
 	for {
@@ -49,7 +49,7 @@ func DirOf(path string) (dir, name string, ok bool) {
 	}
 }
 
-// ReadJournal reads a log directory's journal, also while a collector writes it. The error is one of the file system.
+// ReadJournal reads a log directory's journal. It is safe while a collector writes. It returns only file system errors.
 func ReadJournal(dir string) (*journal.History, error) {
 	text, err := filesystem.ReadFile(State(dir, Journal))
 	if err != nil {
@@ -58,15 +58,15 @@ func ReadJournal(dir string) (*journal.History, error) {
 	return journal.Parse(text), nil
 }
 
-// Number sets the Generation of the rotated files that logrotate has named, by their first lines and the journal. It
-// stays 0 for a file that is empty or not the writer's: a cursor passes over those. Number does no I/O for a log whose
-// files all have the scheme Own.
+// Number sets the Generation of the files that logrotate has named, by looking up their first lines in the journal.
+// Generation stays 0 for a file that is empty or not the writer's, and cursors skip those. Number does no I/O if all files
+// have the scheme Own.
 func Number(path string, files []File) {
 	if !slices.ContainsFunc(files, func(f File) bool { return f.Scheme > Own }) {
 		return
 	}
 	known, oldest := catalogOf(path)
-	var older []*File // than the catalog
+	var older []*File // files that predate the catalog
 	var last uint64
 	for i := range files {
 		f := &files[i]
@@ -74,7 +74,7 @@ func Number(path string, files []File) {
 			head, _ := f.Head()
 			switch f.Generation = known[head]; {
 			case head == 0 || f.Generation > 0:
-			case oldest == 0: // no journal: the files are counted
+			case oldest == 0: // no journal, so number the files consecutively
 				f.Generation = last + 1
 			case last == 0:
 				older = append(older, f)
@@ -90,7 +90,8 @@ func Number(path string, files []File) {
 	}
 }
 
-// catalogOf returns the generations of a log by their heads, and the first that the journal has; 0 without a journal.
+// catalogOf maps the heads of a log's files to their generations. oldest is the first generation in the journal, or 0
+// without a journal.
 func catalogOf(path string) (known map[uint32]uint64, oldest uint64) {
 	dir, name, ok := DirOf(path)
 	if !ok {
@@ -110,7 +111,7 @@ func catalogOf(path string) (known map[uint32]uint64, oldest uint64) {
 	return known, oldest
 }
 
-// AtEnd reports whether the journal shows that a place in the log at path is behind the last record of its generation.
+// AtEnd reports whether the journal shows that a place in the log at path is at the end of a closed generation.
 func AtEnd(path string, at Place) bool {
 	dir, name, ok := DirOf(path)
 	if !ok || at.Offset == 0 {

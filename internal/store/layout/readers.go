@@ -11,20 +11,21 @@ import (
 	"github.com/logbraid/logbraid/internal/base/statefile"
 )
 
-// Names in StateDir of what only readers need.
+// Names in StateDir that only readers need.
 const (
-	Jobs      = "jobs"      // where a job begins if its start record is filtered out or may come late
+	Jobs      = "jobs"      // where a job begins, if its start record is filtered out or may arrive late
 	Starts    = "starts"    // the job of each collector, for when retention has deleted its start record
-	Times     = "times"     // the time index: the zones that the writer notes
-	Index     = "index"     // a directory: the zones that readers have counted
+	Times     = "times"     // the time index, as recorded by the writer
+	Index     = "index"     // a directory: readers' cached summaries of the log
 	Consumers = "consumers" // a directory: the cursors of durable consumers
 )
 
-// maxNotes is the size at which a file of notes loses its older half.
+// maxNotes is the size at which the older half of a notes file is discarded.
 const maxNotes = 4 << 20
 
-// AppendNote adds a line of JSON to Jobs, Starts or Times. Several processes may call it at once. Notes are not synced, and one that is
-// added while the file is halved may be lost, so readers check them against the log files and can do without.
+// AppendNote appends a line of JSON to Jobs, Starts or Times. Several processes may call it at once. Notes are not synced,
+// and one that is appended while the file is being halved may be lost. Readers therefore check them against the log files,
+// and work without them.
 func AppendNote(dir, name string, note any) error {
 	line, err := json.Marshal(note)
 	if err != nil {
@@ -34,7 +35,7 @@ func AppendNote(dir, name string, note any) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(append([]byte{'\n'}, line...)) // the newline first: the last line may be torn
+	_, err = f.Write(append([]byte{'\n'}, line...)) // newline first, since the last line may be torn
 	size, _ := f.Seek(0, io.SeekEnd)
 	if err = errors.Join(err, f.Close()); err != nil || size < maxNotes {
 		return err
@@ -49,7 +50,7 @@ func AppendNote(dir, name string, note any) error {
 
 // ReadNotes returns the notes that can be read, oldest first.
 func ReadNotes[T any](dir, name string) (notes []T) {
-	text, _ := filesystem.ReadFile(State(dir, name)) // a reader does without
+	text, _ := filesystem.ReadFile(State(dir, name)) // notes are optional
 	for line := range bytes.Lines(text) {
 		var note T
 		if json.Unmarshal(line, &note) == nil {

@@ -8,10 +8,11 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// A Snapshot lists many logs with one listing of each directory. It is for directories that nobody writes to.
-type Snapshot map[string]map[string][]string // by directory and log, the names of the rotated files
+// A Snapshot lists many logs while reading each directory only once. Use it only for directories that are not being written
+// to.
+type Snapshot map[string]map[string][]string // names of rotated files, by directory and log
 
-// List does what the function List does.
+// List is like the function List.
 func (s Snapshot) List(path string) ([]File, error) {
 	dir := filepath.Dir(path)
 	if s[dir] == nil {

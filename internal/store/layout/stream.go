@@ -1,4 +1,5 @@
 package layout
 
-// StreamUsed is an empty file in the state directory: the log has a stream, which direct delivery must read first.
+// StreamUsed is an empty marker file in StateDir. It means that the log has a stream, which must be read before direct
+// delivery.
 const StreamUsed = "stream-used"

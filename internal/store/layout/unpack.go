@@ -13,17 +13,17 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Compression is the form of a rotated file. Its value is what the file's name ends in.
+// Compression is the format of a rotated file. Its value is the file name's suffix.
 type Compression string
 
-// The forms that the writer produces.
+// The formats that the writer produces.
 const (
 	NoCompression Compression = ""
 	Gzip          Compression = ".gz"
 	Zstd          Compression = ".zst"
 )
 
-// Forms that only logrotate produces.
+// Formats that only logrotate produces.
 const (
 	bzip Compression = ".bz2"
 	xz   Compression = ".xz"
@@ -54,7 +54,8 @@ func Packed(f io.ReaderAt) bool {
 	return sniff(magic[:n]) != NoCompression
 }
 
-// Unpack reads a file that may be compressed. Its first bytes say so: a name proves nothing.
+// Unpack returns a reader that decompresses in if necessary. It detects the format from the first bytes, because a file name
+// proves nothing.
 func Unpack(in io.Reader) (io.ReadCloser, error) {
 	b := bufio.NewReaderSize(in, 64<<10)
 	magic, err := b.Peek(magicSize)
@@ -78,7 +79,7 @@ func Unpack(in io.Reader) (io.ReadCloser, error) {
 	return io.NopCloser(b), nil
 }
 
-// ParseCompression reads none, gzip or zstd.
+// ParseCompression parses none, gzip or zstd.
 func ParseCompression(s string) (Compression, error) {
 	switch strings.ToLower(s) {
 	case "", "none", "off":
