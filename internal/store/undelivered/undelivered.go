@@ -1,5 +1,5 @@
-// Package undelivered answers, for verify, the readers, the collector, a closing master and drain alike: where are the
-// buffer files of a log, and which of their records does it lack?
+// Package undelivered finds the buffer files of a log, and counts their records that the log lacks. It is shared by verify,
+// the readers, the collector, a closing master and drain.
 package undelivered
 
 import (
@@ -18,7 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/ring"
 )
 
-// Patience is how long a buffer may release nothing while a collector runs, before that counts against the verdict.
+// Patience is how long a buffer may release no record while a collector is running, before that counts against the verdict.
 const Patience = 3 * time.Second
 
 // A Buffer is a file with records that the log lacks.
@@ -27,11 +27,11 @@ type Buffer struct {
 	Records uint64
 }
 
-// Key names the buffer, as it is now, in a verdict.Excuse.
+// Key identifies the buffer in its current state, for a verdict.Excuse.
 func (b Buffer) Key() string { return fmt.Sprint(b.Info.Identity.Run, "#", b.Stats.Last) }
 
-// Count returns how many records of a buffer the log lacks. One that is committed, and whose worker has not heard so yet, is
-// delivered.
+// Count returns how many records of a buffer the log lacks. A record that is committed counts as delivered, even if its
+// worker has not received the acknowledgement yet.
 func Count(f ring.Listed, committed journal.Run) uint64 {
 	var rejected uint64
 	for _, reasons := range f.Stats.Dropped {
@@ -41,8 +41,9 @@ func Count(f ring.Listed, committed journal.Run) uint64 {
 	return min(f.Stats.Held, less(f.Stats.Last, committed.Last), less(f.Stats.Admitted, rejected+accounted))
 }
 
-// Find returns the buffers of a log directory that hold records beyond what is committed of their run, and the files
-// that cannot be read. It waits up to patience for each buffer to release a record: then its records are only on their way.
+// Find returns the buffers of a log directory that hold records beyond their run's last commit, and the buffer files that
+// cannot be read. It waits up to patience, and omits a buffer that releases a record meanwhile: its records are merely in
+// flight.
 func Find(ctx context.Context, dir string, committed func(run string) journal.Run, patience time.Duration) (stuck []Buffer, unreadable []ring.Listed) {
 	for _, dir := range layout.BufferDirs(dir) {
 		files, _ := ring.List(dir, "") // only an embedded master has them
@@ -67,13 +68,14 @@ func Find(ctx context.Context, dir string, committed func(run string) journal.Ru
 	return stuck, unreadable
 }
 
-// Records is the sum of what Find returns, by the directory's own journal. It waits only while a collector runs.
+// Records returns the number of records in the buffers that Find returns, using the directory's own journal. It waits only
+// while a collector is running.
 func Records(dir string, patience time.Duration) (n uint64) {
 	var state *journal.State
 	committed := func(run string) journal.Run {
 		if state == nil {
 			state = journal.NewState()
-			if h, err := layout.ReadJournal(dir); err == nil { // or else all that the buffers hold counts
+			if h, err := layout.ReadJournal(dir); err == nil { // without a journal, everything in the buffers counts
 				state = h.Latest()
 			}
 		}
@@ -92,11 +94,11 @@ func Records(dir string, patience time.Duration) (n uint64) {
 	return n
 }
 
-// ErrSeveralLogs comes from Dirs for a directory in which the masters of several logs keep buffers.
+// ErrSeveralLogs is returned by Dirs for a directory in which the masters of several logs keep buffers.
 var ErrSeveralLogs = errors.New("holds the buffers of several logs")
 
-// Dirs returns the buffer directories that a path stands for: those of a log directory, or the path itself and the one
-// that a master has made in it. masterPrefix begins the name of such a one.
+// Dirs returns the buffer directories for a path. For a log directory these are its own. Otherwise they are the path itself
+// and the subdirectory that a master has created in it, whose name begins with masterPrefix.
 func Dirs(path, masterPrefix string) ([]string, error) {
 	dirs := slices.DeleteFunc(layout.BufferDirs(path), func(dir string) bool {
 		info, err := os.Stat(dir)
@@ -118,5 +120,5 @@ func Dirs(path, masterPrefix string) ([]string, error) {
 	return append([]string{path}, dirs...), err
 }
 
-// less is a - b, and at least 0.
+// less returns a - b, or 0 if b is larger.
 func less(a, b uint64) uint64 { return a - min(a, b) }
