@@ -48,12 +48,14 @@ func ParseBinary(written time.Time, copies ...[]byte) *History {
 			changes = changes || generations[f.Path] != f.Gen || f.To == 0
 			generations[f.Path] = f.Gen
 		}
-		if synced = max(synced, e.Synced); changes {
+		synced = max(synced, e.Synced)
+		if changes {
 			synced = e.N
 		}
 	}
 	for _, e := range chain {
-		if e.Time = written; e.N > synced {
+		e.Time = written
+		if e.N > synced {
 			h.Later = append(h.Later, &e.Entry)
 			continue
 		}
@@ -74,7 +76,8 @@ func chainOf(copies [][]byte) (chain []*binaryEntry, whole bool) {
 	for _, text := range copies {
 		for at := bytes.Index(text, []byte(binaryMarker)); at >= 0; at = bytes.Index(text, []byte(binaryMarker)) {
 			e, size := decodeBinary(text[at:])
-			switch text = text[at+size:]; {
+			text = text[at+size:]
+			switch {
 			case e == nil:
 			case !e.snapshot:
 				entries[e.N], newest = e, max(newest, e.N)
@@ -83,7 +86,8 @@ func chainOf(copies [][]byte) (chain []*binaryEntry, whole bool) {
 			}
 		}
 	}
-	if whole = snapshot != nil; !whole {
+	whole = snapshot != nil
+	if !whole {
 		snapshot = &binaryEntry{}
 	}
 	for n := newest; n > snapshot.N; n = entries[n].previous {
@@ -112,7 +116,8 @@ func decodeBinary(text []byte) (*binaryEntry, int) {
 	}
 	e := &binaryEntry{Entry: Entry{N: le.Uint64(text[8:])}, previous: le.Uint64(text[16:])}
 	d := decoder{rest: payload}
-	if d.payload(e); d.failed || !e.snapshot && e.previous >= e.N {
+	d.payload(e)
+	if d.failed || !e.snapshot && e.previous >= e.N {
 		return nil, 1
 	}
 	return e, binaryFrame + len(payload)

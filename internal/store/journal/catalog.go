@@ -179,7 +179,8 @@ func Expected(all []Generation, find func(Generation) Whereabouts) (expected []G
 	allGone := true
 	for i, g := range all {
 		gone := find(g) == Gone
-		switch allGone = allGone && gone; {
+		allGone = allGone && gone
+		switch {
 		case !gone || !g.Moved || i > oldest:
 			expected = append(expected, g)
 		case allGone:

@@ -14,8 +14,11 @@ var catalogKeys = [][]byte{[]byte(`from":0,`), []byte(`head":`), []byte(`born":`
 func Skim(text []byte, path string) *State {
 	s := NewState()
 	lines := bytes.Split(text, newline)
+	if len(lines) < 3 {
+		return s
+	}
 	var head Header
-	if len(lines) < 3 || parseLine(lines[0], &head) != nil || head.Format != Format || head.Version != Version {
+	if parseLine(lines[0], &head) != nil || head.Format != Format || head.Version != Version {
 		return s
 	}
 	lines = lines[1 : len(lines)-1]
