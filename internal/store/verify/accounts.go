@@ -23,7 +23,11 @@ func (d *directory) share(id string, r journal.Run) verdict.Share {
 
 // isReceiving reports whether a running collector is receiving a run.
 func (d *directory) isReceiving(r journal.Run) bool {
-	return d.started && !r.Ended && !r.Vanished && !r.Silent && r.Quiet == 0 && (r.Alive || r.Seen >= d.since)
+	if !d.started || r.Ended {
+		return false
+	}
+	unresponsive := r.Vanished || r.Silent || r.Quiet != 0
+	return !unresponsive && (r.Alive || r.Seen >= d.since)
 }
 
 func sharesOf(dirs []*directory) (shares []verdict.Share) {

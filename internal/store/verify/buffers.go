@@ -32,8 +32,13 @@ func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 		d.addFinding(b.Key(), verdict.Finding{Cause: verdict.Undelivered, Count: b.Records, Detail: "in " + b.Path})
 	}
 	for _, f := range unreadable {
-		aside := errors.Is(f.Err, ring.ErrSetAside)
-		if aside && !d.expired(f.Path) || !aside && !d.running && !errors.Is(f.Err, ring.ErrUnfinished) {
+		var isFinding bool
+		if errors.Is(f.Err, ring.ErrSetAside) {
+			isFinding = !d.expired(f.Path)
+		} else {
+			isFinding = !d.running && !errors.Is(f.Err, ring.ErrUnfinished)
+		}
+		if isFinding {
 			d.unproven(filepath.Base(f.Path), "%v", f.Err)
 		}
 	}

@@ -33,7 +33,9 @@ func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 			byHandler[l.Output.Path], removed = sum, shortfall{max(removed.all, sum.all), max(removed.unaccepted, sum.unaccepted)}
 		}
 		several := layout.Placeholder.MatchString(l.Output.Path)
-		if c.expired = c.expired || c.retired > 0 || several && now.Forgotten; c.expired && !several {
+		forgotten := several && now.Forgotten
+		c.expired = c.expired || c.retired > 0 || forgotten
+		if c.expired && !several {
 			d.notes = append(d.notes, "retention has deleted the oldest files of "+l.Path)
 		}
 		if c.expired && l.Output.JSON && l.Output.Lacks() == "" {
@@ -84,7 +86,8 @@ func (c *check) checkCatalogued(loose []layout.Measured) (lines shortfall) {
 	expected, _ := layout.MatchFiles(all, c.state.Files[c.Name], files)
 	c.expired = c.expired || len(expected) < len(all)
 	// Where logrotate and the writer have both rotated, each deletes its own oldest files, which leaves holes.
-	if (len(expected) < len(all) || c.retired > 0) && c.mixed(all) && c.Output.JSON {
+	someExpired := len(expected) < len(all) || c.retired > 0
+	if someExpired && c.mixed(all) && c.Output.JSON {
 		c.reach = orderOnly
 	}
 	if c.partial {
@@ -132,7 +135,9 @@ func (c *check) checkUncatalogued() {
 	var files []layout.File
 	for i, f := range c.files {
 		head := c.log.read[i].head
-		if known && (f.Active != nil || f.Generation >= next || head != 0 && len(all) > 0 && head == all[0].Head) {
+		firstCatalogued := head != 0 && len(all) > 0 && head == all[0].Head
+		reachedCatalog := f.Active != nil || f.Generation >= next || firstCatalogued
+		if known && reachedCatalog {
 			break
 		}
 		switch {

@@ -29,11 +29,13 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 		t.corrupt += x.observe(verdict.Corrupt, fmt.Sprintf("%08x", f.head), f.Torn)
 	}
 	r.sum()
-	r.Part = v.Filtered || t.gaps >= 10 && t.gaps >= r.Records/100 && !slices.ContainsFunc(dirs, func(d *directory) bool { return d.handlersKnown })
+	manyGaps := t.gaps >= 10 && t.gaps >= r.Records/100
+	r.Part = v.Filtered || manyGaps && !slices.ContainsFunc(dirs, func(d *directory) bool { return d.handlersKnown })
 	var accepted *verdict.Acceptance
 	for _, d := range dirs {
 		t.addEvicted(d.state.History, reach, len(dirs) > 1)
-		if d.uncounted && reach == orderOnly && !v.Filtered && (d.state.Rebuilt || !d.journaled) {
+		countsLost := d.uncounted && (d.state.Rebuilt || !d.journaled)
+		if countsLost && reach == orderOnly && !v.Filtered {
 			d.unproven("uncounted", "the journal that counted the records in %s is gone, and no file holds them all", d.path)
 		}
 		t.findings = slices.Concat(t.findings, d.findings, d.history(accounts))
@@ -83,12 +85,14 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 		r.Notes = append(r.Notes, "after a failover or handover, another collector has the rest of a run; verify their directories together")
 	}
 	// An empty file proves something only if a journal shows that all records were filtered out or have expired.
-	if r.Records == 0 && r.Verdict.Complete() && accepted == nil && (len(accounts) == 0 || r.Text > 0) {
+	provesNothing := r.Records == 0 && (len(accounts) == 0 || r.Text > 0)
+	if provesNothing && r.Verdict.Complete() && accepted == nil {
 		r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "the files hold no record"})
 	}
+	listAll := accepted == nil && !r.Verdict.Complete()
 	for i, row := range r.Runs { // holes are accepted as a total, so list each run's as long as the total counts
 		for _, f := range t.holes[row.Run] {
-			if f.Count > 0 && (accepted == nil && !r.Verdict.Complete() || r.Verdict.Count(f.Cause) > 0) {
+			if f.Count > 0 && (listAll || r.Verdict.Count(f.Cause) > 0) {
 				r.Runs[i].Findings = append(r.Runs[i].Findings, f)
 			}
 		}
@@ -111,7 +115,8 @@ func (v *verifier) reach(dirs []*directory) reach {
 		}
 	}
 	// Several logs expire and are read at different times, and merged spans no longer interleave correctly.
-	if logs > 1 && (reach > everything || running || v.shrunk) {
+	mayNotAlign := reach > everything || running || v.shrunk
+	if logs > 1 && mayNotAlign {
 		return orderOnly
 	}
 	if v.Partial {
@@ -175,13 +180,16 @@ func (v *verifier) tally(accounts map[string]verdict.Account, reach reach, dirs 
 			t.gaps += run.gaps
 		}
 		settled := func(d *directory) bool { return d.state.Runs[id].Settled.End }
-		if listed && a.Name == "" && row.Count > 0 && (row.App != layout.OwnApp || row.Worker != layout.OwnWorker) && !slices.ContainsFunc(dirs, settled) {
+		fromLinesOnly := listed && a.Name == "" && row.Count > 0
+		own := row.App == layout.OwnApp && row.Worker == layout.OwnWorker
+		if fromLinesOnly && !own && !slices.ContainsFunc(dirs, settled) {
 			t.unprovenRuns++
 		}
 		if a.Active {
 			t.active++
 		}
-		if !listed || row.Count > 0 || row.Missing > 0 || len(row.Findings) > 0 {
+		empty := row.Count == 0 && row.Missing == 0 && len(row.Findings) == 0
+		if !listed || !empty {
 			v.report.Runs = append(v.report.Runs, row)
 		}
 	}

@@ -128,7 +128,8 @@ func (d *directory) awaitsRollCall() bool {
 		return false
 	}
 	for _, r := range d.state.Runs {
-		if r.Alive && !r.Vanished && !r.Silent && !r.Settled.End && !d.isReceiving(r) {
+		presumedAlive := r.Alive && !r.Vanished && !r.Silent
+		if presumedAlive && !r.Settled.End && !d.isReceiving(r) {
 			return true
 		}
 	}
@@ -146,7 +147,8 @@ func (d *directory) readJournal() error {
 	}
 	d.started = d.running && h.Last.Unix() >= d.since
 	last := len(h.Later) - 1
-	if d.interrupted = last >= 0 && !layout.Written(d.path, h.Later[last]); d.interrupted {
+	d.interrupted = last >= 0 && !layout.Written(d.path, h.Later[last])
+	if d.interrupted {
 		h.Later = h.Later[:last]
 	}
 	d.state, d.journaled = h.Latest(), true
@@ -168,7 +170,8 @@ func (d *directory) chooseLogs() error {
 		names = append(names, l.Name)
 	}
 	var outputs []layout.Output
-	if outputs, d.handlersKnown = layout.ReadOutputs(d.path); !d.handlersKnown {
+	outputs, d.handlersKnown = layout.ReadOutputs(d.path)
+	if !d.handlersKnown {
 		outputs = d.assumeOutputs(names)
 	} else {
 		outputs = withUnlisted(outputs, d.state.Paths())
@@ -182,12 +185,13 @@ func (d *directory) chooseLogs() error {
 	}
 	slices.Sort(names)
 	redundant := layout.Redundant(d.path, outputs)
+	isCopy := func(name string) bool { return d.handlersKnown && redundant(name) }
 	for _, name := range slices.Compact(names) {
 		o, ok := layout.OutputOf(outputs, name)
 		l := &log{Log: layout.Log{Path: filepath.Join(d.path, name), Name: name, Output: o}}
 		switch {
 		case !ok:
-		case slices.Contains(d.named, name) || d.all && (!d.handlersKnown || !redundant(name)):
+		case slices.Contains(d.named, name) || d.all && !isCopy(name):
 			d.logs = append(d.logs, l)
 			if lacks := o.Lacks(); lacks != "" && (!hasWhole || !d.all) {
 				d.notes = append(d.notes, lacks)
@@ -226,7 +230,8 @@ func (d *directory) assumeOutputs(names []string) (outputs []layout.Output) {
 		names = append(slices.Clone(d.named), main.Name)
 	}
 	for _, name := range names {
-		if slices.Contains(d.named, name) || d.all && (name == main.Name || filepath.Ext(name) == ".jsonl" && name != layout.Rejected) {
+		isJSONLog := name == main.Name || filepath.Ext(name) == ".jsonl" && name != layout.Rejected
+		if slices.Contains(d.named, name) || d.all && isJSONLog {
 			outputs = append(outputs, layout.Output{Path: name, JSON: true})
 		}
 	}
@@ -246,11 +251,15 @@ func (d *directory) read(ctx context.Context, v *verifier) error {
 			return err
 		}
 		// A user's file, such as an export, can match a path with a placeholder.
-		_, ours := slices.BinarySearch(listed, l.Name)
-		if ours || !d.journaled || d.state.Rebuilt || l.Name == l.Output.Path || slices.Contains(d.named, l.Name) || len(files) > 0 && files[0].Active == nil {
+		_, inCatalog := slices.BinarySearch(listed, l.Name)
+		hasRotated := len(files) > 0 && files[0].Active == nil
+		ours := inCatalog || hasRotated || l.Name == l.Output.Path
+		catalogIncomplete := !d.journaled || d.state.Rebuilt
+		if ours || catalogIncomplete || slices.Contains(d.named, l.Name) {
 			err = d.readLog(ctx, v, l, files)
 		}
-		if layout.Close(files); err != nil {
+		layout.Close(files)
+		if err != nil {
 			return err
 		}
 	}
@@ -272,10 +281,13 @@ func (d *directory) readLog(ctx context.Context, v *verifier, l *log, files []la
 			return err
 		}
 		read, err := v.read(ctx, h.Name(), io.NewSectionReader(h, 0, math.MaxInt64), source{
-			log: l.Path, bases: bases,
-			growing: f.Active != nil && (d.running || d.interrupted), countOnly: !l.Output.JSON && !slices.Contains(d.named, l.Name),
+			log:       l.Path,
+			bases:     bases,
+			growing:   f.Active != nil && (d.running || d.interrupted),
+			countOnly: !l.Output.JSON && !slices.Contains(d.named, l.Name),
 		})
-		if done(); err != nil {
+		done()
+		if err != nil {
 			return err
 		}
 		l.files, l.read = append(l.files, f), append(l.read, read)

@@ -78,7 +78,8 @@ func resolve(ctx context.Context, paths []string) (dirs []*directory, loose []st
 		whole, known := logs[log]
 		if !known {
 			var dir, name string
-			if dir, name, whole = namesWholeLog(log, named); whole {
+			dir, name, whole = namesWholeLog(log, named)
+			if whole {
 				d := open(dir)
 				d.named = append(d.named, name)
 			}
@@ -100,11 +101,14 @@ func resolve(ctx context.Context, paths []string) (dirs []*directory, loose []st
 // the log's directory and name.
 func namesWholeLog(log string, named map[string]bool) (dir, name string, ok bool) {
 	rotated, _ := layout.ListRotated(log) // reading the file reports any error
-	if _, err := os.Stat(log); !named[log] &&
-		(err == nil || len(rotated) == 0 || slices.ContainsFunc(rotated, func(f layout.File) bool { return !named[f.Path] })) {
+	_, err := os.Stat(log)
+	unnamed := func(f layout.File) bool { return !named[f.Path] }
+	allFilesNamed := err != nil && len(rotated) > 0 && !slices.ContainsFunc(rotated, unnamed)
+	if !named[log] && !allFilesNamed {
 		return "", "", false
 	}
-	if dir, name, ok = layout.DirOf(log); ok {
+	dir, name, ok = layout.DirOf(log)
+	if ok {
 		outputs, handlersKnown := layout.ReadOutputs(dir)
 		_, written := layout.OutputOf(outputs, name)
 		if !handlersKnown {

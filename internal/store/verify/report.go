@@ -94,7 +94,8 @@ type Torn struct {
 
 // OnlyText reports whether there was nothing but text to verify, and nothing is known to be missing.
 func (r *Report) OnlyText() bool {
-	return r.Text > 0 && r.Records == 0 && r.Torn == 0 && r.Lost == 0 && r.Verdict.State != verdict.Incomplete
+	onlyText := r.Text > 0 && r.Records == 0 && r.Torn == 0
+	return onlyText && r.Lost == 0 && r.Verdict.State != verdict.Incomplete
 }
 
 // sum adds up the files and the runs.
@@ -180,7 +181,8 @@ func (s Run) gaps() string {
 		if i > 0 {
 			b.WriteByte(',')
 		}
-		if b.WriteString(strconv.FormatUint(g.First, 10)); g.Last > g.First {
+		b.WriteString(strconv.FormatUint(g.First, 10))
+		if g.Last > g.First {
 			fmt.Fprintf(&b, "-%d", g.Last)
 		}
 		if i == 2 && len(s.Gaps) > 3 {

@@ -191,7 +191,7 @@ func union(list []span) (joined []span, present uint64) {
 	slices.SortFunc(list, byFirst)
 	for _, s := range list {
 		n := len(joined)
-		if n == 0 || s.first > joined[n-1].last+1 || s.first > joined[n-1].last && (s.holes() > 0 || joined[n-1].holes() > 0) {
+		if n == 0 || !joined[n-1].mergesWith(s) {
 			joined = append(joined, s)
 			continue
 		}
@@ -205,6 +205,15 @@ func union(list []span) (joined []span, present uint64) {
 		present += s.count
 	}
 	return joined, present
+}
+
+// mergesWith reports whether union merges s with next, which does not begin before it. Overlapping spans always merge, and
+// adjacent ones only if neither has holes.
+func (s span) mergesWith(next span) bool {
+	if next.first > s.last+1 {
+		return false
+	}
+	return next.first <= s.last || s.holes() == 0 && next.holes() == 0
 }
 
 // holes returns how many seqs of a span are missing.

@@ -124,7 +124,8 @@ func (v *verifier) read(ctx context.Context, name string, in io.Reader, s source
 		err = v.readLines(ctx, &f, s)
 		f.Bytes = v.lines.Offset + v.lines.Rest()
 		if v.lines.Rest() > 0 && !s.growing {
-			if f.Lines++; err == io.EOF {
+			f.Lines++
+			if err == io.EOF {
 				err = errors.New("no newline at the end")
 			}
 		}
@@ -145,7 +146,8 @@ func (v *verifier) read(ctx context.Context, name string, in io.Reader, s source
 // readLines reads all lines, and returns the error that ended them: io.EOF at the end of the file.
 func (v *verifier) readLines(ctx context.Context, f *File, s source) error {
 	var base int64
-	for v.text = false; ; {
+	v.text = false
+	for {
 		if f.Lines%1024 == 0 {
 			if ctx.Err() != nil {
 				return ctx.Err()
@@ -158,7 +160,8 @@ func (v *verifier) readLines(ctx context.Context, f *File, s source) error {
 		if err != nil && err != layout.ErrTooLong {
 			return err
 		}
-		if f.Lines++; f.Lines == 1 {
+		f.Lines++
+		if f.Lines == 1 {
 			f.head = layout.HeadOf(line)
 			base = s.bases[f.head]
 		}
@@ -179,7 +182,8 @@ func (v *verifier) line(f *File, line []byte) bool {
 	tail, ends := jsonline.ScanTail(line)
 	if !begins || !ends {
 		var ok bool
-		if v.rewritten, ok = jsonline.Canonical(v.rewritten[:0], line); ok {
+		v.rewritten, ok = jsonline.Canonical(v.rewritten[:0], line)
+		if ok {
 			line = v.rewritten
 			head, begins = jsonline.ScanHead(line)
 			tail, ends = jsonline.ScanTail(line)
@@ -187,12 +191,14 @@ func (v *verifier) line(f *File, line []byte) bool {
 	}
 	ends = ends && tail.Seq <= maxSeq
 	if !begins {
-		if v.text = isText(line, v.text); v.text {
+		v.text = isText(line, v.text)
+		if v.text {
 			v.report.Text++
 			return true
 		}
 	}
-	if v.Full || !begins || !ends || bytes.Contains(line[1:], []byte(jsonline.HeadOpen)) {
+	looksWhole := begins && ends
+	if v.Full || !looksWhole || bytes.Contains(line[1:], []byte(jsonline.HeadOpen)) {
 		if err := jsonline.Valid(line); err != nil {
 			v.torn(f, strings.TrimPrefix(err.Error(), "check line: "))
 			return false
@@ -227,7 +233,11 @@ func isText(line []byte, below bool) bool {
 	if below && bytes.HasPrefix(line, []byte("    ")) || bytes.HasPrefix(line, []byte("(not a record) ")) {
 		return true
 	}
-	if len(line) <= labelAt+len("INFO  ") || line[labelAt-1] != ' ' || line[0] != '-' && (line[10] != 'T' || line[labelAt-2] != 'Z') {
+	if len(line) <= labelAt+len("INFO  ") || line[labelAt-1] != ' ' {
+		return false
+	}
+	hasTime := line[10] == 'T' && line[labelAt-2] == 'Z'
+	if !hasTime && line[0] != '-' {
 		return false
 	}
 	level, err := record.ParseLevel(string(line[labelAt : labelAt+len("INFO ")]))
@@ -266,13 +276,14 @@ func (v *verifier) readLossRecord(r *run, line []byte, seq uint64) {
 	}
 	_ = json.Unmarshal(line, &t) // a field of another type stays empty
 	t.Last = min(t.Last, maxSeq)
+	validRange := t.First > 0 && t.First <= t.Last
 	switch {
 	case t.Msg == wire.MsgDropped:
 		// A report without a range covers every seq up to its own.
 		r.dropped = append(r.dropped, span{cmp.Or(t.First, 1), cmp.Or(t.Last, seq), t.Count})
 	case r.App != layout.OwnApp || r.Worker != layout.OwnWorker: // a wrapped command may print another log
 		return
-	case t.Msg == wire.MsgLost && t.Run != "" && t.First > 0 && t.First <= t.Last:
+	case t.Msg == wire.MsgLost && t.Run != "" && validRange:
 		r = v.run(t.App, t.Worker, t.Run)
 		r.lost = append(r.lost, span{t.First, t.Last, t.Count})
 	default:
