@@ -51,5 +51,11 @@ func FileName(logger string) string {
 }
 
 func allowed(c byte) bool {
-	return 'a' <= c && c <= 'z' || '0' <= c && c <= '9' || c == '-' || c == '_' || c == '.'
+	switch {
+	case 'a' <= c && c <= 'z':
+		return true
+	case '0' <= c && c <= '9':
+		return true
+	}
+	return c == '-' || c == '_' || c == '.'
 }

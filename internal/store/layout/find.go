@@ -58,7 +58,9 @@ func Logs(dir string) ([]Log, error) {
 		if r, ok := ParseRotated(name); ok {
 			name = r.Base
 		}
-		if ext := filepath.Ext(name); (ext == ".jsonl" || ext == ".log") && !e.IsDir() && !seen[name] {
+		ext := filepath.Ext(name)
+		isLog := ext == ".jsonl" || ext == ".log"
+		if isLog && !e.IsDir() && !seen[name] {
 			seen[name] = true
 			logs = append(logs, newLog(dir, name, Output{Path: name, JSON: ext == ".jsonl"}))
 		}

@@ -64,7 +64,8 @@ func ListRotated(path string) ([]File, error) {
 	for tries := 0; err == nil; tries++ {
 		all := rotatedAmong(path, names)
 		var again []string
-		if again, err = siblingNames(path); err == nil && (slices.Equal(names, again) || tries == 10) {
+		again, err = siblingNames(path)
+		if err == nil && (slices.Equal(names, again) || tries == 10) {
 			return all, nil
 		}
 		// One listing can miss both names of a file that is being compressed, so merge the two. That is not possible with
@@ -100,13 +101,18 @@ func rotatedAmong(path string, names []string) []File {
 		// While a file is being compressed, only the plain one is complete. It sorts first.
 		var once []File
 		for _, f := range files {
-			if n := len(once) - 1; n < 0 || once[n].suffix != f.suffix || f.head != 0 && f.head != once[n].head {
+			if len(once) == 0 || !f.isCopyOf(once[len(once)-1]) {
 				once = append(once, f)
 			}
 		}
 		all = mergeByTime(all, once)
 	}
 	return all
+}
+
+// isCopyOf reports whether f is another form of the same rotated file: it has the same suffix, and no different head.
+func (f File) isCopyOf(other File) bool {
+	return f.suffix == other.suffix && (f.head == 0 || f.head == other.head)
 }
 
 // Select picks the rotated files of the log at path from the names in its directory. It returns one list for each naming

@@ -43,7 +43,8 @@ func (m Match) Lacking() bool { return m.File == nil || m.Cut || m.File.Short(m.
 // Identifies reports whether a file's name alone shows which generation it is, or that it is older than all of them.
 func (f File) Identifies(all []journal.Generation) bool {
 	_, listed := slices.BinarySearchFunc(all, f.Number, journal.ByGen)
-	return f.Numbered() && listed || f.Scheme == Own && len(all) > 0 && f.Number < all[0].Gen
+	older := f.Scheme == Own && len(all) > 0 && f.Number < all[0].Gen
+	return f.Numbered() && listed || older
 }
 
 // MatchFiles finds the file of each generation, by its first line or else by its name. active is the journal's state of the
@@ -100,7 +101,10 @@ func (m *Match) offer(f *Measured, where journal.Whereabouts) {
 // If the handlers are unknown, every log except Rejected counts.
 func Horizon(s *journal.State, outputs []Output) int64 {
 	return s.Horizon(func(name string) bool {
+		if len(outputs) == 0 {
+			return name != Rejected
+		}
 		o, ok := OutputOf(outputs, name)
-		return ok && !o.Former || len(outputs) == 0 && name != Rejected
+		return ok && !o.Former
 	})
 }

@@ -54,10 +54,12 @@ func matchName(pattern, name string) bool {
 	if at == nil {
 		return pattern == name
 	}
-	name, before := strings.CutPrefix(name, pattern[:at[0]])
-	name, behind := strings.CutSuffix(name, pattern[at[1]:])
-	return before && behind && name != "" && name[0] != '.' &&
-		!slices.ContainsFunc([]byte(name), func(c byte) bool { return c != '%' && !allowed(c) })
+	name, hasPrefix := strings.CutPrefix(name, pattern[:at[0]])
+	name, hasSuffix := strings.CutSuffix(name, pattern[at[1]:])
+	if !hasPrefix || !hasSuffix || name == "" {
+		return false
+	}
+	return name[0] != '.' && !slices.ContainsFunc([]byte(name), func(c byte) bool { return c != '%' && !allowed(c) })
 }
 
 // Logs returns the names, relative to dir, of the output's logs that have a file.
@@ -110,11 +112,13 @@ func WriteOutputs(dir string, outputs []Output) error {
 	if !hasList {
 		before = guessOutputs(dir, outputs)
 	}
+	startedBefore := hasList || len(before) > 0
 	main := ""
 	for i := range outputs {
 		o := &outputs[i]
-		o.Changed = o.Changed || (hasList || len(before) > 0) && !slices.ContainsFunc(before, func(b Output) bool {
-			return b.Path == o.Path && b.Filter == o.Filter && b.JSON == o.JSON && !b.Former && !b.Changed
+		o.Changed = o.Changed || startedBefore && !slices.ContainsFunc(before, func(b Output) bool {
+			same := b.Path == o.Path && b.Filter == o.Filter && b.JSON == o.JSON
+			return same && !b.Former && !b.Changed
 		})
 		o.Retention = o.Retention || slices.ContainsFunc(before, func(b Output) bool { return b.Path == o.Path && b.Retention })
 		if o.Main && o.Path != DefaultLog {
@@ -162,8 +166,11 @@ func Literals(path string) int { return len(Placeholder.ReplaceAllString(path, "
 
 // OutputOf returns the output that writes a file. name is relative to the directory.
 func OutputOf(outputs []Output, name string) (best Output, ok bool) {
+	if name == Rejected {
+		return Output{}, false
+	}
 	for _, o := range outputs {
-		if name != Rejected && o.Matches(name) && (!ok || Literals(o.Path) > Literals(best.Path)) {
+		if o.Matches(name) && (!ok || Literals(o.Path) > Literals(best.Path)) {
 			best, ok = o, true
 		}
 	}
@@ -181,7 +188,8 @@ func saveChanged(path string, text []byte) error {
 // Whole returns the output whose JSON files have received every record of the directory, preferring the main one.
 func Whole(outputs []Output) (whole Output, ok bool) {
 	for _, o := range outputs {
-		if o.JSON && o.Lacks() == "" && (!ok || o.Main) {
+		hasAll := o.JSON && o.Lacks() == ""
+		if hasAll && (!ok || o.Main) {
 			whole, ok = o, true
 		}
 	}

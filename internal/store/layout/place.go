@@ -72,7 +72,8 @@ func Number(path string, files []File) {
 		f := &files[i]
 		if f.Scheme > Own {
 			head, _ := f.Head()
-			switch f.Generation = known[head]; {
+			f.Generation = known[head]
+			switch {
 			case head == 0 || f.Generation > 0:
 			case oldest == 0: // no journal, so number the files consecutively
 				f.Generation = last + 1
@@ -104,7 +105,8 @@ func catalogOf(path string) (known map[uint32]uint64, oldest uint64) {
 	s := h.Latest()
 	known, oldest = map[uint32]uint64{}, s.NextGen(name)
 	for _, g := range s.Generations(name) {
-		if oldest = min(oldest, g.Gen); g.Head != 0 {
+		oldest = min(oldest, g.Gen)
+		if g.Head != 0 {
 			known[g.Head] = g.Gen
 		}
 	}

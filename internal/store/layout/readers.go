@@ -37,7 +37,8 @@ func AppendNote(dir, name string, note any) error {
 	}
 	_, err = f.Write(append([]byte{'\n'}, line...)) // newline first, since the last line may be torn
 	size, _ := f.Seek(0, io.SeekEnd)
-	if err = errors.Join(err, f.Close()); err != nil || size < maxNotes {
+	err = errors.Join(err, f.Close())
+	if err != nil || size < maxNotes {
 		return err
 	}
 	text, err := filesystem.ReadFile(f.Name())
