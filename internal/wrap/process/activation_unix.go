@@ -17,17 +17,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A service manager names the process that its sockets and its watchdog are for; see sd_listen_fds(3) and
-// sd_watchdog_enabled(3). A command's PID is known only after the fork, where Go runs no code of ours. So this program starts
-// again as a trampoline, which sets the variables and replaces itself with the command:
+// A service manager passes the PID of the process that its sockets and watchdog are meant for; see sd_listen_fds(3) and
+// sd_watchdog_enabled(3). A command's PID is known only after the fork, where Go cannot run our code. So this program
+// restarts as a trampoline, which sets the variables and then execs the command:
 //
 //	logbraid-activate ERROR-FD VARIABLES PATH ARGV0 ARGS...
 //
-// A shell could do that too, but it changes argv[0] and the environment, and turns a failed start into an exit code.
+// A shell could do the same, but it changes argv[0] and the environment, and turns a failed start into an exit code.
 const trampolineName = "logbraid-activate"
 
 const (
-	// spareDescriptors keeps the error pipe clear of the numbers that os/exec overwrites between fork and exec.
+	// spareDescriptors keeps the error pipe above the descriptor numbers that os/exec overwrites between fork and exec.
 	spareDescriptors = 64
 	// trampolineTimeout ends the wait for the error pipe if a concurrent child, such as an alert command, has inherited it.
 	trampolineTimeout = 10 * time.Second
@@ -39,7 +39,8 @@ func init() {
 	}
 }
 
-// trampoline does not return. If the exec fails, it writes the errno to errorFD.
+// trampoline sets the variables to its PID and execs the command. It never returns. If the exec fails, it writes the errno
+// to errorFD.
 func trampoline(errorFD string, variables []string, path string, args []string) {
 	fd, _ := strconv.Atoi(errorFD)
 	syscall.CloseOnExec(fd)
@@ -51,7 +52,8 @@ func trampoline(errorFD string, variables []string, path string, args []string) 
 	syscall.Exit(126)
 }
 
-// startSingle is startGroup for the one command that this process stands in for. The sockets themselves are inherited.
+// startSingle is like startGroup, for a command with a single copy. It also redirects the socket activation and watchdog
+// variables from this process to the command. The sockets themselves are inherited.
 func startSingle(cmd *exec.Cmd) (group, error) {
 	variables := slices.DeleteFunc([]string{"LISTEN_PID", "WATCHDOG_PID"}, func(name string) bool {
 		return !slices.Contains(cmd.Env, name+"="+strconv.Itoa(os.Getpid()))
@@ -63,7 +65,8 @@ func startSingle(cmd *exec.Cmd) (group, error) {
 	return group{cmd.Process}, err
 }
 
-// startByTrampoline returns once the command itself runs, or with the error that a direct start would give.
+// startByTrampoline starts cmd through the trampoline. It returns once the command itself is running, or with the error that
+// a direct start would give.
 func startByTrampoline(cmd *exec.Cmd, variables []string) error {
 	self, err := os.Executable()
 	if err != nil {
@@ -74,7 +77,7 @@ func startByTrampoline(cmd *exec.Cmd, variables []string) error {
 		return fmt.Errorf("create error pipe: %w", err)
 	}
 	defer r.Close()
-	// The duplicate is inherited. ExtraFiles would take descriptor 3, which is the first socket.
+	// The child inherits the duplicate. ExtraFiles would use descriptor 3, which is the first activation socket.
 	fd, err := unix.FcntlInt(w.Fd(), unix.F_DUPFD, int(w.Fd())+spareDescriptors)
 	_ = w.Close()
 	if err != nil {
@@ -93,6 +96,6 @@ func startByTrampoline(cmd *exec.Cmd, variables []string) error {
 	if len(errno) == 0 {
 		return nil
 	}
-	_ = cmd.Wait() // the errno has the result
+	_ = cmd.Wait() // errno already has the result
 	return &os.PathError{Op: "fork/exec", Path: path, Err: syscall.Errno(errno[0])}
 }

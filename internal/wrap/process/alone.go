@@ -8,7 +8,7 @@ import (
 	"os/signal"
 )
 
-// Find returns the path of the command's program. The error is that of [Supervisor.Start].
+// Find returns the path of the command's program. It fails with the same error as [Supervisor.Start].
 func (c Command) Find() (string, error) {
 	path, err := lookPath(c.Args[0], c.Env)
 	if err != nil {
@@ -17,8 +17,8 @@ func (c Command) Find() (string, error) {
 	return path, nil
 }
 
-// RunAlone runs copies of a command without a log, and returns the first exit code that is not 0. On Unix a single copy
-// replaces this process, so the call returns only an error.
+// RunAlone runs copies of a command without logging, and returns the first nonzero exit code. On Unix a single copy replaces
+// this process, so the call returns only on error.
 func RunAlone(command Command, copies int) (code int, err error) {
 	path, err := command.Find()
 	if err != nil {
@@ -43,14 +43,14 @@ func RunAlone(command Command, copies int) (code int, err error) {
 	go func() {
 		for sig := range stop {
 			for _, cmd := range started {
-				if !forGroup(sig) { // the terminal sends those to the copies itself
+				if !forGroup(sig) { // the terminal sends group signals to the copies directly
 					_ = cmd.Process.Signal(sig) // it may have exited
 				}
 			}
 		}
 	}()
 	for _, cmd := range started {
-		_ = cmd.Wait() // the state has the result
+		_ = cmd.Wait() // ProcessState has the result
 		code = cmp.Or(code, ExitCode(cmd.ProcessState))
 	}
 	return code, err

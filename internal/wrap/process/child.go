@@ -1,7 +1,8 @@
-// Package process supervises a wrapped command: it starts each copy with a relay for its output, and passes on signals.
+// Package process supervises a wrapped command: it starts each copy with a relay for its output, and forwards signals.
 //
-// Under "embedded" and "collector exec" a copy has a process group of its own, and what it leaves behind is cleaned up.
-// Under "logbraid run" a single copy stays in the foreground, in the group that it would have alone (foreground.go).
+// Under "embedded" and "collector exec", each copy has its own process group, and leftover descendants are cleaned up. Under
+// "logbraid run", a single copy stays in the foreground, in the process group that it would have without the wrapper
+// (foreground.go).
 package process
 
 import (
@@ -20,7 +21,7 @@ import (
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 )
 
-// LeftBehind is what to log when ChildEnd.Left.
+// LeftBehind is the message to log when ChildEnd.Left is set.
 const LeftBehind = "the command has ended, but processes that it had started held its output and said nothing: they were ended"
 
 // A Child is a started command with its process group and its relay.
@@ -30,32 +31,34 @@ type Child struct {
 	relay      *relay.Relay
 	watch      ending.Watch
 	began      time.Time
-	foreground bool          // its process group is not ours to signal
-	linger     time.Duration // relay.Linger; tests do not wait for so long
+	foreground bool          // it shares our process group, which we must not signal
+	linger     time.Duration // relay.Linger, except in tests
 
-	mu       sync.Mutex
-	stopping bool        // the command alone was asked to end
-	asked    []os.Signal // the stop signals that it has had
-	exited   time.Time   // when the command has ended; its group may live on
-	gone     bool        // wait is over: the process id may be another process's by now
+	mu          sync.Mutex
+	stopping    bool        // terminateSignal was sent to the command only, not to its group
+	stopSignals []os.Signal // the stop signals that it has received
+	exited      time.Time   // when the command exited; its group may still be running
+	finished    bool        // wait has finished with the group: the PID may have been reused
 }
 
-// A ChildEnd says how a command has ended.
+// A ChildEnd describes how a command ended.
 type ChildEnd struct {
 	State *os.ProcessState
-	How   *ending.ProcessEnd // for its record; Polite includes Asked
+	How   *ending.ProcessEnd // for its record; Polite is also set if Asked is
 	Took  time.Duration
-	// Left: descendants held the output open without printing, and were ended or cut off.
+	// Left is set if descendants held the output open without printing, and were terminated or disconnected.
 	Left bool
-	// Asked: it has ended of a stop signal or a closed pipe that was passed on, or with that signal's exit code.
+	// Asked is set if the command died of a forwarded stop signal or of a closed output pipe, or exited with that signal's
+	// exit code.
 	Asked bool
-	// Output is what was published of it.
+	// Output describes the output that was published.
 	Output relay.Result
-	// Err is why the output may not have been read to its end.
+	// Err is set if the output may not have been read to the end.
 	Err error
 }
 
-// start calls ready with the run of the output, right before launch starts the command.
+// start attaches a relay to cmd and starts it with launch. Just before that, it calls ready with the run under which the
+// output is logged.
 func start(cmd *exec.Cmd, o relay.Options, launch func(*exec.Cmd) (group, error), ready func(run string)) (*Child, error) {
 	name := cmd.Args[0]
 	r, err := relay.Attach(cmd, o)
@@ -73,7 +76,7 @@ func start(cmd *exec.Cmd, o relay.Options, launch func(*exec.Cmd) (group, error)
 	return &Child{Cmd: cmd, group: g, relay: r, watch: watch, began: time.Now(), linger: relay.Linger}, nil
 }
 
-// wait returns when the command has ended and its output is published. ctx ends the wait for the output.
+// wait returns when the command has exited and its output is published. ctx cancels only the wait for the output.
 func (c *Child) wait(ctx context.Context) ChildEnd {
 	err := c.Cmd.Wait()
 	if _, ok := errors.AsType[*exec.ExitError](err); ok {
@@ -91,33 +94,34 @@ func (c *Child) wait(ctx context.Context) ChildEnd {
 	c.mu.Unlock()
 	finish := c.relay.Leave
 	if !c.foreground {
-		if stopped { // a shell script dies of the signal without passing it on
-			_ = c.signal(request, true)
+		if stopped { // a shell script dies of the signal without forwarding it
+			_ = c.signal(terminateSignal, true)
 		}
 		e.Left, finish = c.cleanUp(ctx), c.relay.Close
 	}
 	c.mu.Lock()
-	c.gone = true
+	c.finished = true
 	c.group.close()
 	c.mu.Unlock()
 	e.Output, e.Err = finish(ctx)
 	e.Err = errors.Join(err, e.Err)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	e.Asked = slices.ContainsFunc(c.asked, func(sig os.Signal) bool { return endedBy(sig, e.State) })
+	e.Asked = slices.ContainsFunc(c.stopSignals, func(sig os.Signal) bool { return endedBy(sig, e.State) })
 	e.Asked = e.Asked || e.Output.HungUp && ExitCode(e.State) == SignalCode(syscall.SIGPIPE)
 	e.How.Polite = e.How.Polite || e.Asked
 	return e
 }
 
-// cleanUp deals with descendants that hold the output. They are read as long as they print. Then they get a request to
-// end, then no choice; one that has left the group loses its output only.
+// cleanUp handles descendants that hold the output open, and reports whether it had to signal them. Their output is read as
+// long as they keep printing. Then they are asked to terminate, and finally killed. One that has left the process group
+// survives, and only loses its output.
 func (c *Child) cleanUp(ctx context.Context) (left bool) {
 	state := output.Active
 	for state == output.Active && ctx.Err() == nil {
 		state = c.relay.Await(ctx, c.linger)
 	}
-	for _, sig := range []os.Signal{request, os.Kill} {
+	for _, sig := range []os.Signal{terminateSignal, os.Kill} {
 		if state != output.Ended && ctx.Err() == nil {
 			_ = c.signal(sig, true)
 			state, left = c.relay.Await(ctx, c.linger), true
@@ -126,15 +130,16 @@ func (c *Child) cleanUp(ctx context.Context) (left bool) {
 	return left
 }
 
-// signal reaches the command, or its whole group. Once the command has ended there is only the group.
+// signal sends sig to the command, or to its whole group. After the command has exited, it always goes to the group. The
+// group of a foreground command is never signalled.
 func (c *Child) signal(sig os.Signal, group bool) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.gone {
+	if c.finished {
 		return nil
 	}
 	if (!group || c.foreground) && c.exited.IsZero() {
-		c.stopping = c.stopping || sig == request
+		c.stopping = c.stopping || sig == terminateSignal
 		if err := c.Cmd.Process.Signal(sig); !errors.Is(err, os.ErrProcessDone) {
 			return err
 		}
@@ -145,16 +150,16 @@ func (c *Child) signal(sig os.Signal, group bool) error {
 	return c.group.signal(sig)
 }
 
-// noteStop records that the command gets a signal that asks it to end.
+// noteStop records sig if it is a stop signal.
 func (c *Child) noteStop(sig os.Signal) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if slices.Contains(StopSignals, sig) && !slices.Contains(c.asked, sig) {
-		c.asked = append(c.asked, sig)
+	if slices.Contains(StopSignals, sig) && !slices.Contains(c.stopSignals, sig) {
+		c.stopSignals = append(c.stopSignals, sig)
 	}
 }
 
-// exitTime is zero while the command runs.
+// exitTime returns when the command exited, or zero while it is running.
 func (c *Child) exitTime() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -164,5 +169,5 @@ func (c *Child) exitTime() time.Time {
 func (c *Child) running() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return !c.gone
+	return !c.finished
 }

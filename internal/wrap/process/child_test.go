@@ -52,7 +52,7 @@ func startShellWith(t *testing.T, script string, tty bool) *shell {
 	return s
 }
 
-// Write takes a record.
+// Write collects the message of one record.
 func (s *shell) Write(line []byte) (int, error) {
 	var r struct{ Logger, Msg string }
 	err := json.Unmarshal(line, &r)
@@ -120,7 +120,7 @@ func TestSignalReachesGrandchildren(t *testing.T) {
 	}
 }
 
-// A grandchild that holds the pipes and will not go must not hold up the end.
+// A grandchild that holds the pipes open and does not exit must not block wait.
 func TestGrandchildDoesNotKeepThePipes(t *testing.T) {
 	for name, script := range map[string]string{
 		"in the group":            `(trap "" TERM HUP INT; echo held; : >"$MARK"; sleep 600) & until [ -e "$MARK" ]; do sleep 0.05; done; exit 6`,
@@ -144,7 +144,7 @@ func TestGrandchildDoesNotKeepThePipes(t *testing.T) {
 			if ExitCode(st) != 6 || !c.end.Left {
 				t.Errorf("exit code %d, processes left: %v", ExitCode(st), c.end.Left)
 			}
-			if d := time.Since(began); d > 2*time.Minute { // it would hold them for ten
+			if d := time.Since(began); d > 2*time.Minute { // the grandchild would hold the pipes for ten minutes
 				t.Errorf("took %v", d)
 			}
 			what, pid, _ := strings.Cut(strings.Join(c.out, ""), " ")
@@ -152,13 +152,13 @@ func TestGrandchildDoesNotKeepThePipes(t *testing.T) {
 				t.Errorf("output %q", c.out)
 			}
 			if pid, err := strconv.Atoi(pid); err == nil {
-				_ = syscall.Kill(pid, syscall.SIGKILL) // beyond the group's reach
+				_ = syscall.Kill(pid, syscall.SIGKILL) // it has left the process group
 			}
 		})
 	}
 }
 
-// What a grandchild still has to say is read, although the child has gone.
+// A grandchild's remaining output is read after the child has exited.
 func TestGrandchildIsHeardToTheEnd(t *testing.T) {
 	c := startShell(t, `(until [ -e "$MARK" ]; do sleep 0.05; done; sleep 0.2; echo late) & echo early; : >"$MARK"; exit 3`)
 	st, err := c.Wait()

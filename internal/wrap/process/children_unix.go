@@ -11,11 +11,11 @@ import (
 	"time"
 )
 
-// reapDelay lets the goroutines that wait for children of ours, such as an alert command, be first.
+// reapDelay gives goroutines that wait for our own children, such as an alert command, time to reap them first.
 const reapDelay = 100 * time.Millisecond
 
-// watchChildren does what SIGCHLD asks for: it handles a command that has stopped, and as a container's first process it
-// reaps orphans.
+// watchChildren handles SIGCHLD until stop is called. It reacts to a stopped command, and reaps orphans if this is a
+// container's PID 1.
 func (s *Supervisor) watchChildren() (stop func()) {
 	changed, done := make(chan os.Signal, 1), make(chan struct{})
 	signal.Notify(changed, syscall.SIGCHLD)
@@ -53,12 +53,13 @@ func (s *Supervisor) handleStopped() {
 		case c.foreground:
 			s.front.suspension.follow(c)
 		case stoppedAtTerminal(c.Cmd.Process.Pid):
-			s.say(s.command.Args[0] + ` is stopped: it needs the terminal; start it with "logbraid run -- COMMAND" (Ctrl-C twice ends it)`)
+			s.printLine(s.command.Args[0] + ` is stopped: it needs the terminal; start it with "logbraid run -- COMMAND" (Ctrl-C twice ends it)`)
 		}
 	}
 }
 
-// reapOrphans reports false if it has met a command, whose status is for Child.wait to take.
+// reapOrphans reaps zombie children. It stops and reports false at a supervised command, whose status Child.wait must
+// collect.
 func (s *Supervisor) reapOrphans() bool {
 	for pid := zombie(); pid != 0; pid = zombie() {
 		if slices.ContainsFunc(s.children, func(c *Child) bool { return c.Cmd.Process.Pid == pid && c.exitTime().IsZero() }) {
@@ -69,12 +70,12 @@ func (s *Supervisor) reapOrphans() bool {
 	return true
 }
 
-// DieAs ends this process by the signal that has ended a command, if one has and that is possible. A shell leaves a loop
-// on Ctrl-C only if its child has died of it.
+// DieAs kills this process with the signal that killed the command, if there was one and it is possible. A shell breaks out
+// of a loop on Ctrl-C only if its child died of the signal.
 func DieAs(st *os.ProcessState) {
 	ws, ok := st.Sys().(syscall.WaitStatus)
 	if ok && ws.Signaled() && os.Getpid() != 1 && makeFatal(ws.Signal()) {
 		_ = syscall.Kill(os.Getpid(), ws.Signal())
-		time.Sleep(time.Second) // another thread may take it
+		time.Sleep(time.Second) // the signal may be delivered to another thread
 	}
 }

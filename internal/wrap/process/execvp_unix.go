@@ -48,7 +48,7 @@ func execvp(cmd *exec.Cmd) error {
 	return cmd.Start()
 }
 
-// replaceProcess is execvp without a fork. It returns only an error, the one that starting a child would give.
+// replaceProcess is execvp without a fork. It returns only on failure, with the error that starting a child would give.
 func replaceProcess(path string, args []string) error {
 	err := syscall.Exec(path, args, os.Environ())
 	if errors.Is(err, syscall.ENOEXEC) && isText(path) {
@@ -57,7 +57,8 @@ func replaceProcess(path string, args []string) error {
 	return &os.PathError{Op: "fork/exec", Path: path, Err: err}
 }
 
-// isText tells a script from a program for another machine as shells do: its first line has no NUL.
+// isText reports whether a file is a script rather than a binary for another platform. Like a shell, it checks that the
+// first line has no NUL.
 func isText(path string) bool {
 	f, err := os.Open(path)
 	if err != nil {

@@ -8,12 +8,12 @@ import (
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 )
 
-// A front is what a command in the foreground needs. Such a command stays in our process group, so the terminal, job
-// control and signals to the group reach it as they would without us. The methods of a nil front do nothing.
+// A front holds the state for a foreground command. Such a command stays in our process group, so the terminal, job control
+// and group signals reach it as they would without the wrapper. Except for prepare, the methods do nothing on a nil front.
 type front struct {
 	witness    witness
 	suspension suspension
-	terminal   *terminalProxy // nil unless the command has a terminal of its own in place of ours
+	terminal   *terminalProxy // nil unless the command has its own terminal instead of ours
 }
 
 func (f *front) prepare(cmd *exec.Cmd, o *relay.Options) {
@@ -30,7 +30,7 @@ func (f *front) ready(s *signals) {
 	if f == nil {
 		return
 	}
-	if f.terminal == nil { // the proxy gets Ctrl-Z as a key
+	if f.terminal == nil { // the proxy reads Ctrl-Z as a key, not as a signal
 		f.suspension.catch(s.c)
 	}
 	f.witness.ready()
@@ -55,17 +55,17 @@ func (f *front) close() {
 	}
 }
 
-// handleInFront is handle for a command in the foreground. While it runs, every signal is its business, however often.
+// handleInFront is handle for a foreground command. While the command runs, every signal is left to it, even a repeated one.
 func (s *Supervisor) handleInFront(sig os.Signal, now time.Time) (quit bool) {
 	c := s.children[0]
 	c.noteStop(sig)
 	defer s.front.suspension.note(sig, now, c)
-	asks := s.signals.asksToEnd(sig)
+	asks := s.signals.requestsExit(sig)
 	if asks && s.Signal == nil {
 		s.Signal = sig
 	}
 	if exited := c.exitTime(); !exited.IsZero() {
-		return asks && now.Sub(exited) > SamePress // sooner, it is the one that has ended the command
+		return asks && now.Sub(exited) > SamePress // an earlier signal is the one that ended the command
 	}
 	if !s.front.witness.reached(sig, c.Cmd.Process) {
 		s.forward(sig, false)

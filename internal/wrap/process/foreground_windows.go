@@ -2,7 +2,7 @@ package process
 
 import "os"
 
-// A witness is not needed: the console brings Ctrl-C to every process that is attached to it.
+// A witness does nothing on Windows: the console delivers Ctrl-C to every attached process.
 type witness struct{}
 
 func (witness) start() {}
@@ -25,5 +25,5 @@ func (*terminalProxy) close() {}
 
 func (*Supervisor) watchChildren() (stop func()) { return func() {} }
 
-// DieAs does nothing: a process ends with an exit code here.
+// DieAs does nothing: on Windows a process always ends with an exit code.
 func DieAs(*os.ProcessState) {}

@@ -10,21 +10,21 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// A group is a job object, which holds a command and its descendants as a process group does elsewhere. It lacks
-// JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE, since workers outlive a master that is killed.
+// A group is a job object, which contains a command and its descendants like a Unix process group. It does not set
+// JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE, because workers must outlive a killed master.
 type group struct {
 	leader *os.Process
-	job    windows.Handle // 0: the command has none of its own
+	job    windows.Handle // 0 if the command has no job object of its own
 }
 
 var resumeProcess = windows.NewLazySystemDLL("ntdll.dll").NewProc("NtResumeProcess")
 
-// ownGroup has the command start suspended, so that it has no child before it is in its job.
+// ownGroup makes the command start suspended, so that it cannot create a child before it is assigned to its job object.
 func ownGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: windows.CREATE_SUSPENDED}
 }
 
-// startGroup starts cmd.
+// startGroup starts cmd. After ownGroup, it also assigns it to a new job object and resumes it.
 func startGroup(cmd *exec.Cmd) (group, error) {
 	if err := cmd.Start(); err != nil {
 		return group{}, err
@@ -48,7 +48,8 @@ func startGroup(cmd *exec.Cmd) (group, error) {
 	return g, nil
 }
 
-// newJob returns 0 where a job around ours allows no other. The command then runs without one.
+// newJob assigns process to a new job object. It returns 0 if that fails, as when an enclosing job forbids nesting. The
+// command then runs without one.
 func newJob(process windows.Handle) windows.Handle {
 	job, err := windows.CreateJobObject(nil, nil)
 	if err != nil {
@@ -64,7 +65,7 @@ func newJob(process windows.Handle) windows.Handle {
 	return job
 }
 
-// signal ends all processes when told to kill. Other signals cannot be sent.
+// signal terminates all processes of the group if sig is os.Kill. Other signals cannot be sent, and are ignored.
 func (g group) signal(sig os.Signal) error {
 	switch {
 	case sig != os.Kill:
@@ -72,7 +73,7 @@ func (g group) signal(sig os.Signal) error {
 	case g.job != 0:
 		return os.NewSyscallError("TerminateJobObject", windows.TerminateJobObject(g.job, 1))
 	}
-	_ = g.leader.Kill() // it may have ended
+	_ = g.leader.Kill() // it may have exited
 	return nil
 }
 

@@ -7,9 +7,11 @@ import (
 	"time"
 )
 
-// Interruptible calls do, while no command runs that signals could go to, and returns nil or the stop signal that came.
-// That ends do's context. If do does not return within a second it is abandoned, and finished is false: the caller must
-// touch nothing that do does. Other signals are kept for the commands.
+// Interruptible calls do, and cancels its context on a stop signal. It is for times when no command is running to receive
+// signals. It returns the stop signal, or nil. Other signals are kept for the commands.
+//
+// If do does not return within a second of the signal, it is abandoned and finished is false. The caller must then not
+// access anything that do uses.
 func (s *Supervisor) Interruptible(ctx context.Context, do func(context.Context)) (stop os.Signal, finished bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -12,15 +12,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// StopSignals end a program of ours. Containers of nginx are stopped with QUIT.
+// StopSignals are the signals that stop a logbraid program. They include QUIT, which is how nginx containers are stopped.
 var StopSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT}
 
-// request asks what a child has left behind to end.
-const request = syscall.SIGTERM
+// terminateSignal asks a child's leftover descendants to exit.
+const terminateSignal = syscall.SIGTERM
 
-// ownGroup puts the child at the head of a process group. A signal then reaches
-// what it started in turn, and Ctrl-C on a terminal comes to our program alone,
-// which passes it on once.
+// ownGroup makes the child the leader of a new process group. A signal to the group then reaches its descendants too. Ctrl-C
+// on a terminal reaches only this process, which forwards it once.
 func ownGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 }
@@ -38,7 +37,7 @@ func (g group) signal(sig os.Signal) error { return signalGroup(g.leader, sig) }
 
 func (group) close() {}
 
-// signalGroup signals the child and what it started; a group that is gone is no error.
+// signalGroup signals the child's process group. It is not an error if the group no longer exists.
 func signalGroup(p *os.Process, sig os.Signal) error {
 	s, ok := sig.(syscall.Signal)
 	if !ok {
@@ -46,7 +45,7 @@ func signalGroup(p *os.Process, sig os.Signal) error {
 	}
 	err := syscall.Kill(-p.Pid, s)
 	if runtime.GOOS == "darwin" && errors.Is(err, syscall.EPERM) {
-		// macOS also says so of a group that has only zombies left. A leader that we may not signal says it again.
+		// macOS also returns EPERM for a group of only zombies. Probe the leader: a real permission error occurs again.
 		err = syscall.Kill(p.Pid, 0)
 	}
 	if errors.Is(err, syscall.ESRCH) {
@@ -55,10 +54,10 @@ func signalGroup(p *os.Process, sig os.Signal) error {
 	return err
 }
 
-// endedBy reports whether a process has ended of sig, or with its exit code.
+// endedBy reports whether a process was killed by sig, or exited with that signal's exit code.
 func endedBy(sig os.Signal, st *os.ProcessState) bool { return ExitCode(st) == SignalCode(sig) }
 
-// ExitCode is the code a shell would show: the child's own, or 128 + signal.
+// ExitCode returns the code that a shell would show: the child's exit status, or 128 + signal.
 func ExitCode(st *os.ProcessState) int {
 	if ws, ok := st.Sys().(syscall.WaitStatus); ok && ws.Signaled() {
 		return 128 + int(ws.Signal())
@@ -66,7 +65,7 @@ func ExitCode(st *os.ProcessState) int {
 	return st.ExitCode()
 }
 
-// SignalCode is the exit code of a program that ended because of sig.
+// SignalCode returns the exit code of a program that was killed by sig.
 func SignalCode(sig os.Signal) int {
 	if s, ok := sig.(syscall.Signal); ok {
 		return 128 + int(s)
@@ -74,7 +73,7 @@ func SignalCode(sig os.Signal) int {
 	return 1
 }
 
-// SignalName is the signal as people write it.
+// SignalName returns the signal's conventional name, such as SIGTERM.
 func SignalName(sig os.Signal) string {
 	if s, ok := sig.(syscall.Signal); ok && unix.SignalName(s) != "" {
 		return unix.SignalName(s)

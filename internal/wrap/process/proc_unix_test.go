@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// A signal may come between the end of a command and the wait for it.
+// A signal may be sent after a command has exited and before it is reaped.
 func TestSignalToAGroupOfZombiesIsNoError(t *testing.T) {
 	cmd := exec.Command("sh", "-c", "exit")
 	ownGroup(cmd)

@@ -9,13 +9,13 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// StopSignals end the program. Go reports a console that is closed, a logoff and a shutdown as SIGTERM, and the system ends
-// the process some seconds later. The console brings each to every process that is attached to it, so the children have it
-// already.
+// StopSignals are the signals that stop the program. Go reports a closed console, a logoff and a shutdown as SIGTERM, and
+// the system terminates the process a few seconds later. The console delivers each to every attached process, so the
+// children have already received it.
 var StopSignals = []os.Signal{os.Interrupt, syscall.SIGTERM}
 
-// request ends what a child has left behind: a process cannot be asked to end here.
-var request = os.Kill
+// terminateSignal ends a child's leftover descendants. It kills them, because Windows cannot ask a process to exit.
+var terminateSignal = os.Kill
 
 type signals struct{ c chan os.Signal }
 
@@ -29,7 +29,7 @@ func (*signals) catchIgnored(bool) {}
 
 func (*signals) wasIgnored(os.Signal) bool { return false }
 
-func (*signals) asksToEnd(os.Signal) bool { return true }
+func (*signals) requestsExit(os.Signal) bool { return true }
 
 func forGroup(os.Signal) bool { return true }
 
@@ -37,7 +37,7 @@ func suspendOn(os.Signal) {}
 
 func hungUp(*os.ProcessState) bool { return false }
 
-// endedBy reports whether a process has ended as one does of sig.
+// endedBy reports whether a process has an exit code that sig would cause.
 func endedBy(sig os.Signal, st *os.ProcessState) bool {
 	return windows.NTStatus(st.ExitCode()) == windows.STATUS_CONTROL_C_EXIT || st.ExitCode() == SignalCode(sig)
 }
@@ -47,16 +47,16 @@ func lookPath(name string, _ []string) (string, error) { return exec.LookPath(na
 
 func execvp(cmd *exec.Cmd) error { return cmd.Start() }
 
-// replaceProcess does nothing, since Windows cannot.
+// replaceProcess does nothing: Windows has no exec.
 func replaceProcess(string, []string) error { return nil }
 
-// ExitCode is the child's own.
+// ExitCode returns the child's exit code.
 func ExitCode(st *os.ProcessState) int { return st.ExitCode() }
 
-// SignalCode is what a shell elsewhere shows for Ctrl-C.
+// SignalCode returns the exit code that a Unix shell shows for Ctrl-C.
 func SignalCode(os.Signal) int { return 130 }
 
-// SignalName is the signal as people write it.
+// SignalName returns the signal's name.
 func SignalName(sig os.Signal) string { return sig.String() }
 
 // startSingle is startGroup: Windows has no socket activation.

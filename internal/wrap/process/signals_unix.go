@@ -14,26 +14,27 @@ import (
 // sigInfo is what a terminal sends on Ctrl-T. It is 0 on Linux, which has no such signal.
 var sigInfo = unix.SignalNum("SIGINFO")
 
-// signals are those that are meant for the commands.
+// signals receives the signals that are meant for the commands.
 type signals struct {
 	c       chan os.Signal
-	ignored []os.Signal // when this process started
+	ignored []os.Signal // signals that were ignored when this process started
 }
 
-// catchSignals catches all but those that the commands may have to inherit as ignored: catching one resets it for them.
+// catchSignals starts catching signals, except for those that the commands may have to inherit as ignored: a caught signal
+// is reset to its default in a child.
 func catchSignals() *signals {
 	s := &signals{c: make(chan os.Signal, 16)}
-	// Go's runtime keeps an inherited "ignore" for HUP and INT only. A shell that ignores INT for a background job
-	// ignores QUIT with it.
+	// Go's runtime preserves an inherited SIG_IGN only for HUP and INT. A shell that ignores INT for a background job also
+	// ignores QUIT.
 	if signal.Ignored(syscall.SIGINT) {
 		signal.Ignore(syscall.SIGQUIT)
 	}
 	for sig := syscall.Signal(1); sig <= lastSignal; sig++ {
 		switch sig {
-		case syscall.SIGCHLD, syscall.SIGURG: // our children's, and the runtime's own
+		case syscall.SIGCHLD, syscall.SIGURG: // CHLD is about our children, and the runtime uses URG
 		case syscall.SIGTSTP, syscall.SIGCONT, syscall.SIGTTIN, syscall.SIGTTOU: // see catchIgnored
 		case syscall.SIGPIPE:
-			// A report may be piped into head; what is to be closed still has to be.
+			// A report may be piped into head. Survive that, so that cleanup still runs.
 			signal.Notify(make(chan os.Signal, 1), sig)
 		default:
 			if signal.Ignored(sig) {
@@ -46,12 +47,13 @@ func catchSignals() *signals {
 	return s
 }
 
-// catchIgnored catches the rest, once the commands have started: gunicorn under nohup still reloads on HUP.
-// With a command in front, job control is left to the terminal and to the suspension.
+// catchIgnored catches the remaining signals. Call it once the commands have started. Ignored signals are forwarded too:
+// gunicorn under nohup still reloads on HUP. With a foreground command, job control is left to the terminal and to the
+// suspension.
 func (s *signals) catchIgnored(inFront bool) {
 	catch := slices.Clone(s.ignored)
 	_, err := foreground()
-	if err != nil { // on a terminal these are about our own reads and writes
+	if err != nil { // no terminal; with one, these signals are about our own reads and writes
 		catch = append(catch, syscall.SIGTTIN, syscall.SIGTTOU)
 	}
 	if err != nil || !inFront {
@@ -62,13 +64,14 @@ func (s *signals) catchIgnored(inFront bool) {
 	}
 }
 
-// asksToEnd is false for HUP, on which servers reload.
-func (s *signals) asksToEnd(sig os.Signal) bool {
+// requestsExit reports whether sig is a stop signal that was not ignored at startup. HUP does not count, because servers
+// reload on it.
+func (s *signals) requestsExit(sig os.Signal) bool {
 	return sig != syscall.SIGHUP && slices.Contains(StopSignals, sig) && !slices.Contains(s.ignored, sig)
 }
 
-// forGroup reports whether a signal is a terminal's, which would have reached all of a command's processes. Servers
-// give QUIT and WINCH meanings of their own, for their first process only.
+// forGroup reports whether sig is a terminal signal, which would have reached all of a command's processes. Servers give
+// QUIT and WINCH their own meanings, for the main process only, so those count only in a terminal's foreground.
 func forGroup(sig os.Signal) bool {
 	switch sig {
 	case syscall.SIGINT, syscall.SIGTSTP, syscall.SIGCONT:
@@ -80,7 +83,7 @@ func forGroup(sig os.Signal) bool {
 	return false
 }
 
-// foreground reports whether this process gets its terminal's keys, or an error if it has no terminal.
+// foreground reports whether this process is in its terminal's foreground process group. It fails if there is no terminal.
 func foreground() (bool, error) {
 	fd, err := unix.Open("/dev/tty", unix.O_RDONLY|unix.O_CLOEXEC|unix.O_NONBLOCK, 0)
 	if err != nil {
@@ -92,8 +95,8 @@ func foreground() (bool, error) {
 	return group == ours, err
 }
 
-// suspendOn stops this process on a terminal's Ctrl-Z, so that the shell takes over. Elsewhere TSTP is the command's
-// alone: Sidekiq, for one, stops taking jobs and goes on logging.
+// suspendOn stops this process on a terminal's Ctrl-Z, so that the shell takes over. Otherwise TSTP is meant only for the
+// command: Sidekiq, for example, stops taking jobs but keeps logging.
 func suspendOn(sig os.Signal) {
 	if sig != syscall.SIGTSTP {
 		return
@@ -103,7 +106,7 @@ func suspendOn(sig os.Signal) {
 	}
 }
 
-// hungUp reports whether a process has died of HUP or QUIT, which others take for something else than the end.
+// hungUp reports whether a process was killed by HUP or QUIT, which other programs do not treat as a request to exit.
 func hungUp(st *os.ProcessState) bool {
 	ws, ok := st.Sys().(syscall.WaitStatus)
 	return ok && ws.Signaled() && (ws.Signal() == syscall.SIGHUP || ws.Signal() == syscall.SIGQUIT)

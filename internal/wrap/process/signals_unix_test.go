@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// Catching signals changes the whole process, so this test runs in one of its own.
+// Catching signals affects the whole process, so this test runs in a subprocess.
 func TestCatchSignalsUpToTheLastOfTheSystem(t *testing.T) {
 	const inChild = "TEST_CATCH_SIGNALS"
 	if os.Getenv(inChild) == "" {

@@ -18,51 +18,53 @@ import (
 )
 
 const (
-	// SamePress is how soon a second signal still counts as the first: a terminal sends Ctrl-C to a whole process
-	// group, whose leader may pass it on.
+	// SamePress is the interval within which a repeated signal counts as the same key press. A terminal sends Ctrl-C to a
+	// whole process group, whose leader may forward it too.
 	SamePress = 300 * time.Millisecond
 
-	// quitTimeout is what is left for delivery when quitting at once.
+	// quitTimeout is the time allowed for delivery when quitting immediately.
 	quitTimeout = time.Second
 )
 
-// A Command is a program to be wrapped, and how.
+// A Command is a program to wrap, with its options.
 type Command struct {
 	Args []string // Args[0] is the program, which Start looks up
 	Env  []string
 	output.Options
 	SignalGroup bool // every signal goes to its process group
 	NoLogStdout bool // it inherits our stdout
-	Guest       bool // the rules are those of "logbraid run": a single copy is in the foreground
-	Nested      bool // its records go to the log of a wrapper around us, so streams which that one reads are left to it
+	Guest       bool // follow the rules of "logbraid run": a single copy runs in the foreground
+	Nested      bool // its records go to an outer wrapper's log, so streams that the outer wrapper reads are not captured again
 }
 
-// A Supervisor runs copies of a command. The calls are New, Start for each copy, and Run, by one goroutine.
+// A Supervisor runs copies of a command. From one goroutine, call New, then Start for each copy, then Run.
 type Supervisor struct {
-	// Signal is the first that asked to end, and Quit whether the supervisor then quit at once. Read them after Run.
+	// Signal is the first signal that requested an exit. Quit is set if the supervisor quit immediately. Read them after
+	// Run.
 	Signal os.Signal
 	Quit   bool
-	// Ready, if set, is called by Start with the run of the output, before there is any.
+	// Ready, if set, is called by Start with the run under which the output is logged, before the command starts.
 	Ready func(run string)
 
-	masterless bool // no master would log a kill of this process
+	masterless bool // there is no master to log it if this process is killed
 	command    Command
 	log        *slog.Logger
-	say        func(string)
+	printLine  func(string)
 	signals    *signals
 	children   []*Child
-	front      *front                  // nil: no copy is in the foreground
-	first      map[os.Signal]time.Time // when each signal that asks to end came first
+	front      *front                  // nil if no copy is in the foreground
+	first      map[os.Signal]time.Time // when each exit-requesting signal first arrived
 }
 
-// New catches this process's signals for good: one more behind the end must not turn the command's exit code into a
-// death. say shows the user a line.
-func New(command Command, log *slog.Logger, say func(string)) *Supervisor {
-	return &Supervisor{command: command, log: log, say: say, signals: catchSignals(), first: map[os.Signal]time.Time{}}
+// New returns a Supervisor. It catches this process's signals permanently: a late signal must not kill the process and so
+// replace the command's exit code. printLine shows a line to the user.
+func New(command Command, log *slog.Logger, printLine func(string)) *Supervisor {
+	return &Supervisor{command: command, log: log, printLine: printLine, signals: catchSignals(), first: map[os.Signal]time.Time{}}
 }
 
-// Start starts a copy with further variables. Its output goes to pub, or with nil to a relay process. A copy that is alone
-// gets our input, sockets and watchdog. The error has an [*exec.Error] if the program is not found or not executable.
+// Start starts a copy with additional environment variables. Its output goes to pub, or to a relay process if pub is nil. If
+// alone is set, it is the only copy, and gets our stdin, activation sockets and watchdog. The error wraps an [*exec.Error]
+// if the program is not found or not executable.
 func (s *Supervisor) Start(env []string, pub *publisher.Publisher, alone bool) (*Child, error) {
 	path, err := s.command.Find()
 	if err != nil {
@@ -85,7 +87,7 @@ func (s *Supervisor) Start(env []string, pub *publisher.Publisher, alone bool) (
 		s.front.prepare(cmd, &o)
 	} else {
 		ownGroup(cmd)
-		// A terminal is not given away: the command is not in its foreground process group.
+		// Do not pass on a terminal as stdin: the command is not in its foreground process group.
 		if alone && !term.IsTerminal(int(os.Stdin.Fd())) {
 			cmd.Stdin = os.Stdin
 		}
@@ -114,22 +116,22 @@ func (s *Supervisor) Start(env []string, pub *publisher.Publisher, alone bool) (
 	return c, nil
 }
 
-// Kill ends all copies and their process groups. Run still has to follow.
+// Kill kills all copies and their process groups. The caller must still call Run.
 func (s *Supervisor) Kill() { s.forward(os.Kill, true) }
 
-// Run passes on signals until every copy has ended and deliver has returned, and returns deliver's error. ended is
-// called for each copy with its index, one call at a time. The end of ctx quits at once, which deliver sees by the end
-// of its own context.
+// Run forwards signals until every copy has exited and deliver has returned, and returns deliver's error. ended is called
+// for each copy with its index, one call at a time. Cancelling ctx makes it quit immediately: it kills the copies, and
+// cancels deliver's context after quitTimeout.
 func (s *Supervisor) Run(ctx context.Context, ended func(int, ChildEnd), deliver func(context.Context) error) error {
 	s.signals.catchIgnored(s.front != nil)
 	defer s.watchChildren()()
 	defer s.front.close()
-	patience, abandon := context.WithCancel(context.WithoutCancel(ctx))
+	waitCtx, abandon := context.WithCancel(context.WithoutCancel(ctx))
 	defer abandon()
 	delivered := make(chan error, 1)
 	go func() {
-		s.waitAll(patience, ended)
-		last, cancel := relay.LastChance(patience)
+		s.waitAll(waitCtx, ended)
+		last, cancel := relay.LastChance(waitCtx)
 		defer cancel()
 		delivered <- deliver(last)
 	}()
@@ -145,7 +147,7 @@ func (s *Supervisor) Run(ctx context.Context, ended func(int, ChildEnd), deliver
 		}
 		if quit && !s.Quit {
 			s.Quit = true
-			s.say("quitting at once; records that are not in the log yet stay buffered for the next start")
+			s.printLine("quitting at once; records that are not in the log yet stay buffered for the next start")
 			s.Kill()
 			time.AfterFunc(quitTimeout, abandon)
 		}
@@ -167,13 +169,13 @@ func (s *Supervisor) waitAll(ctx context.Context, ended func(int, ChildEnd)) {
 	all.Wait()
 }
 
-// handle passes on a signal, or reports that it is time to quit at once. That takes a second Ctrl-C, or a request to
-// end when only delivery is left. What a repeated TERM or QUIT means is the command's business, unless SignalGroup.
+// handle forwards a signal, or reports that it is time to quit immediately. That takes a second Ctrl-C, or an exit request
+// when only delivery is left. A repeated TERM or QUIT is left to the command, unless SignalGroup is set.
 func (s *Supervisor) handle(sig os.Signal, now time.Time) (quit bool) {
 	if s.front != nil {
 		return s.handleInFront(sig, now)
 	}
-	if s.signals.asksToEnd(sig) {
+	if s.signals.requestsExit(sig) {
 		first, again := s.first[sig]
 		quits := sig == os.Interrupt || s.command.SignalGroup
 		running := slices.ContainsFunc(s.children, (*Child).running)
@@ -191,7 +193,7 @@ func (s *Supervisor) handle(sig os.Signal, now time.Time) (quit bool) {
 			if quits {
 				hint = " (again: quit at once)"
 			}
-			s.say(fmt.Sprintf("%s: waiting for the workers and their records%s", SignalName(sig), hint))
+			s.printLine(fmt.Sprintf("%s: waiting for the workers and their records%s", SignalName(sig), hint))
 		}
 	}
 	s.forward(sig, s.command.SignalGroup || forGroup(sig))

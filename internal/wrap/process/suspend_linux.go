@@ -11,16 +11,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A suspension makes Ctrl-Z stop this process after the command, and only if it stops the command. The shell waits for
-// us, and must not get the terminal back while the command still reads it or restores its settings.
+// A suspension makes Ctrl-Z stop this process after the command, and only if the command stops. The shell waits for this
+// process, and must not get the terminal back while the command is still reading it or restoring its settings.
 type suspension struct {
 	caught bool // set before the command starts
 
 	mu      sync.Mutex
-	pending bool // TSTP has come, and we have not stopped for it
+	pending bool // TSTP has arrived, and this process has not stopped yet
 }
 
-// catch sends TSTP to c, unless there is no terminal or the command has to inherit the signal as ignored.
+// catch sends TSTP to c, unless there is no terminal or the command must inherit the signal as ignored.
 func (s *suspension) catch(c chan<- os.Signal) {
 	if _, err := foreground(); err != nil {
 		return
@@ -31,8 +31,8 @@ func (s *suspension) catch(c chan<- os.Signal) {
 	}
 }
 
-// note is called with each signal, once the command has it too.
-func (s *suspension) note(sig os.Signal, came time.Time, command *Child) {
+// note is called for each signal, after the command has received it too.
+func (s *suspension) note(sig os.Signal, arrived time.Time, command *Child) {
 	if sig != syscall.SIGTSTP || !s.caught {
 		return
 	}
@@ -42,12 +42,12 @@ func (s *suspension) note(sig os.Signal, came time.Time, command *Child) {
 	exited := command.exitTime()
 	if exited.IsZero() {
 		s.follow(command)
-	} else if came.Sub(exited) > SamePress { // only delivery is left; sooner, it may have ended the command
+	} else if arrived.Sub(exited) > SamePress { // only delivery is left; an earlier TSTP may be what ended the command
 		stopIf(func() bool { return true })
 	}
 }
 
-// follow is called whenever the command may have stopped.
+// follow stops this process if a TSTP is pending and the command has stopped. Call it whenever the command may have stopped.
 func (s *suspension) follow(command *Child) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -57,13 +57,13 @@ func (s *suspension) follow(command *Child) {
 	}
 	s.pending = false
 	stopIf(stopped)
-	if stopped() { // CONT was sent to us alone
+	if stopped() { // CONT was sent only to this process
 		_ = command.signal(syscall.SIGCONT, false)
 	}
 }
 
-// stopIf stops this process by TSTP if the condition holds, and returns when it is continued. The signal is pending
-// before the condition is checked, so a CONT that comes in between cancels it.
+// stopIf stops this process with TSTP if the condition holds, and returns when it is continued. The signal is made pending
+// before the condition is checked, so a CONT that arrives in between cancels it.
 func stopIf(condition func() bool) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()

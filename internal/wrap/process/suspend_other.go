@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// A suspension needs waitid, which Go lacks here. Ctrl-Z stops this process and the command at the same time.
+// A suspension does nothing on these systems, where Go lacks waitid. Ctrl-Z stops this process and the command at the same
+// time.
 type suspension struct{}
 
 func (*suspension) catch(chan<- os.Signal) {}

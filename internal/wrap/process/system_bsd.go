@@ -14,13 +14,13 @@ const getTermios = unix.TIOCGETA
 // lastSignal is the highest signal number. On macOS, signal.Ignored panics beyond it.
 const lastSignal = 31
 
-// stoppedAtTerminal needs waitid, which Go lacks here.
+// stoppedAtTerminal always reports false: Go lacks waitid on these systems.
 func stoppedAtTerminal(int) bool { return false }
 
-// zombie is for a container's first process, which is Linux.
+// zombie returns 0. It is needed only by a container's PID 1, which runs on Linux.
 func zombie() int { return 0 }
 
-// makeFatal reports whether the Go runtime lets the signal end this process in silence.
+// makeFatal resets the signal's handling, and reports whether the Go runtime then lets it kill this process silently.
 func makeFatal(sig syscall.Signal) bool {
 	signal.Reset(sig)
 	return sig == syscall.SIGINT || sig == syscall.SIGTERM || sig == syscall.SIGHUP || sig == syscall.SIGKILL

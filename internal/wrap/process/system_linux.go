@@ -23,21 +23,21 @@ type childInfo struct {
 }
 
 func waitid(which, id, options int) (info childInfo) {
-	_ = unix.Waitid(which, id, (*unix.Siginfo)(unsafe.Pointer(&info)), options|unix.WNOHANG, nil) // pid stays 0
+	_ = unix.Waitid(which, id, (*unix.Siginfo)(unsafe.Pointer(&info)), options|unix.WNOHANG, nil) // on error, pid stays 0
 	return info
 }
 
-// stoppedAtTerminal reports, once for each stop, that a child has tried to use a terminal from the background.
+// stoppedAtTerminal reports, once per stop, whether a child was stopped for using a terminal from the background.
 func stoppedAtTerminal(pid int) bool {
 	sig := syscall.Signal(waitid(unix.P_PID, pid, unix.WSTOPPED).status)
 	return sig == syscall.SIGTTIN || sig == syscall.SIGTTOU
 }
 
-// zombie returns a child that has ended and was not waited for, or 0.
+// zombie returns the PID of a child that has exited and was not reaped, or 0.
 func zombie() int { return int(waitid(unix.P_ALL, 0, unix.WEXITED|unix.WNOWAIT).pid) }
 
-// makeFatal takes a signal from the Go runtime, which would ignore it or print a stack trace. The command has left its
-// own core file, if any.
+// makeFatal restores a signal's default action, and reports whether the signal will now kill this process. The Go runtime
+// would ignore it or print a stack trace. Core dumps are disabled: the command has written its own, if any.
 func makeFatal(sig syscall.Signal) bool {
 	_, err := setAction(sig, &sigaction{handler: sigDefault})
 	return sig == syscall.SIGKILL || err == nil && unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0) == nil
@@ -55,7 +55,8 @@ const (
 	sigIgnore  = 1
 )
 
-// setAction bypasses os/signal, which cannot give a signal its default action back. With nil it changes nothing.
+// setAction calls rt_sigaction(2) directly, because os/signal cannot restore a signal's default action. A nil action only
+// queries the current one.
 func setAction(sig syscall.Signal, action *sigaction) (old sigaction, err error) {
 	_, _, errno := unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(sig), uintptr(unsafe.Pointer(action)), uintptr(unsafe.Pointer(&old)), 8, 0, 0)
 	if errno != 0 {

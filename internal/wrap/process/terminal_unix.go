@@ -16,19 +16,19 @@ import (
 	"golang.org/x/term"
 )
 
-// A terminalProxy connects our terminal to the command's under --tty, as script(1) does: ours is raw, and keys and
-// window size go to theirs. The relay brings the output back.
+// A terminalProxy connects our terminal to the command's under --tty, as script(1) does. It puts ours in raw mode, and
+// forwards keys and window size to theirs. The relay copies the output back.
 type terminalProxy struct {
 	theirs  *os.File
-	saved   *term.State // of our terminal; nil while it is not raw
+	saved   *term.State // our terminal's original state; nil while it is not in raw mode
 	signals chan os.Signal
 	stop    chan struct{}
 	running sync.WaitGroup
 	closed  sync.Once
 }
 
-// keyWait is how often the proxy looks up from the keyboard. A blocking read would take the first line that is typed for
-// the shell.
+// keyWait is the timeout for polling the keyboard. A blocking read would swallow the first line typed for the shell after
+// the command has exited.
 const keyWait = 50 * time.Millisecond
 
 func canProxyTerminal() bool {
@@ -36,7 +36,8 @@ func canProxyTerminal() bool {
 	return inFront && term.IsTerminal(0) && term.IsTerminal(1) && term.IsTerminal(2)
 }
 
-// newTerminalProxy gives the command's terminal the size and the settings of ours. It returns nil without a descriptor.
+// newTerminalProxy copies our terminal's size and settings to the command's. It returns nil if it cannot duplicate the
+// descriptor.
 func newTerminalProxy(theirs *os.File) *terminalProxy {
 	fd, err := unix.FcntlInt(theirs.Fd(), unix.F_DUPFD_CLOEXEC, 3)
 	if err != nil {
@@ -52,7 +53,8 @@ func newTerminalProxy(theirs *os.File) *terminalProxy {
 	return p
 }
 
-// takeKeyboard reports whether the keys are ours. After "bg" they are not.
+// takeKeyboard reports whether this process is in the foreground, and if so puts the terminal in raw mode. After "bg" it
+// reports false.
 func (p *terminalProxy) takeKeyboard() bool {
 	inFront, _ := foreground()
 	if inFront && p.saved == nil {
@@ -99,7 +101,8 @@ func (p *terminalProxy) start(command *os.Process) {
 	})
 }
 
-// send reports false if the command's terminal is gone. The relay has made it non-blocking.
+// send writes keys to the command's terminal, which the relay has made non-blocking. It reports false if the terminal is
+// gone or the proxy is stopping.
 func (p *terminalProxy) send(keys []byte) bool {
 	for len(keys) > 0 {
 		n, err := p.theirs.Write(keys)
@@ -118,8 +121,8 @@ func (p *terminalProxy) send(keys []byte) bool {
 	return true
 }
 
-// suspends reports whether the keys hold a Ctrl-Z that is meant to stop the command. The kernel does not stop a session
-// leader for it. A shell in the command's terminal does its own job control.
+// suspends reports whether keys contains a Ctrl-Z that should stop the command. The kernel does not stop a session leader on
+// Ctrl-Z. A shell in the command's terminal does its own job control.
 func (p *terminalProxy) suspends(keys []byte, command *os.Process) bool {
 	settings, err := unix.IoctlGetTermios(int(p.theirs.Fd()), getTermios)
 	if err != nil || settings.Lflag&unix.ISIG == 0 || settings.Cc[unix.VSUSP] == 0 || bytes.IndexByte(keys, settings.Cc[unix.VSUSP]) < 0 {
@@ -129,7 +132,7 @@ func (p *terminalProxy) suspends(keys []byte, command *os.Process) bool {
 	return err == nil && group == command.Pid
 }
 
-// suspend stops the command and our own job, until the shell continues that.
+// suspend stops the command and our own process group, until the shell continues it.
 func (p *terminalProxy) suspend(command *os.Process) {
 	continued := make(chan os.Signal, 1)
 	signal.Notify(continued, syscall.SIGCONT)
@@ -139,7 +142,7 @@ func (p *terminalProxy) suspend(command *os.Process) {
 	_ = syscall.Kill(0, syscall.SIGTSTP)
 	select {
 	case <-continued:
-	case <-time.After(time.Second): // there is no shell above us, so the kernel has not stopped us
+	case <-time.After(time.Second): // there is no parent shell, so the kernel did not stop us
 	}
 	p.takeKeyboard()
 	_ = signalGroup(command, syscall.SIGCONT)

@@ -14,24 +14,25 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A witness tells a signal to our process group, which the command has had, from one to us alone, which it has not. Go
-// does not say where a signal comes from. So an idle shell waits in the group, and is asked which signals it has had.
+// A witness distinguishes a signal sent to our process group, which the command has received too, from one sent only to this
+// process. Go does not expose a signal's origin. So an idle shell runs in the group, and is polled for the signals that it
+// has received.
 type witness struct {
-	cmd          *exec.Cmd // nil: there is none
+	cmd          *exec.Cmd // nil if there is no witness
 	ask, answers *os.File
-	lines        *bufio.Reader // of answers
+	lines        *bufio.Reader // reads answers
 
-	had  map[string]bool         // names of signals that it has reported, and that we have not handled yet
-	last map[os.Signal]time.Time // when each came to the group
+	received map[string]bool         // names of signals that it has reported and that are not handled yet
+	lastSent map[os.Signal]time.Time // when each signal was last sent to the group
 }
 
-// witnessScript names the usual signals as they come, and answers each line with an empty one. It dies of other signals.
-// A trap makes read fail, as the end of the input does.
+// witnessScript prints the name of each common signal that it receives, and replies to each input line with an empty line.
+// Other signals kill it. A trap makes read fail just as EOF does, so $trapped distinguishes them.
 const witnessScript = `ulimit -c 0
 for s in HUP INT QUIT TERM USR1 USR2 TSTP; do trap "echo SIG$s; trapped=1" $s; done
 while trapped=; read -r line && echo || [ "$trapped" ]; do :; done`
 
-// start does nothing where there is no shell.
+// start starts the shell. It does nothing if there is none.
 func (w *witness) start() {
 	questions, ask, err1 := os.Pipe()
 	answers, answer, err2 := os.Pipe()
@@ -45,16 +46,17 @@ func (w *witness) start() {
 	w.cmd, w.ask, w.answers, w.lines = cmd, ask, answers, bufio.NewReader(answers)
 }
 
-// ready returns when the witness listens. What it has had until then, the command will not have had.
+// ready waits until the witness is listening. It discards the signals received so far, because the command has not started
+// yet.
 func (w *witness) ready() {
-	w.had, w.last = map[string]bool{}, map[os.Signal]time.Time{}
+	w.received, w.lastSent = map[string]bool{}, map[os.Signal]time.Time{}
 	if w.cmd != nil {
-		w.hear()
+		w.poll()
 	}
-	clear(w.had)
+	clear(w.received)
 }
 
-// stop returns how the witness has ended, or nil.
+// stop kills the witness and returns its exit state, or nil if there is no witness.
 func (w *witness) stop() *os.ProcessState {
 	cmd := w.cmd
 	if cmd == nil {
@@ -67,7 +69,7 @@ func (w *witness) stop() *os.ProcessState {
 	return cmd.ProcessState
 }
 
-// reached reports whether a signal that we have got has also reached the command.
+// reached reports whether a signal that this process received has also reached the command.
 func (w *witness) reached(sig os.Signal, command *os.Process) bool {
 	inFront, _ := foreground()
 	switch sig {
@@ -76,23 +78,23 @@ func (w *witness) reached(sig os.Signal, command *os.Process) bool {
 	case syscall.SIGCONT, syscall.SIGTTIN, syscall.SIGTTOU: // caught only without a terminal
 		return false
 	}
-	group := inFront && (sig == syscall.SIGINT || sig == syscall.SIGQUIT || sig == syscall.SIGTSTP) // the best guess
+	group := inFront && (sig == syscall.SIGINT || sig == syscall.SIGQUIT || sig == syscall.SIGTSTP) // a guess, for when there is no witness
 	if w.cmd != nil {
-		w.hear()
-		// The witness may get as one what we get as two.
-		group = w.had[SignalName(sig)] || time.Since(w.last[sig]) < SamePress
-		if w.had[SignalName(sig)] {
-			w.last[sig] = time.Now()
+		w.poll()
+		// Two signals that we receive separately may be coalesced for the witness.
+		group = w.received[SignalName(sig)] || time.Since(w.lastSent[sig]) < SamePress
+		if w.received[SignalName(sig)] {
+			w.lastSent[sig] = time.Now()
 		}
-		delete(w.had, SignalName(sig))
+		delete(w.received, SignalName(sig))
 	}
 	theirs, err := unix.Getpgid(command.Pid)
 	ours, _ := unix.Getpgid(0)
 	return group && err == nil && theirs == ours
 }
 
-// hear adds to had the signals that were sent to the group until now. It replaces a witness that does not answer.
-func (w *witness) hear() {
+// poll adds the signals sent to the group so far to received. It replaces a witness that does not reply.
+func (w *witness) poll() {
 	_, _ = w.ask.WriteString("\n")
 	_ = w.answers.SetReadDeadline(time.Now().Add(5 * time.Second))
 	for {
@@ -103,10 +105,10 @@ func (w *witness) hear() {
 		if line == "\n" {
 			return
 		}
-		w.had[strings.TrimSpace(line)] = true
+		w.received[strings.TrimSpace(line)] = true
 	}
 	if st := w.stop(); st != nil {
-		w.had[SignalName(syscall.Signal(ExitCode(st)-128))] = true
+		w.received[SignalName(syscall.Signal(ExitCode(st)-128))] = true
 	}
 	w.start()
 }
