@@ -8,13 +8,13 @@ import (
 	"unicode"
 )
 
-// maxCommand bounds the command in bytes; a glob can make megabytes of arguments.
+// maxCommand limits the logged command, in bytes: a glob can expand to megabytes of arguments.
 const maxCommand = 4096
 
 var (
-	// interpreters are named without version and extension. Their script may have any name.
+	// interpreters lists program names without version or extension. An interpreter's script may have any name.
 	interpreters = []string{"sh", "bash", "dash", "ksh", "zsh", "python", "pythonw", "pypy", "py", "node", "ruby", "perl", "php", "lua", "julia", "Rscript"}
-	// scriptTypes mark a script behind any other program, such as "uv run" or "java -jar".
+	// scriptTypes are the extensions that identify a script after any other program, such as "uv run" or "java -jar".
 	scriptTypes = []string{".py", ".sh", ".js", ".mjs", ".cjs", ".ts", ".rb", ".pl", ".php", ".lua", ".jl", ".R", ".jar", ".go", ".ipynb", ".ps1"}
 )
 
@@ -38,7 +38,7 @@ func (j Job) command(allArgs bool) string {
 }
 
 // script returns the arguments that name what an interpreter runs. Any other argument may be a secret, so a script must be
-// a file that exists.
+// an existing file.
 func (j Job) script() []string {
 	program := strings.TrimRight(j.program(), "0123456789.")
 	interprets := slices.Contains(interpreters, program)
@@ -51,7 +51,7 @@ func (j Job) script() []string {
 		case interprets && j.isFile(arg):
 			return []string{arg}
 		case slices.Contains(scriptTypes, filepath.Ext(arg)) && j.isFile(arg):
-			if i > 0 { // what is left out may be the program that runs it
+			if i > 0 { // the omitted arguments may include the program that runs it
 				return []string{"...", arg}
 			}
 			return []string{arg}
@@ -68,7 +68,7 @@ func (j Job) isFile(name string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// quote writes a word as a POSIX shell reads it. A backslash alone needs no quotes here, for the sake of Windows paths.
+// quote quotes a word for a POSIX shell. A backslash alone does not cause quoting, to keep Windows paths readable.
 func quote(word string) string {
 	special := func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune(`_-+=@%:,./\`, r)

@@ -15,26 +15,26 @@ import (
 // A Job is one start of a program that opens or shares a log directory.
 type Job struct {
 	Args  []string // the program and its arguments
-	Name  string   // if set, the command to log, in place of what Args give
+	Name  string   // if set, it is logged as the command instead of Args
 	Dir   string   // the working directory
 	PID   int
 	Began time.Time
 }
 
-// This is the job of this process, beginning now.
+// This returns the job of this process, beginning now.
 func This() Job {
-	dir, _ := os.Getwd() // it may be deleted
+	dir, _ := os.Getwd() // the directory may have been deleted
 	return Job{Args: os.Args, Dir: dir, PID: os.Getpid(), Began: time.Now()}
 }
 
 type contextKey struct{}
 
-// NewContext tells a master that is started with the context which job it serves, when that is not its own process.
+// NewContext returns a context that carries j. A master started with it serves that job instead of its own process's.
 func NewContext(ctx context.Context, j Job) context.Context {
 	return context.WithValue(ctx, contextKey{}, j)
 }
 
-// FromContext returns the job of [NewContext], or else [This].
+// FromContext returns the job set by [NewContext], or else [This].
 func FromContext(ctx context.Context) Job {
 	if j, ok := ctx.Value(contextKey{}).(Job); ok {
 		return j
@@ -42,10 +42,11 @@ func FromContext(ctx context.Context) Job {
 	return This()
 }
 
-// InContext reports whether ctx is from [NewContext].
+// InContext reports whether ctx carries a job set by [NewContext].
 func InContext(ctx context.Context) bool { return ctx.Value(contextKey{}) != nil }
 
-// StartFields say what runs and where. Without allArgs the command is only the program and its script.
+// StartFields returns the fields that describe what runs and where. Without allArgs the command is only the program and its
+// script.
 func (j Job) StartFields(app string, allArgs bool) []slog.Attr {
 	host, _ := os.Hostname()
 	command := j.command(allArgs)
@@ -59,20 +60,20 @@ func (j Job) StartFields(app string, allArgs bool) []slog.Attr {
 	return fields
 }
 
-// A Record is one of a job's own, without its time and identity.
+// A Record is a record about the job itself, without time and identity.
 type Record struct {
 	Level  record.Level
 	Msg    string
 	Fields []slog.Attr
 }
 
-// Ended is the record of the job's end. how is what is known of it: exit_status, signal or error. The level is info whatever
-// happened, since a failure has a record of its own.
+// Ended returns the record of the job's end. how holds what is known about it: exit_status, signal or error. The level is
+// always info, because a failure gets a separate record.
 func (j Job) Ended(at time.Time, how ...slog.Attr) Record {
 	return Record{record.Info, wire.MsgJobEnded, append(j.duration(at), how...)}
 }
 
-// Died is the record for a job whose process went away without closing its log.
+// Died returns the record for a job whose process exited without closing its log.
 func (j Job) Died(how ...slog.Attr) Record {
 	return Record{record.Error, wire.MsgJobDied, append(j.duration(time.Now()), how...)}
 }
@@ -81,5 +82,5 @@ func (j Job) duration(end time.Time) []slog.Attr {
 	return []slog.Attr{slog.Int64("duration_ms", end.Sub(j.Began).Milliseconds())}
 }
 
-// Parts returns the record as a collector's LastRecord does.
+// Parts returns the record in the form that a collector's LastRecord returns.
 func (r Record) Parts() (record.Level, string, []slog.Attr) { return r.Level, r.Msg, r.Fields }

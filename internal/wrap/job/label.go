@@ -12,10 +12,10 @@ import (
 const maxLabel = 256 // bytes
 
 var (
-	// tools take a subcommand or target as their first word, which is no secret.
+	// tools take a subcommand or target as their first word, which is not a secret.
 	tools     = []string{"make", "go", "npm", "cargo", "git"}
 	plainWord = lazyregexp.New(`^[A-Za-z][\w-]{0,31}$`)
-	// toolOption cannot take the next word as its value.
+	// toolOption matches options that cannot take the next word as their value.
 	toolOption = lazyregexp.New(`=|^(-j\d+|-[skq]|--silent|--quiet)$`)
 
 	// launchers run the command that follows their options, variables and numbers.
@@ -24,8 +24,8 @@ var (
 	shells      = []string{"sh", "bash", "dash", "ksh", "zsh"}
 )
 
-// label tells apart jobs whose program is the same: "make backup", "timeout ... pg_dump". It is at least the command without
-// arguments, and like that has no word that may be a secret.
+// label returns a name that distinguishes jobs with the same program: "make backup", "timeout ... pg_dump". It contains at
+// least the command without arguments, and likewise has no word that may be a secret.
 func (j Job) label() string {
 	command := j.command(false)
 	if j.Name != "" || len(j.Args) == 0 {
@@ -43,8 +43,8 @@ func (j Job) label() string {
 	name, label := inner.Args[0], inner.label()
 	_, err := exec.LookPath(name)
 	isPath := name != filepath.Base(name) && j.isFile(name)
-	telling := !j.isShellText() || label != name // a shell's text may well begin with echo
-	if isPath || err == nil && telling {
+	informative := !j.isShellText() || label != name // a shell's -c text may just begin with echo
+	if isPath || err == nil && informative {
 		return command + " ... " + label
 	}
 	return command
@@ -74,7 +74,7 @@ func (j Job) subcommand() string {
 	return ""
 }
 
-// launched returns the command that a launcher runs, or that is all of a shell's text.
+// launched returns the command that a launcher runs, or a shell's -c text if that is one simple command.
 func (j Job) launched() []string {
 	if j.isShellText() && !strings.ContainsAny(j.Args[2], "\"'`\\;&|(\n") {
 		return strings.Fields(j.Args[2])
