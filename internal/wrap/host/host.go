@@ -1,4 +1,4 @@
-// Package host is what the commands that wrap a program need from an embedded master beyond its public API.
+// Package host gives the commands that wrap a program access to an embedded master beyond its public API.
 package host
 
 import (
@@ -9,31 +9,33 @@ import (
 	"github.com/logbraid/logbraid/internal/wrap/ending"
 )
 
-// A Master is the inside of an embedded master. It is for concurrent use.
+// A Master is the internal interface of an embedded master. It is safe for concurrent use.
 type Master interface {
-	// Shown keeps the records of a run from the console handlers: the command has shown them itself.
+	// Shown hides a run's records from the console handlers, because the command has already displayed them.
 	Shown(run string)
-	// Joined reports whether another master had the directory at the start.
+	// Joined reports whether another master owned the directory when this one started.
 	Joined() bool
-	// Supervise is the master's method of that name, with more to say about the end.
+	// Supervise is like the master's public method of that name, but takes more details about the command's end.
 	Supervise(name string, cmd *exec.Cmd) (exited func(CommandEnd))
-	// NotStarted logs that a command could not be started. The caller shows the error, so the console does not.
+	// NotStarted logs that a command could not be started. The caller displays the error, so the console handlers do not.
 	NotStarted(name string, env []string, err error)
-	// Ends says when and how the job ends, for the record that Close writes: exit_status, signal or error. The first call counts.
+	// Ends sets when and how the job ended (exit_status, signal or error), for the record that Close writes. Only the first
+	// call has an effect.
 	Ends(at time.Time, how ...slog.Attr)
-	// Died makes that record say that the job's process went away without closing its log, and what is known of why.
+	// Died makes that record report that the job's process exited without closing its log. how holds what is known about the
+	// cause.
 	Died(how ...slog.Attr)
-	// Stalled shortens the wait of Close, because a whole close timeout has just passed without progress. It must not be
+	// Stalled shortens the timeout of Close, because a whole close timeout has just passed without progress. It must not be
 	// called during Close.
 	Stalled()
 }
 
-// A CommandEnd is what a supervisor knows of a command's end.
+// A CommandEnd is a supervisor's report of how a command ended.
 type CommandEnd struct {
 	OutputRun string
-	How       *ending.ProcessEnd // nil: the command was not waited for
-	Shown     bool               // the user learns of it by the supervisor's own exit status
+	How       *ending.ProcessEnd // nil if the command was not waited for
+	Shown     bool               // the supervisor's own exit status already shows it to the user
 }
 
-// Of returns the inside of an *embedded.Master. That package sets it.
+// Of returns the internal interface of an *embedded.Master. Package embedded sets it.
 var Of func(master any) Master
