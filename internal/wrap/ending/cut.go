@@ -10,10 +10,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// CleanupWindow is how close to a death the requested end of a sibling counts as its consequence.
+// CleanupWindow is the interval around a process's death within which stopping a sibling counts as cleanup after that death.
 const CleanupWindow = 5 * time.Second
 
-// Account is [ProcessEnd.Explain], and returns the tasks that the record of this end does not show. s may be nil.
+// Account calls [ProcessEnd.Explain], and returns the tasks that this ending's record does not show. s may be nil.
 func (e *ProcessEnd) Account(s *State) (cut *State) {
 	e.Explain(s)
 	if !e.NamesTasks() {
@@ -22,7 +22,7 @@ func (e *ProcessEnd) Account(s *State) (cut *State) {
 	return s.BystanderTasks()
 }
 
-// CutLevel is the level of the tasks that this end has cut short. e may be nil.
+// CutLevel returns the level for the records of tasks that this ending cut short. e may be nil.
 func (e *ProcessEnd) CutLevel() record.Level {
 	if e != nil && e.Cleanup {
 		return record.Info
@@ -30,8 +30,8 @@ func (e *ProcessEnd) CutLevel() record.Level {
 	return record.Warn
 }
 
-// NamesTasks reports whether the record of this end shows the open tasks to a reader of warnings and errors. If not,
-// they need the records of [State.CutShort]. e may be nil.
+// NamesTasks reports whether this ending's record shows the open tasks at level warn or above. If not, they need the records
+// of [State.CutShort]. e may be nil.
 func (e *ProcessEnd) NamesTasks() bool {
 	level, _ := e.Describe()
 	return e != nil && !e.Success() && level >= record.Warn
@@ -40,8 +40,8 @@ func (e *ProcessEnd) NamesTasks() bool {
 // HasTasks reports whether any task was open. s may be nil.
 func (s *State) HasTasks() bool { return s != nil && len(s.Tasks)+s.More > 0 }
 
-// CutShort returns a record for each innermost task of a process that ended at the given time, and one for all that had
-// no slot. s may be nil.
+// CutShort returns a record for each innermost task of a process that ended at the given time, and one for all tasks that
+// had no slot in the task table. s may be nil.
 func (s *State) CutShort(pid int, at time.Time, level record.Level) (lines []*encode.Line) {
 	if s == nil {
 		return nil

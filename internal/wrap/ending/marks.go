@@ -9,20 +9,20 @@ import (
 	"github.com/logbraid/logbraid/internal/store/task"
 )
 
-// The Python module leaves two kinds of marks in a StateDir. They are files, and not messages, because an older relay
-// ignores files, and because a watched process need not have a pipe.
+// The Python module leaves two kinds of marker files in a StateDir. They are files rather than messages because an older
+// relay ignores unknown files, and because a watched process may have no pipe.
 //
-//	PID.asked    empty: its parent has ended it on purpose, and may never reap it
-//	PID.ID.cut   the slot of a task that an interrupt has unwound; removed if the record of an exception names the task
+//	PID.asked    empty; its parent terminated it on purpose, and may never reap it
+//	PID.ID.cut   the slot of a task that an interrupt unwound; removed if an exception's record names the task
 const (
 	askedSuffix     = ".asked"
 	interruptedName = "%d.%d.cut"
 )
 
-// TakeAsked reports whether the parent of a process has asked it to end, and removes the mark.
+// TakeAsked reports whether a process's parent asked it to exit, and removes the marker file.
 func (d StateDir) TakeAsked(pid int) bool { return os.Remove(d.path(pid, askedSuffix)) == nil }
 
-// An Interrupt is the mark of a task that was cut short while its process still ran.
+// An Interrupt is the marker file of a task that was cut short while its process was still running.
 type Interrupt struct {
 	PID  int
 	Task uint64 // its ID
@@ -30,7 +30,7 @@ type Interrupt struct {
 	path string
 }
 
-// Interrupts returns the marks that were not taken yet.
+// Interrupts returns the markers that have not been taken yet.
 func (d StateDir) Interrupts() (marks []Interrupt) {
 	files, _ := os.ReadDir(string(d))
 	for _, f := range files {
@@ -46,7 +46,7 @@ func (d StateDir) Interrupts() (marks []Interrupt) {
 	return marks
 }
 
-// Take returns the task, or nil if the process has removed the mark meanwhile, and removes the mark.
+// Take returns the task and removes the marker file. It returns nil if the process has removed the file in the meantime.
 func (i Interrupt) Take() *State {
 	table := task.Read(i.path)
 	if os.Remove(i.path) != nil {

@@ -9,29 +9,30 @@ import (
 	"sync"
 )
 
-// A Watch holds what is needed from a process's start to explain its end: the count of out-of-memory kills in its
-// cgroup. The zero value has no count.
+// A Watch holds the count of out-of-memory kills in a process's cgroup at its start, to explain its ending later. The zero
+// value has no count.
 type Watch struct {
 	counter string // path of the file with the count
 	before  uint64
 }
 
-// WatchChild is called right before a process is started in this process's cgroup. It reads two small files on Linux.
+// WatchChild returns a Watch for a process that is about to start in this process's cgroup. It reads two small files on
+// Linux.
 func WatchChild() Watch { return watch("self") }
 
-// WatchProcess is [WatchChild] for a process that is running already.
+// WatchProcess is like [WatchChild], for a process that is already running.
 func WatchProcess(pid int) Watch { return watch(strconv.Itoa(pid)) }
 
 func watch(process string) Watch {
 	if runtime.GOOS != "linux" {
 		return Watch{}
 	}
-	groups, _ := os.ReadFile("/proc/" + process + "/cgroup") // without it there is no count
+	groups, _ := os.ReadFile("/proc/" + process + "/cgroup") // on error, the Watch has no count
 	return watchCgroup("/sys/fs/cgroup", string(groups))
 }
 
-// Of is the package's [Of] with the out-of-memory kills since the start. Call it as soon as the process has ended.
-// It returns nil for a process that was not waited for.
+// Of is like the package-level [Of], and adds the out-of-memory kills since the start. Call it as soon as the process has
+// ended. It returns nil for a process that was not waited for.
 func (w Watch) Of(st *os.ProcessState) *ProcessEnd {
 	if st == nil {
 		return nil
@@ -39,7 +40,7 @@ func (w Watch) Of(st *os.ProcessState) *ProcessEnd {
 	return w.counted(Of(st))
 }
 
-// OfCode is [Watch.Of] for an exit code as Python gives it: a signal is negative.
+// OfCode is like [Watch.Of], for a Python exit code, which is negative for a signal.
 func (w Watch) OfCode(code int64) *ProcessEnd {
 	if code >= 0 {
 		return &ProcessEnd{Status: int(code)}
@@ -55,12 +56,12 @@ func (w Watch) counted(e *ProcessEnd) *ProcessEnd {
 	return e
 }
 
-// explained holds the kills that already explain a death which this process has observed, each as a Watch from right
-// before it.
+// explained is the set of out-of-memory kills that this process has already attributed to a death. The key is a Watch with
+// the count just before the kill.
 var explained sync.Map
 
-// kills returns the number of kills since the start, and takes one of them as the cause of this death. It returns 0 if
-// each explains another death.
+// kills returns the number of out-of-memory kills since the start, and attributes one of them to this death. It returns 0 if
+// all are attributed to other deaths.
 func (w Watch) kills() uint64 {
 	now, _ := readOOMKills(w.counter)
 	for n := w.before; n < now; n++ {
@@ -72,13 +73,13 @@ func (w Watch) kills() uint64 {
 	return 0
 }
 
-// watchCgroup finds the counter for the text of /proc/PID/cgroup; see cgroups(7).
+// watchCgroup finds the counter file, given the contents of /proc/PID/cgroup; see cgroups(7).
 func watchCgroup(mount, groups string) Watch {
 	var group, file string
 	for line := range strings.Lines(groups) {
 		_, line, _ = strings.Cut(strings.TrimSuffix(line, "\n"), ":")
 		controllers, name, _ := strings.Cut(line, ":")
-		if strings.Contains(","+controllers+",", ",memory,") { // version 1 has the controller, so version 2 has not
+		if strings.Contains(","+controllers+",", ",memory,") { // if cgroup v1 has the controller, v2 does not
 			mount, group, file = path.Join(mount, controllers), name, "memory.oom_control"
 			break
 		}
@@ -89,8 +90,8 @@ func watchCgroup(mount, groups string) Watch {
 	if file == "" {
 		return Watch{}
 	}
-	// A version 2 group without the controller is counted in an ancestor. A container may see the host's name for its
-	// group, which is mounted as the root.
+	// A v2 group without the memory controller is counted in an ancestor. A container may see the host's name for its group,
+	// which is mounted as the root.
 	for group = path.Join("/", group); ; group = path.Dir(group) {
 		counter := path.Join(mount, group, file)
 		if n, ok := readOOMKills(counter); ok {

@@ -9,8 +9,9 @@ type signal struct {
 	polite bool
 }
 
-// signalOf: processes here end with a status only.
+// signalOf always reports false: on these systems a process ends only with an exit status.
 func signalOf(*os.ProcessState) (signal, bool) { return signal{}, false }
 
-// signalNumbered: the only one is the SIGTERM that Python reports for a process that multiprocessing has terminated.
+// signalNumbered always returns SIGTERM. The only signal on these systems is the one that Python reports for a process
+// terminated by multiprocessing.
 func signalNumbered(int) signal { return signal{name: "SIGTERM", polite: true} }

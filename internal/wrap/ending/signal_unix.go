@@ -11,10 +11,10 @@ import (
 
 type signal struct {
 	name   string
-	polite bool // a request to end, which a program may refuse
+	polite bool // a request to exit, which a program may ignore
 }
 
-// signalOf is the signal that ended a process, if one did.
+// signalOf returns the signal that killed a process, if any.
 func signalOf(st *os.ProcessState) (signal, bool) {
 	ws, ok := st.Sys().(syscall.WaitStatus)
 	if !ok || !ws.Signaled() {

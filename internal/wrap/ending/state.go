@@ -26,10 +26,10 @@ const (
 	maxFileSize = 64 << 10
 )
 
-// A StateDir is the directory of those files. Its presence tells the module that the relay logs deaths.
+// A StateDir is the directory of those files. If it exists, the Python module assumes that the relay logs deaths.
 type StateDir string
 
-// StateDirIn returns the StateDir in a relay's directory. Without one it holds nothing.
+// StateDirIn returns the StateDir in a relay's directory. If relayDir is "", the result is a StateDir without files.
 func StateDirIn(relayDir string) StateDir {
 	if relayDir == "" {
 		return ""
@@ -43,15 +43,15 @@ type State struct {
 	Stack    string            `json:"stack,omitempty"`    // faulthandler's report
 
 	Tasks   []task.Task `json:"tasks,omitempty"`   // the innermost open tasks, oldest first
-	More    int         `json:"more,omitempty"`    // open tasks whose fields are unknown
-	Unwound []task.Task `json:"unwound,omitempty"` // by Go panics, which may have been recovered
+	More    int         `json:"more,omitempty"`    // the number of open tasks whose fields are unknown
+	Unwound []task.Task `json:"unwound,omitempty"` // tasks unwound by Go panics, which may have been recovered
 
-	// With Panicked, Tasks is the one whose panic ended the process, and the open ones are Bystanders. See panic.go.
+	// If Panicked is set, Tasks holds the task whose panic ended the process, and Bystanders the open ones. See panic.go.
 	Panicked   bool        `json:"panicked,omitempty"`
 	Bystanders []task.Task `json:"bystanders,omitempty"`
 }
 
-// StateOf returns the state of a process with these tasks and this report of faulthandler, or nil if both are empty.
+// StateOf returns the state of a process with these tasks and this faulthandler report, or nil if both are empty.
 func StateOf(table task.Table, stack string) *State {
 	if stack == "" && len(table.Open)+len(table.Unwound)+table.More == 0 {
 		return nil
@@ -71,11 +71,11 @@ func (s *State) setTasks(tasks []task.Task) {
 	}
 }
 
-// Take returns the state of a process that has ended, and removes its files. It returns nil if they hold nothing.
+// Take returns the state of a process that has ended, and removes its files. It returns nil if they are empty or missing.
 func (d StateDir) Take(pid int) *State {
 	s := d.Peek(pid)
 	if d != "" {
-		_, _ = os.Remove(d.path(pid, contextSuffix)), os.Remove(d.path(pid, stackSuffix)) // or they go with the directory
+		_, _ = os.Remove(d.path(pid, contextSuffix)), os.Remove(d.path(pid, stackSuffix)) // on error, they are removed with the directory
 	}
 	return s
 }
@@ -106,13 +106,13 @@ func (d StateDir) PIDs() (pids []int) {
 	return slices.Compact(pids)
 }
 
-// Has reports whether a process has files that were not taken yet.
+// Has reports whether a process has a stack file that has not been taken yet. Only the Python module creates one.
 func (d StateDir) Has(pid int) bool {
 	_, err := os.Stat(d.path(pid, stackSuffix))
 	return err == nil
 }
 
-// Crashed returns the processes whose files were not taken, although they report a fatal signal.
+// Crashed returns the processes whose files report a fatal signal and have not been taken.
 func (d StateDir) Crashed() []int {
 	return slices.DeleteFunc(d.PIDs(), func(pid int) bool { return crashSignal(lastCrash(d.read(pid, stackSuffix))) == "" })
 }
@@ -121,7 +121,7 @@ func (d StateDir) path(pid int, suffix string) string {
 	return filepath.Join(string(d), strconv.Itoa(pid)+suffix)
 }
 
-// read returns the end of a file, or nothing if it cannot be read.
+// read returns the last maxFileSize bytes of a file, or nil if it cannot be opened.
 func (d StateDir) read(pid int, suffix string) []byte {
 	if d == "" {
 		return nil
@@ -131,7 +131,7 @@ func (d StateDir) read(pid int, suffix string) []byte {
 		return nil
 	}
 	defer f.Close()
-	_, _ = f.Seek(-maxFileSize, io.SeekEnd) // fails for a shorter one
+	_, _ = f.Seek(-maxFileSize, io.SeekEnd) // fails for a shorter file
 	data, _ := io.ReadAll(io.LimitReader(f, maxFileSize))
 	return data
 }
@@ -141,7 +141,7 @@ const (
 	windowsException = "Windows fatal exception: "
 )
 
-// lastCrash returns the last report in faulthandler's output. On Windows it also reports exceptions that get handled.
+// lastCrash returns the last report in faulthandler's output. On Windows, faulthandler also reports handled exceptions.
 func lastCrash(output []byte) string {
 	text := strings.ToValidUTF8(strings.ReplaceAll(string(output), "\r\n", "\n"), "")
 	text = text[max(0, strings.LastIndex(text, fatalError), strings.LastIndex(text, windowsException)):]
@@ -149,7 +149,7 @@ func lastCrash(output []byte) string {
 	return strings.TrimSpace(text)
 }
 
-// crashSignal returns the signal that a report of faulthandler names, or "".
+// crashSignal returns the signal named in a faulthandler report, or "".
 func crashSignal(stack string) string {
 	first, _, _ := strings.Cut(stack, "\n")
 	switch strings.TrimPrefix(first, fatalError) {
@@ -167,7 +167,8 @@ func crashSignal(stack string) string {
 	return ""
 }
 
-// Unobserved is the end of a process that no parent has reported. Only a crash tells its signal. s may be nil.
+// Unobserved returns the ending of a process that no parent has reported. The signal is known only from a crash report. s
+// may be nil.
 func Unobserved(s *State) *ProcessEnd {
 	e := &ProcessEnd{Status: -1, State: s}
 	if s != nil {
@@ -176,26 +177,26 @@ func Unobserved(s *State) *ProcessEnd {
 	return e
 }
 
-// Explain adds the state of a process to its end, if that is a failure. e and s may be nil.
+// Explain attaches a process's state to its ending, if that is a failure. e and s may be nil.
 func (e *ProcessEnd) Explain(s *State) {
 	if e == nil || s == nil {
 		return
 	}
 	if !e.MayBePanic() {
-		s.acquit()
+		s.undoBlame()
 	}
 	if e.Success() {
 		return
 	}
-	const firstException = 0x80000000 // of the NTSTATUS values with which Windows ends a process
+	const firstException = 0x80000000 // the lowest NTSTATUS with which Windows ends a process after an exception
 	if strings.HasPrefix(s.Stack, windowsException) && uint32(e.Status) < firstException {
 		s.Stack = ""
 	}
 	e.State = s
 }
 
-// Attrs are the fields that all tasks are known to share, then contexts, the number of further tasks, and stack.
-// s may be nil.
+// Attrs returns the fields that all tasks are known to share, then contexts, the number of further tasks, and stack. s may
+// be nil.
 func (s *State) Attrs() (attrs []slog.Attr) {
 	if s == nil {
 		return nil
