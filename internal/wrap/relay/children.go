@@ -15,46 +15,46 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// children follows the processes that keep their state in the relay's directory, and makes the records of their ends.
-// This file takes the reports of parents, unreported.go finds the other ends, and watch.go connects both to the relay.
+// children tracks the processes that keep their state in the relay's directory, and builds the records of their endings.
+// This file handles reports from parents, unreported.go detects the other endings, and watch.go connects both to the relay.
 type children struct {
 	states   ending.StateDir
 	hasEnded func(pid int) bool
-	wake     chan struct{} // holds a token when a record may become due
+	wake     chan struct{} // signalled when a record may become due
 
 	mu        sync.Mutex
 	processes map[int]*process // by pid
-	pruneAt   int              // a size of processes
+	pruneAt   int              // prune processes when it reaches this size
 	command   commandNews
 	cuts      []cut
-	deaths    []death   // the recent ones
+	deaths    []death   // recent deaths
 	scanned   time.Time // when the processes were last checked
 }
 
-// A process stays known for a while after its end, since its parent may report late.
+// A process is a tracked process. It is remembered for a while after it ends, because its parent may report late.
 type process struct {
-	watch   ending.Watch
-	foreign bool      // its pid is of another namespace, so only its parent can tell its end
-	closed  time.Time // when a pipe of its own last ended
+	watch          ending.Watch
+	otherNamespace bool      // its PID is from another namespace, so only its parent can report its ending
+	closed         time.Time // when one of its own pipes was last closed
 
-	ended  time.Time // zero while it runs
-	due    time.Time // when to stop waiting for a report
-	parent int       // 0: unknown
-	asked  bool      // its parent has ended it on purpose
-	alone  bool      // it did not end as part of the whole job
-	taken  bool      // state has replaced its files, and its tasks are accounted for
-	state  *ending.State
+	ended         time.Time // zero while it runs
+	due           time.Time // when to stop waiting for a report
+	parent        int       // 0 if unknown
+	stopRequested bool      // its parent terminated it on purpose
+	endedAlone    bool      // it did not end together with the whole job
+	taken         bool      // its files were read into state and removed, and its tasks are accounted for
+	state         *ending.State
 }
 
-// commandNews is what the relay knows of the job's main process.
+// commandNews is a status update about the job's main process.
 type commandNews struct {
 	PID        int
-	Supervised bool // its end is the supervisor's to log
-	Orphaned   bool // its supervisor has gone, so no news of its end will come
+	Supervised bool // the supervisor logs its ending
+	Orphaned   bool // its supervisor has died, so its ending will not be reported
 	Ended      bool
-	Stopped    bool // from outside, which may have hit the whole job
+	Stopped    bool // it was stopped from outside, which may have affected the whole job
 
-	Cut     *ending.State // its tasks that the record of its end does not show
+	Cut     *ending.State // its tasks that the record of its ending does not show
 	Cleanup bool          // see ending.ProcessEnd
 }
 
@@ -66,10 +66,10 @@ func newChildren(states ending.StateDir, hasEnded func(pid int) bool) *children 
 }
 
 func (c *children) Connected(pid int) {
-	watch, foreign := ending.WatchProcess(pid), runtime.GOOS == "linux" && c.hasEnded(pid)
+	watch, otherNamespace := ending.WatchProcess(pid), runtime.GOOS == "linux" && c.hasEnded(pid)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	*c.processLocked(pid) = process{watch: watch, foreign: foreign}
+	*c.processLocked(pid) = process{watch: watch, otherNamespace: otherNamespace}
 	c.checkSoon() // it may be about to set stuck_after
 }
 
@@ -88,7 +88,7 @@ func (c *children) Exited(exit output.Exit) *encode.Line {
 	p := c.processLocked(exit.PID)
 	end, accounted := p.watch.OfCode(exit.Code), p.taken
 	c.takeLocked(exit.PID, p)
-	p.parent, p.asked = exit.Parent, exit.Expected && !exit.Raised
+	p.parent, p.stopRequested = exit.Parent, exit.Expected && !exit.Raised
 	died := !end.Success() && !exit.Expected
 	if died || exit.Raised {
 		c.noteDeathLocked(p)
@@ -100,7 +100,7 @@ func (c *children) Exited(exit output.Exit) *encode.Line {
 		end.AddFields(line)
 		return line
 	}
-	// Version 0.5.0 leaves the tasks of daemon threads open at an orderly exit.
+	// Version 0.5.0 leaves the tasks of daemon threads open on a clean exit.
 	leftovers := end.Success() && hasAgelessTasks(p.state)
 	if !accounted && !leftovers {
 		c.cutLocked(cut{exit.PID, p, p.ended, p.state})
@@ -112,7 +112,8 @@ func hasAgelessTasks(s *ending.State) bool {
 	return s != nil && slices.ContainsFunc(s.Tasks, func(t task.Task) bool { return t.Start.IsZero() })
 }
 
-// childRecord begins the record of a worker's end, but for its message: the worker is the whole program, which lives on.
+// childRecord starts the record of a child's ending. It converts msg from the worker's form to the child's, because the
+// worker is the whole program, which is still running.
 func childRecord(pid int, level record.Level, msg string) *encode.Line {
 	line := encode.GetLine()
 	line.Start(time.Now(), level, wire.OwnLogger, wire.ChildMessage(msg))
@@ -120,7 +121,7 @@ func childRecord(pid int, level record.Level, msg string) *encode.Line {
 	return line
 }
 
-// take returns the state of a process whose end the caller logs.
+// take returns the state of a process whose ending the caller logs.
 func (c *children) take(pid int) *ending.State {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -134,7 +135,7 @@ func (c *children) takeLocked(pid int, p *process) {
 		p.ended = time.Now()
 	}
 	if !p.taken {
-		p.taken, p.state, p.asked = true, c.states.Take(pid), c.states.TakeAsked(pid)
+		p.taken, p.state, p.stopRequested = true, c.states.Take(pid), c.states.TakeAsked(pid)
 	}
 }
 
@@ -150,7 +151,7 @@ func (c *children) processLocked(pid int) *process {
 	return c.processes[pid]
 }
 
-// expired reports whether a process can be forgotten. The state of one that no parent has reported is kept longest.
+// expired reports whether a process can be forgotten. One that has state, and that no parent has reported, is kept longest.
 func (c *children) expired(pid int, p *process) bool {
 	switch {
 	case p.ended.IsZero():
@@ -161,7 +162,7 @@ func (c *children) expired(pid int, p *process) bool {
 	return time.Since(p.ended) > time.Minute
 }
 
-// openTasks returns the tasks of the running processes, by pid. c may be nil.
+// openTasks returns the tasks of the running processes, by PID. c may be nil.
 func (c *children) openTasks() map[int]task.Table {
 	if c == nil {
 		return nil

@@ -13,13 +13,14 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/output"
 )
 
-// stderrVariable tells a Go worker that its standard error is logged, so that a panic does not become two records.
+// stderrVariable identifies the standard error stream that is logged. A Go worker checks it, so that a panic is not logged
+// twice.
 const stderrVariable = "_LOGBRAID_STDERR"
 
-// stdoutVariable is its counterpart, for a wrapper within a wrapper.
+// stdoutVariable is the same for standard output. Nested wrappers check it.
 const stdoutVariable = "_LOGBRAID_STDOUT"
 
-// An environment is in the form of os.Environ, with each name once. Its methods return a changed copy.
+// An environment has the form of os.Environ, without duplicate names. Its methods return a modified copy.
 type environment []string
 
 func (e environment) get(name string) string {
@@ -31,7 +32,7 @@ func (e environment) get(name string) string {
 	return ""
 }
 
-// set removes the variable if value is empty.
+// set sets a variable, or removes it if value is empty.
 func (e environment) set(name, value string) environment {
 	e = slices.DeleteFunc(slices.Clone(e), func(entry string) bool { return strings.HasPrefix(entry, name+"=") })
 	if value != "" {
@@ -51,25 +52,25 @@ func (e environment) withStreams(ends []output.ReadEnd) environment {
 	return e
 }
 
-// Reads reports whether f leads to the relay of a wrapper that has set up env.
+// Reads reports whether f is read by the relay of the wrapper that set up env.
 func Reads(env []string, f *os.File) bool {
 	id := output.Identity(f)
 	return id != "" && (id == environment(env).get(stdoutVariable) || id == environment(env).get(stderrVariable))
 }
 
-// withoutOuterRelay undoes withPython, where one wrapper runs another.
+// withoutOuterRelay undoes an outer wrapper's withPython.
 func (e environment) withoutOuterRelay() environment {
 	outer := e.get(output.RelayVariable)
 	if outer == "" {
 		return e
 	}
 	path := slices.DeleteFunc(filepath.SplitList(e.get("PYTHONPATH")), func(dir string) bool {
-		return strings.HasPrefix(filepath.Base(dir), sourcesPrefix) || dir == outer // older versions have one directory
+		return strings.HasPrefix(filepath.Base(dir), sourcesPrefix) || dir == outer // older versions use one directory for both
 	})
 	return e.set(output.RelayVariable, "").set("PYTHONPATH", strings.Join(path, string(os.PathListSeparator)))
 }
 
-// withPython adds the relay's directory, and that of the Python sources unless it is "".
+// withPython adds the relay's directory, and the directory of the Python sources unless that is "".
 func (e environment) withPython(dir, sources string) environment {
 	if sources != "" {
 		path := append([]string{sources}, filepath.SplitList(e.get("PYTHONPATH"))...)
@@ -78,8 +79,9 @@ func (e environment) withPython(dir, sources string) environment {
 	return e.set(output.RelayVariable, dir).set(task.PrefixVariable, "")
 }
 
-// withConsolePython has Python print to a pipe as it does to a Windows console, where there is no hook to see to that: at
-// once, and any character. Otherwise a pool's processes end with their lines unwritten, and print raises UnicodeEncodeError.
+// withConsolePython makes Python print to a pipe as it does to a Windows console: unbuffered, and in UTF-8. Windows has no
+// start-up hook to do that. Otherwise a pool's processes exit with their lines unwritten, and print raises
+// UnicodeEncodeError.
 func (e environment) withConsolePython() environment {
 	for name, value := range map[string]string{"PYTHONUNBUFFERED": "1", "PYTHONIOENCODING": "utf-8"} {
 		e = e.set(name, cmp.Or(e.get(name), value))
@@ -94,8 +96,8 @@ func (e environment) withTee(on bool) environment {
 	return e.set(output.TeeVariable, "")
 }
 
-// withoutSecrets keeps our secrets from a command that may print its environment into the log. Those that a worker
-// needs have a NAME_FILE setting, and are handed over in a file. An error leaves none behind.
+// withoutSecrets removes logbraid's secrets, because the command may print its environment into the log. Those that a worker
+// needs have a NAME_FILE setting, and are passed in a file instead. The secrets are removed even on error.
 func (e environment) withoutSecrets(write func(name, text string) (path string, err error)) (_ environment, err error) {
 	kinds := map[string]string{}
 	for _, section := range settings.All {
@@ -106,8 +108,8 @@ func (e environment) withoutSecrets(write func(name, text string) (path string, 
 	for name, kind := range kinds {
 		value := strings.TrimSpace(e.get(name))
 		secret := kind == "secret" || kind == "urls" || kind == "url" && strings.Contains(value, "@")
-		// A master leaves its own join token in place if the user has exported it, for srun to carry to machines that
-		// see none of our files.
+		// A master keeps its own join token in the environment if the user exported it, so that srun can pass it to machines
+		// that cannot see our files.
 		exported := name == "LOGBRAID_JOIN" && e.get("LOGBRAID_NATS_TOKEN_FILE") != "" && e.get("LOGBRAID_NATS_URL_FILE") != ""
 		if !secret || value == "" || exported {
 			continue

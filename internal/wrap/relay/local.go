@@ -16,12 +16,12 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// A job is what a relay is to read.
+// A job describes the output that a relay reads.
 type job struct {
 	Options output.Options
 	Ends    []output.ReadEnd
 	Tee     output.Tee
-	Env     []string // of the command
+	Env     []string // the command's environment
 	Command string   // see Options.Command
 
 	TeePipes []*os.File // see Options.TeePipes
@@ -34,7 +34,7 @@ func (j job) closeEnds() {
 	closeAll(j.TeePipes...)
 }
 
-// ready is what a relay that has started tells its supervisor.
+// ready is a relay's reply to its supervisor once it has started.
 type ready struct {
 	Run string
 	Env []string // for the command
@@ -45,8 +45,8 @@ type local struct {
 	output *output.Reader
 	pub    *publisher.Publisher
 	intake intake.Intake
-	owned  bool   // pub is ours to close
-	will   string // see writeWill
+	owned  bool   // pub was created here, and must be closed here
+	will   string // path of the file from writeWill, or ""
 	dir    *scratch
 	pipes  []*os.File // see Options.TeePipes
 
@@ -54,7 +54,7 @@ type local struct {
 	stalled  bool      // see Result.Stalled
 }
 
-// openLocal reads into pub, or with nil into a publisher with the command's settings.
+// openLocal starts reading into pub. If pub is nil, it creates a publisher from the command's environment.
 func openLocal(j job, pub *publisher.Publisher, log *slog.Logger) (_ *local, err error) {
 	l := &local{pub: pub, owned: pub == nil, pipes: j.TeePipes}
 	if l.owned {
@@ -73,7 +73,7 @@ func openLocal(j job, pub *publisher.Publisher, log *slog.Logger) (_ *local, err
 	return l, nil
 }
 
-// startLocal is openLocal, with the files and variables that a command needs.
+// startLocal calls openLocal, and sets up the files and variables that a command needs.
 func startLocal(j job, pub *publisher.Publisher, log *slog.Logger) (*local, ready, error) {
 	l, err := openLocal(j, pub, log)
 	if err != nil {
@@ -103,7 +103,8 @@ func newPublisher(env environment, log *slog.Logger) (*publisher.Publisher, erro
 	if err != nil {
 		return nil, err
 	}
-	// The master may be gone for the rest of the command's life. Who has chosen a limit, or what happens at it, gets one.
+	// The master may be down for the rest of the command's life, so the buffer is unlimited, unless the user has set a limit
+	// or an overflow policy.
 	if cfg.Buffer == 0 && cfg.Overflow == "" && cfg.BufferDir != "" {
 		cfg.Buffer = publisher.Unlimited
 	}
@@ -112,8 +113,8 @@ func newPublisher(env environment, log *slog.Logger) (*publisher.Publisher, erro
 	return publisher.New(cfg)
 }
 
-// writeWill puts the record of our own death where the Go runtime would put a panic. Whoever delivers the buffer of a
-// relay that was killed logs it, once.
+// writeWill writes the message for this relay's death in advance, to the file that would get a Go crash output. If the relay
+// is killed, the process that drains its buffer logs the message once.
 func (l *local) writeWill(buffer string) error {
 	if buffer == "" {
 		return nil
@@ -126,11 +127,11 @@ func (l *local) await(ctx context.Context, d time.Duration) output.State {
 	return l.output.Await(ctx, d)
 }
 
-// flushTimeout is how long flush waits for the collector. The relay goes on delivering afterwards.
+// flushTimeout is how long flush waits for the collector. The relay keeps delivering afterwards.
 const flushTimeout = 2 * time.Second
 
 func (l *local) flush(ctx context.Context, failed bool) (Result, error) {
-	l.hurry(all)
+	l.expedite(all)
 	err := l.output.Flush(ctx)
 	if failed {
 		l.intake.Failed()
@@ -139,15 +140,16 @@ func (l *local) flush(ctx context.Context, failed bool) (Result, error) {
 	return l.result(), err
 }
 
-// awaitAcks waits up to flushTimeout for the collector, and reports whether a whole close timeout has passed in vain.
+// awaitAcks waits up to flushTimeout for the collector, and reports whether a whole close timeout passed without an
+// acknowledgement.
 func (l *local) awaitAcks(ctx context.Context) (stalled bool) {
 	acked := func() uint64 { return l.pub.Stats().Acked }
-	began, before, patience := time.Now(), acked(), l.intake.CloseTimeout()
+	began, before, idleTimeout := time.Now(), acked(), l.intake.CloseTimeout()
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
-	ctx, stop := progress.Context(ctx, patience, acked)
+	ctx, stop := progress.Context(ctx, idleTimeout, acked)
 	defer stop()
-	return l.pub.Flush(ctx) != nil && acked() == before && time.Since(began) >= patience
+	return l.pub.Flush(ctx) != nil && acked() == before && time.Since(began) >= idleTimeout
 }
 
 func (l *local) close(ctx context.Context, failed bool) (Result, error) {
@@ -165,7 +167,7 @@ func (l *local) close(ctx context.Context, failed bool) (Result, error) {
 	l.dir.remove()
 	if l.stalled {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, moment)
+		ctx, cancel = context.WithTimeout(ctx, shortWait)
 		defer cancel()
 	}
 	err = errors.Join(err, l.closePublisher(ctx))
@@ -181,7 +183,7 @@ func (l *local) closeOutput(ctx context.Context) error {
 		return err
 	case <-ctx.Done():
 	}
-	_ = l.deliver(ctx) // the reader may be waiting for a full buffer, which only the publisher's end interrupts
+	_ = l.deliver(ctx) // the reader may be blocked on a full buffer, and only closing the publisher unblocks it
 	select {
 	case err := <-closed:
 		return err
@@ -206,13 +208,13 @@ func (l *local) closePublisher(ctx context.Context) error {
 	}
 	err := l.deliver(ctx)
 	if unacked, ok := errors.AsType[*publisher.UnackedError](err); ok && unacked.Kept != "" {
-		return nil // the master's to deliver and to count
+		return nil // the master delivers and counts the kept records
 	}
 	return err
 }
 
-// LastChance returns ctx, or a moment if that has ended. Here that means "quit at once", while the Close of a publisher
-// or master gives such a context its whole close timeout.
+// LastChance returns a child of ctx, or a context with a short timeout if ctx is already done. For a wrapper, a done context
+// means "quit immediately", but the Close of a publisher or master would use its whole close timeout.
 func LastChance(ctx context.Context) (context.Context, context.CancelFunc) {
 	if ctx.Err() != nil {
 		return context.WithTimeout(context.Background(), 100*time.Millisecond)
@@ -228,11 +230,11 @@ func (l *local) deliver(ctx context.Context) error {
 
 func (l *local) release() { go l.readToEnd() }
 
-// readToEnd is for a relay that nobody waits for.
+// readToEnd reads until the output ends, and then closes the relay. It is used when no caller waits for the relay.
 func (l *local) readToEnd() {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	l.stalled = false // the wait at its end delays no caller
+	l.stalled = false // the final wait delays no caller, so it need not be shortened
 	for l.await(ctx, time.Hour) != output.Ended {
 	}
 	if l.will != "" { // the next master delivers the buffer file
@@ -241,10 +243,10 @@ func (l *local) readToEnd() {
 	_, _ = l.close(ctx, false)
 }
 
-// cancelWhenDisconnected keeps a relay from waiting for a master that has gone: until the relay ends, whoever reads the
-// output that it passes on sees no end of it.
+// cancelWhenDisconnected calls cancel when the publisher is disconnected. The relay must not wait for a master that has
+// exited: the reader of the forwarded output gets no EOF until the relay exits.
 func (l *local) cancelWhenDisconnected(ctx context.Context, cancel func()) {
-	for tick := time.Tick(moment); ; {
+	for tick := time.Tick(shortWait); ; {
 		select {
 		case <-ctx.Done():
 			return

@@ -12,20 +12,20 @@ import (
 // hasProcess reports whether this executable can run as a relay. This is the only file that imports skipinit.
 const hasProcess = true
 
-// The relay takes over before main, so that a program that embeds a master needs neither a call of ours in its main
-// function nor a logbraid binary.
+// The relay takes over before main, so that a program that embeds a master needs neither a special call in its main function
+// nor a logbraid binary.
 func init() {
-	// The name covers a supervisor of an earlier release whose executable was replaced by this one. Nothing is skipped
-	// then, but main must not run a second time.
+	// The check of argv[0] covers a supervisor from an earlier release whose executable was replaced by this one. No
+	// initializers are skipped then, but main must not run a second time.
 	if skipinit.IsRelay() || len(os.Args) > 0 && os.Args[0] == processName {
 		done := make(chan struct{})
 		go func() { serve(skipinit.Done()); close(done) }() // init is locked to its thread
 		<-done
-		syscall.Exit(0) // the program's exit hooks, for coverage and the race detector, are not for a relay
+		syscall.Exit(0) // skip the program's exit hooks, for coverage and the race detector
 	}
 }
 
-// relayEnv is the environment of a relay process that inherits requests as its first file.
+// relayEnv returns the environment for a relay process that inherits requests as its first file.
 func relayEnv(requests *os.File) []string {
 	return append(os.Environ(), skipinit.Env(requests.Fd())...)
 }

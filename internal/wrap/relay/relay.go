@@ -3,8 +3,8 @@
 //	supervisor ─┬─ starts ─> command ── stdout, stderr ─┐
 //	            └─ starts ─> relay <────────────────────┘ ─> own publisher and buffer file ─> collector
 //
-// The relay is this executable, started again (process.go, serve.go). The supervisor stays the command's parent: it passes on
-// signals and learns the exit status. See docs/adr for why.
+// The relay is a second instance of this executable (process.go, serve.go). The supervisor remains the command's parent: it
+// forwards signals and collects the exit status. See docs/adr for the reasons.
 package relay
 
 import (
@@ -20,46 +20,46 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// Linger is how long the output of a command that has ended may be silent while a descendant holds it open.
+// Linger is how long a descendant may hold the output open without printing, after the command has exited.
 const Linger = 5 * time.Second
 
-// ErrKilled comes from Wait and Close when the relay process has ended before its time.
+// ErrKilled is returned by Wait and Close if the relay process exited prematurely.
 var ErrKilled = errors.New("the relay of the command's output was killed: output may be missing")
 
 // Options configure a relay. The zero value works.
 type Options struct {
 	output.Options
-	// Publisher, if set, takes the output within this process, and is the caller's to close. Otherwise a relay process
-	// makes one from the command's environment.
+	// Publisher, if set, receives the output within this process, and the caller must close it. Otherwise a relay process
+	// creates one from the command's environment.
 	Publisher *publisher.Publisher
-	// InProcess reads the output in this process, also without Publisher. The build tag logbraid_norelay implies it.
+	// InProcess reads the output in this process, even without Publisher. The build tag logbraid_norelay implies it.
 	InProcess bool
-	// Diagnostics takes the relay's own messages. Nil: none.
+	// Diagnostics receives the relay's own messages. If it is nil, they are discarded.
 	Diagnostics *slog.Logger
-	// TeeTo, with Tee, is where the output is passed on. A nil file means this process's own stream.
+	// TeeTo is where the output is forwarded if Tee is set. A nil file means this process's own stream.
 	TeeTo output.Tee
-	// TeePipes are files of TeeTo that the relay closes when it is done with them, so that their readers see the end.
+	// TeePipes are files of TeeTo that the relay closes when it is done with them, so that their readers get EOF.
 	TeePipes []*os.File
-	// Terminal, with TTY, is shown our end of the command's terminal, which is valid during the call.
+	// Terminal is called with our end of the command's terminal if TTY is set. The file is valid only during the call.
 	Terminal func(*os.File)
-	// Command, if set, has a relay process log under this name that its supervisor went away before the command's end. It is
-	// for a command that has no master to log that.
+	// Command, if set, is the name under which a relay process logs that its supervisor died before the command ended. Use
+	// it if there is no master to log that.
 	Command string
 }
 
-// A Result says what a relay has published.
+// A Result describes what a relay has published.
 type Result struct {
 	Run               string
-	Logged            uint64 // records; 0 if the relay could not say
-	Dropped, Buffered uint64 // of those; Buffered are not acknowledged
+	Logged            uint64 // records; 0 if the relay did not report
+	Dropped, Buffered uint64 // subsets of Logged; Buffered are not acknowledged yet
 	Left              bool   // a descendant holds the output open; it is still being read
-	Stalled           bool   // it has waited a whole close timeout in vain, so the caller should not wait again
-	HungUp            bool   // the reader of the output that is passed on has closed its pipe
-	TeeError          string // why some output was not passed on
+	Stalled           bool   // a whole close timeout passed without an acknowledgement, so the caller should not wait again
+	HungUp            bool   // the reader of the forwarded output has closed its pipe
+	TeeError          string // why some output was not forwarded
 }
 
-// A Relay reads the output of one command. The calls are Attach, cmd.Start, Started, cmd.Wait, and then Wait, Leave, or
-// Await and Close. They belong to one goroutine at a time.
+// A Relay reads the output of one command. Call Attach, cmd.Start, Started and cmd.Wait in that order, and then Wait, Leave,
+// or Await and Close. It is not safe for concurrent use.
 type Relay struct {
 	cmd    *exec.Cmd
 	reader reader
@@ -73,12 +73,12 @@ type reader interface {
 	flush(ctx context.Context, failed bool) (Result, error)
 	close(ctx context.Context, failed bool) (Result, error)
 	follow(commandNews)
-	// release lets it read on to the end of the output, and close by itself.
+	// release lets the relay read to the end of the output, and then close itself.
 	release()
 }
 
-// Attach starts a relay for cmd, which has not been started. It sets cmd.Stdout and cmd.Stderr where they are nil, and
-// replaces cmd.Env by one that has Python's hook and none of our secrets.
+// Attach starts a relay for cmd, which must not have been started. It sets cmd.Stdout and cmd.Stderr if they are nil. It
+// also changes cmd.Env: it adds Python's start-up hook and removes logbraid's secrets.
 func Attach(cmd *exec.Cmd, o Options) (*Relay, error) {
 	if o.Diagnostics == nil {
 		o.Diagnostics = slog.New(slog.DiscardHandler)
@@ -95,29 +95,29 @@ func Attach(cmd *exec.Cmd, o Options) (*Relay, error) {
 	if o.TTY && o.Terminal != nil {
 		o.Terminal(ends[0].File)
 	}
-	var is ready
+	var started ready
 	if hasProcess && !o.InProcess && o.Publisher == nil && canStartSelf() {
-		if r.reader, is, err = startRemote(j, o.Diagnostics); errors.Is(err, errNoProcess) {
+		if r.reader, started, err = startRemote(j, o.Diagnostics); errors.Is(err, errNoProcess) {
 			o.Diagnostics.Warn("reading the command's output in this process; capture stops when it exits", "error", err)
 			err = nil
 		}
 	}
 	if r.reader == nil && err == nil {
-		r.reader, is, err = startLocal(j, o.Publisher, o.Diagnostics)
+		r.reader, started, err = startLocal(j, o.Publisher, o.Diagnostics)
 	}
 	if err != nil {
 		r.Started()
 		j.closeEnds()
 		return nil, err
 	}
-	r.run, cmd.Env = is.Run, is.Env
+	r.run, cmd.Env = started.Run, started.Env
 	return r, nil
 }
 
-// Run is the run under which the output is logged.
+// Run returns the run under which the output is logged.
 func (r *Relay) Run() string { return r.run }
 
-// Started closes this process's copies of the command's output. Call it after cmd.Start, also after one that failed.
+// Started closes this process's copies of the command's output. Call it after cmd.Start, even if that failed.
 func (r *Relay) Started() {
 	for _, f := range r.theirs {
 		_ = f.Close()
@@ -142,17 +142,17 @@ func (r *Relay) Close(ctx context.Context) (Result, error) {
 
 func (r *Relay) failed() bool { return r.cmd.ProcessState.ExitCode() > 0 }
 
-// moment is how long Leave waits for helpers that end with their parent, such as Python's resource tracker.
-const moment = 100 * time.Millisecond
+// shortWait is how long Leave waits for helpers that exit with their parent, such as Python's resource tracker.
+const shortWait = 100 * time.Millisecond
 
-// Leave returns as a shell would: when what was printed until the command's end is passed on and published. The output
-// of descendants that live on is read until they close it.
+// Leave returns, as a shell would, without waiting for descendants: once everything printed before the command's exit is
+// forwarded and published. The output of surviving descendants is read until they close it.
 func (r *Relay) Leave(ctx context.Context) (Result, error) {
-	if r.Await(ctx, moment) == output.Ended {
+	if r.Await(ctx, shortWait) == output.Ended {
 		return r.Close(ctx)
 	}
 	result, err := r.reader.flush(ctx, r.failed())
-	if err != nil || r.Await(ctx, moment) == output.Ended {
+	if err != nil || r.Await(ctx, shortWait) == output.Ended {
 		return r.Close(ctx)
 	}
 	if process, ok := r.reader.(*remote); ok {
@@ -163,8 +163,8 @@ func (r *Relay) Leave(ctx context.Context) (Result, error) {
 	return result, nil
 }
 
-// Wait is Close at the end of the output. It does not wait beyond linger for descendants that hold the output open, and
-// leaves them alone.
+// Wait waits for the output to end, and then calls Close. If descendants hold the output open for longer than linger, it
+// returns and leaves them running.
 func (r *Relay) Wait(linger time.Duration) (Result, error) {
 	if r.Await(context.Background(), linger) == output.Ended {
 		return r.Close(context.Background())

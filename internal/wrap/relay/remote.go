@@ -18,8 +18,9 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/output"
 )
 
-// Supervisor and relay are the same executable, and talk gob over two pipes: each request gets one reply. The end of
-// the requests means that the relay is on its own. Its standard error carries diagnostics as JSON lines.
+// Supervisor and relay are the same executable, and exchange gob messages over two pipes. Each request except News gets one
+// reply. EOF on the request pipe means that the relay continues without a supervisor. The relay's standard error carries
+// diagnostics as JSON lines.
 const (
 	requestFile = iota
 	replyFile
@@ -37,7 +38,7 @@ type request struct {
 	Failed bool // with Flush and Close: the command's exit status is not 0
 }
 
-// A wireJob is a job whose files are inherited: the ends, then with Options.Tee stdout and stderr.
+// A wireJob is a job without its files. Those are inherited: first the ends, then stdout and stderr if Options.Tee is set.
 type wireJob struct {
 	Options output.Options
 	Ends    []wireEnd
@@ -57,7 +58,7 @@ type reply struct {
 	Error  string
 }
 
-// startTimeout is for a program with an init function that hangs when it runs a second time.
+// startTimeout guards against a program with an init function that hangs when it runs a second time.
 const startTimeout = 30 * time.Second
 
 var errNoProcess = errors.New("cannot start a relay process")
@@ -66,12 +67,13 @@ var errNoProcess = errors.New("cannot start a relay process")
 type remote struct {
 	requests *os.File
 	encoder  *gob.Encoder
-	replies  chan reply  // closed when the process has ended
+	replies  chan reply  // closed when the process has exited
 	err      error       // why there will be no more replies
-	left     atomic.Bool // its diagnostics, such as that the master has closed, are no news any more
+	left     atomic.Bool // set by Leave; later diagnostics, such as that the master has closed, are dropped
 }
 
-// canStartSelf is false in a library that another program has loaded: starting that would run its main function.
+// canStartSelf reports whether this executable can be started as a relay. It is false in a library that another program has
+// loaded: starting the executable would run that program's main function.
 func canStartSelf() bool {
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, s := range info.Settings {
@@ -115,7 +117,8 @@ func spawn(j job, log *slog.Logger) (_ *remote, _ *os.Process, err error) {
 	replies, theirReplies, err2 := os.Pipe()
 	diagnostics, theirStderr, err3 := os.Pipe()
 	defer closeAll(theirRequests, theirReplies, theirStderr)
-	// Without a tee nothing of ours is inherited: who reads the supervisor's output sees its end when that is killed.
+	// Without a tee, the relay inherits none of our streams, so a reader of the supervisor's output gets EOF when the
+	// supervisor is killed.
 	cmd.Stderr = theirStderr
 	files := []*os.File{theirRequests, theirReplies}
 	for _, e := range j.Ends {
@@ -144,7 +147,7 @@ func spawn(j job, log *slog.Logger) (_ *remote, _ *os.Process, err error) {
 				_ = cmd.Wait()
 				select {
 				case <-forwarded:
-				case <-time.After(time.Second): // a child of some init function holds it
+				case <-time.After(time.Second): // a child started by an init function holds the pipe open
 				}
 				return
 			}
@@ -164,7 +167,7 @@ func (r *remote) call(ctx context.Context, q request) (reply, error) {
 	if r.err != nil {
 		return reply{}, r.err
 	}
-	_ = r.encoder.Encode(q) // if the process is gone, replies says so
+	_ = r.encoder.Encode(q) // if the process is gone, replies is closed
 	select {
 	case answer, ok := <-r.replies:
 		if answer.Error != "" {
@@ -179,7 +182,7 @@ func (r *remote) call(ctx context.Context, q request) (reply, error) {
 	return reply{}, r.err
 }
 
-// await says Ended where there is no reply; close has the reason.
+// await returns Ended if there is no reply; close then returns the error.
 func (r *remote) await(ctx context.Context, d time.Duration) output.State {
 	answer, _ := r.call(ctx, request{Await: d})
 	return answer.State
@@ -194,7 +197,7 @@ func (r *remote) close(ctx context.Context, failed bool) (Result, error) {
 	defer r.release()
 	answer, err := r.call(ctx, request{Close: true, Failed: failed})
 	if r.err == nil {
-		<-r.replies // no zombie is left to a container's first process
+		<-r.replies // wait until the relay is reaped, so that no zombie is left to a container's PID 1
 	}
 	return answer.Result, err
 }

@@ -9,14 +9,14 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// A scratch directory holds the files that a command needs from its relay, for as long as that runs.
+// A scratch directory holds the files that a command needs from its relay, for as long as the relay runs.
 type scratch struct {
 	path string
 	lock *os.File
 }
 
-// newScratch makes the directory in the first place where fill succeeds. A container's /tmp may be read-only, and
-// TMPDIR too long for the address of a socket.
+// newScratch creates the directory in the first location where fill succeeds. A container's /tmp may be read-only, and
+// TMPDIR may be too long for a socket address.
 func newScratch(bufferDir string, fill func(dir string) error) (*scratch, error) {
 	var errs []error
 	for _, base := range slices.Compact([]string{os.TempDir(), "/tmp", "/dev/shm", bufferDir}) {
@@ -25,8 +25,8 @@ func newScratch(bufferDir string, fill func(dir string) error) (*scratch, error)
 		}
 		path, err := os.MkdirTemp(base, "logbraid-relay-")
 		if err == nil {
-			s := &scratch{filepath.Clean(path), keepFromCleaner(path)}
-			// A server that drops its privileges can still read the levels.
+			s := &scratch{filepath.Clean(path), lockAgainstCleanup(path)}
+			// The mode lets a server that drops its privileges still read the levels.
 			if err = errors.Join(fill(s.path), os.Chmod(path, 0o755)); err == nil {
 				return s, nil
 			}
@@ -39,7 +39,7 @@ func newScratch(bufferDir string, fill func(dir string) error) (*scratch, error)
 
 var errNoScratch = errors.New("no temporary directory")
 
-// writeSecret makes a file that only this user can read.
+// writeSecret creates a file that only this user can read.
 func (s *scratch) writeSecret(name, text string) (path string, err error) {
 	if s == nil {
 		return "", errNoScratch

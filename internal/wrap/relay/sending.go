@@ -12,8 +12,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// Sending completes the configuration of a supervisor whose collector is elsewhere. env gives its relays and commands the
-// same server, app and buffer directory.
+// Sending completes the configuration of a supervisor whose collector is in another process. env gives its relays and
+// commands the same server, app and buffer directory.
 func Sending(cfg publisher.Config) (_ publisher.Config, env []string) {
 	cfg.NoCrashOutput = true // the relay uses that file
 	intake.ForWrapper(&cfg)
@@ -30,16 +30,16 @@ func Sending(cfg publisher.Config) (_ publisher.Config, env []string) {
 	return cfg, append(env, "LOGBRAID_APP="+cfg.App, "LOGBRAID_BUFFER_DIR="+cfg.BufferDir)
 }
 
-// Secrets keeps credentials in files for commands that have no relay to do that. The zero value is ready, and safe for
-// concurrent use.
+// Secrets stores credentials in files, for commands that have no relay to do that. The zero value is ready to use, and safe
+// for concurrent use.
 type Secrets struct {
 	mu    sync.Mutex
 	files map[[2]string]string // paths, by variable and value
 	dirs  []*scratch
 }
 
-// Hide returns env, which has each name once, with our secrets replaced by the names of files. The variable of a secret is
-// set to "", so the result can be appended to os.Environ. After an error it has neither the secret nor its file.
+// Hide returns env with logbraid's secrets replaced by file names. env must have no duplicate names. A secret's variable is
+// set to "", so the result can be appended to os.Environ. After an error the result has neither the secret nor its file.
 func (s *Secrets) Hide(env []string) ([]string, error) {
 	hidden, err := environment(env).withoutSecrets(func(name, text string) (string, error) {
 		return s.write(environment(env).get("LOGBRAID_BUFFER_DIR"), name, text)

@@ -14,13 +14,13 @@ import (
 	"github.com/logbraid/logbraid/python"
 )
 
-// sourcesPrefix begins the name of the directory on PYTHONPATH; the hash of its files follows.
+// sourcesPrefix is the name prefix of the directory on PYTHONPATH. The hash of its files follows.
 const sourcesPrefix = "logbraid-python-"
 
-// installSources returns a directory with the Python module and, if asked, the start-up hook.
+// installSources returns a directory with the Python module and, if hook is set, the start-up hook.
 //
-// A daemon or a batch job keeps the command's PYTHONPATH long after we have ended, and runs whatever it finds there. So
-// the directory is never removed, and lies where no other account can put one in its place.
+// A daemon or a batch job keeps the command's PYTHONPATH long after this process has exited, and runs whatever it finds
+// there. So the directory is never removed, and is placed where no other account can replace it.
 func installSources(hook bool, bufferDir string) (string, error) {
 	files, err := pythonSources(hook)
 	if err != nil {
@@ -45,8 +45,9 @@ func installSources(hook bool, bufferDir string) (string, error) {
 	return "", errors.Join(errs...)
 }
 
-// sourcePlaces are in order of preference. Root's come first, since a command that drops its privileges cannot enter
-// root's home. The temporary ones are for a container with a read-only file system.
+// sourcePlaces returns the candidate directories in order of preference. For root, system directories come first, because a
+// command that drops its privileges cannot enter root's home. The temporary ones are for a container with a read-only file
+// system.
 func sourcePlaces(bufferDir string) (places []string) {
 	if os.Geteuid() == 0 {
 		places = append(places, "/var/cache/logbraid", "/run/logbraid-cache")
@@ -85,7 +86,8 @@ func pythonSources(hook bool) (map[string][]byte, error) {
 	return files, nil
 }
 
-// writeSources adds what dir lacks, and returns its path without symbolic links. Other relays may be doing the same.
+// writeSources writes the files that are missing or different in dir, and returns its path with symbolic links resolved.
+// Other relays may be doing the same concurrently.
 func writeSources(dir string, files map[string][]byte) (string, error) {
 	name := filepath.Base(dir)
 	dir, err := makeProtected(dir)
@@ -95,7 +97,7 @@ func writeSources(dir string, files map[string][]byte) (string, error) {
 	if filepath.Base(dir) != name {
 		return "", fmt.Errorf("%s is a symbolic link to %s", name, dir)
 	}
-	// Python would make its caches by the umask, which may let everybody write to them.
+	// Python would create its cache directories according to the umask, which may make them world-writable.
 	for _, sub := range []string{"__pycache__", "logbraid", "logbraid/__pycache__"} {
 		if err := makeReadable(filepath.Join(dir, sub)); err != nil {
 			return "", err
@@ -103,7 +105,7 @@ func writeSources(dir string, files map[string][]byte) (string, error) {
 	}
 	for name, text := range files {
 		path := filepath.Join(dir, name)
-		if there, err := os.ReadFile(path); err == nil && bytes.Equal(there, text) {
+		if existing, err := os.ReadFile(path); err == nil && bytes.Equal(existing, text) {
 			continue
 		}
 		if err := replaceFile(path, text); err != nil {
@@ -113,7 +115,7 @@ func writeSources(dir string, files map[string][]byte) (string, error) {
 	return dir, nil
 }
 
-// makeProtected makes a directory and its parents, each in one where no other account can replace it.
+// makeProtected creates a directory and its parents. It fails if another account could replace any of them.
 func makeProtected(dir string) (resolved string, err error) {
 	resolved, err = filepath.EvalSymlinks(dir)
 	if errors.Is(err, fs.ErrNotExist) && filepath.Dir(dir) != dir {
@@ -129,7 +131,7 @@ func makeProtected(dir string) (resolved string, err error) {
 	return resolved, checkProtected(resolved)
 }
 
-// makeReadable makes a directory that all can read and only we can write, whatever the umask.
+// makeReadable creates a directory that everyone can read and only this user can write, regardless of the umask.
 func makeReadable(dir string) error {
 	err := os.Mkdir(dir, 0o755)
 	switch {

@@ -10,7 +10,7 @@ import (
 )
 
 func TestRelayReportsAWaitInVain(t *testing.T) {
-	silent, err := net.Listen("tcp", "127.0.0.1:0") // as a suspended master: the kernel accepts, and no answer comes
+	silent, err := net.Listen("tcp", "127.0.0.1:0") // like a suspended master: the kernel accepts connections, but there is no reply
 	if err != nil {
 		t.Fatal(err)
 	}

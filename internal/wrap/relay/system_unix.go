@@ -12,12 +12,12 @@ import (
 	"syscall"
 )
 
-// selfCommand starts a relay in a session of its own, out of the reach of terminals and of signals to a process group.
-// The worker's name is for ps.
+// selfCommand returns the command for a relay. It runs in its own session, so that terminals and process group signals do
+// not reach it. The worker's name is only for ps.
 func selfCommand(worker string) (*exec.Cmd, error) {
 	path, err := os.Executable()
 	if runtime.GOOS == "linux" {
-		path = "/proc/self/exe" // the same program, also after an upgrade has replaced its file
+		path = "/proc/self/exe" // the same program, even after an upgrade has replaced its file
 	}
 	return &exec.Cmd{Path: path, Args: []string{processName, worker}, SysProcAttr: &syscall.SysProcAttr{Setsid: true}}, err
 }
@@ -28,11 +28,11 @@ func startWith(cmd *exec.Cmd, files []*os.File) error {
 	return cmd.Start()
 }
 
-// inherited is one of the files of startWith, in the relay.
+// inherited returns, in the relay, one of the files passed to startWith.
 func inherited(index int, name string) *os.File { return os.NewFile(uintptr(3+index), name) }
 
-// detach makes the relay end with the command's output only. systemd and Slurm signal all processes of a job at once,
-// and what a command prints while it shuts down is wanted.
+// detach ignores stop signals, so that the relay exits only when the command's output ends. systemd and Slurm signal all
+// processes of a job at once, and a command's output during shutdown must still be logged.
 func detach() {
 	signal.Ignore(syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGTERM, syscall.SIGPIPE)
 	if runtime.GOOS == "linux" {
@@ -40,8 +40,8 @@ func detach() {
 	}
 }
 
-// keepFromCleaner locks a directory, which makes systemd-tmpfiles leave it alone however old it gets; see tmpfiles.d(5).
-func keepFromCleaner(dir string) *os.File {
+// lockAgainstCleanup locks a directory, so that systemd-tmpfiles does not remove it however old it gets; see tmpfiles.d(5).
+func lockAgainstCleanup(dir string) *os.File {
 	f, err := os.Open(dir)
 	if err == nil {
 		_ = syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB)
@@ -49,8 +49,8 @@ func keepFromCleaner(dir string) *os.File {
 	return f
 }
 
-// checkProtected fails if another account can replace dir or a directory above it. The owner of / counts as root: in a
-// user namespace root has another number.
+// checkProtected fails if another account can replace dir or one of its ancestors. The owner of / counts as root, because in
+// a user namespace root has a different UID.
 func checkProtected(dir string) error {
 	var top, st syscall.Stat_t
 	if err := syscall.Stat("/", &top); err != nil {

@@ -13,16 +13,17 @@ import (
 	"golang.org/x/term"
 )
 
-// handlesVariable lists the handles that a relay has inherited. They have no fixed numbers, as descriptors do.
+// handlesVariable lists the handles that a relay has inherited. Unlike Unix descriptors, they have no fixed numbers.
 const handlesVariable = "_LOGBRAID_RELAY_HANDLES"
 
-// selfCommand is the command of a relay. The worker's name is for process lists.
+// selfCommand returns the command for a relay. The worker's name is only for process lists.
 func selfCommand(worker string) (*exec.Cmd, error) {
 	path, err := os.Executable()
 	return &exec.Cmd{Path: path, Args: []string{processName, worker}}, err
 }
 
-// startWith starts a relay that inherits files. It is out of the reach of Ctrl-C, and of the console unless it writes to that.
+// startWith starts a relay that inherits files. Ctrl-C does not reach it, and it is detached from the console unless it
+// writes to it.
 func startWith(cmd *exec.Cmd, files []*os.File) error {
 	attr := &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP | windows.DETACHED_PROCESS}
 	var numbers []string
@@ -43,7 +44,7 @@ func startWith(cmd *exec.Cmd, files []*os.File) error {
 	return cmd.Start()
 }
 
-// inherited is one of the files of startWith, in the relay. It is nil if there is no such file.
+// inherited returns, in the relay, one of the files passed to startWith, or nil if there is no such file.
 func inherited(index int, name string) *os.File {
 	numbers := strings.Fields(os.Getenv(handlesVariable))
 	if index >= len(numbers) {
@@ -56,11 +57,11 @@ func inherited(index int, name string) *os.File {
 	return os.NewFile(uintptr(handle), name)
 }
 
-// detach makes the relay end with the command's output only. When its console is closed, it has some seconds for that.
-// With signal.Ignore the system would end it at once.
+// detach catches stop signals, so that the relay exits only when the command's output ends. When its console is closed, it
+// has a few seconds left. With signal.Ignore the system would terminate it immediately.
 func detach() { signal.Notify(make(chan os.Signal, 1), os.Interrupt, syscall.SIGTERM) }
 
-func keepFromCleaner(string) *os.File { return nil }
+func lockAgainstCleanup(string) *os.File { return nil }
 
-// checkProtected trusts the user's profile, in which both the cache and the temporary directory lie.
+// checkProtected trusts the user's profile, which contains both the cache and the temporary directory.
 func checkProtected(string) error { return nil }

@@ -9,14 +9,14 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/stuck"
 )
 
-// reportTasks has the publisher answer "logbraid tasks" for the watched processes, and warn of stuck tasks. A script may set
-// the limit at any time, so the caller must call checkLimit regularly. Without a limit no timer runs.
+// reportTasks makes the publisher answer "logbraid tasks" for the watched processes, and warn about stuck tasks. A script
+// may set the limit at any time, so the caller must call checkLimit regularly. Without a limit no timer runs.
 func (l *local) reportTasks(c *children, dir string) (checkLimit func()) {
 	pub := intake.TasksOf(l.pub)
 	pub.AnswerWith(c.openTasks)
-	start := sync.OnceFunc(func() { go c.warnOfStuck(l.output.Done(), pub, dir) })
+	start := sync.OnceFunc(func() { go c.warnAboutStuckTasks(l.output.Done(), pub, dir) })
 	if limit := pub.StuckAfter(); limit > 0 {
-		_ = stuck.SetRelayLimit(dir, limit) // on a full disk, a Go worker repeats the warning
+		_ = stuck.SetRelayLimit(dir, limit) // if the disk is full, a Go worker duplicates the warnings
 		start()
 	}
 	return func() {
@@ -26,7 +26,7 @@ func (l *local) reportTasks(c *children, dir string) (checkLimit func()) {
 	}
 }
 
-func (c *children) warnOfStuck(done <-chan struct{}, pub intake.Tasks, dir string) {
+func (c *children) warnAboutStuckTasks(done <-chan struct{}, pub intake.Tasks, dir string) {
 	var detector stuck.Detector
 	for tick := time.Tick(stuck.CheckEvery); ; {
 		if limit := cmp.Or(stuck.RelayLimit(dir), pub.StuckAfter()); limit > 0 {

@@ -14,14 +14,15 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// An end is logged within five seconds: at worst an idleCheck finds it, and the next busyCheck logs it.
+// An ending is logged within five seconds: at worst an idleCheck detects it, and the next busyCheck logs it.
 const (
 	idleCheck = 4 * time.Second
-	busyCheck = 400 * time.Millisecond // while a record waits
+	busyCheck = 400 * time.Millisecond // while a record is pending
 
-	// reportWait is how long a record waits for a better one: a parent's report, or that of an exception.
+	// reportWait is how long a record waits for a better source: a parent's report, or an exception's record.
 	reportWait = 3 * time.Second
-	// cutWait lets a broken pool report the death that broke it, which it may do after ending the other workers.
+	// cutWait gives a broken pool time to report the death that broke it, which it may do after terminating the other
+	// workers.
 	cutWait = time.Second
 )
 
@@ -34,16 +35,16 @@ type cut struct {
 }
 
 type death struct {
-	parent int // 0: unknown
+	parent int // 0 if unknown
 	at     time.Time
 }
 
-// An urgency selects the records that stop waiting.
+// An urgency selects which pending records are logged before they are due.
 type urgency int
 
 const (
 	onlyDue  urgency = iota
-	alsoCuts         // the program wants its log complete, and goes on
+	alsoCuts         // also tasks cut short: the program flushes its log, and keeps running
 	all              // the job is over
 )
 
@@ -54,7 +55,7 @@ func (c *children) checkSoon() {
 	}
 }
 
-// follow takes news of the job's main process. c may be nil.
+// follow applies a status update about the job's main process. c may be nil.
 func (c *children) follow(news commandNews) {
 	if c == nil {
 		return
@@ -64,7 +65,7 @@ func (c *children) follow(news commandNews) {
 	if news.Ended && !news.Stopped {
 		c.scanLocked()
 		for pid, p := range c.processes {
-			p.alone = p.alone || !p.ended.IsZero() && pid != news.PID
+			p.endedAlone = p.endedAlone || !p.ended.IsZero() && pid != news.PID
 		}
 	}
 	if news.Cut != nil {
@@ -75,7 +76,7 @@ func (c *children) follow(news commandNews) {
 	c.command = news
 }
 
-// scan notes which processes have ended, and reports whether collect has anything to wait for.
+// scan records which processes have ended, and reports whether anything is pending for collect.
 func (c *children) scan() (waiting bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -87,7 +88,7 @@ func (c *children) scanLocked() (waiting bool) {
 	for _, pid := range c.states.PIDs() {
 		p := c.processLocked(pid)
 		supervised := c.command.Supervised && pid == c.command.PID
-		if p.foreign || supervised {
+		if p.otherNamespace || supervised {
 			continue
 		}
 		switch ended := c.hasEnded(pid); {
@@ -105,7 +106,8 @@ func (c *children) scanLocked() (waiting bool) {
 	return waiting
 }
 
-// noteEnd is for a process that has ended between two scans. If it had a pipe, that tells the time.
+// noteEnd sets the end time and due time of a process that ended between two scans. If it had a pipe, the end time is when
+// that was closed.
 func (p *process) noteEnd(previous, now time.Time) {
 	p.ended, p.due = now, previous.Add(reportWait)
 	if p.closed.After(previous) {
@@ -116,7 +118,7 @@ func (p *process) noteEnd(previous, now time.Time) {
 	}
 }
 
-// collect returns the records of the ends that scan has found and no parent has reported, and of tasks cut short.
+// collect returns the records of endings that scan has found and no parent has reported, and of tasks cut short.
 func (c *children) collect(u urgency) (records []output.ExitRecord) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -138,7 +140,7 @@ func (c *children) collect(u urgency) (records []output.ExitRecord) {
 	}
 	var waiting []cut
 	for _, cut := range c.cuts {
-		reported := cut.of.parent != 0 // the others have waited already
+		reported := cut.of.parent != 0 // unreported ones have already waited
 		if u == onlyDue && reported && !isDue(cut.at.Add(cutWait)) {
 			waiting = append(waiting, cut)
 			continue
@@ -151,15 +153,16 @@ func (c *children) collect(u urgency) (records []output.ExitRecord) {
 	return records
 }
 
-// vanishedLocked accounts for a process that no parent has reported. It returns the record of its death, if it was one.
+// vanishedLocked handles a process that no parent has reported. It returns the record of its death, or nil if the ending
+// does not count as one.
 func (c *children) vanishedLocked(pid int, p *process) *encode.Line {
 	c.takeLocked(pid, p)
 	c.cutLocked(cut{pid, p, p.ended, p.state.BystanderTasks()})
 	end := ending.Unobserved(p.state)
 	level, msg := end.Describe()
 	if end.Signal == "" {
-		withJob := !p.alone && (c.command.Ended || c.hasEnded(c.command.PID))
-		if p.asked || withJob || !p.state.HasTasks() {
+		withJob := !p.endedAlone && (c.command.Ended || c.hasEnded(c.command.PID))
+		if p.stopRequested || withJob || !p.state.HasTasks() {
 			c.cutLocked(cut{pid, p, p.ended, p.state})
 			return nil
 		}
@@ -171,7 +174,8 @@ func (c *children) vanishedLocked(pid int, p *process) *encode.Line {
 	return line
 }
 
-// interruptedLocked takes a mark. If the task was also in the table when its process ended, it is accounted for there.
+// interruptedLocked consumes an interrupt's marker file. If the task was still in the table when its process ended, it is
+// reported with that ending instead.
 func (c *children) interruptedLocked(mark ending.Interrupt) {
 	p, state := c.processLocked(mark.PID), mark.Take()
 	inTable := p.state
@@ -195,14 +199,15 @@ func (c *children) noteDeathLocked(p *process) {
 	c.deaths = append(c.deaths, death{p.parent, p.ended})
 }
 
-// levelLocked is info for the tasks that a broken pool clears up, so that they do not hide the one that broke it.
+// levelLocked returns the level for tasks that were cut short. It is info if a broken pool terminated them, so that they do
+// not hide the task that broke it.
 func (c *children) levelLocked(tasks cut) record.Level {
 	if c.command.Cleanup {
 		return record.Info
 	}
 	for _, d := range c.deaths {
 		siblings := d.parent == tasks.of.parent || min(d.parent, tasks.of.parent) == 0
-		if tasks.of.asked && siblings && tasks.at.Sub(d.at).Abs() <= ending.CleanupWindow {
+		if tasks.of.stopRequested && siblings && tasks.at.Sub(d.at).Abs() <= ending.CleanupWindow {
 			return record.Info
 		}
 	}
@@ -218,7 +223,7 @@ func (c *children) awaitsCommand() bool {
 
 // finish returns the remaining records when all output has ended.
 func (c *children) finish() []output.ExitRecord {
-	// A dying process closes its pipes shortly before it counts as ended.
+	// A dying process closes its pipes shortly before hasEnded reports it.
 	for began := time.Now(); len(c.openTasks()) > 0 && time.Since(began) < busyCheck; {
 		time.Sleep(5 * time.Millisecond)
 	}
@@ -228,7 +233,7 @@ func (c *children) finish() []output.ExitRecord {
 	c.mu.Lock()
 	c.command.Supervised = false
 	c.scanLocked()
-	for _, pid := range c.states.Crashed() { // certain, whatever its pid says
+	for _, pid := range c.states.Crashed() { // a crash report is conclusive, even if the PID seems alive
 		c.processLocked(pid).ended = time.Now()
 	}
 	c.mu.Unlock()

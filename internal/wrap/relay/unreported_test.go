@@ -18,7 +18,7 @@ import (
 
 const mainPID, terminated = 1, -15
 
-// A family is a watcher in virtual time. Its processes 2 and 3 have an open task.
+// A family runs children.watch in virtual time. Its processes 2 and 3 each have an open task.
 type family struct {
 	*children
 	t     *testing.T
@@ -111,7 +111,7 @@ func TestEndsAreLoggedOnceWithinFiveSeconds(t *testing.T) {
 	}
 }
 
-// One signal kills the whole job, and the command is the last to count as ended.
+// One signal kills the whole job, and the command is the last process to be seen as ended.
 func TestCommandDiesLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFamily(t)

@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/wrap/ending"
 )
 
-// servePython fills the relay's directory, and starts to watch the processes that use it.
+// servePython populates the relay's directory, and starts watching the processes that use it.
 func (l *local) servePython(dir string) error {
 	c := newChildren(ending.StateDirIn(dir), platform.Ended)
 	if err := os.Mkdir(string(c.states), 0o700); err != nil {
@@ -27,8 +27,8 @@ func (l *local) servePython(dir string) error {
 	return nil
 }
 
-// watch calls log while a record is waiting, until done is closed. It polls, because a process need not have a pipe,
-// and its descendants may keep one open. onCheck shares those wake-ups.
+// watch calls log periodically while a record is pending, until done is closed. It polls, because a process may have no
+// pipe, or its descendants may keep the pipe open. onCheck is called on every poll.
 func (c *children) watch(done <-chan struct{}, onCheck, log func()) {
 	timer, wake := time.NewTimer(idleCheck), c.wake
 	defer timer.Stop()
@@ -47,12 +47,12 @@ func (c *children) watch(done <-chan struct{}, onCheck, log func()) {
 			log()
 		}
 		timer.Reset(busyCheck)
-		wake = nil // more news must not postpone the check
+		wake = nil // further wake-ups must not postpone the check
 	}
 }
 
-// hurry has the next flush of the output include records that are still waiting.
-func (l *local) hurry(u urgency) {
+// expedite makes the next flush of the output include the pending records that u selects.
+func (l *local) expedite(u urgency) {
 	if c := l.children; c != nil {
 		l.output.LogEndings(func() []output.ExitRecord {
 			c.scan()
@@ -61,7 +61,7 @@ func (l *local) hurry(u urgency) {
 	}
 }
 
-// logUnreported logs the ends that are left when the output is closed.
+// logUnreported logs the endings that are still pending when the output is closed.
 func (l *local) logUnreported() {
 	if l.children == nil {
 		return
@@ -73,8 +73,8 @@ func (l *local) logUnreported() {
 
 func (l *local) follow(news commandNews) { l.children.follow(news) }
 
-// Explain adds to the command's end what it was doing. If the record of that end would not show its tasks, the relay
-// logs them as cut short. Call it after cmd.Wait, before the relay is closed. r and end may be nil.
+// Explain attaches to the command's ending what the command was doing. If that ending's record would not show its tasks, the
+// relay logs them as cut short. Call it after cmd.Wait, before the relay is closed. r and end may be nil.
 func (r *Relay) Explain(end *ending.ProcessEnd) {
 	if r == nil || end == nil {
 		return
@@ -86,25 +86,25 @@ func (r *Relay) Explain(end *ending.ProcessEnd) {
 	state := states.Take(pid)
 	cut := end.Account(state)
 	if cut != nil && cut != state {
-		state.Bystanders, state.More = nil, 0 // or a master would log them too
+		state.Bystanders, state.More = nil, 0 // otherwise a master would log them too
 	}
 	const firstSignalStatus = 129 // as shells report a signal
 	stopped := end.Signal != "" || end.Status >= firstSignalStatus || end.Cause != ""
 	r.reader.follow(commandNews{PID: pid, Ended: true, Stopped: stopped, Cut: cut, Cleanup: end.Cleanup})
 }
 
-// readTrace waits until the relay has parsed what the command printed last, which tells the task of a Go panic.
+// readTrace waits until the relay has parsed the command's last output, which identifies the task of a Go panic.
 func (r *Relay) readTrace() {
 	ctx := context.Background()
-	if r.Await(ctx, time.Second) != output.Active { // else it may be blocked, and a flush would be too
+	if r.Await(ctx, time.Second) != output.Active { // an active relay may be blocked, and a flush would block too
 		_, _ = r.reader.flush(ctx, false) // Close reports the error
 	}
 }
 
-// Follow names the script. Processes that vanish together with it were cut short, and have not died by themselves.
+// Follow sets the script's PID. Processes that vanish together with the script are logged as cut short, not as deaths.
 func (m *Module) Follow(pid int) { m.l.follow(commandNews{PID: pid}) }
 
-// Died returns what is known of the end of the script, which went away without exiting in order.
+// Died returns the fields that describe the ending of a script that did not exit cleanly.
 func (m *Module) Died(pid int) []slog.Attr {
 	end := ending.Unobserved(m.l.children.take(pid))
 	m.l.follow(commandNews{PID: pid, Ended: true, Stopped: true})

@@ -1,9 +1,9 @@
 // Package skipinit keeps a relay process from running the package initializers of the program that it is a copy of.
 // They may create files, take locks or be slow; see docs/adr/0008.
 //
-// Go initializes, of the packages whose imports are done, the one whose path sorts first. This one imports only syscall,
-// so it comes before os and before all that imports os. It must not import more. In any other process than a relay it
-// only checks that it is not one.
+// Among the packages whose imports are initialized, Go next initializes the one whose path sorts first. Apart from runtime
+// and unsafe, this package imports only syscall, so it runs before os and everything that imports os. It must not import
+// more. In a process that is not a relay, it does nothing beyond checking that.
 //
 // The build tag logbraid_norelay leaves this package out of a program.
 package skipinit
@@ -28,7 +28,7 @@ func init() {
 			continue
 		}
 		pkg := t.pkg()
-		if pkg == module+"internal/wrap/relay" { // whose initializer never returns
+		if pkg == module+"internal/wrap/relay" { // its initializer never returns
 			break
 		}
 		if !needed(pkg) {
@@ -40,8 +40,8 @@ func init() {
 
 const module = "github.com/logbraid/logbraid/"
 
-// trees have every package that a relay imports. They import nothing from outside themselves: a package must not be
-// initialized without its imports. A test checks both.
+// trees lists import path prefixes that cover every package a relay imports. They must import nothing from outside the list,
+// because a package must not be initialized without its imports. A test checks both.
 var trees = [...]string{
 	"archive", "bufio", "bytes", "cmp", "compress", "container", "context", "crypto", "database", "debug", "embed",
 	"encoding", "errors", "expvar", "flag", "fmt", "go", "hash", "html", "image", "index", "internal", "io", "iter", "log",

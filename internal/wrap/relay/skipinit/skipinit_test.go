@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
-// A package that a relay uses and that is not initialized would fail in ways that are hard to trace.
+// If a relay used an uninitialized package, it would fail in ways that are hard to trace.
 func TestTreesAreComplete(t *testing.T) {
 	needs.Program(t, "go")
 	out, err := exec.Command("go", "list", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`, module+"cmd/...").Output()

@@ -8,8 +8,8 @@ import (
 // A task is the runtime's initTask (runtime/proc.go): the initializers of one package.
 type task struct {
 	state uint32
-	_     uint32  // how many functions
-	first uintptr // the code of the first
+	_     uint32  // number of functions
+	first uintptr // code address of the first function
 }
 
 // The states of a task.
@@ -21,7 +21,8 @@ const (
 
 // pkg returns the task's import path.
 func (t *task) pkg() string {
-	// FuncForPC may name a function that was inlined there. Its Entry cannot tell, but the outermost frame does.
+	// FuncForPC may name a function that was inlined at that address, and its Entry does not reveal that. So use the
+	// outermost frame.
 	var frame runtime.Frame
 	for frames, more := runtime.CallersFrames([]uintptr{t.first + 1, 0}), true; more && frame.Func == nil; {
 		frame, more = frames.Next()
@@ -42,11 +43,11 @@ func (t *task) pkg() string {
 //go:linkname moduleData runtime.lastmoduledatap
 var moduleData *[96]uintptr
 
-// uninitialized lies behind the executable's initialized data.
+// uninitialized is located after the executable's initialized data, so its address is an upper bound for it.
 var uninitialized byte
 
-// initTasks returns the tasks of all packages, or nil if this version of Go keeps them in another form. Their list is
-// recognized by what it holds, not by its place: it is the slice that has this package's task, and that task is running.
+// initTasks returns the tasks of all packages, or nil if this version of Go stores them differently. It finds the list by
+// content, not by field position: it is the slice that contains this package's task in the running state.
 //
 //go:nocheckptr
 func initTasks() []*task {
