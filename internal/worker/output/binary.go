@@ -14,35 +14,36 @@ import (
 // binaryNote is logged once for each of stdout and stderr.
 const binaryNote = "binary output is passed on and not logged"
 
-// A binaryFilter keeps data such as a tar archive out of the log. A stream that begins with binary data is data to its
-// end. In any other, binary data is left out until text comes again: a service that prints garbage once goes on logging.
+// A binaryFilter keeps data such as a tar archive out of the log. A stream that begins with binary data is treated as binary
+// throughout. In any other stream, binary data is skipped until text resumes, so a service that prints garbage once keeps
+// logging.
 type binaryFilter struct {
-	begun, inside, always bool
+	begun, inBinary, allBinary bool
 }
 
-// feed gives take the parts of b that are to be logged, and reports whether it has left any out.
+// feed calls take with the parts of b that should be logged, and reports whether it skipped any.
 func (f *binaryFilter) feed(b []byte, take func([]byte)) (binary bool) {
 	const (
-		header    = 512 // what follows the header of an archive may look like text
-		shortLine = 16  // random bytes can be a line of text as short as this
+		header    = 512 // an archive's content may look like text, so its header is checked separately
+		shortLine = 16  // random bytes can form a valid line of text up to this length
 	)
-	if f.always {
+	if f.allBinary {
 		return true
 	}
 	first := !f.begun
 	f.begun = true
-	if isText(b) || !f.inside && !isBinary(b) && !(first && isBinary(b[:min(len(b), header)])) {
-		f.inside = false
+	if isText(b) || !f.inBinary && !isBinary(b) && !(first && isBinary(b[:min(len(b), header)])) {
+		f.inBinary = false
 		take(b)
 		return false
 	}
 	for line := range bytes.Lines(b) {
-		f.inside = !isText(line) || f.inside && len(line) <= shortLine
-		if f.inside && first {
-			f.always = true
+		f.inBinary = !isText(line) || f.inBinary && len(line) <= shortLine
+		if f.inBinary && first {
+			f.allBinary = true
 			return true
 		}
-		if f.inside {
+		if f.inBinary {
 			binary = true
 		} else {
 			take(line)
@@ -52,7 +53,7 @@ func (f *binaryFilter) feed(b []byte, take func([]byte)) (binary bool) {
 	return binary
 }
 
-// isText allows for characters that a read has cut in two.
+// isText reports whether b is UTF-8 without NULs. It tolerates characters that a read has split at either end.
 func isText(b []byte) bool {
 	if bytes.IndexByte(b, 0) >= 0 {
 		return false
@@ -70,8 +71,8 @@ func isText(b []byte) bool {
 	return utf8.Valid(b)
 }
 
-// isBinary counts control characters that no terminal program prints. They are a tenth of compressed data. Text in
-// another encoding than UTF-8 has none, and a stray NUL is too few.
+// isBinary reports whether b has many control characters that no terminal program prints. They make up a tenth of compressed
+// data. Text in an encoding other than UTF-8 has none, and a stray NUL stays below the threshold.
 func isBinary(b []byte) bool {
 	n := 0
 	for _, c := range b {

@@ -12,7 +12,7 @@ func TestBinaryFilter(t *testing.T) {
 	const line = "a line of some length\n"
 	for name, c := range map[string]struct {
 		reads []string
-		want  string // "": all of them
+		want  string // "" means all reads
 	}{
 		"a stray NUL":              {reads: []string{"a\x00b\n", line}},
 		"Latin-1":                  {reads: []string{"Gr\xfc\xdfe aus K\xf6ln\n", line}},

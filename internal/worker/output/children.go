@@ -9,37 +9,37 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Two messages of the Python module travel as records do, which begin with {"time":
+// The Python module sends two kinds of control messages in the same way as records. A record begins with {"time": instead.
 //
-//	{"exit":{"pid":7,"code":-11,"expected":false}}   it has reaped a child of multiprocessing; see Exit
+//	{"exit":{"pid":7,"code":-11,"expected":false}}   it has reaped a multiprocessing child; see Exit
 //	{"fields":{"trial":17}}                          fields for what it prints to this stream from now on
 const exitMessage, fieldsMessage = `{"exit":`, `{"fields":`
 
-// An Exit is what a Python process knows of the end of its child.
+// An Exit is a Python process's report of how its child ended.
 type Exit struct {
 	PID      int
-	Code     int64 // Python's exitcode: a signal is negative
-	Expected bool  // the parent has ended it, or the child has logged why it ends
-	Raised   bool  // what it has logged is an exception, and no Ctrl-C
+	Code     int64 // Python's exitcode; negative if killed by a signal
+	Expected bool  // the parent terminated it, or the child has logged why it exits
+	Raised   bool  // the child logged an exception other than Ctrl-C
 	Parent   int   `json:"-"`
 }
 
-// Children follows the processes that use the Python module. It is for concurrent use.
+// Children tracks the processes that use the Python module. It is safe for concurrent use.
 type Children interface {
-	// Connected is called before a process gets a pipe of its own.
+	// Connected is called before a process gets its own pipe.
 	Connected(pid int)
-	// Disconnected is called when such a pipe has ended. The process may live on.
+	// Disconnected is called when such a pipe is closed. The process may still be running.
 	Disconnected(pid int)
 	// Crashed is called with the stack trace of a fatal record that any process has printed.
 	Crashed(trace string)
-	// Exited returns the record of a child's end, or nil if it needs none.
+	// Exited returns the record of a child's ending, or nil if it needs none.
 	Exited(Exit) *encode.Line
 }
 
-// FollowChildren has the Reader log the ends of children. Call it before ServePython.
+// FollowChildren makes the Reader log the endings of children. Call it before ServePython.
 func (r *Reader) FollowChildren(c Children) { r.children.Store(&c) }
 
-// An ExitRecord is a record that waits for the last output of its process.
+// An ExitRecord is a record that is held back until its process's last output is published.
 type ExitRecord struct {
 	PID  int
 	Line *encode.Line
@@ -54,10 +54,10 @@ func (r *Reader) LogEndings(collect func() []ExitRecord) {
 	})
 }
 
-// Done is closed when the Reader has stopped reading.
+// Done returns a channel that is closed when the Reader has stopped reading.
 func (r *Reader) Done() <-chan struct{} { return r.done }
 
-// noteCrash passes on the stack trace of a parsed record, if that is fatal.
+// noteCrash passes the stack trace of a parsed record to Children, if the record is fatal.
 func (r *Reader) noteCrash(l *encode.Line) {
 	if l.Level() < record.Fatal {
 		return
@@ -67,7 +67,7 @@ func (r *Reader) noteCrash(l *encode.Line) {
 	}
 }
 
-// takeMessage reports whether raw is a message, and not a record.
+// takeMessage handles raw and reports true if it is a control message. It reports false for a record.
 func (src *source) takeMessage(raw []byte) bool {
 	if !bytes.HasPrefix(raw, []byte(exitMessage)) && !bytes.HasPrefix(raw, []byte(fieldsMessage)) {
 		return false
@@ -91,7 +91,8 @@ func (src *source) takeMessage(raw []byte) bool {
 	return true
 }
 
-// logDeaths publishes each waiting death behind what its process has written. It reads, so it runs between two reads.
+// logDeaths publishes each pending ExitRecord after the remaining output of its process. It reads streams, so it must not be
+// called while a read is being processed.
 func (r *Reader) logDeaths() {
 	for len(r.deaths) > 0 {
 		d := r.deaths[0]

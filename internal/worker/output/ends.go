@@ -4,7 +4,7 @@
 //	each Python process ── own pipes (socket_unix.go) ┴─> watcher ─> frames ─┬─> parse.Merger ─> publisher
 //	                                                                       └─> our own stdout, stderr (tee.go)
 //
-// One goroutine reads all streams (reader.go), so that records stand in the order of their arrival.
+// One goroutine reads all streams (reader.go), so that records are logged in order of arrival.
 package output
 
 import (
@@ -15,20 +15,22 @@ import (
 	"runtime"
 )
 
-// Options say how a command's output is read. The zero value is the default.
+// Options configure how a command's output is read. The zero value is the default.
 type Options struct {
-	Plain        bool // leave lines as they are
+	Plain        bool // do not parse lines
 	TTY          bool // give the command a terminal, which carries both streams
-	PerProcess   bool // give it sockets, on which the kernel names the writer of each byte
+	PerProcess   bool // give it sockets, on which the kernel identifies the writer of each byte
 	NoPythonHook bool // leave Python processes on the pipes that they inherit
-	Tee          bool // pass the output on; see [Tee]
-	// OutputTTY makes stdout and stderr terminals that carry output alone, byte for byte. Input and /dev/tty stay ours.
+	Tee          bool // also forward the output; see [Tee]
+	// OutputTTY makes stdout and stderr terminals that carry only output, byte for byte. The command keeps our stdin and
+	// /dev/tty.
 	OutputTTY bool
-	// OutliveTee keeps the command's streams open when a reader of the Tee has gone, so that they are still logged.
+	// OutliveTee keeps the command's streams open when a reader of the Tee has closed its pipe, so that they are still
+	// logged.
 	OutliveTee bool
 }
 
-// Validate reports whether PerProcess can be had.
+// Validate returns an error if PerProcess is set and cannot be used.
 func (o Options) Validate() error {
 	switch {
 	case o.PerProcess && o.TTY:
@@ -45,11 +47,12 @@ type ReadEnd struct {
 	Stderr bool
 	// Writer identifies the other end, as "device:inode".
 	Writer string
-	// Terminal takes the place of Writer for a terminal, which Python's hook is not to replace.
+	// Terminal is set instead of Writer for a terminal, which Python's hook must not replace.
 	Terminal string
 }
 
-// Connect sets those of cmd.Stdout and cmd.Stderr that are nil. The caller closes theirs once cmd has started.
+// Connect sets cmd.Stdout and cmd.Stderr if they are nil, and returns our reading ends and the command's writing ends. The
+// caller closes theirs once cmd has started.
 func Connect(cmd *exec.Cmd, o Options) (ours []ReadEnd, theirs []*os.File, err error) {
 	if o.TTY {
 		r, w, err := terminal(cmd)
@@ -70,7 +73,7 @@ func Connect(cmd *exec.Cmd, o Options) (ours []ReadEnd, theirs []*os.File, err e
 			continue
 		}
 		if o.OutputTTY && len(theirs) == 1 && sameFile(os.Stdout, os.Stderr) {
-			cmd.Stderr = cmd.Stdout // which keeps their order
+			cmd.Stderr = cmd.Stdout // sharing one terminal preserves their order
 			continue
 		}
 		r, w, err := open()
@@ -96,7 +99,7 @@ func Connect(cmd *exec.Cmd, o Options) (ours []ReadEnd, theirs []*os.File, err e
 	return ours, theirs, nil
 }
 
-// Identity names the pipe or file behind f, as ReadEnd.Writer does.
+// Identity identifies the pipe or file that f refers to, in the form of ReadEnd.Writer.
 func Identity(f *os.File) string { return identity(f) }
 
 func sameFile(a, b *os.File) bool { return identity(a) != "" && identity(a) == identity(b) }

@@ -6,16 +6,16 @@ import (
 	"slices"
 )
 
-// The Python module writes its records between the text of its process's stdout, as frames. So does the start-up hook
-// with the text of a logging call that has several lines, also on stderr.
+// The Python module writes its records as frames, interleaved with the text on its process's stdout. The start-up hook
+// frames the text of a multi-line logging call in the same way, also on stderr.
 //
 //	8 bytes  frameMark, whose last byte is the version; no UTF-8 text contains it
-//	1 byte   frameFirst and frameLast: the frame begins, ends a record; frameText: it is the hook's;
-//	         frameShow: text to pass on and not to log, to stdout or with frameStderr to stderr
+//	1 byte   flags. frameFirst, frameLast: the frame begins, ends a record; frameText: it is from the hook;
+//	         frameShow: text to forward but not log, to stdout or, with frameStderr, to stderr
 //	2 bytes  length of the payload, big-endian
 //
-// A frame is one atomic write. Text of other threads and children may stand between the frames of a record, and so may
-// a whole record that a signal handler logs.
+// A frame is one atomic write. Text from other threads and children may appear between the frames of a record, and so may a
+// whole record that a signal handler logs.
 const (
 	frameMark   = "\x00\xffbraid\x01"
 	frameHead   = len(frameMark) + 3
@@ -25,11 +25,11 @@ const (
 	frameShow   = 8
 	frameStderr = 16
 
-	// maxNested bounds the records that are begun and not ended. KeyboardInterrupt can abandon one.
+	// maxNested limits the number of unfinished records. KeyboardInterrupt can abandon one.
 	maxNested = 8
 )
 
-// A receiver takes what frames has separated. The bytes are valid during the call.
+// A receiver gets the text and records that frames has separated. The bytes are valid only during the call.
 type receiver interface {
 	Feed(text []byte)
 	Record(raw []byte)
@@ -37,10 +37,10 @@ type receiver interface {
 	Show(text []byte, stderr bool)
 }
 
-// frames separates records from text, however the stream was cut into reads.
+// frames separates records from text, regardless of how the stream is split into reads.
 type frames struct {
-	carry []byte // what may be the beginning of a frame
-	// What is begun, the innermost last. Module and hook share no lock, so their frames may alternate.
+	carry []byte // bytes that may be the beginning of a frame
+	// Unfinished records and calls, innermost last. Module and hook share no lock, so their frames may interleave.
 	records, calls [][]byte
 }
 
@@ -84,12 +84,12 @@ func (f *frames) take(flags byte, payload []byte, to receiver) {
 		to.Show(payload, flags&frameStderr != 0)
 		return
 	}
-	begun, give := &f.records, receiver.Record
+	begun, emit := &f.records, receiver.Record
 	if flags&frameText != 0 {
-		begun, give = &f.calls, receiver.Call
+		begun, emit = &f.calls, receiver.Call
 	}
 	if flags&^frameText == frameFirst|frameLast {
-		give(to, payload)
+		emit(to, payload)
 		return
 	}
 	if flags&frameFirst != 0 || len(*begun) == 0 {
@@ -101,13 +101,13 @@ func (f *frames) take(flags byte, payload []byte, to receiver) {
 	last := len(*begun) - 1
 	(*begun)[last] = append((*begun)[last], payload...)
 	if flags&frameLast != 0 {
-		give(to, (*begun)[last])
+		emit(to, (*begun)[last])
 		*begun = slices.Delete(*begun, last, last+1)
 	}
 }
 
-// end gives out text that looked like the beginning of a frame. A record without its last frame is left out: its
-// logging call never returned.
+// end flushes text that looked like the beginning of a frame. A record without its last frame is discarded: its logging call
+// never returned.
 func (f *frames) end(to receiver) {
 	if len(f.carry) > 0 {
 		to.Feed(f.carry)

@@ -4,7 +4,7 @@ package output
 
 import "os"
 
-// HungUp would return when the reader of a pipe has gone; here only a write finds out.
+// HungUp always reports false: on these systems only a write detects that a pipe's reader is gone.
 func HungUp(*os.File) bool { return false }
 
 func hungUp(_, _ *os.File) bool { return false }

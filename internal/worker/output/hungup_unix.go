@@ -11,12 +11,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// HungUp returns true when the reader of a pipe has gone, also while nothing is written to it; false at
-// once where f is no pipe. Only on Linux does a socket count as one: macOS reports a hang-up also for
-// a peer that has shut down its writing half and still reads.
+// HungUp blocks until the reader of a pipe has closed it, even if nothing is written, and then returns true. It returns
+// false immediately if f is not a pipe. A socket counts as a pipe only on Linux: macOS also reports a hang-up for a peer
+// that has shut down its writing half and is still reading.
 func HungUp(f *os.File) bool { return hungUp(f, nil) }
 
-// hungUp is HungUp that returns false when the pipe stop, unless nil, has lost its writer.
+// hungUp is like HungUp, but returns false when the writer of the pipe stop is closed. stop may be nil.
 func hungUp(f, stop *os.File) bool {
 	pipe := os.ModeNamedPipe
 	if runtime.GOOS == "linux" {
@@ -26,7 +26,7 @@ func hungUp(f, stop *os.File) bool {
 	if err != nil || st.Mode()&pipe == 0 {
 		return false
 	}
-	// Linux reports errors and hang-ups unasked; macOS does not watch a descriptor without events.
+	// Linux always reports errors and hang-ups, but macOS does not watch a descriptor without requested events.
 	fds := []unix.PollFd{{Fd: int32(f.Fd()), Events: unix.POLLHUP}}
 	if stop != nil {
 		fds = append(fds, unix.PollFd{Fd: int32(stop.Fd()), Events: unix.POLLIN})

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// fionread is FIONREAD of <sys/filio.h>, which package unix lacks here.
+// fionread is FIONREAD from <sys/filio.h>, which package unix lacks on these systems.
 const fionread = 0x4004667f
 
 // An input is the reading end of a pipe or terminal, non-blocking and in Go's poller.
@@ -21,7 +21,7 @@ type input struct {
 	terminal bool
 }
 
-// newInput takes over e.File.
+// newInput takes ownership of e.File.
 func newInput(e ReadEnd) (*input, error) {
 	defer e.File.Close()
 	fd, err := unix.FcntlInt(e.File.Fd(), unix.F_DUPFD_CLOEXEC, 3)
@@ -36,14 +36,14 @@ func newInput(e ReadEnd) (*input, error) {
 	return in, nil
 }
 
-// await returns when there is something to read, the input has ended or it is closed. It may return earlier.
+// await returns when there is something to read, the input has ended or it is closed. It may return spuriously.
 func (in *input) await() { _ = in.raw.Read(readable) }
 
 func readable(fd uintptr) bool {
 	for {
 		n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0)
 		if err != unix.EINTR {
-			return n != 0 // after an error, a read decides
+			return n != 0 // after an error, let the next read report it
 		}
 	}
 }
@@ -70,7 +70,7 @@ func (in *input) pending() (n int) {
 		case !in.terminal:
 			n, _ = unix.IoctlGetInt(int(fd), fionread)
 		case readable(fd): // on this end of a terminal FIONREAD counts the command's input, not its output
-			n = kernelHolds
+			n = maxKernelBuffer
 		}
 	})
 	return n

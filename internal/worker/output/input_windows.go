@@ -12,8 +12,8 @@ import (
 
 var peekNamedPipe = windows.NewLazySystemDLL("kernel32.dll").NewProc("PeekNamedPipe")
 
-// An input is the reading end of a pipe. Windows runs one call at a time on such a handle: PeekNamedPipe
-// would wait behind a blocked read. So every other call first interrupts await.
+// An input is the reading end of a pipe. Windows serializes the calls on such a handle, so PeekNamedPipe would wait for a
+// blocked read. Therefore every other call first interrupts await.
 type input struct {
 	file   *os.File
 	handle windows.Handle
@@ -22,22 +22,22 @@ type input struct {
 	closed bool
 }
 
-// newInput takes over e.File.
+// newInput takes ownership of e.File.
 func newInput(e ReadEnd) (*input, error) {
 	return &input{file: e.File, handle: windows.Handle(e.File.Fd())}, nil
 }
 
-// await returns when there is something to read, the input has ended or it is closed. It may return earlier.
+// await returns when there is something to read, the input has ended or it is closed. It may return spuriously.
 func (in *input) await() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if !in.closed {
 		var n uint32
-		_ = windows.ReadFile(in.handle, nil, &n, nil) // a read of no bytes waits for data and leaves it in the pipe
+		_ = windows.ReadFile(in.handle, nil, &n, nil) // a zero-byte read waits for data and leaves it in the pipe
 	}
 }
 
-// interrupt takes the lock from await. It cancels repeatedly, since the read may not have begun yet.
+// interrupt cancels await and acquires mu. It cancels repeatedly, since the read may not have begun yet.
 func (in *input) interrupt() {
 	for !in.mu.TryLock() {
 		_ = windows.CancelIoEx(in.handle, nil)
@@ -45,7 +45,7 @@ func (in *input) interrupt() {
 	}
 }
 
-// peek returns how many bytes the pipe holds. It is for the reading goroutine, as are read and close.
+// peek returns the number of bytes in the pipe. Only the reading goroutine may call peek, read and close.
 func (in *input) peek() (int, error) {
 	in.interrupt()
 	defer in.mu.Unlock()
@@ -72,7 +72,8 @@ func (in *input) read(buf []byte) (int, error) {
 	return in.file.Read(buf)
 }
 
-// write answers the other end of a named pipe. The pipe must have room for b. If the other end is gone, read reports that.
+// write sends b to the other end of a named pipe. The pipe must have room for b. If the other end is gone, read reports
+// that.
 func (in *input) write(b []byte) {
 	in.interrupt()
 	defer in.mu.Unlock()

@@ -2,13 +2,13 @@ package output
 
 import "time"
 
-// A program that writes line by line as fast as it can wakes the reader for each, which costs both sides more than the
-// line. In such a flood the reader naps, and takes many lines at once.
+// A program that writes line by line at full speed wakes the reader for each line, which costs both sides more than the line
+// itself. During such a flood the reader sleeps briefly, and then reads many lines at once.
 const (
 	nap        = time.Millisecond
-	floodReads = 256                    // in a row, all of stdout or all of stderr: a nap would blur the order of the two
-	floodGap   = 250 * time.Microsecond // a longer wait between them counts against it
-	floodBytes = 60 << 10               // a read that brings more is from a pipe that a nap would fill
+	floodReads = 256                    // consecutive reads, all from stdout or all from stderr: a nap would lose the order between the two
+	floodGap   = 250 * time.Microsecond // a longer wait between reads halves the count
+	floodBytes = 60 << 10               // a larger read means that a nap would fill the pipe
 )
 
 type pacer struct {
@@ -16,7 +16,7 @@ type pacer struct {
 	stderr bool
 }
 
-// next is w.next, with naps.
+// next calls w.next, with naps during a flood.
 func (p *pacer) next(w *watcher, deadline time.Time) (c chunk) {
 	if began := time.Now(); p.reads < floodReads {
 		if c = w.next(deadline); time.Since(began) > floodGap {

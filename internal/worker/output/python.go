@@ -10,11 +10,11 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// RelayVariable names the directory of [Reader.ServePython] to the hook and the module.
+// RelayVariable passes the directory of [Reader.ServePython] to the hook and the module.
 const RelayVariable = "_LOGBRAID_RELAY"
 
-// ServePython puts the socket and the levels for Python processes into an empty directory, which belongs in
-// RelayVariable.
+// ServePython creates the socket and the levels file for Python processes in an empty directory. The caller passes the
+// directory to them in RelayVariable.
 func (r *Reader) ServePython(dir string) (err error) {
 	if r.socket, err = r.listen(filepath.Join(dir, "socket")); err != nil {
 		return fmt.Errorf("listen for Python processes: %w", err)
@@ -26,7 +26,7 @@ func (r *Reader) ServePython(dir string) (err error) {
 	return nil
 }
 
-// filterOnly is the answer to "collector level" for a program that cannot be told.
+// filterOnly is the reply to "collector level" for a program whose levels cannot be changed.
 const filterOnly = "cannot change what the program prints, only filter it"
 
 func (r *Reader) levelsChanged(levels map[string]record.Level) (note string) {
@@ -34,8 +34,8 @@ func (r *Reader) levelsChanged(levels map[string]record.Level) (note string) {
 	dir := r.dir
 	r.mu.Unlock()
 	if dir != "" {
-		r.telling.Lock()
-		defer r.telling.Unlock()
+		r.dirMu.Lock()
+		defer r.dirMu.Unlock()
 		if err := writeLevels(dir, levels); err != nil {
 			return filterOnly + ": " + err.Error()
 		}
@@ -46,7 +46,7 @@ func (r *Reader) levelsChanged(levels map[string]record.Level) (note string) {
 	return ""
 }
 
-// writeLevels hands levels to python/logbraid/_levels.py, as Python's numbers.
+// writeLevels writes the levels for python/logbraid/_levels.py, as Python's level numbers.
 func writeLevels(dir string, levels map[string]record.Level) error {
 	numbers := map[string]int{}
 	for name, level := range levels {
@@ -57,16 +57,16 @@ func writeLevels(dir string, levels map[string]record.Level) error {
 	if err := os.WriteFile(path+".new", text, 0o644); err != nil {
 		return err
 	}
-	// Whatever the umask, a process that has changed its user can read both files.
+	// Regardless of the umask, a process that has changed its user must be able to read both files.
 	if err := errors.Join(os.Chmod(path+".new", 0o644), os.Rename(path+".new", path)); err != nil {
 		return err
 	}
 	return nextGeneration(dir)
 }
 
-// nextGeneration makes Python processes read the files of dir again.
+// nextGeneration increments the generation byte, which makes Python processes reread the files in dir.
 func nextGeneration(dir string) error {
-	// In place, never truncated: Python has it mapped.
+	// Update the file in place and never truncate it: Python has it memory-mapped.
 	f, err := os.OpenFile(filepath.Join(dir, "generation"), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
 		return err

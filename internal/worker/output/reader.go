@@ -23,39 +23,39 @@ type Reader struct {
 	options Options
 	watcher *watcher
 	done    chan struct{}
-	ended   chan struct{} // holds a token when the last stream has ended
+	ended   chan struct{} // signalled when the last stream has ended
 	socket  io.Closer     // nil without ServePython
 
-	chunks   atomic.Uint64 // that were read
-	busy     atomic.Bool   // publishing, which may wait for the collector
+	chunks   atomic.Uint64 // number of chunks read
+	busy     atomic.Bool   // set while publishing, which may wait for the collector
 	closing  atomic.Bool
 	module   atomic.Bool // a process has used the Python module
-	called   atomic.Bool // tasks has some
+	hasTasks atomic.Bool // tasks is not empty; lets run check that without mu
 	children atomic.Pointer[Children]
 	teeErr   atomic.Pointer[error]
 
 	mu      sync.Mutex
 	streams map[*stream]bool
 	writers map[string]*stream // by ReadEnd.Writer
-	dir     string             // of ServePython
+	dir     string             // the directory passed to ServePython
 	tasks   []func()           // see do
 
-	telling  sync.Mutex // orders the changes that Python processes read in dir
+	dirMu    sync.Mutex // serializes writes to the files in dir that Python processes read
 	warnings []string   // see Warn
 
-	// Of the reading goroutine.
+	// Owned by the reading goroutine.
 	stdout, stderr destination
 	releasing      bool            // see ReleaseTee
-	binary         map[string]bool // streams that have had their note
+	binary         map[string]bool // streams for which binaryNote was logged
 	pacer          pacer
 	merger         parse.Merger
-	waiting        map[*source]bool // for check
-	nextCheck      time.Time        // zero: none
+	waiting        map[*source]bool // sources that check must visit
+	nextCheck      time.Time        // zero if no check is scheduled
 	deaths         []ExitRecord
 	err            error
 }
 
-// Start reads ends, which are the Reader's to close from now on. tee is for Options.Tee.
+// Start starts reading ends, and takes ownership of them. tee is used if Options.Tee is set.
 func Start(to intake.Intake, ends []ReadEnd, tee Tee, o Options) (*Reader, error) {
 	w, err := newWatcher()
 	if err != nil {
@@ -104,7 +104,7 @@ func (r *Reader) open() []*stream {
 func (r *Reader) run() {
 	defer close(r.done)
 	for !r.closing.Load() {
-		if r.called.Swap(false) {
+		if r.hasTasks.Swap(false) {
 			r.runTasks()
 		} else {
 			r.step()
@@ -117,13 +117,13 @@ func (r *Reader) run() {
 	r.stderr.stopWatching()
 }
 
-// do has the reading goroutine call task between two reads, unless the Reader is closed first.
+// do makes the reading goroutine call task between two reads, unless the Reader is closed first.
 func (r *Reader) do(task func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.closing.Load() {
 		r.tasks = append(r.tasks, task)
-		r.called.Store(true)
+		r.hasTasks.Store(true)
 		r.watcher.wake()
 	}
 }
@@ -138,7 +138,7 @@ func (r *Reader) runTasks() {
 	}
 }
 
-// catchUp reads what the streams hold. A process that goes on printing does not hold it up.
+// catchUp reads the bytes that are pending in the streams now. A process that keeps printing does not delay it.
 func (r *Reader) catchUp(streams []*stream) {
 	for _, s := range streams {
 		if s.sources == nil {
@@ -150,7 +150,7 @@ func (r *Reader) catchUp(streams []*stream) {
 	}
 }
 
-// finish publishes what the streams hold, and closes them.
+// finish publishes the bytes that are pending in the streams, and closes them.
 func (r *Reader) finish(streams []*stream) {
 	r.catchUp(streams)
 	for _, s := range streams {
@@ -170,7 +170,7 @@ func (r *Reader) step() {
 		r.chunks.Add(1)
 	}
 	if c.err != nil {
-		if c.err != io.EOF && !errors.Is(c.err, syscall.EIO) { // EIO is how a terminal ends on Linux
+		if c.err != io.EOF && !errors.Is(c.err, syscall.EIO) { // on Linux, a closed terminal returns EIO
 			r.err = fmt.Errorf("read output: %w", c.err)
 		}
 		r.end(c.from)
@@ -203,13 +203,13 @@ func (r *Reader) end(s *stream) {
 	}
 }
 
-// A State is what [Reader.Await] saw.
+// A State is the result of [Reader.Await].
 type State int
 
 // The states of a command's output.
 const (
 	Ended  State = iota // no process has it open, and all of it is published
-	Active              // something was read, or waits for the publisher
+	Active              // something was read, or is waiting for the publisher
 	Silent              // a process holds it open without printing
 )
 
@@ -231,7 +231,7 @@ func (r *Reader) Await(ctx context.Context, d time.Duration) State {
 	return Ended
 }
 
-// Flush passes on and publishes what has been printed so far, without waiting for more of a record.
+// Flush forwards and publishes everything printed so far, without waiting for the rest of an incomplete record.
 func (r *Reader) Flush(ctx context.Context) error {
 	flushed := make(chan struct{})
 	r.do(func() {
@@ -251,7 +251,7 @@ func (r *Reader) Flush(ctx context.Context) error {
 	return nil
 }
 
-// StopIfEnded reports whether no stream is open. If so, no process gets a new one, which Close would cut off.
+// StopIfEnded reports whether all streams have ended. If so, no new streams are accepted, since Close would cut them off.
 func (r *Reader) StopIfEnded() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

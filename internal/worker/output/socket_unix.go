@@ -14,30 +14,30 @@ import (
 	"time"
 )
 
-// A Python process asks for pipes of its own with one line on a connection of its own:
+// A Python process requests its own pipes by sending one line on a new connection:
 //
 //	streams PID STDOUT STDERR    the start-up hook
 //	records PID STDOUT STDERR    the module
 //
-// STDOUT and STDERR say what its descriptors 1 and 2 are, as "device:inode". The answer is one line, with the writing
-// ends of new pipes attached (SCM_RIGHTS). To "streams" it has a word for each pipe, the descriptors that it is to
-// replace: "1 2", or "12" after 2>&1. What was redirected away from us is not replaced. To "records" it is "stdout" if
-// that is the process's own pipe already, else "pipe".
+// STDOUT and STDERR identify its descriptors 1 and 2, as "device:inode". The reply is one line, with the writing ends of new
+// pipes attached (SCM_RIGHTS). The reply to "streams" has a word for each pipe, which lists the descriptors to replace: "1
+// 2", or "12" after 2>&1. A descriptor that was redirected elsewhere is not replaced. The reply to "records" is "stdout" if
+// that is already the process's own pipe, and "pipe" otherwise.
 //
-// A Go program that prints copies of its records asks for a pipe that is passed on in place of STREAM, and not logged.
-// The answer is "pipe", or empty if we do not read STREAM.
+// A Go program that prints copies of its records requests a pipe that is forwarded like STREAM, but not logged. The reply is
+// "pipe", or empty if we do not read STREAM.
 //
 //	unlogged PID STREAM -
 //
-// We make the pipes, so that a process never writes to one that we had no descriptor left for. After an empty answer or
-// none it keeps what it has.
+// The Reader creates the pipes, so that a process never writes to a pipe that the Reader had no descriptor left for. After
+// an empty reply, or none, the process keeps its descriptors.
 
 const (
 	requestTimeout = time.Minute
 	drainTimeout   = 2 * time.Second
 	acceptRetry    = 10 * time.Millisecond
 
-	// spareFiles are descriptors that pipes leave for the publisher's connection and files.
+	// spareFiles is the number of descriptors reserved for the publisher's connection and files.
 	spareFiles = 48
 )
 
@@ -53,7 +53,7 @@ func (r *Reader) listen(path string) (io.Closer, error) {
 		for {
 			switch conn, err := l.AcceptUnix(); {
 			case err == nil:
-				go r.answer(conn)
+				go r.serveConn(conn)
 			case errors.Is(err, net.ErrClosed):
 				return
 			default:
@@ -64,7 +64,7 @@ func (r *Reader) listen(path string) (io.Closer, error) {
 	return l, nil
 }
 
-func (r *Reader) answer(conn *net.UnixConn) {
+func (r *Reader) serveConn(conn *net.UnixConn) {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(requestTimeout))
 	var what, stdoutID, stderrID string
@@ -81,7 +81,7 @@ func (r *Reader) answer(conn *net.UnixConn) {
 		stdout, stderr = nil, nil
 	}
 
-	var a answer
+	var a reply
 	switch {
 	case what == "records" && stdout != nil && stdout.pid == pid:
 		a.words = []string{"stdout"}
@@ -106,13 +106,14 @@ func (r *Reader) answer(conn *net.UnixConn) {
 	a.send(conn)
 }
 
-// drained waits until what s holds now has been read. Otherwise the new pipe of a Python process could overtake what was
-// printed before it started, or be overtaken by what follows its end. It gives up while nobody takes the output.
+// drained waits until the bytes now pending in s have been read. Otherwise a Python process's new pipe could overtake output
+// printed before it started, or be overtaken by output printed after it exits. It reports false after drainTimeout, as when
+// forwarding is blocked.
 func (r *Reader) drained(s *stream) bool {
 	if s == nil {
 		return true
 	}
-	enough := s.reads.Load() + 2 // the first may be under way; each empties the pipe
+	enough := s.reads.Load() + 2 // the first read may be in progress already; each empties the pipe
 	for began := time.Now(); time.Since(began) < drainTimeout; time.Sleep(nap) {
 		r.mu.Lock()
 		empty := !r.streams[s] || s.pending() == 0
@@ -129,13 +130,13 @@ func filesLeft(streams int) bool {
 	return syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil || uint64(streams+spareFiles) < uint64(limit.Cur)
 }
 
-type answer struct {
+type reply struct {
 	words []string
 	pipes []*os.File
 }
 
-// offer adds a pipe that takes the place of a stream, if there is one.
-func (a *answer) offer(r *Reader, word string, pid int, replaced *stream) {
+// offer adds a new pipe that substitutes for replaced. It does nothing if replaced is nil.
+func (a *reply) offer(r *Reader, word string, pid int, replaced *stream) {
 	if replaced == nil {
 		return
 	}
@@ -151,7 +152,7 @@ func (a *answer) offer(r *Reader, word string, pid int, replaced *stream) {
 	a.words, a.pipes = append(a.words, word), append(a.pipes, theirs)
 }
 
-func (a *answer) send(conn *net.UnixConn) {
+func (a *reply) send(conn *net.UnixConn) {
 	var fds []int
 	for _, p := range a.pipes {
 		defer p.Close()

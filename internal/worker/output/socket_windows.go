@@ -14,16 +14,16 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// Windows' Python has no Unix sockets, and loopback TCP discards what is unread when a process is killed. Here the module opens
-// a named pipe, and the connection is its pipe for records: it carries the frames of frames.go. There is no start-up hook.
+// Python on Windows has no Unix sockets, and loopback TCP discards unread data when a process is killed. So the module opens
+// a named pipe, and uses that connection for its records: it carries the frames of frames.go. There is no start-up hook.
 //
-// The file in the socket's place holds "NAME SECRET". We write SECRET to each connection once it counts as a stream, and the
-// module waits for that. It also proves who listens: after our end, any account can create a pipe of that name.
-// The other side is python/logbraid/_windows.py.
+// A file at the socket's path holds "NAME SECRET". We write SECRET to each connection once it is registered as a stream, and
+// the module waits for that. The secret also authenticates the listener: after this process exits, any account can create a
+// pipe with that name. The other side is python/logbraid/_windows.py.
 
 const acceptRetry = 10 * time.Millisecond
 
-// A pipeListener accepts connections until Close. Each takes one instance of the pipe.
+// A pipeListener accepts connections until Close. Each connection uses one instance of the pipe.
 type pipeListener struct {
 	name   *uint16
 	secret string
@@ -49,20 +49,20 @@ func (r *Reader) listen(path string) (io.Closer, error) {
 	return l, nil
 }
 
-// create makes an instance that no other account and no other machine can open.
+// create creates a pipe instance that no other account and no other machine can open.
 func (l *pipeListener) create(flags uint32) (windows.Handle, error) {
 	private, err := filesystem.PrivateAttributes()
 	if err != nil {
 		return windows.InvalidHandle, err
 	}
 	return windows.CreateNamedPipe(l.name, windows.PIPE_ACCESS_DUPLEX|flags, windows.PIPE_REJECT_REMOTE_CLIENTS,
-		windows.PIPE_UNLIMITED_INSTANCES, uint32(len(l.secret)), kernelHolds, 0, private)
+		windows.PIPE_UNLIMITED_INSTANCES, uint32(len(l.secret)), maxKernelBuffer, 0, private)
 }
 
 func (l *pipeListener) accept(pipe windows.Handle, r *Reader) {
 	for {
-		_ = windows.ConnectNamedPipe(pipe, nil) // it fails if the client came first or has left; reading tells which
-		// The name exists only as long as an instance does, so the next one comes first.
+		_ = windows.ConnectNamedPipe(pipe, nil) // it fails if the client connected first or has disconnected; a read detects which
+		// The name exists only as long as an instance does, so create the next instance first.
 		next, err := l.create(0)
 		for err != nil && !l.closed.Load() {
 			time.Sleep(acceptRetry)
@@ -93,7 +93,8 @@ func (l *pipeListener) admit(pipe windows.Handle, r *Reader) {
 	}
 }
 
-// Close wakes accept with a connection. If that fails, accept is not waiting, and sees the flag before it does.
+// Close wakes accept by connecting to the pipe. If that fails, accept is not waiting, and sees the flag before it waits
+// again.
 func (l *pipeListener) Close() error {
 	l.closed.Store(true)
 	pipe, err := windows.CreateFile(l.name, windows.GENERIC_WRITE, 0, nil, windows.OPEN_EXISTING, 0, 0)

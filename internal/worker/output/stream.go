@@ -14,42 +14,42 @@ import (
 type stream struct {
 	ReadEnd
 	watched
-	pid         int  // of the Python process that asked for it; 0: inherited by any
-	credentials bool // a socket that names the writer of each chunk
+	pid         int  // the Python process that requested it; 0 if any process may have inherited it
+	credentials bool // a socket that identifies the writer of each chunk
 	records     bool // the Python module's own pipe, which is neither stdout nor stderr
-	unlogged    bool // of publisher.Unlogged: it is only passed on
+	unlogged    bool // from publisher.Unlogged: it is only forwarded
 	reads       atomic.Uint64
 
-	// Of the reading goroutine.
+	// Owned by the reading goroutine.
 	read    int64 // bytes
 	frames  frames
 	sources map[int]*source // by pid
 }
 
-// kernelHolds is the most that a pipe or terminal is taken to hold where the system does not tell.
-const kernelHolds = 64 << 10
+// maxKernelBuffer is the assumed capacity of a pipe or terminal, for when the system does not report the pending bytes.
+const maxKernelBuffer = 64 << 10
 
-// A chunk is what one read gave. Its data is valid until the next.
+// A chunk is the result of one read. Its data is valid until the next read.
 type chunk struct {
-	from *stream // nil: nothing was read
+	from *stream // nil if nothing was read
 	pid  int
 	data []byte
-	err  error // the stream has ended
+	err  error // non-nil if the stream has ended
 }
 
 // A source is what one process writes to one stream.
 type source struct {
 	*parse.Stream
-	of   *stream
-	pid  int
-	mark int64 // see caughtUp; 0: not set
-	dead bool  // the process was seen to be gone
+	of            *stream
+	pid           int
+	catchUpOffset int64 // see caughtUp; 0 if not set
+	dead          bool  // the process is known to have exited
 
 	reader *Reader
 	binary binaryFilter
 }
 
-// Feed takes what the process has printed.
+// Feed handles text that the process has printed.
 func (src *source) Feed(text []byte) {
 	r := src.reader
 	if src.of.unlogged {
@@ -60,23 +60,24 @@ func (src *source) Feed(text []byte) {
 		src.Stream.Feed(text)
 		return
 	}
-	r.passOn(src.of.Stderr, text)
+	r.forward(src.of.Stderr, text)
 	if src.binary.feed(text, src.Stream.Feed) {
 		r.noteBinary(src.of.Stderr)
 	}
 }
 
-// Call takes the text of a logging call. An empty one only ends the record before it.
+// Call handles the text of a logging call. Empty text only ends the previous record.
 func (src *source) Call(text []byte) {
 	if len(text) == 0 {
 		src.Stream.Feed([]byte{'\n'})
 		return
 	}
-	src.reader.passOn(src.of.Stderr, text)
+	src.reader.forward(src.of.Stderr, text)
 	src.Stream.Call(text)
 }
 
-// Record notes the use of the module by a process that could not reach the socket to say so.
+// Record handles a record or control message from the Python module. It also notes that the module is in use, in case the
+// process could not reach the socket.
 func (src *source) Record(raw []byte) {
 	src.reader.module.Store(true)
 	if !src.takeMessage(raw) {
@@ -84,8 +85,8 @@ func (src *source) Record(raw []byte) {
 	}
 }
 
-// source returns the source of a chunk. Standard output is logged at info; standard error, which is meant for somebody
-// to see, at warn.
+// source returns the source of a chunk, creating it if necessary. Standard output is logged at info. Standard error, which
+// is meant to be seen, is logged at warn.
 func (r *Reader) source(c chunk) *source {
 	if src := c.from.sources[c.pid]; src != nil {
 		return src
@@ -112,7 +113,7 @@ func (r *Reader) feed(c chunk) {
 	src := r.source(c)
 	c.from.read += int64(len(c.data))
 	c.from.reads.Add(1)
-	src.mark, src.dead = 0, false
+	src.catchUpOffset, src.dead = 0, false
 	if c.from.pid != 0 {
 		c.from.frames.feed(c.data, src)
 	} else {
@@ -128,18 +129,19 @@ func (r *Reader) feed(c chunk) {
 	}
 }
 
-// caughtUp reports whether the stream is read up to where it was filled at the first call since the source's last
-// chunk. Only then was the process silent, and not the reader slow.
+// caughtUp reports whether the stream has been read up to catchUpOffset. The first call after the source's last chunk sets
+// that to the end of the pending bytes. Only once it is reached does silence mean that the process is idle, rather than that
+// the reader is slow.
 func (src *source) caughtUp() bool {
-	if src.mark == 0 {
-		src.mark = src.of.read + int64(src.of.pending())
+	if src.catchUpOffset == 0 {
+		src.catchUpOffset = src.of.read + int64(src.of.pending())
 	}
-	return src.of.read >= src.mark
+	return src.of.read >= src.catchUpOffset
 }
 
 const (
-	checkEvery = 5 * time.Millisecond   // at most
-	reapEvery  = 250 * time.Millisecond // a shared socket does not end with one of its writers
+	checkEvery = 5 * time.Millisecond   // the minimum interval between checks
+	reapEvery  = 250 * time.Millisecond // a shared socket stays open when one of its writers exits
 )
 
 func (r *Reader) checkBy(t time.Time) {
@@ -148,12 +150,12 @@ func (r *Reader) checkBy(t time.Time) {
 	}
 }
 
-// check gives out the records that have waited long enough, and ends the sources of processes that are gone.
+// check publishes the incomplete records that have waited long enough, and ends the sources of processes that have exited.
 func (r *Reader) check(now time.Time) {
 	r.nextCheck = time.Time{}
 	for src := range r.waiting {
-		if src.of.credentials && !src.dead && gone(src.pid) {
-			src.dead, src.mark = true, 0
+		if src.of.credentials && !src.dead && processGone(src.pid) {
+			src.dead, src.catchUpOffset = true, 0
 		}
 		if src.dead && src.caughtUp() {
 			r.endSource(src)
@@ -161,7 +163,7 @@ func (r *Reader) check(now time.Time) {
 		}
 		if due, waits := src.Due(); waits && !due.After(now) && src.caughtUp() {
 			src.Expire()
-			src.mark = 0
+			src.catchUpOffset = 0
 		}
 		due, waits := src.Due()
 		if waits {

@@ -13,10 +13,10 @@ import (
 	"golang.org/x/term"
 )
 
-// wideWindow keeps programs from breaking their lines.
+// wideWindow keeps programs from wrapping their lines.
 var wideWindow = pty.Winsize{Rows: 50, Cols: 250}
 
-// terminal makes a terminal and gives the child its other end.
+// terminal opens a pseudo-terminal and connects cmd to its other end.
 func terminal(cmd *exec.Cmd) (ours, theirs *os.File, err error) {
 	if ours, theirs, err = pty.Open(); err != nil {
 		return nil, nil, err
@@ -26,12 +26,12 @@ func terminal(cmd *exec.Cmd) (ours, theirs *os.File, err error) {
 	if cmd.Stdin == nil {
 		cmd.Stdin = theirs
 	}
-	// A session has a process group of the child's own, too.
+	// A new session also gives the child its own process group.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true, Ctty: 1}
 	return ours, theirs, nil
 }
 
-// outputTerminal is os.Pipe for Options.OutputTTY. It has the size of our own terminal, if there is one.
+// outputTerminal replaces os.Pipe for Options.OutputTTY. The terminal has the size of our own, if we have one.
 func outputTerminal() (ours, theirs *os.File, err error) {
 	if ours, theirs, err = pty.Open(); err != nil {
 		return nil, nil, err
@@ -54,4 +54,4 @@ func identity(f *os.File) string {
 	return fmt.Sprintf("%d:%d", st.Dev, st.Ino)
 }
 
-func gone(pid int) bool { return pid > 0 && errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }
+func processGone(pid int) bool { return pid > 0 && errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }

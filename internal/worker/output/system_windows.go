@@ -14,4 +14,4 @@ func outputTerminal() (ours, theirs *os.File, err error) { return nil, nil, erro
 
 func identity(f *os.File) string { return platform.PipeIdentity(f) }
 
-func gone(int) bool { return false }
+func processGone(int) bool { return false }

@@ -13,18 +13,18 @@ import (
 	"github.com/logbraid/logbraid/internal/base/platform"
 )
 
-// TeeVariable is 1 in the environment of a command whose output is passed on.
+// TeeVariable is 1 in the environment of a command whose output is forwarded.
 const TeeVariable = "_LOGBRAID_TEE"
 
-// A Tee is where the command's streams would have gone. The zero value passes nothing on.
+// A Tee is where the command's streams would have gone without the wrapper. The zero value forwards nothing.
 type Tee struct{ Stdout, Stderr *os.File }
 
-// A destination is one file of a Tee. It belongs to the reading goroutine, so a destination that blocks holds up the
-// command, as it would without us.
+// A destination is one file of a Tee. The reading goroutine writes to it, so a blocked destination blocks the command, as it
+// would without the wrapper.
 type destination struct {
 	file    *os.File
-	closed  atomic.Bool // nobody reads it any more
-	unwatch func()      // returns when the file is no longer polled; nil: it is not
+	closed  atomic.Bool // its reader has closed it
+	unwatch func()      // stops polling the file, and waits for that; nil if it is not being polled
 }
 
 func (r *Reader) destination(stderr bool) *destination {
@@ -34,7 +34,8 @@ func (r *Reader) destination(stderr bool) *destination {
 	return &r.stdout
 }
 
-// watchDestinations notices a reader that leaves while nothing is printed, so that the command's very next write fails.
+// watchDestinations detects a reader that closes its pipe while nothing is printed, so that the command's very next write
+// fails.
 func (r *Reader) watchDestinations() {
 	for _, d := range []*destination{&r.stdout, &r.stderr} {
 		if d.file == nil {
@@ -42,7 +43,7 @@ func (r *Reader) watchDestinations() {
 		}
 		stop, stopper, err := os.Pipe()
 		if err != nil {
-			continue // the next write notices
+			continue // the next write detects it
 		}
 		done := make(chan struct{})
 		d.unwatch = func() { _ = stopper.Close(); <-done }
@@ -56,8 +57,9 @@ func (r *Reader) watchDestinations() {
 	}
 }
 
-// ReleaseTee closes each file of the Tee from now on, once no stream leads to it. So the reader of standard output sees its
-// end although a daemon keeps standard error. The files must be the Reader's own. The last is left to this process's exit.
+// ReleaseTee makes the Reader close each file of the Tee once no stream is forwarded to it. The reader of standard output
+// then gets EOF even if a daemon keeps standard error open. The Reader must own the files. The last one stays open until
+// this process exits.
 func (r *Reader) ReleaseTee() {
 	r.do(func() {
 		r.releasing = true
@@ -90,7 +92,7 @@ func (d *destination) stopWatching() {
 	}
 }
 
-func (r *Reader) passOn(stderr bool, text []byte) {
+func (r *Reader) forward(stderr bool, text []byte) {
 	d := r.destination(stderr)
 	if d.file == nil || d.closed.Load() {
 		return
@@ -101,13 +103,13 @@ func (r *Reader) passOn(stderr bool, text []byte) {
 	case platform.IsBrokenPipe(err):
 		d.closed.Store(true)
 		r.do(func() { r.hangUp(d) })
-	default: // a full disk, say: the log still gets the output
+	default: // a full disk, for example; the log still gets the output
 		err = fmt.Errorf("pass on the command's output: %w", err)
 		r.teeErr.CompareAndSwap(nil, &err)
 	}
 }
 
-// hangUp closes the streams that lead to d. What they hold is logged.
+// hangUp closes the streams that are forwarded to d, unless OutliveTee is set. Their pending bytes are logged.
 func (r *Reader) hangUp(d *destination) {
 	d.closed.Store(true)
 	if r.options.OutliveTee {
@@ -119,7 +121,7 @@ func (r *Reader) hangUp(d *destination) {
 // HungUp reports whether a reader of the Tee has closed its pipe.
 func (r *Reader) HungUp() bool { return r.stdout.closed.Load() || r.stderr.closed.Load() }
 
-// TeeError is the first write to the Tee that has failed, other than for a closed pipe.
+// TeeError returns the first error in writing to the Tee, other than a closed pipe.
 func (r *Reader) TeeError() error {
 	if err := r.teeErr.Load(); err != nil {
 		return *err
@@ -127,15 +129,15 @@ func (r *Reader) TeeError() error {
 	return nil
 }
 
-// Show passes on text that the Python module has logged as a record.
+// Show forwards text that the Python module has already logged as a record.
 func (src *source) Show(text []byte, stderr bool) {
-	if src.reader.options.TTY { // it has bypassed the command's terminal, and ours is raw
+	if src.reader.options.TTY { // the text bypassed the command's terminal, and ours is in raw mode
 		text = bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))
 	}
-	src.reader.passOn(stderr, text)
+	src.reader.forward(stderr, text)
 }
 
-// WriteAll writes to a file that another process may have made non-blocking.
+// WriteAll writes all of p to a file that another process may have made non-blocking.
 func WriteAll(f *os.File, p []byte) error {
 	for {
 		n, err := f.Write(p)

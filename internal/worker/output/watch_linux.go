@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A watcher reads streams in the order in which they became readable. epoll keeps that order, also while this process
-// is not running; goroutines that wait in Go's poller wake in any. add and wake are for any goroutine.
+// A watcher reads streams in the order in which they became readable. epoll preserves that order, even while this process is
+// not running, whereas goroutines in Go's poller wake in any order. Any goroutine may call add and wake.
 type watcher struct {
 	epoll, waker int
 	streams      sync.Map // by descriptor
@@ -22,17 +22,17 @@ type watcher struct {
 // watched is the watcher's part of a stream.
 type watched struct{ fd int }
 
-// pending returns how many bytes wait to be read at most, and 0 if none do.
+// pending returns an upper bound on the number of unread bytes, or 0 if there are none.
 func (s *stream) pending() int {
 	if s.Terminal == "" {
 		n, _ := unix.IoctlGetUint32(s.fd, unix.TIOCINQ)
 		return int(n)
 	}
-	// TIOCINQ counts a terminal's first 4 KiB only, and misses what the kernel has yet to move there.
+	// TIOCINQ counts only a terminal's first 4 KiB, and misses bytes that the kernel has not yet moved to that buffer.
 	if n, _ := unix.Poll([]unix.PollFd{{Fd: int32(s.fd), Events: unix.POLLIN}}, 0); n > 0 {
-		return kernelHolds
+		return maxKernelBuffer
 	}
-	return 0 // also after EINTR, which comes only if nothing is ready
+	return 0 // also after EINTR, which occurs only if nothing is ready
 }
 
 func newWatcher() (_ *watcher, err error) {
@@ -50,13 +50,13 @@ func newWatcher() (_ *watcher, err error) {
 	return w, nil
 }
 
-// arm asks for one event. Without EPOLLONESHOT a stream that was just read would keep its place in the queue.
+// arm requests one event. Without EPOLLONESHOT a stream that was just read would keep its place in the queue.
 func (w *watcher) arm(op, fd int) error {
 	return unix.EpollCtl(w.epoll, op, fd, &unix.EpollEvent{Events: unix.EPOLLIN | unix.EPOLLONESHOT, Fd: int32(fd)})
 }
 
 func (w *watcher) add(s *stream) (err error) {
-	defer s.File.Close() // which takes it out of Go's poller
+	defer s.File.Close() // this also removes it from Go's poller
 	if s.fd, err = unix.FcntlInt(s.File.Fd(), unix.F_DUPFD_CLOEXEC, 3); err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func (w *watcher) remove(s *stream) {
 	_ = unix.Close(s.fd)
 }
 
-// next returns the next chunk, or an empty one by the deadline, unless that is zero.
+// next returns the next chunk, or an empty one at the deadline. A zero deadline means none.
 func (w *watcher) next(deadline time.Time) chunk {
 	timeout := -1
 	if !deadline.IsZero() {
@@ -143,7 +143,7 @@ func (w *watcher) close() {
 	_ = unix.Close(w.epoll)
 }
 
-// credentialSockets is os.Pipe for Options.PerProcess.
+// credentialSockets replaces os.Pipe for Options.PerProcess.
 func credentialSockets() (r, w *os.File, err error) {
 	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A slowIntake counts records, and holds up the reader after its first read.
+// A slowIntake counts records, and blocks the reader after its first read.
 type slowIntake struct {
 	intake.Intake
 	resume  chan struct{}
@@ -27,7 +27,7 @@ func (in *slowIntake) Throttle()                                     { <-in.resu
 func (*slowIntake) MaxRecord() int                                   { return 1 << 20 }
 func (*slowIntake) WatchLevels(func(map[string]record.Level) string) {}
 
-// A terminal holds more than the kernel admits to.
+// A terminal buffers more bytes than TIOCINQ reports.
 func TestCloseReadsAllThatATerminalHolds(t *testing.T) {
 	ours, theirs, err := outputTerminal()
 	if err != nil {
@@ -52,7 +52,7 @@ func TestCloseReadsAllThatATerminalHolds(t *testing.T) {
 	}
 }
 
-// fill writes lines until the terminal is full. The last may be cut.
+// fill writes lines until the terminal is full. The last line may be truncated.
 func fill(t *testing.T, terminal *os.File) (lines int) {
 	fd := int(terminal.Fd())
 	if err := unix.SetNonblock(fd, true); err != nil {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// A watcher has a goroutine for each stream, which waits until that is readable. Only next reads, so every byte is
-// either in the kernel, where pending counts it, or with the Reader. add and wake are for any goroutine.
+// A watcher has one goroutine per stream, which waits until the stream is readable. Only next reads, so every byte is either
+// in the kernel, where pending counts it, or with the Reader. Any goroutine may call add and wake.
 type watcher struct {
 	ready chan *stream
 	woken chan struct{}
@@ -19,11 +19,11 @@ type watcher struct {
 // watched is the watcher's part of a stream.
 type watched struct {
 	input   *input
-	taken   chan struct{} // next has read: wait again
+	taken   chan struct{} // signalled after each read, to make the goroutine wait again
 	removed chan struct{}
 }
 
-// pending returns how many bytes wait to be read at most, and 0 if none do.
+// pending returns an upper bound on the number of unread bytes, or 0 if there are none.
 func (s *stream) pending() int { return s.input.pending() }
 
 func newWatcher() (*watcher, error) {
@@ -54,7 +54,7 @@ func (w *watcher) remove(s *stream) {
 	s.input.close()
 }
 
-// next returns the next chunk, or an empty one by the deadline, unless that is zero.
+// next returns the next chunk, or an empty one at the deadline. A zero deadline means none.
 func (w *watcher) next(deadline time.Time) chunk {
 	var timeout <-chan time.Time
 	if !deadline.IsZero() {

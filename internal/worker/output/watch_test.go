@@ -34,7 +34,7 @@ func nextChunk(w *watcher) chunk {
 	}
 }
 
-// Flush and Close read until pending is 0, so it has to count a write as soon as that has returned.
+// Flush and Close read until pending is 0, so pending must count a write as soon as the write has returned.
 func TestPendingCountsWhatTheKernelHolds(t *testing.T) {
 	w, s, theirs := watchPipe(t)
 	defer w.remove(s)
