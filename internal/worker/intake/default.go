@@ -1,4 +1,5 @@
 package intake
 
-// LendDefault makes a *publisher.Publisher the process's publisher until restore is called. That package sets it.
+// LendDefault makes a *publisher.Publisher the process's default publisher until restore is called. Package publisher sets
+// it.
 var LendDefault func(publisher any) (restore func())

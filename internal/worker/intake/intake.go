@@ -11,46 +11,46 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// An Intake is the inside of a publisher. It is for concurrent use.
+// An Intake is the internal interface of a publisher. It is safe for concurrent use.
 type Intake interface {
-	// Emit adds attrs and the constant fields to l, publishes it if its level passes, and frees it. It waits as a log
-	// call does.
+	// Emit adds attrs and the constant fields to l, publishes it if its level is enabled, and frees it. It may block, like a
+	// log call.
 	Emit(l *encode.Line, attrs []slog.Attr)
-	// Failed publishes the last record of the logger "stderr" that the levels have filtered, unless an error came after
-	// it. A program that fails says why there, often without a level, as Go's log.Fatal does.
+	// Failed publishes the last record of the logger "stderr" that was filtered out by level, unless an error followed it. A
+	// failing program prints its reason there, often without a level, as Go's log.Fatal does.
 	Failed()
-	// Throttle applies backpressure where the buffer is unlimited, so that it grows only while nothing is acknowledged.
-	// One goroutine calls it, after each piece of input.
+	// Throttle applies backpressure if the buffer is unlimited, so that it grows only while nothing is acknowledged. Call it
+	// from one goroutine, after each piece of input.
 	Throttle()
-	// MaxRecord is the size in bytes beyond which a record is cut.
+	// MaxRecord returns the size in bytes beyond which a record is truncated.
 	MaxRecord() int
-	// CloseTimeout is how long Close waits without an acknowledgement.
+	// CloseTimeout returns how long Close waits without an acknowledgement.
 	CloseTimeout() time.Duration
 	// GaveUp reports whether Close has stopped waiting for the collector, even if no record was left.
 	GaveUp() bool
-	// BufferPath is the buffer file, or "".
+	// BufferPath returns the path of the buffer file, or "" if there is none.
 	BufferPath() string
-	// WatchLevels calls watch with the levels that are set, now and at each remote change, one call at a time. A note
-	// that is not empty goes into the answer to "collector level".
+	// WatchLevels calls watch with the current levels, now and after each remote change, one call at a time. A non-empty
+	// note is included in the reply to "collector level".
 	WatchLevels(watch func(levels map[string]record.Level) (note string))
 }
 
-// Of returns the intake of a *publisher.Publisher. That package sets it.
+// Of returns the Intake of a *publisher.Publisher. Package publisher sets it.
 var Of func(publisher any) Intake
 
-// Tasks is what a relay needs of its publisher to report the tasks of other processes. It is for concurrent use.
+// Tasks is what a relay needs from its publisher to report the tasks of other processes. It is safe for concurrent use.
 type Tasks interface {
-	// AnswerWith sets the source of the answers to "logbraid tasks". open returns tables by pid; any goroutine may call it.
+	// AnswerWith sets the source of the replies to "logbraid tasks". open returns tables by PID; any goroutine may call it.
 	AnswerWith(open func() map[int]task.Table)
-	// StuckAfter is the publisher's setting.
+	// StuckAfter returns the publisher's setting of that name.
 	StuckAfter() time.Duration
-	// WarnStuck logs one result of a stuck.Detector. It waits as a log call does.
+	// WarnStuck logs one result of a stuck.Detector. It may block, like a log call.
 	WarnStuck(fields []slog.Attr)
 }
 
-// TasksOf returns the Tasks of a *publisher.Publisher. That package sets it.
+// TasksOf returns the Tasks of a *publisher.Publisher. Package publisher sets it.
 var TasksOf func(publisher any) Tasks
 
-// ForWrapper marks a *publisher.Config as that of a wrapper, whose command must not wait for a server that does not
-// answer. That package sets it.
+// ForWrapper marks a *publisher.Config as belonging to a wrapper, whose command must not wait for an unresponsive server.
+// Package publisher sets it.
 var ForWrapper func(config any)
