@@ -1,4 +1,5 @@
-// Package mainfunc has what publisher.Main and embedded.Main share: which signals stop a program, and what counts as its failure.
+// Package mainfunc holds the code that publisher.Main and embedded.Main share: which signals stop a program, and what counts
+// as a failure.
 package mainfunc
 
 import (
@@ -13,24 +14,24 @@ import (
 // MsgFailed is the message of the record with the error that a program has returned.
 const MsgFailed = "program failed"
 
-// UntilSignal returns a context that the first SIGINT or SIGTERM ends.
+// UntilSignal returns a context that is cancelled by the first SIGINT or SIGTERM.
 func UntilSignal() (context.Context, context.CancelCauseFunc) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	signals := make(chan os.Signal, 1)
 	for _, sig := range []os.Signal{os.Interrupt, syscall.SIGTERM} {
-		if !signal.Ignored(sig) { // by nohup, or a shell's background job
+		if !signal.Ignored(sig) { // nohup or a shell's background job may have set it to be ignored
 			signal.Notify(signals, sig)
 		}
 	}
 	go func() {
 		sig := <-signals
-		signal.Stop(signals) // the next one does what it does by default
+		signal.Stop(signals) // the next signal has its default effect
 		cancel(fmt.Errorf("%v signal received", sig))
 	}()
 	return ctx, cancel
 }
 
-// Failed reports whether err is a failure of a program that was run with ctx. Obeying a signal is none.
+// Failed reports whether err is a failure of a program that was run with ctx. Stopping on a signal is not a failure.
 func Failed(ctx context.Context, err error) bool {
 	stopped := ctx.Err() != nil && errors.Is(err, context.Canceled)
 	return err != nil && !stopped
