@@ -10,12 +10,12 @@ import (
 )
 
 const (
-	// Variable is the setting.
+	// Variable is the environment variable that sets the limit.
 	Variable = "LOGBRAID_STUCK_AFTER"
-	// FlagVariable passes the setting's flag on to children, because version 0.5.0 refuses to start with Variable.
+	// FlagVariable passes the flag's value to children, because version 0.5.0 refuses to start if Variable is set.
 	FlagVariable = "_LOGBRAID_TASK_LIMIT"
 
-	// limitFile, in a relay's directory, has the limit that the relay applies. python/logbraid/_stuck.py writes it too.
+	// limitFile, in a relay's directory, holds the limit that the relay applies. python/logbraid/_stuck.py writes it too.
 	limitFile = "stuck-after"
 )
 
@@ -37,7 +37,7 @@ func SetRelayLimit(dir string, limit time.Duration) error {
 	return os.WriteFile(filepath.Join(dir, limitFile), []byte(limit.String()), 0o600)
 }
 
-// RelayLimit returns the limit of the relay with that directory; 0 if it warns of nothing.
+// RelayLimit returns the limit of the relay with that directory, or 0 if it has none.
 func RelayLimit(dir string) time.Duration {
 	text, err := os.ReadFile(filepath.Join(dir, limitFile))
 	if err != nil {
@@ -46,7 +46,7 @@ func RelayLimit(dir string) time.Duration {
 	return parse(string(text))
 }
 
-// parse returns 0 for a bad value. Users' values are validated where they are given.
+// parse returns 0 for an invalid value. Values from users are validated where they are read.
 func parse(text string) time.Duration {
 	limit, _ := units.ParseDuration(text)
 	return max(0, limit)

@@ -1,5 +1,5 @@
-// Package stuck finds the tasks that are older than LOGBRAID_STUCK_AFTER. A relay warns of those of the processes that it
-// watches, and otherwise a publisher warns of its own process's.
+// Package stuck finds the tasks that are older than LOGBRAID_STUCK_AFTER. A relay warns about the tasks of the processes
+// that it watches. Otherwise a publisher warns about those of its own process.
 package stuck
 
 import (
@@ -31,8 +31,8 @@ type key struct {
 // must not repeat its warnings.
 const forgetAfter = time.Minute
 
-// Check returns the fields of a warning for each task that has newly reached the limit. tables are by pid. A task without a
-// start time is never reported.
+// Check returns the fields of a warning for each task that has newly reached the limit. tables is keyed by PID. A task
+// without a start time is never reported.
 func (d *Detector) Check(tables map[int]task.Table, limit time.Duration, now time.Time) (warnings [][]slog.Attr) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
