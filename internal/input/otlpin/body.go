@@ -17,11 +17,11 @@ const chunkSize = 32 << 10
 
 var (
 	unzippers = sync.Pool{New: func() any { return new(gzip.Reader) }}
-	// A body is read in pooled chunks, so one that is refused leaves no garbage, and one that is accepted is allocated once.
+	// A body is read into pooled chunks, so a refused one leaves no garbage, and an accepted one is allocated once.
 	chunks = sync.Pool{New: func() any { return new([chunkSize]byte) }}
 )
 
-// An upload is a body as it is sent. It keeps the connection's error apart from that of the decompressor.
+// An upload is a body before decompression. It keeps the connection's error separate from the decompressor's.
 type upload struct {
 	io.LimitedReader
 	err error
@@ -35,8 +35,8 @@ func (u *upload) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// readBody tells hold of the bytes as they come.
-func readBody(r *http.Request, hold func(int) error) (_ []byte, err error) {
+// readBody returns the decompressed body. It calls reserve with the size of each read, and stops if that fails.
+func readBody(r *http.Request, reserve func(int) error) (_ []byte, err error) {
 	if r.ContentLength > maxBody {
 		return nil, errBodyTooLong
 	}
@@ -68,11 +68,11 @@ func readBody(r *http.Request, hold func(int) error) (_ []byte, err error) {
 		if total > maxBody || sent.N == 0 {
 			return nil, errBodyTooLong
 		}
-		if busy := hold(n); busy != nil {
+		if busy := reserve(n); busy != nil {
 			return nil, busy
 		}
 	}
-	if sent.err != nil { // the sender still has the records
+	if sent.err != nil { // the sender still has the records, and can retry
 		return nil, &refusal{http.StatusServiceUnavailable, "the body was cut off, or did not arrive within a minute"}
 	}
 	if err != io.EOF {

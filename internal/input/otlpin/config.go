@@ -11,30 +11,31 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 )
 
-// Settings are what the user says about the input. Without Listen it is off.
+// Settings are the user's settings for the input. It is disabled if Listen is empty.
 type Settings struct {
 	Listen string `envconfig:"LOGBRAID_OTLP_LISTEN"`
-	Token  string `envconfig:"LOGBRAID_OTLP_TOKEN"` // "": the one in the state directory
+	Token  string `envconfig:"LOGBRAID_OTLP_TOKEN"` // if empty, the token in the state directory is used
 	// The input's own NATS credential. Without one it connects as the collector does.
 	User         string `envconfig:"LOGBRAID_OTLP_NATS_USER"`
 	PasswordFile string `envconfig:"LOGBRAID_OTLP_NATS_PASSWORD_FILE"`
 	Creds        string `envconfig:"LOGBRAID_OTLP_NATS_CREDS"`
 }
 
-// A Config says where the input listens, and for which collector.
+// A Config specifies where the input listens, and for which collector.
 type Config struct {
 	Settings
 	Dir            string          // the log directory, whose lock the caller holds
-	NATS           natsconn.Config // the collector's
+	NATS           natsconn.Config // the collector's connection settings
 	Prefix, Stream string
-	// Stalled reports whether the collector takes messages that it cannot write now.
+	// Stalled reports whether the collector is accepting messages that it cannot currently write.
 	Stalled func() bool
-	// Refused counts a request against the verdict: it had the token, and its sender will not retry it.
+	// Refused counts a request against the verdict. It is called if the request had the token and its sender will not retry
+	// it.
 	Refused     func(ctx context.Context, sender, reason string)
 	Diagnostics *slog.Logger
 }
 
-// minToken keeps a token from being guessed.
+// minToken is the minimum length of a token, so that it cannot be guessed.
 const minToken = 16
 
 // Problems lists what is wrong with the settings.
@@ -57,7 +58,7 @@ func (s Settings) Problems() (l problem.List) {
 	return l
 }
 
-// address completes Listen: a port alone is on the loopback interface.
+// address returns Listen as HOST:PORT. The host defaults to the loopback interface.
 func (s Settings) address() (string, error) {
 	host, port, err := "", s.Listen, error(nil)
 	if strings.Contains(port, ":") {
@@ -69,7 +70,8 @@ func (s Settings) address() (string, error) {
 	return net.JoinHostPort(cmp.Or(host, "127.0.0.1"), port), err
 }
 
-// connection is the collector's, with the input's credential. Where each user has an inbox of its own, the input's is _INBOX.otlp.
+// connection returns the collector's NATS settings with the input's credential. If users have separate inboxes, the input's
+// is _INBOX.otlp.
 func (c Config) connection() natsconn.Config {
 	n := c.NATS
 	n.Name = "logbraid OTLP input"

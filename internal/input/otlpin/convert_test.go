@@ -123,7 +123,7 @@ func TestMessagesFitTheServerAndKeepTheOrder(t *testing.T) {
 	}
 }
 
-// Whatever comes is refused, or is valid lines that are not logbraid's own.
+// Any input is either refused, or becomes valid lines that cannot pass for logbraid's own records.
 func FuzzRequest(f *testing.F) {
 	for _, c := range conversions {
 		body, _ := fromJSON([]byte(c.request))
@@ -167,7 +167,7 @@ func FuzzRequest(f *testing.F) {
 	})
 }
 
-// BenchmarkRecord is what a record costs the input and the collector's parser.
+// BenchmarkRecord measures the cost of a record in the input and in the collector's parser.
 func BenchmarkRecord(b *testing.B) {
 	record := `{` + at + `,"severityNumber":9,"body":{"stringValue":"request served"},"traceId":"5B8EFFF798038103D269B633813FC60C","attributes":[` +
 		text("route", "/api/orders/17") + "," + text("method", "GET") + "," + text("user", "u7") + "," + text("log.record.uid", "4fK9xQ2LmP-1") +

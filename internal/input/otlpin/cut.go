@@ -2,14 +2,15 @@ package otlpin
 
 import "fmt"
 
-// faultKey is the field that says what was wrong with a record.
+// faultKey is the field that describes what was wrong with a record.
 const faultKey = "otlp.error"
 
-// maxValues is how many bytes of a record's values are encoded.
+// maxValues returns the maximum number of bytes of a record's values that are encoded.
 func (c *converter) maxValues() int { return 2 * max(c.maxMessage, batchSize) }
 
-// limitValues sets the length at which the record's values are clipped before they are encoded. A record may be as large as a
-// request, and six times that with escapes. More than a message remains, so the exact cut is still the encoder's.
+// limitValues sets the length to which the record's values are clipped before they are encoded. A record may be as large as
+// a request, and six times that with escapes. What remains still exceeds a message, so the encoder does the exact
+// truncation.
 func (c *converter) limitValues(body field) {
 	size := func() int {
 		n := min(len(body.bytes), c.limit)
@@ -31,8 +32,9 @@ func clip[T string | []byte](r *reader, value T) T {
 	return value[:n]
 }
 
-// mark says in the line what its record lacks. The key truncated is not for this: the collector keeps it for its own cuts.
-func (c *converter) mark() {
+// addFault adds a field to the line if the record was malformed or clipped. It does not use the key "truncated", which the
+// collector reserves for its own truncation.
+func (c *converter) addFault() {
 	if c.clipped > 0 {
 		c.fail(fmt.Sprintf("too long by more than %d bytes", c.clipped))
 	}

@@ -1,16 +1,16 @@
-// Package otlpin serves OTLP/HTTP logs (opentelemetry-proto, docs/specification.md). It is a client of the collector like any
-// other: it sends what it receives over NATS as foreign records, and answers once those are acknowledged.
+// Package otlpin serves OTLP/HTTP logs (opentelemetry-proto, docs/specification.md). It is an ordinary client of the
+// collector: it sends what it receives over NATS as foreign records, and responds once they are acknowledged.
 //
 //	config.go   settings
 //	token.go    the bearer token, and a command's environment
-//	server.go   HTTP: admission, limits, who is told of a refusal
+//	server.go   HTTP: admission, limits, and reporting of refusals
 //	body.go     reading and decompressing a body
-//	jsonscan.go the syntax of JSON
-//	json.go     a JSON request as protobuf
+//	jsonscan.go JSON syntax
+//	json.go     transcoding a JSON request to protobuf
 //	proto.go    the fields and values of a protobuf message
-//	request.go  resources and scopes as NATS messages, by app and worker
-//	record.go   a LogRecord as one of our lines
+//	request.go  converting resources and scopes to NATS messages, by app and worker
+//	record.go   converting a LogRecord to a logbraid line
 //	cut.go      records that are too long or malformed
 //	send.go     NATS requests, one in flight for each app and worker of an HTTP request
-//	answer.go   the responses
+//	response.go HTTP responses
 package otlpin

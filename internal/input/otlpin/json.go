@@ -17,17 +17,17 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// A JSON request is rewritten as protobuf, so that one piece of code gives requests their meaning.
+// A JSON request is transcoded to protobuf, so that one piece of code interprets both formats.
 
-// A member says which field a JSON key stands for.
+// A member describes the protobuf field that a JSON key maps to.
 type member struct {
 	tag      tag
-	message  string // the name of its type in members; "": a scalar
+	message  string // the name of its type in members; "" for a scalar
 	repeated bool
 	scalar   func(dst, text []byte) ([]byte, error)
 }
 
-// members has the keys that we read, by message. Others are ignored, as the specification wants.
+// members lists the supported keys, by message. Others are ignored, as the specification requires.
 var members = map[string]map[string]member{
 	"request": {"resourceLogs": {tag: requestResources, message: "resources", repeated: true}},
 	"resources": {
@@ -74,7 +74,8 @@ type transcoder struct {
 	out []byte
 }
 
-// fromJSON returns an ExportLogsServiceRequest as protobuf. A bad value in a record, a scope or a resource becomes an anyFault.
+// fromJSON transcodes an ExportLogsServiceRequest to protobuf. A bad value in a record, a scope or a resource becomes an
+// anyFault field.
 func fromJSON(text []byte) ([]byte, error) {
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	t := transcoder{scanner{text: text}, make([]byte, 0, len(text))} // only faults take more room than their JSON
@@ -92,7 +93,7 @@ func fromJSON(text []byte) ([]byte, error) {
 	return t.out, t.err
 }
 
-// message converts the object that is next. depth counts the values around it.
+// message converts the next object. depth is the number of enclosing values.
 func (t *transcoder) message(name string, depth int) {
 	known := members[name]
 	t.object(func(key []byte) {
@@ -112,7 +113,7 @@ func (t *transcoder) message(name string, depth int) {
 	})
 }
 
-// hasRecords reports whether records cannot be found without the member.
+// hasRecords reports whether the member is a record or contains records.
 func (m member) hasRecords() bool {
 	return m.message == "resources" || m.message == "scopes" || m.message == "record"
 }
@@ -157,7 +158,7 @@ func (t *transcoder) scalar(m member, key []byte) {
 	t.out = out
 }
 
-// fault writes what is wrong with a value, and its beginning.
+// fault writes an anyFault field with the problem and the beginning of the value.
 func (t *transcoder) fault(key []byte, problem string, value []byte) {
 	text := fmt.Appendf(nil, "%s: %s: %s", key, problem, value[:min(len(value), maxFault)])
 	t.out = protowire.AppendBytes(protowire.AppendVarint(t.out, uint64(anyFault)), text)
@@ -193,7 +194,7 @@ func appendNanos(dst, text []byte) ([]byte, error) {
 	return protowire.AppendFixed64(dst, n), nil
 }
 
-// plainInteger spells 1e3 and 1000.0 as 1000: protobuf's JSON mapping allows them.
+// plainInteger rewrites 1e3 and 1000.0 as 1000. Protobuf's JSON mapping allows both forms.
 func plainInteger(text string) string {
 	if f, err := strconv.ParseFloat(text, 64); err != nil || !strings.ContainsAny(text, ".eE") || len(text) > 40 || math.Abs(f) > 1e20 || math.Abs(f) < 1 {
 		return strings.TrimSuffix(text, ".0")

@@ -7,8 +7,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// A scanner reads JSON in one pass. It checks the structure of what it is asked to read, and no more: invalid UTF-8, a bare NaN or
-// deep nesting in one record must not fail the others. After the first error, objects and arrays look empty.
+// A scanner reads JSON in one pass. It validates only the structure that it is asked to read: invalid UTF-8, a bare NaN or
+// deep nesting in one record must not fail the others. After the first error, objects and arrays appear empty.
 type scanner struct {
 	text []byte
 	at   int
@@ -38,7 +38,7 @@ func (s *scanner) accept(c byte) bool {
 	return true
 }
 
-// list reads the array or object that is next. element must read one element.
+// list reads the next array or object. element must read one element.
 func (s *scanner) list(closing byte, element func()) {
 	s.at++
 	if s.accept(closing) {
@@ -55,7 +55,7 @@ func (s *scanner) list(closing byte, element func()) {
 	}
 }
 
-// object reads the object that is next. member must read one value.
+// object reads the next object. member must read one value.
 func (s *scanner) object(member func(key []byte)) {
 	s.list('}', func() {
 		if s.peek() != '"' {
@@ -71,7 +71,7 @@ func (s *scanner) object(member func(key []byte)) {
 	})
 }
 
-// value returns the next value as it is written. It does not recurse.
+// value returns the raw text of the next value. It does not recurse.
 func (s *scanner) value() []byte {
 	first := s.peek()
 	start := s.at

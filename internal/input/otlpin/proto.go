@@ -14,7 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// The messages are read by hand: the module of their generated types requires gRPC, which a master would have to link.
+// The messages are parsed by hand: the module with their generated types requires gRPC, which a master would have to link.
 
 // A tag is a field's number and wire type. A known number with another type is skipped like an unknown one, as protobuf's own readers do.
 type tag uint64
@@ -59,9 +59,9 @@ const (
 	valueObject = 6<<3 | sized
 	valueBytes  = 7<<3 | sized
 
-	listValues = 1<<3 | sized // of an array and of an object
+	listValues = 1<<3 | sized // in both ArrayValue and KeyValueList
 
-	// anyFault is ours, in any message: the text of what fromJSON could not convert there.
+	// anyFault is our own extension, valid in any message. It describes a value that fromJSON could not convert.
 	anyFault = tag(protowire.MaxValidNumber)<<3 | sized
 )
 
@@ -73,7 +73,7 @@ const (
 
 const tooDeep = "a value is nested more than 100 deep"
 
-// A field is one of a message, or the one that an AnyValue has; the zero field is null.
+// A field is one field of a message, or the field that is set in an AnyValue. The zero field is null.
 type field struct {
 	tag    tag
 	number uint64
@@ -86,13 +86,13 @@ type pair struct {
 	value field
 }
 
-// A reader reads what it can of a malformed record, and notes the fault.
+// A reader parses protobuf messages. It reads as much as it can of a malformed record, and notes the fault.
 type reader struct {
-	fault  string // the first of the record, or of its resource or scope
-	broken error  // the request cannot be split into records
+	fault  string // the first fault in the record, or in its resource or scope
+	broken error  // set if the request cannot be split into records
 
 	limit   int // see limitValues
-	clipped int // bytes that the record has lost to limit
+	clipped int // bytes removed from the record because of limit
 }
 
 func (r *reader) fail(fault string) { r.fault = cmp.Or(r.fault, fault) }
@@ -116,7 +116,8 @@ func (r *reader) fields(message []byte) iter.Seq[field] {
 	}
 }
 
-// frames yields the resources, scopes or records of a message. A malformed field here hides an unknown number of records.
+// frames yields the resources, scopes or records of a message. A malformed field at this level hides an unknown number of
+// records, so it sets broken.
 func (r *reader) frames(message []byte, at tag) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for len(message) > 0 && r.broken == nil {
@@ -133,7 +134,7 @@ func (r *reader) frames(message []byte, at tag) iter.Seq[[]byte] {
 	}
 }
 
-// nextField returns a negative length for an error.
+// nextField parses the first field of b. The length is negative on error.
 func nextField(b []byte) (f field, length int) {
 	number, kind, head := protowire.ConsumeTag(b)
 	if head < 0 {
@@ -179,7 +180,7 @@ func (r *reader) pair(message []byte) (p pair) {
 	return p
 }
 
-// appendPairs appends the KeyValues that a message has under a tag.
+// appendPairs appends the message's KeyValues that have the given tag.
 func (r *reader) appendPairs(dst []pair, message []byte, at tag) []pair {
 	for f := range r.fields(message) {
 		if f.tag == at {

@@ -14,7 +14,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A logRecord is the protocol's, without its attributes.
+// A logRecord is an OTLP LogRecord without its attributes.
 type logRecord struct {
 	time, observed     uint64
 	severity           uint64
@@ -23,7 +23,7 @@ type logRecord struct {
 	trace, span, event []byte
 }
 
-// record returns a LogRecord as a line without its closing brace, valid until the next call.
+// record converts a LogRecord to a line without its closing brace. The result is valid until the next call.
 func (c *converter) record(message []byte) []byte {
 	var r logRecord
 	c.attributes = c.attributes[:0]
@@ -57,11 +57,12 @@ func (c *converter) record(message []byte) []byte {
 	if len(r.event) > 0 {
 		c.line.Str("event.name", string(clip(&c.reader, r.event)))
 	}
-	c.mark()
+	c.addFault()
 	return c.line.Finish(c.maxMessage)
 }
 
-// start begins the line. The members of a body that is a map become attributes, and the shared ones follow the record's own.
+// start begins the line. If the body is a map, its members become attributes. The shared attributes are appended after the
+// record's own, whose count is returned.
 func (c *converter) start(r *logRecord, exact map[string]exactField) (own int) {
 	at := c.now
 	if nanos := cmp.Or(r.time, r.observed); nanos != 0 {
@@ -102,13 +103,14 @@ func isMessage(p pair) bool {
 	return (p.key == "msg" || p.key == "message") && p.value.tag == valueString
 }
 
-// adopt begins the line with a body that an agent has read from a file and not parsed. It is read as a printed line is.
+// adopt begins the line from a body that an agent has read from a file without parsing it. The body is parsed like a printed
+// line. adopt reports false if the result claims to be from logbraid's own logger.
 func (c *converter) adopt(body []byte, logger string, at time.Time) bool {
 	parse.Adopt(c.line, body, parse.Defaults{Time: at, Level: record.Info, Logger: logger})
 	return string(c.line.Logger()) != wire.OwnLogger
 }
 
-// levelOf returns 0 for a record that states no severity.
+// levelOf maps an OTLP severity to a level. It returns 0 for a record without a severity.
 func levelOf(number uint64, text []byte) record.Level {
 	switch {
 	case number == 0 || number > 24:
@@ -119,7 +121,7 @@ func levelOf(number uint64, text []byte) record.Level {
 	return record.Trace + record.Level((number-1)/4)
 }
 
-// ownKey returns the key of ours that an attribute of the semantic conventions stands for; "" if there is none.
+// ownKey returns the logbraid key for an attribute of the semantic conventions, or "" if there is none.
 func ownKey(attribute string) string {
 	switch attribute {
 	case "exception.message":
@@ -160,7 +162,7 @@ func (c *converter) addFields(own int, exact map[string]exactField) {
 	if file := cmp.Or(textOf(all, "code.file.path"), textOf(all, "code.filepath")); file != "" && textOf(all, "caller") == "" {
 		c.line.Caller(file, lineOf(all))
 	}
-	// The collector takes a foreign record's "err" for its error unless it has one, even a null.
+	// The collector uses a foreign record's "err" as its error, unless the record has an "error" field, even a null one.
 	if hasErr && !hasError {
 		c.line.Raw("error", []byte("null"))
 	}
@@ -190,21 +192,21 @@ func (c *converter) addField(p pair) {
 		c.line.Int(p.key, int64(v.number))
 	case v.tag == valueDouble:
 		c.line.Float(p.key, math.Float64frombits(v.number))
-	case v.tag == valueBool && p.key == "foreign": // the collector says that itself
+	case v.tag == valueBool && p.key == "foreign": // the collector adds this field itself
 	default:
 		c.scratch = c.appendJSON(c.scratch[:0], v, 0)
 		c.line.Raw(p.key, c.scratch)
 	}
 }
 
-// addID leaves out an id of zeros, which stands for none.
+// addID adds a trace or span ID, unless it is all zeros, which means none.
 func (c *converter) addID(key string, id []byte) {
 	if len(bytes.Trim(id, "\x00")) > 0 {
 		c.line.Str(key, hex.EncodeToString(clip(&c.reader, id)))
 	}
 }
 
-// An exactField is a field of a record that our export could not send as it was.
+// An exactField is the original form of a field that our export could not send unchanged.
 type exactField struct {
 	key   string
 	value []byte // JSON

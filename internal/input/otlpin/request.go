@@ -17,16 +17,17 @@ const (
 	maxName = 255 // of an app or a worker, as for a publisher
 	// batchSize is the size at which a message is closed.
 	batchSize = 256 << 10
-	// A round is the messages that are in flight together: at most one for each app and worker, which keeps their order.
+	// A round is a set of messages that are in flight together. It has at most one per app and worker, which preserves their
+	// order.
 	roundSize     = 1 << 20
 	roundMessages = 256
 
 	minLine      = 80  // bytes of a line without logger, message and fields
-	resourceCost = 128 // bytes that it takes to remember a resource
-	lineCost     = 8   // bytes that it may take to encode one: an escape has six, and buffers have room to grow
+	resourceCost = 128 // bytes of memory needed to track a resource
+	lineCost     = 8   // bytes of memory needed to encode one byte: an escape takes six, and buffers have spare capacity
 )
 
-// An identity says whose records a resource has.
+// An identity is the app and worker that a resource's records belong to.
 type identity struct{ app, worker string }
 
 // A message is JSON lines of one app and worker.
@@ -41,26 +42,27 @@ type converter struct {
 	now        time.Time
 	maxMessage int
 	send       func(round []message) error
-	err        error // of send
+	err        error // the error from send
 	round      []message
 	roundBytes int
-	malformed  int // records
+	malformed  int // number of malformed records
 	firstFault string
 
 	identity
 	logger     string
 	shared     []pair // attributes of the resource, then of the scope
 	line       *encode.Line
-	attributes []pair // of the record
+	attributes []pair // attributes of the current record
 	scratch    []byte
 }
 
-// convert sends the records of an ExportLogsServiceRequest, those of each app and worker in their order. It holds the lines of one
-// round at a time. hold is told of the memory that it takes, and may refuse the request. Once send was called, only send can fail.
-func convert(request []byte, maxMessage int, hold func(bytes int) error, send func(round []message) error) (warning string, err error) {
+// convert sends the records of an ExportLogsServiceRequest, in order for each app and worker. It keeps only one round of
+// lines in memory at a time. It calls reserve with the memory that it needs, and reserve may refuse the request. After the
+// first call of send, only send can fail.
+func convert(request []byte, maxMessage int, reserve func(bytes int) error, send func(round []message) error) (warning string, err error) {
 	c := converter{now: time.Now(), maxMessage: maxMessage, send: send, line: encode.GetLine()}
 	defer c.line.Free()
-	groups, err := c.group(request, hold)
+	groups, err := c.group(request, reserve)
 	if err != nil {
 		return "", err
 	}
@@ -81,8 +83,9 @@ func convert(request []byte, maxMessage int, hold func(bytes int) error, send fu
 	return warning, c.err
 }
 
-// group returns the ResourceLogs that have records, by app and worker. It fails if the records cannot be told apart, or are too many.
-func (c *converter) group(request []byte, hold func(bytes int) error) (groups [][][]byte, err error) {
+// group returns the ResourceLogs that have records, grouped by app and worker. It fails if the request cannot be split into
+// records, or has too many.
+func (c *converter) group(request []byte, reserve func(bytes int) error) (groups [][][]byte, err error) {
 	index, repeated, largest := map[identity]int{}, 0, 0
 	for f := range c.frames(request, requestResources) {
 		before := repeated
@@ -99,7 +102,7 @@ func (c *converter) group(request []byte, hold func(bytes int) error) (groups []
 		if repeated == before {
 			continue
 		}
-		if err := hold(resourceCost); err != nil {
+		if err := reserve(resourceCost); err != nil {
 			return nil, err
 		}
 		i, known := index[c.identity]
@@ -112,11 +115,11 @@ func (c *converter) group(request []byte, hold func(bytes int) error) (groups []
 	if c.broken != nil {
 		return nil, c.broken
 	}
-	return groups, hold(min(len(request)+repeated, roundSize) + lineCost*min(largest, c.maxValues()))
+	return groups, reserve(min(len(request)+repeated, roundSize) + lineCost*min(largest, c.maxValues()))
 }
 
-// records yields the LogRecords of a ResourceLogs, whose fields may come in any order. For each, the converter has the identity,
-// the logger, the shared attributes, and the fault of resource or scope.
+// records yields the LogRecords of a ResourceLogs, whose fields may come in any order. Before each, it sets the converter's
+// identity, logger and shared attributes, and the fault of the resource or scope.
 func (c *converter) records(resource []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		c.readResource(resource)
@@ -142,7 +145,7 @@ func (c *converter) readResource(message []byte) {
 			c.shared = c.appendPairs(c.shared, f.bytes, resourceAttributes)
 		}
 	}
-	c.app = notOurs(clipName(cmp.Or(textOf(c.shared, "service.name"), "unknown_service")))
+	c.app = escapeOwnName(clipName(cmp.Or(textOf(c.shared, "service.name"), "unknown_service")))
 	c.worker = clipName(cmp.Or(textOf(c.shared, "service.instance.id"), textOf(c.shared, "host.name"), "otlp"))
 	c.shared = slices.DeleteFunc(c.shared, func(p pair) bool {
 		named := p.key == "service.name" && c.app == string(p.value.bytes) || p.key == "service.instance.id" && c.worker == string(p.value.bytes)
@@ -159,7 +162,7 @@ func (c *converter) readScope(message []byte) {
 		for member := range c.fields(f.bytes) {
 			switch member.tag {
 			case scopeName:
-				c.logger = notOurs(string(member.bytes))
+				c.logger = escapeOwnName(string(member.bytes))
 			case scopeAttributes:
 				c.shared = c.appendPair(c.shared, member.bytes)
 			}
@@ -191,7 +194,7 @@ func (c *converter) flush() {
 	c.round, c.roundBytes = nil, 0
 }
 
-// textOf returns an attribute that is a string, as far as a record has room for it; "" if there is none.
+// textOf returns the value of a string attribute, truncated to batchSize, or "" if there is none.
 func textOf(attributes []pair, key string) string {
 	for _, p := range attributes {
 		if p.key == key && p.value.tag == valueString {
@@ -203,8 +206,9 @@ func textOf(attributes []pair, key string) string {
 
 func clipName(name string) string { return strings.ToValidUTF8(jsonline.Clip(name, maxName), "?") }
 
-// notOurs renames an app or a logger that has logbraid's own name: readers believe what such records say about the log.
-func notOurs(name string) string {
+// escapeOwnName renames an app or a logger that has logbraid's own name, because readers trust such records as statements
+// about the log itself.
+func escapeOwnName(name string) string {
 	if name == wire.OwnLogger {
 		return "otlp." + name
 	}

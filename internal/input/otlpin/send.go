@@ -18,7 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// ackTimeout is below the ten seconds after which SDKs give a request up.
+// ackTimeout is below the ten seconds after which SDKs abandon a request.
 const ackTimeout = 8 * time.Second
 
 // A sender is shared by all requests.
@@ -28,7 +28,8 @@ type sender struct {
 	failing atomic.Bool // the last round was not acknowledged
 }
 
-// maxMessage is what the server takes, with room for a stream's headers. Before the first connection nothing can be sent.
+// maxMessage returns the largest message that the server accepts, leaving room for a stream's headers. Before the first
+// connection the limit is unknown, but nothing can be sent then anyway.
 func (s *sender) maxMessage() int {
 	if limit := int(s.nc.MaxPayload()); limit > 0 {
 		return min(limit, 1<<20) - 256
@@ -36,7 +37,7 @@ func (s *sender) maxMessage() int {
 	return 1 << 20
 }
 
-// send returns when every message is acknowledged. They are in flight together, so that one commit can take them all.
+// send returns when every message is acknowledged. They are in flight together, so that one commit can cover them all.
 func (s *sender) send(ctx context.Context, round []message) error {
 	errs := make([]error, len(round))
 	var requests sync.WaitGroup
@@ -56,7 +57,7 @@ func (s *sender) send(ctx context.Context, round []message) error {
 }
 
 func (s *sender) request(ctx context.Context, m message) error {
-	// A stalled collector keeps each copy of a foreign message, and would write them all.
+	// A stalled collector keeps every copy of a retried foreign message, and would write them all.
 	if s.failing.Load() && s.Stalled() {
 		return errors.New("the collector cannot write the log")
 	}
@@ -76,7 +77,7 @@ func (s *sender) request(ctx context.Context, m message) error {
 	return err
 }
 
-// readAck accepts the collector's answer to a foreign message, and that of the stream which the collector reads.
+// readAck checks that data is an acknowledgement from the collector, or from the stream that the collector reads.
 func (s *sender) readAck(data []byte) error {
 	var ack struct {
 		Committed *uint64
@@ -84,7 +85,7 @@ func (s *sender) readAck(data []byte) error {
 		Seq       uint64
 		Error     *struct{ Description string }
 	}
-	_ = json.Unmarshal(data, &ack) // what is no JSON acknowledges nothing
+	_ = json.Unmarshal(data, &ack) // invalid JSON leaves ack empty, which is rejected below
 	own, _, _ := strings.Cut(s.Stream, "@")
 	stream, _, _ := strings.Cut(ack.Stream, "@")
 	switch {

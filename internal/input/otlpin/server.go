@@ -25,25 +25,25 @@ const (
 	typeJSON     = "application/json"
 	typeGRPC     = "application/grpc"
 
-	maxBody     = 32 << 20  // as sent, and decompressed
-	maxRepeated = 128 << 20 // what the lines of a request repeat: our keys, and the attributes of resource and scope
-	maxHeld     = 64 << 20  // bodies and lines of all requests together
+	maxBody     = 32 << 20  // bytes, both before and after decompression
+	maxRepeated = 128 << 20 // bytes repeated across a request's lines: our keys, and the attributes of resource and scope
+	maxReserved = 64 << 20  // bytes of bodies and lines, for all requests together
 
 	warnEvery = time.Minute // for each status
 )
 
 // A Server is the input, from Start to Close.
 type Server struct {
-	token  [sha256.Size]byte
-	sender *sender
-	http   *http.Server
-	held   atomic.Int64 // bytes of requests in progress
+	token    [sha256.Size]byte
+	sender   *sender
+	http     *http.Server
+	reserved atomic.Int64 // bytes reserved by requests in progress
 
 	mu     sync.Mutex
 	warned map[int]time.Time // by status
 }
 
-// Start listens. Until NATS is connected, requests are told to come again.
+// Start starts listening. Until NATS is connected, requests get a 503, so that senders retry.
 func Start(c Config) (*Server, error) {
 	nc, err := natsconn.Connect(c.connection(), c.Diagnostics, natsconn.Hooks{})
 	if err != nil {
@@ -62,20 +62,20 @@ func Start(c Config) (*Server, error) {
 		HTTP2:     &http.HTTP2Config{MaxConcurrentStreams: 8, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerConnection: 128 << 10},
 	}
 	s.http.Protocols.SetHTTP1(true)
-	s.http.Protocols.SetUnencryptedHTTP2(true) // a gRPC client can read no other answer
+	s.http.Protocols.SetUnencryptedHTTP2(true) // a gRPC client cannot read an HTTP/1 response
 	go func() { _ = s.http.Serve(l) }()
 	c.Diagnostics.Info("receiving OTLP logs", "address", "http://"+l.Addr().String()+logsPath)
 	return s, nil
 }
 
-// Close stops listening, and lets requests in progress end until ctx does. It may be called again.
+// Close stops listening, and waits for requests in progress until ctx is done. It may be called more than once.
 func (s *Server) Close(ctx context.Context) {
 	_ = s.http.Shutdown(ctx)
 	_ = s.http.Close()
 	natsconn.Close(s.sender.nc)
 }
 
-// ServeHTTP answers with success only when all records of the request are acknowledged.
+// ServeHTTP responds with success only when all records of the request are acknowledged.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if refused := s.admit(w, r, kind); refused != nil {
@@ -97,7 +97,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	writeRefusal(w, r, kind, refused)
 }
 
-// admit refuses what is not an upload of logs with the token. Anyone can send that, so it must not touch the log or the verdict.
+// admit refuses a request that is not an upload of logs with the token. Anyone can send such a request, so it must not
+// affect the log or the verdict.
 func (s *Server) admit(w http.ResponseWriter, r *http.Request, kind string) *refusal {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	given := sha256.Sum256([]byte(strings.TrimSpace(token)))
@@ -120,7 +121,7 @@ func wrongMethod(w http.ResponseWriter) *refusal {
 	return &refusal{http.StatusMethodNotAllowed, "the method must be POST"}
 }
 
-// warn reports a request that was not admitted.
+// warn logs a request that was not admitted, at most once per status in warnEvery.
 func (s *Server) warn(r *http.Request, refused *refusal) {
 	s.mu.Lock()
 	due := time.Since(s.warned[refused.status]) >= warnEvery
@@ -138,20 +139,21 @@ func hostOf(r *http.Request) string {
 	return host
 }
 
-// transcode replaces a JSON body that is held by its protobuf. Meanwhile both count.
-func transcode(text []byte, hold func(int) error) ([]byte, error) {
-	if err := hold(len(text)); err != nil {
+// transcode converts a JSON body, whose memory is already reserved, to protobuf. Both count against the limit during the
+// conversion.
+func transcode(text []byte, reserve func(int) error) ([]byte, error) {
+	if err := reserve(len(text)); err != nil {
 		return nil, err
 	}
 	body, err := fromJSON(text)
 	if err != nil {
 		return nil, err
 	}
-	return body, hold(cap(body) - 2*len(text))
+	return body, reserve(cap(body) - 2*len(text))
 }
 
-// receive checks all of a request before it sends any of it, so one that is refused for good leaves no records.
-// The warning is for the sender of malformed records.
+// receive validates a whole request before it sends any of it, so a permanently refused request leaves no records. The
+// warning is for the sender, and describes malformed records.
 func (s *Server) receive(w http.ResponseWriter, r *http.Request, kind string) (warning string, err error) {
 	switch {
 	case r.Method != http.MethodPost:
@@ -160,24 +162,24 @@ func (s *Server) receive(w http.ResponseWriter, r *http.Request, kind string) (w
 		return "", &refusal{http.StatusUnsupportedMediaType, "Content-Type must be " + typeProtobuf + " or " + typeJSON}
 	}
 	var mine int64
-	defer func() { s.held.Add(-mine) }()
-	hold := func(n int) error {
+	defer func() { s.reserved.Add(-mine) }()
+	reserve := func(n int) error {
 		mine += int64(n)
-		all := s.held.Add(int64(n))
+		all := s.reserved.Add(int64(n))
 		switch {
-		case mine > maxHeld: // no retry would fit
+		case mine > maxReserved: // a retry would not fit either
 			return errTooMany
-		case all > maxHeld:
+		case all > maxReserved:
 			return errBusy
 		}
 		return nil
 	}
-	body, err := readBody(r, hold)
+	body, err := readBody(r, reserve)
 	if err == nil && kind == typeJSON {
-		body, err = transcode(body, hold)
+		body, err = transcode(body, reserve)
 	}
 	if err != nil {
 		return "", err
 	}
-	return convert(body, s.sender.maxMessage(), hold, func(round []message) error { return s.sender.send(r.Context(), round) })
+	return convert(body, s.sender.maxMessage(), reserve, func(round []message) error { return s.sender.send(r.Context(), round) })
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
-// A rig is an input, with the test in the collector's place.
+// A rig is an input for which the test acts as the collector.
 type rig struct {
 	*Server
 	t               *testing.T
@@ -74,8 +74,8 @@ func (r *rig) start() {
 	}
 }
 
-// answerWith takes the messages, and counts them.
-func (r *rig) answerWith(answer *atomic.Value) *atomic.Int64 {
+// replyWith replies to every message with the current value of answer, and counts the messages.
+func (r *rig) replyWith(answer *atomic.Value) *atomic.Int64 {
 	var n atomic.Int64
 	_, err := r.nc.Subscribe("logs.>", func(m *nats.Msg) { n.Add(1); _ = m.Respond([]byte(answer.Load().(string))) })
 	if err != nil || r.nc.Flush() != nil {
@@ -120,7 +120,7 @@ func TestSuccessNeedsAnAcknowledgement(t *testing.T) {
 		t.Errorf("without a collector: %d %s %v", status, text, header)
 	}
 	var answer atomic.Value
-	taken := r.answerWith(&answer)
+	taken := r.replyWith(&answer)
 	for _, c := range []struct {
 		answer string
 		status int
@@ -139,11 +139,11 @@ func TestSuccessNeedsAnAcknowledgement(t *testing.T) {
 	}
 	r.stalled.Store(false)
 	answer.Store(`{"committed":1}`)
-	r.held.Add(maxHeld)
+	r.reserved.Add(maxReserved)
 	if status, _, header := r.post(one); status != 503 || header.Get("Retry-After") == "" {
 		t.Errorf("overload: %d %v", status, header)
 	}
-	r.held.Add(-maxHeld)
+	r.reserved.Add(-maxReserved)
 	body, _ := fromJSON(one)
 	if status, text, header := r.post(zipped(body), "Content-Type", typeProtobuf, "Content-Encoding", "gzip"); status != 200 || text != "" || header.Get("Content-Type") != typeProtobuf {
 		t.Errorf("protobuf: %d %q %v", status, text, header)
@@ -154,14 +154,14 @@ func TestRefusals(t *testing.T) {
 	r := newRig(t)
 	var answer atomic.Value
 	answer.Store(`{"committed":1}`)
-	taken := r.answerWith(&answer)
+	taken := r.replyWith(&answer)
 	good, _ := fromJSON(one)
 	many := request(text("a", strings.Repeat("x", 100_000)), "", strings.Repeat("{},", 1400)+"{}")
 	for _, c := range []struct {
-		body   []byte
-		change []string
-		status int
-		says   string
+		body     []byte
+		change   []string
+		status   int
+		wantText string
 	}{
 		{one, []string{"Authorization", ""}, 401, "Bearer"},
 		{one, []string{"Authorization", "Bearer x" + r.token}, 401, "Bearer"},
@@ -180,10 +180,10 @@ func TestRefusals(t *testing.T) {
 		{[]byte(many), nil, 413, "128 MiB"},
 		{[]byte(`{}`), nil, 200, "{}"},
 	} {
-		if status, text, _ := r.post(c.body, c.change...); status != c.status || !strings.Contains(text, c.says) {
+		if status, text, _ := r.post(c.body, c.change...); status != c.status || !strings.Contains(text, c.wantText) {
 			t.Errorf("%.40q %q: %d %s", c.body, c.change, status, text)
 		}
-		lost := c.status == 400 || c.status == 413 || c.status == 415 && c.says != "gRPC is not supported"
+		lost := c.status == 400 || c.status == 413 || c.status == 415 && c.wantText != "gRPC is not supported"
 		if counted := r.refused.Swap(0); counted > 1 || (counted == 1) != lost {
 			t.Errorf("%.40q %q: counted %d times against the verdict", c.body, c.change, counted)
 		}

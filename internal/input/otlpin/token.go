@@ -18,11 +18,11 @@ const (
 	accessVersion = 1
 )
 
-// access is what a log directory keeps of its input. A token that a setting gives is not kept.
+// access is the input's state file in a log directory. A token from a setting is not stored.
 type access struct {
 	Version int    `json:"version"`
 	Token   string `json:"token"`
-	Address string `json:"address"` // that was listened on last
+	Address string `json:"address"` // the last listen address
 }
 
 func loadAccess(dir string) (a access, err error) {
@@ -30,8 +30,8 @@ func loadAccess(dir string) (a access, err error) {
 	return a, err
 }
 
-// open listens, and returns the token. Port 0 is the port of the last start if that is free, so that running senders
-// find the next master.
+// open listens, and returns the token. Port 0 reuses the port of the last start if it is free, so that running senders find
+// the next master.
 func (c Config) open() (l net.Listener, token string, err error) {
 	kept, err := loadAccess(c.Dir)
 	if errors.Is(err, statefile.ErrDamaged) {
@@ -59,7 +59,8 @@ func (c Config) open() (l net.Listener, token string, err error) {
 	return l, cmp.Or(c.Token, now.Token), nil
 }
 
-// Access returns the URL at which a log directory's input has last listened, and its token: the given one, or else the kept one.
+// Access returns the URL at which a log directory's input last listened, and its token: given if that is set, or else the
+// stored one.
 func Access(dir, given string) (endpoint, token string, err error) {
 	a, err := loadAccess(dir)
 	if err != nil {
@@ -75,7 +76,7 @@ func Access(dir, given string) (endpoint, token string, err error) {
 	return "http://" + net.JoinHostPort(host, port) + logsPath, cmp.Or(given, a.Token), nil
 }
 
-// Variables are those by which an OpenTelemetry SDK finds an input.
+// Variables returns the environment variables that point an OpenTelemetry SDK at an input.
 func Variables(endpoint, token string) []string {
 	return []string{
 		"OTEL_EXPORTER_OTLP_LOGS_ENDPOINT=" + endpoint,
@@ -84,7 +85,8 @@ func Variables(endpoint, token string) []string {
 	}
 }
 
-// VariablesFromEnv are the [Variables] of a directory's input for a child of this process; none if the user has set an endpoint.
+// VariablesFromEnv returns the [Variables] of a directory's input, for a child of this process. It returns nil if the user
+// has set an endpoint, or if [Access] fails.
 func VariablesFromEnv(dir, given string) []string {
 	endpoint, token, err := Access(dir, given)
 	if err != nil || os.Getenv("OTEL_EXPORTER_OTLP_LOGS_ENDPOINT")+os.Getenv("OTEL_EXPORTER_OTLP_ENDPOINT") != "" {

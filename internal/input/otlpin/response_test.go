@@ -45,7 +45,7 @@ func TestInterruptedUploadIsNoFinding(t *testing.T) {
 	}
 }
 
-// Python's HTTP clients, among others, read no answer before they have sent the whole body.
+// Python's HTTP clients, among others, do not read the response until they have sent the whole body.
 func TestRefusalReachesASenderThatWritesFirst(t *testing.T) {
 	r := newRig(t)
 	endpoint, _ := url.Parse(r.endpoint)
@@ -99,7 +99,7 @@ func TestSenderOfABadRecordIsWarned(t *testing.T) {
 	r := newRig(t)
 	var answer atomic.Value
 	answer.Store(`{"committed":2}`)
-	r.answerWith(&answer)
+	r.replyWith(&answer)
 	status, text, _ := r.post([]byte(request("", "", `{}`, `{"traceId":"x"}`)))
 	if status != 200 || !strings.HasPrefix(text, `{"partialSuccess":{"errorMessage":`) || !strings.Contains(text, "traceId") || r.refused.Load() != 0 {
 		t.Errorf("%d %s; %d findings", status, text, r.refused.Load())

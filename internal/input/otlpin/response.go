@@ -15,10 +15,10 @@ import (
 
 const (
 	retryAfter = "2"         // seconds
-	maxDiscard = 8 * maxBody // of a refused request
+	maxDiscard = 8 * maxBody // bytes of a refused request's body
 )
 
-// A refusal is an answer other than success. Senders retry after 503, and after no other status of ours.
+// A refusal is an error response. Of the statuses used here, senders retry only 503.
 type refusal struct {
 	status int
 	reason string
@@ -33,7 +33,7 @@ var (
 	errGRPC        = &refusal{http.StatusUnsupportedMediaType, "gRPC is not supported; set OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf, or use the OTLP/HTTP exporter"}
 )
 
-// refusalOf takes an error that is no refusal for the request's fault.
+// refusalOf returns the refusal in err. Any other error counts as a malformed request.
 func refusalOf(err error) *refusal {
 	r, _ := errors.AsType[*refusal](err)
 	return cmp.Or(r, &refusal{http.StatusBadRequest, strings.ToValidUTF8("malformed request: "+err.Error(), "?")})
@@ -56,7 +56,7 @@ func writeSuccess(w http.ResponseWriter, kind, warning string) {
 
 // writeRefusal writes a google.rpc.Status.
 func writeRefusal(w http.ResponseWriter, r *http.Request, kind string, refused *refusal) {
-	if refused == errGRPC && r.ProtoMajor == 2 { // gRPC's clients show these headers, and no body
+	if refused == errGRPC && r.ProtoMajor == 2 { // gRPC clients show these headers, but not a body
 		w.Header().Set("Content-Type", typeGRPC)
 		w.Header().Set("Grpc-Status", "12") // UNIMPLEMENTED
 		w.Header().Set("Grpc-Message", refused.reason)
@@ -79,8 +79,9 @@ func writeRefusal(w http.ResponseWriter, r *http.Request, kind string, refused *
 	_, _ = w.Write(body)
 }
 
-// discardBody sends the answer, then reads the rest of the request, for the server's ReadTimeout at most. Many clients read
-// no answer before they have sent all. If the connection closed earlier, they would see a broken pipe and not the cause.
+// discardBody flushes the response, then reads the rest of the request, for at most the server's ReadTimeout. Many clients
+// do not read the response until they have sent everything. If the connection closed earlier, they would see a broken pipe
+// instead of the cause.
 func discardBody(w http.ResponseWriter, r *http.Request) {
 	c := http.NewResponseController(w)
 	if c.EnableFullDuplex() == nil && c.Flush() == nil {
@@ -88,7 +89,7 @@ func discardBody(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// messageField is the text of a Status and of an ExportLogsPartialSuccess: field 2 of both.
+// messageField encodes the text of a Status or an ExportLogsPartialSuccess, which is field 2 in both.
 func messageField(text string) []byte {
 	return protowire.AppendString(protowire.AppendTag(nil, 2, protowire.BytesType), strings.ToValidUTF8(text, "?"))
 }
