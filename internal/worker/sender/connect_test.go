@@ -25,7 +25,7 @@ func TestConnectWithinDoesNotWaitForASilentServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The first attempt is still under way: it answers a late greeting.
+	// The first attempt is still in progress: it replies to a late greeting.
 	_, _ = conn.Write([]byte("INFO {\"proto\":1}\r\n"))
 	if _, err := conn.Read(make([]byte, 1)); err != nil {
 		t.Error(err)

@@ -21,8 +21,8 @@ func CrashPath(ringPath string) string {
 	return strings.TrimSuffix(ringPath, ring.Suffix) + ".crash"
 }
 
-// Will begins the crash output of a process that no supervisor watches. If the process ends without closing its publisher,
-// and the runtime has added nothing, the drainer logs that it died.
+// Will is written in advance to the crash output of a process that no supervisor watches. If the process ends without
+// closing its publisher, and the runtime has added nothing, the drainer logs that it died.
 const Will = wire.MsgWorkerDied + "\n"
 
 // maxCrash limits how many bytes of a crash output are read: with GOTRACEBACK=all, a hundred thousand goroutines exceed

@@ -23,7 +23,7 @@ func (s *Sender) Heartbeat() {
 // AnswerTasks sends an answer to a roll call's question, at most once. Call it only while no batch is in flight.
 func (s *Sender) AnswerTasks(run string, a wire.TaskAnswer) {
 	if s.acked.Last == 0 && len(a.Tasks)+a.More == 0 {
-		return // the collector does not know this run, so it does not wait for it
+		return // the collector has not seen this run, so it does not wait for its reply
 	}
 	carrier := string(wire.TaskCarrier(run, s.acked).AppendHeader(nil))
 	for _, part := range a.Encode(s.link.limit(wire.MaxTasksHeader)) {

@@ -150,7 +150,7 @@ func (s *Sender) pack(b wire.Batch, lines []byte) *outgoing {
 func (s *Sender) End(stop <-chan struct{}) error {
 	b := s.ring.Seal()
 	if b.Last == 0 {
-		return nil // the run has no records, so the collector does not know it
+		return nil // the run has no records, so the collector has never seen it
 	}
 	a, err := s.deliver(s.pack(b, nil), maxRejections, stop)
 	if err == nil && a.Kind == wire.AckReject {
