@@ -34,7 +34,8 @@ func RunAlone(command Command, copies int) (code int, err error) {
 	var started []*exec.Cmd
 	for range copies {
 		cmd := &exec.Cmd{Path: path, Args: command.Args, Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
-		if err = execvp(cmd); err != nil {
+		err = execvp(cmd)
+		if err != nil {
 			err = fmt.Errorf("start %s: %w", command.Args[0], err)
 			break
 		}

@@ -74,7 +74,10 @@ func (s *Supervisor) reapOrphans() bool {
 // of a loop on Ctrl-C only if its child died of the signal.
 func DieAs(st *os.ProcessState) {
 	ws, ok := st.Sys().(syscall.WaitStatus)
-	if ok && ws.Signaled() && os.Getpid() != 1 && makeFatal(ws.Signal()) {
+	if !ok || !ws.Signaled() {
+		return
+	}
+	if os.Getpid() != 1 && makeFatal(ws.Signal()) {
 		_ = syscall.Kill(os.Getpid(), ws.Signal())
 		time.Sleep(time.Second) // the signal may be delivered to another thread
 	}

@@ -109,7 +109,10 @@ func suspendOn(sig os.Signal) {
 // hungUp reports whether a process was killed by HUP or QUIT, which other programs do not treat as a request to exit.
 func hungUp(st *os.ProcessState) bool {
 	ws, ok := st.Sys().(syscall.WaitStatus)
-	return ok && ws.Signaled() && (ws.Signal() == syscall.SIGHUP || ws.Signal() == syscall.SIGQUIT)
+	if !ok || !ws.Signaled() {
+		return false
+	}
+	return ws.Signal() == syscall.SIGHUP || ws.Signal() == syscall.SIGQUIT
 }
 
 func (s *signals) wasIgnored(sig os.Signal) bool { return slices.Contains(s.ignored, sig) }

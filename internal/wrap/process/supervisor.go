@@ -177,13 +177,14 @@ func (s *Supervisor) handle(sig os.Signal, now time.Time) (quit bool) {
 	}
 	if s.signals.requestsExit(sig) {
 		first, again := s.first[sig]
+		samePress := again && now.Sub(first) < SamePress
 		quits := sig == os.Interrupt || s.command.SignalGroup
 		running := slices.ContainsFunc(s.children, (*Child).running)
 		if s.Signal == nil {
 			s.Signal = sig
 		}
 		switch {
-		case again && now.Sub(first) < SamePress && (quits || !running):
+		case samePress && (quits || !running):
 			return false
 		case again && quits, !running:
 			return true

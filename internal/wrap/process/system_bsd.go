@@ -23,5 +23,9 @@ func zombie() int { return 0 }
 // makeFatal resets the signal's handling, and reports whether the Go runtime then lets it kill this process silently.
 func makeFatal(sig syscall.Signal) bool {
 	signal.Reset(sig)
-	return sig == syscall.SIGINT || sig == syscall.SIGTERM || sig == syscall.SIGHUP || sig == syscall.SIGKILL
+	switch sig {
+	case syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGKILL:
+		return true
+	}
+	return false
 }

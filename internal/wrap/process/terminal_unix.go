@@ -32,8 +32,10 @@ type terminalProxy struct {
 const keyWait = 50 * time.Millisecond
 
 func canProxyTerminal() bool {
-	inFront, _ := foreground()
-	return inFront && term.IsTerminal(0) && term.IsTerminal(1) && term.IsTerminal(2)
+	if inFront, _ := foreground(); !inFront {
+		return false
+	}
+	return term.IsTerminal(0) && term.IsTerminal(1) && term.IsTerminal(2)
 }
 
 // newTerminalProxy copies our terminal's size and settings to the command's. It returns nil if it cannot duplicate the
@@ -125,7 +127,12 @@ func (p *terminalProxy) send(keys []byte) bool {
 // Ctrl-Z. A shell in the command's terminal does its own job control.
 func (p *terminalProxy) suspends(keys []byte, command *os.Process) bool {
 	settings, err := unix.IoctlGetTermios(int(p.theirs.Fd()), getTermios)
-	if err != nil || settings.Lflag&unix.ISIG == 0 || settings.Cc[unix.VSUSP] == 0 || bytes.IndexByte(keys, settings.Cc[unix.VSUSP]) < 0 {
+	if err != nil {
+		return false
+	}
+	suspendKey := settings.Cc[unix.VSUSP]
+	enabled := settings.Lflag&unix.ISIG != 0 && suspendKey != 0
+	if !enabled || bytes.IndexByte(keys, suspendKey) < 0 {
 		return false
 	}
 	group, err := unix.IoctlGetInt(int(p.theirs.Fd()), unix.TIOCGPGRP)

@@ -78,7 +78,8 @@ func (w *witness) reached(sig os.Signal, command *os.Process) bool {
 	case syscall.SIGCONT, syscall.SIGTTIN, syscall.SIGTTOU: // caught only without a terminal
 		return false
 	}
-	group := inFront && (sig == syscall.SIGINT || sig == syscall.SIGQUIT || sig == syscall.SIGTSTP) // a guess, for when there is no witness
+	keyboardSignal := sig == syscall.SIGINT || sig == syscall.SIGQUIT || sig == syscall.SIGTSTP
+	group := inFront && keyboardSignal // a guess, for when there is no witness
 	if w.cmd != nil {
 		w.poll()
 		// Two signals that we receive separately may be coalesced for the witness.
