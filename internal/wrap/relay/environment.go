@@ -107,7 +107,8 @@ func (e environment) withoutSecrets(write func(name, text string) (path string, 
 	}
 	for name, kind := range kinds {
 		value := strings.TrimSpace(e.get(name))
-		secret := kind == "secret" || kind == "urls" || kind == "url" && strings.Contains(value, "@")
+		urlWithCredentials := kind == "url" && strings.Contains(value, "@")
+		secret := kind == "secret" || kind == "urls" || urlWithCredentials
 		// A master keeps its own join token in the environment if the user exported it, so that srun can pass it to machines
 		// that cannot see our files.
 		exported := name == "LOGBRAID_JOIN" && e.get("LOGBRAID_NATS_TOKEN_FILE") != "" && e.get("LOGBRAID_NATS_URL_FILE") != ""

@@ -58,13 +58,15 @@ type local struct {
 func openLocal(j job, pub *publisher.Publisher, log *slog.Logger) (_ *local, err error) {
 	l := &local{pub: pub, owned: pub == nil, pipes: j.TeePipes}
 	if l.owned {
-		if l.pub, err = newPublisher(j.Env, log); err != nil {
+		l.pub, err = newPublisher(j.Env, log)
+		if err != nil {
 			return nil, err
 		}
 	}
 	in := intake.Of(l.pub)
 	l.intake = in
-	if l.output, err = output.Start(in, j.Ends, j.Tee, j.Options); err != nil {
+	l.output, err = output.Start(in, j.Ends, j.Tee, j.Options)
+	if err != nil {
 		return nil, errors.Join(err, l.closePublisher(context.Background()))
 	}
 	if err := l.writeWill(in.BufferPath()); err != nil {
@@ -83,7 +85,8 @@ func startLocal(j job, pub *publisher.Publisher, log *slog.Logger) (*local, read
 	if runtime.GOOS == "windows" {
 		env = env.withConsolePython()
 	}
-	if l.dir, err = newScratch(env.get("LOGBRAID_BUFFER_DIR"), l.servePython); err != nil {
+	l.dir, err = newScratch(env.get("LOGBRAID_BUFFER_DIR"), l.servePython)
+	if err != nil {
 		log.Warn("no Python hook and no Python module: set TMPDIR to a writable directory with a short path", "error", err)
 	} else {
 		sources, err := installSources(!j.Options.NoPythonHook, env.get("LOGBRAID_BUFFER_DIR"))
@@ -92,7 +95,8 @@ func startLocal(j job, pub *publisher.Publisher, log *slog.Logger) (*local, read
 		}
 		env = env.withPython(l.dir.path, sources)
 	}
-	if env, err = env.withoutSecrets(l.dir.writeSecret); err != nil {
+	env, err = env.withoutSecrets(l.dir.writeSecret)
+	if err != nil {
 		log.Warn("the command gets no NATS credentials: give them as a file if it publishes by itself", "error", err)
 	}
 	return l, ready{l.pub.Identity().Run, env}, nil

@@ -96,8 +96,10 @@ func Attach(cmd *exec.Cmd, o Options) (*Relay, error) {
 		o.Terminal(ends[0].File)
 	}
 	var started ready
-	if hasProcess && !o.InProcess && o.Publisher == nil && canStartSelf() {
-		if r.reader, started, err = startRemote(j, o.Diagnostics); errors.Is(err, errNoProcess) {
+	wantsProcess := !o.InProcess && o.Publisher == nil
+	if hasProcess && wantsProcess && canStartSelf() {
+		r.reader, started, err = startRemote(j, o.Diagnostics)
+		if errors.Is(err, errNoProcess) {
 			o.Diagnostics.Warn("reading the command's output in this process; capture stops when it exits", "error", err)
 			err = nil
 		}

@@ -127,7 +127,8 @@ func spawn(j job, log *slog.Logger) (_ *remote, _ *os.Process, err error) {
 	if j.Options.Tee {
 		files = append(files, j.Tee.Stdout, j.Tee.Stderr)
 	}
-	if err = errors.Join(err1, err2, err3); err == nil {
+	err = errors.Join(err1, err2, err3)
+	if err == nil {
 		cmd.Env = relayEnv(theirRequests)
 		err = startWith(cmd, files)
 	}

@@ -27,7 +27,8 @@ func newScratch(bufferDir string, fill func(dir string) error) (*scratch, error)
 		if err == nil {
 			s := &scratch{filepath.Clean(path), lockAgainstCleanup(path)}
 			// The mode lets a server that drops its privileges still read the levels.
-			if err = errors.Join(fill(s.path), os.Chmod(path, 0o755)); err == nil {
+			err = errors.Join(fill(s.path), os.Chmod(path, 0o755))
+			if err == nil {
 				return s, nil
 			}
 			s.remove()

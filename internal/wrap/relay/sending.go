@@ -23,7 +23,8 @@ func Sending(cfg publisher.Config) (_ publisher.Config, env []string) {
 	}
 	if cfg.BufferDir == "" {
 		var err error
-		if cfg.BufferDir, err = sender.StateDir(cfg.NATS, cmp.Or(cfg.Prefix, "logs")); err != nil {
+		cfg.BufferDir, err = sender.StateDir(cfg.NATS, cmp.Or(cfg.Prefix, "logs"))
+		if err != nil {
 			cfg.Diagnostics.Warn("the buffer is in memory: records not delivered when the command ends will be lost", "error", err)
 		}
 	}

@@ -119,7 +119,8 @@ func writeSources(dir string, files map[string][]byte) (string, error) {
 func makeProtected(dir string) (resolved string, err error) {
 	resolved, err = filepath.EvalSymlinks(dir)
 	if errors.Is(err, fs.ErrNotExist) && filepath.Dir(dir) != dir {
-		if resolved, err = makeProtected(filepath.Dir(dir)); err != nil {
+		resolved, err = makeProtected(filepath.Dir(dir))
+		if err != nil {
 			return "", err
 		}
 		resolved = filepath.Join(resolved, filepath.Base(dir))

@@ -62,9 +62,15 @@ var trees = [...]string{
 // needed reports whether a package is initialized in a relay.
 func needed(pkg string) bool {
 	for _, root := range trees {
-		if n := len(root); pkg == root || len(pkg) > n && pkg[:n] == root && pkg[n] == '/' {
+		if pkg == root || isBelow(pkg, root) {
 			return true
 		}
 	}
 	return false
+}
+
+// isBelow reports whether pkg begins with root and a slash. This package must not import strings.
+func isBelow(pkg, root string) bool {
+	n := len(root)
+	return len(pkg) > n && pkg[:n] == root && pkg[n] == '/'
 }
