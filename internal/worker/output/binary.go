@@ -23,16 +23,13 @@ type binaryFilter struct {
 
 // feed calls take with the parts of b that should be logged, and reports whether it skipped any.
 func (f *binaryFilter) feed(b []byte, take func([]byte)) (binary bool) {
-	const (
-		header    = 512 // an archive's content may look like text, so its header is checked separately
-		shortLine = 16  // random bytes can form a valid line of text up to this length
-	)
+	const shortLine = 16 // random bytes can form a valid line of text up to this length
 	if f.allBinary {
 		return true
 	}
 	first := !f.begun
 	f.begun = true
-	if isText(b) || !f.inBinary && !isBinary(b) && !(first && isBinary(b[:min(len(b), header)])) {
+	if isText(b) || !f.inBinary && !startsBinary(b, first) {
 		f.inBinary = false
 		take(b)
 		return false
@@ -51,6 +48,12 @@ func (f *binaryFilter) feed(b []byte, take func([]byte)) (binary bool) {
 		first = false
 	}
 	return binary
+}
+
+// startsBinary reports whether b starts a stretch of binary data. first is true for the first read of a stream.
+func startsBinary(b []byte, first bool) bool {
+	const header = 512 // an archive's content may look like text, so its header is checked separately
+	return isBinary(b) || first && isBinary(b[:min(len(b), header)])
 }
 
 // isText reports whether b is UTF-8 without NULs. It tolerates characters that a read has split at either end.
@@ -76,11 +79,20 @@ func isText(b []byte) bool {
 func isBinary(b []byte) bool {
 	n := 0
 	for _, c := range b {
-		if c < '\a' || c > '\r' && c < ' ' && c != 0x1b {
+		if isUnusualControl(c) {
 			n++
 		}
 	}
 	return n >= 4 && n > len(b)/32
+}
+
+// isUnusualControl reports whether c is a control character other than \a to \r and ESC.
+func isUnusualControl(c byte) bool {
+	const escape = 0x1b
+	if c < '\a' {
+		return true
+	}
+	return c > '\r' && c < ' ' && c != escape
 }
 
 func (r *Reader) noteBinary(stderr bool) {

@@ -18,16 +18,22 @@ type pacer struct {
 
 // next calls w.next, with naps during a flood.
 func (p *pacer) next(w *watcher, deadline time.Time) (c chunk) {
-	if began := time.Now(); p.reads < floodReads {
-		if c = w.next(deadline); time.Since(began) > floodGap {
+	began := time.Now()
+	if p.reads < floodReads {
+		c = w.next(deadline)
+		if time.Since(began) > floodGap {
 			p.reads /= 2
 		}
-	} else if c = w.next(began); c.from == nil {
-		time.Sleep(nap)
-		c = w.next(began)
+	} else {
+		c = w.next(began) // a deadline in the past: do not wait
+		if c.from == nil {
+			time.Sleep(nap)
+			c = w.next(began)
+		}
 	}
 	p.reads++
-	if c.from == nil || c.from.Stderr != p.stderr || c.from.credentials || len(c.data) > floodBytes {
+	sameOutput := c.from != nil && c.from.Stderr == p.stderr
+	if !sameOutput || c.from.credentials || len(c.data) > floodBytes {
 		p.reads, p.stderr = 0, c.from != nil && c.from.Stderr
 	}
 	return c

@@ -16,7 +16,8 @@ const RelayVariable = "_LOGBRAID_RELAY"
 // ServePython creates the socket and the levels file for Python processes in an empty directory. The caller passes the
 // directory to them in RelayVariable.
 func (r *Reader) ServePython(dir string) (err error) {
-	if r.socket, err = r.listen(filepath.Join(dir, "socket")); err != nil {
+	r.socket, err = r.listen(filepath.Join(dir, "socket"))
+	if err != nil {
 		return fmt.Errorf("listen for Python processes: %w", err)
 	}
 	r.mu.Lock()

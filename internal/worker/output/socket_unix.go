@@ -77,8 +77,10 @@ func (r *Reader) serveConn(conn *net.UnixConn) {
 	stdout, stderr, open := r.writers[stdoutID], r.writers[stderrID], len(r.streams)
 	r.mu.Unlock()
 
-	if what == "streams" && r.options.Tee && !(r.drained(stdout) && r.drained(stderr)) {
-		stdout, stderr = nil, nil
+	if what == "streams" && r.options.Tee {
+		if !r.drained(stdout) || !r.drained(stderr) {
+			stdout, stderr = nil, nil
+		}
 	}
 
 	var a reply

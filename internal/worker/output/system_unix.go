@@ -18,7 +18,8 @@ var wideWindow = pty.Winsize{Rows: 50, Cols: 250}
 
 // terminal opens a pseudo-terminal and connects cmd to its other end.
 func terminal(cmd *exec.Cmd) (ours, theirs *os.File, err error) {
-	if ours, theirs, err = pty.Open(); err != nil {
+	ours, theirs, err = pty.Open()
+	if err != nil {
 		return nil, nil, err
 	}
 	_ = pty.Setsize(ours, &wideWindow)
@@ -33,7 +34,8 @@ func terminal(cmd *exec.Cmd) (ours, theirs *os.File, err error) {
 
 // outputTerminal replaces os.Pipe for Options.OutputTTY. The terminal has the size of our own, if we have one.
 func outputTerminal() (ours, theirs *os.File, err error) {
-	if ours, theirs, err = pty.Open(); err != nil {
+	ours, theirs, err = pty.Open()
+	if err != nil {
 		return nil, nil, err
 	}
 	if pty.InheritSize(os.Stdout, ours) != nil && pty.InheritSize(os.Stderr, ours) != nil {

@@ -37,10 +37,12 @@ func (s *stream) pending() int {
 
 func newWatcher() (_ *watcher, err error) {
 	w := &watcher{buf: make([]byte, 64<<10), control: make([]byte, unix.CmsgSpace(unix.SizeofUcred))}
-	if w.epoll, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
+	w.epoll, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC)
+	if err != nil {
 		return nil, err
 	}
-	if w.waker, err = unix.Eventfd(0, unix.EFD_CLOEXEC); err == nil {
+	w.waker, err = unix.Eventfd(0, unix.EFD_CLOEXEC)
+	if err == nil {
 		err = w.arm(unix.EPOLL_CTL_ADD, w.waker)
 	}
 	if err != nil {
@@ -57,11 +59,13 @@ func (w *watcher) arm(op, fd int) error {
 
 func (w *watcher) add(s *stream) (err error) {
 	defer s.File.Close() // this also removes it from Go's poller
-	if s.fd, err = unix.FcntlInt(s.File.Fd(), unix.F_DUPFD_CLOEXEC, 3); err != nil {
+	s.fd, err = unix.FcntlInt(s.File.Fd(), unix.F_DUPFD_CLOEXEC, 3)
+	if err != nil {
 		return err
 	}
 	w.streams.Store(s.fd, s)
-	if err = unix.SetNonblock(s.fd, true); err == nil {
+	err = unix.SetNonblock(s.fd, true)
+	if err == nil {
 		err = w.arm(unix.EPOLL_CTL_ADD, s.fd)
 	}
 	if err != nil {

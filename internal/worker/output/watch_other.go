@@ -31,7 +31,8 @@ func newWatcher() (*watcher, error) {
 }
 
 func (w *watcher) add(s *stream) (err error) {
-	if s.input, err = newInput(s.ReadEnd); err != nil {
+	s.input, err = newInput(s.ReadEnd)
+	if err != nil {
 		return err
 	}
 	s.taken, s.removed = make(chan struct{}, 1), make(chan struct{})
