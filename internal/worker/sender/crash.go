@@ -96,7 +96,7 @@ func crashMessage(text string) string {
 			message = "fatal error: misuse of a lock"
 		case thrown && name == "runtime.newstack":
 			message = "fatal error: stack overflow"
-		case thrown && (name == "runtime.sysMapOS" || name == "runtime.(*mcache).allocLarge" || name == "runtime.(*mcache).refill"):
+		case thrown && isAllocator(name):
 			message = "fatal error: out of memory"
 		case !strings.HasPrefix(name, "runtime.") && !strings.HasPrefix(name, "internal/"):
 			return message + " in " + name
@@ -104,6 +104,11 @@ func crashMessage(text string) string {
 		thrown = name == "runtime.throw"
 	}
 	return message
+}
+
+// isAllocator reports whether name is one of the runtime functions that throw when memory runs out.
+func isAllocator(name string) bool {
+	return name == "runtime.sysMapOS" || name == "runtime.(*mcache).allocLarge" || name == "runtime.(*mcache).refill"
 }
 
 // appendFinalRecords appends the records that the dead process could no longer log: its unreported drops, and its

@@ -295,7 +295,8 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	run := Run{Identity: info.Identity, PID: info.PID, Started: info.Created, Fields: info.Fields, Ended: r.Modified()}
 	err := d.all(ctx, s)
 	if err == nil {
-		if run.Crash, err = appendFinalRecords(r); err == nil {
+		run.Crash, err = appendFinalRecords(r)
+		if err == nil {
 			err = d.all(ctx, s)
 		}
 	}

@@ -60,7 +60,8 @@ func (s *Sender) deliver(out *outgoing, tries int, stop <-chan struct{}) (wire.A
 // shrinks reports whether this message should be replaced by a smaller probe. A message that may have arrived is resent
 // unchanged unless it is large, so that a stream can deduplicate it.
 func (d *delivery) shrinks() bool {
-	return d.out.batch.Count > 1 && (d.out.size > maxRepeated || d.out.size > probeSize && !d.inDoubt)
+	tooLarge := d.out.size > maxRepeated || d.out.size > probeSize && !d.inDoubt
+	return d.out.batch.Count > 1 && tooLarge
 }
 
 // retryAfter schedules the next attempt, within the rate limit for probes.
@@ -86,12 +87,17 @@ func (d *delivery) publish() error {
 			d.Resent.Add(1)
 		}
 		d.first = d.out.batch.First
-	case errors.Is(err, nats.ErrMaxPayload) && !d.out.batch.End && (d.out.size > d.link.limit(d.Size) || d.link.checkLimit() != nil):
+	case errors.Is(err, nats.ErrMaxPayload) && !d.out.batch.End && d.exceedsLimit():
 		return errSmaller // the limit has changed
 	case d.link.nc.Status() == nats.CONNECTED && d.warnings.due(): // otherwise the link reports the reconnect
 		d.diag.Warn("publish records", "error", err)
 	}
 	return nil
+}
+
+// exceedsLimit reports whether the server's current size limit is too low for this message, or for any message.
+func (d *delivery) exceedsLimit() bool {
+	return d.out.size > d.link.limit(d.Size) || d.link.checkLimit() != nil
 }
 
 // wait waits for a final reply. Without one it returns when the message is due to be resent.

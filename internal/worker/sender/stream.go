@@ -51,8 +51,9 @@ func (s *Sender) readStored(data []byte, b wire.Batch) (a wire.Ack, ours bool) {
 		} `json:"error"`
 	}
 	err := json.Unmarshal(data, &ack)
+	isPubAck := err == nil && (ack.Error != nil || ack.Seq != 0)
 	switch {
-	case err != nil || ack.Error == nil && ack.Seq == 0 || ack.Stream != "" && ack.Stream != s.stream && !strings.HasPrefix(ack.Stream, s.stream+"@"):
+	case !isPubAck || s.isOtherStream(ack.Stream):
 		// Another subscriber or stream must not acknowledge records that our collector will never see. Collectors that
 		// share the work each have a stream such as LOGS@etl.
 		if s.warnings.due() {
@@ -67,4 +68,9 @@ func (s *Sender) readStored(data []byte, b wire.Batch) (a wire.Ack, ours bool) {
 		return wire.Ack{Kind: ackRefused}, true
 	}
 	return wire.Ack{Kind: wire.AckCommitted, Run: b.Run, Seq: b.Last}, true
+}
+
+// isOtherStream reports whether a PubAck names a stream that our collector does not read.
+func (s *Sender) isOtherStream(name string) bool {
+	return name != "" && name != s.stream && !strings.HasPrefix(name, s.stream+"@")
 }
