@@ -42,11 +42,13 @@ func (j Job) command(allArgs bool) string {
 func (j Job) script() []string {
 	program := strings.TrimRight(j.program(), "0123456789.")
 	interprets := slices.Contains(interpreters, program)
+	isPython := interprets && strings.HasPrefix(program, "py")
 	for i, arg := range j.Args[1:] {
+		joinedModule := strings.HasPrefix(arg, "-m") && len(arg) > 2 // as in -mjson.tool
 		switch rest := j.Args[i+2:]; {
-		case interprets && arg == "-m" && strings.HasPrefix(program, "py") && len(rest) > 0:
+		case isPython && arg == "-m" && len(rest) > 0:
 			return []string{arg, rest[0]}
-		case interprets && arg == "-c", interprets && strings.HasPrefix(program, "py") && strings.HasPrefix(arg, "-m") && len(arg) > 2:
+		case interprets && arg == "-c", isPython && joinedModule:
 			return []string{arg}
 		case interprets && j.isFile(arg):
 			return []string{arg}
