@@ -46,7 +46,7 @@ func (s Settings) Problems() (l problem.List) {
 	if _, err := s.address(); err != nil {
 		l.Add("LOGBRAID_OTLP_LISTEN", s.Listen, "is not a port or HOST:PORT", "127.0.0.1:4318")
 	}
-	if s.Token != "" && (len(s.Token) < minToken || strings.ContainsFunc(s.Token, func(r rune) bool { return r <= ' ' || r > '~' })) {
+	if s.Token != "" && !validToken(s.Token) {
 		l.Add("LOGBRAID_OTLP_TOKEN", "", "must have at least 16 visible ASCII characters, and no space", "")
 	}
 	if s.User != "" && s.Creds != "" {
@@ -56,6 +56,12 @@ func (s Settings) Problems() (l problem.List) {
 		l.Add("LOGBRAID_OTLP_NATS_PASSWORD_FILE", s.PasswordFile, "and LOGBRAID_OTLP_NATS_USER must be set together", "/run/secrets/otlp-password")
 	}
 	return l
+}
+
+// validToken reports whether token is long enough and has only visible ASCII characters.
+func validToken(token string) bool {
+	invisible := func(r rune) bool { return r <= ' ' || r > '~' }
+	return len(token) >= minToken && !strings.ContainsFunc(token, invisible)
 }
 
 // address returns Listen as HOST:PORT. The host defaults to the loopback interface.

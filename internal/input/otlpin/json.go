@@ -196,7 +196,10 @@ func appendNanos(dst, text []byte) ([]byte, error) {
 
 // plainInteger rewrites 1e3 and 1000.0 as 1000. Protobuf's JSON mapping allows both forms.
 func plainInteger(text string) string {
-	if f, err := strconv.ParseFloat(text, 64); err != nil || !strings.ContainsAny(text, ".eE") || len(text) > 40 || math.Abs(f) > 1e20 || math.Abs(f) < 1 {
+	f, err := strconv.ParseFloat(text, 64)
+	floatNotation := err == nil && strings.ContainsAny(text, ".eE")
+	outOfRange := len(text) > 40 || math.Abs(f) > 1e20 || math.Abs(f) < 1
+	if !floatNotation || outOfRange {
 		return strings.TrimSuffix(text, ".0")
 	}
 	if r, ok := new(big.Rat).SetString(text); ok && r.IsInt() {

@@ -149,14 +149,24 @@ func (c *converter) addFields(own int, exact map[string]exactField) {
 		}
 		if key := ownKey(p.key); key != "" && !renamed[key] {
 			renamed[key] = true
-			same := slices.IndexFunc(all, func(o pair) bool { return o.key == key || key == "error" && o.key == "err" && o.value.equal(p.value) })
+			same := slices.IndexFunc(all, func(o pair) bool {
+				if o.key == key {
+					return true
+				}
+				return key == "error" && o.key == "err" && o.value.equal(p.value)
+			})
 			if same < 0 {
 				p.key = key
 			} else if all[same].value.equal(p.value) {
 				continue // our export sends both
 			}
 		}
-		hasErr, hasError = hasErr || p.key == "err" || p.key == "thrown", hasError || p.key == "error"
+		switch p.key {
+		case "err", "thrown":
+			hasErr = true
+		case "error":
+			hasError = true
+		}
 		c.addField(p)
 	}
 	if file := cmp.Or(textOf(all, "code.file.path"), textOf(all, "code.filepath")); file != "" && textOf(all, "caller") == "" {

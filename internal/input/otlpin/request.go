@@ -148,8 +148,13 @@ func (c *converter) readResource(message []byte) {
 	c.app = escapeOwnName(clipName(cmp.Or(textOf(c.shared, "service.name"), "unknown_service")))
 	c.worker = clipName(cmp.Or(textOf(c.shared, "service.instance.id"), textOf(c.shared, "host.name"), "otlp"))
 	c.shared = slices.DeleteFunc(c.shared, func(p pair) bool {
-		named := p.key == "service.name" && c.app == string(p.value.bytes) || p.key == "service.instance.id" && c.worker == string(p.value.bytes)
-		return named || strings.HasPrefix(p.key, "telemetry.sdk.") || strings.HasPrefix(p.key, "telemetry.distro.")
+		switch p.key {
+		case "service.name":
+			return c.app == string(p.value.bytes)
+		case "service.instance.id":
+			return c.worker == string(p.value.bytes)
+		}
+		return strings.HasPrefix(p.key, "telemetry.sdk.") || strings.HasPrefix(p.key, "telemetry.distro.")
 	})
 }
 
