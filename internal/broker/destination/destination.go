@@ -1,4 +1,4 @@
-// Package destination has the rule for where records go. It is the same for every entry point:
+// Package destination decides where records go. The rule is the same for every entry point:
 //
 //  1. A Python script or embedded.Main under a wrapper logs to that wrapper.
 //  2. A directory given in the call or by a flag gets the log, and [UnusedFromEnv] names a server that it overrides.
@@ -17,8 +17,8 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 )
 
-// Variables are the settings that name a server, in order of precedence. NATS_URL is not among them: people set it for
-// the nats program. The Python module has a copy, so that a script without them starts no process.
+// Variables returns the settings that name a server, in order of precedence. NATS_URL is not among them, because users set
+// it for the nats CLI. The Python module has a copy of this list, so that a script with none of them set starts no process.
 func Variables() []string {
 	return []string{"LOGBRAID_JOIN", "LOGBRAID_JOIN_FILE", "LOGBRAID_NATS_URL_FILE", "LOGBRAID_NATS_URL"}
 }
@@ -32,8 +32,8 @@ func ServerFromEnv() string {
 	return ""
 }
 
-// UnusedFromEnv returns the variable that a log in dir overrides, or "". It leaves out what the user did not mean for
-// another server: dir's own join token, exported for a launcher, and the variables that an outer master has set.
+// UnusedFromEnv returns the server variable that a log in dir overrides, or "". It ignores variables that the user did not
+// intend for another server: dir's own join token, exported for a launcher, and those set by an outer master.
 func UnusedFromEnv(dir string) string {
 	if natsconn.HasMaster(natsconn.Config{URLFile: value("LOGBRAID_NATS_URL_FILE")}) || JoinsFromEnv(dir) {
 		return ""
@@ -41,8 +41,8 @@ func UnusedFromEnv(dir string) string {
 	return ServerFromEnv()
 }
 
-// MasterSendsFromEnv reports whether a master whose directory would be dir sends to the server of [ServerFromEnv] instead.
-// It stays a master if it is to listen, or if the join token is its own, exported for its workers.
+// MasterSendsFromEnv reports whether a process that would be the master of dir sends to the server of [ServerFromEnv]
+// instead. It stays a master if LOGBRAID_LISTEN is set, or if the join token is its own, exported for its workers.
 func MasterSendsFromEnv(dir string) bool {
 	given, err := join.Read(os.Getenv("LOGBRAID_JOIN"), os.Getenv("LOGBRAID_JOIN_FILE"))
 	own := err == nil && join.KeysIn(filepath.Join(dir, statefile.DirName)).Issued(given)
@@ -59,7 +59,7 @@ func JoinsFromEnv(dir string) bool {
 	return err == nil && given.Fingerprint == own.Fingerprint
 }
 
-// NoticeFromEnv is [UnusedFromEnv] as a sentence for the user, or "".
+// NoticeFromEnv returns the result of [UnusedFromEnv] as a sentence for the user, or "".
 func NoticeFromEnv(dir string) string {
 	variable := UnusedFromEnv(dir)
 	if variable == "" {
