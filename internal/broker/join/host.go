@@ -12,7 +12,8 @@ import (
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 )
 
-// hostID is the same for processes that share a loopback interface. Outside Linux the host's name has to do.
+// hostID returns an id that is the same for processes that share a loopback interface. Outside Linux it falls back to the
+// host name.
 func hostID() string {
 	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	network, _ := os.Readlink("/proc/self/ns/net")
@@ -29,8 +30,8 @@ func (k Keys) Local() bool {
 	return err == nil && string(text) == hostID()
 }
 
-// Addresses are those under which other machines may reach a server that listens on host. For 0.0.0.0 and :: they are the
-// addresses of the interfaces that are up, IPv4 first.
+// Addresses returns the addresses at which other machines may reach a server that listens on host. For 0.0.0.0 and :: they
+// are the addresses of the interfaces that are up, IPv4 first.
 func Addresses(host string, port int) []string {
 	at := func(host string) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
 	if !net.ParseIP(host).IsUnspecified() {
@@ -51,17 +52,17 @@ func Addresses(host string, port int) []string {
 		}
 	}
 	if all := append(v4, v6...); len(all) > 0 {
-		return all[:min(len(all), mostAddresses)]
+		return all[:min(len(all), maxAddresses)]
 	}
 	return []string{at("127.0.0.1")}
 }
 
-// mostAddresses keeps the token of a host with many container networks short.
-const mostAddresses = 4
+// maxAddresses keeps the token short on a host with many container networks.
+const maxAddresses = 4
 
-// BufferDir makes the directory in which the workers of this machine buffer for the token's master and app. Fingerprint
-// and secret are no part of its name, so a corrected token finds what a refused one has left. The machine is, because
-// home directories are often shared. Without a writable home it is below the directory for temporary files.
+// BufferDir creates the directory in which this machine's workers buffer records for the token's master and app. Its name
+// omits the fingerprint and secret, so a corrected token finds the buffers left under a refused one. It includes the host
+// name, because home directories are often shared. Without a writable home, the directory is below os.TempDir.
 func (t Token) BufferDir() (string, error) {
 	host, _ := os.Hostname()
 	name := strings.Join([]string{"join", t.Addresses[0], host, t.App}, "-")
@@ -71,27 +72,27 @@ func (t Token) BufferDir() (string, error) {
 	}
 	base := filepath.Join(os.TempDir(), "logbraid-"+strconv.Itoa(os.Getuid()))
 	_ = os.Mkdir(base, 0o700)
-	// Another user may have made it. With this mode only its owner gets in, and root, who does not come here.
+	// Another user may have created it. With mode 0700 only its owner and root can enter it, so root must not use it.
 	if st, missing := os.Lstat(base); missing != nil || !st.IsDir() || st.Mode().Perm() != 0o700 || os.Geteuid() == 0 {
 		return "", err
 	}
 	return makeDir(base, name)
 }
 
-// BuffersPrefix begins the name of the directory in which a master keeps buffers outside its log directory.
+// BuffersPrefix is the name prefix of the directory in which a master keeps buffers outside its log directory.
 const BuffersPrefix = "logbraid-buffer-"
 
-// MastersBuffers reports whether dir is the buffer directory of the master with this state directory, not one that a
-// user has chosen for a worker. Neither need exist on this machine.
+// MastersBuffers reports whether dir is the buffer directory of the master with this state directory, rather than one that a
+// user has chosen for a worker. Neither directory needs to exist on this machine.
 func MastersBuffers(state, dir string) bool {
 	return filepath.Dir(dir) == state || strings.HasPrefix(filepath.Base(dir), BuffersPrefix)
 }
 
-// StateDir makes a directory for buffers where a user's programs keep what outlives them, by the XDG Base Directory
-// Specification. name says which log they are for, so that the records of a dead worker do not get into another.
+// StateDir creates a buffer directory below the user's state directory, as defined by the XDG Base Directory Specification.
+// name identifies the log, so that a dead worker's records are not delivered to another log.
 func StateDir(name string) (string, error) {
 	base := os.Getenv("XDG_STATE_HOME")
-	if !filepath.IsAbs(base) { // as the specification wants it
+	if !filepath.IsAbs(base) { // the specification says to ignore a relative path
 		home, err := os.UserHomeDir()
 		if err != nil {
 			u, unknown := user.Current() // services and "env -i" have no $HOME

@@ -28,21 +28,21 @@ import (
 // secretSize is the length of a token's secret in bytes.
 const secretSize = 16
 
-// ErrNotListening comes when the last master on a directory accepted no workers from other machines.
+// ErrNotListening is returned if the directory's last master accepted no workers from other machines.
 var ErrNotListening = errors.New("the master accepts no workers from other machines: start it with --listen HOST:PORT (LOGBRAID_LISTEN, Config.Listen)")
 
-// ErrRefused comes from [Keys.Check] for a credential that is revoked, or never was one.
+// ErrRefused is returned by [Keys.Check] for a credential that is revoked or was never valid.
 var ErrRefused = errors.New("the join token is not valid")
 
-// Keys are a master's files for joining, all 0600, in a directory of its state:
+// Keys manages the files that a master needs for joining. They are all 0600, in a subdirectory of its state directory:
 //
 //	server.pem  the certificate and its private key
 //	key         signs secrets; replacing it revokes every token
 //	token       the current token; missing if the last master did not listen
 //	host        the machine of that master, see hostID
 //
-// A secret is the signature of prefix and app, so the master keeps no list, and the token of an earlier start stays
-// valid for its app.
+// A secret is the HMAC of prefix and app. The master therefore keeps no list of tokens, and a token from an earlier start
+// stays valid for its app.
 type Keys struct{ dir string }
 
 // KeysIn returns the keys of the master with this state directory.
@@ -50,13 +50,13 @@ func KeysIn(state string) Keys { return Keys{filepath.Join(state, "join")} }
 
 func (k Keys) path(name string) string { return filepath.Join(k.dir, name) }
 
-// TokenFile is the path of the current token.
+// TokenFile returns the path of the current token.
 func (k Keys) TokenFile() string { return k.path("token") }
 
-// Certificate returns the server's certificate, which it makes at the first call. Only the holder of the directory's lock
-// calls it.
+// Certificate returns the server's certificate, creating it on first use. Only the holder of the directory's lock may call
+// it.
 func (k Keys) Certificate() (tls.Certificate, error) {
-	text, err := k.keep("server.pem", newCertificate)
+	text, err := k.readOrCreate("server.pem", newCertificate)
 	if err != nil {
 		return tls.Certificate{}, fmt.Errorf("load the server's certificate: %w", err)
 	}
@@ -70,7 +70,7 @@ func (k Keys) Certificate() (tls.Certificate, error) {
 	return cert, nil
 }
 
-// Issued reports whether a master with these keys has issued t, even if the last one did not listen.
+// Issued reports whether a master with these keys issued t, even if the last master did not listen.
 func (k Keys) Issued(t Token) bool {
 	if _, err := os.Stat(k.path("server.pem")); err != nil { // Certificate would create it
 		return false
@@ -79,8 +79,8 @@ func (k Keys) Issued(t Token) bool {
 	return err == nil && t.Fingerprint == fingerprint(cert.Leaf)
 }
 
-// keep reads a file, which it creates first if it is missing.
-func (k Keys) keep(name string, create func() ([]byte, error)) ([]byte, error) {
+// readOrCreate reads a file, creating it first if it is missing.
+func (k Keys) readOrCreate(name string, create func() ([]byte, error)) ([]byte, error) {
 	text, err := filesystem.ReadFile(k.path(name))
 	if !errors.Is(err, fs.ErrNotExist) {
 		return text, err
@@ -94,7 +94,7 @@ func (k Keys) keep(name string, create func() ([]byte, error)) ([]byte, error) {
 	return text, statefile.SaveText(k.path(name), string(text))
 }
 
-// newCertificate names no host and never expires (RFC 5280, 4.1.2.5): workers compare its key, nothing else.
+// newCertificate returns a certificate that names no host and never expires (RFC 5280, 4.1.2.5). Workers check only its key.
 func newCertificate() ([]byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -115,14 +115,14 @@ func newCertificate() ([]byte, error) {
 
 func newKey() ([]byte, error) { return []byte(rand.Text() + rand.Text() + "\n"), nil }
 
-// Issue adds fingerprint and secret to t and makes it the current token, of a master on this machine.
+// Issue adds the fingerprint and secret to t, saves it as the current token, and records this machine as the master's.
 func (k Keys) Issue(t Token) error {
 	cert, err := k.Certificate()
 	if err != nil {
 		return err
 	}
 	t.Fingerprint = fingerprint(cert.Leaf)
-	if _, err = k.keep("key", newKey); err == nil {
+	if _, err = k.readOrCreate("key", newKey); err == nil {
 		err = errors.Join(statefile.SaveText(k.path("host"), hostID()), k.store(t))
 	}
 	if err != nil {
@@ -151,7 +151,8 @@ func (k Keys) sign(prefix, app string) (string, error) {
 	return hex.EncodeToString(mac.Sum(nil)[:secretSize]), nil
 }
 
-// Withdraw notes that the master does not listen. Tokens are valid again when one does.
+// Withdraw removes the current token, to record that the master does not listen. Issued tokens work again once a master
+// does.
 func (k Keys) Withdraw() error {
 	if err := os.Remove(k.TokenFile()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("withdraw join token: %w", err)
@@ -168,7 +169,7 @@ func (k Keys) Token() (Token, error) {
 	return t, err
 }
 
-// Revoke makes every token invalid, whether a master runs or not, and replaces the current one.
+// Revoke invalidates every token, whether or not a master is running, and replaces the current one.
 func (k Keys) Revoke() error {
 	key, _ := newKey()
 	err := statefile.SaveText(k.path("key"), string(key))
@@ -184,8 +185,8 @@ func (k Keys) Revoke() error {
 	return nil
 }
 
-// Check returns the app for which a [Token.Credential] may publish under the prefix. An error other than ErrRefused
-// says that the key cannot be read now.
+// Check returns the app for which a [Token.Credential] may publish under the prefix. An error other than ErrRefused means
+// that the key cannot be read at the moment.
 func (k Keys) Check(credential, prefix string) (app string, err error) {
 	parts := strings.Split(credential, ".")
 	if len(parts) != 4 {

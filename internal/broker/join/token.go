@@ -1,4 +1,4 @@
-// Package join is how a worker on another machine reaches an embedded master: one token that holds the master's
+// Package join lets a worker on another machine connect to an embedded master, using one token that holds the master's
 // address, the fingerprint of its key, and a secret.
 //
 //	token.go   the token's format, and the worker's check of the server
@@ -25,17 +25,17 @@ import (
 // Inbox is the prefix of the subjects on which joined workers get their acknowledgements.
 const Inbox = "_INBOX_" + User
 
-// User begins the credential of a joined worker. No worker's name in a subject holds a "=".
+// User is the prefix of a joined worker's credential. A worker's name in a subject never contains "=".
 const User = "=join"
 
-// version begins a token.
+// version is the first field of a token.
 const version = "logbraid1"
 
 // A Token is written as one word:
 //
 //	logbraid1/ADDRESS[+ADDRESS...]/PREFIX/STREAM/APP/FINGERPRINT/SECRET
 //
-// Names are escaped as in subjects. It holds no comma, at which Slurm's --export would split it.
+// Names are escaped as in subjects. A token contains no comma, because Slurm's --export would split it there.
 type Token struct {
 	Addresses           []string // host:port, tried in order
 	Prefix, Stream, App string
@@ -52,7 +52,7 @@ func (t Token) Encode() string {
 
 var errDamaged = errors.New(program.Hint(`the join token is truncated or damaged: copy the whole line that "logbraid join-token" prints`))
 
-// Parse reads a token. White space, quotes and a byte order mark around it are ignored. Errors never repeat the text.
+// Parse parses a token, ignoring surrounding white space, quotes and a byte order mark. Errors never quote the text.
 func Parse(text string) (Token, error) {
 	parts := strings.Split(strings.Trim(text, " \t\r\n\"'\ufeff"), "/")
 	switch {
@@ -78,7 +78,7 @@ func Parse(text string) (Token, error) {
 	return t, nil
 }
 
-// CheckAddress reports why a text is no HOST:PORT that a worker could dial.
+// CheckAddress returns an error unless address is a HOST:PORT that a worker could dial.
 func CheckAddress(address string) error {
 	host, port, err := net.SplitHostPort(address)
 	n, _ := strconv.Atoi(port)
@@ -105,12 +105,13 @@ func Read(text, file string) (Token, error) {
 	return Parse(text)
 }
 
-// Credential is what the worker presents to the server as its NATS token, once it has checked the server.
+// Credential returns the NATS token that the worker presents once it has verified the server.
 func (t Token) Credential() string {
 	return strings.Join([]string{User, wire.Token(t.Prefix), wire.Token(t.App), t.Secret}, ".")
 }
 
-// CheckServer is a VerifyConnection of crypto/tls: it ends the handshake unless the server has the token's key.
+// CheckServer is a tls.Config.VerifyConnection callback. It aborts the handshake unless the server's key matches the token's
+// fingerprint.
 func (t Token) CheckServer(state tls.ConnectionState) error {
 	if len(state.PeerCertificates) == 0 {
 		return errors.New("the server has no certificate")
