@@ -106,7 +106,7 @@ func TestRedact(t *testing.T) {
 func FuzzRedact(f *testing.F) {
 	f.Add("nats://user:", "@host,nats://host2", "p,a://s@s")
 	f.Fuzz(func(t *testing.T, before, after, password string) {
-		// A password with "://" of its own inside cannot be told from two URLs.
+		// A password that contains "://" is indistinguishable from two URLs.
 		if len(password) < 4 || strings.Contains(password, "://") || strings.Contains(before+after, password) ||
 			strings.Contains(masked, password) {
 			t.Skip()
@@ -118,8 +118,7 @@ func FuzzRedact(f *testing.F) {
 	})
 }
 
-// What goes to the program's own log says that something is wrong, once, and
-// never what the credential is.
+// The diagnostics log reports a failure once, and never contains the credential.
 func TestLog(t *testing.T) {
 	var out bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&out, nil))

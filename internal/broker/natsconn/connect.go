@@ -13,39 +13,34 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// ErrNotConfigured comes from [Connect] when the configuration names no server.
+// ErrNotConfigured is returned by [Connect] when the configuration names no server.
 var ErrNotConfigured = errors.New("no NATS server is configured (set LOGBRAID_NATS_URL)")
 
-// Why each differs from nats.go's default stands beside it; the measurements
-// are those of nats.go v1.55.
+// These differ from the defaults of nats.go, for the reasons given with them. The measurements were made with nats.go v1.55.
 const (
-	// A server that hangs is noticed after at most two intervals: one for the
-	// ping, one for the missing answer.
+	// A hung server is detected after at most two intervals: one until the ping, one for the missing pong.
 	pingInterval   = 5 * time.Second
 	maxPingsOut    = 1
 	flusherTimeout = 2 * time.Second // default: 1 minute in write(2)
 	connectTimeout = 2 * time.Second // dial, then TLS and handshake
 
-	// The delays are "full jitter": anything between zero and a bound that
-	// doubles, so that a thousand workers do not come back in step.
+	// Reconnect delays use "full jitter": a random value between zero and a bound that doubles, so that a thousand workers
+	// do not reconnect at the same time.
 	firstDelay       = 50 * time.Millisecond
 	capDelayLoopback = time.Second // a local server restarts at once
 	capDelay         = 5 * time.Second
 )
 
-// keepAlive has the kernel notice that a host is gone, or the way to it, within 14
-// seconds. That costs the process nothing, however long the connection is idle.
+// keepAlive makes the kernel detect a dead host or network path within 14 seconds. That costs the process nothing, however
+// long the connection is idle.
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 3 * time.Second, Count: 3}
 
-// Connect returns a connection that is either established or on its way: when
-// the server cannot be reached, or refuses the credentials, attempts go on in
-// the background for ever, and log and hooks tell how they fare. An error means that
-// the configuration is not usable; it is a [problem.List] where a setting is to
-// blame.
+// Connect returns a connection that is either established or still connecting. If the server is unreachable or refuses the
+// credentials, it retries forever in the background and reports the outcome to log and hooks. An error means that the
+// configuration is unusable. It is a [problem.List] if a setting is at fault.
 //
-// The connection buffers nothing while it is down: Publish then fails with
-// nats.ErrReconnectBufExceeded. Close it with [Close]; nc.Drain would discard
-// what it holds when it is called while disconnected.
+// The connection buffers nothing while it is down: Publish then fails with nats.ErrReconnectBufExceeded. Close it with
+// [Close]; nc.Drain would discard pending messages if called while disconnected.
 func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 	if !cfg.Configured() {
 		return nil, ErrNotConfigured
@@ -54,11 +49,11 @@ func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 		return nil, err
 	}
 	cfg = WithAbsolutePaths(cfg)
-	e := &events{log: log, hooks: hooks, joins: Joins(cfg), over: make(chan struct{})}
+	e := &events{log: log, hooks: hooks, joins: Joins(cfg), done: make(chan struct{})}
 	var pin []nats.Option
 	if e.joins {
 		var err error
-		if cfg, pin, err = joined(cfg); err != nil {
+		if cfg, pin, err = configFromToken(cfg); err != nil {
 			return nil, err
 		}
 	}
@@ -76,20 +71,21 @@ func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 	return nc, nil
 }
 
-// Close ends a connection from [Connect] and waits for its last event, so that neither log nor hooks are called
-// afterwards: nats.go queues its callbacks, and nc.Close leaves them running. A hook must not call it.
+// Close closes a connection from [Connect] and waits for its last event, so that neither log nor hooks are called
+// afterwards. nats.go queues its callbacks, and nc.Close does not wait for them. A hook must not call Close.
 func Close(nc *nats.Conn) {
 	nc.Close()
 	select {
-	case <-nc.Opts.CustomDialer.(*dialer).events.over:
+	case <-nc.Opts.CustomDialer.(*dialer).events.done:
 	case <-time.After(lastEventWait):
 	}
 }
 
-// lastEventWait keeps a log that blocks, such as a pipe that nobody reads, from holding up the program's end.
+// lastEventWait limits that wait, so that a blocked logger, such as one writing to a full pipe, cannot delay the program's
+// exit.
 const lastEventWait = time.Second
 
-// options also returns the list of servers, without credentials.
+// options returns the nats.go options for cfg, and the list of servers without credentials.
 func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 	ceiling, list := capDelayLoopback, ""
 	secure := cfg.CA != "" || cfg.Cert != "" || cfg.TLSFirst
@@ -119,7 +115,7 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 		nats.ReconnectOnFlusherError(),
 		nats.Timeout(connectTimeout),
 		nats.CustomReconnectDelay(func(attempt int) time.Duration {
-			d.tellHandshake()
+			d.reportHandshakeError()
 			return delay(attempt, ceiling)
 		}),
 	}
@@ -127,12 +123,12 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 		opts = append(opts, nats.CustomInboxPrefix(cfg.Inbox))
 	}
 
-	opts = append(opts, nats.SetCustomDialer(d)) // in process too, where it dials nothing: Close finds the events by it
+	opts = append(opts, nats.SetCustomDialer(d)) // also for in-process connections: Close finds the events through it
 	if cfg.InProcess != nil {
 		opts = append(opts, nats.InProcessServer(d))
 	}
 	if cfg.URLFile != "" {
-		// nats.go would look up the host name that the file held at the start.
+		// Otherwise nats.go would resolve the host name that the file held at startup.
 		opts = append(opts, nats.SkipHostLookup())
 	}
 
@@ -168,7 +164,7 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 	return opts, list, nil
 }
 
-// delay is what to wait before the attempt (counted from 1).
+// delay returns the wait before an attempt. Attempts are counted from 1.
 func delay(attempt int, ceiling time.Duration) time.Duration {
 	bound := ceiling
 	if shift := attempt - 1; shift < 10 {

@@ -25,8 +25,8 @@ func TestConnectInProcess(t *testing.T) {
 	}
 }
 
-// What is published while disconnected must fail rather than be buffered: the
-// record stays in our own buffer, whose order we know.
+// A publish while disconnected must fail rather than be buffered by nats.go. The record then stays in logbraid's own buffer,
+// which preserves the order.
 func TestPublishWhileDisconnectedFails(t *testing.T) {
 	s := natsserver.Start(t, nil)
 	nc, ev := connect(t, Config{URL: s.ClientURL()})
@@ -71,7 +71,7 @@ func TestDelay(t *testing.T) {
 	}
 }
 
-// Each credential: right, then rotated on both sides, then taken up again.
+// Each credential first works, is then rotated on the server and in its file, and is picked up on reconnect.
 func TestCredentials(t *testing.T) {
 	newKey := func() (seed, public string) {
 		kp, err := nkeys.CreateUser()
@@ -151,7 +151,7 @@ func TestURLFileMissingFallsBack(t *testing.T) {
 	connect(t, Config{URL: s.ClientURL(), URLFile: t.TempDir() + "/not-yet"})
 }
 
-// Certificates that fit are tested in tests/auth.
+// Valid certificates are tested in tests/auth.
 func TestTLS(t *testing.T) {
 	ca, other := authority.New(t, "ca"), authority.New(t, "other")
 

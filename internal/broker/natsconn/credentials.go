@@ -13,10 +13,8 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// A credential is read at each connection attempt, never kept: what an
-// operator rotates on disk is used at the next reconnect. A file that cannot
-// be read at that moment yields an empty credential, which the server refuses,
-// which leads to the next attempt.
+// Credentials are read on each connection attempt and never cached, so one that is rotated on disk takes effect at the next
+// reconnect. An unreadable file yields an empty credential. The server refuses that, which triggers another attempt.
 
 // userInfo is nats.go's callback for user name and password.
 func (c config) userInfo() (user, password string) {
@@ -55,8 +53,8 @@ func (c config) token() string {
 	return ""
 }
 
-// readSecret reads a file that holds one secret. White space around it is not
-// part of it: an editor's or echo's final newline would otherwise be.
+// readSecret reads a file that holds one secret. It trims surrounding white space, such as the final newline that an editor
+// or echo adds.
 func readSecret(path string) (string, error) {
 	secret, err := readText(path)
 	if err != nil {
@@ -68,8 +66,8 @@ func readSecret(path string) (string, error) {
 	return secret, nil
 }
 
-// readText reads a file without the white space around its text and without a byte order mark. Notepad writes one,
-// and Windows PowerShell writes UTF-16.
+// readText reads a text file, stripping surrounding white space and a byte order mark, which Notepad writes. It also decodes
+// UTF-16, which Windows PowerShell writes.
 func readText(path string) (string, error) {
 	data, err := filesystem.ReadFile(path)
 	if rest, wide := bytes.CutPrefix(data, []byte{0xff, 0xfe}); wide {

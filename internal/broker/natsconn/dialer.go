@@ -10,26 +10,24 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// dialer makes the connection's network connections, TCP or in-process. That
-// makes it the place where settings that nats.go fixes at Connect are read
-// afresh. nats.go calls it from one goroutine at a time, holding the
-// connection's lock, before it reads any of them for the attempt.
+// dialer opens the underlying connections, TCP or in-process. It is also where the settings that nats.go fixes at Connect
+// are reloaded: nats.go calls it from one goroutine at a time, holding the connection's lock, before it reads any of those
+// settings for the attempt.
 type dialer struct {
 	cfg               config
 	tls               *tls.Config // handed to nats.go, which clones it after each dial
 	secure, websocket bool
 	next              int                       // rotates over the URL file's servers
 	conn              atomic.Pointer[nats.Conn] // set once Connect has returned
-	last              net.Conn                  // of the attempt before
+	last              net.Conn                  // from the previous attempt
 	events            *events
 	dialing           func() // see Hooks.Dialing
 }
 
-// tellHandshake is called before each round of attempts. nats.go tells why a dial
-// failed and why a credential was refused, but of a TLS handshake that fails when
-// it reconnects it only keeps the reason: a program whose certificate expired, or
-// whose server got another, would try for ever and never say why.
-func (d *dialer) tellHandshake() {
+// reportHandshakeError is called before each round of attempts. nats.go reports failed dials and refused credentials, but it
+// only stores a TLS handshake error during a reconnect in LastError. Without this, a program whose certificate expired, or
+// whose server's certificate changed, would retry forever without logging why.
+func (d *dialer) reportHandshakeError() {
 	nc := d.conn.Load()
 	if nc == nil {
 		return
@@ -39,8 +37,8 @@ func (d *dialer) tellHandshake() {
 	}
 }
 
-// attempt begins an attempt to connect. When a handshake fails as it reconnects, nats.go drops the socket without
-// closing it; it would stay open, here and in the server, until the garbage collector finds it.
+// attempt starts a connection attempt. It first closes the previous socket: when a handshake fails during a reconnect,
+// nats.go drops the socket without closing it, so it would stay open on both sides until it is garbage collected.
 func (d *dialer) attempt(open func() (net.Conn, error)) (conn net.Conn, err error) {
 	if d.last != nil {
 		_ = d.last.Close() // closed already, unless its handshake failed
@@ -61,7 +59,7 @@ func (d *dialer) Dial(network, address string) (net.Conn, error) {
 	return d.attempt(func() (net.Conn, error) { return d.dial(network, address) })
 }
 
-// dial dials the address that nats.go chose. With a URL file the file decides, each time.
+// dial dials the address that nats.go chose or, with a URL file, the address that the file holds now.
 func (d *dialer) dial(network, address string) (net.Conn, error) {
 	nd := net.Dialer{Timeout: connectTimeout, KeepAliveConfig: keepAlive}
 	if d.cfg.URLFile == "" {
@@ -76,8 +74,7 @@ func (d *dialer) dial(network, address string) (net.Conn, error) {
 	if isWebsocket(u) != d.websocket || s.secure() && !d.secure {
 		return nil, errors.New("read NATS servers: the URL scheme in the file changed; restart to use it")
 	}
-	// The certificate must carry the name of the server that is dialled
-	// now, not of the one that the file named at the start.
+	// Verify the certificate against the server that is dialled now, not the one that the file named at startup.
 	d.tls.ServerName = u.Hostname()
 	if nc := d.conn.Load(); nc != nil && nc.Opts.TLSConfig == nil && !d.websocket {
 		nc.Opts.TLSConfig = d.tls // in case the server requires TLS; after Connect, this does not demand it
@@ -97,10 +94,9 @@ func (d *dialer) InProcessConn() (net.Conn, error) {
 	return d.attempt(d.cfg.InProcess.InProcessConn)
 }
 
-// refreshNKey follows a seed file that came to hold another key. The signature
-// is made from the file as it stands, so the public key must come from it too,
-// and nats.go has a callback for the first only. Its options may be written
-// here, and only here: the connection's lock is held by our caller.
+// refreshNKey picks up a new key in the seed file. The signature is made from the file's current content, so the public key
+// must come from it too, but nats.go has a callback only for the signature. Writing nc.Opts is safe here, and only here,
+// because the caller holds the connection's lock.
 func (d *dialer) refreshNKey() {
 	nc := d.conn.Load()
 	if nc == nil || d.cfg.NKey == "" {

@@ -9,14 +9,15 @@ import (
 
 const msgLost = "connection to NATS lost, reconnecting"
 
-// handoverTime is how long a log directory may be between two masters before that is worth a warning.
+// handoverTime is how long a log directory may be without a master before that is logged as a warning.
 const handoverTime = 10 * time.Second
 
-// ExpectHandovers returns the diagnostics for a connection to a shared log directory, whose master changes whenever a job
-// ends. The warnings of an outage's first seconds are logged at info. One that lasts is reported again.
+// ExpectHandovers wraps the diagnostics logger of a connection to a shared log directory, whose master changes whenever a
+// job ends. Warnings in the first handoverTime of an outage are lowered to info. A longer outage still produces a warning,
+// because a persistent failure is logged repeatedly.
 func ExpectHandovers(log *slog.Logger) *slog.Logger {
 	h := handovers{log.Handler(), new(atomic.Pointer[time.Time])}
-	h.begin() // the first connection may fall into one
+	h.begin() // the first connection attempt may happen during a handover
 	return slog.New(h)
 }
 

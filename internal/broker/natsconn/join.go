@@ -14,7 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/join"
 )
 
-// Joins reports whether a join token says where the server is. The other settings are then not read.
+// Joins reports whether cfg locates the server by a join token. The other connection settings are then ignored.
 func Joins(cfg Config) bool { return cfg.InProcess == nil && (cfg.Join != "" || cfg.JoinFile != "") }
 
 func joinProblems(cfg Config) (l problem.List) {
@@ -31,18 +31,18 @@ func joinProblems(cfg Config) (l problem.List) {
 	return l
 }
 
-// joined returns the configuration that a join token stands for, and the options that complete it. A token file is read
-// again at each attempt, for its fingerprint and secret.
-func joined(cfg Config) (Config, []nats.Option, error) {
+// configFromToken returns the configuration that the join token implies, and the extra options that it needs. A token file
+// is reread on each attempt, for its fingerprint and secret.
+func configFromToken(cfg Config) (Config, []nats.Option, error) {
 	token, err := join.Read(cfg.Join, cfg.JoinFile)
 	if err != nil {
 		return cfg, nil, fmt.Errorf("read join token: %w", err)
 	}
-	// nats.go makes one attempt at a time, the handshake before the credential. So a secret only goes to a server that
-	// has shown the key of the same token.
+	// nats.go makes one attempt at a time, and completes the handshake before it sends the credential. So a secret is only
+	// sent to a server whose key matches the same token.
 	pinned := &tls.Config{
 		MinVersion:         tls.VersionTLS13,
-		InsecureSkipVerify: true, // no authority signs it: VerifyConnection compares its key
+		InsecureSkipVerify: true, // the certificate is self-signed; VerifyConnection checks its key
 		VerifyConnection: func(state tls.ConnectionState) error {
 			if now, err := join.Read(cfg.Join, cfg.JoinFile); err == nil {
 				token = now
@@ -54,7 +54,7 @@ func joined(cfg Config) (Config, []nats.Option, error) {
 	return Config{Name: cfg.Name, URL: "tls://" + strings.Join(token.Addresses, ",tls://"), Inbox: join.Inbox}, opts, nil
 }
 
-// joinError says in the terms of joining why a server did not let us in.
+// joinError rewords a refused connection in terms of the join token.
 func joinError(err error) error {
 	switch {
 	case errors.Is(err, nats.ErrAuthorization):

@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
-// The kernel gives up a peer that is gone within 15 seconds, without the process.
+// TCP keepalive must detect a dead peer within 15 seconds, with no work by the process.
 func TestKeepAlive(t *testing.T) {
 	s := natsserver.Start(t, nil)
 	c, err := (&dialer{}).Dial("tcp", s.Addr().String())

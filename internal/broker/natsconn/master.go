@@ -14,15 +14,15 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// An embedded master writes its server's address into a URL file, and holds a lock beside it for as long
-// as the server listens. While the lock is held the port is the master's. When it is free, whoever answers
-// there may be another user's program: it must get neither a token nor records. The lock costs a few
-// microseconds at each connection; encryption would cost processor time for every record.
+// An embedded master writes its server's address into a URL file, and holds a lock file next to it while the server listens.
+// While the lock is held, the port belongs to the master. When it is free, another user's program may be listening there,
+// and must get neither a token nor records. The lock costs a few microseconds per connection; encryption would cost CPU time
+// for every record.
 const lockSuffix = ".lock"
 
-// Announce says that the server named in the URL file listens now. Close the result before it stops.
+// Announce takes the lock that marks the server in the URL file as listening. Close the result before the server stops.
 func Announce(urlFile string) (io.Closer, error) {
-	// A worker that looks whether it is free has it for a moment.
+	// Retry, because a worker that checks the lock holds it briefly.
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	filesystem.Touch(urlFile + lockSuffix)
@@ -33,7 +33,7 @@ func Announce(urlFile string) (io.Closer, error) {
 	return l, nil
 }
 
-// HasMaster reports whether the server is an embedded master's, which looks after its workers' buffers.
+// HasMaster reports whether the server belongs to an embedded master, which manages its workers' buffers.
 func HasMaster(cfg Config) bool {
 	if cfg.URLFile == "" {
 		return false
@@ -44,8 +44,8 @@ func HasMaster(cfg Config) bool {
 
 var errNoMaster = errors.New("the master is not running; another program may have its port")
 
-// checkMaster reports whether a connection that was just made to an address from the URL file leads to the
-// master. It is nil where there is no master.
+// checkMaster returns an error unless a connection just made to an address from the URL file leads to the master. It returns
+// nil if the URL file is not a master's.
 func (c config) checkMaster(dialled servers) error {
 	l := flock.New(c.URLFile+lockSuffix, flock.SetFlag(os.O_RDONLY))
 	free, err := l.TryRLock()
@@ -58,7 +58,7 @@ func (c config) checkMaster(dialled servers) error {
 		return errors.Join(errNoMaster, l.Close())
 	}
 	if now, err := c.servers(); err != nil || now.list() != dialled.list() {
-		return errNoMaster // it was not when we dialled; there is a new one
+		return errNoMaster // a new master has started since the dial
 	}
 	return nil
 }

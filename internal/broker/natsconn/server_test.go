@@ -14,13 +14,13 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/authority"
 )
 
-// calls collects what the hooks tell.
+// calls collects the calls to the hooks.
 type calls struct {
 	connected, disconnected, closed chan struct{}
 	errors                          chan error
 }
 
-// silent takes what the connection logs.
+// silent discards the connection's log.
 var silent = slog.New(slog.DiscardHandler)
 
 func newEvents() *calls {
@@ -54,7 +54,7 @@ func wait[T any](t *testing.T, what string, c <-chan T) T {
 	}
 }
 
-// connect fails the test unless the connection comes about and carries a message.
+// connect fails the test unless the connection is established and completes a round trip.
 func connect(t *testing.T, cfg Config) (*nats.Conn, *calls) {
 	t.Helper()
 	ev := newEvents()
@@ -81,7 +81,7 @@ func write(t *testing.T, path, text string) string {
 	return path
 }
 
-// serverTLS is a server on 127.0.0.1 with a certificate.
+// serverTLS configures a server with a certificate for 127.0.0.1.
 func serverTLS(t *testing.T, a *authority.Authority) func(*server.Options) {
 	t.Helper()
 	cert, key := a.Issue(t, "127.0.0.1")
