@@ -13,7 +13,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// Client returns the JetStream API of a domain; "" is that of the connected server.
+// Client returns the JetStream API of a domain. "" selects the connected server's domain.
 func Client(nc *nats.Conn, domain string) (jetstream.JetStream, error) {
 	if domain == "" {
 		return jetstream.New(nc)
@@ -21,13 +21,15 @@ func Client(nc *nats.Conn, domain string) (jetstream.JetStream, error) {
 	return jetstream.NewWithDomain(nc, domain)
 }
 
-// Base is LOGS for LOGS@etl. Collectors that share the work each have a stream named so.
+// Base returns a stream's name without its "@" suffix: LOGS for LOGS@etl. Collectors that share the work each have a stream
+// with such a name.
 func Base(stream string) string {
 	base, _, _ := strings.Cut(stream, "@")
 	return base
 }
 
-// HandoverSubject is a subject of each partitioned collector's stream. Its last tokens are the collector's own app and worker.
+// HandoverSubject returns a subject that each partitioned collector's stream has. Its last two tokens are the collector's
+// own app and worker.
 func HandoverSubject(stream string) string { return "_handover." + stream + ".logbraid.collector" }
 
 // Partitioned reports whether the stream's subjects have a partition after the prefix.
@@ -35,8 +37,8 @@ func Partitioned(c jetstream.StreamConfig) bool {
 	return slices.Contains(c.Subjects, HandoverSubject(c.Name))
 }
 
-// CheckpointKey is where a durable consumer's metadata says up to which seq it has read. The ack floor will not do: the server
-// moves it along when it purges, which hides the loss.
+// CheckpointKey is the metadata key under which a durable consumer stores the last seq that it has read. The ack floor
+// cannot be used for that: the server advances it on a purge, which hides the loss.
 const CheckpointKey = "logbraid-read"
 
 // Checkpoint returns a durable consumer's checkpoint, if it keeps one.
@@ -45,13 +47,13 @@ func Checkpoint(c *jetstream.ConsumerInfo) (seq uint64, ok bool) {
 	return seq, err == nil
 }
 
-// Inactive returns the inactive threshold that is wanted for a consumer, or the stream's limit if that is less.
+// Inactive returns want as a consumer's inactive threshold, capped at the stream's limit.
 func Inactive(c jetstream.StreamConfig, want time.Duration) time.Duration {
 	return min(want, cmp.Or(c.ConsumerLimits.InactiveThreshold, want))
 }
 
-// Batch returns the number of messages that is wanted in one pull, or the server's max_request_batch if that is less.
-// A larger pull is answered with a status that nats.go ignores.
+// Batch returns want as the number of messages per pull, capped at the server's max_request_batch. The server rejects a
+// larger pull with a status that nats.go ignores.
 func Batch(c jetstream.Consumer, want int) int {
 	if info := c.CachedInfo(); info != nil && info.Config.MaxRequestBatch > 0 {
 		return min(want, info.Config.MaxRequestBatch)
