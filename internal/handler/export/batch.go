@@ -18,26 +18,26 @@ const (
 	maxBatch = 2 << 20  // bytes of lines in a request
 	minBatch = 32 << 10 // a 413 lowers the limit no further; it still splits the request
 
-	maxDoubted = 64 // refusals in a row before a canary checks the receiver
+	maxSuspects = 64 // consecutive refused records before a canary checks the receiver
 
-	// A 500 is usually the receiver's own trouble. It is blamed on the content only after so many in a row, and on one record
-	// only after it has failed between so many accepted canaries.
+	// A 500 is usually the receiver's own problem. The batch is split only after errorsBeforeSplit consecutive 500s. A
+	// single record is blamed only after it has failed in errorRounds rounds, each following an accepted canary.
 	errorsBeforeSplit = 3
 	errorRounds       = 5
 )
 
-// A batch is what was read and is not settled yet.
+// A batch holds the lines that were read but are not yet settled, that is, accepted or skipped.
 //
-// A status does not say whether a record is bad or the receiver refuses everything: nginx answers 400 to plain HTTP on a TLS
-// port. So a record is given up only if it is refused alone, between two requests that were accepted (I12). Where the log has
-// no such request to offer, a canary stands in.
+// A status code does not show whether one record is bad or the receiver refuses everything: nginx returns 400 for plain HTTP
+// on a TLS port. So a record is skipped only if it is refused on its own, between two accepted requests. If the log has no
+// records for such a request, a canary (a test record) is sent instead.
 type batch struct {
-	buffer  []byte
-	lines   [][]byte
-	doubted int    // leading lines that were refused alone since the last accepted request
-	why     string // of the last of them
-	refused bool   // lines was refused as a whole, and is not sent as a whole again
-	errors  int    // answers of 500 in a row
+	buffer   []byte
+	lines    [][]byte
+	suspects int    // leading lines that were each refused on their own since the last accepted request
+	why      string // the error for the last suspect
+	refused  bool   // lines was refused as a whole, so it is only sent in pieces from now on
+	errors   int    // consecutive 500 responses
 }
 
 func badContent(err error) bool {
@@ -48,10 +48,10 @@ func badContent(err error) bool {
 func tooLarge(err error) bool    { return answerOf(err).Status == http.StatusRequestEntityTooLarge }
 func serverError(err error) bool { return answerOf(err).Status == http.StatusInternalServerError }
 
-// deliver settles the batch from its front. After an error the rest is still in it.
+// deliver sends the batch and settles its lines from the front. After an error, the unsettled lines remain in the batch.
 func (e *Exporter) deliver(ctx context.Context) error {
 	b := &e.batch
-	b.doubted = 0
+	b.suspects = 0
 	if !b.refused {
 		err := e.send(ctx, b.lines)
 		if b.errors++; !serverError(err) {
@@ -73,12 +73,12 @@ func (e *Exporter) deliver(ctx context.Context) error {
 	return e.isolate(ctx)
 }
 
-// isolate sends the batch in pieces, which halve after a refusal and double after a success.
+// isolate sends the batch in pieces. The piece size halves after a refusal and doubles after a success.
 func (e *Exporter) isolate(ctx context.Context) error {
 	b := &e.batch
 	for n := len(b.lines) / 2; len(b.lines) > 0; {
-		rest := b.lines[b.doubted:]
-		if len(rest) == 0 || b.doubted == maxDoubted {
+		rest := b.lines[b.suspects:]
+		if len(rest) == 0 || b.suspects == maxSuspects {
 			if err := e.canary(ctx); err != nil {
 				return err
 			}
@@ -97,13 +97,13 @@ func (e *Exporter) isolate(ctx context.Context) error {
 		case n > 1:
 			n /= 2
 		default:
-			b.doubted, b.why = b.doubted+1, err.Error()
+			b.suspects, b.why = b.suspects+1, err.Error()
 		}
 	}
 	return nil
 }
 
-// confirm repeats a record that got a 500. It tries twice per canary, since a load balancer may alternate between a good
+// confirm retries a record that got a 500. It tries twice per canary, since a load balancer may alternate between a good
 // server and a bad one.
 func (e *Exporter) confirm(ctx context.Context, line [][]byte) (err error) {
 	for range errorRounds {
@@ -119,7 +119,7 @@ func (e *Exporter) confirm(ctx context.Context, line [][]byte) (err error) {
 	return err
 }
 
-// send sends the lines that follow the doubted ones.
+// send sends lines, which directly follow the suspects. On success it settles the suspects as refused, and then lines.
 func (e *Exporter) send(ctx context.Context, lines [][]byte) error {
 	r, err := e.request(ctx, lines)
 	if tooLarge(err) && len(lines) > 1 {
@@ -131,7 +131,7 @@ func (e *Exporter) send(ctx context.Context, lines [][]byte) error {
 	if err != nil {
 		return err
 	}
-	e.settle(e.batch.doubted, e.batch.doubted, e.batch.why)
+	e.settle(e.batch.suspects, e.batch.suspects, e.batch.why)
 	e.settle(len(lines), max(0, min(r.Rejected, len(lines))), r.Message)
 	if r.Rejected == 0 && r.Message != "" && time.Since(e.warned) >= reportEvery {
 		e.warned = time.Now()
@@ -140,7 +140,7 @@ func (e *Exporter) send(ctx context.Context, lines [][]byte) error {
 	return nil
 }
 
-// shrink makes later batches smaller than one that did not get through.
+// shrink lowers the batch size limit after lines failed to get through.
 func (e *Exporter) shrink(lines [][]byte) {
 	size := 0
 	for _, line := range lines {
@@ -149,10 +149,10 @@ func (e *Exporter) shrink(lines [][]byte) {
 	e.limit = max(minBatch, min(e.limit, size/2))
 }
 
-// unanswered follows a batch that got no answer. If that repeats while an empty request gets one, the batch is too large: for a
-// slow link, or for a server that hangs up instead of sending 413.
-func (e *Exporter) unanswered(ctx context.Context) {
-	if e.silences++; e.silences%errorsBeforeSplit == 0 && len(e.batch.buffer) > minBatch {
+// handleNoResponse is called when the receiver seems unreachable. If that repeats although an empty request gets a response,
+// the batch is too large, either for a slow link or for a server that closes the connection instead of returning 413.
+func (e *Exporter) handleNoResponse(ctx context.Context) {
+	if e.noResponses++; e.noResponses%errorsBeforeSplit == 0 && len(e.batch.buffer) > minBatch {
 		if _, err := e.Sink.Send(ctx, nil); !unreachable(err) {
 			e.shrink(e.batch.lines)
 		}
@@ -161,8 +161,8 @@ func (e *Exporter) unanswered(ctx context.Context) {
 
 var errRefusesAll = errors.New("a plain test record fails too, so nothing is skipped")
 
-// canary sends a record that any working receiver takes. It is not one of the log's: an old one would arrive twice, and a later
-// one would make Loki refuse what lies before it as too far behind.
+// canary sends a test record that any working receiver accepts. It does not use a record from the log: an earlier one would
+// arrive twice, and a later one would make Loki refuse the records before it as too old.
 func (e *Exporter) canary(ctx context.Context) error {
 	l := encode.GetLine()
 	defer l.Free()
@@ -177,7 +177,7 @@ func (e *Exporter) canary(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w (%w)", err, errRefusesAll)
 	}
-	e.settle(e.batch.doubted, e.batch.doubted, e.batch.why)
+	e.settle(e.batch.suspects, e.batch.suspects, e.batch.why)
 	return nil
 }
 
@@ -191,7 +191,7 @@ func (e *Exporter) request(ctx context.Context, lines [][]byte) (Result, error) 
 	return r, err
 }
 
-// settle removes n lines from the front of the batch, of which the receiver has refused some.
+// settle removes n lines from the front of the batch. refused of them are counted as skipped, the rest as accepted.
 func (e *Exporter) settle(n, refused int, why string) {
 	if n == 0 {
 		return
@@ -200,7 +200,7 @@ func (e *Exporter) settle(n, refused int, why string) {
 	if refused > 0 {
 		e.state.Refused, e.state.Why = e.state.Refused+refused, why
 	}
-	e.accepted, e.probes, e.silences = time.Now(), 0, 0
+	e.accepted, e.probes, e.noResponses = time.Now(), 0, 0
 	e.backoff.Reset()
 	e.update(func(s *Stats) { s.Records, s.Refused = s.Records+uint64(n-refused), s.Refused+uint64(refused) })
 }

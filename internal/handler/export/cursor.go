@@ -6,10 +6,11 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Resume reads the JSON file at path from a saved cursor. began is where this start of the collector began to write.
+// Resume returns a Tail that reads the JSON file at path from a saved cursor. began is the position at which the current
+// collector started writing.
 func Resume(path string, f record.Filter, saved layout.Place, began layout.Place) *reader.Tail {
 	if saved.Generation == began.Generation && saved.Offset > began.Offset {
-		saved = began // a power cut took the rest; what is written there now is new
+		saved = began // a power loss truncated the file, so everything after began is new
 	}
 	return reader.NewTail(path, f, saved)
 }

@@ -1,13 +1,14 @@
-// Package export delivers the committed log to other systems. It reads the log's files behind the writer, so a slow or absent
-// receiver holds up nothing.
+// Package export delivers the committed log to other systems. It reads the log's files after they are written, so a slow or
+// unavailable receiver never blocks the writer.
 //
 //	cursor.go    where a reader resumes
-//	retry.go     Retry-After
+//	retry.go     retry delays and Retry-After
 //	client.go    HTTP POST: redirects, and errors without secrets
 //
-// Alerts use these three at most once per message. An Exporter uses them at least once per record, and feeds a Sink:
+// Alerts use these three files for at-most-once delivery of messages. An Exporter uses them for at-least-once delivery of
+// records to a Sink:
 //
-//	exporter.go  read, send, retry, finish
-//	batch.go     isolate the records that a receiver refuses
-//	progress.go  what is safe at the receiver, and what is resent after its crash
+//	exporter.go  the loop: read, send, retry, finish
+//	batch.go     isolates the records that a receiver refuses
+//	progress.go  tracks what is durable at the receiver, and what to resend after it crashes
 package export

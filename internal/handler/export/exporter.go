@@ -18,20 +18,20 @@ import (
 )
 
 const (
-	pause       = 200 * time.Millisecond // between two looks at an idle log
-	reportEvery = time.Minute            // the report is a record, and may be refused as well
-	countTime   = time.Second            // for counting what is left at the end
+	pollInterval = 200 * time.Millisecond // between checks of an idle log
+	reportEvery  = time.Minute            // rate limit: the report is itself a record, and may be refused too
+	countTime    = time.Second            // time limit for counting unsent records in Close
 
-	// Patience is how long a receiver may hold up the end of the collector without progress.
+	// Patience is how long a receiver may delay the collector's shutdown without progress.
 	Patience = 5 * time.Second
 )
 
-// A Sink speaks a receiver's protocol. One goroutine calls it.
+// A Sink implements a receiver's protocol. It is called from one goroutine.
 type Sink interface {
-	// Send makes one attempt to deliver lines of the log, given without newlines; it must not keep them. With no lines it makes
-	// an empty request. An error that is an [Answer] is judged by its HTTP status.
+	// Send makes one attempt to deliver lines of the log, given without newlines. It must not retain them. With no lines it
+	// makes an empty request. An [Answer] error is classified by its HTTP status; any other error counts as an outage.
 	Send(ctx context.Context, lines [][]byte) (Result, error)
-	// Dropped and Close are those of [Client].
+	// Dropped and Close behave as in [Client].
 	Dropped() bool
 	Close()
 }
@@ -39,11 +39,11 @@ type Sink interface {
 // A Result describes one request.
 type Result struct {
 	Bytes    int    // on the wire; also set with an error
-	Rejected int    // records of an accepted request that the receiver has left out
-	Message  string // why, or a warning
+	Rejected int    // records that the receiver rejected within an accepted request
+	Message  string // the reason for the rejection, or a warning
 }
 
-// A Config says what is sent, and where.
+// A Config specifies what to export, and where to.
 type Config struct {
 	Sink     Sink
 	Name, To string // protocol and address, for messages
@@ -52,22 +52,22 @@ type Config struct {
 	Dir, File string // the log directory, and the JSON file below it
 	State     string // path of the address's state file
 	ID        string // distinguishes destinations at one address
-	Shared    bool   // there are several
+	Shared    bool   // several destinations use this address
 
-	// Report writes to the log that records were not sent, and will not be.
+	// Report writes a record to the log about records that will never be sent.
 	Report      func(msg string, fields ...any)
 	Diagnostics *slog.Logger
 }
 
-// Stats are the numbers since the start.
+// Stats are an Exporter's counters since Start.
 type Stats struct {
 	Records uint64 // that the receiver has accepted
 	Bytes   uint64 // on the wire
-	Refused uint64 // records that were given up
+	Refused uint64 // records that were skipped because the receiver refused them
 	Missed  uint64 // log files that were deleted before they were sent
 	Errors  uint64 // requests that failed
 	Unsent  uint64 // after Close: records left for the next start
-	Failure string // of the last attempt
+	Failure string // the error of the last attempt, if it failed
 	Behind  time.Duration
 }
 
@@ -78,37 +78,38 @@ type Exporter struct {
 	done    chan struct{}
 	end     context.CancelFunc
 
-	// Of the goroutine alone, then of Close.
-	tail     *reader.Tail
-	read     uint64 // lines that tail has returned
-	batch    batch
-	limit    int // bytes of a batch
-	backoff  backoff.Backoff
-	window   window
-	accepted time.Time // when records were last settled
-	probes   int       // since then
-	silences int       // requests without an answer since then
+	// Owned by the run goroutine, and by Close once that has exited.
+	tail        *reader.Tail
+	read        uint64 // lines that tail has returned
+	batch       batch
+	limit       int // maximum bytes per batch
+	backoff     backoff.Backoff
+	window      window
+	accepted    time.Time // when records were last settled
+	probes      int       // probes sent since then
+	noResponses int       // requests without a response since then
 
 	state, saved state
 	savedAt      time.Time
 	unsaved      bool // the last save failed
 
-	missed                   int // files that are reported
+	missed                   int // deleted files that have been reported
 	reported, warned, failed time.Time
 
-	mu        sync.Mutex
-	committed layout.Place
-	stats     Stats
-	complete  time.Time // when the receiver last had all of the log
-	final     bool      // Close was called
+	mu         sync.Mutex
+	committed  layout.Place
+	stats      Stats
+	caughtUpAt time.Time // when the receiver last had all of the log
+	final      bool      // Close was called
 }
 
-// Start begins to send. committed is how far the log is; nothing may be written to it before Start returns.
+// Start starts exporting in a goroutine. committed is the current end of the log; nothing may be written to the log before
+// Start returns.
 func Start(c Config, committed layout.Place) *Exporter {
 	ctx, end := context.WithCancel(context.Background())
 	e := &Exporter{
 		Config: c, committed: committed, limit: maxBatch, backoff: backoff.Backoff{First: 100 * time.Millisecond, Max: 40 * time.Second},
-		closing: make(chan struct{}), done: make(chan struct{}), end: end, complete: time.Now(),
+		closing: make(chan struct{}), done: make(chan struct{}), end: end, caughtUpAt: time.Now(),
 	}
 	e.load(committed)
 	go func() {
@@ -118,19 +119,19 @@ func Start(c Config, committed layout.Place) *Exporter {
 	return e
 }
 
-// Committed says how far the log is. It does not wait.
+// Committed advances the position up to which the log may be exported. It does not block.
 func (e *Exporter) Committed(p layout.Place) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.committed = p
 }
 
-// Stats may be called by any goroutine.
+// Stats returns the current counters. It is safe for concurrent use.
 func (e *Exporter) Stats() Stats {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	s := e.stats
-	s.Behind = time.Since(e.complete)
+	s.Behind = time.Since(e.caughtUpAt)
 	return s
 }
 
@@ -140,8 +141,8 @@ func (e *Exporter) update(change func(*Stats)) {
 	change(&e.stats)
 }
 
-// horizon returns how far the log is committed, and whether that is its end.
-func (e *Exporter) horizon() (committed layout.Place, final bool) {
+// committedEnd returns how far the log is committed, and whether that position is final.
+func (e *Exporter) committedEnd() (committed layout.Place, final bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.committed, e.final
@@ -149,12 +150,12 @@ func (e *Exporter) horizon() (committed layout.Place, final bool) {
 
 func (e *Exporter) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		committed, final := e.horizon()
+		committed, final := e.committedEnd()
 		more, err := e.step(ctx, committed)
 		if ctx.Err() != nil {
 			return
 		}
-		e.diagnose(err)
+		e.logFailure(err)
 		e.report()
 		if time.Since(e.savedAt) >= saveEvery {
 			e.save()
@@ -168,16 +169,16 @@ func (e *Exporter) run(ctx context.Context) {
 		case final:
 			return
 		default:
-			e.update(func(*Stats) { e.complete = time.Now() })
+			e.update(func(*Stats) { e.caughtUpAt = time.Now() })
 			select {
 			case <-e.closing:
-			case <-time.After(pause):
+			case <-time.After(pollInterval):
 			}
 		}
 	}
 }
 
-// step settles one batch, and reports whether more may be waiting.
+// step sends one batch, and reports whether more records may be waiting.
 func (e *Exporter) step(ctx context.Context, committed layout.Place) (more bool, err error) {
 	if more = len(e.batch.lines) > 0; !more {
 		if more, err = e.fill(ctx, committed); err != nil && len(e.batch.lines) == 0 {
@@ -192,7 +193,7 @@ func (e *Exporter) step(ctx context.Context, committed layout.Place) (more bool,
 	if err == nil {
 		e.window.reached(checkpoint{e.tail.Place, e.read, time.Now()})
 	} else if unreachable(err) && ctx.Err() == nil {
-		e.unanswered(ctx)
+		e.handleNoResponse(ctx)
 		e.rewind()
 	}
 	return more, err
@@ -208,7 +209,7 @@ func (e *Exporter) fill(ctx context.Context, committed layout.Place) (more bool,
 		} else if err != nil {
 			return true, err
 		}
-		if safe := &e.window.safe.cursor; safe.Generation == 0 { // the first record of all: a file deleted from now on is missed
+		if safe := &e.window.safe.cursor; safe.Generation == 0 { // the very first record: from now on, a deleted file counts as missed
 			*safe = layout.Place{Generation: e.tail.Place.Generation}
 			e.save()
 		}
@@ -218,13 +219,14 @@ func (e *Exporter) fill(ctx context.Context, committed layout.Place) (more bool,
 	return true, nil
 }
 
-// temporary reports whether a few seconds may cure a failure.
+// temporary reports whether a failure may clear within a few seconds.
 func temporary(err error) bool {
 	status := answerOf(err).Status
 	return status == http.StatusTooManyRequests || status >= http.StatusInternalServerError
 }
 
-// wait backs off after a failure. Close shortens the wait, but not below Retry-After; false means that there is no time for that.
+// wait backs off after a failure. Close shortens the wait, but not below Retry-After. It reports false if there is no time
+// left to wait that long.
 func (e *Exporter) wait(ctx context.Context, err error) bool {
 	began, wait := time.Now(), Pause(&e.backoff, err)
 	select {
@@ -243,8 +245,8 @@ func (e *Exporter) wait(ctx context.Context, err error) bool {
 	}
 }
 
-// diagnose says when the export begins to fail, what changes about that, and when it recovers.
-func (e *Exporter) diagnose(err error) {
+// logFailure logs when the export starts failing, when the error changes, and when it recovers.
+func (e *Exporter) logFailure(err error) {
 	before, now := e.Stats().Failure, ""
 	if err != nil {
 		now = err.Error()
@@ -255,35 +257,36 @@ func (e *Exporter) diagnose(err error) {
 	e.update(func(s *Stats) { s.Failure = now })
 	if err == nil {
 		e.Diagnostics.Info(e.Name+" export recovered", "to", e.To)
-	} else if time.Since(e.failed) >= 10*time.Second { // a rate limit fails every other request
+	} else if time.Since(e.failed) >= 10*time.Second { // a receiver's rate limit can fail every other request
 		e.failed = time.Now()
 		e.Diagnostics.Warn(e.Name+" export failed; retrying", "to", e.To, "error", err)
 	}
 }
 
-// report writes to the log what was given up.
+// report writes a record to the log about skipped records and missed files.
 func (e *Exporter) report() {
 	e.update(func(s *Stats) { s.Missed = uint64(e.tail.Missed) })
-	if _, final := e.horizon(); !final && time.Since(e.reported) >= reportEvery && e.givenUp(e.Report) {
+	if _, final := e.committedEnd(); !final && time.Since(e.reported) >= reportEvery && e.logSkipped(e.Report) {
 		e.state.Refused, e.state.Why, e.missed, e.reported = 0, "", e.tail.Missed, time.Now()
 	}
 }
 
-func (e *Exporter) givenUp(say func(msg string, fields ...any)) (said bool) {
+func (e *Exporter) logSkipped(log func(msg string, fields ...any)) (logged bool) {
 	if e.state.Refused > 0 {
-		say("another system refused records", "to", e.To, "count", e.state.Refused, "why", e.state.Why)
+		log("another system refused records", "to", e.To, "count", e.state.Refused, "why", e.state.Why)
 	}
 	if e.tail.Missed > e.missed {
-		say("log files were deleted before another system had them", "to", e.To, "count", e.tail.Missed-e.missed)
+		log("log files were deleted before another system had them", "to", e.To, "count", e.tail.Missed-e.missed)
 	}
 	return e.state.Refused > 0 || e.tail.Missed > e.missed
 }
 
-// Close sends what is committed for as long as that makes progress and ctx allows, then says how much is left for the next start.
+// Close keeps sending committed records while that makes progress and ctx allows. It then logs how many are left for the
+// next start.
 func (e *Exporter) Close(ctx context.Context) {
 	e.update(func(*Stats) { e.final = true })
 	close(e.closing)
-	ctx, cancel := progress.Context(ctx, Patience+pause, func() uint64 { s := e.Stats(); return s.Records + s.Refused })
+	ctx, cancel := progress.Context(ctx, Patience+pollInterval, func() uint64 { s := e.Stats(); return s.Records + s.Refused })
 	defer cancel()
 	select {
 	case <-e.done:
@@ -295,7 +298,7 @@ func (e *Exporter) Close(ctx context.Context) {
 	e.Sink.Close()
 	e.window.safe = e.window.newest()
 	e.save()
-	e.givenUp(e.Diagnostics.Error)
+	e.logSkipped(e.Diagnostics.Error)
 	if unsent, exact := e.countUnsent(); unsent > 0 || !exact {
 		e.update(func(s *Stats) { s.Unsent = unsent })
 		count := fmt.Sprint(unsent)
@@ -310,7 +313,7 @@ func (e *Exporter) Close(ctx context.Context) {
 func (e *Exporter) countUnsent() (n uint64, exact bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), countTime)
 	defer cancel()
-	committed, _ := e.horizon()
+	committed, _ := e.committedEnd()
 	for n = uint64(len(e.batch.lines)); ; n++ {
 		if _, err := e.tail.Next(ctx, committed); err != nil {
 			return n, err == io.EOF

@@ -12,11 +12,12 @@ import (
 )
 
 const (
-	// memory is how long a receiver may hold accepted records in memory alone, and lose them when it is killed. VictoriaLogs looks
-	// every five seconds for what is older than five seconds, and leaves out what it is merging: on a busy machine it has lost some
-	// that were older than ten. The saved cursor trails by this time, and after a crash on either side sending resumes there.
-	memory = 30 * time.Second
-	// maxResends is how often outages make us resend one accepted record.
+	// resendWindow is how long a receiver may hold accepted records only in memory, and so lose them if it is killed.
+	// VictoriaLogs checks every five seconds for data older than five seconds, and skips data that it is merging; on a busy
+	// machine it has lost records older than ten. The saved cursor lags by this time, and sending resumes from it after a
+	// crash on either side.
+	resendWindow = 30 * time.Second
+	// maxResends limits how many times outages cause one accepted record to be resent.
 	maxResends = 3
 	saveEvery  = 5 * time.Second
 
@@ -24,32 +25,33 @@ const (
 )
 
 // probeAfter are the times after the last record at which an empty request checks that the receiver has survived.
-var probeAfter = [...]time.Duration{2 * time.Second, 10 * time.Second, memory}
+var probeAfter = [...]time.Duration{2 * time.Second, 10 * time.Second, resendWindow}
 
-// state is the content of an exporter's file. Version 0 has only generation and offset.
+// state is the content of an exporter's state file. Version 0 has only generation and offset.
 type state struct {
 	Version int `json:"version"`
 	layout.Place
-	File string `json:"file"` // that the cursor is in
+	File string `json:"file"` // the file that the cursor refers to
 	ID   string `json:"id"`   // Config.ID
 
-	// Records that were given up and are not reported in the log yet, which takes none once the collector is closing.
+	// Skipped records that are not reported in the log yet. They are saved because the log accepts no records once the
+	// collector is closing.
 	Refused int    `json:"refused,omitempty"`
 	Why     string `json:"why,omitempty"`
 }
 
-// A checkpoint says that the receiver had accepted everything before a cursor at a time.
+// A checkpoint records that the receiver had accepted everything before a cursor at a given time.
 type checkpoint struct {
 	cursor layout.Place
-	read   uint64 // lines before it since the start, which orders checkpoints
+	read   uint64 // lines read before it since Start, which orders checkpoints
 	at     time.Time
 }
 
-// A window is what the receiver has accepted and may still forget.
+// A window tracks the records that the receiver has accepted but may still lose.
 type window struct {
 	safe    checkpoint
-	recent  []checkpoint // behind safe, oldest first
-	outages []checkpoint // how far it had come at each of the last outages in which something was resent
+	recent  []checkpoint // after safe, oldest first
+	outages []checkpoint // the newest checkpoint at each of the last outages that caused a resend
 }
 
 func (w *window) newest() checkpoint {
@@ -59,26 +61,26 @@ func (w *window) newest() checkpoint {
 	return w.safe
 }
 
-// reached notes that every line before a cursor is settled.
+// reached records that every line before a cursor is settled.
 func (w *window) reached(c checkpoint) {
 	switch n := len(w.recent); {
 	case c.read != w.newest().read:
 		w.recent = append(w.recent, c)
-	case n > 0: // only lines that the filter leaves out
+	case n > 0: // the cursor only passed lines that the filter excludes
 		w.recent[n-1].cursor = c.cursor
 	default:
 		w.safe = c
 	}
 }
 
-// alive notes that the receiver has answered.
+// alive records that the receiver has responded, which makes the checkpoints older than resendWindow safe.
 func (w *window) alive() {
-	for len(w.recent) > 0 && time.Since(w.recent[0].at) >= memory {
+	for len(w.recent) > 0 && time.Since(w.recent[0].at) >= resendWindow {
 		w.safe, w.recent = w.recent[0], w.recent[1:]
 	}
 }
 
-// outage returns where sending resumes.
+// outage records an outage, and returns the checkpoint from which to resume.
 func (w *window) outage() checkpoint {
 	if len(w.recent) > 0 {
 		w.outages, w.recent = append(w.outages, w.newest()), nil
@@ -92,13 +94,14 @@ func (w *window) outage() checkpoint {
 	return w.safe
 }
 
-// unreachable reports whether a failure may be the receiver's crash: nothing answered, or only its proxy.
+// unreachable reports whether a failure may mean that the receiver crashed: there was no response, or only one from its
+// proxy.
 func unreachable(err error) bool {
 	status := answerOf(err).Status
 	return err != nil && (status == 0 || status == http.StatusBadGateway || status == http.StatusGatewayTimeout)
 }
 
-// rewind goes back to what the receiver cannot have forgotten.
+// rewind moves the cursor back to the last checkpoint that the receiver cannot have lost.
 func (e *Exporter) rewind() {
 	c := e.window.outage()
 	e.tail.Close()
@@ -106,8 +109,8 @@ func (e *Exporter) rewind() {
 	e.read, e.batch = c.read, batch{buffer: e.batch.buffer}
 }
 
-// probe checks on an idle receiver while it may forget records: a few times, and at once when it closes its connection. Any
-// answer will do; Loki's to an empty request is 422.
+// probe sends an empty request to check on an idle receiver while it may still lose records: at the times in probeAfter, and
+// at once when it closes its connection. Any response from the receiver counts; Loki's is 422.
 func (e *Exporter) probe(ctx context.Context) error {
 	if len(e.window.recent) == 0 {
 		return nil
@@ -125,8 +128,9 @@ func (e *Exporter) probe(ctx context.Context) error {
 	return nil
 }
 
-// statePath keeps one file per address, so that a changed key or filter resumes where the old one was. Destinations that share
-// an address, such as two tenants, get one each; the one that had the address's file keeps it.
+// statePath returns the path of the state file. There is one per address, so that an export with a changed key or filter
+// resumes where the old one stopped. Destinations that share an address, such as two tenants, get one file each; the one
+// that already had the address's file keeps it.
 func (c Config) statePath() string {
 	own := c.State + "-" + c.ID
 	if _, err := os.Stat(own); err == nil {
@@ -139,7 +143,7 @@ func (c Config) statePath() string {
 	return c.State
 }
 
-// load reads the state. Without one, everything that there is of the log is sent.
+// load reads the state file. Without one, the whole retained log is sent.
 func (e *Exporter) load(committed layout.Place) {
 	e.State = e.statePath()
 	if _, err := statefile.Load(e.State, version, &e.state); err != nil {
