@@ -1,4 +1,5 @@
-// Package handlerurl reads handler URLs. They say where records go, which of them, and in what form; docs/reference/handlers.md lists the options.
+// Package handlerurl parses handler URLs. A URL specifies a destination, a filter and a format. docs/reference/handlers.md
+// lists the options.
 //
 //	console://stderr?level=warn&color=auto
 //	file:///var/log/etl/app.log?level=info&rotate=100MiB&every=24h&keep=7
@@ -30,26 +31,26 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Setting is what problems are named after: where a program's user gives the URL.
+// Setting is the variable in which users give handler URLs. Problems are reported under this name.
 const Setting = "LOGBRAID_HANDLERS"
 
-// A Spec is a handler URL taken apart and checked.
+// A Spec is a parsed and validated handler URL.
 type Spec struct {
-	URL    string // as it was given, without secrets
+	URL    string // as given, with secrets redacted
 	Kind   string
 	Place  string // console: "stdout" or "stderr"; otlp: the URL to post to; else the file's path, with its placeholders
 	Filter record.Filter
-	Format string             // "text", "json", or a name that the program gives to a formatter of its own
+	Format string             // "text", "json", or the name of a formatter that the program has registered
 	Color  string             // console: "auto", "always" or "never"
-	Files  logdir.FileOptions // how a file is rotated and kept
+	Files  logdir.FileOptions // rotation and retention
 	Header http.Header        // otlp: sent with each request
 
-	AllRepeats bool // console: a terminal shows every record, too
+	AllRepeats bool // console: do not fold repeated records on a terminal
 
 	Ignored []string // keys of [Ignored] that the URL has
 }
 
-// Target returns what Place names.
+// Target returns the kind of destination that Place names.
 func (s Spec) Target() handler.Target {
 	kind, _ := handler.KindOf(s.Kind)
 	return kind.Target
@@ -77,20 +78,20 @@ func WithDefaults(dir string, urls []string) []string {
 		}
 	}
 	dir = (&url.URL{Path: filepath.ToSlash(dir)}).EscapedPath()
-	if strings.HasPrefix(dir, "~") { // as a program has named it
+	if strings.HasPrefix(dir, "~") { // a literal name from a program; do not expand it
 		dir = "./" + dir
 	}
 	return append([]string{"json://" + dir + "/app.jsonl", "file://" + dir + "/app.log", "console://stderr?level=warn"}, urls...)
 }
 
-// examples has a value that works for each option. A new one also needs a case in set and a row in docs/reference/handlers.md.
+// examples has a valid value for each option. A new option also needs a case in set and a row in docs/reference/handlers.md.
 var examples = map[string]string{
 	"level": "warn", "logger": "trades.*", "app": "etl", "worker": "w1,w2", "format": "text", "color": "auto", "repeats": "all",
 	"rotate": "100MiB", "every": "24h", "keep": "7", "max_age": "30d", "max_total": "10GiB", "compress": "zstd",
 	"header": "api-key:secret",
 }
 
-// Parse reads a handler URL. It opens no file. The error is a problem.List with everything that is wrong, and no secret.
+// Parse parses a handler URL. It opens no file. The error is a problem.List of all problems, and contains no secret.
 func Parse(text string) (Spec, error) {
 	var l problem.List
 	kind, known := handler.KindOf(text)
@@ -111,8 +112,8 @@ func Parse(text string) (Spec, error) {
 		l.Add(Setting, s.URL, "holds two URLs; separate handlers with a space, or repeat the flag", kind.Example)
 		return s, l
 	}
-	// By hand and not with url.Parse: in file://logs/{logger}.log the first directory stands where a
-	// URL has its host, and a host may neither hold a brace nor be case sensitive.
+	// Split by hand rather than with url.Parse: in file://logs/{logger}.log the first directory is in the host position, and
+	// a host cannot contain braces and is not case-sensitive.
 	scheme, rest, _ := strings.Cut(text, ":")
 	place, query, _ := strings.Cut(strings.TrimPrefix(rest, "//"), "?")
 	var err error
@@ -150,7 +151,7 @@ func (s *Spec) setPath(place string) (err error) {
 	return nil
 }
 
-// setOptions reads a URL's query. A problem quotes only what the redacted URL shows.
+// setOptions parses a URL's query. A problem quotes only text that the redacted URL shows.
 func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 	values, err := url.ParseQuery(query)
 	if err != nil {
@@ -188,7 +189,7 @@ func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 	}
 }
 
-// set reads the value of one option.
+// set parses and stores the value of one option.
 func (s *Spec) set(key, value string) (err error) {
 	switch key {
 	case "level":
@@ -230,7 +231,7 @@ func (s *Spec) set(key, value string) (err error) {
 	return err
 }
 
-// addPatterns collects patterns: several in one value, separated by commas, or the option several times.
+// addPatterns appends the comma-separated patterns in value to list, so that a repeated option accumulates.
 func addPatterns(list *[]string, value string) error {
 	patterns, err := record.ParsePatterns(value)
 	*list = append(*list, patterns...)

@@ -118,7 +118,7 @@ func TestExamplesAreValid(t *testing.T) {
 	}
 }
 
-// The page about handlers names every option, with the example that problems give.
+// The handlers page must list every option, with the same example as the error messages.
 func TestHandlersPage(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/reference/handlers.md")
 	if err != nil {

@@ -2,7 +2,8 @@ package handlerurl
 
 import "github.com/logbraid/logbraid/internal/store/layout"
 
-// IdleOptions lists the options that act on rotated files, if the handler never rotates.
+// IdleOptions returns the options that are set but have no effect, because they apply to rotated files and the handler never
+// rotates.
 func (s Spec) IdleOptions() (names []string) {
 	f := s.Files
 	if f.Rotate > 0 || f.Every > 0 || f.MaxAge > 0 && HasPlaceholders(s.Place) { // the last rotates idle files

@@ -1,4 +1,4 @@
 package handlerurl
 
-// Ignored has the options of file handlers that no longer have an effect, and what replaces each.
+// Ignored maps each file handler option that no longer has an effect to the setting that replaces it.
 var Ignored = map[string]string{"fsync": "LOGBRAID_FSYNC"}

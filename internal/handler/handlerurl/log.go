@@ -6,11 +6,11 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// LogFor chooses the JSON file from which the records at a level and above are read: the first that has them all, or else
-// the one that has the most. That is a file of all loggers and workers if there is one, at the lowest level. The index is
-// -1 if no handler is Readable.
+// LogFor returns the index of the JSON handler from which to read the records at a level and above. It chooses the first
+// handler that gets all of them. Failing that, it prefers one without logger, app or worker filters, and then the lowest
+// level. It returns -1 if no handler is Readable.
 //
-// The file for record.Trace is "the log": the collector notes it in the directory, where layout.Find finds it.
+// The file for record.Trace is "the log": the collector records its name in the directory, for layout.Find.
 func LogFor(handlers []Spec, level record.Level) (index int) {
 	if i := slices.IndexFunc(handlers, func(h Spec) bool { return h.Covers(level) }); i >= 0 {
 		return i

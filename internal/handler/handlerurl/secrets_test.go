@@ -8,7 +8,8 @@ import (
 	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
-// shown returns everything that is printed about a value of the variable: by "collector config", in errors, and as names.
+// shown returns all text that is printed about a value of the variable: by "collector config", in errors, and as handler
+// names.
 func shown(value string) (text string, refused bool) {
 	var c struct {
 		Handlers []string `envconfig:"LOGBRAID_HANDLERS"`
