@@ -19,21 +19,21 @@ const (
 	uidKey = "log.record.uid"
 )
 
-// names are those that the semantic conventions have for keys of ours.
-var names = map[string]string{
+// conventionalNames maps logbraid's keys to their names in the OpenTelemetry semantic conventions.
+var conventionalNames = map[string]string{
 	"error": "exception.message", "stack": "exception.stacktrace", "host": "host.name", "pid": "process.pid",
 }
 
 // A pair is a key, unescaped, and its JSON value.
 type pair struct{ key, value []byte }
 
-// attributeKey returns the key under which one of a record's fields is sent. The protocol wants keys to be unique.
+// attributeKey returns the key under which one of a record's fields is sent. The protocol requires unique keys.
 func attributeKey(key []byte, fields []pair) []byte {
 	taken := func(name string) bool {
 		return name == uidKey || name == wire.OTLPExact || slices.ContainsFunc(fields, func(f pair) bool { return string(f.key) == name })
 	}
 	var name string
-	switch usual := names[string(key)]; {
+	switch usual := conventionalNames[string(key)]; {
 	case usual != "" && !taken(usual):
 		return jsonline.Bytes(usual)
 	case string(key) == uidKey || string(key) == wire.OTLPExact:
@@ -51,7 +51,7 @@ func attributeKey(key []byte, fields []pair) []byte {
 
 func alphanumeric(c byte) bool { return '0' <= c && c <= '9' || 'a' <= c|0x20 && c|0x20 <= 'z' }
 
-// cutStack removes the middle of a long stack: Go names the cause first, Python last.
+// cutStack removes the middle of a long stack trace. Both ends matter: Go prints the cause first, Python last.
 func cutStack(stack []byte) []byte {
 	if len(stack) <= maxStack {
 		return stack

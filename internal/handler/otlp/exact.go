@@ -20,7 +20,7 @@ func (e *exactFields) add(sent, key, value []byte) {
 	*e = append(append(append(b, ':'), value...), "}}"...)
 }
 
-// roundsInteger reports whether a JSON value holds an integer that goes as a double.
+// roundsInteger reports whether a JSON value contains an integer that overflows int64, and so is sent as a double.
 func roundsInteger(v []byte) bool {
 	for i := 0; i < len(v); {
 		c := v[i]

@@ -26,7 +26,7 @@ func partial(rejected uint64, message string) reply {
 	return reply{200, http.Header{"Content-Type": {protobuf}}, string(m.b)}
 }
 
-// However a wrong set-up shows, nothing counts as sent or is given up, and everything arrives once it is corrected.
+// Whatever the symptom of a misconfiguration, no record counts as sent or skipped, and all arrive once it is fixed.
 func TestCursorStaysWhileEverythingFails(t *testing.T) {
 	for name, wrong := range map[string]reply{
 		"301": redirect(301, "/login"), "302": redirect(302, "/login"), "303": redirect(303, "/login"), "307 to a page": redirect(307, "/login"),
@@ -53,8 +53,8 @@ func TestCursorStaysWhileEverythingFails(t *testing.T) {
 				if s := r.Stats(); s.Records+s.Refused > 0 || s.Errors == 0 || s.Unsent != 100 || s.Failure == "" || time.Since(began) > 2*export.Patience {
 					t.Errorf("%+v after %v", s, time.Since(began))
 				}
-				r.wantSaid("OTLP export failed; retrying")
-				r.wantSaid("unsent=100 ")
+				r.wantLogged("OTLP export failed; retrying")
+				r.wantLogged("unsent=100 ")
 				r.always(reply{})
 				r.start()
 				r.wantStored(0, 1)
@@ -90,7 +90,7 @@ func TestOnlyBadRecordsAreGivenUp(t *testing.T) {
 					t.Errorf("%d, %v: %+v", status, runs, s)
 				}
 				r.start() // the log was closed, so the report waits until now
-				r.wantSaid(fmt.Sprintf("log: another system refused records [count %d why %d", runs[1], status))
+				r.wantLogged(fmt.Sprintf("log: another system refused records [count %d why %d", runs[1], status))
 				r.wantStored(runs[1], min(1, runs[0]+runs[2]))
 			})
 		}
@@ -102,7 +102,7 @@ func TestFlakyReceiverLosesNothing(t *testing.T) {
 		random := rand.New(rand.NewPCG(1, 2))
 		for range 100 {
 			r.with(func(c call) reply {
-				if len(c.body) == 0 { // jitter decides when these come; they must not use up random numbers
+				if len(c.body) == 0 { // the timing of probes depends on jitter, so they must not consume random numbers
 					return reply{}
 				}
 				return reply{status: 500 * random.IntN(2)}
@@ -179,7 +179,8 @@ func TestResendsAreBounded(t *testing.T) {
 	}
 }
 
-// What a receiver took last is resent after its crash or ours, but not once it has had time to store it, nor after an orderly end.
+// Recently accepted records are resent after a crash of either side, but not once the receiver has had time to store them,
+// nor after a clean shutdown.
 func TestResendAfterACrash(t *testing.T) {
 	inRig(t, func(r *rig) {
 		r.write(2, "row")
@@ -244,15 +245,16 @@ func TestPartialSuccess(t *testing.T) {
 			r.write(2, "row")
 			pass(time.Second)
 		}
-		r.wantSaid("log: another system refused records [count 1 why too old]")
-		r.wantSaid(`warning="deprecated path"`)
+		r.wantLogged("log: another system refused records [count 1 why too old]")
+		r.wantLogged(`warning="deprecated path"`)
 		if s := r.Stats(); s.Records != 3 || s.Refused != 3 {
 			t.Errorf("%+v", s)
 		}
 	})
 }
 
-// The state has no version, as it had at first. What a power cut took from the log was sent; what stands there now is new.
+// The state file has the original, unversioned format. Its cursor is past the end of the log, which a power loss has
+// truncated. The old records were sent; those written after the restart are new and must be sent.
 func TestOldStateBehindTheEnd(t *testing.T) {
 	inRig(t, func(r *rig) {
 		r.stop()
@@ -265,7 +267,7 @@ func TestOldStateBehindTheEnd(t *testing.T) {
 	})
 }
 
-// The receiver is away from the first start on, until files are deleted that it did not have.
+// The receiver is down from the first start until after log files that it never received are deleted.
 func TestDeletedFilesAreReported(t *testing.T) {
 	inRig(t, func(r *rig) {
 		r.always(down)
@@ -276,7 +278,7 @@ func TestDeletedFilesAreReported(t *testing.T) {
 		r.write(1, "row")
 		r.start()
 		r.wantStored(1, 1)
-		if r.wantSaid("log: log files were deleted before another system had them [count 2]"); r.Stats().Missed != 2 {
+		if r.wantLogged("log: log files were deleted before another system had them [count 2]"); r.Stats().Missed != 2 {
 			t.Errorf("%+v", r.Stats())
 		}
 	})

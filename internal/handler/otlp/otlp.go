@@ -1,10 +1,10 @@
 // Package otlp is the export.Sink for the OpenTelemetry protocol over HTTP (opentelemetry-proto, docs/specification.md).
 // Each record carries a log.record.uid, by which a receiver can recognise a duplicate.
 //
-//	otlp.go        a request and its response
-//	request.go     records as the protocol has them
+//	otlp.go        sends a request and parses the response
+//	request.go     encodes records as protobuf
 //	attributes.go  keys and sizes that receivers accept
-//	exact.go       what the protocol cannot carry
+//	exact.go       preserves values that the protocol cannot carry
 package otlp
 
 import (
@@ -48,7 +48,7 @@ func (s *sink) Send(ctx context.Context, lines [][]byte) (export.Result, error) 
 		s.request.add(line)
 	}
 	s.request.finish()
-	var body bytes.Buffer // not reused: after an early answer net/http may still be reading it
+	var body bytes.Buffer // not reused: after an early response, net/http may still be reading it
 	s.zip.Reset(&body)
 	_, err := s.zip.Write(s.request.b)
 	if err = errors.Join(err, s.zip.Close()); err != nil {
@@ -67,13 +67,13 @@ func (s *sink) Send(ctx context.Context, lines [][]byte) (export.Result, error) 
 	return result, err
 }
 
-// A value is that of a field: one of the two.
+// A value holds a protobuf field: number for a varint, bytes for a length-delimited field.
 type value struct {
 	number uint64
 	bytes  []byte
 }
 
-// field returns the value of a field of a message; zero if it is not there, or the message is none.
+// field returns a field of a protobuf message, or the zero value if the field is absent or the message is malformed.
 func field(message []byte, wanted protowire.Number) value {
 	for len(message) > 0 {
 		number, kind, n := protowire.ConsumeTag(message)

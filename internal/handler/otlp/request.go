@@ -12,10 +12,10 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// A request is an ExportLogsServiceRequest (opentelemetry-proto: collector/logs/v1, logs/v1, common/v1) that grows by a record at
-// a time. Records of one worker that follow each other share a resource, and those of one logger a scope.
+// A request is an ExportLogsServiceRequest (opentelemetry-proto: collector/logs/v1, logs/v1, common/v1), encoded one record
+// at a time. Consecutive records of one worker share a resource, and those of one logger share a scope.
 //
-// It is written by hand: the module of the messages' own package requires gRPC.
+// The encoding is hand-written, because the module with the generated messages depends on gRPC.
 type request struct {
 	b      []byte
 	fields []pair      // of the record that is being added
@@ -23,10 +23,10 @@ type request struct {
 	now    uint64      // when the request was begun
 
 	app, worker, logger string
-	resource, scope     int // where the last ones begin; 0: there is none
+	resource, scope     int // offsets of the open resource and scope in b; 0 if none is open
 }
 
-// The numbers of the fields, by message.
+// Protobuf field numbers, grouped by message.
 const (
 	requestResource = 1
 
@@ -56,7 +56,7 @@ const (
 	valueObject = 6 // likewise
 )
 
-// severities are the levels as the data model numbers them.
+// severities maps levels to the severity numbers of the OpenTelemetry data model.
 var severities = [len(jsonline.LevelNames)]uint64{0, 1, 5, 9, 13, 17, 21, 22}
 
 func (r *request) reset() {
@@ -68,7 +68,7 @@ func (r *request) add(line []byte) {
 	head, ok := jsonline.ScanHead(line)
 	tail, ends := jsonline.ScanTail(line)
 	if !ok || !ends {
-		return // not one of ours
+		return // not a logbraid record
 	}
 	if r.resource == 0 || string(tail.App) != r.app || string(tail.Worker) != r.worker {
 		r.finish()
@@ -93,7 +93,7 @@ func (r *request) add(line []byte) {
 	r.exact = r.exact[:0]
 	if year := t.Year(); t.Unix() > 0 && year < 2262 {
 		r.fixed(recordTime, uint64(t.UnixNano()))
-	} else { // receivers take the observed time
+	} else { // out of range; receivers fall back to the observed time
 		r.exact.add(nil, []byte("time"), jsonline.AppendQuoted(nil, head.Time))
 	}
 	r.fixed(recordObserved, r.now)
@@ -111,7 +111,7 @@ func (r *request) add(line []byte) {
 	}
 	for _, f := range r.fields {
 		key := attributeKey(f.key, r.fields)
-		if string(key) != string(f.key) && string(key) != names[string(f.key)] || roundsInteger(f.value) {
+		if string(key) != string(f.key) && string(key) != conventionalNames[string(f.key)] || roundsInteger(f.value) {
 			r.exact.add(key, f.key, f.value)
 		}
 		switch {
@@ -126,7 +126,7 @@ func (r *request) add(line []byte) {
 		}
 	}
 	if cause := causeOf(r.fields); cause != nil {
-		r.field(recordAttribute, []byte(names["error"]), cause)
+		r.field(recordAttribute, []byte(conventionalNames["error"]), cause)
 	}
 	if kind := typeOf(r.fields); kind != nil {
 		r.field(recordAttribute, []byte("exception.type"), kind)
@@ -139,11 +139,12 @@ func (r *request) add(line []byte) {
 	r.close(at)
 }
 
-// causeOf returns the text of a field "err" that stands in the place of the error, as logr and many users of slog have it.
+// causeOf returns the string field "err", which logr and many slog users use for the error. It returns nil if the record
+// also has an "error" or "exception.message" field.
 func causeOf(fields []pair) (cause []byte) {
 	for _, f := range fields {
 		switch key := string(f.key); {
-		case key == "error", key == names["error"]:
+		case key == "error", key == conventionalNames["error"]:
 			return nil
 		case key == "err" && f.value[0] == '"':
 			cause = f.value
@@ -152,7 +153,8 @@ func causeOf(fields []pair) (cause []byte) {
 	return cause
 }
 
-// typeOf returns the field error_type, which is sent under its conventional name too, unless that is taken.
+// typeOf returns the field error_type, which is also sent as exception.type. It returns nil if the record already has that
+// key.
 func typeOf(fields []pair) (kind []byte) {
 	for _, f := range fields {
 		switch string(f.key) {
@@ -165,7 +167,7 @@ func typeOf(fields []pair) (kind []byte) {
 	return kind
 }
 
-// finish ends the last resource. More may be added.
+// finish closes the open resource. More records may be added afterwards.
 func (r *request) finish() {
 	r.finishScope()
 	if r.resource > 0 {
@@ -181,7 +183,7 @@ func (r *request) finishScope() {
 	}
 }
 
-// open begins a message. Its length comes before it, but is not known yet: close moves the message behind it.
+// open begins a nested message. Its length prefix is not known yet, so close shifts the message and inserts it.
 func (r *request) open(field protowire.Number) (at int) {
 	r.b = protowire.AppendTag(r.b, field, protowire.BytesType)
 	return len(r.b)
@@ -189,7 +191,7 @@ func (r *request) open(field protowire.Number) (at int) {
 
 func (r *request) close(at int) {
 	length := uint64(len(r.b) - at)
-	r.b = protowire.AppendVarint(r.b, length) // for the room
+	r.b = protowire.AppendVarint(r.b, length) // grow the buffer by the size of the prefix
 	copy(r.b[at+protowire.SizeVarint(length):], r.b[at:])
 	protowire.AppendVarint(r.b[:at], length)
 }
@@ -206,7 +208,7 @@ func (r *request) fixed(field protowire.Number, n uint64) {
 	r.b = protowire.AppendFixed64(protowire.AppendTag(r.b, field, protowire.Fixed64Type), n)
 }
 
-// id appends the id of a trace or a span. What is none stays an attribute.
+// id appends a trace or span id. A value that is not a valid id is sent as an ordinary attribute.
 func (r *request) id(field protowire.Number, size int, key, value []byte) {
 	var id [16]byte
 	if len(value) == 2*size+2 && value[0] == '"' {
@@ -245,7 +247,7 @@ func (r *request) value(field protowire.Number, v []byte) {
 		r.varint(valueBool, 1)
 	case 'f':
 		r.varint(valueBool, 0)
-	case 'n': // null is a value with nothing in it
+	case 'n': // null is an empty AnyValue
 	case '{':
 		object := r.open(valueObject)
 		for key, value := range jsonline.Fields(v) {

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// dump writes a message as text, its fields by number. Nothing says whether bytes are a text or a message: what can be a message
-// is taken for one. It returns "" for what is none.
+// dump formats a protobuf message as text, with fields by number. The wire format does not distinguish strings from
+// messages, so any bytes that parse as a message are shown as one. It returns "" for a malformed message.
 func dump(message []byte) string {
 	var b strings.Builder
 	for len(message) > 0 {

@@ -34,9 +34,9 @@ type call struct {
 	at   time.Time
 }
 
-// A reply is the receiver's answer. The zero value accepts.
+// A reply is the receiver's response. The zero value accepts the request.
 type reply struct {
-	status int // -1: the connection fails
+	status int // -1 makes the connection fail
 	header http.Header
 	body   string
 }
@@ -56,7 +56,7 @@ type rig struct {
 	answer func(call) reply
 	calls  []call
 	stored map[int]int // how often each seq was accepted
-	said   string      // diagnostics, and reports after "log: "
+	logged string      // diagnostics, and reports after "log: "
 }
 
 func inRig(t *testing.T, test func(r *rig)) {
@@ -83,7 +83,7 @@ func (r *rig) state() string { return filepath.Join(r.dir, "state") }
 
 func (r *rig) stop() { r.Close(context.Background()) }
 
-// kill ends the exporter, and takes back what it saves at its end.
+// kill simulates a crash: it stops the exporter and reverts the state that Close saved.
 func (r *rig) kill() {
 	saved, _ := os.ReadFile(r.state())
 	r.always(down)
@@ -113,13 +113,13 @@ func (r *rig) write(n int, msg string) {
 	r.Committed(r.place)
 }
 
-// pass lets time pass, and a little more, so that the exporter is not about to do something.
+// pass advances virtual time by slightly more than d, and waits until the exporter is idle.
 func pass(d time.Duration) {
 	time.Sleep(d + time.Microsecond)
 	synctest.Wait()
 }
 
-// with sets how the receiver answers, and returns the calls since the last time.
+// with sets how the receiver responds, and returns the calls since the previous with.
 func (r *rig) with(answer func(call) reply) (calls []call) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -129,7 +129,7 @@ func (r *rig) with(answer func(call) reply) (calls []call) {
 
 func (r *rig) always(a reply) []call { return r.with(func(call) reply { return a }) }
 
-// next gives these answers, and then accepts.
+// next makes the receiver send these replies, and accept all later requests.
 func (r *rig) next(replies ...reply) []call {
 	return r.with(func(call) (a reply) {
 		if len(replies) > 0 {
@@ -174,20 +174,20 @@ func (r *rig) RoundTrip(q *http.Request) (*http.Response, error) {
 func (r *rig) Write(p []byte) (int, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.said += string(p)
+	r.logged += string(p)
 	return len(p), nil
 }
 
-func (r *rig) wantSaid(text string) {
+func (r *rig) wantLogged(text string) {
 	r.t.Helper()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !strings.Contains(r.said, text) || strings.Contains(r.said, "s3cret") {
-		r.t.Errorf("want %q and no secret in:\n%s", text, r.said)
+	if !strings.Contains(r.logged, text) || strings.Contains(r.logged, "s3cret") {
+		r.t.Errorf("want %q and no secret in:\n%s", text, r.logged)
 	}
 }
 
-// wantStored checks that all records but so many have arrived, and how often the most frequent one has.
+// wantStored checks the number of records that have not arrived, and the highest number of times that one has arrived.
 func (r *rig) wantStored(missing, most int) {
 	r.t.Helper()
 	r.mu.Lock()
@@ -197,6 +197,6 @@ func (r *rig) wantStored(missing, most int) {
 		got = max(got, n)
 	}
 	if int(r.seq)-len(r.stored) != missing || got != most {
-		r.t.Errorf("%d of %d records, up to %d times; want all but %d, up to %d times\n%s", len(r.stored), r.seq, got, missing, most, r.said)
+		r.t.Errorf("%d of %d records, up to %d times; want all but %d, up to %d times\n%s", len(r.stored), r.seq, got, missing, most, r.logged)
 	}
 }
