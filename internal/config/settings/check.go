@@ -6,21 +6,21 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 )
 
-// CheckSubjects finds what is wrong with the settings that publishers, collector and readers must have in common.
-// The defaults have been filled in.
+// CheckSubjects validates the settings that publishers, collector and readers must share. The caller must have filled in the
+// defaults.
 func CheckSubjects(l *problem.List, prefix, stream string) {
 	if !validPrefix(prefix) {
 		l.Add(Prefix+"PREFIX", prefix, "not a subject prefix: use words of letters, digits, '-' and '_', separated by dots", "logs")
 	}
 	switch {
-	case stream == "" || len(stream) > 64: // the server takes longer ones; this keeps the headers of a batch short
+	case stream == "" || len(stream) > 64: // the server allows longer names; this limit keeps a batch's headers short
 		l.Add(Prefix+"STREAM", stream, "must have 1 to 64 characters", "LOGS")
 	case strings.ContainsFunc(stream, func(r rune) bool { return r <= ' ' || r >= 0x7f || strings.ContainsRune(`.*>/\`, r) }):
 		l.Add(Prefix+"STREAM", stream, "no spaces, dots, wildcards or slashes, and ASCII only", "LOGS")
 	}
 }
 
-// CheckChoice adds a problem if value is none of the two.
+// CheckChoice adds a problem if value is neither one nor other.
 func CheckChoice(l *problem.List, variable, value, one, other string) {
 	if value != one && value != other {
 		l.Add(variable, value, "must be "+one+" or "+other, one)

@@ -1,15 +1,33 @@
-// Package settings fills the Configs of publisher, collector, consumer and embedded master from flags and
-// environment: a flag wins over its variable, the variable over the default, and everything that is wrong is told at once.
+// Package settings fills the Configs of publisher, collector, consumer and embedded master from flags and the environment. A
+// flag overrides its variable, and the variable overrides the default. All problems are reported at once. A setting that is
+// not given leaves its field unchanged, and each Config documents what the zero value means.
 //
-// To add a setting, add a field to the Config, with the variable's name in an envconfig tag, and a row to its section in table_*.go:
+// Load reads the environment when it is called. Only programs and functions named FromEnv should do that.
+//
+// # Adding a setting
+//
+// Every setting needs a row in its section in table_*.go, and a Config field with the variable's name in an envconfig tag:
 //
 //	// Buffer is how many bytes ... Zero: 16 MiB.
 //	Buffer int `envconfig:"LOGBRAID_BUFFER"`
 //
-// What is not given is left at its zero value, and each Config says what that means.
+// The flag is derived from these. Regenerate docs/reference/settings.md and commands.md with
 //
-// The environment is read when Load is called, by programs and by functions named FromEnv, and nowhere else.
+//	go generate ./internal/config/settings ./internal/ui/commands ./internal/ui/logbraid
+//
+// That is enough only if the struct that is loaded is also the one that uses the value. Between structs, values are copied
+// by hand:
+//
+//   - An admin setting, such as AlertCauses, is declared in four structs. The two that are loaded need the tag:
+//     embedded.Config (pkg/embedded/config.go) and collectOptions (internal/ui/commands/load.go). Their methods admin and
+//     options each copy it to admin.Options. Package admin copies it again, to the Config of the component that uses it,
+//     here alert.Config.
+//   - A field of collector.Config applies to an embedded master only if embedded.Config has the same tagged field and its
+//     collector method copies it.
+//   - A master's workers inherit the variable of a publisher.Config field, but not its flag. For the flag to work when
+//     "logbraid run" writes a log directory, add the field to commandSettings (internal/ui/master/options.go), or add it
+//     to embedded.Config and pass it on in that type's publisher method and in pkg/embedded/workerenv.go.
 package settings
 
-// Prefix begins the name of every variable of ours.
+// Prefix is the prefix of every logbraid environment variable.
 const Prefix = "LOGBRAID_"

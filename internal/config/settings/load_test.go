@@ -93,7 +93,7 @@ func TestFlagBeforeEnvironment(t *testing.T) {
 	}
 }
 
-// Everything that is wrong is told in one go, with what its user needs to put it right.
+// All problems are reported at once, each with what the user needs to fix it.
 func TestAllProblemsAtOnce(t *testing.T) {
 	const secret = "s3cr3t"
 	c, l := load(t,
@@ -134,7 +134,7 @@ func TestAllProblemsAtOnce(t *testing.T) {
 	}
 }
 
-// What Validate finds is named as its user wrote it, and says nothing about settings that could not even be read.
+// Problems from Validate name the flag or variable that the user gave, and are omitted for settings that failed to load.
 func TestProblemsNameTheOrigin(t *testing.T) {
 	var c config
 	l := Load(Source{

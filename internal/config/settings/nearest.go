@@ -5,10 +5,9 @@ import (
 	"strings"
 )
 
-// Nearest is the candidate that name was most likely meant to be; empty when
-// none is near. A typing error or two come first (BUFER), then a word too many
-// (BUFFER_SIZE for BUFFER), then what differs in up to a quarter of the letters.
-// Of several equally near ones it is the first in alphabetical order.
+// Nearest returns the candidate that name is most likely a misspelling of, or "" if none is close. It prefers one or two
+// typos (BUFER), then an extra word (BUFFER_SIZE for BUFFER), then a difference in up to a quarter of the letters. Ties go
+// to the first candidate in alphabetical order.
 func Nearest(name string, candidates iter.Seq[string]) string {
 	const typing = 2
 	name = strings.TrimPrefix(name, Prefix)
@@ -26,9 +25,9 @@ func Nearest(name string, candidates iter.Seq[string]) string {
 	return best
 }
 
-// distance is how many insertions, deletions and substitutions turn a into b.
+// distance returns the Levenshtein distance: the number of insertions, deletions and substitutions that turn a into b.
 func distance(a, b string) int {
-	row := make([]int, len(b)+1) // of a's beginning to each beginning of b
+	row := make([]int, len(b)+1) // distances from the current prefix of a to each prefix of b
 	for j := range row {
 		row[j] = j
 	}

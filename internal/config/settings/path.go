@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Path does for a path what a shell would have done, since env files, unit files and --flag=~/x pass through none: it removes
-// surrounding quotes and expands a leading ~. A path that exists as it is written stays as it is.
+// Path removes surrounding quotes and expands a leading ~, as a shell would. Values from env files, unit files and
+// --flag=~/x do not get that from a shell. A path that exists as written is returned unchanged.
 func Path(given string) (string, error) {
 	if !strings.ContainsAny(given, `~"'`) {
 		return given, nil

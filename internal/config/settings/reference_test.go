@@ -85,7 +85,7 @@ func reference() string {
 	return b.String()
 }
 
-// Those of the commands alone.
+// ofCommands are the settings that only the commands read.
 var ofCommands = []string{"LOGBRAID_DIAGNOSTICS", "LOGBRAID_HTTP", "LOGBRAID_WORKERS"}
 
 func TestEverySettingIsRead(t *testing.T) {

@@ -7,9 +7,8 @@ import (
 	"strings"
 )
 
-// Size is a number of bytes, written 4096, 256KiB, 100MiB or 1.5GiB. KB, MB and
-// GB mean thousands; K, M, G and Ki, Mi, Gi mean what KiB, MiB and GiB do. Case does
-// not matter.
+// Size is a number of bytes, written 4096, 256KiB, 100MiB or 1.5GiB. KB, MB and GB are powers of 1000. K, M, G and Ki, Mi,
+// Gi are the same as KiB, MiB and GiB. Units are case-insensitive.
 type Size int64
 
 // Units of Size.
@@ -30,8 +29,8 @@ var sizeUnits = map[string]float64{
 
 var errSize = errors.New("not a size: a number of bytes, or a number with KiB, MiB or GiB")
 
-// ParseSize reads a size. Negative sizes, and such as do not fit into 63 bits,
-// are errors; a fraction of a byte is dropped.
+// ParseSize parses a size. It is an error if the size is negative or does not fit in 63 bits. A fraction of a byte is
+// dropped.
 func ParseSize(text string) (Size, error) {
 	text = strings.TrimSpace(text)
 	digits := strings.TrimRight(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ ")

@@ -2,19 +2,19 @@ package settings
 
 import "strings"
 
-// Setting is what users are told about a variable: in docs/reference/settings.md, in --help, and when a value is wrong.
-// The value itself is a field of a Config, whose tag names the variable.
+// Setting describes a variable for docs/reference/settings.md, --help and error messages. The value itself is a field of a
+// Config, whose tag names the variable.
 type Setting struct {
 	Variable string
-	// Kind is what --help shows behind the flag. These say how the text is read as well: size, duration, number,
-	// port, urls (a list), secret (never shown, no flag), and a|b|c (any case).
+	// Kind is the placeholder that --help shows after the flag. These kinds also affect how the text is handled: size,
+	// duration, file, dir, url, urls (a list), secret (never shown, no flag), and a|b|c (case-insensitive).
 	Kind    string
-	Default string // what the zero value of the field stands for; others' defaults stand behind a semicolon
-	Example string // where the default is none
+	Default string // what the field's zero value means; defaults of other programs follow a semicolon
+	Example string // a valid value, if Default is not one
 	Desc    string // one sentence, without its full stop
-	Flag    string // where it is not the variable's name
-	Short   string // letter of the flag
-	Section string // its title; not in the table
+	Flag    string // the flag's name, if it is not derived from Variable
+	Short   string // the flag's one-letter shorthand
+	Section string // the section's title; set by find, not in the table
 }
 
 // Section is a part of docs/reference/settings.md and of --help.
@@ -23,8 +23,8 @@ type Section struct {
 	Settings    []Setting
 }
 
-// All are the settings of every program, so that a worker knows its collector's variables from misspelt ones.
-// A test in internal/ui/master holds the table and the Configs together.
+// All lists the settings of every program, so that a worker can distinguish its collector's variables from misspelt ones.
+// TestEverySettingIsRead checks the table against the Configs.
 var All = []Section{masterSection, logSection, inputSection, workerSection, natsSection, deliverySection, streamSection}
 
 // find returns the variable's row.
@@ -40,8 +40,8 @@ func find(variable string) (Setting, bool) {
 	return Setting{}, false
 }
 
-// FlagName is the setting's flag without dashes. A secret has none: a command line can be read by every user of
-// the machine.
+// FlagName returns the setting's flag without dashes. A secret has no flag, because every user of the machine can read a
+// command line.
 func (s Setting) FlagName() string {
 	switch {
 	case s.Kind == "secret":
@@ -52,7 +52,7 @@ func (s Setting) FlagName() string {
 	return strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(s.Variable, Prefix)), "_", "-")
 }
 
-// example is a value that would do.
+// example returns a valid value for error messages.
 func (s Setting) example() string {
 	if s.Example != "" || s.Kind == "secret" {
 		return s.Example
