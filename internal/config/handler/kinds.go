@@ -1,7 +1,29 @@
-// Package handler is the table of handler kinds: their URL schemes, their options, and what of a URL is secret.
+// Package handler is the table of handler kinds: their URL schemes, their options, and which parts of a URL are secret. It
+// imports no sink, so that a worker can read its settings without linking them.
 //
-// To add a destination, add a row to Kinds, implement export.Sink in a package below this one, and add it to the sinks in
-// pkg/collector/handler_export.go. This package imports none of them, so that a worker can read its settings without linking them.
+// To add a destination that receives records over HTTP:
+//
+//  1. Add a name constant, and a row in Kinds with Target Server and its Options.
+//  2. Implement export.Sink in a new package under internal/handler, as internal/handler/otlp does.
+//  3. Register its constructor in the sinks map in pkg/collector/handler_export.go.
+//  4. Add a row to docs/reference/handlers.md. A test counts the rows.
+//  5. For a new option, add a field to Spec, a case to Spec.set and an entry to examples, all in
+//     internal/handler/handlerurl/handlerurl.go, and a row to the same page. A sink receives only an export.Endpoint,
+//     so extend that and newExportHandler too. List a secret option in secretOptions.
+//
+// A destination that does not use HTTP, such as syslog, needs more, because Server implies HTTP in these places:
+//
+//   - Spec.setAddress in internal/handler/handlerurl/server.go always builds an http or https URL, and turns user and
+//     password into an Authorization header. KindOf accepts the scheme plus "s" for TLS.
+//   - export.Endpoint and export.Client (internal/handler/export/client.go) are HTTP only. The sink needs its own
+//     connection handling, including Dropped and the redaction of secrets in errors.
+//   - Package export classifies errors by the HTTP status in an export.Answer: badContent, tooLarge and serverError in
+//     batch.go, temporary in exporter.go, unreachable in progress.go. Any other error counts as an outage, so the
+//     exporter rewinds and retries, and never skips a bad record. Map the protocol's errors to statuses, or change those
+//     functions.
+//
+// A new Target must also be handled wherever the code tests for Server: in KindOf and Redact, in Parse and WithDefaults of
+// handlerurl, and in pkg/collector/handlers.go.
 package handler
 
 import (
@@ -12,12 +34,12 @@ import (
 // The names of the kinds.
 const (
 	File    = "file"    // one text line per record
-	JSON    = "json"    // the records as they are
+	JSON    = "json"    // the records unchanged
 	Console = "console" // standard output or error
-	OTLP    = "otlp"    // other systems, by the OpenTelemetry protocol
+	OTLP    = "otlp"    // export over the OpenTelemetry protocol
 )
 
-// A Target is what a URL names between its scheme and its options.
+// A Target is the kind of destination that a URL names between its scheme and its options.
 type Target int
 
 // The targets.
@@ -33,8 +55,8 @@ type Kind struct {
 	Target   Target
 	Format   string   // the default of the format option
 	Options  []string // keys of the URL's query
-	Endpoint string   // Server: the path for a URL that has none
-	Example  string   // a URL that works
+	Endpoint string   // for Server, the default URL path
+	Example  string   // a valid URL
 }
 
 var (
