@@ -73,7 +73,9 @@ func (t Token) BufferDir() (string, error) {
 	base := filepath.Join(os.TempDir(), "logbraid-"+strconv.Itoa(os.Getuid()))
 	_ = os.Mkdir(base, 0o700)
 	// Another user may have created it. With mode 0700 only its owner and root can enter it, so root must not use it.
-	if st, missing := os.Lstat(base); missing != nil || !st.IsDir() || st.Mode().Perm() != 0o700 || os.Geteuid() == 0 {
+	st, statErr := os.Lstat(base)
+	private := statErr == nil && st.IsDir() && st.Mode().Perm() == 0o700
+	if !private || os.Geteuid() == 0 {
 		return "", err
 	}
 	return makeDir(base, name)

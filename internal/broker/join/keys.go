@@ -88,7 +88,8 @@ func (k Keys) readOrCreate(name string, create func() ([]byte, error)) ([]byte, 
 	if err := filesystem.MkdirAll(k.dir, 0o700); err != nil {
 		return nil, err
 	}
-	if text, err = create(); err != nil {
+	text, err = create()
+	if err != nil {
 		return nil, err
 	}
 	return text, statefile.SaveText(k.path(name), string(text))
@@ -122,7 +123,8 @@ func (k Keys) Issue(t Token) error {
 		return err
 	}
 	t.Fingerprint = fingerprint(cert.Leaf)
-	if _, err = k.readOrCreate("key", newKey); err == nil {
+	_, err = k.readOrCreate("key", newKey)
+	if err == nil {
 		err = errors.Join(statefile.SaveText(k.path("host"), hostID()), k.store(t))
 	}
 	if err != nil {
@@ -132,7 +134,8 @@ func (k Keys) Issue(t Token) error {
 }
 
 func (k Keys) store(t Token) (err error) {
-	if t.Secret, err = k.sign(t.Prefix, t.App); err != nil {
+	t.Secret, err = k.sign(t.Prefix, t.App)
+	if err != nil {
 		return err
 	}
 	return statefile.SaveText(k.TokenFile(), t.Encode()+"\n")
@@ -193,10 +196,12 @@ func (k Keys) Check(credential, prefix string) (app string, err error) {
 		return "", ErrRefused
 	}
 	want := Token{Prefix: prefix}
-	if want.App, err = wire.Untoken(parts[2]); err != nil {
+	want.App, err = wire.Untoken(parts[2])
+	if err != nil {
 		return "", ErrRefused
 	}
-	switch want.Secret, err = k.sign(prefix, want.App); {
+	want.Secret, err = k.sign(prefix, want.App)
+	switch {
 	case errors.Is(err, fs.ErrNotExist), err == nil && !hmac.Equal([]byte(credential), []byte(want.Credential())):
 		return "", ErrRefused
 	case err != nil:

@@ -66,7 +66,8 @@ func Parse(text string) (Token, error) {
 	t := Token{Addresses: strings.Split(parts[1], "+"), Fingerprint: parts[5], Secret: parts[6]}
 	for i, name := range []*string{&t.Prefix, &t.Stream, &t.App} {
 		var err error
-		if *name, err = wire.Untoken(parts[2+i]); err != nil || *name == "" {
+		*name, err = wire.Untoken(parts[2+i])
+		if err != nil || *name == "" {
 			return Token{}, errDamaged
 		}
 	}
@@ -82,7 +83,9 @@ func Parse(text string) (Token, error) {
 func CheckAddress(address string) error {
 	host, port, err := net.SplitHostPort(address)
 	n, _ := strconv.Atoi(port)
-	if err != nil || host == "" || n < 1 || n > 65535 || strings.ContainsAny(address, "/+,@?#% \t\r\n") {
+	hasHost := err == nil && host != ""
+	validPort := 1 <= n && n <= 65535
+	if !hasHost || !validPort || strings.ContainsAny(address, "/+,@?#% \t\r\n") {
 		return errors.New("not HOST:PORT")
 	}
 	return nil
