@@ -53,7 +53,8 @@ func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 	var pin []nats.Option
 	if e.joins {
 		var err error
-		if cfg, pin, err = configFromToken(cfg); err != nil {
+		cfg, pin, err = configFromToken(cfg)
+		if err != nil {
 			return nil, err
 		}
 	}

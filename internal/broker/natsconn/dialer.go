@@ -48,7 +48,8 @@ func (d *dialer) attempt(open func() (net.Conn, error)) (conn net.Conn, err erro
 	}
 	d.refreshNKey()
 	d.last = nil
-	if conn, err = open(); err == nil {
+	conn, err = open()
+	if err == nil {
 		d.last = conn
 	}
 	return conn, err
