@@ -42,7 +42,8 @@ type Locator struct{ mismatchSince time.Time }
 func (l *Locator) Locate(at Position, info *jetstream.StreamInfo, storedAt func(seq uint64) (time.Time, error)) (_ Place, err error) {
 	f := snapshot{saved: at, name: info.Config.Name, created: info.Created, first: Removed(info.State) + 1, last: info.State.LastSeq}
 	if f.first <= at.Seq && at.Seq <= f.last {
-		if f.stored, err = storedAt(at.Seq); err != nil {
+		f.stored, err = storedAt(at.Seq)
+		if err != nil {
 			return Place{}, err
 		}
 	}
