@@ -29,11 +29,18 @@ func CheckChoice(l *problem.List, variable, value, one, other string) {
 
 func validPrefix(s string) bool {
 	for token := range strings.SplitSeq(s, ".") {
-		if token == "" || strings.ContainsFunc(token, func(r rune) bool {
-			return !('0' <= r && r <= '9' || 'A' <= r && r <= 'Z' || 'a' <= r && r <= 'z' || r == '-' || r == '_')
-		}) {
+		if token == "" || strings.ContainsFunc(token, func(r rune) bool { return !isPrefixRune(r) }) {
 			return false
 		}
 	}
 	return len(s) <= 255
+}
+
+func isPrefixRune(r rune) bool {
+	digit := '0' <= r && r <= '9'
+	upper := 'A' <= r && r <= 'Z'
+	lower := 'a' <= r && r <= 'z'
+	separator := r == '-' || r == '_'
+	letter := upper || lower
+	return digit || letter || separator
 }

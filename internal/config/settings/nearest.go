@@ -18,7 +18,8 @@ func Nearest(name string, candidates iter.Seq[string]) string {
 		if strings.HasPrefix(name, bare+"_") {
 			d = min(d, typing)
 		}
-		if d < least || d == least && best != "" && c < best {
+		winsTie := d == least && best != "" && c < best
+		if d < least || winsTie {
 			best, least = c, d
 		}
 	}

@@ -36,7 +36,9 @@ func Path(given string) (string, error) {
 
 // unquote removes one pair of quotes that surrounds all of a text.
 func unquote(text string) string {
-	if n := len(text); n >= 2 && (text[0] == '"' || text[0] == '\'') && strings.IndexByte(text[1:], text[0]) == n-2 {
+	n := len(text)
+	startsWithQuote := n >= 2 && (text[0] == '"' || text[0] == '\'')
+	if startsWithQuote && strings.IndexByte(text[1:], text[0]) == n-2 {
 		return text[1 : n-1]
 	}
 	return text
