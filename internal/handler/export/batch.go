@@ -54,16 +54,19 @@ func (e *Exporter) deliver(ctx context.Context) error {
 	b.suspects = 0
 	if !b.refused {
 		err := e.send(ctx, b.lines)
-		if b.errors++; !serverError(err) {
+		b.errors++
+		if !serverError(err) {
 			b.errors = 0
 		}
-		if b.refused = errors.Is(err, errRefusesAll); b.refused {
+		b.refused = errors.Is(err, errRefusesAll)
+		if b.refused {
 			return err
 		}
 		if tooLarge(err) && len(b.lines) > 1 {
 			return e.isolate(ctx)
 		}
-		if b.refused = badContent(err) || tooLarge(err) || b.errors >= errorsBeforeSplit; !b.refused {
+		b.refused = badContent(err) || tooLarge(err) || b.errors >= errorsBeforeSplit
+		if !b.refused {
 			return err
 		}
 	}
@@ -111,7 +114,8 @@ func (e *Exporter) confirm(ctx context.Context, line [][]byte) (err error) {
 			return err
 		}
 		for range 2 {
-			if err = e.send(ctx, line); !serverError(err) {
+			err = e.send(ctx, line)
+			if !serverError(err) {
 				return err
 			}
 		}
@@ -152,7 +156,8 @@ func (e *Exporter) shrink(lines [][]byte) {
 // handleNoResponse is called when the receiver seems unreachable. If that repeats although an empty request gets a response,
 // the batch is too large, either for a slow link or for a server that closes the connection instead of returning 413.
 func (e *Exporter) handleNoResponse(ctx context.Context) {
-	if e.noResponses++; e.noResponses%errorsBeforeSplit == 0 && len(e.batch.buffer) > minBatch {
+	e.noResponses++
+	if e.noResponses%errorsBeforeSplit == 0 && len(e.batch.buffer) > minBatch {
 		if _, err := e.Sink.Send(ctx, nil); !unreachable(err) {
 			e.shrink(e.batch.lines)
 		}
@@ -184,7 +189,8 @@ func (e *Exporter) canary(ctx context.Context) error {
 func (e *Exporter) request(ctx context.Context, lines [][]byte) (Result, error) {
 	r, err := e.Sink.Send(ctx, lines)
 	e.update(func(s *Stats) {
-		if s.Bytes += uint64(r.Bytes); err != nil {
+		s.Bytes += uint64(r.Bytes)
+		if err != nil {
 			s.Errors++
 		}
 	})

@@ -162,7 +162,8 @@ func (e *Exporter) run(ctx context.Context) {
 		}
 		switch {
 		case err != nil:
-			if final && !temporary(err) && time.Since(e.accepted) > Patience || !e.wait(ctx, err) {
+			giveUp := final && !temporary(err) && time.Since(e.accepted) > Patience
+			if giveUp || !e.wait(ctx, err) {
 				return
 			}
 		case more:
@@ -180,15 +181,20 @@ func (e *Exporter) run(ctx context.Context) {
 
 // step sends one batch, and reports whether more records may be waiting.
 func (e *Exporter) step(ctx context.Context, committed layout.Place) (more bool, err error) {
-	if more = len(e.batch.lines) > 0; !more {
-		if more, err = e.fill(ctx, committed); err != nil && len(e.batch.lines) == 0 {
+	more = len(e.batch.lines) > 0
+	if !more {
+		more, err = e.fill(ctx, committed)
+		if err != nil && len(e.batch.lines) == 0 {
 			return false, err
 		}
 	}
 	if len(e.batch.lines) == 0 {
 		err = e.probe(ctx)
-	} else if err = e.deliver(ctx); err == nil {
-		e.window.alive()
+	} else {
+		err = e.deliver(ctx)
+		if err == nil {
+			e.window.alive()
+		}
 	}
 	if err == nil {
 		e.window.reached(checkpoint{e.tail.Place, e.read, time.Now()})
@@ -234,7 +240,8 @@ func (e *Exporter) wait(ctx context.Context, err error) bool {
 		return true
 	case <-e.closing:
 	}
-	if wait = max(min(wait, Patience/5), RetryAfter(err)) - time.Since(began); wait > Patience {
+	wait = max(min(wait, Patience/5), RetryAfter(err)) - time.Since(began)
+	if wait > Patience {
 		return false
 	}
 	select {

@@ -98,7 +98,8 @@ func (w *window) outage() checkpoint {
 // proxy.
 func unreachable(err error) bool {
 	status := answerOf(err).Status
-	return err != nil && (status == 0 || status == http.StatusBadGateway || status == http.StatusGatewayTimeout)
+	fromProxy := status == http.StatusBadGateway || status == http.StatusGatewayTimeout
+	return err != nil && (status == 0 || fromProxy)
 }
 
 // rewind moves the cursor back to the last checkpoint that the receiver cannot have lost.
@@ -162,7 +163,8 @@ func (e *Exporter) load(committed layout.Place) {
 }
 
 func (e *Exporter) save() {
-	if e.state.Place = e.window.safe.cursor; e.state == e.saved {
+	e.state.Place = e.window.safe.cursor
+	if e.state == e.saved {
 		return
 	}
 	err := statefile.SaveJSON(e.State, e.state, statefile.Private)
