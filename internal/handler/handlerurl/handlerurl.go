@@ -123,7 +123,8 @@ func Parse(text string) (Spec, error) {
 	case handler.Server:
 		err = s.setAddress(kind, scheme, place)
 	case handler.Stream:
-		if s.Place = cmp.Or(place, "stderr"); s.Place != "stderr" && s.Place != "stdout" {
+		s.Place = cmp.Or(place, "stderr")
+		if s.Place != "stderr" && s.Place != "stdout" {
 			err = fmt.Errorf("writes to %q, which is neither stdout nor stderr", s.Place)
 		}
 	}
@@ -135,12 +136,14 @@ func Parse(text string) (Spec, error) {
 }
 
 func (s *Spec) setPath(place string) (err error) {
-	if s.Place, err = url.PathUnescape(place); err != nil {
+	s.Place, err = url.PathUnescape(place)
+	if err != nil {
 		return err
 	}
 	if strings.HasPrefix(s.Place, "~/") {
 		dir, name := path.Split(s.Place)
-		if dir, err = settings.Path(dir); err != nil {
+		dir, err = settings.Path(dir)
+		if err != nil {
 			return err
 		}
 		s.Place = filepath.ToSlash(dir) + name
@@ -203,7 +206,8 @@ func (s *Spec) set(key, value string) (err error) {
 	case "format":
 		s.Format = value
 	case "color":
-		if s.Color = value; !slices.Contains([]string{"auto", "always", "never"}, value) {
+		s.Color = value
+		if !slices.Contains([]string{"auto", "always", "never"}, value) {
 			err = fmt.Errorf("%q is not one of auto, always, never", value)
 		}
 	case "repeats":
@@ -220,7 +224,8 @@ func (s *Spec) set(key, value string) (err error) {
 	case "max_age":
 		err = setDuration(&s.Files.MaxAge, value)
 	case "keep":
-		if s.Files.Keep, err = strconv.Atoi(value); err != nil || s.Files.Keep < 0 {
+		s.Files.Keep, err = strconv.Atoi(value)
+		if err != nil || s.Files.Keep < 0 {
 			err = fmt.Errorf("%q is not a number of files", value)
 		}
 	case "header":
@@ -245,7 +250,8 @@ func setSize(field *int64, value string) error {
 }
 
 func setDuration(field *time.Duration, value string) (err error) {
-	if *field, err = units.ParseDuration(value); err != nil || *field < time.Second {
+	*field, err = units.ParseDuration(value)
+	if err != nil || *field < time.Second {
 		return fmt.Errorf("%q is not a duration of at least a second", value)
 	}
 	return nil

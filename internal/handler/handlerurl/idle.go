@@ -6,7 +6,10 @@ import "github.com/logbraid/logbraid/internal/store/layout"
 // rotates.
 func (s Spec) IdleOptions() (names []string) {
 	f := s.Files
-	if f.Rotate > 0 || f.Every > 0 || f.MaxAge > 0 && HasPlaceholders(s.Place) { // the last rotates idle files
+	if f.Rotate > 0 || f.Every > 0 {
+		return nil
+	}
+	if f.MaxAge > 0 && HasPlaceholders(s.Place) { // such a handler rotates its idle files
 		return nil
 	}
 	for _, option := range []struct {

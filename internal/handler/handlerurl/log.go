@@ -19,7 +19,10 @@ func LogFor(handlers []Spec, level record.Level) (index int) {
 	var best Spec
 	for i, h := range handlers {
 		all, bestAll := h.Covers(record.Panic), best.Covers(record.Panic)
-		if h.Readable() && (index < 0 || all && !bestAll || all == bestAll && h.Filter.Level < best.Filter.Level) {
+		lessFiltered := all && !bestAll
+		lowerLevel := all == bestAll && h.Filter.Level < best.Filter.Level
+		better := index < 0 || lessFiltered || lowerLevel
+		if h.Readable() && better {
 			index, best = i, h
 		}
 	}
