@@ -49,7 +49,13 @@ func attributeKey(key []byte, fields []pair) []byte {
 	return []byte(name)
 }
 
-func alphanumeric(c byte) bool { return '0' <= c && c <= '9' || 'a' <= c|0x20 && c|0x20 <= 'z' }
+func alphanumeric(c byte) bool {
+	if '0' <= c && c <= '9' {
+		return true
+	}
+	lower := c | 0x20 // ASCII lower case
+	return 'a' <= lower && lower <= 'z'
+}
 
 // cutStack removes the middle of a long stack trace. Both ends matter: Go prints the cause first, Python last.
 func cutStack(stack []byte) []byte {

@@ -24,7 +24,8 @@ func (e *exactFields) add(sent, key, value []byte) {
 func roundsInteger(v []byte) bool {
 	for i := 0; i < len(v); {
 		c := v[i]
-		if c != '"' && c != '-' && (c < '0' || c > '9') {
+		startsNumber := c == '-' || '0' <= c && c <= '9'
+		if c != '"' && !startsNumber {
 			i++
 			continue
 		}

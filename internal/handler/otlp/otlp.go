@@ -51,7 +51,8 @@ func (s *sink) Send(ctx context.Context, lines [][]byte) (export.Result, error) 
 	var body bytes.Buffer // not reused: after an early response, net/http may still be reading it
 	s.zip.Reset(&body)
 	_, err := s.zip.Write(s.request.b)
-	if err = errors.Join(err, s.zip.Close()); err != nil {
+	err = errors.Join(err, s.zip.Close())
+	if err != nil {
 		return export.Result{}, err
 	}
 	result := export.Result{Bytes: body.Len()}

@@ -259,7 +259,8 @@ func (r *request) value(field protowire.Number, v []byte) {
 		for i := jsonline.SkipSpace(v, 1); v[i] != ']'; {
 			end, _ := jsonline.ScanValue(v, i, jsonline.MaxDepth)
 			r.value(1, v[i:end])
-			if i = jsonline.SkipSpace(v, end); v[i] == ',' {
+			i = jsonline.SkipSpace(v, end)
+			if v[i] == ',' {
 				i = jsonline.SkipSpace(v, i+1)
 			}
 		}
