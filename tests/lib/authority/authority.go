@@ -1,4 +1,4 @@
-// Package authority makes certificates for tests.
+// Package authority issues TLS certificates for tests.
 package authority
 
 import (
@@ -14,14 +14,14 @@ import (
 	"time"
 )
 
-// An Authority signs certificates.
+// An Authority is a certificate authority.
 type Authority struct {
 	key  *ecdsa.PrivateKey
 	cert *x509.Certificate
-	PEM  string // its own certificate
+	PEM  string // the CA certificate
 }
 
-// New makes an authority.
+// New returns an authority with a self-signed certificate.
 func New(t testing.TB, name string) *Authority {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -44,7 +44,7 @@ func New(t testing.TB, name string) *Authority {
 	return &Authority{key, cert, pemText("CERTIFICATE", der)}
 }
 
-// Issue makes a certificate and its key. host is an address, a name, or nothing.
+// Issue returns a new certificate and its key, as PEM. host is an IP address, a DNS name, or empty.
 func (a *Authority) Issue(t testing.TB, host string) (cert, key string) {
 	t.Helper()
 	pair, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -3,7 +3,7 @@ package checker
 // bits is a set of small positive numbers.
 type bits []uint64
 
-// add puts n into the set and says whether it was new.
+// add inserts n and reports whether it was new.
 func (b *bits) add(n uint64) bool {
 	word := n / 64
 	for uint64(len(*b)) <= word {

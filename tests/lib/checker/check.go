@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Format is how a destination writes its lines.
+// Format is a destination's line format.
 type Format int
 
 const (
@@ -17,18 +17,18 @@ const (
 	Text
 )
 
-// A Destination is one log: a path, with its rotated generations beside it, and what belongs into it.
+// A Destination is one log: a path with its rotated generations, and the records that belong in it.
 type Destination struct {
 	Path   string
-	Files  []string // its files in the order of writing, where somebody else has renamed them; nil: the generations of Path
+	Files  []string // overrides the generations of Path if another program renamed them; oldest first
 	Format Format
-	// Select says which accepted records belong here; nil means all. With a Select the seqs of a run have holes by design, so
-	// they are not accounted for.
+	// Select reports whether an accepted record belongs here; nil means all. A filter leaves gaps in a run's seqs by design,
+	// so the accounting check is skipped if Select is set.
 	Select func(Entry) bool
-	// Dropped is how many records of a run its publisher counted as dropped, where a test knows it from counters; nil, or
-	// false, leaves the ledger's last line, and failing that what the log itself tells.
+	// Dropped returns a run's drop count, for tests that know it from counters. If it is nil or returns false, the count
+	// comes from the ledger's end line or, failing that, from the log's "records dropped" records.
 	Dropped func(run string) (uint64, bool)
-	// LossTold accepts records that are missing when a "records lost" record counts them: for faults that destroy what no
+	// LossTold tolerates missing records that a "records lost" record counts. It is for faults that destroy data which no
 	// setting promised to keep.
 	LossTold bool
 }
@@ -36,8 +36,8 @@ type Destination struct {
 // seqLimit bounds the memory that a forged seq can make the checker use.
 const seqLimit = 1 << 32
 
-// Check reads a destination and compares it with what was accepted. The error is about reading; what is wrong with the log is
-// in the report.
+// Check reads a destination and compares it with the accepted records. It returns an error only if it cannot read the log.
+// Problems in the log are in the report.
 func Check(accepted *Accepted, d Destination) (*Report, error) {
 	files, err := d.Files, error(nil)
 	if files == nil {
@@ -47,7 +47,7 @@ func Check(accepted *Accepted, d Destination) (*Report, error) {
 	}
 	c := &check{
 		accepted: accepted, d: d,
-		report:  &Report{Path: d.Path, Files: len(files), Counts: map[Kind]int{}, told: map[Kind]int{}, PerWorker: map[string]int{}},
+		report:  &Report{Path: d.Path, Files: len(files), Counts: map[Kind]int{}, described: map[Kind]int{}, PerWorker: map[string]int{}},
 		runs:    map[string]*runState{},
 		sources: map[string]*sourceState{},
 	}
@@ -56,7 +56,7 @@ func Check(accepted *Accepted, d Destination) (*Report, error) {
 			return nil, err
 		}
 	}
-	c.complete()
+	c.checkComplete()
 	c.account()
 	c.report.Runs = len(c.runs)
 	return c.report, nil
@@ -69,19 +69,20 @@ type check struct {
 	runs     map[string]*runState
 	sources  map[string]*sourceState
 	scratch  []member
-	inText   bool // a line of text stood before
+	inText   bool // the previous line belongs to a valid text record, so a stack trace may follow
 }
 
-// runState is what the lines of one run have shown so far.
+// runState summarizes the lines of one run that were read so far.
 type runState struct {
 	seen          bits
 	last          uint64
 	lines         uint64
-	dropped, lost uint64 // told in the stream
-	gaps          []gap  // what is told as lost
+	dropped, lost uint64 // as reported in the log
+	gaps          []gap  // from "records lost" records
 }
 
-// gap is what a "records lost" record says: count of the seqs first to last, the others were dropped.
+// A gap is the content of a "records lost" record: count of the seqs from first to last were lost, and the rest were
+// dropped.
 type gap struct{ first, last, count uint64 }
 
 type sourceState struct{ goroutines map[int]*goroutineState }
@@ -89,7 +90,7 @@ type sourceState struct{ goroutines map[int]*goroutineState }
 type goroutineState struct {
 	seen    bits
 	last    int
-	started bool // the record behind the ledger's last is there
+	started bool // the log has the record after the ledger's last entry
 }
 
 func (c *check) line(at position, line []byte, whole bool) {
@@ -122,13 +123,13 @@ func (c *check) jsonLine(at position, line []byte) {
 		return
 	}
 	c.report.PerWorker[r.worker]++
-	if !c.inRun(at, &r) {
+	if !c.checkSeq(at, &r) {
 		return
 	}
 	id := r.text("id")
 	source, g, n, ok := splitID(id)
 	if !ok || c.accepted.sources[source] == nil {
-		c.other(at, &r, id)
+		c.nonLedgerLine(at, &r, id)
 		return
 	}
 	s := c.accepted.sources[source]
@@ -136,7 +137,7 @@ func (c *check) jsonLine(at position, line []byte) {
 		c.report.add(Altered, at, "record %s in run %s", id, r.run)
 		return
 	}
-	if e, ok := c.take(at, s, g, n); ok {
+	if e, ok := c.markSeen(at, s, g, n); ok {
 		if e.Level != r.level || e.Logger != r.logger {
 			c.report.add(Altered, at, "record %s: level %s, logger %q; logged as %s, %q", id, r.level, r.logger, e.Level, e.Logger)
 		}
@@ -146,8 +147,8 @@ func (c *check) jsonLine(at position, line []byte) {
 	}
 }
 
-// inRun checks a line's place in its run.
-func (c *check) inRun(at position, r *record) bool {
+// checkSeq checks a line's seq against its run. It returns false for a duplicate or implausible seq.
+func (c *check) checkSeq(at position, r *record) bool {
 	run := c.runs[r.run]
 	if run == nil {
 		run = &runState{}
@@ -171,8 +172,8 @@ func (c *check) inRun(at position, r *record) bool {
 	return true
 }
 
-// other deals with lines that no ledger knows: the product's own, foreign ones, those of programs without a ledger.
-func (c *check) other(at position, r *record, id string) {
+// nonLedgerLine handles a line that is in no ledger: logbraid's own, a foreign one, or one from a program without a ledger.
+func (c *check) nonLedgerLine(at position, r *record, id string) {
 	if id != "" && c.accepted.Sources() > 0 {
 		c.report.add(Unknown, at, "record %q", id)
 		return
@@ -214,9 +215,9 @@ func (c *check) other(at position, r *record, id string) {
 	}
 }
 
-// take notes that the n-th record of a goroutine stands here. ok is false for one whose call had not returned: of that one the
-// ledger says nothing.
-func (c *check) take(at position, s *source, g, n int) (e Entry, ok bool) {
+// markSeen notes that the n-th record of goroutine g is at this position, and returns its ledger entry. ok is false if the
+// record is unknown or a duplicate, or if its call had not returned, so that it has no entry.
+func (c *check) markSeen(at position, s *source, g, n int) (e Entry, ok bool) {
 	state := c.goroutine(s.name, g)
 	known := len(s.goroutines[g])
 	id := s.name + "." + strconv.Itoa(g) + "." + strconv.Itoa(n)
@@ -257,17 +258,17 @@ func (c *check) goroutine(source string, g int) *goroutineState {
 	return s.goroutines[g]
 }
 
-// complete looks for accepted records that are not there.
-func (c *check) complete() {
+// checkComplete reports accepted records that are missing from the log.
+func (c *check) checkComplete() {
 	for _, name := range sorted(c.accepted.sources) {
 		s := c.accepted.sources[name]
 		missing, example := c.missing(s)
-		told := c.toldDropped(s)
+		explained := c.knownDropped(s)
 		if c.d.LossTold && c.runs[name] != nil {
-			told += c.runs[name].lost
+			explained += c.runs[name].lost
 		}
-		if missing > told {
-			c.report.addMany(Lost, int(missing-told), nil, "%s of %s: %d of its records are absent, %d are counted as dropped; the first is %s", name, s.worker, missing, told, example)
+		if missing > explained {
+			c.report.addMany(Lost, int(missing-explained), nil, "%s of %s: %d of its records are absent, %d are counted as dropped; the first is %s", name, s.worker, missing, explained, example)
 		}
 	}
 }
@@ -291,8 +292,8 @@ func (c *check) missing(s *source) (n uint64, example string) {
 	return n, example
 }
 
-// toldDropped is how many records of a run are known to have been dropped, from the best source there is.
-func (c *check) toldDropped(s *source) uint64 {
+// knownDropped returns a run's drop count from the most reliable source available.
+func (c *check) knownDropped(s *source) uint64 {
 	if c.d.Dropped != nil {
 		if n, ok := c.d.Dropped(s.name); ok {
 			return n
@@ -307,7 +308,7 @@ func (c *check) toldDropped(s *source) uint64 {
 	return 0
 }
 
-// account holds the seqs that a run lacks against what the log tells about them.
+// account compares the seqs missing from each run with the drops and losses that the log reports.
 func (c *check) account() {
 	if c.d.Select != nil || c.d.Format == Text {
 		return
@@ -317,14 +318,14 @@ func (c *check) account() {
 		s := c.accepted.sources[name]
 		holes, known := run.last-run.lines, run.dropped
 		for _, g := range run.gaps {
-			if g.last > run.last { // behind the last line only this record tells of them
+			if g.last > run.last { // seqs after the run's last line are known only from this record
 				holes += min(g.count, g.last-max(g.first-1, run.last))
 			}
 		}
 		c.report.Seqs.Absent += holes
 		c.report.Seqs.Unexplained += holes - min(holes, run.dropped)
 		if s != nil {
-			known = max(known, c.toldDropped(s))
+			known = max(known, c.knownDropped(s))
 		}
 		if holes > known+run.lost || holes < run.dropped+run.lost {
 			c.report.add(Accounting, nil, "run %s: %d seqs up to %d are absent; %d are told as dropped, %d as lost", name, holes, run.last, known, run.lost)
@@ -363,7 +364,7 @@ func sorted[V any](m map[string]V) []string {
 	return keys
 }
 
-// textHead is how a text line begins; the checker knows no more of the format than this.
+// Patterns for a text line's prefix and for its id field. The checker parses no more of the format than this.
 var (
 	textHead = regexp.MustCompile(`^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z (TRACE|DEBUG|INFO|WARN|ERROR|FATAL|PANIC) +([^ ]*)\[([^\]]*)\] `)
 	textID   = regexp.MustCompile(` id=([^ ."]+\.\d+\.\d+)(?: |$)`)
@@ -376,7 +377,7 @@ func (c *check) textLine(at position, line []byte) {
 			return
 		}
 	}
-	if bytes.HasPrefix(line, []byte("    ")) && c.inText { // of a stack, below its record
+	if bytes.HasPrefix(line, []byte("    ")) && c.inText { // a stack trace line, below its record
 		return
 	}
 	head := textHead.FindSubmatch(line)
@@ -396,7 +397,7 @@ func (c *check) textLine(at position, line []byte) {
 		c.report.add(Unknown, at, "record %q", m[1])
 		return
 	}
-	if e, ok := c.take(at, s, g, n); ok {
+	if e, ok := c.markSeen(at, s, g, n); ok {
 		if !strings.EqualFold(e.Level, string(head[1])) || e.Logger != string(head[2]) || s.worker != string(head[3]) {
 			c.report.add(Altered, at, "record %s: %s; logged as %s %s[%s]", m[1], head[0], e.Level, e.Logger, s.worker)
 		}

@@ -18,7 +18,7 @@ const (
 	runB = "BBBBBBBBBB"
 )
 
-// line writes one good record of the tests' workers by hand: not with the product's encoder.
+// line formats a valid worker record without using the product's encoder.
 func line(run string, seq uint64, g, n int) string {
 	id := fmt.Sprintf("%s.%d.%d", run, g, n)
 	pad, _ := json.Marshal(Payload(id, 60))
@@ -26,7 +26,7 @@ func line(run string, seq uint64, g, n int) string {
 		seq, id, pad, run, run, seq)
 }
 
-func told(run string, seq uint64, msg string, count int, more string) string {
+func notice(run string, seq uint64, msg string, count int, more string) string {
 	return fmt.Sprintf(`{"time":"2026-11-21T10:00:00.%09dZ","level":"warn","logger":"logbraid","msg":"%s","count":%d,%s"app":"etl","worker":"w-%s","run":"%s","seq":%d}`,
 		seq, msg, count, more, run, run, seq)
 }
@@ -35,8 +35,8 @@ func textOf(run string, g, n int) string {
 	return fmt.Sprintf("2026-11-21T10:00:00.123456Z INFO  etl.load[w-%s] row id=%s.%d.%d pad=\"x y\"", run, run, g, n)
 }
 
-// world is a directory with the ledgers of two runs: A logged ten records from one goroutine and five from another and ended,
-// B was killed after ten.
+// world returns a directory with the ledgers of two runs, and the matching log lines. Run A logged ten records from one
+// goroutine and five from another, then closed. Run B was killed after ten.
 func world(t *testing.T) (dir string, good []string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -105,7 +105,7 @@ func TestGoodLogPasses(t *testing.T) {
 	}
 }
 
-// The record whose call had not returned when the worker was killed may be there; one further on may not.
+// The log may contain the record whose call had not returned when the worker was killed, but no later one.
 func TestRecordBehindTheLedger(t *testing.T) {
 	dir, good := world(t)
 	path := filepath.Join(dir, "app.jsonl")
@@ -123,12 +123,12 @@ func TestRecordBehindTheLedger(t *testing.T) {
 	}
 }
 
-// What is lost behind the last line of a run, of which only the collector tells, is found and counted.
+// Records lost after a run's last line, which only the collector reports, are detected and counted.
 func TestLostAtTheEnd(t *testing.T) {
 	dir, good := world(t)
 	path := filepath.Join(dir, "app.jsonl")
 	lost := func(seq uint64, run string, count, first, last int) string {
-		return told("CCCCCCCCCC", seq, "records lost", count, fmt.Sprintf(`"first":%d,"last":%d,"lost_run":"%s",`, first, last, run))
+		return notice("CCCCCCCCCC", seq, "records lost", count, fmt.Sprintf(`"first":%d,"last":%d,"lost_run":"%s",`, first, last, run))
 	}
 	write(t, path, append(good[:len(good)-2:len(good)-2], lost(1, runA, 2, 14, 15)))
 	r := run(t, dir, Destination{Path: path})
@@ -138,7 +138,7 @@ func TestLostAtTheEnd(t *testing.T) {
 	if r := run(t, dir, Destination{Path: path, LossTold: true}); r.Err() != nil {
 		t.Error(r.Err())
 	}
-	write(t, path, append(good, lost(1, "DDDDDDDDDD", 3, 1, 4))) // a run of which nothing is there; one was dropped
+	write(t, path, append(good, lost(1, "DDDDDDDDDD", 3, 1, 4))) // a run with no lines; one of its records was dropped
 	if r := run(t, dir, Destination{Path: path}); r.Counts[Accounting] != 1 || r.Seqs != (Seqs{Absent: 3, Unexplained: 3}) {
 		t.Errorf("%+v: %v", r.Seqs, r.Err())
 	}
@@ -148,7 +148,7 @@ func TestLostAtTheEnd(t *testing.T) {
 	}
 }
 
-// Each way of breaking a log is found, under its own name and no other.
+// Each kind of corruption is detected, and reported as exactly the expected kinds of problem.
 func TestBrokenLogsAreCaught(t *testing.T) {
 	replace := func(i int, old, new string) func([]string) []string {
 		return func(l []string) []string {
@@ -206,10 +206,10 @@ func TestBrokenLogsAreCaught(t *testing.T) {
 		{"payload changed", replace(0, `"pad":"60:`, `"pad":"60: `), map[Kind]int{Altered: 1}},
 		{"in another's run", replace(0, `"run":"AAAAAAAAAA"`, `"run":"CCCCCCCCCC"`), map[Kind]int{Altered: 1, Lost: 1, Accounting: 2}},
 		{"nobody's record", func(l []string) []string { return append(l, line("ZZZZZZZZZZ", 1, 0, 1)) }, map[Kind]int{Unknown: 1}},
-		{"drops told that did not happen", func(l []string) []string { return append(l, told(runB, 11, "records dropped", 3, "")) },
+		{"drops told that did not happen", func(l []string) []string { return append(l, notice(runB, 11, "records dropped", 3, "")) },
 			map[Kind]int{Accounting: 1}},
 		{"loss told", func(l []string) []string {
-			return append(cut(3, 4)(l), told("CCCCCCCCCC", 1, "records lost", 1, `"first":2,"last":2,"lost_run":"`+runB+`",`))
+			return append(cut(3, 4)(l), notice("CCCCCCCCCC", 1, "records lost", 1, `"first":2,"last":2,"lost_run":"`+runB+`",`))
 		}, map[Kind]int{Lost: 1, Accounting: 1}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -245,7 +245,7 @@ func TestTornLastLine(t *testing.T) {
 	}
 }
 
-// Told drops explain absent records, exactly as many as they count.
+// A "records dropped" record explains exactly as many missing records as it counts.
 func TestToldDrops(t *testing.T) {
 	for _, test := range []struct {
 		count int
@@ -259,7 +259,7 @@ func TestToldDrops(t *testing.T) {
 				kept = append(kept, l)
 			}
 		}
-		write(t, path, append(kept, told(runB, 11, "records dropped", test.count, "")))
+		write(t, path, append(kept, notice(runB, 11, "records dropped", test.count, "")))
 		r := run(t, dir, Destination{Path: path})
 		if fmt.Sprint(r.Counts) != fmt.Sprint(map[Kind]int(test.want)) {
 			t.Errorf("%d told: found %v, want %v", test.count, r.Counts, test.want)
@@ -361,7 +361,7 @@ func TestTextLogs(t *testing.T) {
 	check(append(good[:24:24], strings.Replace(good[24], "INFO ", "WARN ", 1)), map[Kind]int{Altered: 1})
 }
 
-// A ledger is itself checked: what it says must be possible.
+// A malformed or inconsistent ledger is rejected.
 func TestBrokenLedgers(t *testing.T) {
 	for _, text := range []string{
 		"no such kind AAAA w1\n", "run AAAA w1\na 0 2 info x\n", "run AAAA w1\na 0 1 info x\na 0 1 info x\n", "run AAAA w1\nb 0 1 info x\n",
@@ -376,7 +376,7 @@ func TestBrokenLedgers(t *testing.T) {
 	}
 }
 
-// Without a ledger the checker still knows what a log of the product has to look like.
+// Without ledgers, the checker still validates the format and the seqs.
 func TestWithoutLedgers(t *testing.T) {
 	_, good := world(t)
 	path := filepath.Join(t.TempDir(), "app.jsonl")

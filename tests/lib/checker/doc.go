@@ -1,20 +1,20 @@
-// Package checker says whether a log is what its workers were promised. It shares no code with what it checks: it reads the
-// raw files with encoding/json, and it knows what was accepted from ledgers, which the tests' workers write themselves, one
-// write(2) after each log call that has returned.
+// Package checker verifies that a log contains each accepted record once, intact and in order. It shares no code with the
+// product: it parses the raw files with encoding/json, and compares them with ledgers. A ledger lists the accepted records.
+// Each test worker writes its own, with one write(2) after each log call returns.
 //
-// Of every destination (a log file with its rotated and compressed generations) it checks
+// For each destination (a log file with its rotated and compressed generations) it reports these problems:
 //
-//	torn        each line ends in a newline, in its own generation, and holds no NUL
-//	invalid     each line is one JSON object in valid UTF-8 without duplicate keys
-//	keys        time, level, logger and msg open it, app, worker, run and seq close it, each of its type
-//	unknown     nobody logged this record
-//	altered     level, logger or payload are not what the worker logged
-//	misrouted   the destination's filter keeps this record out
-//	duplicate   a record, or a seq of a run, comes a second time
-//	disorder    within a run seqs grow, within a goroutine its count grows
-//	lost        accepted, absent, and not counted as dropped
-//	accounting  holes in a run's seqs are exactly what its "records dropped" and "records lost" records tell
+//	torn        a line contains NUL, or does not end in a newline within its own generation
+//	invalid     a line is not one JSON object in valid UTF-8, or has duplicate keys
+//	keys        a line does not begin with time, level, logger, msg and end with app, worker, run, seq, each of the right type
+//	unknown     no worker logged this record
+//	altered     level, logger or payload differ from what the worker logged
+//	misrouted   the destination's filter excludes this record
+//	duplicate   a record, or a seq of a run, appears twice
+//	disorder    seqs decrease within a run, or counts within a goroutine
+//	lost        a record was accepted, is missing, and is not counted as dropped
+//	accounting  the gaps in a run's seqs do not match its "records dropped" and "records lost" records
 //
-// A worker's record carries an id, source.goroutine.count, and a payload that follows from the id, so that the checker can tell
-// a record that was changed from one that was kept.
+// A worker's record has an id, source.goroutine.count, and a payload derived from the id, so that the checker can detect
+// altered records.
 package checker

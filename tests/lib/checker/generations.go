@@ -60,7 +60,7 @@ func escapeGlob(path string) string {
 	return strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace(path)
 }
 
-// open reads plain, gzip and zstd files, told apart by their first bytes.
+// open opens a plain, gzip or zstd file, detecting the format by its magic number.
 func open(name string) (io.ReadCloser, error) {
 	file, err := os.Open(name)
 	if err != nil {
@@ -92,7 +92,7 @@ type reader struct {
 
 func (r reader) Close() error { return r.file.Close() }
 
-// position is where a line stands.
+// position is a file name and line number.
 type position struct {
 	file string
 	line int
@@ -100,7 +100,7 @@ type position struct {
 
 func (p position) String() string { return filepath.Base(p.file) + ":" + strconv.Itoa(p.line) }
 
-// eachLine calls f with every line of a file, without its newline. whole is false for a last line that has none. The line is
+// eachLine calls f with every line of a file, without the newline. whole is false for an unterminated last line. The line is
 // valid until f returns.
 func eachLine(name string, f func(at position, line []byte, whole bool)) error {
 	in, err := open(name)
@@ -124,7 +124,7 @@ func eachLine(name string, f func(at position, line []byte, whole bool)) error {
 			long = append(long, part...)
 			line = long
 		}
-		if err != nil { // the end
+		if err != nil { // EOF
 			if len(line) > 0 {
 				f(at, line, false)
 			}

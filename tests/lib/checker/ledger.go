@@ -17,29 +17,29 @@ import (
 
 // An Entry is one accepted log call: the call returned, and its ledger line was written after that.
 type Entry struct {
-	Source    string // the run of a publisher, or any word of its own for a program that has none
+	Source    string // the publisher's run id, or any unique word for a program that has no run
 	Goroutine int    // counts from 0
 	N         int    // the goroutine's own count: 1, 2, 3, ...
 	Level     string
 	Logger    string
 }
 
-// ID is the text that the worker puts into the record's field "id".
+// ID returns the value of the record's "id" field.
 func (e Entry) ID() string {
 	return e.Source + "." + strconv.Itoa(e.Goroutine) + "." + strconv.Itoa(e.N)
 }
 
-// Writer is the ledger of one source. Its file is opened for appending and every entry is one write(2), so that goroutines may
-// share it and a killed worker leaves at most one unfinished line, the last.
+// A Writer writes the ledger of one source. Its file is opened for appending and every entry is one write(2), so goroutines
+// may share it, and a killed worker leaves at most the last line incomplete.
 type Writer struct{ file *os.File }
 
-var ledgers atomic.Int64 // several runs in one process have several ledgers
+var ledgers atomic.Int64 // numbers the ledger files, since one process can have several runs
 
-// NewWriter creates the ledger of source in dir. run says that source is the id of a run, which its records then must carry.
+// NewWriter creates the ledger of source in dir. If run is true, source is a run id, which its records must carry.
 func NewWriter(dir, worker, source string, run bool) (*Writer, error) {
 	var file *os.File
 	var err error = fs.ErrExist
-	for errors.Is(err, fs.ErrExist) { // a program that executed itself anew has the process id of its predecessor
+	for errors.Is(err, fs.ErrExist) { // a program that re-executes itself keeps its PID, so the name may be taken
 		name := fmt.Sprintf("%s.%d.%d.ledger", worker, os.Getpid(), ledgers.Add(1))
 		file, err = os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_EXCL|os.O_APPEND|os.O_WRONLY, 0o644)
 	}
@@ -72,16 +72,16 @@ func (w *Writer) Accepted(goroutine, n int, level, logger string) error {
 	return err
 }
 
-// End notes what the publisher itself says at the end of its run.
+// End writes the publisher's final counters and closes the ledger.
 func (w *Writer) End(logged, dropped uint64) error {
 	_, err := fmt.Fprintf(w.file, "end %d %d\n", logged, dropped)
 	return errors.Join(err, w.file.Close())
 }
 
-// Accepted is what the ledgers of a directory say.
+// Accepted is the content of all ledgers in a directory.
 type Accepted struct {
 	sources map[string]*source
-	classes []class // what entries share; an entry keeps an index
+	classes []class // the distinct pairs of level and logger; an entry stores an index
 }
 
 type class struct{ level, logger string }
@@ -186,7 +186,7 @@ func (a *Accepted) entry(s *source, line []byte, index map[string]uint16) error 
 	return fmt.Errorf("line %q", line)
 }
 
-// Records is how many log calls returned.
+// Records returns the number of log calls that returned.
 func (a *Accepted) Records() int {
 	n := 0
 	for _, s := range a.sources {
@@ -197,7 +197,7 @@ func (a *Accepted) Records() int {
 	return n
 }
 
-// Sources is how many runs and other sources wrote a ledger.
+// Sources returns the number of runs and other sources that wrote a ledger.
 func (a *Accepted) Sources() int { return len(a.sources) }
 
 // Runs lists the run ids that wrote a ledger, sorted.

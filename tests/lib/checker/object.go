@@ -11,8 +11,8 @@ import (
 // member is a top-level key with its raw value. Both alias the line.
 type member struct{ key, value []byte }
 
-// members splits a JSON object into its top-level members. encoding/json has the say on whether the line is JSON at all; the
-// walk over a text that is known to be valid needs to know only strings and brackets.
+// members splits a JSON object into its top-level members. encoding/json validates the line first, so the scan only needs to
+// track strings and brackets.
 func members(dst []member, line []byte) ([]member, error) {
 	if !utf8.Valid(line) {
 		return nil, fmt.Errorf("not UTF-8")
@@ -48,7 +48,7 @@ func members(dst []member, line []byte) ([]member, error) {
 	return dst, nil
 }
 
-// stringEnd is the offset behind the string that begins at i.
+// stringEnd returns the offset just past the string that begins at i.
 func stringEnd(line []byte, i int) int {
 	for i++; line[i] != '"'; i++ {
 		if line[i] == '\\' {
@@ -79,7 +79,7 @@ func valueEnd(line []byte, i int) int {
 	}
 }
 
-// record is a line's members, and those that the checker looks at, decoded.
+// record holds a line's raw members, and the decoded values of the standard keys.
 type record struct {
 	all                []member
 	time               time.Time
@@ -97,7 +97,7 @@ func (r *record) member(key string) []byte {
 	return nil
 }
 
-// text decodes a string member; absent and not a string give "".
+// text decodes a string member. It returns "" if the member is missing or not a string.
 func (r *record) text(key string) string {
 	var s string
 	if v := r.member(key); v != nil && json.Unmarshal(v, &s) != nil {
@@ -106,7 +106,7 @@ func (r *record) text(key string) string {
 	return s
 }
 
-// number decodes a member that counts something.
+// number decodes an unsigned integer member.
 func (r *record) number(key string) (uint64, bool) {
 	var n uint64
 	v := r.member(key)
@@ -121,7 +121,7 @@ var (
 
 const timeLayout = "2006-01-02T15:04:05.000000000Z"
 
-// decode fills r from r.all and says what the format requires and the line has not.
+// decode fills r from r.all. It returns an error if the line violates the record format.
 func (r *record) decode() error {
 	n := len(r.all)
 	if n < len(opening)+len(closing) {

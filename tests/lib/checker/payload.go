@@ -6,15 +6,15 @@ import (
 	"strings"
 )
 
-// pieces are what payloads are made of: much plain text, and what has broken log files before.
+// pieces are the building blocks of payloads: plain text, and sequences that are known to break log files.
 var pieces = []string{
 	"plain text that a program might well log ", "row loaded from a table of customers ", "0123456789abcdef",
 	"\n", "\r\n", "\"}\n{\"level\":\"error\",", "\\", "\"", "\x00", "\x1b[2J", "\x1b]8;;http://example.com\x07", "\u009b31m",
 	"\u202e", "\u2066", "\u2028", "\u2029", "\ufeff", "äöü ß", "日本語", "🪢", "%n %s ${jndi:ldap://x}", "\t", "</script>",
 }
 
-// Payload is the value of the field "pad" of the record with this id: a text of about size bytes that follows from the id
-// alone. size 0 gives the empty text, for records without a payload.
+// Payload returns the "pad" field of the record with this id: about size bytes of text, derived deterministically from the
+// id. It returns "" for size 0, for records without a payload.
 func Payload(id string, size int) string {
 	if size <= 0 {
 		return ""
@@ -34,7 +34,7 @@ func Payload(id string, size int) string {
 	return b.String()
 }
 
-// payloadOK says whether pad is the payload of id. The size stands at its beginning.
+// payloadOK reports whether pad is the payload of id. A payload begins with its size.
 func payloadOK(id, pad string) bool {
 	if pad == "" {
 		return true

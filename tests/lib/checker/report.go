@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A Kind names what is wrong; the package comment explains each.
+// A Kind is a category of problem. The package comment explains each.
 type Kind string
 
 const (
@@ -25,30 +25,30 @@ const (
 // shown is how many problems of a kind are described; all are counted.
 const shown = 5
 
-// A Report says what a destination holds and what is wrong with it.
+// A Report has a destination's statistics and problems.
 type Report struct {
 	Path      string
 	Files     int
 	Lines     int
-	Records   int // lines with an id of a ledger
-	Started   int // of those, records whose call had not returned, or not yet noted it, when their worker died
+	Records   int // lines whose id belongs to a ledger's source
+	Started   int // those among Records whose worker died before it wrote the ledger entry
 	Foreign   int // lines marked as foreign
-	Other     int // lines of the collector and of programs without a ledger
+	Other     int // lines from the collector and from programs without a ledger
 	Runs      int
-	Dropped   uint64 // told by "records dropped" records
-	GapLost   uint64 // told by "records lost" records
-	Seqs      Seqs   // what the seqs of all runs show, whoever tells what about them
+	Dropped   uint64 // reported by "records dropped" records
+	GapLost   uint64 // reported by "records lost" records
+	Seqs      Seqs   // seq statistics, summed over all runs
 	Counts    map[Kind]int
 	Problems  []string // the first few of each kind
 	PerWorker map[string]int
 
-	told map[Kind]int // how many were described, or would have been
+	described map[Kind]int // calls of addMany by kind, including those beyond the limit of shown
 }
 
-// Seqs are figures of a JSON log alone, without ledgers: what another program that reads the files must find, too.
+// Seqs are statistics of a JSON log that need no ledger, so any other program that reads the files must get the same.
 type Seqs struct {
-	Absent      uint64 // up to the last of each run, or what is told as lost behind that
-	Unexplained uint64 // of these, more than their run's "records dropped" records tell
+	Absent      uint64 // missing up to each run's last line, plus those reported as lost after it
+	Unexplained uint64 // those among Absent that their run's "records dropped" records do not cover
 	Twice       int
 	Disorder    int
 }
@@ -57,11 +57,11 @@ func (r *Report) add(kind Kind, at fmt.Stringer, format string, args ...any) {
 	r.addMany(kind, 1, at, format, args...)
 }
 
-// addMany describes n problems at once.
+// addMany counts n problems with one description.
 func (r *Report) addMany(kind Kind, n int, at fmt.Stringer, format string, args ...any) {
 	r.Counts[kind] += n
-	r.told[kind]++
-	if r.told[kind] <= shown {
+	r.described[kind]++
+	if r.described[kind] <= shown {
 		where := ""
 		if at != nil {
 			where = at.String() + ": "
@@ -70,7 +70,7 @@ func (r *Report) addMany(kind Kind, n int, at fmt.Stringer, format string, args 
 	}
 }
 
-// Err is nil for a log that is what was promised, and otherwise lists the problems.
+// Err returns an error that lists the problems, or nil if there are none.
 func (r *Report) Err() error {
 	if len(r.Counts) == 0 {
 		return nil
@@ -83,7 +83,7 @@ func (r *Report) Err() error {
 	return fmt.Errorf("%s: %s\n\t%s", r.Path, strings.Join(counts, ", "), strings.Join(r.Problems, "\n\t"))
 }
 
-// String is one line of figures.
+// String returns a one-line summary.
 func (r *Report) String() string {
 	return fmt.Sprintf("%s: %d lines in %d files, %d records of ledgers (%d not yet noted), %d foreign, %d others, %d runs, told: %d dropped, %d lost; problems: %d",
 		r.Path, r.Lines, r.Files, r.Records, r.Started, r.Foreign, r.Other, r.Runs, r.Dropped, r.GapLost, r.problems())

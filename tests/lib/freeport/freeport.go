@@ -1,4 +1,4 @@
-// Package freeport finds ports for servers of tests.
+// Package freeport finds free ports for test servers.
 package freeport
 
 import (
@@ -10,12 +10,11 @@ import (
 	"testing"
 )
 
-// Get returns a loopback TCP port that nobody listens on, kept for this test: the UDP port of the same number stays bound until
-// the test ends, and tells other test processes to look elsewhere. A server that is to come back after a while needs one.
+// Get returns a free loopback TCP port and reserves it for this test, as a server that restarts requires. The reservation is
+// the UDP port with the same number: it stays bound until the test ends, so other test processes skip it.
 //
-// It lies below the range from which the kernel takes the ports of listeners that do not ask for one, and the local ports of outgoing
-// connections: while a server is down, a client that dials its port again and again could otherwise be given that very port as its own,
-// and the server could not come back.
+// The port is below the kernel's ephemeral range. Otherwise, while the server is down, a client that keeps dialing it could
+// get that same port as its local port, and the server could not restart.
 func Get(t testing.TB) int {
 	t.Helper()
 	for range 1000 {
@@ -39,7 +38,7 @@ func Get(t testing.TB) int {
 }
 
 func claimPort(port int) (io.Closer, error) {
-	if runtime.GOOS == "windows" { // under Wine, Go gets no UDP socket
+	if runtime.GOOS == "windows" { // Go cannot open a UDP socket under Wine
 		return net.Listen("tcp", fmt.Sprintf("127.0.0.2:%d", port))
 	}
 	return net.ListenPacket("udp", fmt.Sprintf("127.0.0.1:%d", port))

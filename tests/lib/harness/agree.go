@@ -13,9 +13,9 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/checker"
 )
 
-// Agree holds what "collector verify" says of a destination against what the checker has said of it: two programs that share no
-// code read the same files. Check does it for every log; a test that uses the checker on its own calls it, too. Of a
-// destination with a filter, and of text, verify can say nothing.
+// Agree compares the result of "collector verify" for a destination with the checker's report. The two share no code and
+// read the same files. Check calls it for every log; a test that uses the checker directly should call it too. It skips
+// filtered and text destinations, which verify cannot judge.
 func Agree(t testing.TB, d checker.Destination, report *checker.Report) {
 	t.Helper()
 	if d.Select != nil || d.Format != checker.JSON {
@@ -33,7 +33,7 @@ func Agree(t testing.TB, d checker.Destination, report *checker.Report) {
 			size += info.Size()
 		}
 	}
-	full := size < 8<<20 // every line parsed; a large log's lines are looked at from both ends
+	full := size < 8<<20 // parse every line in full; in a large log, only the start and end of each
 	v, err := verify.Files(context.Background(), files, verify.Options{Full: full})
 	if err != nil {
 		t.Fatalf("verify %s: %v", d.Path, err)
@@ -43,13 +43,13 @@ func Agree(t testing.TB, d checker.Destination, report *checker.Report) {
 	}
 }
 
-// Disagreement says in what they differ; "" when they agree.
+// Disagreement describes how the two reports differ. It returns "" if they agree.
 func Disagreement(v *verify.Report, report *checker.Report, full bool) string {
 	var wrong []string
 	differ := func(what string, v, c any) {
 		wrong = append(wrong, fmt.Sprintf("%s %v, not %v", what, v, c))
 	}
-	// A line that is no record is torn for verify; the checker has more words for it.
+	// verify counts every line that is not a record as torn; the checker distinguishes several kinds.
 	broken := report.Counts[checker.Torn] + report.Counts[checker.Invalid]
 	if (v.Torn > 0) != (broken > 0) && (full || v.Torn > 0) {
 		differ("torn lines", v.Torn, broken)
@@ -57,7 +57,7 @@ func Disagreement(v *verify.Report, report *checker.Report, full bool) string {
 	if v.Lines != uint64(report.Lines) {
 		differ("lines", v.Lines, report.Lines)
 	}
-	if broken+report.Counts[checker.Keys] > 0 { // which run they belonged to is a matter of opinion
+	if broken+report.Counts[checker.Keys] > 0 { // it is ambiguous which run such lines belong to
 		return strings.Join(wrong, "; ")
 	}
 	s := report.Seqs
@@ -73,7 +73,7 @@ func Disagreement(v *verify.Report, report *checker.Report, full bool) string {
 	if v.Duplicates != uint64(s.Twice) {
 		differ("twice", v.Duplicates, s.Twice)
 	}
-	// Verify takes files in any order, so it knows an order within each only.
+	// verify accepts files in any order, so it checks the order only within each file.
 	if v.Disorder > 0 && s.Disorder == 0 || v.Disorder == 0 && s.Disorder > 0 && report.Files == 1 {
 		differ("out of order", v.Disorder, s.Disorder)
 	}

@@ -16,33 +16,33 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// A CollectorSpec describes a collector against an external server.
+// A CollectorSpec describes a collector that uses an external server.
 type CollectorSpec struct {
 	URL      string
 	Dir      string
 	Handlers []string // empty: json://DIR/app.jsonl
 	FSync    string
-	Prefix   string // of the subjects; "": logs
+	Prefix   string // subject prefix; "": logs
 	Delivery string // direct or stream; "": direct
-	Stream   string // its name; "": the product's default
+	Stream   string // the stream's name; "": the product's default
 	MaxBytes int64  // of the stream; 0: the product's default
 	Replicas int    // likewise
 	// Duplicates is the stream's duplicate window; 0: the product's default.
 	Duplicates time.Duration
-	// Clock, unless it is zero, is what time it is for the collector: it stands still until "SetClock".
+	// Clock, if not zero, is the collector's fake time. Only SetClock changes it.
 	Clock time.Time
 }
 
-// A CollectorStart is what a collector says when it is ready.
+// A CollectorStart is the payload of a collector's "ready" line.
 type CollectorStart struct {
 	PID int
 }
 
-// A Collector is pkg/collector in a process of its own.
+// A Collector is pkg/collector in a child process.
 type Collector struct {
 	*Process
 	Dir string
-	PID int // of the collector itself, where Pid is that of a tracer
+	PID int // of the collector itself; when it is traced, Pid returns the tracer's
 }
 
 // StartCollector starts a collector and waits until it is subscribed.
@@ -53,7 +53,7 @@ func StartCollector(t testing.TB, spec CollectorSpec, options ...Option) *Collec
 	return c
 }
 
-// LaunchCollector starts a collector and does not wait: for tests in which it must fail to start, or be killed before.
+// LaunchCollector starts a collector without waiting, for tests in which it fails to start or is killed before it is ready.
 func LaunchCollector(t testing.TB, spec CollectorSpec, options ...Option) *Collector {
 	t.Helper()
 	p := Start(t, with(Command{Name: "collector", Role: "collector", Spec: spec}, options))
@@ -74,7 +74,7 @@ func (c *Collector) ready() {
 	c.PID = s.PID
 }
 
-// Stats asks for the collector's counters.
+// Stats returns the collector's counters.
 func (c *Collector) Stats() collector.Stats {
 	c.t.Helper()
 	var s collector.Stats
@@ -82,7 +82,8 @@ func (c *Collector) Stats() collector.Stats {
 	return s
 }
 
-// CatchUp waits until the collector has written everything that its stream holds now; in direct delivery there is nothing to wait for.
+// CatchUp waits until the collector has written everything that is in its stream now. In direct delivery there is nothing to
+// wait for.
 func (c *Collector) CatchUp() {
 	c.t.Helper()
 	if answer := c.Asked("catchup"); answer != "null" {
@@ -98,7 +99,7 @@ func (c *Collector) SetClock(to time.Time) {
 	}
 }
 
-// Path is a file in the log directory.
+// Path returns the path of a file in the log directory.
 func (c *Collector) Path(name string) string { return filepath.Join(c.Dir, name) }
 
 func playCollector(r *Role) error {
@@ -108,16 +109,16 @@ func playCollector(r *Role) error {
 	}
 	var clock struct {
 		atomic.Pointer[time.Time]
-		tell func() time.Time // nil: the machine's
+		now func() time.Time // nil: the system clock
 	}
 	if !spec.Clock.IsZero() {
 		clock.Store(&spec.Clock)
-		clock.tell = func() time.Time { return *clock.Load() }
+		clock.now = func() time.Time { return *clock.Load() }
 	}
 	c, err := collector.Start(context.Background(), collector.Config{
 		Dir: spec.Dir, Handlers: spec.Handlers, FSync: spec.FSync, Prefix: spec.Prefix, Delivery: spec.Delivery,
 		Stream: collector.StreamConfig{Name: spec.Stream, MaxBytes: spec.MaxBytes, Replicas: spec.Replicas, Duplicates: spec.Duplicates},
-		Clock:  clock.tell, Version: "test",
+		Clock:  clock.now, Version: "test",
 		NATS:        natsconn.Config{URL: spec.URL, Name: "collector under test"},
 		Diagnostics: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	})
@@ -126,7 +127,7 @@ func playCollector(r *Role) error {
 	}
 	r.Ready(CollectorStart{PID: os.Getpid()})
 	return serve(r, func(word, rest string) (any, error) {
-		if word == "clock" && clock.tell != nil {
+		if word == "clock" && clock.now != nil {
 			to, err := time.Parse(time.RFC3339Nano, rest)
 			if err == nil {
 				clock.Store(&to)
@@ -137,9 +138,9 @@ func playCollector(r *Role) error {
 	}, func() error { return c.Close(context.Background()) })
 }
 
-// AllEnded waits until every run that a collector knows has ended, and returns the counters in which they have. When a dead worker's
-// buffer has been drained, the master tells of its death in a short run of its own, about a second later: between its record and its
-// end it is a run that has not ended.
+// AllEnded waits until all of a collector's runs have ended, and returns the counters of that moment. About a second after
+// it drains a dead worker's buffer, the master reports the death in a separate short run. That run is briefly open, so
+// counters read later may show an open run again.
 func AllEnded(t testing.TB, stats func() collector.Stats) collector.Stats {
 	t.Helper()
 	var s collector.Stats

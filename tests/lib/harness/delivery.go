@@ -8,8 +8,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// Both runs a test in both deliveries, at the same time as others, since most of them mostly wait. The short run takes direct delivery
-// alone. A test whose fault means something else in one of them has a table of its own.
+// Both runs a test in both delivery modes, in parallel with other tests, since most of them mostly wait. The short suite
+// uses direct delivery only. A test whose fault has a different effect in each mode uses its own table.
 func Both(t *testing.T, test func(t *testing.T, delivery string)) {
 	t.Helper()
 	t.Parallel()
@@ -21,7 +21,7 @@ func Both(t *testing.T, test func(t *testing.T, delivery string)) {
 	}
 }
 
-// InTurn is Both, one after the other: for what measures processor time, or takes hold of the machine's loop devices.
+// InTurn is Both without parallelism, for tests that measure CPU time or use the machine's loop devices.
 func InTurn(t *testing.T, test func(t *testing.T, delivery string)) {
 	t.Helper()
 	for _, delivery := range long.Deliveries() {

@@ -1,6 +1,6 @@
 //go:build unix
 
-// Package harness runs the tests' real processes: the test binary, or the long runs' command, started again in a role.
+// Package harness runs real child processes for tests: the test binary, re-executed in a role, or a built command.
 //
 //	func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
 //
@@ -14,12 +14,12 @@
 //		r.Check()
 //	}
 //
-// Roles: server (a nats-server), collector (pkg/collector), master (pkg/embedded), worker (pkg/publisher behind a chosen front
-// end, with a ledger for the checker); a test package adds its own in Main. Each role says "ready {json}" on its standard
-// output, answers commands on its standard input (stop, stats, ...), and ends when that input ends, so that nothing survives the
-// test process.
+// The roles are server (a nats-server), collector (pkg/collector), master (pkg/embedded) and worker (pkg/publisher with a
+// chosen front end, and a ledger for the checker). A test package adds its own in Main. Each role prints "ready {json}" on
+// stdout and reads commands (stop, stats, ...) from stdin. It exits when stdin closes, so that nothing outlives the test
+// process.
 //
-// A test waits for things with Until, Process.Line and Process.Wait: polling or blocking, with a deadline that is only a guard
-// against hanging. Proxy stands between a client and a server and breaks their connection; Trace (trace_linux_amd64.go) stops,
-// fails or delays chosen system calls of a role, by number.
+// A test waits with Until, Process.Line and Process.Wait. Their deadline only guards against hangs. Proxy sits between a
+// client and a server and injects network faults. Traced uses ptrace to kill a role at its n-th system call, or to fail or
+// delay that call.
 package harness

@@ -18,15 +18,15 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A front end is a way into the publisher, as a worker uses it.
+// A frontEnd is the logging API through which a worker reaches the publisher.
 type frontEnd struct {
-	// log logs one record: message "row", fields id and, unless it is empty, pad. It is for concurrent use.
+	// log logs one record with the message "row" and the fields id and, if not empty, pad. It is safe for concurrent use.
 	log func(level, logger, id, pad string)
 	// finish is called after the last log and before Close, and returns when everything has reached the publisher.
 	finish func() error
 }
 
-// FrontEnds names the front ends that a WorkerSpec can ask for, but for "wild clock": slog, in a program whose clock jumps.
+// FrontEnds lists the front ends that a WorkerSpec can name. It omits "wild clock", which is slog with a clock that jumps.
 func FrontEnds() []string { return []string{"native", "logrus", "slog", "writer", "lines"} }
 
 func newFrontEnd(name string, p *publisher.Publisher) (frontEnd, error) {
@@ -78,7 +78,8 @@ func throughLogrus(p *publisher.Publisher) func(level, logger, id, pad string) {
 	}
 }
 
-// wildClock stands still, jumps by years in both directions, and goes through the hour that comes twice a year.
+// wildClock returns a clock that stalls, jumps by years in both directions, and crosses the hour that repeats when daylight
+// saving time ends.
 func wildClock() func() time.Time {
 	summer := time.Date(2026, 10, 25, 2, 59, 59, 0, time.FixedZone("CEST", 2*3600))
 	winter := time.Date(2026, 10, 25, 2, 0, 0, 0, time.FixedZone("CET", 3600))
@@ -94,7 +95,7 @@ func throughSlog(p *publisher.Publisher, now func() time.Time) func(level, logge
 	levels := map[string]slog.Level{"trace": slog.LevelDebug - 4, "debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError}
 	handlers := perName(func(name string) slog.Handler { return slog.New(p.SlogHandler()).With("logger", name).Handler() })
 	return func(level, logger, id, pad string) {
-		// What slog.Logger does, with a clock of our own.
+		// Do what slog.Logger does, but with the given clock.
 		h, ctx := handlers(logger), context.Background()
 		if !h.Enabled(ctx, levels[level]) {
 			return
@@ -104,11 +105,11 @@ func throughSlog(p *publisher.Publisher, now func() time.Time) func(level, logge
 		if pad != "" {
 			r.AddAttrs(slog.String("pad", pad))
 		}
-		_ = h.Handle(ctx, r) // as slog.Logger does
+		_ = h.Handle(ctx, r) // slog.Logger ignores the error too
 	}
 }
 
-// jsonLines writes what zerolog would, one Write for each record.
+// jsonLines writes JSON lines as zerolog does, with one Write per record.
 func jsonLines(w io.Writer) func(level, logger, id, pad string) {
 	return func(level, logger, id, pad string) {
 		v := map[string]string{"level": level, "logger": logger, "message": "row", "id": id}
@@ -120,7 +121,7 @@ func jsonLines(w io.Writer) func(level, logger, id, pad string) {
 	}
 }
 
-// perName makes a logger for each name once.
+// perName returns a function that creates loggers and caches them by name.
 func perName[L any](make func(name string) L) func(name string) L {
 	var known sync.Map
 	return func(name string) L {

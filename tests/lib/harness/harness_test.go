@@ -9,7 +9,7 @@ import (
 
 func TestMain(m *testing.M) { Main(m.Run, testRoles) }
 
-// Nothing that the tests start may outlive them: a role ends with its standard input.
+// No child may outlive the tests: a role exits when its stdin closes.
 func TestRoleEndsWithItsParent(t *testing.T) {
 	p := Start(t, Command{Role: "idle"})
 	p.Ready(nil)

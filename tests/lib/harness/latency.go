@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Latency says how long calls took.
+// Latency summarizes the durations of log calls.
 type Latency struct {
 	Calls               int
 	P50, P99, P999, Max time.Duration

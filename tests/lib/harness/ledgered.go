@@ -11,22 +11,22 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/checker"
 )
 
-// Ledgered is a publisher that notes in a ledger what it logged, for roles and for tests that log from their own process. One goroutine
-// uses it.
+// Ledgered is a publisher that writes a ledger of what it logs, for roles and for tests that log from their own process. It
+// is not safe for concurrent use.
 type Ledgered struct {
 	*publisher.Publisher
 	ledger *checker.Writer
 	n      int
 }
 
-// NewLedgered begins the ledger of a publisher in a directory.
+// NewLedgered creates a ledger for pub in dir.
 func NewLedgered(pub *publisher.Publisher, dir string) (*Ledgered, error) {
 	id := pub.Identity()
 	ledger, err := checker.NewWriter(dir, id.Worker, id.Run, true)
 	return &Ledgered{Publisher: pub, ledger: ledger}, err
 }
 
-// Rows logs n records with so many bytes of awkward text in each.
+// Rows logs n records, each with payload bytes of text from checker.Payload.
 func (l *Ledgered) Rows(n, payload int) error {
 	log := l.Logger("etl.load")
 	for range n {

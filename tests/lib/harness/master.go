@@ -21,12 +21,12 @@ type MasterSpec struct {
 	FSync    string
 	Delivery string // direct or stream; "": direct
 	MaxBytes int64  // of the stream; 0: the product's default
-	Hub      string // whose leaf node it is; "": none's
-	Port     int    // of the server; 0: that of the last master on Dir, or any
+	Hub      string // URL of the hub that it joins as a leaf node; "": none
+	Port     int    // of the server; 0: the port of the last master on Dir, or any free one
 }
 
-// A Master is pkg/embedded in a process of its own: a collector that brings its NATS server. Its workers are children of the test, so that
-// they outlive it.
+// A Master is pkg/embedded in a child process: a collector with a built-in NATS server. Its workers are children of the
+// test, so that they outlive it.
 type Master struct{ *Collector }
 
 // StartMaster starts a master and waits until it is ready.
@@ -74,7 +74,7 @@ func playMaster(r *Role) error {
 	}, func() error { return m.Close(context.Background()) })
 }
 
-// answer carries out what can be asked of a collector.
+// answer executes a command for a collector.
 func answer(c *collector.Collector, word string) (any, error) {
 	switch word {
 	case "stats":
@@ -87,7 +87,7 @@ func answer(c *collector.Collector, word string) (any, error) {
 	return nil, fmt.Errorf("unknown command %q", word)
 }
 
-// serve answers commands until the parent says stop, and then ends with end.
+// serve replies to commands until the parent sends "stop", and then calls end.
 func serve(r *Role, answer func(word, rest string) (any, error), end func() error) error {
 	for {
 		select {

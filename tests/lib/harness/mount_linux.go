@@ -7,19 +7,19 @@ import (
 	"testing"
 )
 
-// A Tmpfs is a small file system in memory, to be filled up.
+// A Tmpfs is a small in-memory file system for disk-full tests.
 type Tmpfs struct {
 	t   testing.TB
 	Dir string
 }
 
-// MountTmpfs mounts a file system of so many bytes. It needs root.
+// MountTmpfs mounts a tmpfs of size bytes. It needs root.
 func MountTmpfs(t testing.TB, size int) *Tmpfs {
 	t.Helper()
 	return MountTmpfsAt(t, t.TempDir(), size)
 }
 
-// MountTmpfsAt mounts it on a directory that is there.
+// MountTmpfsAt is MountTmpfs on an existing directory.
 func MountTmpfsAt(t testing.TB, dir string, size int) *Tmpfs {
 	t.Helper()
 	fs := &Tmpfs{t: t, Dir: dir}
@@ -34,7 +34,7 @@ func MountTmpfsAt(t testing.TB, dir string, size int) *Tmpfs {
 	return fs
 }
 
-// Resize gives the file system another size.
+// Resize changes the size of the file system.
 func (fs *Tmpfs) Resize(size int) {
 	fs.t.Helper()
 	fs.remount(0, fmt.Sprintf("size=%d", size))
@@ -57,12 +57,12 @@ func (fs *Tmpfs) remount(flags uintptr, options string) {
 	}
 }
 
-// CanMount says why MountTmpfs does not work here; nil when it does.
+// CanMount returns nil if MountTmpfs works here, and otherwise the reason.
 func CanMount() error {
 	if os.Getuid() != 0 {
 		return fmt.Errorf("mounting a file system needs root")
 	}
-	// In a container root may lack the right.
+	// In a container, even root may lack the permission.
 	dir, err := os.MkdirTemp("", "mount-")
 	if err != nil {
 		return err

@@ -2,5 +2,5 @@
 
 package harness
 
-// Race says that the race detector is on: what is measured in microseconds then means nothing.
+// Race reports whether the race detector is on, which makes microsecond timings meaningless.
 const Race = false

@@ -22,7 +22,7 @@ func Env(variables ...string) Option {
 	return func(c *Command) { c.Env = append(c.Env, variables...) }
 }
 
-// Value is what the option gives an environment variable.
+// Value returns the value that the option gives an environment variable.
 func (o Option) Value(name string) string {
 	var c Command
 	o(&c)
@@ -35,8 +35,8 @@ func (o Option) Value(name string) string {
 	return value
 }
 
-// Under starts the process by another program: Under("prlimit", "--nofile=20", "--").
+// Under runs the process under a wrapper program: Under("prlimit", "--nofile=20", "--").
 func Under(wrapper ...string) Option { return func(c *Command) { c.Args = wrapper } }
 
-// In puts the process into a group that is killed at once.
+// In puts the process into a group, whose members are killed together.
 func In(g *Group) Option { return func(c *Command) { c.Group = g } }

@@ -13,8 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A PowerDisk is an ext4 file system on a loop device whose power can be cut: what has not been synced by then is gone, as it is
-// for a machine that loses its power.
+// A PowerDisk is an ext4 file system on a loop device that can simulate a power failure: data that was not synced is lost.
 type PowerDisk struct {
 	t     testing.TB
 	image string
@@ -22,7 +21,7 @@ type PowerDisk struct {
 	cuts  int
 }
 
-// NewPowerDisk makes and mounts a file system of so many bytes. It needs root; see CanCutPower.
+// NewPowerDisk creates and mounts a file system of size bytes. It needs root; see CanCutPower.
 func NewPowerDisk(t testing.TB, size int64) *PowerDisk {
 	t.Helper()
 	d := &PowerDisk{t: t, image: filepath.Join(t.TempDir(), "disk"), Dir: t.TempDir()}
@@ -62,16 +61,16 @@ func command(name string, args ...string) error {
 	return nil
 }
 
-// Shutdown of ext4 without writing its journal out; include/uapi/linux/ext4.h.
+// The ioctl that shuts ext4 down without flushing its journal; see include/uapi/linux/ext4.h.
 const (
 	ext4Shutdown          = 0x8004587d // EXT4_IOC_SHUTDOWN
 	ext4ShutdownNoJournal = 2          // EXT4_GOING_FLAGS_NOLOGFLUSH
 )
 
-// Cut cuts the power: from now on every call that concerns the disk fails, and nothing more gets onto it.
+// Cut cuts the power: from now on all I/O on the disk fails, and nothing more is written to it.
 //
-// Send SIGKILL to the disk's writers first, or use CutUnder. ext4 lets an fsync that is under way during its shutdown report
-// success for bytes that it drops; on a machine without power that call never returns.
+// Send SIGKILL to the disk's writers first, or use CutUnder. An fsync that is in progress during the ext4 shutdown can
+// report success for bytes that are dropped. In a real power failure that call never returns.
 func (d *PowerDisk) Cut() {
 	d.t.Helper()
 	if err := d.cut(); err != nil {
@@ -79,7 +78,7 @@ func (d *PowerDisk) Cut() {
 	}
 }
 
-// CutUnder cuts the power between two system calls of a process, which lives on.
+// CutUnder cuts the power between two system calls of p, which keeps running.
 func (d *PowerDisk) CutUnder(p *Process) {
 	d.t.Helper()
 	p.Pause()
@@ -96,13 +95,13 @@ func (d *PowerDisk) cut() error {
 	return unix.IoctlSetPointerInt(int(dir.Fd()), ext4Shutdown, ext4ShutdownNoJournal)
 }
 
-// Restore brings the power back. Whoever had files open on the disk must be dead. A machine numbers its disks as it finds them, so
-// every other time the disk has another device number than before.
+// Restore restores the power and remounts the disk. Every process that had files open on it must be dead. Device numbers can
+// change across a reboot, so every other call gives the disk a different one.
 func (d *PowerDisk) Restore() {
 	d.t.Helper()
 	Until(d.t, "the disk to be unmounted", func() bool { return syscall.Unmount(d.Dir, 0) == nil })
-	// Whoever made a mount namespace meanwhile (a container, a network namespace) has it mounted there still, and as long as it is
-	// mounted anywhere, mounting it again would give the one without power.
+	// A mount namespace created in the meantime (for a container or a network namespace) still has the disk mounted. While
+	// it is mounted anywhere, a new mount would return the file system that was shut down.
 	Until(d.t, "nobody to have the disk mounted", func() bool { return !d.attached() })
 	if d.cuts++; d.cuts%2 == 1 {
 		defer d.takeNumber()()
@@ -112,7 +111,8 @@ func (d *PowerDisk) Restore() {
 	}
 }
 
-// takeNumber gives the first free loop device, which the disk has just had, to another disk.
+// takeNumber attaches a decoy to the first free loop device, which the disk has just released, so that the disk gets
+// another.
 func (d *PowerDisk) takeNumber() (giveBack func()) {
 	d.t.Helper()
 	decoy := filepath.Join(filepath.Dir(d.image), "decoy")
@@ -130,16 +130,16 @@ func (d *PowerDisk) takeNumber() (giveBack func()) {
 	}
 }
 
-// attached reports whether a loop device has the image, as it has while it is mounted in any mount namespace.
+// attached reports whether the image backs a loop device, which is the case while it is mounted in any mount namespace.
 func (d *PowerDisk) attached() bool {
 	files, _ := filepath.Glob("/sys/block/loop*/loop/backing_file")
 	return slices.ContainsFunc(files, func(file string) bool {
-		text, err := os.ReadFile(file) // fails when it is detached meanwhile
+		text, err := os.ReadFile(file) // fails if the device was just detached
 		return err == nil && strings.TrimSpace(string(text)) == d.image
 	})
 }
 
-// CanCutPower says why NewPowerDisk does not work here; nil when it does.
+// CanCutPower returns nil if NewPowerDisk works here, and otherwise the reason.
 func CanCutPower() error {
 	if os.Getuid() != 0 {
 		return fmt.Errorf("cutting the power of a disk needs root")

@@ -23,7 +23,7 @@ func threadStates(pid int) ([]byte, error) {
 		if err != nil {
 			continue // the thread has ended
 		}
-		// pid (name) state ...: the name may hold anything, so look behind its last parenthesis.
+		// The format is "pid (name) state ...". The name may contain any character, so find the last parenthesis.
 		if i := bytes.LastIndexByte(b, ')'); i >= 0 && i+2 < len(b) {
 			states = append(states, b[i+2])
 		}
@@ -37,7 +37,7 @@ func Descriptors(pid int) (int, error) {
 	return len(entries), err
 }
 
-// ResidentBytes is the resident memory of a process (Linux).
+// ResidentBytes returns the resident memory of a process (Linux).
 func ResidentBytes(pid int) (int64, error) {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {

@@ -26,13 +26,14 @@ type Command struct {
 	Name  string // in messages; by default the role or the program
 	Role  string
 	Spec  any      // for the role, as JSON
-	Args  []string // the program and its arguments, when there is no role; with a role, a wrapper in front of it (strace ...)
+	Args  []string // without a role, the program and its arguments; with a role, a wrapper command (strace ...)
 	Env   []string // added to the test's own environment
 	Dir   string
-	Group *Group // nil: a process group of its own
+	Group *Group // nil: a new process group
 }
 
-// A Process is a running child. Its methods may be used from several goroutines; those that fail the test, from the test's own.
+// A Process is a running child. Its methods are safe for concurrent use, but those that can fail the test must be called
+// from the test's goroutine.
 type Process struct {
 	t       testing.TB
 	command Command
@@ -45,12 +46,12 @@ type Process struct {
 
 	mu     sync.Mutex
 	lines  []string // standard output
-	read   int      // lines before this one have been taken by Line
+	read   int      // number of lines already consumed
 	stderr tail
 	err    error
 }
 
-// Start starts a process; it is killed at the end of the test if it still lives.
+// Start starts a process. It is killed at the end of the test if it is still running.
 func Start(t testing.TB, c Command) *Process {
 	t.Helper()
 	p := &Process{t: t, command: c, done: make(chan struct{})}
@@ -70,15 +71,16 @@ func Start(t testing.TB, c Command) *Process {
 			t.Logf("%s (pid %d, %v):\n%s", p.command.Name, p.Pid(), p.State(), p.Output())
 		}
 	})
-	// After the clean-up above, so that it runs first: end waits for the output pipes, which a descendant may hold.
+	// hermetic.Env registers a cleanup that must run before the one above: end waits for the output pipes, which a
+	// descendant may hold open.
 	p.mark = hermetic.Env(t)
 	p.start()
 	running.Store(p, t.Name())
 	return p
 }
 
-// Relaunch starts the same command again after the process has ended, and does not wait until it is ready. Output goes on behind
-// that of the former life.
+// Relaunch starts the same command again after the process has exited, and does not wait until it is ready. Its output is
+// appended to that of the previous process.
 func (p *Process) Relaunch() {
 	p.t.Helper()
 	select {
@@ -98,8 +100,8 @@ func (p *Process) start() {
 	p.t.Helper()
 	c := p.command
 	args := c.Args
-	// A program that ends gives up after CLOSE_TIMEOUT. A test that is about this sets its own; for all others a slow machine
-	// must not decide.
+	// An exiting program stops flushing after LOGBRAID_CLOSE_TIMEOUT. Make it long, so that a slow machine does not fail
+	// tests. Tests of that timeout set their own.
 	env := slices.Concat(os.Environ(), []string{"LOGBRAID_CLOSE_TIMEOUT=5m", p.mark}, c.Env)
 	if c.Role != "" {
 		self, err := os.Executable()
@@ -111,7 +113,7 @@ func (p *Process) start() {
 			p.t.Fatalf("encode spec of %s: %v", c.Name, err)
 		}
 		args = append(append([]string{}, c.Args...), self)
-		// Under the race detector a process would sleep for a second before it exits, and go on after a race.
+		// By default the race detector sleeps for a second at exit, and continues after a race.
 		env = append(env, "GORACE=atexit_sleep_ms=20 halt_on_error=1")
 		env = append(env, roleVariable+"="+c.Role, specVariable+"="+string(spec))
 	}
@@ -185,7 +187,7 @@ func (p *Process) Line(word string) string {
 		}
 		return found
 	}
-	// What a role waits for in turn may have exited, such as its server.
+	// Use poll, because a process that the role depends on, such as its server, may have exited.
 	err := poll(p.t, func() bool { return take() || p.Exited() && (take() || true) })
 	if err != nil {
 		p.t.Fatalf("%s said no %q: %v", p.command.Name, word, err)
@@ -196,13 +198,13 @@ func (p *Process) Line(word string) string {
 	return rest
 }
 
-// Ready waits until the role says that it is ready and decodes what it tells into v, unless v is nil.
+// Ready waits for the role's "ready" line and decodes its payload into v, unless v is nil.
 func (p *Process) Ready(v any) {
 	p.t.Helper()
 	p.decode(p.Line("ready"), v)
 }
 
-// ReadyOrExited waits until the role says that it is ready, true, or ends without having said so.
+// ReadyOrExited waits until the role is ready or has exited, and reports whether it printed its "ready" line.
 func (p *Process) ReadyOrExited() bool {
 	p.t.Helper()
 	ready := func() bool {
@@ -221,7 +223,7 @@ func (p *Process) ReadyOrExited() bool {
 	return is || ready()
 }
 
-// Ask sends a command and decodes the answer, a line that begins with the command's first word.
+// Ask sends a command and decodes the reply, a line that begins with the command's first word.
 func (p *Process) Ask(command string, v any) {
 	p.t.Helper()
 	p.Send(command)
@@ -229,7 +231,7 @@ func (p *Process) Ask(command string, v any) {
 	p.decode(p.Line(word), v)
 }
 
-// Asked sends a command and returns the answer as it stands.
+// Asked sends a command and returns the reply without decoding it.
 func (p *Process) Asked(command string) string {
 	p.t.Helper()
 	p.Send(command)
@@ -255,43 +257,43 @@ func (p *Process) Send(line string) {
 	}
 }
 
-// TrySend is Send to a process that may be gone.
+// TrySend is Send for a process that may have exited: it ignores errors.
 func (p *Process) TrySend(line string) { io.WriteString(p.stdin, line+"\n") }
 
-// CloseInput closes the process's standard input: a program sees its end, a role ends.
+// CloseInput closes the process's standard input. A program reads EOF; a role exits.
 func (p *Process) CloseInput() {
 	p.expected.Store(true)
 	p.stdin.Close()
 }
 
-// Stop asks a role to end in good order and waits until it has, with success.
+// Stop asks a role to shut down gracefully, and waits until it has exited with status 0.
 func (p *Process) Stop() {
 	p.t.Helper()
 	p.Send("stop")
 	p.WaitOK()
 }
 
-// Kill is kill -9, by process id, and waits until the process is gone.
+// Kill sends SIGKILL to the process, not its group, and waits until it has exited.
 func (p *Process) Kill() {
 	p.t.Helper()
 	p.Signal(syscall.SIGKILL)
 	p.Wait()
 }
 
-// Pause is SIGSTOP; it returns when the kernel has stopped every thread.
+// Pause sends SIGSTOP and waits until the kernel has stopped every thread.
 func (p *Process) Pause() {
 	p.t.Helper()
 	p.Signal(syscall.SIGSTOP)
 	Until(p.t, p.command.Name+" to be stopped", func() bool { return p.Exited() || stopped(p.Pid()) })
 }
 
-// Continue is SIGCONT.
+// Continue sends SIGCONT.
 func (p *Process) Continue() {
 	p.t.Helper()
 	p.Signal(syscall.SIGCONT)
 }
 
-// Signal sends sig. A process that has already ended is no error.
+// Signal sends sig. It is not an error if the process has already exited.
 func (p *Process) Signal(sig syscall.Signal) {
 	p.t.Helper()
 	if sig != syscall.SIGSTOP && sig != syscall.SIGCONT {
@@ -302,14 +304,14 @@ func (p *Process) Signal(sig syscall.Signal) {
 	}
 }
 
-// Wait waits for the end of the process and returns its exit code, -1 after a signal.
+// Wait waits for the process to exit and returns its exit code, or -1 if it was killed by a signal.
 func (p *Process) Wait() int {
 	p.t.Helper()
 	p.expected.Store(true)
 	select {
 	case <-p.done:
 	case <-time.After(Guard):
-		p.Signal(syscall.SIGQUIT) // a Go program tells where it hangs
+		p.Signal(syscall.SIGQUIT) // makes a Go program dump its goroutines
 		select {
 		case <-p.done:
 		case <-time.After(5 * time.Second):
@@ -319,7 +321,7 @@ func (p *Process) Wait() int {
 	return p.cmd.ProcessState.ExitCode()
 }
 
-// WaitOK waits for the end of the process, which must be a success.
+// WaitOK waits for the process to exit, and fails the test unless the exit code is 0.
 func (p *Process) WaitOK() {
 	p.t.Helper()
 	if code := p.Wait(); code != 0 {
@@ -327,13 +329,13 @@ func (p *Process) WaitOK() {
 	}
 }
 
-// Done is closed when the process has ended.
+// Done returns a channel that is closed when the process has exited.
 func (p *Process) Done() <-chan struct{} {
 	p.expected.Store(true)
 	return p.done
 }
 
-// Exited says whether the process has ended.
+// Exited reports whether the process has exited.
 func (p *Process) Exited() bool {
 	select {
 	case <-p.done:
@@ -344,14 +346,14 @@ func (p *Process) Exited() bool {
 	}
 }
 
-// Pid is the process id of the present life.
+// Pid returns the current process id, which Relaunch changes.
 func (p *Process) Pid() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.cmd.Process.Pid
 }
 
-// State says how the process ended, or that it runs.
+// State describes how the process ended, or returns "running".
 func (p *Process) State() string {
 	if !p.Exited() {
 		return "running"
@@ -359,7 +361,7 @@ func (p *Process) State() string {
 	return p.cmd.ProcessState.String()
 }
 
-// ProcessState is nil while the process runs.
+// ProcessState returns the exit state, or nil while the process runs.
 func (p *Process) ProcessState() *os.ProcessState {
 	if !p.Exited() {
 		return nil
@@ -367,17 +369,17 @@ func (p *Process) ProcessState() *os.ProcessState {
 	return p.cmd.ProcessState
 }
 
-// Stdout is what the process has written to its standard output so far.
+// Stdout returns the process's standard output so far.
 func (p *Process) Stdout() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return strings.Join(p.lines, "\n")
 }
 
-// Stderr is the last part of what the process has written to its standard error.
+// Stderr returns the last 64 KiB of the process's standard error.
 func (p *Process) Stderr() string { return p.stderr.String() }
 
-// Output is the end of both, for messages.
+// Output returns the tails of stdout and stderr, for failure messages.
 func (p *Process) Output() string {
 	out := p.Stdout()
 	if len(out) > 4<<10 {
@@ -386,7 +388,7 @@ func (p *Process) Output() string {
 	return "stdout:\n" + out + "\nstderr:\n" + p.Stderr()
 }
 
-// A Group is a process group that the test made, so that one kill reaches all of it.
+// A Group is a process group, so that one signal kills all its members.
 type Group struct{ leader *Process }
 
 // NewGroup starts an idle process that leads the group.
@@ -397,7 +399,7 @@ func NewGroup(t testing.TB) *Group {
 	return &Group{leader}
 }
 
-// Kill is kill -9 of the whole group at once. The group is gone afterwards; make a new one for the next life.
+// Kill sends SIGKILL to the whole group. The group cannot be reused; create a new one before restarting its members.
 func (g *Group) Kill() {
 	g.leader.t.Helper()
 	if err := syscall.Kill(-g.leader.Pid(), syscall.SIGKILL); err != nil {
@@ -406,10 +408,10 @@ func (g *Group) Kill() {
 	g.leader.Wait()
 }
 
-// Join puts the next lives of p into g.
+// Join makes p a member of g from its next start on.
 func (p *Process) Join(g *Group) { p.command.Group = g }
 
-// stopped says whether the kernel has stopped a process; where there is no /proc, sending the signal has to do.
+// stopped reports whether the kernel has stopped every thread of a process. Without /proc it assumes so.
 func stopped(pid int) bool {
 	states, err := threadStates(pid)
 	if err != nil {

@@ -15,8 +15,9 @@ import (
 	"testing"
 )
 
-// ProgramsVariable names a directory with built commands. The tests run those instead of building their own: to see that a test
-// fails with the commands of an older commit, or to build once for many packages.
+// ProgramsVariable is the environment variable that names a directory of prebuilt commands, which tests then run instead of
+// building their own. Use it to confirm that a test fails with an older commit's commands, or to build once for many
+// packages.
 const ProgramsVariable = "TEST_COMMANDS"
 
 // Program returns the path of a built command: "logbraid", "collector" or "embedded".
@@ -70,7 +71,7 @@ var programs = sync.OnceValues(func() (dir string, err error) {
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
 		return "", fmt.Errorf("lock %s: %w", lock.Name(), err)
 	}
-	// With the settings of "go test", which has just compiled nearly everything that the commands consist of.
+	// Use the same build settings as "go test", which has just compiled and cached nearly all of the commands' packages.
 	return dir, build(root, nil, dir+"/", "./cmd/logbraid", "./cmd/collector", "./cmd/embedded")
 })
 
@@ -79,8 +80,8 @@ func isModule(dir string) bool {
 	return err == nil
 }
 
-// dependOnSources looks at each source file of the commands. "go test" notes which files a test looks at, and runs the test again,
-// instead of showing its cached result, when one of them has changed.
+// dependOnSources stats each source file of the commands. "go test" tracks the files that a test accesses, and invalidates
+// the cached result when one of them changes.
 func dependOnSources(root string) error {
 	for _, dir := range []string{"cmd", "internal", "pkg", "python"} {
 		err := filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
@@ -96,7 +97,7 @@ func dependOnSources(root string) error {
 	return nil
 }
 
-// Build builds the program of a package into output, without cgo, so that it needs nothing where it runs.
+// Build builds a main package into output, without cgo, so that the binary has no runtime dependencies.
 func Build(output, pkg string) error { return build("", []string{"CGO_ENABLED=0"}, output, pkg) }
 
 func build(dir string, env []string, output string, packages ...string) error {

@@ -13,9 +13,9 @@ import (
 type Mode int
 
 const (
-	Pass    Mode = iota // hand on
-	Hold                // take and keep, to be delivered when the mode changes to Pass: bytes that are late
-	Drop                // take and throw away: bytes that are lost while the connection seems to live
+	Pass    Mode = iota // forward
+	Hold                // queue until the mode changes to Pass: simulates delay
+	Drop                // discard: simulates loss on a connection that seems alive
 	Trickle             // one byte a second
 )
 
@@ -26,9 +26,9 @@ type Proxy struct {
 	target   string
 
 	mu       sync.Mutex
-	changed  *sync.Cond // any of what follows
-	up, down Mode       // for new and present connections
-	cutAfter int        // bytes up until the next reset; negative: none
+	changed  *sync.Cond // signals a change to any field below
+	up, down Mode       // for current and new connections
+	cutAfter int        // upstream bytes until the next reset; negative: none
 	closed   bool
 	links    map[*link]bool
 	accepted int
@@ -46,8 +46,8 @@ type lane struct {
 	from, to net.Conn
 	mode     Mode
 	queue    []byte
-	ended    bool // from has no more
-	fixed    bool // detached: Set does not reach it
+	ended    bool // reading from has reached EOF or failed
+	detached bool // set by Detach; Set no longer affects it
 }
 
 // StartProxy listens on a free port and connects to target, host:port, for each client.
@@ -64,13 +64,13 @@ func StartProxy(t testing.TB, target string) *Proxy {
 	return p
 }
 
-// Addr is where clients connect to, host:port.
+// Addr returns the host:port that clients connect to.
 func (p *Proxy) Addr() string { return p.listener.Addr().String() }
 
-// URL is Addr as a NATS URL.
+// URL returns Addr as a NATS URL.
 func (p *Proxy) URL() string { return "nats://" + p.Addr() }
 
-// Set changes what is done with both directions of present and future connections.
+// Set sets the mode of each direction, for current and future connections.
 func (p *Proxy) Set(up, down Mode) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -82,7 +82,7 @@ func (p *Proxy) Set(up, down Mode) {
 	p.changed.Broadcast()
 }
 
-// Cut resets all present connections on both sides.
+// Cut resets all current connections on both sides.
 func (p *Proxy) Cut() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -92,14 +92,14 @@ func (p *Proxy) Cut() {
 	p.changed.Broadcast()
 }
 
-// CutAfter resets the connections after n more bytes have gone up, in the middle of whatever was being sent.
+// CutAfter resets the connection that is sending once n more bytes have gone upstream, even in the middle of a frame.
 func (p *Proxy) CutAfter(n int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.cutAfter = n
 }
 
-// Held is how many bytes from clients wait in the proxy.
+// Held returns how many bytes from clients are queued in the proxy.
 func (p *Proxy) Held() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -110,15 +110,15 @@ func (p *Proxy) Held() int {
 	return n
 }
 
-// Detach resets the clients' side of the present connections and keeps their servers' side open, with what Hold has taken. The
-// clients connect anew; the function that is returned hands the old bytes to the server, late.
+// Detach resets the client side of the current connections. It keeps the server side open, with the bytes that Hold has
+// queued. The clients reconnect, and deliver later sends the old bytes to the server.
 func (p *Proxy) Detach() (deliver func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var old []*link
 	for l := range p.links {
-		l.up.mode, l.up.fixed = Hold, true
-		l.down.mode, l.down.fixed, l.down.queue = Drop, true, nil
+		l.up.mode, l.up.detached = Hold, true
+		l.down.mode, l.down.detached, l.down.queue = Drop, true, nil
 		reset(l.up.from)
 		old = append(old, l)
 	}
@@ -133,21 +133,21 @@ func (p *Proxy) Detach() (deliver func()) {
 	}
 }
 
-// Accepted is how many connections clients have opened so far.
+// Accepted returns how many connections clients have opened so far.
 func (p *Proxy) Accepted() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.accepted
 }
 
-// Open is how many connections are open now.
+// Open returns how many connections are open.
 func (p *Proxy) Open() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.links)
 }
 
-// Close resets everything and listens no more.
+// Close resets all connections and stops listening.
 func (p *Proxy) Close() {
 	p.listener.Close()
 	p.mu.Lock()
@@ -197,7 +197,7 @@ func (p *Proxy) connect(client net.Conn) {
 }
 
 func (d *lane) set(m Mode) {
-	if d.fixed {
+	if d.detached {
 		return
 	}
 	d.mode = m
@@ -206,7 +206,7 @@ func (d *lane) set(m Mode) {
 	}
 }
 
-// cut is called with the proxy's lock held.
+// cut resets both sides of the link. The caller holds the proxy's lock.
 func (l *link) cut() {
 	l.gone = true
 	reset(l.up.from)
@@ -215,7 +215,7 @@ func (l *link) cut() {
 	l.proxy.changed.Broadcast()
 }
 
-// queueLimit is how far a lane reads ahead of a slow receiver. Hold has no limit: it is there to take what comes.
+// queueLimit is how far a lane reads ahead of a slow receiver. It does not apply to Hold, which must accept everything.
 const queueLimit = 1 << 20
 
 func (l *link) read(d *lane) {
@@ -251,10 +251,10 @@ func (l *link) write(d *lane) {
 		case l.gone:
 			return
 		case len(d.queue) > 0 && flows:
-			if !l.some(d) {
+			if !l.writeSome(d) {
 				return
 			}
-		case d.ended && len(d.queue) == 0 && !(d == l.down && d.fixed):
+		case d.ended && len(d.queue) == 0 && !(d == l.down && d.detached):
 			l.gone = true
 			l.up.from.Close()
 			l.up.to.Close()
@@ -267,8 +267,8 @@ func (l *link) write(d *lane) {
 	}
 }
 
-// some writes a part of the queue, with the lock given up meanwhile. It is false when the connection is over.
-func (l *link) some(d *lane) bool {
+// writeSome writes part of the queue, releasing the lock during the write. It returns false once the connection is closed.
+func (l *link) writeSome(d *lane) bool {
 	p := l.proxy
 	n := len(d.queue)
 	if d.mode == Trickle {
@@ -294,7 +294,7 @@ func (l *link) some(d *lane) bool {
 	case l.gone:
 		return false
 	case cutHere:
-		// The server is to see the beginning of the frame, so its side ends in good order and only the client's is reset.
+		// The server must receive the partial frame, so close its side gracefully and reset only the client's.
 		d.to.Close()
 		l.cut()
 		return false

@@ -14,24 +14,24 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/checker"
 )
 
-// A Rig is one log and all that stands around it. Its collector has a NATS server of its own (External), or is a master that brings one
-// (Embedded).
+// A Rig is a test fixture: one log directory and the processes around it. Its collector either uses a separate NATS server
+// (External) or is a master with a built-in one (Embedded).
 type Rig struct {
 	T         testing.TB
-	Dir       string // of the log
+	Dir       string // the log directory
 	Logs      []checker.Destination
-	Ledgers   string // what the workers logged
-	Buffers   string // a master's workers have their buffer files here, others when they are told: LOGBRAID_BUFFER_DIR
+	Ledgers   string // directory of the workers' ledgers
+	Buffers   string // directory of buffer files; workers without a master use it only if given LOGBRAID_BUFFER_DIR
 	Collector *Collector
-	Master    *Master // nil: External
-	Server    *Server // nil: Embedded
+	Master    *Master // nil for External
+	Server    *Server // nil for Embedded
 	Proxy     *Proxy  // between the workers and the server
 
 	reports []WorkerReport
 }
 
-// External starts a NATS server, unless the spec has the URL of one, and a collector. Where the spec names no handlers, it writes everything
-// as JSON and as text.
+// External starts a NATS server and a collector, which connects to spec.URL instead if that is set. If the spec has no
+// handlers, the collector writes everything as JSON and as text.
 func External(t testing.TB, spec CollectorSpec, options ...Option) *Rig {
 	t.Helper()
 	server := ServerSpec{}
@@ -41,7 +41,7 @@ func External(t testing.TB, spec CollectorSpec, options ...Option) *Rig {
 	return At(StartServer(t, server), spec, options...)
 }
 
-// At is External at a NATS server that is there.
+// At is External with an existing NATS server.
 func At(server *Server, spec CollectorSpec, options ...Option) *Rig {
 	t := server.t
 	t.Helper()
@@ -76,24 +76,25 @@ func newRig(t testing.TB, dir *string, handlers *[]string) *Rig {
 	return &Rig{T: t, Dir: *dir, Logs: logs, Ledgers: t.TempDir()}
 }
 
-// Logs are the two files that most tests let a collector write: everything as JSON, and everything as text.
+// Logs returns the handlers and destinations that most tests use: one file with everything as JSON, and one as text.
 func Logs(dir string) (handlers []string, destinations []checker.Destination) {
 	json, text := filepath.Join(dir, "app.jsonl"), filepath.Join(dir, "app.log")
 	return []string{"json://" + json, "file://" + text},
 		[]checker.Destination{{Path: json}, {Path: text, Format: checker.Text}}
 }
 
-// Steady logs in bursts, so that a fault of a few hundred milliseconds falls into the middle of it.
+// Steady logs in paced bursts, so that logging is still in progress during a fault of a few hundred milliseconds.
 var Steady = WorkerSpec{Burst: 20, Every: time.Millisecond, Payload: 60}
 
-// Worker starts a worker that notes what it logs, and answers commands.
+// Worker starts a worker that writes a ledger and serves commands.
 func (r *Rig) Worker(name string, spec WorkerSpec, more ...string) *Worker {
 	r.T.Helper()
 	spec.Ledger, spec.Serve = r.Ledgers, true
 	return StartWorker(r.T, name, spec, r.Env(name, more...))
 }
 
-// Env is the environment of a worker. Its log calls wait instead of dropping anything, unless more says otherwise: every record must arrive.
+// Env returns a worker's environment. Every record must arrive, so log calls block instead of dropping, unless more
+// overrides that.
 func (r *Rig) Env(name string, more ...string) Option {
 	r.T.Helper()
 	more = append([]string{"LOGBRAID_OVERFLOW=block", "LOGBRAID_BLOCK_TIMEOUT=10m"}, more...)
@@ -103,7 +104,8 @@ func (r *Rig) Env(name string, more ...string) Option {
 	return PlainEnv(r.Proxy.URL(), name, more...)
 }
 
-// Written waits until all that the workers have logged is in the files. In stream delivery a flush waits for the stream alone.
+// Written waits until everything that the workers have logged is in the files. A flush is not enough: in stream delivery it
+// waits only for the stream.
 func (r *Rig) Written(workers ...*Worker) {
 	r.T.Helper()
 	for _, w := range workers {
@@ -112,14 +114,14 @@ func (r *Rig) Written(workers ...*Worker) {
 	r.Collector.CatchUp()
 }
 
-// Drained waits until what killed workers left in their buffer files is written. A master delivers that by itself.
+// Drained waits until the buffer files of killed workers are written to the log. A master drains them automatically.
 func (r *Rig) Drained() {
 	r.T.Helper()
 	Until(r.T, "the buffers of killed workers to be drained", func() bool { return len(r.Left()) == 0 })
 	r.Collector.CatchUp()
 }
 
-// Left are the buffer files that are there.
+// Left returns the buffer files that exist.
 func (r *Rig) Left() []string {
 	r.T.Helper()
 	files, err := filepath.Glob(filepath.Join(r.Buffers, "*.ring"))
@@ -129,7 +131,7 @@ func (r *Rig) Left() []string {
 	return files
 }
 
-// Logged is how many bytes the ledgers have: it grows by about twenty with each log call that has returned.
+// Logged returns the total size of the ledgers, which grows by about twenty bytes with each log call that returns.
 func (r *Rig) Logged() (total int64) {
 	r.T.Helper()
 	entries, err := os.ReadDir(r.Ledgers)
@@ -144,7 +146,7 @@ func (r *Rig) Logged() (total int64) {
 	return total
 }
 
-// Finish ends workers. With patience nothing is dropped, and Close delivers everything.
+// Finish stops workers and checks that they dropped nothing and that Close delivered everything.
 func (r *Rig) Finish(workers ...*Worker) []WorkerReport {
 	r.T.Helper()
 	for _, w := range workers {
@@ -160,7 +162,8 @@ func (r *Rig) Finish(workers ...*Worker) []WorkerReport {
 	return r.reports
 }
 
-// Check ends the collector, and has the checker judge its files: they hold everything, once, in order. The counters must agree.
+// Check stops the collector and runs the checker on its files, which must have every record once and in order. The
+// collector's counters must agree.
 func (r *Rig) Check() collector.Stats {
 	r.T.Helper()
 	stats := r.stop()
@@ -180,13 +183,13 @@ func (r *Rig) Check() collector.Stats {
 	return stats
 }
 
-// CheckLossIsTold is Check for faults that destroy what no setting promised to keep: nothing is missing but what the log itself tells as
-// lost, to the record, and the collector counts the same.
+// CheckLossIsTold is Check for faults that destroy data which no setting promised to keep. The log must report exactly the
+// missing records as lost, and the collector's counters must agree.
 func (r *Rig) CheckLossIsTold() collector.Stats {
 	r.T.Helper()
 	stats := r.stop()
 	json, text := r.Logs[0], r.Logs[1]
-	json.LossTold = true // and then the checker holds logged = written + dropped + lost for each run
+	json.LossTold = true // the checker then requires logged = written + dropped + lost for each run
 	report := Check(r.T, r.Ledgers, json)[0]
 	if stats.Lost != report.GapLost || stats.Logged != stats.Written+stats.Lost || stats.Dropped != 0 {
 		r.T.Errorf("the collector counts logged %d, written %d, dropped %d, lost %d; the log tells of %d", stats.Logged, stats.Written, stats.Dropped, stats.Lost, report.GapLost)
@@ -205,7 +208,7 @@ func (r *Rig) stop() collector.Stats {
 	return stats
 }
 
-// Lines are the lines of the JSON log in which a text stands.
+// Lines returns the lines of the JSON log that contain text.
 func (r *Rig) Lines(text string) []string {
 	r.T.Helper()
 	b, err := os.ReadFile(r.Logs[0].Path)
@@ -216,7 +219,7 @@ func (r *Rig) Lines(text string) []string {
 	return slices.DeleteFunc(lines, func(line string) bool { return !strings.Contains(line, text) })
 }
 
-// Check reads the ledgers and holds each destination against them; whatever is wrong fails the test.
+// Check compares each destination with the ledgers. Any problem fails the test.
 func Check(t testing.TB, ledgers string, destinations ...checker.Destination) []*checker.Report {
 	t.Helper()
 	var reports []*checker.Report
@@ -230,7 +233,8 @@ func Check(t testing.TB, ledgers string, destinations ...checker.Destination) []
 	return reports
 }
 
-// CheckBut is Check for a log in which some kinds of problems are no fault of ours. It returns how many of these there are.
+// CheckBut is Check, but tolerates the given kinds of problem, for faults that logbraid cannot prevent. It returns the
+// number of tolerated problems.
 func CheckBut(t testing.TB, ledgers string, d checker.Destination, kinds ...checker.Kind) (n int) {
 	t.Helper()
 	report := read(t, ledgers, d)

@@ -21,10 +21,10 @@ const (
 	specVariable = "BRAIDTEST_SPEC"
 )
 
-// Play is what a role does. It returns when the role ends.
+// Play is the main function of a role.
 type Play func(*Role) error
 
-// roles are what every test package's binary can be.
+// roles returns the roles that are built into every test binary.
 func roles() map[string]Play {
 	return map[string]Play{
 		"idle":      func(r *Role) error { r.Ready(nil); <-r.Stopped(); return nil },
@@ -35,18 +35,18 @@ func roles() map[string]Play {
 	}
 }
 
-// Main runs the role that the environment asks for, or else the tests with hermetic.Run, and exits. Call it from TestMain. own are further roles,
-// of the test package.
+// Main runs the role named in the environment, or else the tests with hermetic.Run, and exits. Call it from TestMain. own
+// holds the test package's additional roles.
 func Main(run func() int, own map[string]Play) {
 	name := os.Getenv(roleVariable)
 	if name == "" {
-		// Tests of processes mostly wait: more of them than processors can run at once.
+		// These tests mostly wait, so run more of them in parallel than there are CPUs.
 		if err := flag.Set("test.parallel", strconv.Itoa(max(12, runtime.GOMAXPROCS(0)))); err != nil {
 			panic(err)
 		}
 		hermetic.Run(run)
 	}
-	if name == "trace" { // it passes its standard input on, so it must not read it
+	if name == "trace" { // the traced role inherits stdin, so the tracer must not read it
 		if err := trace(os.Getenv(specVariable)); err != nil {
 			fmt.Fprintf(os.Stderr, "trace: %v\n", err)
 			os.Exit(1)
@@ -61,7 +61,7 @@ func Main(run func() int, own map[string]Play) {
 		os.Exit(2)
 	}
 	role := &Role{spec: os.Getenv(specVariable), stop: make(chan struct{}), commands: make(chan string)}
-	// What the role starts in its turn, and what reads the environment as a whole, sees a clean one.
+	// Hide these from the role's children, and from code that reads the whole environment.
 	os.Unsetenv(roleVariable)
 	os.Unsetenv(specVariable)
 	go role.listen()
@@ -72,7 +72,7 @@ func Main(run func() int, own map[string]Play) {
 	os.Exit(0)
 }
 
-// RoleEnv is the environment by which a role starts this binary again in a role, as a child or in its own place.
+// RoleEnv returns the environment that starts this binary in a role, for a role that forks or re-executes itself.
 func RoleEnv(role string, spec any) ([]string, error) {
 	b, err := json.Marshal(spec)
 	return []string{roleVariable + "=" + role, specVariable + "=" + string(b)}, err
@@ -84,10 +84,10 @@ type Role struct {
 	stop     chan struct{}
 	stopOnce sync.Once
 	commands chan string
-	mu       sync.Mutex // whole lines on standard output
+	mu       sync.Mutex // keeps lines on stdout from interleaving
 }
 
-// Spec fills v with what the parent wants.
+// Spec decodes the parent's Command.Spec into v.
 func (r *Role) Spec(v any) error {
 	if err := json.Unmarshal([]byte(r.spec), v); err != nil {
 		return fmt.Errorf("read spec: %w", err)
@@ -95,10 +95,10 @@ func (r *Role) Spec(v any) error {
 	return nil
 }
 
-// Ready tells the parent that the role does what it is for, and what the parent needs to know.
+// Ready reports to the parent that the role has started, with v as the payload.
 func (r *Role) Ready(v any) { r.Say("ready", v) }
 
-// Say writes one line, word and the JSON of v, to the parent.
+// Say sends the parent one line: word, then v as JSON.
 func (r *Role) Say(word string, v any) {
 	b, err := json.Marshal(v)
 	if err != nil {
@@ -109,13 +109,13 @@ func (r *Role) Say(word string, v any) {
 	fmt.Fprintf(os.Stdout, "%s %s\n", word, b)
 }
 
-// Stopped is closed when the parent has said stop.
+// Stopped returns a channel that is closed when the parent sends "stop".
 func (r *Role) Stopped() <-chan struct{} { return r.stop }
 
-// Commands are the parent's other words. A role that takes none need not read them unless the parent sends some.
+// Commands returns the parent's commands other than "stop". A role must read it only if the parent sends any.
 func (r *Role) Commands() <-chan string { return r.commands }
 
-// Stop is for roles that are stopped by something else than the parent, a signal.
+// Stop closes the Stopped channel, for roles that are stopped by something other than the parent, such as a signal.
 func (r *Role) Stop() { r.stopOnce.Do(func() { close(r.stop) }) }
 
 func (r *Role) listen() {

@@ -26,15 +26,15 @@ type ServerSpec struct {
 	Args   []string // further arguments, as on nats-server's command line
 }
 
-// A Server is a nats-server in a process of its own: the server of go.mod's version with its own command line, as its main does it.
-// It keeps its port over Kill and Restart.
+// A Server is a nats-server in a child process. It has the version in go.mod, and parses its command line as the real binary
+// does. It keeps its port across Kill and Restart.
 type Server struct {
 	*Process
 	Port int
 	URL  string
 }
 
-// StartServer starts a nats-server and waits until it takes connections.
+// StartServer starts a nats-server and waits until it accepts connections.
 func StartServer(t testing.TB, spec ServerSpec, options ...Option) *Server {
 	t.Helper()
 	if spec.Port == 0 {
@@ -52,17 +52,17 @@ func StartServer(t testing.TB, spec ServerSpec, options ...Option) *Server {
 	return &Server{Process: p, Port: spec.Port, URL: fmt.Sprintf("nats://127.0.0.1:%d", spec.Port)}
 }
 
-// Restart starts the server again on its port and waits until it takes connections.
+// Restart starts the server again on its port and waits until it accepts connections.
 func (b *Server) Restart() {
 	b.t.Helper()
 	b.Process.Relaunch()
 	b.Ready(nil)
 }
 
-// Addr is host:port, for a Proxy.
+// Addr returns host:port, for a Proxy.
 func (b *Server) Addr() string { return fmt.Sprintf("127.0.0.1:%d", b.Port) }
 
-// Connect is a plain NATS connection of somebody who may do everything.
+// Connect returns a plain NATS connection without credentials, which the default configuration does not restrict.
 func (b *Server) Connect() *nats.Conn {
 	b.t.Helper()
 	nc, err := nats.Connect(b.URL, nats.Timeout(Guard))

@@ -16,7 +16,7 @@ var Tables = []string{"orders", "users", "items", "stock"}
 // TableRows is the length of each table.
 const TableRows = 200
 
-// TableText returns some rows of a table. After its last one, "users" has the row that kills the worker.
+// TableText returns the rows of a table in the range [from, to). "users" ends with an extra row that kills the worker.
 func TableText(table string, from, to int) string {
 	var text strings.Builder
 	for row := from; row < to; row++ {
@@ -28,8 +28,8 @@ func TableText(table string, from, to int) string {
 	return text.String()
 }
 
-// CheckTables waits for the end of that master's log, and expects each record of the program once and in order, the kill
-// and the error. logbraid runs a reading command on the log.
+// CheckTables waits until the log of the tables example is complete. It expects each record once and in order, including the
+// kill and the error. logbraid runs a query command on the log.
 func CheckTables(t testing.TB, logbraid func(args ...string) string) {
 	t.Helper()
 	want := map[string][]string{"master/": {"starting", "program failed load users: signal: killed"}}
@@ -45,7 +45,7 @@ func CheckTables(t testing.TB, logbraid func(args ...string) string) {
 		got = map[string][]string{}
 		for line := range strings.Lines(logbraid("logs", "--json", "--app", "tables")) {
 			var r struct{ Worker, Logger, Msg, Row, Error string }
-			// A wrapper logs that the master has failed, and stderr has a publisher's warnings of an outage.
+			// Skip a wrapper's record of the master's failure, and stderr, which has a publisher's outage warnings.
 			if json.Unmarshal([]byte(line), &r) == nil && r.Worker+" "+r.Msg != "master worker failed" && r.Logger != "stderr" {
 				key := r.Worker + "/" + r.Logger
 				got[key] = append(got[key], strings.TrimSpace(r.Msg+" "+r.Row+r.Error))

@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
 )
 
-// A Terminal is a real one, with a program in it.
+// A Terminal is a pseudo-terminal with a program running in it.
 type Terminal struct {
 	t      testing.TB
 	file   *os.File
@@ -44,7 +44,7 @@ func OnTerminal(t testing.TB, cmd *exec.Cmd) *Terminal {
 	return term
 }
 
-// Shows waits until the program has written a text.
+// Shows waits until the program has written text.
 func (term *Terminal) Shows(text string) {
 	term.t.Helper()
 	shown := func() bool { return strings.Contains(term.output.String(), text) }

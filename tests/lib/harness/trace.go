@@ -8,38 +8,38 @@ import (
 	"testing"
 )
 
-// A TraceSpec says which system calls of a traced role count, and what is done to one of them.
+// A TraceSpec selects which system calls of a traced role are counted, and the fault to inject into one of them.
 //
-// Why not strace: its when=N counts for each thread by itself, and a Go program's writer wanders between threads, so that "the
-// fifth write of the process" cannot be said. Here all threads share one count, and a run with At 0 lists the calls that the
-// following runs go through one by one.
+// strace cannot do this. Its when=N counts per thread, and goroutines move between threads, so it cannot address "the fifth
+// write of the process". Here all threads share one counter. A run with At 0 lists the calls, and later runs target them one
+// by one.
 type TraceSpec struct {
 	Under  []string // directories; a call counts when it concerns a file in or below one of them
 	Calls  []string // names of system calls; empty: WriteClass
-	At     int      // the number of the call that is acted upon, from 1; 0: only count
+	At     int      // number of the call that gets the fault, from 1; 0: only count
 	Act    Act
 	Errno  int    // for Fail
 	Delay  int    // for Delay, in milliseconds
-	Always bool   // act upon this and every later one
+	Always bool   // inject the fault into every later call too
 	Report string // file for the calls that were counted, one JSON object on each line; "" for none
 }
 
-// An Act is what is done to a system call.
+// An Act is a fault that is injected into a system call.
 type Act string
 
 const (
-	KillBefore Act = "kill before" // kill -9; the call is not carried out
-	KillAfter  Act = "kill after"  // kill -9; the call is carried out, but the program does not learn it
-	Fail       Act = "fail"        // the call is not carried out and returns Errno
-	Short      Act = "short"       // a write writes half
-	Delay      Act = "delay"       // the call begins later
+	KillBefore Act = "kill before" // SIGKILL before the call executes
+	KillAfter  Act = "kill after"  // SIGKILL after the call executes, before it returns
+	Fail       Act = "fail"        // the call is skipped and returns Errno
+	Short      Act = "short"       // a write writes only half of its bytes
+	Delay      Act = "delay"       // the call is delayed
 )
 
-// WriteClass are the system calls that change what is on the disk. openat counts only when it is for writing or creates.
+// WriteClass lists the system calls that modify the disk. openat counts only if it opens for writing or creates a file.
 var WriteClass = []string{"write", "pwrite64", "writev", "pwritev", "fsync", "fdatasync", "sync_file_range", "ftruncate", "fallocate",
 	"openat", "rename", "renameat", "renameat2", "link", "linkat", "symlinkat", "unlink", "unlinkat", "mkdir", "mkdirat", "copy_file_range", "sendfile", "splice"}
 
-// A TracedCall is one system call that counted.
+// A TracedCall is one system call that was counted.
 type TracedCall struct {
 	N    int
 	Name string
@@ -47,8 +47,7 @@ type TracedCall struct {
 	Size int64 // bytes, of a write
 }
 
-// Traced runs a role under the tracer, which passes on its input, its output and the way in which it ended. Killing the tracer
-// kills the role.
+// Traced runs a role under the tracer, which forwards its input, output and exit status. Killing the tracer kills the role.
 func Traced(spec TraceSpec) Option {
 	return func(c *Command) {
 		inner, err := json.Marshal(c.Spec)
@@ -66,7 +65,7 @@ type traceJob struct {
 	Spec  json.RawMessage
 }
 
-// ReadTrace reads what a traced role has left in TraceSpec.Report.
+// ReadTrace reads the file named by TraceSpec.Report.
 func ReadTrace(t testing.TB, path string) []TracedCall {
 	t.Helper()
 	file, err := os.Open(path)

@@ -14,14 +14,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// CanTrace says why Traced does not work here; nil when it does.
+// CanTrace returns nil if Traced works here, and otherwise the reason.
 func CanTrace() error { return nil }
 
-// call tells how to find the file that a system call is about: in which argument a descriptor or a path stands, the directory
-// descriptor that a relative path belongs to, and for a write how long it is.
+// call describes a system call's arguments: which ones hold the file descriptor, the directory descriptor for a relative
+// path, the path, and the length of a write.
 type call struct {
 	name string
-	fd   int // argument number, -1: none
+	fd   int // argument index, or -1 for none; likewise below
 	dir  int
 	path int
 	size int
@@ -53,10 +53,10 @@ var calls = map[uint64]call{
 	unix.SYS_SPLICE:          {"splice", 2, -1, -1, 4},
 }
 
-// syscallStop is what PTRACE_O_TRACESYSGOOD makes of the stop signal at a system call.
+// syscallStop is the stop signal for a system call under PTRACE_O_TRACESYSGOOD.
 const syscallStop = syscall.SIGTRAP | 0x80
 
-// trace is the role of the tracer: it runs the job's role as its only child.
+// trace is the tracer's role. It runs the job's role as its only child.
 func trace(text string) error {
 	var job traceJob
 	if err := json.Unmarshal([]byte(text), &job); err != nil {
@@ -70,7 +70,7 @@ func trace(text string) error {
 		tr.counted[name] = true
 	}
 	for i, dir := range tr.spec.Under {
-		// What the kernel calls it: /proc knows no symbolic links.
+		// Paths in /proc have symbolic links resolved.
 		if real, err := filepath.EvalSymlinks(dir); err == nil {
 			tr.spec.Under[i] = real
 		}
@@ -101,7 +101,7 @@ func trace(text string) error {
 		return fmt.Errorf("trace: %w", err)
 	}
 	if end.Signaled() {
-		syscall.Kill(os.Getpid(), end.Signal()) // end as the role did
+		syscall.Kill(os.Getpid(), end.Signal()) // die of the same signal as the role
 		select {}
 	}
 	os.Exit(end.ExitStatus())
@@ -117,7 +117,7 @@ type tracer struct {
 	leader  int
 }
 
-// thread is one traced thread, between the entry of a system call and its exit.
+// thread is the state of a traced thread between a system call's entry and its exit.
 type thread struct {
 	inside  bool
 	acting  Act
@@ -156,14 +156,14 @@ func (tr *tracer) run(pid int) (syscall.WaitStatus, error) {
 		if !ws.Stopped() {
 			continue
 		}
-		// A thread may be gone at any moment, killed with its process: ESRCH then, and Wait4 tells the rest.
+		// The process can be killed at any moment. The call then returns ESRCH, and Wait4 reports the exit.
 		if err := syscall.PtraceSyscall(tid, tr.stopped(tid, ws)); err != nil && err != syscall.ESRCH {
 			return ws, fmt.Errorf("continue thread: %w", err)
 		}
 	}
 }
 
-// stopped deals with one stop and returns the signal to be delivered.
+// stopped handles one ptrace stop and returns the signal to deliver.
 func (tr *tracer) stopped(tid int, ws syscall.WaitStatus) int {
 	th, known := tr.threads[tid]
 	if !known {
@@ -180,7 +180,7 @@ func (tr *tracer) stopped(tid int, ws syscall.WaitStatus) int {
 		return 0
 	case sig == syscall.SIGTRAP: // clone, exec
 		return 0
-	case sig == syscall.SIGSTOP && !known: // how a new thread begins
+	case sig == syscall.SIGSTOP && !known: // a new thread's initial stop
 		return 0
 	default:
 		return int(sig)
@@ -218,7 +218,7 @@ func (tr *tracer) enter(tid int, th *thread) {
 	case KillAfter:
 		th.acting = KillAfter
 	case Fail:
-		regs.Orig_rax = ^uint64(0) // no such system call: nothing is done
+		regs.Orig_rax = ^uint64(0) // an invalid system call number, so the kernel does nothing
 		th.acting = Fail
 		syscall.PtraceSetRegs(tid, &regs)
 	case Short:
@@ -228,7 +228,7 @@ func (tr *tracer) enter(tid int, th *thread) {
 			syscall.PtraceSetRegs(tid, &regs)
 		}
 	case Delay:
-		// All threads wait with this one: what a stalled disk does to a process is slower than that, never faster.
+		// This stalls the tracer, and with it every other thread at its next system call.
 		time.Sleep(time.Duration(tr.spec.Delay) * time.Millisecond)
 	}
 }
@@ -257,7 +257,7 @@ func opensForWriting(flags uint64) bool {
 	return flags&(unix.O_WRONLY|unix.O_RDWR|unix.O_CREAT|unix.O_TRUNC) != 0
 }
 
-// file is the path that a call is about.
+// file returns the path that a call operates on.
 func (tr *tracer) file(tid int, c call, args [6]uint64) string {
 	if c.fd >= 0 {
 		return descriptor(tid, int32(args[c.fd]))

@@ -135,7 +135,7 @@ func TestTraceShortensAWrite(t *testing.T) {
 	if p.Wait() != 0 || size(t, dir+"/c") != 50 {
 		t.Errorf("%d bytes\n%s", size(t, dir+"/c"), p.Output())
 	}
-	// os.File writes the rest by itself: one call more, of half the size.
+	// os.File retries the short write: one more call, of half the size.
 	if calls := ReadTrace(t, report); len(calls) != 16 || calls[5].Size != 5 {
 		t.Errorf("%+v", calls)
 	}

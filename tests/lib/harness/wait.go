@@ -10,11 +10,11 @@ import (
 	"time"
 )
 
-// Guard is how long anything may take before the harness believes that it hangs. No test depends on it being short.
+// Guard is the timeout after which the harness assumes a hang. No test depends on it being short.
 const Guard = 120 * time.Second
 
-// afterExit is how long a wait goes on after an unexpected exit: what the process did last may still be on its way.
-const afterExit = 10 * time.Second
+// exitGrace is how long a wait continues after an unexpected exit, since the process's last effects may still be in flight.
+const exitGrace = 10 * time.Second
 
 // running maps each Process to the name of its test, until that test ends.
 var running sync.Map
@@ -32,7 +32,7 @@ func poll(t testing.TB, cond func() bool) error {
 	began := time.Now()
 	allWell := began
 	for pause := time.Millisecond; ; pause = min(2*pause, 20*time.Millisecond) {
-		now, gone := time.Now(), unexpectedExit(t) // before cond, which thus sees all that the process did
+		now, gone := time.Now(), unexpectedExit(t) // read before cond, so that cond sees everything the process did
 		switch {
 		case cond():
 			return nil
@@ -40,15 +40,15 @@ func poll(t testing.TB, cond func() bool) error {
 			return fmt.Errorf("not within %v", Guard)
 		case gone == nil:
 			allWell = now
-		case now.Sub(allWell) > afterExit:
+		case now.Sub(allWell) > exitGrace:
 			return gone
 		}
 		time.Sleep(pause)
 	}
 }
 
-// unexpectedExit reports a process of the test, or of a test above it, whose exit the test has neither caused nor seen. An exit
-// without an error code counts only if no other process is left to do the work.
+// unexpectedExit returns an error if a process of the test, or of a parent test, has exited without the test causing or
+// observing it. An exit with status 0 or by a signal counts only if no other process is left to do the work.
 func unexpectedExit(t testing.TB) error {
 	var last error
 	alive := false

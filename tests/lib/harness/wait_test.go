@@ -12,7 +12,7 @@ import (
 func TestWaitEndsAfterAnUnexpectedExit(t *testing.T) {
 	for _, c := range []struct {
 		name, script string
-		beside, seen bool // another process goes on; the test has waited for the exit
+		beside, seen bool // another process keeps running; the test has waited for the exit
 		want         string
 	}{
 		{"failure", "exit 3", true, false, "sh has exited (exit status 3)"},

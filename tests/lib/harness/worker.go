@@ -18,21 +18,21 @@ import (
 
 // A WorkerSpec describes a worker: a process with one publisher, configured by its environment, and a ledger.
 type WorkerSpec struct {
-	Ledger     string        // directory; "" writes none
-	Records    int           // per goroutine; 0: until told to stop, or with Serve none
+	Ledger     string        // directory for the ledger; "": no ledger
+	Records    int           // per goroutine; 0: unlimited until "stop", or none with Serve
 	Goroutines int           // 0: 1
 	Every      time.Duration // pause of a goroutine after each burst; 0: none
 	Burst      int           // records between two pauses; 0: 1
 	FrontEnd   string        // one of FrontEnds(); "": native
-	Loggers    []string      // taken in turn; empty: etl.load
-	Levels     []string      // taken in turn, each for one record; empty: info
-	Payload    int           // bytes of awkward text in each record
-	Serve      bool          // when all is logged, answer commands until stop: "log N", "flush", "stats", "latency"
-	Leave      bool          // end without Close: what a program does that forgets it
+	Loggers    []string      // round-robin; empty: etl.load
+	Levels     []string      // round-robin; empty: info
+	Payload    int           // bytes of checker.Payload text in each record
+	Serve      bool          // after logging, serve commands until "stop": "log N", "flush", "stats", "latency"
+	Leave      bool          // exit without calling Close, like a program that forgets to
 	CloseWait  time.Duration // how long Close may take; 0: the harness's Guard
 }
 
-// A WorkerReport is what a worker says at its end.
+// A WorkerReport is what a worker prints after it closes its publisher.
 type WorkerReport struct {
 	Run     string
 	Calls   int // log calls that returned
@@ -40,9 +40,9 @@ type WorkerReport struct {
 	Dropped uint64
 	Acked   uint64
 	Close   string          // the error of Close
-	Unacked uint64          // when that is an UnackedError
+	Unacked uint64          // set if Close returned an UnackedError
 	Latency Latency         // of the log calls
-	Stats   json.RawMessage // publisher.Stats as it stands
+	Stats   json.RawMessage // the complete publisher.Stats
 }
 
 // A Worker is a worker's process.
@@ -51,8 +51,8 @@ type Worker struct {
 	Name string
 }
 
-// StartWorker starts a worker and waits until its publisher is there. The environment tells the publisher where to publish: it
-// comes from the master, or from PlainEnv.
+// StartWorker starts a worker and waits until it has created its publisher. The environment sets where it publishes; use
+// Master.WorkerEnv or PlainEnv.
 func StartWorker(t testing.TB, name string, spec WorkerSpec, options ...Option) *Worker {
 	t.Helper()
 	w := LaunchWorker(t, name, spec, options...)
@@ -60,14 +60,14 @@ func StartWorker(t testing.TB, name string, spec WorkerSpec, options ...Option) 
 	return w
 }
 
-// LaunchWorker starts a worker and does not wait: for crowds of them.
+// LaunchWorker starts a worker without waiting, so that many can start at once.
 func LaunchWorker(t testing.TB, name string, spec WorkerSpec, options ...Option) *Worker {
 	t.Helper()
 	p := Start(t, with(Command{Name: name, Role: "worker", Spec: spec}, options))
 	return &Worker{Process: p, Name: name}
 }
 
-// PlainEnv is the environment of a worker against a server that asks for no credentials.
+// PlainEnv returns a worker's environment for a server without authentication.
 func PlainEnv(url, worker string, more ...string) Option {
 	return Env(append([]string{"LOGBRAID_NATS_URL=" + url, "LOGBRAID_APP=etl", "LOGBRAID_WORKER=" + worker}, more...)...)
 }
@@ -85,7 +85,7 @@ func (w *Worker) WaitLogged() {
 	w.Line("logged")
 }
 
-// Report waits for the worker's end in good order and returns what it says then.
+// Report waits for the worker to exit cleanly and returns its report.
 func (w *Worker) Report() WorkerReport {
 	w.t.Helper()
 	var r WorkerReport
@@ -94,7 +94,7 @@ func (w *Worker) Report() WorkerReport {
 	return r
 }
 
-// Log lets each goroutine of a worker that serves log n more records, and waits until the calls have returned.
+// Log makes each goroutine log n more records, and waits until the calls have returned. It requires WorkerSpec.Serve.
 func (w *Worker) Log(n int) {
 	w.t.Helper()
 	w.BeginLog(n)
@@ -115,7 +115,7 @@ func (w *Worker) Flush() {
 	}
 }
 
-// Latency is that of the log calls since the last time it was asked for.
+// Latency returns the latency of the log calls since the previous call of Latency.
 func (w *Worker) Latency() Latency {
 	w.t.Helper()
 	var l Latency
@@ -123,7 +123,7 @@ func (w *Worker) Latency() Latency {
 	return l
 }
 
-// Stats are the publisher's counters.
+// Stats returns the publisher's counters.
 func (w *Worker) Stats() publisher.Stats {
 	w.t.Helper()
 	var s publisher.Stats
@@ -131,7 +131,7 @@ func (w *Worker) Stats() publisher.Stats {
 	return s
 }
 
-// Finish asks the worker to stop logging and to close, and returns what it says then.
+// Finish asks the worker to stop logging and close, and returns its report.
 func (w *Worker) Finish() WorkerReport {
 	w.t.Helper()
 	w.Send("stop")
@@ -147,7 +147,7 @@ func playWorker(r *Role) error {
 	if err != nil {
 		return err
 	}
-	w, err := newWork(r, spec, pub)
+	w, err := newWorkerRole(r, spec, pub)
 	if err != nil {
 		return err
 	}
@@ -177,24 +177,24 @@ func playWorker(r *Role) error {
 	return w.close()
 }
 
-// work is a worker's doing.
-type work struct {
+// workerRole is the state of a worker, in the child process.
+type workerRole struct {
 	role   *Role
 	spec   WorkerSpec
 	pub    *publisher.Publisher
 	front  frontEnd
 	ledger *checker.Writer
 
-	next []int // by goroutine: its next record's number; each goroutine has its own element
+	next []int // number of each goroutine's latest record; a goroutine accesses only its own element
 
 	mu      sync.Mutex
 	calls   int
-	latency []time.Duration // of the calls since the last time that somebody asked
+	latency []time.Duration // of the calls since the last "latency" command
 	err     error
 }
 
-func newWork(r *Role, spec WorkerSpec, pub *publisher.Publisher) (*work, error) {
-	w := &work{role: r, spec: spec, pub: pub}
+func newWorkerRole(r *Role, spec WorkerSpec, pub *publisher.Publisher) (*workerRole, error) {
+	w := &workerRole{role: r, spec: spec, pub: pub}
 	w.spec.Goroutines = max(w.spec.Goroutines, 1)
 	if len(w.spec.Loggers) == 0 {
 		w.spec.Loggers = []string{"etl.load"}
@@ -215,8 +215,8 @@ func newWork(r *Role, spec WorkerSpec, pub *publisher.Publisher) (*work, error) 
 	return w, nil
 }
 
-// answer carries out the parent's commands.
-func (w *work) answer(word, rest string) (any, error) {
+// answer executes one of the parent's commands.
+func (w *workerRole) answer(word, rest string) (any, error) {
 	switch word {
 	case "log":
 		n, err := strconv.Atoi(rest)
@@ -234,7 +234,7 @@ func (w *work) answer(word, rest string) (any, error) {
 		return nil, w.pub.Flush(ctx)
 	case "stats":
 		return w.pub.Stats(), nil
-	case "latency": // of the calls since the last time
+	case "latency": // of the calls since the last such command
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		l := summary(w.latency)
@@ -244,15 +244,16 @@ func (w *work) answer(word, rest string) (any, error) {
 	return nil, fmt.Errorf("unknown command %q", word)
 }
 
-// log lets each goroutine log so many records and waits for them; 0: until the parent says stop.
-func (w *work) log(records int) error {
+// log makes each goroutine log the given number of records, and waits for them. With 0 they log until the parent sends
+// "stop".
+func (w *workerRole) log(records int) error {
 	if w.next == nil {
 		w.next = make([]int, w.spec.Goroutines)
 	}
 	var wg sync.WaitGroup
 	for g := range w.spec.Goroutines {
 		wg.Go(func() {
-			calls, times, err := w.one(g, records)
+			calls, times, err := w.logLoop(g, records)
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			w.calls += calls
@@ -264,8 +265,8 @@ func (w *work) log(records int) error {
 	return w.err
 }
 
-// one is a goroutine's loop: a record, and after the call its line in the ledger.
-func (w *work) one(g, records int) (calls int, times []time.Duration, err error) {
+// logLoop is one goroutine's loop. It writes each ledger line after the log call has returned.
+func (w *workerRole) logLoop(g, records int) (calls int, times []time.Duration, err error) {
 	run := w.pub.Identity().Run
 	for records == 0 || calls < records {
 		select {
@@ -296,7 +297,7 @@ func (w *work) one(g, records int) (calls int, times []time.Duration, err error)
 	return calls, times, nil
 }
 
-func (w *work) close() error {
+func (w *workerRole) close() error {
 	wait := w.spec.CloseWait
 	if wait == 0 {
 		wait = Guard

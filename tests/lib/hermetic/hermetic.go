@@ -1,5 +1,5 @@
-// Package hermetic is the start of every test package. It makes the tests independent of the shell that started them, and ends
-// the processes that they leave behind.
+// Package hermetic is the entry point of every test package. It isolates the tests from the shell that started them, and
+// kills the processes that they leave behind.
 //
 //	func TestMain(m *testing.M) { hermetic.Run(m.Run) }
 package hermetic
@@ -18,7 +18,7 @@ const markVariable = "HERMETIC_RUN"
 // Run runs the tests and exits with their exit code. It first removes logbraid's and NATS's settings from the environment, gives
 // children the default action for every signal, and sets the umask to 022.
 //
-// A test binary that a test starts again keeps its environment, signals and umask, since that test chose them.
+// A test binary that is re-executed by a test keeps its environment, signals and umask, since that test chose them.
 func Run(tests func() int) {
 	sweepIfAsked()
 	if os.Getenv(markVariable) != "" {
@@ -42,8 +42,8 @@ func Run(tests func() int) {
 	os.Exit(code)
 }
 
-// Env returns an environment entry that ties a process and all its descendants to a test: if the test fails, they are killed at its
-// end. A process whose environment is built from nothing needs the entry, or it is not found at all.
+// Env returns an environment entry that ties a process and all its descendants to a test: if the test fails, they are killed
+// at its end. A process that does not inherit the test's environment needs the entry, or the sweeper cannot find it either.
 func Env(t testing.TB) string {
 	mark := os.Getenv(markVariable) + "." + rand.Text()
 	t.Cleanup(func() {

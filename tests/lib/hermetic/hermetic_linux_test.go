@@ -15,8 +15,8 @@ func TestMain(m *testing.M) { Run(m.Run) }
 
 const scenario = "HERMETIC_SCENARIO"
 
-// again returns a command that runs the calling test as a new run of this binary, after a line of shell.
-func again(t *testing.T, setup, name string) *exec.Cmd {
+// rerun returns a command that runs the shell line setup, and then the calling test in a new run of this binary.
+func rerun(t *testing.T, setup, name string) *exec.Cmd {
 	cmd := exec.Command("sh", "-c", setup+`; exec "$0" -test.run="^$1\$"`, os.Args[0], t.Name())
 	cmd.Env = append(os.Environ(), markVariable+"=", scenario+"="+name)
 	return cmd
@@ -32,7 +32,7 @@ func TestChildrenInheritNothing(t *testing.T) {
 		return
 	}
 	setup := `trap '' HUP INT QUIT PIPE TSTP TTIN TTOU; umask 077; export LOGBRAID_LEVELS=warn _LOGBRAID_X=1 NATS_URL=x OTHER=kept`
-	out, err := again(t, setup, "child").Output()
+	out, err := rerun(t, setup, "child").Output()
 	// Signals from 32 on belong to the C library.
 	got := strings.Fields(string(out))
 	if err != nil || len(got) < 4 || got[0] != "0022" || !slices.Contains([]string{"00000000", "80000000"}, got[2][8:]) || got[3] != "[kept]" {
@@ -46,7 +46,7 @@ func TestNoProcessIsLeft(t *testing.T) {
 		return
 	}
 	for _, name := range []string{"pass", "fail", "panic", "kill"} {
-		cmd := again(t, ":", name)
+		cmd := rerun(t, ":", name)
 		r, w, err := os.Pipe()
 		if err != nil {
 			t.Fatal(err)

@@ -13,8 +13,8 @@ import (
 // resetProcess undoes what nohup, a background job or a strict umask would pass on to the tests' children.
 func resetProcess() {
 	syscall.Umask(0o022)
-	// A child inherits an ignored signal, but gets the default action for a caught one. Nothing reads the channel, so
-	// this process goes on ignoring them.
+	// A child inherits an ignored signal, but gets the default action for a caught one. Nothing reads the channel, so this
+	// process still ignores them.
 	for _, sig := range ignoredSignals() {
 		signal.Notify(make(chan os.Signal, 1), sig)
 	}

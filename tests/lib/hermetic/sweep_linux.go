@@ -60,7 +60,7 @@ func killMarked(mark string) {
 func marked(mark string) (pids []int) {
 	files, _ := filepath.Glob("/proc/[0-9]*/environ")
 	for _, file := range files {
-		env, _ := os.ReadFile(file) // it has exited, or is another user's
+		env, _ := os.ReadFile(file) // fails if the process has exited or belongs to another user
 		if bytes.Contains(env, []byte(markVariable+"="+mark)) {
 			pid, _ := strconv.Atoi(filepath.Base(filepath.Dir(file)))
 			pids = append(pids, pid)

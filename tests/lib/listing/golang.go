@@ -89,7 +89,7 @@ func (f Frame) Build(t testing.TB, blocks []Listing) string {
 	}
 	program := filepath.Join(dir, "etl")
 	cmd := exec.Command("go", "build", "-ldflags=-w", "-overlay", write("overlay.json", string(list)), "-o", program, "./etl")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0") // as go vet has compiled what they import, in CI
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0") // reuses the packages that go vet has compiled in CI
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

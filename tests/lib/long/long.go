@@ -1,9 +1,10 @@
-// Package long tells tests how much time they may take. By default each promise is shown once, in three minutes for all packages;
+// Package long selects how thorough the tests are. The default short suite tests each guarantee once, and takes three
+// minutes for all packages.
 //
 //	TEST_LONG=1 go test -timeout 0 ./...
 //
-// runs everything, with as many rounds as have to be seen before a release. It is a variable and not a flag because go test
-// refuses a flag that one of the packages does not know.
+// runs everything, with the number of rounds required before a release. It is an environment variable because go test
+// rejects a flag that any of the packages does not define.
 package long
 
 import (
@@ -22,7 +23,7 @@ func Only(t testing.TB) {
 	}
 }
 
-// Costly skips a test that takes a good part of the three minutes, unless CI is set, as .ci/run has it.
+// Costly skips a test that would use much of the short suite's time, unless CI is set, as it is in .ci/run.
 func Costly(t testing.TB) {
 	t.Helper()
 	if !thorough() {
@@ -30,8 +31,8 @@ func Costly(t testing.TB) {
 	}
 }
 
-// Full skips a test that is too slow for .ci/run, or that depends on races inside another program, unless TEST_FULL is set, as
-// .ci/full has it.
+// Full skips a test that is too slow for .ci/run, or that depends on races inside another program, unless TEST_FULL is set,
+// as it is in .ci/full.
 func Full(t testing.TB) {
 	t.Helper()
 	if !Wanted() && os.Getenv("TEST_FULL") == "" {
@@ -41,7 +42,7 @@ func Full(t testing.TB) {
 
 func thorough() bool { return Wanted() || os.Getenv("CI") != "" || os.Getenv("TEST_FULL") != "" }
 
-// Deliveries are the kinds of delivery that a test of something else goes through: by default direct alone.
+// Deliveries returns the delivery modes for a test that is not specific to one: by default only direct.
 func Deliveries() []string {
 	if thorough() {
 		return []string{"direct", "stream"}
@@ -49,7 +50,7 @@ func Deliveries() []string {
 	return []string{"direct"}
 }
 
-// Stride is the step of a loop through all bytes or calls: n by default, 1 where Costly tests run.
+// Stride returns the step for a loop over all bytes or calls: n by default, and 1 when Costly tests run.
 func Stride(n int) int {
 	if thorough() {
 		return 1

@@ -1,4 +1,4 @@
-// Package needs skips tests that the system cannot run, and says why.
+// Package needs skips tests that the system cannot run, with the reason.
 package needs
 
 import (
@@ -18,7 +18,7 @@ func Unix(t testing.TB, what string) {
 	}
 }
 
-// Linux skips a test on other systems. what is what they lack.
+// Linux skips a test on other systems. what completes "only Linux has ...".
 func Linux(t testing.TB, what string) {
 	t.Helper()
 	if runtime.GOOS != "linux" {
@@ -44,7 +44,7 @@ func Sockets(t testing.TB) {
 	l.Close()
 }
 
-// Program skips a test where a program is not in PATH. Under Wine that is so for go itself.
+// Program skips a test if a program is not in PATH. Under Wine, that includes go itself.
 func Program(t testing.TB, name string) {
 	t.Helper()
 	if _, err := exec.LookPath(name); err != nil {
