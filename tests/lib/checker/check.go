@@ -41,7 +41,8 @@ const seqLimit = 1 << 32
 func Check(accepted *Accepted, d Destination) (*Report, error) {
 	files, err := d.Files, error(nil)
 	if files == nil {
-		if files, err = Generations(d.Path); err != nil {
+		files, err = Generations(d.Path)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -84,6 +85,11 @@ type runState struct {
 // A gap is the content of a "records lost" record: count of the seqs from first to last were lost, and the rest were
 // dropped.
 type gap struct{ first, last, count uint64 }
+
+func (g gap) valid() bool {
+	validRange := 1 <= g.first && g.first <= g.last && g.last < seqLimit
+	return validRange && g.count <= g.last-g.first+1
+}
 
 type sourceState struct{ goroutines map[int]*goroutineState }
 
@@ -207,11 +213,12 @@ func (c *check) nonLedgerLine(at position, r *record, id string) {
 		c.runs[of].lost += count
 		first, ok1 := r.number("first")
 		last, ok2 := r.number("last")
-		if !ok1 || !ok2 || first < 1 || last < first || last >= seqLimit || count > last-first+1 {
+		g := gap{first, last, count}
+		if !ok1 || !ok2 || !g.valid() {
 			c.report.add(Keys, at, "records lost, %d from %d to %d", count, first, last)
 			return
 		}
-		c.runs[of].gaps = append(c.runs[of].gaps, gap{first, last, count})
+		c.runs[of].gaps = append(c.runs[of].gaps, g)
 	}
 }
 
@@ -284,7 +291,8 @@ func (c *check) missing(s *source) (n uint64, example string) {
 			if c.d.Select != nil && !c.d.Select(e) {
 				continue
 			}
-			if n++; n == 1 {
+			n++
+			if n == 1 {
 				example = e.ID()
 			}
 		}
@@ -352,7 +360,8 @@ func splitID(id string) (source string, g, n int, ok bool) {
 	}
 	g, err1 := strconv.Atoi(p[1])
 	n, err2 := strconv.Atoi(p[2])
-	return p[0], g, n, err1 == nil && err2 == nil && g >= 0 && n >= 1
+	parsed := err1 == nil && err2 == nil
+	return p[0], g, n, parsed && g >= 0 && n >= 1
 }
 
 func sorted[V any](m map[string]V) []string {
@@ -370,9 +379,19 @@ var (
 	textID   = regexp.MustCompile(` id=([^ ."]+\.\d+\.\d+)(?: |$)`)
 )
 
+// mustBeEscaped reports whether r is a control character, a bidirectional control, or U+FFFD, which is what invalid UTF-8
+// decodes to.
+func mustBeEscaped(r rune) bool {
+	control := r < 0x20 || r >= 0x7f && r < 0xa0
+	bidiOverride := r >= 0x202a && r <= 0x202e
+	bidiIsolate := r >= 0x2066 && r <= 0x2069
+	bidi := bidiOverride || bidiIsolate
+	return control || bidi || r == 0xfffd
+}
+
 func (c *check) textLine(at position, line []byte) {
 	for _, r := range string(line) {
-		if r < 0x20 || r >= 0x7f && r < 0xa0 || r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069 || r == 0xfffd {
+		if mustBeEscaped(r) {
 			c.report.add(Invalid, at, "%q in %.80q", r, line)
 			return
 		}
@@ -381,7 +400,8 @@ func (c *check) textLine(at position, line []byte) {
 		return
 	}
 	head := textHead.FindSubmatch(line)
-	if c.inText = head != nil; !c.inText {
+	c.inText = head != nil
+	if !c.inText {
 		c.report.add(Invalid, at, "not a text line: %.80q", line)
 		return
 	}

@@ -131,7 +131,8 @@ func (a *Accepted) read(name string, index map[string]uint16) error {
 		}
 		line = line[:len(line)-1]
 		if s == nil {
-			if s, err = a.begin(string(line)); err != nil {
+			s, err = a.begin(string(line))
+			if err != nil {
 				return err
 			}
 			continue

@@ -155,7 +155,8 @@ func (r *record) decode() error {
 		return fmt.Errorf("seq: %w", err)
 	}
 	var err error
-	if r.time, err = time.Parse(timeLayout, when); err != nil || len(when) != len(timeLayout) {
+	r.time, err = time.Parse(timeLayout, when)
+	if err != nil || len(when) != len(timeLayout) {
 		return fmt.Errorf("time %q", when)
 	}
 	switch {

@@ -23,7 +23,8 @@ func Agree(t testing.TB, d checker.Destination, report *checker.Report) {
 	}
 	files, err := d.Files, error(nil)
 	if files == nil {
-		if files, err = checker.Generations(d.Path); err != nil {
+		files, err = checker.Generations(d.Path)
+		if err != nil {
 			t.Fatalf("verify: %v", err)
 		}
 	}
@@ -74,10 +75,13 @@ func Disagreement(v *verify.Report, report *checker.Report, full bool) string {
 		differ("twice", v.Duplicates, s.Twice)
 	}
 	// verify accepts files in any order, so it checks the order only within each file.
-	if v.Disorder > 0 && s.Disorder == 0 || v.Disorder == 0 && s.Disorder > 0 && report.Files == 1 {
+	onlyVerify := v.Disorder > 0 && s.Disorder == 0
+	onlyChecker := v.Disorder == 0 && s.Disorder > 0
+	if onlyVerify || onlyChecker && report.Files == 1 {
 		differ("out of order", v.Disorder, s.Disorder)
 	}
-	if ok := v.Records > 0 && s.Unexplained == 0 && s.Twice == 0 && v.Disorder == 0; v.OK != ok {
+	intact := s.Unexplained == 0 && s.Twice == 0 && v.Disorder == 0
+	if ok := v.Records > 0 && intact; v.OK != ok {
 		differ("the verdict is", v.OK, ok)
 	}
 	return strings.Join(wrong, "; ")

@@ -103,7 +103,8 @@ func (d *PowerDisk) Restore() {
 	// A mount namespace created in the meantime (for a container or a network namespace) still has the disk mounted. While
 	// it is mounted anywhere, a new mount would return the file system that was shut down.
 	Until(d.t, "nobody to have the disk mounted", func() bool { return !d.attached() })
-	if d.cuts++; d.cuts%2 == 1 {
+	d.cuts++
+	if d.cuts%2 == 1 {
 		defer d.takeNumber()()
 	}
 	if err := d.mount(); err != nil {

@@ -188,7 +188,16 @@ func (p *Process) Line(word string) string {
 		return found
 	}
 	// Use poll, because a process that the role depends on, such as its server, may have exited.
-	err := poll(p.t, func() bool { return take() || p.Exited() && (take() || true) })
+	err := poll(p.t, func() bool {
+		if take() {
+			return true
+		}
+		if !p.Exited() {
+			return false
+		}
+		take() // the line may have arrived just before the exit
+		return true
+	})
 	if err != nil {
 		p.t.Fatalf("%s said no %q: %v", p.command.Name, word, err)
 	}

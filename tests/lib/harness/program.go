@@ -85,7 +85,8 @@ func isModule(dir string) bool {
 func dependOnSources(root string) error {
 	for _, dir := range []string{"cmd", "internal", "pkg", "python"} {
 		err := filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
-			if err == nil && (strings.HasSuffix(path, ".go") || strings.HasSuffix(path, ".py")) && !strings.HasSuffix(path, "_test.go") {
+			isSource := strings.HasSuffix(path, ".go") || strings.HasSuffix(path, ".py")
+			if err == nil && isSource && !strings.HasSuffix(path, "_test.go") {
 				_, err = os.Stat(path)
 			}
 			return err

@@ -247,6 +247,7 @@ func (l *link) write(d *lane) {
 	defer p.mu.Unlock()
 	for {
 		flows := d.mode == Pass || d.mode == Trickle
+		detachedDown := d == l.down && d.detached
 		switch {
 		case l.gone:
 			return
@@ -254,7 +255,7 @@ func (l *link) write(d *lane) {
 			if !l.writeSome(d) {
 				return
 			}
-		case d.ended && len(d.queue) == 0 && !(d == l.down && d.detached):
+		case d.ended && len(d.queue) == 0 && !detachedDown:
 			l.gone = true
 			l.up.from.Close()
 			l.up.to.Close()

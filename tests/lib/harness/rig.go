@@ -154,7 +154,8 @@ func (r *Rig) Finish(workers ...*Worker) []WorkerReport {
 	}
 	for _, w := range workers {
 		report := w.Report()
-		if report.Close != "" || report.Dropped != 0 || report.Acked != report.Logged || report.Logged != uint64(report.Calls) {
+		delivered := report.Dropped == 0 && report.Acked == report.Logged && report.Logged == uint64(report.Calls)
+		if report.Close != "" || !delivered {
 			r.T.Errorf("%s: Close %q, %d calls, logged %d, acked %d, dropped %d", w.Name, report.Close, report.Calls, report.Logged, report.Acked, report.Dropped)
 		}
 		r.reports = append(r.reports, report)

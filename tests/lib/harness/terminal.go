@@ -33,7 +33,8 @@ func OnTerminal(t testing.TB, cmd *exec.Cmd) *Terminal {
 	}
 	term := &Terminal{t: t, file: file}
 	t.Cleanup(func() {
-		if file.Close(); t.Failed() {
+		file.Close()
+		if t.Failed() {
 			t.Logf("the terminal got %q", term.output.String())
 		}
 	})

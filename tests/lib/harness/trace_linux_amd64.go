@@ -172,7 +172,8 @@ func (tr *tracer) stopped(tid int, ws syscall.WaitStatus) int {
 	}
 	switch sig := ws.StopSignal(); {
 	case sig == syscallStop:
-		if th.inside = !th.inside; th.inside {
+		th.inside = !th.inside
+		if th.inside {
 			tr.enter(tid, th)
 		} else if th.acting != "" {
 			tr.leave(tid, th)
@@ -193,7 +194,10 @@ func (tr *tracer) enter(tid int, th *thread) {
 		return
 	}
 	c, ok := calls[regs.Orig_rax]
-	if !ok || !tr.counted[c.name] || c.name == "openat" && !opensForWriting(regs.Rdx) {
+	if !ok || !tr.counted[c.name] {
+		return
+	}
+	if c.name == "openat" && !opensForWriting(regs.Rdx) {
 		return
 	}
 	args := [...]uint64{regs.Rdi, regs.Rsi, regs.Rdx, regs.R10, regs.R8, regs.R9}
@@ -209,7 +213,8 @@ func (tr *tracer) enter(tid int, th *thread) {
 		}
 		tr.report.Encode(t)
 	}
-	if tr.spec.At == 0 || tr.n < tr.spec.At || tr.n > tr.spec.At && !tr.spec.Always {
+	due := tr.n == tr.spec.At || tr.n > tr.spec.At && tr.spec.Always
+	if tr.spec.At == 0 || !due {
 		return
 	}
 	switch tr.spec.Act {

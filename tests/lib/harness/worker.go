@@ -203,12 +203,14 @@ func newWorkerRole(r *Role, spec WorkerSpec, pub *publisher.Publisher) (*workerR
 		w.spec.Levels = []string{"info"}
 	}
 	var err error
-	if w.front, err = newFrontEnd(spec.FrontEnd, pub); err != nil {
+	w.front, err = newFrontEnd(spec.FrontEnd, pub)
+	if err != nil {
 		return nil, err
 	}
 	if spec.Ledger != "" {
 		id := pub.Identity()
-		if w.ledger, err = checker.NewWriter(spec.Ledger, id.Worker, id.Run, true); err != nil {
+		w.ledger, err = checker.NewWriter(spec.Ledger, id.Worker, id.Run, true)
+		if err != nil {
 			return nil, err
 		}
 	}
