@@ -63,10 +63,10 @@ func (w *writer) accept(g *group, s *journal.Settlement) error {
 			continue
 		}
 		next := r.now
-		old := next.standing.settled
-		next.standing.settled = capped(verdict.Settled{
+		old := next.verdictState.settled
+		next.verdictState.settled = capped(verdict.Settled{
 			Lost: max(old.Lost, as.Lost), Dropped: max(old.Dropped, as.Dropped), Unseen: max(old.Unseen, as.Unseen),
-			End: old.End || as.End && as.Last == next.last && next.standing.quiet != 0,
+			End: old.End || as.End && as.Last == next.last && next.verdictState.quiet != 0,
 		}, next.share().All())
 		g.advance(r, next)
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// benchBatch is a full batch of records as they come in practice: 250 bytes, 80 of them message, three
-// fields, eight loggers, one in ten a warning.
+// benchBatch returns a full batch of typical records: 250 bytes with an 80-byte message, three fields, eight loggers, and
+// one warning in ten.
 func benchBatch(b *testing.B) (*publisher, wire.Batch, []byte) {
 	b.Helper()
 	p := newPublisher("etl", "w1")
@@ -44,7 +44,7 @@ func perRecord(b *testing.B, records int) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(records), "ns/record")
 }
 
-// BenchmarkWriter is the whole way from the queue to the files, checkpoint and answer included.
+// BenchmarkWriter measures the whole path from the queue to the files, including the journal and the acknowledgement.
 func BenchmarkWriter(b *testing.B) {
 	for _, c := range []struct {
 		name string
@@ -76,7 +76,7 @@ func BenchmarkWriter(b *testing.B) {
 	}
 }
 
-// rotated keeps the files of a long benchmark small.
+// rotated adds rotation to the handlers, which keeps the files of a long benchmark small.
 func rotated(urls []string) []string {
 	var out []string
 	for _, url := range urls {

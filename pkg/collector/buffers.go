@@ -55,7 +55,7 @@ func (t *table) deliveredLocked(id string) logdir.Run {
 func (t *table) undeliveredLocked() (findings []Finding) {
 	for _, f := range t.stuck {
 		b := undelivered.Buffer{Listed: f, Records: undelivered.Count(f, t.deliveredLocked(f.Info.Identity.Run))}
-		findings = append(findings, Finding{Cause: verdict.Undelivered, Count: less(b.Records, t.history.Excused(verdict.Undelivered, b.Key())), Detail: "in " + f.Path})
+		findings = append(findings, Finding{Cause: verdict.Undelivered, Count: subOrZero(b.Records, t.history.Excused(verdict.Undelivered, b.Key())), Detail: "in " + f.Path})
 	}
 	return findings
 }

@@ -41,7 +41,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err != nil {
 		return nil, err
 	}
-	reserveHeap() // before recovery makes garbage: Go clears a block that overlaps used memory, and so touches all of it
+	allocateBallast() // before recovery makes garbage: Go clears a block that overlaps used memory, and so touches all of it
 	begin := time.Now()
 	w, err := newWriter(ctx, p)
 	if err != nil {
@@ -86,7 +86,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if runs == 0 || p.partitions.Of > 0 {
 		w.beforeInput = noteStart
 	}
-	w.health.turn()
+	w.health.markChecked()
 	go w.run()
 	if err := w.source.Start(ctx, at); err != nil {
 		c.abort()
@@ -101,7 +101,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err := reader.NoteStart(p.dir, w.self.id.Run, p.StartFields); err != nil {
 		w.notes.log.Info("this job will lose its ID when retention deletes its start record", "error", err)
 	}
-	go c.callRoll()
+	go c.sendRollCalls()
 	go w.watchBuffers()
 	return c, nil
 }

@@ -65,7 +65,7 @@ func TestFromPublisherToFile(t *testing.T) {
 	}
 }
 
-// Close takes what has arrived: what was published before it is in the files after it.
+// Records that were published before Close are in the files when it returns.
 func TestCloseTakesWhatHasArrived(t *testing.T) {
 	b := startServer(t)
 	dir := t.TempDir()
@@ -83,12 +83,12 @@ func TestCloseTakesWhatHasArrived(t *testing.T) {
 		t.Errorf("%d of %d", got, n)
 	}
 	checkSeqs(t, text)
-	// Closed is closed, and the lock is free.
+	// A second Close succeeds, and the lock is released.
 	closeNow(t, c)
 	closeNow(t, b.start(t, Config{Dir: dir}))
 }
 
-// A collector may come before its server, and outlive it.
+// A collector may start before its server, and outlive it.
 func TestServerComesAndGoes(t *testing.T) {
 	port := freeport.Get(t)
 	url := fmt.Sprintf("nats://127.0.0.1:%d", port)
@@ -133,12 +133,12 @@ func TestStartGivesUp(t *testing.T) {
 	if !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("start: %v", err)
 	}
-	// Nothing is left: the lock is free.
+	// The failed start has released the lock.
 	b := startServer(t)
 	closeNow(t, b.start(t, Config{Dir: dir}))
 }
 
-// The server's refusal is an error, not a collector that never gets anything.
+// If the server denies the subscription, Start fails. Otherwise the collector would run and never receive anything.
 func TestStartIsNotPermitted(t *testing.T) {
 	s := natsserver.Start(t, func(o *server.Options) {
 		allowed := &server.SubjectPermission{Allow: []string{"other.>", "_INBOX.>"}}
@@ -152,7 +152,7 @@ func TestStartIsNotPermitted(t *testing.T) {
 	}
 }
 
-// Under another prefix, and without a reply subject, a message is written all the same.
+// A batch under a custom prefix and without a reply subject is written too.
 func TestBatchNobodyWaitsFor(t *testing.T) {
 	b := startServer(t)
 	dir := t.TempDir()

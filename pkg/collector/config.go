@@ -56,7 +56,7 @@ type Config struct {
 	// https://github.com/logbraid/logbraid/blob/main/docs/guides/several-machines.md#scaling.
 	Partitions string `envconfig:"LOGBRAID_PARTITIONS"`
 	// Failover makes this collector one of a pair with the same Stream.Name and Partitions, in stream delivery. While the other
-	// one reads, Start succeeds and the collector stands by. It takes over when the other is gone or frozen.
+	// one reads, Start succeeds and the collector is the standby. It takes over when the other is gone or frozen.
 	Failover bool `envconfig:"LOGBRAID_FAILOVER"`
 	// NATS is the server to connect to. The zero value means nats://127.0.0.1:4222.
 	NATS natsserver.Config
@@ -106,8 +106,8 @@ type Config struct {
 	NoColor bool
 
 	// For tests.
-	fs   filesystem.FS // nil: the operating system's
-	calm time.Duration // 0: see health
+	fs          filesystem.FS // nil: the operating system's
+	stableAfter time.Duration // 0: see health
 }
 
 // The setting names under which problems are reported: the variables that a program's user sets.

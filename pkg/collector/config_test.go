@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 )
 
-// All that is wrong is told at once, and nothing is left behind.
+// Start reports all invalid settings in one error, and leaves nothing behind.
 func TestStartTellsEveryProblem(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "logs")
 	ignore := func(Lines) error { return nil }

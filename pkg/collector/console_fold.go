@@ -25,13 +25,13 @@ func isTerminal(out io.Writer) bool {
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// A folder sits between a console's outlet and its terminal. It counts after the commit, since a record whose commit has failed
-// is rendered again. So each rendered record is preceded by a frame head: its key and its length.
-type folder struct {
+// A repeatFolder sits between a console's queue and its terminal. It counts after the commit, since a record whose commit
+// has failed is rendered again. So each rendered record is preceded by a frame head: its key and its length.
+type repeatFolder struct {
 	console *console
 	seed    maphash.Seed
 
-	// Owned by the outlet's goroutine.
+	// Owned by the console's goroutine.
 	due    time.Time // the end of the window
 	seen   map[uint64]*repeats
 	folded []*repeats // those of seen that have a count, in order of appearance
@@ -45,9 +45,9 @@ type repeats struct {
 
 const foldHead = 8 + 4
 
-// foldRepeats puts a folder into a console that is not started yet.
+// foldRepeats adds a repeatFolder to a console that is not started yet.
 func (c *console) foldRepeats() {
-	f := &folder{console: c, seed: maphash.MakeSeed(), seen: map[uint64]*repeats{}}
+	f := &repeatFolder{console: c, seed: maphash.MakeSeed(), seen: map[uint64]*repeats{}}
 	render := c.render
 	if render == nil {
 		render = renderAsIs
@@ -59,13 +59,13 @@ func (c *console) foldRepeats() {
 		binary.LittleEndian.PutUint32(dst[at+8:], uint32(len(dst)-at-foldHead))
 		return dst
 	}
-	c.outlet.deliver = f.deliver
-	c.outlet.finish = func() { c.deliver(f.endWindow(nil), 0, 0) }
+	c.asyncHandler.deliver = f.deliver
+	c.asyncHandler.finish = func() { c.deliver(f.endWindow(nil), 0, 0) }
 }
 
 // key is the same for repeats. A failure in a loop differs in its numbers and fields, and a printed one has its time in
 // the message. Below warn those are what the reader has asked for, so only equal records are repeats.
-func (f *folder) key(line []byte) uint64 {
+func (f *repeatFolder) key(line []byte) uint64 {
 	var h maphash.Hash
 	h.SetSeed(f.seed)
 	head, _ := jsonline.ScanHead(line)
@@ -87,12 +87,12 @@ func (f *folder) key(line []byte) uint64 {
 	return h.Sum64()
 }
 
-func (f *folder) deliver(data []byte, records, skipped int) {
+func (f *repeatFolder) deliver(data []byte, records, skipped int) {
 	var out []byte
 	now := time.Now()
 	if !now.Before(f.due) {
 		out = f.endWindow(out)
-		if now.Sub(f.due) > foldWindow { // no flood goes on
+		if now.Sub(f.due) > foldWindow { // the flood has ended
 			clear(f.seen)
 		}
 		f.due = now.Add(foldWindow)
@@ -108,7 +108,7 @@ func (f *folder) deliver(data []byte, records, skipped int) {
 }
 
 // fold counts a record, and reports whether it is one too many to show.
-func (f *folder) fold(key uint64, text []byte) bool {
+func (f *repeatFolder) fold(key uint64, text []byte) bool {
 	r := f.seen[key]
 	if r == nil {
 		r = &repeats{key: key}
@@ -130,7 +130,7 @@ func (f *folder) fold(key uint64, text []byte) bool {
 }
 
 // endWindow appends the counts. A flood stays folded in the next window.
-func (f *folder) endWindow(out []byte) []byte {
+func (f *repeatFolder) endWindow(out []byte) []byte {
 	clear(f.seen)
 	for _, r := range f.folded {
 		if f.console.json {

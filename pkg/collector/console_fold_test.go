@@ -11,7 +11,7 @@ import (
 func TestFoldsRepeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out output
-		c := &console{outlet: &outlet{limit: consoleLimit}, out: &out, json: true}
+		c := &console{asyncHandler: &asyncHandler{limit: consoleLimit}, out: &out, json: true}
 		c.foldRepeats()
 		c.start()
 		log := func(n int, level, rest string) {
@@ -19,7 +19,7 @@ func TestFoldsRepeats(t *testing.T) {
 			for i := range n {
 				line := fmt.Sprintf(`{"time":"2026-11-21T10:00:00.123456789Z","level":%q,"logger":"","msg":%s,"seq":%d}`+"\n",
 					level, strings.ReplaceAll(rest, "N", fmt.Sprint(i)), i)
-				if err := c.outlet.take(g, []byte(line), 1, nil); err != nil {
+				if err := c.asyncHandler.take(g, []byte(line), 1, nil); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -41,7 +41,7 @@ func TestFoldsRepeats(t *testing.T) {
 		log(30, "info", `"tick"`)
 		shows(map[string]int{"refused": foldAfter, "disk full": 1, "loaded": 30, "tick": foldAfter, "count": 0})
 
-		time.Sleep(foldWindow) // the counts come without another record
+		time.Sleep(foldWindow) // the counts are printed without another record
 		shows(map[string]int{`"count":990,`: 1, "row 999 failed": 1, `"count":20,`: 1})
 		log(500, "error", `"row N failed","error":"refused"`)
 		time.Sleep(foldWindow)

@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// onTerminal keeps what is written, and has a terminal's descriptor.
+// onTerminal records what is written to it, and has a terminal's descriptor.
 type onTerminal struct {
 	output
 	fd uintptr

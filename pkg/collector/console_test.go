@@ -17,7 +17,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// stuck is a console that takes nothing until it is let go.
+// stuck is a console whose writes block until it is released.
 type stuck struct {
 	output
 	free chan struct{}
@@ -31,8 +31,8 @@ func (s *stuck) Write(p []byte) (int, error) {
 
 func (s *stuck) let() { s.once.Do(func() { close(s.free) }) }
 
-// A console that nobody reads does not hold up the files, takes a bounded amount of memory, and says how many
-// lines are missing where.
+// A blocked console does not delay the files, uses bounded memory, and reports how many lines it skipped, at the position of
+// the gap.
 func TestStuckConsole(t *testing.T) {
 	out := &stuck{free: make(chan struct{})}
 	defer out.let()
@@ -59,7 +59,7 @@ func TestStuckConsole(t *testing.T) {
 	if skipped == 0 || skipped == batches*each {
 		t.Errorf("%d skipped", skipped)
 	}
-	// Nothing waits for ever for a console.
+	// Closing a blocked console ends at the deadline.
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 	defer cancel()
 	if err := r.router.close(ctx); !errors.Is(err, context.DeadlineExceeded) {
@@ -89,7 +89,7 @@ func TestStuckConsole(t *testing.T) {
 	}
 }
 
-// slowly takes a few bytes at a time, and then answers as a full non-blocking pipe does.
+// slowly accepts a few bytes at a time, and then fails like a full non-blocking pipe.
 type slowly struct{ output }
 
 func (s *slowly) Write(p []byte) (int, error) {

@@ -29,29 +29,69 @@ package collector
 
 // The path of a record through this package:
 //
-//	internal/input/source      messages from a NATS subscription or a JetStream stream, in a bounded queue
+//	internal/input/source       messages from a NATS subscription or a JetStream stream, in a bounded queue
 //	  |
-//	  v                        the writer: one goroutine that owns all files
-//	writer.go    step          take the queued messages as one group
-//	check.go     admit         validate a batch and find its run; an invalid one goes to rejected.jsonl
-//	order.go     judge         write it, skip a duplicate, request older records first, or reject it
-//	own.go       writeForeign  a message without the header
-//	route.go     route         match lines to handlers
-//	handler_*.go take          append to a file's buffer
-//	  |
-//	  v
-//	internal/store/logdir      Commit: one journal line, one write per file; rotation, fsync by policy
+//	  v                         the writer: one goroutine that owns all files
+//	writer.go     step          take the queued messages as one group (group.go)
+//	validate.go   admit         validate a batch and find its run; an invalid one goes to rejected.jsonl (reject.go)
+//	dedupe.go     decide        write it, skip a duplicate, request older records first, or reject it
+//	foreign.go    writeForeign  a message without the header skips those two steps, and gets its seqs here
+//	route.go      route         match lines to handlers
+//	handler_*.go  take          append to a file's buffer
 //	  |
 //	  v
-//	writer.go    committed     only after that: counters, console, user handlers, acknowledgements
-//
-// The other files hold the run table (runs.go), the collector's own records and diagnostics (notes.go), and its counters
-// (stats.go). The verdict (verdict.go) is computed from the runs, the totals of evicted runs (evict.go), incidents
-// (history.go), heartbeats (presence.go, rollcall.go), and stuck buffer files (buffers.go). A finding ends when retention
-// deletes the records of its time (expire.go), or when a person accepts it (accept.go).
+//	internal/store/logdir       Commit: one journal line, one write per file; rotation, fsync by policy
+//	  |
+//	  v
+//	writer.go     committed     only after that: counters, console, user handlers, acknowledgements
 //
 // When a commit fails, the files and the run table roll back to the last commit together. Nothing is acknowledged, and
 // publishers retry. The collector keeps what will not be resent (foreign messages, its own records) until it is written.
 //
 // A message is parsed only as far as its handlers need. A JSON file without filters gets the batch unchanged. Filters by level
 // and logger read fixed offsets at the start of each line. Only text and custom formats parse the whole record.
+//
+// Start and configuration:
+//
+//	collector.go   Start, Stats and Close
+//	config.go      Config, its defaults and its validation
+//	source.go      opening the source, and which workers this collector takes
+//	failover.go    the roles in an active and standby pair
+//	gc_ballast.go  a heap ballast that makes garbage collection rarer
+//	deprecated.go  names that are kept for compatibility
+//
+// Handlers:
+//
+//	handlers.go                        validating and opening them
+//	handler_file.go                    files
+//	handler_async.go                   the queue and goroutine of a console or user handler
+//	handler_console.go                 consoles
+//	console_fold.go, flush_console.go  folding repeats on a terminal; FlushConsole
+//	handler_user.go                    the caller's functions
+//	handler_export.go                  OTLP export
+//	format.go                          rendering a record as text or with a logrus formatter
+//	outputs.go                         describing the log files to readers and to retention
+//
+// The writer's state:
+//
+//	runs.go                            the run table
+//	evict.go, packed.go                evicting runs from a full table; old closed runs in compact form
+//	health.go, disk_full.go            stalls after failed commits, and their backoff; detecting a full disk
+//	notes.go, own_records.go           queueing the collector's own records and diagnostics; writing those records
+//	stats.go, stats_job.go, delays.go  the counters, those of one job, and the latency histogram
+//
+// The verdict:
+//
+//	verdict.go                computing it from the run table and the findings below
+//	history.go                incidents that must outlive a restart
+//	presence.go, rollcall.go  detecting vanished workers, and requesting their heartbeats
+//	buffers.go                buffer files that no process is delivering
+//	refused.go                requests that an input has refused
+//	expire.go                 a finding ends when retention deletes the records of its time
+//	accept.go                 or when a person accepts it; also Recover
+//
+// Control:
+//
+//	service.go  the NATS service for stats, tasks and level changes
+//	levels.go   changing the log levels of running workers
+//	tasks.go    listing their open tasks

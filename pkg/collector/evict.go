@@ -13,13 +13,13 @@ import (
 const (
 	// maxRuns is the size of the run table above which runs are evicted.
 	maxRuns = 25_000
-	// answerLost is how long after its end a run may still resend, because an acknowledgement was lost.
-	answerLost = 10 * time.Minute
-	// aliveFor is how long a silent run may still come back: from a pause, or with the rest of its buffer.
-	aliveFor = 30 * 24 * time.Hour
-	// perWorker is how many runs of one worker these two timeouts protect. More indicate a crash loop, or an attempt to exhaust
+	// resendWindow is how long after its end a run may still resend, because an acknowledgement was lost.
+	resendWindow = 10 * time.Minute
+	// maxSilence is how long a silent run may still come back: from a pause, or with the rest of its buffer.
+	maxSilence = 30 * 24 * time.Hour
+	// protectedPerWorker is how many runs of one worker these two timeouts protect. More indicate a crash loop, or an attempt to exhaust
 	// the collector's memory.
-	perWorker = 100
+	protectedPerWorker = 100
 )
 
 // victims returns up to n runs to evict: closed ones before unfinished ones, the oldest first. A run that may be alive
@@ -36,10 +36,10 @@ func (t *table) victims(n int, now time.Time) []*run {
 		switch age := now.Sub(time.Unix(0, r.heard)); {
 		case r.local || r.now != r.done:
 		case r.now.ended:
-			if age > answerLost || runs[r.subject] > perWorker {
+			if age > resendWindow || runs[r.subject] > protectedPerWorker {
 				closed = append(closed, r)
 			}
-		case age > aliveFor || r.subject != "" && open[r.subject] > perWorker:
+		case age > maxSilence || r.subject != "" && open[r.subject] > protectedPerWorker:
 			unfinished = append(unfinished, r)
 		}
 	}
@@ -71,7 +71,7 @@ func (w *writer) evict(g *group) error {
 		if !r.now.ended {
 			unfinished++
 		}
-		settled = append(settled, r.now.standing.findings()...)
+		settled = append(settled, r.now.verdictState.findings()...)
 	}
 	g.history.Settled = verdict.Of(g.history.Settled...).With(settled...).Findings
 	e.Unfinished += unfinished

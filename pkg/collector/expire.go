@@ -12,8 +12,8 @@ import (
 // The verdict covers the retained log. A finding is dated by the first periodic check after its commit, and is settled when
 // retention has deleted all records of that time. The counts do not change.
 
-// standing is the part of a run's progress that still counts against the verdict, and since when. See journal.Run.
-type standing struct {
+// verdictState tracks which part of a run's progress still counts against the verdict, and since when. See journal.Run.
+type verdictState struct {
 	settled      verdict.Settled
 	found, quiet int64
 	early        uint64
@@ -21,9 +21,9 @@ type standing struct {
 	incident     verdict.Cause
 }
 
-// standingAfter returns the standing of a progress that follows another.
-func (p progress) standingAfter(before progress) standing {
-	s, now, old := p.standing, p.share().All(), before.share().All()
+// verdictStateAfter returns the verdict state of p, given the progress before it.
+func (p progress) verdictStateAfter(before progress) verdictState {
+	s, now, old := p.verdictState, p.share().All(), before.share().All()
 	if now.Lost > old.Lost || now.Dropped > old.Dropped || now.Unseen > old.Unseen {
 		s.found = 0
 	}
@@ -40,7 +40,7 @@ func capped(s, all verdict.Settled) verdict.Settled {
 }
 
 // findings returns what is settled.
-func (s standing) findings() []Finding {
+func (s verdictState) findings() []Finding {
 	findings := []Finding{
 		{Cause: verdict.Lost, Count: s.settled.Lost}, {Cause: verdict.Dropped, Count: s.settled.Dropped}, {Cause: verdict.Unseen, Count: s.settled.Unseen},
 	}
@@ -58,9 +58,9 @@ type review struct {
 
 func (w *writer) newReview() *review { return &review{now: w.dir.Stamp(), horizon: w.dir.Horizon()} }
 
-// run returns a run's standing after the review.
-func (v *review) run(r *run) standing {
-	s, all := r.now.standing, r.now.share().All()
+// run returns a run's verdict state after the review.
+func (v *review) run(r *run) verdictState {
+	s, all := r.now.verdictState, r.now.share().All()
 	all.End = s.settled.End
 	switch {
 	case all == s.settled:
@@ -70,8 +70,8 @@ func (v *review) run(r *run) standing {
 		s.settled, s.found = all, 0
 	}
 	s.settled.End = s.settled.End || s.quiet != 0 && s.quiet <= v.horizon
-	if s.settled != r.now.standing.settled {
-		old := Verdict{Findings: r.now.standing.findings()}
+	if s.settled != r.now.verdictState.settled {
+		old := Verdict{Findings: r.now.verdictState.findings()}
 		for _, f := range s.findings() {
 			v.expired = append(v.expired, Finding{Cause: f.Cause, Count: f.Count - old.Count(f.Cause)})
 		}
@@ -79,10 +79,11 @@ func (v *review) run(r *run) standing {
 	return s
 }
 
-// history returns the history after the review, and whether it has changed. owed is how many records were rolled back and not resent.
-func (v *review) history(h verdict.History, owed uint64) (_ verdict.History, changed bool) {
+// history returns the history after the review, and whether it has changed. notResent counts the records that were rolled
+// back and not resent.
+func (v *review) history(h verdict.History, notResent uint64) (_ verdict.History, changed bool) {
 	found := map[verdict.Cause]verdict.Dated{}
-	for _, f := range verdict.Of(h.Findings()...).With(Finding{Cause: verdict.Removed, Count: owed}).Findings {
+	for _, f := range verdict.Of(h.Findings()...).With(Finding{Cause: verdict.Removed, Count: notResent}).Findings {
 		switch d := h.Found[f.Cause]; {
 		case d.Count != f.Count:
 			found[f.Cause] = verdict.Dated{Count: f.Count, Time: v.now}
@@ -101,11 +102,11 @@ func (v *review) history(h verdict.History, owed uint64) (_ verdict.History, cha
 	return h, changed
 }
 
-// owed counts the records that recovery has rolled back and that have not been resent.
-func (w *writer) owed() (n uint64) {
+// notResent counts the records that recovery has rolled back and that have not been resent.
+func (w *writer) notResent() (n uint64) {
 	for id, last := range w.dir.RolledBack() {
 		if r := w.table.find(id); r != nil {
-			last = less(last, r.now.last)
+			last = subOrZero(last, r.now.last)
 		}
 		n += last
 	}
@@ -116,11 +117,11 @@ func (w *writer) owed() (n uint64) {
 func (w *writer) needsReview() bool {
 	v := w.newReview()
 	for _, r := range w.table.runs {
-		if v.run(r) != r.now.standing {
+		if v.run(r) != r.now.verdictState {
 			return true
 		}
 	}
-	_, changed := v.history(w.table.history, w.owed())
+	_, changed := v.history(w.table.history, w.notResent())
 	return changed
 }
 
@@ -129,10 +130,10 @@ func (w *writer) review(g *group) error {
 	v := w.newReview()
 	for _, r := range w.table.runs {
 		next := r.now
-		next.standing = v.run(r)
+		next.verdictState = v.run(r)
 		g.advance(r, next)
 	}
-	if h, changed := v.history(*w.history(g), w.owed()); changed {
+	if h, changed := v.history(*w.history(g), w.notResent()); changed {
 		h.Rejections = slices.Clone(h.Rejections)
 		g.history = &h
 	}

@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// TestModelExhaustive goes through every state that can be reached within small limits, and from every one
-// of them to the end.
+// TestModelExhaustive visits every state that is reachable within small limits, and runs each one to completion.
 func TestModelExhaustive(t *testing.T) {
 	for _, l := range []limits{
 		{batch: 2, window: 1, net: 2, faults: faults{crashes: 2}},
@@ -66,7 +65,7 @@ func explore(t *testing.T, l limits) {
 	t.Logf("%d states", len(seen))
 }
 
-// TestModelRandom goes through random sequences with wider limits.
+// TestModelRandom runs random sequences with wider limits.
 func TestModelRandom(t *testing.T) {
 	limited := limits{
 		records: 12, batch: 4, window: 2, net: 6,
@@ -75,7 +74,7 @@ func TestModelRandom(t *testing.T) {
 	for i := range uint64(*modelSequences) {
 		r := rand.New(rand.NewPCG(*modelSeed, i))
 		l := limited
-		if i%2 == 0 { // half of them without what may lose records
+		if i%2 == 0 { // half of them without the faults that may lose records
 			l.cuts, l.rebuilds = 0, 0
 		}
 		m := newModel(l)

@@ -41,8 +41,8 @@ func (w *writer) role() string {
 	return RoleActive
 }
 
-// resumeRuns is called where the stream continues after messages that the partner has written. As after a restart, any
-// open run may have gone on or ended there.
+// resumeRuns is called where the stream continues after messages that the partner has written. As after a restart, any open
+// run may have continued or ended there.
 func (w *writer) resumeRuns(g *group) {
 	for _, r := range w.table.runs {
 		if !r.local && !r.now.ended {

@@ -16,8 +16,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A commit that fails is as if it had never been: nothing is answered, the table and the files are as
-// before; what publishers do not send again is kept; and it goes on by itself.
+// A failed commit has no effect: nothing is acknowledged, and the table and the files are unchanged. Messages that will not
+// be resent are kept, and the writer recovers without help.
 func TestCommitFails(t *testing.T) {
 	for _, policy := range []string{"never", "1s", "always"} {
 		t.Run(policy, func(t *testing.T) {
@@ -41,7 +41,7 @@ func TestCommitFails(t *testing.T) {
 			r.giveForeign("logs.etl.x", "in between")
 			r.notes.record(record.Info, "said in between")
 			r.step()
-			r.give(p, 3, 6) // it may have grown meanwhile
+			r.give(p, 3, 6) // the batch may have grown meanwhile
 			r.giveForeign("logs.etl.x", "later")
 			if got := r.answers(); len(got) != 0 {
 				t.Fatalf("answered %+v", got)
@@ -53,7 +53,7 @@ func TestCommitFails(t *testing.T) {
 			if got := r.read("app.jsonl"); !strings.HasPrefix(got, log) {
 				t.Errorf("what was committed has changed:\n%s", got)
 			}
-			r.resume() // in vain
+			r.resume() // fails again
 			if r.answers() != nil || r.stats().Stalled == "" {
 				t.Error("resumed on a full disk")
 			}
@@ -104,8 +104,8 @@ func checkSeqs(t *testing.T, text string) {
 	}
 }
 
-// What a look at the files finds is a failure like that of a commit: the collector stalls, opens everything anew, and
-// goes on, though nobody logs anything.
+// An error from the periodic file check is handled like a failed commit: the collector stalls, reopens the files and
+// continues, even if no records arrive.
 func TestFailureFoundByLooking(t *testing.T) {
 	b := startServer(t)
 	fs := newFaultFS()
@@ -126,10 +126,10 @@ func TestFailureFoundByLooking(t *testing.T) {
 	}
 }
 
-// waitFor is how long the tests wait for what is sure to come.
+// waitFor is the timeout for events that are certain to happen.
 const waitFor = 2 * time.Minute
 
-// until waits for something that another goroutine does. The limit is a guard against hanging, no more.
+// until polls done, which another goroutine makes true. The timeout only guards against a hang.
 func until(t *testing.T, what string, done func() bool) {
 	t.Helper()
 	guard := time.After(waitFor)
@@ -144,13 +144,13 @@ func until(t *testing.T, what string, done func() bool) {
 	}
 }
 
-// Close with a deadline says what it could not write.
+// Close with a deadline reports what it could not write.
 func TestCloseOnAFullDisk(t *testing.T) {
 	b := startServer(t)
 	fs := newFaultFS()
 	dir := t.TempDir()
 	c := b.start(t, Config{Dir: dir, fs: fs})
-	// The writer ends behind a Close that has given up. On Windows the directory cannot be removed before.
+	// The writer exits after Close has timed out. On Windows the directory cannot be removed until then.
 	defer until(t, "the directory's release", func() bool {
 		_, held := filesystem.HolderOf(layout.State(dir, layout.Lock))
 		return !held
@@ -165,7 +165,7 @@ func TestCloseOnAFullDisk(t *testing.T) {
 	if err := b.nc.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	// The collector has taken them and has tried, before the time runs that it is given here.
+	// Wait until the collector has received the messages and failed to commit them. Only then start Close's deadline.
 	until(t, "a stall", func() bool {
 		messages, _ := c.writer.unwritten()
 		return messages == 5 && c.Stats().Stalled != ""

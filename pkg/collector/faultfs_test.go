@@ -6,13 +6,12 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// faultFS is the operating system's file system until breakWith is called; then writing and forcing to the disk
-// end in that error.
+// faultFS is the operating system's file system until breakWith is called. Then writes and syncs fail with that error.
 type faultFS struct {
 	filesystem.FS
 	fail atomic.Pointer[error]
 	gate atomic.Pointer[chan struct{}] // when set, syncs wait until it is closed
-	lazy bool                          // nothing is ever forced to the disk, which most tests would only wait for
+	lazy bool                          // skip fsync, which would only slow most tests down
 }
 
 func newFaultFS() *faultFS { return &faultFS{FS: filesystem.OS{}} }
@@ -62,7 +61,7 @@ type faultHandle struct {
 
 func (h *faultHandle) Write(p []byte) (int, error) {
 	if err := h.fs.err(); err != nil {
-		n, _ := h.Handle.Write(p[:len(p)/2]) // as a full disk does: a part of it
+		n, _ := h.Handle.Write(p[:len(p)/2]) // a partial write, as on a full disk
 		return n, err
 	}
 	return h.Handle.Write(p)

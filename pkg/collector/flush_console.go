@@ -30,7 +30,7 @@ func (c *Collector) FlushConsole(ctx context.Context) error {
 }
 
 // progress counts the bytes that were delivered, and those that were taken.
-func (o *outlet) progress() (delivered, taken uint64) {
+func (o *asyncHandler) progress() (delivered, taken uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.counts.Bytes, o.counts.Bytes + uint64(o.bytes)

@@ -18,17 +18,17 @@ const consoleLimit = 2 * maxGroup
 // console prints records on standard output or error. It may be slow or block indefinitely (a terminal stopped with Ctrl-S, a
 // pipe that is not read), and never delays the files.
 type console struct {
-	*outlet
+	*asyncHandler
 	out  io.Writer
 	json bool
-	torn bool // the last write failed, perhaps in the middle of a line; owned by the outlet's goroutine
+	torn bool // the last write failed, perhaps in the middle of a line; owned by the handler's goroutine
 }
 
 func newConsole(index int, h handlerurl.Spec, out io.Writer, p *plan) *console {
-	c := &console{outlet: &outlet{index: index, limit: consoleLimit}, out: out, json: h.Format == "json"}
+	c := &console{asyncHandler: &asyncHandler{index: index, limit: consoleLimit}, out: out, json: h.Format == "json"}
 	text := record.TextOptions{Color: colored(h.Color, out, p.NoColor), Stack: true}
 	c.render = newRenderer(h.Format, p.Formats, text, &c.errors)
-	c.outlet.deliver = c.deliver
+	c.asyncHandler.deliver = c.deliver
 	if !h.AllRepeats && isTerminal(out) {
 		c.foldRepeats()
 	}

@@ -30,12 +30,12 @@ func newExportHandler(h handlerurl.Spec, log *fileHandler, p *plan, notes *notes
 	shared := slices.ContainsFunc(p.handlers, func(o handlerurl.Spec) bool {
 		return stateName(o) == stateName(h) && destinationID(o) != destinationID(h)
 	})
-	return &exportHandler{log.only, export.Start(export.Config{
+	return &exportHandler{log.single, export.Start(export.Config{
 		Sink: sinks[h.Kind](export.Endpoint{URL: h.Place, Header: h.Header}),
 		Name: strings.ToUpper(h.Kind), To: h.Place, Filter: h.Filter, Dir: p.dir, File: log.path,
 		State: layout.State(p.dir, stateName(h)), ID: destinationID(h), Shared: shared,
 		Report: notes.report, Diagnostics: notes.log,
-	}, log.only.Committed())}
+	}, log.single.Committed())}
 }
 
 // stateName leaves out the scheme, so that turning on TLS keeps the cursor.

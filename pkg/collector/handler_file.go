@@ -33,13 +33,13 @@ type fileHandler struct {
 	render  renderer // nil: lines are written unchanged
 	scratch []byte
 
-	only      *logdir.File      // the file, if the path has no placeholders
-	times     *timeindex.Writer // the time index of only, if that is JSON
-	files     map[place]*logdir.File
-	most      int               // the limit on files; maxFiles
+	single    *logdir.File      // the file, if the path has no placeholders
+	times     *timeindex.Writer // the time index of single, if that is JSON
+	files     map[fileKey]*logdir.File
+	fileLimit int               // the limit on files; maxFiles
 	created   map[string]int    // by worker, how many files it was the first to use
 	createdBy map[string]string // by file, the worker that used it first
-	last      place
+	last      fileKey
 	file      *logdir.File // the file of last; consecutive records often share a logger
 
 	failed, opened atomic.Uint64 // failed counts format errors and unusable files
@@ -48,8 +48,8 @@ type fileHandler struct {
 	done HandlerStats // as of the last commit
 }
 
-// A place is what determines the path of a record's file.
-type place struct {
+// A fileKey determines the path of a record's file.
+type fileKey struct {
 	run    *run
 	logger string
 }
@@ -59,7 +59,7 @@ type place struct {
 // kept in the cache, and are resolved again.
 const (
 	maxFiles     = 1024
-	maxPlaces    = 4096
+	maxFileKeys  = 4096
 	maxKnownName = 512
 )
 
@@ -67,19 +67,19 @@ const (
 func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[string]int, notes *notes, formats map[string]logrus.Formatter) (*fileHandler, error) {
 	f := &fileHandler{
 		index: index, path: h.Place, options: h.Files, dir: dir, owner: owner, notes: notes,
-		files: make(map[place]*logdir.File), most: maxFiles, created: make(map[string]int), createdBy: make(map[string]string),
+		files: make(map[fileKey]*logdir.File), fileLimit: maxFiles, created: make(map[string]int), createdBy: make(map[string]string),
 	}
 	f.render = newRenderer(h.Format, formats, record.TextOptions{Stack: true}, &f.failed)
 	var err error
 	if !handlerurl.HasPlaceholders(h.Place) {
-		f.only, err = f.open(h.Place)
+		f.single, err = f.open(h.Place)
 		f.done.File = h.Place
 	} else {
 		dir.Retain(logdir.Family{Path: h.Place, Options: h.Files, MayOwn: f.mayOwn, Expired: f.expired, NameOf: f.nameOf})
 	}
-	if f.only != nil && f.render == nil {
+	if f.single != nil && f.render == nil {
 		f.times = timeindex.NewWriter(dir.Path(), h.Place)
-		f.only.Wrote = f.times.Wrote
+		f.single.Wrote = f.times.Wrote
 	}
 	return f, err
 }
@@ -112,14 +112,14 @@ func (h *fileHandler) expired(name string) {
 	delete(h.owner, name)
 	h.opened.Store(h.opened.Load() - 1)
 	clear(h.files)
-	h.last, h.file = place{}, nil
+	h.last, h.file = fileKey{}, nil
 }
 
 func (h *fileHandler) take(g *group, lines []byte, n int, from *run) error {
 	part := &g.parts[h.index]
 	part.records += n
-	if h.only != nil {
-		part.bytes += h.append(h.only, lines)
+	if h.single != nil {
+		part.bytes += h.append(h.single, lines)
 		return nil
 	}
 	// Consecutive lines for the same file are appended in one call.
@@ -162,14 +162,14 @@ func (h *fileHandler) fileFor(line []byte, from *run) (*logdir.File, error) {
 	if from == h.last.run && string(head.Logger) == h.last.logger {
 		return h.file, nil
 	}
-	at := place{from, string(head.Logger)}
+	at := fileKey{from, string(head.Logger)}
 	f := h.files[at]
 	if f == nil {
 		var err error
 		if f, err = h.openFor(at); err != nil {
 			return nil, err
 		}
-		if len(h.files) >= maxPlaces {
+		if len(h.files) >= maxFileKeys {
 			clear(h.files)
 		}
 		if len(at.logger) <= maxKnownName {
@@ -180,9 +180,9 @@ func (h *fileHandler) fileFor(line []byte, from *run) (*logdir.File, error) {
 	return f, nil
 }
 
-// openFor opens the file for a place. An unusable path must not block the other files, so its records go to the fallback file,
+// openFor opens the file for a key. An unusable path must not block the other files, so its records go to the fallback file,
 // like those over the limit.
-func (h *fileHandler) openFor(at place) (*logdir.File, error) {
+func (h *fileHandler) openFor(at fileKey) (*logdir.File, error) {
 	id := at.run.id
 	name := handlerurl.Expand(h.path, at.logger, id.App, id.Worker, "")
 	owner, known := h.owner[name]
@@ -192,7 +192,7 @@ func (h *fileHandler) openFor(at place) (*logdir.File, error) {
 		_, known = h.owner[name]
 	}
 	other := handlerurl.Other(h.path)
-	if left := h.most - int(h.opened.Load()); known || h.created[id.Worker] < left {
+	if left := h.fileLimit - int(h.opened.Load()); known || h.created[id.Worker] < left {
 		f, err := h.open(name)
 		if err == nil && !known {
 			h.created[id.Worker]++
@@ -235,9 +235,9 @@ func (h *fileHandler) committed(g *group) {
 	defer h.mu.Unlock()
 	h.done.Records += uint64(g.parts[h.index].records)
 	h.done.Bytes += uint64(g.parts[h.index].bytes)
-	if h.only != nil {
-		h.done.To = Place(h.only.Committed())
-		h.done.From = cmp.Or(h.done.From, Place(h.only.First()), h.done.To)
+	if h.single != nil {
+		h.done.To = Place(h.single.Committed())
+		h.done.From = cmp.Or(h.done.From, Place(h.single.First()), h.done.To)
 	}
 }
 

@@ -68,8 +68,8 @@ const (
 	msgHandlerSkipped = "log handler skipped records"
 )
 
-func newUserHandler(index int, u UserHandler, notes *notes) *outlet {
-	o := &outlet{index: index, limit: cmp.Or(max(u.Queue, 0), userLimit), user: true}
+func newUserHandler(index int, u UserHandler, notes *notes) *asyncHandler {
+	o := &asyncHandler{index: index, limit: cmp.Or(max(u.Queue, 0), userLimit), user: true}
 	if u.Handle == nil {
 		u.Handle = u.Handler.Handle
 		o.closer, _ = u.Handler.(io.Closer)
@@ -109,7 +109,7 @@ func newUserHandler(index int, u UserHandler, notes *notes) *outlet {
 // while the log still takes records.
 func (r *router) awaitUserHandlers(ctx context.Context) {
 	for _, h := range r.handlers {
-		if o, ok := h.(*outlet); ok && o.user {
+		if o, ok := h.(*asyncHandler); ok && o.user {
 			o.await(ctx)
 			o.onClose()
 		}

@@ -27,7 +27,7 @@ func (p *plan) planHandlers(l *problem.List) {
 		return
 	}
 	owner := make(map[string]string) // by path, the URL
-	var onward []handlerurl.Spec     // otlp handlers
+	var exporters []handlerurl.Spec  // otlp handlers
 	for _, u := range urls {
 		h, err := handlerurl.Parse(u)
 		if err != nil {
@@ -38,14 +38,14 @@ func (p *plan) planHandlers(l *problem.List) {
 			l.Add(settingHandlers, h.URL, reason, example)
 		}
 		if h.Target() == kinds.Server {
-			onward = append(onward, h)
+			exporters = append(exporters, h)
 		} else {
 			p.handlers = append(p.handlers, h)
 		}
 	}
 	// Exporters come after the files that they read.
-	p.handlers = append(p.handlers, onward...)
-	for _, h := range onward {
+	p.handlers = append(p.handlers, exporters...)
+	for _, h := range exporters {
 		if i := handlerurl.LogFor(p.handlers, h.Filter.Level); i < 0 || !p.handlers[i].Covers(h.Filter.Level) {
 			l.Add(settingHandlers, h.URL, "needs a JSON file without placeholders that gets at least the same records", "json://logs/app.jsonl")
 		}

@@ -16,18 +16,18 @@ import (
 // large one does not. It ends when messages were written and nothing has failed for a while. So a stall is reported once, and
 // the backoff keeps growing.
 type health struct {
-	calm time.Duration // how long without a failure ends a stall
+	stableAfter time.Duration // how long without a failure ends a stall
 
-	mu       sync.Mutex
-	turned   time.Time // the writer's last periodic check
-	messages int       // in the group that is being written
-	foreign  int       // those of messages that will not be resent
-	stalled  error     // why nothing can be committed; nil: all is well
-	since    time.Time // when that began
-	last     time.Time // when a commit failed last
-	attempts int       // that failed since
-	waiting  bool      // messages are to be written before the stall is over
-	failures uint64    // since the start
+	mu        sync.Mutex
+	lastCheck time.Time // the writer's last periodic check
+	messages  int       // in the group that is being written
+	foreign   int       // those of messages that will not be resent
+	stalled   error     // why nothing can be committed; nil: all is well
+	since     time.Time // when that began
+	last      time.Time // when a commit failed last
+	attempts  int       // that failed since
+	waiting   bool      // messages are to be written before the stall is over
+	failures  uint64    // since the start
 
 	rejected struct { // the last run of which no batch can be accepted
 		run, reason string
@@ -38,13 +38,13 @@ type health struct {
 // rejectingFor is how long a rejection keeps the collector unhealthy. A worker that is still there retries sooner.
 const rejectingFor = 20 * time.Second
 
-func (h *health) rejects(run, reason string) {
+func (h *health) noteRejected(run, reason string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.rejected.run, h.rejected.reason, h.rejected.at = run, reason, time.Now()
 }
 
-func (h *health) accepts(run string) {
+func (h *health) noteAccepted(run string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.rejected.run == run {
@@ -53,15 +53,15 @@ func (h *health) accepts(run string) {
 }
 
 const (
-	firstRetry = 50 * time.Millisecond
-	lastRetry  = 2 * time.Second
-	calm       = 10 * time.Second // publishers retry after 5 s at most
+	firstRetry  = 50 * time.Millisecond
+	lastRetry   = 2 * time.Second
+	stableAfter = 10 * time.Second // publishers retry after 5 s at most
 )
 
-func (h *health) turn() {
+func (h *health) markChecked() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.turned = time.Now()
+	h.lastCheck = time.Now()
 }
 
 // writing notes what the next commit takes in.
@@ -102,7 +102,7 @@ func (h *health) failed(err error) (delay time.Duration, first bool) {
 func (h *health) recovered() (lasted time.Duration, over bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.stalled == nil || h.waiting || time.Since(h.last) < h.calm {
+	if h.stalled == nil || h.waiting || time.Since(h.last) < h.stableAfter {
 		return 0, false
 	}
 	h.stalled = nil
@@ -125,7 +125,7 @@ func (h *health) unwritten() (messages, foreign int) {
 func (h *health) stats(s *Stats) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	s.Failures, s.Turned = h.failures, h.turned
+	s.Failures, s.Turned = h.failures, h.lastCheck
 	if time.Since(h.rejected.at) < rejectingFor {
 		s.Rejecting = h.rejected.reason
 	}

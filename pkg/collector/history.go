@@ -153,7 +153,7 @@ func (w *writer) noteMissingEnd(g *group, r *run, lines []byte) {
 		return
 	}
 	next := r.now
-	next.standing.incident = f.Cause
+	next.verdictState.incident = f.Cause
 	g.advance(r, next)
 	w.addIncidents(g, f)
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Any message at all, between two that are right: the collector does not crash, the right ones are written
-// unless it speaks for their run without contradiction, and what comes into the log is whole lines of ours with
-// all keys, each once and in order.
+// FuzzMessage sends an arbitrary message between two valid batches. The collector must not crash. The valid batches are
+// written, unless the message is itself a consistent batch of their run. The log gets only whole lines with all keys, each
+// once and in order.
 func FuzzMessage(f *testing.F) {
 	p := newPublisher("etl", "w1")
 	p.id.Run = "fuzzfuzzfu"

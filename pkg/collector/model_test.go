@@ -12,9 +12,9 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// A model of the protocol: one run's publisher, a network that loses, duplicates and reorders, and a
-// collector that crashes at any point. Publisher and network are made up; what decides is the real code:
-// wire.Batch's header and its parser, and judge.
+// A model of the protocol: one run's publisher, a network that loses, duplicates and reorders, and a collector that crashes
+// at any point. The publisher and the network are simulated. The decisions are made by the real code: wire.Batch's header,
+// its parser, and decide.
 //
 //	go test ./pkg/collector -run Model                              # as in every CI run
 //	go test ./pkg/collector -run ModelRandom -model.sequences 1000000
@@ -24,12 +24,12 @@ var (
 	modelRecords   = flag.Int("model.records", 2, "records that TestModelExhaustive has its publisher log; 3 takes minutes")
 )
 
-// What became of a seq at the publisher.
+// The state of a seq at the publisher.
 const (
 	held    = 'h' // in the ring
-	acked   = 'a' // released after an answer
-	dropped = 'd' // no room: it used up its seq, and is told as dropped
-	damaged = 'x' // was in the ring, became unreadable, and is told as dropped from then on
+	acked   = 'a' // released after an acknowledgement
+	dropped = 'd' // no room: it used up its seq, and is reported as dropped
+	damaged = 'x' // was in the ring, became unreadable, and is reported as dropped from then on
 )
 
 type modelMessage struct {
@@ -43,8 +43,8 @@ type model struct {
 	// The publisher.
 	fate   []byte // by seq-1
 	flying []modelMessage
-	closed bool // no more records; when all are answered, the end is sent
-	over   bool // the end is answered
+	closed bool // no more records; when all are acknowledged, the end is sent
+	over   bool // the end is acknowledged
 
 	up   []modelMessage
 	down []wire.Ack
@@ -57,7 +57,7 @@ type model struct {
 	past      []snapshot // earlier checkpoints, for a power cut
 
 	faults faults
-	stale  bool // batches from before some damage may be on their way
+	stale  bool // batches from before some damage may be in flight
 }
 
 type snapshot struct {
@@ -65,7 +65,7 @@ type snapshot struct {
 	kept int
 }
 
-// faults are what has happened; limits what may.
+// faults counts the faults that have happened or, as a limit, those that may happen.
 type faults struct{ crashes, damages, cuts, rebuilds int }
 
 type limits struct {
@@ -87,7 +87,7 @@ func (m *model) clone() *model {
 	return &c
 }
 
-// key tells states apart. The order of what is on its way is none: anything may arrive next.
+// key identifies a state. It ignores the order of the messages in flight, because any of them may arrive next.
 func (m *model) key() string {
 	slices.SortFunc(m.up, func(a, b modelMessage) int { return strings.Compare(a.header, b.header) })
 	slices.SortFunc(m.down, func(a, b wire.Ack) int {
@@ -106,7 +106,7 @@ func (m *model) key() string {
 	return b.String()
 }
 
-// A step is one thing that can happen, to the i-th of what it happens to.
+// A step is one possible event, applied to the i-th message, record or checkpoint.
 type step struct {
 	name string
 	i    int
@@ -115,7 +115,7 @@ type step struct {
 
 func (s step) String() string { return fmt.Sprint(s.name, " ", s.i) }
 
-// steps are everything that can happen next.
+// steps returns all events that can happen next.
 func (m *model) steps() []step {
 	s := make([]step, 0, 32)
 	add := func(ok bool, name string, i int, do func(m *model, i int) error) {
@@ -160,7 +160,7 @@ func (m *model) steps() []step {
 	}
 	for i, fate := range m.fate {
 		add(fate == held && f.damages < l.damages, "damage", i+1, func(m *model, seq int) error {
-			// The owner is dead; who drains its buffer cannot read this record, and batches the rest anew.
+			// The owner is dead. The process that drains its buffer cannot read this record, and rebatches the rest.
 			m.faults.damages++
 			m.fate[seq-1] = damaged
 			m.flying = nil
@@ -171,7 +171,7 @@ func (m *model) steps() []step {
 	return s
 }
 
-// next is the publisher's next batch, with at most so many lines: what it holds after the ones on their way.
+// next returns the publisher's next batch of at most size lines: the records that it holds after those in flight.
 func (m *model) next(size int) (modelMessage, bool) {
 	if len(m.flying) >= m.limits.window || m.over {
 		return modelMessage{}, false
@@ -180,7 +180,7 @@ func (m *model) next(size int) (modelMessage, bool) {
 	if n := len(m.flying); n > 0 {
 		seqs := m.flying[n-1].seqs
 		if len(seqs) == 0 {
-			return modelMessage{}, false // the end is on its way
+			return modelMessage{}, false // the end is in flight
 		}
 		after = seqs[len(seqs)-1]
 	}
@@ -215,7 +215,7 @@ func (m *model) next(size int) (modelMessage, bool) {
 	return x, true
 }
 
-// send puts a message on its way. What is on its way may arrive any number of times, so one copy stands for all.
+// send puts a message in flight. Such a message may arrive any number of times, so one copy represents all.
 func (m *model) send(x modelMessage) {
 	if !slices.ContainsFunc(m.up, func(o modelMessage) bool { return o.header == x.header }) {
 		m.up = append(m.up, x)
@@ -238,7 +238,7 @@ func (m *model) deliver(x modelMessage) error {
 		n, _ := slices.BinarySearch(x.seqs, seq+1)
 		return x.seqs[n:]
 	}
-	v := judge(m.now, b, func(seq uint64) int { return len(after(seq)) })
+	v := decide(m.now, b, func(seq uint64) int { return len(after(seq)) })
 	switch v.action {
 	case reject:
 		if !m.stale {
@@ -277,7 +277,7 @@ func (m *model) crash() error {
 	return m.check()
 }
 
-// cut is a power cut without fsync: an earlier checkpoint is what is left, and its file.
+// cut simulates a power cut without fsync: the journal and the file go back to an earlier checkpoint.
 func (m *model) cut(i int) error {
 	s := m.past[i]
 	m.past = m.past[:i]
@@ -285,7 +285,7 @@ func (m *model) cut(i int) error {
 	return m.crash()
 }
 
-// rebuild is a crash after which the journal cannot be read: the table comes from the file.
+// rebuild simulates a crash that leaves the journal unreadable: the run table is rebuilt from the file.
 func (m *model) rebuild() error {
 	m.log, m.answers, m.past = m.log[:m.kept], nil, nil
 	m.done = progress{}
@@ -296,10 +296,10 @@ func (m *model) rebuild() error {
 	return m.check()
 }
 
-// answer gives an answer to the publisher.
+// answer delivers the collector's reply to the publisher.
 func (m *model) answer(a wire.Ack) error {
 	if a.Kind == wire.AckWant {
-		m.flying = nil // batched anew, from the oldest record
+		m.flying = nil // rebatch from the oldest record
 		return nil
 	}
 	for i := range m.fate[:min(a.Seq, uint64(len(m.fate)))] {
@@ -321,7 +321,7 @@ func (m *model) answer(a wire.Ack) error {
 	return m.check()
 }
 
-// check holds at every moment.
+// check verifies the invariants that hold in every state.
 func (m *model) check() error {
 	for i := 1; i < len(m.log); i++ {
 		if m.log[i] <= m.log[i-1] {
@@ -334,7 +334,7 @@ func (m *model) check() error {
 		}
 	}
 	p := m.now
-	if m.faults.rebuilds > 0 { // what was dropped or lost before it, nobody knows
+	if m.faults.rebuilds > 0 { // the drops and losses from before a rebuild are unknown
 		if p.written() > p.last {
 			return fmt.Errorf("%+v means %d written", p, p.written())
 		}
@@ -352,7 +352,7 @@ func (m *model) check() error {
 	}
 	if m.faults.cuts == 0 {
 		for i, f := range m.fate {
-			// What was answered is committed.
+			// Every acknowledged record is committed.
 			if f == acked && !slices.Contains(m.log[:m.kept], uint64(i+1)) {
 				return fmt.Errorf("%d was released and is not committed: %v", i+1, m.log[:m.kept])
 			}
@@ -361,9 +361,9 @@ func (m *model) check() error {
 	return nil
 }
 
-// finish lets everything go well from here on, and checks what then is in the log.
+// finish runs to completion without further faults, and checks the log.
 func (m *model) finish() error {
-	m.closed, m.stale = true, true // what is on its way may be from before some damage
+	m.closed, m.stale = true, true // messages in flight may be from before some damage
 	m.limits.net = 1 << 20
 	for tries := 0; !m.over; tries++ {
 		if tries > 100+10*len(m.fate) {
@@ -399,7 +399,7 @@ func (m *model) finish() error {
 			return fmt.Errorf("the end is missing: %+v of %s", p, m.fate)
 		}
 	} else {
-		// The disk forgot what nobody is there to send, or to tell of, any more.
+		// The disk may have lost the last records, and no publisher is left to resend or report them.
 		known = m.fate[:p.last]
 	}
 	if m.faults.rebuilds > 0 {
@@ -426,7 +426,8 @@ func (m *model) finish() error {
 	case lost > 0 && m.faults.cuts == 0:
 		return fmt.Errorf("lost: log %v of %s", m.log, m.fate)
 	case !p.ended:
-		// An older answer was taken for the end's, and the end got lost. The log is none the worse.
+		// An older acknowledgement was mistaken for that of the end, and the end was lost. The log's records are not
+		// affected.
 	case p.dropped != drops || p.lost+both != lost+p.excess:
 		return fmt.Errorf("accounts: %+v, but %d dropped, %d lost, %d of the dropped written: log %v of %s", p, drops, lost, both, m.log, m.fate)
 	}

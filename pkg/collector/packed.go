@@ -40,7 +40,7 @@ func (t *table) find(id string) *run {
 	return r
 }
 
-// unpack takes a packed run out of the evicted sums, with the group in which it goes on after its end.
+// unpack subtracts a packed run from the evicted totals, in the group in which it continues after its end.
 func (w *writer) unpack(g *group, r *run) {
 	e := &w.changeHistory(g).Evicted
 	e.Runs--

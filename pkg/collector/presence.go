@@ -51,9 +51,9 @@ type backlog struct {
 	seq   uint64 // the stream's last message
 }
 
-// hear notes a valid message of a run.
-func (p *presence) hear(r *run, b wire.Batch) {
-	r.heard, r.heardAt, r.beats = time.Now().UnixNano(), p.clock, r.beats || b.IsHeartbeat()
+// noteContact records a valid message of a run.
+func (p *presence) noteContact(r *run, b wire.Batch) {
+	r.heard, r.heardAt, r.gotHeartbeat = time.Now().UnixNano(), p.clock, r.gotHeartbeat || b.IsHeartbeat()
 	if b.Count > 0 {
 		r.busyUntil = p.clock + wire.HeartbeatQuiet
 	}
@@ -119,11 +119,11 @@ func (w *writer) checkPresence(now time.Time) {
 		if r.busyUntil >= p.clock {
 			busy++
 		}
-		if !p.tooSilent(r) {
+		if !p.timedOut(r) {
 			continue
 		}
 		r.contact.CompareAndSwap(present, silent)
-		if w.owesHeartbeats(r) || !r.now.silent && w.table.awaits(r) {
+		if w.expectsHeartbeats(r) || !r.now.silent && w.table.awaits(r) {
 			p.overdue = append(p.overdue, r)
 			w.notes.kick()
 		}
@@ -131,27 +131,27 @@ func (w *writer) checkPresence(now time.Time) {
 	p.busy.Store(busy)
 }
 
-// owesHeartbeats reports whether the run's silence shows that its worker is gone.
-func (w *writer) owesHeartbeats(r *run) bool {
+// expectsHeartbeats reports whether the run's silence shows that its worker is gone.
+func (w *writer) expectsHeartbeats(r *run) bool {
 	// It may close in another log. A run that was given away is still heard while the stream has a backlog of it.
 	elsewhere := r.contact.Load() == unheard && w.dir.Origin() == logdir.OriginShared || !w.table.takes(r.id.App, r.id.Worker)
-	return r.now.alive && !elsewhere && (r.beats || !w.presence.forbidden.Load())
+	return r.now.alive && !elsewhere && (r.gotHeartbeat || !w.presence.forbidden.Load())
 }
 
-func (p *presence) tooSilent(r *run) bool { return p.read-max(r.heardAt, p.since) >= vanishAfter }
+func (p *presence) timedOut(r *run) bool { return p.read-max(r.heardAt, p.since) >= vanishAfter }
 
 // writeVanished commits each warning together with the run's state, so a kill neither loses nor repeats it.
 func (w *writer) writeVanished(g *group) error {
 	overdue := w.presence.overdue
 	w.presence.overdue = nil // after a failed commit, a later check finds them again
 	for _, r := range overdue {
-		if !w.presence.tooSilent(r) {
+		if !w.presence.timedOut(r) {
 			continue // heard in this group
 		}
 		next := r.now
-		next.vanished = w.owesHeartbeats(r)
+		next.vanished = w.expectsHeartbeats(r)
 		// A second more, since the log's time is cut to seconds.
-		next.standing.quiet = cmp.Or(next.standing.quiet, w.dir.Stamp()-(vanishAfter-time.Second).Milliseconds())
+		next.verdictState.quiet = cmp.Or(next.verdictState.quiet, w.dir.Stamp()-(vanishAfter-time.Second).Milliseconds())
 		next.silent = !next.vanished // no warning, but verify must learn it from the journal
 		g.advance(r, next)
 		if next.silent {
@@ -166,11 +166,11 @@ func (w *writer) writeVanished(g *group) error {
 	return nil
 }
 
-// settleVanished withdraws the warning: the worker is back, or another process is delivering its buffer.
-func (w *writer) settleVanished(g *group, r *run) error {
+// clearVanished withdraws the warning: the worker is back, or another process is delivering its buffer.
+func (w *writer) clearVanished(g *group, r *run) error {
 	warned, next := r.now.vanished, r.now
 	next.vanished, next.silent = false, false
-	next.standing.quiet, next.standing.settled.End = 0, false
+	next.verdictState.quiet, next.verdictState.settled.End = 0, false
 	g.advance(r, next)
 	if !warned {
 		return nil

@@ -22,7 +22,7 @@ func (r *rig) beat(p *publisher, last uint64) {
 	r.queue.Push(source.Message{Subject: p.subject, Batch: true, Header: header(wire.Heartbeat(wire.Batch{Run: p.id.Run, Last: last}))})
 }
 
-// pass lets virtual seconds go by, and does something in each.
+// pass advances virtual time by seconds, and calls each once per second.
 func (r *rig) pass(seconds int, each func()) {
 	for range seconds {
 		r.presence.listening.Store(true)
@@ -33,7 +33,7 @@ func (r *rig) pass(seconds int, each func()) {
 
 func TestWorkerVanishes(t *testing.T) {
 	r, idle, killed, old := jsonRig(t), logged("idle", 1), logged("killed", 5), logged("old", 1)
-	r.give(old, 1, 1) // knows no heartbeats
+	r.give(old, 1, 1) // sends no heartbeats
 	r.promise(idle)
 	r.promise(killed)
 	r.pass(15, func() { r.beat(idle, 1); r.step() })
@@ -126,7 +126,7 @@ func TestBacklogOfARunThatMovedAwayMakesItNotVanish(t *testing.T) {
 	r.expectRecords(wire.MsgVanished, 0)
 }
 
-// verify has only the journal to tell a run that goes on from one that has stopped without a warning.
+// verify has only the journal to distinguish a live run from one that has stopped without a warning.
 func TestVerifyLearnsOfSilence(t *testing.T) {
 	r, old, refused := jsonRig(t), logged("old", 2), logged("refused", 1)
 	agree := func(unfinished uint64) {

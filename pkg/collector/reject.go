@@ -70,7 +70,7 @@ func (w *writer) noteRejection(g *group, m *source.Message, b wire.Batch, answer
 	}
 	reason := jsonline.Clip(m.Subject, 128) + ": " + jsonline.Clip(answer.Reason, 256)
 	if answer.RejectsRun() {
-		w.health.rejects(b.Run, reason)
+		w.health.noteRejected(b.Run, reason)
 	}
 	h := w.history(g)
 	switch i := rejectionOf(h, b.Run); {
@@ -104,7 +104,7 @@ func (w *writer) settleRejection(g *group, run string) {
 	if i := rejectionOf(w.history(g), run); i >= 0 {
 		h := w.changeHistory(g)
 		h.Rejections = slices.Delete(h.Rejections, i, i+1)
-		w.health.accepts(run)
+		w.health.noteAccepted(run)
 	}
 }
 

@@ -37,7 +37,7 @@ func newRig(t testing.TB, dir string, handlers ...string) *rig {
 
 func newRigWith(t testing.TB, cfg Config) *rig {
 	t.Helper()
-	cfg.calm = time.Nanosecond
+	cfg.stableAfter = time.Nanosecond
 	if cfg.fs == nil {
 		cfg.fs = &faultFS{FS: filesystem.OS{}, lazy: true}
 	}
@@ -58,7 +58,7 @@ func newRigWith(t testing.TB, cfg Config) *rig {
 	return r
 }
 
-// close ends the writer as a crash would: nothing more is written.
+// close stops the writer as a crash would: nothing more is written.
 func (r *rig) close() {
 	_ = r.router.close(context.Background())
 	_ = r.dir.Close()
@@ -70,7 +70,7 @@ func (r *rig) give(p *publisher, first, last uint64) {
 	r.queue.Push(source.Message{Subject: p.subject, Reply: "reply", Header: header(b), Batch: true, Data: payload})
 }
 
-// giveBlock is give by a publisher that compresses.
+// giveBlock is like give, but compresses the batch.
 func (r *rig) giveBlock(p *publisher, first, last uint64) {
 	b, payload := p.batch(first, last)
 	r.queue.Push(asBlock(p.subject, b, payload))
@@ -81,7 +81,7 @@ func asBlock(subject string, b wire.Batch, payload []byte) source.Message {
 	return incoming(subject, header(b), s2.Encode(nil, payload))
 }
 
-// incoming is a message as a source makes it, of somebody who waits for the answer.
+// incoming returns a message as a source queues it, with a reply subject.
 func incoming(subject, head string, payload []byte) source.Message {
 	m := source.NewMessage(subject, nats.Header{wire.HeaderName: {head}}, payload)
 	m.Reply = "reply"
@@ -92,7 +92,7 @@ func (r *rig) giveForeign(subject, payload string) {
 	r.queue.Push(source.Message{Subject: subject, Data: []byte(payload)})
 }
 
-// answers returns what was answered since the last call.
+// answers returns the replies sent since the last call.
 func (r *rig) answers() []wire.Ack {
 	r.t.Helper()
 	var acks []wire.Ack
@@ -106,7 +106,7 @@ func (r *rig) answers() []wire.Ack {
 	return acks
 }
 
-// read returns a file's content, "" when it is not there.
+// read returns a file's content, or "" if it does not exist.
 func (r *rig) read(name string) string {
 	r.t.Helper()
 	text, err := os.ReadFile(filepath.Join(r.at, name))
@@ -116,7 +116,7 @@ func (r *rig) read(name string) string {
 	return string(text)
 }
 
-// everything is the log, rotated files first.
+// everything returns the whole log, rotated files first.
 func (r *rig) everything() string {
 	rotated, err := filepath.Glob(filepath.Join(r.at, "app.jsonl.0*")) // sorted
 	if err != nil {
@@ -129,7 +129,7 @@ func (r *rig) everything() string {
 	return all
 }
 
-// stats are what Stats would tell.
+// stats returns what Collector.Stats would.
 func (r *rig) stats() Stats {
 	s := Stats{Handlers: r.router.stats()}
 	r.table.stats(&s)
@@ -139,7 +139,7 @@ func (r *rig) stats() Stats {
 	return s
 }
 
-// fakeSource is direct delivery whose answers a test can look at.
+// fakeSource simulates direct delivery, and records the replies for the test.
 type fakeSource struct {
 	*source.Direct
 
@@ -163,13 +163,13 @@ func (f *fakeSource) take() [][]byte {
 	return sent
 }
 
-// newPublisher is a publisher without a server, for a rig.
+// newPublisher returns a publisher without a server, for a rig.
 func newPublisher(app, worker string) *publisher {
 	id := record.Identity{App: app, Worker: worker, Run: wire.NewRun()}
 	return &publisher{id: id, subject: wire.Subject("logs", app, worker)}
 }
 
-// text is the records of the given seqs as they should stand in a JSON file.
+// text returns the records with the given seqs as a JSON file should hold them.
 func (p *publisher) text(seqs ...uint64) string {
 	var b strings.Builder
 	for _, seq := range seqs {
@@ -187,7 +187,7 @@ func ofRun(text, run string) string {
 	return strings.Join(lines, "")
 }
 
-// output is a writer that any goroutine may use.
+// output is an io.Writer that is safe for concurrent use.
 type output struct {
 	mu     sync.Mutex
 	buffer bytes.Buffer

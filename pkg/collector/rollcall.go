@@ -26,9 +26,9 @@ func (p *presence) hooks(subject string) natsconn.Hooks {
 	}
 }
 
-// callRoll asks workers for heartbeats until the collector stops. A round trip each second shows that the server
+// sendRollCalls asks workers for heartbeats until the collector stops. A round trip each second shows that the server
 // works: a connection to one that hangs looks fine for a long time.
-func (c *Collector) callRoll() {
+func (c *Collector) sendRollCalls() {
 	w, p := c.writer, &c.writer.presence
 	defer p.listening.Store(false)
 	tick := time.NewTicker(time.Second)

@@ -16,12 +16,12 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// keep is a handler that keeps what it gets.
+// keep is a handler that stores the lines it receives.
 type keep struct {
-	outlet // for the rest of the interface
-	got    bytes.Buffer
-	n      int
-	pieces int
+	asyncHandler // for the rest of the interface
+	got          bytes.Buffer
+	n            int
+	pieces       int
 }
 
 func (k *keep) take(_ *group, lines []byte, n int, _ *run) error {
@@ -34,8 +34,8 @@ func (k *keep) take(_ *group, lines []byte, n int, _ *run) error {
 	return nil
 }
 
-// Whatever the filters, each handler gets exactly the lines that pass, in order: against a reference that asks
-// each filter for each line.
+// With any filters, each handler gets exactly the matching lines, in order. The reference evaluates each filter for each
+// line.
 func TestRouteAgainstReference(t *testing.T) {
 	loggers := []string{"", "etl", "etl.load", "trades.fx", "trades", "noise", "ünï\"code"}
 	filters := []record.Filter{
@@ -95,7 +95,7 @@ func TestRouteAgainstReference(t *testing.T) {
 	}
 }
 
-// Names come from workers: the router's memory of them has bounds.
+// Workers choose the logger names, so the router's cache of them is bounded.
 func TestRouterForgetsLoggers(t *testing.T) {
 	r := &router{loggers: map[string]handlerSet{}}
 	r.add("", record.Filter{Loggers: []string{"a.*"}}, &keep{})
@@ -157,14 +157,14 @@ func TestRoutingToFiles(t *testing.T) {
 	}
 }
 
-// badNames are logger names that try to be more than a name.
+// badNames are logger names that would be unsafe in a path.
 var badNames = []string{
 	"..", "../x", "/etc/passwd", ".", "", "a/../../b", strings.Repeat("n", 300), "nul\x00inside", "log.*", "log.>",
 	"Orders", "orders", "-rf", "_other", "%other", "%root", "app%also0", "con", "NUL.txt", "a\nb", "a\\b", "C:x",
 	"\xff\xfe", "\u202egnp.exe", ".logbraid", "rejected", "app", "app.jsonl.000001", "x.gz",
 }
 
-// A logger's name chooses a file below the directory and nothing else, however it tries.
+// No logger name can select a file outside the directory.
 func TestLoggersThatAreNotNames(t *testing.T) {
 	dir := t.TempDir()
 	r := newRig(t, dir+"/logs", "json://DIR/app.jsonl?level=error", "json://DIR/{logger}.jsonl")
@@ -196,7 +196,7 @@ func TestLoggersThatAreNotNames(t *testing.T) {
 	}
 }
 
-// A path that cannot be used must not hold up the others.
+// An unusable path must not block the other files.
 func TestFileThatCannotBeUsed(t *testing.T) {
 	dir := t.TempDir()
 	r := newRig(t, dir, "json://DIR/{logger}.jsonl")
@@ -216,11 +216,11 @@ func TestFileThatCannotBeUsed(t *testing.T) {
 	}
 }
 
-// One worker that makes up names leaves files for the others; what goes beyond is in one file.
+// A worker that invents logger names cannot use up the other workers' files. Its excess records go to one fallback file.
 func TestFilesOfOneHandlerAreBounded(t *testing.T) {
 	dir := t.TempDir()
 	r := newRig(t, dir, "json://DIR/{logger}.jsonl")
-	r.router.handlers[0].(*fileHandler).most = 10
+	r.router.handlers[0].(*fileHandler).fileLimit = 10
 	p, other := newPublisher("etl", "w1"), newPublisher("etl", "w2")
 	for i := range 15 {
 		p.log(1, record.Info, fmt.Sprint("l", i), "m")

@@ -22,13 +22,13 @@ type run struct {
 	packed bool // its committed counts are among the evicted ones; the writer changes it, under table.mu
 
 	// Owned by the writer.
-	now       progress      // with everything that was appended, committed or not
-	heard     int64         // when its last message arrived, in Unix nanoseconds
-	heardAt   time.Duration // the same by presence.clock
-	busyUntil time.Duration // by that clock: it counts as sending records
-	beats     bool          // a heartbeat has come
-	handlers  handlerSet    // that want this worker's records at all
-	tail      []byte        // what every line of the run ends in, up to the seq
+	now          progress      // with everything that was appended, committed or not
+	heard        int64         // when its last message arrived, in Unix nanoseconds
+	heardAt      time.Duration // the same by presence.clock
+	busyUntil    time.Duration // by that clock: it counts as sending records
+	gotHeartbeat bool          // a heartbeat has arrived
+	handlers     handlerSet    // that want this worker's records at all
+	tail         []byte        // what every line of the run ends in, up to the seq
 
 	done progress // as committed; the writer changes it, under table.mu
 
@@ -38,7 +38,7 @@ type run struct {
 	contact atomic.Int32 // unheard, present or silent
 }
 
-// table holds every run: what judge needs to know, and what Stats shows.
+// table holds every run: the progress that decide needs, and what Stats shows.
 //
 // The writer alone changes it, so it reads without the lock; everyone else takes it.
 type table struct {
@@ -54,8 +54,8 @@ type table struct {
 	stuck   []ring.Listed   // buffer files that released nothing during the last scan of watchBuffers
 
 	// For the verdicts of jobs.
-	latest   map[verdict.Cause]time.Time // of the incidents since the start
-	departed departed
+	latest       map[verdict.Cause]time.Time // of the incidents since the start
+	departedRuns departedRuns
 
 	// As they were at the start.
 	before    Totals
@@ -75,7 +75,7 @@ func (t *table) recover(committed map[string]logdir.Run, packed journal.Packed, 
 			t.before.add(known.done)
 		}
 	}
-	t.departed.now, t.departed.before = evictedTotals(h.Evicted), evictedTotals(h.Evicted)
+	t.departedRuns.now, t.departedRuns.before = evictedTotals(h.Evicted), evictedTotals(h.Evicted)
 	t.inherited = h.With(t.pending...) // what recovery has found happened before this start
 }
 
@@ -115,7 +115,7 @@ func (t *table) committed(g *group, counts Counts) {
 	}
 	for _, r := range g.evicted {
 		delete(t.runs, r.id.Run)
-		t.departed.add(r)
+		t.departedRuns.add(r)
 	}
 	if g.history != nil {
 		t.history = *g.history
@@ -169,14 +169,14 @@ func (t *table) statsOf(j *Job, s *Stats) {
 	for i, r := range runs {
 		s.Runs[i] = RunStats{
 			App: r.id.App, Worker: r.id.Worker, Run: r.id.Run, Ended: r.done.ended, Vanished: r.done.vanished, Full: int(r.full.Load()),
-			Active: r.active(), Settled: r.done.standing.settled, LostEarly: r.done.standing.early, Skipped: string(r.done.standing.skipped),
+			Active: r.active(), Settled: r.done.verdictState.settled, LostEarly: r.done.verdictState.early, Skipped: string(r.done.verdictState.skipped),
 		}
 		s.Runs[i].add(r.done)
 	}
 	s.Totals, s.Before = all, t.before
 	if j != nil {
-		runs = append(runs, t.departed.of(j)...)
-		s.Totals, s.Before = t.departed.totals(j, runs)
+		runs = append(runs, t.departedRuns.of(j)...)
+		s.Totals, s.Before = t.departedRuns.totals(j, runs)
 	}
 	h := t.history.With(t.pending...)
 	s.Verdict = t.verdictLocked(h, all)
@@ -195,7 +195,7 @@ func progressOf(r logdir.Run) progress {
 	return progress{
 		last: r.Last, dropped: r.Dropped, lost: r.Lost, unseen: r.Unseen, excess: r.Excess,
 		ended: r.Ended, alive: r.Alive, vanished: r.Vanished, silent: r.Silent, resumed: r.Rebuilt,
-		standing: standing{settled: r.Settled, found: r.Found, quiet: r.Quiet, early: r.Early, skipped: r.Skipped, incident: r.Incident},
+		verdictState: verdictState{settled: r.Settled, found: r.Found, quiet: r.Quiet, early: r.Early, skipped: r.Skipped, incident: r.Incident},
 	}
 }
 
@@ -205,7 +205,7 @@ func (r *run) state() logdir.RunState {
 	return logdir.RunState{ID: r.id.Run, Run: logdir.Run{
 		Subject: r.subject, Last: p.last, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.excess,
 		Ended: p.ended, Alive: p.alive, Vanished: p.vanished, Silent: p.silent, Rebuilt: p.resumed,
-		Settled: p.standing.settled, Found: p.standing.found, Quiet: p.standing.quiet, Early: p.standing.early,
-		Incident: p.standing.incident, Skipped: p.standing.skipped,
+		Settled: p.verdictState.settled, Found: p.verdictState.found, Quiet: p.verdictState.quiet, Early: p.verdictState.early,
+		Incident: p.verdictState.incident, Skipped: p.verdictState.skipped,
 	}}
 }

@@ -21,9 +21,9 @@ var (
 	sequenceSeed = flag.Uint64("sequences.seed", 1, "seed of the first of them")
 )
 
-// TestSequences puts the real writer, on real files, through random sequences of everything that happens to it:
-// batches, resends, batches ahead, lost answers, drops, losses, foreign messages, lies, writes that fail, rotations,
-// restarts. A model that knows only what was logged, dropped and lost says what must be in the files.
+// TestSequences runs the real writer, on real files, through random sequences of events: batches, resends, out-of-order
+// batches, lost acknowledgements, drops, losses, foreign messages, invalid batches, failed writes, rotations and restarts. A
+// model that tracks only what was logged, dropped and lost predicts the files' content.
 func TestSequences(t *testing.T) {
 	for i := range *sequences {
 		seed := *sequenceSeed + uint64(i)
@@ -33,7 +33,7 @@ func TestSequences(t *testing.T) {
 	}
 }
 
-// sequence is one of them.
+// sequence is one such random sequence.
 type sequence struct {
 	t    *testing.T
 	rand *rand.Rand
@@ -41,21 +41,21 @@ type sequence struct {
 	fs      *faultFS
 	cfg     Config
 	workers []*sender
-	taken   []string // what was done, for messages
+	taken   []string // the steps so far, for failure messages
 	foreign []foreignMessage
-	lies    int // messages that must be rejected, at least: they may come again
+	lies    int // the minimum number of rejections: a message may be delivered again
 }
 
-// sender is a publisher with what the model knows of it.
+// sender is a publisher with the model's state for it.
 type sender struct {
 	*publisher
 	lost      map[uint64]bool // its own copy is gone
-	committed uint64          // the highest that was ever acknowledged, whether it learned of it or not
+	committed uint64          // the highest seq that was ever acknowledged, even if the acknowledgement was lost
 }
 
 type foreignMessage struct {
 	text   string
-	unsure bool // the process died before it was committed, perhaps
+	unsure bool // the process may have died before it was committed
 }
 
 func newSequence(t *testing.T, seed uint64) *sequence {
@@ -63,7 +63,7 @@ func newSequence(t *testing.T, seed uint64) *sequence {
 	s.fs.lazy = true
 	s.cfg = Config{Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl?rotate=20KiB", "file://DIR/app.log"},
 		FSync: []string{"never", "1s", "always"}[s.rand.IntN(3)], fs: s.fs}
-	newRigWith(t, s.cfg).close() // a new log would take what is missing at first for another log's
+	newRigWith(t, s.cfg).close() // a new log would count a run's missing first records as unseen, not lost
 	s.rig = newRigWith(t, s.cfg)
 	for i := range 1 + s.rand.IntN(3) {
 		s.workers = append(s.workers, &sender{publisher: newPublisher("etl", fmt.Sprint("w", i)), lost: map[uint64]bool{}})
@@ -111,7 +111,7 @@ func (s *sequence) log() {
 
 func (s *sequence) drop() { s.worker().publisher.drop(1 + s.rand.IntN(3)) }
 
-// lose takes from a publisher its oldest records that were not acknowledged to it: its buffer was damaged.
+// lose simulates a damaged buffer: a publisher loses its oldest unacknowledged records.
 func (s *sequence) lose() {
 	w := s.worker()
 	for range 1 + s.rand.IntN(3) {
@@ -121,7 +121,7 @@ func (s *sequence) lose() {
 	}
 }
 
-// window is what the publisher can send and has no acknowledgement for; 0 if nothing.
+// window returns the range of unacknowledged records that the publisher can send; 0 if there are none.
 func (w *sender) window() (first, last uint64) {
 	for seq := w.acked + 1; seq <= uint64(len(w.lines)); seq++ {
 		if w.lines[seq-1] != nil && !w.lost[seq] {
@@ -134,7 +134,7 @@ func (w *sender) window() (first, last uint64) {
 	return first, last
 }
 
-// push queues a batch that begins and ends with records that the publisher has, and says what is the oldest of them.
+// push queues a batch whose first and last records the publisher holds. oldest is the oldest seq that it holds.
 func (s *sequence) push(w *sender, first, last, oldest uint64) {
 	b, payload := w.batch(first, last)
 	b.Oldest = oldest
@@ -160,7 +160,7 @@ func (s *sequence) send() {
 	s.push(w, first, last, first)
 }
 
-// resend sends something that was acknowledged before, and what follows on it: a drainer that knows nothing.
+// resend sends acknowledged records and those after them, like a drainer that has not seen the acknowledgements.
 func (s *sequence) resend() {
 	w := s.worker()
 	_, last := w.window()
@@ -183,7 +183,7 @@ func (s *sequence) resend() {
 	s.push(w, first, last, oldest)
 }
 
-// ahead sends a batch behind one that has not been sent, or got lost on its way.
+// ahead sends a batch whose predecessor was not sent, or was lost in transit.
 func (s *sequence) ahead() {
 	w := s.worker()
 	first, last := w.window()
@@ -199,7 +199,7 @@ func (s *sequence) sendForeign() {
 	s.giveForeign("logs.etl.stranger", m.text)
 }
 
-// lie sends a batch whose checksum is wrong, or that is another's.
+// lie sends a batch with a wrong checksum, or under another worker's subject.
 func (s *sequence) lie() {
 	w := s.worker()
 	if len(w.lines) == 0 || w.lines[len(w.lines)-1] == nil {
@@ -217,7 +217,7 @@ func (s *sequence) lie() {
 	s.lies++
 }
 
-// turn is one turn of the writer's loop.
+// turn runs one iteration of the writer's loop.
 func (s *sequence) turn() {
 	if s.retry == nil {
 		s.step()
@@ -227,7 +227,7 @@ func (s *sequence) turn() {
 
 func (s *sequence) breakDisk() { s.fs.breakWith([]error{syscall.ENOSPC, syscall.EIO}[s.rand.IntN(2)]) }
 
-// mend makes the disk work again, and the writer notice; sometimes it tries before.
+// mend repairs the disk and lets the writer recover. Sometimes the writer retries once before the repair.
 func (s *sequence) mend() {
 	if s.retry != nil && s.rand.IntN(2) == 0 {
 		s.resume()
@@ -239,7 +239,7 @@ func (s *sequence) mend() {
 	s.hear()
 }
 
-// restart ends the process where it stands. Nobody sends again what was foreign and not yet committed.
+// restart simulates a crash. Foreign messages that were not committed are not resent.
 func (s *sequence) restart() {
 	s.close()
 	for i := range s.foreign {
@@ -260,7 +260,7 @@ func (s *sequence) restart() {
 	}
 }
 
-// hear gives the answers to the publishers, or loses them. An acknowledgement says that everything is in the files.
+// hear delivers the replies to the publishers, or loses them. An acknowledgement means that the records are in the files.
 func (s *sequence) hear() {
 	for _, a := range s.answers() {
 		for _, w := range s.workers {
@@ -283,14 +283,14 @@ func (s *sequence) hear() {
 	}
 }
 
-// checkFiles holds the files against the model: of each run what was committed, in order, once, byte for byte.
+// checkFiles compares the files with the model: they hold each run's committed records, in order, once, byte for byte.
 func (s *sequence) checkFiles() {
 	byRun := map[string][]string{}
 	for line := range strings.Lines(s.everything()) {
 		tail, ok := jsonline.ScanTail([]byte(line))
 		if !ok {
 			if !strings.HasSuffix(line, "\n") && s.retry != nil {
-				break // half a line of a commit that failed, which Resume could not cut off yet
+				break // half a line of a failed commit, which resume could not truncate yet
 			}
 			s.fail("no line of ours: %q", line)
 			return
@@ -324,7 +324,7 @@ func (s *sequence) checkRun(w *sender, lines []string) {
 	}
 }
 
-// finish lets everything get through, and checks the numbers as well.
+// finish delivers everything that remains, and also checks the counters.
 func (s *sequence) finish() {
 	s.taken = append(s.taken, "finish")
 	s.mend()
@@ -332,7 +332,7 @@ func (s *sequence) finish() {
 		w.log(1, record.Info, "l", "the last")
 	}
 	for round := 0; ; round++ {
-		s.mend() // of a sync that failed by itself before the disk was mended, the writer hears now
+		s.mend() // the writer may only now notice a background sync that failed before the repair
 		s.turn()
 		open := 0
 		for _, w := range s.workers {
@@ -377,7 +377,7 @@ func (s *sequence) finish() {
 	s.checkForeign()
 }
 
-// written is which seqs of a run are in the files.
+// written returns the seqs of a run that are in the files.
 func (s *sequence) written(w *sender) map[uint64]bool {
 	out := map[uint64]bool{}
 	for line := range strings.Lines(s.everything()) {
@@ -388,7 +388,7 @@ func (s *sequence) written(w *sender) map[uint64]bool {
 	return out
 }
 
-// checkForeign: each once, unless the process died; never twice.
+// checkForeign checks that no foreign message is written twice, and that each is written unless the process died.
 func (s *sequence) checkForeign() {
 	all := s.everything()
 	for _, m := range s.foreign {

@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
-// hangs is after how long a test believes that something will never happen; no slow machine may reach it.
+// hangs is the timeout after which a test counts as hung. It must be too long for a slow machine to reach.
 const hangs = 2 * time.Minute
 
 // natsServer is a real NATS server in this process.
@@ -38,7 +38,7 @@ func startServer(t testing.TB) *natsServer {
 // start starts a collector, which is closed with the test if the test does not close it.
 func (b *natsServer) start(t testing.TB, cfg Config) *Collector {
 	t.Helper()
-	cfg.NATS, cfg.calm = natsconn.Config{URL: b.url}, time.Nanosecond
+	cfg.NATS, cfg.stableAfter = natsconn.Config{URL: b.url}, time.Nanosecond
 	ctx, cancel := context.WithTimeout(context.Background(), hangs)
 	defer cancel()
 	c, err := Start(ctx, cfg)
@@ -62,7 +62,7 @@ func closeNow(t testing.TB, c *Collector) {
 	}
 }
 
-// request sends any message and returns the answer.
+// request sends an arbitrary message and returns the reply.
 func (b *natsServer) request(t testing.TB, subject, header string, payload []byte) wire.Ack {
 	t.Helper()
 	m := &nats.Msg{Subject: subject, Data: payload, Header: nats.Header{wire.HeaderName: {header}}}
@@ -77,7 +77,7 @@ func (b *natsServer) request(t testing.TB, subject, header string, payload []byt
 	return a
 }
 
-// publish sends a message that nobody answers.
+// publish sends a message without a reply subject.
 func (b *natsServer) publish(t testing.TB, subject, payload string) {
 	t.Helper()
 	if err := b.nc.Publish(subject, []byte(payload)); err != nil {
@@ -155,7 +155,7 @@ func (p *publisher) send() wire.Ack {
 	return a
 }
 
-// end sends the closing statement.
+// end sends the batch that closes the run.
 func (p *publisher) end() wire.Ack {
 	p.t.Helper()
 	last := uint64(len(p.lines))

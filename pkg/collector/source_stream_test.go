@@ -15,8 +15,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// What the stream stored while no collector was there is written by the next, once, foreign records too; and what
-// is in the log, and on the disk, does not stay in the stream.
+// The next collector writes what the stream stored while none was running, once, including foreign records. Messages that
+// are committed and synced are purged from the stream.
 func TestStreamToFile(t *testing.T) {
 	r := newStreamRig(t)
 	c := r.collector()
@@ -42,7 +42,7 @@ func TestStreamToFile(t *testing.T) {
 	closeNow(t, c)
 	r.whole(p, 30)
 
-	// Started again there is nothing new, and foreign records are there once.
+	// A restart writes nothing new, and does not duplicate the foreign records.
 	c = r.collector()
 	if err := c.CatchUp(t.Context()); err != nil {
 		t.Fatal(err)
@@ -57,7 +57,7 @@ func TestStreamToFile(t *testing.T) {
 	}
 }
 
-// What is in the log but not forced to the disk stays in the stream: after a power cut it would be nowhere else.
+// Messages that are committed but not synced stay in the stream: after a power cut it would have the only copy.
 func TestStreamPurgesBehindTheSync(t *testing.T) {
 	r := newStreamRig(t)
 	r.cfg.FSync = "24h"
@@ -73,7 +73,7 @@ func TestStreamPurgesBehindTheSync(t *testing.T) {
 	}
 	held(3)
 	r.batch(p, 31, 40)
-	held(4) // so another look came after the one that could have purged
+	held(4) // so another poll has followed the one that could have purged
 	if first := r.info().State.FirstSeq; first != 1 {
 		t.Errorf("what is not synced is purged up to %d", first)
 	}
@@ -87,7 +87,7 @@ func TestStreamPurgesBehindTheSync(t *testing.T) {
 	r.whole(p, 50)
 }
 
-// Behind 32 MiB neither the sync nor the purge waits for its time.
+// After 32 MiB, the sync and the purge run without waiting for their intervals.
 func TestStreamFreedBeforeItsTime(t *testing.T) {
 	r := newStreamRig(t)
 	r.cfg.FSync = "24h"
@@ -104,10 +104,10 @@ func TestStreamFreedBeforeItsTime(t *testing.T) {
 	r.whole(p, n)
 }
 
-// A gap is told at once: nobody can be asked, whatever the header says of the oldest record held.
+// A gap is reported at once. A stream cannot be asked to resend, whatever oldest record the header names.
 func TestStreamGapIsToldAtOnce(t *testing.T) {
 	r := newStreamRig(t)
-	closeNow(t, r.collector()) // a new log would take it for another log's
+	closeNow(t, r.collector()) // a new log would count the gap as unseen, not lost
 	c := r.collector()
 	p := r.publisher(t, "etl", "w1")
 	p.log(10, record.Info, "l", "a")
@@ -124,7 +124,7 @@ func TestStreamGapIsToldAtOnce(t *testing.T) {
 	}
 }
 
-// The server is restarted under a collector that goes on.
+// The server restarts while the collector keeps running.
 func TestStreamServerRestarts(t *testing.T) {
 	r := newStreamRig(t)
 	c := r.collector()
@@ -143,7 +143,7 @@ func TestStreamServerRestarts(t *testing.T) {
 	}
 }
 
-// A restart takes the collector's consumer away, and each reconnect postpones the missed heartbeat that would show it.
+// A restart deletes the collector's consumer, and each reconnect postpones the missed heartbeat that would reveal it.
 func TestStreamIsReadWhileTheServerKeepsRestarting(t *testing.T) {
 	r := newStreamRig(t)
 	c := r.collector()
@@ -169,13 +169,13 @@ func TestStreamIsReadWhileTheServerKeepsRestarting(t *testing.T) {
 	r.whole(p, 20)
 }
 
-// Damage takes the end of the stream, and new messages get the numbers of those that the log knows: nothing of
-// them is skipped, nothing is written twice, and nothing is purged that is not in the log.
+// Damage truncates the stream, so new messages reuse stream seqs that the log has committed. None of them is skipped,
+// nothing is written twice, and nothing is purged that is not in the log.
 func TestStreamGivesNumbersTwice(t *testing.T) {
 	for _, longer := range []bool{false, true} {
 		t.Run(fmt.Sprint("longer=", longer), func(t *testing.T) {
 			r := newStreamRig(t)
-			r.cfg.Stream.Keep = "1h" // all of it stays
+			r.cfg.Stream.Keep = "1h" // nothing is purged
 			c := r.collector()
 			p := r.publisher(t, "etl", "w1")
 			p.log(100, record.Info, "l", "a")
@@ -200,7 +200,7 @@ func TestStreamGivesNumbersTwice(t *testing.T) {
 				t.Fatal(err)
 			}
 			closeNow(t, c)
-			r.whole(p, last) // caught up is written
+			r.whole(p, last) // after CatchUp everything is written
 			if text := r.read(); !strings.Contains(text, "not as the log left it") {
 				t.Errorf("not told:\n%s", text)
 			}
@@ -208,8 +208,8 @@ func TestStreamGivesNumbersTwice(t *testing.T) {
 	}
 }
 
-// A new log gets a run from its middle on. If the stream was deleted while the collector ran, the beginning is lost. If not, an
-// earlier log may have it. Either way the log says so.
+// A new log first sees a run in its middle. If the stream was deleted while the collector ran, the beginning is lost. If
+// not, an earlier log may have it. Either way the log reports the gap.
 func TestNewLogLacksBeginningOfRun(t *testing.T) {
 	for _, deleted := range []bool{false, true} {
 		t.Run(fmt.Sprint("deleted=", deleted), func(t *testing.T) {
@@ -237,7 +237,7 @@ func TestNewLogLacksBeginningOfRun(t *testing.T) {
 	}
 }
 
-// A commit that fails takes the reading back to the checkpoint.
+// After a failed commit, the stream is read again from the last committed position.
 func TestStreamRewinds(t *testing.T) {
 	r := newStreamRig(t)
 	fs := &faultFS{FS: filesystem.OS{}, lazy: true}
@@ -264,7 +264,7 @@ func TestStreamRewinds(t *testing.T) {
 	}
 }
 
-// A stream that could lose records is refused, with the reason; one that is ours follows the settings.
+// A stream that could lose records is refused, with the reason. A stream that the collector created follows the settings.
 func TestStreamSettings(t *testing.T) {
 	r := newStreamRig(t)
 	bad := jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, MaxAge: time.Hour}
@@ -290,7 +290,7 @@ func TestStreamSettings(t *testing.T) {
 	if c := r.info().Config; c.MaxBytes != 20<<20 || c.Compression != jetstream.S2Compression {
 		t.Errorf("not changed: %+v", c)
 	}
-	// An operator's stream keeps what the operator gave it.
+	// A stream that an operator created keeps its settings.
 	if err := r.js.DeleteStream(t.Context(), "LOGS"); err != nil {
 		t.Fatal(err)
 	}
@@ -301,7 +301,7 @@ func TestStreamSettings(t *testing.T) {
 	if got := r.info().Config.MaxBytes; got != 5<<20 {
 		t.Errorf("room became %d", got)
 	}
-	// What others have in it is neither read nor purged.
+	// Messages on other subjects are neither read nor purged.
 	p := r.publisher(t, "etl", "w1")
 	p.log(20, record.Info, "l", "a")
 	theirs := r.put("other.x", "", []byte("not ours"))
@@ -315,7 +315,7 @@ func TestStreamSettings(t *testing.T) {
 	if strings.Contains(r.read(), "not ours") {
 		t.Error("another's message is in the log")
 	}
-	// Somebody makes it dangerous while we read it: told, not ignored.
+	// A change to unsafe settings while the collector is reading is reported.
 	config := r.info().Config
 	config.MaxAge = time.Hour
 	if _, err := r.js.UpdateStream(t.Context(), config); err != nil {
@@ -324,7 +324,7 @@ func TestStreamSettings(t *testing.T) {
 	r.until("it is told", func() bool { return strings.Contains(r.read(), "the stream may lose records") })
 }
 
-// What is kept for analysts stays, by size and by age.
+// Committed messages are retained for readers, by size and by age.
 func TestStreamKeeps(t *testing.T) {
 	r := newStreamRig(t)
 	r.cfg.Stream.Keep = "64KiB"
@@ -357,7 +357,7 @@ func TestStreamKeeps(t *testing.T) {
 	r.until("what has aged is freed", func() bool { return r.info().State.Msgs == 1 })
 }
 
-// What waits for the writer is bounded in bytes, however much the stream holds.
+// The writer's queue is bounded in bytes, however much the stream holds.
 func TestStreamPrefetchIsBounded(t *testing.T) {
 	r := newStreamRig(t)
 	fs := &faultFS{FS: filesystem.OS{}, lazy: true}
@@ -367,7 +367,7 @@ func TestStreamPrefetchIsBounded(t *testing.T) {
 	p := r.publisher(t, "etl", "w1")
 	const n = 300
 	p.log(n, record.Info, "l", strings.Repeat("x", 200<<10))
-	for seq := range uint64(n) { // 60 MB; 40 may wait or be on their way
+	for seq := range uint64(n) { // 60 MB; 40 may be queued or in flight
 		r.batch(p, seq+1, seq+1)
 	}
 	r.until("as much is fetched as may be", func() bool { return c.Stats().QueuedBytes >= (24<<20)/2 })

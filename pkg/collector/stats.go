@@ -79,7 +79,7 @@ type Totals struct {
 func (t Totals) Add(u Totals) Totals { return t.combine(u, func(a, b uint64) uint64 { return a + b }) }
 
 // Sub returns t minus u. No count goes below zero.
-func (t Totals) Sub(u Totals) Totals { return t.combine(u, less) }
+func (t Totals) Sub(u Totals) Totals { return t.combine(u, subOrZero) }
 
 func (t Totals) combine(u Totals, op func(a, b uint64) uint64) Totals {
 	return Totals{

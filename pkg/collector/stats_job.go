@@ -43,16 +43,16 @@ func (j *Job) began(id record.Identity) bool {
 	return j != nil && j.ID != "" && wire.JobOf(id.Run) == j.ID
 }
 
-// departed is what the jobs' numbers keep of the runs that were evicted since the start.
-type departed struct {
+// departedRuns holds what the jobs' totals need of the runs that were evicted since the start.
+type departedRuns struct {
 	runs        []*run // with an incident
 	now, before Totals // of the others, if they name no job
 }
 
-func (d *departed) add(r *run) {
+func (d *departedRuns) add(r *run) {
 	switch {
 	case r.subject == "":
-	case r.done.standing.incident != "" && r.done.ended:
+	case r.done.verdictState.incident != "" && r.done.ended:
 		d.runs = append(d.runs, r)
 	case wire.JobOf(r.id.Run) == "":
 		d.now.add(r.done)
@@ -60,12 +60,12 @@ func (d *departed) add(r *run) {
 	}
 }
 
-func (d *departed) of(j *Job) []*run {
+func (d *departedRuns) of(j *Job) []*run {
 	return slices.DeleteFunc(slices.Clone(d.runs), func(r *run) bool { return !j.covers(r.id) })
 }
 
 // totals sums up a job's runs, and those that it has had besides.
-func (d *departed) totals(j *Job, runs []*run) (now, before Totals) {
+func (d *departedRuns) totals(j *Job, runs []*run) (now, before Totals) {
 	if j.ID == "" {
 		now, before = d.now, d.before
 	}

@@ -63,8 +63,8 @@ func (r *streamRig) down() {
 
 func (r *streamRig) collector() *Collector { return r.start(r.t, r.cfg) }
 
-// make makes a stream again that was deleted: behind a deletion the server tidies the store's directories away (nats-server 2.15,
-// stream.stop), and then it may find them missing.
+// make recreates a deleted stream. After a deletion the server removes the store's directories in the background
+// (nats-server 2.15, stream.stop), so the creation may find them missing.
 func (r *streamRig) make(config jetstream.StreamConfig) (err error) {
 	r.t.Helper()
 	const storeFailed = 10049 // "error creating store for stream"
@@ -76,8 +76,8 @@ func (r *streamRig) make(config jetstream.StreamConfig) (err error) {
 	return err
 }
 
-// put stores a message, once, and returns its seq in the stream. While a server restarts or a stream is made anew, a request may be
-// lost, or only its answer.
+// put stores a message exactly once, and returns its seq in the stream. While a server restarts or a stream is recreated, a
+// request or its reply may be lost.
 func (r *streamRig) put(subject, header string, payload []byte) uint64 {
 	r.t.Helper()
 	m := &nats.Msg{Subject: subject, Data: payload, Header: nats.Header{jetstream.MsgIDHeader: {wire.NewRun()}}}
@@ -156,7 +156,7 @@ func (r *streamRig) whole(p *publisher, n uint64) {
 	}
 }
 
-// cutStore has the stream forget its last messages as damage does: by flipping a byte in the block.
+// cutStore makes the stream lose its last n messages, by flipping a byte in the block.
 func (r *streamRig) cutStore(n int) {
 	r.t.Helper()
 	matches, err := os.ReadDir(r.store + "/jetstream/$G/streams/LOGS/msgs")
@@ -166,7 +166,7 @@ func (r *streamRig) cutStore(n int) {
 	for _, m := range matches {
 		path := r.store + "/jetstream/$G/streams/LOGS/msgs/" + m.Name()
 		if !strings.HasSuffix(path, ".blk") {
-			if err := os.Remove(path); err != nil { // the state file would tell of it
+			if err := os.Remove(path); err != nil { // the state file would reveal the damage
 				r.t.Fatal(err)
 			}
 			continue

@@ -80,7 +80,7 @@ func (t *table) openRuns() map[record.Identity]bool {
 			continue
 		}
 		responds := r.done.alive && !r.done.vanished
-		mayBeFrozen := r.contact.Load() != unheard && !r.done.standing.settled.End
+		mayBeFrozen := r.contact.Load() != unheard && !r.done.verdictState.settled.End
 		if responds || mayBeFrozen {
 			open[r.id] = responds
 		}

@@ -50,7 +50,7 @@ func TestUserHandlers(t *testing.T) {
 			t.Errorf("%+v got:\n%s", s[i], got[i].String())
 		}
 	}
-	// Said once, not with every call.
+	// The failure is logged once, not with every call.
 	if n := strings.Count(said.String(), "log handler failed"); n != 2 {
 		t.Errorf("diagnostics:\n%s", said)
 	}

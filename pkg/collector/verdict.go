@@ -53,7 +53,7 @@ func (t *table) verdictLocked(h verdict.History, totals Totals) Verdict {
 		switch {
 		case r.local:
 		case r.subject == "":
-			rebuilt = rebuilt || !p.standing.settled.End
+			rebuilt = rebuilt || !p.verdictState.settled.End
 		case p.last > 0 && (p.lost+p.dropped+p.unseen > 0 || !p.ended):
 			s := p.share()
 			s.Name, s.Active = r.id.App+"/"+r.id.Worker, r.active() || !p.vanished && !t.awaits(r)
@@ -70,7 +70,7 @@ func (t *table) verdictLocked(h verdict.History, totals Totals) Verdict {
 		findings = append(findings, rebuiltFinding)
 	}
 	v := verdict.Of(findings...)
-	unseen := Finding{Cause: verdict.Unseen, Count: min(v.Count(verdict.Unseen), less(totals.Unseen, h.HandedOver))}
+	unseen := Finding{Cause: verdict.Unseen, Count: min(v.Count(verdict.Unseen), subOrZero(totals.Unseen, h.HandedOver))}
 	v.Accepted = h.Accepted
 	return v.Without(verdict.Unseen).With(unseen)
 }
@@ -79,7 +79,7 @@ func (t *table) verdictLocked(h verdict.History, totals Totals) Verdict {
 func (p progress) share() verdict.Share {
 	return verdict.Share{
 		Last: p.last, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.excess,
-		Ended: p.ended, Vanished: p.vanished, Settled: p.standing.settled,
+		Ended: p.ended, Vanished: p.vanished, Settled: p.verdictState.settled,
 	}
 }
 
@@ -88,9 +88,9 @@ func (p progress) share() verdict.Share {
 func (t *table) sinceStartLocked(j *Job, runs []*run, s *Stats, h verdict.History) Verdict {
 	now, before, old := s.Totals, s.Before, &t.inherited
 	findings := []Finding{
-		{Cause: verdict.Lost, Count: less(now.Lost, before.Lost)},
-		{Cause: verdict.Dropped, Count: less(less(now.Dropped, now.Excess), less(before.Dropped, before.Excess))},
-		{Cause: verdict.Unseen, Count: less(less(now.Unseen, before.Unseen), less(h.HandedOver, old.HandedOver))},
+		{Cause: verdict.Lost, Count: subOrZero(now.Lost, before.Lost)},
+		{Cause: verdict.Dropped, Count: subOrZero(subOrZero(now.Dropped, now.Excess), subOrZero(before.Dropped, before.Excess))},
+		{Cause: verdict.Unseen, Count: subOrZero(subOrZero(now.Unseen, before.Unseen), subOrZero(h.HandedOver, old.HandedOver))},
 	}
 	for _, r := range runs {
 		var open verdict.Cause
@@ -104,13 +104,13 @@ func (t *table) sinceStartLocked(j *Job, runs []*run, s *Stats, h verdict.Histor
 		if open != "" {
 			findings = append(findings, Finding{Cause: open, Count: 1, Detail: r.id.App + "/" + r.id.Worker})
 		}
-		if cause := r.done.standing.incident; cause != "" && j != nil && !j.inherited(r.id) {
+		if cause := r.done.verdictState.incident; cause != "" && j != nil && !j.inherited(r.id) {
 			findings = append(findings, Finding{Cause: cause, Count: 1, Detail: r.id.App + "/" + r.id.Worker})
 		}
 	}
 	for _, r := range h.Rejections {
 		if i := rejectionOf(old, r.Run); i >= 0 {
-			r.Records = less(r.Records, old.Rejections[i].Records)
+			r.Records = subOrZero(r.Records, old.Rejections[i].Records)
 		}
 		if j.covers(record.Identity{Run: r.Run}) {
 			findings = append(findings, Finding{Cause: verdict.Rejected, Count: r.Records, Detail: r.Reason})
@@ -119,10 +119,10 @@ func (t *table) sinceStartLocked(j *Job, runs []*run, s *Stats, h verdict.Histor
 	// Findings whose run is no longer known count only where the directory is not shared.
 	alone := j == nil || j.ID == ""
 	if alone {
-		findings = append(findings, Finding{Cause: verdict.Unfinished, Count: less(h.Evicted.Unfinished, old.Evicted.Unfinished)})
+		findings = append(findings, Finding{Cause: verdict.Unfinished, Count: subOrZero(h.Evicted.Unfinished, old.Evicted.Unfinished)})
 	}
 	for _, f := range h.Incidents {
-		f.Count = less(f.Count, Verdict{Findings: old.Incidents}.Count(f.Cause))
+		f.Count = subOrZero(f.Count, Verdict{Findings: old.Incidents}.Count(f.Cause))
 		if j == nil || f.Cause.OfDirectory() && !t.latest[f.Cause].Before(j.Joined) || f.Cause == verdict.Rejected && alone {
 			findings = append(findings, f)
 		}
@@ -130,5 +130,5 @@ func (t *table) sinceStartLocked(j *Job, runs []*run, s *Stats, h verdict.Histor
 	return verdict.OfUnordered(findings)
 }
 
-// less is a - b, and at least 0.
-func less(a, b uint64) uint64 { return a - min(a, b) }
+// subOrZero returns a - b, or 0 if b is larger.
+func subOrZero(a, b uint64) uint64 { return a - min(a, b) }

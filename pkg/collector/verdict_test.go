@@ -40,7 +40,7 @@ func (r *rig) giveEnd(p *publisher) {
 
 type counts = map[verdict.Cause]uint64
 
-// expect commits what waits, and checks the findings and I9.
+// expect commits the queued messages and checks the findings. It also checks that no more records were written than logged.
 func (r *rig) expect(want counts) Stats {
 	r.t.Helper()
 	r.step()
@@ -54,7 +54,7 @@ func (r *rig) expect(want counts) Stats {
 	return s
 }
 
-// verified is the verdict of "collector verify".
+// verified returns the verdict of "logbraid verify".
 func (r *rig) verified() Verdict {
 	r.t.Helper()
 	report, err := verify.Paths(r.t.Context(), []string{r.at}, verify.Options{})
@@ -175,7 +175,7 @@ func TestForeignRequestIsAnsweredAfterTheCommit(t *testing.T) {
 	r.expectRecords("hit", 4000)
 }
 
-// Nobody has set Diagnostics, and the handler panics only when the collector is closing.
+// Diagnostics is not set, and the handler panics only when the collector is closing.
 func TestHandlerPanicIsLogged(t *testing.T) {
 	dir, started := t.TempDir(), make(chan *Collector, 1)
 	closing := sync.OnceFunc(func() { <-(<-started).writer.stopping })
@@ -191,7 +191,7 @@ func TestHandlerPanicIsLogged(t *testing.T) {
 	}
 }
 
-// The stream has acknowledged what is rejected, so the worker goes on to send heartbeats under the wrong subject.
+// The stream has acknowledged the rejected batch, so the worker continues and sends heartbeats under the wrong subject.
 func TestRejectionInAStreamIsNotSettledByAHeartbeat(t *testing.T) {
 	r, p := jsonRig(t), logged("w1", 1001)
 	store := func(seq uint64, subject string, b wire.Batch, payload []byte) {
@@ -209,7 +209,7 @@ func TestRejectionInAStreamIsNotSettledByAHeartbeat(t *testing.T) {
 	r.expect(counts{verdict.Lost: 1000})
 }
 
-// The collector and verify agree on damage to rotated files, and on its end.
+// The collector and verify agree that rotated files are damaged, and that restoring them ends the finding.
 func TestDamageIsSettledByRestoring(t *testing.T) {
 	const handler = "json://DIR/app.jsonl?rotate=1KiB"
 	r, p := newRig(t, t.TempDir(), handler), logged("w1", 30)

@@ -84,7 +84,7 @@ func newWriter(ctx context.Context, p *plan) (*writer, error) {
 		last: p.LastRecord, stepNow: make(chan chan struct{}), stopping: make(chan struct{}), ended: make(chan struct{}),
 		every: min(time.Second, p.policy.Interval()),
 		abort: context.Background(), foreignRuns: make(map[string]*run),
-		health: health{calm: cmp.Or(p.calm, calm)},
+		health: health{stableAfter: cmp.Or(p.stableAfter, stableAfter)},
 	}
 	dir, err := logdir.Open(ctx, p.dir, logdir.Options{
 		Sync:      p.policy,
@@ -329,7 +329,7 @@ func (w *writer) handleDirError(err error) {
 
 // periodicCheck checks the files, the findings and the workers' heartbeats. It runs at least once a second.
 func (w *writer) periodicCheck() {
-	w.health.turn()
+	w.health.markChecked()
 	if w.retry == nil {
 		w.handleDirError(w.dir.Check())
 	}

@@ -31,8 +31,8 @@ func TestRestartKnowsWhatIsWritten(t *testing.T) {
 	if s := r.stats(); len(s.Runs) != 1 || s.Runs[0].App != "etl" || s.Runs[0].Worker != "w1" || s.Written != 6 {
 		t.Errorf("stats after the restart: %+v", s)
 	}
-	r.give(p, 1, 6) // its answer was lost
-	r.give(p, 4, 8) // a drainer batches anew
+	r.give(p, 1, 6) // its acknowledgement was lost
+	r.give(p, 4, 8) // a drainer rebatches
 	r.give(p, 9, 9)
 	r.step()
 	if got := r.answers(); len(got) != 3 || got[0].Seq != 6 || got[1].Seq != 8 || got[2].Seq != 9 {
@@ -46,7 +46,7 @@ func TestRestartKnowsWhatIsWritten(t *testing.T) {
 	}
 }
 
-// The journal is made anew from the log files. A run that begins after that is in the journal like any other.
+// The journal is rebuilt from the log files. A run that begins after that is in the journal like any other.
 func TestRunBeginsAfterRebuild(t *testing.T) {
 	dir := t.TempDir()
 	old, p := newPublisher("etl", "w1"), newPublisher("etl", "w2")
@@ -87,7 +87,7 @@ func TestDropsAndLosses(t *testing.T) {
 	if want := (Totals{Logged: 11, Written: 6, Dropped: 3, Lost: 2}); s.Totals != want || s.Runs[0].Full != 7 {
 		t.Errorf("totals %+v, want %+v; %+v", s.Totals, want, s.Runs)
 	}
-	// The gap is told where it is.
+	// The gap record is at the position of the gap.
 	lines := strings.Split(r.read("app.jsonl"), "\n")
 	var gap struct {
 		Msg, Level, Logger, App, Worker, Run string
@@ -104,7 +104,7 @@ func TestDropsAndLosses(t *testing.T) {
 	}
 }
 
-// A batch that cannot be taken yet leaves nothing behind.
+// A batch that must wait for older records leaves no trace.
 func TestWant(t *testing.T) {
 	r := newRig(t, t.TempDir(), "json://DIR/app.jsonl")
 	p := newPublisher("etl", "w1")
@@ -121,8 +121,8 @@ func TestWant(t *testing.T) {
 	}
 }
 
-// Bad input: nothing of it gets into the log, everything of it is kept aside, counted and answered, and the
-// run's progress is untouched.
+// Invalid messages never get into the log. Each is saved in rejected.jsonl, counted and replied to, and the run's progress
+// is unchanged.
 func TestMessagesThatLie(t *testing.T) {
 	p := newPublisher("etl", "w1")
 	p.log(2, record.Info, "l", "a")
@@ -196,7 +196,7 @@ func TestMessagesThatLie(t *testing.T) {
 			if err := json.Unmarshal([]byte(r.read("rejected.jsonl")), &kept); err != nil {
 				t.Fatalf("rejected.jsonl: %v\n%s", err, r.read("rejected.jsonl"))
 			}
-			payload := m.Data // a block is kept as its lines
+			payload := m.Data // a compressed block is saved as its lines
 			if lines, err := compress.Decode(nil, m.Data); err == nil && strings.Contains(m.Header, "enc=s2") {
 				payload = lines
 			}
@@ -206,7 +206,7 @@ func TestMessagesThatLie(t *testing.T) {
 			if s := r.stats(); s.Rejected != 1 {
 				t.Errorf("stats %+v", s)
 			}
-			// Who is wronged goes on.
+			// The run that was impersonated continues.
 			r.give(p, 5, 6)
 			r.step()
 			if got := r.answers(); len(got) != 1 || got[0].Kind != wire.AckCommitted || got[0].Seq != 6 {
@@ -216,8 +216,8 @@ func TestMessagesThatLie(t *testing.T) {
 	}
 }
 
-// Batches that are compressed are written as those that are not, whatever stands between them, to handlers of each kind: to one, too,
-// that reads the lines of several batches while others are being decoded. A commit takes in no more of them than of others.
+// Compressed batches are written like plain ones, in any mix and to every kind of handler. That includes a handler that
+// reads the lines of several batches while others are being decoded. The size limit of a commit applies to them too.
 func TestCompressed(t *testing.T) {
 	r := newRig(t, t.TempDir(), "json://DIR/app.jsonl", "file://DIR/app.log", "json://DIR/by/{logger}.jsonl")
 	p, other := newPublisher("etl", "w1"), newPublisher("etl", "w2")
@@ -337,7 +337,7 @@ func TestForeign(t *testing.T) {
 	}
 }
 
-// Who invents a subject for every message makes neither the collector's memory nor its table grow.
+// A sender that uses a new subject for every message grows neither the collector's memory nor its run table.
 func TestForeignSubjectsAreBounded(t *testing.T) {
 	r := newRig(t, t.TempDir(), "json://DIR/app.jsonl")
 	for i := range 3 * maxForeignRuns {
@@ -352,7 +352,7 @@ func TestForeignSubjectsAreBounded(t *testing.T) {
 	}
 }
 
-// What nobody sends again and nobody could take is told in the log.
+// The loss of foreign messages, which are never resent, is reported in the log.
 func TestForeignMessagesThatAreLost(t *testing.T) {
 	r := newRigWith(t, Config{Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl"}, Backlog: 10_000})
 	for range 100 {
@@ -360,7 +360,7 @@ func TestForeignMessagesThatAreLost(t *testing.T) {
 	}
 	r.periodicCheck()
 	r.step()
-	r.periodicCheck() // told once
+	r.periodicCheck() // reported once
 	r.step()
 	s := r.stats()
 	text := r.read("app.jsonl")
@@ -369,7 +369,7 @@ func TestForeignMessagesThatAreLost(t *testing.T) {
 	}
 }
 
-// One group takes so much and no more, so that nobody waits long behind a flood.
+// A group's size is bounded, so that a flood does not delay other publishers for long.
 func TestGroupIsBounded(t *testing.T) {
 	r := newRig(t, t.TempDir(), "json://DIR/app.jsonl")
 	p := newPublisher("etl", "w1")

@@ -15,7 +15,7 @@ import (
 )
 
 // This file decides which lines of a batch are new to a reader, and what is missing before them. The
-// collector does the same in its order.go, but it can ask for what is missing.
+// collector does the same in its dedupe.go, but it can ask for what is missing.
 
 // A message is what a source delivers. Nothing else refers to data.
 type message struct {

@@ -30,8 +30,8 @@ type mutant struct {
 var mutants = []mutant{
 	{"an answer before the commit", "pkg/collector", "writer.step", never("err"), "TestCommitFails"},
 	{"resent records are written again", "pkg/collector", "writer.admit", never("after"), "TestRestartKnowsWhatIsWritten"},
-	{"what the publisher still has is not asked for", "pkg/collector", "judge", never("Oldest"), "TestModel"},
-	{"any worker may write under another's name", "pkg/collector", "writer.check", never("Subject"), "TestMessagesThatLie"},
+	{"what the publisher still has is not asked for", "pkg/collector", "decide", never("Oldest"), "TestModel"},
+	{"any worker may write under another's name", "pkg/collector", "writer.validate", never("Subject"), "TestMessagesThatLie"},
 	{"recovery leaves what was not committed", "internal/store/logdir", "recovery.settle", skip("Truncate"), "TestEveryCallIsTheLast"},
 	{"a commit counts without all of its bytes", "internal/store/logdir", "Dir.holds", begin("if true { return true, nil }"), "TestPowerCut"},
 	{"files are not synced before an answer", "internal/store/logdir", "Dir.syncFiles", begin("if true { return nil }"), "TestPowerCut"},

@@ -29,7 +29,7 @@ type progress struct {
 	// before its next batch then count as unseen, not lost.
 	resumed bool
 
-	standing standing // judge passes it through unchanged
+	verdictState verdictState // decide passes it through unchanged
 }
 
 func (p progress) written() uint64 { return p.last + p.excess - p.dropped - p.lost - p.unseen }
@@ -39,7 +39,7 @@ func (p progress) skipTo(last, dropped uint64) progress {
 	if last <= p.last {
 		return p
 	}
-	drops := min(less(dropped, p.dropped), last-p.last)
+	drops := min(subOrZero(dropped, p.dropped), last-p.last)
 	p.unseen += last - p.last - drops
 	p.last, p.dropped = last, p.dropped+drops
 	return p
@@ -55,7 +55,7 @@ const (
 	reject                  // the numbers contradict what is known of the run
 )
 
-// A decision is the result of judge for one batch.
+// A decision is the result of decide for one batch.
 type decision struct {
 	action action
 	after  uint64   // write: lines up to this seq are already written
@@ -70,7 +70,7 @@ var (
 	errHole     = errors.New("a gap after resent records is not reported as dropped")
 )
 
-// judge decides what to do with a batch. wire.ParseBatch has accepted it, so its numbers are consistent with each other.
+// decide returns what to do with a batch. wire.ParseBatch has accepted it, so its numbers are consistent with each other.
 // linesAfter returns how many lines of the batch have a seq above its argument; it is called only if part of the batch is
 // already written.
 //
@@ -78,7 +78,7 @@ var (
 // reported as dropped then count as lost at once.
 //
 // The decision depends on how many seqs up to b.Last are neither in the batch's lines nor among the newly reported drops.
-func judge(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision {
+func decide(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision {
 	if b.Last < p.last || b.Last == p.last && (!b.End || p.ended) {
 		return decision{action: duplicate, next: p}
 	}
@@ -109,7 +109,7 @@ func judge(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision {
 		return decision{action: want, next: p}
 	}
 
-	next := progress{last: b.Last, dropped: b.Dropped, lost: p.lost, unseen: p.unseen, excess: p.excess, standing: p.standing}
+	next := progress{last: b.Last, dropped: b.Dropped, lost: p.lost, unseen: p.unseen, excess: p.excess, verdictState: p.verdictState}
 	next.ended = b.End && !b.IsHeartbeat()
 	next.alive = (p.alive || b.Alive) && !next.ended
 	v := decision{action: write, after: p.last}
@@ -117,7 +117,7 @@ func judge(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision {
 	case p.resumed:
 		sent := b.Last - b.Dropped
 		next.excess, next.lost = min(p.excess, b.Dropped), min(p.lost, sent)
-		v.unseen = less(missing, less(b.Dropped, p.dropped))
+		v.unseen = subOrZero(missing, subOrZero(b.Dropped, p.dropped))
 		next.unseen = min(p.unseen+v.unseen, sent-next.lost)
 	case reported >= missing:
 		next.excess += reported - missing

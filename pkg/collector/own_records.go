@@ -2,18 +2,14 @@ package collector
 
 import (
 	"cmp"
-	"fmt"
-	"time"
 
-	"github.com/logbraid/logbraid/internal/codec/decode"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// This file writes the records whose seqs the collector assigns: its own, and those of foreign messages. So every line of the
-// log has all keys, and the seqs of each run have no gaps.
+// This file writes the records whose seqs the collector assigns: its own, and those of foreign messages (foreign.go). So every
+// line of the log has all keys, and the seqs of each run have no gaps.
 
 // The identity of the collector's own records. Its run is new at every start, like a publisher's.
 const (
@@ -23,9 +19,6 @@ const (
 
 // maxRecord is the longest line that the collector itself makes.
 const maxRecord = 256 << 10
-
-// maxForeignRuns is how many foreign subjects the collector remembers the runs of.
-const maxForeignRuns = 1024
 
 func (w *writer) newRun(app, worker string) *run {
 	return w.addRun(record.Identity{App: app, Worker: worker, Run: wire.NewRun()})
@@ -71,35 +64,6 @@ func (w *writer) writeGap(g *group, r *run, last uint64, v decision) error {
 			"lost_app", r.id.App, "lost_worker", r.id.Worker, "lost_run", r.id.Run, "count", v.lost,
 			"first", r.now.last+1, "last", last, // somewhere in first to last; drops may lie between
 		))
-	}
-	return nil
-}
-
-// writeForeign writes the records of a foreign message, adding the keys that they lack. The subject identifies the sender.
-//
-// A foreign message that arrives twice is written twice, because it has no ID to deduplicate by.
-func (w *writer) writeForeign(g *group, m *source.Message) error {
-	if m.ServerAnswer {
-		return w.reject(g, m, wire.Batch{}, m.Data, decode.ErrServerAnswer)
-	}
-	r := w.foreignRuns[m.Subject]
-	if r == nil {
-		if len(w.foreignRuns) >= maxForeignRuns {
-			w.table.remove(w.foreignRuns) // they get new runs with their next message
-			clear(w.foreignRuns)
-		}
-		r = w.newRun(wire.ForeignIdentity(w.prefix, m.Subject))
-		w.foreignRuns[m.Subject] = r
-	}
-	before := w.counts.Foreign
-	for body := range decode.Foreign(m.Data, time.Now()) {
-		w.counts.Foreign++
-		if err := w.writeOwn(g, body, r); err != nil {
-			return err
-		}
-	}
-	if m.Reply != "" {
-		g.answers = append(g.answers, source.Answer{To: m.Reply, Text: fmt.Appendf(nil, `{"committed":%d}`, w.counts.Foreign-before)})
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ func TestJudge(t *testing.T) {
 		name  string
 		p     progress
 		b     batch
-		after int // lines behind p.last, where a part is written already
+		after int // lines after p.last, if part of the batch is already written
 		want  decision
 	}{
 		{"the first", at(0, 0, 0, 0), batch{First: 1, Last: 5, Count: 5, Oldest: 1}, 0,
@@ -78,9 +78,9 @@ func TestJudge(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			c.b.Run = "r"
 			if _, err := wire.ParseBatch(string(c.b.AppendHeader(nil))); err != nil {
-				t.Fatalf("not a batch that reaches judge: %v", err)
+				t.Fatalf("not a batch that reaches decide: %v", err)
 			}
-			got := judge(c.p, c.b, func(seq uint64) int {
+			got := decide(c.p, c.b, func(seq uint64) int {
 				if seq != c.p.last || c.b.First > c.p.last {
 					t.Errorf("asked for the lines after %d", seq)
 				}

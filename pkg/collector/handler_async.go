@@ -9,9 +9,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// An outlet is a handler that may be slow: a console or a user handler. The writer never waits for it. Records that do not fit
-// are skipped and counted, and the count is passed to the destination at the position of the gap.
-type outlet struct {
+// An asyncHandler is a handler that may be slow: a console or a user handler. It delivers from its own goroutine, and the
+// writer never waits for it. Records that do not fit in its queue are skipped and counted, and the count is passed to the
+// destination at the position of the gap.
+type asyncHandler struct {
 	index  int                        // of the handler, in group.parts
 	limit  int                        // bytes that may wait
 	user   bool                       // is a UserHandler
@@ -19,7 +20,7 @@ type outlet struct {
 	render renderer                   // nil: lines are passed unchanged
 	wants  func(record.Identity) bool // nil: all runs
 	errors atomic.Uint64              // of the destination, and of the format
-	// deliver receives the records of a part, and the number skipped after them. Either may be empty. Only the outlet's
+	// deliver receives the records of a part, and the number skipped after them. Either may be empty. Only the handler's
 	// goroutine calls it.
 	deliver func(data []byte, records, skipped int)
 	finish  func() // is that goroutine's last call; may be nil
@@ -36,7 +37,7 @@ type outlet struct {
 	counts  HandlerStats
 }
 
-func (o *outlet) start() *outlet {
+func (o *asyncHandler) start() *asyncHandler {
 	if o.render == nil {
 		o.render = renderAsIs
 	}
@@ -48,7 +49,7 @@ func (o *outlet) start() *outlet {
 func renderAsIs(dst, line []byte) []byte { return append(append(dst, line...), '\n') }
 
 // nudge triggers a call of deliver, with no records if none are waiting.
-func (o *outlet) nudge() {
+func (o *asyncHandler) nudge() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.waiting = append(o.waiting, part{})
@@ -56,7 +57,7 @@ func (o *outlet) nudge() {
 }
 
 // take renders only as much as there is room for, so that a console that is behind costs nothing.
-func (o *outlet) take(g *group, lines []byte, _ int, from *run) error {
+func (o *asyncHandler) take(g *group, lines []byte, _ int, from *run) error {
 	if o.wants != nil && !o.wants(from.id) {
 		return nil
 	}
@@ -79,7 +80,7 @@ func (o *outlet) take(g *group, lines []byte, _ int, from *run) error {
 	return nil
 }
 
-func (o *outlet) committed(g *group) {
+func (o *asyncHandler) committed(g *group) {
 	p := g.parts[o.index]
 	if p.records == 0 && p.skipped == 0 {
 		return
@@ -99,7 +100,7 @@ func (o *outlet) committed(g *group) {
 	o.changed.Broadcast()
 }
 
-func (o *outlet) run() {
+func (o *asyncHandler) run() {
 	defer close(o.done)
 	if o.finish != nil {
 		defer o.finish()
@@ -127,7 +128,7 @@ func (o *outlet) run() {
 }
 
 // await returns when nothing waits, or ctx ends.
-func (o *outlet) await(ctx context.Context) {
+func (o *asyncHandler) await(ctx context.Context) {
 	defer context.AfterFunc(ctx, func() {
 		o.mu.Lock()
 		defer o.mu.Unlock()
@@ -140,7 +141,7 @@ func (o *outlet) await(ctx context.Context) {
 	}
 }
 
-func (o *outlet) stats() HandlerStats {
+func (o *asyncHandler) stats() HandlerStats {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	s := o.counts
@@ -150,7 +151,7 @@ func (o *outlet) stats() HandlerStats {
 
 // close waits until everything queued is delivered, or ctx ends. A call that is blocked in deliver cannot be interrupted, and
 // stays blocked.
-func (o *outlet) close(ctx context.Context) error {
+func (o *asyncHandler) close(ctx context.Context) error {
 	if o.user {
 		o.onClose() // an aborted writer has not called it
 	}

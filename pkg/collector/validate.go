@@ -9,12 +9,12 @@ import (
 	"github.com/logbraid/logbraid/internal/input/source"
 )
 
-// check validates a batch and finds its run. In a valid batch the header parses, the run belongs to the subject, each line ends
-// in the identity that subject and header name, and the checksum, count and seqs match the header. On an error check still
-// returns the lines, if it got as far as decoding them.
+// validate checks a batch and finds its run. In a valid batch the header parses, the run belongs to the subject, each line
+// ends in the identity that subject and header name, and the checksum, count and seqs match the header. On an error validate
+// still returns the lines, if it got as far as decoding them.
 //
 // A new run is not added to the table here, so an invalid message leaves no trace in it.
-func (w *writer) check(g *group, m *source.Message) (b wire.Batch, r *run, lines []byte, err error) {
+func (w *writer) validate(g *group, m *source.Message) (b wire.Batch, r *run, lines []byte, err error) {
 	if b, err = wire.ParseBatch(m.Header); err != nil {
 		return b, nil, nil, err
 	}
@@ -72,7 +72,7 @@ func (w *writer) identify(r *run) {
 // admit processes one batch: it validates, deduplicates and routes it. An error, such as a file that cannot be opened, fails
 // the whole group.
 func (w *writer) admit(g *group, m *source.Message) error {
-	b, r, lines, err := w.check(g, m)
+	b, r, lines, err := w.validate(g, m)
 	if err != nil {
 		return w.reject(g, m, b, lines, err)
 	}
@@ -93,12 +93,12 @@ func (w *writer) admit(g *group, m *source.Message) error {
 	}
 	// A stream that is read again, as after a rebuild, repeats batches of runs that may have ended long ago.
 	if replayed := m.Stored() && b.Count > 0 && b.Last <= r.now.last; !replayed {
-		w.presence.hear(r, b)
+		w.presence.noteContact(r, b)
 	}
-	if err := errors.Join(w.settleVanished(g, r), w.takeOver(g, r, m.Elsewhere, b)); err != nil {
+	if err := errors.Join(w.clearVanished(g, r), w.takeOver(g, r, m.Elsewhere, b)); err != nil {
 		return err
 	}
-	v := judge(r.now, b, func(seq uint64) int { _, n := wire.LinesAfter(lines, seq); return n })
+	v := decide(r.now, b, func(seq uint64) int { _, n := wire.LinesAfter(lines, seq); return n })
 	switch v.action {
 	case reject:
 		return w.reject(g, m, b, lines, fmt.Errorf("%w (after %d)", v.err, r.now.last))
@@ -116,7 +116,7 @@ func (w *writer) admit(g *group, m *source.Message) error {
 		return err
 	}
 	if w.failover && v.unseen > 0 && b.First > v.after+1 {
-		v.next.standing.skipped = v.next.standing.skipped.With(v.after+1, b.First-1)
+		v.next.verdictState.skipped = v.next.verdictState.skipped.With(v.after+1, b.First-1)
 	}
 	n := b.Count
 	if b.First <= v.after {
@@ -163,6 +163,6 @@ func (w *writer) advance(g *group, r *run, next progress) {
 			w.unpack(g, r)
 		}
 	}
-	next.standing = next.standingAfter(r.now)
+	next.verdictState = next.verdictStateAfter(r.now)
 	g.advance(r, next)
 }

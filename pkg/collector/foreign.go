@@ -1,0 +1,42 @@
+package collector
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/decode"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/input/source"
+)
+
+// maxForeignRuns is how many foreign subjects the collector remembers the runs of.
+const maxForeignRuns = 1024
+
+// writeForeign writes the records of a foreign message, adding the keys that they lack. The subject identifies the sender.
+//
+// A foreign message that arrives twice is written twice, because it has no ID to deduplicate by.
+func (w *writer) writeForeign(g *group, m *source.Message) error {
+	if m.ServerAnswer {
+		return w.reject(g, m, wire.Batch{}, m.Data, decode.ErrServerAnswer)
+	}
+	r := w.foreignRuns[m.Subject]
+	if r == nil {
+		if len(w.foreignRuns) >= maxForeignRuns {
+			w.table.remove(w.foreignRuns) // they get new runs with their next message
+			clear(w.foreignRuns)
+		}
+		r = w.newRun(wire.ForeignIdentity(w.prefix, m.Subject))
+		w.foreignRuns[m.Subject] = r
+	}
+	before := w.counts.Foreign
+	for body := range decode.Foreign(m.Data, time.Now()) {
+		w.counts.Foreign++
+		if err := w.writeOwn(g, body, r); err != nil {
+			return err
+		}
+	}
+	if m.Reply != "" {
+		g.answers = append(g.answers, source.Answer{To: m.Reply, Text: fmt.Appendf(nil, `{"committed":%d}`, w.counts.Foreign-before)})
+	}
+	return nil
+}
