@@ -64,9 +64,10 @@ func (w *writer) accept(g *group, s *journal.Settlement) error {
 		}
 		next := r.now
 		old := next.verdictState.settled
+		stillSilent := as.Last == next.last && next.verdictState.quiet != 0
 		next.verdictState.settled = capped(verdict.Settled{
 			Lost: max(old.Lost, as.Lost), Dropped: max(old.Dropped, as.Dropped), Unseen: max(old.Unseen, as.Unseen),
-			End: old.End || as.End && as.Last == next.last && next.verdictState.quiet != 0,
+			End: old.End || as.End && stillSilent,
 		}, next.share().All())
 		g.advance(r, next)
 	}
@@ -114,7 +115,8 @@ func Recover(ctx context.Context, dir string) error {
 	if w.retry == nil {
 		w.settle()
 	}
-	if _, err = w.health.stall(); err != nil {
+	_, err = w.health.stall()
+	if err != nil {
 		err = fmt.Errorf("write the log: %w", err)
 	}
 	return errors.Join(err, w.router.close(ctx), w.dir.Close())

@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"math"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
@@ -46,7 +47,7 @@ func (t *table) deliveredLocked(id string) logdir.Run {
 	case r == nil:
 		return logdir.Run{}
 	case r.active():
-		return logdir.Run{Last: 1<<63 - 1}
+		return logdir.Run{Last: math.MaxInt64}
 	default:
 		return logdir.Run{Last: r.done.last, Dropped: r.done.dropped, Excess: r.done.excess}
 	}

@@ -61,11 +61,13 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 			_ = c.release(ctx)
 		}
 	}()
-	if c.conn, err = natsconn.Connect(p.NATS, w.notes.log, w.presence.hooks(wire.LevelsSubject(p.Prefix))); err != nil {
+	c.conn, err = natsconn.Connect(p.NATS, w.notes.log, w.presence.hooks(wire.LevelsSubject(p.Prefix)))
+	if err != nil {
 		return nil, err
 	}
 	c.levels.conn, c.levels.subject = c.conn, wire.LevelsSubject(p.Prefix)
-	if w.source, err = w.openSource(ctx, p, c.conn); err != nil {
+	w.source, err = w.openSource(ctx, p, c.conn)
+	if err != nil {
 		return nil, err
 	}
 	if err := w.dir.NoteOutputs(p.outputs()); err != nil {

@@ -151,7 +151,8 @@ func (c Config) plan() (*plan, error) {
 		p.Dir = "logs"
 	}
 	var err error
-	if p.dir, err = filepath.Abs(p.Dir); err != nil {
+	p.dir, err = filepath.Abs(p.Dir)
+	if err != nil {
 		l.Add(settingDir, p.Dir, err.Error(), "/var/log/etl")
 	} else if reason := checkDir(p.dir); reason != "" {
 		l.Add(settingDir, p.Dir, reason, "/var/log/etl")
@@ -159,11 +160,13 @@ func (c Config) plan() (*plan, error) {
 	if p.Prefix == "" {
 		p.Prefix = "logs"
 	}
-	if p.policy, err = logdir.ParsePolicy(c.FSync); err != nil {
+	p.policy, err = logdir.ParsePolicy(c.FSync)
+	if err != nil {
 		l.Add(settingFSync, c.FSync, "must be never, always, or a duration", "1s")
 	}
 	p.planStream(&l)
-	if p.partitions, err = wire.ParsePartitions(c.Partitions); err != nil {
+	p.partitions, err = wire.ParsePartitions(c.Partitions)
+	if err != nil {
 		l.Add(settingPartitions, c.Partitions, err.Error(), "0-3/12")
 	} else if p.partitions.Of > 0 && len(c.Apps) > 0 {
 		l.Add(settingPartitions, c.Partitions, "set together with LOGBRAID_APPS: keep one", "")
@@ -296,7 +299,8 @@ func (p *plan) planStream(l *problem.List) {
 	}
 	settings.CheckChoice(l, settingStream+"_COMPRESSION", s.Compression, "none", "s2")
 	var err error
-	if p.keep, err = source.ParseKeep(s.Keep); err != nil {
+	p.keep, err = source.ParseKeep(s.Keep)
+	if err != nil {
 		l.Add(settingStream+"_KEEP", s.Keep, err.Error(), "24h 512MiB")
 	} else if p.keep.Bytes > s.MaxBytes/2 {
 		l.Add(settingStream+"_KEEP", s.Keep, "more than half of "+settingStream+"_MAX_BYTES: the rest is needed for new records", "512MiB")

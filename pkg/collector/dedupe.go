@@ -79,7 +79,8 @@ var (
 //
 // The decision depends on how many seqs up to b.Last are neither in the batch's lines nor among the newly reported drops.
 func decide(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision {
-	if b.Last < p.last || b.Last == p.last && (!b.End || p.ended) {
+	endsRun := b.End && !p.ended
+	if b.Last < p.last || b.Last == p.last && !endsRun {
 		return decision{action: duplicate, next: p}
 	}
 	overlaps := b.First <= p.last

@@ -166,7 +166,8 @@ func (h *fileHandler) fileFor(line []byte, from *run) (*logdir.File, error) {
 	f := h.files[at]
 	if f == nil {
 		var err error
-		if f, err = h.openFor(at); err != nil {
+		f, err = h.openFor(at)
+		if err != nil {
 			return nil, err
 		}
 		if len(h.files) >= maxFileKeys {

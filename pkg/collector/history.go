@@ -74,8 +74,11 @@ func (w *writer) checkRepaired() {
 }
 
 func (w *writer) isRepaired() bool {
+	if w.repaired || !w.dir.Intact() {
+		return false
+	}
 	damaged := func(findings []Finding) bool { return Verdict{Findings: findings}.Count(verdict.Damaged) > 0 }
-	return !w.repaired && w.dir.Intact() && damaged(w.table.history.Incidents) && !damaged(w.table.incidents())
+	return damaged(w.table.history.Incidents) && !damaged(w.table.incidents())
 }
 
 // withoutDamage returns the history of a directory that has been repaired.

@@ -68,8 +68,10 @@ func (w *writer) mayHaveMissedHeartbeats(q source.QueueStats, stream *source.Sta
 	p.refused = q.RefusedBatches
 	blocked, _ := w.sourceState()
 	_, stalled := w.health.stall()
-	return p.interrupted.Swap(false) || !p.listening.Load() || refused || blocked != "" || stalled != nil ||
-		stream != nil && (stream.Trouble != "" || stream.Room < min(stream.MaxBytes/4, 1<<20))
+	disconnected := p.interrupted.Swap(false) || !p.listening.Load()
+	notReceiving := refused || blocked != "" || stalled != nil
+	streamFailing := stream != nil && (stream.Trouble != "" || stream.Room < min(stream.MaxBytes/4, 1<<20))
+	return disconnected || notReceiving || streamFailing
 }
 
 // catchUp moves read forward when the marked backlog is committed, and marks the present one.
@@ -135,7 +137,10 @@ func (w *writer) checkPresence(now time.Time) {
 func (w *writer) expectsHeartbeats(r *run) bool {
 	// It may close in another log. A run that was given away is still heard while the stream has a backlog of it.
 	elsewhere := r.contact.Load() == unheard && w.dir.Origin() == logdir.OriginShared || !w.table.takes(r.id.App, r.id.Worker)
-	return r.now.alive && !elsewhere && (r.gotHeartbeat || !w.presence.forbidden.Load())
+	if !r.now.alive || elsewhere {
+		return false
+	}
+	return r.gotHeartbeat || !w.presence.forbidden.Load()
 }
 
 func (p *presence) timedOut(r *run) bool { return p.read-max(r.heardAt, p.since) >= vanishAfter }

@@ -32,13 +32,15 @@ const (
 func (w *writer) reject(g *group, m *source.Message, b wire.Batch, lines []byte, reason error) error {
 	payload := lines
 	if payload == nil {
-		if payload, _ = decode.Lines(w.scratch(b, m), b, m.Data, nil); payload == nil {
+		payload, _ = decode.Lines(w.scratch(b, m), b, m.Data, nil)
+		if payload == nil {
 			payload = m.Data
 		}
 	}
 	if w.rejected == nil {
 		var err error
-		if w.rejected, err = w.dir.File(rejectedName, logdir.FileOptions{Rotate: maxRejectedFile, Keep: 1}); err != nil {
+		w.rejected, err = w.dir.File(rejectedName, logdir.FileOptions{Rotate: maxRejectedFile, Keep: 1})
+		if err != nil {
 			w.notes.diagnose(slog.LevelError, "cannot save rejected messages", "", "error", err)
 		}
 	}
@@ -65,7 +67,7 @@ const maxRejections = 100
 
 // noteRejection counts a batch's records against the verdict, once however often they are resent.
 func (w *writer) noteRejection(g *group, m *source.Message, b wire.Batch, answer wire.Ack) {
-	if r := w.table.runs[b.Run]; b.Count == 0 || r != nil && (r.local || r.now.ended || b.Last <= r.now.last) {
+	if r := w.table.runs[b.Run]; b.Count == 0 || r != nil && !r.stillNeeds(b.Last) {
 		return
 	}
 	reason := jsonline.Clip(m.Subject, 128) + ": " + jsonline.Clip(answer.Reason, 256)
@@ -86,6 +88,9 @@ func (w *writer) noteRejection(g *group, m *source.Message, b wire.Batch, answer
 		w.addIncidents(g, Finding{Cause: verdict.Rejected, Count: uint64(b.Count), Detail: reason})
 	}
 }
+
+// stillNeeds reports whether the run is a publisher's, is open, and has not reached seq.
+func (r *run) stillNeeds(seq uint64) bool { return !r.local && !r.now.ended && seq > r.now.last }
 
 // reportRejections logs each run that is still rejected at a periodic check. A message that was damaged in transit has been
 // resent by then.

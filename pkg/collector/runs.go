@@ -154,7 +154,8 @@ func (t *table) statsOf(j *Job, s *Stats) {
 	defer t.mu.Unlock()
 	all, runs := evictedTotals(t.history.Evicted), make([]*run, 0, len(t.runs))
 	for _, r := range t.runs {
-		if r.subject == "" || r.packed || r.done.last == 0 && !r.done.ended {
+		nothingCommitted := r.done.last == 0 && !r.done.ended
+		if r.subject == "" || r.packed || nothingCommitted {
 			continue
 		}
 		all.add(r.done)

@@ -30,7 +30,10 @@ func (j *Job) Owns(id record.Identity) bool {
 
 // covers reports whether a run counts in the job's numbers. A job that shares its directory leaves out earlier runs.
 func (j *Job) covers(id record.Identity) bool {
-	return j == nil || j.Owns(id) && (j.ID == "" || !j.inherited(id))
+	if j == nil {
+		return true
+	}
+	return j.Owns(id) && (j.ID == "" || !j.inherited(id))
 }
 
 func (j *Job) inherited(id record.Identity) bool {

@@ -15,7 +15,8 @@ import (
 //
 // A new run is not added to the table here, so an invalid message leaves no trace in it.
 func (w *writer) validate(g *group, m *source.Message) (b wire.Batch, r *run, lines []byte, err error) {
-	if b, err = wire.ParseBatch(m.Header); err != nil {
+	b, err = wire.ParseBatch(m.Header)
+	if err != nil {
 		return b, nil, nil, err
 	}
 	m.Subject = wire.Rebase(w.prefix, m.Subject)

@@ -95,7 +95,8 @@ func (t *table) sinceStartLocked(j *Job, runs []*run, s *Stats, h verdict.Histor
 	for _, r := range runs {
 		var open verdict.Cause
 		switch {
-		case r.done.ended || r.active() || r.contact.Load() == unheard && !j.began(r.id):
+		case r.done.ended || r.active():
+		case r.contact.Load() == unheard && !j.began(r.id): // not heard from, and not named after this job
 		case r.done.vanished:
 			open = verdict.Vanished
 		default:
@@ -123,7 +124,9 @@ func (t *table) sinceStartLocked(j *Job, runs []*run, s *Stats, h verdict.Histor
 	}
 	for _, f := range h.Incidents {
 		f.Count = subOrZero(f.Count, Verdict{Findings: old.Incidents}.Count(f.Cause))
-		if j == nil || f.Cause.OfDirectory() && !t.latest[f.Cause].Before(j.Joined) || f.Cause == verdict.Rejected && alone {
+		duringJob := j != nil && f.Cause.OfDirectory() && !t.latest[f.Cause].Before(j.Joined)
+		ownRejection := f.Cause == verdict.Rejected && alone
+		if j == nil || duringJob || ownRejection {
 			findings = append(findings, f)
 		}
 	}

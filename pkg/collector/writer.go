@@ -102,7 +102,8 @@ func newWriter(ctx context.Context, p *plan) (*writer, error) {
 		return nil, err
 	}
 	w.dir = dir
-	if w.router, err = p.openHandlers(dir, w.notes); err != nil {
+	w.router, err = p.openHandlers(dir, w.notes)
+	if err != nil {
 		return nil, errors.Join(err, dir.Close())
 	}
 	w.group = &group{parts: make([]part, len(w.router.handlers))}
@@ -194,7 +195,9 @@ func (w *writer) step() {
 		g.notes = w.notes.take(g.notes)
 	}
 	g.incidents = w.table.incidents() // after the messages: a gap is reported before what follows it
-	if len(g.notes)+len(g.messages)+len(g.incidents)+len(w.presence.overdue) == 0 && !w.repaired && !w.reviewing && w.settlement == nil {
+	empty := len(g.notes)+len(g.messages)+len(g.incidents)+len(w.presence.overdue) == 0
+	updatesFindings := w.repaired || w.reviewing || w.settlement != nil
+	if empty && !updatesFindings {
 		return
 	}
 	w.health.writing(g.messages)
@@ -356,7 +359,8 @@ func (w *writer) periodicCheck() {
 
 // idle reports whether nothing is waiting for a commit or a retry.
 func (w *writer) idle() bool {
-	return w.queue.Stats().Messages == 0 && w.notes.empty() && len(w.table.incidents()) == 0 && w.retry == nil
+	drained := w.queue.Stats().Messages == 0 && w.notes.empty() && len(w.table.incidents()) == 0
+	return drained && w.retry == nil
 }
 
 // unwritten returns how many received messages are not committed, and how many of those will not be resent. Any goroutine may
