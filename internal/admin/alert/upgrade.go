@@ -60,7 +60,7 @@ func (a *Alert) regroup(old []groups.Group, rules int) {
 		if g.Count == 0 { // its records are gone, so its causes stay unknown
 			g.Count = counts[g]
 		}
-		if rules == 0 && g.Unnamed() && g.Trace == "" { // its next records may have a logger
+		if rules == 0 && g.LacksLogger() && g.Trace == "" { // its next records may have a logger
 			a.earlier = append(a.earlier, *g)
 		}
 	}

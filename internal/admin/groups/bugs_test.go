@@ -22,7 +22,7 @@ func python(dir string, line int, function, source, last string) string {
 		"  File \"%[1]s/job.py\", line %d, in %s\n    %s\n    ~~^^\n%s\n", dir, line, function, source, last)
 }
 
-// Each row is one bug, whose records must make one group that no other row shares. A text of several lines is a stack.
+// Each row is one bug. Its records must form one group that no other row shares. A multi-line text is a stack.
 func TestOneBugOneGroup(t *testing.T) {
 	const (
 		during  = "\nDuring handling of the above exception, another exception occurred:\n\n"
@@ -106,7 +106,7 @@ func TestOneBugOneGroup(t *testing.T) {
 				t.Errorf("%.80q make the groups %s", texts, ids)
 			}
 		}
-		// Set that were saved take the same records.
+		// Saved and restored groups must match the same records.
 		saved, _ := json.Marshal(groups.All())
 		var list []*Group
 		if err := json.Unmarshal(saved, &list); err != nil {

@@ -6,28 +6,28 @@ import (
 	"strings"
 )
 
-// maxMessages is how many different messages a group keeps. It leaves room to see that two neighbouring words vary.
+// maxMessages is how many distinct messages a group keeps. It is enough to detect that two adjacent words vary.
 const maxMessages = 3 * maxVariants
 
-// A Message counts the records of a group that say the same but for ids and counts.
+// A Message counts the records of a group whose texts differ only in IDs and counts.
 type Message struct {
-	Text    string `json:"text"`    // of the first of them: message and error, as logged
+	Text    string `json:"text"`    // message and error of the first record, as logged
 	Pattern string `json:"pattern"` // with # for a value and * for words that vary
-	Varies  bool   `json:"varies"`  // not all of them have that Text
+	Varies  bool   `json:"varies"`  // not all records have exactly this Text
 	Count   uint64 `json:"count"`
-	// New marks a cause that a known group did not have: before it was Told, or in an earlier job.
+	// New marks a cause that a known group did not have when it was marked Told, or in an earlier job.
 	New bool `json:"new,omitempty"`
 
-	words []string // of Pattern
-	said  string   // from which Text and Pattern were made; kept only outside of groups
+	words   []string // of Pattern
+	rawText string   // the source of Text and Pattern; cleared when a group stores the Message
 }
 
-// String returns what is true of all its records, unless that would say nothing.
+// String returns a text that is true of all the records, or the first one's text if the pattern has no readable word.
 func (m Message) String() string {
 	switch {
 	case !m.Varies:
 		return m.Text
-	case readable.in(m.Pattern):
+	case readable.matches(m.Pattern):
 		return m.Pattern
 	}
 	return m.Text + " and similar"
@@ -35,8 +35,8 @@ func (m Message) String() string {
 
 var readable = mustCompile(`\pL\pL`)
 
-// cause returns the words that decide whether two messages of a group have one cause. Without a stack the group has compared
-// all but the details.
+// cause returns the words that decide whether two messages of a group have the same cause. Without a stack these are only
+// the details, because grouping has already compared the other words.
 func (m *Message) cause(byStack bool) []string {
 	var words []string
 	for _, word := range m.words {
@@ -51,8 +51,8 @@ func (m *Message) cause(byStack bool) []string {
 
 var numbered = mustCompile(`\pL+#`)
 
-// Unlisted counts the records whose message the group has not kept: there were too many different ones, or an older version has
-// counted them.
+// Unlisted returns the number of records whose message the group has not kept. Either there were too many distinct messages,
+// or an older version counted the records.
 func (g *Group) Unlisted() uint64 {
 	n := g.Count
 	for _, m := range g.Messages {
@@ -70,7 +70,8 @@ func (g *Group) mayHave(m *Message) bool {
 	return slices.ContainsFunc(g.Messages, func(known Message) bool { return overlap(known.cause(g.byStack()), cause) })
 }
 
-// addMessage counts a message, before its records are in g.Count. With mark, one of a new cause becomes New.
+// addMessage counts a message. Call it before adding its records to g.Count. With mark, a message with a new cause is marked
+// New.
 func (g *Group) addMessage(m Message, mark bool) {
 	i := slices.IndexFunc(g.Messages, func(known Message) bool { return known.Pattern == m.Pattern })
 	if i < 0 {
@@ -98,7 +99,7 @@ func (g *Group) addMessage(m Message, mark bool) {
 		rarest := slices.MinFunc(g.Messages, func(a, b Message) int { return cmp.Compare(a.Count, b.Count) })
 		g.Messages = slices.DeleteFunc(g.Messages, func(known Message) bool { return known.Pattern == rarest.Pattern })
 	}
-	m.said = ""
+	m.rawText = ""
 	g.Messages = append(g.Messages, m)
 }
 
@@ -107,7 +108,7 @@ func (m *Message) join(other *Message) {
 	m.Varies = m.Varies || other.Varies || m.Text != other.Text
 }
 
-// byCount returns the messages, the new ones first and then the commonest.
+// byCount returns the messages: the new ones first, then by descending count.
 func (g *Group) byCount() []Message {
 	return slices.SortedStableFunc(slices.Values(g.Messages), func(a, b Message) int {
 		switch {
@@ -120,7 +121,7 @@ func (g *Group) byCount() []Message {
 	})
 }
 
-// NewCauses returns the messages that are New, the commonest first.
+// NewCauses returns the messages that are New, the most common first.
 func (g *Group) NewCauses() []Message {
 	if !slices.ContainsFunc(g.Messages, func(m Message) bool { return m.New }) {
 		return nil
@@ -128,7 +129,7 @@ func (g *Group) NewCauses() []Message {
 	return slices.DeleteFunc(g.byCount(), func(m Message) bool { return !m.New })
 }
 
-// MarkTold notes that people know of the group, with all its causes so far.
+// MarkTold records that the group has been reported, with all its causes so far.
 func (g *Group) MarkTold() {
 	g.Told = true
 	for i := range g.Messages {
@@ -136,10 +137,10 @@ func (g *Group) MarkTold() {
 	}
 }
 
-// Compare looks for a group of another reading among these. If they have it, it marks as New the messages whose cause they have
-// not; unsure says that they had too many different messages to tell.
-func (g *Set) Compare(group *Group) (has, unsure bool) {
-	same := g.same(group)
+// Compare reports whether s has the same bug as a group from another Set. If so, it marks as New those messages of group
+// whose cause s lacks. unsure means that either side has unlisted messages, so a new cause may go undetected.
+func (s *Set) Compare(group *Group) (has, unsure bool) {
+	same := s.matching(group)
 	for i := range group.Messages {
 		m := &group.Messages[i]
 		m.New = len(same) > 0 && !slices.ContainsFunc(same, func(known *Group) bool { return known.mayHave(m) })

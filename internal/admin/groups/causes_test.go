@@ -23,7 +23,7 @@ func with(line []byte, key string, value any) []byte {
 	return bytes.Replace(line, []byte(`,"app"`), fmt.Appendf(nil, `,%q:%s,"app"`, key, text), 1)
 }
 
-// grouped groups errors. With stack they are exceptions of one statement.
+// grouped returns a Set of errors with the given texts. With stack, they are exceptions raised by one statement.
 func grouped(stack bool, texts ...string) *Set {
 	g := NewSet(record.Warn)
 	for i, text := range texts {
@@ -36,7 +36,7 @@ func grouped(stack bool, texts ...string) *Set {
 	return g
 }
 
-// name returns one of a million words.
+// name returns a random word, rarely the same twice.
 func name(random *rand.Rand) string {
 	word := []byte("Z.....")
 	for i := range word[1:] {
@@ -130,7 +130,7 @@ func TestSeveralVaryingWords(t *testing.T) {
 		"customer %s in %s has no postcode%.0s": 1,
 		"user %s %s has logged out%.0s":         1,
 		"cannot move %s from %s to %s today":    1,
-		"%s %s%.0s":                             100, // behind "job failed:" these may be reasons
+		"%s %s%.0s":                             100, // after "job failed:" these may be reasons
 	} {
 		var texts []string
 		for range 100 {
@@ -140,7 +140,7 @@ func TestSeveralVaryingWords(t *testing.T) {
 			t.Errorf("%q: %d groups, want %d", format, n, want)
 		}
 	}
-	// One word that varies does not take another with it.
+	// One varying word must not turn a second one into a wildcard.
 	texts := append(each("user %s has opened the door", "a", "b", "c", "d", "e", "f", "g"), "user h has closed the door")
 	if n := count(texts...); n != len(texts) {
 		t.Errorf("%d groups", n)
@@ -193,7 +193,7 @@ func TestRecordsOfGroup(t *testing.T) {
 	}
 }
 
-// In a flood the summary ends early and says so. It still has the errors, each once.
+// In a flood the summary stops early and reports that. It still counts every error exactly once.
 func TestSummaryIsBounded(t *testing.T) {
 	lines := [][]byte{line(1, 1, record.Error, "a", "first", nil)}
 	for seq := range uint64(400) {
@@ -218,7 +218,7 @@ func TestSummaryIsBounded(t *testing.T) {
 	}
 }
 
-// What is remembered by shape changes no group and no message.
+// The shape caches must not change any group or message.
 func TestShapesChangeNothing(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	formats := []string{"took %d ms", "exit status %d", "ORA-%05d", "GET /a: %d", "abc%d failed", "12:00:%d ERROR disk full", "code 0x%d"}

@@ -1,12 +1,12 @@
 // Package groups sorts warnings and errors into groups, one for each bug. The errors command, alerts, the status page and a
 // job's final report all use it.
 //
-//	set.go         the groups of a log: which group a record joins
+//	set.go         the groups of a log, and which group a record joins
 //	group.go       one group: counts, times, workers and an example
-//	message.go     a record's message, stack and HTTP status
+//	message.go     extracts a record's message, stack and HTTP status
 //	fold.go        replaces the values in a message with placeholders
-//	normalize.go   dates, units and lists
-//	variants.go    words that vary, such as names
+//	normalize.go   removes differences in dates, units and lists
+//	variants.go    detects words that vary, such as names
 //	stack.go       the fingerprint of a stack trace
 //	cause.go       the distinct messages of a group, and which of them is a new cause
 //	pattern.go     the part of those messages that is compared

@@ -18,38 +18,38 @@ import (
 
 const maxEndings = 8
 
-// crashFrame is a line of Python's faulthandler.
+// crashFrame matches a frame printed by Python's faulthandler.
 var crashFrame = lazyregexp.New(`^ +File "(.*)", line (\d+) in `)
 
-// childEntry is where a child of multiprocessing begins. Its caller is a generated "python -c" command.
+// childEntry matches the entry point of a multiprocessing child. Its caller is a generated "python -c" command.
 var childEntry = lazyregexp.New(`multiprocessing.(?:spawn|forkserver)\.py", line \d+ in (?:spawn_)?main\b`)
 
-// isExit reports whether a record is logbraid's own about the bad end of a process.
+// isExit reports whether r is logbraid's own record of a process that ended abnormally.
 func isExit(r *record.Record) bool {
 	outcome, ends := wire.Outcomes[r.Msg]
 	bad := ends && !outcome.Orderly
 	return wire.IsEndingLogger(r.Logger) && (bad || r.Msg == wire.MsgJobDied)
 }
 
-// IsOfTask reports whether a record is logbraid's own about one task.
-func IsOfTask(r *record.Record) bool {
+// IsTaskRecord reports whether r is logbraid's own record of a task that is stuck or was cut short.
+func IsTaskRecord(r *record.Record) bool {
 	return (r.Msg == wire.MsgTaskCutShort || r.Msg == wire.MsgTaskStuck) && wire.IsEndingLogger(r.Logger)
 }
 
 func pidOf(r *record.Record) int { return IntField(r, "pid") }
 
-// IntField returns the whole part of a numeric field, or 0.
+// IntField returns the integer part of a numeric field, or 0.
 func IntField(r *record.Record, key string) int {
 	value, _ := r.Get(key)
 	n, _ := strconv.ParseFloat(string(value), 64)
 	return int(n)
 }
 
-// describeExit returns the signal or exit status in the record of a failed process, with its line and tasks. For the
-// record of a task it returns that task, and for any other "".
-// It is not part of a group's ID or title, which scripts and alerts.json keep.
+// describeExit returns the signal or exit status in the record of a failed process, with the crash location and open tasks.
+// For a task record it describes the task, and for any other record it returns "". The result is not part of a group's ID or
+// title, which scripts and alerts.json store.
 func describeExit(r *record.Record) string {
-	if IsOfTask(r) {
+	if IsTaskRecord(r) {
 		return describeTask(r)
 	}
 	if r.Msg == wire.MsgWorkerStopped && wire.IsEndingLogger(r.Logger) {
@@ -73,7 +73,7 @@ func describeExit(r *record.Record) string {
 	return strings.TrimSpace(withTasks(how, r))
 }
 
-// crashLine returns the application's innermost line in a stack of faulthandler, such as "search.py:23".
+// crashLine returns the application's innermost source line in a faulthandler stack, such as "search.py:23".
 func crashLine(stack string) string {
 	if _, current, ok := strings.Cut(stack, "Current thread "); ok {
 		stack, _, _ = strings.Cut(current, "\n\n")
@@ -93,12 +93,12 @@ func crashLine(stack string) string {
 	return t.culprit().String()
 }
 
-// withTasks adds the tasks that were open, as in "SIGKILL with trial=3 or trial=4 and 36 more". An ellipsis stands for
-// those that only the record lists, and the number for those that it does not.
+// withTasks appends the tasks that were open, as in "SIGKILL with trial=3 or trial=4 and 36 more". An ellipsis replaces
+// tasks that the record lists but that do not fit. The number counts the tasks that the record does not list.
 func withTasks(how string, r *record.Record) string {
 	var contexts []json.RawMessage
 	list, _ := r.Get("contexts")
-	_ = json.Unmarshal(list, &contexts) // then there are none
+	_ = json.Unmarshal(list, &contexts) // on error the list is empty
 	var tasks []string
 	for _, context := range contexts {
 		tasks = append(tasks, cmp.Or(describeFields(context, func(string) bool { return false }), "a task without fields"))

@@ -66,7 +66,7 @@ func TestCrashStackKeepsTheGroup(t *testing.T) {
 	}
 }
 
-// childLine is the record of a child whose trial and seq are its pid.
+// childLine returns the record of a child process whose trial and seq equal its pid.
 func childLine(pid int, level, how, fields string) []byte {
 	line := exitLine(fmt.Sprintf(`%q,"logger":"logbraid","msg":"child process %s","pid":%d,"contexts":[{"trial":%[3]d}],%s`, level, how, pid, fields))
 	return []byte(strings.Replace(string(line), `"seq":1`, fmt.Sprint(`"seq":`, pid), 1))

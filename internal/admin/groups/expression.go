@@ -8,11 +8,11 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// An expression is a regular expression that each record is tried against. Package regexp takes microseconds to find no match;
-// a DFA takes a tenth of that.
+// An expression is a regular expression that runs on every record. Package regexp takes microseconds to find no match; a DFA
+// takes a tenth of that.
 type expression struct {
 	lazyregexp.Regexp
-	matchers sync.Pool // a DFA is for one goroutine
+	matchers sync.Pool // a DFA is not safe for concurrent use
 }
 
 func mustCompile(text string) *expression {
@@ -21,8 +21,8 @@ func mustCompile(text string) *expression {
 	return e
 }
 
-// in answers as MatchString does.
-func (e *expression) in(text string) bool {
+// matches is a faster MatchString.
+func (e *expression) matches(text string) bool {
 	match := e.matchers.Get()
 	defer e.matchers.Put(match)
 	return match.(func([]byte) bool)(jsonline.Bytes(text))

@@ -10,13 +10,13 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// variable stands for what differs between records that say the same thing.
+// variable is the placeholder for a value, which differs between the records of a group.
 const variable = "#"
 
-// maxText is as much of a message as is compared, in bytes.
+// maxText is how many bytes of a message are compared.
 const maxText = 300
 
-// wordsOf returns what a record says: its message and its error, folded.
+// wordsOf returns the folded words of a record's message and error.
 func wordsOf(r *record.Record) []string {
 	text := fold(nil, splitTestID(r.Msg))
 	if r.Error != "" && !strings.Contains(r.Msg, r.Error) {
@@ -32,8 +32,8 @@ func wordsOf(r *record.Record) []string {
 	return words
 }
 
-// splitTestID makes words of the name in pytest's "FAILED tests/test_a.py::test_sum[2]", which would be folded with its path.
-// The cases of one parametrized test stay one group.
+// splitTestID splits the test name off pytest's "FAILED tests/test_a.py::test_sum[2]". Otherwise it would be folded together
+// with the path. The cases of a parametrized test stay in one group.
 func splitTestID(msg string) string {
 	if !strings.HasPrefix(msg, "FAILED ") || !strings.Contains(msg, ".py::") {
 		return msg
@@ -43,7 +43,7 @@ func splitTestID(msg string) string {
 	return strings.ReplaceAll(id, "::", " ") + " " + reason
 }
 
-// errorType returns what a field says of the error's type, or else a name such as KeyError that the record has.
+// errorType returns the error type from a field such as error_type, or else a name such as KeyError in the record's text.
 func errorType(r *record.Record) string {
 	if bytes.Contains(r.Line, []byte(`type"`)) {
 		for _, key := range []string{"error_type", "error.type", "exception.type", "exc_type"} {
@@ -53,7 +53,7 @@ func errorType(r *record.Record) string {
 		}
 	}
 	stack := strings.TrimSpace(r.Stack)
-	if strings.HasPrefix(stack, "Traceback") { // Python names it last, others first
+	if strings.HasPrefix(stack, "Traceback") { // Python prints the type last, other languages first
 		stack = lastLine(stack)
 	}
 	stack, _, _ = strings.Cut(stack, "\n")
@@ -70,7 +70,7 @@ func errorType(r *record.Record) string {
 	return ""
 }
 
-// withoutHead takes away the time and the level in front of what another program has printed: the record has them itself.
+// withoutHead removes a leading time and level from a line that another program printed. The record has both as fields.
 func withoutHead(words []string) []string {
 	for i, word := range words[:len(words)-1] {
 		word = strings.Trim(word, "[]():-|")
@@ -95,8 +95,8 @@ func isLevel(word string) bool {
 	return err == nil
 }
 
-// fold appends the words of a text, with one space between them and # for what is a value: numbers, ids, addresses, paths,
-// what is quoted, and what stands behind a '='. Only the first line counts.
+// fold appends the words of the first line of text to dst, separated by single spaces. It replaces values with #: numbers,
+// IDs, addresses, paths, quoted text, and anything after a '='.
 //
 //	connect to 10.0.0.7:443: timeout after 5000 ms   ->  connect to #: timeout after # ms
 //	cannot open "orders.csv" (worker w3)             ->  cannot open # (worker w#)
@@ -116,17 +116,18 @@ func fold(dst []byte, text string) []byte {
 		core := strings.TrimRight(rest, ")]}>,;:.!?")
 		dst = append(dst, word[:len(word)-len(rest)]...)
 		dst = append(append(dst, foldWord(core)...), rest[len(core):]...)
-		if bytes.HasSuffix(dst, []byte(" #, #, #,")) || bytes.HasSuffix(dst, []byte(" # # # #")) { // a long list must not reach the cut
+		if bytes.HasSuffix(dst, []byte(" #, #, #,")) || bytes.HasSuffix(dst, []byte(" # # # #")) { // collapse a long list, so that it is not truncated
 			dst = dst[:bytes.LastIndexByte(dst, ' ')]
 		}
-		if len(dst) > begin+maxText { // cut after folding, so that a longer value does not move the cut
+		if len(dst) > begin+maxText { // truncate after folding, so that a longer value does not move the cut
 			return bytes.ToValidUTF8(dst[:begin+maxText], nil)
 		}
 	}
 	return dst
 }
 
-// plain reports whether a word is only letters, and too short or not hexadecimal enough for an id. Most words are, and stay.
+// plain reports whether a word has only ASCII letters and cannot be a hexadecimal ID. Most words are plain and need no
+// folding.
 func plain(word string) bool {
 	hex := len(word) >= 6
 	for _, c := range []byte(word) {
@@ -138,7 +139,7 @@ func plain(word string) bool {
 	return !hex
 }
 
-// unquoted puts # in place of what is quoted. A quote behind a letter begins nothing: it is an apostrophe.
+// unquoted replaces quoted text with #. A single quote after a letter is an apostrophe and starts no quotation.
 func unquoted(text string) string {
 	for i := 0; i < len(text); i++ {
 		if c := text[i]; c != '"' && c != '\'' && c != '`' || c == '\'' && i > 0 && letters(text[i-1:i]) {
@@ -155,7 +156,7 @@ func unquoted(text string) string {
 	return text
 }
 
-// foldWord returns what stays of a word without spaces.
+// foldWord replaces the values in one word with #.
 func foldWord(word string) string {
 	if strings.Contains(word, "://") || strings.Contains(word, "@") || isPath(word) {
 		return variable
@@ -164,7 +165,7 @@ func foldWord(word string) string {
 		return foldWord(key) + "=" + variable
 	}
 	if len(word) >= 6 && strings.Trim(word, "0123456789abcdef") == "" {
-		return variable // an id, which may happen to have no digit
+		return variable // an ID, possibly without any digit
 	}
 	if strings.IndexFunc(word, func(r rune) bool { return r >= utf8.RuneSelf && r != 'µ' }) >= 0 {
 		return digits.ReplaceAllString(word, variable) // some languages have no spaces between their words
@@ -178,7 +179,7 @@ func foldWord(word string) string {
 	case strings.Trim(word[:first], "abcdefghijklmnopqrstuvwxyz") == "" && strings.Trim(word[first:], "0123456789") == "":
 		return word[:first] + variable // w3, x509
 	}
-	return variable // a number with a sign or a unit, an id, a time, an address
+	return variable // a number with a sign or a unit, an ID, a time, an address
 }
 
 var digits = lazyregexp.New(`[0-9][0-9.]*`)

@@ -13,26 +13,26 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Rules numbers the rules by which records are grouped. Saved groups of other rules need a migration.
+// Rules is the version of the grouping rules. Groups that were saved under another version need a migration.
 const Rules = 2
 
 // Silence is how long a group must be absent to count as new again.
 const Silence = time.Hour
 
-// A Group is the records of one bug. With a stack trace that names an error, they have one app, error type, causes and frames.
-// Otherwise they have one app, logger, level and type of error, and the same words but for values.
+// A Group holds the records of one bug. If their stack trace names an error, they share the app, error type, causes and
+// frames. Otherwise they share the app, logger, level and error type, and their texts differ only in values.
 type Group struct {
-	ID     string       `json:"id"` // the same in each reading of a log
+	ID     string       `json:"id"` // stable across reads of the same log
 	App    string       `json:"app"`
 	Logger string       `json:"logger"`
 	Level  record.Level `json:"level"`
 	Type   string       `json:"type,omitempty"` // of the error, such as KeyError
 	Text   string       `json:"text"`           // message and error, with # for a value and * for a word that varies
 
-	Title    string    `json:"title"`    // what it says, for people; set by Copy
-	Messages []Message `json:"messages"` // the different ones; in a Copy the new ones first, then the commonest
+	Title    string    `json:"title"`    // for display; set by Copy
+	Messages []Message `json:"messages"` // distinct messages; in a Copy the new ones first, then by count
 
-	Status int    `json:"status,omitempty"` // of HTTP
+	Status int    `json:"status,omitempty"` // HTTP status
 	Where  string `json:"where,omitempty"`  // the innermost of the application's frames
 	Cause  string `json:"cause,omitempty"`  // the type of the root cause, where the stack has a chain of errors
 	Trace  string `json:"trace,omitempty"`  // fingerprint of the stack
@@ -41,30 +41,31 @@ type Group struct {
 
 	Count   uint64    `json:"count"`
 	First   time.Time `json:"first"`
-	Since   time.Time `json:"since"` // First, or when it came back after an hour of silence
+	Since   time.Time `json:"since"` // First, or when it reappeared after an hour of silence
 	Last    time.Time `json:"last"`
 	Workers []string  `json:"workers"` // the newest, at most 50
 	Runs    []string  `json:"runs"`    // the newest, at most 8
 
-	// Example is the newest record of the group as text, without its stack. Run and Seq find it in the log.
+	// Example is the group's newest record as text, without its stack. Run and Seq locate it in the log.
 	Example string `json:"example"`
 	Run     string `json:"run"`
 	Seq     uint64 `json:"seq"`
 
-	// Told is set by who has told people of the group. If it then comes back after silence, it counts from 0 and is not Told.
+	// Told is set by the caller once it has reported the group to the user. If the group then reappears after Silence, its
+	// count restarts at 0 and Told is cleared.
 	Told bool `json:"told,omitempty"`
 
-	// ShowApp has Who name the app.
+	// ShowApp makes Who include the app name.
 	ShowApp bool `json:"-"`
 
-	// Bars are the numbers of the last quarter of an hour before Last, in half minutes, oldest first.
+	// Bars are the record counts of the 15 minutes up to Last, in 30-second buckets, oldest first.
 	Bars   [30]uint32 `json:"bars"`
-	newest int64      // number of the last bar, counted from 1970
+	newest int64      // index of the last bar: Unix seconds / 30
 
 	times histogram.Histogram // empty without Set.Charts
-	words []string            // of Text
-	line  []byte              // the newest record, until somebody asks for it as text
-	gone  bool                // forgotten, or one with others
+	words []string            // Text, normalized
+	line  []byte              // the newest record, until Newest formats it
+	gone  bool                // evicted, or merged into another group
 }
 
 const (
@@ -82,13 +83,14 @@ func (g *Group) Copy() Group {
 	return c
 }
 
-// title is the group's only message, or the words that all share. Where those would hide what went wrong, it is the commonest.
+// title returns the group's only message, or the text that all its messages share. If that text would hide what went wrong,
+// it returns the most common message.
 func (g *Group) title() string {
 	detailed := slices.ContainsFunc(g.Messages, func(m Message) bool { return slices.ContainsFunc(m.words, isDetail) })
 	switch n := len(g.Messages); {
 	case n == 1 && g.Unlisted() == 0:
 		return g.Messages[0].String()
-	case n == 0, !g.byStack() && !detailed && readable.in(g.Text):
+	case n == 0, !g.byStack() && !detailed && readable.matches(g.Text):
 		return g.Text
 	case g.Unlisted() > 0:
 		return g.byCount()[0].String() + " (and other messages)"
@@ -99,7 +101,7 @@ func (g *Group) title() string {
 	}
 }
 
-// What says what a group is about, as a record's text does. It can do nothing to a terminal.
+// What describes the group in the style of a record's text. The result is safe to print on a terminal.
 func (g *Group) What() string {
 	title := g.title()
 	what := strings.TrimSpace(strings.ToUpper(g.Level.String())+" "+g.Logger) + " " + title
@@ -121,23 +123,23 @@ func (g *Group) What() string {
 	return text.Printable(what)
 }
 
-// Resembles reports whether an older version could have put the group's records into another. It may also have missed the
-// logger's name in a line of text, and kept it in front of the message, or have missed the error in the field err.
+// Resembles reports whether older grouping rules could have put the records of g into the group old. Those rules may have
+// missed the logger's name in a text line and left it in front of the message, or have missed the error in the field err.
 func (g *Group) Resembles(old Group) bool {
 	words := normalize(old.Text)
-	if i := strings.Index(old.Text, g.Logger); old.Unnamed() && g.Logger != old.Logger && i >= 0 {
+	if i := strings.Index(old.Text, g.Logger); old.LacksLogger() && g.Logger != old.Logger && i >= 0 {
 		words = normalize(strings.TrimLeft(old.Text[i+len(g.Logger):], ":]|- "))
 	}
-	return g.App == old.App && (g.Logger == old.Logger || old.Unnamed()) && g.Level == old.Level && (old.Status == 0 || old.Status == g.Status) &&
+	return g.App == old.App && (g.Logger == old.Logger || old.LacksLogger()) && g.Level == old.Level && (old.Status == 0 || old.Status == g.Status) &&
 		(strings.Contains(old.Text, "msg="+variable) ||
 			strings.HasSuffix(g.Type, old.Type) && (overlap(words, g.words) || overlap(words[1:], g.words) && words[0] == g.Logger+":" ||
 				strings.Contains(g.Newest(), " err") && strings.HasPrefix(g.Text, old.Text+":")))
 }
 
-// Unnamed reports whether the group is of lines in which no logger's name was found.
-func (g *Group) Unnamed() bool { return g.Logger == "stderr" || g.Logger == "stdout" }
+// LacksLogger reports whether the group consists of printed lines in which no logger name was found.
+func (g *Group) LacksLogger() bool { return g.Logger == "stderr" || g.Logger == "stdout" }
 
-// Who names the workers, or says how many they are.
+// Who returns the workers' names, or their number if there are more than three.
 func (g *Group) Who() string {
 	if g.ShowApp {
 		return text.Printable(g.App) + "/" + g.workers()
@@ -155,14 +157,14 @@ func (g *Group) workers() string {
 	return text.Printable(strings.Join(slices.SortedFunc(slices.Values(g.Workers), text.CompareNames), ", "))
 }
 
-// Over returns the group's number of records in each bar of a chart of records that include its own.
-func (g *Group) Over(chart histogram.Bars) []uint64 { return g.times.Over(chart) }
+// CountsPerBar returns the group's record count in each bar of chart. The chart must include the group's records.
+func (g *Group) CountsPerBar(chart histogram.Bars) []uint64 { return g.times.CountsPerBar(chart) }
 
-// Ref finds the example in the log.
+// Ref returns the location of the example in the log.
 func (g *Group) Ref() reader.Ref { return reader.Ref{Time: g.Last, Run: g.Run, Seq: g.Seq} }
 
-// returnAt notes that a record comes at a time, which may end a silence.
-func (g *Group) returnAt(t time.Time) {
+// resumeAt starts a new period of activity if a record at time t ends a Silence.
+func (g *Group) resumeAt(t time.Time) {
 	if t.Sub(g.Last) < Silence {
 		return
 	}
@@ -173,7 +175,7 @@ func (g *Group) returnAt(t time.Time) {
 	}
 }
 
-// add counts a record, but for its message.
+// add counts a record. The caller adds its message separately.
 func (g *Group) add(r *record.Record) {
 	g.Level = max(g.Level, r.Level)
 	if how := describeExit(r); how != "" {
@@ -185,7 +187,7 @@ func (g *Group) add(r *record.Record) {
 	})
 }
 
-// Newest brings Example up to date and returns it. Of the groups that [Set] returns, only that of Add needs this.
+// Newest updates Example and returns it. Of the groups that a [Set] returns, only the result of Add needs this call.
 func (g *Group) Newest() string {
 	if len(g.line) > 0 {
 		g.Example, g.line = Example(g.line), g.line[:0]
@@ -193,13 +195,13 @@ func (g *Group) Newest() string {
 	return g.Example
 }
 
-// Example returns a record as a group shows it.
+// Example formats a record as a group's example.
 func Example(line []byte) string {
 	first, _, _ := bytes.Cut(record.AppendText(nil, line, record.TextOptions{Stack: true}), []byte("\n")) // without the stack
 	return text.Clip(string(first), maxExample)
 }
 
-// moveBars makes a later bar the last one.
+// moveBars shifts Bars so that they end with bar number newest, if that is later.
 func (g *Group) moveBars(newest int64) {
 	if by := newest - g.newest; by > 0 {
 		var moved [len(g.Bars)]uint32
@@ -210,7 +212,7 @@ func (g *Group) moveBars(newest int64) {
 	}
 }
 
-// join adds what another group has.
+// join merges other into g.
 func (g *Group) join(other *Group) {
 	g.times.Merge(&other.times)
 	g.moveBars(other.newest)
@@ -239,7 +241,7 @@ func (g *Group) join(other *Group) {
 	g.Workers, g.Runs = newest(g.Workers, other.Workers, maxNames), newest(g.Runs, other.Runs, maxRuns)
 }
 
-// newest puts names at the end of a list that has each once.
+// newest moves or appends names to the end of a list without duplicates, and returns its last most elements.
 func newest(list, names []string, most int) []string {
 	for _, name := range names {
 		if len(list) > 0 && list[len(list)-1] == name {

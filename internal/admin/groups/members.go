@@ -15,10 +15,10 @@ import (
 
 var errFound = errors.New("the group is found")
 
-// OfGroup narrows a request to the records of the group with an ID.
+// OfGroup narrows a request to the records of the group with the given ID.
 //
-// Which words of a message vary, and so a group's ID, can depend on the records that are read. The group is looked for among those
-// that the request selects, and then in the whole log.
+// Which words of a message vary, and therefore a group's ID, can depend on which records are read. OfGroup first searches
+// for the group in the records that the request selects, and then in the whole log.
 func OfGroup(ctx context.Context, log *reader.Log, req reader.Request, id string) (reader.Request, error) {
 	req.Filter.Level = cmp.Or(req.Filter.Level, record.Warn)
 	selected, whole := reader.Request{Filter: req.Filter, Job: req.Job, Progress: req.Progress}, reader.Request{Progress: req.Progress}
@@ -43,31 +43,31 @@ func OfGroup(ctx context.Context, log *reader.Log, req reader.Request, id string
 	return req, NoGroup(id)
 }
 
-// NoGroup is the error for an ID that no group has.
+// NoGroup returns the error for an unknown group ID.
 func NoGroup(id string) error {
 	return fmt.Errorf(program.Hint(`no group %s among these records; "logbraid errors" lists them, and --dir names a log directory`), text.Printable(id))
 }
 
-// memberOf returns a test for the records of a group, for concurrent use.
+// memberOf returns a predicate that reports whether a line belongs to group. It is safe for concurrent use.
 func memberOf(group *Group) func(line []byte) bool {
 	var mu sync.Mutex
-	g := NewSet(record.Trace)
-	want, answers := group.kind(), map[saying]bool{}
+	set := NewSet(record.Trace)
+	want, memberCache := group.kind(), map[signature]bool{}
 	return func(line []byte) bool {
 		mu.Lock()
 		defer mu.Unlock()
-		e, ok := g.read(line)
+		e, ok := set.read(line)
 		if !ok {
 			return false
 		}
-		member, known := answers[e.saying]
+		member, known := memberCache[e.signature]
 		if !known {
-			if len(answers) >= maxKnown {
-				clear(answers)
+			if len(memberCache) >= maxKnown {
+				clear(memberCache)
 			}
 			own := e.group()
 			member = own.kind() == want && (group.byStack() || fits(group.words, own.words))
-			answers[e.saying] = member
+			memberCache[e.signature] = member
 		}
 		return member
 	}

@@ -13,35 +13,35 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// What stands before the message in a line that a program has printed.
+// Prefixes that precede the message in a line that a program has printed.
 var (
 	loguruHead = mustCompile(`^[^|\n]{0,80}\| [A-Z]+ *\| \S+:\d+ - `)    // Loguru's default format
 	logrusHead = mustCompile(`^(?:WARN|ERRO|FATA|PANI)\[[^\]]*\] *`)     // logrus on a terminal
 	levelHead  = mustCompile(`^.{0,80}?\b(?:WARN|ERROR|CRITICAL|FATAL)`) // any other
 
-	// java.util.logging prints time, class and method on a line of their own.
+	// java.util.logging prints the time, class and method on a separate line.
 	javaHead = mustCompile(`^.{0,80}\d:\d\d:\d\d(?: \S+){0,2} \S*[^:\s]\n(?:SEVERE|WARNING): `)
 )
 
-// unwrap reduces a line of text to what the program has passed to its logger, so that it groups as a structured record would.
+// unwrap reduces a text line to what the program passed to its logger, so that it is grouped like a structured record.
 func unwrap(r *record.Record) {
 	if unwrapLogfmt(r) || unwrapRequest(r) {
 		return
 	}
-	if !strings.ContainsAny(r.Msg, "AE=") { // no level in capitals, no pair
+	if !strings.ContainsAny(r.Msg, "AE=") { // neither an upper-case level nor a key=value pair
 		return
 	}
 	switch head := r.Msg[:min(len(r.Msg), 100)]; {
-	case strings.Contains(head, "| ") && loguruHead.in(r.Msg):
+	case strings.Contains(head, "| ") && loguruHead.matches(r.Msg):
 		r.Msg = r.Msg[len(loguruHead.FindString(r.Msg)):]
-	case strings.IndexByte(head, '[') == len("WARN") && logrusHead.in(head):
+	case strings.IndexByte(head, '[') == len("WARN") && logrusHead.matches(head):
 		r.Msg = r.Msg[len(logrusHead.FindString(head)):]
-	case strings.Contains(r.Msg, "\n") && javaHead.in(r.Msg):
+	case strings.Contains(r.Msg, "\n") && javaHead.matches(r.Msg):
 		r.Msg = r.Msg[len(javaHead.FindString(r.Msg)):]
-	case levelHead.in(head) && !strings.Contains(r.Msg, "\n"):
+	case levelHead.matches(head) && !strings.Contains(r.Msg, "\n"):
 		r.Msg = record.SplitText(r.Line).Msg
 	}
-	for _, key := range []string{" err=", " error="} { // behind the message, as slog's default logger prints it
+	for _, key := range []string{" err=", " error="} { // after the message, as slog's default logger prints it
 		if i := strings.Index(r.Msg, key); i > 0 {
 			if p, _, ok := textline.CutPair([]byte(r.Msg[i+1:])); ok {
 				r.Msg, r.Error = r.Msg[:i], string(p.Value())
@@ -50,7 +50,8 @@ func unwrap(r *record.Record) {
 	}
 }
 
-// unwrapRequest reduces a line of an access log file to its method and path. Stored records keep the groups that they had.
+// unwrapRequest reduces a line of a foreign access log file to its method and path. It skips records that logbraid stored,
+// so that their groups do not change.
 func unwrapRequest(r *record.Record) bool {
 	if r.App != reader.ForeignApp {
 		return false
@@ -64,8 +65,8 @@ func unwrapRequest(r *record.Record) bool {
 	return found
 }
 
-// unwrapLogfmt replaces a message that is a line of logrus's or slog's text output by the message, error and stack in it. It
-// reads the line, not the record's fields, which older logs lack.
+// unwrapLogfmt replaces a message in the text format of logrus or slog with the message, error and stack that it contains.
+// It parses the line itself, because the records of older logs lack those fields.
 func unwrapLogfmt(r *record.Record) bool {
 	if !strings.Contains(r.Msg, "msg=") && !strings.Contains(r.Msg, "message=") && !strings.Contains(r.Msg, "event=") {
 		return false
@@ -110,7 +111,7 @@ var (
 	endsNumber = mustCompile(`^(?:$|[.,:;)](?: |$)| (?:for|from|on|in|after|at|[-(\d]))`)
 )
 
-// statusOf returns the HTTP error status that a record names, or 0. Unlike other numbers it says what went wrong.
+// statusOf returns the HTTP error status in a record, or 0. Unlike other numbers, a status identifies the problem.
 func statusOf(r *record.Record) int {
 	if bytes.Contains(r.Line, []byte("status")) {
 		for _, key := range []string{"status", "status_code", "statusCode", "http_status", "http.status_code", "http.response.status_code"} {
@@ -126,9 +127,9 @@ func statusOf(r *record.Record) int {
 			before, after := text[max(0, at-maxText):at], text[at+3:]
 			n, _ := strconv.Atoi(text[at : at+3])
 			phrase, rest := http.StatusText(n), strings.TrimLeft(after, " :(")
-			if namesStatus.in(before) || strings.HasPrefix(rest, "Client Error") || strings.HasPrefix(rest, "Server Error") ||
-				phrase != "" && (strings.HasPrefix(rest, phrase) || endsNumber.in(after) && hintsStatus.in(before) ||
-					(strings.HasPrefix(after, " from ") || strings.HasPrefix(after, " response")) && gotStatus.in(before)) {
+			if namesStatus.matches(before) || strings.HasPrefix(rest, "Client Error") || strings.HasPrefix(rest, "Server Error") ||
+				phrase != "" && (strings.HasPrefix(rest, phrase) || endsNumber.matches(after) && hintsStatus.matches(before) ||
+					(strings.HasPrefix(after, " from ") || strings.HasPrefix(after, " response")) && gotStatus.matches(before)) {
 				return n
 			}
 		}
@@ -136,7 +137,7 @@ func statusOf(r *record.Record) int {
 	return 0
 }
 
-// statusNumbers returns where the first ten numbers from 400 to 599 begin that are words of their own.
+// statusNumbers returns the offsets of the first ten numbers from 400 to 599 that are whole words.
 func statusNumbers(text string) (found []int) {
 	inWord := func(i int) bool { return 0 <= i && i < len(text) && syntax.IsWordChar(rune(text[i])) }
 	for i := 0; i+3 <= len(text) && len(found) < 10; i++ {

@@ -13,11 +13,11 @@ const (
 	noun   = `row|item|record|file|error|attempt|time|line|column|field|job|task|message|worker|key|id`
 	plural = `(?:row|item|record|file|line|column|field|job|task|worker|key|id|\p{Ll}+[^se ]s|tables|names|values|quotes|prices|types|pages|nodes|services|packages|modules|entries|dependencies|missing)`
 	item   = `[\pL#_.-]+`
-	// notVerb is an item that does not end in -ing or -ed, as "for db, retrying" does.
+	// notVerb matches an item that does not end in -ing or -ed. It keeps "for db, retrying" from being read as a list.
 	notVerb = `[\pL#_.-]*(?:[^\PLgd]|#|[^\PLn]g|[^\PLe]d)`
 )
 
-// rules remove what still differs between folded texts of one message. They apply in order, and once is enough.
+// rules remove the remaining differences between folded texts of one message. They apply in order, in a single pass.
 var rules = []struct {
 	match *expression
 	with  string
@@ -27,12 +27,12 @@ var rules = []struct {
 	{mustCompile(`\b(` + noun + `)s\b`), "$1"},
 	{mustCompile(`#(?:(?:,? (?:and |or )?)\p{Ll}*#)+`), "#"},
 	{mustCompile(`\b\p{Ll}#`), "#"},
-	// Lists. One word in brackets or behind a colon is a tag or a reason, unless a noun announces a list.
+	// Lists. A single word in brackets or after a colon is a tag or a reason, unless a plural noun precedes it.
 	{mustCompile(`(^|[ (=])(?:\[[^\[\]]*,[^\[\]]*(?:\]|$)|\[\]|\{[^{}]*\})`), "$1[#]"},
 	{mustCompile(`( )\[\p{Ll}[\pL#_.-]*(?: ` + item + `)+\]`), "$1[#]"},
 	{mustCompile(`\b(` + plural + `:? )\[[^\[\]:]*\]`), "$1[#]"},
 	{mustCompile(`\b((?:missing|unknown|unexpected|invalid|required|duplicate) ` + plural + `:? )` + item + `(?:, ?` + item + `)*$`), "$1#"},
-	{mustCompile(`\b(` + plural + `: )` + item + `(?:(?:, ?| and )` + item + `)+$`), "$1" + anyWord}, // which takes a list of one, too
+	{mustCompile(`\b(` + plural + `: )` + item + `(?:(?:, ?| and )` + item + `)+$`), "$1" + anyWord}, // anyWord also matches a list of one
 	{mustCompile(`\b((?:for|from|in|of|on|to) )(?:` + item + `(?:, ` + item + `){2,}(?:,? and ` + item + `)?|[A-Z][A-Z.-]+(?:, [A-Z][A-Z.-]+)+)( |$)`), "$1" + anyWord + "$2"},
 	{mustCompile(`\b((?:for|of) )` + item + `, ` + notVerb + `$`), "$1" + anyWord},
 	{mustCompile(`(: )[A-Z][A-Z.-]+(?:, [A-Z][A-Z.-]+)+$`), "$1" + anyWord},
@@ -40,17 +40,17 @@ var rules = []struct {
 	{mustCompile(`\(#,?\)`), "(#)"},
 }
 
-// normalize returns the words by which a folded text is compared: without weekdays, months, units and the length of lists.
+// normalize returns the words by which a folded text is compared. They omit weekdays, months, units and the length of lists.
 func normalize(folded string) []string {
 	for _, r := range rules {
-		if r.match.in(folded) {
+		if r.match.matches(folded) {
 			folded = r.match.ReplaceAllString(folded, r.with)
 		}
 	}
 	return strings.Split(folded, " ")
 }
 
-// generalize returns a text that fits two: the words that they share in order, and anyWord for the rest.
+// generalize returns a text that covers both a and b: the words that they share, in order, and anyWord for the rest.
 func generalize(a, b []string) (both []string) {
 	for _, word := range a {
 		i := slices.Index(b, word)

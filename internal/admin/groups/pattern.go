@@ -8,8 +8,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// said returns all that a record says of what went wrong: its message, its error, and the errors that only its stack names.
-func said(r *record.Record, o origin) string {
+// fullText returns a record's whole description of the problem: its message, its error, and any errors named only in its
+// stack.
+func fullText(r *record.Record, o origin) string {
 	all := firstLine(r.Msg)
 	add := func(separator, more string) {
 		more = firstLine(more)
@@ -32,7 +33,7 @@ func firstLine(s string) string {
 	return strings.TrimSpace(s[:min(len(s), 10*maxText)])
 }
 
-// errorLine returns a stack from where it gives the text of an error of some type.
+// errorLine returns the rest of a stack from the last "errorType: " on, or "" if there is none.
 func errorLine(stack, errorType string) string {
 	if errorType == "" {
 		return ""
@@ -43,11 +44,11 @@ func errorLine(stack, errorType string) string {
 	return ""
 }
 
-// newMessage returns the Message of one record. Its pattern loses less than fold does: quoted words and error codes stay.
+// newMessage returns the Message of one record. Its pattern keeps more than fold does: quoted words and error codes remain.
 //
 //	job 17 failed: "disk full" (exit status 137)  ->  job # failed: "disk full" (exit status 137)
-func newMessage(said string) Message {
-	raw := strings.Fields(said)
+func newMessage(rawText string) Message {
+	raw := strings.Fields(rawText)
 	if len(raw) == 0 {
 		return Message{Count: 1}
 	}
@@ -59,10 +60,11 @@ func newMessage(said string) Message {
 	raw = raw[len(raw)-len(folded):]
 	// A list of numbers is one value, whatever its length.
 	folded = slices.CompactFunc(folded, func(a, b string) bool { return a == b && (a == variable || a == variable+",") })
-	return Message{Text: shorten(raw), Pattern: shorten(folded), Count: 1, said: said}
+	return Message{Text: shorten(raw), Pattern: shorten(folded), Count: 1, rawText: rawText}
 }
 
-// foldValue folds one word, given the one before it without its punctuation. It returns that for the next.
+// foldValue folds one word. previous is the preceding word without its punctuation, and alone means that the text has no
+// other word. The result core is the previous of the next call.
 func foldValue(word, previous string, alone bool) (folded, core string) {
 	if plain(word) {
 		return word, word
@@ -82,23 +84,23 @@ func foldValue(word, previous string, alone bool) (folded, core string) {
 }
 
 var (
-	// Small numbers behind these words say what went wrong, as in "exit status 137".
+	// A small number after one of these words is an error code, as in "exit status 137".
 	namesNumber = mustCompile(`^(?i:(?:exit|error|status|return)?_?(?:code|status)|errno|signal|exit|rc|sqlstate)$`)
 	smallNumber = mustCompile(`^(?:-?\d{1,4}|0x[[:xdigit:]]{1,8})$`)
-	// ORA-00942 and E1101 look like the number of an order, so they need one of these words before them.
+	// ORA-00942 and E1101 look like order numbers, so they count as codes only after one of these words.
 	namesCode = mustCompile(`(?i:error|exception|^failed|^fatal|^warn(?:ing)?)$`)
 	lettered  = mustCompile(`^[A-Z]{1,8}[-_]?\d{1,6}$`)
 )
 
-// isCode tells an error code from an id or a count.
+// isCode reports whether a word is an error code rather than an ID or a count.
 func isCode(word, previous string, alone bool) bool {
-	if namesNumber.in(previous) {
-		return smallNumber.in(word) || lettered.in(word) || len(word) == 5 && strings.EqualFold(previous, "sqlstate")
+	if namesNumber.matches(previous) {
+		return smallNumber.matches(word) || lettered.matches(word) || len(word) == 5 && strings.EqualFold(previous, "sqlstate")
 	}
-	return 'A' <= word[0] && word[0] <= 'Z' && lettered.in(word) && (alone || namesCode.in(previous))
+	return 'A' <= word[0] && word[0] <= 'Z' && lettered.matches(word) && (alone || namesCode.matches(previous))
 }
 
-// shorten joins words. Of a long text it leaves out the middle: the reason often stands at the end.
+// shorten joins words. It omits the middle of a long text, because the reason is often at the end.
 func shorten(words []string) string {
 	const front, back, longest = 2 * maxText / 3, maxText / 3, maxText / 3
 	if all := strings.Join(words, " "); len(all) <= maxText {
@@ -133,11 +135,11 @@ func splitPattern(pattern string) []string {
 	return append(words, pattern[begin:])
 }
 
-// phrase is a quoted reason, such as "connection refused". One quoted word is more often a name or a key.
+// phrase matches a quoted reason, such as "connection refused". A single quoted word is more often a name or a key.
 var phrase = mustCompile("[\"'`]\\pL[\\p{Ll}']*(?:[,:]? (?:[\\p{Ll}']+|#))+\\.?[\"'`]|^(?:reason|cause)=")
 
-// isDetail reports whether a word of a pattern tells causes apart, although fold takes it for a value.
-func isDetail(word string) bool { return hasCode(word) || phrase.in(word) }
+// isDetail reports whether a word of a pattern distinguishes causes, although fold treats it as a value.
+func isDetail(word string) bool { return hasCode(word) || phrase.matches(word) }
 
-// hasCode reports whether a pattern has an error code. It has no other digits.
+// hasCode reports whether a pattern contains an error code. Any other digits have been folded.
 func hasCode(pattern string) bool { return strings.ContainsAny(pattern, "0123456789") }

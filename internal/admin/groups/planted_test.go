@@ -15,8 +15,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A day of a pool of jobs, with thirty faults in it, each of which says something else each time. A real master writes the
-// log, and rotates it. Each fault must come out as one group that has all its records and no others.
+// The test simulates a day of a job pool with thirty faults, whose texts vary from record to record. A real master writes
+// and rotates the log. Each fault must form one group that has all its records and no others.
 func TestPlantedFaults(t *testing.T) {
 	names := strings.Fields("alice bob carol dave erin frank grace heidi ivan judy kim leo mallory nina olivia peggy")
 	random := rand.New(rand.NewPCG(1, 2))
@@ -147,7 +147,7 @@ func TestPlantedFaults(t *testing.T) {
 		t.Logf("%6d %s %s", g.Count, g.ID, g.What())
 		_, number, ok := strings.Cut(g.Example, " fault=")
 		if !ok {
-			continue // of logbraid itself, on a busy machine
+			continue // logged by logbraid itself on a busy machine
 		}
 		found++
 		if fault, _ := strconv.Atoi(strings.Fields(number)[0]); g.Count != planted[fault] || g.Last.Sub(g.First) < 20*time.Hour {

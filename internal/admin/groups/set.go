@@ -20,18 +20,18 @@ const (
 	maxKnown  = 10 * maxGroups
 )
 
-// Set finds the groups of a log. It is not for concurrent use.
+// A Set sorts the records of a log into groups. It is not safe for concurrent use.
 type Set struct {
-	// Causes has Add mark a message as New if its group was Told without that cause.
+	// Causes makes Add mark a message as New if it adds a cause to a group that is already Told.
 	Causes bool
-	// Charts has Add keep what [Group.Over] needs.
+	// Charts makes Add keep the data for [Group.CountsPerBar].
 	Charts bool
 
 	level  record.Level
 	byKind map[kind][]*Group
-	known  map[saying]*Group // a short way to the group of a text that was seen before
+	known  map[signature]*Group // cache: the group of each signature seen before
 
-	texts    shapes[string] // of sayings
+	texts    shapes[string] // cache of signature texts
 	messages shapes[Message]
 
 	origins map[uint64]origin
@@ -39,11 +39,11 @@ type Set struct {
 
 	unreported unreported
 
-	all       int
-	forgotten int
+	all     int
+	evicted int
 }
 
-// A kind is what all groups share that could become one.
+// A kind holds the attributes that groups must share to be merged.
 type kind struct {
 	app, logger, errorType string
 	level                  record.Level
@@ -52,14 +52,14 @@ type kind struct {
 	trace                  string
 }
 
-// A saying is a record without its values. Its kind has no number of words.
-type saying struct {
+// A signature is a record with its values removed. The word count in its kind is always 0.
+type signature struct {
 	kind
 	text string
 }
 
-// byStack reports whether the stack alone decides. One without an error's type may be that of a log call, of which a function
-// has several; and Go has the same few types for most errors.
+// byStack reports whether the stack alone identifies the group. A stack without an error type does not: it may be that of a
+// log call, and one function can have several. Nor does a Go pointer type, because most Go errors share a few types.
 func (g *Group) byStack() bool { return g.Trace != "" && g.Type != "" && g.Type[0] != '*' }
 
 func (g *Group) kind() kind {
@@ -69,39 +69,39 @@ func (g *Group) kind() kind {
 	return kind{g.App, g.Logger, g.Type, g.Level, len(g.words), g.Status, g.Trace}
 }
 
-// NewSet returns Set of the records at a level and above.
+// NewSet returns a Set that groups the records at level and above.
 func NewSet(level record.Level) *Set {
 	return &Set{
-		level: level, byKind: map[kind][]*Group{}, known: map[saying]*Group{}, origins: map[uint64]origin{}, seed: maphash.MakeSeed(),
-		unreported: unreported{told: map[string]time.Time{}},
+		level: level, byKind: map[kind][]*Group{}, known: map[signature]*Group{}, origins: map[uint64]origin{}, seed: maphash.MakeSeed(),
+		unreported: unreported{removedLast: map[string]time.Time{}},
 	}
 }
 
-// An entry is a record, taken apart for grouping.
+// An entry is a record parsed for grouping.
 type entry struct {
-	record record.Record
-	origin origin
-	saying saying
+	record    record.Record
+	origin    origin
+	signature signature
 }
 
-// read takes a line of the log apart, if it belongs into a group.
-func (g *Set) read(line []byte) (e entry, ok bool) {
-	if level, _ := jsonline.ScanLevel(line); record.Level(level) < g.level {
+// read parses a log line. ok is false if the line belongs in no group.
+func (s *Set) read(line []byte) (e entry, ok bool) {
+	if level, _ := jsonline.ScanLevel(line); record.Level(level) < s.level {
 		return e, false
 	}
 	r, err := record.Parse(line)
-	if err != nil || r.Logger == wire.OwnLogger && strings.HasPrefix(r.Msg, "level changed") { // somebody has asked for that
+	if err != nil || r.Logger == wire.OwnLogger && strings.HasPrefix(r.Msg, "level changed") { // requested by the user, not a problem
 		return e, false
 	}
-	if IsOfTask(&r) { // one group, also if a task has a field such as status or err
-		return entry{record: r, saying: saying{kind{app: r.App, logger: r.Logger, level: r.Level}, r.Msg}}, true
+	if IsTaskRecord(&r) { // one group, even if a task has a field such as status or err
+		return entry{record: r, signature: signature{kind{app: r.App, logger: r.Logger, level: r.Level}, r.Msg}}, true
 	}
 	r.Error, r.Stack = r.Cause(), stackOf(&r)
 	status := statusOf(&r)
 	unwrap(&r)
 	var o origin
-	if !isExit(&r) { // which has one group with or without the stack of a crash
-		o = g.originOf(r.Stack)
+	if !isExit(&r) { // an exit is in the same group with or without a crash stack
+		o = s.originOf(r.Stack)
 	}
 	if o.errorType == "" {
 		o.errorType = text.Clip(errorType(&r), maxText)
@@ -111,97 +111,101 @@ func (g *Set) read(line []byte) (e entry, ok bool) {
 	if strings.Contains(r.Msg, r.Error) {
 		separate = ""
 	}
-	words := g.texts.get(func() string { return strings.Join(wordsOf(&r), " ") }, firstLine(r.Msg), separate)
-	return entry{r, o, saying{k, words}}, true
+	words := s.texts.get(func() string { return strings.Join(wordsOf(&r), " ") }, firstLine(r.Msg), separate)
+	return entry{r, o, signature{k, words}}, true
 }
 
-// group returns the group that the record would begin.
+// group returns a new, empty group for the record.
 func (e *entry) group() *Group {
-	s := &e.saying
+	s := &e.signature
 	return &Group{
 		App: s.app, Logger: s.logger, Level: s.level, Type: s.errorType, Status: s.status, Trace: s.trace, Where: e.origin.where, Cause: e.origin.cause,
 		Text: s.text, words: normalize(s.text),
 	}
 }
 
-// Add counts a line of the log, given without its newline, and returns its group; nil if it is not severe enough.
-func (g *Set) Add(line []byte) *Group {
-	e, ok := g.read(line)
+// Add counts a log line, given without its newline, and returns its group. It returns nil if the line is below the level, is
+// malformed, or acknowledges a level change.
+func (s *Set) Add(line []byte) *Group {
+	e, ok := s.read(line)
 	if !ok {
 		return nil
 	}
-	found := g.known[e.saying]
+	found := s.known[e.signature]
 	if found == nil || found.gone {
-		if len(g.known) >= maxKnown {
-			clear(g.known)
+		if len(s.known) >= maxKnown {
+			clear(s.known)
 		}
-		found = g.find(e.group())
-		g.known[e.saying] = found
+		found = s.find(e.group())
+		s.known[e.signature] = found
 	}
-	found.returnAt(e.record.Time)
-	found.addMessage(g.messageOf(&e, found), g.Causes && found.Told)
+	found.resumeAt(e.record.Time)
+	found.addMessage(s.messageOf(&e, found), s.Causes && found.Told)
 	found.add(&e.record)
-	g.mergeDeath(&e.record, found)
-	if g.Charts {
+	s.mergeDeath(&e.record, found)
+	if s.Charts {
 		found.times.Add(line)
 	}
 	return found
 }
 
-// messageOf returns a record's message; or another of its shape, if the group cannot tell the difference.
-func (g *Set) messageOf(e *entry, group *Group) Message {
-	text := said(&e.record, e.origin)
-	m := g.messages.get(func() Message { return newMessage(text) }, text)
-	if m.said == text || !hasCode(m.Pattern) && slices.ContainsFunc(group.Messages, func(known Message) bool { return known.Varies && known.Pattern == m.Pattern }) {
+// messageOf returns the Message of a record. It may return the cached one of a text that differs only in digits, if that
+// makes no difference to the group.
+func (s *Set) messageOf(e *entry, group *Group) Message {
+	text := fullText(&e.record, e.origin)
+	m := s.messages.get(func() Message { return newMessage(text) }, text)
+	if m.rawText == text || !hasCode(m.Pattern) && slices.ContainsFunc(group.Messages, func(known Message) bool { return known.Varies && known.Pattern == m.Pattern }) {
 		return m
 	}
 	return newMessage(text)
 }
 
-// originOf remembers stacks by their hash: a bug repeats itself, and parsing costs more than all the rest.
-func (g *Set) originOf(stack string) origin {
+// originOf parses a stack, with a cache keyed by its hash. Bugs repeat, and parsing costs more than all other steps
+// together.
+func (s *Set) originOf(stack string) origin {
 	if stack == "" {
 		return origin{}
 	}
-	key := maphash.String(g.seed, stack)
-	o, ok := g.origins[key]
+	key := maphash.String(s.seed, stack)
+	o, ok := s.origins[key]
 	if !ok {
-		if len(g.origins) >= maxGroups {
-			clear(g.origins)
+		if len(s.origins) >= maxGroups {
+			clear(s.origins)
 		}
 		o = originOf(stack)
-		g.origins[key] = o
+		s.origins[key] = o
 	}
 	return o
 }
 
-// find returns the group that takes a candidate's records: an existing one, or the candidate.
-func (g *Set) find(group *Group) *Group {
+// find returns the group for a candidate's records. That is an existing group, or else the candidate, which it adds to the
+// set.
+func (s *Set) find(group *Group) *Group {
 	k, words := group.kind(), group.words
-	for _, other := range g.byKind[k] {
+	for _, other := range s.byKind[k] {
 		if group.byStack() {
 			other.Text = strings.Join(generalize(strings.Split(other.Text, " "), strings.Split(group.Text, " ")), " ")
 			return other
 		}
 		if fits(other.words, words) {
-			if other.Text != group.Text { // neither stands for both
+			if other.Text != group.Text { // neither text covers both
 				other.Text = strings.Join(other.words, " ")
 			}
 			return other
 		}
 	}
 	if len(words) > 2 {
-		words = widen(words, g.byKind[k], func(other *Group) []string { return other.words })
+		words = widen(words, s.byKind[k], func(other *Group) []string { return other.words })
 		group.words = words
 	}
 	if !group.byStack() && slices.Contains(words, anyWord) {
-		told := true
-		for _, other := range slices.Clone(g.byKind[k]) {
+		allTold := true
+		for _, other := range slices.Clone(s.byKind[k]) {
 			if fits(words, other.words) {
-				told = told && other.Told
+				allTold = allTold && other.Told
 				group.join(other)
-				group.Told, group.Text = told, strings.Join(words, " ")
-				g.forget(other)
+				group.Told, group.Text = allTold, strings.Join(words, " ")
+				s.remove(other)
 			}
 		}
 	}
@@ -214,14 +218,14 @@ func (g *Set) find(group *Group) *Group {
 		fmt.Fprint(h, strings.Join(words, " "))
 	}
 	group.ID = fmt.Sprintf("%06x", h.Sum32()>>8)
-	g.Put(group)
+	s.Put(group)
 	return group
 }
 
-// Put adds a group, such as one of an earlier reading.
-func (g *Set) Put(group *Group) {
-	if g.all >= maxGroups {
-		g.makeRoom()
+// Put adds a group, such as one saved from an earlier read of the log.
+func (s *Set) Put(group *Group) {
+	if s.all >= maxGroups {
+		s.makeRoom()
 	}
 	if group.words == nil {
 		group.words = normalize(group.Text)
@@ -229,47 +233,49 @@ func (g *Set) Put(group *Group) {
 	for i := range group.Messages {
 		group.Messages[i].words = splitPattern(group.Messages[i].Pattern)
 	}
-	g.byKind[group.kind()] = append(g.byKind[group.kind()], group)
-	g.all++
+	s.byKind[group.kind()] = append(s.byKind[group.kind()], group)
+	s.all++
 }
 
-// same returns the groups that stand for the same bug as a group of another reading.
-func (g *Set) same(group *Group) []*Group {
+// matching returns the groups that represent the same bug as a group from another Set.
+func (s *Set) matching(group *Group) []*Group {
 	if group.words == nil {
 		group.words = normalize(group.Text)
 	}
-	return slices.DeleteFunc(slices.Clone(g.byKind[group.kind()]), func(other *Group) bool {
+	return slices.DeleteFunc(slices.Clone(s.byKind[group.kind()]), func(other *Group) bool {
 		return !group.byStack() && !overlap(other.words, group.words)
 	})
 }
 
-func (g *Set) forget(group *Group) {
+func (s *Set) remove(group *Group) {
 	k := group.kind()
-	if g.byKind[k] = slices.DeleteFunc(g.byKind[k], func(other *Group) bool { return other == group }); len(g.byKind[k]) == 0 {
-		delete(g.byKind, k)
+	if s.byKind[k] = slices.DeleteFunc(s.byKind[k], func(other *Group) bool { return other == group }); len(s.byKind[k]) == 0 {
+		delete(s.byKind, k)
 	}
-	g.all--
+	s.all--
 	*group = Group{gone: true}
 }
 
-// makeRoom forgets the oldest group of the kind that has most. So a message that is new each time pushes out only its like.
-func (g *Set) makeRoom() {
+// makeRoom evicts the oldest group of the kind with the most groups. A message that differs every time therefore evicts only
+// groups of its own kind.
+func (s *Set) makeRoom() {
 	var oldest *Group
 	most := 0
-	for _, groups := range g.byKind {
+	for _, groups := range s.byKind {
 		for _, group := range groups {
 			if len(groups) > most || len(groups) == most && group.Last.Before(oldest.Last) {
 				oldest, most = group, len(groups)
 			}
 		}
 	}
-	g.forget(oldest)
-	g.forgotten++
+	s.remove(oldest)
+	s.evicted++
 }
 
-// ByKind returns the groups themselves, in lists of those with one app, logger, level, type and number of words.
-func (g *Set) ByKind() (lists [][]*Group) {
-	for _, groups := range g.byKind {
+// ByKind returns the groups, not copies, in one list for each kind. The groups in a list share the app, logger, level, error
+// type, status, stack fingerprint and word count.
+func (s *Set) ByKind() (lists [][]*Group) {
+	for _, groups := range s.byKind {
 		for _, group := range groups {
 			group.Newest()
 		}
@@ -278,18 +284,18 @@ func (g *Set) ByKind() (lists [][]*Group) {
 	return lists
 }
 
-// All returns the groups themselves, the newest first. They are valid until the next Add.
-func (g *Set) All() []*Group {
-	all := slices.Concat(g.ByKind()...)
+// All returns the groups, not copies, newest first. They are valid until the next Add.
+func (s *Set) All() []*Group {
+	all := slices.Concat(s.ByKind()...)
 	slices.SortFunc(all, func(a, b *Group) int { return cmp.Or(b.Last.Compare(a.Last), cmp.Compare(a.ID, b.ID)) })
 	return all
 }
 
-// List returns copies of the groups, the newest first, and how many were forgotten.
-func (g *Set) List() (list []Group, forgotten int) {
-	list = make([]Group, 0, g.all)
-	for _, group := range g.All() {
+// List returns copies of the groups, newest first, and the number of evicted groups.
+func (s *Set) List() (list []Group, evicted int) {
+	list = make([]Group, 0, s.all)
+	for _, group := range s.All() {
 		list = append(list, group.Copy())
 	}
-	return list, g.forgotten
+	return list, s.evicted
 }

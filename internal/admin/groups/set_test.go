@@ -64,7 +64,7 @@ func line(worker int, seq uint64, level record.Level, logger, msg string, err er
 	return text[:len(text)-1]
 }
 
-// count returns how many groups the errors make.
+// count returns the number of groups that the errors form.
 func count(errs ...string) int {
 	g := NewSet(record.Warn)
 	for i, text := range errs {
@@ -113,7 +113,7 @@ func TestErrorType(t *testing.T) {
 	}
 }
 
-// A message that is new each time takes neither the memory nor the other groups.
+// A message that differs every time neither exhausts memory nor evicts other groups.
 func TestMessageNewEachTime(t *testing.T) {
 	g := NewSet(record.Warn)
 	random := rand.New(rand.NewPCG(1, 2))
@@ -130,9 +130,9 @@ func TestMessageNewEachTime(t *testing.T) {
 			g.Add(line(1, seq+1, record.Error, "b", "the one that matters", nil))
 		}
 	}
-	list, forgotten := g.List()
-	if len(list) > maxGroups || len(g.known) > 10*maxGroups || forgotten == 0 {
-		t.Errorf("%d groups, %d texts, %d forgotten", len(list), len(g.known), forgotten)
+	list, evicted := g.List()
+	if len(list) > maxGroups || len(g.known) > 10*maxGroups || evicted == 0 {
+		t.Errorf("%d groups, %d texts, %d forgotten", len(list), len(g.known), evicted)
 	}
 	for _, group := range list {
 		if group.Logger == "b" && group.Count == 2 {

@@ -5,14 +5,14 @@ const (
 	maxShapeLen = 600 // bytes
 )
 
-// shapes remembers what was computed from texts, for all texts that differ from them only in their digits. Most records of a
-// log do, and looking one up costs a tenth of folding it.
+// shapes caches a value computed from texts. Texts that differ only in their digits have the same shape and share an entry.
+// That covers most records of a log, and a lookup costs a tenth of folding.
 type shapes[T any] struct {
 	known map[string]T
 	key   []byte
 }
 
-// get returns what compute has returned for texts of this shape, or returns now.
+// get returns the cached value for the shape of texts. On a miss it calls compute.
 func (s *shapes[T]) get(compute func() T, texts ...string) T {
 	key := s.key[:0]
 	for _, text := range texts {

@@ -11,8 +11,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/text"
 )
 
-// A trace is what identifies a bug in a stack trace of Python, Go, Java, .NET, Node, Rust or Ruby. It has no line numbers,
-// directories or messages, which change with an edit, a deployment and the input.
+// A trace holds the parts of a stack trace that identify a bug, for Python, Go, Java, .NET, Node, Rust and Ruby. The
+// fingerprint omits line numbers, directories and messages, which change with edits, deployments and input.
 type trace struct {
 	types  []string // of the error and its causes, the outermost first
 	frames []frame  // the innermost first
@@ -44,7 +44,7 @@ func parseTrace(stack string) (t trace) {
 	for raw := range strings.Lines(stack) {
 		line := strings.TrimSpace(strings.TrimLeft(raw, " \t|+")) // Python draws a box around an exception group
 		if len(t.frames) > 0 && (strings.HasPrefix(line, "goroutine ") || strings.HasPrefix(line, "Thread 0x")) {
-			break // bystanders
+			break // unrelated goroutines or threads follow
 		}
 		if f, ok := parseFrame(line, previous); ok {
 			python, inFrames = python || strings.HasPrefix(line, `File "`), true
@@ -66,7 +66,7 @@ func parseTrace(stack string) (t trace) {
 		slices.Reverse(t.types)
 		slices.Reverse(t.frames)
 	}
-	t.types, t.frames = unique(t.types), unique(t.frames) // the depth of a recursion or of retries does not count
+	t.types, t.frames = unique(t.types), unique(t.frames) // ignore the depth of a recursion and the number of retries
 	return t
 }
 
@@ -104,7 +104,7 @@ func parseFrame(line, previous string) (frame, bool) {
 	return frame{}, false
 }
 
-// typeIn returns the error type with which a line begins. Behind Python's frames any name is one.
+// typeIn returns the error type at the start of a line, or "". With expected, as after Python's frames, any name is a type.
 func typeIn(line string, expected bool) string {
 	if strings.HasPrefix(line, "panic: runtime error: ") || strings.HasPrefix(line, "fatal error: ") {
 		line, _, _ = strings.Cut(strings.TrimPrefix(line, "panic: "), " [")
@@ -126,13 +126,14 @@ func unique[T comparable](all []T) (once []T) {
 	return once
 }
 
-// ofLibrary knows logbraid by name: after a replace directive its path has no version.
-func (f frame) ofLibrary() bool {
+// inLibrary reports whether a frame is in a third-party library. It matches logbraid by name, because with a replace
+// directive its path has no version.
+func (f frame) inLibrary() bool {
 	return libraryFile.MatchString(f.file) || strings.HasPrefix(f.function, "github.com/logbraid/logbraid/pkg/")
 }
 
-func (f frame) ofRuntime() bool {
-	return !f.ofLibrary() && (runtimeFile.MatchString(f.file) || runtimeFunction.MatchString(f.function))
+func (f frame) inRuntime() bool {
+	return !f.inLibrary() && (runtimeFile.MatchString(f.file) || runtimeFunction.MatchString(f.function))
 }
 
 func (f frame) isLauncher() bool {
@@ -147,11 +148,12 @@ func (f frame) String() string {
 	return f.function[strings.LastIndexByte(f.function, '/')+1:] + " (" + file + ")"
 }
 
-// own returns the application's frames. An installed application stands among the libraries, behind a launcher at most.
-func (t trace) own() []frame {
+// appFrames returns the application's frames. An installed application is located among the libraries, with at most a
+// launcher outside them. In that case it returns all frames outside the runtime.
+func (t trace) appFrames() []frame {
 	for _, foreign := range []func(frame) bool{
-		func(f frame) bool { return f.ofRuntime() || f.ofLibrary() || f.isLauncher() },
-		frame.ofRuntime,
+		func(f frame) bool { return f.inRuntime() || f.inLibrary() || f.isLauncher() },
+		frame.inRuntime,
 	} {
 		if own := slices.DeleteFunc(slices.Clone(t.frames), foreign); len(own) > 0 {
 			return own
@@ -160,14 +162,14 @@ func (t trace) own() []frame {
 	return t.frames
 }
 
-// culprit returns the innermost of the application's frames, passing over the wrappers of our Python module.
-// Those stay in [trace.own], on which stored group IDs depend.
+// culprit returns the innermost of the application's frames, skipping the wrappers of logbraid's Python module. Those remain
+// in [trace.appFrames], on which stored group IDs depend.
 func (t trace) culprit() frame {
 	others := slices.DeleteFunc(slices.Clone(t.frames), func(f frame) bool { return ourPythonFile.MatchString(f.file) })
 	if len(others) > 0 {
 		t.frames = others
 	}
-	return t.own()[0]
+	return t.appFrames()[0]
 }
 
 // An origin is what a group keeps of a trace. It is zero for a text without frames.
@@ -183,7 +185,7 @@ func originOf(stack string) origin {
 	if len(t.frames) == 0 {
 		return origin{}
 	}
-	own := t.own()
+	own := t.appFrames()
 	o := origin{where: text.Clip(t.culprit().String(), maxText)}
 	if len(t.types) > 0 {
 		o.errorType = text.Clip(t.types[0], maxText)

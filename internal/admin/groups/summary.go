@@ -14,23 +14,25 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A job's end waits for its summary, so that has limits.
+// The summary delays the end of a job, so it has limits.
 const (
-	// A pass over the log ends when it has grouped summaryBytes and taken summaryTime. So a short list is whole on a slow machine too.
+	// A pass over the log stops once it has exceeded both summaryBytes and summaryTime. A short list is therefore complete
+	// even on a slow machine.
 	summaryBytes = 2 << 20
 	summaryTime  = 300 * time.Millisecond
-	summaryLimit = 5 * time.Second // for all of it, such as a search for few errors in a huge log
+	summaryLimit = 5 * time.Second // overall, as for a search for a few errors in a huge log
 )
 
 var errCutShort = errors.New("the summary timed out")
 
-// WentWrong is [Summarize] for the records from a time on.
+// WentWrong is [Summarize] for the records since the given time.
 func WentWrong(ctx context.Context, dir string, since time.Time) (list []Group, partial string, err error) {
 	return Summarize(ctx, dir, reader.Request{Filter: filter.Filter{Since: since}})
 }
 
-// Summarize returns the groups of the warnings and errors that a request selects in a log directory, the newest first. It takes
-// well under a second, however many they are. If some may be missing from the groups, partial says why.
+// Summarize groups the warnings and errors that a request selects in a log directory, and returns the groups newest first.
+// It stops early in a flood, so it normally takes well under a second, and at most summaryLimit. If records may be missing
+// from the groups, partial gives the reason.
 func Summarize(ctx context.Context, dir string, req reader.Request) (list []Group, partial string, err error) {
 	source, err := reader.Locate(dir)
 	if err != nil || source.Output.Former {
@@ -46,7 +48,7 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 	s := summary{log: source.Alone(), req: req, groups: NewSet(record.Warn)}
 	cut := ""
 	if err = s.pass(ctx, record.Warn); errors.Is(err, errCutShort) {
-		// The error that has ended the job must not hide behind a flood of warnings.
+		// A flood of warnings must not hide the error that ended the job.
 		cut = "all errors, but only the first " + text.Count(s.warnings) + " warnings"
 		err = s.pass(ctx, record.Error)
 	}
@@ -64,20 +66,20 @@ type summary struct {
 	log              *reader.Log
 	req              reader.Request
 	groups           *Set
-	warnings, errors uint64 // that are in the groups
+	warnings, errors uint64 // records grouped so far
 }
 
-// pass groups the records of a level and above, but for the errors that an earlier pass has had.
+// pass groups the records at level and above, except for the errors that an earlier pass has counted.
 func (s *summary) pass(ctx context.Context, level record.Level) error {
-	req, had, bytes, began := s.req, s.errors, 0, time.Now()
+	req, skip, bytes, began := s.req, s.errors, 0, time.Now()
 	req.Filter.Level, req.SkipBelow = level, level
 	return s.log.Read(ctx, req, func(f reader.Found) error {
 		severity, _ := jsonline.ScanLevel(f.Line)
 		switch {
 		case f.Missed != "":
 			return nil
-		case had > 0:
-			had--
+		case skip > 0:
+			skip--
 			return nil
 		case bytes > summaryBytes && time.Since(began) > summaryTime:
 			return errCutShort

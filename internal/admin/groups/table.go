@@ -10,10 +10,10 @@ import (
 	"github.com/logbraid/logbraid/internal/format/text"
 )
 
-// listedMessages is how many messages stand below a group in a table.
+// listedMessages is how many messages a table lists under a group.
 const listedMessages = 3
 
-// Rows returns the cells that [WriteTable] writes, headings first; with all, those of [WriteOne].
+// Rows returns the cells that [WriteTable] writes, headings first. With all, it lists every message, as [WriteOne] does.
 func Rows(list []Group, all bool, now time.Time) [][]string {
 	messages := listedMessages
 	if all {
@@ -29,7 +29,8 @@ func Rows(list []Group, all bool, now time.Time) [][]string {
 	return rows
 }
 
-// WriteTable writes groups as a table for people, each with its commonest messages. more is how many the list lacks.
+// WriteTable writes groups as a text table, each with its most common messages. more is the number of groups omitted from
+// list.
 func WriteTable(w io.Writer, list []Group, more int, now time.Time) error {
 	return writeTable(w, list, more, false, now)
 }
@@ -41,7 +42,7 @@ func WriteOne(w io.Writer, g Group, now time.Time) error {
 
 func writeTable(w io.Writer, list []Group, more int, all bool, now time.Time) error {
 	if len(list) == 0 {
-		return nil // whether nothing went wrong depends on the verdict
+		return nil // only the verdict can confirm that nothing went wrong
 	}
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, row := range Rows(list, all, now) {
@@ -53,13 +54,13 @@ func writeTable(w io.Writer, list []Group, more int, all bool, now time.Time) er
 	return t.Flush()
 }
 
-// messageLines lists the new messages and the commonest others, unless the title says it all.
+// messageLines lists the new messages and the most common others. It returns nil if they would add nothing to the title.
 func (g *Group) messageLines(most int) (lines []string) {
 	all, rest := g.byCount(), g.Count
 	if len(all) == 0 || len(all) == 1 && !all[0].New && g.Unlisted() == 0 {
 		return nil
 	}
-	if len(all) == most+1 && g.Unlisted() == 0 { // as short as saying that there is more
+	if len(all) == most+1 && g.Unlisted() == 0 { // the last message takes no more room than "other messages"
 		most++
 	}
 	width := len(fmt.Sprint(g.Count))

@@ -8,13 +8,13 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// maxUnreported bounds the deaths that wait for a parent's report. Many never get one.
+// maxUnreported bounds the deaths that await a parent's report. Many never get one.
 const maxUnreported = 1000
 
-// unreported makes one death of two records: the relay's, which saw a child vanish, and the parent's later report.
+// unreported merges two records of one death: that of the relay, which saw a child vanish, and the parent's later report.
 type unreported struct {
-	deaths []death              // oldest first
-	told   map[string]time.Time // Last of the groups that were Told and then emptied, by ID
+	deaths      []death              // oldest first
+	removedLast map[string]time.Time // by ID: Last of the Told groups that were removed because they became empty
 }
 
 // A processKey identifies one of the processes that share a run.
@@ -23,7 +23,7 @@ type processKey struct {
 	pid int
 }
 
-// A death is a record with wire.UnreportedKey, as its group has counted it.
+// A death is a record with wire.UnreportedKey that a group has counted.
 type death struct {
 	process         processKey
 	group           *Group
@@ -33,13 +33,13 @@ type death struct {
 }
 
 // mergeDeath is called after a record was added to a group. A parent's report replaces the relay's record.
-func (g *Set) mergeDeath(r *record.Record, group *Group) {
+func (s *Set) mergeDeath(r *record.Record, group *Group) {
 	if !wire.IsEndingLogger(r.Logger) || !wire.Outcomes[r.Msg].Child {
 		return
 	}
-	u, process := &g.unreported, processKey{r.Run, pidOf(r)}
+	u, process := &s.unreported, processKey{r.Run, pidOf(r)}
 	if _, early := r.Get(wire.UnreportedKey); early {
-		group.Told = group.Told || r.Time.Sub(u.told[group.ID]) < Silence // or each such death would alert
+		group.Told = group.Told || r.Time.Sub(u.removedLast[group.ID]) < Silence // otherwise each such death would alert
 		u.deaths = append(u.deaths[max(0, len(u.deaths)-maxUnreported):], death{process, group, r.Time, r.Seq, describeExit(r), Example(r.Line)})
 		return
 	}
@@ -54,17 +54,17 @@ func (g *Set) mergeDeath(r *record.Record, group *Group) {
 		u.retract(d, d.group == group)
 	case !d.group.gone && d.group != group:
 		if d.group.Told {
-			u.told[d.group.ID] = d.group.Last
+			u.removedLast[d.group.ID] = d.group.Last
 		}
-		g.forget(d.group)
+		s.remove(d.group)
 	}
 }
 
-// retract takes a death out of a group that has other records. With replaced, its report is one of them.
+// retract removes a death from a group that has other records. replaced means that the parent's report is in the same group.
 func (u *unreported) retract(d death, replaced bool) {
 	g := d.group
 	g.Count--
-	g.Messages[0].Count-- // all have the same
+	g.Messages[0].Count-- // all records of the group have the same message
 	if replaced {
 		return
 	}

@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// maxVariants is how many values a word may take in texts that are otherwise the same. Then it is taken for a value, such
-	// as a name, and the texts become one, with anyWord in its place.
+	// maxVariants is how many different words at one position of otherwise equal texts make that position a value, such as a
+	// name. The texts are then merged, with anyWord at that position.
 	maxVariants = 8
 	anyWord     = "*"
 
@@ -18,11 +18,11 @@ const (
 
 // places are the positions of the words in which two texts differ.
 type places struct {
-	n  int // above maxVarying: too many
+	n  int // above maxVarying means too many
 	at [maxVarying]int
 }
 
-// difference compares a text with a pattern, which may have anyWord.
+// difference returns where a text differs from a pattern, which may contain anyWord.
 func difference(pattern, words []string) (p places) {
 	if len(pattern) != len(words) {
 		return places{n: maxVarying + 1}
@@ -44,19 +44,19 @@ func fits(pattern, words []string) bool {
 	return slices.EqualFunc(pattern, words, func(x, y string) bool { return x == y || x == anyWord })
 }
 
-// overlap reports whether one text could fit two patterns.
+// overlap reports whether some text could match both patterns.
 func overlap(a, b []string) bool {
 	return slices.EqualFunc(a, b, func(x, y string) bool { return x == y || x == anyWord || y == anyWord })
 }
 
-// widen returns a copy of a text with anyWord for what varies between it and the others; the text itself if nothing has varied
-// often enough.
+// widen returns a copy of words with anyWord at the positions that vary between it and others. It returns words itself if no
+// position has varied often enough.
 func widen[T any](words []string, others []T, wordsOf func(T) []string) []string {
 	variants := map[places][][]string{}
 	var order []places
 	for _, other := range others {
 		p := difference(wordsOf(other), words)
-		if p.n == 0 || p.n > maxVarying || p.n > 1 && !mostStays(words, p) {
+		if p.n == 0 || p.n > maxVarying || p.n > 1 && !keepsMeaning(words, p) {
 			continue
 		}
 		if variants[p] == nil {
@@ -85,8 +85,8 @@ func widen[T any](words []string, others []T, wordsOf func(T) []string) []string
 	return wide
 }
 
-// mostStays reports whether a text still says something without some words. "job failed: * *" would hide every reason.
-func mostStays(words []string, p places) bool {
+// keepsMeaning reports whether enough of a text remains without the words at p. "job failed: * *" would hide every reason.
+func keepsMeaning(words []string, p places) bool {
 	stay := 0
 	for i, word := range words {
 		if !slices.Contains(p.at[:p.n], i) && strings.ContainsFunc(word, unicode.IsLetter) {
@@ -96,8 +96,8 @@ func mostStays(words []string, p places) bool {
 	return stay >= 3 && stay > p.n
 }
 
-// varies reports whether each of some places has had enough values. Neighbours need twice as many: they are more often a reason,
-// such as "disk full", than a name.
+// varies reports whether each position in p has had enough distinct values. Adjacent positions need twice as many, because
+// they are more often a reason, such as "disk full", than a name.
 func varies(p places, words []string, others [][]string) bool {
 	need := maxVariants
 	for i := 1; i < p.n; i++ {

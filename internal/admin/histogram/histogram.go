@@ -19,16 +19,17 @@ func (l *Levels) Add(level record.Level) {
 
 const maxBars = 240
 
-// widths are those of bars, in milliseconds. Each divides the next, so bars merge exactly; beyond a day they double.
+// widths are the possible bar widths in milliseconds. Each divides the next, so bars merge exactly. Beyond a day the width
+// doubles.
 var widths = []int64{1, 5, 10, 50, 100, 500, 1000, 5000, 10_000, 30_000, 60_000, 300_000, 600_000, 1_800_000, 3_600_000, 21_600_000, 86_400_000}
 
-// A Histogram counts records by time and level in one pass, without knowing their span: its bars widen as that grows.
-// The zero value is empty.
+// A Histogram counts records by time and level in one pass. It needs no time range in advance: its bars widen as the range
+// grows. The zero value is empty.
 type Histogram struct {
 	width, first, last int64 // Unix milliseconds
 	bars               map[int64]*Levels
 
-	at  [len("2006-01-02T15:04:05.000")]byte // of the last record
+	at  [len("2006-01-02T15:04:05.000")]byte // time of the last record, whose bar is cached in bar
 	bar *Levels
 }
 
@@ -39,7 +40,7 @@ type Bars struct {
 	Levels []Levels `json:"levels"`
 }
 
-// Add counts a line of the log.
+// Add counts a log line.
 func (h *Histogram) Add(line []byte) {
 	level, _ := jsonline.ScanLevel(line)
 	if level == 0 {
@@ -83,7 +84,7 @@ func (h *Histogram) Merge(other *Histogram) {
 		return
 	}
 	h.span(other.first)
-	h.span(other.last) // so the bars here are at least as wide
+	h.span(other.last) // now h's bars are at least as wide as other's
 	for at, levels := range other.bars {
 		for i, n := range levels {
 			h.barAt(at)[i] += n
@@ -101,7 +102,7 @@ func (h *Histogram) barAt(ms int64) *Levels {
 	return h.bars[ms]
 }
 
-// Bars returns the counts from since to until, or to the records' ends where those are zero. Nothing may be added afterwards.
+// Bars returns the counts from since to until. A zero time means the first or last record. Do not call Add afterwards.
 func (h *Histogram) Bars(since, until time.Time) Bars {
 	if !since.IsZero() {
 		h.span(since.UnixMilli())
@@ -119,8 +120,8 @@ func (h *Histogram) Bars(since, until time.Time) Bars {
 	return b
 }
 
-// Over returns the number of records in each bar of a chart. The chart must be of records that include those of h.
-func (h *Histogram) Over(chart Bars) []uint64 {
+// CountsPerBar returns h's record count in each bar of chart. The chart must include the records of h.
+func (h *Histogram) CountsPerBar(chart Bars) []uint64 {
 	counts := make([]uint64, len(chart.Levels))
 	for at, levels := range h.bars {
 		for _, n := range levels {

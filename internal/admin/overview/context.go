@@ -44,7 +44,7 @@ func lastRecords(ctx context.Context, log *reader.Log, line []byte, n int) (last
 	r, _ := record.Parse(line)
 	end := endingOf(0, line)
 	dead, ok := end.records(r.Run)
-	if !ok && (end.child != "" || groups.IsOfTask(&r)) {
+	if !ok && (end.child != "" || groups.IsTaskRecord(&r)) {
 		dead, ok = earlierOfProcess(&r), true
 	}
 	if !ok {

@@ -108,7 +108,7 @@ func newSummary(r *http.Request, log *reader.Log, req reader.Request, withFields
 	})
 	s.AllGroups = len(list) + forgotten
 	for _, g := range list[:min(len(list), maxShownGroups)] {
-		s.Groups = append(s.Groups, group{g, g.Over(s.Chart)})
+		s.Groups = append(s.Groups, group{g, g.CountsPerBar(s.Chart)})
 	}
 	for _, f := range values.Fields() {
 		s.Fields = append(s.Fields, newField(f))
