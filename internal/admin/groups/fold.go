@@ -62,12 +62,20 @@ func errorType(r *record.Record) string {
 			continue
 		}
 		for word := range strings.FieldsFuncSeq(text[:min(len(text), maxText)], func(c rune) bool { return !unicode.IsLetter(c) }) {
-			if word != "Error" && strings.HasSuffix(word, "Error") || word != "Exception" && strings.HasSuffix(word, "Exception") {
+			if isErrorName(word) {
 				return word
 			}
 		}
 	}
 	return ""
+}
+
+// isErrorName reports whether a word is a specific type name such as KeyError or IOException.
+func isErrorName(word string) bool {
+	if word == "Error" || word == "Exception" {
+		return false
+	}
+	return strings.HasSuffix(word, "Error") || strings.HasSuffix(word, "Exception")
 }
 
 // withoutHead removes a leading time and level from a line that another program printed. The record has both as fields.
@@ -139,10 +147,18 @@ func plain(word string) bool {
 	return !hex
 }
 
-// unquoted replaces quoted text with #. A single quote after a letter is an apostrophe and starts no quotation.
+// opensQuote reports whether text[i] can start a quotation. A single quote after a letter is an apostrophe.
+func opensQuote(text string, i int) bool {
+	if text[i] == '\'' {
+		return i == 0 || !isLetterByte(text[i-1])
+	}
+	return text[i] == '"' || text[i] == '`'
+}
+
+// unquoted replaces quoted text with #.
 func unquoted(text string) string {
 	for i := 0; i < len(text); i++ {
-		if c := text[i]; c != '"' && c != '\'' && c != '`' || c == '\'' && i > 0 && letters(text[i-1:i]) {
+		if !opensQuote(text, i) {
 			continue
 		}
 		for end := i + 1; end < len(text); end++ {
@@ -186,14 +202,14 @@ var digits = lazyregexp.New(`[0-9][0-9.]*`)
 
 func isPath(word string) bool {
 	slashes := strings.Count(word, "/")
-	return slashes > 1 || slashes == 1 && (word[0] == '/' || strings.ContainsAny(word, ".~")) || strings.Contains(word, `:\`)
+	if slashes == 1 && (word[0] == '/' || strings.ContainsAny(word, ".~")) { // but not "read/write"
+		return true
+	}
+	return slashes > 1 || strings.Contains(word, `:\`)
 }
 
-func letters(s string) bool {
-	for _, r := range s {
-		if !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || r >= utf8.RuneSelf) {
-			return false
-		}
-	}
-	return true
+// isLetterByte reports whether c is an ASCII letter or part of a non-ASCII character.
+func isLetterByte(c byte) bool {
+	lower := c | 0x20
+	return 'a' <= lower && lower <= 'z' || c >= utf8.RuneSelf
 }

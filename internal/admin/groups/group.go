@@ -126,14 +126,26 @@ func (g *Group) What() string {
 // Resembles reports whether older grouping rules could have put the records of g into the group old. Those rules may have
 // missed the logger's name in a text line and left it in front of the message, or have missed the error in the field err.
 func (g *Group) Resembles(old Group) bool {
+	sameLogger := g.Logger == old.Logger || old.LacksLogger()
+	sameSource := g.App == old.App && sameLogger && g.Level == old.Level
+	sameStatus := old.Status == 0 || old.Status == g.Status
+	switch {
+	case !sameSource || !sameStatus:
+		return false
+	case strings.Contains(old.Text, "msg="+variable): // a logfmt line whose whole message was folded
+		return true
+	case !strings.HasSuffix(g.Type, old.Type):
+		return false
+	}
 	words := normalize(old.Text)
 	if i := strings.Index(old.Text, g.Logger); old.LacksLogger() && g.Logger != old.Logger && i >= 0 {
 		words = normalize(strings.TrimLeft(old.Text[i+len(g.Logger):], ":]|- "))
 	}
-	return g.App == old.App && (g.Logger == old.Logger || old.LacksLogger()) && g.Level == old.Level && (old.Status == 0 || old.Status == g.Status) &&
-		(strings.Contains(old.Text, "msg="+variable) ||
-			strings.HasSuffix(g.Type, old.Type) && (overlap(words, g.words) || overlap(words[1:], g.words) && words[0] == g.Logger+":" ||
-				strings.Contains(g.Newest(), " err") && strings.HasPrefix(g.Text, old.Text+":")))
+	loggerInText := words[0] == g.Logger+":" && overlap(words[1:], g.words)
+	if overlap(words, g.words) || loggerInText {
+		return true
+	}
+	return strings.Contains(g.Newest(), " err") && strings.HasPrefix(g.Text, old.Text+":")
 }
 
 // LacksLogger reports whether the group consists of printed lines in which no logger name was found.

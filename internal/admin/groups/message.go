@@ -126,10 +126,7 @@ func statusOf(r *record.Record) int {
 		for _, at := range statusNumbers(text) {
 			before, after := text[max(0, at-maxText):at], text[at+3:]
 			n, _ := strconv.Atoi(text[at : at+3])
-			phrase, rest := http.StatusText(n), strings.TrimLeft(after, " :(")
-			if namesStatus.matches(before) || strings.HasPrefix(rest, "Client Error") || strings.HasPrefix(rest, "Server Error") ||
-				phrase != "" && (strings.HasPrefix(rest, phrase) || endsNumber.matches(after) && hintsStatus.matches(before) ||
-					(strings.HasPrefix(after, " from ") || strings.HasPrefix(after, " response")) && gotStatus.matches(before)) {
+			if isStatus(n, before, after) {
 				return n
 			}
 		}
@@ -137,11 +134,26 @@ func statusOf(r *record.Record) int {
 	return 0
 }
 
+// isStatus reports whether the text before and after a number marks it as an HTTP status.
+func isStatus(n int, before, after string) bool {
+	phrase, rest := http.StatusText(n), strings.TrimLeft(after, " :(")
+	switch {
+	case namesStatus.matches(before), strings.HasPrefix(rest, "Client Error"), strings.HasPrefix(rest, "Server Error"):
+		return true
+	case phrase == "": // the weaker hints below count only for a known status
+		return false
+	case strings.HasPrefix(rest, phrase), endsNumber.matches(after) && hintsStatus.matches(before):
+		return true
+	}
+	return (strings.HasPrefix(after, " from ") || strings.HasPrefix(after, " response")) && gotStatus.matches(before)
+}
+
 // statusNumbers returns the offsets of the first ten numbers from 400 to 599 that are whole words.
 func statusNumbers(text string) (found []int) {
 	inWord := func(i int) bool { return 0 <= i && i < len(text) && syntax.IsWordChar(rune(text[i])) }
 	for i := 0; i+3 <= len(text) && len(found) < 10; i++ {
-		if text[i]-'4' <= 1 && text[i+1]-'0' <= 9 && text[i+2]-'0' <= 9 && !inWord(i-1) && !inWord(i+3) {
+		inRange := text[i]-'4' <= 1 && text[i+1]-'0' <= 9 && text[i+2]-'0' <= 9 // a smaller byte wraps around
+		if inRange && !inWord(i-1) && !inWord(i+3) {
 			found = append(found, i)
 		}
 	}

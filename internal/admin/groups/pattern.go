@@ -72,7 +72,7 @@ func foldValue(word, previous string, alone bool) (folded, core string) {
 	rest := strings.TrimLeft(word, "([{<,;\"'`")
 	core = strings.TrimRight(rest, ")]}>,;:.!?\"'`")
 	before, after := word[:len(word)-len(rest)], rest[len(core):]
-	if key, value, ok := strings.Cut(core, "="); ok && key != "" && value != "" && !strings.ContainsAny(key, "/?") && !strings.Contains(value, "=") {
+	if key, value, ok := strings.Cut(core, "="); ok && isPair(key, value) {
 		value, _ = foldValue(value, key, false)
 		return before + foldWord(key) + "=" + value + after, ""
 	}
@@ -81,6 +81,14 @@ func foldValue(word, previous string, alone bool) (folded, core string) {
 		return word, core
 	}
 	return before + folded + after, core
+}
+
+// isPair reports whether the text around a '=' is a single key and value, rather than part of a path or URL.
+func isPair(key, value string) bool {
+	if key == "" || value == "" {
+		return false
+	}
+	return !strings.ContainsAny(key, "/?") && !strings.Contains(value, "=")
 }
 
 var (
@@ -95,9 +103,13 @@ var (
 // isCode reports whether a word is an error code rather than an ID or a count.
 func isCode(word, previous string, alone bool) bool {
 	if namesNumber.matches(previous) {
-		return smallNumber.matches(word) || lettered.matches(word) || len(word) == 5 && strings.EqualFold(previous, "sqlstate")
+		sqlState := len(word) == 5 && strings.EqualFold(previous, "sqlstate")
+		return sqlState || smallNumber.matches(word) || lettered.matches(word)
 	}
-	return 'A' <= word[0] && word[0] <= 'Z' && lettered.matches(word) && (alone || namesCode.matches(previous))
+	if word[0] < 'A' || word[0] > 'Z' {
+		return false
+	}
+	return lettered.matches(word) && (alone || namesCode.matches(previous))
 }
 
 // shorten joins words. It omits the middle of a long text, because the reason is often at the end.
@@ -128,7 +140,7 @@ func splitPattern(pattern string) []string {
 	for i := 0; i < len(pattern); i++ {
 		if c := pattern[i]; c == ' ' {
 			words, begin = append(words, pattern[begin:i]), i+1
-		} else if c == '"' || c == '`' || c == '\'' && (i == 0 || !letters(pattern[i-1:i])) {
+		} else if opensQuote(pattern, i) {
 			i += strings.IndexByte(pattern[i+1:], c) + 1
 		}
 	}

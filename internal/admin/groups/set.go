@@ -154,7 +154,8 @@ func (s *Set) Add(line []byte) *Group {
 func (s *Set) messageOf(e *entry, group *Group) Message {
 	text := fullText(&e.record, e.origin)
 	m := s.messages.get(func() Message { return newMessage(text) }, text)
-	if m.rawText == text || !hasCode(m.Pattern) && slices.ContainsFunc(group.Messages, func(known Message) bool { return known.Varies && known.Pattern == m.Pattern }) {
+	alreadyVaries := func(known Message) bool { return known.Varies && known.Pattern == m.Pattern }
+	if m.rawText == text || !hasCode(m.Pattern) && slices.ContainsFunc(group.Messages, alreadyVaries) {
 		return m
 	}
 	return newMessage(text)
@@ -249,7 +250,8 @@ func (s *Set) matching(group *Group) []*Group {
 
 func (s *Set) remove(group *Group) {
 	k := group.kind()
-	if s.byKind[k] = slices.DeleteFunc(s.byKind[k], func(other *Group) bool { return other == group }); len(s.byKind[k]) == 0 {
+	s.byKind[k] = slices.DeleteFunc(s.byKind[k], func(other *Group) bool { return other == group })
+	if len(s.byKind[k]) == 0 {
 		delete(s.byKind, k)
 	}
 	s.all--

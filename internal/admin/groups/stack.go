@@ -57,8 +57,10 @@ func parseTrace(stack string) (t trace) {
 			if last := &t.frames[len(t.frames)-1]; inFrames && last.source == "" {
 				last.source = line
 			}
-		} else if name := typeIn(line, python && inFrames); name != "" && (inFrames || len(t.frames) == 0) {
-			t.types, inFrames = append(t.types, name), !python
+		} else if inFrames || len(t.frames) == 0 {
+			if name := typeIn(line, python && inFrames); name != "" {
+				t.types, inFrames = append(t.types, name), !python
+			}
 		}
 		previous = line
 	}
@@ -111,8 +113,13 @@ func typeIn(line string, expected bool) string {
 		return string(fold(nil, line))
 	}
 	m := typeLine.FindStringSubmatch(line)
-	if m != nil && (expected || m[1] == "panic" || strings.HasPrefix(line, "Caused by: ") || strings.Contains(m[1], "Error") || strings.Contains(m[1], "Exception")) {
-		return m[1]
+	if m == nil {
+		return ""
+	}
+	name := m[1]
+	namesError := name == "panic" || strings.Contains(name, "Error") || strings.Contains(name, "Exception")
+	if expected || namesError || strings.HasPrefix(line, "Caused by: ") {
+		return name
 	}
 	return ""
 }
@@ -199,7 +206,8 @@ func originOf(stack string) origin {
 	}
 	// The statement separates two bugs in one function, such as a script's top level. A recursion ends at any statement.
 	statement := digits.ReplaceAllString(unquoted(own[0].source), variable)
-	if statement, _, _ = strings.Cut(statement, "  #"); o.errorType == "RecursionError" || o.errorType == "KeyboardInterrupt" {
+	statement, _, _ = strings.Cut(statement, "  #")
+	if o.errorType == "RecursionError" || o.errorType == "KeyboardInterrupt" {
 		statement = ""
 		slices.Sort(names)
 	}

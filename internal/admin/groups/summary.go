@@ -47,7 +47,8 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 	defer cancel()
 	s := summary{log: source.Alone(), req: req, groups: NewSet(record.Warn)}
 	cut := ""
-	if err = s.pass(ctx, record.Warn); errors.Is(err, errCutShort) {
+	err = s.pass(ctx, record.Warn)
+	if errors.Is(err, errCutShort) {
 		// A flood of warnings must not hide the error that ended the job.
 		cut = "all errors, but only the first " + text.Count(s.warnings) + " warnings"
 		err = s.pass(ctx, record.Error)

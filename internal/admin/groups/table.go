@@ -57,7 +57,8 @@ func writeTable(w io.Writer, list []Group, more int, all bool, now time.Time) er
 // messageLines lists the new messages and the most common others. It returns nil if they would add nothing to the title.
 func (g *Group) messageLines(most int) (lines []string) {
 	all, rest := g.byCount(), g.Count
-	if len(all) == 0 || len(all) == 1 && !all[0].New && g.Unlisted() == 0 {
+	onlyTitle := len(all) == 1 && !all[0].New && g.Unlisted() == 0
+	if len(all) == 0 || onlyTitle {
 		return nil
 	}
 	if len(all) == most+1 && g.Unlisted() == 0 { // the last message takes no more room than "other messages"

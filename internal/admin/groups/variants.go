@@ -56,7 +56,10 @@ func widen[T any](words []string, others []T, wordsOf func(T) []string) []string
 	var order []places
 	for _, other := range others {
 		p := difference(wordsOf(other), words)
-		if p.n == 0 || p.n > maxVarying || p.n > 1 && !keepsMeaning(words, p) {
+		if p.n == 0 || p.n > maxVarying {
+			continue
+		}
+		if p.n > 1 && !keepsMeaning(words, p) {
 			continue
 		}
 		if variants[p] == nil {

@@ -62,7 +62,8 @@ func (h *Histogram) span(ms int64) {
 	if h.bars == nil {
 		h.width, h.first, h.last, h.bars = widths[0], ms, ms, map[int64]*Levels{}
 	}
-	for h.first, h.last = min(h.first, ms), max(h.last, ms); (h.last-h.floor(h.first))/h.width >= maxBars; {
+	h.first, h.last = min(h.first, ms), max(h.last, ms)
+	for (h.last-h.floor(h.first))/h.width >= maxBars {
 		if i, _ := slices.BinarySearch(widths, h.width+1); i < len(widths) {
 			h.width = widths[i]
 		} else {
@@ -96,7 +97,8 @@ func (h *Histogram) Merge(other *Histogram) {
 func (h *Histogram) floor(ms int64) int64 { return ms - (ms%h.width+h.width)%h.width }
 
 func (h *Histogram) barAt(ms int64) *Levels {
-	if ms = h.floor(ms); h.bars[ms] == nil {
+	ms = h.floor(ms)
+	if h.bars[ms] == nil {
 		h.bars[ms] = &Levels{}
 	}
 	return h.bars[ms]
