@@ -151,6 +151,7 @@ func pythonShell(t *testing.T, answers map[string]string) *manualShell {
 func TestErrorsPageListings(t *testing.T) {
 	sh := pythonShell(t, map[string]string{
 		"errors --most": `^count.*\n4 .* WARN sync order # has no address\n`,
+		"--new":         `^count.*\n.* worker failed: exit status 1\n.* KeyError: .qty. in save .*\n\njob .* failed with exit status 1\n$`,
 		"errors -f":     `^count.*\n.* FATAL logbraid worker killed: SIGKILL\n^C`,
 		"--group":       `^(.* order 1[78] has no address.*\n){4}$`,
 		"--failed":      `^number.*\n +3 .* failed .*\n +4 .* killed .*\n$`,
