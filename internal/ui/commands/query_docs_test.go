@@ -74,7 +74,6 @@ func TestSearchPageListings(t *testing.T) {
 	page, joins := cutSection(t, repositoryFile(t, "docs/guides/search.md"), "Joins: DuckDB and pandas")
 	page, remote := cutSection(t, page, "Read from another machine")
 	sh := sampleShell(t)
-	sh.write("kubectl", "#!/bin/sh\ncat \"$2.log\"\n")
 	blocks := shellBlock.FindAllString(page+repositoryFile(t, "docs/reference/query.md"), -1)
 	blocks[0], blocks[1] = blocks[1], blocks[0] // the page shows a result before its set-up
 	sh.run(strings.Join(blocks, "\n"))
