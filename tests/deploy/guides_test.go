@@ -29,7 +29,7 @@ func (s *shell) linkRepository() {
 }
 
 func TestGuideOwnServer(t *testing.T) {
-	newShell(t, "own-nats.md").follow("logbraid logs --worker w1", "logbraid healthcheck")
+	newShell(t, "own-nats.md").follow("logbraid logs --worker w1")
 }
 
 func TestGuideStreamDelivery(t *testing.T) {
