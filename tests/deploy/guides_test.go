@@ -107,7 +107,8 @@ func TestGuideExport(t *testing.T) {
 }
 
 func TestGuideExportWithoutReceiver(t *testing.T) {
-	newShell(t, "opentelemetry.md").follow("OTLP export is incomplete")
+	newShell(t, "opentelemetry.md").shows("logbraid run --handler otlp://127.0.0.1:4319 -- true",
+		"...\n...OTLP export is incomplete; the next start on this log directory sends the rest...\n...\n")
 }
 
 // systemd accepts the guide's service, and its command line logs and prints. echo takes the place of gunicorn.
