@@ -159,7 +159,7 @@ func TestJoinAsDocumented(t *testing.T) {
 		}
 	}
 	page := listing.Read(t, "../../docs/guides/several-machines.md")
-	if err := os.WriteFile(filepath.Join(home, "load.py"), []byte(page.With("def load(").Text), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(home, "load.py"), []byte(page.With("setup_logging()").Text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	env := append(pythonEnv(t), "HOME="+home, "XDG_STATE_HOME=", "PATH="+dir+":"+filepath.Dir(harness.Program(t, "collector"))+":"+os.Getenv("PATH"))
