@@ -129,7 +129,7 @@ func TestVerifyAsDocumented(t *testing.T) {
 	for _, step := range []struct {
 		with string
 		code int
-	}{{"seq 4000", 0}, {"rm logs/app.jsonl.000005", 3}, {"verify --accept", 0}, {"findings accepted", 0}, {"rm logs/app.jsonl.000004", 3}} {
+	}{{"seq 4000", 0}, {"rm logs/app.jsonl.000005", 3}, {"verify --accept", 0}} {
 		l := page.With(step.with)
 		sh := exec.Command("sh", "-ec", l.Script())
 		sh.Dir, sh.Env = dir, []string{"PATH=" + path, "HOME=" + dir}
@@ -137,5 +137,14 @@ func TestVerifyAsDocumented(t *testing.T) {
 		if sh.ProcessState.ExitCode() != step.code || !listing.Matches(varying.ReplaceAllString(l.Output(), "_"), varying.ReplaceAllString(string(out), "_")) {
 			t.Errorf("%s%v:\n%s", l.Text, sh.ProcessState, out)
 		}
+	}
+
+	// The acceptance is a record, and a later loss counts.
+	sh := exec.Command("sh", "-ec", "logbraid logs --grep 'findings accepted'; rm logs/app.jsonl.000004; logbraid verify logs")
+	sh.Dir, sh.Env = dir, []string{"PATH=" + path, "HOME=" + dir}
+	out, _ := sh.CombinedOutput()
+	const want = "...\n... findings accepted by=... reason=\"deleted by mistake\" ...\n...\nincomplete: ...; besides what was accepted by ...\n"
+	if sh.ProcessState.ExitCode() != 3 || !listing.Matches(want, string(out)) {
+		t.Errorf("%v:\n%s", sh.ProcessState, out)
 	}
 }
