@@ -14,36 +14,36 @@ import (
 )
 
 const (
-	// Slots is how many bars a chart has. Each stands for a second or, in a log that is older, for Slot: a quarter of an hour in
-	// all.
+	// Slots is the number of bars in a chart. A bar covers one second at first. In an older log it covers Slot, which makes
+	// 15 minutes in all.
 	Slots = 90
 	Slot  = 10 * time.Second
 
-	// rateSeconds is over how many seconds a rate is taken.
+	// rateSeconds is the window over which rates are averaged.
 	rateSeconds = 5
 
-	// maxWorkers bounds the memory where each job has a name of its own.
+	// maxWorkers bounds memory use when every job uses a new worker name.
 	maxWorkers = 20_000
 )
 
-// Activity counts the records of the last quarter of an hour, by level and by worker, each at the time that its worker's clock
-// said. It is not for concurrent use.
+// Activity counts the records of the last 15 minutes by level and by worker. It uses each record's timestamp, which comes
+// from its worker's clock. It is not safe for concurrent use.
 type Activity struct {
-	seconds map[int64]*histogram.Levels // counted from 1970
+	seconds map[int64]*histogram.Levels // by Unix second
 	workers map[string]*worker
 	records uint64
 
 	jobs jobHistory
 
-	// The last answers: records that follow each other are mostly of one slot and one worker.
-	at     [len("2006-01-02T15:04:05")]byte
-	second int64
-	levels *histogram.Levels
-	who    *worker
-	tail   jsonline.TailScanner
+	// Cached from the previous record: consecutive records mostly have the same second and worker.
+	at         [len("2006-01-02T15:04:05")]byte
+	second     int64
+	levels     *histogram.Levels
+	lastWorker *worker
+	tail       jsonline.TailScanner
 }
 
-// A Worker is what one name of a worker has logged, over all its runs.
+// A Worker summarizes the records of one worker name, over all its runs.
 type Worker struct {
 	App    string    `json:"app"`
 	Name   string    `json:"name"`
@@ -55,10 +55,10 @@ type Worker struct {
 	Records uint64 `json:"records"`
 	Failure string `json:"failure,omitempty"` // the last in its latest job: killed, died, failed, crashed or vanished
 
-	// As the collector counts them.
+	// The collector's counters.
 	Dropped uint64 `json:"dropped"`
 	Lost    uint64 `json:"lost"`
-	Buffer  int    `json:"buffer"` // percent that are in use
+	Buffer  int    `json:"buffer"` // percent in use
 }
 
 type worker struct {
@@ -66,15 +66,15 @@ type worker struct {
 	jobs   workerJobs
 	seen   [jsonline.TimeLen]byte
 	first  int64                              // second of its first record
-	recent [8]struct{ second, records int64 } // each at its second modulo 8
+	recent [8]struct{ second, records int64 } // indexed by second modulo 8
 }
 
-// NewActivity returns one that has seen nothing.
+// NewActivity returns an empty Activity.
 func NewActivity() *Activity {
 	return &Activity{seconds: map[int64]*histogram.Levels{}, workers: map[string]*worker{}}
 }
 
-// Add counts a line of the log, given without its newline, and returns its level; 0 if it is no record.
+// Add counts a log line, given without its newline, and returns its level. It returns 0 if the line is not a record.
 func (a *Activity) Add(line []byte) record.Level {
 	severity, _ := jsonline.ScanLevel(line)
 	if severity == 0 || !a.tail.Scan(line) {
@@ -92,16 +92,16 @@ func (a *Activity) Add(line []byte) record.Level {
 		if a.levels = a.seconds[a.second]; a.levels == nil {
 			a.levels = &histogram.Levels{}
 			a.seconds[a.second] = a.levels
-			a.forget()
+			a.evictSeconds()
 		}
 	}
 	a.levels.Add(level)
 	a.records++
 
-	w := a.who
+	w := a.lastWorker
 	if w == nil || w.Run != string(tail.Run) {
 		w = a.worker(string(tail.App), string(tail.Worker))
-		w.Run, a.who = string(tail.Run), w
+		w.Run, a.lastWorker = string(tail.Run), w
 		newJob := w.jobs.add(a.jobs.jobOf(w.Run))
 		if newJob {
 			w.Failure = ""
@@ -125,8 +125,9 @@ func (a *Activity) Add(line []byte) record.Level {
 	return level
 }
 
-// forget takes away the oldest seconds when there are too many. The rest has room for a clock that is far ahead.
-func (a *Activity) forget() {
+// evictSeconds drops the oldest seconds when there are too many. The limit is twice a chart's range, which leaves room for a
+// clock that is far ahead.
+func (a *Activity) evictSeconds() {
 	if len(a.seconds) <= 2*Slots*int(Slot/time.Second) {
 		return
 	}
@@ -148,7 +149,7 @@ func (a *Activity) worker(app, name string) *worker {
 	return w
 }
 
-// Chart returns the numbers up to now, oldest first, each over a number of seconds.
+// Chart returns the record counts up to now, oldest first, in bars of the given number of seconds.
 func (a *Activity) Chart(now time.Time, seconds int) (slots [Slots]histogram.Levels) {
 	end := (now.Unix()/int64(seconds) + 1) * int64(seconds)
 	for i := range slots {
@@ -163,13 +164,14 @@ func (a *Activity) Chart(now time.Time, seconds int) (slots [Slots]histogram.Lev
 	return slots
 }
 
-// counted returns the second before which all records are counted by now: they are read a moment after the log call.
-func counted(now time.Time) int64 { return now.Add(-300 * time.Millisecond).Unix() }
+// completeUntil returns the second before which all records should have been counted. Records are read shortly after the log
+// call.
+func completeUntil(now time.Time) int64 { return now.Add(-300 * time.Millisecond).Unix() }
 
 // Rates returns the records per second of each level.
 func (a *Activity) Rates(now time.Time) (rates [len(histogram.Levels{})]float64) {
 	for s := range int64(rateSeconds) {
-		if levels := a.seconds[counted(now)-1-s]; levels != nil {
+		if levels := a.seconds[completeUntil(now)-1-s]; levels != nil {
 			for i, n := range levels {
 				rates[i] += float64(n) / rateSeconds
 			}
@@ -178,10 +180,10 @@ func (a *Activity) Rates(now time.Time) (rates [len(histogram.Levels{})]float64)
 	return rates
 }
 
-// Workers returns the workers by name.
+// Workers returns the workers, sorted by app and name.
 func (a *Activity) Workers(now time.Time) []Worker {
 	list := make([]Worker, 0, len(a.workers))
-	end := counted(now)
+	end := completeUntil(now)
 	for _, w := range a.workers {
 		if w.App == wire.OwnLogger {
 			continue // the collector

@@ -19,7 +19,7 @@ func line(worker int, ms uint64, level record.Level, logger, msg string) []byte 
 
 func TestActivity(t *testing.T) {
 	a := NewActivity()
-	for seq := uint64(1); seq < 30_000; seq++ { // a record each millisecond, half a minute
+	for seq := uint64(1); seq < 30_000; seq++ { // one record per millisecond for 30 seconds
 		level := record.Info
 		if seq%100 == 50 {
 			level = record.Fatal

@@ -15,9 +15,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Context shows a record with n records of its run on each side. A record of a worker's death belongs to another run than the
-// dead one; its context is the last 2n records of that. The same holds for the death of a job, and for the death or task of
-// one of the processes that share a run.
+// Context calls show for a record and for n records of its run on each side. The record of a worker's death is not part of
+// the dead run, so its context is the last 2n records of the dead run instead. The same applies to the death of a job, and
+// to the death or task of one of the processes that share a run.
 func Context(ctx context.Context, log *reader.Log, ref reader.Ref, n int, show func(reader.Found) error) error {
 	var found []reader.Found
 	err := log.Around(ctx, ref, n, func(f reader.Found) error {
@@ -38,8 +38,8 @@ func Context(ctx context.Context, log *reader.Log, ref reader.Ref, n int, show f
 	return err
 }
 
-// lastRecords returns up to n last records of what has ended, and then the line that reports it. It returns nil if the
-// line's neighbours are its context.
+// lastRecords returns the last n records of the run, job or process whose ending line reports, followed by line. It returns
+// nil if the line's neighbours are the right context.
 func lastRecords(ctx context.Context, log *reader.Log, line []byte, n int) (last []reader.Found, err error) {
 	r, _ := record.Parse(line)
 	end := endingOf(0, line)
@@ -58,8 +58,8 @@ func lastRecords(ctx context.Context, log *reader.Log, line []byte, n int) (last
 	return append(last, reader.Found{Line: line, Match: true}), err
 }
 
-// earlierOfProcess selects the records before r that have its run and pid. A Go process has a run of its own, so for
-// a task it adds what the worker's other runs logged while that was open.
+// earlierOfProcess selects the records before r that have its run and pid. A Go process has a separate run, so for a task it
+// also selects what the worker's other runs logged while the task was open.
 func earlierOfProcess(r *record.Record) filter.Filter {
 	pid := []byte(`,"pid":` + strconv.Itoa(groups.IntField(r, "pid")) + ",")
 	began := r.Time.Add(-time.Duration(groups.IntField(r, wire.AgeKey)+1) * time.Millisecond)
@@ -78,7 +78,8 @@ func earlierOfProcess(r *record.Record) filter.Filter {
 	}}
 }
 
-// records selects the records of what has ended, unless that is the run of the ending's own record.
+// records returns a filter for the run or job that ended. ok is false if there is none, or if it is own, the run of the
+// ending's record.
 func (e runEnding) records(own string) (f filter.Filter, ok bool) {
 	if e.job == "" {
 		return filter.Filter{Run: e.run}, e.run != "" && e.run != own

@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// withSeq replaces the seq of a line from at.
+// withSeq replaces the seq in a line that the function at returned.
 func withSeq(line []byte, seq int) string {
 	return fmt.Sprintf("%s%d}", line[:len(line)-len("1}")], seq)
 }

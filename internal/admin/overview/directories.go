@@ -14,11 +14,11 @@ import (
 	"github.com/logbraid/logbraid/internal/store/verify"
 )
 
-// AskTimeout is how long a collector may take to give its numbers.
+// AskTimeout is how long a collector may take to return its stats.
 const AskTimeout = 3 * time.Second
 
-// ask returns the reports of the collectors that run in directories, and the directories where none answers.
-func ask(ctx context.Context, dirs []string) (reports []status.Report, finished []string) {
+// fetchReports returns the reports of the collectors running in dirs, and the directories where none responds.
+func fetchReports(ctx context.Context, dirs []string) (reports []status.Report, finished []string) {
 	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
 	defer cancel()
 	for _, dir := range dirs {
@@ -31,20 +31,20 @@ func ask(ctx context.Context, dirs []string) (reports []status.Report, finished 
 	return reports, finished
 }
 
-// Verdict returns that of the directories' collectors if all of them run, and otherwise that of their files.
+// Verdict returns the collectors' verdict if every directory has a running collector. Otherwise it verifies the files.
 func Verdict(ctx context.Context, dirs []string) verdict.Verdict {
 	return VerdictWith(ctx, dirs, verify.Options{})
 }
 
 // VerdictWith is Verdict with options for checking the files.
 func VerdictWith(ctx context.Context, dirs []string, o verify.Options) verdict.Verdict {
-	if reports, finished := ask(ctx, dirs); len(finished) == 0 {
+	if reports, finished := fetchReports(ctx, dirs); len(finished) == 0 {
 		return status.Merge(reports).Stats.Verdict
 	}
-	return stored(ctx, dirs, o).Verdict
+	return verifyFiles(ctx, dirs, o).Verdict
 }
 
-func stored(ctx context.Context, dirs []string, o verify.Options) verdict.Log {
+func verifyFiles(ctx context.Context, dirs []string, o verify.Options) verdict.Log {
 	if log, err := reader.Open(dirs...); err == nil && log.Foreign() {
 		return unproven("another program has written this log")
 	}
@@ -62,39 +62,39 @@ func unproven(why string) verdict.Log {
 	return verdict.Log{Verdict: verdict.Of(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: why})}
 }
 
-// Reporter returns a Config.Report for directories whose collectors are other processes, and may come and go. Directories
-// without one are verified in the background, until ctx ends, and again whenever their files have changed.
+// Reporter returns a Config.Report for directories whose collectors are other processes, which may start and stop.
+// Directories without a collector are verified in the background until ctx ends, and again whenever their files change.
 func Reporter(ctx context.Context, dirs []string) func() (status.Report, bool) {
-	var c checker
+	var c verdictCache
 	return func() (r status.Report, running bool) {
-		reports, finished := ask(ctx, dirs)
+		reports, finished := fetchReports(ctx, dirs)
 		if running = len(reports) > 0; !running {
 			r.Stats.Verdict = c.log(ctx, finished).Verdict
 		} else if r = status.Merge(reports); len(finished) > 0 {
 			r.Stats.Verdict = status.Verdict(reports, c.log(ctx, finished))
-			r.SinceStart = r.Stats.Verdict // the others have no start
+			r.SinceStart = r.Stats.Verdict // "since this start" is undefined for a directory without a collector
 		}
 		return r, running
 	}
 }
 
-// A checker keeps the verdict of files.
-type checker struct {
+// A verdictCache verifies files in the background and caches the result.
+type verdictCache struct {
 	mu    sync.Mutex
 	busy  bool
-	files string // names and sizes that last is about
-	seen  string // at the last call
+	files string // the file names and sizes to which last applies
+	seen  string // the names and sizes at the previous call
 	last  verdict.Log
 }
 
-func (c *checker) log(ctx context.Context, dirs []string) verdict.Log {
+func (c *verdictCache) log(ctx context.Context, dirs []string) verdict.Log {
 	now := fmt.Sprint(dirs, files(dirs))
 	for _, dir := range dirs {
-		now += fmt.Sprint(" ", sizeOf(dir)) // it may name one file
+		now += fmt.Sprint(" ", sizeOf(dir)) // dir may be a single file
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	growing := c.seen != "" && c.seen != now // such as under a collector of another user or machine
+	growing := c.seen != "" && c.seen != now // for example, written by a collector of another user or machine
 	switch c.seen = now; {
 	case now == c.files:
 		return c.last
@@ -103,7 +103,7 @@ func (c *checker) log(ctx context.Context, dirs []string) verdict.Log {
 	case !c.busy:
 		c.busy = true
 		go func() {
-			v := stored(ctx, dirs, verify.Options{})
+			v := verifyFiles(ctx, dirs, verify.Options{})
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			c.busy, c.files, c.last = false, now, v

@@ -9,10 +9,10 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A File is a log file, with those that were rotated.
+// A File describes a log file together with its rotated files.
 type File struct {
 	Name    string `json:"name"`
-	Size    int64  `json:"size"` // of the one that is being written
+	Size    int64  `json:"size"` // of the current file
 	Rotated int    `json:"rotated"`
 	Total   int64  `json:"total"`
 }
@@ -21,10 +21,10 @@ type File struct {
 func files(dirs []string) []File {
 	all := []File{}
 	for _, dir := range dirs {
-		logs, _ := layout.Logs(dir) // when it is gone, the verdict says so
+		logs, _ := layout.Logs(dir) // the verdict reports a missing directory
 		rotated, listed := map[string][]string{}, map[string]bool{}
 		for _, log := range logs {
-			if folder := filepath.Dir(log.Path); !listed[folder] { // once: it may hold a log for each of a thousand workers
+			if folder := filepath.Dir(log.Path); !listed[folder] { // list it once: it may hold a log for each of a thousand workers
 				listed[folder] = true
 				entries, _ := os.ReadDir(folder)
 				for _, e := range entries {

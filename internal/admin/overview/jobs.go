@@ -11,10 +11,10 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// listedEndings is how many jobs stand beside the error groups.
+// listedEndings is how many jobs are listed next to the error groups.
 const listedEndings = 5
 
-// EndingLines describes the newest of the jobs that ended badly, newest first.
+// EndingLines describes the most recent jobs that ended badly, newest first.
 func EndingLines(jobs []reader.Job, now time.Time) (lines []string) {
 	bad := slices.DeleteFunc(slices.Clone(jobs), func(j reader.Job) bool { return !j.Status.Bad() })
 	for _, j := range slices.Backward(bad[max(0, len(bad)-listedEndings):]) {
@@ -47,7 +47,7 @@ func howEnded(e reader.JobEnding) string {
 	return fmt.Sprintf("failed with exit status %d", *e.ExitStatus)
 }
 
-// JobDuration is for people. A > marks what is only the time until the job's last record.
+// JobDuration formats a job's duration. A leading > marks a lower bound: the time until the job's last record.
 func JobDuration(j reader.Job) string {
 	d := roundDuration(time.Duration(j.DurationMS) * time.Millisecond)
 	if j.Status == reader.Died || j.Status == reader.Unknown {

@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// TaskAge returns a task's age as text; "-" if it is unknown.
+// TaskAge formats a task's age, or returns "-" if it is unknown.
 func TaskAge(t wire.Task) string {
 	if t.Started.IsZero() {
 		return "-"
@@ -16,7 +16,7 @@ func TaskAge(t wire.Task) string {
 	return roundDuration(time.Duration(t.Age*1000) * time.Millisecond).String()
 }
 
-// TaskFields returns a task's fields as the text of a record has them.
+// TaskFields formats a task's fields as in a record's text.
 func TaskFields(t wire.Task) string {
 	var texts []string
 	for _, f := range record.SplitText(t.Fields).Fields {

@@ -13,10 +13,11 @@ import (
 )
 
 const (
-	// maxRunsKept bounds the memory of a Timeline. Beyond it the oldest runs that ended well are left out.
+	// maxRunsKept bounds the memory of a Timeline. Beyond it, the oldest runs that did not fail are evicted.
 	maxRunsKept = 50_000
 
-	// A run keeps the times of so many errors, spread over its life; fewer when all runs together have many.
+	// A run keeps up to maxMarks error times, spread over its life. The limit drops to fewMarks once all runs together have
+	// more than manyMarks.
 	maxMarks, fewMarks, manyMarks = 256, 8, 200_000
 )
 
@@ -30,36 +31,36 @@ type Timeline struct {
 	omitted   int
 	pid       *jsonline.Picker
 
-	// The last answers: records that follow each other are mostly of one run, and often of one second.
+	// Cached from the previous record: consecutive records mostly have the same run, and often the same second.
 	tail   jsonline.TailScanner
 	run    *Run
 	at     [len("2006-01-02T15:04:05")]byte
 	second int64
 }
 
-// A Run is one life of a worker, or the share that one process has in it. Its times are Unix milliseconds.
+// A Run is one life of a worker, or one process's part of it. Its times are Unix milliseconds.
 type Run struct {
 	ID      string  `json:"id"`
 	First   int64   `json:"first"`
 	Last    int64   `json:"last"` // of its last record, or of its death
 	Records uint64  `json:"records"`
 	Errors  uint64  `json:"errors,omitempty"`
-	Marks   []int64 `json:"marks,omitempty"`   // when errors came; of those close together, the first
+	Marks   []int64 `json:"marks,omitempty"`   // times of errors; only the first of a cluster
 	Failure string  `json:"failure,omitempty"` // as in [Worker]
 
 	PID          int    `json:"pid,omitempty"`           // of a process
 	Processes    []*Run `json:"processes,omitempty"`     // of a pool, in the order of their first records
-	AllProcesses int    `json:"all_processes,omitempty"` // with those that are left out
+	AllProcesses int    `json:"all_processes,omitempty"` // including those omitted from Processes
 
 	app, worker string
 	job         string
-	gap         int64  // between two marks, at least
-	withPID     uint64 // records
+	gap         int64  // minimum distance between marks
+	withPID     uint64 // records that have a pid
 	childDied   bool
-	jobFailure  string // counts if the job has no other run, which may show only after its end
+	jobFailure  string // applies only if the job has no other run, which may appear after its end record
 }
 
-// A Lane is a worker with its runs, in the order of their beginnings. Its Worker has no numbers of the collector.
+// A Lane is a worker with its runs, in order of their start. Its Worker lacks the collector's counters.
 type Lane struct {
 	Worker
 	Runs []*Run `json:"runs"`
@@ -67,7 +68,7 @@ type Lane struct {
 	jobs workerJobs
 }
 
-// Add counts a line of the log.
+// Add counts a log line.
 func (t *Timeline) Add(line []byte) {
 	severity, _ := jsonline.ScanLevel(line)
 	if severity == 0 || !t.tail.Scan(line) {
@@ -86,25 +87,25 @@ func (t *Timeline) Add(line []byte) {
 		t.jobs.add(line)
 		if end.run != "" {
 			run := t.runOf(end.run, end.app, end.worker, at)
-			run.Failure = end.after(run.Failure)
+			run.Failure = end.applyTo(run.Failure)
 		} else if run := t.soleRuns[end.job]; run != nil {
 			run.jobFailure = end.failure
 		}
 		return
 	}
 	run := t.run
-	if end.run != "" { // the record of a death is a run of its own, which would be a bar without a process
+	if end.run != "" { // a death is reported under a separate run ID, which must not get a bar
 		run = t.runOf(end.run, string(t.tail.App), string(t.tail.Worker), at)
 	} else if run == nil || run.ID != string(t.tail.Run) {
 		run = t.runOf(string(t.tail.Run), string(t.tail.App), string(t.tail.Worker), at)
 	}
 	t.run = run
 	t.count(run, level, at)
-	run.Failure = end.after(run.Failure)
+	run.Failure = end.applyTo(run.Failure)
 	if pid := t.pidOf(line); pid != 0 {
 		process := t.processOf(run, pid, at)
 		t.count(process, level, at)
-		process.Failure = cmp.Or(end.child, end.after(process.Failure))
+		process.Failure = cmp.Or(end.child, end.applyTo(process.Failure))
 		run.childDied = run.childDied || end.child != ""
 		run.withPID++
 	}
@@ -154,12 +155,12 @@ func (t *Timeline) runOf(id, app, worker string, at int64) *Run {
 	return t.runs[id]
 }
 
-// byImportance puts the runs that ended well first, and of these the oldest.
+// byImportance sorts the least important runs first: those that did not fail, and among those the oldest.
 func byImportance(a, b *Run) int {
 	return cmp.Or(cmp.Compare(min(len(a.Failure), 1), min(len(b.Failure), 1)), cmp.Compare(a.Last, b.Last), cmp.Compare(a.PID, b.PID))
 }
 
-// expendable returns the least important tenth of some runs.
+// expendable returns the least important tenth of runs.
 func expendable[K comparable](runs map[K]*Run) []*Run {
 	return slices.SortedFunc(maps.Values(runs), byImportance)[:len(runs)/10]
 }
@@ -174,7 +175,8 @@ func (t *Timeline) evict() {
 	t.run = nil
 }
 
-// mark notes an error. When a run has too many marks, they move further apart.
+// mark records the time of an error. If the run then has too many marks, it thins them out by doubling their minimum
+// distance.
 func (t *Timeline) mark(run *Run, at int64) {
 	near := func(a, b int64) bool { return max(a-b, b-a) < run.gap }
 	if n := len(run.Marks); n > 0 && near(run.Marks[n-1], at) {
@@ -198,11 +200,11 @@ func (t *Timeline) mark(run *Run, at int64) {
 	t.marks += len(run.Marks)
 }
 
-// Lanes returns the workers by name, and how many runs they lack. No Add may follow.
+// Lanes returns the workers sorted by app and name, and the number of evicted runs. Do not call Add afterwards.
 func (t *Timeline) Lanes() (lanes []Lane, omitted int) {
 	t.attachProcesses()
 	for _, run := range t.soleRuns {
-		if run != nil { // a script or a single command: the job's end is its own
+		if run != nil { // a script or a single command: the job's ending is the run's
 			run.Failure = cmp.Or(run.Failure, run.jobFailure)
 		}
 	}

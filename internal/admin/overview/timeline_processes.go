@@ -9,16 +9,16 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// maxProcessesShown bounds the processes of one run. Beyond it the oldest that ended well are left out.
+// maxProcessesShown bounds the processes of one run. Beyond it, the oldest that did not fail are omitted.
 const maxProcessesShown = 500
 
-// A processKey names one of the processes that share a run, as those of a Python pool do.
+// A processKey identifies one of the processes that share a run, as in a Python pool.
 type processKey struct {
 	run string
 	pid int
 }
 
-// pidOf returns a record's field "pid", 0 if that is absent or no process ID.
+// pidOf returns a record's field "pid", or 0 if it is missing or not a valid process ID.
 func (t *Timeline) pidOf(line []byte) int {
 	if !bytes.Contains(line, []byte(`"pid":`)) {
 		return 0
@@ -70,8 +70,8 @@ func (t *Timeline) attachProcesses() {
 	}
 }
 
-// isPool reports whether several processes have logged in a run. Where few records have a pid, it is a field of the
-// program's own, as in a supervisor's "child started".
+// isPool reports whether several processes have logged in a run. If few records have a pid, it is taken for an application
+// field, as in a supervisor's "child started".
 func (r *Run) isPool() bool {
 	return r.childDied || r.AllProcesses > 1 && 2*r.withPID >= r.Records
 }

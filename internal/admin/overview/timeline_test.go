@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// at returns a record so many milliseconds after noon. what is its JSON from the level on.
+// at returns a record ms milliseconds after noon. what is its JSON from the level's value on.
 func at(ms int, what, app, worker, run string) []byte {
 	return fmt.Appendf(nil, `{"time":%q,"level":%s,"app":%q,"worker":%q,"run":%q,"seq":1}`,
 		noon.Add(time.Duration(ms)*time.Millisecond).Format(jsonline.TimeLayout), what, app, worker, run)
@@ -72,7 +72,7 @@ func TestValuesOfVariedField(t *testing.T) {
 		values.Add(at(0, fmt.Sprintf(`%s,"request":{"id":%d}`, anInfo, []int{i, i, -1}[i%3]), "a", "w1", "R"))
 	}
 	f := values.fields["request.id"]
-	if top := f.Commonest()[0]; top != (Value{"-1", 1666}) || !f.Many || len(f.values) > maxValues || f.Min != -1 || f.Max != 4999 {
+	if top := f.MostCommon()[0]; top != (Value{"-1", 1666}) || !f.Truncated || len(f.values) > maxValues || f.Min != -1 || f.Max != 4999 {
 		t.Errorf("%+v of %d, %v to %v", top, len(f.values), f.Min, f.Max)
 	}
 }

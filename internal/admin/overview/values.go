@@ -11,47 +11,47 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// The limits of a Values, which bound its memory to some 20 MB.
+// These limits bound the memory of a Values to about 20 MB.
 const (
 	maxFields      = 200
-	maxValues      = 400 // of a field
-	maxValueLength = 200 // bytes; also of a name
+	maxValues      = 400 // per field
+	maxValueLength = 200 // bytes; also applies to names
 )
 
-// Values counts the fields of records, and their commonest values. The zero value is empty.
+// Values counts the fields of records and their most common values. The zero value is empty.
 type Values struct {
 	fields map[string]*Field
-	last   []*Field // of the last record, in its order: the next one mostly has the same
+	last   []*Field // the previous record's fields, in order; the next record mostly has the same
 	at     int
 	name   []byte
 
 	tail       jsonline.TailScanner
-	own        *Values // of the records of the app logbraid, with all their fields
-	hasProgram bool    // there are other records
+	own        *Values // all fields of the records of the app logbraid
+	hasProgram bool    // there are records of other apps
 
-	Unlisted bool // there are more fields
+	Unlisted bool // some fields exceeded the limits and were not counted
 }
 
-// A Field is a key that records have, with dots where it is nested.
+// A Field holds the statistics of one record key. The name of a nested key contains dots.
 type Field struct {
 	Name  string
 	Count uint64 // records that have it
-	// Many says that it has more different values than are counted, or longer ones. The counts of its values are lower bounds then.
-	Many     bool
-	Numbers  uint64 // records in which it is one
-	Min, Max float64
+	// Truncated means that some values were too many or too long to count. The counts of its values are then lower bounds.
+	Truncated bool
+	Numbers   uint64 // records in which its value is a number
+	Min, Max  float64
 
-	values map[string]*uint64 // by their JSON
+	values map[string]*uint64 // counts by JSON text
 }
 
-// A Value is the JSON of a field's value, with the number of its records.
+// A Value is a field's value as JSON, with the number of records that have it.
 type Value struct {
 	JSON  string
 	Count uint64
 }
 
-// Add counts a line of the log. Of the collector's records only the common keys count, unless there are no other records: its
-// settings would crowd out the program's fields.
+// Add counts a log line. In the collector's own records only the reserved keys count, unless the log has no other records.
+// Otherwise the collector's settings would crowd out the program's fields.
 func (v *Values) Add(line []byte) {
 	if !v.tail.Scan(line) || string(v.tail.App) != wire.OwnLogger {
 		v.hasProgram = true
@@ -79,11 +79,11 @@ func (v *Values) walk(line []byte, visit func(name, value []byte)) {
 
 func (v *Values) visit(name, value []byte) {
 	switch string(name) {
-	case "time", "seq", "run", "stack": // new in each record, or shown by other means
+	case "time", "seq", "run", "stack": // different in every record, or shown elsewhere
 		return
 	}
 	if value[0] == '{' {
-		return // its fields follow
+		return // its fields are visited next
 	}
 	if v.at == len(v.last) {
 		v.last = append(v.last, nil)
@@ -123,7 +123,7 @@ func (f *Field) add(value []byte) {
 		return
 	}
 	if len(value) > maxValueLength {
-		f.Many = true
+		f.Truncated = true
 		return
 	}
 	if len(f.values) == maxValues {
@@ -141,7 +141,7 @@ func (f *Field) add(value []byte) {
 	}
 }
 
-// dropRare forgets the rarer half of the values, or more.
+// dropRare evicts at least the rarer half of the values.
 func (f *Field) dropRare() {
 	counts := make([]uint64, 0, len(f.values))
 	for _, n := range f.values {
@@ -149,11 +149,11 @@ func (f *Field) dropRare() {
 	}
 	slices.Sort(counts)
 	maps.DeleteFunc(f.values, func(_ string, n *uint64) bool { return *n <= counts[len(counts)/2] })
-	f.Many = true
+	f.Truncated = true
 }
 
-// Commonest returns the field's values, the commonest first.
-func (f *Field) Commonest() []Value {
+// MostCommon returns the field's values, the most common first.
+func (f *Field) MostCommon() []Value {
 	all := make([]Value, 0, len(f.values))
 	for text, n := range f.values {
 		all = append(all, Value{text, *n})
@@ -162,7 +162,7 @@ func (f *Field) Commonest() []Value {
 	return all
 }
 
-// Fields returns the fields, the commonest first.
+// Fields returns the fields, the most common first.
 func (v *Values) Fields() []*Field {
 	if v.own != nil && !v.hasProgram {
 		return v.own.Fields()

@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// A View is what there is to see of a running log at a moment. The status page and "collector top" show it.
+// A View is a snapshot of a live log. The status page and "logbraid top" display it.
 type View struct {
 	OK      bool      `json:"ok"`
 	Verdict string    `json:"verdict"`
@@ -27,41 +27,41 @@ type View struct {
 	Lost    uint64    `json:"lost"`
 	Active  int       `json:"active"` // workers that have logged in the last minute
 	Errors  uint64    `json:"errors"` // records at error and above
-	Newest  string    `json:"newest"` // of these, as text
+	Newest  string    `json:"newest"` // the newest of those records, as text
 
-	Completeness verdict.Verdict `json:"completeness"`   // of which Verdict is the sentence
+	Completeness verdict.Verdict `json:"completeness"`   // the data behind the sentence in Verdict
 	Finished     bool            `json:"finished"`       // no collector runs; Written and Completeness are those of the files
-	Connected    int             `json:"connected"`      // runs that are alive, also silent ones
-	Since        time.Time       `json:"since,omitzero"` // workers and groups count no earlier record; zero: the whole log
+	Connected    int             `json:"connected"`      // runs that are alive, including idle ones
+	Since        time.Time       `json:"since,omitzero"` // workers and groups count no earlier record; zero means the whole log
 	AllWorkers   int             `json:"all_workers"`
 
-	// Half and Most are the time from the log call to the file that 50 % and 99 % of the newest records took at most.
+	// Half and Most are the median and 99th-percentile latency from the log call to the file, over the newest records.
 	Half time.Duration `json:"half"`
 	Most time.Duration `json:"most"`
 
-	Slot      int                              `json:"slot"` // seconds that a bar of the chart stands for
+	Slot      int                              `json:"slot"` // seconds per bar of Chart
 	Chart     [Slots]histogram.Levels          `json:"chart"`
 	Rates     [len(histogram.Levels{})]float64 `json:"rates"`      // records per second, by level
 	Workers   []Worker                         `json:"workers"`    // the failed ones first
-	Groups    []groups.Group                   `json:"groups"`     // the one that appeared last is the first
-	AllGroups int                              `json:"all_groups"` // how many there are
+	Groups    []groups.Group                   `json:"groups"`     // the most recently appeared first
+	AllGroups int                              `json:"all_groups"` // including those omitted from Groups
 	Files     []File                           `json:"files"`
-	Free      uint64                           `json:"free"`   // bytes on the disk; 0: not known
-	Missed    string                           `json:"missed"` // why chart, workers and groups do not count all records; "": they do
+	Free      uint64                           `json:"free"`   // bytes free on the disk; 0 if unknown
+	Missed    string                           `json:"missed"` // why Chart, Workers and Groups may lack records, or ""
 }
 
 const (
 	maxShown = 50                     // groups in a View
-	fresh    = 900 * time.Millisecond // how old a View may be: several who look cost what one does
+	viewTTL  = 900 * time.Millisecond // how long a View is cached, so that several viewers cost no more than one
 )
 
-// View returns what there is to see now. It must not be changed.
+// View returns a current snapshot. It is shared between callers and must not be modified.
 func (w *Watch) View() View {
-	w.viewing.Lock()
-	defer w.viewing.Unlock()
+	w.viewMu.Lock()
+	defer w.viewMu.Unlock()
 	now := time.Now()
 	since := now.Sub(w.last.Now)
-	if since < fresh {
+	if since < viewTTL {
 		return w.last
 	}
 	r, ready := w.Report()
@@ -87,9 +87,9 @@ func (w *Watch) View() View {
 			v.Rate = float64(v.Written-w.last.Written) / since.Seconds()
 		}
 		if !v.Started.Equal(w.last.Started) {
-			w.delays = collector.Delays{} // another collector
+			w.delays = collector.Delays{} // a different collector, or a restart
 		}
-		v.Half, v.Most = w.last.Half, w.last.Most // stay while nothing is logged
+		v.Half, v.Most = w.last.Half, w.last.Most // keep the last values while nothing is logged
 		if newest := r.Delays.Since(w.delays); newest.Within(1) > 0 {
 			v.Half, v.Most = newest.Within(0.5), newest.Within(0.99)
 		}
@@ -100,7 +100,7 @@ func (w *Watch) View() View {
 	}
 	v.Chart, v.Rates, v.Workers = w.activity.Chart(now, v.Slot), w.activity.Rates(now), w.activity.Workers(now)
 	v.addRuns(r, len(w.Dirs) == 0)
-	// Not by their last record: groups that go on would change places all the time.
+	// Sorting by the last record would reorder the active groups all the time.
 	list, forgotten := w.groups.List()
 	slices.SortFunc(list, func(a, b groups.Group) int { return cmp.Or(b.Since.Compare(a.Since), cmp.Compare(a.ID, b.ID)) })
 	v.Groups, v.AllGroups = list[:min(len(list), maxShown)], len(list)+forgotten
@@ -108,8 +108,8 @@ func (w *Watch) View() View {
 	return v
 }
 
-// addRuns adds what the collector knows of the workers. Of those without a record in the view it adds the open and the
-// troubled ones, or all.
+// addRuns adds the collector's counters to the workers. It also adds the workers that have no record in the view, if they
+// are still running or have lost or dropped records. With all, it adds every worker.
 func (v *View) addRuns(r status.Report, all bool) {
 	index := map[[2]string]int{}
 	for i, w := range v.Workers {
@@ -133,7 +133,7 @@ func (v *View) addRuns(r status.Report, all bool) {
 	v.Workers, v.AllWorkers = SortWorkers(v.Workers, ""), len(v.Workers)
 }
 
-// Progress says how a job goes, in one line, and the newest error in another.
+// Progress returns a job's progress line, and a second line with the newest error if there is one.
 func (v View) Progress() []string {
 	lines := []string{fmt.Sprintf("workers: %d   records/s: %.0f   errors so far: %d", v.Active, v.Rate, v.Errors)}
 	if v.Missed != "" {

@@ -15,51 +15,51 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Window is how far back top and a collector's own page begin to read.
+// Window is how far back top and a collector's own status page start reading.
 const Window = Slots * Slot
 
 const caveatsEvery = 5 * time.Second
 
-// A Config says what a Watch looks at.
+// A Config describes what a Watch reads.
 type Config struct {
-	Dirs []string // read as one log; none: the files are on another machine
-	// Since is where reading begins. The reader then leaves the processors to the writer, and skips what is too much for that.
-	// Zero reads the whole log.
+	Dirs []string // read as one log; empty if the files are on another machine
+	// Since is where reading starts. If it is set, the reader limits its CPU use in favour of the writer, and skips records
+	// if it cannot keep up. Zero reads the whole log.
 	Since time.Time
-	// Report gives the collectors' numbers, and false while none answers; the report may then hold the verdict of the files.
+	// Report returns the collectors' stats, or false if none responds. The report may then hold the verdict of the files.
 	Report func() (status.Report, bool)
 }
 
-// A Watch reads along with a log from its files, until Close.
+// A Watch follows a log's files until Close.
 type Watch struct {
 	Config
 	began time.Time
 	end   context.CancelFunc
 	done  sync.WaitGroup
 
-	viewing sync.Mutex // taken before mu
+	viewMu  sync.Mutex // acquire before mu
 	last    View
-	delays  collector.Delays // at the time of last
+	delays  collector.Delays // as of last
 	caveats []string
-	checked time.Time // the caveats
+	checked time.Time // when caveats was updated
 
 	mu       sync.Mutex
 	activity *Activity
 	groups   *groups.Set
 	errors   uint64
 	newest   string
-	missed   string // what the reader last left out
-	trouble  error
-	counted  bool // a record, since the reader's last pause
+	missed   string // the reader's latest note on skipped records
+	readErr  error
+	counted  bool // a record was read since the reader's last pause
 	caughtUp bool
 }
 
-// Start watches one directory from a time on.
+// Start watches one directory from the time since on.
 func Start(dir string, since time.Time, report func() (status.Report, bool)) *Watch {
 	return Config{Dirs: []string{dir}, Since: since, Report: report}.Start()
 }
 
-// Start begins to read.
+// Start starts reading in the background.
 func (c Config) Start() *Watch {
 	ctx, end := context.WithCancel(context.Background())
 	w := &Watch{Config: c, began: time.Now(), end: end, activity: NewActivity(), groups: groups.NewSet(record.Warn)}
@@ -69,13 +69,14 @@ func (c Config) Start() *Watch {
 	return w
 }
 
-// Close ends the reading.
+// Close stops reading and waits for the reader to exit.
 func (w *Watch) Close() {
 	w.end()
 	w.done.Wait()
 }
 
-// read counts what is in the log, and goes on until ctx ends. While there is no log it tries again each second.
+// read counts the log's records and follows it until ctx ends. It retries every second after an error, such as a missing
+// log.
 func (w *Watch) read(ctx context.Context) {
 	req := reader.Request{Filter: filter.Filter{Since: w.Since}, Light: !w.Since.IsZero()}
 	for ctx.Err() == nil {
@@ -84,7 +85,7 @@ func (w *Watch) read(ctx context.Context) {
 			err = log.Follow(ctx, req, w.count, w.idle)
 		}
 		w.mu.Lock()
-		if w.trouble = err; w.activity.records > 0 && err != nil { // reading from the beginning would count them twice
+		if w.readErr = err; w.activity.records > 0 && err != nil { // reading from the start again would count records twice
 			req.Filter.Since, w.missed = time.Now(), err.Error()
 		}
 		w.mu.Unlock()
@@ -98,7 +99,7 @@ func (w *Watch) read(ctx context.Context) {
 func (w *Watch) count(f reader.Found) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.trouble, w.counted = nil, true; f.Missed != "" {
+	if w.readErr, w.counted = nil, true; f.Missed != "" {
 		w.missed = f.Missed
 		return nil
 	}
@@ -112,23 +113,23 @@ func (w *Watch) count(f reader.Found) error {
 	return nil
 }
 
-// idle notes when the backlog is read. The reader also pauses in the middle of it.
+// idle detects that the backlog has been read. The reader also calls it when it pauses in the middle of the backlog.
 func (w *Watch) idle() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.caughtUp = w.caughtUp || !w.counted || w.activity.second >= w.began.Unix()
-	w.trouble, w.counted = nil, false
+	w.readErr, w.counted = nil, false
 	return nil
 }
 
-// missedLocked says why the counts may lack records.
+// missedLocked explains why the counts may lack records, or returns "".
 func (w *Watch) missedLocked() string {
 	notes := w.caveats[:len(w.caveats):len(w.caveats)]
 	switch {
 	case len(w.Dirs) == 0:
 		notes = append(notes, "errors and rates by worker need the log files: use --dir on the collector's machine")
-	case w.trouble != nil:
-		notes = append(notes, "the log cannot be read: "+w.trouble.Error())
+	case w.readErr != nil:
+		notes = append(notes, "the log cannot be read: "+w.readErr.Error())
 	case w.missed != "":
 		notes = append(notes, "not all records are counted ("+w.missed+program.Hint(`); "logbraid errors" reads all that the files hold`))
 	case !w.caughtUp:
@@ -138,7 +139,7 @@ func (w *Watch) missedLocked() string {
 	return strings.ToUpper(all[:min(1, len(all))]) + all[min(1, len(all)):]
 }
 
-// checkCaveats can take a moment, so it runs only while somebody looks.
+// checkCaveats refreshes w.caveats. That can be slow, so it runs only when a View is requested.
 func (w *Watch) checkCaveats() {
 	if time.Since(w.checked) < caveatsEvery {
 		return

@@ -16,7 +16,7 @@ type workerJobs []string
 
 const maxWorkerJobs = 64
 
-// add notes a job, and reports whether it supersedes another.
+// add records a job and reports whether it supersedes another.
 func (jobs *workerJobs) add(job string) bool {
 	if slices.Contains(*jobs, job) {
 		return false
@@ -34,7 +34,7 @@ func (jobs workerJobs) isLatest(job string) bool {
 type jobHistory struct {
 	leader  string               // the job whose collector started last
 	running map[string]jobStart  // by job
-	started map[string]time.Time // by app: its last successful job, whose workers may have logged nothing
+	started map[string]time.Time // by app: start of its last successful job, whose workers may have logged nothing
 }
 
 type jobStart struct {
@@ -42,7 +42,7 @@ type jobStart struct {
 	at  time.Time
 }
 
-// add takes a record of the app logbraid.
+// add processes a record of the app logbraid.
 func (h *jobHistory) add(line []byte) {
 	if h.running == nil || len(h.running)+len(h.started) > maxWorkers {
 		h.running, h.started = map[string]jobStart{}, map[string]time.Time{}
@@ -66,7 +66,7 @@ func (h *jobHistory) add(line []byte) {
 	}
 }
 
-// jobOf returns the job of a run that is logging now. Only in a shared directory does its ID name that.
+// jobOf returns the job of a run that is logging now. A run ID contains its job only in a shared directory.
 func (h *jobHistory) jobOf(run string) string { return cmp.Or(wire.JobOf(run), h.leader) }
 
 // failureOf returns a worker's failure, unless a successful job of its app has started since.

@@ -117,9 +117,9 @@ func newSummary(r *http.Request, log *reader.Log, req reader.Request, withFields
 }
 
 func newField(f *overview.Field) field {
-	all := f.Commonest()
+	all := f.MostCommon()
 	shown := field{Name: f.Name, Count: f.Count, Values: []value{}}
-	if !f.Many {
+	if !f.Truncated {
 		shown.Distinct = len(all)
 	}
 	if f.Numbers > 0 {
