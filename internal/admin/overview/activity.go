@@ -89,7 +89,8 @@ func (a *Activity) Add(line []byte) record.Level {
 		}
 		copy(a.at[:], at)
 		a.second = t.Unix()
-		if a.levels = a.seconds[a.second]; a.levels == nil {
+		a.levels = a.seconds[a.second]
+		if a.levels == nil {
 			a.levels = &histogram.Levels{}
 			a.seconds[a.second] = a.levels
 			a.evictSeconds()
@@ -119,7 +120,8 @@ func (a *Activity) Add(line []byte) record.Level {
 	if w.App == wire.OwnLogger {
 		a.jobs.add(line)
 	}
-	if w.Records++; level >= record.Error || w.App == wire.OwnLogger {
+	w.Records++
+	if level >= record.Error || w.App == wire.OwnLogger {
 		a.noteFailure(w, level, line)
 	}
 	return level

@@ -68,13 +68,16 @@ func Reporter(ctx context.Context, dirs []string) func() (status.Report, bool) {
 	var c verdictCache
 	return func() (r status.Report, running bool) {
 		reports, finished := fetchReports(ctx, dirs)
-		if running = len(reports) > 0; !running {
+		if len(reports) == 0 {
 			r.Stats.Verdict = c.log(ctx, finished).Verdict
-		} else if r = status.Merge(reports); len(finished) > 0 {
+			return r, false
+		}
+		r = status.Merge(reports)
+		if len(finished) > 0 {
 			r.Stats.Verdict = status.Verdict(reports, c.log(ctx, finished))
 			r.SinceStart = r.Stats.Verdict // "since this start" is undefined for a directory without a collector
 		}
-		return r, running
+		return r, true
 	}
 }
 
@@ -95,7 +98,8 @@ func (c *verdictCache) log(ctx context.Context, dirs []string) verdict.Log {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	growing := c.seen != "" && c.seen != now // for example, written by a collector of another user or machine
-	switch c.seen = now; {
+	c.seen = now
+	switch {
 	case now == c.files:
 		return c.last
 	case growing:

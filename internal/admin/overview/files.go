@@ -35,7 +35,8 @@ func files(dirs []string) []File {
 				}
 			}
 			f := File{Name: log.Name, Size: sizeOf(log.Path), Rotated: len(rotated[log.Path])}
-			if f.Total = f.Size; len(dirs) > 1 {
+			f.Total = f.Size
+			if len(dirs) > 1 {
 				f.Name = log.Path
 			}
 			for _, path := range rotated[log.Path] {

@@ -187,7 +187,8 @@ func (t *Timeline) mark(run *Run, at int64) {
 		limit = fewMarks
 	}
 	t.marks -= len(run.Marks)
-	for run.Marks = append(run.Marks, at); len(run.Marks) > limit; {
+	run.Marks = append(run.Marks, at)
+	for len(run.Marks) > limit {
 		run.gap *= 2
 		kept := run.Marks[:1]
 		for _, mark := range run.Marks[1:] {

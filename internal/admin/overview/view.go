@@ -73,7 +73,8 @@ func (w *Watch) View() View {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	v.Errors, v.Newest, v.Missed = w.errors, w.newest, w.missedLocked()
-	if v.Finished = !ready && r.Stats.Verdict.State != ""; v.Finished {
+	v.Finished = !ready && r.Stats.Verdict.State != ""
+	if v.Finished {
 		v.OK, v.Written, v.Verdict = v.Completeness.Complete(), w.activity.records, "No collector is running. The log is "
 		if v.Completeness.State == verdict.Unknown {
 			v.Verdict = "No collector answers. Completeness is "
@@ -113,7 +114,8 @@ func (w *Watch) View() View {
 func (v *View) addRuns(r status.Report, all bool) {
 	index := map[[2]string]int{}
 	for i, w := range v.Workers {
-		if index[[2]string{w.App, w.Name}] = i; v.Now.Sub(w.Seen) < time.Minute {
+		index[[2]string{w.App, w.Name}] = i
+		if v.Now.Sub(w.Seen) < time.Minute {
 			v.Active++
 		}
 	}
@@ -126,7 +128,8 @@ func (v *View) addRuns(r status.Report, all bool) {
 			i, v.Workers = len(v.Workers), append(v.Workers, Worker{App: runs.App, Name: runs.Worker})
 		}
 		w := &v.Workers[i]
-		if w.Dropped, w.Lost, w.Buffer = runs.Dropped, runs.Lost, runs.Full; runs.Vanished {
+		w.Dropped, w.Lost, w.Buffer = runs.Dropped, runs.Lost, runs.Full
+		if runs.Vanished {
 			w.Failure = cmp.Or(w.Failure, vanished)
 		}
 	}

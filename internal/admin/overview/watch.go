@@ -85,7 +85,8 @@ func (w *Watch) read(ctx context.Context) {
 			err = log.Follow(ctx, req, w.count, w.idle)
 		}
 		w.mu.Lock()
-		if w.readErr = err; w.activity.records > 0 && err != nil { // reading from the start again would count records twice
+		w.readErr = err
+		if w.activity.records > 0 && err != nil { // reading from the start again would count records twice
 			req.Filter.Since, w.missed = time.Now(), err.Error()
 		}
 		w.mu.Unlock()
@@ -99,7 +100,8 @@ func (w *Watch) read(ctx context.Context) {
 func (w *Watch) count(f reader.Found) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.readErr, w.counted = nil, true; f.Missed != "" {
+	w.readErr, w.counted = nil, true
+	if f.Missed != "" {
 		w.missed = f.Missed
 		return nil
 	}
