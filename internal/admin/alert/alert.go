@@ -1,7 +1,7 @@
-// Package alert tells people what went wrong in a log: each group once for each command, and again after an hour of
-// silence. It reads the log's files, so it cannot hold up the writer.
+// Package alert notifies users of the errors in a log. Each group alerts once per command, and again after an hour of
+// silence. The package reads the log's files, so it cannot block the writer.
 //
-// Its state file holds the groups and the place up to which they count the log. A new start goes on from there.
+// Its state file holds the groups and the log position up to which they were counted. A restart resumes from there.
 package alert
 
 import (
@@ -28,26 +28,26 @@ import (
 )
 
 const (
-	gather   = 10 * time.Second // how long a new group is counted before it is told
-	between  = time.Minute      // two messages, at least
-	maxRetry = 5 * time.Minute  // the longest time between two attempts
-	sendTime = 10 * time.Second // for one attempt
+	gatherTime  = 10 * time.Second // how long a new group is counted before it alerts
+	minInterval = time.Minute      // between two messages
+	maxRetry    = 5 * time.Minute  // maximum delay between two attempts
+	sendTimeout = 10 * time.Second // per attempt
 
-	readTime   = 50 * time.Millisecond // of each second; in a flood the alerts come late, and the writer is not slowed
-	lastChance = export.Patience       // how long Close reads, and then how long it waits for a message
-	maxFinal   = 5                     // attempts of Close; more messages at once would flood a channel
+	readBudget       = 50 * time.Millisecond // per second; a flood delays the alerts instead of slowing the writer
+	closeTimeout     = export.Patience       // how long Close reads, and then how long it waits for each message
+	maxCloseAttempts = 5                     // send attempts in Close; more messages at once would flood a channel
 )
 
-// Config says who is told of what.
+// Config describes where alerts go and what triggers them.
 type Config struct {
 	To          string       // a URL or a shell command
-	Level       record.Level // this one and above; zero: warn
-	Causes      bool         // also tell of a new cause in a group that was told
+	Level       record.Level // minimum level; zero means warn
+	Causes      bool         // also alert on a new cause in a group that has already alerted
 	Stats       func() collector.Stats
-	Diagnostics *slog.Logger // nil: standard error
+	Diagnostics *slog.Logger // nil means standard error
 }
 
-// An Alert reads along from Start to Close. Its goroutine owns the fields, then Close.
+// An Alert follows a log from Start to Close. Its goroutine owns the fields until it exits; then Close does.
 type Alert struct {
 	Config
 	dir  string
@@ -55,34 +55,34 @@ type Alert struct {
 	end  chan struct{}
 	done chan struct{}
 
-	tail      *reader.Tail // nil: there is no log yet
-	file      string       // that tail reads, below dir
-	handler   int          // that writes it; -1: none does
-	groups    *groups.Set
-	commands  commands
-	jobs      map[string]command // by job and app; a cache
-	earlier   []groups.Group     // see regroup
-	saved     time.Time
-	due       time.Time // when the next message leaves; zero: there is nothing to tell
-	quiet     time.Time // before it nothing is sent
-	backoff   backoff.Backoff
-	throttled time.Time // the end of the webhook's Retry-After
-	said      string    // the last trouble with reading
+	tail        *reader.Tail // nil until the log exists
+	file        string       // the file that tail reads, relative to dir
+	handler     int          // index of the handler that writes file; -1 if there is none
+	groups      *groups.Set
+	commands    commands
+	jobs        map[string]command // by job and app; a cache
+	earlier     []groups.Group     // see regroup
+	saved       time.Time
+	due         time.Time // when to send the next message; zero if nothing is pending
+	notBefore   time.Time // nothing is sent before this time
+	backoff     backoff.Backoff
+	throttled   time.Time // the end of the webhook's Retry-After
+	lastReadErr string    // the last read error, so that repeats are not logged
 }
 
-// Start reads the log of a running collector.
+// Start follows the log of a running collector.
 func Start(cfg Config) *Alert { return start(cfg, sender(cfg.To)) }
 
 func start(cfg Config, send func(ctx context.Context, text string) error) *Alert {
 	cfg.Level = cmp.Or(cfg.Level, record.Warn)
-	if cfg.Diagnostics == nil { // nobody watches a log whose alerts fail in silence
+	if cfg.Diagnostics == nil { // alerts must not fail silently: the user relies on them instead of watching the log
 		cfg.Diagnostics = slog.New(slog.NewTextHandler(os.Stderr, nil))
 	}
 	stats := cfg.Stats()
 	a := &Alert{
 		Config: cfg, dir: stats.Dir, send: send, end: make(chan struct{}), done: make(chan struct{}),
 		commands: commands{}, jobs: map[string]command{},
-		groups: groups.NewSet(cfg.Level), backoff: backoff.Backoff{First: gather, Max: maxRetry * 2 / 3},
+		groups: groups.NewSet(cfg.Level), backoff: backoff.Backoff{First: gatherTime, Max: maxRetry * 2 / 3},
 	}
 	a.groups.Causes = cfg.Causes
 	var urls []string
@@ -101,63 +101,63 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 	return a
 }
 
-// Close tells what is left: a job often ends right after its error. Call it after the collector's Close. What cannot be
-// sent now is told by the next start.
+// Close sends the pending alerts, because a job often ends right after its error. Call it after the collector's Close.
+// Alerts that cannot be sent now are sent by the next start.
 func (a *Alert) Close() {
 	close(a.end)
 	<-a.done
-	err, more := a.read(lastChance), ""
-	if a.trouble(err); errors.Is(err, context.DeadlineExceeded) {
+	err, more := a.read(closeTimeout), ""
+	if a.logReadError(err); errors.Is(err, context.DeadlineExceeded) {
 		more = typed.Hint(`timed out reading the end of the log; see "logbraid errors"`)
 	}
 	if a.tail == nil {
 		return
 	}
 	defer a.tail.Close()
-	// Go on while messages arrive. Wait only for a webhook that has said how long, and not past lastChance.
-	for sent := 0; sent < maxFinal && time.Until(a.throttled) <= lastChance && (more != "" || len(a.news()) > 0); sent++ {
+	// Continue while sending succeeds. After a failure, retry only if the webhook gave a Retry-After within closeTimeout.
+	for sent := 0; sent < maxCloseAttempts && time.Until(a.throttled) <= closeTimeout && (more != "" || len(a.pendingGroups()) > 0); sent++ {
 		time.Sleep(time.Until(a.throttled))
-		if a.tell(lastChance, more) {
+		if a.sendPending(closeTimeout, more) {
 			more = ""
 		} else if !a.throttled.After(time.Now()) {
 			break
 		}
 	}
 	a.save("")
-	if n := len(slices.Concat(a.news()...)); n > 0 {
+	if n := len(slices.Concat(a.pendingGroups()...)); n > 0 {
 		a.Diagnostics.Warn("alerts are pending; the next start on this log directory sends them", "unsent", n)
 	}
 }
 
 func (a *Alert) run() {
 	defer close(a.done)
-	_ = a.read(readTime) // notes where the log stands; it may not be there yet
+	_ = a.read(readBudget) // fixes the starting position, if the log exists yet
 	for {
 		select {
 		case <-a.end:
 			return
 		case <-time.After(time.Second):
 		}
-		a.trouble(a.read(readTime))
+		a.logReadError(a.read(readBudget))
 		switch now := time.Now(); {
-		case a.due.IsZero() && len(a.news()) > 0:
-			a.due = now.Add(gather)
-		case !a.due.IsZero() && !now.Before(a.due) && !now.Before(a.quiet):
-			a.tell(sendTime, "")
-		case a.tail != nil && now.Sub(a.saved) > time.Minute: // so that there is little to read again after a crash
+		case a.due.IsZero() && len(a.pendingGroups()) > 0:
+			a.due = now.Add(gatherTime)
+		case !a.due.IsZero() && !now.Before(a.due) && !now.Before(a.notBefore):
+			a.sendPending(sendTimeout, "")
+		case a.tail != nil && now.Sub(a.saved) > time.Minute: // limits what must be reread after a crash
 			a.save("")
 		}
 	}
 }
 
-func (a *Alert) trouble(err error) {
-	if err != nil && !errors.Is(err, context.DeadlineExceeded) && err.Error() != a.said {
-		a.said = err.Error()
+func (a *Alert) logReadError(err error) {
+	if err != nil && !errors.Is(err, context.DeadlineExceeded) && err.Error() != a.lastReadErr {
+		a.lastReadErr = err.Error()
 		a.Diagnostics.Warn("cannot read the log for alerts", "error", err)
 	}
 }
 
-// read counts the records that are committed, as far as it gets in the time.
+// read groups the committed records, for at most the time limit.
 func (a *Alert) read(limit time.Duration) error {
 	if a.handler < 0 {
 		return nil
@@ -195,11 +195,13 @@ func (a *Alert) read(limit time.Duration) error {
 	}
 }
 
-// maxAlike is how many new groups of a kind get a line each. More are taken for one message that is new each time.
+// maxAlike is how many new groups of one kind get a line each. More than that are treated as one message that differs every
+// time.
 const maxAlike = 10
 
-// news returns the groups that are not told yet or have a new cause or command, a list for each line: the most severe first, then as they came.
-func (a *Alert) news() (lines [][]*groups.Group) {
+// pendingGroups returns the groups that have not alerted yet, or that have a new cause or command. Each list becomes one
+// line of the message. The most severe come first, then the oldest.
+func (a *Alert) pendingGroups() (lines [][]*groups.Group) {
 	for _, alike := range a.groups.ByKind() {
 		alike = slices.DeleteFunc(alike, func(g *groups.Group) bool {
 			changed := a.Causes && g.NewCauses() != nil || len(a.commands.pending(g)) > 0
@@ -217,16 +219,17 @@ func (a *Alert) news() (lines [][]*groups.Group) {
 	return lines
 }
 
-// tell sends one message, if there is something to tell. It notes that first: after a crash the message must not come twice.
-func (a *Alert) tell(limit time.Duration, lastLine string) (ok bool) {
+// sendPending sends one message if anything is pending. It saves the state before sending, so that a crash cannot cause a
+// duplicate.
+func (a *Alert) sendPending(limit time.Duration, lastLine string) (ok bool) {
 	defer a.save("")
 	a.due = time.Time{}
-	text, told := message(a.news(), a.commands)
+	text, included := message(a.pendingGroups(), a.commands)
 	if text = strings.TrimSpace(text + "\n" + lastLine); text == "" {
 		return true
 	}
-	before, commandsBefore := make([]groups.Group, len(told)), maps.Clone(a.commands)
-	for i, g := range told {
+	before, commandsBefore := make([]groups.Group, len(included)), maps.Clone(a.commands)
+	for i, g := range included {
 		before[i] = g.Copy()
 		g.MarkTold()
 		a.commands.markSent(g)
@@ -236,11 +239,11 @@ func (a *Alert) tell(limit time.Duration, lastLine string) (ok bool) {
 	defer cancel()
 	err := a.send(ctx, text)
 	if err == nil {
-		a.quiet = time.Now().Add(between)
+		a.notBefore = time.Now().Add(minInterval)
 		a.backoff.Reset()
 		return true
 	}
-	for i, g := range told {
+	for i, g := range included {
 		*g = before[i]
 	}
 	a.commands = commandsBefore

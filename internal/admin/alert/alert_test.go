@@ -20,7 +20,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A log takes records at the time that it is; sent are the messages.
+// A log is a fake collector. It writes records with the current time and collects the alert messages in sent.
 type log struct {
 	t    *testing.T
 	dir  string
@@ -29,16 +29,16 @@ type log struct {
 
 	job    string // of each record
 	causes bool   // Config.Causes
-	fields string // of each record, as JSON behind a comma
+	fields string // added to each record: JSON with a leading comma
 
-	retryAfter time.Duration // of a failure
-	said       bytes.Buffer  // diagnostics
+	retryAfter  time.Duration // of a failure
+	diagnostics bytes.Buffer
 
 	mu           sync.Mutex
 	sent         []string
 	file         collector.HandlerStats
 	whileSending []byte // what alerts.json held
-	fail         int    // so many messages more cannot be sent
+	fail         int    // how many of the next sends fail
 }
 
 func newLog(t *testing.T) *log {
@@ -57,7 +57,7 @@ func (l *log) start() *Alert {
 		defer l.mu.Unlock()
 		return collector.Stats{Dir: l.dir, Handlers: []collector.HandlerStats{l.file}}
 	}
-	return start(Config{Causes: l.causes, Stats: stats, Diagnostics: slog.New(slog.NewTextHandler(&l.said, nil))}, func(_ context.Context, text string) error {
+	return start(Config{Causes: l.causes, Stats: stats, Diagnostics: slog.New(slog.NewTextHandler(&l.diagnostics, nil))}, func(_ context.Context, text string) error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if l.fail > 0 {
@@ -98,7 +98,7 @@ func (l *log) failNext(messages int) {
 	l.fail = messages
 }
 
-// want are texts, one in each message since the last call.
+// want checks that the messages since the last call contain the texts, one each.
 func (l *log) want(texts ...string) {
 	l.t.Helper()
 	l.mu.Lock()
@@ -115,7 +115,8 @@ func (l *log) want(texts ...string) {
 	}
 }
 
-// Each kind of error is told once, with how often it came, over failures to send it and new starts, and again after an hour of silence.
+// Each kind of error alerts once, with its count, across send failures and restarts. It alerts again after an hour of
+// silence.
 func TestToldOnce(t *testing.T) {
 	l := newLog(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -160,7 +161,7 @@ func TestToldOnce(t *testing.T) {
 	})
 }
 
-// The place in the log decides what is new, not a clock. And a crash while a message is on its way does not repeat it.
+// The log position, not a clock, decides what is new. A crash during a send does not repeat the message.
 func TestNewStart(t *testing.T) {
 	l := newLog(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -185,7 +186,7 @@ func TestNewStart(t *testing.T) {
 	})
 }
 
-// What the last version has told is not told again.
+// Groups that alerted under the previous state format do not alert again.
 func TestStateOfLastVersion(t *testing.T) {
 	l := newLog(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -204,7 +205,7 @@ func TestStateOfLastVersion(t *testing.T) {
 	})
 }
 
-// Many new groups make one message a minute, which Discord takes whole. Each is in one of them.
+// Many new groups produce one message per minute, within Discord's size limit. Every group is in one of the messages.
 func TestManyGroups(t *testing.T) {
 	l := newLog(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -225,7 +226,7 @@ func TestManyGroups(t *testing.T) {
 	})
 }
 
-// Neither a message that is new each time nor one that was told before hides a new error.
+// A new error is hidden neither by a message that differs every time nor by one that has already alerted.
 func TestNothingHidesNews(t *testing.T) {
 	l := newLog(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -259,8 +260,8 @@ func TestRetryAfter(t *testing.T) {
 		l.failNext(1)
 		l.error("at the end")
 		a.Close()
-		if l.want(); !strings.Contains(l.said.String(), "unsent=1") {
-			t.Error(l.said.String())
+		if l.want(); !strings.Contains(l.diagnostics.String(), "unsent=1") {
+			t.Error(l.diagnostics.String())
 		}
 		l.retryAfter = 2 * time.Second
 		l.failNext(1)
@@ -276,13 +277,14 @@ func TestFilteredFileIsReported(t *testing.T) {
 		a := l.start()
 		l.error("disk full")
 		a.Close()
-		if l.want("disk full"); strings.Contains(l.said.String(), "can never fire") != want {
-			t.Errorf("%q: %s", options, &l.said)
+		if l.want("disk full"); strings.Contains(l.diagnostics.String(), "can never fire") != want {
+			t.Errorf("%q: %s", options, &l.diagnostics)
 		}
 	}
 }
 
-// The earlier rules put all of logrus's text lines into one group. What it held stays quiet, and what it would have hidden alerts.
+// The older rules put all of logrus's text lines into one group. Its messages do not alert again, but those that it would
+// have hidden do.
 func TestGroupsOfEarlierRules(t *testing.T) {
 	l := newLog(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -315,7 +317,8 @@ func TestGroupsOfEarlierRules(t *testing.T) {
 
 const stackField = `,"stack":"Traceback (most recent call last):\n  File \"job.py\", line 1, in save\n    f.write(x)\nOSError: no"`
 
-// With the option, a new cause in a known group is told once, over a failure to send it and a new start. Other ids are not.
+// With Config.Causes, a new cause in a known group alerts once, across a send failure and a restart. A different ID in the
+// message is not a new cause.
 func TestNewCause(t *testing.T) {
 	for _, causes := range []bool{false, true} {
 		l := newLog(t)
@@ -345,7 +348,8 @@ func TestNewCause(t *testing.T) {
 	}
 }
 
-// The groups that the rules before had told stay quiet, with or without their records: they knew neither messages nor err.
+// Groups that alerted under rules version 1 do not alert again, whether or not their records still exist. Those rules
+// ignored messages and the field err.
 func TestUpgradeTellsNoOldGroupAgain(t *testing.T) {
 	for _, recordsGone := range []bool{false, true} {
 		l := newLog(t)

@@ -13,27 +13,28 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// Different jobs can share an app, such as "timeout" or "make", and so their groups. A group alerts once for each command.
+// Different jobs can share an app name, such as "timeout" or "make", and therefore share groups. A group alerts once for
+// each command.
 
 const (
-	maxCommands   = 50 // of a group within groups.Silence; further ones do not alert
+	maxCommands   = 50 // per group within groups.Silence; further commands do not alert
 	maxCachedJobs = 1000
 )
 
-// A command is one whose jobs have logged records of a group.
+// A command identifies a command line whose jobs have logged records of a group.
 type command struct {
 	Hash    uint32    `json:"hash"`              // covers the arguments, if they were logged
-	Name    string    `json:"name"`              // without them: it is sent to other systems
+	Name    string    `json:"name"`              // without the arguments, because it is sent to other systems
 	Unclear bool      `json:"unclear,omitempty"` // the default app name does not identify it
 	Last    time.Time `json:"last"`
 	Pending bool      `json:"pending,omitempty"` // no alert has covered it yet
 	Example string    `json:"example,omitempty"` // its first record, if the group had alerted by then
 }
 
-// commands are by group ID.
+// commands maps a group ID to that group's commands.
 type commands map[string][]command
 
-// commandOf returns the command of a record's job. It has no name for another app that sends from elsewhere.
+// commandOf returns the command of a record's job. Its Name is empty for another app that sends records from elsewhere.
 func (a *Alert) commandOf(line []byte) command {
 	tail, _ := jsonline.ScanTail(line)
 	job, app := string(wire.JobOf(tail.Run)), string(tail.App)
@@ -52,7 +53,7 @@ func (a *Alert) commandOf(line []byte) command {
 	return a.jobs[key]
 }
 
-// add notes the command of a record that the group has just counted.
+// add records the command of a record that the group has just counted.
 func (all commands) add(g *groups.Group, c command, line []byte) {
 	if c.Name == "" {
 		return
@@ -76,7 +77,7 @@ func (all commands) pending(g *groups.Group) []command {
 	return slices.DeleteFunc(slices.Clone(all[g.ID]), func(c command) bool { return !c.Pending })
 }
 
-// names lists the commands that a group's alert is about, unless its app is enough.
+// names lists the commands that a group's alert covers. It returns "" if the app name is enough.
 func (all commands) names(g *groups.Group) string {
 	var names []string
 	for _, c := range all.pending(g) {
@@ -87,7 +88,7 @@ func (all commands) names(g *groups.Group) string {
 	return strings.Join(slices.Compact(names), ", ")
 }
 
-// markSent leaves the earlier list unchanged, so that a shallow copy of the map can undo it.
+// markSent clears Pending in a copy of the list, so that a shallow copy of the map can undo the change.
 func (all commands) markSent(g *groups.Group) {
 	list := slices.Clone(all[g.ID])
 	for i := range list {

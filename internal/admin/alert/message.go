@@ -13,14 +13,14 @@ import (
 )
 
 const (
-	maxMessage = 1850 // bytes; Discord takes 2,000 characters
+	maxMessage = 1850 // bytes; Discord allows 2,000 characters
 	maxLine    = 400
 )
 
-// message says what is new, for people. It returns the groups that have found room in it.
-func message(news [][]*groups.Group, commands commands) (string, []*groups.Group) {
+// message formats the text of an alert. It also returns the groups that fit into it.
+func message(pendingGroups [][]*groups.Group, commands commands) (string, []*groups.Group) {
 	var b strings.Builder
-	for i, alike := range news {
+	for i, alike := range pendingGroups {
 		g := alike[0]
 		line := text.Clip(text.Printable(g.App)+": "+describe(g, commands.pending(g)), maxLine)
 		if g.Where != "" { // two bugs may have the same message
@@ -33,14 +33,15 @@ func message(news [][]*groups.Group, commands commands) (string, []*groups.Group
 			line += fmt.Sprintf(" (and %d more groups of this logger)", len(alike)-1)
 		}
 		if b.Len()+len(line) > maxMessage {
-			return b.String() + fmt.Sprintf(typed.Hint(`and %d more; "logbraid errors" lists them`), len(news)-i), slices.Concat(news[:i]...)
+			return b.String() + fmt.Sprintf(typed.Hint(`and %d more; "logbraid errors" lists them`), len(pendingGroups)-i), slices.Concat(pendingGroups[:i]...)
 		}
 		b.WriteString(line + "\n")
 	}
-	return strings.TrimSuffix(b.String(), "\n"), slices.Concat(news...)
+	return strings.TrimSuffix(b.String(), "\n"), slices.Concat(pendingGroups...)
 }
 
-// describe gives a new group's count and newest record, or a known group's new causes, or its record from a new command.
+// describe returns a new group's count and newest record. For a group that has already alerted, it returns the new causes,
+// or else the record from a new command.
 func describe(g *groups.Group, pending []command) string {
 	if g.Told && g.NewCauses() == nil {
 		_, line, _ := strings.Cut(cmp.Or(pending[0].Example, g.Example), " ")
@@ -58,13 +59,13 @@ func describe(g *groups.Group, pending []command) string {
 		return line
 	}
 	others := ""
-	if len(g.Messages) > 1 { // the count is not that of the record shown
+	if len(g.Messages) > 1 { // the count includes other messages than the one shown
 		others = ", with different messages, the last"
 	}
-	return fmt.Sprintf("%d times in %s on %s%s: %s", g.Count, inWords(g.Last.Sub(g.First)), g.Who(), others, line)
+	return fmt.Sprintf("%d times in %s on %s%s: %s", g.Count, formatDuration(g.Last.Sub(g.First)), g.Who(), others, line)
 }
 
-func inWords(d time.Duration) string {
+func formatDuration(d time.Duration) string {
 	switch {
 	case d < 1500*time.Millisecond:
 		return "a second"

@@ -14,17 +14,17 @@ import (
 
 const version = 1
 
-// state is what a new start must know.
+// state is the content of alerts.json, from which a restart resumes.
 type state struct {
 	Version int            `json:"version"`
 	File    string         `json:"file"`
 	Place   layout.Place   `json:"place"`
 	Groups  []groups.Group `json:"groups"`
-	Sending string         `json:"sending,omitempty"` // a message that is on its way
+	Sending string         `json:"sending,omitempty"` // the message that was being sent
 
 	Commands commands `json:"commands,omitempty"`
 
-	Rules   int            `json:"rules"`             // groups.Rules by which Groups were formed
+	Rules   int            `json:"rules"`             // the groups.Rules version that formed Groups
 	Earlier []groups.Group `json:"earlier,omitempty"` // see regroup
 
 	Told []groups.Group `json:"told,omitempty"` // version 0 has these instead of Groups, and no Place
@@ -32,7 +32,8 @@ type state struct {
 
 func (a *Alert) path() string { return layout.State(a.dir, layout.Alerts) }
 
-// load goes on where the last start has ended. Without its state it begins where this start has begun to write.
+// load resumes at the position that the previous start saved. Without a usable state it starts at began, where this start of
+// the collector began to write.
 func (a *Alert) load(began layout.Place) {
 	var s state
 	if _, err := statefile.Load(a.path(), version, &s); err != nil {

@@ -12,39 +12,39 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// regroupTime bounds the reading. Groups that it does not reach are matched by their text.
+// regroupTime bounds the time for rereading the log. Groups that are not reached in time are matched by their text.
 const regroupTime = 10 * time.Second
 
-// regroup migrates groups that were formed by older rules, so that what has alerted does not alert again.
+// regroup migrates groups that were formed by older rules, so that they do not alert again.
 //
-// An old group has no stack to compute its new identity from, but its records have. Only their last hour matters: after that
-// much silence a group alerts again anyway. A group whose records are gone is kept in a.earlier.
+// An old group has no stack from which to compute its new identity, but its records do. Only the last hour of records
+// matters, because after that much silence a group alerts again anyway. A group whose records are gone is kept in a.earlier.
 //
-// Groups of rules 1 lack only their messages, unless their records have the field err. They stay, and are counted anew.
+// Groups of rules version 1 lack only their messages, unless their records have the field err. They are kept and recounted.
 func (a *Alert) regroup(old []groups.Group, rules int) {
-	var told []groups.Group
+	var alerted []groups.Group
 	var last time.Time
 	for _, g := range old {
 		if g.Told {
-			if told = append(told, g); g.Last.After(last) {
+			if alerted = append(alerted, g); g.Last.After(last) {
 				last = g.Last
 			}
 		}
 	}
-	a.earlier = append(a.earlier, told...)
+	a.earlier = append(a.earlier, alerted...)
 	counts := map[*groups.Group]uint64{}
-	for i := 0; rules == 1 && i < len(told); i++ {
-		g := told[i].Copy()
+	for i := 0; rules == 1 && i < len(alerted); i++ {
+		g := alerted[i].Copy()
 		counts[&g], g.Count = g.Count, 0
 		a.groups.Put(&g)
 	}
-	if log, err := reader.Open(filepath.Join(a.dir, a.file)); err == nil && len(told) > 0 {
+	if log, err := reader.Open(filepath.Join(a.dir, a.file)); err == nil && len(alerted) > 0 {
 		ctx, cancel := context.WithTimeout(context.Background(), regroupTime)
 		defer cancel()
 		f := filter.Filter{Filter: record.Filter{Level: a.Level}, Since: last.Add(-groups.Silence), Until: last.Add(1)}
-		a.trouble(log.Read(ctx, reader.Request{Filter: f}, func(f reader.Found) error {
+		a.logReadError(log.Read(ctx, reader.Request{Filter: f}, func(f reader.Found) error {
 			r, err := record.Parse(f.Line)
-			if err != nil || !slices.ContainsFunc(told, func(g groups.Group) bool {
+			if err != nil || !slices.ContainsFunc(alerted, func(g groups.Group) bool {
 				return g.App == r.App && g.Logger == r.Logger && g.Level == r.Level && !r.Time.Before(g.First) && !r.Time.After(g.Last)
 			}) {
 				return nil
@@ -65,14 +65,15 @@ func (a *Alert) regroup(old []groups.Group, rules int) {
 		}
 	}
 	for _, g := range old {
-		if !g.Told { // still to be sent, and then as good as sent for its successor
+		if !g.Told { // its alert is still pending, and will cover its successor too
 			a.earlier = append(a.earlier, g)
 			a.groups.Put(&g)
 		}
 	}
 }
 
-// inherit lets a new group succeed an old one that it resembles. Each has one successor: a second is a bug that it had hidden.
+// inherit marks a new group as Told if it resembles an old one. An old group has only one successor: a second match is a
+// different bug that the old group had hidden.
 func (a *Alert) inherit(g *groups.Group) {
 	a.earlier = slices.DeleteFunc(a.earlier, func(old groups.Group) bool { return g.Last.Sub(old.Last) >= groups.Silence })
 	if i := slices.IndexFunc(a.earlier, g.Resembles); i >= 0 {
