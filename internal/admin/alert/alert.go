@@ -90,7 +90,8 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 		urls = append(urls, h.Name)
 	}
 	var whole bool
-	if a.handler, whole = source(urls, cfg.Level); !whole {
+	a.handler, whole = source(urls, cfg.Level)
+	if !whole {
 		fields := []any{"add", "json://" + filepath.ToSlash(a.dir) + "/errors.jsonl?level=" + cfg.Level.String()}
 		if a.handler >= 0 {
 			fields = append(fields, "reading", urls[a.handler])
@@ -107,7 +108,8 @@ func (a *Alert) Close() {
 	close(a.end)
 	<-a.done
 	err, more := a.read(closeTimeout), ""
-	if a.logReadError(err); errors.Is(err, context.DeadlineExceeded) {
+	a.logReadError(err)
+	if errors.Is(err, context.DeadlineExceeded) {
 		more = typed.Hint(`timed out reading the end of the log; see "logbraid errors"`)
 	}
 	if a.tail == nil {
@@ -115,7 +117,13 @@ func (a *Alert) Close() {
 	}
 	defer a.tail.Close()
 	// Continue while sending succeeds. After a failure, retry only if the webhook gave a Retry-After within closeTimeout.
-	for sent := 0; sent < maxCloseAttempts && time.Until(a.throttled) <= closeTimeout && (more != "" || len(a.pendingGroups()) > 0); sent++ {
+	for range maxCloseAttempts {
+		if time.Until(a.throttled) > closeTimeout {
+			break
+		}
+		if more == "" && len(a.pendingGroups()) == 0 {
+			break
+		}
 		time.Sleep(time.Until(a.throttled))
 		if a.sendPending(closeTimeout, more) {
 			more = ""
@@ -225,7 +233,8 @@ func (a *Alert) sendPending(limit time.Duration, lastLine string) (ok bool) {
 	defer a.save("")
 	a.due = time.Time{}
 	text, included := message(a.pendingGroups(), a.commands)
-	if text = strings.TrimSpace(text + "\n" + lastLine); text == "" {
+	text = strings.TrimSpace(text + "\n" + lastLine)
+	if text == "" {
 		return true
 	}
 	before, commandsBefore := make([]groups.Group, len(included)), maps.Clone(a.commands)

@@ -26,7 +26,8 @@ func (a *Alert) regroup(old []groups.Group, rules int) {
 	var last time.Time
 	for _, g := range old {
 		if g.Told {
-			if alerted = append(alerted, g); g.Last.After(last) {
+			alerted = append(alerted, g)
+			if g.Last.After(last) {
 				last = g.Last
 			}
 		}
@@ -45,7 +46,8 @@ func (a *Alert) regroup(old []groups.Group, rules int) {
 		a.logReadError(log.Read(ctx, reader.Request{Filter: f}, func(f reader.Found) error {
 			r, err := record.Parse(f.Line)
 			if err != nil || !slices.ContainsFunc(alerted, func(g groups.Group) bool {
-				return g.App == r.App && g.Logger == r.Logger && g.Level == r.Level && !r.Time.Before(g.First) && !r.Time.After(g.Last)
+				sameSource := g.App == r.App && g.Logger == r.Logger && g.Level == r.Level
+				return sameSource && !r.Time.Before(g.First) && !r.Time.After(g.Last)
 			}) {
 				return nil
 			}
