@@ -1,6 +1,6 @@
-// Package admin starts a collector together with what operators use to watch it: the control socket in the log
-// directory, the status page with its probes and metrics, alerts, and the OTLP input. "collector run" and the embedded master both
-// start here.
+// Package admin starts a collector together with its auxiliary services: the control socket in the log directory, the status
+// page with its probes and metrics, alerts, and the OTLP input. The standalone collector and the embedded master both start
+// here.
 package admin
 
 import (
@@ -24,21 +24,21 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Options say what runs beside the collector. The zero value is the control socket alone.
+// Options select what runs alongside the collector. The zero value enables only the control socket.
 type Options struct {
-	HTTP        string       // address of the page, as in LOGBRAID_HTTP; "": no page
-	HTTPAuth    bool         // the page needs its token on a loopback address too
-	Alert       string       // webhook or command; "": no alerts
-	AlertLevel  record.Level // zero: warn
+	HTTP        string       // address of the page, as in LOGBRAID_HTTP; "" disables it
+	HTTPAuth    bool         // require the page's token on a loopback address too
+	Alert       string       // webhook or command; "" disables alerts
+	AlertLevel  record.Level // zero means warn
 	AlertCauses bool         // also alert on a new cause in a known group
 	OTLP        otlpin.Settings
-	// Endpoints makes the routes that socket and page share. Nil: [status.Mux].
+	// Endpoints builds the routes that the socket and the page share. Nil means [status.Mux].
 	Endpoints func(report func() (status.Report, bool)) *http.ServeMux
-	// Control, if not nil, adds routes to the socket alone.
+	// Control, if not nil, adds routes that only the socket serves.
 	Control func(*http.ServeMux)
 }
 
-// Validate lists everything that is wrong with the options and the collector's configuration.
+// Validate returns all problems in the options and the collector's configuration.
 func (o Options) Validate(cfg collector.Config) error {
 	var l problem.List
 	if natsconn.Joins(cfg.NATS) {
@@ -48,20 +48,20 @@ func (o Options) Validate(cfg collector.Config) error {
 	return problem.Join(l.Err(), cfg.Validate(), address, o.OTLP.Problems().Err(), alert.Check(o.Alert, o.AlertLevel, cfg.Handlers)).Err()
 }
 
-// A Service is a running collector with its listeners and alerts. Close the collector first, then the service: alerts
-// cover the last records, and probes answer until the end.
+// A Service is a running collector with its listeners and alerts. Close the collector first and then the service, so that
+// alerts cover the last records and probes respond until the end.
 type Service struct {
 	Collector *collector.Collector
 
-	routes atomic.Pointer[http.ServeMux] // of the socket; nil during the start
+	routes atomic.Pointer[http.ServeMux] // of the socket; nil during startup
 	socket *socket
 	page   *page.Server
 	alert  *alert.Alert
 	input  *otlpin.Server
 }
 
-// Start starts the collector. The page answers from the beginning and the socket as soon as the directory is locked, so
-// that a start which waits for NATS shows as such. After an error nothing is left running.
+// Start starts the collector. The page responds immediately, and the socket as soon as the directory is locked, so that a
+// startup that is waiting for NATS can be diagnosed. After an error nothing is left running.
 func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, err error) {
 	s := &Service{}
 	defer func() {
@@ -72,8 +72,8 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	if o.Endpoints == nil {
 		o.Endpoints = status.Mux
 	}
-	dir, given := cmp.Or(cfg.Dir, "logs"), cfg.Diagnostics
-	log := cmp.Or(given, slog.New(slog.DiscardHandler))
+	dir, userLog := cmp.Or(cfg.Dir, "logs"), cfg.Diagnostics
+	log := cmp.Or(userLog, slog.New(slog.DiscardHandler))
 	start := newStartup()
 	cfg.Diagnostics = start.watch(log)
 	endpoints := start.explain(o.Endpoints(s.Report), func() bool { return s.routes.Load() != nil })
@@ -89,7 +89,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 		log.Info("serving the status page and metrics", "address", s.page.URL)
 		if s.page.Open() {
 			warnings := slog.New(slog.NewTextHandler(cmp.Or[io.Writer](cfg.ConsoleErr, os.Stderr), nil))
-			cmp.Or(given, warnings).Warn(page.OpenWarning)
+			cmp.Or(userLog, warnings).Warn(page.OpenWarning)
 		}
 	}
 	cfg.Locked = func() {
@@ -106,7 +106,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 				endpoints.ServeHTTP(w, r)
 			}
 		}))
-		if err != nil { // no warning: the log is not affected, and whoever asks is told why there is no answer
+		if err != nil { // not a warning: the log is unaffected, and clients explain the missing socket themselves
 			log.Info(program.Hint("no control socket: logbraid stats and healthcheck need --http"), "error", err)
 		}
 	}
@@ -130,12 +130,12 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	}
 	s.routes.Store(control)
 	if o.Alert != "" {
-		s.alert = alert.Start(alert.Config{To: o.Alert, Level: o.AlertLevel, Causes: o.AlertCauses, Stats: s.Collector.Stats, Diagnostics: given})
+		s.alert = alert.Start(alert.Config{To: o.Alert, Level: o.AlertLevel, Causes: o.AlertCauses, Stats: s.Collector.Stats, Diagnostics: userLog})
 	}
 	return s, nil
 }
 
-// Report returns the collector's numbers. ready is false during the start.
+// Report returns the collector's stats. ready is false during startup.
 func (s *Service) Report() (r status.Report, ready bool) {
 	if s.routes.Load() == nil {
 		return status.Report{}, false
@@ -143,7 +143,8 @@ func (s *Service) Report() (r status.Report, ready bool) {
 	return status.Of(s.Collector)()
 }
 
-// Progress grows while the collector commits or a handler takes records. A shutdown waits as long as it does.
+// Progress returns a counter that grows while the collector commits or a handler takes records. A shutdown keeps waiting as
+// long as it grows.
 func (s *Service) Progress() uint64 {
 	stats := s.Collector.Stats()
 	n := stats.Batches + stats.Foreign
@@ -153,7 +154,7 @@ func (s *Service) Progress() uint64 {
 	return n
 }
 
-// PageURL is the address of the status page, with its token if it needs one; "" without a page.
+// PageURL returns the address of the status page, with its token if it needs one. It returns "" if there is no page.
 func (s *Service) PageURL() string {
 	if s.page == nil {
 		return ""
@@ -161,7 +162,8 @@ func (s *Service) PageURL() string {
 	return s.page.URL
 }
 
-// StopInput ends the OTLP input, once the requests in progress are answered or ctx ends. Call it before the collector's Close.
+// StopInput stops the OTLP input once the requests in flight have completed or ctx ends. Call it before the collector's
+// Close.
 func (s *Service) StopInput(ctx context.Context) {
 	if s.input != nil {
 		s.input.Close(ctx)

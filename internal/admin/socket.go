@@ -12,8 +12,8 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A socket is the control socket of a log directory. It comes back when the directory has been deleted or replaced and
-// the collector has locked the new one: otherwise a health check would fail until the next restart.
+// A socket is the control socket of a log directory. It is recreated if the directory is deleted or replaced, once the
+// collector has locked the new one. Otherwise health checks would fail until the next restart.
 type socket struct {
 	dir     string
 	handler http.Handler
@@ -25,7 +25,7 @@ type socket struct {
 	file   os.FileInfo
 }
 
-// openSocket is called by the holder of the directory's lock.
+// openSocket starts serving h on the socket in dir. The caller must hold the directory's lock.
 func openSocket(dir string, h http.Handler) (*socket, error) {
 	dir, err := filepath.Abs(dir) // the program may change its working directory
 	if err != nil {
@@ -50,7 +50,7 @@ func (s *socket) listen() error {
 		_ = s.server.Close()
 	}
 	s.server = status.Serve(l, s.handler)
-	s.file, _ = os.Lstat(layout.State(s.dir, layout.Socket)) // nil is the same as no other file
+	s.file, _ = os.Lstat(layout.State(s.dir, layout.Socket)) // on error it is nil, which os.SameFile never matches
 	return nil
 }
 
@@ -66,12 +66,13 @@ func (s *socket) watch(ctx context.Context) {
 		case <-tick.C:
 		}
 		if now, err := os.Lstat(layout.State(s.dir, layout.Socket)); (err != nil || !os.SameFile(s.file, now)) && s.locked() {
-			_ = s.listen() // tried again at the next tick
+			_ = s.listen() // retried at the next tick
 		}
 	}
 }
 
-// locked reports whether this process holds the directory. If another collector has taken it, the socket is that one's.
+// locked reports whether this process holds the directory's lock. If another collector has taken it, the socket belongs to
+// that collector.
 func (s *socket) locked() bool {
 	h, held := filesystem.HolderOf(layout.State(s.dir, layout.Lock))
 	return held && h.Process == os.Getpid() && h.Machine == filesystem.ThisMachine()

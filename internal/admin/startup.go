@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// A startup remembers the collector's last warning, which is why a start that takes long has not finished.
+// A startup keeps the collector's last warning, to explain why a slow start has not finished.
 type startup struct {
 	began   time.Time
 	warning atomic.Pointer[string]
@@ -25,7 +25,8 @@ func (s *startup) String() string {
 	return text
 }
 
-// explain answers with the state of the start until it is over. Liveness and metrics are always next's.
+// explain returns a handler that responds with 503 and the startup state until over returns true. /livez and /metrics always
+// go to next.
 func (s *startup) explain(next http.Handler, over func() bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if over() || r.URL.Path == "/livez" || r.URL.Path == "/metrics" {
@@ -36,7 +37,7 @@ func (s *startup) explain(next http.Handler, over func() bool) http.Handler {
 	})
 }
 
-// watch returns a logger that passes everything on to log.
+// watch returns a logger that records the last warning and forwards everything to log.
 func (s *startup) watch(log *slog.Logger) *slog.Logger {
 	return slog.New(warnings{log.Handler(), &s.warning})
 }
