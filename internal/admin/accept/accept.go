@@ -1,4 +1,5 @@
-// Package accept is "verify --accept": it settles the findings of log directories, whether their collectors run or not.
+// Package accept implements "verify --accept". It settles the findings of log directories, with or without a running
+// collector.
 package accept
 
 import (
@@ -20,13 +21,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// patience is how long a running collector may take to commit a settlement. It looks for one every second.
-const patience = 10 * time.Second
+// commitTimeout is how long a running collector may take to commit a settlement. It polls for one every second.
+const commitTimeout = 10 * time.Second
 
-// Findings verifies directories as one log, accepts what it finds in the name of by, and returns the report of verifying again.
+// Findings verifies dirs as one log, accepts the findings on behalf of by, and returns the report of a new verification.
 // changed is false if there was nothing to accept.
 func Findings(ctx context.Context, dirs []string, by, reason string, o verify.Options) (_ *verify.Report, changed bool, err error) {
-	// Where no collector runs, the first round also recovers the directory, which may show the same damage in other terms.
+	// Without a running collector, the first round also recovers the directory. The same damage may then appear as a
+	// different finding, so a second round follows.
 	for round, again := 0, true; ; round++ {
 		r, err := verify.Examine(ctx, dirs, o)
 		if err != nil || !again {
@@ -47,7 +49,7 @@ func Findings(ctx context.Context, dirs []string, by, reason string, o verify.Op
 	}
 }
 
-// commit returns when a settlement is in the directory's journal and log.
+// commit submits a settlement and waits until it is in the directory's journal and log.
 func commit(ctx context.Context, dir string, s journal.Settlement) (running bool, err error) {
 	path := layout.State(dir, layout.Settlement)
 	if err := filesystem.MkdirAll(layout.State(dir), 0o700); err != nil {
@@ -61,7 +63,7 @@ func commit(ctx context.Context, dir string, s journal.Settlement) (running bool
 			_ = os.Remove(path) // a later start must not accept what was reported as failed
 		}
 	}()
-	for end := time.Now().Add(patience); ; {
+	for end := time.Now().Add(commitTimeout); ; {
 		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 			return running, committed(dir, s)
 		}
@@ -83,7 +85,7 @@ func commit(ctx context.Context, dir string, s journal.Settlement) (running bool
 	}
 }
 
-// committed fails unless the journal has the settlement.
+// committed returns an error unless the journal has the settlement.
 func committed(dir string, s journal.Settlement) error {
 	h, err := layout.ReadJournal(dir)
 	if err != nil {
