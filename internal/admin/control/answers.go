@@ -13,24 +13,25 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Answers are what workers said to a change of levels.
+// Answers are the workers' acknowledgements of a level change.
 type Answers struct {
 	Records []record.Record   // "level changed", one for each run that applied it
-	Silent  []record.Identity // runs that match, have not ended, and did not answer in time
+	Silent  []record.Identity // matching runs that have not ended and did not acknowledge in time
 
 	change string
-	hidden string // the filter that may have kept answers out of the file that was read
+	hidden string // describes a filter that may have kept acknowledgements out of the file
 }
 
-// mostSilent is how many silent workers are named.
-const mostSilent = 10
+// maxSilentNames is how many unresponsive workers are listed by name.
+const maxSilentNames = 10
 
-// Write prints a line for each worker on out, and who is missing on notes. No answer at all is an error.
+// Write prints a line for each worker to out, and the unresponsive workers to notes. It returns an error if no worker
+// acknowledged.
 func (a Answers) Write(out, notes io.Writer) error {
-	// A Go worker under a wrapper answers twice: its own publisher, and the relay of what it prints.
-	follows := map[string]bool{}
+	// A Go worker under a wrapper acknowledges twice: through its own publisher, and through the relay of its output.
+	hasPublisher := map[string]bool{}
 	for _, r := range a.Records {
-		follows[name(r.Identity)] = follows[name(r.Identity)] || !filterOnly(r)
+		hasPublisher[name(r.Identity)] = hasPublisher[name(r.Identity)] || !filterOnly(r)
 	}
 	for _, r := range a.Records {
 		levels, _ := r.Str("levels")
@@ -38,7 +39,7 @@ func (a Answers) Write(out, notes io.Writer) error {
 		until := r.Time.Local().Add(time.Duration(seconds * float64(time.Second))).Format(time.TimeOnly)
 		line := fmt.Sprintf("%s logs %s until %s", name(r.Identity), levels, until)
 		if note, ok := r.Str("note"); ok {
-			if follows[name(r.Identity)] {
+			if hasPublisher[name(r.Identity)] {
 				continue
 			}
 			line += " (" + note + ")"
@@ -60,8 +61,8 @@ func (a Answers) Write(out, notes io.Writer) error {
 		}
 		slices.Sort(names)
 		names = slices.Compact(names)
-		if more := len(names) - mostSilent; more > 0 {
-			names = append(names[:mostSilent], fmt.Sprintf("and %d more", more))
+		if more := len(names) - maxSilentNames; more > 0 {
+			names = append(names[:maxSilentNames], fmt.Sprintf("and %d more", more))
 		}
 		fmt.Fprintf(notes, program.Hint("no answer yet from %s: backlogged, stopped or disconnected. The change still applies; late answers: logbraid logs --where change=%s\n"),
 			strings.Join(names, ", "), a.change)
@@ -78,7 +79,7 @@ func (a Answers) Write(out, notes io.Writer) error {
 
 func name(id record.Identity) string { return text.Printable(id.App + "/" + id.Worker) }
 
-// filterOnly reports whether the answer comes from a relay, which can only drop lines that its program has printed.
+// filterOnly reports whether an acknowledgement is from a relay, which can only drop lines that its program has printed.
 func filterOnly(r record.Record) bool {
 	_, only := r.Str("note")
 	return only

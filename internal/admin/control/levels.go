@@ -22,24 +22,26 @@ import (
 )
 
 const (
-	// AnswerTime is how long a level change always waits for answers: a worker that has logged nothing yet is unknown.
+	// AnswerTime is the minimum time that a level change waits for acknowledgements. A worker that has not logged yet is
+	// unknown to the collector, but may still acknowledge.
 	AnswerTime = 2 * time.Second
 
 	// requestTimeout bounds each request of a level change.
 	requestTimeout = 5 * time.Second
 )
 
-// A LevelRequest is a change of levels, and how to wait for the workers.
+// A LevelRequest is a level change, with options for waiting for the workers.
 type LevelRequest struct {
 	collector.LevelChange
-	// Wait is how long to wait for a running worker whose answer is queued behind its other records. At least AnswerTime.
+	// Wait is how long to wait for a running worker whose acknowledgement is queued behind its other records. The minimum is
+	// AnswerTime.
 	Wait time.Duration
 	// Local is a collector in this process, which is called instead of the socket. It may be nil.
 	Local *collector.Collector
 }
 
-// ChangeLevels has running workers log at other levels, and collects their answers, which are records in the log. A reset
-// has none.
+// ChangeLevels changes the levels of running workers and collects their acknowledgements, which are records in the log. A
+// reset is not acknowledged.
 func (c *Client) ChangeLevels(ctx context.Context, req LevelRequest) (Answers, error) {
 	if req.Levels == "reset" {
 		return Answers{}, c.send(ctx, req)
@@ -71,15 +73,15 @@ func (c *Client) ChangeLevels(ctx context.Context, req LevelRequest) (Answers, e
 	if err := c.send(ctx, req); err != nil {
 		return Answers{}, err
 	}
-	least, most := time.After(AnswerTime), time.After(max(req.Wait, AnswerTime))
-	for least != nil || len(a.Silent) > 0 {
+	minWait, maxWait := time.After(AnswerTime), time.After(max(req.Wait, AnswerTime))
+	for minWait != nil || len(a.Silent) > 0 {
 		select {
 		case r := <-records:
 			a.Records = append(a.Records, r)
 			a.Silent = slices.DeleteFunc(a.Silent, func(id record.Identity) bool { return id.Run == r.Run })
-		case <-least:
-			least = nil
-		case <-most:
+		case <-minWait:
+			minWait = nil
+		case <-maxWait:
 			return a, nil
 		case err := <-failed:
 			return a, cmp.Or(ctx.Err(), err)
@@ -110,20 +112,20 @@ func (c *Client) send(ctx context.Context, req LevelRequest) error {
 	return status.Target{Dir: c.Dir}.ChangeLevels(ctx, req.LevelChange)
 }
 
-// hidden says why the file in which answers are looked for may lack some; "" if it gets them all.
+// hidden explains why the log file may lack some acknowledgements, or returns "" if it gets them all.
 func (c *Client) hidden() string {
 	if c.NATS != nil {
 		return ""
 	}
 	log, _ := layout.Find(c.Dir) // readAnswers reports the error
 	switch log.Output.Filter {
-	case "", "level=debug", "level=info", "level=warn": // an answer is a warning
+	case "", "level=debug", "level=info", "level=warn": // an acknowledgement is a warning
 		return ""
 	}
 	return log.Output.Lacks()
 }
 
-// running lists the runs that should answer. A user may change levels without the right to see stats; none is known then.
+// running lists the runs that should acknowledge. It returns none if the user may change levels but not read stats.
 func (c *Client) running(ctx context.Context, req LevelRequest) (runs []record.Identity) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -137,7 +139,8 @@ func (c *Client) running(ctx context.Context, req LevelRequest) (runs []record.I
 	return runs
 }
 
-// readAnswers passes the answers to a change to take until ctx ends. It closes listening when it would see each of them.
+// readAnswers calls take for each acknowledgement of a change until ctx ends. It closes listening once it can no longer miss
+// one.
 func (c *Client) readAnswers(ctx context.Context, change string, listening chan<- struct{}, take func(line []byte)) error {
 	own, fields := record.Filter{Loggers: []string{wire.OwnLogger}}, map[string]string{"change": change, "msg": "level changed"}
 	if c.NATS == nil {
@@ -163,7 +166,7 @@ func (c *Client) readAnswers(ctx context.Context, change string, listening chan<
 	defer answers.Close()
 	close(listening)
 	for r, err := range answers.Records(ctx) {
-		if err == nil { // a gap that held an answer leaves its worker among the silent ones
+		if err == nil { // if a gap held an acknowledgement, its worker stays in Silent
 			take(r.Line)
 		}
 	}

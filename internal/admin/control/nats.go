@@ -19,14 +19,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// replyGap is how long a request waits for one more reply. NATS does not say how many subscribers it has reached.
+// replyGap is how long a request waits for a further reply. NATS does not report how many subscribers a request reached.
 const replyGap = 300 * time.Millisecond
 
-// A bus is a connection that is made by the first request.
+// A bus is a NATS connection that the first request opens.
 type bus struct {
-	mu     sync.Mutex // held during a request, so that a failure belongs to it
+	mu     sync.Mutex // held during a request, so that an asynchronous error can be attributed to it
 	conn   *nats.Conn
-	events chan error // nil: connected
+	events chan error // connection errors; a nil event means connected
 }
 
 func (b *bus) close() {
@@ -57,7 +57,7 @@ func (b *bus) connectLocked(ctx context.Context, cfg natsconn.Config) (err error
 	}
 	for !b.conn.IsConnected() {
 		select {
-		case failure := <-b.events: // another server of the list may answer
+		case failure := <-b.events: // another server in the list may be reachable
 			err = cmp.Or(failure, err)
 		case <-ctx.Done():
 			return cmp.Or(err, context.Cause(ctx))
@@ -71,8 +71,8 @@ type serviceError struct{ code, text string }
 
 func (e *serviceError) Error() string { return e.text }
 
-// gather sends one request and passes each reply to take, which reports whether more are known to be due. It ends when
-// none is due and none has come for replyGap, or with ctx. No reply at all is an error.
+// gather sends one request and passes each reply to take, which reports whether more replies are expected. It returns when
+// ctx ends, or when no reply has arrived for replyGap, plus AnswerTime if more are expected. No reply at all is an error.
 func (c *Client) gather(ctx context.Context, subject string, request []byte, take func(reply []byte) (due bool, err error)) error {
 	b := &c.bus
 	b.mu.Lock()
@@ -96,8 +96,8 @@ func (c *Client) gather(ctx context.Context, subject string, request []byte, tak
 			if m.Header.Get("Status") == "503" {
 				return fmt.Errorf("%w for the prefix %q on this NATS server", status.ErrNotRunning, c.prefix())
 			}
-			if wrong := m.Header.Get(micro.ErrorHeader); wrong != "" {
-				return &serviceError{m.Header.Get(micro.ErrorCodeHeader), wrong}
+			if message := m.Header.Get(micro.ErrorHeader); message != "" {
+				return &serviceError{m.Header.Get(micro.ErrorCodeHeader), message}
 			}
 			due, err := take(m.Data)
 			if err != nil {

@@ -53,7 +53,7 @@ func TasksIn(ctx context.Context, dirs []string, limit int) (wire.TaskList, erro
 			standby = err
 		case status.IsNotFound(err):
 			return wire.TaskList{}, fmt.Errorf("%s: %w", dirs[i], errNoTasks)
-		case errors.Is(err, status.ErrNoSocket): // its advice, --http, does not apply
+		case errors.Is(err, status.ErrNoSocket): // drop its advice to use --http, which cannot list tasks
 			return wire.TaskList{}, fmt.Errorf("%s: %w", dirs[i], status.ErrNoSocket)
 		case !errors.Is(err, status.ErrNotRunning):
 			return wire.TaskList{}, err
@@ -82,7 +82,7 @@ func (c *Client) tasksOverNATS(ctx context.Context, limit int) (wire.TaskList, e
 		return len(lists) < len(collectors), err
 	})
 	if refused, ok := errors.AsType[*serviceError](err); ok && refused.code == "400" {
-		err = errNoTasks // it took the request for a malformed level change
+		err = errNoTasks // an old collector treats the request as a malformed level change
 	}
 	if err != nil {
 		return wire.TaskList{}, err
@@ -97,7 +97,7 @@ func (c *Client) tasksOverNATS(ctx context.Context, limit int) (wire.TaskList, e
 	return all, nil
 }
 
-// UnansweredNote names the workers whose tasks may be missing from a list; "" if there are none.
+// UnansweredNote names the workers whose tasks may be missing from a list, or returns "" if there are none.
 func UnansweredNote(list wire.TaskList) string {
 	if len(list.Unanswered) == 0 {
 		return ""
