@@ -7,11 +7,11 @@ import (
 	"net/http"
 )
 
-// Call posts a request as JSON to a route that a master has added to its socket, and decodes the answer.
+// Call posts a request as JSON to a route of the control socket, and decodes the response into answer.
 func (t Target) Call(ctx context.Context, path string, request, answer any) error {
 	body, err := json.Marshal(request)
 	if err == nil {
-		body, err = t.ask(ctx, http.MethodPost, path, body)
+		body, err = t.do(ctx, http.MethodPost, path, body)
 	}
 	if err != nil {
 		return err

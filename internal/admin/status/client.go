@@ -21,9 +21,9 @@ import (
 )
 
 var (
-	// ErrNotRunning comes when no collector answers, and none holds the log directory.
+	// ErrNotRunning is returned when no collector responds and none holds the log directory's lock.
 	ErrNotRunning = errors.New("no collector is running")
-	// ErrNoSocket comes when a collector holds the log directory and does not answer on its socket.
+	// ErrNoSocket is returned when a collector holds the log directory's lock but does not respond on its socket.
 	ErrNoSocket = errors.New("a collector is running, but has no socket here")
 )
 
@@ -47,14 +47,13 @@ func IsStandby(err error) bool {
 	return ok && e.status == http.StatusMisdirectedRequest
 }
 
-// A Target is a collector to ask: that of a log directory on this machine, or
-// the one at an HTTP address.
+// A Target identifies a collector, by its log directory on this machine or by its HTTP address.
 type Target struct {
 	Dir     string // used when Address is empty
 	Address string // host:port
 }
 
-// Stats asks for the numbers.
+// Stats fetches the collector's stats.
 func (t Target) Stats(ctx context.Context) (Report, error) {
 	var r Report
 	body, err := t.get(ctx, "/stats")
@@ -67,8 +66,7 @@ func (t Target) Stats(ctx context.Context) (Report, error) {
 	return r, nil
 }
 
-// Health returns nil when the collector says that it is well, and otherwise what
-// it says.
+// Health returns nil if the collector is healthy, and otherwise the reason that it gives.
 func (t Target) Health(ctx context.Context) error {
 	_, err := t.get(ctx, "/readyz")
 	return err
@@ -81,24 +79,24 @@ func (t Target) String() string {
 	return t.Dir
 }
 
-// ChangeLevels has a collector of this machine change the levels of its workers, see [collector.Collector.ChangeLevels].
+// ChangeLevels asks a collector on this machine to change its workers' levels. See [collector.Collector.ChangeLevels].
 func (t Target) ChangeLevels(ctx context.Context, change collector.LevelChange) error {
 	body, err := json.Marshal(change)
 	if err == nil {
-		_, err = t.ask(ctx, http.MethodPost, "/levels", body)
+		_, err = t.do(ctx, http.MethodPost, "/levels", body)
 	}
 	return err
 }
 
 func (t Target) get(ctx context.Context, path string) ([]byte, error) {
-	return t.ask(ctx, http.MethodGet, path, nil)
+	return t.do(ctx, http.MethodGet, path, nil)
 }
 
-func (t Target) ask(ctx context.Context, method, path string, send []byte) ([]byte, error) {
+func (t Target) do(ctx context.Context, method, path string, send []byte) ([]byte, error) {
 	transport := &http.Transport{DisableKeepAlives: true}
 	host := t.Address
 	if host == "" {
-		host = "collector" // any: the socket is dialled whatever the name
+		host = "collector" // arbitrary: DialContext ignores it
 		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx, t.Dir) }
 	}
 	req, err := http.NewRequestWithContext(ctx, method, "http://"+host+path, bytes.NewReader(send))
@@ -108,7 +106,7 @@ func (t Target) ask(ctx context.Context, method, path string, send []byte) ([]by
 	resp, err := (&http.Client{Transport: transport}).Do(req)
 	if err != nil {
 		if errors.Is(err, fs.ErrNotExist) || platform.IsRefused(err) {
-			return nil, t.nobodyListens()
+			return nil, t.unreachableError()
 		}
 		return nil, fmt.Errorf("ask %s: %w", t, err)
 	}
@@ -123,8 +121,9 @@ func (t Target) ask(ctx context.Context, method, path string, send []byte) ([]by
 	return body, nil
 }
 
-// nobodyListens asks the directory's lock whether there is a collector all the same.
-func (t Target) nobodyListens() error {
+// unreachableError returns ErrNoSocket if the directory's lock shows that a collector is running, and otherwise
+// ErrNotRunning.
+func (t Target) unreachableError() error {
 	if t.Address == "" {
 		if holder, held := filesystem.HolderOf(layout.State(t.Dir, layout.Lock)); held {
 			return fmt.Errorf("%w: %s is held by %s. It is starting or stopping, runs on another machine, or the file system has no "+
@@ -135,7 +134,7 @@ func (t Target) nobodyListens() error {
 }
 
 func dial(ctx context.Context, dir string) (net.Conn, error) {
-	// For a socket that is missing, Windows gives a dial all kinds of errors.
+	// On Windows, dialing a missing socket returns various errors, so check for it first.
 	if _, err := os.Lstat(layout.State(dir, layout.Socket)); errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}

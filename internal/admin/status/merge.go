@@ -34,7 +34,7 @@ func Merge(reports []Report) Report {
 	return NewReport(all)
 }
 
-// Verdict returns that over the logs of running collectors, and others that no collector writes.
+// Verdict returns the combined verdict of the running collectors' logs and of stored logs, which have no collector.
 func Verdict(reports []Report, stored ...verdict.Log) verdict.Verdict {
 	logs, shared := slices.Clone(stored), len(reports) > 1 && disjoint(reports)
 	for _, r := range reports {
@@ -48,7 +48,7 @@ func Verdict(reports []Report, stored ...verdict.Log) verdict.Verdict {
 	return verdict.Merge(logs...)
 }
 
-// Share is a run as the verdict takes it.
+// Share converts a run's stats to the form that package verdict uses.
 func Share(run collector.RunStats) verdict.Share {
 	return verdict.Share{
 		Run: run.Run, Name: run.App + "/" + run.Worker, Last: run.Logged, Dropped: run.Dropped, Lost: run.Lost, Unseen: run.Unseen, Excess: run.Excess,
@@ -71,7 +71,8 @@ func disjoint(reports []Report) bool {
 	return true
 }
 
-// capByTotals caps the counts of records by the merged totals: what one collector has not seen, another may have written.
+// capByTotals caps the findings' record counts at the merged totals: one collector may have written records that another has
+// not seen.
 func capByTotals(findings []verdict.Finding, t collector.Totals) verdict.Verdict {
 	most := map[verdict.Cause]uint64{verdict.Lost: t.Lost, verdict.Dropped: t.Dropped, verdict.Unseen: t.Unseen}
 	findings = verdict.Of(findings...).Findings
@@ -83,7 +84,7 @@ func capByTotals(findings []verdict.Finding, t collector.Totals) verdict.Verdict
 	return verdict.Of(findings...)
 }
 
-// mergeRuns leaves one entry of each run, and corrects the totals. disjoint says that no record goes to two collectors.
+// mergeRuns keeps one entry for each run and corrects the totals. disjoint means that no record goes to two collectors.
 func mergeRuns(all *collector.Stats, disjoint bool) {
 	var runs []collector.RunStats
 	at := make(map[string]int, len(all.Runs))
@@ -98,7 +99,7 @@ func mergeRuns(all *collector.Stats, disjoint bool) {
 			a, b = b, a
 		}
 		all.Totals = all.Totals.Sub(a.Totals).Sub(b.Totals)
-		if disjoint { // a has come furthest, and b accounts for some of what a has not seen
+		if disjoint { // a has the higher seq, and b accounts for some of a's unseen records
 			written := min(a.Unseen, b.Written)
 			lost := min(a.Unseen-written, b.Lost)
 			a.Written, a.Lost, a.Unseen = a.Written+written, a.Lost+lost, a.Unseen-written-lost

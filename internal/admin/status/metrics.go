@@ -11,8 +11,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// A metric is read from the collector's numbers when Prometheus asks; there is no second copy of them. None has a label for
-// workers: names come and go, and a time series for each would stay. collector stats has them.
+// A metric is computed from the collector's stats at scrape time; there is no second copy of them. No metric has a worker
+// label: worker names change often, and each would leave a time series behind. "logbraid stats" has the numbers per worker.
 type metric struct {
 	name, help string // a counter's name ends in _total
 	value      func(Report) float64
@@ -24,7 +24,7 @@ func counter(name, help string, value func(Report) uint64) metric {
 
 func gauge(name, help string, value func(Report) float64) metric { return metric{name, help, value} }
 
-// ofStream is 0 in direct delivery.
+// ofStream returns a gauge of the stream's stats. It is 0 in direct delivery.
 func ofStream(name, help string, value func(*collector.StreamStats) uint64) metric {
 	return gauge("stream_"+name, help, func(r Report) float64 {
 		if r.Stream == nil {
@@ -34,18 +34,18 @@ func ofStream(name, help string, value func(*collector.StreamStats) uint64) metr
 	})
 }
 
-func one(set bool) float64 {
+func boolValue(set bool) float64 {
 	if set {
 		return 1
 	}
 	return 0
 }
 
-// sinceStart makes a counter that begins at zero with the process, as Prometheus expects, of a total that earlier starts count in.
-// It is never negative, although lost records may still be found.
+// sinceStart converts a total that includes earlier starts to a counter that begins at zero with the process, as Prometheus
+// expects. It is clamped at zero, because a total can shrink when lost records are found.
 func sinceStart(now, before uint64) uint64 { return now - min(now, before) }
 
-// free is NaN where it is not known: no alert comes of that.
+// free returns the free disk space in bytes, or NaN if it is unknown, so that no alert fires.
 func free(r Report) float64 {
 	n, err := filesystem.Free(r.Dir)
 	if err != nil {
@@ -94,15 +94,15 @@ var metrics = []metric{
 	gauge("runs", "Runs in the run table.", func(r Report) float64 { return float64(len(r.Runs)) }),
 	gauge("workers_active", "Open runs that sent a message in the last 17 seconds.", func(r Report) float64 { return float64(r.Active) }),
 	counter("workers_vanished", "Runs that went silent without closing, including those that came back.", func(r Report) uint64 { return r.Vanished }),
-	gauge("rejecting", "1 while every batch of some worker is rejected.", func(r Report) float64 { return one(r.Rejecting != "") }),
-	gauge("source_blocked", "1 while records cannot arrive although NATS is connected.", func(r Report) float64 { return one(r.Blocked != "") }),
+	gauge("rejecting", "1 while every batch of some worker is rejected.", func(r Report) float64 { return boolValue(r.Rejecting != "") }),
+	gauge("source_blocked", "1 while records cannot arrive although NATS is connected.", func(r Report) float64 { return boolValue(r.Blocked != "") }),
 	gauge("partitions_untaken", "Partitions without a collector.", untaken),
-	gauge("standby", "1 while this collector of a failover pair waits to take over.", func(r Report) float64 { return one(r.Role == collector.RoleStandby) }),
-	gauge("connected", "1 while connected to NATS.", func(r Report) float64 { return one(r.Connected) }),
-	gauge("stalled", "1 while nothing can be committed.", func(r Report) float64 { return one(r.Stalled != "") }),
+	gauge("standby", "1 while this collector of a failover pair waits to take over.", func(r Report) float64 { return boolValue(r.Role == collector.RoleStandby) }),
+	gauge("connected", "1 while connected to NATS.", func(r Report) float64 { return boolValue(r.Connected) }),
+	gauge("stalled", "1 while nothing can be committed.", func(r Report) float64 { return boolValue(r.Stalled != "") }),
 	gauge("disk_free_bytes", "Free space on the disk of the log directory.", free),
 	gauge("buffer_full_ratio", "Highest buffer usage that a worker reported last, 0 to 1. At 1 its log calls block or drop records.", fullest),
-	ofStream("unreadable", "1 while the stream cannot be read, or its backlog makes no progress.", func(s *collector.StreamStats) uint64 { return uint64(one(s.Trouble != "")) }),
+	ofStream("unreadable", "1 while the stream cannot be read, or its backlog makes no progress.", func(s *collector.StreamStats) uint64 { return uint64(boolValue(s.Trouble != "")) }),
 	ofStream("pending_messages", "Messages in the stream that are not in the log yet.", func(s *collector.StreamStats) uint64 { return s.Pending }),
 	ofStream("committed_seq", "Stream sequence up to which all messages are in the log.", func(s *collector.StreamStats) uint64 { return s.Committed }),
 	ofStream("pending_bytes", "Estimated size of the pending messages.", func(s *collector.StreamStats) uint64 { return s.PendingBytes }),
@@ -128,7 +128,8 @@ const delayHelp = "Latency from the log call to the file. All records of a batch
 
 var label = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
-// writeMetrics writes Prometheus's text format, without its library: a program that is a master is not to link that.
+// writeMetrics writes the Prometheus text format by hand, so that a program that embeds a master need not link the client
+// library.
 func (r Report) writeMetrics(w io.Writer) {
 	for _, m := range metrics {
 		head(w, m.name, m.help, "gauge")
@@ -146,7 +147,7 @@ func (r Report) writeMetrics(w io.Writer) {
 		}
 	}
 	head(w, "delay_seconds", delayHelp, "histogram")
-	var sum uint64 // each bucket counts the smaller ones, too
+	var sum uint64 // buckets are cumulative
 	for i, n := range r.Delays.Records {
 		bound := collector.DelaySteps[i].Seconds()
 		if sum += n; i == len(r.Delays.Records)-1 {
@@ -157,19 +158,19 @@ func (r Report) writeMetrics(w io.Writer) {
 	fmt.Fprintf(w, "logbraid_delay_seconds_sum %v\nlogbraid_delay_seconds_count %d\n", r.Delays.Seconds, sum)
 }
 
-// writeState writes the metrics that exist during the start too, so that one which is stuck can fire an alert.
+// writeState writes the metrics that also exist during startup, so that a stuck startup can fire an alert.
 func writeState(w io.Writer, starting, ready bool) {
 	head(w, "starting", "1 until the collector has recovered its directory and subscribed.", "gauge")
-	fmt.Fprintf(w, "logbraid_starting %v\n", one(starting))
+	fmt.Fprintf(w, "logbraid_starting %v\n", boolValue(starting))
 	head(w, "ready", "1 while the collector is healthy, as /readyz reports.", "gauge")
-	fmt.Fprintf(w, "logbraid_ready %v\n", one(ready))
+	fmt.Fprintf(w, "logbraid_ready %v\n", boolValue(ready))
 }
 
 func (r Report) writeVerdict(w io.Writer) {
 	v := r.Verdict.With()
 	head(w, "verdict", "1 for the state of the log directory: complete, incomplete or unknown.", "gauge")
 	for _, state := range []verdict.State{verdict.Complete, verdict.Incomplete, verdict.Unknown} {
-		fmt.Fprintf(w, "logbraid_verdict{state=%q} %v\n", state, one(v.State == state))
+		fmt.Fprintf(w, "logbraid_verdict{state=%q} %v\n", state, boolValue(v.State == state))
 	}
 	head(w, "verdict_findings", "Findings that count against the verdict, by cause. Survives restarts.", "gauge")
 	for _, cause := range verdict.Causes() {

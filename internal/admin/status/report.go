@@ -1,6 +1,6 @@
-// Package status carries a running collector's numbers to whoever asks for them: as
-// JSON and as a table, over a Unix socket in the log directory (so that nothing
-// needs to be configured to ask a collector on the same machine) and over HTTP.
+// Package status serves, fetches and formats a running collector's stats, as JSON, metrics or a table. It uses HTTP, over
+// TCP or over a Unix socket in the log directory. The socket needs no configuration to reach a collector on the same
+// machine.
 package status
 
 import (
@@ -17,10 +17,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// Report is what GET /stats answers: the collector's numbers.
+// Report is the response to GET /stats: the collector's stats.
 type Report struct{ collector.Stats }
 
-// NewReport puts the runs in order.
+// NewReport returns a Report with the runs sorted by app, worker and run.
 func NewReport(s collector.Stats) Report {
 	r := Report{s}
 	slices.SortFunc(r.Runs, func(a, b collector.RunStats) int {
@@ -29,12 +29,12 @@ func NewReport(s collector.Stats) Report {
 	return r
 }
 
-// Of returns what reports on a collector of this process.
+// Of returns a report function for a collector in this process.
 func Of(c *collector.Collector) func() (r Report, ready bool) {
 	return func() (Report, bool) { return NewReport(c.Stats()), true }
 }
 
-// Health is nil when the collector can do its work.
+// Health returns nil if the collector can do its work, and otherwise the reason.
 func (r Report) Health() error {
 	switch {
 	case r.Stalled != "":
@@ -51,12 +51,14 @@ func (r Report) Health() error {
 	return nil
 }
 
-// hung is how long the writer may take for one round. A slow disk takes seconds; only a new process helps one that hangs.
-const hung = time.Minute
+// hangTimeout is how long one iteration of the writer may take. A slow disk takes seconds. Only a restart helps a writer
+// that hangs.
+const hangTimeout = time.Minute
 
-// Live is nil unless the process is to be started again. What is wrong outside of it, a server that is away or a full disk, does not count.
+// Live returns an error if the process should be restarted. External problems, such as an unreachable server or a full disk,
+// do not count.
 func (r Report) Live() error {
-	if took := time.Since(r.Turned); took > hung {
+	if took := time.Since(r.Turned); took > hangTimeout {
 		return fmt.Errorf("the writer has been stalled for %s", took.Round(time.Second))
 	}
 	return nil
@@ -70,34 +72,34 @@ func (r Report) needsPartner() bool {
 	return r.Role != "" && partial
 }
 
-// Headline is the first line of the page and of top: health, then the verdict. ok means healthy and complete.
+// Headline returns the first line of the status page and of top: health, then the verdict. ok means healthy and complete.
 func (r Report) Headline() (text string, ok bool) {
 	v := r.Verdict.With()
-	holds := "The log is " + v.String()
+	verdictText := "The log is " + v.String()
 	if v.State == verdict.Unknown {
-		holds = "Completeness is " + v.String()
+		verdictText = "Completeness is " + v.String()
 	}
 	if !v.Complete() && r.SinceStart.Complete() && r.Logged > r.Before.Logged {
-		holds += ". Nothing is missing since this start"
+		verdictText += ". Nothing is missing since this start"
 	}
 	if r.needsPartner() {
-		holds += ". For " + pairVerdict
+		verdictText += ". For " + pairVerdict
 	}
 	switch err := r.Health(); {
 	case err != nil && v.Complete():
 		return "Records are not arriving: " + err.Error(), false
 	case err != nil:
-		return "Records are not arriving: " + err.Error() + ". " + holds, false
+		return "Records are not arriving: " + err.Error() + ". " + verdictText, false
 	case r.Role == collector.RoleStandby:
-		return "Standing by for another collector. " + holds, v.Without(verdict.Unseen, verdict.Unfinished).Complete()
+		return "Standing by for another collector. " + verdictText, v.Without(verdict.Unseen, verdict.Unfinished).Complete()
 	case r.Partitions != nil && len(r.Partitions.Untaken) > 0:
-		return "No collector takes partitions " + wire.Ranges(r.Partitions.Untaken) + ". " + holds, false
+		return "No collector takes partitions " + wire.Ranges(r.Partitions.Untaken) + ". " + verdictText, false
 	case r.Active == 0 && v.Count(verdict.Unfinished) == 0:
-		return "No worker is connected. " + holds, v.Complete()
+		return "No worker is connected. " + verdictText, v.Complete()
 	case !v.Complete():
-		return holds, false
+		return verdictText, false
 	case v.Accepted != nil:
-		return "Every record is arriving. " + holds, true
+		return "Every record is arriving. " + verdictText, true
 	}
 	return "Every record is arriving", true
 }

@@ -14,8 +14,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// Mux answers GET /stats and /metrics with the report, and with 200 or 503 GET /livez (is the process to go on, or to be started again?)
-// and GET /readyz (can it do its work?). ready is false as long as there is nothing to report about.
+// Mux serves the report at GET /stats and /metrics. It also serves two probes that respond with 200 or 503: GET /livez fails
+// if the process should be restarted, and GET /readyz if the collector cannot do its work. ready is false while the
+// collector is starting.
 func Mux(report func() (r Report, ready bool)) *http.ServeMux {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /stats", func(w http.ResponseWriter, _ *http.Request) {
@@ -25,7 +26,7 @@ func Mux(report func() (r Report, ready bool)) *http.ServeMux {
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(r) // fails only when the client has gone
+		_ = json.NewEncoder(w).Encode(r) // fails only if the client has disconnected
 	})
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
@@ -51,12 +52,12 @@ func Mux(report func() (r Report, ready bool)) *http.ServeMux {
 	}
 	probe("/livez", Report.Live, nil)
 	probe("/readyz", Report.Health, errStarting)
-	probe("/healthz", Report.Health, errStarting) // its name in the first release
+	probe("/healthz", Report.Health, errStarting) // the first release's name for /readyz
 	return mux
 }
 
-// Control adds to a Mux what changes something or shows a program's data. Only the socket of a log directory offers it: who
-// may use that may read the log anyway.
+// Control adds the routes that change state or expose a program's data. Only the socket of a log directory serves them,
+// because anyone who can use it can read the log anyway.
 func Control(mux *http.ServeMux, c *collector.Collector) {
 	mux.HandleFunc("POST /tasks", func(w http.ResponseWriter, r *http.Request) {
 		var limit int
@@ -73,7 +74,7 @@ func Control(mux *http.ServeMux, c *collector.Collector) {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}
-		_ = json.NewEncoder(w).Encode(list) // fails only when the client has gone
+		_ = json.NewEncoder(w).Encode(list) // fails only if the client has disconnected
 	})
 	mux.HandleFunc("POST /levels", func(w http.ResponseWriter, r *http.Request) {
 		var change collector.LevelChange
@@ -89,13 +90,13 @@ func Control(mux *http.ServeMux, c *collector.Collector) {
 
 var errStarting = errors.New("the collector is starting")
 
-// A Server answers on one listener from Serve to Close.
+// A Server serves one listener from Serve to Close.
 type Server struct {
 	http *http.Server
 	done chan struct{}
 }
 
-// Serve answers on l, which it owns from now on.
+// Serve serves h on l in the background, and takes ownership of l.
 func Serve(l net.Listener, h http.Handler) *Server {
 	s := &Server{
 		http: &http.Server{Handler: h, ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 10 * time.Second, IdleTimeout: time.Minute},
@@ -103,12 +104,12 @@ func Serve(l net.Listener, h http.Handler) *Server {
 	}
 	go func() {
 		defer close(s.done)
-		_ = s.http.Serve(l) // ends with Close; a listener has no other way to fail that we could mend
+		_ = s.http.Serve(l) // returns at Close; other listener errors are not recoverable
 	}()
 	return s
 }
 
-// Close ends the listener and every connection.
+// Close closes the listener and every connection.
 func (s *Server) Close() error {
 	err := s.http.Close()
 	<-s.done
@@ -118,12 +119,11 @@ func (s *Server) Close() error {
 // socketName is the socket's name in the state directory of a log directory.
 const socketName = layout.Socket
 
-// stateDir is where a log directory's state lives; internal/store/logdir makes it.
+// stateDir returns a log directory's state directory, which internal/store/logdir creates.
 func stateDir(dir string) string { return filepath.Join(dir, layout.StateDir) }
 
-// Listen makes the socket of a log directory. Only the holder of the directory's
-// lock may call it: a socket that is there already is then a dead collector's,
-// and is replaced.
+// Listen creates the socket of a log directory. The caller must hold the directory's lock. An existing socket then belongs
+// to a dead collector, and is replaced.
 func Listen(dir string) (net.Listener, error) {
 	short, done, err := shorten(stateDir(dir))
 	if err != nil {
@@ -139,8 +139,8 @@ func Listen(dir string) (net.Listener, error) {
 		done()
 		return nil, fmt.Errorf("listen for status: %w", err)
 	}
-	// The name that it was made under may be gone when it is closed. A socket that stays says the same as
-	// none: nobody answers on it.
+	// Do not unlink on close: by then the path may be gone, or be a successor's socket. A stale socket is harmless, because
+	// clients treat it like a missing one.
 	l.SetUnlinkOnClose(false)
 	err = os.Chmod(path, 0o600)
 	done()
@@ -151,12 +151,12 @@ func Listen(dir string) (net.Listener, error) {
 	return l, nil
 }
 
-// maxSocketPath is what the shortest sun_path of the systems that we build for
-// holds (darwin: 104 bytes with the NUL), less the socket's name and a slash.
+// maxSocketPath is the longest directory path that fits a socket address. It is the smallest sun_path of the supported
+// systems (darwin: 104 bytes with the NUL), minus the socket's name and a slash.
 const maxSocketPath = 103 - len(socketName) - 1
 
-// shorten gives a directory a name that is short enough for a socket's address:
-// its own, or that of a symbolic link to it, which done removes.
+// shorten returns a path to dir that is short enough for a socket address: dir itself, or a symbolic link to it that done
+// removes.
 func shorten(dir string) (short string, done func(), err error) {
 	if len(dir) <= maxSocketPath {
 		return dir, func() {}, nil

@@ -54,7 +54,7 @@ func TestReport(t *testing.T) {
 
 func TestProbes(t *testing.T) {
 	for _, tt := range []struct {
-		change func(*collector.Stats) // nil: it is starting
+		change func(*collector.Stats) // nil while the collector is starting
 		live   string
 		ready  string
 	}{
@@ -157,7 +157,7 @@ func TestSocket(t *testing.T) {
 	}
 }
 
-// On a file system without sockets the lock tells that a collector is running.
+// On a file system without sockets, the lock shows that a collector is running.
 func TestRunningWithoutSocket(t *testing.T) {
 	dir := makeDir(t, t.TempDir())
 	lock, err := filesystem.OS{}.Lock(layout.State(dir, layout.Lock))
@@ -174,7 +174,7 @@ func TestRunningWithoutSocket(t *testing.T) {
 	}
 }
 
-// A collector that was killed leaves its socket; its successor takes the place.
+// A killed collector leaves its socket behind, and its successor replaces it.
 func TestSocketOfTheDead(t *testing.T) {
 	needs.Sockets(t)
 	ctx := context.Background()
@@ -198,7 +198,7 @@ func TestSocketOfTheDead(t *testing.T) {
 	}
 }
 
-// One that ends late does not take its successor's socket along.
+// A collector that closes late does not remove its successor's socket.
 func TestSocketOfTheSuccessor(t *testing.T) {
 	needs.Sockets(t)
 	dir := makeDir(t, t.TempDir())

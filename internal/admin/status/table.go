@@ -13,7 +13,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// WriteTable writes the report for people to read. Many runs are summed up by worker.
+// WriteTable writes the report as text. If there are many runs, it totals them by worker.
 func (r Report) WriteTable(w io.Writer) error { return r.writeTable(w, maxRows) }
 
 // WriteFullTable is WriteTable with a row for every run.
@@ -51,7 +51,7 @@ func (r Report) writeTable(w io.Writer, rows int) error {
 	if err := writeRuns(w, runs, r.Totals, rows); err != nil {
 		return err
 	}
-	fmt.Fprintln(w, "\n"+delay(r.Delays.Within(0.5), r.Delays.Within(0.99)))
+	fmt.Fprintln(w, "\n"+describeLatency(r.Delays.Within(0.5), r.Delays.Within(0.99)))
 
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "\nrecords\tbytes\tskipped\terrors\tfiles\t  handler")
@@ -77,16 +77,16 @@ func (r Report) writeTable(w io.Writer, rows int) error {
 	return err
 }
 
-// delay says how long records take, given the time in which half of them are in the file, and 99 %; 0 when there are none.
-func delay(half, most time.Duration) string {
+// describeLatency formats the median and 99th-percentile latency. Both are 0 if there are no records.
+func describeLatency(half, most time.Duration) string {
 	if most == 0 {
 		return "no worker has logged yet"
 	}
 	return fmt.Sprintf("from the log call to the file: half of the records within %v, 99 %% within %v", half, most)
 }
 
-// Notes has a line for each number that is not zero and that a user may want
-// to know about, and one if the verdict needs the other log of a pair.
+// Notes returns a line for each noteworthy counter that is not zero, and one more if the verdict needs the other log of a
+// failover pair.
 func (r Report) Notes() string {
 	var b strings.Builder
 	for _, n := range []struct {
@@ -113,8 +113,8 @@ func (r Report) Notes() string {
 // maxRows keeps a table of runs on one screen.
 const maxRows = 40
 
-// WriteRuns writes a table of runs or of workers, and their totals. Of a long one it shows the rows that miss records
-// first, then the open ones, and sums up the rest.
+// WriteRuns writes a table of runs or workers, and their totals. A long table shows the rows with missing records first,
+// then the open ones, and sums up the rest.
 func WriteRuns(w io.Writer, runs []collector.RunStats, totals collector.Totals) error {
 	return writeRuns(w, runs, totals, maxRows)
 }

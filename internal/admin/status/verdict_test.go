@@ -25,7 +25,7 @@ func healthy(runs ...collector.RunStats) Report {
 func TestHeadline(t *testing.T) {
 	for _, c := range []struct {
 		change      func(*collector.Stats)
-		says        string
+		wantText    string
 		healthy, ok bool
 	}{
 		{func(*collector.Stats) {}, "Every record is arriving", true, true},
@@ -41,7 +41,7 @@ func TestHeadline(t *testing.T) {
 		r := healthy()
 		c.change(&r.Stats)
 		for _, r := range []Report{r, Merge([]Report{{collector.Stats{Connected: true, Verdict: verdict.Of()}}, r})} {
-			if text, ok := r.Headline(); !strings.Contains(text, c.says) || ok != c.ok || (r.Health() == nil) != c.healthy {
+			if text, ok := r.Headline(); !strings.Contains(text, c.wantText) || ok != c.ok || (r.Health() == nil) != c.healthy {
 				t.Errorf("%q, ok %v, health %v; want %+v", text, ok, r.Health(), c)
 			}
 		}
