@@ -14,8 +14,8 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// serveDownload sends all matches as a file: with format=json as they are stored, with format=csv as "logs --csv" writes them,
-// and with each "column" behind the usual ones.
+// serveDownload sends all matches as a file. With format=json they are sent as stored. With format=csv they are formatted as
+// by "logs --csv", with each "column" after the default columns.
 func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 	format := cmp.Or(r.URL.Query().Get("format"), "json")
 	if format != "json" && format != "csv" {
@@ -24,7 +24,7 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 	}
 	log, req, err := p.open(r, nil)
 	if err != nil {
-		refuse(w, err)
+		writeError(w, err)
 		return
 	}
 	file := &attachment{w: w, name: "log.jsonl", kind: "application/jsonl"}
@@ -45,7 +45,7 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 			timezone.ConvertRow(columns, cells.Values, zone)
 			return csvline.Append(out.AvailableBuffer(), cells.Values, false)
 		}
-		_, _ = out.Write(csvline.AppendHeader(nil, columns)) // Flush has the error
+		_, _ = out.Write(csvline.AppendHeader(nil, columns)) // Flush returns the error
 	}
 	err = log.Read(r.Context(), req, func(f reader.Found) (err error) {
 		if f.Missed == "" { // the page shows those notes for the same search
@@ -60,13 +60,14 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 	case err == nil:
 		file.begin()
 	case !file.begun:
-		refuse(w, err)
+		writeError(w, err)
 	default:
-		panic(http.ErrAbortHandler) // net/http's way to break the connection: half a file must not look whole
+		panic(http.ErrAbortHandler) // net/http's way to abort the connection: a partial file must not look complete
 	}
 }
 
-// An attachment is a response that becomes a file with its first byte. Until then it can still be an error.
+// An attachment is a response that sends its download headers with the first byte. Until then it can still become an error
+// response.
 type attachment struct {
 	w          http.ResponseWriter
 	name, kind string

@@ -18,11 +18,11 @@ type events struct {
 
 func newEvents(w http.ResponseWriter) *events {
 	w.Header().Set("Content-Type", "text/event-stream")
-	w.Header().Set("X-Accel-Buffering", "no") // nginx would wait for more
+	w.Header().Set("X-Accel-Buffering", "no") // otherwise nginx buffers the stream
 	return &events{w, http.NewResponseController(w)}
 }
 
-// send writes one event. A browser that takes nothing for ten seconds is left.
+// send writes one event. It fails if the write to the browser blocks for ten seconds.
 func (e *events) send(v any) error {
 	text, err := json.Marshal(v)
 	if err != nil {
@@ -37,7 +37,7 @@ func (e *events) send(v any) error {
 	return e.rc.Flush()
 }
 
-// maxWorkers is how many workers a view has: the first in the order that is asked for.
+// maxWorkers is how many workers a view includes: the first ones in the requested order.
 const maxWorkers = 500
 
 func (p *Page) serveView(w http.ResponseWriter, r *http.Request) {
@@ -57,10 +57,10 @@ func (p *Page) serveView(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// maxLines is how many records an event has: more than a person reads in the time between two.
+// maxLines is the most records in an event. That is more than a person can read between two events.
 const maxLines = 100
 
-// lastLines keeps the last records that it is given.
+// lastLines is a ring buffer of the most recent records.
 type lastLines struct {
 	raw     [][]byte // record n is at n modulo its length
 	n       int
@@ -77,7 +77,7 @@ func (l *lastLines) add(raw []byte) {
 	l.n++
 }
 
-// take returns the records and how many came before them, and forgets them.
+// take empties the buffer. It returns the records and how many earlier ones were overwritten.
 func (l *lastLines) take() (records []line, skipped int) {
 	records, skipped = []line{}, max(0, l.n-len(l.raw))
 	for i := skipped; i < l.n; i++ {
@@ -90,8 +90,8 @@ func (l *lastLines) take() (records []line, skipped int) {
 
 // lines is an event of the live log.
 type lines struct {
-	Missed  string `json:"missed"`  // says that part of the log was not read
-	Skipped int    `json:"skipped"` // records before these that were too many to show
+	Missed  string `json:"missed"`  // set if part of the log was not read
+	Skipped int    `json:"skipped"` // earlier records that did not fit into the event
 	Records []line `json:"records"`
 }
 
@@ -115,7 +115,7 @@ func (p *Page) serveLive(w http.ResponseWriter, r *http.Request) {
 	}, func() error {
 		pause := 250 * time.Millisecond
 		if last.n == 0 && missed == "" {
-			pause = 15 * time.Second // proxies close a connection that is silent for long
+			pause = 15 * time.Second // heartbeat: proxies close idle connections
 		}
 		if time.Since(sent) < pause {
 			return nil

@@ -1,8 +1,8 @@
-// Package page is the status page of a running or finished log: a log viewer under the verdict, with error groups, workers, fields
-// and a timeline of runs. It reads the log's files, so it cannot hold up the writer.
+// Package page is the status page of a running or finished log. It shows the verdict, a log viewer, error groups, workers,
+// fields and a timeline of runs. It reads the log's files, so it cannot block the writer.
 //
 //	GET /                  the page: the files of static/, where page.js lists the scripts
-//	GET view               server-sent events, one a second: the verdict, and the last minutes without a filter (live.go)
+//	GET view               server-sent events, one per second: the verdict and recent activity, unfiltered (live.go)
 //	GET live?FILTERS       server-sent events: new records that pass the filters
 //	GET records?FILTERS    the history: a page of matches, by position (records.go)
 //	GET search?FILTERS     a page of matches by number, with their count and chart (search.go)
@@ -10,16 +10,16 @@
 //	GET around?...         the context of a record
 //	GET summary?FILTERS    error groups and fields of the matches (summary.go)
 //	GET counts?FILTERS     the same without the fields, which take most of the time
-//	GET runs?FILTERS       their workers and runs
+//	GET runs?FILTERS       workers and runs of the matches
 //	GET jobs               the jobs of the log
-//	GET tasks              the oldest open tasks, which the workers are asked for (tasks.go)
+//	GET tasks              the oldest open tasks, fetched from the workers (tasks.go)
 //	GET endings?FILTERS    the jobs that failed, were killed or died, as sentences
 //	GET download?FILTERS   the matches as a file (download.go)
 //
-// FILTERS are named as the flags of "logbraid logs" are (request.go). With the parameter "progress", a route that answers with
-// JSON sends events instead (progress.go).
+// FILTERS have the same names as the flags of "logbraid logs" (request.go). With the parameter "progress", a JSON route
+// sends server-sent events instead (progress.go).
 //
-// What a record says is never part of HTML: it travels as JSON, and the scripts show it as text.
+// Record content is never put into HTML. It is sent as JSON, and the scripts display it as text.
 package page
 
 import (
@@ -38,7 +38,7 @@ import (
 //go:embed static
 var files embed.FS
 
-// A Page serves until Close.
+// A Page serves the status page of one log until Close.
 type Page struct {
 	watch *overview.Watch
 	ctx   context.Context // ends with Close
@@ -46,39 +46,39 @@ type Page struct {
 
 	groups  groupTests
 	tasks   taskCache
-	readers chan struct{} // a token for each open stream or search
+	readers chan struct{} // semaphore with a slot for each open stream or search
 
-	paging   turn
-	searched lastSearch // belongs to the holder of paging
+	paging   scanLock
+	searched lastSearch // guarded by paging
 }
 
 // maxReaders bounds the memory: a live tail takes about 1 MB. A visible tab has two streams.
 const maxReaders = 48
 
-// Start begins to read a log.
+// Start starts reading a log.
 func Start(log overview.Config) *Page {
 	ctx, end := context.WithCancel(context.Background())
-	return &Page{watch: log.Start(), ctx: ctx, end: end, readers: make(chan struct{}, maxReaders), paging: newTurn()}
+	return &Page{watch: log.Start(), ctx: ctx, end: end, readers: make(chan struct{}, maxReaders), paging: newScanLock()}
 }
 
-// Close ends the reading, and what is being sent to browsers.
+// Close stops reading and cancels the responses in progress.
 func (p *Page) Close() {
 	p.end()
 	p.watch.Close()
 }
 
-// Handler serves the page. With a token it serves only those who have it: it stands in the first address that is opened, as
-// ?token=..., and then in a cookie.
+// Handler serves the page. If token is not empty, every request must have it: first in the URL as ?token=..., and after that
+// in a cookie.
 func (p *Page) Handler(token string) http.Handler {
 	mux := http.NewServeMux()
-	static, _ := fs.Sub(files, "static") // it is there
+	static, _ := fs.Sub(files, "static") // cannot fail: the directory is embedded
 	mux.Handle("GET /", http.FileServerFS(static))
-	panels := newTurn()
+	panels := newScanLock()
 	for path, serve := range map[string]http.HandlerFunc{
 		"/view": p.serveView, "/live": p.serveLive, "/download": p.serveDownload, "/tasks": p.serveTasks,
-		"/search": p.scan(newTurn(), search), "/query": p.scan(newTurn(), query), "/around": p.scan(newTurn(), around),
-		"/summary": p.scan(panels, summarize), "/runs": p.scan(panels, timeline), "/jobs": p.scan(newTurn(), jobs),
-		"/endings": p.scan(newTurn(), endings), "/records": p.scan(p.paging, p.records), "/counts": p.scan(newTurn(), counts),
+		"/search": p.scan(newScanLock(), search), "/query": p.scan(newScanLock(), query), "/around": p.scan(newScanLock(), around),
+		"/summary": p.scan(panels, summarize), "/runs": p.scan(panels, timeline), "/jobs": p.scan(newScanLock(), jobs),
+		"/endings": p.scan(newScanLock(), endings), "/records": p.scan(p.paging, p.records), "/counts": p.scan(newScanLock(), counts),
 	} {
 		mux.Handle("GET "+path, p.limited(serve))
 	}
@@ -88,11 +88,11 @@ func (p *Page) Handler(token string) http.Handler {
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cache-Control", "no-cache")
-		if strings.HasSuffix(r.URL.Path, ".js") { // browsers refuse a module of another type, which Windows's registry may name
+		if strings.HasSuffix(r.URL.Path, ".js") { // browsers reject a module of another MIME type, and the Windows registry may set one
 			h.Set("Content-Type", "text/javascript; charset=utf-8")
 		}
 		if token == "" && !localName(r.Host) {
-			// Another site's name that leads here would let that site read the log.
+			// Prevent DNS rebinding: a site whose name resolves to this address could read the log.
 			http.Error(w, "open this page as http://127.0.0.1 or http://localhost; a proxy must send one of them as Host", http.StatusForbidden)
 			return
 		}
@@ -111,7 +111,7 @@ func localName(host string) bool {
 	return strings.EqualFold(host, "localhost") || net.ParseIP(strings.Trim(host, "[]")) != nil
 }
 
-// limited refuses a request beyond maxReaders, and ends the others with Close.
+// limited rejects requests beyond maxReaders, and cancels the others at Close.
 func (p *Page) limited(serve http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		select {

@@ -26,7 +26,7 @@ func newPage(t *testing.T, token string) *httptest.Server {
 		return status.NewReport(collector.Stats{Connected: true, Dir: dir}), true
 	}})
 	s := httptest.NewServer(p.Handler(token))
-	t.Cleanup(func() { p.Close(); s.Close() }) // in this order: Close ends what is being sent
+	t.Cleanup(func() { p.Close(); s.Close() }) // in this order: Close ends the open responses
 	return s
 }
 
@@ -47,7 +47,7 @@ func get(t *testing.T, url string, change func(*http.Request)) *http.Response {
 	return answer
 }
 
-// Who may see the page: this machine, by its own name; others with the token, which a cookie keeps.
+// Without a token the page requires a local host name. Otherwise it requires the token, which a cookie then keeps.
 func TestWhoMaySeeThePage(t *testing.T) {
 	local := newPage(t, "")
 	if a := get(t, local.URL, nil); a.StatusCode != http.StatusOK || !strings.Contains(a.Header.Get("Content-Security-Policy"), "script-src 'self'") {

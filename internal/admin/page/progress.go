@@ -9,15 +9,16 @@ import (
 
 const progressEvery = 250 * time.Millisecond
 
-// A progressEvent is one of the events that answer a question with the parameter "progress". The last has Answer or Problem.
+// A progressEvent is one event of the response to a request with the parameter "progress". The last one has Answer or
+// Problem.
 type progressEvent struct {
 	Percent int64  `json:"percent"` // of the files that are being read
 	Answer  any    `json:"answer,omitempty"`
 	Problem string `json:"problem,omitempty"`
 }
 
-// withProgress answers with events: how far read has come, and then its result. They are sent from another goroutine, so a
-// slow browser does not hold up the reading.
+// withProgress responds with events: the progress of read, and then its result. Another goroutine sends the progress, so
+// that a slow browser does not delay the read.
 func withProgress(w http.ResponseWriter, read func(progress func(done, total int64)) (any, error)) {
 	events := newEvents(w)
 	var percent atomic.Int64
@@ -32,7 +33,7 @@ func withProgress(w http.ResponseWriter, read func(progress func(done, total int
 				case <-finished:
 					return
 				case <-time.After(progressEvery):
-					_ = events.send(progressEvent{Percent: percent.Load()}) // a browser that has gone cancels the request
+					_ = events.send(progressEvent{Percent: percent.Load()}) // a disconnect cancels the request
 				}
 			}
 		})

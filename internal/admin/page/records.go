@@ -9,11 +9,11 @@ import (
 // recordPage is a page of the history.
 type recordPage struct {
 	Records []line `json:"records"`
-	More    bool   `json:"more"` // there may be matches beyond them, in the direction that was asked for
+	More    bool   `json:"more"` // there may be more matches in the requested direction
 }
 
-// records answers with the newest matches, or those before the bookmark "from". With "forward" it answers with the oldest, or
-// those after it. Unlike search it does not read the whole log.
+// records returns the newest matches, or those before the bookmark "from". With "forward" it returns the oldest, or those
+// after the bookmark. Unlike search, it does not read the whole log.
 func (p *Page) records(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	limit, err := number(r, "limit", maxLines)
 	if err != nil {
@@ -31,7 +31,7 @@ func (p *Page) records(r *http.Request, log *reader.Log, req reader.Request) (an
 	return result, err
 }
 
-// lastSearch remembers the scope of the latest search for its further pages. It keeps only one, since related values can take
+// lastSearch caches the scope of the latest search for its further pages. It keeps only one, because related values can take
 // tens of megabytes.
 type lastSearch struct {
 	query string

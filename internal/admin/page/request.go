@@ -23,7 +23,7 @@ import (
 const (
 	maxNotes   = 10
 	maxColumns = 20
-	scanTurn   = 100 * time.Millisecond
+	scanSlice  = 100 * time.Millisecond
 )
 
 // zoneOf returns the time zone that a request names in "tz", or UTC.
@@ -36,7 +36,7 @@ func zoneOf(r *http.Request) (*time.Location, error) {
 	return zone, nil
 }
 
-// open reads a request's filters. Times without an offset are in the request's zone. progress may be nil.
+// open parses a request's filters and opens the log. Times without an offset are in the request's zone. progress may be nil.
 func (p *Page) open(r *http.Request, progress func(done, total int64)) (*reader.Log, reader.Request, error) {
 	v := r.URL.Query()
 	zone, err := zoneOf(r)
@@ -52,7 +52,7 @@ func (p *Page) open(r *http.Request, progress func(done, total int64)) (*reader.
 	}
 	req := reader.Request{Filter: f, Job: v.Get("job"), Progress: progress}
 	if !p.watch.Since.IsZero() {
-		req.Progress = halfTime(progress)
+		req.Progress = throttle(progress)
 	}
 	log, err := reader.Open(p.watch.Dirs...)
 	if id := v.Get("group"); id != "" && err == nil {
@@ -67,7 +67,7 @@ func columnsOf(r *http.Request) []string {
 	return names[:min(len(names), maxColumns)]
 }
 
-// groupTests remembers which records a group's ID stands for. Finding that out reads the log, and each panel asks.
+// groupTests caches the record predicate for each group ID. Finding it means reading the log, and every panel needs it.
 type groupTests struct {
 	mu    sync.Mutex
 	tests map[string]func([]byte) bool
@@ -93,24 +93,24 @@ func (g *groupTests) narrow(ctx context.Context, log *reader.Log, req reader.Req
 	return req, nil
 }
 
-// A question is answered from the files.
-type question func(*http.Request, *reader.Log, reader.Request) (any, error)
+// A scanFunc computes a route's response from the log files.
+type scanFunc func(*http.Request, *reader.Log, reader.Request) (any, error)
 
-// A turn lets the questions that share it read one at a time.
-type turn chan struct{}
+// A scanLock lets the routes that share it read one at a time. It is a channel, so that waiting can be cancelled.
+type scanLock chan struct{}
 
-func newTurn() turn { return make(turn, 1) }
+func newScanLock() scanLock { return make(scanLock, 1) }
 
-// scan serves a question.
-func (p *Page) scan(turn turn, answer question) http.HandlerFunc {
+// scan returns a handler that runs answer while it holds lock, and sends the result as JSON.
+func (p *Page) scan(lock scanLock, answer scanFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		read := func(progress func(done, total int64)) (any, error) {
 			select {
-			case turn <- struct{}{}:
+			case lock <- struct{}{}:
 			case <-r.Context().Done():
 				return nil, r.Context().Err()
 			}
-			defer func() { <-turn }() // before the response: a slow browser holds up nobody
+			defer func() { <-lock }() // release before responding, so that a slow browser blocks no other request
 			log, req, err := p.open(r, progress)
 			if err != nil {
 				return nil, err
@@ -123,16 +123,16 @@ func (p *Page) scan(turn turn, answer question) http.HandlerFunc {
 		}
 		result, err := read(nil)
 		if err != nil {
-			refuse(w, err)
+			writeError(w, err)
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
 		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(time.Minute))
-		_ = json.NewEncoder(w).Encode(result) // fails only when the browser has gone
+		_ = json.NewEncoder(w).Encode(result) // fails only if the browser has disconnected
 	}
 }
 
-func refuse(w http.ResponseWriter, err error) {
+func writeError(w http.ResponseWriter, err error) {
 	if _, disk := errors.AsType[*fs.PathError](err); disk {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 	} else {
@@ -140,14 +140,15 @@ func refuse(w http.ResponseWriter, err error) {
 	}
 }
 
-// halfTime makes a long scan inside a collector rest as long as it works. It passes the progress on, unless that is nil.
-func halfTime(progress func(done, total int64)) func(done, total int64) {
+// throttle returns a progress callback that makes a long scan inside a collector sleep as long as it works. It also calls
+// progress, unless that is nil.
+func throttle(progress func(done, total int64)) func(done, total int64) {
 	began := time.Now()
 	return func(done, total int64) {
 		if progress != nil {
 			progress(done, total)
 		}
-		if worked := time.Since(began); worked >= scanTurn {
+		if worked := time.Since(began); worked >= scanSlice {
 			time.Sleep(min(worked, time.Second))
 			began = time.Now()
 		}

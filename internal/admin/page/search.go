@@ -21,32 +21,33 @@ import (
 )
 
 const (
-	maxGroups = 20_000 // of a query: the page may share its process with the writer
-	maxBars   = 50     // rows of a query without time
-	maxPage   = 1000   // records of one search
+	maxGroups = 20_000 // per query: the page may share its process with the writer
+	maxBars   = 50     // rows of a query without time buckets
+	maxPage   = 1000   // records per search
 )
 
-// found is the answer to a search.
-type found struct {
+// searchResult is the response to a search.
+type searchResult struct {
 	Total   int            `json:"total"`
-	Earlier int            `json:"earlier"` // matches before Records; as the parameter "before" it asks for the page before
+	Earlier int            `json:"earlier"` // matches before Records; pass it as "before" to get the previous page
 	Records []line         `json:"records"`
 	Chart   histogram.Bars `json:"chart"`
 	Notes   []string       `json:"notes"`
 }
 
-// search counts all matches, and returns the last ones before a position among them: 100, or as many as "limit" says.
+// search counts all matches, and returns the last ones before the position "before". The parameter "limit" sets how many;
+// the default is 100.
 func search(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	before, badBefore := number(r, "before", math.MaxInt)
 	limit, badLimit := number(r, "limit", maxLines)
 	if err := errors.Join(badBefore, badLimit); err != nil {
 		return nil, err
 	}
-	var result found
+	var result searchResult
 	var histogram histogram.Histogram
 	var err error
 	last := newLastLines(min(max(limit, 1), maxPage), columnsOf(r))
-	result.Notes, err = each(r, log, req, func(line []byte) {
+	result.Notes, err = eachRecord(r, log, req, func(line []byte) {
 		histogram.Add(line)
 		result.Total++
 		if result.Total <= before {
@@ -58,7 +59,8 @@ func search(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	return result, err
 }
 
-// chart returns the bars for a request's range of time. Related records may lie outside the range, which selects only the matches.
+// chart returns the bars for a request's time range. With related records it ignores the range, which selects only the
+// matches: related records may lie outside it.
 func chart(h *histogram.Histogram, req reader.Request) histogram.Bars {
 	if len(req.Filter.Related) > 0 {
 		return h.Bars(time.Time{}, time.Time{})
@@ -66,10 +68,10 @@ func chart(h *histogram.Histogram, req reader.Request) histogram.Bars {
 	return h.Bars(req.Filter.Since, req.Filter.Until)
 }
 
-func number(r *http.Request, name string, otherwise int) (int, error) {
+func number(r *http.Request, name string, fallback int) (int, error) {
 	given := r.URL.Query().Get(name)
 	if given == "" {
-		return otherwise, nil
+		return fallback, nil
 	}
 	n, err := strconv.Atoi(given)
 	if err != nil || n < 0 {
@@ -78,11 +80,11 @@ func number(r *http.Request, name string, otherwise int) (int, error) {
 	return n, nil
 }
 
-// table is the answer to a query. Its cells are text, since JavaScript would round long numbers.
+// table is the response to a query. Its cells are text, because JavaScript would round long numbers.
 type table struct {
 	Columns []string `json:"columns"`
 	Keys    int      `json:"keys"`
-	Every   int64    `json:"every"` // milliseconds; not 0: the first column is the time
+	Every   int64    `json:"every"` // milliseconds; if not 0, the first column is the time
 	Rows    [][]part `json:"rows"`
 	Notes   []string `json:"notes"`
 
@@ -124,8 +126,8 @@ func operandEnd(text string) int {
 	return len(text)
 }
 
-// query answers as "collector query" does. Without time it answers with the first rows, in the order of "sort" and "reverse":
-// by default the largest.
+// query computes an aggregate, as "logbraid query" does. Without "every" it returns only the first rows, ordered by "sort"
+// and "reverse". By default those are the largest.
 func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	v := r.URL.Query()
 	spec := aggregate.Spec{Funcs: splitFunctions(strings.Join(v["func"], " ")), By: v["by"], Every: v.Get("every"), MaxGroups: maxGroups}
@@ -158,7 +160,7 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 		row := make([]part, len(cells))
 		for i, cell := range cells {
 			row[i] = newCell(t.Columns[i], cell)
-			if i >= t.Keys || every != 0 || strings.HasSuffix(t.Columns[i], ")") { // no field has that value
+			if i >= t.Keys || every != 0 || strings.HasSuffix(t.Columns[i], ")") { // a computed value, which no field has, gets no filter
 				row[i] = part{Text: row[i].Text}
 			}
 			if string(cell) == "null" {
@@ -183,7 +185,7 @@ func (t table) leadingRows() string {
 	return "smallest"
 }
 
-// around answers with the context of a record, which run, seq and time name.
+// around returns the context of the record that the parameters run, seq and time identify.
 func around(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	seq, badSeq := strconv.ParseUint(r.URL.Query().Get("seq"), 10, 64)
 	at, badTime := time.Parse(time.RFC3339Nano, r.URL.Query().Get("time"))

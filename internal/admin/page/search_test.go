@@ -24,7 +24,7 @@ import (
 
 var noon = time.Date(2020, 11, 21, 12, 0, 0, 0, time.UTC)
 
-// history serves a finished log with a record a minute, each of another worker. w600 has failed.
+// history serves a finished log with one record per minute, each from a different worker. w600 has failed.
 func history(t *testing.T) (address string) {
 	var log []byte
 	for i := range 700 {
@@ -70,19 +70,19 @@ func until(t *testing.T, what string, done func() bool) {
 
 func TestSearchAndQuery(t *testing.T) {
 	address := history(t)
-	f := answer[found](t, address+"search?before=600")
+	f := answer[searchResult](t, address+"search?before=600")
 	if c := f.Chart; f.Total != 700 || f.Earlier != 500 || len(f.Records) != 100 || f.Records[99].Run != "RUN0000599" ||
 		c.From != noon.UnixMilli() || c.Width != 300_000 || len(c.Levels) != 140 || c.Levels[0] != (histogram.Levels{0, 5}) || c.Levels[120] != (histogram.Levels{0, 4, 0, 1}) {
 		t.Fatalf("%d, %d earlier, %+v", f.Total, f.Earlier, c)
 	}
 	for _, p := range slices.Delete(f.Records[7].Parts, 2, 3)[1:] { // a click on the worker or any field finds this record alone
 		for _, query := range []string{"where=" + url.QueryEscape(p.Where), "filter=" + url.QueryEscape(p.Filter)} {
-			if one := answer[found](t, address+"search?"+query); one.Total != 1 || one.Records[0].Run != "RUN0000507" {
+			if one := answer[searchResult](t, address+"search?"+query); one.Total != 1 || one.Records[0].Run != "RUN0000507" {
 				t.Errorf("%s finds %d", query, one.Total)
 			}
 		}
 	}
-	if f = answer[found](t, address+"search?since=2020-11-21T12:05&until=2020-11-21T13:00:00.000Z&where=gain<=0"); f.Total != 6 {
+	if f = answer[searchResult](t, address+"search?since=2020-11-21T12:05&until=2020-11-21T13:00:00.000Z&where=gain<=0"); f.Total != 6 {
 		t.Errorf("%d in a range", f.Total)
 	}
 	q := answer[table](t, address+"query?func=sum(gain)+count&by=id")

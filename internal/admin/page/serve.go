@@ -18,8 +18,8 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Address completes what LOGBRAID_HTTP holds: a port alone is on the loopback interface, so that nobody shows their log to the
-// network by leaving something out. "" stays.
+// Address completes the value of LOGBRAID_HTTP. A port without a host means the loopback interface, so that an omission
+// cannot expose the log to the network. "" is returned unchanged.
 func Address(text string) (string, error) {
 	if text == "" {
 		return "", nil
@@ -44,13 +44,13 @@ func Address(text string) (string, error) {
 	return net.JoinHostPort(host, port), nil
 }
 
-// A Listener says where the page is served, and to whom.
+// A Listener configures where the page is served and who can access it.
 type Listener struct {
-	Address string // that [Address] has completed
-	Auth    bool   // the token is needed on a loopback address too; on any other it always is
+	Address string // as returned by [Address]
+	Auth    bool   // require the token on a loopback address too; other addresses always require it
 }
 
-// OpenWarning is said at the start of a page that is [Server.Open].
+// OpenWarning is logged at startup if [Server.Open] is true.
 const OpenWarning = "every account of this machine can read the log on the status page; to require a token, set LOGBRAID_HTTP_AUTH=true, --http-auth or Config.HTTPAuth"
 
 // A Server serves the page and the collector's other endpoints until Close.
@@ -61,7 +61,7 @@ type Server struct {
 	http   *status.Server
 }
 
-// Serve serves a collector's own page. endpoints answers the paths below, for which no token is needed.
+// Serve serves a collector's own page. endpoints handles the metrics, probes and stats, which need no token.
 func Serve(at Listener, dir string, report func() (status.Report, bool), endpoints http.Handler) (*Server, error) {
 	mux := http.NewServeMux()
 	for _, path := range []string{"/metrics", "/livez", "/readyz", "/healthz", "/stats"} {
@@ -70,7 +70,7 @@ func Serve(at Listener, dir string, report func() (status.Report, bool), endpoin
 	return serve(at, overview.Config{Dirs: []string{dir}, Since: time.Now().Add(-overview.Window), Report: report}, mux)
 }
 
-// ServeDirs serves the page for all of the log in directories, and writes nothing there. ctx ends their verification.
+// ServeDirs serves the page for the whole log in dirs, and writes nothing there. ctx cancels their verification.
 func ServeDirs(ctx context.Context, at Listener, dirs []string) (*Server, error) {
 	if _, err := reader.Open(dirs...); err != nil {
 		return nil, err
@@ -84,27 +84,29 @@ func serve(at Listener, log overview.Config, mux *http.ServeMux) (*Server, error
 		return nil, fmt.Errorf("serve the status page: %w; choose another address with --http", err)
 	}
 	s := &Server{page: Start(log), access: access{Version: accessVersion, Token: rand.Text(), Address: l.Addr().String(), Auth: at.Auth}}
-	// One directory's token must not open the others. And between two starts any local account can take a loopback port, where
-	// a tab that was left open hands it the old token.
+	// Reuse a saved token only for a single directory, because it must not grant access to others. Do not reuse it on a
+	// loopback address with Auth: between two starts any local user can take the port, and a tab that was left open would
+	// send them the old token.
 	reuse := len(log.Dirs) == 1 && !(at.Auth && s.access.loopback())
 	if kept, err := loadAccess(log.Dirs[0]); err == nil && kept.Token != "" && reuse {
 		s.access.Token = kept.Token
 	}
 	s.URL = s.access.url("")
-	mux.Handle("/", s.page.Handler(s.access.needed()))
+	mux.Handle("/", s.page.Handler(s.access.requiredToken()))
 	s.http = status.Serve(l, mux)
 	return s, nil
 }
 
 // Open reports whether the page needs no token.
-func (s *Server) Open() bool { return s.access.needed() == "" }
+func (s *Server) Open() bool { return s.access.requiredToken() == "" }
 
-// Remember keeps address and token in the log directory, for the next start and for [URL]. Only the holder of its lock calls it.
+// Remember saves the address and token in the log directory, for the next start and for [URL]. The caller must hold the
+// directory's lock.
 func (s *Server) Remember() error {
 	return statefile.SaveJSON(layout.State(s.page.watch.Dirs[0], layout.Page), s.access, statefile.Private)
 }
 
-// Close ends everything that is being served.
+// Close stops the server and all responses in progress.
 func (s *Server) Close() error {
 	s.page.Close()
 	return s.http.Close()

@@ -23,13 +23,13 @@ const (
 	maxLanes       = 2000
 	maxJobs        = 200
 
-	// liveRecords is how many of the newest matches a live page reads for its panels, again and again.
+	// liveRecords is how many of the newest matches a live page reads at each refresh of its panels.
 	liveRecords = 50_000
 )
 
-// each calls add for the records that a request selects, and returns notes on what was not read. With the parameter "live" it
-// reads only the newest, so that its cost does not grow with the log.
-func each(r *http.Request, log *reader.Log, req reader.Request, add func(line []byte)) (notes []string, err error) {
+// eachRecord calls add for the records that a request selects, and returns notes on anything that was not read. With the
+// parameter "live" it reads only the newest, so that its cost does not grow with the log.
+func eachRecord(r *http.Request, log *reader.Log, req reader.Request, add func(line []byte)) (notes []string, err error) {
 	if r.URL.Query().Has("live") {
 		req.Last, req.Light = liveRecords, true
 	}
@@ -49,14 +49,14 @@ func each(r *http.Request, log *reader.Log, req reader.Request, add func(line []
 	return notes, err
 }
 
-// summary is what the records of a search have in common.
+// summary holds the error groups and field statistics of a search.
 type summary struct {
 	Total     uint64         `json:"total"`
 	Chart     histogram.Bars `json:"chart"`
-	Groups    []group        `json:"groups"` // the most severe first, then the commonest
+	Groups    []group        `json:"groups"` // the most severe first, then the most common
 	AllGroups int            `json:"all_groups"`
 	Fields    []field        `json:"fields"`
-	Unlisted  bool           `json:"unlisted"` // there are more fields
+	Unlisted  bool           `json:"unlisted"` // some fields were not counted
 	Notes     []string       `json:"notes"`
 }
 
@@ -68,9 +68,9 @@ type group struct {
 type field struct {
 	Name     string      `json:"name"`
 	Count    uint64      `json:"count"`
-	Distinct int         `json:"distinct"` // 0: too many to count, and the counts of Values are lower bounds
+	Distinct int         `json:"distinct"` // 0 if too many to count; the counts of Values are then lower bounds
 	Range    *[2]float64 `json:"range,omitempty"`
-	Values   []value     `json:"values"` // the commonest
+	Values   []value     `json:"values"` // the most common
 }
 
 type value struct {
@@ -93,7 +93,7 @@ func newSummary(r *http.Request, log *reader.Log, req reader.Request, withFields
 	set := groups.NewSet(record.Warn)
 	set.Charts = true
 	var err error
-	s.Notes, err = each(r, log, req, func(line []byte) {
+	s.Notes, err = eachRecord(r, log, req, func(line []byte) {
 		s.Total++
 		histogram.Add(line)
 		set.Add(line)
@@ -133,14 +133,14 @@ func newField(f *overview.Field) field {
 
 // runs are the workers and the runs of a search.
 type runs struct {
-	Lanes    []overview.Lane `json:"lanes"` // by name; of too many, the failed ones and then those that logged last
+	Lanes    []overview.Lane `json:"lanes"` // by name; if there are too many, the failed ones are kept, then the most recently active
 	AllLanes int             `json:"all_lanes"`
 	Notes    []string        `json:"notes"`
 }
 
 func timeline(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	var t overview.Timeline
-	notes, err := each(r, log, req, t.Add)
+	notes, err := eachRecord(r, log, req, t.Add)
 	lanes, omitted := t.Lanes()
 	if omitted > 0 {
 		notes = append(notes, fmt.Sprintf("%s older runs are left out; zoom in or pick a job", text.Count(uint64(omitted))))
@@ -156,7 +156,7 @@ func timeline(r *http.Request, log *reader.Log, req reader.Request) (any, error)
 	return result, err
 }
 
-// job is a line of the job picker.
+// job is a row of the job picker.
 type job struct {
 	Number  int       `json:"number"`
 	ID      string    `json:"id"`
@@ -170,7 +170,7 @@ type job struct {
 	Duration string `json:"duration"`
 }
 
-// jobs answers with the newest jobs of the whole log, the newest first.
+// jobs returns the most recent jobs of the whole log, newest first.
 func jobs(r *http.Request, log *reader.Log, _ reader.Request) (any, error) {
 	all, err := log.Jobs(r.Context(), nil)
 	list := []job{}
@@ -180,7 +180,8 @@ func jobs(r *http.Request, log *reader.Log, _ reader.Request) (any, error) {
 	return list, err
 }
 
-// endings answers with what no group of errors may show: a job that was killed has left no record of that.
+// endings describes the jobs that ended badly. Error groups may not show them, because a killed job leaves no record of
+// that.
 func endings(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	jobs, err := log.Endings(r.Context(), req)
 	if errors.Is(err, reader.ErrNoLog) {

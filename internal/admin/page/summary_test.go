@@ -14,7 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/overview"
 )
 
-// Groups, fields, runs and the download are those of the records that a search finds.
+// Groups, fields, runs and the download cover exactly the records that a search finds.
 func TestEverythingFollowsTheFilter(t *testing.T) {
 	address := history(t)
 	id := answer[summary](t, address+"summary").Groups[0].ID
@@ -23,7 +23,7 @@ func TestEverythingFollowsTheFilter(t *testing.T) {
 	} {
 		s, r := answer[summary](t, address+"summary?"+query), answer[runs](t, address+"runs?"+query)
 		file, _ := io.ReadAll(get(t, address+"download?"+query, nil).Body)
-		got := []int{answer[found](t, address+"search?"+query).Total, int(s.Total), len(r.Lanes), strings.Count(string(file), "\n")}
+		got := []int{answer[searchResult](t, address+"search?"+query).Total, int(s.Total), len(r.Lanes), strings.Count(string(file), "\n")}
 		if !slices.Equal(got, slices.Repeat([]int{want.records}, 4)) || len(s.Groups) != want.groups || want.records > 0 && int(s.Fields[0].Count) != want.records {
 			t.Errorf("%s: %v records, %d groups", query, got, len(s.Groups))
 		}
@@ -51,7 +51,7 @@ func TestFieldsAndColumns(t *testing.T) {
 	if fields["msg"] != "2 <nil> msg=closed 699" || !strings.HasPrefix(fields["gain"], "0 &[-10 689]") || fields["seq"] != "" {
 		t.Errorf("%q", fields)
 	}
-	if f := answer[found](t, address+"search?limit=300&column=gain&column=none"); len(f.Records) != 300 || fmt.Sprint(f.Records[0].Cells) != "[{390 gain gain=390 gain=390} {   }]" {
+	if f := answer[searchResult](t, address+"search?limit=300&column=gain&column=none"); len(f.Records) != 300 || fmt.Sprint(f.Records[0].Cells) != "[{390 gain gain=390 gain=390} {   }]" {
 		t.Errorf("%d records, from %+v", len(f.Records), f.Records[0])
 	}
 	a := get(t, address+"download?format=csv&column=gain&column=msg&worker=w1", nil)

@@ -18,11 +18,11 @@ import (
 
 const (
 	maxTasks = 20
-	// tasksFresh is how long all viewers share one answer, so that more tabs do not cost the workers more.
-	tasksFresh = 2 * time.Second
+	// tasksTTL is how long all viewers share one response, so that more tabs do not add load on the workers.
+	tasksTTL = 2 * time.Second
 )
 
-// openTasks are the oldest of the tasks.
+// openTasks lists the oldest open tasks.
 type openTasks struct {
 	Tasks []taskRow `json:"tasks"`
 	All   int       `json:"all"`
@@ -40,21 +40,21 @@ type taskRow struct {
 }
 
 type taskCache struct {
-	mu   sync.Mutex // held while the workers are asked
+	mu   sync.Mutex // held while the workers are queried
 	at   time.Time
 	last openTasks
 }
 
 func (p *Page) serveTasks(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(p.openTasks()) // fails only when the client has gone
+	_ = json.NewEncoder(w).Encode(p.openTasks()) // fails only if the client has disconnected
 }
 
 func (p *Page) openTasks() openTasks {
 	c := &p.tasks
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if time.Since(c.at) < tasksFresh {
+	if time.Since(c.at) < tasksTTL {
 		return c.last
 	}
 	list, err := control.TasksIn(p.ctx, p.watch.Dirs, maxTasks)
@@ -76,7 +76,7 @@ func newTaskRow(t wire.Task) taskRow {
 		Since:  t.Started.UTC().Truncate(time.Millisecond), // a record's time may be coarser than the task's
 	}
 	for _, f := range record.SplitText(t.Fields).Fields {
-		if condition := newPart(f.Text, f.Key, f.Value).Filter; condition != "" && f.Key != "pid" { // Python's records rename it
+		if condition := newPart(f.Text, f.Key, f.Value).Filter; condition != "" && f.Key != "pid" { // in Python's records a task field "pid" is renamed
 			row.Filter += " " + condition
 		}
 	}

@@ -16,9 +16,9 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// admit reports whether a request has the token, and leaves it in a cookie.
+// admit reports whether a request has the token. It stores a valid token from the URL in a cookie.
 func admit(w http.ResponseWriter, r *http.Request, token string) bool {
-	cookie := fmt.Sprintf("logbraid-%.4x", sha256.Sum256([]byte(token))) // pages on several ports of a host share their cookies
+	cookie := fmt.Sprintf("logbraid-%.4x", sha256.Sum256([]byte(token))) // one name per token: all ports of a host share their cookies
 	same := func(given string) bool { return subtle.ConstantTimeCompare([]byte(given), []byte(token)) == 1 }
 	if c, err := r.Cookie(cookie); err == nil && same(c.Value) {
 		return true
@@ -32,11 +32,11 @@ func admit(w http.ResponseWriter, r *http.Request, token string) bool {
 
 const accessVersion = 1
 
-// access is what a log directory keeps of its page, readable by its owner alone.
+// access is the page's state in a log directory. Only its owner can read the file.
 type access struct {
 	Version int    `json:"version"`
 	Token   string `json:"token"`
-	Address string `json:"address"`        // that was listened on last
+	Address string `json:"address"`        // the most recent listen address
 	Auth    bool   `json:"auth,omitempty"` // see Listener
 }
 
@@ -50,15 +50,15 @@ func (a access) loopback() bool {
 	return err == nil && at.Addr().IsLoopback()
 }
 
-// needed returns the token, or "" if the page is open to this machine.
-func (a access) needed() string {
+// requiredToken returns the token, or "" if the page is open to every user of this machine.
+func (a access) requiredToken() string {
 	if a.loopback() && !a.Auth {
 		return ""
 	}
 	return a.Token
 }
 
-// url is the address to open. host, with or without a port, replaces the one that is listened on.
+// url returns the address to open. A non-empty host, with or without a port, replaces the listen address.
 func (a access) url(host string) string {
 	name, port, _ := net.SplitHostPort(a.Address)
 	if net.ParseIP(name).IsUnspecified() {
@@ -67,14 +67,14 @@ func (a access) url(host string) string {
 	if _, _, err := net.SplitHostPort(host); err != nil {
 		host = net.JoinHostPort(cmp.Or(strings.Trim(host, "[]"), name), port)
 	}
-	if a.needed() == "" {
+	if a.requiredToken() == "" {
 		return "http://" + host + "/"
 	}
 	return "http://" + host + "/?token=" + a.Token
 }
 
-// URL returns the address at which a log directory's collector has last served its page, with the token if it needs one.
-// host replaces the host, or host and port, unless it is empty.
+// URL returns the address at which a log directory's collector last served its page, with the token if it needs one. A
+// non-empty host replaces the host, or the host and port.
 func URL(dir, host string) (string, error) {
 	if strings.ContainsAny(host, "/?#@ ") {
 		return "", problem.Problem{Setting: "--host", Value: host, Reason: "is not HOST or HOST:PORT", Example: "logs.example.com:9464"}
