@@ -83,7 +83,8 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 		if err != nil {
 			return nil, err
 		}
-		if s.page, err = page.Serve(page.Listener{Address: address, Auth: o.HTTPAuth}, dir, s.Report, endpoints); err != nil {
+		s.page, err = page.Serve(page.Listener{Address: address, Auth: o.HTTPAuth}, dir, s.Report, endpoints)
+		if err != nil {
 			return nil, err
 		}
 		log.Info("serving the status page and metrics", "address", s.page.URL)
@@ -110,7 +111,8 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 			log.Info(program.Hint("no control socket: logbraid stats and healthcheck need --http"), "error", err)
 		}
 	}
-	if s.Collector, err = collector.Start(ctx, cfg); err != nil {
+	s.Collector, err = collector.Start(ctx, cfg)
+	if err != nil {
 		return nil, err
 	}
 	if o.OTLP.Listen != "" {
