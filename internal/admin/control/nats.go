@@ -51,7 +51,8 @@ func (b *bus) connectLocked(ctx context.Context, cfg natsconn.Config) (err error
 		}
 		cfg.Name, b.events = "logbraid control", events
 		hooks := natsconn.Hooks{Connected: func(nc *nats.Conn) { notify(nc, nil) }, Error: notify}
-		if b.conn, err = natsconn.Connect(cfg, slog.New(slog.DiscardHandler), hooks); err != nil {
+		b.conn, err = natsconn.Connect(cfg, slog.New(slog.DiscardHandler), hooks)
+		if err != nil {
 			return err
 		}
 	}
@@ -103,7 +104,8 @@ func (c *Client) gather(ctx context.Context, subject string, request []byte, tak
 			if err != nil {
 				return err
 			}
-			if quiet = time.After(replyGap); due {
+			quiet = time.After(replyGap)
+			if due {
 				quiet = time.After(AnswerTime + replyGap) // a collector may wait that long for its workers
 			}
 		case err := <-b.events:
