@@ -150,7 +150,8 @@ func (r Report) writeMetrics(w io.Writer) {
 	var sum uint64 // buckets are cumulative
 	for i, n := range r.Delays.Records {
 		bound := collector.DelaySteps[i].Seconds()
-		if sum += n; i == len(r.Delays.Records)-1 {
+		sum += n
+		if i == len(r.Delays.Records)-1 {
 			bound = math.Inf(1)
 		}
 		fmt.Fprintf(w, "logbraid_delay_seconds_bucket{le=\"%v\"} %d\n", bound, sum)
