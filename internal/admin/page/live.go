@@ -46,7 +46,8 @@ func (p *Page) serveView(w http.ResponseWriter, r *http.Request) {
 		if order := r.URL.Query().Get("sort"); order != "" {
 			v.Workers = overview.SortWorkers(v.Workers, order)
 		}
-		if v.Workers = v.Workers[:min(len(v.Workers), maxWorkers)]; s.send(v) != nil {
+		v.Workers = v.Workers[:min(len(v.Workers), maxWorkers)]
+		if s.send(v) != nil {
 			return
 		}
 		select {
