@@ -15,18 +15,18 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
-var programs = []string{"master", "worker"}
+// programs are those of the README's Go listings, in order.
+var programs = []string{"master", "worker", "crash"}
 
-// The README's Go listings are in the programs, perhaps indented by one level.
+// The README's Go listings are in the programs, perhaps indented.
 func TestReadmeShowsThem(t *testing.T) {
 	shown := listing.Read(t, "../../README.md").In("go")
 	if len(shown) != len(programs) {
 		t.Fatalf("%d listings in the README, want %d", len(shown), len(programs))
 	}
 	for i, name := range programs {
-		indented := "\t" + strings.ReplaceAll(strings.TrimSuffix(shown[i].Text, "\n"), "\n", "\n\t") + "\n"
-		if !strings.Contains(source(t, name), indented) && !strings.Contains(source(t, name), shown[i].Text) {
-			t.Errorf("docs/examples/%s/main.go lacks what the README shows:\n%s", name, indented)
+		if !strings.Contains(strings.ReplaceAll(source(t, name), "\t", ""), strings.ReplaceAll(shown[i].Text, "\t", "")) {
+			t.Errorf("docs/examples/%s/main.go lacks what the README shows:\n%s", name, shown[i].Text)
 		}
 	}
 }
@@ -50,7 +50,7 @@ func TestTheyRun(t *testing.T) {
 	needs.Program(t, "go")
 	t.Parallel()
 	dir := t.TempDir()
-	for _, name := range programs {
+	for _, name := range []string{"master", "worker"} {
 		binary := filepath.Join(dir, name)
 		if runtime.GOOS == "windows" {
 			binary += ".exe"

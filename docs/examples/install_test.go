@@ -11,7 +11,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -22,25 +21,60 @@ import (
 
 const module = "github.com/logbraid/logbraid"
 
-func installLine(t *testing.T, page, verb string) string {
+const installPage = "../start/install.md"
+
+// installLine returns the command of a page that begins with prefix, without its comment.
+func installLine(t *testing.T, page, prefix string) string {
 	t.Helper()
 	text, err := os.ReadFile(page)
-	line := regexp.MustCompile(`(?m)^go ` + verb + ` [^#\n]*`).Find(text)
+	line := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(prefix) + `[^#\n]*`).Find(text)
 	if line == nil {
-		t.Fatalf("%s has no install line (%v)", page, err)
+		t.Fatalf("%s has no line that begins with %q (%v)", page, prefix, err)
 	}
 	return strings.TrimSpace(string(line))
 }
 
-// After the README's install lines, an empty module builds the README's programs, and the demo runs.
-// The module comes from a git repository
+// readmeLine returns an install command of the README, which the install page must have too.
+func readmeLine(t *testing.T, prefix string) string {
+	t.Helper()
+	line := installLine(t, "../../README.md", prefix)
+	if other := installLine(t, installPage, prefix); other != line {
+		t.Errorf("the README installs with %q, the install page with %q", line, other)
+	}
+	return line
+}
+
+// moduleCache is a GOPROXY that has the dependencies, but not this module, and needs no network.
+func moduleCache(t *testing.T) string {
+	return "file://" + shell(t, ".", nil, "go env GOMODCACHE") + "/cache/download"
+}
+
+// With nothing published, the README's lines install the command, and let a module beside the clone build the README's programs.
+func TestInstallFromClone(t *testing.T) {
+	command, replace, get := readmeLine(t, "go install"), readmeLine(t, "go mod edit"), readmeLine(t, "go get")
+	long.Full(t) // it compiles this module again
+	needs.Program(t, "git")
+	t.Parallel()
+	home := t.TempDir()
+	clone, own := filepath.Join(home, "logbraid"), filepath.Join(home, "jobs")
+	publish(t, clone, t.TempDir())
+	for _, program := range programs {
+		writeFile(t, filepath.Join(own, program, "main.go"), []byte(source(t, program)))
+	}
+	env := []string{"GOPROXY=" + moduleCache(t), "GONOPROXY=none", "GOSUMDB=off", "GOWORK=off", "GOBIN=" + own}
+	shell(t, clone, env, command)
+	shell(t, own, env, strings.Join([]string{"go mod init jobs", replace, get, "go build ./..."}, "\n"))
+	if out := shell(t, own, nil, "./logbraid --version"); !strings.HasPrefix(out, "logbraid ") {
+		t.Errorf("the installed command prints %q", out)
+	}
+}
+
+// Without a clone, an empty module builds the README's programs, and the demo runs. The module comes from a git repository
 // or a proxy in a directory, its dependencies from the module cache: nothing uses the network.
 func TestInstallLine(t *testing.T) {
-	line, command := installLine(t, "../start/first-steps.md", "get"), installLine(t, "../../README.md", "install")
-	for _, page := range []string{"../../README.md", "../start/install.md"} {
-		if get, install := installLine(t, page, "get"), installLine(t, page, "install"); get != line || install != command {
-			t.Errorf("%s installs with %q and %q, want %q and %q", page, get, install, line, command)
-		}
+	line, command := installLine(t, installPage, "go get"), installLine(t, installPage, "go install "+module)
+	if other := installLine(t, "../start/first-steps.md", "go get"); other != line {
+		t.Errorf("the first steps install with %q, want %q", other, line)
 	}
 	long.Full(t) // it compiles every dependency again
 	t.Parallel()
@@ -49,8 +83,7 @@ func TestInstallLine(t *testing.T) {
 	}
 	repo, proxy := t.TempDir(), t.TempDir()
 	publish(t, repo, filepath.Join(proxy, module, "@v"))
-	cache := "file://" + shell(t, ".", nil, "go env GOMODCACHE") + "/cache/download"
-	modules := t.TempDir()
+	cache, modules := moduleCache(t), t.TempDir()
 	for name, env := range map[string][]string{
 		"v0.1.0": {"GOPROXY=file://" + proxy + "," + cache, "GONOPROXY=none"},
 		"v0.2.0": {"GOPROXY=" + cache, "GONOPROXY=" + module, "GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://" + repo + ".insteadOf", "GIT_CONFIG_VALUE_0=https://" + module},
@@ -74,7 +107,7 @@ func TestInstallLine(t *testing.T) {
 // Each pip listing of the install page runs offline; the git URL leads to a local repository.
 func TestPipListings(t *testing.T) {
 	var script string
-	for _, b := range listing.Read(t, "../start/install.md").All() {
+	for _, b := range listing.Read(t, installPage).All() {
 		if strings.HasPrefix(b.Text, "pip ") {
 			script += b.Text
 		}
@@ -82,11 +115,8 @@ func TestPipListings(t *testing.T) {
 			script += "venv/bin/logbraid --version; python -c 'import logbraid'; pip uninstall --yes logbraid\n"
 		}
 	}
-	fromGit, _, _ := strings.Cut(script, "\n")
-	if !slices.ContainsFunc(listing.Read(t, "../../README.md").All(), func(b listing.Listing) bool { return strings.Contains(b.Text, fromGit+" ") }) {
-		t.Errorf("the README does not install with %q", fromGit)
-	}
-	long.Full(t) // it compiles the command twice
+	readmeLine(t, "pip install")
+	long.Full(t) // it compiles the command three times
 	needs.Program(t, "git")
 	if exec.Command("python3", "-c", "import ensurepip").Run() != nil {
 		t.Skip("needs python3 with venv")
@@ -97,8 +127,8 @@ func TestPipListings(t *testing.T) {
 	out := shell(t, clone, []string{"PIP_NO_INDEX=1", "PIP_NO_CACHE_DIR=1", "GIT_ALLOW_PROTOCOL=file", "GIT_CONFIG_COUNT=1",
 		"GIT_CONFIG_KEY_0=url.file://" + clone + ".insteadOf", "GIT_CONFIG_VALUE_0=https://" + module},
 		"python3 -m venv venv; . venv/bin/activate\n"+script)
-	if n := strings.Count(out, "Successfully installed logbraid"); n != 2 {
-		t.Errorf("%d installations, want one from git and one from the wheel:\n%s", n, out)
+	if n := strings.Count(out, "Successfully installed logbraid"); n != 3 {
+		t.Errorf("%d installations, want one each from the clone, the wheel and git:\n%s", n, out)
 	}
 }
 

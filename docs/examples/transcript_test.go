@@ -72,10 +72,23 @@ func TestReadmeOutput(t *testing.T) {
 	if err := os.CopyFS(filepath.Join(dir, "docs/examples/python"), os.DirFS("python")); err != nil {
 		t.Fatal(err)
 	}
-	needsRunningJob := func(b listing.Listing) bool { return strings.Contains(b.Text, "$ logbraid tasks") } // see TestHangExample
-	if n := replay(t, dir, slices.DeleteFunc(listing.Read(t, "../../README.md").All(), needsRunningJob)); n < 3 {
+	testedElsewhere := func(b listing.Listing) bool { // by TestHangExample and TestReadmeGoCrash
+		return strings.Contains(b.Text, "$ logbraid tasks") || strings.Contains(b.Text, goCrash)
+	}
+	if n := replay(t, dir, slices.DeleteFunc(listing.Read(t, "../../README.md").All(), testedElsewhere)); n < 3 {
 		t.Errorf("only %d console listings", n)
 	}
+}
+
+const goCrash = "in main.evaluate"
+
+func TestReadmeGoCrash(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	dir := t.TempDir()
+	shell(t, ".", []string{"DIR=" + dir}, `go build -o "$DIR/crash" ./crash`)
+	shell(t, dir, nil, "./crash || test $? = 1")
+	replay(t, dir, []listing.Listing{listing.Read(t, "../../README.md").With(goCrash)})
 }
 
 // firstSteps returns the page's listings from before its Go program, and those after it.

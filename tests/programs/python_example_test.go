@@ -21,8 +21,7 @@ func TestPoolExample(t *testing.T) {
 		return string(text)
 	}
 	example := read("../../docs/examples/python/pool.py")
-	_, section, _ := strings.Cut(read("../../README.md"), "## After a crash\n")
-	shown := regexp.MustCompile("(?s)`(logbraid\\.context.*?)`.*?(FATAL [^\n]*)").FindStringSubmatch(section)
+	shown := regexp.MustCompile("(?s)`(logbraid\\.context.*?)`.*?(FATAL [^\n]*)").FindStringSubmatch(read("../../README.md"))
 	j.equal("the README has the context and the crash", shown != nil, true)
 	j.equal("the example has the context", strings.Contains(example, shown[1]), true)
 	line := 1 + strings.Count(example[:strings.Index(example, "ctypes.memset")], "\n")
