@@ -167,6 +167,8 @@ func TestHangExample(t *testing.T) {
 	j.equal("kill", syscall.Kill(hung.PID, syscall.SIGABRT), nil)
 	death := j.await(1, "child process killed").with("child process killed")[0]
 	j.equal(death.String(), death.has(`"trial":5`) && death.has(`hang.py\", line 1`), true)
-	script.Signal(syscall.SIGINT)
+	// Not SIGINT: if it arrives while the pool forks a new worker, CPython may never wake its main thread.
+	script.Signal(syscall.SIGTERM)
 	script.Wait()
+	harness.Until(t, "the script's master to end", func() bool { return len(j.masters()) == 0 })
 }
