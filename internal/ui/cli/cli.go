@@ -1,6 +1,7 @@
-// Package cli is what the commands have in common: settings as flags, help, exit codes.
+// Package cli holds the code that all commands share: flags for settings, help, and exit codes.
 //
-// It is apart from internal/config/settings so that a worker, which has settings but no flags of ours, does not link a flag library.
+// It is separate from internal/config/settings so that a worker, which reads settings but has none of our flags, does not
+// link a flag library.
 package cli
 
 import (
@@ -25,17 +26,17 @@ import (
 	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
-// The exit codes, beside those of a command that is run for its user.
+// logbraid's own exit codes. A wrapper also passes on the exit code of its command.
 const (
 	Failure = 1
-	Usage   = 2 // usage or settings; nothing was started
-	Loss    = 3 // records are missing, twice, out of order or torn
+	Usage   = 2 // bad usage or settings; nothing was started
+	Loss    = 3 // records are missing, duplicated, out of order or torn
 )
 
-// ReadOnly is an annotation of a command that starts nothing.
+// ReadOnly is the annotation key that marks a command that starts nothing.
 const ReadOnly = "read only"
 
-// Exit ends the program with a code of its own. Err may be nil when everything has been said.
+// Exit is an error that sets the program's exit code. If Err is nil, no message is printed.
 type Exit struct {
 	Code int
 	Err  error
@@ -49,15 +50,15 @@ func (e *Exit) Error() string {
 	return e.Err.Error()
 }
 
-// Unwrap gives errors.Is and errors.As the error.
+// Unwrap returns Err.
 func (e *Exit) Unwrap() error { return e.Err }
 
-// Run executes a program and returns its exit code. Errors are told on the command's standard error.
+// Run executes a program and returns its exit code. It prints errors to the command's standard error.
 func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	prepare(root)
 	root.SetArgs(args)
 	root.SetErr(withPriorities(root.ErrOrStderr()))
-	// What cobra refuses before a command runs is a matter of usage.
+	// Any error that cobra returns before the command runs is a usage error.
 	usage := true
 	root.PersistentPreRun = func(*cobra.Command, []string) { usage = false }
 	c, err := root.ExecuteContextC(ctx)
@@ -89,7 +90,7 @@ func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	return Failure
 }
 
-// noteVersionOnly is for a -v that was probably meant as "verbose", or as in grep.
+// noteVersionOnly warns if -v came with other arguments. It was probably meant as "verbose", or as grep's -v.
 func noteVersionOnly(c *cobra.Command) {
 	fs := c.Flags()
 	asked, _ := fs.GetBool("version") // false if the command has no such flag
@@ -103,7 +104,7 @@ func noteVersionOnly(c *cobra.Command) {
 	c.PrintErrln(c.Root().Name()+":", note)
 }
 
-// prepare gives a program our help and errors, and each of its commands --version.
+// prepare installs our help and error handling, and adds --version to every command.
 func prepare(root *cobra.Command) {
 	root.SilenceErrors, root.SilenceUsage = true, true
 	v := version.Get()
@@ -123,7 +124,7 @@ func prepare(root *cobra.Command) {
 	}
 }
 
-// flagError says what is wrong with a flag in our words, and which one was meant.
+// flagError rewords a flag error, and suggests the nearest name for an unknown flag.
 func flagError(c *cobra.Command, err error) error {
 	if problems := problem.In(err); problems != nil {
 		return problems
@@ -132,7 +133,7 @@ func flagError(c *cobra.Command, err error) error {
 	if errors.As(err, &invalid) {
 		return fmt.Errorf("--%s=%q: not a valid %s", invalid.GetFlag().Name, invalid.GetValue(), invalid.GetFlag().Value.Type())
 	}
-	// "embedded python3 x.py --fast": the argument was the first mistake.
+	// In "embedded python3 x.py --fast" the stray argument is the first mistake, so report that.
 	if stray := c.ValidateArgs(c.Flags().Args()); stray != nil && c.Flags().NArg() > 0 {
 		return stray
 	}
@@ -148,7 +149,7 @@ func flagError(c *cobra.Command, err error) error {
 	return err
 }
 
-// WriteJSON writes v for programs, and for people who read it all the same. No string in it can control a terminal.
+// WriteJSON writes v as indented JSON. It escapes control characters, so no string can control a terminal.
 func WriteJSON(w io.Writer, v any) error {
 	var encoded strings.Builder
 	enc := json.NewEncoder(&encoded)
@@ -159,7 +160,7 @@ func WriteJSON(w io.Writer, v any) error {
 	}
 	out := make([]byte, 0, encoded.Len())
 	for _, r := range encoded.String() {
-		if r > '~' && unicode.In(r, unicode.Cc, unicode.Bidi_Control) { // the encoder has escaped those below
+		if r > '~' && unicode.In(r, unicode.Cc, unicode.Bidi_Control) { // the encoder has escaped the lower control characters
 			out = fmt.Appendf(out, `\u%04x`, r)
 		} else {
 			out = utf8.AppendRune(out, r)
@@ -169,7 +170,7 @@ func WriteJSON(w io.Writer, v any) error {
 	return err
 }
 
-// Count writes a number as people read it: 1,234,567.
+// Count formats n with thousands separators: 1,234,567.
 func Count(n uint64) string {
 	s := strconv.FormatUint(n, 10)
 	for i := len(s) - 3; i > 0; i -= 3 {

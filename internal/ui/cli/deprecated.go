@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/version"
 )
 
-// RenamedFlag makes a command take a flag under its former name too.
+// RenamedFlag makes a command accept a flag under its former name too.
 func RenamedFlag(c *cobra.Command, former, name string) {
 	others := c.Flags().GetNormalizeFunc()
 	c.Flags().SetNormalizeFunc(func(fs *pflag.FlagSet, given string) pflag.NormalizedName {
@@ -23,7 +23,7 @@ func RenamedFlag(c *cobra.Command, former, name string) {
 	})
 }
 
-// IgnoredFlag makes a command accept a flag that has lost its meaning, with a warning.
+// IgnoredFlag makes a command accept an obsolete flag, and ignore it with a warning.
 func IgnoredFlag(c *cobra.Command, name, why string) {
 	c.Flags().Func(name, "", func(string) error {
 		c.PrintErrf("%s: warning: --%s is deprecated and ignored: %s\n", c.Root().Name(), name, why)
@@ -32,7 +32,7 @@ func IgnoredFlag(c *cobra.Command, name, why string) {
 	c.Flags().Lookup(name).Hidden = true
 }
 
-// DefaultFromEnv makes a former variable stand for a flag that is not given. It sets the command's PreRunE.
+// DefaultFromEnv makes a deprecated environment variable the default of a flag. It sets the command's PreRunE.
 func DefaultFromEnv(c *cobra.Command, flag, variable string) {
 	c.PreRunE = func(c *cobra.Command, _ []string) error {
 		var wrong problem.List
@@ -43,7 +43,7 @@ func DefaultFromEnv(c *cobra.Command, flag, variable string) {
 	}
 }
 
-// versionCommand is --version as a command, which can also write JSON.
+// versionCommand returns the hidden "version" command. Unlike --version, it can also write JSON.
 func versionCommand(text string) *cobra.Command {
 	c := &cobra.Command{Use: "version", Short: "Show the version", Hidden: true}
 	asJSON := c.Flags().Bool("json", false, "write JSON")

@@ -6,7 +6,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/units"
 )
 
-// Duration is a flag that takes what settings of that kind take, such as 90s or 1d.
+// Duration is a flag value with the syntax of duration settings, such as 90s or 1d.
 type Duration time.Duration
 
 // String implements pflag.Value.

@@ -8,15 +8,15 @@ import (
 	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
-// AddSettings defines a flag for every setting of the Configs that has one. Flags take any text: [settings.Load]
-// converts it, so that what is wrong with flags and variables is told together.
+// AddSettings defines a flag for each setting of the configs that has a flag name. The flags accept any text.
+// [settings.Load] parses it later, so that invalid flags and variables are reported together.
 func AddSettings(fs *pflag.FlagSet, configs ...any) {
 	for _, s := range settings.Settings(configs...) {
 		name := s.FlagName()
 		if name == "" || fs.Lookup(name) != nil {
 			continue
 		}
-		// pflag takes what stands in backquotes for the name of the value.
+		// pflag would use backquoted text as the name of the value.
 		usage := strings.ReplaceAll(s.Desc, "`", "") + " [$" + s.Variable + "]"
 		flag := fs.VarPF(&value{kind: s.Kind, section: s.Section}, name, s.Short, usage)
 		flag.DefValue, _, _ = strings.Cut(s.Default, ";")
@@ -26,7 +26,7 @@ func AddSettings(fs *pflag.FlagSet, configs ...any) {
 	}
 }
 
-// Given returns what [settings.Source] needs.
+// Given returns the Flag function of a [settings.Source], which looks up the values given for a flag.
 func Given(fs *pflag.FlagSet) func(name string) []string {
 	return func(name string) []string {
 		if flag := fs.Lookup(name); flag != nil && flag.Changed {
@@ -38,7 +38,7 @@ func Given(fs *pflag.FlagSet) func(name string) []string {
 	}
 }
 
-// value collects the texts that a flag was given.
+// value collects the unparsed values of a flag.
 type value struct {
 	given         []string
 	kind, section string
@@ -53,7 +53,7 @@ func (v *value) Type() string {
 	case "urls":
 		return "url"
 	case "true|false":
-		return "bool" // of which pflag shows no value
+		return "bool" // pflag's help shows no value name for this type
 	}
 	return v.kind
 }

@@ -14,10 +14,10 @@ import (
 
 const helpWidth = 80 // columns
 
-// FlagsOf is an annotation of a command: the other command that has the same settings, and shows them.
+// FlagsOf is an annotation key. Its value names another command that has the same settings, and whose help lists them.
 const FlagsOf = "flags of"
 
-// Help is what --help shows: examples first, and the flags in the sections of docs/reference/settings.md.
+// Help returns the text of --help: examples first, then the flags in the sections of docs/reference/settings.md.
 func Help(c *cobra.Command) string { return program.HintFor(c.Root().Name(), help(c)) }
 
 func help(c *cobra.Command) string {
@@ -63,7 +63,8 @@ func writeFlags(b *strings.Builder, c *cobra.Command, title string) {
 	}
 }
 
-// reflow fills the paragraphs that have a line wider than the help. Those with an indented line are tables, and stay.
+// reflow rewraps the paragraphs that have a line wider than helpWidth. Paragraphs with an indented line are tables, and are
+// left unchanged.
 func reflow(text string) string {
 	paragraphs := strings.Split(text, "\n\n")
 	for i, p := range paragraphs {
@@ -75,7 +76,7 @@ func reflow(text string) string {
 	return strings.Join(paragraphs, "\n\n")
 }
 
-// fill wraps text between words, after a label by whose width further lines are indented.
+// fill word-wraps text after a label, and indents further lines by the label's width.
 func fill(label, text string) string {
 	var filled, line string
 	for word := range strings.FieldsSeq(text) {

@@ -13,15 +13,16 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/output"
 )
 
-// UntilInterrupted calls do until it returns, or the program is interrupted, or nobody reads its output any more. The last two
-// are how such a program is meant to end.
+// UntilInterrupted runs do until it returns, the program is interrupted, or the reader of stdout closes it. The last two are
+// the normal ways to end such a program, and are not errors.
 func UntilInterrupted(ctx context.Context, stdout io.Writer, do func(ctx context.Context) error) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	// Not stop: the signal that comes with a closed output would then kill the program before it has saved its state.
+	// A closed output must not call stop. A signal often follows, and would then kill the program before it has saved its
+	// state.
 	ctx, hangUp := context.WithCancel(ctx)
 	defer hangUp()
-	// A reader who has enough is an error of the write, and no more.
+	// If the reader exits early, a write should fail instead of killing the program.
 	signal.Ignore(syscall.SIGPIPE)
 	if f, ok := stdout.(*os.File); ok {
 		go func() {
@@ -38,7 +39,7 @@ func UntilInterrupted(ctx context.Context, stdout io.Writer, do func(ctx context
 	case <-ctx.Done():
 		select {
 		case err = <-ended:
-		case <-time.After(time.Second): // the terminal was stopped with Ctrl-S
+		case <-time.After(time.Second): // do is blocked, for example on a terminal stopped with Ctrl-S
 		}
 	}
 	if platform.IsBrokenPipe(err) || ctx.Err() != nil && errors.Is(err, context.Canceled) {

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Whoever ends a reader often closes its output and sends a signal, and the signal may be handled second. If it
-// is not caught, it ends this test's process.
+// A parent often stops a command by closing its output and sending a signal, and the signal may be handled second. If the
+// signal is not caught, it kills the test process.
 func TestSignalAfterHangUpLetsTheCommandFinish(t *testing.T) {
 	for range 100 {
 		r, w, err := os.Pipe()

@@ -12,17 +12,17 @@ import (
 // priorities are the line prefixes of sd-daemon(3). A line without one has the unit's default, normally info.
 var priorities = map[string]string{"warn": "<4>", "error": "<3>", "fatal": "<2>", "panic": "<2>"}
 
-// lineLevel finds the level of a diagnostic, or of a console handler's text or JSON line.
+// lineLevel matches the level in a diagnostic, or in a console handler's text or JSON line.
 var lineLevel = lazyregexp.New(`^(?:time=\S+ level=|\d{4}-\S+ |\{"time":"[^"]*","level":")([A-Za-z]+)`)
 
-// A journaldWriter gives our own lines their priority in systemd's journal. Each Write begins a line. A wrapped command's
-// output does not pass through it.
+// A journaldWriter prefixes logbraid's own lines with their priority for systemd's journal. Each Write must begin a line. A
+// wrapped command's output does not pass through it.
 type journaldWriter struct {
 	out   io.Writer
-	fixed string // the prefix of every line; empty: by its level
+	fixed string // the prefix of every line; if empty, each line's level decides
 }
 
-// withPriorities returns stderr itself unless it is the journal.
+// withPriorities wraps stderr in a journaldWriter if it is connected to systemd's journal.
 func withPriorities(stderr io.Writer) io.Writer {
 	if isJournaldFromEnv(stderr) {
 		return journaldWriter{out: stderr}
@@ -30,7 +30,8 @@ func withPriorities(stderr io.Writer) io.Writer {
 	return stderr
 }
 
-// AsError returns a command's stderr for an error message that has no level in its text.
+// AsError returns a writer to stderr whose lines have error priority in systemd's journal. Use it for error messages that
+// have no level in their text.
 func AsError(stderr io.Writer) io.Writer {
 	if j, ok := stderr.(journaldWriter); ok {
 		return journaldWriter{out: j.out, fixed: priorities["error"]}

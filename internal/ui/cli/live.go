@@ -10,8 +10,8 @@ import (
 	"github.com/logbraid/logbraid/internal/base/platform"
 )
 
-// Live keeps some lines at the end of a terminal up to date, below what is written to it. Elsewhere it only passes on
-// what is written.
+// Live keeps status lines up to date at the bottom of a terminal, below the ordinary output. If the output is not a
+// terminal, it only passes writes through.
 type Live struct {
 	out      io.Writer
 	fd       uintptr
@@ -19,7 +19,7 @@ type Live struct {
 
 	mu    sync.Mutex
 	lines []string
-	drawn int // lines that stand above the cursor
+	drawn int // status lines currently drawn above the cursor
 }
 
 // NewLive returns a Live on out.
@@ -32,13 +32,13 @@ func NewLive(out io.Writer) *Live {
 	return l
 }
 
-// Terminal reports whether anything of Show can be seen.
+// Terminal reports whether the output is a terminal. If not, Show has no visible effect.
 func (l *Live) Terminal() bool { return l.terminal }
 
-// Fd is the terminal's, for those who ask whether it is one.
+// Fd returns the output's file descriptor, so that callers can detect a terminal.
 func (l *Live) Fd() uintptr { return l.fd }
 
-// Write puts whole lines above those that are kept up to date.
+// Write writes p, which must be whole lines, above the status lines.
 func (l *Live) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -47,7 +47,7 @@ func (l *Live) Write(p []byte) (int, error) {
 	return l.out.Write(p)
 }
 
-// Show puts these lines in place of those that are there.
+// Show replaces the status lines.
 func (l *Live) Show(lines ...string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -63,7 +63,7 @@ func (l *Live) draw(lines []string) {
 	if l.drawn > 0 {
 		fmt.Fprintf(&b, "\x1b[%dA", l.drawn)
 	}
-	b.WriteString("\x1b[?7l") // a line that is too long is cut, not broken
+	b.WriteString("\x1b[?7l") // turn off wrapping, so that long lines are truncated
 	for _, line := range lines {
 		b.WriteString(line + "\x1b[K\n")
 	}
@@ -72,7 +72,8 @@ func (l *Live) draw(lines []string) {
 	_, _ = io.WriteString(l.out, b.String())
 }
 
-// Watch shows what somebody is waiting for, when it takes longer than two seconds. text is called each second until stop is.
+// Watch shows the progress of an operation that takes longer than two seconds. It calls text once a second until stop is
+// called.
 func (l *Live) Watch(text func() string) (stop func()) {
 	if !l.terminal {
 		return func() {}

@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// WrapFlags are the flags that say how a command is wrapped.
+// WrapFlags are the flags that control how a command is wrapped.
 var WrapFlags = []struct{ Name, Usage string }{
 	{"tee", "also pass the command's output on to standard output and error"},
 	{"no-log-stdout", "pass standard output through without logging it, such as a stream of data"},
@@ -33,8 +33,8 @@ func AddWrapFlags(fs *pflag.FlagSet) {
 	}
 }
 
-// WrappedCommand reads WrapFlags. The flags for the settings of config become variables, since they are meant for the
-// command as well.
+// WrappedCommand builds a command from args and WrapFlags. Flags for the settings of config become environment variables,
+// since they also apply to the command.
 func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Command, error) {
 	on := func(name string) bool { is, _ := fs.GetBool(name); return is }
 	c := process.Command{Args: args, Env: os.Environ(), SignalGroup: on("signal-group")}
@@ -59,23 +59,23 @@ func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Comma
 	return c, l.Err()
 }
 
-// SendingCommand is [WrappedCommand] for a command whose records go to a log elsewhere. The error lists other
-// problems of the caller's too.
+// SendingCommand is [WrappedCommand] for a command whose records go to a remote log. The returned error also lists the
+// problems in other.
 func SendingCommand(fs *pflag.FlagSet, args []string, other error) (process.Command, publisher.Config, error) {
 	command, wrongFlags := WrappedCommand(fs, args, new(publisher.Config))
 	cfg, err := publisher.ConfigFromEnv(command.Env)
-	// What a flag gave is to be named by the flag.
+	// Attribute each invalid value that came from a flag to the flag, not to its variable.
 	err = settings.Load(settings.Source{Flag: Given(fs)}, new(publisher.Config)).Check(err, wrongFlags, other)
 	return command, cfg, err
 }
 
-// StartFailure gives the error of a command that could not be started the exit code that a shell would have. A file that
-// the kernel refuses, such as a script whose interpreter is gone, has that code only under "logbraid run".
+// StartFailure adds the exit code that a shell would return to the error of a command that could not be started. If the
+// kernel refuses the file, such as a script whose interpreter is missing, it does so only under "logbraid run".
 func StartFailure(command process.Command, err error) error {
 	if lookup, ok := errors.AsType[*exec.Error](err); ok {
-		code := 127 // there is none
+		code := 127 // not found
 		if errors.Is(lookup, fs.ErrPermission) {
-			code = 126 // it cannot be run
+			code = 126 // not executable
 		}
 		return &Exit{Code: code, Err: err}
 	}
