@@ -1,5 +1,5 @@
-// Package cmdref keeps the parts of docs pages that programs write: what --help says, of each command, and the metrics. Only
-// tests import it.
+// Package cmdref checks and updates the generated parts of the docs: each command's help, and the metrics. Only tests import
+// it.
 package cmdref
 
 import (
@@ -17,10 +17,11 @@ import (
 
 var update = flag.Bool("update", false, "write the program's part of the page")
 
-// Test keeps the program's part of docs/reference/commands.md.
+// Test checks the program's part of docs/reference/commands.md, or rewrites it with -update.
 func Test(t *testing.T, path string, root *cobra.Command) { Part(t, path, root.Name(), render(root)) }
 
-// Part compares the text between two comments of a page with what is wanted, and fails if they differ. With -update it writes the text.
+// Part fails the test if the text between two marker comments in a page differs from want. With -update it rewrites the text
+// instead.
 func Part(t *testing.T, path, name, want string) {
 	page, err := os.ReadFile(path)
 	if err != nil {
@@ -43,8 +44,8 @@ func Part(t *testing.T, path, name, want string) {
 	}
 }
 
-// render lists each command's help. A flag that several have in the same words stands once: a setting in settings.md, any
-// other at the top.
+// render returns the help of every command. A flag that is identical in several commands is described only once: in
+// settings.md if it is a setting, and otherwise under "Shared flags".
 func render(root *cobra.Command) string {
 	commands := slices.DeleteFunc(slices.Clone(root.Commands()), func(c *cobra.Command) bool { return !c.IsAvailableCommand() })
 	words := func(f *pflag.Flag) string { return f.Name + f.Shorthand + f.Usage + f.DefValue }
