@@ -30,7 +30,7 @@ func TestAnyLog(t *testing.T) {
 		`logbraid logs web.log --sort size --limit 1 --columns path`:           `^path\n/b$`,
 		`logbraid logs web.log -e /a -e /b --columns path`:                     `^path\n/b.*--grep "/a" is ignored.*--filter`,
 		`sed 1d web.log | sed s/404/502/ | logbraid errors -`:                  `ERROR request failed: GET /b \(status 502\)$`,
-		// The writer ends only when the reader has.
+		// The writer does not exit until the reader has exited.
 		`mkfifo done; (cat web.log; cat done) | (logbraid logs - --filter status=404 --limit 1; : >done)`: `^[^\n]*path=/b[^\n]*$`,
 	} {
 		p := startListing(t, dir, script)

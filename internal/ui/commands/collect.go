@@ -25,7 +25,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Collect is the command "logbraid collect", which is "collector run" too.
+// Collect returns the command "logbraid collect", which is also "collector run".
 func Collect() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "collect",
@@ -53,7 +53,8 @@ are still open, or that began in another log, do not count against it.`,
 	return c
 }
 
-// logAsJob has the collector log what it is, and its end. The exit code depends on that last commit, so the end has none.
+// logAsJob makes the collector log its own start and end as a job. The end record has no exit code, because the code depends
+// on the commit of that record.
 func (p *collectOptions) logAsJob(command string) {
 	this := job.This()
 	this.Name = command
@@ -61,16 +62,16 @@ func (p *collectOptions) logAsJob(command string) {
 	p.Config.LastRecord = func() (record.Level, string, []slog.Attr) { return this.Ended(time.Now()).Parts() }
 }
 
-// samePress is how soon a second signal still counts as the first: a terminal
-// sends Ctrl-C to a whole process group, whose parent may send it on.
+// samePress is the period in which a second signal counts as a duplicate of the first. A terminal sends Ctrl-C to a whole
+// process group, and the parent may also forward it.
 const samePress = 300 * time.Millisecond
 
-// run is the life of the process: start, collect until the first signal to end, and close.
+// run starts the collector, collects until the first stop signal, and shuts down.
 func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io.Writer) error {
-	// For good: when this returns all is said, and one more signal must not turn the exit code into a death.
+	// The handler is never removed: a signal that arrives after run returns must not replace the exit code.
 	stopping, _ := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
-	// Log rotation by other programs sends SIGHUP. A reader of our standard output that goes away must not take the
-	// log with it: the console handler gets an error instead.
+	// External log rotation sends SIGHUP. SIGPIPE from a closed standard output must not kill the collector either; the
+	// console handler gets an error instead.
 	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE)
 
 	log := slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: p.Diagnostics}))
@@ -96,7 +97,7 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 		log.Warn("cannot notify systemd that the collector is ready", "error", err)
 	}
 
-	if !p.Config.Retires() { // otherwise Start has handed over its partitions, and nothing is left to do
+	if !p.Config.Retires() { // a retiring collector has handed over its partitions in Start, and is done
 		<-stopping.Done()
 	}
 	signals := make(chan os.Signal, 16)
@@ -130,8 +131,8 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 	}
 }
 
-// exitByVerdict prints the verdict. Workers outlive a collector and partitions move to others, so runs of which it saw
-// only a part do not make it fail.
+// exitByVerdict prints the verdict and returns its exit code as an error. Partly seen runs are not a failure, because
+// workers outlive a collector and partitions move between collectors.
 func exitByVerdict(w io.Writer, name string, s collector.Stats) error {
 	v, open := s.SinceStart, ""
 	if v.Complete() && s.Active > 0 {
@@ -148,13 +149,13 @@ func exitByVerdict(w io.Writer, name string, s collector.Stats) error {
 	return nil
 }
 
-// mostWorkers is how many the summary lists one by one.
-const mostWorkers = 40
+// maxListedWorkers is the most workers that the summary lists individually.
+const maxListedWorkers = 40
 
 func (p *collectOptions) summary(w io.Writer, name string, c *collector.Collector) {
 	r := status.NewReport(c.Stats())
 	workers := r.Workers()
-	if len(workers) > mostWorkers {
+	if len(workers) > maxListedWorkers {
 		fmt.Fprintf(w, "%s: %d workers\n", name, len(workers))
 		workers = nil
 	}

@@ -26,7 +26,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// collecting starts a server and the program, and waits until it collects.
+// collecting starts a server and the program, and waits until the program is collecting.
 func collecting(t *testing.T, env []string, args ...string) (p *harness.Process, server *harness.Server, dir string) {
 	t.Helper()
 	server = harness.StartServer(t, harness.ServerSpec{})
@@ -54,8 +54,8 @@ func untilFile(t *testing.T, path, text string) {
 	})
 }
 
-// With nothing but a server's address there are a JSON file, a text file and
-// warnings on the console; SIGTERM ends the program in good order and says so.
+// With only a server address, the program writes a JSON file and a text file, and shows warnings on the console. A stop
+// signal shuts it down cleanly, with a message.
 func TestRun(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
 		t.Run(sig.String(), func(t *testing.T) {
@@ -64,7 +64,7 @@ func TestRun(t *testing.T) {
 			untilFile(t, filepath.Join(dir, "logs", "app.jsonl"), `"msg":"disk nearly full"`)
 			untilFile(t, filepath.Join(dir, "logs", "app.log"), "row loaded")
 			untilStderr(t, p, "disk nearly full")
-			// What is published before the signal is in the files afterwards.
+			// Records published before the signal still reach the files.
 			publish(t, server.Connect(), "logs.etl.w1", `{"msg":"the last one"}`)
 			p.Signal(sig)
 			p.WaitOK()
@@ -81,7 +81,7 @@ func TestRun(t *testing.T) {
 	}
 }
 
-// Without its server the program waits, says why, and can be interrupted.
+// Without its server the program waits, prints the reason, and can be interrupted.
 func TestRunWithoutServer(t *testing.T) {
 	url := fmt.Sprintf("nats://127.0.0.1:%d", freeport.Get(t))
 	p := startProgram(t, t.TempDir(), nil, "run", "--nats-url", url)
@@ -92,8 +92,7 @@ func TestRunWithoutServer(t *testing.T) {
 	}
 }
 
-// A signal that comes later, while the program is still busy with its end, quits at
-// once.
+// A second signal during shutdown quits at once, if it arrives after samePress.
 func TestSecondSignalQuits(t *testing.T) {
 	p, server, _ := collecting(t, []string{"LOGBRAID_CLOSE_TIMEOUT=10m"})
 	server.Pause() // so that the end of the subscription is never confirmed
@@ -111,7 +110,7 @@ func TestSecondSignalQuits(t *testing.T) {
 	}
 }
 
-// A service of the type notify: systemd waits until the collector says that it is ready.
+// For a Type=notify service, systemd waits until the collector reports that it is ready.
 func TestSystemdIsTold(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "notify")
 	systemd, err := net.ListenPacket("unixgram", socket)
@@ -126,11 +125,10 @@ func TestSystemdIsTold(t *testing.T) {
 	}
 }
 
-// A storm of signals ends the program as one does.
+// A storm of signals has the same effect as a single signal.
 //
-// What comes within samePress counts as one, by the program's own clock. On a busy
-// machine it may come to read the last of the storm later than that, and then it
-// has to quit; so it may try again.
+// Signals within samePress count as one, by the program's clock. On a busy machine the program may receive the last signal
+// later than that, and then it must quit. The test therefore retries.
 func TestStormOfSignals(t *testing.T) {
 	for range 20 {
 		if p := storm(t); p.ProcessState().Success() {
@@ -201,7 +199,7 @@ func TestStats(t *testing.T) {
 	}
 	publish(t, server.Connect(), "logs.etl.w1", `{"msg":"one"}`, `{"msg":"two"}`)
 	var r status.Report
-	var began time.Time // as the first answer has it
+	var began time.Time // Turned in the first reply
 	harness.Until(t, "two foreign records in the stats, and a writer that comes round", func() bool {
 		code, stdout, stderr := runProgram(t, dir, nil, "stats", "--json")
 		if code != 0 {
@@ -215,7 +213,7 @@ func TestStats(t *testing.T) {
 		}
 		return r.Foreign == 2 && r.Turned.After(began)
 	})
-	resolved, _ := filepath.EvalSymlinks(dir) // on a Mac, TMPDIR lies behind a link
+	resolved, _ := filepath.EvalSymlinks(dir) // on macOS, TMPDIR contains a symlink
 	if r.PID != p.Pid() || r.Dir != filepath.Join(resolved, "logs") || !r.Connected || len(r.Handlers) != 3 {
 		t.Errorf("report %+v", r)
 	}
@@ -227,7 +225,7 @@ func TestStats(t *testing.T) {
 		t.Errorf("table:\n%s", table)
 	}
 
-	// The same from elsewhere, by NATS, which also tells who can be asked.
+	// The same stats are available over NATS, along with service discovery.
 	nc := server.Connect()
 	var found micro.Ping
 	var there status.Report
@@ -244,7 +242,7 @@ func TestStats(t *testing.T) {
 		t.Errorf("by NATS: %+v, %+v", found, there)
 	}
 
-	// And by the address of the status page.
+	// They are also available at the address of the status page.
 	m := regexp.MustCompile(`serving the status page and metrics" address=http://(\S+)/`).FindStringSubmatch(p.Stderr())
 	if m == nil {
 		t.Fatalf("no metrics address on loopback in:\n%s", p.Stderr())
@@ -278,7 +276,7 @@ func TestStats(t *testing.T) {
 	}
 }
 
-// An address that is taken is found out before anything is started.
+// An address that is in use is detected before anything is started.
 func TestPageAddressTaken(t *testing.T) {
 	first, server, _ := collecting(t, nil, "--http", "0")
 	m := regexp.MustCompile(`serving the status page and metrics" address=http://(\S+)/`).FindStringSubmatch(first.Stderr())
@@ -292,7 +290,7 @@ func TestPageAddressTaken(t *testing.T) {
 	}
 }
 
-// A reader of standard output that goes away does not take the log with it.
+// The collector keeps running when the reader of its standard output exits.
 func TestClosedStandardOutput(t *testing.T) {
 	server := harness.StartServer(t, harness.ServerSpec{})
 	dir := t.TempDir()

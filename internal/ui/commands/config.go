@@ -33,7 +33,7 @@ problems and exits with 2.`,
 			case v.Variable == "LOGBRAID_HANDLERS":
 				v.Text = strings.ReplaceAll(v.Text, "DIR", p.Config.Dir)
 			case v.Variable == "LOGBRAID_NATS_URL" && p.Config.NATS.Configured():
-				v.Text = "" // the file has it
+				v.Text = "" // a file supplies the URL
 			}
 		}
 		if err := show(c.OutOrStdout(), values, *asJSON); err != nil {

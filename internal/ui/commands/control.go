@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
 
-// controlSettings are read by the commands that ask running collectors.
+// controlSettings are the settings of the commands that send requests to running collectors.
 type controlSettings struct {
 	HTTP     string `envconfig:"LOGBRAID_HTTP"`
 	Consumer consumer.Config
@@ -16,14 +16,14 @@ type controlSettings struct {
 
 func addControlFlags(fs *pflag.FlagSet) { addDirFlag(fs, new(controlSettings)) }
 
-// controlClient chooses the transport: the one that a flag names, else the log directory's socket, else the HTTP address
-// of the environment.
+// controlClient returns a client for the transport that a flag selects. The default is the log directory's socket, with the
+// HTTP address from the environment as a fallback.
 func controlClient(fs *pflag.FlagSet) (*control.Client, error) {
 	var s controlSettings
 	dir, loaded := loadDir(fs, &s)
 	address, wrong := page.Address(s.HTTP)
 	var unknown error
-	if fs.Name() == "stats" || fs.Name() == "healthcheck" { // scripts run them, and must not ask the wrong collector
+	if fs.Name() == "stats" || fs.Name() == "healthcheck" { // scripts run these, and a mistyped variable must not select the wrong collector
 		unknown = loaded.Unknown.Err()
 	}
 	if err := loaded.Check(unknown, wrong); err != nil {

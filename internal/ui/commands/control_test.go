@@ -28,7 +28,7 @@ func TestHealthcheckSeesAStuckStart(t *testing.T) {
 	}
 }
 
-// Over NATS the numbers are those of all collectors, and partitions for which none answers are named.
+// Over NATS, stats are summed over all collectors, and partitions without a reply are named.
 func TestControlReachesAllCollectors(t *testing.T) {
 	t.Parallel()
 	server := harness.StartServer(t, harness.ServerSpec{})
@@ -53,7 +53,7 @@ func TestControlReachesAllCollectors(t *testing.T) {
 	ask("healthcheck", 0, "ok")
 }
 
-// A worker that cannot answer in time is named, and its answer is where the note says.
+// A worker that does not reply in time is named, and the suggested command shows its late reply.
 func TestLevelNamesLateWorkers(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "logs")
@@ -74,7 +74,7 @@ func TestLevelNamesLateWorkers(t *testing.T) {
 	})
 }
 
-// Workers are not blamed for answers that a handler's filter keeps out of the file.
+// If a handler's filter keeps the workers' replies out of the file, the error names the filter, not the workers.
 func TestLevelWithAFilteredLog(t *testing.T) {
 	t.Parallel()
 	_, _, dir := collecting(t, []string{"LOGBRAID_HANDLERS=json://logs/app.jsonl?level=error"})
@@ -83,7 +83,7 @@ func TestLevelWithAFilteredLog(t *testing.T) {
 	}
 }
 
-// The exit code of run is its verdict's.
+// "collector run" exits with the code of its verdict.
 func TestRunEndsWithItsVerdict(t *testing.T) {
 	t.Parallel()
 	p, server, dir := collecting(t, nil)

@@ -29,7 +29,7 @@ func addDeprecated(root *cobra.Command) {
 	root.AddCommand(newTailCommand())
 }
 
-// newTailCommand is "logs" for new records only: over NATS, or with --dir from the files.
+// newTailCommand returns a variant of "logs" that shows only new records: over NATS, or with --dir from the files.
 func newTailCommand() *cobra.Command {
 	c := newLogsCommand()
 	c.Use, c.Hidden, c.Args = "tail", true, cli.NoArgs

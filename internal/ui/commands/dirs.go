@@ -32,7 +32,8 @@ func addDirsFlag(fs *pflag.FlagSet, others ...any) {
 	fs.Lookup("dir").Usage = "The log directory, or a log file of any program. Several are read as one log. [$LOGBRAID_DIR]"
 }
 
-// loadDirs returns every --dir, or else LOGBRAID_DIR or the default, and loads the other settings. The caller checks loaded.
+// loadDirs returns every --dir, falling back to LOGBRAID_DIR and then to the default. It also loads the other settings. The
+// caller must check loaded for errors.
 func loadDirs(fs *pflag.FlagSet, others ...any) (dirs []string, loaded *settings.Loaded) {
 	s := dirSetting{Dir: "logs"}
 	loaded = settings.Load(settings.Source{Flag: cli.Given(fs)}, append([]any{&s}, others...)...)
@@ -41,21 +42,21 @@ func loadDirs(fs *pflag.FlagSet, others ...any) (dirs []string, loaded *settings
 		return []string{s.Dir}, loaded
 	}
 	for i, dir := range dirs {
-		if path, err := settings.Path(dir); err == nil && dir != reader.Stdin { // or else opening it says that there is no such log
+		if path, err := settings.Path(dir); err == nil && dir != reader.Stdin { // an invalid path is reported when it is opened
 			dirs[i] = path
 		}
 	}
 	return dirs, loaded
 }
 
-// loadDir is loadDirs for a command that takes one directory: the last.
+// loadDir is loadDirs for a command that takes one directory. It returns the last one.
 func loadDir(fs *pflag.FlagSet, others ...any) (dir string, loaded *settings.Loaded) {
 	dirs, loaded := loadDirs(fs, others...)
 	return dirs[len(dirs)-1], loaded
 }
 
-// cutFiles separates the arguments that name logs from the others. A word that isOther takes, or that has neither a dot nor
-// a slash and names nothing, is one of the others.
+// cutFiles separates the arguments that name logs from the others. An argument names a log if it exists or contains a dot or
+// a slash, unless isOther accepts it. "-" always names a log.
 func cutFiles(args []string, isOther func(string) bool) (files, others []string) {
 	for _, arg := range args {
 		_, missing := os.Stat(arg)
@@ -68,7 +69,7 @@ func cutFiles(args []string, isOther func(string) bool) (files, others []string)
 	return files, others
 }
 
-// openLog opens directories as one log, and says what their files lack.
+// openLog opens directories as one log, and prints notes on any records that their files lack.
 func openLog(dirs []string, stderr io.Writer) (*reader.Log, error) {
 	log, err := reader.OpenWithPipes(dirs...)
 	if err == nil {
@@ -77,7 +78,7 @@ func openLog(dirs []string, stderr io.Writer) (*reader.Log, error) {
 	return log, err
 }
 
-// existingPaths refuses an argument that names nothing, as a mistake of usage.
+// existingPaths returns a usage error for an argument that is not an existing path.
 func existingPaths(c *cobra.Command, args []string) error {
 	for _, arg := range args {
 		if _, err := os.Stat(arg); errors.Is(err, os.ErrNotExist) {

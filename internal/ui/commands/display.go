@@ -13,7 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/timezone"
 )
 
-// A zoneFlag is --tz. Without the flag its zone stays nil.
+// A zoneFlag is the value of --tz. The zone stays nil if the flag is not given.
 type zoneFlag struct{ zone **time.Location }
 
 func addZoneFlag(fs *pflag.FlagSet, zone **time.Location) {
@@ -38,7 +38,7 @@ func (f zoneFlag) Set(name string) error {
 	return nil
 }
 
-// A colorFlag is --color.
+// A colorFlag is the value of --color.
 type colorFlag string
 
 func addColorFlag(fs *pflag.FlagSet) *colorFlag {
@@ -58,7 +58,7 @@ func (f *colorFlag) Set(when string) error {
 	return nil
 }
 
-// enable reports whether w gets colour, and prepares a terminal for it.
+// enable reports whether output to w should be coloured, and enables escape sequences on a terminal.
 func (f *colorFlag) enable(w io.Writer) bool {
 	if *f == "never" || *f == "auto" && os.Getenv("NO_COLOR") != "" {
 		return false

@@ -23,8 +23,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// leftover leaves the buffer of a worker that logged n records and was killed
-// while no collector was there.
+// leftover creates a leftover buffer file: it kills a worker that has logged n records with no collector running.
 func leftover(t *testing.T, url, buffers string, n int) {
 	t.Helper()
 	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true}, harness.PlainEnv(url, "w1", "LOGBRAID_BUFFER_DIR="+buffers))
@@ -89,7 +88,7 @@ func TestDrain(t *testing.T) {
 	}
 }
 
-// A master with --buffer-dir keeps its buffers in a directory of its own below that one.
+// A master with --buffer-dir keeps its buffers in its own subdirectory.
 func TestDrainFindsTheBuffersOfAMaster(t *testing.T) {
 	shared, log := t.TempDir(), t.TempDir()
 	own := filepath.Join(shared, join.BuffersPrefix+"1")
@@ -117,8 +116,7 @@ func TestDrainFindsTheBuffersOfAMaster(t *testing.T) {
 	}
 }
 
-// What cannot be read is set aside, and the program says by its exit code that
-// records may be missing.
+// An unreadable buffer file is set aside, and the exit code reports that records may be missing.
 func TestDrainDamaged(t *testing.T) {
 	_, server, _ := collecting(t, nil)
 	buffers := t.TempDir()

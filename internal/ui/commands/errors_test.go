@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// jobWithErrors runs a job that logs one info record and some errors. options are those of its JSON file.
+// jobWithErrors runs a job that logs one info record and some errors. options is appended to the URL of its JSON handler.
 func jobWithErrors(t *testing.T, dir, options string, errs ...string) {
 	t.Helper()
 	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, App: "etl", Handlers: []string{"json://" + dir + "/app.jsonl" + options}})

@@ -61,8 +61,7 @@ func runExec(c *cobra.Command, args []string) error {
 	return end.Err
 }
 
-// needsCommand wants the command behind "--", so that its flags and ours cannot
-// be mixed up.
+// needsCommand requires the command to follow "--", so that its flags cannot be confused with ours.
 func needsCommand(c *cobra.Command, args []string) error {
 	if len(args) == 0 || c.ArgsLenAtDash() != 0 {
 		return errors.New(program.Hint("put the command after --, as in: logbraid exec --app etl -- python3 load.py"))

@@ -14,7 +14,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// line is what these tests look at in a record.
+// line holds the record fields that these tests check.
 type line struct {
 	Level, Logger, Msg, App, Worker, Stack string
 	N                                      int
@@ -86,8 +86,7 @@ func TestExec(t *testing.T) {
 	}
 }
 
-// What cannot be delivered is kept and sent by the next start; the command's exit
-// code is returned all the same.
+// Undelivered records are kept, and the next start sends them. The command's exit code is still returned.
 func TestExecWithoutServer(t *testing.T) {
 	server := harness.StartServer(t, harness.ServerSpec{})
 	server.Kill()
@@ -98,7 +97,7 @@ func TestExecWithoutServer(t *testing.T) {
 		t.Errorf("exit code %d: %s", code, stderr)
 	}
 
-	// Another system's log is not the place for them.
+	// They must not be sent to a different server's log.
 	_, other, dir := collecting(t, nil)
 	code, _, stderr = runProgram(t, t.TempDir(), append(env[1:], "LOGBRAID_NATS_URL="+other.URL), "exec", "--app", "etl", "--", "echo", "from elsewhere")
 	untilFile(t, filepath.Join(dir, "logs", "app.jsonl"), "from elsewhere")
@@ -112,7 +111,7 @@ func TestExecWithoutServer(t *testing.T) {
 	untilStderr(t, collector, "msg=collecting")
 	env[2] = "LOGBRAID_CLOSE_TIMEOUT=1m"
 	path := filepath.Join(dir, "logs", "app.jsonl")
-	// However short it is, it ends when its predecessor's records have come.
+	// Even a very short run waits until its predecessor's records are delivered.
 	code, _, stderr = runProgram(t, t.TempDir(), env, "exec", "--app", "etl", "--", "echo", "from the second run")
 	if code != 0 {
 		t.Errorf("exit code %d: %s", code, stderr)

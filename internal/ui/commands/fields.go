@@ -24,7 +24,7 @@ the examples are truncated, then the types omitted; piped output has everything.
   logbraid fields --logger trades --job last`,
 		Args: cobra.ArbitraryArgs,
 	}
-	var q question
+	var q tableCommand
 	q.addFlags(c.Flags())
 	q.addTableFlags(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {

@@ -47,7 +47,7 @@ The status is one of:
   logbraid logs --job 2 --level error`,
 		Args: existingPaths,
 	}
-	var q question
+	var q tableCommand
 	var failed bool
 	var last int
 	fs := c.Flags()
@@ -92,7 +92,7 @@ The status is one of:
 	return c
 }
 
-// onlyFailed also says how many jobs may have failed without the log showing it.
+// onlyFailed keeps the jobs that ended badly. It prints a note on the jobs with unknown status, which may also have failed.
 func onlyFailed(jobs []reader.Job, stderr io.Writer) []reader.Job {
 	unknown := 0
 	for _, j := range jobs {
@@ -118,7 +118,7 @@ func shortCommand(command string) string {
 func jobsTable(jobs []reader.Job, now time.Time) *table.Table {
 	t := &table.Table{
 		Columns:  []string{"number", "id", "started", "status", "duration", "errors", "app", "command"},
-		Optional: []string{"app", "errors", "duration"}, // never the ID, by which "errors" names a job
+		Optional: []string{"app", "errors", "duration"}, // never the ID: "errors" refers to jobs by it
 		MinLast:  20,
 	}
 	severalDirs := slices.ContainsFunc(jobs, func(j reader.Job) bool { return j.Dir != jobs[0].Dir })
@@ -135,7 +135,7 @@ func jobsTable(jobs []reader.Job, now time.Time) *table.Table {
 	return t
 }
 
-// jobsCSV gets new columns at the end only.
+// jobsCSV returns the table for --csv. Add new columns only at the end.
 func jobsCSV(jobs []reader.Job) *table.Table {
 	t := &table.Table{Columns: []string{
 		"number", "id", "started", "duration", "records", "warnings", "errors", "workers", "apps", "dir",

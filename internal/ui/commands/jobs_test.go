@@ -61,7 +61,7 @@ func TestJobsTable(t *testing.T) {
 	}
 }
 
-// A master that is killed leaves no record of that.
+// A killed master leaves no end record, but its job is still reported as died.
 func TestKilledMasterIsNotNothing(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -37,7 +37,7 @@ its output, unless it uses the Go publisher or the Python module.`,
 	fs.StringSliceVarP(&change.Workers, "worker", "w", nil, "workers, as `patterns`")
 	fs.Var((*cli.Duration)(&change.Wait), "wait", "how long to wait for a running worker that has not answered")
 	addControlFlags(fs)
-	_ = fs.MarkHidden("http") // read-only
+	_ = fs.MarkHidden("http") // the HTTP address is read-only
 	c.RunE = func(c *cobra.Command, args []string) error {
 		client, err := controlClient(fs)
 		if err != nil {

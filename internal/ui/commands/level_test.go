@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// Workers take another level, say so, and take it back by themselves, even if the master is dead by then.
+// Workers change their level, log the change, and revert it when it expires, even if the master has died by then.
 func TestLevel(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "logs")
 	m := harness.StartMaster(t, harness.MasterSpec{Dir: dir})

@@ -16,7 +16,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// collectOptions is what "collector run" reads.
+// collectOptions are the settings of "collector run".
 type collectOptions struct {
 	Config       collector.Config
 	CloseTimeout time.Duration `envconfig:"LOGBRAID_CLOSE_TIMEOUT"`
@@ -29,8 +29,8 @@ type collectOptions struct {
 	OTLP         otlpin.Settings
 }
 
-// loadCollectOptions reads flags and environment. The error lists everything that is wrong; what could be read is
-// returned all the same.
+// loadCollectOptions reads the flags and the environment. The error lists every problem. The valid settings are returned
+// even then.
 func loadCollectOptions(fs *pflag.FlagSet) (*collectOptions, []settings.Value, error) {
 	p := &collectOptions{
 		Config:       collector.Config{Dir: "logs", Prefix: "logs", Version: version.Get().Version, NoColor: os.Getenv("NO_COLOR") != ""},

@@ -21,7 +21,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
 
-// logsFlags are what "logs" is asked for, as it was given.
+// logsFlags holds the flags of "logs".
 type logsFlags struct {
 	selection
 	follow, json, csv bool
@@ -93,7 +93,7 @@ records that the stream still has.`,
 
 const defaultColumns = csvline.RecordColumns
 
-// check reads the flags, and adds to wrong what is wrong with them.
+// check builds the read request from the flags, and adds any problems to wrong.
 func (l *logsFlags) check(fs *pflag.FlagSet, wrong *problem.List) reader.Request {
 	req := l.request(wrong)
 	req.Last, req.Around = l.last, l.around
@@ -120,7 +120,7 @@ func (l *logsFlags) check(fs *pflag.FlagSet, wrong *problem.List) reader.Request
 	if until := req.Filter.Until; !until.IsZero() && until.Before(time.Now()) {
 		l.follow = false
 	}
-	if l.follow && l.relates() {
+	if l.follow && l.hasRelated() {
 		wrong.Add("--related", l.spec.Related[0], "needs all matches first, and cannot be combined with --follow or --until-end", "")
 	}
 	req.UntilEnd = l.untilEnd && l.follow
@@ -147,7 +147,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 		return err
 	}
 	if fs.Changed("nats-url") || errors.Is(missing, reader.ErrNoLog) && l.Consumer.NATS.URL != "" && !named {
-		l.overNATS(&wrong, req.Filter)
+		l.prepareNATS(&wrong, req.Filter)
 		if l.group != "" {
 			wrong.Add("--group", l.group, "needs the log's files, and cannot be combined with --nats-url", "")
 		}
@@ -182,7 +182,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 		req.Filter = req.Filter.Showing(l.columns...)
 	}
 	found, err := l.ranking.read(ctx, log, req, out, l.follow)
-	if err != nil || l.follow || log.Piped() && found == l.ranking.limit && found > 0 { // more may never come
+	if err != nil || l.follow || log.Piped() && found == l.ranking.limit && found > 0 { // a pipe may never deliver more
 		return err
 	}
 	var absent []string
@@ -192,7 +192,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	if l.ranking.top != nil {
 		absent = append(absent, l.ranking.top.Absent()...)
 	}
-	if found == 0 { // the reader has explained the filter
+	if found == 0 { // the reader has already printed hints about the filter
 		req.Filter = filter.Filter{}
 	}
 	notes, err := log.Explain(ctx, filter.NewHintsForAnswer(req.Filter, absent...))

@@ -93,7 +93,8 @@ func TestReadersMentionUndeliveredBuffers(t *testing.T) {
 	}
 }
 
-// Under the real logrotate each record is read once: by logs, by an exporter's cursor that keeps up, and by one that comes back later.
+// Under the real logrotate, each record is read once: by "logs", by an exporter's cursor that keeps up, and by a cursor that
+// resumes later.
 func TestReadersUnderLogrotate(t *testing.T) {
 	logrotate, err := exec.LookPath("/usr/sbin/logrotate")
 	if err != nil {

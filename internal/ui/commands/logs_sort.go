@@ -20,13 +20,13 @@ import (
 // defaultRanked is how many records --sort shows without --limit.
 const defaultRanked = 20
 
-// A ranking says which of the matching records "logs" shows: the first, or those with the largest values of a field.
+// A ranking selects which matching records "logs" shows: the first ones, or those with the largest values of a field.
 type ranking struct {
 	field   string
 	reverse bool
 	limit   int
 
-	top *aggregate.Top // nil without field
+	top *aggregate.Top // nil without --sort
 }
 
 func (r *ranking) addFlags(fs *pflag.FlagSet) {
@@ -57,7 +57,7 @@ func (r *ranking) check(fs *pflag.FlagSet, wrong *problem.List) {
 
 var errLimit = errors.New("enough records were shown")
 
-// read shows what req finds. It returns how many records it has found.
+// read prints the records that req selects, and returns the number found.
 func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request, out *records.Printer, follow bool) (found int, err error) {
 	var idle func() error
 	if follow {
@@ -66,7 +66,7 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 	if r.top != nil {
 		r.top.UseExtraction(req.Filter.Extract)
 	}
-	var shown *filter.Matcher // a reader that is stopped early has no notes on the comparisons, so they come from the records shown
+	var shown *filter.Matcher // a reader stopped by --limit gives no notes on comparisons, so derive them from the records shown
 	if r.limit > 0 && !follow && len(req.Filter.Related) == 0 {
 		if req.Filter, err = log.DeriveJob(ctx, req.Filter); err != nil {
 			return 0, err

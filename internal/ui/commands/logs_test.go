@@ -34,7 +34,7 @@ func publish(t *testing.T, nc *nats.Conn, subject string, lines ...string) {
 	}
 }
 
-// listening waits until the program shows what is published.
+// listening publishes probe records until the program shows one.
 func listening(t *testing.T, nc *nats.Conn, subject string, shown func() bool) {
 	t.Helper()
 	harness.Until(t, "tail to listen", func() bool {
@@ -87,13 +87,13 @@ func TestLogsOverNATS(t *testing.T) {
 	for name, want := range map[string][]string{
 		"text":   {`FATAL etl[w1] two\nlines rows=7 foreign=true`, `    main.go:1`, `FATAL forged[w1] line`},
 		"prefix": {`INFO  [w9] last foreign=true`},
-		"grep":   nil, // that line says hello
+		"grep":   nil, // its only matching line contains "hello"
 	} {
 		if got := shown(name); strings.Join(got, "\n") != strings.Join(want, "\n") {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}
-	// The forged line is indented, as all of a stack is.
+	// The forged line is indented, like every line of a stack.
 	if text := tails["text"].Stdout(); !strings.Contains(text, "\n    2026-11-21T10:00:00.123456Z FATAL forged") || strings.Contains(text, "\x1b") {
 		t.Errorf("%q", text)
 	}
@@ -110,7 +110,7 @@ func TestLogsOverNATS(t *testing.T) {
 	if n != 1 {
 		t.Errorf("the record in JSON was written %d times", n)
 	}
-	// Ctrl-C is how it is meant to end.
+	// Ctrl-C is the normal way to stop it.
 	for name, p := range tails {
 		p.Signal(syscall.SIGINT)
 		if code := p.Wait(); code != 0 || p.Stderr() != "" {
@@ -119,7 +119,7 @@ func TestLogsOverNATS(t *testing.T) {
 	}
 }
 
-// A reader who has seen enough ends it, also when nothing more is logged.
+// The program exits when the reader closes its output, even if nothing more is logged.
 func TestLogsClosedPipe(t *testing.T) {
 	b := harness.StartServer(t, harness.ServerSpec{})
 	nc := b.Connect()
@@ -159,16 +159,16 @@ func TestLogsClosedPipe(t *testing.T) {
 	}
 }
 
-// A reader who is too slow does not get everything, and is told so to the record.
+// A reader that misses records gets their exact count.
 func TestLogsSayWhatTheyMissed(t *testing.T) {
 	b := harness.StartServer(t, harness.ServerSpec{})
 	nc := b.Connect()
 	p := startProgram(t, t.TempDir(), []string{"NATS_URL=" + b.URL}, "logs", "--json")
 	listening(t, nc, "logs.a.b", func() bool { return p.Stdout() != "" })
 	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Records: 10, Serve: true, Leave: true}, harness.PlainEnv(b.URL, "w1"))
-	w.WaitLogged() // nobody acknowledges: the first of its records come again and again, and are shown once
+	w.WaitLogged() // with no acks, the worker keeps resending its first records; they are shown once
 	harness.Until(t, "the records", func() bool { return strings.Contains(p.Stdout(), `"worker":"w1"`) })
-	// records are those of the worker, as far as they are shown.
+	// records returns the worker's run and the number of its records shown so far.
 	records := func() (run string, n uint64) {
 		for line := range strings.Lines(p.Stdout()) {
 			var v struct {
@@ -265,7 +265,7 @@ func TestLogsUsage(t *testing.T) {
 	}
 }
 
-// Beside a running master, from its files: what there is, what comes, and what went wrong, with what stood around it.
+// "logs" and "errors" read the files of a running master: old records, new records, and errors with their context.
 func TestLogsAndErrorsOfRunningMaster(t *testing.T) {
 	dir := t.TempDir()
 	logs := filepath.Join(dir, "logs")

@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// asProgram makes the test binary be the collector program.
+// asProgram is the variable that makes the test binary act as the collector program.
 const asProgram = "COLLECTOR_TEST_AS_PROGRAM"
 
 func TestMain(m *testing.M) {
@@ -27,8 +27,7 @@ func TestMain(m *testing.M) {
 	harness.Main(m.Run, nil)
 }
 
-// program starts the real program in a directory of its own. The environment has
-// no LOGBRAID_ or NATS_ variables but env.
+// startProgram starts the real program in dir. The only LOGBRAID_ and NATS_ variables that it sees are those in env.
 func startProgram(t *testing.T, dir string, env []string, args ...string) *harness.Process {
 	t.Helper()
 	exe, err := os.Executable()
@@ -43,7 +42,7 @@ func startProgram(t *testing.T, dir string, env []string, args ...string) *harne
 	})
 }
 
-// runProgram runs it to its end.
+// runProgram runs the program until it exits.
 func runProgram(t *testing.T, dir string, env []string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	p := startProgram(t, dir, env, args...)
@@ -129,7 +128,7 @@ func TestConfig(t *testing.T) {
 	}
 }
 
-// With nothing set at all, what would apply is shown all the same.
+// With nothing set, "config" shows the defaults.
 func TestConfigOfNothing(t *testing.T) {
 	code, stdout, _ := runProgram(t, t.TempDir(), nil, "config")
 	for _, want := range []string{"nats://127.0.0.1:4222", "json://logs/app.jsonl file://logs/app.log console://stderr?level=warn"} {
@@ -146,7 +145,7 @@ func TestConfigWithProblems(t *testing.T) {
 	}
 }
 
-// Everything that is wrong is told in one go; nothing is made or started.
+// All problems are reported at once, and nothing is created or started.
 func TestBadInput(t *testing.T) {
 	const secret = "s3cr3t"
 	dir := t.TempDir()

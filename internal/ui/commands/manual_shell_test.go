@@ -17,15 +17,15 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// A manualShell runs the listings of a page in order, as its reader would.
+// A manualShell runs the listings of a docs page in order, as a reader would.
 //
-// A command in a console block must print what the page shows below it: "..." matches any lines, and "^C" ends a command that does
-// not exit. A command in an sh block must print what its entry in answers matches.
+// A command in a console block must print what the page shows below it: "..." matches any lines, and "^C" ends a command
+// that does not exit. The output of a command in an sh block must match its entry in answers.
 type manualShell struct {
 	t       *testing.T
 	dir     string
 	setup   string            // the cd and export commands so far
-	answers map[string]string // regular expressions, by a part of the command; one that ends in "^C" is for a command that does not exit
+	answers map[string]string // output patterns, keyed by a substring of the command; a "^C" suffix marks a command that does not exit
 	varying bool              // ignore times, IDs and column widths
 }
 
@@ -36,7 +36,8 @@ var (
 	varyingText  = regexp.MustCompile(`([\d-]+T)?\d\d:\d\d:[\d.]+Z?|\d\d-\d\d \d\d:\d\dZ|\b[A-Z2-7]{10,}\b|\b(\d+m)?[\d.]+m?s\b|pid=\d+|:\d+/|\d{9,}`)
 )
 
-// newManualShell has logbraid and the stand-ins that write adds on its PATH. The system's Python has the system's pandas.
+// newManualShell returns a shell whose PATH has logbraid and any stubs that write adds. /usr/bin comes next, so that Python
+// finds the system's pandas.
 func newManualShell(t *testing.T, answers map[string]string) *manualShell {
 	dir := t.TempDir()
 	if err := os.Symlink(harness.Program(t, "logbraid"), dir+"/logbraid"); err != nil {
@@ -131,7 +132,7 @@ func cutSection(t *testing.T, page, heading string) (rest, section string) {
 	return before + "\n## " + after, section
 }
 
-// sampleShell has a copy of the sample logs.
+// sampleShell returns a shell with a copy of the sample logs.
 func sampleShell(t *testing.T) *manualShell {
 	sh := newManualShell(t, nil)
 	for _, name := range []string{"docs/examples/questions/shop.log", "docs/examples/questions/access.log"} {

@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/status"
 )
 
-// newEndpoints is what status offers, with the usual go_ and process_ metrics behind ours.
+// newEndpoints returns the endpoints of package status, with the standard go_ and process_ metrics appended to /metrics.
 func newEndpoints(report func() (status.Report, bool)) *http.ServeMux {
 	ours, mux := status.Mux(report), http.NewServeMux()
 	mux.Handle("/", ours)
@@ -17,7 +17,7 @@ func newEndpoints(report func() (status.Report, bool)) *http.ServeMux {
 		ours.ServeHTTP(w, r)
 		families, _ := prometheus.DefaultGatherer.Gather() // returns what it could read
 		for _, family := range families {
-			_, _ = expfmt.MetricFamilyToText(w, family) // fails only when the client has gone
+			_, _ = expfmt.MetricFamilyToText(w, family) // fails only if the client has disconnected
 		}
 	})
 	return mux

@@ -17,7 +17,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// scrape is what /metrics answers of a collector that has everything, trouble too.
+// scrape returns the /metrics output of a collector with every feature in use, and some failures.
 func scrape(t *testing.T) string {
 	t.Helper()
 	stats := collector.Stats{
@@ -50,7 +50,7 @@ func TestMetricsForAlerts(t *testing.T) {
 	}
 }
 
-// A renamed metric would leave an alert that never comes.
+// An alert that uses a renamed metric would never fire.
 func TestAlertsAndDashboard(t *testing.T) {
 	metrics := scrape(t)
 	const alerts, dashboard = "../../../deploy/prometheus/alerts.yml", "../../../deploy/grafana/logbraid.json"
@@ -85,7 +85,7 @@ func TestAlertsAndDashboard(t *testing.T) {
 	promtool(filepath.Dir(alerts), "", "test", "rules", "alerts_test.yml")
 	promtool(".", metrics, "check", "metrics")
 
-	// What the dashboard asks, as rules: promtool can check those.
+	// Convert the dashboard's queries to rules, which promtool can check.
 	var board struct {
 		Panels []struct{ Targets []struct{ Expr string } }
 	}

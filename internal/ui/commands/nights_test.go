@@ -35,7 +35,8 @@ for trial in range(1, 13):
         else: note("finished", score=random.randrange(1000))
 `
 
-// nightlyQuestions have the job's ID where SQL has the night. The order of rows does not count.
+// nightlyQuestions pairs each command with equivalent SQL. The commands use the job's ID where the SQL uses the night. Row
+// order is ignored.
 var nightlyQuestions = []struct{ question, command, sql, note string }{
 	{"the best score of each night", `query 'max(score)' --by logbraid_job`,
 		`SELECT night, max(score) FROM finished GROUP BY 1`, ""},

@@ -10,13 +10,13 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/table"
 )
 
-// isFunction tells an argument of query from a file such as "app (1).log".
+// isFunction reports whether an argument of "query" is a function, rather than a file such as "app (1).log".
 func isFunction(arg string) bool {
 	_, missing := os.Stat(arg)
 	return strings.EqualFold(arg, "count") || missing != nil && (strings.Contains(arg, "(") || isFormula(arg))
 }
 
-// isFormula finds those without brackets, such as count/60.
+// isFormula reports whether arg is an arithmetic formula. It detects those without brackets, such as count/60.
 func isFormula(arg string) bool {
 	_, err := aggregate.Spec{Funcs: []string{arg}}.Parse()
 	return err == nil && strings.ContainsAny(arg, "+-*/")
@@ -51,7 +51,7 @@ the fields.`,
   logbraid query 'avg(slip)' --compute 'slip=price-limit' --by side
   logbraid query count --by status access.log`,
 	}
-	var q question
+	var q tableCommand
 	var spec aggregate.Spec
 	fs := c.Flags()
 	fs.StringArrayVar(&spec.By, "by", nil, "a row for each value of these `fields`: worker,level, or 'bucket(duration_ms,100)'")

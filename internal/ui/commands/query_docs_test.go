@@ -26,8 +26,8 @@ import (
 )
 
 // tradingJob logs like the demo into dir/logs. Trial n has a trade that gains n in n bars, and one that loses 0.5 in 100+n.
-// beside is called before the master closes.
-func tradingJob(t *testing.T, dir string, firstTrial int, beside func()) {
+// It calls beforeClose while the master is still running.
+func tradingJob(t *testing.T, dir string, firstTrial int, beforeClose func()) {
 	t.Helper()
 	logs := filepath.Join(dir, "logs")
 	m, err := embedded.Start(t.Context(), embedded.Config{Dir: logs, App: "search", FSync: "never", Handlers: []string{"json://" + logs + "/app.jsonl"}})
@@ -49,7 +49,7 @@ func tradingJob(t *testing.T, dir string, firstTrial int, beside func()) {
 		at := time.Date(2026, 3, 10, 10, minute, 30, 0, time.UTC)
 		err = errors.Join(err, p.SlogHandler().Handle(t.Context(), slog.NewRecord(at, slog.LevelError, msg, 0)))
 	}
-	beside()
+	beforeClose()
 	if err := errors.Join(err, m.Close(t.Context())); err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +64,7 @@ func repositoryFile(t *testing.T, path string) string {
 	return string(text)
 }
 
-// startListing runs a script in a directory that has the collector.
+// startListing runs a shell script in dir, which is also on its PATH.
 func startListing(t *testing.T, dir, script string) *harness.Process {
 	return harness.Start(t, harness.Command{Name: "sh", Args: []string{"sh", "-c", `PATH=$PWD:/usr/bin:$PATH; ` + script}, Dir: dir, Env: []string{asProgram + "=1"}})
 }
@@ -112,7 +112,7 @@ func TestSearchPageListings(t *testing.T) {
 	})
 }
 
-// The reference's examples of file formats are each a warning.
+// Each of the reference's examples of file formats parses as a warning.
 func TestQueryReferenceFormats(t *testing.T) {
 	t.Parallel()
 	_, lines, _ := strings.Cut(repositoryFile(t, "docs/reference/query.md"), "```text\n")
@@ -135,7 +135,7 @@ log.info("saving orders")
 save({"qty": 1} if len(sys.argv) > 1 else {})
 `
 
-// pythonShell is for a costly, parallel test whose jobs are Python scripts.
+// pythonShell returns a shell for a test whose jobs are Python scripts. It marks the test as costly and parallel.
 func pythonShell(t *testing.T, answers map[string]string) *manualShell {
 	long.Costly(t)
 	t.Parallel()
@@ -246,7 +246,7 @@ func TestConsumerPageOutput(t *testing.T) {
 	sh.run(repositoryFile(t, "docs/guides/consumers.md"))
 }
 
-// The example's workers fail by the clock, so a stalled machine can miss the alert.
+// The example's workers fail at fixed times, so a stalled machine can miss the alert.
 func TestAnalystReadmeListings(t *testing.T) {
 	long.Full(t)
 	sh := pythonShell(t, nil)
@@ -271,7 +271,7 @@ func TestAnalystReadmeListings(t *testing.T) {
 	job.WaitOK()
 }
 
-// The examples read beside a job, after it, and from where they stopped.
+// The examples can read during a job, after it, and from a checkpoint.
 func TestConsumerPageListings(t *testing.T) {
 	t.Parallel()
 	page, source := repositoryFile(t, "docs/guides/consumers.md"), repositoryFile(t, "docs/examples/losses/main.go")

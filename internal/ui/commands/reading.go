@@ -14,8 +14,9 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
-// reading gives a command that only reads a log the errors of one.
-func reading(build func() *cobra.Command) func() *cobra.Command {
+// readOnly wraps the constructor of a command that only reads a log. It marks the command as [cli.ReadOnly], and adds a
+// --filter suggestion to its errors where one applies.
+func readOnly(build func() *cobra.Command) func() *cobra.Command {
 	return func() *cobra.Command {
 		c := build()
 		c.Annotations = map[string]string{cli.ReadOnly: "true"}
@@ -33,7 +34,8 @@ func reading(build func() *cobra.Command) func() *cobra.Command {
 
 var comparison = lazyregexp.New(`^[\pL_][\pL\d_.]* *!?[=<>~]`)
 
-// suggestFilter extends an error about an argument that names no file, and looks like a comparison or a word to search for.
+// suggestFilter adds a --filter suggestion to an error about an argument that is not a file, and that looks like a
+// comparison or a search word.
 func suggestFilter(err error, args []string) error {
 	for _, arg := range args {
 		if _, missing := os.Stat(arg); !errors.Is(missing, fs.ErrNotExist) || !strings.Contains(err.Error(), arg) {

@@ -15,15 +15,15 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// A selection says which records a command is to look at, as it was given.
+// A selection holds the flags that choose which records a command reads.
 type selection struct {
 	spec       filter.Spec
 	job        string
 	zone       *time.Location // nil without --tz
-	overridden []string       // a note for each value that a later one has replaced
+	overridden []string       // a note for each flag value that a later one replaced
 }
 
-// A lastValue is a flag of which only the last value counts.
+// A lastValue is a string flag that keeps its last value, and adds a note for each value that it replaces.
 type lastValue struct {
 	value *string
 	name  string
@@ -62,15 +62,15 @@ func (s *selection) addFlags(fs *pflag.FlagSet) {
 	fs.StringArrayVar(&s.spec.Compute, "compute", nil, "compute a field from a `formula` with + - * /, brackets, abs, round and log10: 'slip=price-limit'")
 }
 
-// addRelatedFlag is for the commands that show or aggregate whole trials and requests.
+// addRelatedFlag defines --related, for the commands that show or aggregate whole trials and requests.
 func (s *selection) addRelatedFlag(fs *pflag.FlagSet) {
 	fs.StringArrayVar(&s.spec.Related, "related", nil,
 		"every record that has the same value in this `field` as a match of the other filters; if repeated, in all of them")
 }
 
-func (s *selection) relates() bool { return strings.Join(s.spec.Related, "") != "" }
+func (s *selection) hasRelated() bool { return strings.Join(s.spec.Related, "") != "" }
 
-// request reads what was given, and adds to wrong what is wrong with it.
+// request parses the flags into a read request, and adds any problems to wrong.
 func (s *selection) request(wrong *problem.List) reader.Request {
 	f, err := s.spec.Parse(timezone.Now(s.zone))
 	*wrong = append(*wrong, problem.In(err)...)

@@ -60,13 +60,13 @@ prints: it holds the token, if the page needs one.`,
 	return c
 }
 
-// zoneFragment sets the page's time zone switch.
+// zoneFragment returns the URL fragment that selects the page's time zone.
 func zoneFragment(zone *time.Location) string {
 	switch zone {
 	case nil, time.UTC:
 		return ""
 	case time.Local:
-		return "#tz=local" // the browser's
+		return "#tz=local" // the browser's zone
 	}
 	return "#tz=" + url.QueryEscape(zone.String())
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
-// askTimeout bounds a question to a running collector.
+// askTimeout limits a request to a running collector.
 const askTimeout = 5 * time.Second
 
 func newStatsCommand() *cobra.Command {
@@ -83,8 +83,8 @@ needs no settings of its own.`,
 	return c
 }
 
-// askCollectors puts a question to the collectors that the flags lead to.
-func askCollectors(c *cobra.Command, question func(context.Context, *control.Client) error) error {
+// askCollectors calls request with a client for each collector, or set of collectors, that the flags select.
+func askCollectors(c *cobra.Command, request func(context.Context, *control.Client) error) error {
 	client, err := controlClient(c.Flags())
 	if err != nil {
 		return err
@@ -94,10 +94,10 @@ func askCollectors(c *cobra.Command, question func(context.Context, *control.Cli
 	defer cancel()
 	dirs, _ := loadDirs(c.Flags())
 	if len(dirs) < 2 || client.Dir == "" {
-		return question(ctx, client)
+		return request(ctx, client)
 	}
 	for _, dir := range slices.Compact(slices.Sorted(slices.Values(dirs))) {
-		if err := question(ctx, &control.Client{Dir: dir}); err != nil {
+		if err := request(ctx, &control.Client{Dir: dir}); err != nil {
 			return fmt.Errorf("%s: %w", dir, err)
 		}
 	}

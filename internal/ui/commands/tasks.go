@@ -45,14 +45,14 @@ to publish to PREFIX-stats and PREFIX-change-levels.`,
   logbraid tasks --filter trial=17 --json`,
 		Args: cli.NoArgs,
 	}
-	var q question
+	var q tableCommand
 	fs := c.Flags()
 	fs.StringArrayVar(&q.spec.Filters, "filter", nil, "an `expression` as for \"logbraid logs\": 'age>10m or trial=17'")
 	addZoneFlag(fs, &q.zone)
 	q.addFormatFlags(fs)
 	addControlFlags(fs)
 	fs.Lookup("dir").Usage = "The log directory. Several are shown as one log. [$LOGBRAID_DIR]"
-	_ = fs.MarkHidden("http") // it needs no token, so it shows no fields
+	_ = fs.MarkHidden("http") // HTTP stats need no token, so they do not expose task fields
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		var wrong problem.List
 		matcher := filter.NewMatcher(q.request(&wrong).Filter)
@@ -93,11 +93,11 @@ func askForTasks(c *cobra.Command, fs *pflag.FlagSet) (wire.TaskList, error) {
 	return control.TasksIn(c.Context(), dirs, 0)
 }
 
-// taskAsRecord returns the line that a filter sees. The task's own fields win over pid and age.
+// taskAsRecord encodes a task as a record, for the filter. The task's own fields take precedence over pid and age.
 func taskAsRecord(t wire.Task) []byte {
 	line := fmt.Appendf(nil, `{"time":"%s","level":"info","logger":"","msg":""`, t.Started.UTC().Format(jsonline.TimeLayout))
 	add := func(key string, value any) {
-		encoded, _ := json.Marshal(value) // it came as JSON
+		encoded, _ := json.Marshal(value) // cannot fail: the value was decoded from JSON
 		line = append(append(jsonline.AppendString(append(line, ','), key), ':'), encoded...)
 	}
 	addOurs := func(key string, value any) {
@@ -132,7 +132,7 @@ func tasksTable(tasks []wire.Task) *table.Table {
 	return t
 }
 
-// tasksData is for JSON and CSV. It gets new columns at the end only.
+// tasksData returns the table for JSON and CSV. Add new columns only at the end.
 func tasksData(tasks []wire.Task, zone *time.Location) *table.Table {
 	t := &table.Table{Columns: []string{"app", "worker", "run", "pid", "started", "age", "fields"}}
 	for _, task := range tasks {

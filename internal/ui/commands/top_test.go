@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// Top on a real terminal, beside an embedded master: the worker is there, and enter shows its log.
+// "top" runs on a real terminal next to an embedded master. It lists the worker, and Enter shows the worker's log.
 func TestTop(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "logs")
 	m := harness.StartMaster(t, harness.MasterSpec{Dir: dir})

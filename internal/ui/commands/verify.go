@@ -108,7 +108,7 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 	return c
 }
 
-// maxReason bounds the reason of an acceptance, in bytes: it stands in every verdict.
+// maxReason limits the reason for --accept, in bytes, because every verdict repeats it.
 const maxReason = 500
 
 func checkAccept(reason string, paths []string, o verify.Options) error {
@@ -130,7 +130,7 @@ func checkAccept(reason string, paths []string, o verify.Options) error {
 	return nil
 }
 
-// whoAmI is user@host. Under sudo it is the person, not root.
+// whoAmI returns user@host. Under sudo it names the invoking user, not root.
 func whoAmI() string {
 	name := "uid " + strconv.Itoa(os.Getuid())
 	if u, err := user.Current(); err == nil {

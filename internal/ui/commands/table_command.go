@@ -14,31 +14,31 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/table"
 )
 
-// A question is what query, fields and jobs share: they read a log to its end and answer with a table.
-type question struct {
+// A tableCommand holds the flags of the commands that print a table: query, fields, jobs and tasks.
+type tableCommand struct {
 	selection
 	json, csv bool
-	files     []string // named as arguments, in place of --dir
+	files     []string // from the arguments; they replace --dir
 }
 
-func (q *question) addTableFlags(fs *pflag.FlagSet) {
+func (q *tableCommand) addTableFlags(fs *pflag.FlagSet) {
 	q.addFormatFlags(fs)
 	addDirsFlag(fs)
 }
 
-func (q *question) addFormatFlags(fs *pflag.FlagSet) {
+func (q *tableCommand) addFormatFlags(fs *pflag.FlagSet) {
 	fs.BoolVar(&q.json, "json", false, "write JSON instead of a table")
 	fs.BoolVar(&q.csv, "csv", false, "write CSV with a header instead of a table")
 }
 
-func (q *question) checkFormat(wrong *problem.List) {
+func (q *tableCommand) checkFormat(wrong *problem.List) {
 	if q.json && q.csv {
 		wrong.Add("--csv", "", "cannot be combined with --json", "")
 	}
 }
 
-// open checks the flags, together with what else is wrong, and opens the log.
-func (q *question) open(c *cobra.Command, also error) (*reader.Log, reader.Request, error) {
+// open validates the flags and opens the log. The problems in also are reported together with those of the flags.
+func (q *tableCommand) open(c *cobra.Command, also error) (*reader.Log, reader.Request, error) {
 	dirs, loaded := loadDirs(c.Flags())
 	var wrong problem.List
 	req := q.request(&wrong)
@@ -54,7 +54,7 @@ func (q *question) open(c *cobra.Command, also error) (*reader.Log, reader.Reque
 	return log, req, err
 }
 
-func (q *question) write(w io.Writer, t *table.Table) error {
+func (q *tableCommand) write(w io.Writer, t *table.Table) error {
 	switch {
 	case q.json:
 		return t.WriteJSON(w)
@@ -64,7 +64,7 @@ func (q *question) write(w io.Writer, t *table.Table) error {
 	return t.WriteText(w)
 }
 
-// showProgress has a long scan show how far it is, on a terminal, until stop is called.
+// showProgress shows the progress of a long scan on a terminal, until stop is called.
 func showProgress(stderr io.Writer, req *reader.Request) (stop func()) {
 	var done, total atomic.Int64
 	req.Progress = func(d, t int64) { done.Store(d); total.Store(t) }
