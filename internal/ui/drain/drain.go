@@ -1,4 +1,4 @@
-// Package drain is "collector drain": it delivers the buffers of dead workers, and reports on them.
+// Package drain implements "logbraid drain": it delivers the buffers of dead workers, and prints a report.
 package drain
 
 import (
@@ -33,7 +33,7 @@ func Load(from settings.Source, dir string) (sender.DrainConfig, error) {
 	switch dirs, err := undelivered.Dirs(dir, join.BuffersPrefix); {
 	case errors.Is(err, undelivered.ErrSeveralLogs):
 		noDir = problem.Problem{Setting: "DIR", Value: dir, Reason: err.Error() + ": name the log directory", Example: "logs"}
-	case err != nil && !errors.Is(err, fs.ErrPermission): // draining reports that
+	case err != nil && !errors.Is(err, fs.ErrPermission): // the drain itself reports a permission error
 		noDir = problem.Problem{Setting: "DIR", Value: dir, Reason: "is not a directory", Example: "/var/lib/etl/buffer"}
 	default:
 		cfg.Dir, cfg.More = dirs[0], dirs[1:]
@@ -41,14 +41,14 @@ func Load(from settings.Source, dir string) (sender.DrainConfig, error) {
 	return cfg, loaded.Check(loaded.Unknown.Err(), noDir, cfg.Validate())
 }
 
-// Options say when to drain and how to report.
+// Options control when to drain and how to report.
 type Options struct {
 	AtEnd    bool // wait for a signal first
 	JSON     bool
 	Out, Err io.Writer
 }
 
-// Run drains until all is delivered or a signal comes. Its error carries the exit code.
+// Run drains until everything is delivered or a signal arrives. Its error carries the exit code.
 func Run(parent context.Context, cfg sender.DrainConfig, o Options) error {
 	ctx, stop := signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -60,19 +60,19 @@ func Run(parent context.Context, cfg sender.DrainConfig, o Options) error {
 		ctx, stop = signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
 		defer stop()
 	}
-	watched := stderr.Watch(func() string {
+	stopProgress := stderr.Watch(func() string {
 		if n := cfg.Progress.Load(); n > 0 {
 			return "drain: " + cli.Count(n) + " messages acknowledged"
 		}
 		return "drain: waiting for the NATS server and the collector"
 	})
 	report, err := sender.Drain(ctx, cfg)
-	watched()
+	stopProgress()
 	if report.Leased > 0 {
 		cfg.Diagnostics.Warn("buffers of other machines were left alone: if their workers are dead, drain again in a minute", "files", report.Leased)
 	}
 	if shown := show(o.Out, report, o.JSON); shown != nil {
 		return shown
 	}
-	return drained(ctx, report, err)
+	return exitError(ctx, report, err)
 }

@@ -12,9 +12,8 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
-// drained turns the outcome into the program's. Damage counts for more than
-// whatever else went wrong.
-func drained(ctx context.Context, r sender.Report, err error) error {
+// exitError converts the outcome of a drain to the command's error. Damaged files take precedence over any other failure.
+func exitError(ctx context.Context, r sender.Report, err error) error {
 	damaged := len(r.Unreadable)
 	for _, run := range r.Runs {
 		if run.Damage != "" {
