@@ -1,4 +1,4 @@
-// Package errorlist prints the error groups of a log, as "collector errors" does.
+// Package errorlist implements "logbraid errors": it prints the error groups of a log.
 package errorlist
 
 import (
@@ -26,10 +26,10 @@ import (
 
 const (
 	contextRecords = 5
-	verifyTime     = 3 * time.Second // for the proof behind "nothing went wrong"
+	verifyTime     = 3 * time.Second // limits the verification that precedes "nothing went wrong"
 )
 
-// Options say which groups are shown, and how.
+// Options control which groups are shown, and how.
 type Options struct {
 	Dirs    []string
 	Request reader.Request
@@ -37,9 +37,9 @@ type Options struct {
 
 	New, Most, Follow, JSON bool
 
-	Zone  *time.Location // of the times shown; nil: UTC
+	Zone  *time.Location // for the times shown; nil means UTC
 	Out   io.Writer
-	Width int                      // of the terminal that Out writes to; 0: it is none
+	Width int                      // of the terminal that Out writes to; 0 if it is not a terminal
 	Show  func(reader.Found) error // prints a record, or a note on what was not read
 	Flush func() error
 }
@@ -48,17 +48,17 @@ type lister struct {
 	Options
 	log     *reader.Log
 	groups  *groups.Set
-	before  *groups.Set // of the job before; empty without New
-	partial bool        // records may have escaped the reading
+	before  *groups.Set // groups of the previous job; empty without New
+	partial bool        // some records may not have been read
 	invalid bool        // a record could not be grouped
 	listed  bool
 
-	narrowed bool // the user has asked for a part of the log
+	narrowed bool // the user selected only part of the log
 	firstJob bool
 	apps     appCount
 }
 
-// Run reads the log and prints.
+// Run reads the log and prints its error groups.
 func Run(ctx context.Context, o Options) (err error) {
 	level := cmp.Or(o.Request.Filter.Level, record.Warn)
 	l := &lister{Options: o, groups: groups.NewSet(level), before: groups.NewSet(level)}
@@ -68,7 +68,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	for _, caveat := range l.log.Caveats() {
-		err = cmp.Or(err, l.count(reader.Found{Missed: caveat}))
+		err = cmp.Or(err, l.addFound(reader.Found{Missed: caveat}))
 	}
 	if err == nil && o.New {
 		err = l.readJobBefore(ctx)
@@ -77,9 +77,9 @@ func Run(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	if o.Follow {
-		return l.log.Follow(ctx, l.Request, l.count, func() error { return cmp.Or(l.listOnce(ctx), o.Flush()) })
+		return l.log.Follow(ctx, l.Request, l.addFound, func() error { return cmp.Or(l.listOnce(ctx), o.Flush()) })
 	}
-	if err := l.log.Read(ctx, l.Request, l.count); err != nil {
+	if err := l.log.Read(ctx, l.Request, l.addFound); err != nil {
 		return err
 	}
 	if o.ID != "" {
@@ -88,12 +88,13 @@ func Run(ctx context.Context, o Options) (err error) {
 	return l.listOnce(ctx)
 }
 
-// readJobBefore reads all of that job, whatever the filters: an error is not new because another worker had it last time.
+// readJobBefore collects the groups of the previous job. It ignores all filters but the level: an error is not new just
+// because a different worker logged it last time.
 func (l *lister) readJobBefore(ctx context.Context) error {
 	current, job, err := l.jobsToCompare(ctx)
 	l.Request.Job = current
 	if errors.Is(err, reader.ErrNoJob) {
-		l.firstJob = true // or Request.Job is none either, which reading it reports
+		l.firstJob = true // or Request.Job does not exist either, which the main read reports
 		return nil
 	} else if err != nil {
 		return err
@@ -113,7 +114,7 @@ func (l *lister) readJobBefore(ctx context.Context) error {
 	return err
 }
 
-func (l *lister) count(f reader.Found) error {
+func (l *lister) addFound(f reader.Found) error {
 	if f.Missed != "" {
 		l.partial = l.partial || !f.Remark
 		return l.Show(f)
@@ -122,7 +123,7 @@ func (l *lister) count(f reader.Found) error {
 	if g == nil && !l.invalid {
 		if _, err := record.Parse(f.Line); err != nil { // such as "seq":7.0, after another tool has rewritten the file
 			l.invalid = true
-			return l.count(reader.Found{Missed: "invalid records are left out; the first: " + text.Printable(err.Error())})
+			return l.addFound(reader.Found{Missed: "invalid records are left out; the first: " + text.Printable(err.Error())})
 		}
 	}
 	if g != nil {
@@ -131,10 +132,10 @@ func (l *lister) count(f reader.Found) error {
 	if !l.listed || g == nil || g.Told && g.NewCauses() == nil {
 		return nil
 	}
-	shown, told := g.Copy(), g.Told
+	shown, reported := g.Copy(), g.Told
 	shown.ShowApp = l.apps.several
 	g.MarkTold()
-	if told { // only what has just become new, if the job before did not have it either
+	if reported { // show only the new causes, and only if the previous job lacks them too
 		shown.Messages = shown.NewCauses()
 		shown.Count = shown.Messages[0].Count
 	}
@@ -158,7 +159,7 @@ func (l *lister) writeJSON(list []groups.Group) error {
 	return cli.WriteJSON(l.Out, list)
 }
 
-// onlyNew leaves out the groups that the job before had with all their causes.
+// onlyNew drops each group that the previous job also had, unless it has a new cause.
 func (l *lister) onlyNew(list []groups.Group) ([]groups.Group, error) {
 	news, unsure := []groups.Group{}, []string{}
 	for _, g := range list {
@@ -173,7 +174,7 @@ func (l *lister) onlyNew(list []groups.Group) ([]groups.Group, error) {
 	if len(unsure) == 0 {
 		return news, nil
 	}
-	return news, l.count(reader.Found{Missed: "too many different messages to detect a new cause in: " + strings.Join(unsure, ", ")})
+	return news, l.addFound(reader.Found{Missed: "too many different messages to detect a new cause in: " + strings.Join(unsure, ", ")})
 }
 
 func (l *lister) listOnce(ctx context.Context) error {
@@ -206,7 +207,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 	}
 	if len(list) == 0 && !l.log.Foreign() {
 		if v := l.verdict(ctx); !v.Complete() { // missing records may have been errors
-			if err := l.count(reader.Found{Missed: "verdict: " + v.String()}); err != nil {
+			if err := l.addFound(reader.Found{Missed: "verdict: " + v.String()}); err != nil {
 				return err
 			}
 		}
@@ -234,7 +235,8 @@ func (l *lister) listOnce(ctx context.Context) error {
 	return err
 }
 
-// verdict is that of the whole log. A question about a job or a period must not read it all, and uses the index's counts.
+// verdict returns the verdict on the whole log. A query for one job or period must not read the whole log, so it uses the
+// counts in the index.
 func (l *lister) verdict(ctx context.Context) verdict.Verdict {
 	ctx, cancel := context.WithTimeout(ctx, verifyTime)
 	defer cancel()
@@ -244,7 +246,8 @@ func (l *lister) verdict(ctx context.Context) verdict.Verdict {
 	return overview.VerdictWith(ctx, l.Dirs, verify.Options{Measure: l.log.Measure})
 }
 
-// allClear is the answer for a complete log without errors. A job whose exit status was not seen may still have failed.
+// allClear returns the message for a complete log without errors. A job whose exit status was not logged may still have
+// failed.
 func allClear(jobs []reader.Job) string {
 	unseen := slices.DeleteFunc(slices.Clone(jobs), func(j reader.Job) bool { return !j.Status.Unseen() })
 	switch len(unseen) {
@@ -277,7 +280,7 @@ func (l *lister) showGroup(ctx context.Context) error {
 	}
 	g := all[i]
 	if !l.JSON {
-		_ = l.writeGroup(*g, l.now()) // Flush has the error
+		_ = l.writeGroup(*g, l.now()) // Flush reports the error
 		fmt.Fprintf(l.Out, "\napp: %s\nworkers: %s\nnewest runs: %s\n%s\n\n",
 			text.Printable(g.App), text.Printable(strings.Join(g.Workers, " ")), text.Printable(strings.Join(g.Runs, " ")),
 			fmt.Sprintf(program.Hint(`all its records: "logbraid logs --group %s" on the same log`), g.ID))

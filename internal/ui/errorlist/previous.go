@@ -8,8 +8,8 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// jobsToCompare returns the job that --new looks at, and the one that it is compared with. With --app both are jobs of that
-// app. The error is [reader.ErrNoJob] if there is no earlier one.
+// jobsToCompare returns the job that --new examines, and the job to compare it with. With --app, both belong to that app.
+// The error is [reader.ErrNoJob] if there is no earlier job.
 func (l *lister) jobsToCompare(ctx context.Context) (current, previous string, err error) {
 	current = cmp.Or(l.Request.Job, "last")
 	jobs, err := l.jobsOfApps(ctx)
@@ -44,8 +44,8 @@ func (l *lister) jobsToCompare(ctx context.Context) (current, previous string, e
 	return current, "", reader.ErrNoJob
 }
 
-// jobsOfApps lists the jobs that --app selects. It lists none without that flag, or if they are in several directories: each
-// of those has a last job of its own.
+// jobsOfApps returns the jobs that --app selects. It returns none without that flag, or if the jobs are in several
+// directories, since each directory has its own last job.
 func (l *lister) jobsOfApps(ctx context.Context) ([]reader.Job, error) {
 	var apps reader.Request
 	apps.Filter.Apps = l.Request.Filter.Apps

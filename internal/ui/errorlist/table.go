@@ -25,7 +25,8 @@ func (c *appCount) add(apps ...string) {
 	}
 }
 
-// writeGroups gives the messages the room of a narrow terminal. "errors ID" shows what it leaves out.
+// writeGroups prints the table of groups. On a narrow terminal it drops optional columns to make room for the messages;
+// "errors ID" shows the omitted values.
 func (l *lister) writeGroups(list []groups.Group, more int, now time.Time) error {
 	optional := []string{"first", "workers"}
 	if l.apps.several { // the workers' column names the app
@@ -44,7 +45,7 @@ func (l *lister) writeGroups(list []groups.Group, more int, now time.Time) error
 	return err
 }
 
-// writeGroup may leave out the workers, which follow in full.
+// writeGroup prints one group. It may drop the workers column, since the caller lists the workers in full.
 func (l *lister) writeGroup(g groups.Group, now time.Time) error {
 	if l.Width == 0 {
 		return groups.WriteOne(l.Out, g, now)
