@@ -29,7 +29,7 @@ func TestPageAlwaysNeedsItsToken(t *testing.T) {
 	root.SetArgs([]string{"serve", "--dir", dir, "--http", "0", "--http-auth=false"})
 	root.SetOut(stdout)
 	go func() { stdout.CloseWithError(root.ExecuteContext(ctx)) }()
-	defer io.Copy(io.Discard, printed) // until it has ended
+	defer io.Copy(io.Discard, printed) // waits for the command to end
 	defer stop()
 	url, err := bufio.NewReader(printed).ReadString('\n')
 	address, token, _ := strings.Cut(strings.TrimSpace(url), "?")
