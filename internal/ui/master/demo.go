@@ -23,7 +23,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
 
-// Demo is the command "logbraid demo".
+// Demo returns the command "logbraid demo".
 func Demo() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "demo",
@@ -44,7 +44,7 @@ be missing, 130 interrupted.`,
 	} {
 		c.Flags().Lookup(name).DefValue = text
 	}
-	c.Flags().Lookup("share").Hidden = true // it is for a command
+	c.Flags().Lookup("share").Hidden = true // applies only to a wrapped command
 	addDemo(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		o, err := loadOptions(c.Flags(), nil)
@@ -56,7 +56,7 @@ be missing, 130 interrupted.`,
 	return c
 }
 
-// addDemo gives c the demo's own flags, and the command that its workers run.
+// addDemo adds the demo's flags to c, and the subcommand that its workers run.
 func addDemo(c *cobra.Command) {
 	c.Flags().Bool("json", false, "write the report as JSON instead of a table")
 	c.Flags().Int("trials", 240, "number of trials in the demo's search")
@@ -64,7 +64,7 @@ func addDemo(c *cobra.Command) {
 	c.AddCommand(newTrialCommand())
 }
 
-// search runs the example. The first signal lets the trials end that have begun; the next ends the program at once.
+// search runs the demo. After the first signal the running trials finish; a second signal ends the program at once.
 func (o *options) search(c *cobra.Command) error {
 	ctx, stdout, stderr := c.Context(), c.OutOrStdout(), c.ErrOrStderr()
 	self, err := os.Executable()
@@ -127,7 +127,7 @@ func (o *options) search(c *cobra.Command) error {
 // searchDisplay shows the state of the log below the search's progress.
 type searchDisplay struct {
 	*cli.Live
-	watch *overview.Watch // nil: no terminal
+	watch *overview.Watch // nil without a terminal
 }
 
 // Show implements search.Display.
@@ -140,7 +140,7 @@ func (d *searchDisplay) Show(lines ...string) {
 	d.Live.Show(lines...)
 }
 
-// newTrialCommand is what the workers of the example run: this program again.
+// newTrialCommand returns the hidden subcommand that the demo's workers run by re-executing this program.
 func newTrialCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    "trial SEED NUMBER",

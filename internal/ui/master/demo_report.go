@@ -20,16 +20,16 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// A searchReport is what the search ends with.
+// A searchReport is the demo's final report.
 type searchReport struct {
 	*search.Summary
-	Wrong   []groups.Group  `json:"wrong"` // what went wrong
+	Wrong   []groups.Group  `json:"wrong"` // the error groups
 	Verdict verdict.Verdict `json:"verdict"`
 
-	file      string // that was read back
-	partial   string // why Wrong may lack some
-	routed    bool   // to the files of search.Handlers
-	collector string // what to type for that command
+	file      string // the file that was read back
+	partial   string // why Wrong may be incomplete
+	routed    bool   // records went to the files of search.Handlers
+	collector string // the program to name in suggested commands; see readerCommand
 }
 
 func newSearchReport(s *search.Summary, stats collector.Stats, began time.Time) (*searchReport, error) {
@@ -51,7 +51,7 @@ func newSearchReport(s *search.Summary, stats collector.Stats, began time.Time) 
 	return r, err
 }
 
-// write prints the report for people.
+// write prints the report as text.
 func (r *searchReport) write(out io.Writer) error {
 	var b strings.Builder
 	row := func(title string, lines ...string) {
@@ -107,7 +107,7 @@ func (r *searchReport) counts() []string {
 	return lines
 }
 
-// readerCommand is how the user starts the program that reads logs: as they have started this one.
+// readerCommand returns what the user types to run the program that reads logs, judging by how this one was started.
 func readerCommand(self string) string {
 	if strings.Contains(self, "go-build") {
 		return "go run ./cmd/logbraid"

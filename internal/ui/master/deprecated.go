@@ -16,7 +16,7 @@ func addDeprecated(c *cobra.Command) {
 	cli.DefaultFromEnv(c, "seed", "LOGBRAID_SEED")
 	seed := c.PreRunE
 	c.PreRunE = func(c *cobra.Command, command []string) error {
-		if len(command) > 0 { // both variables are the demo's
+		if len(command) > 0 { // both variables apply only to the demo
 			return nil
 		}
 		if os.Getenv("LOGBRAID_INPUT") != "" {

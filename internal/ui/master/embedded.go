@@ -1,9 +1,8 @@
-// Package master has the commands that are a master with its workers: a NATS server and a collector in this
-// process, and worker processes whose records come together in one log.
+// Package master implements the commands that run a master: a NATS server and a collector in this process, plus worker
+// processes that write to one log.
 //
-// With a command, internal/ui/session does the work.
-// Without a command it runs an example of a program with a master and workers (internal/ui/search). Data goes to standard
-// output, everything said about it to standard error.
+// Given a command to wrap, it delegates to internal/ui/session. Otherwise it runs the demo in internal/ui/search, an example
+// of a program with a master and workers. Data goes to standard output, and diagnostics to standard error.
 package master
 
 import (
@@ -17,7 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/session"
 )
 
-// Embedded is the program "embedded".
+// Embedded returns the root command of the "embedded" program.
 func Embedded() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "embedded [flags] [-- COMMAND [ARGUMENT...]]",
@@ -81,8 +80,7 @@ signal N, 126 and 127 if it cannot be run). Otherwise 0 success, 1 failure,
 	return c
 }
 
-// noStrayArguments wants a command to stand behind "--", so that its flags and
-// ours cannot be mixed up.
+// noStrayArguments requires a command to follow "--", so that its flags cannot be confused with ours.
 func noStrayArguments(c *cobra.Command, args []string) error {
 	switch dash := c.ArgsLenAtDash(); {
 	case dash < 0 && len(args) > 0, dash > 0:

@@ -22,7 +22,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// The main job: what it says at its end agrees with what the files hold, the records of the worker that it killed among them.
+// The demo's summary agrees with the log files, which include the records of the killed worker.
 func TestSearch(t *testing.T) {
 	dir := t.TempDir()
 	code, stdout, stderr := run(t, dir, "--trials", "24", "--json")
@@ -42,18 +42,18 @@ func TestSearch(t *testing.T) {
 	if !strings.Contains(stderr, "http://127.0.0.1:") || strings.Contains(stderr, "\x1b") || strings.Contains(stderr, "so far") {
 		t.Errorf("a pipe is to get the address of the page, and no progress: %q", stderr)
 	}
-	all := readLog(t, dir) // fails if a record is missing, stands twice or is out of order
+	all := readLog(t, dir) // fails if a record is missing, duplicated or out of order
 	_, logs := harness.Logs(filepath.Join(dir, "logs"))
 	harness.Check(t, t.TempDir(), logs...) // and so does the independent checker
-	deaths, death := count1(all, func(e entry) bool { return e["msg"] == "worker killed" })
+	deaths, death := countMatches(all, func(e entry) bool { return e["msg"] == "worker killed" })
 	if deaths != 1 || death["pid"] != float64(s.Killed) {
 		t.Fatalf("%d records of the death of process %d: %v", deaths, s.Killed, death)
 	}
-	ofDead, _ := count1(all, func(e entry) bool { return e["run"] == death["dead_run"] })
+	ofDead, _ := countMatches(all, func(e entry) bool { return e["run"] == death["dead_run"] })
 	if float64(ofDead) != death["last_seq"] {
 		t.Errorf("%d records of the killed worker, its last seq was %v", ofDead, death["last_seq"])
 	}
-	ends, _ := count1(all, func(e entry) bool { return e["msg"] == "trial ends" || e["msg"] == "trial failed" })
+	ends, _ := countMatches(all, func(e entry) bool { return e["msg"] == "trial ends" || e["msg"] == "trial failed" })
 	if ends != 24 {
 		t.Errorf("%d trials have ended, want 24", ends)
 	}
@@ -61,12 +61,12 @@ func TestSearch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want, _ := count1(all, func(e entry) bool { return e["logger"] == "orders" })
+	want, _ := countMatches(all, func(e entry) bool { return e["logger"] == "orders" })
 	if n := bytes.Count(orders, []byte("\n")); n != want || bytes.Count(orders, []byte(`"logger":"orders"`)) != n {
 		t.Errorf("orders.jsonl has %d lines, the log %d orders", n, want)
 	}
 
-	// Again: it goes on in the same files.
+	// A second run appends to the same files.
 	if code, stdout, stderr = run(t, dir, "--trials", "4"); code != 0 || !strings.Contains(stdout, "each once and in order") {
 		t.Errorf("second run: exit code %d\n%s%s", code, stdout, stderr)
 	}
@@ -104,7 +104,7 @@ func TestSearchUsesOnlyThePublicAPI(t *testing.T) {
 	}
 }
 
-// leftovers looks for what a session must not leave behind.
+// leftovers returns an error if a session left buffer files behind.
 func leftovers(dir string) error {
 	left, err := os.ReadDir(filepath.Join(dir, "logs", ".logbraid", "buffer"))
 	if err != nil {
@@ -119,7 +119,7 @@ func leftovers(dir string) error {
 func TestSecondOneIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	first := startCommand(t, dir, "sh", "-c", "echo up; exec sleep 600")
-	says(t, first, "stdout[w1] up")
+	untilStderr(t, first, "stdout[w1] up")
 	pid := strconv.Itoa(first.Pid())
 	code, stdout, stderr := run(t, dir)
 	if code != cli.Failure || stdout != "" || !strings.Contains(stderr, "process "+pid) || !strings.Contains(stderr, "is locked") {
@@ -132,7 +132,7 @@ func TestSecondOneIsRefused(t *testing.T) {
 	if code := first.Wait(); code != 128+15 {
 		t.Errorf("the first ended with %d", code)
 	}
-	// A third may.
+	// The directory is free again.
 	if code, _, stderr := run(t, dir, "--", "true"); code != 0 {
 		t.Errorf("exit code %d:\n%s", code, stderr)
 	}
@@ -141,7 +141,7 @@ func TestSecondOneIsRefused(t *testing.T) {
 func TestInterruptedSearch(t *testing.T) {
 	dir := t.TempDir()
 	p := startProgram(t, dir, "--trials", "1000000", "--handler", "json://logs/app.jsonl", "--handler", "console://stderr")
-	says(t, p, "trial ends")
+	untilStderr(t, p, "trial ends")
 	p.Signal(syscall.SIGINT)
 	if code := p.Wait(); code != 130 {
 		t.Errorf("exit code %d, want 130\n%s\n%s", code, p.Stdout(), p.Stderr())
@@ -157,7 +157,7 @@ func TestProblemsComeAllAtOnce(t *testing.T) {
 	p := harness.Start(t, harness.Command{
 		Name: "embedded", Dir: dir,
 		Args: []string{self(t), "-n", "0", "--listen", "0.0.0.0:99999", "--handler", "nosuch://x", "--trials", "0", "--level", "loud", "--buffer", "1"},
-		Env:  append(asProgram, "LOGBRAID_FSYNC=sometimes", "LOGBRAID_LEVELLS=debug", "LOGBRAID_OVERFLOW=burst"), // the last is the workers'
+		Env:  append(asProgram, "LOGBRAID_FSYNC=sometimes", "LOGBRAID_LEVELLS=debug", "LOGBRAID_OVERFLOW=burst"), // the last is a worker setting
 	})
 	code, stdout, stderr := p.Wait(), p.Stdout(), p.Stderr()
 	if code != cli.Usage || stdout != "" {
@@ -179,7 +179,7 @@ func TestProblemsComeAllAtOnce(t *testing.T) {
 	}
 }
 
-// Whoever reads the report goes away early: that is not the log's concern.
+// A reader that closes the report's pipe early does not affect the log.
 func TestReportIntoClosedPipe(t *testing.T) {
 	dir := t.TempDir()
 	r, w, err := os.Pipe()
@@ -194,7 +194,7 @@ func TestReportIntoClosedPipe(t *testing.T) {
 	if cmd.ProcessState.ExitCode() != cli.Failure {
 		t.Errorf("got %v, want exit code %d", err, cli.Failure)
 	}
-	if n, _ := count1(readLog(t, dir), func(e entry) bool { return e["msg"] == "hello" }); n != 1 {
+	if n, _ := countMatches(readLog(t, dir), func(e entry) bool { return e["msg"] == "hello" }); n != 1 {
 		t.Errorf("the line is in the log %d times", n)
 	}
 	if err := leftovers(dir); err != nil {

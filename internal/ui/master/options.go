@@ -18,20 +18,20 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// options are everything that the program reads.
+// options holds all of the program's settings and flags.
 type options struct {
 	Workers     int `envconfig:"LOGBRAID_WORKERS"`
 	Config      embedded.Config
 	Diagnostics slog.Level `envconfig:"LOGBRAID_DIAGNOSTICS"`
 
 	json    bool
-	command process.Command // without Args: the search
-	trials  int             // of the search
-	seed    uint64          // likewise
+	command process.Command // no Args means run the demo
+	trials  int             // for the demo
+	seed    uint64          // for the demo
 }
 
-// commandSettings names the settings of a worker that the master does not pass on by itself. They are flags here as they
-// are for "collector exec", and reach the command and its relay as variables.
+// commandSettings lists the worker settings that the master does not pass on itself. They are flags here, as in "collector
+// exec", and reach the command and its relay as environment variables.
 type commandSettings struct {
 	Fields       string        `envconfig:"LOGBRAID_FIELDS"`
 	Caller       bool          `envconfig:"LOGBRAID_CALLER"`
@@ -42,12 +42,12 @@ type commandSettings struct {
 	StuckAfter   time.Duration `envconfig:"LOGBRAID_STUCK_AFTER"`
 }
 
-// newOptions has the defaults of this program, which depend on whether a command is wrapped.
+// newOptions returns the program's defaults, which depend on whether a command is wrapped.
 func newOptions(command []string) *options {
 	o := &options{
 		Workers:     4,
 		Config:      embedded.Config{Dir: "logs", App: "search", HTTP: "127.0.0.1:0"},
-		Diagnostics: slog.LevelWarn, // the log's console shows what matters already
+		Diagnostics: slog.LevelWarn, // the console handler already shows what matters
 	}
 	if len(command) > 0 {
 		o.Workers, o.Config.HTTP = 1, ""
@@ -59,8 +59,7 @@ func newOptions(command []string) *options {
 	return o
 }
 
-// loadOptions reads flags and environment. The error lists everything that is wrong with them; nothing has been
-// started by then.
+// loadOptions reads the flags and the environment, and starts nothing. The error lists every problem.
 func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 	o := newOptions(command)
 	o.json, _ = fs.GetBool("json")
@@ -68,10 +67,10 @@ func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 	o.command, wrongFlags = cli.WrappedCommand(fs, command, new(commandSettings))
 	o.trials, _ = fs.GetInt("trials")
 	o.seed, _ = fs.GetUint64("seed")
-	var worker publisher.Config // the workers read the same environment: what is wrong with it is told before they start
+	var worker publisher.Config // the workers read the same environment, so validate it before they start
 	loaded := settings.Load(settings.Source{Flag: cli.Given(fs)}, o, &worker)
 	o.Config.Share = o.Config.Share && len(command) > 0
-	worker.NATS = natsconn.Config{} // the master tells them where it is
+	worker.NATS = natsconn.Config{} // the master supplies the connection settings
 	var l problem.List
 	if o.Workers < 1 {
 		l.Add("LOGBRAID_WORKERS", strconv.Itoa(o.Workers), "must be at least 1", "4")

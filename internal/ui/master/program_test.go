@@ -15,8 +15,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// TestMain makes this binary the program, so that what the tests run is what is
-// built, race detector included.
+// TestMain lets the test binary act as the program, so that the tests run the code as it was built, with the race detector
+// if enabled.
 func TestMain(m *testing.M) {
 	if os.Getenv(roleVariable) == "program" {
 		os.Args[0] = "embedded"
@@ -27,8 +27,8 @@ func TestMain(m *testing.M) {
 
 const roleVariable = "EMBEDDED_TEST_ROLE"
 
-// asProgram makes this test binary the program. How long that waits for its workers is a matter of the tests that are
-// about it; for all others a slow machine must not decide.
+// asProgram is the environment that makes the test binary act as the program. The timeouts are long, so that a slow machine
+// cannot fail tests that are not about timeouts.
 var asProgram = []string{roleVariable + "=program", "LOGBRAID_CLOSE_TIMEOUT=5m", "LOGBRAID_BLOCK_TIMEOUT=5m"}
 
 func self(t *testing.T) string {
@@ -45,7 +45,7 @@ func startProgram(t *testing.T, dir string, args ...string) *harness.Process {
 	return harness.Start(t, harness.Command{Name: "embedded", Args: append([]string{self(t)}, args...), Env: asProgram, Dir: dir})
 }
 
-// run is the program from beginning to end.
+// run runs the program until it exits.
 func run(t *testing.T, dir string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	p := startProgram(t, dir, args...)
@@ -53,13 +53,13 @@ func run(t *testing.T, dir string, args ...string) (code int, stdout, stderr str
 	return code, p.Stdout(), p.Stderr()
 }
 
-// says waits until the program has said something on standard error.
-func says(t *testing.T, p *harness.Process, text string) {
+// untilStderr waits until the program has printed text to standard error.
+func untilStderr(t *testing.T, p *harness.Process, text string) {
 	t.Helper()
 	harness.Until(t, "embedded to say "+text, func() bool { return strings.Contains(p.Stderr(), text) })
 }
 
-// entry is a line of the log, as anybody would read it.
+// entry is a log line, decoded as generic JSON.
 type entry map[string]any
 
 func (e entry) text(key string) string { s, _ := e[key].(string); return s }
@@ -85,7 +85,7 @@ func readLog(t *testing.T, dir string) []entry {
 	return all
 }
 
-func count1(all []entry, match func(entry) bool) (n int, one entry) {
+func countMatches(all []entry, match func(entry) bool) (n int, one entry) {
 	for _, e := range all {
 		if match(e) {
 			n++
@@ -95,7 +95,7 @@ func count1(all []entry, match func(entry) bool) (n int, one entry) {
 	return n, one
 }
 
-// table reads the report: per worker accepted, written, dropped, lost.
+// table parses the report into each worker's accepted, written, dropped and lost counts.
 func table(t *testing.T, stdout string) map[string][4]int {
 	t.Helper()
 	rows := map[string][4]int{}

@@ -18,7 +18,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// Run is the command "logbraid run".
+// Run returns the command "logbraid run".
 func Run() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run [flags] -- COMMAND [ARGUMENT...]",
@@ -82,7 +82,7 @@ func runGuest(c *cobra.Command, args []string) error {
 	policy.Strict, _ = fs.GetBool("strict")
 	policy.BestEffort, _ = fs.GetBool("best-effort")
 	if policy.BestEffort && policy.Strict {
-		return refuse(fs, []string{"strict"}, "cannot be combined with --best-effort, which ignores logging failures")
+		return rejectFlags(fs, []string{"strict"}, "cannot be combined with --best-effort, which ignores logging failures")
 	}
 	if policy.BestEffort && !fs.Changed("close-timeout") && strings.TrimSpace(os.Getenv("LOGBRAID_CLOSE_TIMEOUT")) == "" {
 		_ = fs.Set("close-timeout", "2s") // a valid value
@@ -90,11 +90,11 @@ func runGuest(c *cobra.Command, args []string) error {
 	if sendsElsewhere(fs) {
 		return runElsewhere(c, args, policy)
 	}
-	misplaced := refuse(fs, flagsOnlyOf(new(publisher.Config), new(options), new(commandSettings)),
+	misplaced := rejectFlags(fs, flagsOnlyOf(new(publisher.Config), new(options), new(commandSettings)),
 		"applies only when sending to a remote log, but this command writes a log directory")
 	o, err := loadOptions(fs, args)
 	o.command.Guest, o.command.Tee, o.Config.Share = true, true, true
-	if err := problem.Join(misplaced, err).Err(); err != nil { // a directory that cannot be written is among these
+	if err := problem.Join(misplaced, err).Err(); err != nil { // this includes an unwritable directory
 		return policy.WithoutLog(o.command, o.Workers, err, c.ErrOrStderr())
 	}
 	if notice := destination.NoticeFromEnv(o.Config.Dir); notice != "" && !policy.Quiet && !o.json {
@@ -104,7 +104,7 @@ func runGuest(c *cobra.Command, args []string) error {
 	return session.Run(c.Context(), cfg, c.OutOrStdout(), c.ErrOrStderr())
 }
 
-// sendsElsewhere applies the rule of package destination to the flags.
+// sendsElsewhere reports whether the records go to a remote log. It applies the rule of package destination to the flags.
 func sendsElsewhere(fs *pflag.FlagSet) bool {
 	if fs.Changed("dir") || fs.Changed("listen") {
 		return false
@@ -123,7 +123,7 @@ func runElsewhere(c *cobra.Command, args []string, policy session.ExitPolicy) er
 	local := slices.DeleteFunc(flagsOnlyOf(new(options), new(publisher.Config)), func(name string) bool {
 		return name == "http-auth" || name == "share" || name == "diagnostics" // the first is always set
 	})
-	misplaced := refuse(fs, append(local, "json"),
+	misplaced := rejectFlags(fs, append(local, "json"),
 		"applies only to a log directory, but LOGBRAID_JOIN or LOGBRAID_NATS_URL sends the records elsewhere; add --dir to write one")
 	command, cfg, err := cli.SendingCommand(fs, args, misplaced)
 	command.Guest, command.Tee, command.Nested = true, true, !namesServer(fs)
@@ -144,7 +144,7 @@ func flagsOnlyOf(config any, others ...any) (names []string) {
 	return names
 }
 
-func refuse(fs *pflag.FlagSet, names []string, reason string) error {
+func rejectFlags(fs *pflag.FlagSet, names []string, reason string) error {
 	var l problem.List
 	for _, name := range names {
 		if fs.Changed(name) {

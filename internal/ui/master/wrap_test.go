@@ -20,7 +20,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// onConsole shows everything there, so that tests can wait for it.
+// onConsole also prints every record on the console, so that tests can wait for it.
 var onConsole = []string{"--handler", "json://logs/app.jsonl", "--handler", "console://stderr"}
 
 func startCommand(t *testing.T, dir string, command ...string) *harness.Process {
@@ -32,12 +32,12 @@ func TestInterruptedCommand(t *testing.T) {
 		t.Parallel()
 		dir := t.TempDir()
 		p := startCommand(t, dir, "sh", "-c", `trap 'echo cleaning up; exit 0' INT; echo up; while :; do sleep 0.05; done`)
-		says(t, p, "stdout[w1] up")
+		untilStderr(t, p, "stdout[w1] up")
 		p.Signal(syscall.SIGINT)
 		if code := p.Wait(); code != 0 {
 			t.Errorf("exit code %d, want the command's own\n%s", code, p.Stderr())
 		}
-		if n, _ := count1(readLog(t, dir), func(e entry) bool { return e["msg"] == "cleaning up" }); n != 1 {
+		if n, _ := countMatches(readLog(t, dir), func(e entry) bool { return e["msg"] == "cleaning up" }); n != 1 {
 			t.Errorf("the command's last words are in the log %d times", n)
 		}
 	})
@@ -45,14 +45,14 @@ func TestInterruptedCommand(t *testing.T) {
 		t.Parallel()
 		dir := t.TempDir()
 		p := startCommand(t, dir, "sh", "-c", `trap '' INT TERM; echo $$; while :; do sleep 0.05; done`)
-		says(t, p, "stdout[w1] ")
+		untilStderr(t, p, "stdout[w1] ")
 		pid, err := strconv.Atoi(regexp.MustCompile(`stdout\[w1\] (\d+)`).FindStringSubmatch(p.Stderr())[1])
 		if err != nil {
 			t.Fatal(err)
 		}
 		p.Signal(syscall.SIGINT)
-		says(t, p, "waiting for the workers")
-		second := time.NewTimer(process.SamePress + 50*time.Millisecond) // sooner, it is the same press
+		untilStderr(t, p, "waiting for the workers")
+		second := time.NewTimer(process.SamePress + 50*time.Millisecond) // an earlier signal would count as the same press
 		<-second.C
 		select {
 		case <-p.Done():
@@ -74,12 +74,12 @@ func TestInterruptedCommand(t *testing.T) {
 		t.Parallel()
 		dir := t.TempDir()
 		p := startCommand(t, dir, "sh", "-c", `echo up; exec sleep 600`)
-		says(t, p, "stdout[w1] up")
+		untilStderr(t, p, "stdout[w1] up")
 		p.Signal(syscall.SIGTERM)
 		if code := p.Wait(); code != 143 {
 			t.Errorf("exit code %d, want 143", code)
 		}
-		n, e := count1(readLog(t, dir), func(e entry) bool { return e["logger"] == "logbraid" && e["worker"] == "w1" })
+		n, e := countMatches(readLog(t, dir), func(e entry) bool { return e["logger"] == "logbraid" && e["worker"] == "w1" })
 		if n != 1 || e["signal"] != "SIGTERM" || e["level"] != "warn" {
 			t.Errorf("%d records of the end: %v", n, e)
 		}
@@ -98,7 +98,7 @@ func TestExitCodesOfCommands(t *testing.T) {
 	}{
 		"well":    {[]string{"--", "true"}, 0},
 		"its own": {[]string{"--", "sh", "-c", "exit 7"}, 7},
-		// The second ends when the log has it that the third has.
+		// w2 exits only after the log shows that w3 has exited.
 		"the first": {[]string{"-n", "3", "--", "sh", "-c", `case $LOGBRAID_WORKER in w1) exit 0;;
 			w2) until grep -qs '"exit_status":9' logs/app.jsonl; do sleep 0.05; done; exit 8;;
 			w3) exit 9;; esac`}, 9},
@@ -127,7 +127,7 @@ func TestKilledCommand(t *testing.T) {
 		t.Errorf("the table does not say so:\n%s", stdout)
 	}
 	all := readLog(t, dir)
-	n, e := count1(all, func(e entry) bool { return e["msg"] == "worker killed" })
+	n, e := countMatches(all, func(e entry) bool { return e["msg"] == "worker killed" })
 	if n != 1 || e["level"] != "fatal" || e["signal"] != "SIGKILL" || e["worker"] != "w1" {
 		t.Errorf("%d records of its death: %v", n, e)
 	}
@@ -165,7 +165,7 @@ sys.stdout.write("no newline")
 		name := fmt.Sprintf("w%d", i+1)
 		one := func(what string, match func(entry) bool) entry {
 			t.Helper()
-			n, e := count1(all, func(e entry) bool { return e["worker"] == name && match(e) })
+			n, e := countMatches(all, func(e entry) bool { return e["worker"] == name && match(e) })
 			if n != 1 {
 				t.Errorf("%s: %s is in the log %d times", name, what, n)
 			}
@@ -196,8 +196,8 @@ sys.stdout.write("no newline")
 	}
 }
 
-// A command that is a logbraid worker: what it publishes and what it prints come
-// together, under one name, as two runs.
+// If the command is itself a logbraid worker, what it publishes and what it prints are logged under one worker name, as two
+// runs.
 func TestCommandThatPublishes(t *testing.T) {
 	dir := t.TempDir()
 	code, stdout, stderr := run(t, dir, "-n", "2", "--", "sh", "-c", `echo printed; exec "$0" exec -- seq 1 100`, harness.Program(t, "collector"))
@@ -206,8 +206,8 @@ func TestCommandThatPublishes(t *testing.T) {
 	}
 	all := readLog(t, dir)
 	for _, name := range []string{"w1", "w2"} {
-		published, p := count1(all, func(e entry) bool { return e["worker"] == name && e["msg"] != "printed" })
-		printed, q := count1(all, func(e entry) bool { return e["worker"] == name && e["msg"] == "printed" })
+		published, p := countMatches(all, func(e entry) bool { return e["worker"] == name && e["msg"] != "printed" })
+		printed, q := countMatches(all, func(e entry) bool { return e["worker"] == name && e["msg"] == "printed" })
 		if published != 100 || printed != 1 || p["run"] == q["run"] || p["app"] != q["app"] {
 			t.Errorf("%s: %d published, %d printed, runs %v and %v", name, published, printed, p["run"], q["run"])
 		}
@@ -224,7 +224,7 @@ func TestStandardInput(t *testing.T) {
 	p.Send("two")
 	p.CloseInput()
 	p.WaitOK()
-	if n, _ := count1(readLog(t, dir), func(e entry) bool { return e["logger"] == "stdout" }); n != 2 {
+	if n, _ := countMatches(readLog(t, dir), func(e entry) bool { return e["logger"] == "stdout" }); n != 2 {
 		t.Errorf("%d lines came through, want 2", n)
 	}
 }
@@ -267,7 +267,7 @@ func TestReportExplainsAnEmptyLog(t *testing.T) {
 func TestWorkerOfAKilledMasterDoesNotFailTheNextJob(t *testing.T) {
 	dir := t.TempDir()
 	first := startCommand(t, dir, "sh", "-c", `echo up; until [ -e go ]; do sleep 0.02; done; echo still here; while [ -e go ]; do sleep 0.02; done`)
-	says(t, first, "stdout[w1] up")
+	untilStderr(t, first, "stdout[w1] up")
 	first.Signal(syscall.SIGKILL)
 	first.Wait()
 	if code, stdout, stderr := run(t, dir, "--", "sh", "-c", `: >go; until grep -q 'still here' logs/app.jsonl; do sleep 0.02; done`); code != 0 {
