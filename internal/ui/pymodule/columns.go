@@ -6,7 +6,7 @@ import "github.com/logbraid/logbraid/internal/format/jsonline"
 type columns struct {
 	names  []string
 	picker *jsonline.Picker
-	found  []bool // by name: some record has it
+	found  []bool // parallel to names: whether any record had the field
 	row    []byte // the last result of "of"
 }
 
@@ -14,7 +14,8 @@ func newColumns(names []string) *columns {
 	return &columns{names: names, picker: jsonline.NewPicker(names...), found: make([]bool, len(names))}
 }
 
-// of returns a JSON object with a member for each name, null if the record lacks it. It is valid until the next call.
+// of returns a JSON object with a member for each name, null if the record lacks it. The result is valid until the next
+// call.
 func (c *columns) of(line []byte) []byte {
 	if len(c.names) == 0 {
 		return line

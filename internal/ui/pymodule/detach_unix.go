@@ -4,5 +4,5 @@ package pymodule
 
 import "errors"
 
-// startAgain is for Windows. Here the module starts the command through a shell.
-func startAgain([]uint) error { return errors.ErrUnsupported }
+// startDetached is needed only on Windows. On Unix the module starts the command through a shell.
+func startDetached([]uint) error { return errors.ErrUnsupported }

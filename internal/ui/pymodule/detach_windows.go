@@ -10,9 +10,9 @@ import (
 	"golang.org/x/term"
 )
 
-// startAgain starts this command without --detach, and does not wait for it. Once its parent has exited, the new process is
-// in no tree that "taskkill /T" or psutil ends. The handles of console keep their numbers.
-func startAgain(console []uint) error {
+// startDetached starts this command again without --detach, and does not wait for it. Once its parent has exited, the new
+// process is outside any tree that "taskkill /T" or psutil kills. It inherits the handles in console with the same values.
+func startDetached(console []uint) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err

@@ -1,4 +1,5 @@
-// Package pymodule has the hidden commands that the Python module runs. Their protocols are private to the two.
+// Package pymodule implements the hidden commands that the Python module runs. Their protocols are private to this package
+// and the module.
 package pymodule
 
 import (
@@ -15,14 +16,14 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
-// Command is "logbraid python".
+// Command returns the command "logbraid python".
 func Command() *cobra.Command {
 	c := &cobra.Command{Use: "python", Short: "For the Python module", Hidden: true}
 	c.AddCommand(withoutHelpHint(serveCommand()), withoutHelpHint(readCommand()))
 	return c
 }
 
-// withoutHelpHint keeps the error for a wrong setting from pointing to the help of c, which a script's user has not run.
+// withoutHelpHint stops errors about invalid settings from pointing to the help of c. A script's user never ran c.
 func withoutHelpHint(c *cobra.Command) *cobra.Command {
 	run := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -35,7 +36,7 @@ func withoutHelpHint(c *cobra.Command) *cobra.Command {
 	return c
 }
 
-// bytesOf returns the bytes of r, in a channel that is closed at their end.
+// bytesOf returns a channel of the bytes read from r. It is closed at EOF or on an error.
 func bytesOf(r io.Reader) <-chan byte {
 	c := make(chan byte)
 	go func() {
@@ -51,22 +52,22 @@ func bytesOf(r io.Reader) <-chan byte {
 	return c
 }
 
-// sentences is a slog.Handler that words each record as one line for the program's user.
-type sentences struct {
-	level slog.Level
-	say   func(text string)
+// lineHandler is a slog.Handler that formats each record as one line of text for the program's user.
+type lineHandler struct {
+	level   slog.Level
+	message func(text string)
 }
 
-func (s sentences) Enabled(_ context.Context, level slog.Level) bool { return level >= s.level }
-func (s sentences) WithAttrs([]slog.Attr) slog.Handler               { return s }
-func (s sentences) WithGroup(string) slog.Handler                    { return s }
+func (s lineHandler) Enabled(_ context.Context, level slog.Level) bool { return level >= s.level }
+func (s lineHandler) WithAttrs([]slog.Attr) slog.Handler               { return s }
+func (s lineHandler) WithGroup(string) slog.Handler                    { return s }
 
-func (s sentences) Handle(_ context.Context, r slog.Record) error {
+func (s lineHandler) Handle(_ context.Context, r slog.Record) error {
 	text := r.Message
 	r.Attrs(func(a slog.Attr) bool {
 		text += fmt.Sprintf("; %s: %v", a.Key, a.Value)
 		return true
 	})
-	s.say(strings.ReplaceAll(text, "\n", " "))
+	s.message(strings.ReplaceAll(text, "\n", " "))
 	return nil
 }

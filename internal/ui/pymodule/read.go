@@ -20,11 +20,12 @@ import (
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
 
-// readCommand is logbraid.read. Each line of its output is a record, ["gap", TEXT] or ["hint", TEXT].
+// readCommand returns the command that backs logbraid.read. Each line of its output is a record, ["gap", TEXT] or ["hint",
+// TEXT].
 //
-// With --durable it waits for a byte of input after each record and gap, which says that the program has handled it. A
-// checkpoint that moved when a line was written, as in a pipeline, would pass what still waits in the pipe. The end of the input
-// ends such a read, also while it waits for records: Windows has no signal for that.
+// With --durable it waits for one byte of input after each record and gap, which acknowledges it. If the checkpoint advanced
+// as soon as a line was written, it would skip lines that are still in the pipe. EOF on the input ends a durable read, even
+// while it waits for records, because Windows has no signal for that.
 func readCommand() *cobra.Command {
 	c := &cobra.Command{Use: "read", Short: "Write the records of a log directory", Args: cli.NoArgs}
 	var cfg consumer.Config
@@ -56,7 +57,7 @@ func readCommand() *cobra.Command {
 			return &cli.Exit{Code: cli.Usage, Err: err}
 		}
 		out := bufio.NewWriterSize(c.OutOrStdout(), 64<<10)
-		cfg.Diagnostics = slog.New(sentences{slog.LevelWarn, func(text string) { writeNote(out, "hint", text) }})
+		cfg.Diagnostics = slog.New(lineHandler{slog.LevelWarn, func(text string) { writeNote(out, "hint", text) }})
 		log, err := consumer.Start(c.Context(), cfg)
 		if err != nil {
 			return err
@@ -94,7 +95,7 @@ func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, names 
 			if err != nil {
 				return err
 			}
-			_, _ = out.Write(columns.of(line)) // Flush has the error
+			_, _ = out.Write(columns.of(line)) // Flush reports the error
 			_ = out.WriteByte('\n')
 		}
 		if cfg.Follow || cfg.Durable != "" {

@@ -18,7 +18,7 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
-// The read is abandoned while it hangs, here in a write.
+// The read is abandoned while it is blocked, here in a write.
 func TestInterruptedReadSavesItsCheckpoint(t *testing.T) {
 	dir, log := t.TempDir(), ""
 	for seq := 1; seq <= 4; seq++ {
@@ -50,7 +50,7 @@ func TestInterruptedReadSavesItsCheckpoint(t *testing.T) {
 		t.Errorf("the checkpoint is not behind the third record: %s %v", saved, err)
 	}
 
-	// The abandoned loop saves again before it gives up the lock; only then can the directory be removed.
+	// The abandoned loop saves again before it releases the lock. Only then can the directory be removed.
 	close(resume)
 	lock := flock.New(filepath.Join(dir, ".logbraid", "consumers", "a.lock"))
 	if err := errors.Join(lock.Lock(), lock.Close()); err != nil {

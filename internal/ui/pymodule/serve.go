@@ -25,12 +25,12 @@ import (
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
 
-// Standard input is the lifeline, a pipe that the script and the children that it forks hold open. The command ends when
-// that and all pipes for records are closed. The script writes requests of one byte there, and reads replies as lines
-// on standard error:
+// Standard input is the lifeline: a pipe that the script and its forked children hold open. The command ends when the
+// lifeline and all record pipes are closed. The script writes one-byte requests to the lifeline, and reads replies as lines
+// from the command's standard error:
 //
 //	     ready DIR   at the start; DIR is the relay's directory
-//	f    done f      the files have what was logged so far
+//	f    done f      everything logged so far is in the files
 //	e    done e      the same, when the script is exiting
 //	x    done x      the same, when it is exiting because of an uncaught exception
 //	i    done i      the same, when that exception is a KeyboardInterrupt
@@ -45,14 +45,15 @@ const (
 	leaveRequest     = 'l'
 )
 
-// How a script has ended, after uncaughtRequest and interruptRequest.
+// uncaught and interrupted describe a script's ending after uncaughtRequest and interruptRequest.
 var uncaught, interrupted = slog.String("error", "uncaught exception"), slog.String("error", "interrupted")
 
-// scriptVariable describes the script, as JSON. It is no flag, since arguments may hold secrets and older versions would refuse it.
+// scriptVariable is the environment variable that describes the script, as JSON. It is not a flag, because the script's
+// arguments may hold secrets and older versions would reject the flag.
 const scriptVariable = "_LOGBRAID_SCRIPT"
 
-// scriptFromEnv is the job of the script that has started this process. It reports false for an older module, which does not
-// say when it exits.
+// scriptFromEnv returns the job of the script that started this process. It reports false for an older Python module, which
+// does not announce its exit.
 func scriptFromEnv() (script job.Job, ok bool) {
 	script = job.Job{Began: time.Now()}
 	var described struct {
@@ -71,14 +72,16 @@ func scriptFromEnv() (script job.Job, ok bool) {
 const (
 	startTimeout = time.Minute
 
-	// leaveWait is how long it may take to see that the last pipe is closed.
+	// leaveWait is how long it may take to detect that the last pipe is closed.
 	leaveWait = 50 * time.Millisecond
 
-	// maxMessages between two replies fit into the pipe, which the script reads only while it waits for one.
+	// These limit the messages between two replies to what fits in the pipe. The script reads it only while it waits for a
+	// reply.
 	maxMessages, maxMessageBytes = 16, 1000
 )
 
-// serveCommand is setup_logging: the relay of one job, and unless it sends elsewhere the master of the directory or a share in it.
+// serveCommand returns the command that backs setup_logging. It runs the relay of one job. Unless it sends to a remote log,
+// it also becomes the directory's master or shares the directory.
 func serveCommand() *cobra.Command {
 	c := &cobra.Command{Use: "serve", Short: "Write the log of a Python program", Args: cli.NoArgs}
 	fs := c.Flags()
@@ -89,7 +92,7 @@ func serveCommand() *cobra.Command {
 	detach := fs.Bool("detach", false, "on Windows, go on in another process")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if *detach {
-			return startAgain(*console)
+			return startDetached(*console)
 		}
 		relay.Detach()
 		out := &replies{to: c.ErrOrStderr()}
@@ -103,7 +106,7 @@ func serveCommand() *cobra.Command {
 		}
 		_ = os.Unsetenv("LOGBRAID_HANDLERS") // the script's handlers= are not for an alert command
 		cfg.Share, cfg.HTTPAuth, cfg.NoEnvWarning, cfg.NoColor = true, true, true, os.Getenv("NO_COLOR") != ""
-		cfg.Version, cfg.Diagnostics = version.Get().Version, slog.New(sentences{slog.LevelWarn, out.say})
+		cfg.Version, cfg.Diagnostics = version.Get().Version, slog.New(lineHandler{slog.LevelWarn, out.message})
 		cfg.ConsoleOut, cfg.ConsoleErr = io.Discard, io.Discard // the program has its own console handlers
 		if fds := *console; len(fds) == 2 {
 			cfg.ConsoleOut, cfg.ConsoleErr = os.NewFile(uintptr(fds[0]), "stdout"), os.NewFile(uintptr(fds[1]), "stderr")
@@ -122,48 +125,49 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 		return err
 	}
 	defer func() { err = errors.Join(err, master.Close(ctx)) }()
-	// The relay warns when the directory changes hands, which is over by the time the script reads of it.
-	module, err := relay.ServeModule(append(os.Environ(), master.WorkerEnv("w1")...), slog.New(sentences{slog.LevelError, out.say}))
+	// Report only errors. The relay warns when another master takes over the directory, but that is over by the time the
+	// script reads the warning.
+	module, err := relay.ServeModule(append(os.Environ(), master.WorkerEnv("w1")...), slog.New(lineHandler{slog.LevelError, out.message}))
 	if err != nil {
 		return err
 	}
 	if notice := destination.NoticeFromEnv(cfg.Dir); notice != "" {
-		out.say(notice)
+		out.message(notice)
 	}
-	patience := cmp.Or(max(cfg.CloseTimeout, 0), embedded.DefaultCloseTimeout)
-	return scriptRelay{module: module, ending: host.Of(master), pid: script.PID, announcesExit: announcesExit, patience: patience}.run(ctx, requests, out)
+	flushTimeout := cmp.Or(max(cfg.CloseTimeout, 0), embedded.DefaultCloseTimeout)
+	return scriptRelay{module: module, ending: host.Of(master), pid: script.PID, announcesExit: announcesExit, flushTimeout: flushTimeout}.run(ctx, requests, out)
 }
 
-// A scriptEndReporter is told how the script ends. The methods are those of [host.Master].
+// A scriptEndReporter records how the script ends. Its methods are those of [host.Master].
 type scriptEndReporter interface {
 	Ends(at time.Time, how ...slog.Attr)
 	Died(how ...slog.Attr)
 	Stalled()
 }
 
-// A scriptRelay is a relay that has started, wherever its records go.
+// A scriptRelay is a started relay, whether its log is local or remote.
 type scriptRelay struct {
 	module        *relay.Module
 	ending        scriptEndReporter
 	pid           int           // of the script
 	announcesExit bool          // see scriptFromEnv
-	patience      time.Duration // how long a flush waits without an acknowledgement
+	flushTimeout  time.Duration // how long a flush waits without an acknowledgement
 }
 
-// run answers the script's requests, and closes the relay after the last process of the job.
+// run serves the script's requests, and closes the relay after the last process of the job has ended.
 func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies) error {
 	module := r.module
 	module.Follow(r.pid)
 	out.reply("ready " + module.Dir())
-	var exited time.Time // when the script said that it exits
-	stalled := false     // since then, a flush has waited in vain
+	var exited time.Time // when the script announced its exit
+	stalled := false     // a flush has failed since then
 	flush := func(request byte) {
-		patience := r.patience
+		flushTimeout := r.flushTimeout
 		if stalled {
-			patience = leaveWait
+			flushTimeout = leaveWait
 		}
-		if err := module.Flush(ctx, patience); err != nil {
-			out.say(err.Error())
+		if err := module.Flush(ctx, flushTimeout); err != nil {
+			out.message(err.Error())
 			stalled = !exited.IsZero()
 		}
 		out.reply("done " + string(request))
@@ -184,7 +188,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 			continue
 		}
 		select {
-		case <-requests: // its end: nobody else sends requests
+		case <-requests: // EOF, since only the script sends requests
 			finished = module.Finish(ctx, leaveWait)
 		case <-time.After(leaveWait):
 		}
@@ -194,7 +198,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 	}
 	closing := ctx
 	switch {
-	case finished: // the script was the last process, and waits
+	case finished: // the script was the last process, and is waiting
 		r.ending.Ends(exited)
 		if stalled {
 			var cancel context.CancelFunc
@@ -217,23 +221,23 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 		r.ending.Stalled()
 	}
 	if result.Dropped > 0 {
-		out.say(fmt.Sprintf("%d records were dropped: the buffer was full", result.Dropped))
+		out.message(fmt.Sprintf("%d records were dropped: the buffer was full", result.Dropped))
 	}
 	return err
 }
 
-// replies writes to the script. It is for concurrent use.
+// replies writes replies and messages to the script. It is safe for concurrent use.
 type replies struct {
-	mu   sync.Mutex
-	to   io.Writer
-	said int // messages since the last reply
+	mu       sync.Mutex
+	to       io.Writer
+	messages int // count since the last reply
 }
 
-func (r *replies) say(text string) {
+func (r *replies) message(text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.said++
-	if r.said <= maxMessages {
+	r.messages++
+	if r.messages <= maxMessages {
 		fmt.Fprintln(r.to, shorten(text))
 	}
 }
@@ -245,6 +249,6 @@ func shorten(text string) string {
 func (r *replies) reply(line string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.said = 0
+	r.messages = 0
 	fmt.Fprintln(r.to, line)
 }
