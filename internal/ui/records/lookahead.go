@@ -9,8 +9,9 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Records are printed as they are found, so it is not known at first whether they are of several apps, or how wide their
-// columns are. The first ones are held back until a second app appears, other output follows, or a limit is reached.
+// Records are printed as they are found, so at first it is unknown whether they come from several apps, or how wide their
+// columns are. The first records are held back until a second app appears, other output follows, or one of these limits is
+// reached.
 const (
 	maxHeld     = 256 << 10
 	maxHeldTime = 200 * time.Millisecond // on a terminal
@@ -21,22 +22,23 @@ type lookahead struct {
 	tail  jsonline.TailScanner
 	first string
 
-	mu      sync.Mutex // until the held records are printed, the timer may print them
+	mu      sync.Mutex // needed because the timer may print the held records
 	several bool
 	holding bool
-	held    []byte // lines; an empty one stands for a separator
+	held    []byte // lines; an empty line represents a separator
 	timer   *time.Timer
 }
 
-// NameApps has text name each record's app, if the records are of several. logbraid's own do not count.
+// NameApps makes text output include each record's app, if the records come from several apps. logbraid's own records do not
+// count.
 func (o *Printer) NameApps() {
 	if !o.json && o.columns == nil {
 		o.ahead = &lookahead{holding: true}
 	}
 }
 
-// isSecond reports whether a record is of another app than the first.
-func (a *lookahead) isSecond(line []byte) bool {
+// isSecondApp reports whether a record's app differs from the first app seen.
+func (a *lookahead) isSecondApp(line []byte) bool {
 	if !a.tail.Scan(line) || len(a.tail.App) == 0 || string(a.tail.App) == layout.OwnApp {
 		return false
 	}
@@ -46,8 +48,8 @@ func (a *lookahead) isSecond(line []byte) bool {
 	return string(a.tail.App) != a.first
 }
 
-// hold takes each line that is to be printed as text, and reports whether it has kept it. late says that it is the first of a
-// second app, and that records were printed without their app.
+// hold is called with each line before it is printed as text, and reports whether it held the line back. late reports that
+// the line is the first of a second app, and that earlier records were already printed without their app.
 func (o *Printer) hold(line []byte) (held, late bool) {
 	a := o.ahead
 	if a == nil || a.several {
@@ -55,7 +57,7 @@ func (o *Printer) hold(line []byte) (held, late bool) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.several = o.aligned == nil && len(line) > 0 && a.isSecond(line)
+	a.several = o.aligned == nil && len(line) > 0 && a.isSecondApp(line)
 	if !a.holding {
 		return false, a.several
 	}
@@ -70,7 +72,7 @@ func (o *Printer) hold(line []byte) (held, late bool) {
 	return true, false
 }
 
-// release prints the records that are held. Without any, later ones are still held.
+// release prints the held records and stops holding. If none are held yet, it does nothing.
 func (o *Printer) release() {
 	if a := o.ahead; a != nil {
 		a.mu.Lock()
@@ -89,7 +91,7 @@ func (o *Printer) releaseLocked() {
 		}
 	}
 	for line := range bytes.Lines(a.held) {
-		_ = o.writeText(line[:len(line)-1]) // the next write meets the error
+		_ = o.writeText(line[:len(line)-1]) // the next write reports the error
 	}
 	a.holding, a.held = false, nil
 	if o.terminal {

@@ -11,16 +11,16 @@ import (
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
 
-// FromNATS writes the records that are published, and says what is missing.
+// FromNATS prints matching records as they are published, and reports missing ones on stderr.
 func (o *Printer) FromNATS(ctx context.Context, cfg consumer.Config, wanted *filter.Matcher) error {
-	say := func(format string, args ...any) { fmt.Fprintf(o.stderr, program.Name()+": "+format+"\n", args...) }
+	printNote := func(format string, args ...any) { fmt.Fprintf(o.stderr, program.Name()+": "+format+"\n", args...) }
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(o.stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	c, err := consumer.Start(ctx, cfg)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	if err := o.Notes(filter.Misfits(wanted)...); err != nil { // what the filter shows by itself
+	if err := o.Notes(filter.Misfits(wanted)...); err != nil { // notes on the filter itself, before any record
 		return err
 	}
 	var missed, dropped uint64
@@ -35,13 +35,13 @@ func (o *Printer) FromNATS(ctx context.Context, cfg consumer.Config, wanted *fil
 		case errors.As(err, &gap):
 			missed += gap.Missed
 			dropped += gap.Dropped
-			say("%v", err)
+			printNote("%v", err)
 		default:
 			return err
 		}
 	}
 	if missed+dropped > 0 {
-		say("in total, %d records did not reach this program and %d were dropped by their publishers", missed, dropped)
+		printNote("in total, %d records did not reach this program and %d were dropped by their publishers", missed, dropped)
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Printer writes records for people, or as they are.
+// A Printer writes records as text, columns, CSV or the stored JSON.
 type Printer struct {
 	w        *bufio.Writer
 	stderr   io.Writer
@@ -28,27 +28,27 @@ type Printer struct {
 	json     bool
 	color    bool
 	zone     *time.Location
-	text     []byte     // of one record
-	ahead    *lookahead // nil: no record is held, and text never names the app
+	text     []byte     // buffer for one record
+	ahead    *lookahead // if nil, no record is held and text never names the app
 
 	extraction *filter.Extraction
 	extended   []byte
 
-	// Of CSV and aligned columns.
+	// For CSV and aligned columns.
 	columns []string
 	cells   *jsonline.Picker
 	filled  []bool
-	aligned *table.Stream // nil: CSV
+	aligned *table.Stream // nil for CSV
 }
 
-// Options say how records are written. The zero value gives plain text in UTC.
+// Options control how records are written. The zero value gives plain text in UTC.
 type Options struct {
 	JSON  bool
-	Color bool           // of text
-	Zone  *time.Location // of text and columns; nil: UTC
+	Color bool           // for text
+	Zone  *time.Location // for text and columns; nil means UTC
 }
 
-// NewPrinter writes records to w and notes to stderr.
+// NewPrinter returns a Printer that writes records to w and notes to stderr.
 func NewPrinter(w, stderr io.Writer, o Options) *Printer {
 	return &Printer{w: bufio.NewWriterSize(w, 64<<10), stderr: stderr, terminal: table.IsTerminal(w), json: o.JSON, color: o.Color, zone: o.Zone}
 }
@@ -59,7 +59,7 @@ func (o *Printer) Write(p []byte) (int, error) {
 	return o.w.Write(p)
 }
 
-// Notes writes to stderr, behind the records so far.
+// Notes flushes the records, and then writes notes to stderr.
 func (o *Printer) Notes(notes ...string) error {
 	err := o.Flush()
 	for _, note := range notes {
@@ -77,20 +77,21 @@ func (o *Printer) Flush() error {
 	return nil
 }
 
-// Found writes what a query has found, as grep does: with a line between records that do not follow each other.
+// Found prints one result of a query. Like grep, it prints a separator line between records that are not adjacent.
 func (o *Printer) Found(f reader.Found) error {
 	if f.Missed != "" {
 		return o.Notes(f.Missed)
 	}
 	if f.Apart && !o.json && o.columns == nil {
 		if held, _ := o.hold(nil); !held {
-			_ = o.writeText(nil) // the record meets the error
+			_ = o.writeText(nil) // writing the record reports the error
 		}
 	}
 	return o.record(f.Line)
 }
 
-// UseColumns has only these fields written, if there are any: aligned on a terminal, and as CSV elsewhere or if csv is set.
+// UseColumns restricts the output to these fields, unless columns is nil. They are aligned on a terminal, and written as CSV
+// elsewhere or if csv is set.
 func (o *Printer) UseColumns(columns []string, csv bool) {
 	o.columns, o.cells, o.filled = columns, jsonline.NewPicker(columns...), make([]bool, len(columns))
 	switch {
@@ -112,7 +113,7 @@ func (o *Printer) row(line []byte) [][]byte {
 	return o.cells.Values
 }
 
-// EmptyColumns returns those that no record had.
+// EmptyColumns returns the columns for which no record had a value.
 func (o *Printer) EmptyColumns() (names []string) {
 	o.release()
 	for i, name := range o.columns {
@@ -123,10 +124,10 @@ func (o *Printer) EmptyColumns() (names []string) {
 	return names
 }
 
-// UseExtraction has records written with the fields that x makes, unless it is nil.
+// UseExtraction adds the fields that x extracts to each printed record. x may be nil.
 func (o *Printer) UseExtraction(x *filter.Extraction) { o.extraction = x }
 
-// Extended returns a line with those fields. It is valid until the next record.
+// Extended returns line with the extracted fields added. The result is valid until the next record.
 func (o *Printer) Extended(line []byte) []byte {
 	if o.extraction == nil {
 		return line
@@ -163,7 +164,7 @@ func (o *Printer) record(line []byte) error {
 	return o.Flush() // the search for the next one may take long
 }
 
-// writeText writes a record for people, or for an empty line the separator between two.
+// writeText writes a record as text. For an empty line it writes the separator.
 func (o *Printer) writeText(line []byte) error {
 	if len(line) == 0 {
 		_, err := o.w.WriteString("--\n")
@@ -187,7 +188,7 @@ func (o *Printer) writeText(line []byte) error {
 	return err
 }
 
-// workerColors leave out those that mean a level.
+// workerColors excludes the colours that are used for levels.
 var workerColors = [...]string{"\x1b[34m", "\x1b[35m", "\x1b[94m", "\x1b[95m", "\x1b[96m", "\x1b[92m", "\x1b[38;5;208m", "\x1b[38;5;141m"}
 
 // workerColor gives a worker the same colour every time.

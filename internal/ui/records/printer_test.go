@@ -82,7 +82,7 @@ func TestColumnsOnATerminal(t *testing.T) {
 			o.UseColumns([]string{"msg", "n"}, csv)
 			add := func(line string) error { return o.Found(reader.Found{Line: []byte(line), Apart: true}) }
 			err := errors.Join(add(`{"msg":"a","n":1}`), add(`{"msg":"日本語","n":0.1234}`), add(`{"msg":"\u001b"}`))
-			time.Sleep(2 * maxHeldTime) // a slow search does not keep the first rows back
+			time.Sleep(2 * maxHeldTime) // a slow search must not delay the first rows
 			err = errors.Join(err, add(`{"msg":"much longer","n":7}`))
 			if err != nil || shown.String() != want || o.EmptyColumns() != nil {
 				t.Errorf("%v\n%s\nwant\n%s", err, &shown, want)
