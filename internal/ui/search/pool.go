@@ -14,7 +14,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
 
-// A pool runs the trials, several at once, each in a process of its own.
+// A pool runs the trials, several at once, each in its own process.
 type pool struct {
 	Job
 	master *embedded.Master
@@ -25,13 +25,13 @@ type pool struct {
 	failed   int
 	best     *result
 	killed   int               // process id of the worker that was killed on purpose
-	accepted map[string]uint64 // by run: records that log calls have accepted, as the worker said last
+	accepted map[string]uint64 // by run: records accepted by log calls, as last reported by the worker
 }
 
 func (p *pool) run(ctx context.Context) error {
 	defer p.screen.Show()
 	errs := make([]error, p.Workers)
-	free := make(chan int, p.Workers) // workers w1, w2, ... that have no trial now
+	free := make(chan int, p.Workers) // indexes of the idle workers w1, w2, ...
 	for i := range p.Workers {
 		free <- i
 	}
@@ -48,13 +48,14 @@ func (p *pool) run(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// try runs a trial in a new process, and in another one if the first is killed on purpose or interrupted.
+// try runs a trial in a new process, and retries if that process is killed on purpose or interrupted.
 func (p *pool) try(i, trial int) error {
 	name := fmt.Sprintf("w%d", i+1)
-	// A trial that has begun is finished, so the context never ends. The fields will stand in each of its records.
+	// A started trial always finishes, so the context is never cancelled. LOGBRAID_FIELDS adds fields to each of its
+	// records.
 	cmd := p.master.Command(context.Background(), name, p.Program[0], append(slices.Clip(p.Program[1:]), strconv.Itoa(trial))...)
 	cmd.Env = append(cmd.Env, fmt.Sprintf("LOGBRAID_FIELDS=trial=%d", trial))
-	// Left alone, both streams would be logged. These workers log by themselves, and print only results.
+	// By default both streams would be logged. These workers publish their own records, and print only results.
 	cmd.Stderr = p.screen
 	stdout, err := cmd.StdoutPipe()
 	if err != nil {
@@ -67,11 +68,11 @@ func (p *pool) try(i, trial int) error {
 	for results := json.NewDecoder(stdout); ; {
 		var r result
 		if results.Decode(&r) != nil {
-			break // the end of the process
+			break // the process has ended
 		}
-		killed = p.note(i, &r, cmd.Process) || killed
+		killed = p.handleResult(i, &r, cmd.Process) || killed
 	}
-	err = cmd.Wait() // the log says how it ended, if not well
+	err = cmd.Wait() // the master logs an abnormal ending
 	switch {
 	case killed, interrupted(cmd.ProcessState):
 		return p.try(i, trial)
@@ -81,7 +82,8 @@ func (p *pool) try(i, trial int) error {
 	return nil
 }
 
-// interrupted reports whether Ctrl-C or SIGTERM to the group hit a worker that was still starting, and did not ignore them yet.
+// interrupted reports whether Ctrl-C or SIGTERM to the process group killed a worker that was still starting, before it
+// could ignore them.
 func interrupted(state *os.ProcessState) bool {
 	if state == nil {
 		return false
@@ -94,9 +96,9 @@ func interrupted(state *os.ProcessState) bool {
 	return status.Signaled() && (status.Signal() == syscall.SIGINT || status.Signal() == syscall.SIGTERM)
 }
 
-// note takes what a worker has found into account. In the middle of the job this is where one gets killed, just
-// after it has logged some hundred records.
-func (p *pool) note(i int, r *result, worker *os.Process) (killed bool) {
+// handleResult records a worker's result. Halfway through the job it kills one worker, just after that worker has logged a
+// few hundred records.
+func (p *pool) handleResult(i int, r *result, worker *os.Process) (killed bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.accepted[r.Run] = r.Accepted

@@ -7,20 +7,20 @@ import (
 	"time"
 )
 
-// A Display is where a person watches the job.
+// A Display shows the job's progress to the user.
 type Display interface {
-	io.Writer             // takes lines on what happens once
+	io.Writer             // receives lines about one-off events
 	Show(lines ...string) // replaces the lines of the last call; it may do nothing
 }
 
-// A screen puts the job's progress into lines.
+// A screen formats the job's progress as lines.
 type screen struct {
 	Display
 	began time.Time
-	found []string // last by each worker
+	found []string // each worker's latest result
 }
 
-// show shows what a worker has found, and how far the pool is. The pool calls it for one worker at a time.
+// show displays a worker's result and the pool's progress. The pool never calls it concurrently.
 func (s *screen) show(worker int, r *result, p *pool) {
 	s.found[worker] = fmt.Sprintf("  w%-2d %s", worker+1, r)
 	const bar = 30

@@ -1,16 +1,15 @@
-// Package search is the main job of the embedded command, and an example of how a program with many worker
-// processes is laid out. It looks for the best parameters of a trading strategy: each trial is a process, and what
-// all of them log comes together in one log.
+// Package search is the demo, and an example of how to structure a program with many worker processes. It searches for the
+// best parameters of a trading strategy. Each trial is a process, and all of them write to one log.
 //
-//	search.go     the master: has the trials run, reads the log at the end
-//	pool.go       worker processes: started, watched, started again when they die
-//	worker.go     a worker process: runs a trial and logs
-//	strategy.go   the job itself; knows nothing of logs
-//	screen.go     what a person sees meanwhile
-//	summary.go    what the log says at the end
+//	search.go     the master: runs the trials, then reads the log
+//	pool.go       starts worker processes, watches them, and restarts killed ones
+//	worker.go     a worker process: runs one trial and logs
+//	strategy.go   the simulation, which does no logging
+//	screen.go     the progress display
+//	summary.go    the final counts, checked against the log
 //
-// One worker is killed on purpose in the middle. Nothing that it had logged is missing. The package uses only
-// the public API, so it can be copied as the start of a program.
+// One worker is killed on purpose halfway through, and none of its records are lost. The package uses only the public API,
+// so you can copy it as a starting point.
 package search
 
 import (
@@ -23,21 +22,21 @@ import (
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
 
-// DefaultSeed is one with which some trials fail, as they do in real life.
+// DefaultSeed is a seed with which some trials fail, as they do in real life.
 const DefaultSeed = 3
 
-// Job is a search.
+// A Job describes a parameter search.
 type Job struct {
 	Trials  int
 	Workers int // how many trials run at once
 	Seed    uint64
-	// Program is the command line of a worker. The number of its trial is added, and it calls Work.
+	// Program is the command line of a worker. The trial's number is appended to it. The program must call Work.
 	Program []string
 	// Dir is the master's log directory.
 	Dir string
 }
 
-// Handlers are four files in a log directory: everything as JSON and as text, and orders and trades in files of their own.
+// Handlers returns handlers for four files in dir: all records as JSON and as text, and one file each for orders and trades.
 func Handlers(dir string) []string {
 	dir = (&url.URL{Path: filepath.ToSlash(dir)}).EscapedPath()
 	return []string{
@@ -46,8 +45,8 @@ func Handlers(dir string) []string {
 	}
 }
 
-// Run does the job, closes the master, and returns what came of it. When ctx ends, trials that have begun are finished,
-// and no others begin.
+// Run runs the job, closes the master, and returns a summary. When ctx is cancelled, running trials finish and no new ones
+// start.
 func (j Job) Run(ctx context.Context, master *embedded.Master, display Display) (*Summary, error) {
 	began := time.Now()
 	p := &pool{Job: j, master: master, screen: &screen{display, began, make([]string, j.Workers)}, accepted: map[string]uint64{}}

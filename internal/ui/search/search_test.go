@@ -9,8 +9,8 @@ import (
 // The same seed gives the same search, whatever process runs a trial.
 func TestTrialsAreRepeatable(t *testing.T) {
 	first, second := makeMarkets(7), makeMarkets(7)
-	p := draw(7, 11)
-	if p != draw(7, 11) {
+	p := drawParams(7, 11)
+	if p != drawParams(7, 11) {
 		t.Error("the same trial has other parameters")
 	}
 	a, b := p.replay(first[:1], 0.5, 7), p.replay(second[:1], 0.5, 7)

@@ -9,10 +9,10 @@ import (
 	"slices"
 )
 
-// This file is the job itself and knows nothing of logs: prices, a trading strategy with three
-// parameters, and what becomes of an account that follows it.
+// This file is the simulation, and does no logging. It has the prices, a trading strategy with three parameters, and the
+// profit of an account that follows it.
 
-// A market is the price of one thing over time.
+// A market is the price of one commodity over time.
 type market struct {
 	name   string
 	prices []float64
@@ -22,10 +22,10 @@ const (
 	bars    = 2_500 // prices in a market
 	cash    = 10_000.0
 	fee     = 0.002 // of each trade
-	replays = 2000  // of each trial, with the prices in another order
+	replays = 2000  // per trial, with the prices shuffled
 )
 
-// makeMarkets invents prices that trend for a while, then turn. A seed gives the same ones.
+// makeMarkets generates prices that trend for a while, then turn. The same seed gives the same prices.
 func makeMarkets(seed uint64) []market {
 	r := rand.New(rand.NewPCG(seed, 1))
 	var all []market
@@ -45,8 +45,8 @@ func makeMarkets(seed uint64) []market {
 	return all
 }
 
-// Params are what the search is about: buy when the average of the last Fast prices rises above that of the
-// last Slow ones, and sell when it falls below, or when a position has lost Stop percent.
+// Params are the strategy's parameters: buy when the average of the last Fast prices rises above that of the last Slow ones,
+// and sell when it falls below, or when a position has lost Stop percent.
 type Params struct {
 	Fast int     `json:"fast"`
 	Slow int     `json:"slow"`
@@ -57,14 +57,14 @@ func (p Params) String() string {
 	return fmt.Sprintf("fast=%d slow=%d stop=%.1f %%", p.Fast, p.Slow, p.Stop)
 }
 
-// draw gives the parameters of a trial: the same ones in whatever process it runs.
-func draw(seed uint64, trial int) Params {
+// drawParams returns a trial's random parameters. They are the same in every process.
+func drawParams(seed uint64, trial int) Params {
 	r := rand.New(rand.NewPCG(seed, uint64(trial)+2))
 	fast := 3 + r.IntN(28)
 	return Params{Fast: fast, Slow: fast + 5 + r.IntN(90), Stop: 0.5 + 0.1*float64(r.IntN(75))}
 }
 
-// What goes wrong in a trial. Both come about by themselves, with some parameters and prices.
+// The errors of a trial. Neither is injected: they arise from certain parameters and prices.
 var (
 	errNoCash        = errors.New("order refused: not enough cash")
 	errNoConvergence = errors.New("no convergence")
@@ -72,7 +72,7 @@ var (
 
 // A trade is a position from its purchase to its sale.
 type trade struct {
-	bought, sold int // when, as a place in the prices
+	bought, sold int // indexes into the prices
 	from, to     float64
 	stopped      bool // sold because of the stop
 }
@@ -107,7 +107,7 @@ func (p Params) trades(prices []float64) iter.Seq[trade] {
 	}
 }
 
-// profit is what an account gains that puts a share of its cash into each of these trades.
+// profit returns the relative gain of an account that puts a share of its cash into each of these trades.
 func profit(gains []float64, share float64) float64 {
 	account := 1.0
 	for _, g := range gains {
@@ -116,8 +116,7 @@ func profit(gains []float64, share float64) float64 {
 	return account - 1
 }
 
-// bestShare finds the share of the cash to put into each trade with which an account would have grown
-// fastest, by Newton's method.
+// bestShare uses Newton's method to find the share of cash per trade that would have maximized the account's growth.
 func bestShare(gains []float64) (float64, error) {
 	share := 0.0
 	for range 5 {
@@ -139,8 +138,8 @@ func bestShare(gains []float64) (float64, error) {
 	return 0, errNoConvergence
 }
 
-// replay runs the strategy over prices whose changes come in another order, again and again, and returns
-// the median profit: a good result that was luck does not come again.
+// replay runs the strategy many times over shuffled price changes, and returns the median profit. This filters out results
+// that were only luck.
 func (p Params) replay(markets []market, share float64, seed uint64) float64 {
 	const block = 250
 	r := rand.New(rand.NewPCG(seed, uint64(p.Fast*1000+p.Slow)))

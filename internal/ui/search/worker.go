@@ -15,15 +15,15 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// A result is a line that a worker writes to the master: one when it has tried the prices as they are, and one at
-// the trial's end.
+// A result is a line that a worker writes to the master: one after it has tried the original prices, and one at the end of
+// the trial.
 type result struct {
 	Trial  int     `json:"trial"`
 	Params Params  `json:"params"`
 	Done   bool    `json:"done"`
 	Profit float64 `json:"profit"`
 	Error  string  `json:"error,omitempty"`
-	// The log's part: in this run the worker's log calls have accepted so many records.
+	// The worker's run, and how many records its log calls have accepted.
 	Run      string `json:"run"`
 	Accepted uint64 `json:"accepted"`
 }
@@ -38,10 +38,11 @@ func (r *result) String() string {
 	return fmt.Sprintf("trial %d: %s, profit %.1f %%", r.Trial, r.Params, 100*r.Profit)
 }
 
-// Work is the life of a worker process: it runs a trial and writes results to out. What it logs goes to the
-// master's log: the master has put into its environment what is needed.
+// Work is the main function of a worker process. It runs a trial and writes results to out. It logs to the master's log,
+// using the settings that the master put into its environment.
 func Work(seed uint64, trial int, out io.Writer) (err error) {
-	// Signals reach the whole group, and the master ends its workers in order. On Windows signal.Ignore would not keep us alive.
+	// Ignore stop signals: they reach the whole process group, and the master shuts its workers down cleanly. On Windows,
+	// signal.Ignore would not keep the process alive.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGINT, syscall.SIGTERM)
 
 	pub, err := publisher.FromEnv()
@@ -51,21 +52,21 @@ func Work(seed uint64, trial int, out io.Writer) (err error) {
 	defer func() { err = errors.Join(err, pub.Close(context.Background())) }()
 	log := slog.New(pub.SlogHandler())
 
-	tell := func(r result) error {
+	report := func(r result) error {
 		r.Run, r.Accepted = pub.Identity().Run, pub.Stats().Logged
 		return json.NewEncoder(out).Encode(r)
 	}
-	return publisher.Do(context.Background(), func(context.Context) error { return try(seed, trial, log, tell) }, "trial", trial)
+	return publisher.Do(context.Background(), func(context.Context) error { return try(seed, trial, log, report) }, "trial", trial)
 }
 
-// try runs a trial. One that fails is a result, too; the error is that of telling.
-func try(seed uint64, trial int, log *slog.Logger, tell func(result) error) error {
+// try runs a trial. A failed trial is reported as a result; the only errors returned are those of report.
+func try(seed uint64, trial int, log *slog.Logger, report func(result) error) error {
 	markets := makeMarkets(seed)
-	r := result{Trial: trial, Params: draw(seed, trial)}
+	r := result{Trial: trial, Params: drawParams(seed, trial)}
 	search := log.With("logger", "search")
 	search.Info("trial begins", "fast", r.Params.Fast, "slow", r.Params.Slow, "stop", r.Params.Stop)
 
-	gains, err := follow(r.Params, markets, log)
+	gains, err := simulate(r.Params, markets, log)
 	share := 0.0
 	if err == nil {
 		share, err = bestShare(gains)
@@ -73,20 +74,20 @@ func try(seed uint64, trial int, log *slog.Logger, tell func(result) error) erro
 	if err != nil {
 		search.Error("trial failed", "error", err)
 		r.Done, r.Error = true, err.Error()
-		return tell(r)
+		return report(r)
 	}
 	r.Profit = profit(gains, share/float64(len(markets)))
 	search.Info("prices as they were", "trades", len(gains), "share", share, "profit", r.Profit)
-	if err := tell(r); err != nil {
+	if err := report(r); err != nil {
 		return err
 	}
 	r.Done, r.Profit = true, r.Params.replay(markets, share, seed)
 	search.Info("trial ends", "profit", r.Profit)
-	return tell(r)
+	return report(r)
 }
 
-// follow follows the strategy with an account that buys the same amount each time, and logs each order and each trade.
-func follow(p Params, markets []market, log *slog.Logger) (gains []float64, err error) {
+// simulate runs the strategy with an account that buys the same amount each time, and logs each order and each trade.
+func simulate(p Params, markets []market, log *slog.Logger) (gains []float64, err error) {
 	account := cash
 	for _, m := range markets {
 		lot := math.Floor(cash / 2 / m.prices[0])
