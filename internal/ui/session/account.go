@@ -20,14 +20,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// report puts together what the relays said, what the collector has, and what is left in the buffers.
+// report builds the report from the relays' counts, the collector's stats, and the records left in the buffers.
 func (s *session) report(closeErr error) *report {
 	stats := s.master.Stats()
 	r := &report{Job: s.master.Job(), Directory: s.Master.Dir, DirectoryVerdict: stats.Collector.Verdict, Unconfirmed: stats.Unconfirmed}
 	var undelivered map[record.Identity]uint64
 	if e, ok := errors.AsType[*embedded.UndeliveredError](closeErr); ok {
 		undelivered = e.Runs
-		// What a daemon prints after the command's end is not late.
+		// Output that a daemon prints after the command has ended does not count as undelivered.
 		maps.DeleteFunc(undelivered, func(id record.Identity, _ uint64) bool {
 			return slices.ContainsFunc(s.members, func(m *member) bool { return m.Output.Run == id.Run && m.Output.Left && m.Output.Buffered == 0 })
 		})
@@ -46,14 +46,14 @@ func (s *session) report(closeErr error) *report {
 			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "output of " + m.name + ": " + m.Err.Error()})
 		}
 	}
-	if closeErr != nil && !(r.Unconfirmed && errors.Is(closeErr, context.DeadlineExceeded)) { // the verdict has that
+	if closeErr != nil && !(r.Unconfirmed && errors.Is(closeErr, context.DeadlineExceeded)) { // the verdict already covers that timeout
 		r.Problems = append(r.Problems, closeErr.Error())
 	}
 	r.finish(time.Since(s.began))
 	return r
 }
 
-// listErrors adds what went wrong since the start.
+// listErrors adds the job's error groups to the report.
 func (s *session) listErrors(ctx context.Context, r *report) {
 	var err error
 	own := reader.OfJob(s.master.Job(), host.Of(s.master).Joined())
@@ -66,19 +66,19 @@ func (s *session) listErrors(ctx context.Context, r *report) {
 	}
 }
 
-// unfinished counts the runs that are still open. Workers of a killed master may outlive this job too, and do not fail it: their
-// buffer files show whether they hold undelivered records.
+// unfinished counts the runs that are still open. Workers of a killed master may outlive this job too, and do not fail it.
+// Their buffer files show whether they hold undelivered records.
 func (s *session) unfinished(stats embedded.Stats) (n uint64) {
 	for _, run := range stats.Collector.Runs {
-		if run.Active && !stats.Unconfirmed && !s.earlier[run.Run] && !s.livesOn(run.Worker) {
+		if run.Active && !stats.Unconfirmed && !s.earlier[run.Run] && !s.hasDaemon(run.Worker) {
 			n++
 		}
 	}
 	return n
 }
 
-// livesOn reports whether a worker has left a daemon behind, whose output goes to the next start.
-func (s *session) livesOn(worker string) bool {
+// hasDaemon reports whether a worker left a daemon running. The next start delivers the daemon's output.
+func (s *session) hasDaemon(worker string) bool {
 	return slices.ContainsFunc(s.members, func(m *member) bool { return m.name == worker && m.Output.Left })
 }
 
@@ -91,8 +91,8 @@ func bufferedRuns(dir string) map[string]bool {
 	return runs
 }
 
-// account fills the rows. A relay has said what it accepted. One that was killed could not, but its buffer did; and a
-// command that publishes by itself says it with the end of its run.
+// account fills in the rows. A relay reports how many records it accepted. If it was killed, the count comes from its
+// buffer. A command that publishes its own records reports its count at the end of its run.
 func (r *report) account(members []*member, stats embedded.Stats, undelivered map[record.Identity]uint64) {
 	r.Workers, r.Earlier, r.Others = make([]row, len(members)), row{Worker: "earlier starts"}, row{Worker: "other runs"}
 	rows := map[string]*row{}
@@ -111,7 +111,7 @@ func (r *report) account(members []*member, stats embedded.Stats, undelivered ma
 		}
 		return &r.Others
 	}
-	counted := map[string]uint64{} // as accepted, by run
+	counted := map[string]uint64{} // records counted as accepted, by run
 	evicted := stats.Collector.Totals.Sub(stats.Collector.Before)
 	for _, run := range stats.Collector.Runs {
 		t := run.Totals.Sub(stats.Earlier[run.Run])
@@ -133,7 +133,7 @@ func (r *report) account(members []*member, stats embedded.Stats, undelivered ma
 			rows[m.name].Accepted += m.Output.Logged - n
 		}
 		if w := rows[m.name]; stats.Unconfirmed && w.missing() > 0 {
-			// The master's counts are old. It has acknowledged whatever the relay neither dropped nor holds.
+			// The master's counts are stale. Whatever the relay neither dropped nor still buffers was acknowledged.
 			dropped := min(uint64(w.missing()), m.Output.Dropped-min(m.Output.Dropped, w.Dropped))
 			w.Dropped += dropped
 			w.Written += uint64(w.missing()) - min(uint64(w.missing()), w.Lost+w.Unseen)
@@ -145,12 +145,12 @@ func (r *report) account(members []*member, stats embedded.Stats, undelivered ma
 func (r *row) add(t collector.Totals) {
 	r.Accepted += t.Logged
 	r.Written += t.Written
-	r.Dropped += t.Dropped - min(t.Dropped, t.Excess) // given up by the publisher, but written all the same
+	r.Dropped += t.Dropped - min(t.Dropped, t.Excess) // Excess records were dropped by the publisher, but written anyway
 	r.Lost += t.Lost
 	r.Unseen += t.Unseen
 }
 
-// isOnly reports whether err is target, or a join of nothing else.
+// isOnly reports whether err is target, or joins only target.
 func isOnly(err, target error) bool {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		return !slices.ContainsFunc(joined.Unwrap(), func(e error) bool { return !isOnly(e, target) })

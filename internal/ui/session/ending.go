@@ -14,7 +14,8 @@ import (
 	"github.com/logbraid/logbraid/internal/wrap/process"
 )
 
-// close ends the master once the commands have ended. The job ends as the first one that failed, when the last one exited.
+// close closes the master after the commands have ended. The job gets the status of the first command that failed, and the
+// time of the last exit.
 func (s *session) close(ctx context.Context) error {
 	master, how := host.Of(s.master), []slog.Attr{slog.Int("exit_status", 0)}
 	var last time.Time
@@ -37,13 +38,13 @@ func (s *session) close(ctx context.Context) error {
 	return s.master.Close(ctx)
 }
 
-// abandon ends a session of which a command could not be started.
+// abandon ends a session in which a command could not be started.
 func (s *session) abandon(ctx context.Context, supervisor *process.Supervisor, cause error) error {
 	master := host.Of(s.master)
 	exit, commandsFault := errors.AsType[*cli.Exit](cli.StartFailure(s.Command, cause))
 	if s.BestEffort && !commandsFault && len(s.members) == 0 {
 		master.Stalled()
-		_ = s.master.Close(ctx) // it has no records of the command, and one warning says why
+		_ = s.master.Close(ctx) // it has no records of the command, and WithoutLog prints the reason
 		return s.WithoutLog(s.Command, s.Workers, cause, s.stderr)
 	}
 	how := []slog.Attr{slog.Int("exit_status", cli.Failure), slog.Any("error", cause)}
@@ -56,9 +57,9 @@ func (s *session) abandon(ctx context.Context, supervisor *process.Supervisor, c
 	return cli.StartFailure(s.Command, errors.Join(cause, supervisor.Run(ctx, s.ended, s.master.Close)))
 }
 
-// WithoutLog returns how a wrapper ends whose log cannot be opened. With BestEffort it runs the command all the same.
+// WithoutLog returns the wrapper's result when its log cannot be opened. With BestEffort it runs the command anyway.
 func (p ExitPolicy) WithoutLog(command process.Command, copies int, cause error, stderr io.Writer) error {
-	if _, decided := errors.AsType[*cli.Exit](cause); decided { // by a signal, or by the command's own failure to start
+	if _, decided := errors.AsType[*cli.Exit](cause); decided { // set by a signal, or by the command's own failure to start
 		return cause
 	}
 	if !p.BestEffort {

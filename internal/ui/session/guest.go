@@ -18,15 +18,15 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// An ExitPolicy says how "logbraid run" ends.
+// An ExitPolicy controls how "logbraid run" ends.
 type ExitPolicy struct {
-	Quiet  bool // without its line
-	Strict bool // with the exit code of the verdict, if the command's is 0
+	Quiet  bool // omit the summary line
+	Strict bool // use the verdict's exit code if the command's is 0
 	// BestEffort runs the command even if no log can be opened.
 	BestEffort bool
 }
 
-// writeLine is the report of "logbraid run": one line, and one more for each thing that went wrong with the log.
+// writeLine writes the report of "logbraid run": one summary line, plus one line for each problem with the log.
 func (r *report) writeLine(out io.Writer, quiet bool) error {
 	var lines []string
 	if !quiet && !r.Unconfirmed {
@@ -45,8 +45,8 @@ func (r *report) writeLine(out io.Writer, quiet bool) error {
 	return err
 }
 
-// errorCounts leaves out warnings: each line on standard error is one, and the user has seen it. It includes the collector's
-// own errors, which are not among the records written for the job.
+// errorCounts returns the error part of the summary line. It omits warnings, because every line on standard error is one,
+// and the user has seen it. It includes the collector's own errors, which are not among the records written for the job.
 func (r *report) errorCounts(written uint64) string {
 	var n uint64
 	byCollector := false
@@ -78,7 +78,7 @@ func (r *report) errorCounts(written uint64) string {
 	return fmt.Sprintf(", %s of them errors: see %s", count, command)
 }
 
-// shortPath is relative for a directory below the working directory.
+// shortPath returns dir as a relative path if it is below the working directory.
 func shortPath(dir string) string {
 	here, _ := os.Getwd()
 	if rel, err := filepath.Rel(here, dir); err == nil && filepath.IsLocal(rel) {
@@ -87,7 +87,7 @@ func shortPath(dir string) string {
 	return dir
 }
 
-// Send is "logbraid run" with a log elsewhere. An exit code other than 0 is a [*cli.Exit].
+// Send implements "logbraid run" for a remote log. It returns a non-zero exit code as a [*cli.Exit].
 func Send(ctx context.Context, command process.Command, cfg publisher.Config, policy ExitPolicy, stderr io.Writer) error {
 	end, err := process.Exec(ctx, command, cfg, stderr)
 	if err != nil {

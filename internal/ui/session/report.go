@@ -14,41 +14,39 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// report is what a session came to. Accepted comes from the workers (their own
-// publishers, over a pipe), written, dropped and lost come from the collector:
-// two parties that know nothing of each other's counts have to agree.
+// report is the outcome of a session. Accepted comes from the workers' publishers, over a pipe. Written, Dropped and Lost
+// come from the collector. The two sides count independently, and must agree.
 type report struct {
 	Directory string `json:"directory"`
 	Job       string `json:"job"` // for --job
 	Workers   []row  `json:"workers"`
-	// Earlier is what runs that began before this session had left behind, such as workers of a master that was
-	// killed, and what became of it now.
+	// Earlier counts the records left behind by runs that began before this session, such as the workers of a killed master.
 	Earlier row `json:"earlier"`
-	// Others are workers that the session did not start, such as those of other machines, and runs that the collector
-	// no longer lists one by one.
+	// Others counts the workers that the session did not start, such as those on other machines, and the runs that the
+	// collector no longer lists individually.
 	Others      row            `json:"others"`
 	Total       row            `json:"total"`
-	Handlers    []handler      `json:"handlers"` // the collector's own records are among theirs
+	Handlers    []handler      `json:"handlers"` // their counts include the collector's own records
 	Problems    []string       `json:"problems,omitempty"`
-	Errors      []groups.Group `json:"errors,omitempty"` // what went wrong since this start, the newest first
+	Errors      []groups.Group `json:"errors,omitempty"` // error groups since this start, newest first
 	Accounted   bool           `json:"accounted"`
 	Interrupted bool           `json:"interrupted,omitempty"`
-	Unconfirmed bool           `json:"unconfirmed,omitempty"` // the master that has the directory did not answer at the end
+	Unconfirmed bool           `json:"unconfirmed,omitempty"` // the master that owns the directory did not reply at the end
 	Exit        int            `json:"exit"`
-	Undelivered uint64         `json:"undelivered"` // Total's, under its first name
+	Undelivered uint64         `json:"undelivered"` // Total.Undelivered, under its original JSON key
 
-	ErrorsPartial string `json:"errors_partial,omitempty"` // why Errors may lack some
+	ErrorsPartial string `json:"errors_partial,omitempty"` // why Errors may be incomplete
 
-	Verdict          verdict.Verdict `json:"verdict"`           // on this session
-	DirectoryVerdict verdict.Verdict `json:"directory_verdict"` // on all that the directory knows
+	Verdict          verdict.Verdict `json:"verdict"`           // for this session
+	DirectoryVerdict verdict.Verdict `json:"directory_verdict"` // for the whole directory
 }
 
 type handler struct {
 	collector.HandlerStats
-	Handler string `json:"handler"` // Name, under its first name
+	Handler string `json:"handler"` // Name, under its original JSON key
 }
 
-// row is one worker's part.
+// row holds one worker's counts.
 type row struct {
 	Worker      string  `json:"worker"`
 	Accepted    uint64  `json:"accepted"`
@@ -61,13 +59,14 @@ type row struct {
 	Ended       string  `json:"ended,omitempty"` // how its process ended, when not with status 0
 }
 
-// mostErrors is how many groups the table shows.
-const mostErrors = 8
+// maxErrorGroups is how many error groups the table shows.
+const maxErrorGroups = 8
 
-// missing is how many accepted records nobody knows anything of; less than 0 if there are too many.
+// missing returns how many accepted records are not written, dropped or undelivered. It is negative if those exceed the
+// accepted count.
 func (r row) missing() int64 { return int64(r.Accepted - r.Written - r.Dropped - r.Undelivered) }
 
-// rows are those of the table, but for the total.
+// rows returns the table's rows, without the total.
 func (r *report) rows() []row {
 	rows := slices.Clip(r.Workers)
 	for _, w := range []row{r.Earlier, r.Others} {
@@ -78,7 +77,7 @@ func (r *report) rows() []row {
 	return rows
 }
 
-// finish adds up the rows and adds to the collector's verdict what only they show.
+// finish totals the rows, and adds the findings that only they reveal to the collector's verdict.
 func (r *report) finish(elapsed time.Duration) {
 	r.Total = row{Worker: "total", Seconds: elapsed.Seconds()}
 	r.Accounted = true
@@ -101,7 +100,7 @@ func (r *report) finish(elapsed time.Duration) {
 	r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Undelivered, Count: r.Undelivered})
 }
 
-// code is the exit code that the log deserves.
+// code returns the exit code for the state of the log.
 func (r *report) code() int {
 	if r.Verdict.Complete() && len(r.Problems) > 0 {
 		return cli.Failure
@@ -134,7 +133,7 @@ func (r *report) write(out io.Writer) error {
 	_ = t.Flush()
 	if n := len(r.Errors); n > 0 {
 		b.WriteByte('\n')
-		_ = groups.WriteTable(&b, r.Errors[:min(n, mostErrors)], n-mostErrors, time.Now().UTC())
+		_ = groups.WriteTable(&b, r.Errors[:min(n, maxErrorGroups)], n-maxErrorGroups, time.Now().UTC())
 		b.WriteByte('\n')
 	}
 	if r.Total.Accepted == 0 {
@@ -151,7 +150,7 @@ func (r *report) write(out io.Writer) error {
 	return err
 }
 
-// verdict says in words what the numbers come to.
+// verdict returns the report's conclusion as text.
 func (r *report) verdict() string {
 	var bad []string
 	for _, w := range r.rows() {
@@ -165,7 +164,7 @@ func (r *report) verdict() string {
 	case r.Unconfirmed && r.Undelivered > 0:
 		text := records(r.Undelivered) + " left in the buffer for the master of the log directory"
 		rest := r.Verdict.Without(verdict.Undelivered)
-		if rest.Count(verdict.Unproven) == 1 { // the missing answer
+		if rest.Count(verdict.Unproven) == 1 { // the master's missing reply
 			rest = rest.Without(verdict.Unproven)
 		}
 		if !rest.Complete() {

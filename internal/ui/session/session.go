@@ -1,4 +1,5 @@
-// Package session is "logbraid run" and "embedded -- COMMAND": a master, copies of a command, and a report on their records.
+// Package session implements "logbraid run" and "embedded -- COMMAND". It starts a master and copies of a command, and
+// reports on their records.
 //
 //	signals ─> process.Supervisor ── starts ──> command ─ output ─> relay
 //	                                               └─ own records ─┬──┘
@@ -24,14 +25,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
 
-// Config says what to run.
+// Config describes what to run.
 type Config struct {
 	Master      embedded.Config
 	Command     process.Command
 	Workers     int // copies of the command
 	Diagnostics slog.Level
-	JSON        bool // the report's form
-	ExitPolicy       // with Command.Guest
+	JSON        bool // write the report as JSON
+	ExitPolicy       // applies with Command.Guest
 }
 
 type session struct {
@@ -49,26 +50,26 @@ type session struct {
 type member struct {
 	name   string
 	began  time.Time
-	exited func(host.CommandEnd) // has the master log its death
+	exited func(host.CommandEnd) // reports the exit to the master, which logs a death
 	process.ChildEnd
 }
 
-// Run ends when the commands have, and writes the report. An exit code other than 0 is a [*cli.Exit].
+// Run runs the commands until they end, and writes the report. It returns a non-zero exit code as a [*cli.Exit].
 func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
 	s := &session{Config: cfg, name: "embedded", stderr: cli.NewLive(stderr), began: time.Now()}
 	if cfg.Command.Guest {
 		s.name = "logbraid"
 	}
 	log := slog.New(slog.NewTextHandler(s.stderr, &slog.HandlerOptions{Level: cfg.Diagnostics}))
-	supervisor := process.New(cfg.Command, log, s.say)
+	supervisor := process.New(cfg.Command, log, s.printNote)
 	s.Master.ConsoleOut, s.Master.ConsoleErr, s.Master.Diagnostics = stdout, s.stderr, log
 	if err := s.startMaster(ctx, supervisor); err != nil {
-		if _, missing := cfg.Command.Find(); missing != nil { // its exit code comes before the log's
+		if _, missing := cfg.Command.Find(); missing != nil { // a missing command's exit code takes precedence over the log's
 			return cli.StartFailure(cfg.Command, missing)
 		}
 		return cfg.WithoutLog(cfg.Command, cfg.Workers, err, stderr)
 	}
-	s.greet()
+	s.printStartup()
 	if err := s.start(supervisor); err != nil {
 		return s.abandon(ctx, supervisor, err)
 	}
@@ -88,10 +89,10 @@ func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
 	return nil
 }
 
-// single reports whether this process stands in for one command.
+// single reports whether this process is a transparent wrapper around one command.
 func (s *session) single() bool { return s.Command.Guest && s.Workers == 1 }
 
-// startMaster gives up on a stop signal. The command is not started then.
+// startMaster starts the master. A stop signal aborts it, and the command is then not started.
 func (s *session) startMaster(ctx context.Context, supervisor *process.Supervisor) error {
 	var err error
 	stop, finished := supervisor.Interruptible(ctx, func(ctx context.Context) {
@@ -127,18 +128,18 @@ func (s *session) finish(ctx context.Context, supervisor *process.Supervisor, cl
 	if r.Interrupted && supervisor.Quit && !s.single() {
 		r.Exit = process.SignalCode(supervisor.Signal)
 	}
-	judge := func() int {
+	updateExit := func() int {
 		if !s.Command.Guest || s.Strict {
 			r.Exit = cmp.Or(r.Exit, r.code())
 		}
 		return r.Exit
 	}
-	code = judge()
+	code = updateExit()
 	var written error
 	_, finished := supervisor.Interruptible(ctx, func(ctx context.Context) {
 		if !s.Quiet || s.JSON {
 			s.listErrors(ctx, r)
-			judge()
+			updateExit()
 		}
 		written = s.write(r, stdout)
 	})
@@ -160,21 +161,21 @@ func (s *session) write(r *report, stdout io.Writer) error {
 	return r.write(stdout)
 }
 
-func (s *session) say(text string) { fmt.Fprintln(s.stderr, s.name+":", text) }
+func (s *session) printNote(text string) { fmt.Fprintln(s.stderr, s.name+":", text) }
 
-func (s *session) greet() {
+func (s *session) printStartup() {
 	if !s.Command.Guest {
-		s.say(fmt.Sprintf("%d x %s; the log is in %s", s.Workers, s.Command.Args[0], s.Master.Dir))
+		s.printNote(fmt.Sprintf("%d x %s; the log is in %s", s.Workers, s.Command.Args[0], s.Master.Dir))
 	}
 	if url := s.master.PageURL(); url != "" {
-		s.say("watch it in a browser: " + url)
+		s.printNote("watch it in a browser: " + url)
 	}
 	if hint := s.master.JoinHint(); hint != "" {
-		s.say(hint)
+		s.printNote(hint)
 	}
 }
 
-// start starts the workers. What one prints is logged under the name under which it publishes, if it does.
+// start starts the workers. A worker's output is logged under the same name as any records that it publishes itself.
 func (s *session) start(supervisor *process.Supervisor) error {
 	if s.Command.Tee {
 		supervisor.Ready = host.Of(s.master).Shown
@@ -202,13 +203,13 @@ func (s *session) ended(i int, e process.ChildEnd) {
 		if pub, err := s.master.Publisher(m.name); err == nil {
 			pub.Logger("embedded").Warn(process.LeftBehind)
 		} else {
-			s.say(m.name + ": " + process.LeftBehind)
+			s.printNote(m.name + ": " + process.LeftBehind)
 		}
 	}
 	m.exited(host.CommandEnd{OutputRun: e.Output.Run, How: e.How, Shown: s.single()})
 }
 
-// showProgress keeps a terminal up to date.
+// showProgress shows live progress on a terminal, until hide is called.
 func (s *session) showProgress() (hide func()) {
 	if !s.stderr.Terminal() || s.Command.Tee || s.master.Collector() == nil {
 		return func() {}
