@@ -8,15 +8,15 @@ import (
 	"github.com/logbraid/logbraid/internal/format/text"
 )
 
-// A Stream aligns rows of JSON values that are written before all are known. A column widens when a value needs it.
-// Nothing is cut or rounded.
+// A Stream aligns rows of JSON values that are written before all rows are known. A column widens when a value needs it.
+// Nothing is truncated or rounded.
 type Stream struct {
 	columns []streamColumn
 	begun   bool // the headings are written
 }
 
 type streamColumn struct {
-	heading, cell string // cell is of the row that was measured last
+	heading, cell string // cell belongs to the last row measured
 	width         int
 	hasText       bool
 }
@@ -31,7 +31,7 @@ func NewStream(headings []string) *Stream {
 	return s
 }
 
-// Measure makes room for a row that is still to come. A very long value shifts only its own row.
+// Measure widens the columns for a row that will be written later. A very long value shifts only its own row.
 func (s *Stream) Measure(row [][]byte) {
 	for i, value := range row {
 		c := &s.columns[i]
@@ -43,7 +43,7 @@ func (s *Stream) Measure(row [][]byte) {
 	}
 }
 
-// Append appends a row's line, and before the first the headings.
+// Append appends a row's line to dst. The first call appends the headings before it.
 func (s *Stream) Append(dst []byte, row [][]byte) []byte {
 	s.Measure(row)
 	if !s.begun {

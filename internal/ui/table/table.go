@@ -1,4 +1,4 @@
-// Package table writes rows of JSON values: as aligned text for people, as CSV, or as JSON.
+// Package table writes rows of JSON values as aligned text, CSV or JSON.
 package table
 
 import (
@@ -13,19 +13,20 @@ import (
 type Table struct {
 	Columns []string
 	Rows    [][]json.RawMessage
-	Keys    int // so many columns name the row; their numbers are never rounded
-	Bar     int // the column that a terminal gets bars for; 0: none
-	// Optional columns are left out, in this order, while a terminal has too little room for the last column. That is then cut to fit.
+	Keys    int // how many leading columns are keys; their numbers are never rounded
+	Bar     int // the column to draw as a bar chart on a terminal; 0 for none
+	// Optional columns are dropped, in this order, until the last column has enough room on the terminal. The last column is
+	// then truncated to fit.
 	Optional []string
-	MinLast  int  // the room that the last column should keep; 0: 30
-	CutFirst bool // the first column is cut too, if there is still too little
+	MinLast  int  // the width that the last column should keep; 0 means 30
+	CutFirst bool // also truncate the first column if there is still too little room
 }
 
-// Add appends a row of strings, numbers and the like.
+// Add appends a row. Each value is encoded as JSON.
 func (t *Table) Add(values ...any) {
 	row := make([]json.RawMessage, len(values))
 	for i, v := range values {
-		row[i], _ = json.Marshal(v) // or else the cell is empty
+		row[i], _ = json.Marshal(v) // on an error the cell stays empty
 	}
 	t.Rows = append(t.Rows, row)
 }

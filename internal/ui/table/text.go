@@ -18,15 +18,15 @@ import (
 	"github.com/logbraid/logbraid/internal/format/text"
 )
 
-// In characters.
+// Widths, in characters.
 const (
 	maxCell = 80
 	maxBar  = 40
 	minBar  = 5
-	minLast = 30 // what the last column should keep
+	minLast = 30 // the default for Table.MinLast
 )
 
-// Width is 0 for what is no terminal.
+// Width returns the width of the terminal w, or 0 if w is not a terminal.
 func Width(w io.Writer) int {
 	f, ok := w.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {
@@ -36,10 +36,10 @@ func Width(w io.Writer) int {
 	return cmp.Or(max(0, width), 80)
 }
 
-// WriteText writes aligned columns, numbers to the right. A terminal also gets bars, and long cells cut.
+// WriteText writes aligned columns, with numbers right-aligned. On a terminal it also draws bars and truncates long cells.
 func (t *Table) WriteText(w io.Writer) error { return t.writeText(w, Width(w)) }
 
-// IsTerminal reports whether w is one.
+// IsTerminal reports whether w is a terminal.
 func IsTerminal(w io.Writer) bool { return Width(w) > 0 }
 
 func (t *Table) writeText(w io.Writer, screen int) error {
@@ -74,7 +74,7 @@ func (t *Table) writeText(w io.Writer, screen int) error {
 	return out.Flush()
 }
 
-// fit narrows aligned columns by what free is below zero.
+// fit drops and truncates aligned columns to fit the screen. free is the unused width, negative if they overflow.
 func (t *Table) fit(columns [][]string, free int) [][]string {
 	last := columns[len(columns)-1]
 	room := ansi.StringWidth(last[0]) + free
@@ -143,7 +143,7 @@ func cellText(value []byte) (cell string, isText bool) {
 	return cmp.Or(text.Printable(jsonline.Text(value)), `""`), true
 }
 
-// rounded keeps six significant digits of a number, and its cents.
+// rounded rounds a number to six significant digits, or to two decimals if its magnitude is between 1e4 and 1e15.
 func rounded(number string) string {
 	f, _ := strconv.ParseFloat(number, 64)
 	if size := math.Abs(f); size >= 1e4 && size < 1e15 {

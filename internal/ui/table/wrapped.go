@@ -9,15 +9,15 @@ import (
 	"github.com/charmbracelet/x/ansi"
 )
 
-// In characters, for a last column that is wrapped.
+// Widths of a wrapped last column, in characters.
 const (
-	roomyWrapped = 60 // what it should have
-	minWrapped   = 20 // with less it begins a line of its own
+	roomyWrapped = 60 // preferred width
+	minWrapped   = 20 // with less room, the column starts on its own line
 )
 
-// WriteWrapped writes rows of printable text, of which the first has the headings, for a terminal of some width. The last column
-// has messages: they are wrapped between words and never cut, since their end often names the cause. The optional columns are
-// left out, in their order, while the messages have too little room.
+// WriteWrapped writes rows of printable text for a terminal that is screen characters wide. The first row has the headings.
+// The last column has messages, which are word-wrapped and never truncated, since their end often names the cause. The
+// optional columns are dropped, in order, until the messages have enough room.
 func WriteWrapped(w io.Writer, screen int, rows [][]string, optional ...string) error {
 	last := len(rows[0]) - 1
 	columns, room := make([][]string, last+1), screen
@@ -62,11 +62,12 @@ func WriteWrapped(w io.Writer, screen int, rows [][]string, optional ...string) 
 	return out.Flush()
 }
 
-// wrap breaks text into lines of at most a width, which all keep its indentation. Only a word that fills a line is split.
+// wrap breaks text into lines of at most width characters, each with the text's indentation. It splits a word only if the
+// word fills a line.
 func wrap(text string, width int) (lines []string) {
 	words := strings.TrimLeft(text, " ")
 	indent := text[:len(text)-len(words)]
-	width = max(2, width-len(indent)) // the widest character
+	width = max(2, width-len(indent)) // the widest characters take two cells
 	for ansi.StringWidth(words) > width {
 		end := len(ansi.Truncate(words, width, ""))
 		if space := strings.LastIndexByte(words[:end+1], ' '); space > 0 {
