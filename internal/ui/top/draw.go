@@ -44,7 +44,7 @@ func (s *topScreen) overview() (lines []string, keys string) {
 	if !v.OK {
 		color = red
 	}
-	wrap := func(mark, style, sentence string) { // a reason must not end at the window's edge
+	wrap := func(mark, style, sentence string) { // a reason must not be cut off at the window's edge
 		for line := range strings.SplitSeq(ansi.Wrap(text.Printable(sentence), max(40, s.width-2), ""), "\n") {
 			add("%s %s%s", mark, style, line)
 			mark = " "
@@ -64,7 +64,7 @@ func (s *topScreen) overview() (lines []string, keys string) {
 	if len(s.dirs) == 0 {
 		add("%s records/s", rate(v.Rate))
 		add("")
-	} else if s.height >= 18 { // in a low window the workers come first
+	} else if s.height >= 18 { // in a short window the workers take priority
 		width := max(1, min(s.width-18, overview.Slots))
 		add("%slevel  records/s  last %s", quiet, time.Duration(width*v.Slot)*time.Second)
 		for i, level := range slices.Backward([]string{quiet + "debug", "info ", yellow + "warn ", red + "error"}) {
@@ -117,7 +117,7 @@ func rate(perSecond float64) string {
 	return text.Count(uint64(perSecond + 0.5))
 }
 
-// bars draws the records of one level as a line.
+// bars draws the record counts of one level as a sparkline.
 func bars(chart []histogram.Levels, level int) string {
 	const steps = "▁▂▃▄▅▆▇█"
 	var sums []uint64

@@ -17,22 +17,22 @@ import (
 )
 
 const (
-	maxLogLines = 1000 // that top keeps of a worker's live log
+	maxLogLines = 1000 // lines kept of a worker's live log
 	aroundError = 100  // records on each side of an error
 )
 
-// A workerLog shows a worker's log until close: its end as it grows, or what stands around one of its errors.
+// A workerLog shows one worker's log until close is called: either its live tail, or the context of one of its errors.
 type workerLog struct {
 	dirs   []string
 	worker record.Filter
 	zone   *time.Location
 	redraw func()
-	close  context.CancelFunc // ends what is being read
+	close  context.CancelFunc // cancels the current read
 
 	mu    sync.Mutex
 	text  []string
-	below int        // lines under the last one shown
-	at    reader.Ref // the error; zero: none
+	below int        // lines below the last one shown
+	at    reader.Ref // the error shown; zero if none
 	state string     // for the title
 }
 
@@ -42,7 +42,7 @@ func openWorkerLog(dirs []string, w overview.Worker, zone *time.Location, redraw
 	return l
 }
 
-// key moves in the log; page is how many lines are on the screen.
+// key handles a key press. page is the number of log lines on the screen.
 func (l *workerLog) key(key string, page int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -62,7 +62,7 @@ func (l *workerLog) key(key string, page int) {
 	}
 }
 
-// readLocked ends what is being read, and calls read in the background.
+// readLocked cancels the current read, and calls read in the background.
 func (l *workerLog) readLocked(state string, read func(ctx context.Context, log *reader.Log) error) {
 	l.close()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -79,7 +79,7 @@ func (l *workerLog) readLocked(state string, read func(ctx context.Context, log 
 	}()
 }
 
-// change calls do under the lock, unless a key has asked for something else meanwhile.
+// change calls do with the lock held, unless a key press has cancelled this read.
 func (l *workerLog) change(ctx context.Context, do func()) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -100,7 +100,7 @@ func (l *workerLog) follow(ctx context.Context, log *reader.Log) error {
 
 var errFound = errors.New("the error is found")
 
-// jump searches the files for the error before another one, or for the next, and shows it in the middle of the screen.
+// jump finds the error before from, or after it if next is set, and shows it in the middle of the screen.
 func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, next bool, page int) error {
 	q, none := reader.Request{Filter: filter.Filter{Filter: l.worker, Until: from.Time}, Last: 1}, "no earlier error"
 	if next {
@@ -145,7 +145,7 @@ func (l *workerLog) screenLines(f reader.Found) []string {
 	return strings.Split(string(text[:len(text)-1]), "\n")
 }
 
-// lines returns a title and a page of the log, and which keys there are.
+// lines returns a title and a page of the log, and the help line for the keys.
 func (l *workerLog) lines(page int) (lines []string, keys string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

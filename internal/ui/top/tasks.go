@@ -21,7 +21,7 @@ const (
 	tasksEvery = 3 * time.Second
 )
 
-// openTasks is the last answer to the question for tasks.
+// openTasks is the latest reply to a request for tasks.
 type openTasks struct {
 	list wire.TaskList
 	err  error
@@ -29,7 +29,7 @@ type openTasks struct {
 
 // pollTasks sends the open tasks to the screen until ctx ends.
 func pollTasks(ctx context.Context, client *control.Client, dirs []string, send func(tea.Msg)) {
-	own := &control.Client{NATS: client.NATS} // a client makes one request at a time, and the numbers must not wait
+	own := &control.Client{NATS: client.NATS} // a client makes one request at a time, and stats requests must not wait
 	defer own.Close()
 	for {
 		var open openTasks
@@ -39,7 +39,7 @@ func pollTasks(ctx context.Context, client *control.Client, dirs []string, send 
 		case own.NATS != nil:
 			open.list, open.err = own.Tasks(ctx, maxTasks)
 		default:
-			return // HTTP has the numbers only
+			return // HTTP serves only stats
 		}
 		send(open)
 		select {
@@ -50,7 +50,7 @@ func pollTasks(ctx context.Context, client *control.Client, dirs []string, send 
 	}
 }
 
-// lines shows up to rows tasks. A job without tasks gets no section.
+// lines formats up to rows tasks. A job without tasks gets no section.
 func (o openTasks) lines(rows int) (lines []string) {
 	if all := len(o.list.Tasks) + o.list.Unlisted(); all > 0 {
 		lines = append(lines, fmt.Sprintf(program.Hint(`%stasks: %d open, oldest first; "logbraid tasks" lists all`), quiet, all))

@@ -19,8 +19,8 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// Run takes over the terminal until the user quits or ctx ends. It shows the collectors of dirs, of which one must be running;
-// with one directory or none, those that client reaches. Records are shown in zone; nil means UTC.
+// Run takes over the terminal until the user quits or ctx ends. With several dirs it shows their collectors, of which at
+// least one must be running. Otherwise it shows the collectors that client reaches. Times are shown in zone; nil means UTC.
 func Run(ctx context.Context, client *control.Client, dirs []string, zone *time.Location) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -57,7 +57,7 @@ func Run(ctx context.Context, client *control.Client, dirs []string, zone *time.
 	return err
 }
 
-// orders are those of the workers, by their keys.
+// orders maps each sort key to an order of the workers.
 var orders = map[string]string{"f": "failure", "r": "rate", "e": "errors", "n": "name"}
 
 // topScreen is what top shows: the overview, or the log of one worker.
@@ -70,21 +70,21 @@ type topScreen struct {
 	tasks         openTasks
 	width, height int
 
-	order  string // of the workers: the key that chose it
+	order  string // the key that selected the workers' order
 	filter string
-	typing bool   // the filter
-	chosen string // app/worker; "": the first
+	typing bool   // the user is typing the filter
+	chosen string // app/worker; "" selects the first
 
-	log *workerLog // nil: the overview
+	log *workerLog // nil while the overview is shown
 }
 
-// look gets the next view in the background: a collector that hangs must not block the keys.
-func (s *topScreen) look(after time.Duration) tea.Cmd {
+// pollView fetches the next view in the background, so that a hung collector cannot block the keys.
+func (s *topScreen) pollView(after time.Duration) tea.Cmd {
 	return tea.Tick(after, func(time.Time) tea.Msg { return s.watch.View() })
 }
 
 // Init implements tea.Model.
-func (s *topScreen) Init() tea.Cmd { return s.look(200 * time.Millisecond) }
+func (s *topScreen) Init() tea.Cmd { return s.pollView(200 * time.Millisecond) }
 
 // Update implements tea.Model.
 func (s *topScreen) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
@@ -93,7 +93,7 @@ func (s *topScreen) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 		s.width, s.height = msg.Width, msg.Height
 	case overview.View:
 		s.now = msg
-		return s, s.look(time.Second)
+		return s, s.pollView(time.Second)
 	case openTasks:
 		s.tasks = msg
 	case tea.KeyPressMsg:
@@ -144,7 +144,7 @@ func (s *topScreen) key(key, text string) tea.Cmd {
 	return nil
 }
 
-// page is how many lines of a log the screen has room for.
+// page returns how many log lines fit on the screen.
 func (s *topScreen) page() int { return max(1, s.height-2) }
 
 func (s *topScreen) move(down int) {
@@ -155,7 +155,7 @@ func (s *topScreen) move(down int) {
 
 func fullName(w overview.Worker) string { return w.App + "/" + w.Name }
 
-// workers are those that the filter lets pass, in order.
+// workers returns the sorted workers that match the filter, and the index of the selected one.
 func (s *topScreen) workers() (list []overview.Worker, chosen int) {
 	for _, w := range s.now.Workers {
 		if strings.Contains(fullName(w), s.filter) {

@@ -20,7 +20,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// What the keys do, with errors that are much older than the live log.
+// The keys work, even with errors that are much older than the live log.
 func TestTopKeys(t *testing.T) {
 	dir, began := t.TempDir(), time.Now()
 	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, App: "etl", Handlers: []string{"json://" + dir + "/app.jsonl"}})
