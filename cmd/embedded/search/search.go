@@ -1,6 +1,6 @@
-// Package search is the demo's job under the path that earlier releases had.
+// Package search exposes the demo's job under the import path of earlier releases.
 //
-// Deprecated: copy internal/ui/search, which is an example and no API.
+// Deprecated: copy internal/ui/search, which is an example and not an API.
 package search
 
 import (
@@ -9,7 +9,7 @@ import (
 	demo "github.com/logbraid/logbraid/internal/ui/search"
 )
 
-// DefaultSeed chooses the prices of the demo.
+// DefaultSeed is the default random seed for the demo's prices.
 const DefaultSeed = demo.DefaultSeed
 
 type (
@@ -17,7 +17,7 @@ type (
 	Display = demo.Display
 	// A Job is a parameter search.
 	Job = demo.Job
-	// Params are those of one trial.
+	// Params are the parameters of one trial.
 	Params = demo.Params
 	// A Summary is the result of a job.
 	Summary = demo.Summary
