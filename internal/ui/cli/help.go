@@ -54,7 +54,11 @@ func help(c *cobra.Command) string {
 func writeFlags(b *strings.Builder, c *cobra.Command, title string) {
 	group := pflag.NewFlagSet(title, pflag.ContinueOnError)
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if v, ours := f.Value.(*value); ours && v.section == title || !ours && title == "Flags" {
+		section := "Flags"
+		if v, isSetting := f.Value.(*value); isSetting {
+			section = v.section
+		}
+		if section == title {
 			group.AddFlag(f)
 		}
 	})
