@@ -60,7 +60,8 @@ func loadDir(fs *pflag.FlagSet, others ...any) (dir string, loaded *settings.Loa
 func cutFiles(args []string, isOther func(string) bool) (files, others []string) {
 	for _, arg := range args {
 		_, missing := os.Stat(arg)
-		if arg == reader.Stdin || !isOther(arg) && (missing == nil || strings.ContainsAny(arg, `./\`)) {
+		looksLikePath := missing == nil || strings.ContainsAny(arg, `./\`)
+		if arg == reader.Stdin || !isOther(arg) && looksLikePath {
 			files = append(files, arg)
 		} else {
 			others = append(others, arg)

@@ -35,7 +35,8 @@ the examples are truncated, then the types omitted; piped output has everything.
 		}
 		stop := showProgress(c.ErrOrStderr(), &req)
 		fields, notes, err := aggregate.Fields(c.Context(), log, req)
-		if stop(); err != nil {
+		stop()
+		if err != nil {
 			return err
 		}
 		defer printNotes(c.ErrOrStderr(), notes...)

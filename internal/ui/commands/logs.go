@@ -107,7 +107,8 @@ func (l *logsFlags) check(fs *pflag.FlagSet, wrong *problem.List) reader.Request
 	if l.csv && l.columns == nil {
 		l.columns = []string{defaultColumns}
 	}
-	if l.columns = aggregate.SplitNames(l.columns); slices.Contains(l.columns, "") {
+	l.columns = aggregate.SplitNames(l.columns)
+	if slices.Contains(l.columns, "") {
 		wrong.Add("--columns", "", "has an empty field name", "time,worker,gain")
 	}
 	if l.json && l.columns != nil {
@@ -146,7 +147,8 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	if err := out.Notes(l.overridden...); err != nil {
 		return err
 	}
-	if fs.Changed("nats-url") || errors.Is(missing, reader.ErrNoLog) && l.Consumer.NATS.URL != "" && !named {
+	fallBackToNATS := errors.Is(missing, reader.ErrNoLog) && l.Consumer.NATS.URL != "" && !named
+	if fs.Changed("nats-url") || fallBackToNATS {
 		l.prepareNATS(&wrong, req.Filter)
 		if l.group != "" {
 			wrong.Add("--group", l.group, "needs the log's files, and cannot be combined with --nats-url", "")
@@ -168,7 +170,8 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	}
 	if l.group != "" {
 		var err error
-		if req, err = groups.OfGroup(ctx, log, req, l.group); err != nil {
+		req, err = groups.OfGroup(ctx, log, req, l.group)
+		if err != nil {
 			return err
 		}
 	}
@@ -182,8 +185,12 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 		req.Filter = req.Filter.Showing(l.columns...)
 	}
 	found, err := l.ranking.read(ctx, log, req, out, l.follow)
-	if err != nil || l.follow || log.Piped() && found == l.ranking.limit && found > 0 { // a pipe may never deliver more
+	if err != nil || l.follow {
 		return err
+	}
+	reachedLimit := found == l.ranking.limit && found > 0
+	if log.Piped() && reachedLimit { // a pipe may never deliver more
+		return nil
 	}
 	var absent []string
 	if fs.Changed("columns") {

@@ -49,7 +49,8 @@ func (r *ranking) check(fs *pflag.FlagSet, wrong *problem.List) {
 	}
 	if fs.Changed("sort") {
 		var err error
-		if r.top, err = aggregate.NewTop(r.field, cmp.Or(r.limit, defaultRanked), r.reverse); err != nil {
+		r.top, err = aggregate.NewTop(r.field, cmp.Or(r.limit, defaultRanked), r.reverse)
+		if err != nil {
 			wrong.Add("--sort", r.field, err.Error(), "duration_ms")
 		}
 	}
@@ -68,7 +69,8 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 	}
 	var shown *filter.Matcher // a reader stopped by --limit gives no notes on comparisons, so derive them from the records shown
 	if r.limit > 0 && !follow && len(req.Filter.Related) == 0 {
-		if req.Filter, err = log.DeriveJob(ctx, req.Filter); err != nil {
+		req.Filter, err = log.DeriveJob(ctx, req.Filter)
+		if err != nil {
 			return 0, err
 		}
 		shown = filter.NewMatcher(req.Filter)

@@ -13,7 +13,10 @@ import (
 // isFunction reports whether an argument of "query" is a function, rather than a file such as "app (1).log".
 func isFunction(arg string) bool {
 	_, missing := os.Stat(arg)
-	return strings.EqualFold(arg, "count") || missing != nil && (strings.Contains(arg, "(") || isFormula(arg))
+	if strings.EqualFold(arg, "count") {
+		return true
+	}
+	return missing != nil && (strings.Contains(arg, "(") || isFormula(arg))
 }
 
 // isFormula reports whether arg is an arithmetic formula. It detects those without brackets, such as count/60.
@@ -76,7 +79,8 @@ the fields.`,
 		}
 		stop := showProgress(c.ErrOrStderr(), &req)
 		r, err := aggregate.Run(c.Context(), log, req, query)
-		if stop(); err != nil {
+		stop()
+		if err != nil {
 			return err
 		}
 		defer printNotes(c.ErrOrStderr(), r.Notes...)
