@@ -64,7 +64,8 @@ func Run(ctx context.Context, o Options) (err error) {
 	l := &lister{Options: o, groups: groups.NewSet(level), before: groups.NewSet(level)}
 	l.groups.Causes = o.New && o.Follow
 	l.narrowed, l.Request.Filter.Level = o.New || !reflect.ValueOf(o.Request).IsZero(), level
-	if l.log, err = reader.OpenWithPipes(o.Dirs...); err != nil {
+	l.log, err = reader.OpenWithPipes(o.Dirs...)
+	if err != nil {
 		return err
 	}
 	for _, caveat := range l.log.Caveats() {
@@ -129,7 +130,10 @@ func (l *lister) addFound(f reader.Found) error {
 	if g != nil {
 		l.apps.add(g.App)
 	}
-	if !l.listed || g == nil || g.Told && g.NewCauses() == nil {
+	if !l.listed || g == nil {
+		return nil
+	}
+	if g.Told && g.NewCauses() == nil { // already reported
 		return nil
 	}
 	shown, reported := g.Copy(), g.Told
@@ -181,7 +185,8 @@ func (l *lister) listOnce(ctx context.Context) error {
 	if l.listed {
 		return nil
 	}
-	if l.listed = true; l.firstJob {
+	l.listed = true
+	if l.firstJob {
 		if err := l.Show(reader.Found{Missed: "the log holds no earlier job, so every group counts as new"}); err != nil {
 			return err
 		}
