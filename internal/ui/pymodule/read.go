@@ -46,7 +46,8 @@ func readCommand() *cobra.Command {
 		}
 		if since != "" {
 			var err error
-			if cfg.Since, err = units.ParseTime(since, time.Now()); err != nil {
+			cfg.Since, err = units.ParseTime(since, time.Now())
+			if err != nil {
 				return &cli.Exit{Code: cli.Usage, Err: fmt.Errorf("since=%q: %w (examples: 15m, yesterday, 2026-11-22T10:00)", since, err)}
 			}
 		}
@@ -132,7 +133,8 @@ func jobColumn(ctx context.Context, dir string, columns []string) func(line []by
 			if err != nil {
 				return nil, err
 			}
-			if f, err = log.DeriveJob(ctx, f); err != nil {
+			f, err = log.DeriveJob(ctx, f)
+			if err != nil {
 				return nil, err
 			}
 		}
