@@ -70,7 +70,8 @@ func (s *session) listErrors(ctx context.Context, r *report) {
 // Their buffer files show whether they hold undelivered records.
 func (s *session) unfinished(stats embedded.Stats) (n uint64) {
 	for _, run := range stats.Collector.Runs {
-		if run.Active && !stats.Unconfirmed && !s.earlier[run.Run] && !s.hasDaemon(run.Worker) {
+		knownOpen := run.Active && !stats.Unconfirmed
+		if knownOpen && !s.earlier[run.Run] && !s.hasDaemon(run.Worker) {
 			n++
 		}
 	}
@@ -129,7 +130,9 @@ func (r *report) account(members []*member, stats embedded.Stats, undelivered ma
 		if m.Output.Left && n > m.Output.Logged { // its daemon has printed more since
 			continue
 		}
-		if (m.Err == nil || m.Output.Logged > 0) && (known || evicted.Logged < m.Output.Logged) {
+		relayReported := m.Err == nil || m.Output.Logged > 0
+		maybeEvicted := !known && evicted.Logged >= m.Output.Logged // if so, it is counted under Others
+		if relayReported && !maybeEvicted {
 			rows[m.name].Accepted += m.Output.Logged - n
 		}
 		if w := rows[m.name]; stats.Unconfirmed && w.missing() > 0 {
