@@ -43,7 +43,8 @@ func (t *Table) WriteJSON(w io.Writer) error {
 			}
 			line = append(append(jsonline.AppendString(line, t.Columns[i]), ": "...), cell...)
 		}
-		if out.Write(line); n < len(t.Rows)-1 {
+		out.Write(line)
+		if n < len(t.Rows)-1 {
 			out.WriteString("},")
 		} else {
 			out.WriteString("}\n")

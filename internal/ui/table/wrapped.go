@@ -49,7 +49,8 @@ func WriteWrapped(w io.Writer, screen int, rows [][]string, optional ...string) 
 		}
 		margin := strings.Repeat(" ", screen-room)
 		if below {
-			if head = strings.TrimRight(head, " "); head != "" {
+			head = strings.TrimRight(head, " ")
+			if head != "" {
 				out.WriteString(head + "\n")
 			}
 			head = margin
