@@ -55,7 +55,8 @@ func (l *workerLog) key(key string, page int) {
 		l.readLocked("searching ...", func(ctx context.Context, log *reader.Log) error { return l.jump(ctx, log, from, key == "n", page) })
 	default:
 		up := map[string]int{"up": 1, "k": 1, "down": -1, "j": -1, "pgup": page, "pgdown": -page, "space": -page}[key]
-		if l.below = max(0, min(l.below+up, len(l.text)-page)); l.below > 0 && l.state == "live" {
+		l.below = max(0, min(l.below+up, len(l.text)-page))
+		if l.below > 0 && l.state == "live" {
 			l.close() // so that the lines stay where they are
 			l.state = "paused"
 		}
