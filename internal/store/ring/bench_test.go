@@ -9,8 +9,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// BenchmarkAppend is what a log call pays for the buffer, with a sender that
-// takes away what comes in; "copy" is the memory's own price.
+// BenchmarkAppend measures the buffer's share of a log call, with a sender that releases the records. "copy" is the cost of
+// the memory copy alone.
 func BenchmarkAppend(b *testing.B) {
 	line := body(record.Info, 250, "a message of about eighty characters, as in the other benchmarks of this project")
 	b.Run("copy", func(b *testing.B) {

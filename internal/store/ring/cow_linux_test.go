@@ -12,8 +12,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// On btrfs a page that is written again takes new room, and a full disk has none: the processor faults.
-// The ring goes on in memory.
+// On btrfs, rewriting a page allocates a new block. On a full disk that fails, and the store faults. The ring continues in
+// memory.
 func TestFullDiskThatCopiesOnWrite(t *testing.T) {
 	dir := t.TempDir()
 	image := filepath.Join(t.TempDir(), "image")

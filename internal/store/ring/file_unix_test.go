@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// An empty file is of a process that died when it had made it, or is about to go on.
+// An empty file belongs to a process that is still creating it, or that died right after creating it.
 func TestUnfinishedIsRemoved(t *testing.T) {
 	path := filepath.Join(t.TempDir(), FileName(testID))
 	making, err := createLocked(path)
@@ -35,7 +35,7 @@ func TestUnfinishedIsRemoved(t *testing.T) {
 	}
 }
 
-// Workers that start at once make their files while others take up what the dead have left: nobody's start may fail of it.
+// Workers create their files while others drain those of dead workers. That must not make any start fail.
 func TestCreateWhileOthersDrain(t *testing.T) {
 	path := filepath.Join(t.TempDir(), FileName(testID))
 	stop := make(chan struct{})

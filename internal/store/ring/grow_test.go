@@ -25,7 +25,7 @@ func unlimitedIn(t *testing.T, dir string) *Ring {
 	return r
 }
 
-// take releases up to so many batches, and returns their lines.
+// take releases at most the given number of batches, and returns their lines.
 func take(t *testing.T, r *Ring, batches int) (all []byte) {
 	t.Helper()
 	for range batches {
@@ -109,7 +109,7 @@ func TestMissingSegmentCostsOnlyItsRecords(t *testing.T) {
 	}
 }
 
-// Closing the ring frees the lock, which is how a living owner looks where locks are local to each machine.
+// Closing the ring frees the lock, which simulates a live owner where locks are local to each machine.
 func TestLeaseOfAnotherMachine(t *testing.T) {
 	here, there := filesystem.ThisMachine(), filesystem.Machine{Boot: "another", Host: "node7"}
 	for name, c := range map[string]struct {

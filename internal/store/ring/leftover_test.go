@@ -20,9 +20,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// Damage of any one byte in a cell's number must be noticed. check is linear but
-// for a carry, so a change of byte j by d changes it by d*256^j*K, or one more:
-// that this is never 0 can be tried out for all d and j.
+// Damage to any one byte of a cell's number must be detected. check is linear except for a carry, so changing byte j by d
+// changes it by d*256^j*K, or one more. The test verifies for all d and j that this is never 0.
 func TestCheckFindsAnyByte(t *testing.T) {
 	for j := range 6 {
 		for d := 1; d < 256; d++ {
@@ -43,8 +42,7 @@ func TestCheckFindsAnyByte(t *testing.T) {
 	}
 }
 
-// lived returns a ring that has been around its end, with some records released,
-// some dropped, and what it holds.
+// lived returns a ring that has wrapped around, with some records released and some dropped, and the records that it holds.
 func lived(t *testing.T) (r *Ring, held map[uint64][]byte) {
 	t.Helper()
 	r, err := New(minCapacity, testID)
@@ -81,7 +79,7 @@ func lived(t *testing.T) (r *Ring, held map[uint64][]byte) {
 	return r, held
 }
 
-// found is what a drainer sends: every batch, and the closing statement.
+// found returns what a drainer sends: the lines of every batch, and the batch that closes the run.
 func found(t *testing.T, r *Ring) (lines map[uint64][]byte, end wire.Batch) {
 	t.Helper()
 	lines = map[uint64][]byte{}
@@ -110,14 +108,14 @@ func found(t *testing.T, r *Ring) (lines map[uint64][]byte, end wire.Batch) {
 	}
 }
 
-// Whatever byte is damaged, no record comes out that is not as it was, and what is missing is told.
+// Whichever byte is damaged, no altered record is delivered, and the missing records are reported.
 func TestEveryByteDamaged(t *testing.T) {
 	r, held := lived(t)
 	wantEnd := r.Seal()
 	unreadable, damaged := 0, 0
 	for at := range r.mem {
 		if at > pageSize && at%long.Or(19, 1) != 0 {
-			continue // of the records, some bytes
+			continue // damage only a sample of the records' bytes
 		}
 		for _, flip := range []byte{0x01, 0x80, 0xff}[at%3:] {
 			mem := bytes.Clone(r.mem)
@@ -237,7 +235,7 @@ func TestOwnedWhileItsOwnerLives(t *testing.T) {
 	}
 }
 
-// File systems take names of 255 bytes.
+// File systems allow names of up to 255 bytes.
 func TestFileNameFits(t *testing.T) {
 	for _, worker := range []string{"w3", strings.Repeat("w", 255), strings.Repeat("\xff", 255), ""} {
 		name := FileName(record.Identity{App: "etl", Worker: worker, Run: wire.NewRun()})
@@ -286,7 +284,7 @@ func TestUnreadableIsSetAside(t *testing.T) {
 	}
 }
 
-// What versions 2 and 3 have left is read, and what a later one may leave stays where it is.
+// Files of versions 2 and 3 are read. A file of a later version is left in place.
 func TestOtherVersions(t *testing.T) {
 	r, held := lived(t)
 	end := r.Seal()
@@ -303,7 +301,7 @@ func TestOtherVersions(t *testing.T) {
 		copy(static[36:], lengths)
 		copy(static[44:], names)
 	})
-	clear(old[staticSize+8 : staticSize+8*numTail]) // numbers without a meaning
+	clear(old[staticSize+8 : staticSize+8*numTail]) // unused numbers
 	o, damaged, err := load(bytes.NewReader(old))
 	if err != nil || damaged != 0 {
 		t.Fatalf("version 2: %d damaged, %v", damaged, err)

@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// The ring against a slice: the same calls have the same results.
+// TestModel compares the ring with a slice: the same calls have the same results.
 func TestModel(t *testing.T) {
 	type held struct {
 		seq  uint64
@@ -96,7 +96,7 @@ func TestModel(t *testing.T) {
 					want = append(want, h.line...)
 				}
 				if n < len(model) && n < maxRecords && len(p)+len(model[n].line) <= maxBytes {
-					// The one behind does not lie behind.
+					// Another record would fit, so it must have wrapped around to the start of the ring.
 					at := func(n int) uint32 { return r.slotOf(r.get(numHead) + uint64(n)).off }
 					if at(n) > at(n-1) {
 						t.Fatalf("%d records, %d bytes, and one more would fit", n, len(p))
@@ -109,7 +109,7 @@ func TestModel(t *testing.T) {
 				}
 			},
 			"reopen": func(t *rapid.T) {
-				// What a process that dies now leaves behind.
+				// Load what the process would leave if it died now.
 				o, damaged, err := load(bytes.NewReader(bytes.Clone(r.mem)))
 				if err != nil || damaged != 0 {
 					t.Fatalf("%v, %v", err, damaged)

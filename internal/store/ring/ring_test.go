@@ -17,7 +17,7 @@ import (
 
 var testID = record.Identity{App: "etl", Worker: "w 3", Run: "4fK9xQ2LmP"}
 
-// body is a record's body of about size bytes.
+// body returns a record's body of about size bytes.
 func body(level record.Level, size int, what string) []byte {
 	l := encode.GetLine()
 	defer l.Free()
@@ -30,12 +30,12 @@ func body(level record.Level, size int, what string) []byte {
 	return bytes.Clone(l.Finish(1 << 20))
 }
 
-// line is what the ring makes of it.
+// line returns the line that the ring makes of a body.
 func line(body []byte, seq uint64) []byte {
 	return wire.AppendEnd(wire.AppendTail(bytes.Clone(body), testID), seq)
 }
 
-// numbers are the two that the message of a line consists of: its writer, and which of the writer's records it is.
+// numbers parses a line's message: its writer, and its index among that writer's records.
 func numbers(t *testing.T, line []byte) (writer, i int) {
 	t.Helper()
 	rec, err := record.Parse(line)
@@ -201,8 +201,8 @@ func TestIdentityTooLong(t *testing.T) {
 	}
 }
 
-// Many goroutines append, one takes away: seqs without a gap, each goroutine's
-// records in its order, each line whole.
+// Many goroutines append and one releases. The seqs have no gap, each goroutine's records are in order, and each line is
+// whole.
 func TestConcurrentOrder(t *testing.T) {
 	kinds(t, 64<<10, func(t *testing.T, r *Ring) {
 		const writers, each = 8, 3000
@@ -277,7 +277,7 @@ func TestConcurrentOrder(t *testing.T) {
 			case <-full:
 			case <-done:
 				running = false
-			case <-time.After(10 * time.Millisecond): // what was taken last may have made too little room for those who wait
+			case <-time.After(10 * time.Millisecond): // the last release may have freed too little room for the waiting goroutines
 			}
 			take()
 		}
@@ -293,8 +293,8 @@ func TestConcurrentOrder(t *testing.T) {
 	})
 }
 
-// After Close the memory is gone, in memory too: nothing but the numbers is left,
-// and whatever is called says so without touching it.
+// Close frees the memory, even of a ring without a file. Only the counters remain, and every method reports that the ring is
+// closed without accessing the memory.
 func TestClosed(t *testing.T) {
 	kinds(t, 1<<20, func(t *testing.T, r *Ring) {
 		mustAppend(t, r, body(record.Info, 100, "m"))
@@ -329,7 +329,7 @@ func TestClosed(t *testing.T) {
 	})
 }
 
-// An empty ring can be sealed for good, one that holds a record cannot yet.
+// An empty ring can be sealed permanently; one that holds a record cannot yet.
 func TestSealEmpty(t *testing.T) {
 	kinds(t, 1<<20, func(t *testing.T, r *Ring) {
 		seq := mustAppend(t, r, body(record.Info, 100, "m"))

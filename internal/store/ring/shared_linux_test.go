@@ -34,7 +34,7 @@ func TestLocksThatAreLocal(t *testing.T) {
 	if _, _, err := OpenLeftover(elsewhere); !errors.Is(err, ErrLeased) {
 		t.Fatalf("a living owner's file: %v", err)
 	}
-	if err := os.Remove(elsewhere); err != nil { // as a drainer does that knows no leases
+	if err := os.Remove(elsewhere); err != nil { // as a drainer without lease support does
 		t.Fatal(err)
 	}
 	for _, due := range []bool{true, false} {

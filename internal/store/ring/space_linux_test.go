@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// small mounts a file system of so many KiB.
+// small mounts a file system of the given size in KiB.
 func small(t *testing.T, kib int) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -36,13 +36,13 @@ func TestNoSpace(t *testing.T) {
 	}
 }
 
-// The disk is full before the buffer is: the ring goes on in memory, with all that it holds.
+// The disk fills before the buffer does. The ring continues in memory, with all its records.
 func TestDiskIsFull(t *testing.T) {
 	onFaultyFile(t, small(t, 100), func(*Ring) {})
 }
 
-// A page that was written before cannot be written again, as on a full disk that copies on write. Here it
-// is one that the file does not have: the processor's fault is the same.
+// A page that was written before cannot be written again, as on a full copy-on-write disk. The test uses a page beyond the
+// end of the file, which causes the same fault.
 func TestPageCannotBeWritten(t *testing.T) {
 	onFaultyFile(t, t.TempDir(), func(r *Ring) { r.lineRoom.have = r.lineRoom.size })
 }
@@ -63,7 +63,7 @@ func onFaultyFile(t *testing.T, dir string, spoil func(*Ring)) {
 		}
 	}
 	add(10)
-	first, _, _ := r.Next(1<<20, 3) // the sender has them in hand
+	first, _, _ := r.Next(1<<20, 3) // the sender is still reading them
 	sent := bytes.Clone(first)
 	if err := r.Fault(); err != nil {
 		t.Fatal(err)
@@ -81,7 +81,7 @@ func onFaultyFile(t *testing.T, dir string, spoil func(*Ring)) {
 	}
 }
 
-// A buffer file takes the room that its records need.
+// A buffer file takes only the space that its records need.
 func TestFileGrows(t *testing.T) {
 	path := filepath.Join(t.TempDir(), FileName(testID))
 	r, err := Create(path, 16<<20, Owner{Identity: testID, Prefix: "logs"})

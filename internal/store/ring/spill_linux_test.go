@@ -41,7 +41,7 @@ func (g *spillRig) create(size int, unlimited bool) {
 	g.Cleanup(func() { _ = r.Close() })
 }
 
-// leave fills the disk except for so many pages. With -1 it deletes the filler.
+// leave fills the disk except for the given number of pages. With -1 it deletes the filler.
 func (g *spillRig) leave(pages int) {
 	name := filepath.Join(g.disk, "filler")
 	g.must(os.RemoveAll(name))
@@ -82,8 +82,8 @@ func (g *spillRig) check() {
 	g.must(err)
 }
 
-// killed checks what a drainer would find after a kill now: only true lines, in order, and a count of all others or a
-// marker. If the ring is durable, all are there. It returns how many are missing.
+// killed checks what a drainer would find after a kill now: only unaltered lines, in order, and a count of all others or a
+// marker. If the ring is durable, none is missing. It returns how many are missing.
 func (g *spillRig) killed() (missing int) {
 	g.Helper()
 	dir, err := os.MkdirTemp(g.TempDir(), "")
@@ -208,7 +208,7 @@ func TestKillLosesOnlyTheSpilledSegments(t *testing.T) {
 	g.ends()
 }
 
-// The space that a failed attempt has taken is the collector's again.
+// The space that a failed write-back has taken is freed for the collector.
 func TestFailedWriteBackKeepsNoSpace(t *testing.T) {
 	g := newSpillRig(t)
 	g.create(1<<20, false)
