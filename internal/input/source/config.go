@@ -71,7 +71,7 @@ func (e *RefusedError) Error() string {
 // settings change.
 const madeBy = "made-by"
 
-func isMade(c jetstream.StreamConfig) bool { return c.Metadata[madeBy] == "logbraid" }
+func createdByCollector(c jetstream.StreamConfig) bool { return c.Metadata[madeBy] == "logbraid" }
 
 // config returns the stream that the collector creates. It never discards a message on its own. When it is full it rejects new
 // ones, and the publishers keep their records.
@@ -102,7 +102,7 @@ func (o StreamOptions) adapted(c, want jetstream.StreamConfig, ours bool) (_ jet
 	if ours || isClosed(c) != isClosed(want) {
 		c.Subjects, c.NoAck = want.Subjects, want.NoAck
 	}
-	if isMade(c) && o.refuse(c, want) == nil {
+	if createdByCollector(c) && o.refuse(c, want) == nil {
 		c.MaxBytes, c.Compression, c.Replicas = want.MaxBytes, want.Compression, cmp.Or(want.Replicas, c.Replicas)
 		c.Duplicates = cmp.Or(want.Duplicates, c.Duplicates)
 	}
@@ -114,7 +114,7 @@ func (o StreamOptions) adapted(c, want jetstream.StreamConfig, ours bool) (_ jet
 // written.
 func (o StreamOptions) refuse(c, want jetstream.StreamConfig) error {
 	covered := slices.Equal(c.Subjects, want.Subjects)
-	if !isMade(c) && len(o.Apps) == 0 && !streams.Partitioned(want) { // an operator's stream may have other subjects too
+	if !createdByCollector(c) && len(o.Apps) == 0 && !streams.Partitioned(want) { // an operator's stream may have other subjects too
 		covered = slices.ContainsFunc(c.Subjects, func(subject string) bool { return covers(subject, want.Subjects[0]) })
 	}
 	var reasons []string

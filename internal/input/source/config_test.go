@@ -16,7 +16,7 @@ func TestStreamsThatAreRefused(t *testing.T) {
 		t.Fatalf("our own stream: %v", err)
 	}
 	good := want
-	good.Metadata = nil // an operator's
+	good.Metadata = nil // as if an operator had created it
 	all := good
 	for _, tt := range []struct {
 		reason string

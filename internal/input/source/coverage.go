@@ -36,7 +36,7 @@ func (c *coverage) round(own wire.Partitions) {
 		c.silent[n]++
 	}
 	c.mu.Unlock()
-	c.heard(own)
+	c.noteTaken(own)
 }
 
 func (c *coverage) reset() {
@@ -45,7 +45,7 @@ func (c *coverage) reset() {
 	c.silent = nil
 }
 
-func (c *coverage) heard(taken wire.Partitions) {
+func (c *coverage) noteTaken(taken wire.Partitions) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if taken.Of == len(c.silent) {
@@ -72,7 +72,7 @@ func (p *partitioned) watch(ctx context.Context) {
 	// These calls fail only on a closed connection.
 	others, _ := nc.Subscribe(subject, func(m *nats.Msg) {
 		if taken, err := wire.ParsePartitions(string(m.Data)); err == nil {
-			p.coverage.heard(taken)
+			p.coverage.noteTaken(taken)
 		}
 	})
 	var sample *nats.Subscription

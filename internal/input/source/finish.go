@@ -74,7 +74,7 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 		if !by.any && !s.oldServer() {
 			return s.noteDrained() // all its messages are in a log
 		}
-	case !slices.Equal(found.Config.Subjects, s.config.Subjects) && !(by.ours && isMade(found.Config)):
+	case !slices.Equal(found.Config.Subjects, s.config.Subjects) && !(by.ours && createdByCollector(found.Config)):
 		return &RefusedError{Stream: s.Name, Reason: "LOGBRAID_DELIVERY=direct does not read it, and cannot close it, because it takes other subjects: " +
 			strings.Join(found.Config.Subjects, " ")}
 	}

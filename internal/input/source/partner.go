@@ -45,7 +45,7 @@ func (s *Stream) skipPartnerMessages(ctx context.Context, info *jetstream.Stream
 	defer s.mu.Unlock()
 	switch {
 	case s.at.Stream != "" && (s.at.Stream != s.Name || !s.at.Created.Equal(info.Created)):
-		s.skipped = true // place reports the change, and reads from the first message that the others have left
+		s.skipped = true // locate reports the change, and reads from the first message that the others have left
 	case to > s.at.Seq:
 		s.reading++
 		s.at = Position{Stream: s.Name, Created: info.Created, Seq: to}
@@ -55,10 +55,10 @@ func (s *Stream) skipPartnerMessages(ctx context.Context, info *jetstream.Stream
 }
 
 // checkOvertaken is called when the reader finds messages missing from seq on. The partner may have purged them while this
-// collector was frozen. placed is true if nothing was read since place.
-func (s *Stream) checkOvertaken(ctx context.Context, seq uint64, placed bool) error {
-	if s.Failover && !placed {
-		return errOvertaken // place decides, and waits if the cluster cannot list a mark at the moment
+// collector was frozen. located is true if nothing was read since locate.
+func (s *Stream) checkOvertaken(ctx context.Context, seq uint64, located bool) error {
+	if s.Failover && !located {
+		return errOvertaken // locate decides, and waits if the cluster cannot list a mark at the moment
 	}
 	partnerSeq, err := s.partnerSeq(ctx)
 	if err == nil && partnerSeq >= seq {

@@ -40,7 +40,7 @@ func TestQueueTakesInOrderWithinBounds(t *testing.T) {
 	if got := q.Take(nil, 1); len(got) != 0 {
 		t.Errorf("took %d of nothing", len(got))
 	}
-	// A message larger than the bound goes alone.
+	// A message larger than the bound is taken alone.
 	q.Push(batchMessage("large", 1<<20))
 	q.Push(batchMessage("small", 1))
 	if got := q.Take(nil, 1000); len(got) != 1 || got[0].Header != "large" {
@@ -48,8 +48,8 @@ func TestQueueTakesInOrderWithinBounds(t *testing.T) {
 	}
 }
 
-// While nothing can be committed the same batches come again and again: one copy of each waits, with the address where
-// its publisher awaits the answer.
+// While commits fail, publishers keep resending the same batches. The queue keeps one copy of each, with the latest reply
+// subject.
 func TestQueueKeepsOneCopyOfABatch(t *testing.T) {
 	q := NewQueue(1 << 30)
 	const publishers = 16
@@ -67,7 +67,7 @@ func TestQueueKeepsOneCopyOfABatch(t *testing.T) {
 	if got := q.Take(nil, 1); got[0].Reply != "round 199" {
 		t.Errorf("the answer goes to %q", got[0].Reply)
 	}
-	push(0, "first", "again") // what was taken may have failed
+	push(0, "first", "again") // the commit of the first copy may have failed
 	push(1, "second", "r")
 	push(1, "second", "again")
 	got := q.Take(nil, 1<<30)
@@ -89,7 +89,7 @@ func TestQueueLimit(t *testing.T) {
 	if s.Bytes > 10_000 || s.Messages < 5 || uint64(s.Messages)+s.RefusedBatches+s.RefusedForeign != 200 || s.RefusedBatches == 0 || s.RefusedForeign == 0 {
 		t.Errorf("%+v", s)
 	}
-	// What was taken back from a failed group is older than all of it.
+	// Messages put back from a failed group come before all others.
 	got := q.Take(nil, 2000)
 	q.unshift(got)
 	if again := q.Take(nil, 1); again[0].Header != got[0].Header {
@@ -97,7 +97,7 @@ func TestQueueLimit(t *testing.T) {
 	}
 }
 
-// What a block claims to be counts where it is decoded, and not as memory where it waits.
+// A block's declared decoded size counts toward the size of a group, but not toward the queue's memory.
 func TestClaimsTakeNoRoom(t *testing.T) {
 	q := NewQueue(1 << 20)
 	for range 100 {

@@ -87,7 +87,7 @@ func (s *Stream) readUntilReconnect(ctx context.Context) error {
 // read finds its position in the stream, and reads until an error occurs.
 //
 // It works like jetstream's ordered consumer: no acknowledgements, kept in the server's memory, and recreated as soon as a
-// message is missing. But the library's consumer resumes by seq in whatever stream has the name by then. Here place first
+// message is missing. But the library's consumer resumes by seq in whatever stream has the name by then. Here locate first
 // checks that it is still the stream that the log files came from.
 func (s *Stream) read(ctx context.Context) error {
 	ctx, interrupt := context.WithCancel(ctx)
@@ -104,7 +104,7 @@ func (s *Stream) read(ctx context.Context) error {
 		return err
 	}
 	s.reportSettings(err) // with info, an error is about the stream's settings
-	from, reading, err := s.place(ctx, info)
+	from, reading, err := s.locate(ctx, info)
 	if err != nil {
 		return err
 	}
@@ -201,7 +201,7 @@ func (s *Stream) deliver(m Message) bool {
 // endRead is called when reading ends: the stream may be replaced before it is read again.
 func (s *Stream) endRead() {
 	s.mu.Lock()
-	s.placed = false
+	s.located = false
 	s.mu.Unlock()
 }
 

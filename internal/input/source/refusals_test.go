@@ -12,9 +12,10 @@ import (
 func TestStreamThatStoresNothingIsTrouble(t *testing.T) {
 	_, nc := connect(t)
 	s := unstarted(t, nc)
-	s.still.restart()
-	r := &s.still.refusals
-	// after lets time pass, in which a worker sends a message or not, and returns what the collector then says.
+	s.stall.restart()
+	r := &s.stall.refusals
+	// after advances time by d, with or without a message from a worker, and returns the problem that the collector then
+	// reports.
 	after := func(d time.Duration, sends bool, last uint64) string {
 		t.Helper()
 		for _, at := range []*time.Time{&r.stored, &r.first, &r.latest} {
@@ -61,7 +62,7 @@ func TestStandbyOfTheSameNameHoldsBackThePurge(t *testing.T) {
 		{Name: s.marks.name, Config: jetstream.ConsumerConfig{Metadata: map[string]string{markAt: "0"}}},
 	}
 	s.marks.written = time.Now()
-	if least, err := s.share(t.Context(), new(jetstream.StreamInfo), marks, 0); least != 7 || err != nil {
+	if least, err := s.exchangeMarks(t.Context(), new(jetstream.StreamInfo), marks, 0); least != 7 || err != nil {
 		t.Errorf("all logs have up to %d, %v; want 7", least, err)
 	}
 }

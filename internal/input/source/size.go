@@ -42,7 +42,7 @@ func (s *Stream) limitFor(info *jetstream.StreamInfo) int64 {
 	switch {
 	case info == nil:
 		return s.wantedLimit(0)
-	case s.sized || !isMade(info.Config):
+	case s.sized || !createdByCollector(info.Config):
 		return info.Config.MaxBytes
 	}
 	return s.wantedLimit(int64(info.State.Bytes))

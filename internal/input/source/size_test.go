@@ -12,7 +12,7 @@ import (
 
 const mib = 1 << 20
 
-// sizedStream is one start of a collector whose disk has so many bytes free.
+// sizedStream simulates one start of a collector whose disk has free bytes available.
 func sizedStream(t *testing.T, nc *nats.Conn, o StreamOptions, free uint64) *Stream {
 	t.Helper()
 	o.Name, o.Prefix, o.Dir, o.Diagnostics = "LOGS", "logs", t.TempDir(), slog.New(slog.DiscardHandler)

@@ -15,10 +15,10 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
-// hangs is after how long a test believes that something will never happen; no slow machine may reach it.
+// hangs is the timeout after which a test counts as hung. It must be too long for a slow machine to reach.
 const hangs = 2 * time.Minute
 
-// connect gives a NATS server in this process and a connection to it.
+// connect returns a NATS server in this process and a connection to it.
 func connect(t *testing.T) (*server.Server, *nats.Conn) {
 	t.Helper()
 	s := natsserver.Start(t, func(o *server.Options) { o.JetStream, o.StoreDir = true, t.TempDir() })
@@ -47,7 +47,7 @@ func TestStopTakesWhatHasArrived(t *testing.T) {
 		t.Fatal(err)
 	}
 	const n = 5000
-	d.queue.mu.Lock() // nothing gets any further than the subscription
+	d.queue.mu.Lock() // messages stay in the subscription
 	for i := range n {
 		if err := nc.Publish("logs.etl.x", fmt.Append(nil, i)); err != nil {
 			t.Fatal(err)
@@ -65,7 +65,7 @@ func TestStopTakesWhatHasArrived(t *testing.T) {
 	}
 }
 
-// A server that goes while the last answers are flushed holds nothing up: no publisher waits for them any more.
+// If the server stops while the last acknowledgements are flushed, Flush returns: no publisher waits for them any more.
 func TestFlushEndsWithTheConnection(t *testing.T) {
 	s, nc := connect(t)
 	d := NewDirect(nc, "logs", NewQueue(1<<30))
@@ -82,7 +82,7 @@ func TestFlushEndsWithTheConnection(t *testing.T) {
 	}
 }
 
-// A publisher chooses where its answers go, and must not reach further through the collector than by itself.
+// A publisher chooses its reply subject. It must not use the collector to publish where it could not itself.
 func TestAnswersGoToInboxesOnly(t *testing.T) {
 	d := &Direct{prefix: "logs"}
 	for reply, want := range map[string]string{
@@ -95,7 +95,7 @@ func TestAnswersGoToInboxesOnly(t *testing.T) {
 	}
 }
 
-// beforeReading lets a test do something right before a consumer is made that reads.
+// beforeReading lets a test act right before the reading consumer is created.
 type beforeReading struct {
 	jetstream.JetStream
 	do func()
@@ -108,7 +108,7 @@ func (b beforeReading) CreateConsumer(ctx context.Context, stream string, cfg je
 	return b.JetStream.CreateConsumer(ctx, stream, cfg)
 }
 
-// A stream that is made anew after it was found is not read from where the log files left the old one.
+// A stream that is recreated after its lookup is not read from the log's position in the old one.
 func TestStreamMadeAnewBeforeItIsRead(t *testing.T) {
 	_, nc := connect(t)
 	var reported []string
@@ -196,7 +196,7 @@ func TestPurgedBeforeItIsRead(t *testing.T) {
 	}
 }
 
-// Without JetStream there is nothing left of stream delivery.
+// Without JetStream there is no backlog of stream delivery to read.
 func TestDirectWithoutJetStream(t *testing.T) {
 	s := natsserver.Start(t, nil)
 	nc, err := nats.Connect(s.ClientURL())
@@ -214,7 +214,7 @@ func TestDirectWithoutJetStream(t *testing.T) {
 	}
 }
 
-// cutOff answers like a server that is cut off from its cluster, and then like one that is not.
+// cutOff replies like a server that is cut off from its cluster, and then like one that is not.
 type cutOff struct {
 	jetstream.JetStream
 	times int
@@ -232,7 +232,7 @@ func (c *cutOff) Stream(ctx context.Context, name string) (jetstream.Stream, err
 	return st, err
 }
 
-// A stream of a cluster is not taken for another one because one server knows less of it for a while.
+// A clustered stream is not mistaken for a replaced one while one server has an outdated view of it.
 func TestServerThatIsCutOff(t *testing.T) {
 	_, nc := connect(t)
 	s, err := NewStream(nc, StreamOptions{

@@ -23,7 +23,7 @@ import (
 // collector reads them from its own position. Two goroutines run from Start to Stop:
 //
 //	run        reads the stream into the queue, from where the last read ended (read.go)
-//	purgeLoop  purges the messages that the log files hold (free.go)
+//	purgeLoop  purges the messages that the log files hold (purge.go)
 type Stream struct {
 	StreamOptions
 	nc     *nats.Conn
@@ -38,7 +38,7 @@ type Stream struct {
 	aged      time.Time // when purgeLoop last checked the age of retained messages
 	marks     marks
 	holds     holds
-	still     standstill
+	stall     stallDetector
 	unchecked bool // direct delivery started without a reply from JetStream
 
 	freeSpace func(dir string) (uint64, error)
@@ -57,7 +57,7 @@ type Stream struct {
 	done        Position           // of the last message committed
 	purgedEnd   span               // the newest messages, if they were purged unread; done never gets past them
 	replaced    time.Time          // when the stream was last found to have been replaced
-	placed      bool               // at and done are known to refer to the current stream
+	located     bool               // at and done are known to refer to the current stream
 	skipped     bool               // the next message follows those of a partner
 	interrupt   context.CancelFunc // cancels the current read
 	bytes       int                // committed since the last token
@@ -171,7 +171,7 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 		s.Diagnostics.Warn("the stream's inactive_threshold deletes the position of a durable consumer or standby collector that is away for longer",
 			"stream", s.Name, "inactive_threshold", limit)
 	}
-	// Record the identity of an unused stream, so that place notices if it is deleted before we read the first message.
+	// Record the identity of an unused stream, so that locate notices if it is deleted before we read the first message.
 	if at.Stream == "" && s.info.State.LastSeq == 0 {
 		s.startAt(Position{Stream: s.Name, Created: s.info.Created})
 	}
@@ -221,7 +221,7 @@ func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
 		// If the prefix or the apps have changed, our stream gets the new subjects. Its backlog is still read.
 		if c := st.CachedInfo().Config; streams.Partitioned(c) && s.stamp != nil {
 			by.ours = true // its name is claimed
-		} else if isMade(c) && !isClosed(c) && !slices.Equal(c.Subjects, s.config.Subjects) {
+		} else if createdByCollector(c) && !isClosed(c) && !slices.Equal(c.Subjects, s.config.Subjects) {
 			by, err = s.readers(ctx)
 			if by.ours {
 				err = errors.Join(err, by.busy)
@@ -300,7 +300,7 @@ func (s *Stream) Rewind(_ []Message, at Position) {
 	defer s.mu.Unlock()
 	s.reading++
 	at = cmp.Or(at, s.began) // a new log has no position before its first commit
-	s.at, s.done, s.placed = at, at, false
+	s.at, s.done, s.located = at, at, false
 	s.queue.clear()
 	if s.interrupt != nil {
 		s.interrupt()
@@ -321,7 +321,7 @@ func (s *Stream) CatchUp(ctx context.Context) error {
 	var end *jetstream.StreamInfo // the stream's state when the current read began
 	for reading := -1; ; {
 		s.mu.Lock()
-		done, placed, now := s.done, s.placed, s.reading
+		done, located, now := s.done, s.located, s.reading
 		if done.Seq == s.purgedEnd.after {
 			done.Seq = s.purgedEnd.last
 		}
@@ -332,7 +332,7 @@ func (s *Stream) CatchUp(ctx context.Context) error {
 				end = st.CachedInfo()
 			}
 		}
-		if end != nil && placed && (end.State.Msgs == 0 || end.State.LastSeq <= done.Seq && end.Created.Equal(done.Created)) {
+		if end != nil && located && (end.State.Msgs == 0 || end.State.LastSeq <= done.Seq && end.Created.Equal(done.Created)) {
 			return nil
 		}
 		select {

@@ -20,7 +20,7 @@ import (
 
 const fullStreamBytes = 64 << 10
 
-// A fullStream holds messages that the log has, and durable consumers that are away.
+// A fullStream holds messages that the log has, and durable consumers that are disconnected.
 type fullStream struct {
 	sizes []int    // of the payloads; those that do not fit are left out
 	read  []uint64 // by each consumer
@@ -72,7 +72,7 @@ func (f fullStream) check(t *testing.T, nc *nats.Conn) {
 		must(err)
 	}
 
-	must(s.free(ctx))
+	must(s.purgeSynced(ctx))
 	info, err := st.Info(ctx)
 	must(err)
 	if info.State.Bytes > fullStreamBytes/4*3 {
@@ -81,7 +81,7 @@ func (f fullStream) check(t *testing.T, nc *nats.Conn) {
 	if info.State.Msgs == 0 && upTo[last]-upTo[last-1] <= fullStreamBytes/4*3 {
 		t.Error("the last message is gone")
 	}
-	must(s.free(ctx)) // repeats no warning
+	must(s.purgeSynced(ctx)) // repeats no warning
 	info, err = st.Info(ctx)
 	must(err)
 	for i, read := range f.read {

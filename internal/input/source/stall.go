@@ -16,8 +16,8 @@ const stallAfter = 15 * time.Second
 // leastRoom is the space that the longest record needs, with the default limit.
 const leastRoom = 256 << 10
 
-// standstill detects a stalled stream, whatever the cause. Owned by purgeLoop.
-type standstill struct {
+// stallDetector detects a stalled stream, whatever the cause. Owned by purgeLoop.
+type stallDetector struct {
 	at     Position  // the last committed position
 	moved  time.Time // when that last changed, or there was no backlog
 	purged time.Time // when a round of purging last succeeded
@@ -28,7 +28,7 @@ type standstill struct {
 }
 
 // restart resets all timers.
-func (s *standstill) restart() {
+func (s *stallDetector) restart() {
 	now := time.Now()
 	s.moved, s.purged, s.freed = now, now, now
 	s.refusals.stop()
@@ -39,25 +39,25 @@ func (s *Stream) checkProgress(ctx context.Context, purging error) {
 	s.mu.Lock()
 	done, state, limit := s.done, s.info.State, s.info.Config.MaxBytes
 	s.mu.Unlock()
-	still, now := &s.still, time.Now()
+	stall, now := &s.stall, time.Now()
 	if purging == nil {
-		still.purged = now
+		stall.purged = now
 	}
-	if done != still.at || state.Msgs == 0 || state.LastSeq <= done.Seq || now.Sub(still.moved) > stallAfter && s.nothingAfter(ctx, done.Seq) {
-		still.at, still.moved = done, now
+	if done != stall.at || state.Msgs == 0 || state.LastSeq <= done.Seq || now.Sub(stall.moved) > stallAfter && s.nothingAfter(ctx, done.Seq) {
+		stall.at, stall.moved = done, now
 	}
 	full := limit > 0 && limit-int64(state.Bytes) < min(leastRoom, limit/16)
-	if first := max(state.FirstSeq, s.holds.purged); !full || first != still.first {
-		still.first, still.freed = first, now
+	if first := max(state.FirstSeq, s.holds.purged); !full || first != stall.first {
+		stall.first, stall.freed = first, now
 	}
-	refusing := !isClosed(s.config) && still.refusals.check(s.nc, s.config.Subjects, state.LastSeq)
+	refusing := !isClosed(s.config) && stall.refusals.check(s.nc, s.config.Subjects, state.LastSeq)
 	var stuck error
 	switch {
-	case now.Sub(still.moved) > stallAfter:
-		stuck = fmt.Errorf("its backlog of %d messages has not moved for %s", min(state.Msgs, state.LastSeq-done.Seq), now.Sub(still.moved).Round(time.Second))
-	case now.Sub(still.purged) > stallAfter:
+	case now.Sub(stall.moved) > stallAfter:
+		stuck = fmt.Errorf("its backlog of %d messages has not moved for %s", min(state.Msgs, state.LastSeq-done.Seq), now.Sub(stall.moved).Round(time.Second))
+	case now.Sub(stall.purged) > stallAfter:
 		stuck = fmt.Errorf("it cannot be purged and will fill up: %w", purging)
-	case now.Sub(still.freed) > stallAfter:
+	case now.Sub(stall.freed) > stallAfter:
 		stuck = errors.New("it is full of messages that another collector has not written, or that are on other subjects; " +
 			"workers keep their records: start that collector, or raise the stream's size")
 	case refusing:

@@ -47,7 +47,7 @@ func TestStandstillIsTrouble(t *testing.T) {
 			t.Fatal(stored, err)
 		}
 		longAgo := time.Now().Add(-2 * stallAfter)
-		s.done.Seq, s.still.moved, s.still.purged = step.committed, longAgo, longAgo
+		s.done.Seq, s.stall.moved, s.stall.purged = step.committed, longAgo, longAgo
 		s.checkProgress(t.Context(), step.purging)
 		if got := s.Stats().Trouble; !strings.Contains(got, step.want) || step.want == "" && got != "" {
 			t.Errorf("%+v: %q", step, got)
@@ -55,11 +55,11 @@ func TestStandstillIsTrouble(t *testing.T) {
 	}
 }
 
-// A stream that stays full refuses the workers, although the log holds all of it.
+// A stream that stays full refuses the workers' messages, even if the log holds all of its content.
 func TestFullStreamIsTrouble(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := unstarted(t, new(nats.Conn))
-		s.still.restart()
+		s.stall.restart()
 		for _, step := range []struct {
 			after       time.Duration
 			first, room uint64
@@ -70,7 +70,7 @@ func TestFullStreamIsTrouble(t *testing.T) {
 			{after: time.Second, first: 1, room: 8000, want: true},
 			{after: time.Second, first: 2, room: 8000}, // purged, and filled again
 			{after: stallAfter + time.Second, first: 2, room: 8000, want: true},
-			{after: time.Second, first: 2, room: 1 << 20}, // others' messages have gone from its middle
+			{after: time.Second, first: 2, room: 1 << 20}, // messages on other subjects were deleted from its middle
 		} {
 			time.Sleep(step.after)
 			s.done.Seq, s.info = 9, &jetstream.StreamInfo{
@@ -85,8 +85,8 @@ func TestFullStreamIsTrouble(t *testing.T) {
 	})
 }
 
-// A cluster names the consumers whose server does not answer as missing. A mark among them still holds back the purge;
-// the reading consumer of a dead server does not.
+// A cluster lists consumers as missing if their server does not respond. A missing mark still holds back the purge; the
+// reading consumer of a dead server does not.
 func TestMissingMarkHoldsBackThePurge(t *testing.T) {
 	nc, err := nats.Connect(natsserver.Start(t, nil).ClientURL(), nats.Timeout(hangs))
 	if err != nil {
@@ -113,7 +113,7 @@ func TestMissingMarkHoldsBackThePurge(t *testing.T) {
 			t.Fatal(err)
 		}
 		// Writing our own mark fails: this server has no JetStream.
-		if least, _ := s.share(t.Context(), &jetstream.StreamInfo{}, consumers, 100); least != step.want {
+		if least, _ := s.exchangeMarks(t.Context(), &jetstream.StreamInfo{}, consumers, 100); least != step.want {
 			t.Errorf("%s: may purge up to %d, want %d", step.list, least, step.want)
 		}
 	}

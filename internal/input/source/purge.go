@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// freeEvery is the longest interval between two purges of committed messages.
-	freeEvery = time.Second
+	// purgeEvery is the longest interval between two purges of committed messages.
+	purgeEvery = time.Second
 
 	// freeAfter is the number of committed bytes that triggers an early purge. The server caches the last seconds' messages in
-	// memory until they are purged. Under full load with freeEvery alone, an embedded master takes 786 MB instead of 289, and
+	// memory until they are purged. Under full load with purgeEvery alone, an embedded master takes 786 MB instead of 289, and
 	// writes 508,000 records a second instead of 711,000.
 	freeAfter = 32 << 20
 
@@ -25,11 +25,11 @@ const (
 
 // purgeLoop purges the stream until ctx ends.
 func (s *Stream) purgeLoop(ctx context.Context) {
-	tick := time.NewTicker(freeEvery)
+	tick := time.NewTicker(purgeEvery)
 	defer tick.Stop()
 	failed := ""
-	s.still.restart()
-	defer s.still.refusals.stop()
+	s.stall.restart()
+	defer s.stall.refusals.stop()
 	for {
 		select {
 		case <-ctx.Done():
@@ -38,10 +38,10 @@ func (s *Stream) purgeLoop(ctx context.Context) {
 		case <-s.committed:
 		}
 		if !s.nc.IsConnected() {
-			s.still.restart() // an outage is reported separately
+			s.stall.restart() // an outage is reported separately
 			continue
 		}
-		err := s.free(ctx)
+		err := s.purgeSynced(ctx)
 		s.checkProgress(ctx, err)
 		problem := fmt.Sprint(err)
 		if err != nil && problem != failed && ctx.Err() == nil && s.nc.IsConnected() {
@@ -71,8 +71,8 @@ func (s *Stream) synced(info *jetstream.StreamInfo) Position {
 	return Position{}
 }
 
-// free purges the messages that are synced to the log files. It must not go further, because the files then hold the only copy.
-func (s *Stream) free(ctx context.Context) error {
+// purgeSynced purges the messages that are synced to the log files. It must not go further, because the files then hold the only copy.
+func (s *Stream) purgeSynced(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout) // a cluster waits 4 s for a consumer whose server is gone
 	defer cancel()
 	st, err := s.js.Stream(ctx, s.Name)
@@ -89,7 +89,7 @@ func (s *Stream) free(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	others, err := s.share(ctx, info, consumers, synced.Seq)
+	others, err := s.exchangeMarks(ctx, info, consumers, synced.Seq)
 	if err != nil {
 		return err
 	}

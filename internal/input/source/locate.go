@@ -13,8 +13,8 @@ import (
 // streamChanged is the message of the record that reports a gap.
 const streamChanged = "the stream is not as the log left it; reading what it holds"
 
-// place returns the seq from which to resume reading, and reports a gap if that is not where the log files left off.
-func (s *Stream) place(ctx context.Context, info *jetstream.StreamInfo) (from uint64, reading int, err error) {
+// locate returns the seq from which to resume reading, and reports a gap if that is not where the log files left off.
+func (s *Stream) locate(ctx context.Context, info *jetstream.StreamInfo) (from uint64, reading int, err error) {
 	if err := s.skipPartnerMessages(ctx, info); err != nil {
 		return 0, 0, err
 	}
@@ -39,7 +39,7 @@ func (s *Stream) place(ctx context.Context, info *jetstream.StreamInfo) (from ui
 			s.replaced = time.Now()
 		}
 	}
-	s.placed, reading = true, s.reading
+	s.located, reading = true, s.reading
 	s.mu.Unlock()
 	if reason != "" {
 		fields := []any{"stream", info.Config.Name, "reason", reason, "first", from, "last", info.State.LastSeq, "log_at", at.Seq}
