@@ -16,8 +16,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// errLeft ends the reading when the caller has left the loop.
-var errLeft = errors.New("the caller stopped iterating")
+// errStopped ends the reading when the caller has exited the loop.
+var errStopped = errors.New("the caller stopped iterating")
 
 // A dirReader reads a log directory. Each loop reopens the files, at the checkpoint.
 type dirReader struct {
@@ -101,11 +101,11 @@ func (d *dirReader) records(ctx context.Context, yield func(record.Record, error
 	defer context.AfterFunc(d.closed, cancel)()
 	err := d.read(ctx, func(rec record.Record, gap error) error {
 		if !yield(rec, gap) {
-			return errLeft
+			return errStopped
 		}
 		return cmp.Or(ctx.Err(), d.closed.Err())
 	})
-	if err != nil && !errors.Is(err, errLeft) && ctx.Err() == nil && d.closed.Err() == nil {
+	if err != nil && !errors.Is(err, errStopped) && ctx.Err() == nil && d.closed.Err() == nil {
 		yield(record.Record{}, err)
 	}
 }
@@ -228,7 +228,7 @@ func (d *dirReader) found(f reader.Found, out deliver) (err error) {
 			bad = &Gap{Err: bad}
 		}
 		d.hints, err = nil, out(rec, bad)
-		if errors.Is(err, errLeft) && bad == nil {
+		if errors.Is(err, errStopped) && bad == nil {
 			return err // the program may have failed on this record: it is handled once the next loop begins
 		}
 	}

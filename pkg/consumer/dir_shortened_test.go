@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/logdir"
 )
 
-// commit starts a writer that commits each seq by itself.
+// commit starts a writer that makes one commit for each seq.
 func (l fileLog) commit(o logdir.FileOptions, run string, seqs ...int) error {
 	d, err := logdir.Open(l.t.Context(), l.dir, logdir.Options{})
 	if err != nil {

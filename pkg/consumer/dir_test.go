@@ -17,7 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/logdir"
 )
 
-// A fileLog is a log directory that a test writes by hand.
+// A fileLog is a log directory that a test writes directly.
 type fileLog struct {
 	t         *testing.T
 	dir, path string
@@ -64,7 +64,7 @@ func (l fileLog) start(cfg Config) *Consumer {
 	return c
 }
 
-// yielded describes up to n things that a consumer yields.
+// yielded describes the first n items that a consumer yields.
 func yielded(ctx context.Context, c *Consumer, n int) string {
 	var got []string
 	for rec, err := range c.Records(ctx) {
@@ -108,12 +108,12 @@ func TestDirReportsWhatIsMissing(t *testing.T) {
 
 	l.write("A", 6, 7, 8)
 	l.write("B", 1)
-	l.must(os.Remove(l.path)) // by retention, while nobody reads
+	l.must(os.Remove(l.path)) // as retention would, while no consumer runs
 	l.write("A", 9)
 	l.write("B", 2)
 	l.want(durable, "gap missed:3 A9 missed:1 B2")
 
-	l.must(os.WriteFile(l.path, storedLines("A", 9, 10), 0o600)) // a power cut took B2, which is sent again later
+	l.must(os.WriteFile(l.path, storedLines("A", 9, 10), 0o600)) // a power cut lost B2, which is resent later
 	l.write("B", 2, 3)
 	l.want(durable, "A10 B3")
 

@@ -19,10 +19,10 @@ import (
 func TestDirect(t *testing.T) {
 	s := startServer(t, nil)
 	early := newSender(t, s, "w1")
-	early.send(span(1, 3)...) // before the consumer: not its business
+	early.send(span(1, 3)...) // sent before the consumer starts, so not reported
 	c := start(t, s, Config{})
 	early.send(4, 5)
-	early.send(4, 5) // sent again
+	early.send(4, 5) // resent
 	w2 := newSender(t, s, "w2")
 	w2.blocks = true
 	w2.dropped = 2
@@ -41,7 +41,7 @@ func TestDirect(t *testing.T) {
 		"w2 gap 10-11 missed 2 dropped 0", "w2 12", "w2 gap 13-15 missed 1 dropped 2", "w2 16", "w2 gap 17-18 missed 2 dropped 0")
 
 	old := newSender(t, s, "w3").message(1)
-	old.Subject = "logs.first.etl.w3" // its worker was started when the prefix was another
+	old.Subject = "logs.first.etl.w3" // its worker was started with another prefix
 	w2.publish(old)
 	read(t, c, "w3 1")
 }
@@ -69,7 +69,7 @@ func TestRejected(t *testing.T) {
 	w.dropped = 1
 	w.send(6, 8)
 	w.dropped = 0
-	w.send(9) // fewer than before
+	w.send(9) // fewer drops than before
 	w.dropped = 1
 	w.send(9)
 	read(t, c, "rejected logs.etl.w1", "w1 1", "w1 2", "rejected logs.etl.w2", "rejected logs.etl.w1", "rejected logs.etl.w1", "w1 3",
@@ -142,8 +142,7 @@ func TestFilters(t *testing.T) {
 	}
 }
 
-// A reader who takes his time loses the newest, and is told to the record where; a member of a
-// group, too.
+// A slow reader loses the newest records, and gets a gap with their exact range. So does a member of a group.
 func TestSlowReader(t *testing.T) {
 	s := startServer(t, nil)
 	for _, group := range []string{"", "g"} {
@@ -156,7 +155,7 @@ func TestSlowReader(t *testing.T) {
 		}
 		a.publish(&nats.Msg{Subject: "logs.x.y", Data: []byte("left out")})
 		a.end(batches * 10)
-		// All of it is on this side before the first record is read.
+		// Everything has reached the client before the first record is read.
 		if err := c.source.(*direct).nc.FlushTimeout(guard); err != nil {
 			t.Fatal(err)
 		}
@@ -192,7 +191,7 @@ func TestSlowReader(t *testing.T) {
 		if records == 0 || missed == 0 || next["w1"] != batches*10+1 || next["w2"] != batches*10+1 {
 			t.Errorf("%d records, %d missed, next %v", records, missed, next)
 		}
-		// And it goes on.
+		// Reading continues after the gap.
 		a.send(batches*10+1, batches*10+2)
 		read(t, c, "w1 2001", "w1 2002")
 		c.Close()
@@ -255,7 +254,7 @@ func TestEnds(t *testing.T) {
 	c := start(t, s, Config{})
 	w := newSender(t, s, "w1")
 	w.send(span(1, 5)...)
-	read(t, c, "w1 1", "w1 2") // a loop that was left...
+	read(t, c, "w1 1", "w1 2") // a loop that was exited...
 	for range c.Records(t.Context()) {
 		for _, err := range c.Records(t.Context()) {
 			if !errors.Is(err, errBusy) {
@@ -264,7 +263,7 @@ func TestEnds(t *testing.T) {
 		}
 		break
 	}
-	read(t, c, "w1 4", "w1 5") // ... is taken up again
+	read(t, c, "w1 4", "w1 5") // ... is resumed
 	ctx, cancel := context.WithCancel(t.Context())
 	go cancel()
 	for rec, err := range c.Records(ctx) {
@@ -273,7 +272,7 @@ func TestEnds(t *testing.T) {
 	closing := make(chan struct{})
 	go func() { c.Close(); c.Close(); close(closing) }()
 	for rec, err := range c.Records(t.Context()) {
-		if !errors.Is(err, errClosed) { // when Close was first
+		if !errors.Is(err, errClosed) { // if Close came first
 			t.Error(rec, err)
 		}
 	}
@@ -289,7 +288,7 @@ func TestEnds(t *testing.T) {
 	}
 }
 
-// What was published while the connection was away is told as soon as its run speaks again.
+// Records published during a disconnect are reported as a gap when their run's next batch arrives.
 func TestInterruption(t *testing.T) {
 	s := startServer(t, nil)
 	c := start(t, s, Config{})
@@ -301,7 +300,7 @@ func TestInterruption(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// While it is away for certain, not only as long as it takes to come back.
+	// Unsubscribe, so that the records are missed however fast the connection comes back.
 	d.subs[0].Unsubscribe()
 	if err := d.nc.FlushTimeout(guard); err != nil {
 		t.Fatal(err)
@@ -340,7 +339,7 @@ func TestStartFails(t *testing.T) {
 	if !errors.As(err, &pe) || pe.Subject != "logs.>" {
 		t.Errorf("%v", err)
 	}
-	// Without a server it waits, as long as it may.
+	// Without a server, Start waits until its context ends.
 	waiting, stop := context.WithCancel(t.Context())
 	go stop()
 	if _, err := Start(waiting, Config{NATS: natsconn.Config{URL: "nats://127.0.0.1:1"}}); !errors.Is(err, context.Canceled) {

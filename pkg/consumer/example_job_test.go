@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
 
-// A master totals its own job while it runs. The consumer's loop ends when the job has, behind its last record.
+// A master totals its own job while it runs. The consumer's loop ends with the job, after its last record.
 func ExampleConfig_untilEnd() {
 	ctx := context.Background()
 	dir, err := os.MkdirTemp("", "logs")

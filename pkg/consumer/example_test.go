@@ -26,7 +26,7 @@ func ExampleStart() {
 	defer c.Close()
 	for rec, err := range c.Records(ctx) {
 		if err != nil {
-			fmt.Fprintln(os.Stderr, err) // what is missing; the iteration goes on
+			fmt.Fprintln(os.Stderr, err) // a gap; the iteration continues
 			continue
 		}
 		ms, _ := rec.Float("ms")
@@ -46,7 +46,7 @@ func ExampleConsumer_Records() {
 			missed += gap.Missed
 			dropped += gap.Dropped
 		default:
-			log.Fatal(err) // it ended
+			log.Fatal(err) // the iteration has ended
 		}
 	}
 	fmt.Printf("%d received, %d missed, %d dropped by their publishers\n", received, missed, dropped)
@@ -59,7 +59,7 @@ func ExampleConfig_since() {
 	_ = cfg
 }
 
-// A place that the server keeps: the next process goes on where this one stopped.
+// The server stores the position, so the next process resumes where this one stopped.
 func ExampleConfig_durable() {
 	cfg := consumer.Config{Delivery: "stream", Durable: "invoices", Since: time.Unix(0, 0)}
 	cfg.NATS.URL = "nats://127.0.0.1:4222"

@@ -29,7 +29,7 @@ func (q *queue) push(p part) {
 		return
 	}
 	if p.gap == nil && len(q.parts) > 0 && q.bytes+p.size() > q.limit {
-		p = part{from: p.from, gap: p.leftOut()}
+		p = part{from: p.from, gap: p.asGap()}
 	}
 	switch g := p.gap; {
 	case g == nil:
@@ -51,8 +51,8 @@ func (q *queue) push(p part) {
 
 func (p *part) key() string { return p.from.subject + " " + p.from.id.Run }
 
-// leftOut returns the gap that replaces the part's lines.
-func (p *part) leftOut() *Gap {
+// asGap returns the gap that replaces the part's lines.
+func (p *part) asGap() *Gap {
 	g := &Gap{Identity: p.from.id, Missed: uint64(p.n)}
 	if g.Run != "" {
 		g.First, g.Last = p.prev+1, p.last

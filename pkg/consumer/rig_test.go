@@ -32,14 +32,14 @@ func startServer(t testing.TB, change func(*server.Options)) *server.Server {
 	})
 }
 
-// A sender speaks the wire format by hand, whatever the numbers.
+// A sender builds batches in the wire format, with arbitrary seqs and counts.
 type sender struct {
 	t       testing.TB
 	nc      *nats.Conn
 	id      record.Identity
 	dropped uint64
 	at      time.Time
-	blocks  bool // its messages carry blocks
+	blocks  bool // it sends compressed blocks
 }
 
 func newSender(t testing.TB, s *server.Server, worker string) *sender {
@@ -52,7 +52,7 @@ func newSender(t testing.TB, s *server.Server, worker string) *sender {
 	return &sender{t: t, nc: nc, id: record.Identity{App: "etl", Worker: worker, Run: wire.NewRun()}, at: time.Now()}
 }
 
-// line is one record: the seq is also its field n.
+// line returns one record, whose field n is its seq.
 func (s *sender) line(seq uint64) []byte {
 	l := encode.GetLine()
 	defer l.Free()
@@ -66,7 +66,7 @@ func (s *sender) line(seq uint64) []byte {
 	return wire.AppendEnd(wire.AppendTail(line, s.id), seq)
 }
 
-// message is a batch of the given seqs, as a message.
+// message returns a batch of the given seqs.
 func (s *sender) message(seqs ...uint64) *nats.Msg {
 	var payload []byte
 	for _, n := range seqs {
@@ -124,7 +124,7 @@ func start(t testing.TB, s *server.Server, cfg Config) *Consumer {
 	return c
 }
 
-// read takes so many items, records as their seqs and news as text, and compares.
+// read takes len(want) items and compares them with want: records by their seqs, and gaps as text.
 func read(t testing.TB, c *Consumer, want ...string) {
 	t.Helper()
 	if got := take(t, c, len(want)); strings.Join(got, "\n") != strings.Join(want, "\n") {

@@ -17,14 +17,8 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
-// stream reads what a log's streams hold: LOGS, and LOGS@x of each collector where several share the work. The reader pulls, so a
-// slow one reads later and loses nothing, as long as the stream has not removed what it did not read yet.
-//
-//	stream.go             finds the streams, also those that come later
-//	stream_feed.go        reads one, and notices what was purged
-//	stream_cursor.go      finds a feed's place, again after any trouble, and notices that the stream was replaced
-//	stream_checkpoint.go  keeps a durable consumer's checkpoint
-//	stream_merge.go       takes their messages in order
+// stream reads a log's streams: LOGS, and LOGS@x of each collector where several share the work. The reader pulls, so a slow
+// one reads later and loses nothing, unless the stream removes messages before they are read.
 type stream struct {
 	cfg   Config
 	nc    *nats.Conn
@@ -234,7 +228,7 @@ func (s *stream) close() {
 	defer cancel()
 	if s.nc.IsConnected() {
 		for _, f := range s.allFeeds() {
-			f.leave(ctx)
+			f.nakCurrent(ctx)
 		}
 		_ = s.nc.FlushTimeout(time.Second)
 	}

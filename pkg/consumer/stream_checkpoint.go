@@ -52,7 +52,7 @@ func (s *stream) commit(ctx context.Context, rest part) error {
 	switch {
 	case s.current == nil:
 	case len(rest.lines) == 0 && len(s.ready) == 0:
-		if err := s.current.answer(func(m jetstream.Msg) error { return m.DoubleAck(ctx) }); err != nil {
+		if err := s.current.reply(func(m jetstream.Msg) error { return m.DoubleAck(ctx) }); err != nil {
 			return err
 		}
 		s.current.done()
@@ -69,15 +69,15 @@ func (s *stream) commit(ctx context.Context, rest part) error {
 	return nil
 }
 
-// keep periodically marks the current message as in progress, and saves the checkpoint so that the collector can purge.
-func (f *feed) keep() {
+// keepAlive periodically marks the current message as in progress, and saves the checkpoint so that the collector can purge.
+func (f *feed) keepAlive() {
 	for {
 		select {
 		case <-time.After(checkpointEvery):
 		case <-f.life.Done():
 			return
 		}
-		_ = f.answer(jetstream.Msg.InProgress)
+		_ = f.reply(jetstream.Msg.InProgress)
 		if !f.of.uncommitted.Load() {
 			_ = f.checkpoint(f.life, runSeq{}) // an old one only retains more
 		}
@@ -163,14 +163,14 @@ func (f *feed) finished(ctx context.Context, durable *jetstream.ConsumerInfo) (s
 	return seq, err == nil && c.CachedInfo().NumPending == 0 && c.CachedInfo().Delivered.Consumer == pulled
 }
 
-// leave naks the current message, so that the next process need not wait for it.
-func (f *feed) leave(ctx context.Context) {
+// nakCurrent naks the current message, so that the next process need not wait for it.
+func (f *feed) nakCurrent(ctx context.Context) {
 	if f.durable != "" {
 		f.mu.Lock()
 		c := f.cursor
 		f.mu.Unlock()
 		c.messages.Stop()
 		_ = f.checkpoint(ctx, runSeq{})
-		_ = f.answer(jetstream.Msg.Nak)
+		_ = f.reply(jetstream.Msg.Nak)
 	}
 }

@@ -85,13 +85,13 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from orig
 	if f.exact || f.durable != "" {
 		purged = removed - min(removed, from.after)
 	}
-	from.after = max(from.after, removed, begins(consumer))
+	from.after = max(from.after, removed, startsAfter(consumer))
 	batch := 1 // what one member holds no other can have
 	if !f.acks {
 		if consumer, err = f.ephemeral(ctx, info, f.consumerConfig(from)); err != nil {
 			return err
 		}
-		batch, c.name, from.after = prefetch, consumer.CachedInfo().Name, max(from.after, begins(consumer))
+		batch, c.name, from.after = prefetch, consumer.CachedInfo().Name, max(from.after, startsAfter(consumer))
 	}
 	// The consumer goes away with its stream. But it may be of a stream that was made after info.
 	if now, err := f.info(ctx); err != nil {
@@ -120,8 +120,8 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from orig
 	return nil
 }
 
-// begins returns the seq after which a consumer delivers next; 0 if it has a message to deliver again, or is nil.
-func begins(c jetstream.Consumer) uint64 {
+// startsAfter returns the seq after which a consumer delivers next; 0 if it has a message to deliver again, or is nil.
+func startsAfter(c jetstream.Consumer) uint64 {
 	if c == nil || c.CachedInfo().NumAckPending > 0 {
 		return 0
 	}

@@ -85,7 +85,7 @@ func (s *stream) newFeed(ctx context.Context, st jetstream.Stream, late bool) (*
 		return nil, err
 	}
 	if f.durable != "" {
-		s.tasks.Go(f.keep)
+		s.tasks.Go(f.keepAlive)
 	}
 	return f, nil
 }
@@ -170,14 +170,14 @@ func (f *feed) info(ctx context.Context) (*jetstream.StreamInfo, error) {
 // done acknowledges the message of which everything has been taken. An acknowledgement that gets lost brings the
 // message again, which the tracker drops.
 func (f *feed) done() {
-	_ = f.answer(jetstream.Msg.Ack)
+	_ = f.reply(jetstream.Msg.Ack)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.head = nil
 }
 
-// answer replies to the server for the current message, if the consumer uses acknowledgements.
-func (f *feed) answer(how func(jetstream.Msg) error) error {
+// reply sends the server an ack, nak or progress notice for the current message, if the consumer uses acknowledgements.
+func (f *feed) reply(how func(jetstream.Msg) error) error {
 	f.mu.Lock()
 	head := f.head
 	f.mu.Unlock()

@@ -35,7 +35,7 @@ func (s *stream) next(ctx context.Context) (part, error) {
 		}
 		var again <-chan time.Time
 		if c.head != nil {
-			if len(c.idle) == 0 || s.tracker.continues(c.head.message) || !behind(ctx, c.idle) {
+			if len(c.idle) == 0 || s.tracker.continues(c.head.message) || !mayHavePending(ctx, c.idle) {
 				held = time.Time{}
 				s.take(c)
 				continue
@@ -103,8 +103,8 @@ func (s *stream) choose() (c choice, _ error) {
 	return c, nil
 }
 
-// behind reports whether one of the feeds may have a message on its way.
-func behind(ctx context.Context, feeds []*feed) bool {
+// mayHavePending reports whether one of the feeds may have a message on its way.
+func mayHavePending(ctx context.Context, feeds []*feed) bool {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	for _, f := range feeds {

@@ -17,7 +17,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// makeStream makes the stream as logbraid does.
+// makeStream creates the stream as logbraid does.
 func makeStream(t testing.TB, s *server.Server) jetstream.Stream {
 	t.Helper()
 	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(guard))
@@ -54,8 +54,8 @@ func TestStream(t *testing.T) {
 	w1.store(1, 2)
 	w1.store(1, 2) // its acknowledgement was lost
 	w2.store(1)
-	w1.store(span(2, 4)...) // cut elsewhere by whoever drains a dead worker's buffer
-	w2.store(4)             // 2 and 3 are nowhere
+	w1.store(span(2, 4)...) // rebatched by the process that drains a dead worker's buffer
+	w2.store(4)             // 2 and 3 are lost
 
 	live := start(t, s, Config{Delivery: "stream"})
 	all := start(t, s, Config{Delivery: "stream", Since: time.Unix(0, 0)})
@@ -74,7 +74,7 @@ func TestStream(t *testing.T) {
 	read(t, live, "w1 6")
 }
 
-// A reader loses nothing by being slow, and what the stream removes before it was read is told.
+// A slow reader loses nothing. Messages that the stream removes before they are read are reported as a gap.
 func TestPurgedUnderTheReader(t *testing.T) {
 	s := startServer(t, nil)
 	st := makeStream(t, s)
@@ -108,8 +108,8 @@ func TestPurgedUnderTheReader(t *testing.T) {
 	}
 }
 
-// From a time: exactly the records from then on, though one batch holds older ones as well, and a worker's clock is
-// ahead of the server's.
+// Since yields exactly the records from that time on, even if a batch also holds older ones and a worker's clock is ahead of
+// the server's.
 func TestSince(t *testing.T) {
 	s := startServer(t, nil)
 	makeStream(t, s)
@@ -132,7 +132,7 @@ func TestDurable(t *testing.T) {
 	first := start(t, s, cfg)
 	w.store(3, 4)
 	w.store(5, 6)
-	read(t, first, "w1 1", "w1 2", "w1 3", "w1 4", "w1 5") // it takes 6 as well, but not the end of it
+	read(t, first, "w1 1", "w1 2", "w1 3", "w1 4", "w1 5") // it stops in the middle of the batch of 5 and 6
 	first.Close()
 	w.store(7, 8)
 	second := start(t, s, cfg)
@@ -192,7 +192,7 @@ func TestStreamGroup(t *testing.T) {
 	}
 }
 
-// The stream may be made after its readers.
+// The stream may be created after its readers start.
 func TestStreamComesLater(t *testing.T) {
 	s := startServer(t, nil)
 	started := make(chan *Consumer)
@@ -203,7 +203,7 @@ func TestStreamComesLater(t *testing.T) {
 	read(t, <-started, "w1 1")
 }
 
-// A collector with direct delivery has closed the stream: nothing would ever come.
+// A collector with direct delivery has closed the stream, so no record would ever arrive.
 func TestStreamIsClosed(t *testing.T) {
 	s := startServer(t, nil)
 	st := makeStream(t, s)
@@ -243,7 +243,7 @@ func TestDurableGapWithoutLaterRecords(t *testing.T) {
 	if err := st.Purge(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	start(t, s, cfg).Close() // without a look at the gap
+	start(t, s, cfg).Close() // without reading the gap
 	c := start(t, s, cfg)
 	read(t, c, "up to 2 batches were purged from stream LOGS before this consumer read them")
 	c.Close()
@@ -259,7 +259,8 @@ func partitioning(t *testing.T) *server.Server {
 	return s
 }
 
-// A run moves from stream to stream with its partition. It is read whole and in order, also into a stream that comes later.
+// A run moves from stream to stream with its partition. It is read completely and in order, even from a stream that is
+// created later.
 func TestRunAcrossStreams(t *testing.T) {
 	t.Parallel()
 	s := partitioning(t)

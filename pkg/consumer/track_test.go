@@ -11,8 +11,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// What comes out of a tracker is exact, whatever a link drops, repeats and delays, and whatever the publisher sheds:
-// records in order, each once, and for all others a count.
+// A tracker's output is exact, whatever the link drops, repeats or delays, and whatever the publisher sheds: records in
+// order, each once, and a count of all others.
 func TestTrackerModel(t *testing.T) {
 	for seed := range uint64(1000) {
 		rnd := rand.New(rand.NewPCG(seed, 7))
@@ -46,7 +46,8 @@ func TestTrackerModel(t *testing.T) {
 			}
 		})
 		next = 1
-		// The publisher: some seqs are shed; batches; each is delivered, lost, repeated; a repetition may be cut elsewhere.
+		// The publisher sheds some seqs and batches the rest. Each batch is delivered, lost or repeated, perhaps with other
+		// boundaries.
 		var kept []uint64
 		shed := uint64(0)
 		drops := map[uint64]uint64{0: 0} // seqs dropped up to a seq
@@ -84,7 +85,7 @@ func TestTrackerModel(t *testing.T) {
 	}
 }
 
-// Runs that come and go do not fill the memory.
+// Short-lived runs do not exhaust the memory.
 func TestManyRuns(t *testing.T) {
 	n := 0
 	tr := newTracker("logs", record.Filter{}, false, func(part) { n++ })
