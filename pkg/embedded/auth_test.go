@@ -52,7 +52,7 @@ func (g gate) token(worker string) string {
 	return token
 }
 
-// connect dials as the worker; what the server refuses later arrives on the channel.
+// connect dials as the worker. Later permission errors from the server arrive on the channel.
 func (g gate) connect(worker, token string) (*nats.Conn, <-chan error) {
 	g.t.Helper()
 	refused := make(chan error, 16)
@@ -126,7 +126,7 @@ func TestWorkerIsHeardOnItsOwnSubjectOnly(t *testing.T) {
 	}
 }
 
-// Workers may set their own app name, so a local token cannot be narrowed to one. SECURITY.md must say so.
+// Workers may set their own app name, so a local token cannot be narrowed to one. SECURITY.md must document that.
 func TestLocalTokenLeavesTheAppOpen(t *testing.T) {
 	g := newGate(t)
 	master := g.master()
@@ -156,7 +156,7 @@ func TestWorkerHearsItsOwnInboxOnly(t *testing.T) {
 		await(t, refused, nats.ErrPermissionViolation)
 	}
 
-	// What it is there for: a reply from the master.
+	// The inbox works for its purpose: a reply from the master.
 	master := g.master()
 	if _, err := master.Subscribe("logs.>", func(m *nats.Msg) { _ = m.Respond([]byte("ack")) }); err != nil {
 		t.Fatal(err)
@@ -207,7 +207,7 @@ func TestWrongTokenIsRefused(t *testing.T) {
 			}
 		})
 	}
-	// Nothing of this may have hurt the right one.
+	// The valid token still works.
 	g.connect("w1", token)
 }
 
@@ -238,7 +238,7 @@ func TestTokenFileIsTheOnlyTruth(t *testing.T) {
 			g.auth.expire(g.srv)
 			await(t, closed, nats.ErrConnectionClosed)
 
-			// WorkerEnv makes a deleted one anew and keeps a rotated one.
+			// WorkerEnv replaces a deleted token and keeps a rotated one.
 			if fresh := g.token("w1"); fresh == old {
 				t.Error("the old token came back")
 			} else {
@@ -297,7 +297,7 @@ func TestServerPort(t *testing.T) {
 	}
 	defer first.stop()
 
-	// Somebody else has the port.
+	// The port is already in use.
 	second, err := testServer(a, first.port, true)
 	if err != nil {
 		t.Fatal(err)
@@ -307,13 +307,13 @@ func TestServerPort(t *testing.T) {
 	}
 	second.stop()
 
-	// The user wanted this one and no other.
+	// A port that the user has set has no fallback.
 	_, err = testServer(a, first.port, false)
 	if err == nil || !strings.Contains(err.Error(), ": bind: ") {
 		t.Fatalf("got %v, want the server's own reason", err)
 	}
 
-	// Free again after a stop: the restarted master takes it up.
+	// After a stop the port is free, and the restarted master reuses it.
 	first.stop()
 	third, err := testServer(a, first.port, true)
 	if err != nil {

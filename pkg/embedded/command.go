@@ -116,7 +116,7 @@ func (c *Cmd) Start() error {
 		how, linger := watch.Of(c.ProcessState), c.m.linger
 		if cause := stopCause(); cause != nil && how != nil {
 			how.Cause, how.Shutdown, linger = cause.Error(), cause == context.Canceled || isSignal(cause), stoppedLinger
-			how.Cleanup = c.m.leftovers.diedLately()
+			how.Cleanup = c.m.leftovers.diedRecently()
 		}
 		output.Explain(how)
 		exited(host.CommandEnd{OutputRun: c.finish(output, linger), How: how})

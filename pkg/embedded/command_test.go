@@ -128,7 +128,7 @@ func TestCommandOutlivesItsMaster(t *testing.T) {
 	must(t, master.cmd.Process.Kill())
 	master.wait()
 	must(t, os.WriteFile(fifo, nil, 0))
-	readFile(t, fifo) // all is printed
+	readFile(t, fifo) // everything is printed
 	m := start(t, testConfig(dir))
 	all := eventually(t, dir, func(all []entry) bool {
 		return count(all, func(e entry) bool { return e.Msg == fmt.Sprint(lines) }) > 0 && len(m.buffers("")) == 0
@@ -196,7 +196,7 @@ func TestCommandLogsAPanicOnce(t *testing.T) {
 	}
 }
 
-// log.Fatal prints what log.Print does. Only the exit status tells that it was no info.
+// log.Fatal prints the same as log.Print. Only the exit status shows that the line was an error.
 func TestCommandKeepsTheLastLineOfAFailure(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t.TempDir())
@@ -229,7 +229,7 @@ func TestStoppedWorkerHasTheCause(t *testing.T) {
 		"exits 3": {"trap 'exit 3' TERM; " + loop, "warn worker stopped "},
 		"crashes": {"ulimit -c 0; trap 'kill -SEGV $$' TERM; " + loop, "fatal worker killed SIGSEGV"},
 		"ignores": {"trap '' TERM; " + loop, "fatal worker killed SIGKILL"},
-		// cat is left behind, and holds standard error.
+		// cat outlives the shell, and holds standard error.
 		"dies": {"exec 3<&0; cat <&3 & echo up; wait", "warn worker ended by signal SIGTERM"},
 	}
 	for name, w := range workers {
@@ -301,7 +301,7 @@ func TestBurstOfErrorsDoesNotHideTheLast(t *testing.T) {
 	var show showErrors
 	now, waits := time.Now(), 0
 	for i := range 3000 { // in three seconds
-		if show.allow(place{1}, now.Add(time.Duration(i)*time.Millisecond)) {
+		if show.allow(callSite{1}, now.Add(time.Duration(i)*time.Millisecond)) {
 			waits++
 		}
 	}

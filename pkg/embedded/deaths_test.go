@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
-// How workers may end, and what the log says about it.
+// Each way in which a worker may end, and what is logged for it.
 func TestDeaths(t *testing.T) {
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
@@ -95,7 +95,8 @@ func TestDeaths(t *testing.T) {
 	}
 }
 
-// Several processes of one worker's name end at once. Each record has the run, the process id and the end of one and the same.
+// Several processes with the same worker name end at once. In each record the run, the process ID and the ending belong to
+// the same process.
 func TestDeathsUnderOneName(t *testing.T) {
 	needs.Unix(t, "tell a kill from an exit")
 	dir := t.TempDir()
@@ -108,7 +109,7 @@ func TestDeathsUnderOneName(t *testing.T) {
 		all = append(all, w)
 		killed[w.cmd.Process.Pid] = i%2 == 0
 	}
-	runs := map[string]int{} // by run, the process
+	runs := map[string]int{} // the process ID, by run
 	for _, b := range m.buffers("") {
 		runs[b.Info.Identity.Run] = b.Info.PID
 	}

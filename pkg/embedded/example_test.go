@@ -11,12 +11,12 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// A master with a worker process, and with records of its own.
+// A master that starts a worker process and logs its own records.
 func ExampleStart() {
 	ctx := context.Background()
 	m, err := embedded.Start(ctx, embedded.Config{Dir: "logs", App: "etl"})
 	if err != nil {
-		fmt.Fprintln(os.Stderr, err) // names the process that has the directory, if one has
+		fmt.Fprintln(os.Stderr, err) // names the process that has locked the directory, if any
 		return
 	}
 	defer m.Close(ctx)
@@ -33,7 +33,7 @@ func ExampleStart() {
 	if err := cmd.Run(); err != nil {
 		log.Error("worker", slog.Any("error", err))
 	}
-	m.Exited("w1", cmd.ProcessState) // if it was killed, the log says so
+	m.Exited("w1", cmd.ProcessState) // logs a record if it was killed
 
 	// Everything is in the files when this returns nil.
 	if err := m.Close(ctx); err != nil {

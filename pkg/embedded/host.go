@@ -10,33 +10,33 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-func init() { host.Of = func(m any) host.Master { return inside{m.(*Master)} } }
+func init() { host.Of = func(m any) host.Master { return hostAdapter{m.(*Master)} } }
 
-// inside implements [host.Master].
-type inside struct{ m *Master }
+// hostAdapter implements [host.Master].
+type hostAdapter struct{ m *Master }
 
-func (in inside) Shown(run string) { in.m.shown.Store(run, true) }
+func (in hostAdapter) Shown(run string) { in.m.shown.Store(run, true) }
 
-func (in inside) Joined() bool { return in.m.standby != nil }
+func (in hostAdapter) Joined() bool { return in.m.standby != nil }
 
-func (in inside) Supervise(name string, cmd *exec.Cmd) func(host.CommandEnd) {
+func (in hostAdapter) Supervise(name string, cmd *exec.Cmd) func(host.CommandEnd) {
 	return in.m.supervise(name, cmd)
 }
 
-func (in inside) NotStarted(name string, env []string, err error) {
+func (in hostAdapter) NotStarted(name string, env []string, err error) {
 	in.m.notStarted(note{Worker: name, Fields: fieldsOf(env), Shown: true}, err)
 }
 
-func (in inside) Ends(at time.Time, how ...slog.Attr) {
+func (in hostAdapter) Ends(at time.Time, how ...slog.Attr) {
 	in.m.records.setEnd(in.m.records.Ended(at, how...))
 }
 
-func (in inside) Died(how ...slog.Attr) { in.m.records.setEnd(in.m.records.Died(how...)) }
+func (in hostAdapter) Died(how ...slog.Attr) { in.m.records.setEnd(in.m.records.Died(how...)) }
 
 // stalledTimeout leaves Close the time to notice that the log has come back.
 const stalledTimeout = 250 * time.Millisecond
 
-func (in inside) Stalled() { in.m.closeTimeout = min(in.m.closeTimeout, stalledTimeout) }
+func (in hostAdapter) Stalled() { in.m.closeTimeout = min(in.m.closeTimeout, stalledTimeout) }
 
 // forConsole reports whether the console handlers get the records of a run. Those of other jobs do not belong on
 // this one's standard error.

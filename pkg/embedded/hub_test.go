@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 )
 
-// Why the hub is away can be told, without its password. tests/faults has the rest.
+// The reason why the hub is unreachable is reported, without its password. tests/faults covers the rest.
 func TestHubProblem(t *testing.T) {
 	cfg := testConfig(t.TempDir())
 	cfg.Hub = fmt.Sprintf("nats-leaf://m:secret@127.0.0.1:%d", freeport.Get(t))

@@ -54,7 +54,7 @@ func (m messages) await(t *testing.T, text string) {
 	}
 }
 
-// A wrong fingerprint and a revoked token are named, and the records wait until the token file is corrected.
+// A wrong fingerprint and a revoked token are reported, and the records wait until the token file is corrected.
 func TestJoinRefusedAndCorrected(t *testing.T) {
 	t.Parallel()
 	cfg := restartable(t, testConfig(t.TempDir()))
@@ -162,7 +162,8 @@ func TestPortAloneIsLocal(t *testing.T) {
 	}
 }
 
-// A worker that has inherited a master's environment on a machine without the log directory is told how to join.
+// A worker that has inherited a master's environment on a machine without the log directory gets an error that explains how
+// to join.
 func TestInheritedEnvironmentWithoutAToken(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

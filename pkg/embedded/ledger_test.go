@@ -57,7 +57,7 @@ func TestCommandsThroughKillsOfMasters(t *testing.T) {
 		master := startRole(t, "master", "LOGBRAID_DIR="+dir, "LEDGER="+ledger(round), "SELF="+os.Args[0],
 			`SCRIPT=EMBEDDED_TEST_ROLE=ledger exec "$SELF"`)
 		master.line()
-		<-time.After(time.Duration(random.Int64N(int64(300 * time.Millisecond)))) // where the kill falls
+		<-time.After(time.Duration(random.Int64N(int64(300 * time.Millisecond)))) // randomises the moment of the kill
 		must(t, master.cmd.Process.Kill())
 		master.wait()
 		stop(round - 1)

@@ -17,7 +17,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A worker answers also when the new level is above that of its answer.
+// A worker confirms a change even if the new level is above that of its confirmation record.
 func TestChangeLevels(t *testing.T) {
 	for _, delivery := range []string{"direct", "stream"} {
 		t.Run(delivery, func(t *testing.T) {
@@ -27,7 +27,7 @@ func TestChangeLevels(t *testing.T) {
 			w1, other := remote(t, m, "w1"), remote(t, m, "other")
 			ctx := bounded(t)
 			var workers []record.Identity
-			for len(workers) == 0 { // on a busy machine the answer may come too late
+			for len(workers) == 0 { // on a busy machine the confirmation may arrive too late
 				var err error
 				if workers, err = m.ChangeLevels(ctx, collector.LevelChange{Levels: "error", Workers: []string{"w*"}, For: time.Hour}); err != nil {
 					t.Fatal(err)
@@ -43,7 +43,7 @@ func TestChangeLevels(t *testing.T) {
 	}
 }
 
-// A worker that was away at a reset hears of it later.
+// A worker that was disconnected during a reset receives it later.
 func TestResetIsRepeated(t *testing.T) {
 	m := start(t, testConfig(t.TempDir()))
 	for _, levels := range []string{"debug", "reset"} {
@@ -71,7 +71,7 @@ func TestResetIsRepeated(t *testing.T) {
 	}
 }
 
-// A job that ends right after its error tells of it, and the next one does not again.
+// A job that ends right after an error sends the alert, and the next job does not repeat it.
 func TestAlertOfShortJobs(t *testing.T) {
 	cfg, told := testConfig(t.TempDir()), filepath.Join(t.TempDir(), "told")
 	cfg.Alert, cfg.AlertLevel = "cat >> '"+told+"'", record.Error

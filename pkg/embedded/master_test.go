@@ -85,7 +85,8 @@ func TestRecordsOfManyWorkers(t *testing.T) {
 	}
 }
 
-// A master is closed and started again: the same port, tokens, store and files. What Close has not told of is in the log.
+// A master that is closed and restarted has the same port, tokens, store and files. If Close returns nil, the records so far
+// are in the log.
 func TestRestart(t *testing.T) {
 	for _, delivery := range []string{collector.DeliveryDirect, collector.DeliveryStream} {
 		t.Run(delivery, func(t *testing.T) {
@@ -138,8 +139,7 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// A worker that outlives its master neither hangs at its end nor loses anything,
-// also when it does what everybody does: defer pub.Close(ctx).
+// A worker that outlives its master neither hangs at exit nor loses records, even with the usual defer pub.Close(ctx).
 func TestWorkerOutlivesItsMaster(t *testing.T) {
 	dir := t.TempDir()
 	first := start(t, testConfig(dir))
@@ -161,7 +161,7 @@ func TestWorkerOutlivesItsMaster(t *testing.T) {
 	if _, ok := find(all, func(e entry) bool { return e.Msg == "said to nobody" }); !ok {
 		t.Error("the next master did not deliver it")
 	}
-	// It was closed; nobody has died.
+	// The worker closed its publisher, so no death is logged.
 	if e, ok := find(all, func(e entry) bool { return e.DeadRun != "" }); ok {
 		t.Errorf("a death was told: %+v", e)
 	}
@@ -170,7 +170,7 @@ func TestWorkerOutlivesItsMaster(t *testing.T) {
 func TestCloseTellsWhatIsUndelivered(t *testing.T) {
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
-	// A worker that is stopped: its buffer is locked and full, and nobody sends.
+	// Simulate a stopped worker: its buffer is locked and holds records, and no process sends them.
 	id := record.Identity{App: "etl", Worker: "w9", Run: wire.NewRun()}
 	r, err := ring.Create(filepath.Join(layout.State(dir, layout.Buffers), ring.FileName(id)), 64<<10, ring.Owner{Identity: id, Prefix: "logs"})
 	if err != nil {
@@ -184,7 +184,7 @@ func TestCloseTellsWhatIsUndelivered(t *testing.T) {
 		}
 		line.Free()
 	}
-	// What the collector says of its own start is not what this Close is to leave undone.
+	// Wait for the collector's start record, so that it is not among what this Close leaves unwritten.
 	eventually(t, dir, func(all []entry) bool { return len(all) == 1 })
 	ctx, cancel := context.WithTimeout(context.Background(), 50*time.Millisecond)
 	defer cancel()
@@ -206,7 +206,7 @@ func TestCloseTellsWhatIsUndelivered(t *testing.T) {
 		t.Errorf("%d records in the log", got)
 	}
 
-	// Now it dies. The next master delivers what it held.
+	// Now the worker dies. The next master delivers its buffer.
 	if err := r.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -227,7 +227,7 @@ func TestCloseTellsWhatIsUndelivered(t *testing.T) {
 	}
 }
 
-// A worker that is slow to deliver is waited for beyond CloseTimeout, as long as it gets on.
+// Close waits for a slow worker beyond CloseTimeout, as long as it makes progress.
 func TestCloseWaitsAsLongAsRecordsArrive(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t.TempDir())
@@ -289,8 +289,7 @@ func TestValidateFindsEverything(t *testing.T) {
 	}
 }
 
-// What the user of the nats program has in the environment must not get between
-// a worker and its master.
+// Environment variables for the nats CLI must not affect a worker's connection to its master.
 func TestWorkerEnvIsEnough(t *testing.T) {
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
@@ -311,7 +310,7 @@ func TestWorkerEnvIsEnough(t *testing.T) {
 	}
 }
 
-// `collector stats` and `healthcheck` find every master by its log directory.
+// "logbraid stats" and "logbraid healthcheck" find every master by its log directory.
 func TestMasterAnswersForItsDirectory(t *testing.T) {
 	needs.Sockets(t)
 	dir := t.TempDir()

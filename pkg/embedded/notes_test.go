@@ -24,7 +24,7 @@ func TestDeathsWhileMastersAreKilled(t *testing.T) {
 	env := m.WorkerEnv("w1")
 	must(t, m.Close(bounded(t)))
 	random := rand.New(rand.NewPCG(1, 2))
-	deaths := map[int]int{} // by process id: kills less records
+	deaths := map[int]int{} // by process ID: kills minus records
 	for round := range long.Or(3, 65) {
 		master := startRole(t, "master", "LOGBRAID_DIR="+dir)
 		master.line()
@@ -92,7 +92,8 @@ func TestDeathIsNotRepeated(t *testing.T) {
 	}
 }
 
-// Two logs share a local disk for their buffers. What one has left there reaches its own log, also after the setting has changed.
+// Two logs share a local disk for their buffers. Each one's leftover buffers reach its own log, even after the setting has
+// changed.
 func TestBuffersOnALocalDisk(t *testing.T) {
 	t.Parallel()
 	disk, ours, other := t.TempDir(), testConfig(t.TempDir()), testConfig(t.TempDir())
@@ -115,7 +116,7 @@ func TestBuffersOnALocalDisk(t *testing.T) {
 	}
 }
 
-// Old and new workers go on logging after the log directory was taken away.
+// Old and new workers keep logging after the log directory is deleted.
 func TestDirectoryDeletedUnderMaster(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "logs")
@@ -125,7 +126,7 @@ func TestDirectoryDeletedUnderMaster(t *testing.T) {
 	must(t, old.Flush(bounded(t)))
 	must(t, os.Rename(dir, dir+".gone"))
 	eventually(t, dir+".gone", func([]entry) bool { return !m.state.deleted() })
-	must(t, m.server.restart()) // everybody has to show a token again
+	must(t, m.server.restart()) // every client must authenticate again
 	for _, pub := range []*publisher.Publisher{old, remote(t, m, "new")} {
 		pub.Logger("work").Info("after")
 		must(t, pub.Close(bounded(t)))

@@ -10,7 +10,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
 
-// On loopback the page is open and says so, or needs a token that is new at each start. Probes and metrics need none.
+// On loopback the page is either open, which is reported, or needs a token that is new at each start. Probes and metrics
+// need none.
 func TestPageTokenOnLoopback(t *testing.T) {
 	dir, tokens := t.TempDir(), map[string]bool{}
 	for _, auth := range []bool{false, true, true} {

@@ -16,8 +16,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
-// What a reader finds in the log directory is all that it needs: live in direct delivery, from the beginning in
-// stream delivery.
+// The log directory has everything that a reader needs to connect. It reads live in direct delivery, and from the beginning
+// in stream delivery.
 func TestReader(t *testing.T) {
 	for _, delivery := range []string{collector.DeliveryDirect, collector.DeliveryStream} {
 		t.Run(delivery, func(t *testing.T) {
@@ -69,7 +69,7 @@ func TestReader(t *testing.T) {
 	}
 }
 
-// A reader says nothing: not as a worker, not in the inbox of one, and it asks nothing of the server that changes it.
+// A reader may not publish as a worker or to a worker's inbox, and may not make requests that change the server.
 func TestReaderSaysNothing(t *testing.T) {
 	for _, stream := range []string{"", "LOGS"} {
 		g := newGate(t)

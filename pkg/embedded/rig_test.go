@@ -21,7 +21,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
 )
 
-// TestMain makes this binary the other processes that some tests need.
+// TestMain lets this binary act as the other processes that some tests need.
 func TestMain(m *testing.M) {
 	switch role := os.Getenv("EMBEDDED_TEST_ROLE"); role {
 	case "":
@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// otherRoles are those that a test's own file has.
+// otherRoles are the roles that individual test files define.
 var otherRoles = map[string]func(){}
 
 // roleMaster starts $SCRIPT, if there is one, and waits to be killed.
@@ -53,7 +53,7 @@ func roleMaster() {
 	_, _ = bufio.NewReader(os.Stdin).ReadString('\n')
 }
 
-// roleWorker logs ten records and then ends as it is told.
+// roleWorker logs ten records and then ends in the way that role names.
 func roleWorker(role string) {
 	pub, err := publisher.FromEnv()
 	if err != nil {
@@ -80,7 +80,7 @@ func roleWorker(role string) {
 	os.Exit(0)
 }
 
-// process is this binary in another role, with a line of its output at hand.
+// process is this binary running in another role. Its output can be read line by line.
 type process struct {
 	t     *testing.T
 	cmd   *exec.Cmd
@@ -132,7 +132,7 @@ func testConfig(dir string) Config {
 	return Config{Dir: dir, App: "etl", Handlers: []string{"json://" + filepath.ToSlash(dir) + "/app.jsonl"}}
 }
 
-// restartable gives the server a port that nobody else gets while it is down.
+// restartable gives the server a port that no other process gets while it is down.
 func restartable(t *testing.T, cfg Config) Config {
 	t.Helper()
 	cfg.Port = freeport.Get(t)
@@ -149,7 +149,7 @@ func start(t *testing.T, cfg Config) *Master {
 	return m
 }
 
-// remote is a publisher that comes in from outside, as a worker would.
+// remote returns a publisher that connects over TCP, as a worker would.
 func remote(t *testing.T, m *Master, name string) *publisher.Publisher {
 	t.Helper()
 	env := environment(m.WorkerEnv(name))
@@ -181,7 +181,7 @@ func environment(list []string) map[string]string {
 	return env
 }
 
-// guard is how long anything may take before a test believes that it hangs; no slow machine may reach it.
+// guard is the timeout after which a test counts as hung. It must be too long for a slow machine to reach.
 const guard = 2 * time.Minute
 
 func bounded(t *testing.T) context.Context {
@@ -190,7 +190,7 @@ func bounded(t *testing.T) context.Context {
 	return ctx
 }
 
-// entry is a line of the log, as anybody would read it.
+// entry is a line of the log, decoded as any JSON reader would.
 type entry struct {
 	Level, Logger, Msg, Error, Stack, App, Worker, Run string
 	Seq                                                uint64
@@ -238,7 +238,7 @@ func parseLog(t *testing.T, text []byte) []entry {
 	return all
 }
 
-// eventually reads the log until it holds what is looked for.
+// eventually polls the log until want returns true.
 func eventually(t *testing.T, dir string, want func([]entry) bool) []entry {
 	t.Helper()
 	deadline := time.Now().Add(guard)
@@ -246,7 +246,7 @@ func eventually(t *testing.T, dir string, want func([]entry) bool) []entry {
 	defer tick.Stop()
 	for {
 		text := readFile(t, filepath.Join(dir, "app.jsonl"))
-		// While the collector writes, a line may be there in part.
+		// While the collector writes, the last line may be incomplete.
 		all := parseLog(t, text[:bytes.LastIndexByte(text, '\n')+1])
 		if want(all) {
 			return all

@@ -31,14 +31,14 @@ type showErrors struct {
 	failed atomic.Pointer[time.Time]
 
 	mu    sync.Mutex
-	spent map[place]time.Time // when its allowance is whole again
+	spent map[callSite]time.Time // when its allowance is whole again
 }
 
-// A place is the call stack of a log call, deep enough to reach through a logging library into the program.
-type place [24]uintptr
+// A callSite is the call stack of a log call, deep enough to reach through a logging library into the program.
+type callSite [24]uintptr
 
 func (s *showErrors) wait() {
-	var from place
+	var from callSite
 	runtime.Callers(2, from[:])
 	if at := s.failed.Load(); at != nil && time.Since(*at) < showPause || !s.allow(from, time.Now()) {
 		return
@@ -58,8 +58,8 @@ func (s *showErrors) wait() {
 	}
 }
 
-// allow takes one wait from a place's allowance.
-func (s *showErrors) allow(from place, now time.Time) bool {
+// allow takes one wait from a call site's allowance.
+func (s *showErrors) allow(from callSite, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	debt := max(s.spent[from].Sub(now), 0) + showEvery
@@ -67,7 +67,7 @@ func (s *showErrors) allow(from place, now time.Time) bool {
 		return false
 	}
 	if s.spent == nil || len(s.spent) > maxPlaces {
-		s.spent = map[place]time.Time{}
+		s.spent = map[callSite]time.Time{}
 	}
 	s.spent[from] = now.Add(debt)
 	return true

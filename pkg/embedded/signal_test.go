@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// A worker that a signal has stopped is logged at info, so no other cause may pass for one.
+// A worker that a signal has stopped is logged at info, so no other cause may be mistaken for a signal.
 func TestOnlyASignalIsAShutdown(t *testing.T) {
 	signalled, stop := ossignal.NotifyContext(t.Context(), syscall.SIGUSR1)
 	defer stop()

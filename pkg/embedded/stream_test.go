@@ -24,7 +24,7 @@ func streamed(dir string) Config {
 	return cfg
 }
 
-// streamWorker is a publisher that comes in from outside with what WorkerEnv gives it.
+// streamWorker returns a publisher that connects over TCP with the settings from WorkerEnv.
 func streamWorker(t *testing.T, m *Master, name string) *publisher.Publisher {
 	t.Helper()
 	env := os.Environ()
@@ -51,7 +51,7 @@ func said(t *testing.T, dir, worker string) []string {
 	return all
 }
 
-// docs/guides/own-nats.md says how much room a stream needs: each record its line, each batch about 200 bytes more.
+// Checks the stream size documented in docs/guides/own-nats.md: each record's line, plus about 200 bytes for each batch.
 func TestStreamRoom(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "logs")
 	cfg := streamed(dir)
@@ -61,7 +61,7 @@ func TestStreamRoom(t *testing.T) {
 	const records = 200
 	for i := range records {
 		p.Logger("etl.load").Info("row loaded", slog.Int("rows", i))
-		if err := p.Flush(t.Context()); err != nil { // a batch of its own
+		if err := p.Flush(t.Context()); err != nil { // one batch for each record
 			t.Fatal(err)
 		}
 	}
@@ -133,7 +133,7 @@ func TestStreamCompressed(t *testing.T) {
 	}
 }
 
-// The server takes a stream whose meta files are damaged for absent. That is one gap, and not one in each later job.
+// The server treats a stream with damaged meta files as missing. That is one gap, not one in each later job.
 func TestStreamMetaFilesDamaged(t *testing.T) {
 	for name, damage := range map[string]func(stream string) error{
 		"garbled": func(stream string) error {

@@ -65,8 +65,8 @@ func (w *worker) tasks() (how *ending.ProcessEnd, named, cut *ending.State) {
 	return &end, named, cut
 }
 
-// diedLately reports whether a worker has just died, so that stopping others counts as its consequence.
-func (l *leftovers) diedLately() bool {
+// diedRecently reports whether a worker has just died, so that stopping others counts as its consequence.
+func (l *leftovers) diedRecently() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return time.Since(l.lastDeath) <= ending.CleanupWindow

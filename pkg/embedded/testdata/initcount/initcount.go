@@ -1,4 +1,4 @@
-// Package initcount stands for a package of the user's whose initializer has an effect: it adds a line to the file that
+// Package initcount simulates a user's package whose initializer has a side effect: it appends a line to the file that
 // INIT_COUNT names.
 package initcount
 
