@@ -14,8 +14,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// discarding is a publisher whose sender throws away what it would send: what is
-// left is what a log call costs its caller.
+// discarding returns a publisher whose sender discards its batches, so that only the caller's cost of a log call is
+// measured.
 func discarding(tb testing.TB, dir string) *Publisher {
 	tb.Helper()
 	cfg := Config{App: "etl", Worker: "w3", BufferDir: dir, Diagnostics: slog.New(slog.DiscardHandler)}.withDefaults()
@@ -40,7 +40,7 @@ func discarding(tb testing.TB, dir string) *Publisher {
 				p.sleep(idle, nil, p.held)
 				continue
 			}
-			time.Sleep(100 * time.Microsecond) // the way to the collector and back
+			time.Sleep(100 * time.Microsecond) // the round trip to the collector
 			p.ring.Release(b.Last)
 			p.over.progressed()
 		}
@@ -67,8 +67,7 @@ func emitOne(p *Publisher, now time.Time) {
 	p.emit(l)
 }
 
-// BenchmarkEmit is a whole record: three fields, encoded, into the buffer, the
-// sender woken; about 250 bytes.
+// BenchmarkEmit measures a whole record of about 250 bytes: encoding three fields, buffering it, and waking the sender.
 func BenchmarkEmit(b *testing.B) {
 	for _, kind := range []string{"memory", "file"} {
 		for _, goroutines := range []int{1, 2, 8} {
@@ -117,7 +116,7 @@ func TestEmitAllocatesNothing(t *testing.T) {
 	}
 }
 
-// BenchmarkFrontEnds is a call as programs write it, into a buffer file.
+// BenchmarkFrontEnds measures typical log calls, with a buffer file.
 func BenchmarkFrontEnds(b *testing.B) {
 	p := discarding(b, b.TempDir())
 	native, plain, w := p.Logger("etl.load"), slog.New(p.SlogHandler()), p.Writer(LineOptions{})

@@ -17,8 +17,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
-// A capture is the least that a publisher needs on the other side: a server in this process, and a
-// subscriber that keeps what comes and acknowledges it.
+// A capture is a minimal peer for a publisher: a server in this process, and a subscriber that stores and acknowledges
+// records.
 type capture struct {
 	mu    sync.Mutex
 	lines [][]byte
@@ -26,7 +26,7 @@ type capture struct {
 	held  chan struct{}     // nil, or closed when the subscriber may begin
 }
 
-// newCapture starts a publisher with a capture behind it.
+// newCapture starts a publisher that sends to a capture.
 func newCapture(t testing.TB, cfg Config) (*Publisher, *capture) {
 	t.Helper()
 	s := natsserver.Start(t, func(o *server.Options) { o.DontListen = true })
@@ -69,7 +69,7 @@ func (c *capture) take(m *nats.Msg) {
 	}
 	c.mu.Lock()
 	for line := range bytes.Lines(m.Data) {
-		// On a slow machine a batch comes again before its answer has arrived.
+		// On a slow machine a batch is resent before its acknowledgement arrives.
 		if tail, ok := jsonline.ScanTail(line); !ok || tail.Seq > c.last[b.Run] {
 			c.lines, c.last[b.Run] = append(c.lines, bytes.Clone(line)), tail.Seq
 		}
@@ -78,10 +78,10 @@ func (c *capture) take(m *nats.Msg) {
 	_ = m.Respond(wire.AppendAck(nil, wire.Ack{Kind: wire.AckCommitted, Run: b.Run, Seq: b.Last}))
 }
 
-// hold keeps the subscriber from taking anything for d: what has arrived then, somebody has waited for.
+// hold pauses the subscriber for d. A test that then finds a record knows that the log call waited for it.
 func (c *capture) hold(d time.Duration) { time.AfterFunc(d, c.holdUntil()) }
 
-// holdUntil keeps the subscriber from taking anything until release is called.
+// holdUntil pauses the subscriber until release is called.
 func (c *capture) holdUntil() (release func()) {
 	held := make(chan struct{})
 	c.mu.Lock()
@@ -90,7 +90,7 @@ func (c *capture) holdUntil() (release func()) {
 	return func() { close(held) }
 }
 
-// arrived returns the records that are here now, decoded by encoding/json.
+// arrived returns the records received so far, decoded by encoding/json.
 func (c *capture) arrived(t testing.TB) []map[string]any {
 	t.Helper()
 	c.mu.Lock()
@@ -126,7 +126,7 @@ func (c *capture) records(t testing.TB, p *Publisher) []map[string]any {
 	return all
 }
 
-// one is records where exactly one is expected.
+// one is like records, but expects exactly one.
 func (c *capture) one(t testing.TB, p *Publisher) map[string]any {
 	t.Helper()
 	all := c.records(t, p)
@@ -136,7 +136,7 @@ func (c *capture) one(t testing.TB, p *Publisher) map[string]any {
 	return all[0]
 }
 
-// has checks keys of a record; a nil value means that the key must not be there.
+// has checks keys of a record; a nil value means that the key must be absent.
 func has(t testing.TB, r map[string]any, want map[string]any) {
 	t.Helper()
 	for k, v := range want {

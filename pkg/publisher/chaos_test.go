@@ -12,9 +12,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Answers and messages are lost, batches refused and rejected, the server is
-// restarted, the buffer overflows, all at random: what is accepted arrives once
-// and in order, and the numbers agree to the last record.
+// At random, acknowledgements and messages are lost, batches are refused and rejected, the server restarts, and the buffer
+// overflows. Every accepted record arrives once and in order, and the counts agree exactly.
 func TestChaos(t *testing.T) {
 	blocks := 0
 	for seed := range uint64(6) {
@@ -86,13 +85,13 @@ func TestChaos(t *testing.T) {
 				last[rec.Logger] = i
 			}
 			s := p.Stats()
-			if told, _ := r.told(t); told != s.Dropped {
-				t.Errorf("told of %d, dropped %d", told, s.Dropped)
+			if reportedDrops, _ := r.reportedDrops(t); reportedDrops != s.Dropped {
+				t.Errorf("told of %d, dropped %d", reportedDrops, s.Dropped)
 			}
 			if cfg.BufferDir != "" {
 				noFiles(t, cfg.BufferDir)
 			}
-			c.mu.Lock() // a late copy of the last message may still come
+			c.mu.Lock() // a late copy of the last message may still arrive
 			defer c.mu.Unlock()
 			for _, b := range c.batches {
 				if b.Enc != "" {

@@ -18,7 +18,7 @@ func TestClock(t *testing.T) {
 	})
 }
 
-// Somebody sets the wall clock: here, by a base that is an hour off.
+// The wall clock is changed, simulated by a base that is an hour off.
 func TestClockNoticesThatTheTimeWasSet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var c clock

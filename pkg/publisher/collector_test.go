@@ -22,17 +22,17 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
-// limit is how long a test waits for what must happen: a guard against hanging, which no slow machine may reach.
+// limit is the timeout after which a test counts as hung. It must be too long for a slow machine to reach.
 const limit = 2 * time.Minute
 
-// natsServer is a real nats-server on loopback, on a port that a successor takes up.
+// natsServer is a real nats-server on loopback. It keeps its port over a restart.
 type natsServer struct {
 	t    testing.TB
 	port int
 	srv  *server.Server
 	max  int32
 
-	store string // of JetStream; "": without
+	store string // JetStream's directory; "" disables JetStream
 	conf  string // file, for startLimited
 }
 
@@ -68,8 +68,8 @@ const (
 	reject
 )
 
-// fakeCollector follows docs/reference/formats.md and keeps what it took: an implementation of
-// its own, so that it does not share the real one's mistakes.
+// fakeCollector follows docs/reference/formats.md and stores the records that it accepts. It is an independent
+// implementation, so that it does not share the real one's bugs.
 type fakeCollector struct {
 	t    testing.TB
 	nc   *nats.Conn
@@ -167,7 +167,7 @@ func (c *fakeCollector) take(m *nats.Msg) {
 		}
 		away := int64(b.First-1-r.last) - int64(before-r.dropped)
 		if b.First <= r.last {
-			away = 0 // an older copy had a part of it
+			away = 0 // the batch overlaps an earlier one
 		}
 		if away < 0 {
 			c.t.Errorf("batch %+v after last %d, dropped %d: the numbers contradict each other", b, r.last, r.dropped)
@@ -192,7 +192,7 @@ func (c *fakeCollector) take(m *nats.Msg) {
 	}
 }
 
-// barrier returns when the collector has taken all that the server has.
+// barrier returns when the collector has received all that the server has.
 func (c *fakeCollector) barrier() {
 	c.t.Helper()
 	taken := make(chan struct{})
@@ -202,12 +202,12 @@ func (c *fakeCollector) barrier() {
 	<-taken
 }
 
-// await waits until ok, which may look at everything.
+// await waits until ok returns true. ok is called with c.mu held.
 func (c *fakeCollector) await(what string, ok func() bool) {
 	c.t.Helper()
 	end := time.Now().Add(limit)
 	timer := time.AfterFunc(limit, func() {
-		c.mu.Lock() // not between the look at the clock and the wait
+		c.mu.Lock() // so that the broadcast cannot fall between the deadline check and Wait
 		defer c.mu.Unlock()
 		c.changed.Broadcast()
 	})
@@ -232,7 +232,7 @@ func (c *fakeCollector) run(id record.Identity) *fakeRun {
 	return r
 }
 
-// check is for a run that was closed: seqs in order, none twice, none missing that was not counted.
+// check verifies a closed run: seqs in order, none twice, and none missing that was not counted.
 func (c *fakeCollector) check(p *publisher.Publisher) *fakeRun {
 	c.t.Helper()
 	r := c.run(p.Identity())
@@ -254,8 +254,8 @@ func (c *fakeCollector) check(p *publisher.Publisher) *fakeRun {
 	return r
 }
 
-// told sums up the records that tell of drops.
-func (r *fakeRun) told(t testing.TB) (count uint64, records int) {
+// reportedDrops sums the records that report drops.
+func (r *fakeRun) reportedDrops(t testing.TB) (count uint64, records int) {
 	t.Helper()
 	for _, l := range r.lines {
 		rec, err := record.Parse([]byte(strings.TrimSuffix(l, "\n")))
@@ -275,7 +275,7 @@ func (r *fakeRun) told(t testing.TB) (count uint64, records int) {
 	return count, records
 }
 
-// config is one with which tests do not wait long.
+// config returns a configuration with short timeouts.
 func config(b *natsServer) publisher.Config {
 	return publisher.Config{
 		App: "etl", Worker: "w 3", NATS: natsconn.Config{URL: b.url()},

@@ -13,15 +13,15 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// What is compressed is the same lines. Whatever is sent again, because its answer was lost or the
-// batch refused, is the same to the byte.
+// Compressed batches hold the same lines. A batch that is resent, after a lost acknowledgement or a refusal, is identical
+// byte for byte.
 func TestCompressed(t *testing.T) {
 	b := startServer(t)
 	const records = 5000
 	cfg := config(b)
 	cfg.Batch, cfg.MaxRecord, cfg.BatchCompression = 16<<10, 4<<10, "s2"
 	p := open(t, cfg)
-	for range records { // before anybody takes any, so that batches are full
+	for range records { // before a collector runs, so that batches are full
 		p.Logger("test").Info(strings.Repeat("m", 100))
 	}
 	sent := map[[2]uint64][]byte{}
@@ -36,7 +36,7 @@ func TestCompressed(t *testing.T) {
 		if batch.End {
 			return commit
 		}
-		if batch.Count >= 30 { // one of a few records may be too short: the first, and the last
+		if batch.Count >= 30 { // the first and last batch may be too small to compress
 			lines, err := s2.Decode(nil, payload)
 			if batch.Enc != wire.S2 || err != nil || len(payload) > len(lines)/4 {
 				t.Errorf("%+v: %d bytes, %v", batch, len(payload), err)
@@ -56,7 +56,7 @@ func TestCompressed(t *testing.T) {
 	}
 }
 
-// What does not get shorter goes as it is: a single record, and what has no pattern.
+// A batch that compression does not shrink is sent uncompressed: a single record, or random data.
 func TestNotWorthCompressing(t *testing.T) {
 	b := startServer(t)
 	c := collect(t, b, nil)
@@ -85,7 +85,7 @@ func TestNotWorthCompressing(t *testing.T) {
 	}
 }
 
-// Whoever cannot read blocks gets lines: a collector of before must cost no record.
+// A collector that cannot read blocks gets plain lines: an older collector must not cause any loss.
 func TestCompressedIsRejected(t *testing.T) {
 	b := startServer(t)
 	blocks := 0

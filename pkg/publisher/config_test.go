@@ -19,7 +19,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Everything that is wrong is told at once, each with its variable.
+// All invalid settings are reported at once, each with its variable.
 func TestProblemsAllAtOnce(t *testing.T) {
 	_, err := New(Config{
 		App:          strings.Repeat("a", maxName+1),
@@ -79,7 +79,7 @@ func TestConfigFromEnv(t *testing.T) {
 	}
 }
 
-// A newer master may have set it, so a worker goes on.
+// A newer master may have set the variable, so a worker continues.
 func TestUnknownVariableIsAWarning(t *testing.T) {
 	cfg, err := ConfigFromEnv([]string{"LOGBRAID_BUFER_DIR=x"})
 	if err != nil {
@@ -93,7 +93,7 @@ func TestUnknownVariableIsAWarning(t *testing.T) {
 	}
 }
 
-// What docs/reference/settings.md calls the default is what an unset variable comes to.
+// An unset variable has the default that docs/reference/settings.md documents.
 func TestDefaultsAreAsDocumented(t *testing.T) {
 	var documented Config
 	var environ []string
@@ -143,8 +143,7 @@ func TestConsole(t *testing.T) {
 	}
 }
 
-// A name that takes more than its usual room at the end of a line leaves less to
-// the record, and still fits.
+// A name that makes the line's tail unusually long leaves less room for the record, and the line still fits.
 func TestLongNames(t *testing.T) {
 	var out bytes.Buffer
 	name := strings.Repeat("\x01", maxName) // six bytes each in JSON

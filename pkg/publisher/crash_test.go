@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// The drops of a process that was killed before it could tell of them.
+// Drops are reported even if the process is killed before it can report them.
 func TestKilledWhileShedding(t *testing.T) {
 	b := startServer(t)
 	dir := t.TempDir()
@@ -24,10 +24,10 @@ func TestKilledWhileShedding(t *testing.T) {
 	c := collect(t, b, nil)
 	report := drain(t, dir, b)
 	_, r := c.only()
-	told, records := r.told(t)
-	if told != dropped || r.dropped != dropped || records == 0 || r.last != 5000+uint64(records) || !r.ended || r.lost != 0 || report.Runs[0].Dropped != dropped {
+	reportedDrops, records := r.reportedDrops(t)
+	if reportedDrops != dropped || r.dropped != dropped || records == 0 || r.last != 5000+uint64(records) || !r.ended || r.lost != 0 || report.Runs[0].Dropped != dropped {
 		t.Errorf("dropped %d, told of %d in %d records; last %d, dropped %d, lost %d, ended %v; %+v",
-			dropped, told, records, r.last, r.dropped, r.lost, r.ended, report)
+			dropped, reportedDrops, records, r.last, r.dropped, r.lost, r.ended, report)
 	}
 }
 
@@ -62,8 +62,8 @@ func TestCrashOutput(t *testing.T) {
 	}
 }
 
-// A drainer that sends the crash record and dies before it can remove the files
-// is followed by one that sends the same under the same seq.
+// If a drainer sends the crash record and dies before it removes the files, the next one sends the same record under the
+// same seq.
 func TestCrashRecordOnce(t *testing.T) {
 	b := startServer(t)
 	var mu sync.Mutex

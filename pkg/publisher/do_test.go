@@ -58,7 +58,7 @@ func TestDoFields(t *testing.T) {
 	}
 }
 
-// A modelTask is a call of Do in a goroutine of its own, which ends by running the function that it is sent.
+// A modelTask is a call of Do in its own goroutine. It ends by running the function that is sent to it.
 type modelTask struct {
 	ctx    context.Context
 	fields string

@@ -1,7 +1,7 @@
 // Package publisher delivers a program's records to one log shared by many processes, in order and each exactly once. A
 // worker process uses it instead of a log file of its own.
 //
-//	pub, err := publisher.FromEnv() // the environment says where the log is
+//	pub, err := publisher.FromEnv() // configured by the environment
 //	if err != nil {
 //		fmt.Fprintln(os.Stderr, err)
 //		os.Exit(2)
@@ -60,3 +60,48 @@
 //
 // [guide to Go loggers]: https://github.com/logbraid/logbraid/blob/main/docs/guides/go-loggers.md
 package publisher
+
+// The path of a record through this package:
+//
+//	slog.go, logrus.go, logger.go, writer.go  a log call becomes an encode.Line
+//	publisher.go                              accept receives it
+//	overflow.go                               it goes into the buffer, waits for room, or is dropped
+//	sender.go                                 one goroutine sends the buffered records
+//	flush.go                                  calls that wait until it is acknowledged
+//	fallback.go                               the console gets records that can be neither delivered nor stored
+//
+// More of the front ends:
+//
+//	root.go, exception.go        the package-level log functions; logging an error with its stack
+//	logrus_format.go             making a logrus record after all hooks, and silencing logrus's own output
+//	stdlog.go                    recognising calls from package log, such as log.Fatal
+//	writer_console.go            recognising the multi-line events of console loggers such as zap's
+//	intake.go                    the entry point for logbraid's own internal packages
+//	context.go, clock.go         a record's fields from its context; its time
+//	levels.go, levels_remote.go  levels by logger name; their temporary overrides by "logbraid level"
+//	replace.go, replace_text.go  Config.ReplaceAttr, for JSON and for text
+//
+// Start and end:
+//
+//	config.go, join.go  Config and its validation; completing it from a join token
+//	env.go, main.go     the process's shared publisher; Main
+//	otheruser.go        logging through standard error if the master's files are not accessible
+//	close.go            Close
+//	crash.go            capturing panics and the runtime's crash output
+//	deprecated.go       names that are kept for compatibility
+//
+// Delivery:
+//
+//	buffer.go                   creating the buffer, and watching its file
+//	fleet.go                    the batching interval, which grows with the number of busy workers
+//	leftovers.go                delivering the buffers of dead workers
+//	stats.go                    the counters
+//	console.go                  single-process mode, without a server
+//	stderr_*.go                 standard error, and whether a supervisor logs it
+//	unlogged.go, unlogged_*.go  output that the supervisor does not log
+//
+// Tasks:
+//
+//	do.go            Do, and the process's open tasks
+//	tasks_answer.go  replying to "logbraid tasks"
+//	tasks_stuck.go   warning of tasks that run too long

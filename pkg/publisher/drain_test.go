@@ -48,7 +48,7 @@ func tryDrain(t testing.TB, dir string, b *natsServer) (sender.Report, error) {
 	return sender.Drain(within(t, limit), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
 }
 
-// only returns the one run that the collector knows.
+// only returns the collector's single run.
 func (c *fakeCollector) only() (string, *fakeRun) {
 	c.t.Helper()
 	c.mu.Lock()
@@ -71,8 +71,8 @@ func parse(t testing.TB, line string) record.Record {
 	return rec
 }
 
-// complete proves that everything that was accepted is there once, in order, and
-// that the numbers are exact to the end of the run.
+// complete checks that every accepted record has arrived once, in order, and that the counts are exact to the end of the
+// run.
 func complete(t testing.TB, r *fakeRun, accepted []string) {
 	t.Helper()
 	got := map[string]bool{}
@@ -127,8 +127,8 @@ func TestKilledUnderLoad(t *testing.T) {
 	}
 }
 
-// While the owner lives, nobody takes its file; a drainer that is killed in the
-// middle leaves it to the next; of two at once, one does the work.
+// No drainer takes a live owner's file. A drainer that is killed midway leaves the file to the next. Of two concurrent
+// drainers, one does the work.
 func TestDrainers(t *testing.T) {
 	b := startServer(t)
 	var mu sync.Mutex
@@ -137,7 +137,7 @@ func TestDrainers(t *testing.T) {
 		mu.Lock()
 		defer mu.Unlock()
 		if deaf {
-			return loseAck // written, but nobody is told
+			return loseAck // written, but not acknowledged
 		}
 		return commit
 	})
@@ -154,7 +154,7 @@ func TestDrainers(t *testing.T) {
 	rest, _ := w.wait()
 	accepted = append(accepted, rest...)
 
-	// What the dead one had sent has arrived when the server knows that it is gone.
+	// Everything that the dead drainer sent has arrived once the server has noticed its disconnect.
 	for deadline := time.Now().Add(limit); b.srv.NumClients() > 1; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("%d connections, not the collector's alone", b.srv.NumClients())
@@ -195,7 +195,7 @@ func TestDrainRefusesSettings(t *testing.T) {
 	}
 }
 
-// A process that ends without Close loses nothing, though nobody takes its records at first.
+// A process that ends without Close loses nothing, even if no collector runs at first.
 func TestDrainWithDeadline(t *testing.T) {
 	b := startServer(t)
 	dir := t.TempDir()
@@ -213,7 +213,7 @@ func TestDrainWithDeadline(t *testing.T) {
 	noFiles(t, dir) // the empty crash output included
 }
 
-// A buffer that nobody takes, because its subject is no longer read, holds up no other.
+// A buffer that cannot be delivered, because its subject is no longer read, does not block the others.
 func TestUndeliverableBufferBlocksNoOther(t *testing.T) {
 	b := startServer(t)
 	dir := t.TempDir()
@@ -236,7 +236,7 @@ func TestUndeliverableBufferBlocksNoOther(t *testing.T) {
 	}
 }
 
-// A run that is shorter than the delivery of what an earlier one left waits for it when it closes.
+// If a run ends before an earlier run's buffer is drained, Close waits for the drain.
 func TestCloseAwaitsTheDrain(t *testing.T) {
 	b := startServer(t)
 	dir := t.TempDir()
@@ -244,7 +244,7 @@ func TestCloseAwaitsTheDrain(t *testing.T) {
 	leftover(t, dir, earlier, "logs", 1)
 	lost := false
 	c := collect(t, b, func(_ int, batch wire.Batch, _ []byte) fate {
-		if batch.Run == earlier.Run && !lost { // which takes a second until it is sent again
+		if batch.Run == earlier.Run && !lost { // it is resent after a second
 			lost = true
 			return loseMessage
 		}
@@ -263,7 +263,7 @@ func TestCloseAwaitsTheDrain(t *testing.T) {
 	noFiles(t, dir)
 }
 
-// Each sibling dies only after the one before was delivered, so at least the second needs another look.
+// Each sibling dies only after the previous one's buffer was delivered, so at least the second needs another scan.
 func TestLivingWorkerDeliversLaterLeftovers(t *testing.T) {
 	b := startServer(t)
 	sent := make(chan string, 100)
@@ -300,7 +300,7 @@ func TestLivingWorkerDeliversLaterLeftovers(t *testing.T) {
 	}
 }
 
-// It waits no longer than Close may, nor for a file that nobody takes, and what it leaves stays for the next start.
+// Close waits for a drain no longer than its deadline, and not for an undeliverable file. The rest stays for the next start.
 func TestCloseGivesTheDrainUp(t *testing.T) {
 	for name, c := range map[string]struct {
 		patience time.Duration
@@ -356,7 +356,7 @@ func TestCloseGivesTheDrainUp(t *testing.T) {
 	}
 }
 
-// Damage costs the records that it hit, is reported, and the file is kept.
+// Only the damaged records are lost. The damage is reported, and the file is kept.
 func TestDrainDamaged(t *testing.T) {
 	b := startServer(t)
 	dir := t.TempDir()

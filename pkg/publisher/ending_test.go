@@ -39,7 +39,7 @@ func withSlog() *publisher.Publisher {
 var endings = map[string]struct {
 	run   func(ctx context.Context)
 	level record.Level // at which it is in the log, if there is a collector; 0: it may be on standard error
-	ends  bool         // all runs
+	ends  bool         // every run must be closed
 }{
 	"log.Fatal after Close": {run: func(ctx context.Context) { withSlog().Close(ctx); log.Fatal("the reason") }},
 	"slog.Error, os.Exit":   {run: func(context.Context) { withSlog(); slog.Error("the reason") }},
@@ -142,7 +142,7 @@ func TestReasonForTheEndIsSomewhere(t *testing.T) {
 	}
 }
 
-// A screen is a console that a test can read meanwhile.
+// A screen is a console that a test can read while it is written.
 type screen struct {
 	mu sync.Mutex
 	b  bytes.Buffer

@@ -18,8 +18,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// console is publisher.FromEnv for these examples: without a server, so that records go to the
-// console, and there without their time, which is never the same.
+// console replaces publisher.FromEnv in these examples. It has no server, so records go to the console, and it omits their
+// time, which varies.
 func console(cfg publisher.Config) *publisher.Publisher {
 	cfg.App, cfg.Worker, cfg.Console = "etl", "w1", untimed{os.Stdout}
 	pub, err := publisher.New(cfg)
@@ -37,8 +37,8 @@ func (u untimed) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// A worker: the master, or you, have set LOGBRAID_NATS_URL and the like. Without them the records go
-// to the console.
+// A worker. The master, or you, have set LOGBRAID_NATS_URL and related variables. Without them the records go to the
+// console.
 func Example() {
 	pub, err := publisher.FromEnv()
 	if err != nil {
@@ -122,7 +122,7 @@ func ExampleLogger_Error_stack() {
 	for _, file := range []string{"a.csv", "b.csv"} {
 		func() {
 			defer func() {
-				if v := recover(); v != nil { // the next file has its turn
+				if v := recover(); v != nil { // continue with the next file
 					log.Error("file skipped", slog.String("file", file), slog.Any("error", v), slog.String("stack", string(debug.Stack())))
 				}
 			}()
@@ -147,8 +147,7 @@ func ExamplePublisher_SetLevel() {
 	// info warn
 }
 
-// Which trial was it? The fields stand on every record of the process, and on what is logged about
-// its crash or death.
+// Fields identify the trial. They are on every record of the process, and on the record of its crash or death.
 func ExampleConfig_fields() {
 	pub := console(publisher.Config{Fields: "trial=17 fold=3"}) // or LOGBRAID_FIELDS
 	defer pub.Close(context.Background())
@@ -196,7 +195,7 @@ func ExampleConfig_contextAttrs() {
 	// INFO  [w1] request served trace_id=4bf92f3577b34da6
 }
 
-// What another program prints becomes records, a stack trace one of them.
+// Another program's output becomes records. A stack trace becomes a single record.
 func ExamplePublisher_Lines() {
 	pub := console(publisher.Config{})
 	defer pub.Close(context.Background())
@@ -261,7 +260,7 @@ func ExampleWithFields() {
 	// Output: INFO  [w1] epoch done loss=0.25 trial=17
 }
 
-// The program goes on printing its records, and a master that logs its output does not get them twice.
+// The program keeps printing its records, and a master that logs its output does not get them twice.
 func ExampleUnlogged() {
 	pub, err := publisher.FromEnv()
 	if err != nil {

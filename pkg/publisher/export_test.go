@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// SetAckTimeout makes lost answers cheap.
+// SetAckTimeout sets how soon a lost acknowledgement is retried.
 func SetAckTimeout(cfg *Config, d time.Duration) { cfg.ackTimeout = d }
 
-// SetDrainPatience is how long a drain may stand still while Close waits for it.
+// SetDrainPatience sets how long Close waits for a drain that makes no progress.
 func SetDrainPatience(cfg *Config, d time.Duration) { cfg.drain = d }
 
-// SenderEnded is closed when all that was logged is acknowledged, and the end of the run.
+// SenderEnded returns a channel that is closed when all records and the end of the run are acknowledged.
 func (p *Publisher) SenderEnded() <-chan struct{} { return p.done }
 
 // Abort closes p without waiting for the collector.
@@ -21,8 +21,8 @@ func Abort(p *Publisher) {
 	_ = p.close(ctx)
 }
 
-// Finished is closed when the buffer is.
+// Finished returns a channel that is closed when the buffer is closed.
 func (p *Publisher) Finished() <-chan struct{} { return p.finished }
 
-// SetLeftoverPause is the time between two looks for what others have left.
+// SetLeftoverPause sets the interval between two scans for dead workers' buffers.
 func SetLeftoverPause(cfg *Config, d time.Duration) { cfg.scanEvery = d }

@@ -7,9 +7,8 @@ import (
 	"testing/synctest"
 )
 
-// turns is a ring and its sender for a Flush: one record is admitted, and at the
-// n-th look at the progress, 1 being the first, it is acknowledged behind the look
-// (after) or before it.
+// turns simulates a ring and its sender for a Flush. One record is admitted. It is acknowledged during call number at of
+// progress, counting from 1: after the progress is read if after is set, otherwise before.
 type turns struct {
 	flushes  flushes
 	released uint64
@@ -30,7 +29,7 @@ func (s *turns) progress() (admitted, released uint64) {
 	return 1, released
 }
 
-// acknowledge is what the sender does, in its order: see Publisher.progressed.
+// acknowledge does what the sender does, in the same order; see Publisher.progressed.
 func (s *turns) acknowledge() {
 	s.released = 1
 	if s.flushes.n.Load() > 0 {
@@ -38,8 +37,8 @@ func (s *turns) acknowledge() {
 	}
 }
 
-// An acknowledgement that no other follows ends a Flush, whenever it comes. One
-// that were missed would leave the call waiting for ever: synctest ends such a test.
+// The last acknowledgement ends a Flush, whenever it arrives. If it were missed, the call would block forever, and synctest
+// would fail the test.
 func TestFlushMissesNoAcknowledgement(t *testing.T) {
 	for _, c := range []struct {
 		name  string
@@ -66,7 +65,7 @@ func TestFlushMissesNoAcknowledgement(t *testing.T) {
 	}
 }
 
-// The end of the wait and the acknowledgement come together: then it counts.
+// An acknowledgement that arrives just as the wait ends counts.
 func TestFlushEnds(t *testing.T) {
 	cause := errors.New("the test's")
 	canceled, cancel := context.WithCancelCause(context.Background())

@@ -109,7 +109,7 @@ func (m masked) LogValue() slog.Value { return slog.StringValue(m.text) }
 func (f formatted) String() string           { return f.text }
 func (formatted) Format(s fmt.State, _ rune) { fmt.Fprint(s, "***") }
 
-// Where methods compete, the one counts that the user's logger would call.
+// If a value has several formatting methods, the one that the user's logger would call is used.
 func TestCompetingMethodsStillHide(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	l, _ := newLogrus()

@@ -13,21 +13,21 @@ import (
 )
 
 func init() {
-	intake.Of = func(p any) intake.Intake { return &inside{p: p.(*Publisher)} }
-	intake.TasksOf = func(p any) intake.Tasks { return &inside{p: p.(*Publisher)} }
+	intake.Of = func(p any) intake.Intake { return &intakeAdapter{p: p.(*Publisher)} }
+	intake.TasksOf = func(p any) intake.Tasks { return &intakeAdapter{p: p.(*Publisher)} }
 	intake.LendDefault = func(p any) func() { return lendDefault(p.(*Publisher)) }
 	intake.ForWrapper = func(cfg any) { cfg.(*Config).wrapper = true }
 }
 
-// inside implements [intake.Intake] and [intake.Tasks].
-type inside struct {
+// intakeAdapter implements [intake.Intake] and [intake.Tasks].
+type intakeAdapter struct {
 	p      *Publisher
 	resume uint64 // Throttle waits once this many records are acknowledged
 
 	withheld atomic.Pointer[encode.Line] // for Failed
 }
 
-func (in *inside) Emit(l *encode.Line, attrs []slog.Attr) {
+func (in *intakeAdapter) Emit(l *encode.Line, attrs []slog.Attr) {
 	switch {
 	case !in.p.filtered(l):
 		if l.Level() >= record.Error {
@@ -44,13 +44,13 @@ func (in *inside) Emit(l *encode.Line, attrs []slog.Attr) {
 	}
 }
 
-func (in *inside) withhold(l *encode.Line) {
+func (in *intakeAdapter) withhold(l *encode.Line) {
 	if last := in.withheld.Swap(l); last != nil {
 		last.Free()
 	}
 }
 
-func (in *inside) Failed() {
+func (in *intakeAdapter) Failed() {
 	if l := in.withheld.Swap(nil); l != nil {
 		in.p.emit(l)
 	}
@@ -59,7 +59,7 @@ func (in *inside) Failed() {
 // throttleTimeout is how long a collector may be silent before it counts as unavailable.
 const throttleTimeout = time.Second
 
-func (in *inside) Throttle() {
+func (in *intakeAdapter) Throttle() {
 	p := in.p
 	if p.cfg.Buffer != Unlimited || !p.up.Load() || p.ring.UsedAbout() < segmentSize/4 {
 		return
@@ -78,11 +78,11 @@ func (in *inside) Throttle() {
 	}
 }
 
-func (in *inside) MaxRecord() int { return in.p.cfg.MaxRecord }
+func (in *intakeAdapter) MaxRecord() int { return in.p.cfg.MaxRecord }
 
-func (in *inside) CloseTimeout() time.Duration { return in.p.cfg.CloseTimeout }
+func (in *intakeAdapter) CloseTimeout() time.Duration { return in.p.cfg.CloseTimeout }
 
-func (in *inside) GaveUp() bool {
+func (in *intakeAdapter) GaveUp() bool {
 	select {
 	case <-in.p.abort:
 		return true
@@ -91,14 +91,14 @@ func (in *inside) GaveUp() bool {
 	}
 }
 
-func (in *inside) BufferPath() string {
+func (in *intakeAdapter) BufferPath() string {
 	if in.p.ring == nil {
 		return ""
 	}
 	return in.p.ring.Path()
 }
 
-func (in *inside) WatchLevels(watch func(map[string]record.Level) string) {
+func (in *intakeAdapter) WatchLevels(watch func(map[string]record.Level) string) {
 	r := &in.p.remote
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -106,8 +106,8 @@ func (in *inside) WatchLevels(watch func(map[string]record.Level) string) {
 	r.watch()
 }
 
-func (in *inside) AnswerWith(open func() map[int]task.Table) { in.p.tasks.watched.Store(&open) }
+func (in *intakeAdapter) AnswerWith(open func() map[int]task.Table) { in.p.tasks.watched.Store(&open) }
 
-func (in *inside) StuckAfter() time.Duration { return in.p.cfg.StuckAfter }
+func (in *intakeAdapter) StuckAfter() time.Duration { return in.p.cfg.StuckAfter }
 
-func (in *inside) WarnStuck(fields []slog.Attr) { in.p.warnStuck(fields) }
+func (in *intakeAdapter) WarnStuck(fields []slog.Attr) { in.p.warnStuck(fields) }

@@ -24,8 +24,8 @@ type levelSet struct {
 
 	mu  sync.Mutex              // of the rest, and serialises writers
 	own map[string]record.Level // of this program
-	// lent are temporary overrides of the program's own levels; see remoteLevels.
-	lent []map[string]record.Level
+	// overrides temporarily replace the program's own levels; see remoteLevels.
+	overrides []map[string]record.Level
 }
 
 // A levelTable is one state of a levelSet. It never changes.
@@ -78,18 +78,18 @@ func (s *levelSet) set(levels map[string]record.Level) {
 	s.changedLocked()
 }
 
-// lend replaces what is lent; the last of them comes first.
-func (s *levelSet) lend(lent []map[string]record.Level) {
+// setOverrides replaces the overrides. Later ones take precedence.
+func (s *levelSet) setOverrides(overrides []map[string]record.Level) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.lent = lent
+	s.overrides = overrides
 	s.changedLocked()
 }
 
 func (s *levelSet) changedLocked() {
 	names := map[string]record.Level{}
 	maps.Copy(names, s.own)
-	for _, levels := range s.lent {
+	for _, levels := range s.overrides {
 		maps.Copy(names, levels)
 	}
 	maps.DeleteFunc(names, func(_ string, level record.Level) bool { return level == 0 })

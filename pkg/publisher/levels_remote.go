@@ -25,7 +25,7 @@ type remoteLevels struct {
 	inForce    []remoteChange
 	expiry     *time.Timer
 	sharers    []*Publisher         // whose front ends log through p
-	watch      func() (note string) // is called after each change; the note goes into the answer
+	watch      func() (note string) // is called after each change; the note goes into the record of the change
 }
 
 type remoteChange struct {
@@ -111,9 +111,9 @@ func (r *remoteLevels) replaceLocked(inForce []remoteChange, now time.Time) {
 	if len(begun)+len(ended) == 0 {
 		return
 	}
-	r.lendLocked(r.p)
+	r.pushOverridesLocked(r.p)
 	for _, p := range r.sharers {
-		r.lendLocked(p)
+		r.pushOverridesLocked(p)
 	}
 	var note slog.Attr
 	if r.watch != nil {
@@ -122,15 +122,15 @@ func (r *remoteLevels) replaceLocked(inForce []remoteChange, now time.Time) {
 		}
 	}
 	for _, c := range begun {
-		r.answer("level changed", c, slog.Duration("for", c.end.Sub(now).Round(time.Second)), note)
+		r.logChange("level changed", c, slog.Duration("for", c.end.Sub(now).Round(time.Second)), note)
 	}
 	for _, c := range ended {
-		r.answer("level changed back", c)
+		r.logChange("level changed back", c)
 	}
 }
 
-// answer logs a change, whatever the levels are now. It belongs to this run and starts no other.
-func (r *remoteLevels) answer(msg string, c remoteChange, more ...slog.Attr) {
+// logChange logs a change, whatever the levels are now. It belongs to this run and starts no other.
+func (r *remoteLevels) logChange(msg string, c remoteChange, more ...slog.Attr) {
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Warn, wire.OwnLogger, msg)
 	line.Prefix(r.p.fields)
@@ -149,15 +149,15 @@ func (r *remoteLevels) share(p *Publisher) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.sharers = append(r.sharers, p)
-	r.lendLocked(p)
+	r.pushOverridesLocked(p)
 }
 
-func (r *remoteLevels) lendLocked(p *Publisher) {
-	lent := make([]map[string]record.Level, len(r.inForce))
+func (r *remoteLevels) pushOverridesLocked(p *Publisher) {
+	overrides := make([]map[string]record.Level, len(r.inForce))
 	for i, c := range r.inForce {
-		lent[i] = c.levels
+		overrides[i] = c.levels
 	}
-	p.levels.lend(lent)
+	p.levels.setOverrides(overrides)
 	p.logrus.follow()
 }
 

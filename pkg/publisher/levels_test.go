@@ -172,7 +172,7 @@ func TestLevelsFromTheEnvironment(t *testing.T) {
 	}
 }
 
-// What two collectors have changed holds side by side, each until its time is over or an empty list ends all.
+// Level changes from two collectors apply together, each until it expires or an empty list ends all.
 func TestLevelsOfSeveralCollectors(t *testing.T) {
 	p, _ := newCapture(t, Config{})
 	r, now := &p.remote, time.Now()
@@ -191,7 +191,7 @@ func TestLevelsOfSeveralCollectors(t *testing.T) {
 	r.apply([]wire.LevelChange{one}, now.Add(-2000*time.Second))
 	r.expire()
 	holds(false, true)
-	r.apply([]wire.LevelChange{one, {ID: other.ID}}, now) // the other was reset while this worker was away
+	r.apply([]wire.LevelChange{one, {ID: other.ID}}, now) // the other was reset while this worker was disconnected
 	holds(true, false)
 	r.apply([]wire.LevelChange{}, now)
 	holds(false, false)

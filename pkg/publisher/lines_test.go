@@ -16,7 +16,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// readLines takes no pause of this process, or of a child's, for the end of a trace.
+// readLines calls Lines with a long traceWait, so that a pause of this process or a child does not end a stack trace.
 func readLines(t *testing.T, p *Publisher, r io.Reader, o LineOptions) {
 	t.Helper()
 	o.traceWait = cmp.Or(o.traceWait, 2*time.Minute)
@@ -73,7 +73,7 @@ func TestLinesEndsWithItsContext(t *testing.T) {
 	done := make(chan error)
 	go func() { done <- p.Lines(ctx, r, LineOptions{}) }()
 	io.WriteString(w, "line\nunfinished")
-	io.WriteString(w, "!") // once this is being read, the first is in
+	io.WriteString(w, "!") // once this write returns, the first has been processed
 	why := errors.New("enough")
 	cancel(why)
 	if err := <-done; !errors.Is(err, why) {

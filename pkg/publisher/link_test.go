@@ -15,14 +15,14 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
-// An account may take less than its server says. The server then ends the connection, and nats.go closes
-// it for good: the publisher makes another one, and sends smaller messages.
+// An account's payload limit may be lower than the one that the server announces. The server then drops the connection, and
+// nats.go closes it permanently. The publisher opens a new one, and sends smaller messages.
 func TestAccountTakesSmallerMessages(t *testing.T) {
 	b := startServer(t)
 	b.stop()
 	b.startLimited(64 << 10)
 	c := collect(t, b, nil, nats.UserInfo("w", "w"))
-	for range 5 { // what the publisher hears of the reason is a race
+	for range 5 { // whether the publisher receives the reason is a race
 		p := limited(t, b)
 		mustClose(t, p)
 		if r := c.check(p); len(r.lines) != 3000 {
@@ -50,7 +50,7 @@ func TestLimitIsLowered(t *testing.T) {
 	}
 }
 
-// limited is a publisher with full batches to send.
+// limited returns a publisher with full batches to send.
 func limited(t *testing.T, b *natsServer) *publisher.Publisher {
 	t.Helper()
 	cfg := config(b)
@@ -64,7 +64,7 @@ func limited(t *testing.T, b *natsServer) *publisher.Publisher {
 	return p
 }
 
-// startLimited starts a server whose account takes less than it says itself.
+// startLimited starts a server whose account has a lower payload limit than the server announces.
 func (b *natsServer) startLimited(most int) {
 	b.t.Helper()
 	b.conf = filepath.Join(b.t.TempDir(), "nats.conf")
@@ -75,7 +75,7 @@ func limitedAccount(most int) string {
 	return fmt.Sprintf("{ users: [{user: w, password: w}], limits: {max_payload: %d} }", most)
 }
 
-// configure gives the server one account, and starts it if it does not run.
+// configure gives the server one account, and starts it if it is not running.
 func (b *natsServer) configure(account string) {
 	b.t.Helper()
 	text := fmt.Sprintf("host: 127.0.0.1\nport: %d\naccounts { A %s }\n", b.port, account)

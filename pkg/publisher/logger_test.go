@@ -193,7 +193,7 @@ func TestReplaceAttrSeesEveryFrontEnd(t *testing.T) {
 		case "gone":
 			return slog.Attr{}
 		case "old":
-			a.Key = "msg" // taken: it becomes fields.msg
+			a.Key = "msg" // reserved: it becomes fields.msg
 		}
 		return a
 	}})

@@ -137,7 +137,7 @@ func (c *hookChain) Fire(e *logrus.Entry) error {
 	if e.Logger == nil {
 		c.hook.log(e)
 	} else {
-		e.Logger = c.hook.standInFor(e.Logger)
+		e.Logger = c.hook.proxyFor(e.Logger)
 	}
 	return err
 }
@@ -153,7 +153,7 @@ type logrusHook struct {
 	// that any logger name needs. If the logger's level differs from set, the program has changed it since.
 	own, set atomic.Uint32
 
-	standIn   atomic.Pointer[logrus.Logger] // see afterHooks
+	proxy     atomic.Pointer[logrus.Logger] // see afterHooks
 	json      atomic.Bool                   // the logger's formatter would write values as JSON
 	inspected sync.Once
 	warned    atomic.Bool
@@ -193,7 +193,7 @@ func (h *logrusHook) Fire(e *logrus.Entry) error {
 		h.inspect(e.Logger)
 		h.log(e)
 		if e.Logger != nil && h.copyTo(e.Logger) != nil {
-			e.Logger = h.standInFor(e.Logger)
+			e.Logger = h.proxyFor(e.Logger)
 		}
 	}
 	return nil

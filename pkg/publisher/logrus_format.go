@@ -8,26 +8,26 @@ import (
 	"github.com/sirupsen/logrus"
 )
 
-// A record must be made after all hooks, also those that are added later: they may redact. The only thing
-// that logrus calls then is the formatter of the entry's logger, and the program may replace that at any time.
-// So our hook gives the entry a stand-in logger, whose formatter makes the record and gives the entry back.
+// afterHooks is a formatter that makes the record after all hooks have run, including those that are added later: they may
+// redact. The only thing that logrus calls then is the formatter of the entry's logger, and the program may replace that at
+// any time. So our hook gives the entry a proxy logger, whose formatter makes the record and restores the entry's logger.
 type afterHooks struct {
 	hook   *logrusHook
 	logger *logrus.Logger
 }
 
-func (h *logrusHook) standInFor(l *logrus.Logger) *logrus.Logger {
-	standIn := h.standIn.Load()
-	if standIn == nil || l != h.logger {
-		standIn = &logrus.Logger{Out: io.Discard, Hooks: logrus.LevelHooks{}, Formatter: &afterHooks{h, l}, ExitFunc: func(code int) { l.Exit(code) }}
+func (h *logrusHook) proxyFor(l *logrus.Logger) *logrus.Logger {
+	proxy := h.proxy.Load()
+	if proxy == nil || l != h.logger {
+		proxy = &logrus.Logger{Out: io.Discard, Hooks: logrus.LevelHooks{}, Formatter: &afterHooks{h, l}, ExitFunc: func(code int) { l.Exit(code) }}
 		if l == h.logger {
-			h.standIn.Store(standIn)
+			h.proxy.Store(proxy)
 		}
 	}
-	if level := l.GetLevel(); standIn.GetLevel() != level {
-		standIn.SetLevel(level)
+	if level := l.GetLevel(); proxy.GetLevel() != level {
+		proxy.SetLevel(level)
 	}
-	return standIn
+	return proxy
 }
 
 func (f *afterHooks) Format(e *logrus.Entry) ([]byte, error) {

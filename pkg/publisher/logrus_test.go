@@ -29,7 +29,7 @@ func TestLogrusLevels(t *testing.T) {
 	l, out := newLogrus()
 	l.SetLevel(logrus.TraceLevel)
 	l.ExitFunc = func(int) {}
-	fatal := l.Fatal // which comes back
+	fatal := l.Fatal // it returns, because ExitFunc does nothing
 	p.InstallLogrus(l)
 	l.Trace("m")
 	l.Debug("m")
@@ -173,7 +173,7 @@ func TestLogrusDerivedLoggers(t *testing.T) {
 	has(t, c.one(t, p), map[string]any{"logger": "", "fields.logger": "7"})
 }
 
-// A countingFormatter formats, and counts.
+// A countingFormatter counts its calls.
 type countingFormatter struct {
 	logrus.TextFormatter
 	n int
@@ -205,7 +205,7 @@ func TestLogrusOutput(t *testing.T) {
 	}
 }
 
-// An otherHook does what somebody's hook may do.
+// An otherHook simulates a third-party hook.
 type otherHook struct {
 	fire func(*logrus.Entry) error
 	n    int

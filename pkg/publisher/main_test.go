@@ -18,7 +18,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
 )
 
-// Tests of how a process ends run this program again, with the variable childEnv saying as what.
+// Tests of how a process ends run this program again. The variable childEnv selects its role.
 const childEnv = "PUBLISHER_TEST_CHILD"
 
 func TestMain(m *testing.M) {
@@ -63,16 +63,16 @@ func runChild(as string) {
 	})
 }
 
-// An again is this program, running as runChild says.
-type again struct {
+// A childProcess is this program, running one of the roles of runChild.
+type childProcess struct {
 	*exec.Cmd
 	stderr  strings.Builder
-	started chan struct{} // gets one each time the child says so
+	started chan struct{} // receives a value each time the child prints "started"
 }
 
-func startChild(t *testing.T, as string) *again {
+func startChild(t *testing.T, as string) *childProcess {
 	t.Helper()
-	c := &again{Cmd: exec.Command(os.Args[0]), started: make(chan struct{}, 10)}
+	c := &childProcess{Cmd: exec.Command(os.Args[0]), started: make(chan struct{}, 10)}
 	c.Env = append(os.Environ(), childEnv+"="+as)
 	c.Cmd.Stderr = &c.stderr
 	out, err := c.StdoutPipe()
@@ -84,7 +84,7 @@ func startChild(t *testing.T, as string) *again {
 	}
 	t.Cleanup(func() { c.Process.Kill() })
 	go func() {
-		defer close(c.started) // a child that has ended will not say it any more
+		defer close(c.started) // a child that has exited prints no more
 		buf := make([]byte, 100)
 		for {
 			n, err := out.Read(buf)
@@ -99,7 +99,7 @@ func startChild(t *testing.T, as string) *again {
 	return c
 }
 
-func (c *again) wait(t *testing.T) (code int, stderr string) {
+func (c *childProcess) wait(t *testing.T) (code int, stderr string) {
 	t.Helper()
 	timer := time.AfterFunc(2*time.Minute, func() { c.Process.Kill() })
 	defer timer.Stop()

@@ -61,7 +61,7 @@ func (h *harness) fill() {
 	}
 }
 
-// ack is an acknowledgement of the n oldest records, and what the sender does then.
+// ack acknowledges the n oldest records, and does what the sender does after that.
 func (h *harness) ack(n int) {
 	if _, b, ok := h.ring.Next(1<<20, n); ok {
 		h.ring.Release(b.Last)
@@ -70,7 +70,7 @@ func (h *harness) ack(n int) {
 	h.report()
 }
 
-// messages are those of the publisher's own records in the ring.
+// messages returns the messages of the publisher's own records in the ring.
 func (h *harness) messages() (own []string) {
 	for {
 		p, b, ok := h.ring.Next(1<<20, 1)
@@ -92,8 +92,8 @@ func (h *harness) messages() (own []string) {
 	}
 }
 
-// In an outage one call waits for the whole BLOCK_TIMEOUT; those that stand
-// behind it do not wait longer, and later ones not at all.
+// In an outage the first call waits for the whole BLOCK_TIMEOUT. Calls queued after it wait no longer, and later calls do
+// not wait.
 func TestBlockTimeoutOncePerOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t, "block")
@@ -125,7 +125,7 @@ func TestBlockTimeoutOncePerOutage(t *testing.T) {
 		if s.Drops() != 110 || s.Dropped[record.Info][ring.Timeout] != 10 || s.Dropped[record.Info][ring.Full] != 100 {
 			t.Errorf("%+v", s)
 		}
-		// The next outage has a wait of its own.
+		// The next outage gets a new timeout.
 		for h.ring.Stats().Held > 0 {
 			h.ack(10)
 		}
@@ -139,8 +139,7 @@ func TestBlockTimeoutOncePerOutage(t *testing.T) {
 	})
 }
 
-// As long as something is acknowledged now and then, nothing is dropped: calls
-// are slowed down to what the collector takes.
+// As long as acknowledgements keep arriving, nothing is dropped: calls are slowed to the collector's rate.
 func TestBlockIsBackPressure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t, "block")
@@ -172,8 +171,8 @@ func TestBlockIsBackPressure(t *testing.T) {
 	})
 }
 
-// As long as records are acknowledged no call gives up, however long it has to wait; and each goes on
-// in its turn, although others log all the time.
+// As long as records are acknowledged no call gives up, however long it waits. Blocked calls continue in order, even while
+// others keep logging.
 func TestBlockedCallsGoOnInTheirOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t, "block")
@@ -222,7 +221,7 @@ func TestBlockEndsWithClose(t *testing.T) {
 	})
 }
 
-// Trace and debug go first, then info; warnings have the last part.
+// Trace and debug are shed first, then info. The last part of the buffer is reserved for warnings and above.
 func TestShedsBySeverity(t *testing.T) {
 	h := newHarness(t, "shed")
 	kept := func(level record.Level, most int) {
@@ -247,7 +246,7 @@ func TestShedsBySeverity(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// Three went, one was told of, and only the error came in.
+	// Three records were released, one drop report was added, and only the error was admitted.
 	if held := h.ring.Stats().Held; held != before-3+1+1 {
 		t.Errorf("held %d, before %d", held, before)
 	}
@@ -287,8 +286,7 @@ func TestTellsAsSoonAsThereIsRoom(t *testing.T) {
 	})
 }
 
-// The run must not end with drops that nobody was told of, nor while a record is
-// held that may come to be one.
+// The run must not end with unreported drops, nor while it holds a record that may yet be dropped.
 func TestSealWaitsForTelling(t *testing.T) {
 	h := newHarness(t, "shed")
 	mustNotSeal := func(why string) {
@@ -321,8 +319,8 @@ func TestSealWaitsForTelling(t *testing.T) {
 	}
 }
 
-// A log call that began before Close puts its record into the buffer when the
-// sender has found it empty, and the collector rejects it.
+// A log call that began before Close buffers its record after the sender has found the buffer empty, and the collector
+// rejects it.
 func TestSealWaitsForRejection(t *testing.T) {
 	h := newHarness(t, "block")
 	if err := h.log(record.Error); err != nil {

@@ -46,7 +46,7 @@ func checkPrinted(t *testing.T, text, fields string, mode byte) (n int) {
 	}
 	p, err := New(cfg)
 	if err != nil {
-		return 0 // fields that are refused
+		return 0 // invalid fields
 	}
 	o := LineOptions{Plain: mode&12 == 12, Attrs: []slog.Attr{slog.Int("pid", 7), slog.String("stream", "stderr")}}
 	if err := p.Lines(t.Context(), strings.NewReader(text), o); err != nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// The test binary is also the processes that the tests kill. roleEnv chooses what
-// it does; dirEnv and urlEnv say where.
+// The test binary also acts as the processes that the tests kill. roleEnv selects the role; dirEnv and urlEnv give its
+// directory and server.
 const (
 	roleEnv = "PUBLISHER_TEST_ROLE"
 	dirEnv  = "PUBLISHER_TEST_DIR"
@@ -32,9 +32,8 @@ var roles = map[string]func(cfg publisher.Config) error{
 	"log and exit": logAndExit,
 }
 
-// TestAsChild is not a test but what a child process runs. Its role has a
-// goroutine of its own, where no test framework stands between a panic and the
-// runtime.
+// TestAsChild is not a test but the entry point of a child process. The role runs in its own goroutine, so that the test
+// framework does not intercept a panic.
 func TestAsChild(t *testing.T) {
 	role, ok := roles[os.Getenv(roleEnv)]
 	if !ok {
@@ -55,7 +54,7 @@ func TestAsChild(t *testing.T) {
 	select {}
 }
 
-// logForEver says after each call that has returned what it logged, in one write.
+// logForEver prints what it has logged after each call returns, in one write.
 func logForEver(cfg publisher.Config) error {
 	p, err := publisher.New(cfg)
 	if err != nil {
@@ -124,7 +123,7 @@ func logAndExit(cfg publisher.Config) error {
 	return nil
 }
 
-// child is a process of a role.
+// child is a process that runs a role.
 type child struct {
 	t   testing.TB
 	cmd *exec.Cmd
@@ -164,7 +163,7 @@ func (c *child) kill() {
 	}
 }
 
-// wait returns what the child still had to say, and how it ended.
+// wait returns the rest of the child's output, and how it ended.
 func (c *child) wait() (rest []string, st *os.ProcessState) {
 	c.t.Helper()
 	timer := time.AfterFunc(limit, func() { _ = c.cmd.Process.Kill() })

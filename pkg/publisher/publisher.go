@@ -21,15 +21,6 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// The path of a record through this package:
-//
-//	slog.go, logrus.go, logger.go, writer.go  a log call becomes an encode.Line
-//	publisher.go  accept receives it
-//	overflow.go   it goes into the buffer, waits for room, or is dropped
-//	sender.go     one goroutine sends the buffered records
-//	flush.go      calls that wait until it is acknowledged
-//	fallback.go   the console gets records that can be neither delivered nor stored
-
 // A Publisher delivers the records of one run. Each start of a process is a new run. All methods are safe for
 // concurrent use.
 type Publisher struct {

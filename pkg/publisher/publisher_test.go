@@ -93,7 +93,7 @@ func TestEveryRecordOnceInOrder(t *testing.T) {
 	})
 }
 
-// The bytes that are sent again are the same.
+// A resent batch has the same bytes.
 func TestResentBytesAreTheSame(t *testing.T) {
 	b := startServer(t)
 	seen := map[uint64]string{}
@@ -117,7 +117,7 @@ func TestResentBytesAreTheSame(t *testing.T) {
 	c.check(p)
 }
 
-// A record that the collector will not have costs itself and nothing else.
+// A record that the collector rejects is dropped, and no other record is affected.
 func TestRejected(t *testing.T) {
 	b := startServer(t)
 	c := collect(t, b, func(_ int, _ wire.Batch, payload []byte) fate {
@@ -135,7 +135,7 @@ func TestRejected(t *testing.T) {
 	for i := range 50 {
 		log.Info(fmt.Sprint(i))
 	}
-	// Whoever waits is told that not all arrived.
+	// Flush and Close report that not all records arrived.
 	for _, wait := range []func(context.Context) error{p.Flush, p.Close} {
 		var unacked *publisher.UnackedError
 		if err := wait(within(t, limit)); !errors.As(err, &unacked) || unacked.Rejected != 1 || unacked.Records != 0 {
@@ -147,12 +147,12 @@ func TestRejected(t *testing.T) {
 	if s.Dropped != 1 || len(s.Drops) != 1 || s.Drops[0] != (publisher.Drop{Level: record.Error, Reason: "rejected", Count: 1}) {
 		t.Errorf("%+v", s)
 	}
-	if told, _ := r.told(t); told != 1 {
-		t.Errorf("told of %d", told)
+	if reportedDrops, _ := r.reportedDrops(t); reportedDrops != 1 {
+		t.Errorf("told of %d", reportedDrops)
 	}
 }
 
-// A message that was damaged on its way is fine the second time.
+// A message that was damaged in transit is accepted when it is resent.
 func TestRejectedOnce(t *testing.T) {
 	b := startServer(t)
 	c := collect(t, b, func(n int, _ wire.Batch, _ []byte) fate {
@@ -169,7 +169,7 @@ func TestRejectedOnce(t *testing.T) {
 	}
 }
 
-// The server is not there yet, then the collector is not.
+// The publisher starts before the server, and the server before the collector.
 func TestStartsBeforeServerAndCollector(t *testing.T) {
 	b := startServer(t)
 	b.stop()
@@ -218,7 +218,7 @@ func TestOverflowSheds(t *testing.T) {
 		cfg.Overflow = "shed"
 		p := open(t, cfg)
 		log := p.Logger("test")
-		// Nobody listens. Debug gets 70 percent, info 20 more, warnings the rest.
+		// No collector runs. Debug may fill 70 percent of the buffer, info 20 more, warnings the rest.
 		for range 1000 {
 			log.Debug("d")
 		}
@@ -250,14 +250,14 @@ func TestOverflowSheds(t *testing.T) {
 		c := collect(t, b, nil)
 		mustClose(t, p)
 		r := c.check(p)
-		told, records := r.told(t)
-		if told != s.Dropped || records == 0 {
-			t.Errorf("told of %d in %d records, dropped %d", told, records, s.Dropped)
+		reportedDrops, records := r.reportedDrops(t)
+		if reportedDrops != s.Dropped || records == 0 {
+			t.Errorf("told of %d in %d records, dropped %d", reportedDrops, records, s.Dropped)
 		}
 	})
 }
 
-// With OVERFLOW=shed a program does not stand still in an outage, whatever the level of what it logs.
+// With OVERFLOW=shed a program does not block in an outage, whatever level it logs at.
 func TestFatalRecordsInAnOutage(t *testing.T) {
 	b := startServer(t)
 	cfg := config(b)
@@ -267,7 +267,7 @@ func TestFatalRecordsInAnOutage(t *testing.T) {
 	p := open(t, cfg)
 	b.stop()
 	w := p.Writer(publisher.LineOptions{})
-	for range 1000 { // an hour each, or a second once
+	for range 1000 { // only the first call may wait, and only briefly
 		fmt.Fprintln(w, `{"level":"fatal","msg":"c"}`)
 	}
 	b.start()

@@ -2,5 +2,5 @@
 
 package publisher
 
-// Under the race detector sync.Pool drops what it is given now and then, on purpose.
+// Under the race detector sync.Pool drops items at random, on purpose.
 const raceDetector = true

@@ -74,8 +74,8 @@ func (h *slogHandler) admits(level record.Level) bool {
 	return h.levels.enabled(&h.pub.levels, h.name, level)
 }
 
-// enabledInVain reports whether Enabled let r through only because some other logger has that level enabled.
-func (h *slogHandler) enabledInVain(r *slog.Record, level record.Level) bool {
+// enabledForOtherLogger reports whether Enabled let r through only because some other logger has that level enabled.
+func (h *slogHandler) enabledForOtherLogger(r *slog.Record, level record.Level) bool {
 	if h.name != "" || h.groups > 0 || level < h.pub.levels.table().least {
 		return false // a wrapping handler has decided
 	}
@@ -116,7 +116,7 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 	switch {
 	case std >= record.Fatal:
 		level, from = std, lastCall
-	case !h.admits(level) && (std != 0 || h.enabledInVain(&r, level)):
+	case !h.admits(level) && (std != 0 || h.enabledForOtherLogger(&r, level)):
 		return nil
 	}
 	line := encode.GetLine()

@@ -24,7 +24,7 @@ func TestSlogtest(t *testing.T) {
 	}, func(t *testing.T) map[string]any {
 		r := c.one(t, p)
 		if strings.HasSuffix(t.Name(), "/zero-time") {
-			// Every record of ours has a time: a zero one is ignored by taking that of the call.
+			// Every record has a time: a zero one is replaced by the time of the call.
 			at, err := time.Parse(time.RFC3339Nano, r["time"].(string))
 			if err != nil || at.Before(began.Add(-time.Second)) || at.After(time.Now().Add(time.Second)) {
 				t.Errorf("a record without a time got %v (%v)", at, err)
@@ -129,7 +129,7 @@ func TestSlogWithAttrsKeepsNothingOfTheCaller(t *testing.T) {
 	has(t, c.one(t, p), map[string]any{"logger": "x", "a": "1", "changed": nil})
 }
 
-// What is encoded once must stay what it was: a valuer of WithAttrs is asked when it is given.
+// Attributes are encoded once: WithAttrs resolves a LogValuer at once, and later changes have no effect.
 func TestSlogWithAttrsIsEncodedOnce(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	asked := 0
@@ -168,7 +168,7 @@ func TestContextAttrs(t *testing.T) {
 	has(t, c.one(t, p), map[string]any{"trace_id": nil})
 }
 
-// A level is no reason to wait: the program goes on behind it.
+// A fatal level alone does not make the call wait, because the program continues after it.
 func TestSlogFatalDoesNotWait(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	defer c.holdUntil()()

@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// stdLoggers are the ways in which package log leads to a publisher.
+// stdLoggers returns a logger for each way to connect package log to a publisher.
 func stdLoggers(p *Publisher) map[string]*log.Logger {
 	return map[string]*log.Logger{
 		"slog":          slog.NewLogLogger(p.SlogHandler(), slog.LevelInfo),
@@ -70,7 +70,7 @@ func TestPanicInAHandlerIsOneError(t *testing.T) {
 	fmt.Fprintf(w, "panic: recovered\n\n%s", debug.Stack())
 	has(t, c.one(t, p), map[string]any{"level": "error", "msg": "panic: recovered"})
 
-	// Lines that were only copied together stay apart.
+	// Unrelated lines in one Write stay separate records.
 	_, _ = io.WriteString(w, "ERROR one\nWARN two\n")
 	if got := c.records(t, p); len(got) != 2 {
 		t.Error(got)

@@ -26,7 +26,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 )
 
-// storing is a server with JetStream, with the means to look into its streams.
+// storing is a server with JetStream, and a client to inspect its streams.
 type storing struct {
 	*natsServer
 	js jetstream.JetStream
@@ -50,7 +50,7 @@ func startStoring(t *testing.T) *storing {
 
 func (s *storing) stream(name string, most int64) jetstream.Stream {
 	s.t.Helper()
-	// Behind a deletion the server tidies the store's directories away, and a stream that is made meanwhile fails once.
+	// After a deletion the server removes the store's directories in the background. Creating a stream meanwhile fails once.
 	const storeFailed = 10049
 	for ctx := within(s.t, limit); ; {
 		st, err := s.js.CreateStream(ctx, jetstream.StreamConfig{
@@ -66,7 +66,7 @@ func (s *storing) stream(name string, most int64) jetstream.Stream {
 	}
 }
 
-// read has a collector take what the stream holds.
+// read passes the stream's messages to a fake collector.
 func (s *storing) read(name string) *fakeCollector {
 	s.t.Helper()
 	c := &fakeCollector{t: s.t, runs: map[string]*fakeRun{}}
@@ -98,8 +98,7 @@ func streamed(b *storing) publisher.Config {
 	return cfg
 }
 
-// Without a stream the publisher waits, and says so; a stream of another name that takes its subjects is not taken
-// for its own.
+// Without a stream the publisher waits, and reports that. It does not mistake another stream on its subjects for its own.
 func TestStreamIsAwaited(t *testing.T) {
 	for _, other := range []bool{false, true} {
 		t.Run(fmt.Sprint("other=", other), func(t *testing.T) {
@@ -140,7 +139,7 @@ func TestStreamIsAwaited(t *testing.T) {
 	}
 }
 
-// A full stream holds the publisher back; nothing is dropped, and when there is room again it all arrives.
+// A full stream applies backpressure. Nothing is dropped, and everything arrives once there is room again.
 func TestStreamIsFull(t *testing.T) {
 	b := startStoring(t)
 	st := b.stream("LOGS", 100_000)
@@ -191,14 +190,14 @@ func TestStreamIsFull(t *testing.T) {
 	}
 }
 
-// What a dead run left is cut into other batches than the run itself had sent: the stream must not take a longer
-// one for the shorter that it has.
+// A drainer batches a dead run's records differently than the run did. The stream must not discard a longer batch as a
+// duplicate of the shorter one that it has.
 func TestStreamDrainCutsElsewhere(t *testing.T) {
 	b := startStoring(t)
 	st := b.stream("LOGS", -1)
 	dir := t.TempDir()
 	p := leftover(t, dir, identity("w1"), "logs", 10)
-	// The run had sent its first three records, and died before it heard of it.
+	// The run had sent its first three records, and died before the acknowledgement.
 	batch, payload := p.batch(1, 3)
 	nc, err := nats.Connect(b.url(), nats.Timeout(limit))
 	if err != nil {
@@ -212,7 +211,7 @@ func TestStreamDrainCutsElsewhere(t *testing.T) {
 	if _, err := nc.RequestMsg(m, limit); err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // the drainer is killed before it removes the file, and comes again
+	for range 2 { // the drainer is killed before it removes the file, and runs again
 		report, err := sender.Drain(within(t, limit), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
 		if err != nil || len(report.Runs) != 1 || report.Runs[0].Sent != 10 {
 			t.Fatalf("%+v, %v", report, err)
@@ -230,7 +229,7 @@ func TestStreamDrainCutsElsewhere(t *testing.T) {
 	}
 }
 
-// A PubAck does not say whose it is. One that comes late must not count for the buffer that is drained next.
+// A PubAck does not identify its batch. A late one must not count for the buffer that is drained next.
 func TestStreamLateAnswerOfAnotherBuffer(t *testing.T) {
 	b := startServer(t)
 	nc, err := nats.Connect(b.url(), nats.Timeout(limit))
@@ -255,7 +254,7 @@ func TestStreamLateAnswerOfAnotherBuffer(t *testing.T) {
 			t.Error(err)
 		}
 		if h.Run == second.id.Run && lost {
-			// This one is lost on its way; what arrives at its sender are second answers to older messages.
+			// This message is lost in transit. Its sender gets duplicate acknowledgements of older messages instead.
 			lost = false
 			for _, m := range late {
 				_ = m.Respond([]byte(stored))
@@ -289,7 +288,7 @@ func TestStreamLateAnswerOfAnotherBuffer(t *testing.T) {
 	}
 }
 
-// ghost is a run that is over, and what it left.
+// ghost is a dead run and its buffer file.
 type ghost struct {
 	id     record.Identity
 	secret string
@@ -330,7 +329,7 @@ func leftover(t testing.TB, dir string, id record.Identity, prefix string, n int
 	return g
 }
 
-// again puts the file back.
+// again restores the buffer file.
 func (g *ghost) again(t testing.TB) {
 	t.Helper()
 	if err := os.WriteFile(g.path, g.file, 0o600); err != nil {
@@ -345,7 +344,7 @@ func (g *ghost) batch(first, last uint64) (wire.Batch, []byte) {
 	return b, payload
 }
 
-// lockedBuffer is diagnostics that a test reads while they are written.
+// lockedBuffer holds diagnostics that a test reads while they are written.
 type lockedBuffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer

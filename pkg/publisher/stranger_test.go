@@ -23,7 +23,8 @@ func (d diagnosed) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// On the program's own bus somebody may subscribe to everything, so the server does not say "no responders".
+// On the program's own NATS server another client may subscribe to everything, so the server sends no "no responders"
+// status.
 func TestNATSURLWithoutCollectorIsTold(t *testing.T) {
 	t.Parallel()
 	s := natsserver.Start(t, func(*server.Options) {})

@@ -7,5 +7,5 @@ import (
 	"os"
 )
 
-// openUnlogged returns f: a process cannot tell here whether that is logged.
+// openUnlogged returns f: on this system a process cannot detect whether f is logged.
 func openUnlogged(f *os.File) io.Writer { return f }
