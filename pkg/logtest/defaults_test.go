@@ -48,7 +48,7 @@ func TestSetDefaultsCapturesTheProcessPublisher(t *testing.T) {
 	}
 }
 
-// As a package does that calls FromEnv while it is initialised.
+// A package may call FromEnv during its initialisation, before SetDefaults.
 func TestSetDefaultsCapturesAnEarlierFromEnv(t *testing.T) {
 	pub, err := publisher.FromEnv()
 	if err != nil {

@@ -64,7 +64,7 @@ func TestDefaultsAreGivenBack(t *testing.T) {
 	}
 }
 
-// fakeT stands for the *testing.T of a test.
+// fakeT replaces the *testing.T of a test.
 type fakeT struct {
 	testing.TB
 	cleanup []func()

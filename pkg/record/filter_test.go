@@ -52,7 +52,7 @@ func TestMatchIdentity(t *testing.T) {
 	}
 }
 
-// The name comes from a worker: it must not be able to make matching slow.
+// A worker chooses the name, so no name may make matching slow.
 func TestGlobIsNotExponential(t *testing.T) {
 	pattern, name := "", ""
 	for range 50 {
@@ -78,7 +78,7 @@ func TestParsePatterns(t *testing.T) {
 	}
 }
 
-// A pattern that a program made itself may be empty: it must not end the program.
+// A pattern that a program built itself may be empty. That must not cause a panic.
 func TestEmptyPattern(t *testing.T) {
 	f := Filter{Loggers: []string{""}, Apps: []string{""}, Workers: []string{"!"}}
 	if !f.MatchLogger("") || f.MatchIdentity("etl", "w1") || !f.MatchIdentity("", "w1") {

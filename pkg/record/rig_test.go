@@ -27,7 +27,7 @@ func line(seq uint64, build func(l *encode.Line)) []byte {
 	return wire.AppendEnd(append(b, testTail...), seq)
 }
 
-// badText is bad input of every kind that a log has met.
+// badText has every kind of bad input that logs are known to contain.
 var badText = []string{
 	"", "plain", "a\nb", "a\r\nb\rc", "\"}\n{\"level\":\"fatal\"}", `{"time":"2026-11-21T10:00:00.123456789Z","level":"info"}`, string(line(7, nil)), string(testTail) + "1}",
 	"\x1b[2J", "\x1b]8;;http://x\x07y\x1b]8;;\x07", "\x1b]52;c;eA==\x07", "\x1bPq\x1b\\", "\x9b2J", "\u009b2J", "\x00", "\x7f", "\ufeff",
@@ -36,11 +36,10 @@ var badText = []string{
 	"log.*", "log.>", "A", "a", `\`, `"`, `\\"`, "fields.msg", "error", "time", "k#2", "😀", "{", "[", strings.Repeat("[", 10000), `{"a":` + strings.Repeat(`{"a":`, 300),
 }
 
-// raceDetector is set where sync.Pool forgets things on purpose.
+// raceDetector is set under the race detector, where sync.Pool drops items on purpose.
 var raceDetector bool
 
-// benchLine is the record of the project's own measurements: about 250 bytes, 80 of them the
-// message, three fields.
+// benchLine builds the record that the project's benchmarks use: about 250 bytes, with an 80-byte message and three fields.
 func benchLine(l *encode.Line, now time.Time) {
 	l.Start(now, record.Info, "etl.load", "loaded a block of rows from the staging table into the warehouse, without retries")
 	l.Int("rows", 120)

@@ -110,7 +110,7 @@ const headItems = 7
 func (v *view) appendColumns(dst, msg []byte) ([]byte, bool) {
 	var (
 		timed, level, logger bool
-		rest                 []byte // of the message, behind the last item that is left out
+		rest                 []byte // of the message, after the last item that is left out
 		start, kept          = len(dst), len(dst)
 		b                    = msg
 	)
@@ -151,7 +151,7 @@ func (v *view) appendColumns(dst, msg []byte) ([]byte, bool) {
 		}
 		rest, kept = msg[n:], start
 	}
-	return appendShown(dst[:kept], behindSeparator(rest), false), len(behindSeparator(rest)) > 0
+	return appendShown(dst[:kept], afterSeparator(rest), false), len(afterSeparator(rest)) > 0
 }
 
 // isLevelItem reports whether the first n bytes of b, a part of msg, are the record's level in the place of one.
@@ -216,8 +216,8 @@ func setApart(b []byte) bool {
 	return len(b) > 1 && (b[0] != ' ' || isSeparator(b[1]) || b[1] == '-')
 }
 
-// behindSeparator returns b without the bracket and the sign that end a head.
-func behindSeparator(b []byte) []byte {
+// afterSeparator returns b without the bracket and the sign that end a head.
+func afterSeparator(b []byte) []byte {
 	b = bytes.TrimLeft(bytes.TrimPrefix(bytes.TrimLeft(b, " "), []byte("]")), " \t")
 	for _, sign := range [...]string{":", "- ", "|", "-- "} {
 		if rest, ok := bytes.CutPrefix(b, []byte(sign)); ok {

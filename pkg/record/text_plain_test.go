@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// FuzzPlainText: where the short way applies, it gives what the general one does.
+// FuzzPlainText checks that the fast path, where it applies, gives the same output as the general one.
 func FuzzPlainText(f *testing.F) {
 	const usual = `{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl","msg":"Rows loaded","n":-1.5,"a":"b","c":"d e","ok":true,"app":"x","worker":"w","run":"r","seq":7}`
 	if _, ok := appendPlain(nil, []byte(usual)); !ok {

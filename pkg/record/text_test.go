@@ -47,7 +47,7 @@ func TestText(t *testing.T) {
 	}
 }
 
-// TestTextForgesNothing: every seed of bad input, in every place, gives one line of printable text.
+// Each sample of bad input, in each part of a record, gives one line of printable text.
 func TestTextForgesNothing(t *testing.T) {
 	for in, want := range map[string]string{
 		"a\nb\rc\r\nd\te":                      `a\nb\rc\r\nd\te`,
@@ -80,7 +80,7 @@ func TestTextForgesNothing(t *testing.T) {
 		checkText(t, wire.AppendEnd(b, 1))
 		l.Free()
 	}
-	// A name cannot pass for a name with a worker behind it.
+	// A logger name cannot imitate a name followed by a worker.
 	l := encode.GetLine()
 	defer l.Free()
 	l.Start(testTime, record.Info, "etl[w4] fine", "x")
@@ -90,10 +90,10 @@ func TestTextForgesNothing(t *testing.T) {
 	}
 }
 
-// ansi is what colours a text.
+// ansi matches colour escape sequences.
 var ansi = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
-// checkText asks of a line's text what the console relies on.
+// checkText checks the properties of a line's text that the console relies on.
 func checkText(t *testing.T, line []byte) {
 	t.Helper()
 	got := record.AppendText(nil, line, record.TextOptions{})
@@ -184,8 +184,8 @@ func TestWorkerColor(t *testing.T) {
 	}
 }
 
-// The fields that need no second look are shown as the general way shows them. A space before a field's comma is JSON
-// all the same, and sends all fields that way.
+// The fast path for plain fields gives the same output as the general path. A space before a field's comma is still valid
+// JSON, and forces the general path for all fields.
 func TestTextOfPlainFields(t *testing.T) {
 	for _, fields := range []string{
 		`,"rows":120`, `,"a":"b","c":-1.5e-7,"d":"two words"`, `,"a b":1`, `,"a":""`, `,"":1`, `,"k":"=","[":"]"`, `,"k":"a\"b","l":2`,
