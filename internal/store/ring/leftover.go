@@ -55,7 +55,9 @@ func readHeader(f io.ReaderAt) (Info, *[numAll]uint64, error) {
 	numbers := new([numAll]uint64)
 	for i := range numbers {
 		numbers[i] = binary.NativeEndian.Uint64(page[staticSize+8*i:])
-		unused := i > numHead && i < numTail || i > numReportedUpTo && i < numDrops
+		afterHead := i > numHead && i < numTail
+		beforeDrops := i > numReportedUpTo && i < numDrops
+		unused := afterHead || beforeDrops
 		if _, ok := unpack(numbers[i]); !ok && !unused {
 			return info, nil, ErrUnreadable
 		}
@@ -79,7 +81,8 @@ func OpenLeftover(path string) (r *Ring, damaged int, err error) {
 	if err != nil {
 		return nil, 0, fmt.Errorf("open buffer file: %w", err)
 	}
-	if r, damaged, err = openLeftover(f, path); err != nil {
+	r, damaged, err = openLeftover(f, path)
+	if err != nil {
 		_ = f.Close()
 	}
 	return r, damaged, err
@@ -109,7 +112,8 @@ func openLeftover(f *os.File, path string) (*Ring, int, error) {
 	}
 	var later []*segment
 	if info.Unlimited {
-		if later, err = laterSegments(path, info.layout); err != nil {
+		later, err = laterSegments(path, info.layout)
+		if err != nil {
 			return nil, 0, fmt.Errorf("find buffer files: %w", err)
 		}
 	}

@@ -78,7 +78,8 @@ func New(size int, id record.Identity) (*Ring, error) {
 	info, err := newInfo(size, Owner{Identity: id})
 	if err == nil {
 		var r *Ring
-		if r, err = newInMemory(info); err == nil {
+		r, err = newInMemory(info)
+		if err == nil {
 			return r, nil
 		}
 	}

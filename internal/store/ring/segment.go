@@ -38,7 +38,8 @@ func (l layout) allocate() (mem []byte, free func() error, err error) {
 	if size > uint64(maxInt) {
 		return nil, nil, fmt.Errorf("%w: %d bytes", ErrNoMemory, size)
 	}
-	if mem, free, err = allocate(int(size)); err != nil {
+	mem, free, err = allocate(int(size))
+	if err != nil {
 		return nil, nil, fmt.Errorf("%w: %d bytes: %w", ErrNoMemory, size, err)
 	}
 	return mem, free, nil

@@ -68,7 +68,8 @@ func attempt(f func()) (err error) {
 // drained if the process dies. The mapping stays too, since the sender may be reading from it.
 func (s *segment) spill() (err error) {
 	if s.spare == nil {
-		if s.spare, s.freeSpare, err = s.layout.allocate(); err != nil {
+		s.spare, s.freeSpare, err = s.layout.allocate()
+		if err != nil {
 			return err
 		}
 	}

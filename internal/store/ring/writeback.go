@@ -105,7 +105,8 @@ func (s *segment) overwrite() error {
 		return err
 	}
 	index, lines := s.roomsIn(s.file)
-	if _, err = s.file.WriteAt(s.data[:lines.have], int64(lines.base)); err == nil {
+	_, err = s.file.WriteAt(s.data[:lines.have], int64(lines.base))
+	if err == nil {
 		_, err = s.file.WriteAt(s.index[:index.have], int64(index.base))
 	}
 	if err != nil {
