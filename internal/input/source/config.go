@@ -106,8 +106,8 @@ func (o StreamOptions) adapted(c, want jetstream.StreamConfig, ours bool) (_ jet
 		c.MaxBytes, c.Compression, c.Replicas = want.MaxBytes, want.Compression, cmp.Or(want.Replicas, c.Replicas)
 		c.Duplicates = cmp.Or(want.Duplicates, c.Duplicates)
 	}
-	return c, !slices.Equal(c.Subjects, old.Subjects) || c.MaxBytes != old.MaxBytes || c.Compression != old.Compression || c.Replicas != old.Replicas ||
-		c.Duplicates != old.Duplicates
+	storageChanged := c.MaxBytes != old.MaxBytes || c.Compression != old.Compression || c.Replicas != old.Replicas
+	return c, !slices.Equal(c.Subjects, old.Subjects) || storageChanged || c.Duplicates != old.Duplicates
 }
 
 // refuse returns an error that lists every setting of a stream that could lose an acknowledged record, or keep it from being

@@ -29,12 +29,14 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 	unread := missing == nil
 	used := unread || at.Stream != ""
 	err := untilReady(ctx, s.nc, apiRoot, func(ctx context.Context) (err error) {
-		if at, err = s.leaveFormer(ctx, at); err != nil {
+		at, err = s.leaveFormer(ctx, at)
+		if err != nil {
 			s.setTrouble(err)
 			return err
 		}
 		st, err := s.lookUp(ctx, s.Name)
-		s.unchecked = !used && (apiCode(err) == unavailable || errors.Is(err, context.DeadlineExceeded)) && ctx.Err() == nil
+		unresponsive := apiCode(err) == unavailable || errors.Is(err, context.DeadlineExceeded)
+		s.unchecked = !used && unresponsive && ctx.Err() == nil
 		if s.unchecked {
 			s.Diagnostics.Warn("JetStream is not responding; starting anyway, since this log never had a stream", "error", explain(err, s.config))
 			return nil
@@ -139,7 +141,8 @@ func (s *Stream) lookUp(ctx context.Context, name string) (jetstream.Stream, err
 // responders" status while another client subscribes to the subject, as nats sub '>' does.
 func (s *Stream) timedOutWithoutJetStream(err error) bool {
 	enabled, _ := s.nc.ConnectedServerJetStream()
-	return errors.Is(err, context.DeadlineExceeded) && s.nc.IsConnected() && !enabled && s.Domain == ""
+	withoutJetStream := !enabled && s.Domain == ""
+	return errors.Is(err, context.DeadlineExceeded) && s.nc.IsConnected() && withoutJetStream
 }
 
 // recheck returns an error if direct delivery started without a reply from JetStream, and a stream with our subjects turns out
@@ -159,7 +162,10 @@ func (s *Stream) recheck(ctx context.Context) error {
 // leaveFormer handles a log whose stream changes because it starts or stops using partitions. It returns an error while the
 // former stream holds or receives records, and otherwise the position to start from.
 func (s *Stream) leaveFormer(ctx context.Context, at Position) (Position, error) {
-	if at.Stream == "" || at.Stream == s.Name || s.stamp == nil && at.Stream != s.ownName() {
+	if at.Stream == "" || at.Stream == s.Name {
+		return at, nil
+	}
+	if s.stamp == nil && at.Stream != s.ownName() {
 		return at, nil
 	}
 	st, err := s.lookUp(ctx, at.Stream)

@@ -37,7 +37,8 @@ func (s *Stream) heldFrom(info *jetstream.StreamInfo, consumers []*jetstream.Con
 		from = 0
 	}
 	for _, c := range consumers {
-		if several && c.Config.Durable == "" && c.Config.Description != ownConsumer && info.TimeStamp.Sub(*cmp.Or(c.Delivered.Last, &c.Created)) < mergeWithin {
+		liveReader := c.Config.Durable == "" && c.Config.Description != ownConsumer
+		if several && liveReader && info.TimeStamp.Sub(*cmp.Or(c.Delivered.Last, &c.Created)) < mergeWithin {
 			from = min(from, c.Delivered.Stream+1)
 		}
 		if c.Config.Durable == "" || c.Config.AckPolicy == jetstream.AckNonePolicy {
@@ -46,7 +47,9 @@ func (s *Stream) heldFrom(info *jetstream.StreamInfo, consumers []*jetstream.Con
 		read, ok := streams.Checkpoint(c)
 		if !ok { // a consumer of an earlier release, or of another client
 			read = c.AckFloor.Stream
-			if c.NumPending == 0 && c.NumAckPending == 0 && !c.TimeStamp.IsZero() && (c.Cluster == nil || c.Cluster.Leader != "") {
+			caughtUp := c.NumPending == 0 && c.NumAckPending == 0
+			countsValid := !c.TimeStamp.IsZero() && (c.Cluster == nil || c.Cluster.Leader != "")
+			if caughtUp && countsValid {
 				read = max(read, s.holds.previous) // not at: the server counts pending messages a moment after it stores them
 			}
 		}

@@ -84,7 +84,8 @@ func overlapError(c jetstream.StreamConfig) error {
 func (s *Stream) oldServer() bool {
 	var major, minor int
 	_, err := fmt.Sscanf(s.nc.ConnectedServerVersion(), "%d.%d", &major, &minor)
-	return err == nil && major == 2 && minor < 10 && (s.Domain == "" || s.Domain == s.nc.ConnectedDomain())
+	old := err == nil && major == 2 && minor < 10
+	return old && (s.Domain == "" || s.Domain == s.nc.ConnectedDomain())
 }
 
 // checkServer refuses a server or an account on which a stream would acknowledge records and not deliver them.

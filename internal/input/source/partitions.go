@@ -89,7 +89,8 @@ func (p *partitioned) streamSubjects() []string {
 func (p *partitioned) Start(ctx context.Context, at Position) error {
 	var unwanted []int
 	err := p.retry(ctx, func(ctx context.Context) (err error) {
-		if unwanted, err = p.prepare(ctx); err != nil {
+		unwanted, err = p.prepare(ctx)
+		if err != nil {
 			return err
 		}
 		return p.acquire(ctx)
@@ -144,15 +145,17 @@ func (p *partitioned) suspend(ctx context.Context) {
 // Flush implements Source; it is called after the last commit. Direct delivery stores nothing for a stopped collector, so Flush
 // releases the partitions. With stream delivery they stay ours, and our stream keeps storing their records.
 func (p *partitioned) Flush(ctx context.Context) error {
-	err := p.Source.Flush(ctx)
-	if err == nil && p.direct != nil && p.owners != nil && p.stream.nc.IsConnected() {
+	if err := p.Source.Flush(ctx); err != nil {
+		return err
+	}
+	if p.direct != nil && p.owners != nil && p.stream.nc.IsConnected() {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout/2)
 		defer cancel()
 		if err := p.release(ctx, p.owned); err != nil {
 			p.Diagnostics.Warn("cannot release partitions; this log owns them until it is started without them", "error", err)
 		}
 	}
-	return err
+	return nil
 }
 
 func (p *partitioned) retry(ctx context.Context, try func(context.Context) error) error {
@@ -301,7 +304,8 @@ func (p *partitioned) await(ctx context.Context) {
 	for len(p.stats().Waiting) > 0 && pause(ctx, acquireEvery) {
 		err := p.acquire(ctx)
 		if added := without(p.owned, p.stats().Taken); len(added) > 0 {
-			if err = p.listen(ctx, added); err == nil {
+			err = p.listen(ctx, added)
+			if err == nil {
 				p.markTaken()
 			}
 		}

@@ -44,7 +44,8 @@ func (s *Stream) purgeLoop(ctx context.Context) {
 		err := s.purgeSynced(ctx)
 		s.checkProgress(ctx, err)
 		problem := fmt.Sprint(err)
-		if err != nil && problem != failed && ctx.Err() == nil && s.nc.IsConnected() {
+		newError := err != nil && problem != failed
+		if newError && ctx.Err() == nil && s.nc.IsConnected() {
 			s.Diagnostics.Warn("cannot purge the stream", "stream", s.Name, "error", problem)
 		}
 		failed = problem
@@ -60,7 +61,10 @@ func (s *Stream) finished() bool {
 	s.mu.Lock()
 	info := s.info
 	s.mu.Unlock()
-	return isClosed(s.config) && (info.State.Msgs == 0 || info.State.Msgs == 1 && s.synced(info).Seq == info.State.LastSeq)
+	if !isClosed(s.config) {
+		return false
+	}
+	return info.State.Msgs == 0 || info.State.Msgs == 1 && s.synced(info).Seq == info.State.LastSeq
 }
 
 // synced returns the position up to which the log files survive a power cut, or zero if that belongs to another stream.
@@ -145,7 +149,8 @@ func (s *Stream) purge(ctx context.Context, st jetstream.Stream, limits purgeLim
 		if !crowded {
 			return nil
 		}
-		if info, err = st.Info(ctx); err != nil {
+		info, err = st.Info(ctx)
+		if err != nil {
 			return fmt.Errorf("read the stream's size: %w", err)
 		}
 		first = max(until, info.State.FirstSeq) // messages on other subjects remain

@@ -132,7 +132,9 @@ func (s *Stream) read(ctx context.Context) error {
 	filtered := c.CachedInfo().Config.FilterSubject != ""
 	// If the newest messages were deleted, as by a purge of one subject, no later message reveals the gap.
 	checkEnd := func(pending uint64) {
-		if end := info.State; pending == 0 && end.NumDeleted > 0 && from <= end.LastSeq && !filtered && !joins {
+		end := info.State
+		endDeleted := pending == 0 && end.NumDeleted > 0 && from <= end.LastSeq
+		if endDeleted && !filtered && !joins {
 			s.Gap(end.LastSeq+1-from, "messages were purged before they were read")
 			s.mu.Lock()
 			s.purgedEnd = span{after: from - 1, last: end.LastSeq}

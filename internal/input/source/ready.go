@@ -18,7 +18,8 @@ func untilReady(ctx context.Context, nc *nats.Conn, subject string, try func(con
 	for {
 		err := nats.ErrDisconnected
 		if nc.IsConnected() {
-			if err = try(ctx); err == nil {
+			err = try(ctx)
+			if err == nil {
 				return nil
 			}
 		}

@@ -58,7 +58,8 @@ func (s *Stream) update(ctx context.Context, info *jetstream.StreamInfo, c jetst
 		if err != nil {
 			return nil, err
 		}
-		if info, err = st.Info(ctx); err != nil {
+		info, err = st.Info(ctx)
+		if err != nil {
 			return nil, err
 		}
 		held := int64(info.State.Bytes)

@@ -115,7 +115,12 @@ func (m *Message) Stored() bool { return m.At.Seq != 0 }
 
 // Resent reports whether the message is redelivered until it is committed, because its publisher waits for the acknowledgement
 // or the stream holds it. A heartbeat also counts, as the next one replaces it.
-func (m *Message) Resent() bool { return m.Stored() || m.Batch && (m.Reply != "" || len(m.Data) == 0) }
+func (m *Message) Resent() bool {
+	if m.Stored() {
+		return true
+	}
+	return m.Batch && (m.Reply != "" || len(m.Data) == 0)
+}
 
 // size estimates the memory that the message takes.
 func (m *Message) size() int {

@@ -43,7 +43,8 @@ func (s *Stream) checkProgress(ctx context.Context, purging error) {
 	if purging == nil {
 		stall.purged = now
 	}
-	if done != stall.at || state.Msgs == 0 || state.LastSeq <= done.Seq || now.Sub(stall.moved) > stallAfter && s.nothingAfter(ctx, done.Seq) {
+	keepsUp := done != stall.at || state.Msgs == 0 || state.LastSeq <= done.Seq
+	if keepsUp || now.Sub(stall.moved) > stallAfter && s.nothingAfter(ctx, done.Seq) {
 		stall.at, stall.moved = done, now
 	}
 	full := limit > 0 && limit-int64(state.Bytes) < min(leastRoom, limit/16)

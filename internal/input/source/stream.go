@@ -147,7 +147,8 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 		return nil
 	}
 	err := untilReady(ctx, s.nc, apiRoot, func(ctx context.Context) (err error) {
-		if err = s.checkServer(ctx); err == nil {
+		err = s.checkServer(ctx)
+		if err == nil {
 			at, err = s.leaveFormer(ctx, at)
 		}
 		s.setTrouble(err)
@@ -212,7 +213,8 @@ func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
 		want.MaxBytes = s.limitFor(st.CachedInfo())
 	} else if errors.Is(err, jetstream.ErrStreamNotFound) {
 		want.MaxBytes = s.limitFor(nil)
-		if st, err = s.apply(ctx, want, s.create); err == nil {
+		st, err = s.apply(ctx, want, s.create)
+		if err == nil {
 			s.Diagnostics.Info("created the stream", "stream", s.Name, "subjects", want.Subjects, "max_bytes", want.MaxBytes)
 		}
 	}
@@ -332,7 +334,7 @@ func (s *Stream) CatchUp(ctx context.Context) error {
 				end = st.CachedInfo()
 			}
 		}
-		if end != nil && located && (end.State.Msgs == 0 || end.State.LastSeq <= done.Seq && end.Created.Equal(done.Created)) {
+		if end != nil && located && isAtEnd(done, end) {
 			return nil
 		}
 		select {
@@ -343,14 +345,20 @@ func (s *Stream) CatchUp(ctx context.Context) error {
 	}
 }
 
+// isAtEnd reports whether the stream that info describes has no message after the position.
+func isAtEnd(at Position, info *jetstream.StreamInfo) bool {
+	return info.State.Msgs == 0 || info.State.LastSeq <= at.Seq && info.Created.Equal(at.Created)
+}
+
 // setTrouble records why the stream cannot be read, or nil if it can, and logs each change.
 func (s *Stream) setTrouble(err error) {
 	s.mu.Lock()
 	before := s.trouble
 	s.trouble = err
 	s.mu.Unlock()
+	newError := err != nil && (before == nil || before.Error() != err.Error())
 	switch {
-	case err != nil && s.nc.IsConnected() && (before == nil || before.Error() != err.Error()): // connection errors are logged elsewhere
+	case newError && s.nc.IsConnected(): // connection errors are logged elsewhere
 		s.Diagnostics.Warn("cannot read the stream", "stream", s.Name, "error", err)
 	case err == nil && before != nil:
 		s.Diagnostics.Info("reading the stream", "stream", s.Name)
