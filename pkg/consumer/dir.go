@@ -72,7 +72,8 @@ func newDirReader(cfg Config) (*dirReader, error) {
 	}
 	d := &dirReader{cfg: cfg, match: newMatcher(cfg), hints: filter.NewHints(cfg.filter()),
 		reported: map[string]bool{}, reportedHere: map[string]bool{}}
-	if d.at, err = openCheckpoint(cfg, source.Dir); err != nil {
+	d.at, err = openCheckpoint(cfg, source.Dir)
+	if err != nil {
 		return nil, err
 	}
 	if d.at.Cursor.Head != 0 {
@@ -105,7 +106,8 @@ func (d *dirReader) records(ctx context.Context, yield func(record.Record, error
 		}
 		return cmp.Or(ctx.Err(), d.closed.Err())
 	})
-	if err != nil && !errors.Is(err, errStopped) && ctx.Err() == nil && d.closed.Err() == nil {
+	failed := err != nil && !errors.Is(err, errStopped)
+	if failed && ctx.Err() == nil && d.closed.Err() == nil {
 		yield(record.Record{}, err)
 	}
 }
@@ -122,14 +124,16 @@ func (d *dirReader) read(ctx context.Context, out deliver) error {
 		return err
 	}
 	o := source.Output
-	d.wholeRuns = o.Lacks() == "" && !strings.Contains(o.Path, "{logger}") && (o.Main || source.Name == layout.DefaultLog)
+	unfiltered := o.Lacks() == "" && !strings.Contains(o.Path, "{logger}")
+	d.wholeRuns = unfiltered && (o.Main || source.Name == layout.DefaultLog)
 	for _, caveat := range []string{source.Lacks(), source.Strays(), source.Shortened()} {
 		if err := out.once(d.reported, caveat); err != nil {
 			return err
 		}
 	}
 	if d.cfg.UntilEnd && d.job == "" {
-		if d.job, err = source.JobID(ctx, d.cfg.Job); err != nil {
+		d.job, err = source.JobID(ctx, d.cfg.Job)
+		if err != nil {
 			return err
 		}
 	}
@@ -222,7 +226,8 @@ func (d *dirReader) found(f reader.Found, out deliver) (err error) {
 		}
 	}
 	d.current = step{f.At, append(d.current.run[:0], run...), max(last, seq), true}
-	if (seq > last || seq == 0) && !f.RuledOut && d.match.Match(f.Line) {
+	isNew := seq > last || seq == 0
+	if isNew && !f.RuledOut && d.match.Match(f.Line) {
 		rec, bad := record.Parse(bytes.Clone(f.Line))
 		if bad != nil {
 			bad = &Gap{Err: bad}

@@ -38,15 +38,18 @@ func newDirect(ctx context.Context, cfg Config) (source, error) {
 
 	refused := make(chan error, 1)
 	var err error
-	if d.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, d.hooks(refused)); err != nil {
+	d.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, d.hooks(refused))
+	if err != nil {
 		return nil, err
 	}
-	if err = d.subscribe(subject, false); err == nil {
+	err = d.subscribe(subject, false)
+	if err == nil {
 		err = subscribed(ctx, d.nc, refused)
 	}
 	// Whether the server partitions is not known. A role may forbid this second subject where it does not.
 	if mapped := cfg.partitioned(); err == nil && mapped != subject {
-		if err = d.subscribe(mapped, true); err == nil {
+		err = d.subscribe(mapped, true)
+		if err == nil {
 			err = subscribed(ctx, d.nc, nil)
 		}
 	}

@@ -52,11 +52,13 @@ func newStream(ctx context.Context, cfg Config) (source, error) {
 	s := &stream{cfg: cfg, wake: make(chan struct{}, 1)}
 	s.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", func(p part) { s.ready = append(s.ready, p) })
 	var err error
-	if s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, natsconn.Hooks{Connected: s.reconnected}); err != nil {
+	s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, natsconn.Hooks{Connected: s.reconnected})
+	if err != nil {
 		return nil, err
 	}
 	s.life, s.end = context.WithCancel(context.Background())
-	if s.js, err = streams.Client(s.nc, cfg.NATS.Domain); err == nil {
+	s.js, err = streams.Client(s.nc, cfg.NATS.Domain)
+	if err == nil {
 		err = s.start(ctx)
 	}
 	if err != nil {
@@ -87,9 +89,7 @@ func (s *stream) start(ctx context.Context) error {
 		if last := s.nc.LastError(); errors.Is(last, nats.ErrMaxSubscriptionsExceeded) {
 			return fmt.Errorf("raise max_subscriptions of the NATS server or account: %w", last)
 		}
-		api, _ := errors.AsType[*jetstream.APIError](err)
-		wait := errors.Is(err, jetstream.ErrStreamNotFound) || errors.Is(err, jetstream.ErrJetStreamNotEnabled) || api != nil && api.ErrorCode == noLeader ||
-			errors.Is(err, nats.ErrNoResponders) || errors.Is(err, nats.ErrTimeout) || errors.Is(err, context.DeadlineExceeded) || !s.nc.IsConnected()
+		wait := isNotReady(err) || !s.nc.IsConnected()
 		if !wait || ctx.Err() != nil || s.nc.IsClosed() {
 			return errors.Join(err, ctx.Err())
 		}
@@ -108,6 +108,16 @@ func (s *stream) start(ctx context.Context) error {
 // noLeader is JetStream's code for "temporarily unavailable".
 const noLeader = 10008
 
+// isNotReady reports whether err may only mean that JetStream or the stream is not available yet.
+func isNotReady(err error) bool {
+	if api, _ := errors.AsType[*jetstream.APIError](err); api != nil && api.ErrorCode == noLeader {
+		return true
+	}
+	missing := errors.Is(err, jetstream.ErrStreamNotFound) || errors.Is(err, jetstream.ErrJetStreamNotEnabled)
+	noReply := errors.Is(err, nats.ErrNoResponders) || errors.Is(err, nats.ErrTimeout) || errors.Is(err, context.DeadlineExceeded)
+	return missing || noReply
+}
+
 // discover reads the streams of collectors that are added later.
 func (s *stream) discover() {
 	lastLogged := ""
@@ -117,7 +127,9 @@ func (s *stream) discover() {
 		case <-s.life.Done():
 			return
 		}
-		if err := s.open(s.life, true); err != nil && s.life.Err() == nil && s.nc.IsConnected() && err.Error() != lastLogged {
+		err := s.open(s.life, true)
+		failed := err != nil && s.life.Err() == nil && s.nc.IsConnected()
+		if failed && err.Error() != lastLogged {
 			lastLogged = err.Error()
 			s.cfg.Diagnostics.Warn("cannot list the streams of other collectors; retrying", "stream", s.cfg.Stream, "error", err)
 		}
@@ -148,7 +160,9 @@ func (s *stream) open(ctx context.Context, late bool) error {
 			continue
 		}
 		added = append(added, st)
-		if durable := s.cfg.Durable + s.cfg.Group; durable != "" && !late && len(names) > 1 && len(s.allFeeds()) == 0 {
+		durable := s.cfg.Durable + s.cfg.Group
+		mayResume := durable != "" && !late
+		if mayResume && len(names) > 1 && len(s.allFeeds()) == 0 {
 			_, err := st.Consumer(ctx, durable)
 			late = err == nil
 			if !late && !errors.Is(err, jetstream.ErrConsumerNotFound) { // it resumes: a stream without it is newer

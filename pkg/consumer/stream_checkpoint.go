@@ -38,7 +38,8 @@ func parseRunSeq(text string) runSeq {
 
 // trim removes those records from a part.
 func (r runSeq) trim(p part) part {
-	if r.run == "" || p.gap != nil || p.from.id.Run != r.run || p.prev >= r.seq {
+	sameRun := r.run != "" && p.gap == nil && p.from.id.Run == r.run
+	if !sameRun || p.prev >= r.seq {
 		return p
 	}
 	p.lines, p.n = wire.LinesAfter(p.lines, r.seq)

@@ -68,7 +68,8 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from orig
 	var taken runSeq
 	removed := streams.Removed(info.State)
 	if f.durable != "" {
-		if consumer, err = f.resume(ctx, from); err != nil {
+		consumer, err = f.resume(ctx, from)
+		if err != nil {
 			return err
 		}
 		at := consumer.CachedInfo()
@@ -88,7 +89,8 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from orig
 	from.after = max(from.after, removed, startsAfter(consumer))
 	batch := 1 // what one member holds no other can have
 	if !f.acks {
-		if consumer, err = f.ephemeral(ctx, info, f.consumerConfig(from)); err != nil {
+		consumer, err = f.ephemeral(ctx, info, f.consumerConfig(from))
+		if err != nil {
 			return err
 		}
 		batch, c.name, from.after = prefetch, consumer.CachedInfo().Name, max(from.after, startsAfter(consumer))
@@ -155,7 +157,8 @@ func (f *feed) resume(ctx context.Context, from origin) (jetstream.Consumer, err
 			// One at a time: what is unread when a process ends comes again before anything newer.
 			want.MaxAckPending = 1
 		}
-		if c, err = f.stream.CreateConsumer(ctx, want); errors.Is(err, jetstream.ErrConsumerExists) { // another member was quicker
+		c, err = f.stream.CreateConsumer(ctx, want)
+		if errors.Is(err, jetstream.ErrConsumerExists) { // another member was quicker
 			c, err = f.stream.Consumer(ctx, f.durable)
 		}
 	}

@@ -122,7 +122,8 @@ func (f *feed) pull(c *cursor) {
 	defer f.of.kick()
 	m, meta, err := c.next()
 	for err != nil {
-		if c, err = f.reattach(c); err != nil {
+		c, err = f.reattach(c)
+		if err != nil {
 			break
 		}
 		m, meta, err = c.next()

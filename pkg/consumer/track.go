@@ -153,7 +153,8 @@ func (t *tracker) admit(r *run, b wire.Batch, m message) error {
 		t.admitShared(r, b, m)
 		return nil
 	}
-	if b.Last < r.last || b.Last == r.last && (!b.End || r.ended) {
+	endsRun := b.End && !r.ended
+	if b.Last < r.last || b.Last == r.last && !endsRun {
 		return nil // sent again
 	}
 	if b.Dropped < r.dropped {
