@@ -70,7 +70,8 @@ func (m *Master) logAsProcess(ctx context.Context, cfg publisher.Config) (err er
 	if m.outer != nil {
 		cfg, _ = publisher.ConfigFromEnv(nil) // already validated; this one knows that the outer master logs standard error
 	}
-	if m.own, err = m.publisher(name, cfg); err != nil {
+	m.own, err = m.publisher(name, cfg)
+	if err != nil {
 		return errors.Join(err, m.shutDown(ctx, false))
 	}
 	publisher.SetDefault(m.own)
@@ -163,7 +164,11 @@ func (c Config) ignoredFromEnv() (names []string) {
 	nested := os.Getenv("LOGBRAID_NATS_URL_FILE") != "" // a worker of another master, whose WorkerEnv is not meant for this one
 	for _, s := range settings.Settings(new(Config), new(collector.Config)) {
 		value := strings.TrimSpace(os.Getenv(s.Variable))
-		if value == "" || nested || c.inheritedByWorkers(s.Variable) || strings.HasPrefix(s.Variable, "LOGBRAID_JOIN") || slices.Contains(names, s.Variable) {
+		if value == "" || nested {
+			continue
+		}
+		exempt := c.inheritedByWorkers(s.Variable) || strings.HasPrefix(s.Variable, "LOGBRAID_JOIN")
+		if exempt || slices.Contains(names, s.Variable) {
 			continue
 		}
 		with := c

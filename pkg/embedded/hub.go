@@ -21,7 +21,7 @@ func hubServers(text string) (urls []*url.URL, err error) {
 			continue
 		}
 		u, err := url.Parse(part)
-		if err != nil || u.Hostname() == "" || u.Scheme != "nats-leaf" && u.Scheme != "tls" {
+		if err != nil || !isLeafURL(u) {
 			return nil, problem.Problem{
 				Setting: "LOGBRAID_HUB", Value: natsconn.Redact(text),
 				Reason:  "not the address of a NATS server's leaf node port (in a password, write special characters as %XX)",
@@ -31,6 +31,10 @@ func hubServers(text string) (urls []*url.URL, err error) {
 		urls = append(urls, u)
 	}
 	return urls, nil
+}
+
+func isLeafURL(u *url.URL) bool {
+	return u.Hostname() != "" && (u.Scheme == "nats-leaf" || u.Scheme == "tls")
 }
 
 // hubAccount is all that the hub sees of this server: an account of its own, into which the records are copied. Nothing

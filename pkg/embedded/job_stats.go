@@ -68,7 +68,8 @@ func (m *Master) refresh(ctx context.Context, settle bool) error {
 	s := m.standby
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed || !final && (s.final || asked.Before(s.asked)) {
+	outdated := !final && (s.final || asked.Before(s.asked))
+	if s.closed || outdated {
 		return err
 	}
 	s.asked, s.err, s.final = asked, err, final
@@ -104,7 +105,8 @@ func (m *Master) jobStats() (stats collector.Stats, unconfirmed bool) {
 	s := m.standby
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	stats, unconfirmed = s.last, s.err != nil || s.asked.IsZero() || s.closed && !s.final
+	closedEarly := s.closed && !s.final
+	stats, unconfirmed = s.last, s.err != nil || s.asked.IsZero() || closedEarly
 	if unconfirmed {
 		silent := verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "the master of the log directory has not confirmed this job's records"}
 		stats.Verdict, stats.SinceStart = stats.Verdict.With(), verdict.Of(stats.SinceStart.Findings...).With(silent)

@@ -129,6 +129,9 @@ func (a *auth) admitJoined(c server.ClientAuthentication, credential string) boo
 // local reports whether a client is on this machine. One that dials an address of the machine comes from that address.
 func (a *auth) local(client net.Addr) bool {
 	tcp, ok := client.(*net.TCPAddr)
+	if !ok {
+		return false
+	}
 	own := a.address.Load()
-	return ok && (tcp.IP.IsLoopback() || own != nil && own.IP.Equal(tcp.IP))
+	return tcp.IP.IsLoopback() || own != nil && own.IP.Equal(tcp.IP)
 }

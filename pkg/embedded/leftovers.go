@@ -256,7 +256,7 @@ func (l *leftovers) exited(e note) {
 		case e.Exit.Expected && w.unclosed():
 			l.notes.remove(w.drain)
 			w.reported = true
-		case w.isSubjectOf(e) && (found == nil || w.unclosed() || !found.unclosed()):
+		case w.isSubjectOf(e) && w.preferredTo(found):
 			found = w
 		}
 	}
@@ -265,6 +265,11 @@ func (l *leftovers) exited(e note) {
 		l.workers = append(l.workers, found)
 	}
 	found.exit = &e
+}
+
+// preferredTo reports whether w replaces an earlier candidate for an exit, which may be nil.
+func (w *worker) preferredTo(earlier *worker) bool {
+	return earlier == nil || w.unclosed() || !earlier.unclosed()
 }
 
 // isSubjectOf reports whether the record of an exit of w's process belongs to w. A nested master logs under a name of its

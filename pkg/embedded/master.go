@@ -181,7 +181,8 @@ func (m *Master) lead(ctx context.Context, run string) (err error) {
 	options := cfg.admin()
 	options.Control = m.shareRoutes
 	collecting.Diagnostics = given.Diagnostics // without any, alerts report their failures on standard error
-	if m.admin, err = admin.Start(starting, collecting, options); err != nil {
+	m.admin, err = admin.Start(starting, collecting, options)
+	if err != nil {
 		if starting.Err() != nil && ctx.Err() == nil {
 			err = context.Cause(starting)
 		}
@@ -199,7 +200,8 @@ func (m *Master) lead(ctx context.Context, run string) (err error) {
 			m.earlier[b.Info.Identity.Run] = collector.Totals{}
 		}
 	}
-	if _, err = m.auth.issueAs(reader); err != nil {
+	_, err = m.auth.issueAs(reader)
+	if err != nil {
 		return err
 	}
 	m.leftovers.start()

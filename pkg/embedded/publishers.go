@@ -31,7 +31,8 @@ func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publis
 	cfg = m.cfg.publisher(name, cfg)
 	cfg.Job = m.job
 	var err error
-	if cfg.NATS, err = m.connectionOf(name); err != nil {
+	cfg.NATS, err = m.connectionOf(name)
+	if err != nil {
 		return nil, fmt.Errorf("create publisher %q: %w", name, err)
 	}
 	cfg.BufferDir = m.state.buffer() // a master that is killed leaves it to its successor

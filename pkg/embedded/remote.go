@@ -50,7 +50,8 @@ func startRemoteFromEnv(env *variables) (*Master, error) {
 	cfg.App, cfg.Prefix, cfg.Stream.Name = own.App, own.Prefix, own.Stream // a join token sets them
 	own.Diagnostics = cfg.Diagnostics
 	if sending, _ := relay.Sending(own); sending.BufferDir != "" {
-		if own.BufferDir, err = filepath.Abs(sending.BufferDir); err != nil {
+		own.BufferDir, err = filepath.Abs(sending.BufferDir)
+		if err != nil {
 			return nil, problem.Problem{Setting: "LOGBRAID_BUFFER_DIR", Reason: err.Error()}
 		}
 	}

@@ -84,7 +84,8 @@ func (s *natsServer) start() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.srv == nil && s.err == nil {
-		if s.err = s.startLocked(); s.err != nil {
+		s.err = s.startLocked()
+		if s.err != nil {
 			s.failed(s.err)
 		}
 	}
@@ -160,7 +161,8 @@ func (s *natsServer) startLocked() error {
 	}
 	s.srv, s.port, s.fallback = srv, addr.Port, false
 	s.auth.address.Store(addr)
-	if s.ann, err = s.announce(addr, s.urlLocked()); err != nil {
+	s.ann, err = s.announce(addr, s.urlLocked())
+	if err != nil {
 		s.stopLocked()
 	}
 	return err

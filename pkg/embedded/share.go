@@ -71,7 +71,8 @@ func (m *Master) share(ctx context.Context) error {
 		} else {
 			m.job = wire.NewRun() // the run of a collector, which is never used twice
 			err = m.lead(ctx, m.job)
-			fixedPort := m.cfg.HTTP != "" || m.cfg.Listen != "" || m.cfg.OTLPListen != "" || m.cfg.Port != 0
+			hasAddress := m.cfg.HTTP != "" || m.cfg.Listen != "" || m.cfg.OTLPListen != ""
+			fixedPort := hasAddress || m.cfg.Port != 0
 			retry = errors.Is(err, ErrRunning) || fixedPort && time.Since(began) < portGrace
 		}
 		if err == nil || !retry || time.Since(began) > joinTimeout {

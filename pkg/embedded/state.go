@@ -39,7 +39,8 @@ type state struct {
 
 // stateOf uses absolute paths: a worker may have another working directory.
 func stateOf(dir, bufferDir string) (s state, err error) {
-	if s.log, err = filepath.Abs(dir); err != nil {
+	s.log, err = filepath.Abs(dir)
+	if err != nil {
 		return s, err
 	}
 	s.bufferDirs = layout.BufferDirs(s.log)

@@ -65,7 +65,8 @@ func saveUnsynced(path string, v any) error {
 func (s state) termsOf(holder filesystem.Holder) (t terms, ok bool) {
 	var file termsFile
 	_, err := statefile.Load(layout.State(s.log, layout.Terms), termsVersion, &file)
-	return file.terms, err == nil && holder.ID != "" && file.Holder == holder.ID && len(file.BufferDirs) > 0
+	byHolder := holder.ID != "" && file.Holder == holder.ID
+	return file.terms, err == nil && byHolder && len(file.BufferDirs) > 0
 }
 
 func (m *Master) terms() terms {
