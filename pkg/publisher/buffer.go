@@ -21,7 +21,8 @@ func (p *Publisher) buffer() (_ *ring.Ring, err error) {
 	if size == Unlimited {
 		size, owner.Unlimited = max(segmentSize, 2*p.cfg.MaxRecord), true
 		if p.cfg.BufferDir == "" {
-			if p.cfg.BufferDir, err = sender.StateDir(p.cfg.NATS, p.cfg.Prefix); err != nil {
+			p.cfg.BufferDir, err = sender.StateDir(p.cfg.NATS, p.cfg.Prefix)
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -30,7 +31,8 @@ func (p *Publisher) buffer() (_ *ring.Ring, err error) {
 		return ring.New(size, p.id)
 	}
 	// The files are used by name for as long as the program runs, and it may change its directory.
-	if p.cfg.BufferDir, err = filepath.Abs(p.cfg.BufferDir); err != nil {
+	p.cfg.BufferDir, err = filepath.Abs(p.cfg.BufferDir)
+	if err != nil {
 		return nil, fmt.Errorf("create buffer directory: %w", err)
 	}
 	return ring.CreateOrSpill(filepath.Join(p.cfg.BufferDir, ring.FileName(p.id)), size, owner)

@@ -20,7 +20,10 @@ var crashTaken atomic.Bool
 // fatal signal. The crashing process cannot log it, so the drainer of the buffer turns it into a record. watchCrash
 // reports false if there is no buffer file, or the crash output is turned off or captured elsewhere.
 func (p *Publisher) watchCrash() bool {
-	if p.ring.Path() == "" || p.cfg.NoCrashOutput || p.cfg.stderrLogged || !crashTaken.CompareAndSwap(false, true) {
+	if p.ring.Path() == "" || p.cfg.NoCrashOutput || p.cfg.stderrLogged {
+		return false
+	}
+	if !crashTaken.CompareAndSwap(false, true) {
 		return false
 	}
 	f, err := os.OpenFile(sender.CrashPath(p.ring.Path()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

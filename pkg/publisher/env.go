@@ -102,7 +102,8 @@ func SetDefault(p *Publisher) {
 	p.shared.adopter.Store(nil)
 	p.shared.owned.Store(!p.cfg.ofProcess)
 	ofProcess.root.Store(p.Logger(""))
-	if last != nil && last.console != nil && last.cfg.ofProcess && !p.cfg.ofProcess {
+	replacesConsole := last != nil && last.console != nil && last.cfg.ofProcess
+	if replacesConsole && !p.cfg.ofProcess {
 		last.shared.adopter.Store(p)
 		p.remote.share(last)
 	}
@@ -155,7 +156,10 @@ func root() *Logger {
 // needsStart reports whether the package-level functions have no publisher yet, or a library has closed the one that
 // they started.
 func needsStart(root *Logger) bool {
-	return root == nil || root.pub.closed.Load() && ofProcess.implicit.Load() && root.pub.shared.users.Load() == 0
+	if root == nil {
+		return true
+	}
+	return root.pub.closed.Load() && ofProcess.implicit.Load() && root.pub.shared.users.Load() == 0
 }
 
 // current returns the publisher that has taken p's latest records.
@@ -208,7 +212,10 @@ func (p *Publisher) release(ctx context.Context) error {
 	left := p.leaveLocked()
 	borrowed := left && p.shared.owned.Load()
 	next := p.shared.successor.Swap(nil)
-	if now := ofProcess.pub; left && p.closed.Load() && now != nil && now != next && !now.closed.Load() {
+	now := ofProcess.pub
+	leftClosed := left && p.closed.Load()
+	otherRun := now != nil && now != next
+	if leftClosed && otherRun && !now.closed.Load() {
 		// Another caller has started the process's current run, and may never end it.
 		if next != nil {
 			next.leaveLocked()

@@ -60,7 +60,8 @@ func (c Config) joined() Config {
 
 // joinProblems finds what contradicts the join token, or that one is missing, after joined.
 func (c Config) joinProblems() (l problem.List) {
-	if c.NATS.URLFile != "" && c.NATS.TokenFile != "" && absent(c.NATS.TokenFile) && absent(filepath.Dir(c.NATS.URLFile)) {
+	usesMasterFiles := c.NATS.URLFile != "" && c.NATS.TokenFile != ""
+	if usesMasterFiles && absent(c.NATS.TokenFile) && absent(filepath.Dir(c.NATS.URLFile)) {
 		l.Add("LOGBRAID_JOIN", "", program.Hint(`not set, and the master's log directory is not here: on another machine, set it to what "logbraid join-token" prints`), "")
 		return l
 	}

@@ -130,7 +130,8 @@ func (c *hookChain) Fire(e *logrus.Entry) error {
 	}
 	var err error
 	for _, h := range c.before {
-		if err = h.Fire(e); err != nil {
+		err = h.Fire(e)
+		if err != nil {
 			break
 		}
 	}

@@ -119,7 +119,8 @@ func (o *overflow) takeLocked(level record.Level, body []byte, reason ring.Reaso
 	case !o.shedding.Load() && !o.closed:
 		return false, nil
 	}
-	if _, err = o.ring.Drop(level, reason); err == nil {
+	_, err = o.ring.Drop(level, reason)
+	if err == nil {
 		o.outage.Store(true)
 	}
 	return true, err

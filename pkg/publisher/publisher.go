@@ -128,7 +128,8 @@ func New(cfg Config) (*Publisher, error) {
 
 // start creates the buffer and the connection, and starts the goroutines.
 func (p *Publisher) start() (err error) {
-	if p.ring, err = p.buffer(); err != nil {
+	p.ring, err = p.buffer()
+	if err != nil {
 		return err
 	}
 	p.cfg.NATS = natsconn.WithAbsolutePaths(p.cfg.NATS) // after the buffer, whose default directory is named after the setting

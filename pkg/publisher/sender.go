@@ -112,7 +112,11 @@ func (p *Publisher) hasWork() bool {
 
 // mustSendNow reports whether the next message must be sent without delay.
 func (p *Publisher) mustSendNow() bool {
-	return p.behind || p.closed.Load() || p.flushes.n.Load() > 0 || p.over.blocked.Load() > 0 || p.ring.Used() >= p.full
+	if p.behind || p.closed.Load() {
+		return true
+	}
+	callersWait := p.flushes.n.Load() > 0 || p.over.blocked.Load() > 0
+	return callersWait || p.ring.Used() >= p.full
 }
 
 // appended wakes the sender if it is asleep and has work to do now. Otherwise it costs one atomic load.

@@ -125,9 +125,11 @@ func (w *Writer) whole(b []byte, std record.Level) {
 	var stated parse.Statement
 	timed := '0' <= b[0] && b[0] <= '9' // adopt finds the level after a timestamp
 	stdlog := std != 0
-	if several || stdlog && !w.o.Plain && !timed {
+	untimedStdlog := stdlog && !w.o.Plain && !timed
+	if several || untimedStdlog {
 		stated = parse.Stated(string(text), stdlog)
 	}
+	statesLevel := stated.Level != 0 && len(text) <= w.p.cfg.MaxRecord
 	switch {
 	case std >= record.Fatal:
 		l := encode.GetLine()
@@ -138,7 +140,7 @@ func (w *Writer) whole(b []byte, std record.Level) {
 		l := w.adopt(text, false)
 		l.Stack(string(stack))
 		w.submit(l)
-	case stated.Level != 0 && len(text) <= w.p.cfg.MaxRecord && (stdlog || isOneEvent(stated)):
+	case statesLevel && (stdlog || isOneEvent(stated)):
 		w.submitAdopted(w.stated(stated, stdlog), stdlog)
 	case stdlog && w.p.cfg.ReplaceAttr != nil: // a secret may span lines
 		w.lineOf(text, 0, stdlog)
@@ -152,7 +154,8 @@ func (w *Writer) whole(b []byte, std record.Level) {
 func isOneEvent(s parse.Statement) bool {
 	stack := strings.TrimRight(s.Stack, "\n")
 	last := stack[strings.LastIndexByte(stack, '\n')+1:]
-	return stack != "" && !strings.Contains(s.Message, "\n") && (!s.Panic || strings.HasPrefix(last, "\t"))
+	lineWithStack := stack != "" && !strings.Contains(s.Message, "\n")
+	return lineWithStack && (!s.Panic || strings.HasPrefix(last, "\t"))
 }
 
 // stated is adopt for text that states a level.
@@ -178,7 +181,8 @@ func (w *Writer) events(b []byte, stdlog bool) {
 	for len(b) > 0 {
 		end := bytes.IndexByte(b, '\n')
 		whole := w.p.cfg.ReplaceAttr != nil
-		if b[0] == '{' && !w.o.Plain && (end < len(b)-1 || end > w.p.cfg.MaxRecord) {
+		mayBeJSON := b[0] == '{' && !w.o.Plain
+		if mayBeJSON && (end < len(b)-1 || end > w.p.cfg.MaxRecord) {
 			if n := objectEnd(b); n > 0 {
 				end, whole = n, true
 			}
@@ -207,7 +211,8 @@ func objectEnd(b []byte) int {
 
 // isIndentedObject reports whether b is a JSON object of several lines, and nothing else.
 func (w *Writer) isIndentedObject(b []byte) bool {
-	return !w.o.Plain && len(b) > 0 && b[0] == '{' && bytes.IndexByte(b, '\n') >= 0 && json.Valid(b)
+	mayBeJSON := !w.o.Plain && len(b) > 0 && b[0] == '{'
+	return mayBeJSON && bytes.IndexByte(b, '\n') >= 0 && json.Valid(b)
 }
 
 // maxEventDepth is the limit of encoding/json.
