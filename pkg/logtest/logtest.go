@@ -62,7 +62,8 @@ func New(t testing.TB, configure ...func(*publisher.Config)) *Logs {
 	}
 	cfg.Console, cfg.ConsoleJSON = (*writer)(l), true
 	var err error
-	if l.pub, err = publisher.New(cfg); err != nil {
+	l.pub, err = publisher.New(cfg)
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(l.finish)

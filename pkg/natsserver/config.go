@@ -60,5 +60,7 @@ type Config struct {
 
 // Configured reports whether there is a server to connect to.
 func (c Config) Configured() bool {
-	return c.InProcess != nil || c.URL != "" || c.URLFile != "" || c.Join != "" || c.JoinFile != ""
+	hasURL := c.URL != "" || c.URLFile != ""
+	hasJoinToken := c.Join != "" || c.JoinFile != ""
+	return c.InProcess != nil || hasURL || hasJoinToken
 }

@@ -35,7 +35,8 @@ func (f Filter) MatchLogger(name string) bool { return matchList(f.Loggers, name
 func ParsePatterns(text string) ([]string, error) {
 	var patterns []string
 	for p := range strings.SplitSeq(text, ",") {
-		if p = strings.TrimSpace(p); p == "" || p == "!" {
+		p = strings.TrimSpace(p)
+		if p == "" || p == "!" {
 			return nil, fmt.Errorf("%q has an empty pattern", text)
 		}
 		patterns = append(patterns, p)

@@ -62,7 +62,8 @@ func appendShown(dst, s []byte, quoted bool) []byte {
 			continue
 		}
 		r, n := utf8.DecodeRune(s[i:])
-		if marks++; !isMark(r) {
+		marks++
+		if !isMark(r) {
 			marks = 0
 		}
 		switch {

@@ -137,7 +137,8 @@ func (v *view) read(dst []field, line []byte) ([]field, bool) {
 		if !ok {
 			break
 		}
-		if key = jsonline.Unescape(key); !v.set(key, value) {
+		key = jsonline.Unescape(key)
+		if !v.set(key, value) {
 			dst = append(dst, field{key, value})
 		}
 	}

@@ -33,11 +33,18 @@ func (v *view) appendMessage(dst []byte, fields []field) []byte {
 // isSentence reports whether a message begins with an ordinary word, as most do, and so has no head.
 func isSentence(msg, logger []byte) bool {
 	n := 0
-	for n < len(msg) && ('a' <= msg[n] && msg[n] <= 'z' || n == 0 && 'A' <= msg[0] && msg[0] <= 'Z') {
+	if len(msg) > 0 && 'A' <= msg[0] && msg[0] <= 'Z' {
+		n = 1
+	}
+	for n < len(msg) && 'a' <= msg[n] && msg[n] <= 'z' {
 		n++
 	}
+	if n == len(msg) {
+		return true
+	}
+	word := n > 0 && msg[n] == ' '
 	month := n == len("Dec") && msg[0] <= 'Z'
-	return n == len(msg) || n > 0 && msg[n] == ' ' && !month && !bytes.Equal(msg[:n], logger)
+	return word && !month && !bytes.Equal(msg[:n], logger)
 }
 
 func (v *view) appendWithoutHead(dst, msg []byte, fields []field) ([]byte, bool) {
@@ -58,8 +65,8 @@ func (v *view) withoutFieldColumn(msg []byte, fields []field) []byte {
 	}
 	repeats := true
 	whole := jsonline.ScanObject(msg[tab+1:], func(key, _ []byte) {
-		repeats = repeats && (string(key) == "error" && v.err != nil ||
-			slices.ContainsFunc(fields[:min(len(fields), 100)], func(f field) bool { return bytes.Equal(f.key, key) }))
+		isError := string(key) == "error" && v.err != nil
+		repeats = repeats && (isError || slices.ContainsFunc(fields[:min(len(fields), 100)], func(f field) bool { return bytes.Equal(f.key, key) }))
 	})
 	if whole && repeats {
 		return msg[:tab]
@@ -90,9 +97,7 @@ func (v *view) appendLogfmt(dst, msg []byte, fields []field) (_ []byte, repeats 
 func (v *view) hasPair(p textline.Pair, fields []field) bool {
 	value := p.Value()
 	same := func(json []byte) bool { return json != nil && bytes.Equal(text(json), value) }
-	switch slot, key := p.Slot(), string(p.Key); {
-	case slot == "time" && v.isTime(value), slot == "level" && v.isLevel(value), slot == "logger" && bytes.Equal(value, v.logger),
-		key == "error" && same(v.err), key == "stack" && same(v.stack), key == "caller" && same(v.caller):
+	if v.hasInHead(p.Slot(), value) || same(v.reservedValue(p.Key)) {
 		return true
 	}
 	for _, f := range fields[:min(len(fields), 100)] { // bounds the work for a line of thousands
@@ -101,6 +106,32 @@ func (v *view) hasPair(p textline.Pair, fields []field) bool {
 		}
 	}
 	return false
+}
+
+// hasInHead reports whether value is the record's time, level or logger, whichever slot names.
+func (v *view) hasInHead(slot string, value []byte) bool {
+	switch slot {
+	case "time":
+		return v.isTime(value)
+	case "level":
+		return v.isLevel(value)
+	case "logger":
+		return bytes.Equal(value, v.logger)
+	}
+	return false
+}
+
+// reservedValue returns the JSON of the record's error, stack or caller, and nil for any other key.
+func (v *view) reservedValue(key []byte) []byte {
+	switch string(key) {
+	case "error":
+		return v.err
+	case "stack":
+		return v.stack
+	case "caller":
+		return v.caller
+	}
+	return nil
 }
 
 // headItems is how many times and names a head may have.
@@ -114,33 +145,45 @@ func (v *view) appendColumns(dst, msg []byte) ([]byte, bool) {
 		start, kept          = len(dst), len(dst)
 		b                    = msg
 	)
-	for n := 0; n < headItems && !(timed && level && logger); n++ {
+head:
+	for range headItems {
 		b = trimSeparators(b)
 		size := 0
 		if !timed {
 			size = textline.ScanTime(b)
 		}
 		item, repeats := b[:size], false
-		if size > 0 {
-			timed, repeats = true, v.isTime(item)
-		} else if item = b[:itemLen(b)]; len(item) == 0 {
-			break
-		} else if !level && v.isLevelItem(msg, b, len(item), timed) {
-			level, repeats = true, true
-		} else if !level && timed && string(item) == "SUCCESS" { // Loguru has this level beside info
-			level = true
-		} else if !logger && bytes.Equal(item, v.logger) && (!level || setApart(b[len(item):])) {
-			logger, repeats = true, true
-		} else if !timed && !isBracket(msg[0]) || level && !setApart(b[len(item):]) && item[0] > '9' {
-			break // the message has begun
+		if size == 0 {
+			item = b[:itemLen(b)]
 		}
-		if b = b[len(item):]; !repeats {
+		if len(item) == 0 {
+			break
+		}
+		after, bracketed := b[len(item):], isBracket(msg[0])
+		switch {
+		case size > 0:
+			timed, repeats = true, v.isTime(item)
+		case !level && v.isLevelItem(msg, b, len(item), timed):
+			level, repeats = true, true
+		case !level && timed && string(item) == "SUCCESS": // Loguru has this level beside info
+			level = true
+		case !logger && v.isLoggerItem(item, after, level):
+			logger, repeats = true, true
+		case !timed && !bracketed, level && isRunningText(item, after):
+			break head // the message has begun
+		}
+		b = after
+		if !repeats {
 			dst = append(appendShown(dst, item, false), ' ')
 		}
 		if repeats || size > 0 {
 			rest, kept = b, len(dst)
 		}
-		if level && logger || level && !timed && !isBracket(msg[0]) && !bytes.HasPrefix(trimSeparators(b), v.logger) {
+		if level && logger {
+			break
+		}
+		bareLevel := level && !timed && !bracketed // only the logger can follow it in the head
+		if bareLevel && !bytes.HasPrefix(trimSeparators(b), v.logger) {
 			break
 		}
 	}
@@ -166,6 +209,14 @@ func (v *view) isLevelItem(msg, b []byte, n int, timed bool) bool {
 	}
 	return (timed || isBracket(msg[0])) && setApart(b[n:]) // "error: no such file" is a sentence
 }
+
+// isLoggerItem reports whether item is the record's logger. After the level it must be set apart from the text after it.
+func (v *view) isLoggerItem(item, after []byte, afterLevel bool) bool {
+	return bytes.Equal(item, v.logger) && (!afterLevel || setApart(after))
+}
+
+// isRunningText reports whether item is a word of a sentence: it is not set apart, and does not begin like a number.
+func isRunningText(item, after []byte) bool { return !setApart(after) && item[0] > '9' }
 
 func (v *view) isLevel(word []byte) bool { return Level(jsonline.LevelOf(word)) == v.level }
 
@@ -193,10 +244,19 @@ func (v *view) isTime(stamp []byte) bool {
 
 func isBracket(c byte) bool { return c == '[' || c == ']' }
 
-func isSeparator(c byte) bool { return c == ' ' || c == '\t' || c == '|' || c == ':' || isBracket(c) }
+func isSeparator(c byte) bool {
+	switch c {
+	case ' ', '\t', '|', ':', '[', ']':
+		return true
+	}
+	return false
+}
 
 func trimSeparators(b []byte) []byte {
-	for len(b) > 0 && (isSeparator(b[0]) || b[0] == '-' || b[0] == '/') {
+	for len(b) > 0 {
+		if c := b[0]; !isSeparator(c) && c != '-' && c != '/' {
+			break
+		}
 		b = b[1:]
 	}
 	return b
@@ -213,7 +273,10 @@ func itemLen(b []byte) int {
 
 // setApart reports whether b begins with more than the space between two words.
 func setApart(b []byte) bool {
-	return len(b) > 1 && (b[0] != ' ' || isSeparator(b[1]) || b[1] == '-')
+	if len(b) < 2 {
+		return false
+	}
+	return b[0] != ' ' || isSeparator(b[1]) || b[1] == '-'
 }
 
 // afterSeparator returns b without the bracket and the sign that end a head.

@@ -31,13 +31,16 @@ func appendPlain(dst, line []byte) ([]byte, bool) {
 	for i++; i < tail; {
 		end := bareEnd(line, i+2)
 		key := line[i+2 : end]
-		if end+2 >= tail || string(line[i:i+2]) != `,"` || string(line[end:end+2]) != `":` || len(key) == 0 ||
-			jsonline.Reserved(string(key)) || string(key) == "prefix" {
+		if end+2 >= tail || string(line[i:i+2]) != `,"` || string(line[end:end+2]) != `":` {
+			return nil, false
+		}
+		if len(key) == 0 || jsonline.Reserved(string(key)) || string(key) == "prefix" {
 			return nil, false
 		}
 		dst = append(append(append(dst, ' '), key...), '=')
 		start, bad := end+2, ""
-		if i, bad = jsonline.ScanValue(line, start, 0); bad != "" {
+		i, bad = jsonline.ScanValue(line, start, 0)
+		if bad != "" {
 			return nil, false
 		}
 		switch {
@@ -60,7 +63,8 @@ func plainTail(line []byte) (worker []byte, start int) {
 	worker = rest[bareStart(rest):]
 	rest, named := bytes.CutSuffix(rest[:len(rest)-len(worker)], []byte(`","worker":"`))
 	rest, app := bytes.CutSuffix(rest[:bareStart(rest)], []byte(`,"app":"`))
-	if !ok || !seq || !run || !named || !app {
+	hasIdentity := run && named && app
+	if !ok || !seq || !hasIdentity {
 		return nil, 0
 	}
 	return worker, len(rest)
