@@ -21,14 +21,14 @@ type analystSpec struct {
 	Pause time.Duration // after each record
 }
 
-// An account is what an analyst knows of one run.
+// An account is an analyst's tally for one run.
 type account struct {
 	Last     uint64
 	Missed   uint64
-	Disorder int // what does not follow upon Last
+	Disorder int // records and gaps that did not start at Last+1
 }
 
-// playAnalyst reads the log live, and says what it knows of each run.
+// playAnalyst reads the log live, and reports its tally for each run on request.
 func playAnalyst(r *harness.Role) error {
 	var spec analystSpec
 	if err := r.Spec(&spec); err != nil {
@@ -76,8 +76,8 @@ func playAnalyst(r *harness.Role) error {
 	}
 }
 
-// While two workers log, one analyst is slow, one is stopped until the server cuts it off, and one is killed. They know to the record what
-// they have missed, and the log does not notice them.
+// While two workers log, one analyst is slow, one is stopped until the server disconnects it, and one is killed. The
+// survivors get an exact count of the records that they missed, and the log is unaffected.
 func TestAnalystsSlowStoppedAndKilled(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
@@ -91,7 +91,7 @@ func TestAnalystsSlowStoppedAndKilled(t *testing.T) {
 	slow, stopped, killed := start("slow", 10*time.Millisecond), start("stopped", 0), start("killed", 0)
 	var workers []*harness.Worker
 	for _, name := range []string{"w1", "w2"} {
-		spec := harness.WorkerSpec{Ledger: r.Ledgers, Payload: 1000, Burst: 50, Every: 5 * time.Millisecond} // until it is to stop
+		spec := harness.WorkerSpec{Ledger: r.Ledgers, Payload: 1000, Burst: 50, Every: 5 * time.Millisecond} // logs until it is stopped
 		workers = append(workers, harness.StartWorker(t, name, spec, r.Env(name)))
 	}
 	harness.Until(t, "the log to grow", func() bool { return r.Collector.Stats().Written > 1000 })

@@ -7,7 +7,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// An embedded server's stream shares the log's disk, so its default limit is a third of that. A size that is set stays.
+// An embedded server's stream shares the log's disk, so its default limit is a third of that disk. An explicit limit is
+// kept.
 func TestSmallDiskCapsTheStream(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -10,9 +10,9 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// Workers on one machine, the NATS server on a second, the collector on a third. The machines are network namespaces. Their cables are
-// pulled out under load, until the programs behind them have noticed, and for a moment that nobody notices; in the long run also one at a
-// time. Nothing is lost, nothing comes twice, all is in order.
+// The workers, the NATS server and the collector run on three hosts, which are network namespaces. Both cables are pulled
+// under load: once until the programs notice, and once too briefly for that. The long suite also pulls them one at a time.
+// No record is lost, duplicated or reordered.
 func TestCablesPulledOut(t *testing.T) {
 	long.Costly(t)
 	harness.Both(t, cables)
@@ -31,7 +31,7 @@ func cables(t *testing.T, delivery string) {
 	}
 	type cut struct {
 		cables  []*cable
-		noticed bool // wait until it is
+		noticed bool // wait until the programs notice
 	}
 	everything := []*cable{atWorkers, atCollector}
 	cuts := []cut{{everything, true}, {everything, false}}

@@ -11,9 +11,9 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// Clocks. That of a worker stands still and jumps by decades: its records stay in the order of their calls. That of the
-// collector, which rotates every hour, stands still, goes back, jumps, and goes through the change to summer time in the zone of its
-// process: it rotates when an hour has begun that the file does not belong to, once, and never because of anything else.
+// A worker's clock stalls and jumps by decades; its records stay in call order. The collector rotates hourly, and its clock
+// stalls, goes back, jumps ahead, and crosses the start of daylight saving time in its time zone. It must rotate once when
+// an hour begins that the file does not belong to, and at no other time.
 func TestClocksJump(t *testing.T) { harness.Both(t, clocks) }
 
 func clocks(t *testing.T, delivery string) {
@@ -66,7 +66,7 @@ func clocks(t *testing.T, delivery string) {
 		}
 	}
 
-	// And without any order, as fast as it goes: no more files than times that it was set.
+	// Now set the clock back and forth as fast as possible. There may be at most one new file per change.
 	w1.BeginLog(2000)
 	w2.BeginLog(2000)
 	for i := range 40 {

@@ -10,11 +10,11 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// Each server of a NATS cluster is a machine of its own; the collector and a worker are on the first one's. Their cables are pulled out: one after the
-// other, so that the leader's is among them, then all, so that no majority is left. Nothing is lost, and the log takes
-// the stream for the one that it was.
+// Each server of a NATS cluster has its own host; the collector and one worker share the first. The cables are pulled one at
+// a time, which includes the leader's, and then all at once, which leaves no quorum. Nothing is lost, and the collector does
+// not mistake the stream for a replaced one.
 func TestClusterCablesPulledOut(t *testing.T) {
-	long.Full(t) // elections take their time
+	long.Full(t) // leader elections are slow
 	t.Parallel()
 	h := newHosts(t, "s", "a", "b", "c")
 	middle := h[0]

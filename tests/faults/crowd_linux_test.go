@@ -52,11 +52,10 @@ func crowd(t *testing.T, r *harness.Rig, n int) (flushed time.Duration) {
 	return flushed
 }
 
-// 1,000 publishers connect at once, and processes with them; then they come and go. All are served, and
-// afterwards server and collector have no more descriptors than before.
+// 1,000 publishers connect at once, followed by worker processes and more rounds of short-lived publishers. All are served,
+// and afterwards the server and the collector have no more file descriptors than before.
 //
-// Served within 2 s is a matter of what else the machine does: by the clock, or else by the processor time, when two processors
-// have nothing else to do.
+// The time to serve them depends on the machine's load, so it is only logged.
 func TestThousandPublishersAtOnce(t *testing.T) {
 	long.Costly(t)
 	harness.InTurn(t, crowds)
@@ -66,7 +65,7 @@ func crowds(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
 	parts := []int{r.Server.Pid(), r.Collector.Pid()}
 	processes, churn := long.Or(10, 100), long.Or(1, 3)
-	w := r.Worker("w0", harness.Steady) // so that everything that one publisher needs is open already
+	w := r.Worker("w0", harness.Steady) // opens everything that one publisher needs before the baseline is taken
 	w.Log(10)
 	r.Written(w)
 	descriptors := func(pid int) int {

@@ -12,8 +12,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// This file damages what is on the disk while the process that wrote it is dead. Every byte of each format is damaged by the tests of
-// internal/store/logdir and internal/store/ring.
+// These tests corrupt files while the process that wrote them is dead. The tests in internal/store/logdir and
+// internal/store/ring corrupt every byte of each format.
 
 func change(t *testing.T, path string, how func([]byte) []byte) {
 	t.Helper()
@@ -28,8 +28,8 @@ func change(t *testing.T, path string, how func([]byte) []byte) {
 
 func flip(b []byte) []byte { b[len(b)/2] ^= 0x10; return b }
 
-// The collector's successor finds its files damaged, says so, and goes on where it was: nothing is missing but what the damage took, and that
-// is there again when the damage is undone.
+// A restarted collector detects damaged files, reports them, and resumes where it stopped. Only the damaged data is missing,
+// and the log is complete once the damage is undone.
 func TestFilesDamagedUnderLoad(t *testing.T) { harness.Both(t, filesDamaged) }
 
 func filesDamaged(t *testing.T, delivery string) {
@@ -38,10 +38,10 @@ func filesDamaged(t *testing.T, delivery string) {
 	journal := []string{filepath.Join(r.Collector.Dir, ".logbraid", "journal")}
 	logs := []string{r.Logs[0].Path, r.Logs[1].Path}
 	for _, damage := range []struct {
-		what  string
-		files []string
-		how   func([]byte) []byte
-		told  bool // for what any crash may leave, a note will do
+		what     string
+		files    []string
+		how      func([]byte) []byte
+		reported bool // as "journal damaged"; not required for what any crash may leave
 	}{
 		{"half a line behind the logs", logs, func(b []byte) []byte { return append(b, `{"time":"2026-11-21T`...) }, false},
 		{"zeros behind the logs", logs, func(b []byte) []byte { return append(b, make([]byte, 5000)...) }, false},
@@ -56,11 +56,11 @@ func filesDamaged(t *testing.T, delivery string) {
 		for _, path := range damage.files {
 			change(t, path, damage.how)
 		}
-		told := func() int { return strings.Count(r.Collector.Stderr(), `msg="journal damaged"`) }
-		before := told()
+		reported := func() int { return strings.Count(r.Collector.Stderr(), `msg="journal damaged"`) }
+		before := reported()
 		r.Collector.Restart()
-		if damage.told {
-			harness.Until(t, "the collector to speak of "+damage.what, func() bool { return told() > before })
+		if damage.reported {
+			harness.Until(t, "the collector to speak of "+damage.what, func() bool { return reported() > before })
 		}
 		w.Log(100)
 	}
@@ -79,7 +79,8 @@ func filesDamaged(t *testing.T, delivery string) {
 	r.Check()
 }
 
-// A bit flips in the buffer file of a dead worker. The next one of its name sends what can be read; the log tells of the rest.
+// A bit flips in the buffer file of a dead worker. The next worker with that name sends the readable records, and the log
+// reports the rest as lost.
 func TestBufferFileDamaged(t *testing.T) { harness.Both(t, bufferFileDamaged) }
 
 func bufferFileDamaged(t *testing.T, delivery string) {
@@ -108,8 +109,8 @@ func bufferFileDamaged(t *testing.T, delivery string) {
 	r.CheckLossIsTold()
 }
 
-// Bits flip in the store of the stream while the server is down. What it cannot read any more, and the collector had not read, is told as
-// lost.
+// Bits flip in the stream's store while the server is down. Records that become unreadable before the collector has read
+// them are reported as lost.
 func TestStreamStoreDamaged(t *testing.T) {
 	t.Parallel()
 	store := t.TempDir()
@@ -120,7 +121,7 @@ func TestStreamStoreDamaged(t *testing.T) {
 		r.Written(w)
 		r.Collector.Kill()
 		w.Log(500)
-		w.Flush() // into the stream, and nowhere else
+		w.Flush() // stored only in the stream
 		r.Server.Kill()
 		err := filepath.WalkDir(store, func(path string, d fs.DirEntry, err error) error {
 			if info, e := os.Stat(path); e == nil && info.Size() > 0 && strings.HasSuffix(path, ".blk") {

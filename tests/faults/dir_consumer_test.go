@@ -46,7 +46,7 @@ func TestDirConsumerOverKills(t *testing.T) {
 	readers.Wait()
 }
 
-// resumeOnce expects the records behind seq, up to the next multiple of 750, and returns the last.
+// resumeOnce expects the records after seq, up to the next multiple of 750, and returns the last seq.
 func resumeOnce(ctx context.Context, t *testing.T, cfg consumer.Config, seq uint64) uint64 {
 	c, err := consumer.Start(ctx, cfg)
 	if err != nil {
@@ -56,7 +56,7 @@ func resumeOnce(ctx context.Context, t *testing.T, cfg consumer.Config, seq uint
 	defer c.Close()
 	for rec, err := range c.Records(ctx) {
 		if err != nil && strings.Contains(err.Error(), "not in the log yet") {
-			continue // true while the master is away
+			continue // expected while the master is down
 		}
 		if seq++; err != nil || rec.Seq != seq {
 			t.Errorf("%s: in place of seq %d: %d, %v", cfg.Durable, seq, rec.Seq, err)

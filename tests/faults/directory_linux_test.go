@@ -11,8 +11,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// These tests run the built collector command on a log directory in which something is unusual, and need no workers: what is published
-// with a plain NATS client is written as well.
+// A directory is the built collector command on a log directory in an unusual state. These tests need no workers, since the
+// collector also writes messages from a plain NATS client.
 type directory struct {
 	t         *testing.T
 	server    *harness.Server
@@ -21,7 +21,7 @@ type directory struct {
 	dir       string
 }
 
-// newDirectory starts the command with handlers, in which DIR stands for the log directory.
+// newDirectory starts the command with handlers, in which DIR is replaced by the log directory.
 func newDirectory(t *testing.T, dir string, wrapper []string, handlers ...string) *directory {
 	t.Helper()
 	d := &directory{t: t, dir: dir, server: harness.StartServer(t, harness.ServerSpec{})}
@@ -52,7 +52,7 @@ func (d *directory) publish(worker, text string) {
 	}
 }
 
-// count is in how many lines of all log files below the directory a text stands.
+// count returns how often text occurs in the log files under the directory.
 func (d *directory) count(text string) (n int) {
 	_ = filepath.WalkDir(d.dir, func(path string, _ os.DirEntry, err error) error {
 		if content, err := os.ReadFile(path); err == nil && !strings.Contains(path, ".logbraid") {
@@ -63,7 +63,7 @@ func (d *directory) count(text string) (n int) {
 	return n
 }
 
-// The console is a pipe that nobody reads. The files do not wait for it.
+// The console is a pipe that is never read. That must not block the files.
 func TestConsolePipeStuck(t *testing.T) {
 	t.Parallel()
 	// The collector itself holds the other end.
@@ -76,7 +76,7 @@ func TestConsolePipeStuck(t *testing.T) {
 	harness.Until(t, "all records in the file", func() bool { return d.count("on the way") == records })
 }
 
-// Where rejected messages cannot be kept, they are counted, and everything else is written.
+// If rejected messages cannot be saved, they are counted, and everything else is still written.
 func TestRejectedCannotBeKept(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -34,20 +34,20 @@ func fill(t *testing.T, dir string) {
 	}
 }
 
-// The log directory is full. Nothing is torn, nothing acknowledged; when there is room it goes on without a restart. A
-// stream takes meanwhile what the workers log.
+// The log directory's disk is full. No line is torn and nothing unwritten is acknowledged. Once there is space, the
+// collector resumes without a restart. In stream delivery, the stream stores the records in the meantime.
 func TestLogDirectoryFull(t *testing.T) { harness.Both(t, logDirectoryFull) }
 
 func logDirectoryFull(t *testing.T, delivery string) {
-	waits := delivery == "direct" // the worker, when its buffer is full
+	waits := delivery == "direct" // the worker blocks once its buffer is full
 	disk := tmpfs(t, 2<<20)
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery, Dir: filepath.Join(disk.Dir, "logs")})
 	w := r.Worker("w1", harness.WorkerSpec{Payload: 300}, "LOGBRAID_BUFFER=4MiB")
 	w.BeginLog(20_000) // about 12 MB of JSON alone
 	harness.Until(t, "the collector to say that it stalls", func() bool { return r.Collector.Stats().Stalled != "" })
 	t.Logf("stalled: %s", r.Collector.Stats().Stalled)
-	// The collector tries again and again, and each attempt may write a part of a line before it fails; that must not stay.
-	// Between two attempts, which come ever more seldom, both logs end in whole lines.
+	// The collector keeps retrying, and a failed attempt may write a partial line, which it must remove. Between attempts,
+	// which back off, both logs end in whole lines.
 	whole := 0
 	harness.Until(t, "logs that end in whole lines between the attempts to go on", func() bool {
 		if whole++; !endsWhole(t, r.Logs[0].Path) || !endsWhole(t, r.Logs[1].Path) {
@@ -58,7 +58,7 @@ func logDirectoryFull(t *testing.T, delivery string) {
 	if !waits {
 		w.WaitLogged()
 		w.Flush()
-		// A part of what failed may still fit, so that the collector goes on for a moment.
+		// Part of the failed data may still fit, so the stall can end briefly.
 		harness.Until(t, "the collector to stall with all that the stream holds", func() bool { return r.Collector.Stats().Stalled != "" })
 	}
 	disk.Resize(128 << 20)
@@ -70,8 +70,8 @@ func logDirectoryFull(t *testing.T, delivery string) {
 	r.Check()
 }
 
-// The disk is full, and somebody has a worker's credentials and sends garbage, which takes all the memory that messages may take. When there is
-// room again, the other workers' records are written while the garbage still comes.
+// The disk is full, and a client with a worker's credentials sends garbage that uses up the memory for queued messages. Once
+// there is space again, the other workers' records are written while the flood continues.
 func TestFloodWhileDiskFull(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
@@ -135,10 +135,10 @@ func killedWhileFull(t *testing.T, delivery string) {
 	r.Check()
 }
 
-// There is no room for the buffer's file. An error that says so, or a warning and a buffer in memory; and a disk that
-// fills up later does not matter, because the file's room is its own.
+// There is no space for the buffer file. The worker must either fail with a clear error, or warn and buffer in memory. A
+// disk that fills up later is harmless, because the file's space is already reserved.
 //
-// That there is no room shows before the publisher knows of any delivery.
+// The failure happens before the publisher connects, so one delivery mode is enough.
 func TestNoRoomForBufferFile(t *testing.T) {
 	disk := tmpfs(t, 1<<20)
 	fill(t, disk.Dir)
@@ -182,7 +182,7 @@ func readOnly(t *testing.T, delivery string) {
 	w := r.Worker("w1", harness.Steady)
 	w.Log(500)
 	r.Written(w)
-	// A file that is open for writing keeps a file system from becoming read-only, so the collector has to be away for it.
+	// A file system cannot be remounted read-only while a file is open for writing, so kill the collector first.
 	r.Collector.Kill()
 	disk.ReadOnly(true)
 	r.Collector.Process.Relaunch()

@@ -1,8 +1,9 @@
 //go:build unix
 
-// Package faults breaks what stands around the product, one thing at a time, and has the independent checker judge the log: of the
-// records whose log call returned and that were not counted as dropped, none may be lost, written twice, out of order within its run,
-// or torn. The simplest example is TestWorkerKilledUnderLoad. docs/concepts/guarantees.md has a table of all faults.
+// Package faults injects faults into the product's environment, one at a time, and verifies the log with the independent
+// checker. If a log call returned and its record was not counted as dropped, the record must not be lost, duplicated, torn,
+// or out of order within its run. The simplest example is TestWorkerKilledUnderLoad. docs/concepts/guarantees.md has a table
+// of all faults.
 package faults
 
 import (
@@ -14,7 +15,7 @@ import (
 
 func TestMain(m *testing.M) { harness.Main(m.Run, programs) }
 
-// guarded is a context that ends when something hangs.
+// guarded returns a context that times out after harness.Guard.
 func guarded() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), harness.Guard)
 }

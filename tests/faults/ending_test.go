@@ -16,17 +16,17 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// programs are the roles of this package: programs that end in other ways than a worker.
+// programs are this package's additional roles.
 var programs = map[string]harness.Play{"program": playProgram, "forker": playForker, "analyst": playAnalyst}
 
-// A programSpec says what a program logs and how it ends after that.
+// A programSpec describes how much a program logs and how it then ends.
 type programSpec struct {
 	Ledger  string
 	Records int    // 0: until it is killed
 	End     string // see playProgram
 }
 
-// playProgram is a program as README shows it, with publisher.Main around it.
+// playProgram is a program that uses publisher.Main, as in the README.
 func playProgram(r *harness.Role) error {
 	var spec programSpec
 	if err := r.Spec(&spec); err != nil {
@@ -82,8 +82,8 @@ func clash() {
 	select {}
 }
 
-// program starts a program and waits until it logs. With before, that is called first, when all that the program needs of the master
-// is known.
+// program starts a program and waits until it is ready. If before is not nil, it is called after the master has supplied the
+// environment and before the program starts.
 func program(r *harness.Rig, name string, spec programSpec, before func(), more ...string) *harness.Process {
 	r.T.Helper()
 	spec.Ledger = r.Ledgers
@@ -97,19 +97,20 @@ func program(r *harness.Rig, name string, spec programSpec, before func(), more 
 	return p
 }
 
-// A program ends by a panic, os.Exit or runtime.Goexit right behind its last log call, with the master stopped until then,
-// so that nothing had been delivered. Everything is, and a panic becomes a record with its text.
+// A program ends by a panic, os.Exit or runtime.Goexit right after its last log call. The master is paused until then, so
+// nothing has been delivered. Every record must still arrive, and a panic becomes a record with its text.
 func TestProgramEndsInEveryWay(t *testing.T) { harness.Both(t, endings) }
 
 func endings(t *testing.T, delivery string) {
 	for _, test := range []struct {
-		end  string
-		code int
-		told string // in a record of level fatal
+		end       string
+		code      int
+		fatalText string // expected in a record of level fatal
 	}{
 		{"panic", 2, "the end"},
 		{"panic of a goroutine", 2, "the end"},
-		// Not the line "fatal error: concurrent map writes": the Go runtime writes that before it turns to its crash output.
+		// The line "fatal error: concurrent map writes" is not captured: the Go runtime prints it before it switches to the
+		// crash output.
 		{"concurrent map writes", 2, "fatal error: concurrent use of a map in "},
 		{"os.Exit", 3, ""},
 		{"runtime.Goexit", -1, ""},
@@ -123,16 +124,16 @@ func endings(t *testing.T, delivery string) {
 			p := program(r, "w1", programSpec{Records: 1000, End: test.end}, r.Master.Pause)
 			p.Line("logged")
 			r.Master.Continue()
-			if test.code == -1 { // its other goroutines go on
+			if test.code == -1 { // its other goroutines keep running
 				harness.Until(t, "the records to be flushed", func() bool { return len(r.Lines(`"msg":"row"`)) == 1000 })
 				p.Kill()
 			} else if code := p.Wait(); code != test.code {
 				t.Errorf("exit code %d\n%s", code, p.Output())
 			}
 			r.Drained()
-			if test.told != "" {
+			if test.fatalText != "" {
 				harness.Until(t, "the record of the end", func() bool { return len(r.Lines(`"level":"fatal"`)) > 0 })
-				if all := strings.Join(r.Lines(`"level":"fatal"`), ""); !strings.Contains(all, test.told) || !strings.Contains(all, `"stack":"`) || strings.Count(all, "\n") != 1 {
+				if all := strings.Join(r.Lines(`"level":"fatal"`), ""); !strings.Contains(all, test.fatalText) || !strings.Contains(all, `"stack":"`) || strings.Count(all, "\n") != 1 {
 					t.Errorf("the record of the end: %s", all)
 				}
 			}
@@ -141,8 +142,8 @@ func endings(t *testing.T, delivery string) {
 	}
 }
 
-// Storms of signals while a program logs. The first asks it to end, the next one ends it; what it could not flush any more its
-// buffer file keeps.
+// A program gets a storm of signals while it logs. The first asks it to stop, and the second kills it. Its buffer file keeps
+// the records that it could not flush.
 func TestSignalStorm(t *testing.T) { harness.Both(t, signalStorm) }
 
 func signalStorm(t *testing.T, delivery string) {
@@ -169,7 +170,7 @@ func signalStorm(t *testing.T, delivery string) {
 	r.Check()
 }
 
-// One SIGTERM with nobody there to deliver to: the flush ends with its limit, and the buffer file keeps the rest.
+// One SIGTERM while the master is paused: the flush times out, and the buffer file keeps the remaining records.
 func TestSignalWithNobodyToDeliverTo(t *testing.T) { harness.Both(t, flushLimit) }
 
 func flushLimit(t *testing.T, delivery string) {

@@ -11,21 +11,21 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// One publisher floods, from sixteen goroutines and with a large buffer. Three others with much to deliver keep at least
-// their fair share of what is written while they deliver it.
+// One publisher floods the collector from sixteen goroutines, with a large buffer. Three others with a backlog must keep a
+// fair share of the writes while they deliver it.
 //
-// The log itself says what was written when, so no clock decides: between a worker's first record and its last, how much of the
-// lines is its own. By right that is a quarter; that processors are given to one process and then to another costs some of it, and
-// one of them alone may get none for a while, so the three are judged by the one in the middle. Were the flood served as it comes, it would
-// be a twentieth for each. That one alone is not passed over follows from the queue's order (TestQueueTakesInOrderWithinBounds).
+// The measure uses the order of the log, not a clock: a worker's share of the lines between its first and last record. The
+// ideal is a quarter. CPU scheduling lowers that, and can starve one process for a while, so the test uses the median of the
+// three. Without fairness each would get a twentieth. TestQueueTakesInOrderWithinBounds shows that the queue starves no
+// single worker.
 //
-// In direct delivery it is the collector that takes from each in turn; in stream delivery the server does, since each has one batch
-// on its way, and the log is in the order of the stream.
-func TestOnePublisherFloods(t *testing.T) { harness.InTurn(t, flood) } // the processors are to be shared by the workers alone
+// In direct delivery the collector serves the publishers round-robin. In stream delivery the server in effect does, since
+// each publisher has one batch in flight and the log follows the order of the stream.
+func TestOnePublisherFloods(t *testing.T) { harness.InTurn(t, flood) } // not in parallel: other tests would compete for the CPUs
 
 func flood(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
-	blocked := r.Collector.Process // while all that is to be delivered gathers in the buffers
+	blocked := r.Collector.Process // paused while the buffers fill
 	if delivery == "stream" {
 		blocked = r.Server.Process
 	}
@@ -48,7 +48,7 @@ func flood(t *testing.T, delivery string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var order []string // whose the lines are
+	var order []string // the worker of each line
 	for line := range strings.Lines(string(text)) {
 		_, tail, _ := strings.Cut(line, `,"worker":"`)
 		worker, _, _ := strings.Cut(tail, `"`)

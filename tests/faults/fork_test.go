@@ -13,15 +13,15 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// A forkSpec says what a program logs before it starts itself anew, and how it does that.
+// A forkSpec describes how much a program logs before it starts itself again, and how it does that.
 type forkSpec struct {
 	Ledger  string
 	Records int
-	Then    string // "exec": in its own place; "child": as a child, which outlives it; "": it logs once more, and closes
+	Then    string // "exec": replace itself; "child": start a child that outlives it; "": log once more and close
 }
 
-// playForker is a program that starts itself again, with its environment and what descriptors the system lets it have: with
-// LOGBRAID_BUFFER_DIR, a name and a token that are those of its parent.
+// playForker is a program that starts itself again. The new one inherits the environment, and with it LOGBRAID_BUFFER_DIR,
+// the worker name and the token, as well as any inheritable file descriptors.
 func playForker(r *harness.Role) error {
 	var spec forkSpec
 	if err := r.Spec(&spec); err != nil {
@@ -67,9 +67,9 @@ func playForker(r *harness.Role) error {
 	select {} // until it is killed
 }
 
-// A worker whose records nobody has acknowledged executes itself anew, with the same process id, and one starts itself as a
-// child and is killed while the child lives on. What comes is a new run; the lock on the buffer of the first goes with the first, so
-// that what it left is delivered at once, while the second holds its own.
+// A worker with unacknowledged records either re-executes itself, keeping its PID, or starts itself as a child and is then
+// killed. The new program is a new run. It must not inherit the lock on the first run's buffer, so that buffer is delivered
+// at once while the second run holds its own.
 func TestWorkerForksAndExecutes(t *testing.T) { harness.Both(t, forkAndExec) }
 
 func forkAndExec(t *testing.T, delivery string) {
@@ -79,9 +79,9 @@ func forkAndExec(t *testing.T, delivery string) {
 			r := harness.Embedded(t, harness.MasterSpec{Delivery: delivery})
 			command := harness.Command{Name: "w1", Role: "forker", Spec: forkSpec{Ledger: r.Ledgers, Records: 1000, Then: then}}
 			r.Env("w1")(&command)
-			r.Master.Pause() // nothing is delivered before the program is another
+			r.Master.Pause() // nothing is delivered before the second run starts
 			p := harness.Start(t, command)
-			t.Cleanup(func() { // the child, when something went wrong: it holds the pipes of its parent
+			t.Cleanup(func() { // after a failure, kill the child: it holds its parent's pipes open
 				if !p.Exited() {
 					_ = syscall.Kill(-p.Pid(), syscall.SIGKILL)
 				}

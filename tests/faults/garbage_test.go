@@ -14,8 +14,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// Somebody publishes messages made of a genuine one of the very run, with each part empty, twice or out of reason. Each is counted and kept
-// aside, and the run goes on where it was. (TestMessagesThatLie has those that lie with more care.)
+// A client publishes forgeries of a live run's genuine message, with each part empty, repeated or out of range. Each is
+// counted as rejected and set aside, and the run is unaffected. TestMessagesThatLie has subtler forgeries.
 func TestForgedMessages(t *testing.T) { harness.Both(t, forged) }
 
 func forged(t *testing.T, delivery string) {
@@ -34,7 +34,7 @@ func forged(t *testing.T, delivery string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.Log(2) // somewhere behind what the lies are about
+	w.Log(2) // advance the run past the seqs in the forgeries
 	r.Written(w)
 	before, already := runs(r), r.Collector.Stats()
 
@@ -76,14 +76,14 @@ func forged(t *testing.T, delivery string) {
 	}
 	w.Log(500)
 	r.Written(w)
-	r.Collector.Kill() // and what is in the journal is just as untouched
+	r.Collector.Kill() // the journal must be unaffected too
 	r.Collector.Restart()
 	w.Log(500)
 	r.Finish(w)
 	r.Check()
 }
 
-// runs is what the collector knows of them.
+// runs returns the collector's statistics for each run, sorted by run id.
 func runs(r *harness.Rig) []collector.RunStats {
 	return slices.SortedFunc(slices.Values(r.Collector.Stats().Runs), func(a, b collector.RunStats) int { return strings.Compare(a.Run, b.Run) })
 }

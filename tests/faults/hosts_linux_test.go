@@ -11,13 +11,13 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// A host is a network namespace: a network stack of its own, which nothing but its cable connects with others.
+// A host is a network namespace, connected to others only by its cables.
 type host struct {
 	t    *testing.T
 	name string
 }
 
-// hosts makes namespaces; they are gone when the test ends, and with them whatever was in them.
+// newHosts creates namespaces, and deletes them and their contents when the test ends.
 func newHosts(t *testing.T, names ...string) []*host {
 	t.Helper()
 	if os.Getuid() != 0 {
@@ -51,7 +51,7 @@ func (h *host) ip(args ...string) {
 	}
 }
 
-// A cable between two hosts, with the addresses 10.0.net.1 and 10.0.net.2 at its ends.
+// A cable is a veth pair between two hosts, with the addresses 10.0.net.1 and 10.0.net.2 at its ends.
 type cable struct {
 	end   *host
 	inner string
@@ -68,14 +68,14 @@ func plug(a, b *host, net int) *cable {
 	return &cable{a, inner}
 }
 
-// cut is a cable pulled out: packets vanish, and nobody is told.
+// cut takes the link down, so that packets are dropped silently.
 func (c *cable) cut()  { c.end.t.Helper(); c.end.ip("link", "set", c.inner, "down") }
 func (c *cable) heal() { c.end.t.Helper(); c.end.ip("link", "set", c.inner, "up") }
 
 // in runs a process on the host.
 func (h *host) in() harness.Option { return harness.Under("ip", "netns", "exec", h.name) }
 
-// forward has the host pass on what comes by one cable and goes to another.
+// forward enables IP forwarding between the host's cables.
 func (h *host) forward() {
 	h.t.Helper()
 	if out, err := exec.Command("ip", "netns", "exec", h.name, "sh", "-c", "echo 1 >/proc/sys/net/ipv4/ip_forward").CombinedOutput(); err != nil {

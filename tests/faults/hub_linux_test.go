@@ -9,8 +9,9 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// Two masters whose apps and workers have the same names are leaf nodes of one hub, where a collector hears both. The hub is killed and
-// hangs, and its cable is pulled out. The workers go on, and each master's log has its own workers' records, all of them, and speaks of no loss.
+// Two masters with the same app and worker names are leaf nodes of one hub, where a collector receives from both. The hub is
+// killed, hangs, or has its cable pulled. The workers keep logging, and each master's log has exactly its own workers'
+// records and reports no loss.
 func TestHubAway(t *testing.T) {
 	t.Parallel()
 	t.Run("killed", func(t *testing.T) {
@@ -52,8 +53,8 @@ func belowHub(t *testing.T, masters, at *host, away func(*harness.Server) (back 
 			rigs[i].Written(w)
 		}
 	}
-	// heard waits until the hub hears all that is logged from now on, and returns what it has missed.
-	heard := func() (missed uint64) {
+	// awaitHub waits until the hub's collector has caught up with both masters, and returns how many records it has missed.
+	awaitHub := func() (missed uint64) {
 		t.Helper()
 		harness.Until(t, "the hub to hear both masters", func() bool {
 			log(1)
@@ -63,15 +64,15 @@ func belowHub(t *testing.T, masters, at *host, away func(*harness.Server) (back 
 		})
 		return missed
 	}
-	missed := heard()
+	missed := awaitHub()
 	log(20_000)
-	if now := heard(); now != missed {
+	if now := awaitHub(); now != missed {
 		t.Errorf("the hub missed %d records while it was there", now-missed)
 	}
 	back := away(hub)
 	log(20_000)
 	back()
-	heard()
+	awaitHub()
 	for i, r := range rigs {
 		r.Finish(workers[i])
 		r.Check()

@@ -17,7 +17,7 @@ func (h *host) start(env []string, args ...string) *harness.Process {
 	return harness.Start(h.t, harness.Command{Args: append([]string{"ip", "netns", "exec", h.name}, args...), Env: env})
 }
 
-// joinToken waits until a master has listened on dir.
+// joinToken waits until a master has listened on dir, and returns its join token.
 func joinToken(t *testing.T, dir string, flags ...string) (token string) {
 	t.Helper()
 	harness.Until(t, "a join token", func() bool {
@@ -45,7 +45,7 @@ func TestJoinThreeHosts(t *testing.T) {
 		h := newHosts(t, "m", "a", "b")
 		cables := []*cable{plug(h[1], h[0], 1), plug(h[2], h[0], 2)}
 		dir, ledgers, disks := t.TempDir(), t.TempDir(), t.TempDir()
-		startMaster := func() *harness.Process { // its command ends with its input
+		startMaster := func() *harness.Process { // its command exits when stdin closes
 			return h[0].start(nil, harness.Program(t, "embedded"), "--dir", dir, "--app", "etl", "--delivery", delivery, "--listen", "0.0.0.0:4222", "--", "cat")
 		}
 		master := startMaster()
@@ -91,7 +91,7 @@ func TestJoinThreeHosts(t *testing.T) {
 	})
 }
 
-// What a refused worker has buffered is delivered by the next one that has a valid token.
+// The records that a refused worker has buffered are delivered by the next worker that has a valid token.
 func TestJoinRefusals(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
@@ -119,8 +119,8 @@ func TestJoinRefusals(t *testing.T) {
 	}
 }
 
-// A launcher carries the master's environment to another machine, as srun does: with a log directory that both see, and
-// with one that the other lacks and an exported token.
+// A launcher passes the master's environment to another machine, as srun does. In one case both machines see the log
+// directory. In the other the remote machine lacks it and has an exported token.
 func TestJoinWithInheritedEnvironment(t *testing.T) {
 	t.Parallel()
 	h := newHosts(t, "m", "a")
@@ -128,7 +128,7 @@ func TestJoinWithInheritedEnvironment(t *testing.T) {
 	dir := t.TempDir()
 	job := func(msg, prepare string, env ...string) {
 		state := t.TempDir()
-		// "ip netns exec" gives the command mounts of its own.
+		// "ip netns exec" gives the command a private mount namespace.
 		h[0].start(append(env, "XDG_STATE_HOME="+state), harness.Program(t, "embedded"), "--dir", dir, "--app", msg, "--listen", "10.0.1.2:4222", "--",
 			"ip", "netns", "exec", h[1].name, "sh", "-ec", prepare+`exec "$0" exec -- echo `+msg, harness.Program(t, "collector")).WaitOK()
 		if buffers, _ := filepath.Glob(filepath.Join(state, "logbraid", "join-*")); timesLogged(t, dir, msg) != 1 || len(buffers) != 1 {

@@ -15,7 +15,7 @@ import (
 )
 
 // joiningPool logs a round of 12 tasks of 500 records for each name that it reads. It waits for a line while the first 8 are
-// under way, and says when all calls have returned.
+// in progress, and prints "logged" when all calls have returned.
 const joiningPool = `
 import logging, multiprocessing, sys
 import logbraid
@@ -41,7 +41,7 @@ if __name__ == "__main__":
             print("logged now", flush=True)
 `
 
-// pythonEnv finds the module and the logbraid program, as after pip install.
+// pythonEnv returns an environment in which Python finds the module and the logbraid program, as after pip install.
 func pythonEnv(t *testing.T) []string {
 	t.Helper()
 	if _, err := exec.LookPath("python3"); err != nil {
@@ -65,7 +65,7 @@ func TestPythonPoolJoins(t *testing.T) {
 		if err := os.WriteFile(script, []byte(joiningPool), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		startMaster := func() *harness.Process { // its command ends with its input
+		startMaster := func() *harness.Process { // its command exits when stdin closes
 			return h[0].start(nil, harness.Program(t, "embedded"), "--dir", dir, "--app", "etl", "--delivery", delivery, "--listen", "10.0.1.2:4222", "--", "cat")
 		}
 		master := startMaster()

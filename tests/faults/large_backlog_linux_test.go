@@ -18,7 +18,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// peakResident is the most memory that a process has had, mapped files included, in MB.
+// peakResident returns a process's peak resident memory, including mapped files, in MB.
 func peakResident(t *testing.T, pid int) int {
 	t.Helper()
 	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
@@ -30,7 +30,7 @@ func peakResident(t *testing.T, pid int) int {
 	return kib << 10 / 1e6
 }
 
-// backlogRig writes JSON only, and its collector is away.
+// backlogRig returns a rig that writes only JSON, with its collector stopped.
 func backlogRig(t *testing.T, server *harness.Server, delivery string) *harness.Rig {
 	t.Helper()
 	dir := t.TempDir()

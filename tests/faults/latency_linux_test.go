@@ -11,17 +11,16 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// How long a log call takes while server or collector are stopped or the disk is full, with room in the buffer and
-// without, and when all is well. None takes longer than is documented: nothing with room or with OVERFLOW=shed, and BLOCK_TIMEOUT
-// once with OVERFLOW=block. This prints a table of it:
+// This measures log call latency with no fault, a stopped server, a stopped collector and a full disk, both with space in
+// the buffer and without. No call may wait longer than documented: not at all with space or with OVERFLOW=shed, and one
+// BLOCK_TIMEOUT with OVERFLOW=block. To print the table:
 //
 //	TEST_LONG=1 go test ./tests/faults -run TestLatencyOfLogCalls -v
 //
-// A log call is the same in both deliveries.
+// A log call is the same in both delivery modes.
 func TestLatencyOfLogCalls(t *testing.T) {
 	wait := long.Or(300*time.Millisecond, 2*time.Second)
-	// More than any machine takes a processor away for, and less than what a call would take that waits for an acknowledgement
-	// which does not come.
+	// Longer than any scheduling delay, and shorter than a call would take if it waited for a missing acknowledgement.
 	const late = 20 * time.Second
 	buffers := []struct {
 		name string
@@ -65,7 +64,7 @@ func TestLatencyOfLogCalls(t *testing.T) {
 			for _, b := range buffers {
 				w := workers[b.name]
 				if fault.name == "none" && b.name != "has room" {
-					continue // a buffer that is emptied does not stay full
+					continue // without a fault the buffer does not stay full
 				}
 				w.Latency()
 				w.Log(long.Or(2000, 200_000))

@@ -21,7 +21,7 @@ func limited(t *testing.T, limit string) harness.Option {
 	return harness.Under("prlimit", limit, "--")
 }
 
-// lift takes a limit off a running process.
+// lift raises a resource limit of a running process.
 func lift(t *testing.T, pid, resource int, to uint64) {
 	t.Helper()
 	if err := unix.Prlimit(pid, resource, &unix.Rlimit{Cur: to, Max: to}, nil); err != nil {
@@ -29,8 +29,8 @@ func lift(t *testing.T, pid, resource int, to uint64) {
 	}
 }
 
-// The collector may not open as many descriptors as it has files to write: an error that is counted and told, nothing is
-// acknowledged that is not written, and when it may, it goes on without a restart.
+// The descriptor limit is too low for the files that the collector must write. The error is counted and reported, and
+// nothing unwritten is acknowledged. Once the limit is raised, the collector resumes without a restart.
 func TestTooFewDescriptors(t *testing.T) { harness.Both(t, descriptors) }
 
 func descriptors(t *testing.T, delivery string) {
@@ -64,8 +64,8 @@ func descriptors(t *testing.T, delivery string) {
 	r.Check()
 }
 
-// The log file may not grow beyond a limit. The collector stalls like on a full disk, or ends; when the limit is gone nothing
-// is missing or torn.
+// The log file reaches the file size limit. The collector must stall as on a full disk, not exit. Once the limit is lifted,
+// nothing is missing or torn.
 func TestFileSizeLimit(t *testing.T) { harness.Both(t, fileSize) }
 
 func fileSize(t *testing.T, delivery string) {
@@ -91,14 +91,14 @@ func fileSize(t *testing.T, delivery string) {
 	r.Check()
 }
 
-// A worker whose buffer does not fit into the memory that it may have: an error at the start that says so and names the
-// setting, no crash then or later. It shows before the publisher knows of any delivery.
+// A worker's buffer exceeds its memory limit. It must fail at startup with an error that names the setting, and must not
+// crash. This happens before the publisher connects, so one delivery mode is enough.
 func TestNoMemoryForBuffer(t *testing.T) {
 	if harness.Race {
 		t.Skip("the race detector needs more address space than any limit leaves")
 	}
 	r := harness.External(t, harness.CollectorSpec{Delivery: "direct"})
-	// A Go program reserves 1.5 GB of address space for itself; 0.7 GB more is room for all that it does, and none for this buffer.
+	// A Go program reserves 1.5 GB of address space for itself. Another 0.7 GB is enough for everything but this buffer.
 	limit := limited(t, "--as=2200000000")
 	for _, kind := range []string{"memory", "file"} {
 		t.Run(kind, func(t *testing.T) {
@@ -107,9 +107,9 @@ func TestNoMemoryForBuffer(t *testing.T) {
 				settings = append(settings, "LOGBRAID_BUFFER_DIR="+t.TempDir())
 			}
 			w := harness.LaunchWorker(t, "w1", harness.WorkerSpec{Records: 100}, limit, harness.PlainEnv(r.Server.URL, "w1", settings...))
-			code, says := w.Wait(), w.Stderr()
-			if code != 1 || !strings.Contains(says, "create buffer") || !strings.Contains(says, "cannot allocate memory") ||
-				!strings.Contains(says, "LOGBRAID_BUFFER") {
+			code, stderr := w.Wait(), w.Stderr()
+			if code != 1 || !strings.Contains(stderr, "create buffer") || !strings.Contains(stderr, "cannot allocate memory") ||
+				!strings.Contains(stderr, "LOGBRAID_BUFFER") {
 				t.Errorf("ended with %v\n%s", w.State(), w.Output())
 			}
 		})

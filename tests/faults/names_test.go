@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// The pages that say by which test something is shown name tests that are there.
+// Every test that the README or the evidence page cites must exist.
 func TestPagesNameTestsThatExist(t *testing.T) {
 	root := filepath.Join("..", "..")
 	declared := regexp.MustCompile(`(?m)^func ((?:Test|Fuzz)\w+)\(`)
@@ -73,7 +73,7 @@ func TestContributingSelectsTestsThatExist(t *testing.T) {
 	}
 }
 
-// CONTRIBUTING.md begins with a test that is run.
+// The first example in CONTRIBUTING.md must match kill_test.go, so that it is run.
 func TestFirstExampleIsRun(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join("..", "..", "CONTRIBUTING.md"))
 	if err != nil {

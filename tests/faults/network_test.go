@@ -13,7 +13,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// The network is cut, once between frames and many times in the middle of one.
+// Connections are reset repeatedly, between frames and in the middle of one.
 func TestConnectionReset(t *testing.T) { harness.Both(t, connectionReset) }
 
 func connectionReset(t *testing.T, delivery string) {
@@ -37,7 +37,7 @@ func connectionReset(t *testing.T, delivery string) {
 	}
 }
 
-// A line so slow that it might as well be cut, and then is not.
+// The connection becomes so slow that it is effectively dead, and then recovers.
 func TestConnectionOfOneByteASecond(t *testing.T) { harness.Both(t, oneByteASecond) }
 
 func oneByteASecond(t *testing.T, delivery string) {
@@ -54,18 +54,20 @@ func oneByteASecond(t *testing.T, delivery string) {
 	r.Check()
 }
 
-// An again is a way in which something that comes twice is recognised. A stream knows a message by its id for a while, and does not
-// store it a second time; after that, as in direct delivery, the collector drops it by its seqs, and counts it.
-type again struct {
+// A dedupCase is one way in which a resent batch is deduplicated. Within its duplicate window, a stream recognizes the
+// message id and does not store the message again. After the window, as in direct delivery, the collector discards the batch
+// by its seqs and counts it.
+type dedupCase struct {
 	name, delivery string
-	window         time.Duration // of the stream
-	dropped        bool          // by the collector
+	window         time.Duration // the stream's duplicate window
+	dropped        bool          // the collector, not the stream, discards the duplicate
 }
 
-// comesTwice runs a test for each of these, with a worker whose records have arrived so far. twice counts what has come more than once.
-func comesTwice(t *testing.T, test func(t *testing.T, r *harness.Rig, w *harness.Worker, how again, twice func() int)) {
+// forEachDedupCase runs a test for each dedupCase, with a worker whose records so far have arrived. twice returns the number
+// of duplicates seen.
+func forEachDedupCase(t *testing.T, test func(t *testing.T, r *harness.Rig, w *harness.Worker, how dedupCase, twice func() int)) {
 	t.Parallel()
-	for _, how := range []again{
+	for _, how := range []dedupCase{
 		{"direct", "direct", 0, true},
 		{"stream", "stream", time.Hour, false},
 		{"stream, past its window", "stream", 100 * time.Millisecond, true},
@@ -75,7 +77,7 @@ func comesTwice(t *testing.T, test func(t *testing.T, r *harness.Rig, w *harness
 			r := harness.External(t, harness.CollectorSpec{Delivery: how.delivery, Duplicates: how.window})
 			twice := func() int { return int(r.Collector.Stats().Duplicates) }
 			if !how.dropped {
-				twice = pastServer(t, r)
+				twice = countResends(t, r)
 			}
 			w := r.Worker("w1", harness.Steady)
 			w.Log(500)
@@ -89,9 +91,9 @@ func comesTwice(t *testing.T, test func(t *testing.T, r *harness.Rig, w *harness
 	}
 }
 
-// forgotten waits until the stream does not know any more what it has stored so far. It stores some garbage for that, which is
-// rejected.
-func forgotten(t *testing.T, js jetstream.JetStream) {
+// awaitDedupExpiry waits until everything stored so far has left the stream's duplicate window. It detects that by
+// publishing one garbage message until it is stored twice. The collector rejects that message.
+func awaitDedupExpiry(t *testing.T, js jetstream.JetStream) {
 	t.Helper()
 	ctx, cancel := guarded()
 	defer cancel()
@@ -109,8 +111,8 @@ func forgotten(t *testing.T, js jetstream.JetStream) {
 	})
 }
 
-// pastServer counts what comes past the server more than once in stream delivery.
-func pastServer(t *testing.T, r *harness.Rig) func() int {
+// countResends returns a counter of the messages that reach the server with a repeated message id, in stream delivery.
+func countResends(t *testing.T, r *harness.Rig) func() int {
 	t.Helper()
 	var mu sync.Mutex
 	seen, n := map[string]bool{}, 0
@@ -136,9 +138,9 @@ func pastServer(t *testing.T, r *harness.Rig) func() int {
 	}
 }
 
-// The batch arrives, its acknowledgement does not. The batch is sent again, acknowledged, and not written again.
+// A batch arrives, but its acknowledgement is lost. The batch is resent and acknowledged, but not written again.
 func TestAckLost(t *testing.T) {
-	comesTwice(t, func(t *testing.T, r *harness.Rig, w *harness.Worker, _ again, twice func() int) {
+	forEachDedupCase(t, func(t *testing.T, r *harness.Rig, w *harness.Worker, _ dedupCase, twice func() int) {
 		r.Proxy.Set(harness.Pass, harness.Drop)
 		w.Log(500)
 		harness.Until(t, "a batch to come again", func() bool { return twice() > 0 })
@@ -147,10 +149,10 @@ func TestAckLost(t *testing.T) {
 	})
 }
 
-// Bytes of an old connection arrive after their batch was sent again on a new one, also when the stream has forgotten that
-// by then: dropped and counted.
+// A batch from an old connection arrives after it was resent on a new one. It is discarded and counted, even after the
+// stream's duplicate window has passed.
 func TestBatchArrivesAfterItsResend(t *testing.T) {
-	comesTwice(t, func(t *testing.T, r *harness.Rig, w *harness.Worker, how again, twice func() int) {
+	forEachDedupCase(t, func(t *testing.T, r *harness.Rig, w *harness.Worker, how dedupCase, twice func() int) {
 		r.Proxy.Set(harness.Hold, harness.Pass)
 		w.Log(500)
 		harness.Until(t, "a batch to stand in the proxy", func() bool { return r.Proxy.Held() > 300 }) // more than a ping
@@ -160,7 +162,7 @@ func TestBatchArrivesAfterItsResend(t *testing.T) {
 		w.Log(500)
 		r.Written(w)
 		if how.delivery == "stream" && how.dropped {
-			forgotten(t, jetStream(r))
+			awaitDedupExpiry(t, jetStream(r))
 		}
 		before := twice()
 		deliver()

@@ -16,8 +16,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// meddle has a worker log while somebody else does something to the log files; again and again they say.
-func meddle(t *testing.T, delivery string, times int, deed func(r *harness.Rig, round int)) *harness.Rig {
+// meddle has a worker log while action interferes with the log files, for the given number of rounds.
+func meddle(t *testing.T, delivery string, times int, action func(r *harness.Rig, round int)) *harness.Rig {
 	t.Helper()
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
 	w := r.Worker("w1", harness.Steady)
@@ -25,7 +25,7 @@ func meddle(t *testing.T, delivery string, times int, deed func(r *harness.Rig, 
 	r.Written(w)
 	for round := range times {
 		w.BeginLog(4000)
-		deed(r, round)
+		action(r, round)
 		w.WaitLogged()
 		r.Written(w)
 	}
@@ -33,8 +33,8 @@ func meddle(t *testing.T, delivery string, times int, deed func(r *harness.Rig, 
 	return r
 }
 
-// there waits until the collector has created the file again.
-func there(t *testing.T, path string) {
+// awaitRecreated waits until the collector has created the file again and written to it.
+func awaitRecreated(t *testing.T, path string) {
 	t.Helper()
 	harness.Until(t, "a new "+filepath.Base(path), func() bool {
 		info, err := os.Stat(path)
@@ -42,12 +42,12 @@ func there(t *testing.T, path string) {
 	})
 }
 
-// aside gives each log's files in order: those that were put aside in each round, and the present one.
-func aside(r *harness.Rig, rounds int) []checker.Destination {
+// withMovedFiles returns the destinations with their files in order: those moved away in each round, then the current one.
+func withMovedFiles(r *harness.Rig, rounds int) []checker.Destination {
 	var logs []checker.Destination
 	for _, d := range r.Logs {
 		for round := range rounds {
-			d.Files = append(d.Files, away(d.Path, round))
+			d.Files = append(d.Files, movedPath(d.Path, round))
 		}
 		d.Files = append(d.Files, d.Path)
 		logs = append(logs, d)
@@ -55,34 +55,34 @@ func aside(r *harness.Rig, rounds int) []checker.Destination {
 	return logs
 }
 
-func away(path string, round int) string { return path + ".away-" + string(rune('a'+round)) }
+func movedPath(path string, round int) string { return path + ".away-" + string(rune('a'+round)) }
 
-// Logrotate renames the files under the collector's hands. New ones are begun in less than a second.
+// The files are renamed while the collector has them open, as by logrotate. It creates new ones within a second.
 func TestLogFilesRenamed(t *testing.T) { harness.Both(t, renamed) }
 
 func renamed(t *testing.T, delivery string) {
 	r := meddle(t, delivery, 3, func(r *harness.Rig, round int) {
 		for _, d := range r.Logs {
-			if err := os.Rename(d.Path, away(d.Path, round)); err != nil {
+			if err := os.Rename(d.Path, movedPath(d.Path, round)); err != nil {
 				t.Fatal(err)
 			}
 		}
 		for _, d := range r.Logs {
-			there(t, d.Path)
+			awaitRecreated(t, d.Path)
 		}
 	})
-	r.Logs = aside(r, 3)
+	r.Logs = withMovedFiles(r, 3)
 	r.Check()
 }
 
-// The files are deleted. The collector begins new ones; with hard links the test keeps the deleted ones and finds
-// everything in one or the other.
+// The files are deleted, and the collector creates new ones. The test keeps the deleted files through hard links, and
+// expects every record in one or the other.
 func TestLogFilesDeleted(t *testing.T) { harness.Both(t, deleted) }
 
 func deleted(t *testing.T, delivery string) {
 	r := meddle(t, delivery, 3, func(r *harness.Rig, round int) {
 		for _, d := range r.Logs {
-			if err := os.Link(d.Path, away(d.Path, round)); err != nil {
+			if err := os.Link(d.Path, movedPath(d.Path, round)); err != nil {
 				t.Fatal(err)
 			}
 			if err := os.Remove(d.Path); err != nil {
@@ -90,24 +90,24 @@ func deleted(t *testing.T, delivery string) {
 			}
 		}
 		for _, d := range r.Logs {
-			there(t, d.Path)
+			awaitRecreated(t, d.Path)
 		}
 	})
-	r.Logs = aside(r, 3)
+	r.Logs = withMovedFiles(r, 3)
 	r.Check()
-	if !tells(r, "delete") {
+	if !collectorLogged(r, "delete") {
 		t.Error("the log does not say that its files were deleted")
 	}
 }
 
-// Copytruncate. What is written between the copy and the truncation is lost, by the one who truncates; there is no hole of
-// zero bytes and no torn line, and the log says what happened.
+// The files are copied and truncated, as by logrotate's copytruncate, which loses whatever is written between the two steps.
+// There must be no hole of zero bytes and no torn line, and the log must report the truncation.
 func TestLogFilesCopiedAndTruncated(t *testing.T) { harness.Both(t, copyTruncate) }
 
 func copyTruncate(t *testing.T, delivery string) {
 	r := meddle(t, delivery, 3, func(r *harness.Rig, round int) {
 		for _, d := range r.Logs {
-			if out, err := exec.Command("cp", d.Path, away(d.Path, round)).CombinedOutput(); err != nil {
+			if out, err := exec.Command("cp", d.Path, movedPath(d.Path, round)).CombinedOutput(); err != nil {
 				t.Fatalf("%v: %s", err, out)
 			}
 			if err := os.Truncate(d.Path, 0); err != nil {
@@ -116,10 +116,10 @@ func copyTruncate(t *testing.T, delivery string) {
 		}
 	})
 	r.Collector.CatchUp()
-	// Where nothing more was written behind the last truncation, only the look that comes once a second notices it.
-	harness.Until(t, "the collector to tell of the last truncation", func() bool { return tells(r, "shorter", "truncate", "emptied") })
+	// If nothing was written after the last truncation, only the once-a-second file check notices it.
+	harness.Until(t, "the collector to tell of the last truncation", func() bool { return collectorLogged(r, "shorter", "truncate", "emptied") })
 	r.Collector.Stop()
-	for _, d := range aside(r, 3) {
+	for _, d := range withMovedFiles(r, 3) {
 		for _, file := range d.Files[:3] {
 			wholeLines(t, file) // cp may have stopped in the middle of a line
 		}
@@ -127,7 +127,7 @@ func copyTruncate(t *testing.T, delivery string) {
 	}
 }
 
-// wholeLines cuts what follows the last newline.
+// wholeLines truncates a file after its last newline.
 func wholeLines(t *testing.T, path string) {
 	t.Helper()
 	b, err := os.ReadFile(path)
@@ -139,32 +139,33 @@ func wholeLines(t *testing.T, path string) {
 	}
 }
 
-// tells looks for a record of the collector's own that has one of the words in it.
-func tells(r *harness.Rig, words ...string) bool {
+// collectorLogged reports whether one of the collector's own records contains any of the words.
+func collectorLogged(r *harness.Rig, words ...string) bool {
 	r.T.Helper()
 	return slices.ContainsFunc(r.Lines(`"logger":"logbraid"`), func(line string) bool {
 		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(strings.ToLower(line), word) })
 	})
 }
 
-// unseen does something to the log directory while the collector is stopped, which once a second looks at it: it finds all of it done.
-func unseen(r *harness.Rig, deed func() error) {
+// whilePaused runs action while the collector is stopped, so that its once-a-second directory check cannot see a half-done
+// change.
+func whilePaused(r *harness.Rig, action func() error) {
 	r.T.Helper()
 	r.Collector.Pause()
-	err := deed()
+	err := action()
 	r.Collector.Continue()
 	if err != nil {
 		r.T.Fatal(err)
 	}
 }
 
-// The log directory is deleted under the collector. It stalls or makes it anew, and says so; it does not go on writing
-// into files that nobody can see.
+// The log directory is deleted while the collector runs. It must stall or recreate the directory, and report that, instead
+// of writing to unlinked files.
 func TestLogDirectoryDeleted(t *testing.T) { harness.Both(t, directoryDeleted) }
 
 func directoryDeleted(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
-	keep := t.TempDir() // hard links: the same file system as the log directory
+	keep := t.TempDir() // for hard links, which need the same file system as the log directory
 	w := r.Worker("w1", harness.Steady)
 	w.Log(500)
 	r.Written(w)
@@ -177,18 +178,19 @@ func directoryDeleted(t *testing.T, delivery string) {
 		d.Files = []string{kept, d.Path}
 		logs = append(logs, d)
 	}
-	// In a directory that is half deleted it would make a file anew, which is in the way, or is deleted as well with what was said in it.
-	unseen(r, func() error { return os.RemoveAll(r.Collector.Dir) })
+	// In a half-deleted directory the collector would recreate a file, which would either block the removal or be deleted
+	// with its records.
+	whilePaused(r, func() error { return os.RemoveAll(r.Collector.Dir) })
 	w.Log(2000)
 	for _, d := range r.Logs {
-		there(t, d.Path)
+		awaitRecreated(t, d.Path)
 	}
 	r.Logs = logs
 	r.Finish(w)
 	r.Check()
 }
 
-// In place of the log directory stands a symbolic link to another. Nothing is ever written through it.
+// The log directory is replaced by a symbolic link to another one. Nothing may be written through the link.
 func TestLogDirectoryReplacedByLink(t *testing.T) { harness.Both(t, symbolicLink) }
 
 func symbolicLink(t *testing.T, delivery string) {
@@ -198,8 +200,8 @@ func symbolicLink(t *testing.T, delivery string) {
 	r.Written(w)
 	elsewhere := t.TempDir()
 	dir, moved := r.Collector.Dir, r.Collector.Dir+".moved"
-	// Where it finds nothing it would make a directory anew, which is in the way.
-	unseen(r, func() error { return errors.Join(os.Rename(dir, moved), os.Symlink(elsewhere, dir)) })
+	// If the collector found the path missing, it would recreate the directory, which would block the link.
+	whilePaused(r, func() error { return errors.Join(os.Rename(dir, moved), os.Symlink(elsewhere, dir)) })
 	w.BeginLog(3000)
 	harness.Until(t, "the collector to notice", func() bool {
 		s := r.Collector.Stats()
@@ -208,7 +210,7 @@ func symbolicLink(t *testing.T, delivery string) {
 	if entries, err := os.ReadDir(elsewhere); err != nil || len(entries) > 0 {
 		t.Errorf("the collector wrote through the link: %v, %v", entries, err)
 	}
-	unseen(r, func() error { return errors.Join(os.Remove(dir), os.Rename(moved, dir)) })
+	whilePaused(r, func() error { return errors.Join(os.Remove(dir), os.Rename(moved, dir)) })
 	w.WaitLogged()
 	r.Finish(w)
 	r.Check()
@@ -217,7 +219,7 @@ func symbolicLink(t *testing.T, delivery string) {
 	}
 }
 
-// The log directory loses all its permissions, so that no new file can be made in it when a rotation is due.
+// The log directory loses all its permissions, so that no new file can be created when a rotation is due.
 func TestLogDirectoryWithoutPermission(t *testing.T) {
 	if os.Getuid() == 0 {
 		if _, err := exec.LookPath("setpriv"); err != nil {
@@ -231,7 +233,7 @@ func noPermission(t *testing.T, delivery string) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "app.jsonl")
 	var options []harness.Option
-	if os.Getuid() == 0 { // root without the right to pass over permissions
+	if os.Getuid() == 0 { // drop root's capabilities to bypass file permissions
 		options = append(options, harness.Under("setpriv", "--bounding-set=-dac_override,-dac_read_search", "--inh-caps=-dac_override,-dac_read_search"))
 	}
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery, Dir: dir, Handlers: []string{"json://" + path + "?rotate=100KiB&keep=1000"}}, options...)

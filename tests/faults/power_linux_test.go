@@ -25,7 +25,8 @@ func powerDisk(t *testing.T) *harness.PowerDisk {
 	return harness.NewPowerDisk(t, 96<<20)
 }
 
-// powerRig has its log directory on a disk whose power can be cut; small generations and compression, so that cuts hit rotations.
+// powerRig returns a rig whose log directory is on disk. It uses small generations and compression, so that cuts hit
+// rotations.
 func powerRig(t *testing.T, delivery string, disk *harness.PowerDisk, fsync string) *harness.Rig {
 	t.Helper()
 	dir := filepath.Join(disk.Dir, "logs")
@@ -35,7 +36,7 @@ func powerRig(t *testing.T, delivery string, disk *harness.PowerDisk, fsync stri
 	return harness.External(t, harness.CollectorSpec{Delivery: delivery, Dir: dir, Handlers: handlers, FSync: fsync})
 }
 
-// powerRounds cuts the power under the collector so many times, each at a moment within the load that the seed decides.
+// powerRounds cuts the power of the collector's disk in each round, at a point in the load that the seed selects.
 func powerRounds(t *testing.T, disk *harness.PowerDisk, r *harness.Rig, rounds int) {
 	t.Helper()
 	t.Logf("seed %d", *seed)
@@ -49,7 +50,7 @@ func powerRounds(t *testing.T, disk *harness.PowerDisk, r *harness.Rig, rounds i
 		harness.Until(t, "the workers to log", func() bool { return r.Logged()-before >= share })
 		linger := time.Duration(random.IntN(30)) * time.Millisecond
 		if i%2 == 0 {
-			// The collector lives on for a moment over a disk that keeps nothing any more: what it acknowledged now would be lost.
+			// The collector briefly keeps running on a dead disk. Anything that it acknowledged now would be lost.
 			disk.CutUnder(r.Collector.Process)
 			time.Sleep(linger)
 		} else {
@@ -65,9 +66,9 @@ func powerRounds(t *testing.T, disk *harness.PowerDisk, r *harness.Rig, rounds i
 	r.Finish(w1, w2)
 }
 
-// The power of the log directory's disk is cut, FSYNC=always. A worker sends again what was not acknowledged and forgets
-// what was; so when at the end nothing is missing, no acknowledged record was ever lost. A stream frees the room of what
-// is forced to the disk, and nothing else.
+// The log directory's disk loses power, with FSYNC=always. A worker resends unacknowledged records and discards acknowledged
+// ones, so a complete log proves that no acknowledged record was lost. A stream may purge only records that the collector
+// has fsynced.
 func TestPowerCutUnderLoad(t *testing.T) { harness.InTurn(t, powerCut) }
 
 func powerCut(t *testing.T, delivery string) {
@@ -77,9 +78,8 @@ func powerCut(t *testing.T, delivery string) {
 	r.Check()
 }
 
-// FSYNC=1s does not promise to keep what it acknowledged: what is lost is counted exactly, and told in the log;
-// nothing is duplicated, out of order or torn. A stream still has what was lost, since it keeps all that is not forced to the disk of
-// the log, and nothing is lost.
+// FSYNC=1s may lose acknowledged records. The log must report the exact number lost, and nothing may be duplicated, out of
+// order or torn. In stream delivery nothing is lost, since the stream keeps every record until the collector has fsynced it.
 func TestPowerCutLossIsReported(t *testing.T) { harness.InTurn(t, powerCutLossIsReported) }
 
 func powerCutLossIsReported(t *testing.T, delivery string) {
@@ -93,8 +93,8 @@ func powerCutLossIsReported(t *testing.T, delivery string) {
 	r.CheckLossIsTold()
 }
 
-// The power of a whole machine is cut: master, workers and their buffers are on the disk and die with it, FSYNC=always. What Flush had
-// returned for is there, in the log or in the stream; what was only in a buffer may be gone with it.
+// A whole machine loses power, with FSYNC=always: the master and its workers die, and their buffers are on the same disk.
+// Records for which Flush had returned survive, in the log or in the stream. Records that were only in a buffer may be lost.
 func TestPowerCutOfWholeMachine(t *testing.T) { harness.InTurn(t, powerCutMachine) }
 
 func powerCutMachine(t *testing.T, delivery string) {
@@ -135,7 +135,7 @@ func snapshot(t *testing.T, from, to string) {
 	}
 	for _, e := range entries {
 		if _, err := os.Stat(filepath.Join(to, e.Name())); err == nil || !strings.HasSuffix(e.Name(), ".ledger") {
-			continue // of a worker that is dead already
+			continue // belongs to a worker of an earlier round
 		}
 		b, err := os.ReadFile(filepath.Join(from, e.Name()))
 		if err != nil {

@@ -19,7 +19,7 @@ func jobWith(t *testing.T, dir, handler string, command ...string) (output strin
 	return string(out)
 }
 
-// What troubleshooting advises for a full disk: a restart with retention.
+// The troubleshooting advice for a full disk, a restart with retention, must work.
 func TestRetentionWithNoByteFree(t *testing.T) {
 	for _, name := range []string{"app.jsonl", "{worker}.jsonl"} {
 		disk := tmpfs(t, 24<<20)

@@ -15,8 +15,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// Records of nothing, of more than is allowed, and of 64 MiB; and batches that would be longer than the server's
-// max_payload. What is too long is cut and says so, and nothing behind it waits.
+// Records are empty, over the size limit, or 64 MiB long, and batches would exceed the server's max_payload. An oversized
+// record is truncated and marked as such, and does not block later records.
 func TestRecordsOfAnySize(t *testing.T) { harness.Both(t, sizes) }
 
 func sizes(t *testing.T, delivery string) {

@@ -8,9 +8,9 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// A disk that takes 100 ms for each sync, FSYNC=always. The workers wait; the resident memory of collector, server and worker
-// is bounded, though many times as much is logged. With a stream nobody waits but the collector, and what that reads ahead is
-// bounded, too.
+// Each fsync takes 100 ms, with FSYNC=always. Backpressure blocks the workers, so the resident memory of collector, server
+// and worker stays bounded however much is logged. In stream delivery only the collector waits, and its read-ahead is
+// bounded too.
 func TestSlowDisk(t *testing.T) {
 	long.Costly(t)
 	if err := harness.CanTrace(); err != nil {
@@ -20,19 +20,19 @@ func TestSlowDisk(t *testing.T) {
 }
 
 func slowDisk(t *testing.T, delivery string) {
-	each := 200                                          // records of each worker, of 15 KiB: 12 MB of all of them
-	queue := 4 << 20                                     // the most bytes in the collector's queue
-	bounded := []string{"collector", "server", "worker"} // whose memory does not grow
+	each := 200                                          // records per worker, of 15 KiB each: 12 MB in total
+	queue := 4 << 20                                     // limit on the bytes in the collector's queue
+	bounded := []string{"collector", "server", "worker"} // processes whose memory must not grow
 	if delivery == "stream" {
-		// The server keeps what it has just stored in memory, for a time of its own; the collector's memory is its queue and what comes
-		// in, doubled by the garbage collector, which would take hundreds of megabytes to show.
+		// The server caches recently stored messages for a while. The collector's memory is its queue plus incoming data,
+		// doubled by the garbage collector; showing that bound would take hundreds of megabytes.
 		each, queue, bounded = 300, 25<<20, []string{"worker"}
 	}
 	dir := t.TempDir()
 	handlers, logs := harness.Logs(dir)
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery, Dir: dir, Handlers: handlers[:1], FSync: "always"},
 		harness.Traced(harness.TraceSpec{Under: []string{dir}, Calls: []string{"fsync", "fdatasync"}, At: 1, Act: harness.Delay, Delay: 100, Always: true}),
-		harness.Env("GOMEMLIMIT=2GiB")) // far away, but with a limit a collector leaves the heap's pace alone
+		harness.Env("GOMEMLIMIT=2GiB")) // never reached, but any limit turns off the collector's heap ballast
 	r.Logs = logs[:1]
 	var workers []*harness.Worker
 	for _, name := range []string{"w1", "w2", "w3", "w4"} {
@@ -43,7 +43,7 @@ func slowDisk(t *testing.T, delivery string) {
 			w.BeginLog(n)
 		}
 	}
-	log(50) // so that all have what they need for their work
+	log(50) // warm up before the baseline is measured
 	for _, w := range workers {
 		w.WaitLogged()
 		r.Written(w)

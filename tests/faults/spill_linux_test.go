@@ -21,7 +21,7 @@ func newSpillRig(t *testing.T) spillRig {
 	return spillRig{harness.External(t, harness.CollectorSpec{Delivery: "direct"}), disk}
 }
 
-// worker starts one that drops at once what it has no room for. Each record has about 2 kB.
+// worker starts a worker that drops records at once when its buffer is full. Each record is about 2 kB.
 func (r spillRig) worker(name, buffer string) *harness.Worker {
 	return r.Worker(name, harness.WorkerSpec{Payload: 1500}, "LOGBRAID_BUFFER="+buffer, "LOGBRAID_BUFFER_DIR="+r.disk.Dir, "LOGBRAID_OVERFLOW=shed")
 }
@@ -43,7 +43,7 @@ func (r spillRig) files() (names string, size int64) {
 	return names, size
 }
 
-// drain delivers what a dead worker has left, by starting the next.
+// drain delivers a dead worker's buffer by starting another worker.
 func (r spillRig) drain() *harness.Worker {
 	next := r.worker("w2", "16MiB")
 	r.Finish(next)
@@ -77,7 +77,8 @@ func TestKilledWhileBufferIsInMemory(t *testing.T) {
 	}
 }
 
-// Once the disk has room, the buffer is there again and has no limit: an outage of twice the memory, and a kill, lose nothing.
+// Once the disk has space, the buffer moves back to it and is unlimited again. An outage with twice as much data as fits in
+// memory, followed by a kill, loses nothing.
 func TestLongOutageAfterFullDisk(t *testing.T) {
 	for _, when := range []string{"before the start", "later"} {
 		t.Run(when, func(t *testing.T) {
@@ -105,7 +106,7 @@ func TestLongOutageAfterFullDisk(t *testing.T) {
 			}
 			w.Kill()
 			r.Server.Continue()
-			next := r.worker("w2", "16MiB") // once it closes, it gives a slow collector only two seconds
+			next := r.worker("w2", "16MiB") // wait before closing it: Close gives a slow collector only two seconds
 			harness.Until(t, "the dead worker's buffer to be delivered", func() bool {
 				names, _ := r.files()
 				return !strings.Contains(names, " w1-")
@@ -118,7 +119,7 @@ func TestLongOutageAfterFullDisk(t *testing.T) {
 	}
 }
 
-// The worker never had a buffer file, so no count of its records survives it. A marker does.
+// The worker never had a buffer file, so no count of its records survives the kill. Only a marker file does.
 func TestKilledBeforeBufferHadRoom(t *testing.T) {
 	r := newSpillRig(t)
 	fill(t, r.disk.Dir)

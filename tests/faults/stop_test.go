@@ -9,8 +9,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// callsReturn shows that log calls wait for no acknowledgement while the buffer has room: all return, none of what they have logged
-// is acknowledged, nothing is dropped. How long they take is told, not held against anything: TestLatencyOfLogCalls measures that.
+// callsReturn checks that log calls do not wait for an acknowledgement while the buffer has space: all calls return, and
+// none of their records is acknowledged or dropped. It only logs their latency; TestLatencyOfLogCalls checks that.
 func callsReturn(t *testing.T, when string, w *harness.Worker) {
 	t.Helper()
 	const calls = 5000
@@ -25,8 +25,8 @@ func callsReturn(t *testing.T, when string, w *harness.Worker) {
 	}
 }
 
-// The server is stopped for a moment: log calls do not notice while the buffer has room. (When it is stopped for longer, the worker gives
-// the connection up, as in TestConnectionHalfOpen of tests/sim.)
+// The server is stopped briefly. Log calls are unaffected while the buffer has space. After a longer stop the worker
+// abandons the connection; see TestConnectionHalfOpen in tests/sim.
 func TestServerFrozen(t *testing.T) { harness.Both(t, serverStopped) }
 
 func serverStopped(t *testing.T, delivery string) {
@@ -41,18 +41,18 @@ func serverStopped(t *testing.T, delivery string) {
 	r.Check()
 }
 
-// When the buffer is full, OVERFLOW decides. block waits up to BLOCK_TIMEOUT once and then sheds; shed
-// never waits. What is dropped is counted and told.
+// When the buffer is full, OVERFLOW applies: block waits once for up to BLOCK_TIMEOUT and then sheds, and shed never waits.
+// Dropped records are counted and reported in the log.
 func TestBufferFull(t *testing.T) { harness.Both(t, bufferFull) }
 
 func bufferFull(t *testing.T, delivery string) {
 	for _, test := range []struct {
 		name string
 		env  []string
-		wait time.Duration // that one log call takes
+		wait time.Duration // how long one of the log calls must block
 	}{
 		{"block", []string{"LOGBRAID_OVERFLOW=block", "LOGBRAID_BLOCK_TIMEOUT=1s"}, time.Second},
-		{"shed", []string{"LOGBRAID_OVERFLOW=shed", "LOGBRAID_BLOCK_TIMEOUT=1h"}, 0}, // one call that waited would never return
+		{"shed", []string{"LOGBRAID_OVERFLOW=shed", "LOGBRAID_BLOCK_TIMEOUT=1h"}, 0}, // a call that blocked would hang the test
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
@@ -90,12 +90,13 @@ func bufferFull(t *testing.T, delivery string) {
 	}
 }
 
-// The collector is stopped. The workers wait, with bounded memory everywhere; in stream delivery they do not notice, since the
-// stream takes and acknowledges everything, which a server also keeps in memory, for a time of its own.
+// The collector is stopped. In direct delivery the workers block, and memory stays bounded everywhere. In stream delivery
+// they are unaffected, since the stream acknowledges everything. The server then caches those messages for a while, so its
+// memory is not checked.
 func TestCollectorFrozen(t *testing.T) { harness.Both(t, collectorStopped) }
 
 func collectorStopped(t *testing.T, delivery string) {
-	waits := delivery == "direct" // the worker, when its buffer is full
+	waits := delivery == "direct" // the worker blocks once its buffer is full
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
 	w := r.Worker("w1", harness.WorkerSpec{Payload: 200}, "LOGBRAID_BUFFER=1MiB")
 	w.Log(1000)
@@ -112,7 +113,7 @@ func collectorStopped(t *testing.T, delivery string) {
 			if now := r.Logged(); now != ledger {
 				ledger, since = now, time.Now()
 			}
-			return time.Since(since) > 300*time.Millisecond // long against a burst of log calls
+			return time.Since(since) > 300*time.Millisecond // much longer than a burst of log calls
 		})
 	} else {
 		w.WaitLogged()
@@ -136,8 +137,8 @@ func collectorStopped(t *testing.T, delivery string) {
 	r.Check()
 }
 
-// A worker is stopped for longer than the server waits for its answers. When it wakes, its connection is gone, and what it
-// had sent is sent again.
+// A worker is stopped for longer than the server's ping timeout. When it resumes, its connection is gone, and it resends its
+// unacknowledged records.
 func TestWorkerFrozen(t *testing.T) { harness.Both(t, workerStopped) }
 
 func workerStopped(t *testing.T, delivery string) {
@@ -154,14 +155,14 @@ func workerStopped(t *testing.T, delivery string) {
 		w.Continue()
 		w.WaitLogged()
 		w.Flush()
-		// All of it may have been acknowledged before the worker was stopped: then there is nothing that waits for a new connection.
+		// Everything may have been acknowledged before the stop, in which case Flush does not wait for a new connection.
 		harness.Until(t, "the worker to connect anew", func() bool { return r.Proxy.Accepted() > connections })
 	}
 	r.Finish(w)
 	r.Check()
 }
 
-// Server and collector are restarted in good order.
+// The server and the collector are restarted gracefully.
 func TestServerAndCollectorRestarted(t *testing.T) { harness.Both(t, gracefulRestart) }
 
 func gracefulRestart(t *testing.T, delivery string) {

@@ -9,8 +9,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// The disk of the embedded server's store runs full, then grows. JetStream stops and does not start again by itself: the
-// master says so, the workers keep their records, and when there is room the server is started again.
+// The disk of the embedded server's store fills up, and later grows. JetStream stops and does not recover by itself. The
+// master reports that, the workers keep their records, and the master restarts the server once there is space.
 func TestStreamStoreFull(t *testing.T) {
 	t.Parallel()
 	if err := harness.CanMount(); err != nil {
@@ -26,7 +26,7 @@ func TestStreamStoreFull(t *testing.T) {
 	w := r.Worker("w1", harness.Steady)
 	w.Log(1000)
 	w.Flush()
-	// Somebody else's file takes what room there is, and what is freed meanwhile.
+	// A filler file takes all free space, including any that is freed later.
 	filler, err := os.Create(filepath.Join(store, "filler"))
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +44,7 @@ func TestStreamStoreFull(t *testing.T) {
 		fill()
 		return strings.Contains(r.Master.Stderr(), "the stream's store has failed")
 	})
-	w.WaitLogged() // the buffer takes it
+	w.WaitLogged() // the records fit in the buffer
 	if s := w.Stats(); s.Acked == s.Logged {
 		t.Error("everything is acknowledged by a server that has no room")
 	}

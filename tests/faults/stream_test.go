@@ -15,13 +15,13 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// notAsLeft is what the log says of a stream that somebody else has touched.
+// notAsLeft is the log message for a stream that another client has modified.
 const notAsLeft = "the stream is not as the log left it"
 
-// storeFailed is JetStream's answer to who makes a stream while it still tidies away what the last one left on the disk.
+// storeFailed is JetStream's error code for creating a stream while it is still removing the previous one's files.
 const storeFailed = 10049
 
-// jetStream is a connection of somebody who may do everything.
+// jetStream returns a JetStream client with full permissions.
 func jetStream(r *harness.Rig) jetstream.JetStream {
 	r.T.Helper()
 	js, err := jetstream.New(r.Server.Connect())
@@ -31,8 +31,8 @@ func jetStream(r *harness.Rig) jetstream.JetStream {
 	return js
 }
 
-// The stream is full. The workers keep their records and say so, lose nothing, and when the collector reads again, and with
-// that frees room, all of it arrives: more than the stream could ever hold at once.
+// The stream is full. The workers report that and keep their records. When the collector resumes reading, which frees space,
+// everything arrives, although it is more than the stream can hold at once.
 func TestStreamFull(t *testing.T) {
 	t.Parallel()
 	r := harness.External(t, harness.CollectorSpec{Delivery: "stream", MaxBytes: 4 << 20})
@@ -63,7 +63,7 @@ func TestStreamFull(t *testing.T) {
 	}
 }
 
-// meddling are an operator's hands on the stream.
+// meddling lists destructive things that an operator can do to the stream.
 var meddling = []struct {
 	name, reason string
 	do           func(ctx context.Context, js jetstream.JetStream) error
@@ -100,7 +100,8 @@ var meddling = []struct {
 	}},
 }
 
-// The stream is deleted, made anew or purged while the collector is away: what was acknowledged and is gone is told, to the record; nothing else is missing.
+// The stream is deleted, recreated or purged while the collector is down. The log reports exactly the acknowledged records
+// that were destroyed as lost, and nothing else is missing.
 func TestStreamChangedWhileCollectorAway(t *testing.T) {
 	t.Parallel()
 	for _, tt := range meddling {
@@ -113,13 +114,13 @@ func TestStreamChangedWhileCollectorAway(t *testing.T) {
 			r.Collector.CatchUp()
 			r.Collector.Kill()
 			w.Log(500)
-			w.Flush() // into the stream, and nowhere else
+			w.Flush() // stored only in the stream
 			ctx, cancel := guarded()
 			defer cancel()
 			if err := tt.do(ctx, jetStream(r)); err != nil {
 				t.Fatal(err)
 			}
-			w.Log(500) // into what is there now, or kept
+			w.Log(500) // stored if a stream exists, and otherwise buffered
 			r.Collector.Restart()
 			w.Log(500)
 			r.Finish(w)
@@ -134,7 +135,7 @@ func TestStreamChangedWhileCollectorAway(t *testing.T) {
 	}
 }
 
-// The same under load, again and again: what was not read yet when it went is told.
+// The same, repeatedly and under load. Records that were destroyed before the collector read them are reported as lost.
 func TestStreamChangedUnderLoad(t *testing.T) {
 	t.Parallel()
 	for _, tt := range meddling {
@@ -155,8 +156,8 @@ func TestStreamChangedUnderLoad(t *testing.T) {
 				}
 				w1.WaitLogged()
 				w2.WaitLogged()
-				w1.Log(1)  // all the others may have been stored before
-				w1.Flush() // there is a stream again
+				w1.Log(1)  // all earlier records may already have been stored
+				w1.Flush() // waits until a stream exists again
 			}
 			r.Finish(w1, w2)
 			stats := r.CheckLossIsTold()
@@ -168,30 +169,30 @@ func TestStreamChangedUnderLoad(t *testing.T) {
 	}
 }
 
-// The store is deleted under the embedded server, all of it or the stream's messages. The master notices and starts the
-// server with a new one; what was stored and not read is told as lost, the rest is sent again.
+// The embedded server's store, or just the stream's directory in it, is deleted while the server runs. The master notices
+// and restarts the server with a new one. Stored but unread records are reported as lost, and the rest are resent.
 func TestStreamStoreDeleted(t *testing.T) {
 	t.Parallel()
 	r := harness.Embedded(t, harness.MasterSpec{Delivery: "stream"})
 	w1, w2 := r.Worker("w1", harness.Steady), r.Worker("w2", harness.Steady)
 	store := filepath.Join(r.Dir, ".logbraid", "stream")
-	again := func() int { return strings.Count(r.Master.Stderr(), "the NATS server was restarted") }
+	restartCount := func() int { return strings.Count(r.Master.Stderr(), "the NATS server was restarted") }
 	for _, path := range []string{store, filepath.Join(store, "jetstream", "$G", "streams", "LOGS")} {
-		before, seen := r.Logged(), again()
+		before, seen := r.Logged(), restartCount()
 		w1.BeginLog(3000)
 		w2.BeginLog(3000)
 		harness.Until(t, "a part of the load", func() bool { return r.Logged()-before > 10_000 })
-		// In one step: the server writes into it meanwhile, and the next server's store must not be hit.
+		// Remove it atomically: the server is still writing to it, and the restarted server's store must not be affected.
 		gone := filepath.Join(t.TempDir(), "gone")
 		if err := os.Rename(path, gone); err != nil {
 			t.Fatal(err)
 		}
 		harness.Until(t, "the store to be gone", func() bool { return os.RemoveAll(gone) == nil })
-		harness.Until(t, "the master to notice", func() bool { return again() > seen })
+		harness.Until(t, "the master to notice", func() bool { return restartCount() > seen })
 		w1.WaitLogged()
 		w2.WaitLogged()
 		w1.Log(1)
-		w1.Flush() // there is a stream again
+		w1.Flush() // waits until a stream exists again
 	}
 	r.Finish(w1, w2)
 	r.CheckLossIsTold()
@@ -200,7 +201,7 @@ func TestStreamStoreDeleted(t *testing.T) {
 	}
 }
 
-// A directory in the store that the server cannot recover is still there after a restart. That must not lead to the next one.
+// A directory in the store that the server cannot recover survives a restart. That must not trigger another restart.
 func TestStreamStoreNotRecovered(t *testing.T) {
 	t.Parallel()
 	r := harness.Embedded(t, harness.MasterSpec{Delivery: "stream"})

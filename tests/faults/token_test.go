@@ -19,16 +19,16 @@ func write(t *testing.T, path, text string) {
 	}
 }
 
-// A worker with a wrong token is refused and goes on trying; when the file holds the right one it is taken in, with all
-// that it logged meanwhile. The same when its token expires under a worker that is connected, because another has taken its place,
-// and when the master comes back with new tokens for all.
+// A worker with a wrong token is refused and keeps retrying. Once the token file is correct, it connects and delivers
+// everything that it logged in the meantime. The same holds when a connected worker's token is replaced, and when the master
+// restarts with new tokens for all workers.
 func TestTokenRefusedAndReplaced(t *testing.T) { harness.Both(t, token) }
 
 func token(t *testing.T, delivery string) {
-	// The proxy leads to one port for ever, so while the master is away nobody else may be given it.
+	// The proxy's target port is fixed, so reserve it while the master is down.
 	r := harness.Embedded(t, harness.MasterSpec{Delivery: delivery, Port: freeport.Get(t)})
-	env := r.Env("w1") // which makes the token
-	// Each time that the worker tries it comes through the proxy.
+	env := r.Env("w1") // creates the token
+	// The proxy counts the worker's connection attempts.
 	proxy := harness.StartProxy(t, strings.TrimPrefix(env.Value("LOGBRAID_NATS_URL"), "nats://"))
 	direct := harness.Env("LOGBRAID_NATS_URL="+proxy.URL(), "LOGBRAID_NATS_URL_FILE=")
 	tokens := filepath.Join(r.Dir, ".logbraid", "tokens")
@@ -71,7 +71,7 @@ func token(t *testing.T, delivery string) {
 		refused(uint64(500 * (i + 1)))
 		write(t, presented, token)
 		w.Flush()
-		connected(true) // which it learns beside the acknowledgements: the next round must not take the last refusal for its own
+		connected(true) // Connected is updated independently of the acknowledgements; the next round must not see a stale false
 	}
 
 	r.Master.Kill()
@@ -80,7 +80,7 @@ func token(t *testing.T, delivery string) {
 	}
 	w.Log(500)
 	r.Master.Restart()
-	r.Master.WorkerEnv("w1") // makes a new one
+	r.Master.WorkerEnv("w1") // creates a new token
 	w.Log(500)
 	if s := w.Stats(); s.Buffered < 500 {
 		t.Errorf("with a token of the last master: %+v", s)

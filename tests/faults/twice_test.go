@@ -10,7 +10,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// A second collector on the same directory refuses and names the first. When the first is killed, the next takes over.
+// A second collector on the same directory refuses to start and names the first. When the first is killed, the next takes
+// over.
 func TestSecondCollectorRefuses(t *testing.T) { harness.Both(t, twoCollectors) }
 
 func twoCollectors(t *testing.T, delivery string) {
@@ -46,7 +47,7 @@ func twoMasters(t *testing.T, delivery string) {
 	r.Check()
 }
 
-// Two workers with the same name are two runs, both complete and in order; with a shared buffer directory too.
+// Two workers with the same name are two runs, both complete and in order, even with a shared buffer directory.
 func TestTwoWorkersOfOneName(t *testing.T) { harness.Both(t, twoWorkersOfOneName) }
 
 func twoWorkersOfOneName(t *testing.T, delivery string) {

@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// Two FUSE mounts of one directory keep their locks apart, as two machines do on NFS with nolock.
+// Two FUSE mounts of one directory do not share locks, like two machines on NFS with nolock.
 func TestLogDirectoryWithLocalLocks(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()

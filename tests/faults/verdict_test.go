@@ -23,7 +23,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// A verdictRig is the real "collector run", asked in every way that a user can.
+// A verdictRig runs the real "collector run", and queries its verdict through every interface that a user has.
 type verdictRig struct {
 	t         *testing.T
 	server    *harness.Server
@@ -79,7 +79,8 @@ func (r *verdictRig) records(msg string) int {
 	return bytes.Count(text, []byte(`"msg":"`+msg+`"`))
 }
 
-// shows waits for a finding, and expects the same verdict from stats, metrics and the headline of page and top.
+// shows waits for a finding, and expects the same verdict from stats, the metrics, and the headline of the status page and
+// top.
 func (r *verdictRig) shows(cause verdict.Cause, count uint64) {
 	r.t.Helper()
 	s := r.await(string(cause), func(s status.Report) bool { return s.Verdict.Count(cause) >= count })
@@ -112,7 +113,7 @@ func (r *verdictRig) ends(want int) {
 	}
 }
 
-// The purged worker has come and gone meanwhile, so no seq ever shows a gap.
+// The purged worker started and ended while the collector was down, so no seq ever shows a gap.
 func TestVerdictStreamPurged(t *testing.T) {
 	t.Parallel()
 	r := newVerdictRig(t, "stream", "")
@@ -174,7 +175,7 @@ func (r *verdictRig) askJetStream(api, request string) {
 	}
 }
 
-// Workers outlive a collector, so it does not fail for them. But it has not seen their ends.
+// Workers may outlive a collector, so open runs do not make it fail. It does report them, since it has not seen them end.
 func TestVerdictNamesOpenRuns(t *testing.T) {
 	t.Parallel()
 	r := newVerdictRig(t, "direct", "")
